@@ -169,7 +169,6 @@ func Tree() *cobra.Command {
 }
 
 func newVersion(app *cli.App) *cobra.Command {
-	var output string
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Show the version of kraftctl and the Kafka releases it supports",
@@ -180,13 +179,13 @@ func newVersion(app *cli.App) *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			build, _ := debug.ReadBuildInfo()
 			info := cli.CurrentVersion(build)
-			return cli.Print(app, output, struct {
+			return app.Print(struct {
 				Report int `json:"version"`
 				cli.VersionInfo
 			}{1, info}, info.WriteText)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 

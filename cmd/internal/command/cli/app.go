@@ -45,6 +45,7 @@ type App struct {
 	// GivesWay lowers the priority of the whole process for good when a command reads for long. A test that goes on afterwards leaves it out.
 	GivesWay bool
 
+	Output   string // the form that --output names
 	Progress *progress
 	remote   remoteFlags
 }
@@ -184,13 +185,13 @@ const (
 )
 
 // RegisterOutput adds the flag that chooses the form of a report: text, JSON or YAML, or one of the others that a command has.
-func RegisterOutput(cmd *cobra.Command, into *string, others ...string) {
-	RegisterForms(cmd, into, append([]string{OutputText, OutputJSON, OutputYAML}, others...)...)
+func (app *App) RegisterOutput(cmd *cobra.Command, others ...string) {
+	app.RegisterForms(cmd, append([]string{OutputText, OutputJSON, OutputYAML}, others...)...)
 }
 
-// RegisterForms is RegisterOutput for commands that print in other forms; the first is the default.
-func RegisterForms(cmd *cobra.Command, into *string, forms ...string) {
-	RegisterChoice(cmd, into, "output", "o", "output `format`: "+text.Or(forms), forms...)
+// RegisterForms is RegisterOutput for commands that print in other forms; the first is text, the default.
+func (app *App) RegisterForms(cmd *cobra.Command, forms ...string) {
+	RegisterChoice(cmd, &app.Output, "output", "o", "output `format`: "+text.Or(forms), forms...)
 }
 
 // RegisterChoice adds a flag that takes one of some words; the first is the default.
@@ -220,8 +221,8 @@ func (c *Choice) Set(word string) error {
 }
 
 // Print prints a report in the form that --output names: as text, or the value as JSON or YAML.
-func Print(app *App, form string, value any, text func(io.Writer) error) error {
-	switch form {
+func (app *App) Print(value any, text func(io.Writer) error) error {
+	switch app.Output {
 	case OutputJSON:
 		return WriteJSON(app.Out, value)
 	case OutputYAML:
@@ -230,13 +231,13 @@ func Print(app *App, form string, value any, text func(io.Writer) error) error {
 	return text(output.Highlighted(app.Out, app.LookupEnv))
 }
 
-// PrintItems is [Print] for a report whose list called key may be very long; report has it empty. As JSON, each item is written as it comes, and none is kept.
-func PrintItems[T any](app *App, form string, report map[string]any, key string, items iter.Seq[T], text func(io.Writer) error) error {
-	if form != OutputJSON {
-		if form == OutputYAML {
+// PrintItems is [App.Print] for a report whose list called key may be very long; report has it empty. As JSON, each item is written as it comes, and none is kept.
+func PrintItems[T any](app *App, report map[string]any, key string, items iter.Seq[T], text func(io.Writer) error) error {
+	if app.Output != OutputJSON {
+		if app.Output == OutputYAML {
 			report[key] = slices.AppendSeq([]T{}, items)
 		}
-		return Print(app, form, report, text)
+		return app.Print(report, text)
 	}
 	var frame bytes.Buffer
 	if err := WriteJSON(&frame, report); err != nil {
@@ -261,9 +262,9 @@ type Stream struct {
 }
 
 // NewStream begins the output of such a command, which closes it.
-func NewStream(app *App, form string) Stream {
+func NewStream(app *App) Stream {
 	end := &streamEnd{out: app.Out}
-	if form == OutputJSON {
+	if app.Output == OutputJSON {
 		end.array = bufio.NewWriterSize(app.Out, 64<<10)
 	}
 	return Stream{bufio.NewWriterSize(end, 64<<10), end}

@@ -34,7 +34,6 @@ type report struct {
 // NewDoctor builds the command doctor.
 func NewDoctor(app *cli.App) *cobra.Command {
 	var t targets
-	var form string
 	cmd := &cobra.Command{
 		Use:   "doctor [FILE | PATH | kafka://HOST:PORT]...",
 		Short: "Find out what is wrong with a node or a cluster, the cause first",
@@ -64,13 +63,13 @@ Exit codes: 0 nothing found; 1 findings; 2 wrong arguments.`,
 			if len(r.Checked)+len(r.Findings) == 0 {
 				return r.nothing()
 			}
-			err = cli.Print(app, form, r, func(io.Writer) error { return r.text(app) })
+			err = app.Print(r, func(io.Writer) error { return r.text(app) })
 			return cli.Verdict(err, len(r.Findings) == 0)
 		},
 	}
 	cmd.Flags().StringArrayVarP(&t.configs, "config", "c", nil, "the server.properties `file` of a node of this machine; also taken as an argument (repeatable)")
 	cli.RegisterKafkaVersion(cmd, &t.kafkaVersion)
-	cli.RegisterOutput(cmd, &form)
+	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
 }

@@ -24,7 +24,6 @@ import (
 )
 
 func newInspectCompare(app *cli.App) *cobra.Command {
-	var output string
 	var opts compare.Options
 	cmd := &cobra.Command{
 		Use:   "compare DIR DIR...",
@@ -44,10 +43,10 @@ Exit codes: 0 the copies agree, or some are only behind, and every committed rec
   kraftctl inspect compare copies/ --output json | jq -r '.verdict.words[]'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runCompare(app, args, opts, output)
+			return runCompare(app, args, opts)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	cmd.Flags().Int32SliceVar(&opts.Dead, "dead", nil, "`IDs` of voters that will not vote again, such as 2,3")
 	cmd.Flags().BoolVar(&opts.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
 	return cmd
@@ -94,7 +93,7 @@ func isBackup(src *source.Source) bool {
 	return err == nil && json.Unmarshal(data, &m) == nil && m.Kind == archive.Backup
 }
 
-func runCompare(app *cli.App, args []string, opts compare.Options, output string) (err error) {
+func runCompare(app *cli.App, args []string, opts compare.Options) (err error) {
 	paths, nodes := Owners(args)
 	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
 	defer func() { err = errors.Join(err, t.Close()) }()
@@ -112,7 +111,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options, output string
 	if err != nil {
 		return err
 	}
-	err = cli.Print(app, output, report, cli.Text(report.Text()))
+	err = app.Print(report, cli.Text(report.Text()))
 	return cli.Verdict(err, report.Agree())
 }
 
@@ -120,8 +119,8 @@ const outputUnified = "unified"
 
 type diffFlags struct {
 	stateFlags
-	output, path, from, to string
-	exitCode               bool
+	path, from, to string
+	exitCode       bool
 }
 
 func newInspectDiff(app *cli.App) *cobra.Command {
@@ -154,7 +153,7 @@ DIR@POINT is DIR at an earlier moment: an offset, a time or an age (15m).`,
 		},
 	}
 	flags.registerRest(cmd)
-	cli.RegisterOutput(cmd, &flags.output, outputUnified)
+	app.RegisterOutput(cmd, outputUnified)
 	cmd.Flags().StringVar(&flags.from, "from", "", "the first state: after an offset, at a time (RFC 3339), or how long ago (15m)")
 	cmd.Flags().StringVar(&flags.to, "to", "", "the second state; default: the end")
 	cmd.Flags().StringVar(&flags.path, "path", "", "only what is at or below a path such as /topics/byName/orders")
@@ -208,10 +207,10 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) (err error) {
 
 func printDiff(app *cli.App, a, b *moment, flags *diffFlags) (int, error) {
 	changes := history.Between(a.img, b.img, flags.path)
-	if flags.output == cli.OutputJSON || flags.output == cli.OutputYAML {
+	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
 		count := 0
 		report := map[string]any{"version": 1, "a": a.json(), "b": b.json(), "changes": []image.Change{}}
-		err := cli.PrintItems(app, flags.output, report, "changes", func(yield func(image.Change) bool) {
+		err := cli.PrintItems(app, report, "changes", func(yield func(image.Change) bool) {
 			for c := range changes {
 				count++
 				if !yield(image.Masked([]image.Change{c}, flags.secrets)[0]) {
@@ -224,7 +223,7 @@ func printDiff(app *cli.App, a, b *moment, flags *diffFlags) (int, error) {
 	out := bufio.NewWriter(app.Out)
 	w := history.Writer{Out: out, ShowSecrets: flags.secrets, Colored: output.Colored(app.Out, app.LookupEnv)}
 	write := w.Difference
-	if flags.output == outputUnified {
+	if app.Output == outputUnified {
 		write = w.Unified
 	}
 	count, err := write(a.label(), b.label(), changes)

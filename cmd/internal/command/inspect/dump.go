@@ -58,7 +58,7 @@ Secrets are masked unless you pass --show-secrets.`,
 			if err != nil {
 				return err
 			}
-			if err := flags.complete(cmd.Flags()); err != nil {
+			if err := flags.complete(app, cmd.Flags()); err != nil {
 				return err
 			}
 			if i := slices.IndexFunc(paths, func(path string) bool { return !cli.IsCluster(path) }); flags.uncommitted && i >= 0 {
@@ -115,7 +115,7 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 	if err := learnBeside(app, paths, &opts); err != nil {
 		return err
 	}
-	out := cli.NewStream(app, flags.output)
+	out := cli.NewStream(app)
 	found := 0
 	sink := dump.Sink{Out: out, Flush: out.Flush, Damaged: func(d *metalog.Damage) {
 		if d.Tail {
@@ -270,15 +270,15 @@ func learnTopic(t *cli.Targets, opts *dump.Options) error {
 
 type dumpFlags struct {
 	dump.Options
-	output, topic, grep, jq string
-	within                  metalog.Range
-	types                   []string
-	follow, uncommitted     bool
+	topic, grep, jq     string
+	within              metalog.Range
+	types               []string
+	follow, uncommitted bool
 }
 
 func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
-	cli.RegisterForms(cmd, &f.output, streamForms...)
+	app.RegisterForms(cmd, streamForms...)
 	cli.RegisterRange(app, cmd, &f.within)
 	flags.BoolVar(&f.NoData, "no-data", false, "leave out what the records hold")
 	flags.BoolVar(&f.HeadersOnly, "headers-only", false, "print batches without their records")
@@ -298,13 +298,13 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&f.uncommitted, "uncommitted", false, "also print what a running cluster has not committed yet, marked as that")
 }
 
-func (f *dumpFlags) check() error {
+func (f *dumpFlags) check(app *cli.App) error {
 	switch {
 	case f.follow && f.Reverse:
 		return cli.UsageError(errors.New("--follow and --reverse exclude each other"), "")
 	case f.follow && f.uncommitted:
 		return cli.UsageError(errors.New("--follow and --uncommitted exclude each other: records are shown once, when they are committed"), "")
-	case f.follow && f.output == cli.OutputJSON:
+	case f.follow && app.Output == cli.OutputJSON:
 		return cli.UsageError(errors.New("--follow has no end, which a JSON array needs"), "use --output jsonl")
 	case f.Limit < 0:
 		return cli.UsageError(fmt.Errorf("--limit %d is negative", f.Limit), "")
@@ -313,12 +313,12 @@ func (f *dumpFlags) check() error {
 }
 
 // complete takes the options from flags that are not options as they are.
-func (f *dumpFlags) complete(flags *pflag.FlagSet) error {
-	err := f.check()
+func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
+	err := f.check(app)
 	if err != nil {
 		return err
 	}
-	f.JSON = f.output != cli.OutputText
+	f.JSON = app.Output != cli.OutputText
 	to := &f.Filter
 	if f.within != metalog.Whole() {
 		to.Range = &f.within

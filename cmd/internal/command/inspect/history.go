@@ -21,7 +21,6 @@ import (
 )
 
 func newInspectHistory(app *cli.App) *cobra.Command {
-	var output string
 	var within metalog.Range
 	var secrets bool
 	cmd := &cobra.Command{
@@ -39,16 +38,16 @@ Secrets are masked unless you pass --show-secrets. The exit code is 1 if there i
 		Args:              cobra.MinimumNArgs(2),
 		ValidArgsFunction: fromLog(app, pathWords),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runHistory(app, args[0], changes.Path(strings.Join(args[1:], "/")), &within, secrets, output)
+			return runHistory(app, args[0], changes.Path(strings.Join(args[1:], "/")), &within, secrets)
 		},
 	}
-	cli.RegisterForms(cmd, &output, streamForms...)
+	app.RegisterForms(cmd, streamForms...)
 	cli.RegisterRange(app, cmd, &within)
 	cmd.Flags().BoolVar(&secrets, "show-secrets", false, "print secrets instead of masking them")
 	return cmd
 }
 
-func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets bool, output string) (err error) {
+func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets bool) (err error) {
 	paths, err := cli.UpTo(app, within, []string{dir})
 	if err != nil {
 		return err
@@ -58,10 +57,10 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 	if err != nil {
 		return err
 	}
-	out := cli.NewStream(app, output)
+	out := cli.NewStream(app)
 	w := changes.Writer{Out: out, ShowSecrets: secrets}
 	write := w.JSONLine
-	if output == cli.OutputText {
+	if app.Output == cli.OutputText {
 		write = w.Text
 	}
 	found := 0
@@ -111,11 +110,11 @@ func (h *Chronicle) history(path string, within metalog.Range, found func(*chang
 }
 
 type timelineFlags struct {
-	output, html string
-	within       metalog.Range
-	kinds        []string
-	fold         time.Duration
-	showSecrets  bool
+	html        string
+	within      metalog.Range
+	kinds       []string
+	fold        time.Duration
+	showSecrets bool
 }
 
 func newInspectTimeline(app *cli.App) *cobra.Command {
@@ -146,7 +145,7 @@ Similar changes within a second become one line; --fold changes that. With sever
 }
 
 func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
-	cli.RegisterForms(cmd, &f.output, streamForms...)
+	app.RegisterForms(cmd, streamForms...)
 	cli.RegisterRange(app, cmd, &f.within)
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.kinds, "kind", nil, "only events of these kinds, such as leader-unclean,broker-fenced")
@@ -188,8 +187,8 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags, opts timeli
 		err = flags.page(app, line)
 		return cli.Verdict(err, !line.Damaged)
 	}
-	out := cli.NewStream(app, flags.output)
-	if flags.output == cli.OutputText {
+	out := cli.NewStream(app)
+	if app.Output == cli.OutputText {
 		err = timeline.WriteText(out, line, output.Colored(app.Out, app.LookupEnv), output.LineWrapper(app.Out))
 	} else {
 		err = timeline.WriteJSONLines(out, line)

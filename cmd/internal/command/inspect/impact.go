@@ -26,7 +26,7 @@ import (
 
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags stateFlags
-	var output, config string
+	var config string
 	var down []string
 	var rolling, parallel bool
 	cmd := &cobra.Command{
@@ -69,16 +69,16 @@ The exit code is 1 when something stops working.`,
 				}
 				switch {
 				case parallel:
-					return printOrder(app, output, c.Parallel(), impact.ParallelText, paths[0])
+					return printOrder(app, c.Parallel(), impact.ParallelText, paths[0])
 				case rolling:
-					return printOrder(app, output, c.Rolling(), impact.RollingText, paths[0])
+					return printOrder(app, c.Rolling(), impact.RollingText, paths[0])
 				}
-				return printDown(app, c, down, output)
+				return printDown(app, c, down)
 			})
 		},
 	}
 	flags.registerAt(cmd)
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	cmd.Flags().StringSliceVar(&down, "down", nil, "the `nodes` that are down: IDs, or rack=NAME for the brokers of a rack")
 	cmd.Flags().BoolVar(&rolling, "rolling", false, "print an order in which to restart all nodes")
 	cmd.Flags().BoolVar(&parallel, "parallel", false, "with --rolling: restart the brokers of a rack together")
@@ -149,17 +149,17 @@ func nodesNamed(img *image.Image, names []string) ([]int32, error) {
 	return slices.Compact(nodes), nil
 }
 
-func printDown(app *cli.App, c *impact.Cluster, names []string, output string) error {
+func printDown(app *cli.App, c *impact.Cluster, names []string) error {
 	nodes, err := nodesNamed(c.State, names)
 	if err != nil {
 		return err
 	}
 	r := c.Of(nodes)
-	return cli.Verdict(cli.Print(app, output, r, cli.Text(r.Text())), !r.Loss())
+	return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.Loss())
 }
 
-func printOrder[S interface{ Loss() bool }](app *cli.App, output string, steps []S, text func(steps []S, dir string) string, dir string) error {
-	err := cli.PrintItems(app, output, map[string]any{"version": 1, "steps": []S{}}, "steps", slices.Values(steps), func(out io.Writer) error {
+func printOrder[S interface{ Loss() bool }](app *cli.App, steps []S, text func(steps []S, dir string) string, dir string) error {
+	err := cli.PrintItems(app, map[string]any{"version": 1, "steps": []S{}}, "steps", slices.Values(steps), func(out io.Writer) error {
 		return cli.Text(text(steps, dir))(out)
 	})
 	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
@@ -172,9 +172,9 @@ const (
 )
 
 type restartFlags struct {
-	output, since, config string
-	next, racks           bool
-	wait                  time.Duration
+	since, config string
+	next, racks   bool
+	wait          time.Duration
 }
 
 // NewRestart builds the command restart.
@@ -211,7 +211,7 @@ Exit codes: 0 a node can restart, or all have (then standard output is empty); 1
 			return f.run(app, args[0])
 		},
 	}
-	cli.RegisterOutput(cmd, &f.output)
+	app.RegisterOutput(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&f.next, "next", false, "say which node is next")
 	flags.StringVar(&f.since, "since", "", "the `time` at which the round began (RFC 3339), or how long ago (15m); default: now")
@@ -236,7 +236,7 @@ func (f *restartFlags) run(app *cli.App, address string) error {
 		}
 		if ready := next.Done || len(next.Nodes) > 0; ready || !app.Now().Before(end) {
 			fmt.Fprintf(app.Err, "kraftctl: %s\n", text.Escape(next.Reason))
-			return cli.Verdict(cli.Print(app, f.output, next, cli.Lines(text.Strings(next.Nodes))), ready)
+			return cli.Verdict(app.Print(next, cli.Lines(text.Strings(next.Nodes))), ready)
 		}
 	}
 }

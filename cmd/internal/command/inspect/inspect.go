@@ -24,7 +24,6 @@ import (
 
 // NewInspect builds the command inspect.
 func NewInspect(app *cli.App) *cobra.Command {
-	var output string
 	cmd := &cobra.Command{
 		Use:     "inspect [DIR...]",
 		Aliases: []string{"get", "show", "describe", "status"},
@@ -42,13 +41,13 @@ Nothing is written and no lock is taken, so the node can be running.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				if _, err := os.Stat(args[0]); err == nil || strings.ContainsAny(args[0], "/.") {
-					return LogDirs(app, args, output)
+					return LogDirs(app, args)
 				}
 			}
 			return cli.ForCommands(cmd, args)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	cmd.AddCommand(newInspectDump(app), newInspectLs(app), newInspectVerify(app), newInspectState(app), newInspectDiff(app),
 		newInspectShell(app))
 	for i := range views {
@@ -59,7 +58,7 @@ Nothing is written and no lock is taken, so the node can be running.`,
 }
 
 func newInspectDisks(app *cli.App) *cobra.Command {
-	var output, from string
+	var from string
 	cmd := &cobra.Command{
 		Use:   "disks DIR...",
 		Short: "Compare what brokers' log directories hold with the metadata",
@@ -87,12 +86,12 @@ It only reads, and the brokers may run. The exit code is 1 when something differ
 				if err != nil {
 					return err
 				}
-				return cli.Verdict(cli.Print(app, output, r, cli.Text(r.Text())), !r.Trouble())
+				return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.Trouble())
 			})
 		},
 	}
 	cmd.Flags().StringVar(&from, "metadata", "", "the metadata to compare with: `DIR` or kafka://HOST:PORT of a controller")
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 

@@ -28,7 +28,6 @@ import (
 )
 
 func newInspectLs(app *cli.App) *cobra.Command {
-	var output string
 	var types bool
 	cmd := &cobra.Command{
 		Use:   "ls PATH...",
@@ -39,15 +38,15 @@ func newInspectLs(app *cli.App) *cobra.Command {
   kraftctl inspect ls /var/lib/kafka --types`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runLs(app, args, output, types)
+			return runLs(app, args, types)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	cmd.Flags().BoolVar(&types, "types", false, "count all types of records, not only the three most frequent ones")
 	return cmd
 }
 
-func runLs(app *cli.App, paths []string, output string, types bool) (err error) {
+func runLs(app *cli.App, paths []string, types bool) (err error) {
 	t, err := cli.OpenPartitions(app, paths)
 	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
@@ -62,7 +61,7 @@ func runLs(app *cli.App, paths []string, output string, types bool) (err error) 
 		}
 		files = append(files, listed...)
 	}
-	err = cli.Print(app, output, lsJSON(files), func(out io.Writer) error { return writeList(out, files, types) })
+	err = app.Print(lsJSON(files), func(out io.Writer) error { return writeList(out, files, types) })
 	return cli.Verdict(err, !slices.ContainsFunc(files, func(f listing.File) bool { return f.DamageCount > 0 }))
 }
 
@@ -238,7 +237,7 @@ type fileCounts struct {
 }
 
 // LogDirs says whose log directories are in or below the paths.
-func LogDirs(app *cli.App, paths []string, output string) (err error) {
+func LogDirs(app *cli.App, paths []string) (err error) {
 	t, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
@@ -251,7 +250,7 @@ func LogDirs(app *cli.App, paths []string, output string) (err error) {
 		reports = append(reports, r)
 		damaged += r.Damaged
 	}
-	err = cli.Print(app, output, logDirsReport{Version: 1, Directories: reports}, func(out io.Writer) error { return writeLogDirs(out, reports) })
+	err = app.Print(logDirsReport{Version: 1, Directories: reports}, func(out io.Writer) error { return writeLogDirs(out, reports) })
 	return cli.Verdict(err, damaged == 0)
 }
 

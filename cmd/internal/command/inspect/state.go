@@ -29,7 +29,6 @@ const outputTable = "table"
 
 func newInspectState(app *cli.App) *cobra.Command {
 	var flags stateFlags
-	var output string
 	cmd := &cobra.Command{
 		Use:     "state DIR [PATH]",
 		Aliases: []string{"tree", "cat"},
@@ -55,26 +54,26 @@ Records that contradict the state, such as a change of a partition that does not
 			return withState(app, args[0], &flags, func(_ *Chronicle, img *image.Image) error {
 				if len(args) == 1 {
 					o := newOverview(img)
-					return cli.Print(app, output, o, func(out io.Writer) error { return writeOverview(out, img, &o) })
+					return app.Print(o, func(out io.Writer) error { return writeOverview(out, img, &o) })
 				}
-				return printState(app, img, changes.Path(args[1]), output, flags.secrets)
+				return printState(app, img, changes.Path(args[1]), flags.secrets)
 			})
 		},
 	}
 	flags.register(cmd)
-	cli.RegisterOutput(cmd, &output, outputTable)
+	app.RegisterOutput(cmd, outputTable)
 	return cmd
 }
 
-func printState(app *cli.App, img *image.Image, path, output string, secrets bool) (err error) {
+func printState(app *cli.App, img *image.Image, path string, secrets bool) (err error) {
 	root := img.Root()
 	node := root.Find(path)
 	if node == nil {
 		return cli.UsageError(fmt.Errorf("%s: there is no such path at offset %d", path, img.Provenance.Offset), nearestHint(root, path))
 	}
-	if output == cli.OutputText || output == outputTable {
+	if app.Output == cli.OutputText || app.Output == outputTable {
 		out := bufio.NewWriter(app.Out)
-		if output == outputTable {
+		if app.Output == outputTable {
 			err = printLeaves(out, path, node, secrets)
 		} else {
 			session := &shell.Session{Root: node, Dir: "/", Secrets: secrets}
@@ -82,7 +81,7 @@ func printState(app *cli.App, img *image.Image, path, output string, secrets boo
 		}
 		return errors.Join(err, out.Flush())
 	}
-	return streamNode(app.Out, map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img)}, node, output == cli.OutputYAML, secrets)
+	return streamNode(app.Out, map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img)}, node, app.Output == cli.OutputYAML, secrets)
 }
 
 // streamNode writes a report with a node below "data" while it walks through it: there may be millions of values.

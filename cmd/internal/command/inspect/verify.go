@@ -19,7 +19,6 @@ import (
 )
 
 func newInspectVerify(app *cli.App) *cobra.Command {
-	var output string
 	var quiet, replay bool
 	cmd := &cobra.Command{
 		Use:     "verify PATH...",
@@ -33,16 +32,16 @@ Exit codes: 0 no file is damaged; 1 a file is damaged.`,
   kraftctl inspect verify backup.tar.gz --output json`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runVerify(app, args, output, quiet, replay)
+			return runVerify(app, args, quiet, replay)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	cmd.Flags().BoolVar(&replay, "replay", false, "also replay the logs, to find records that contradict the state and snapshots that differ from the log")
 	cmd.Flags().BoolVarP(&quiet, "quiet", "q", false, "name only files with problems, and show no progress")
 	return cmd
 }
 
-func runVerify(app *cli.App, paths []string, output string, quiet, replay bool) (err error) {
+func runVerify(app *cli.App, paths []string, quiet, replay bool) (err error) {
 	t, err := cli.OpenPartitions(app, paths)
 	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
@@ -62,7 +61,7 @@ func runVerify(app *cli.App, paths []string, output string, quiet, replay bool) 
 			return err
 		}
 	}
-	err = cli.Print(app, output, shown, func(out io.Writer) error {
+	err = app.Print(shown, func(out io.Writer) error {
 		err := WriteVerdicts(out, report, quiet)
 		for _, r := range shown.Replays {
 			err = errors.Join(err, writeReplay(out, r))

@@ -19,7 +19,6 @@ const maxPasted = 1 << 20
 
 // NewExplain builds the command explain.
 func NewExplain(app *cli.App) *cobra.Command {
-	var output string
 	cmd := &cobra.Command{
 		Use:   "explain RULE | TEXT… | -",
 		Short: "Explain a rule or a Kafka error message",
@@ -46,14 +45,14 @@ Exit codes: 0 explained; 1 nothing matches.`,
 				}
 				text = string(pasted)
 			}
-			return explainText(app, text, output)
+			return explainText(app, text)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 
-func explainText(app *cli.App, text, form string) error {
+func explainText(app *cli.App, text string) error {
 	text = strings.TrimSpace(text)
 	if text == "" {
 		return cli.UsageError(errors.New("there is no text to explain"), "name a rule, or paste a message")
@@ -67,7 +66,7 @@ func explainText(app *cli.App, text, form string) error {
 	if len(e.Rules)+len(e.Messages) == 0 {
 		return notExplained(text)
 	}
-	return cli.Print(app, form, &e, func(io.Writer) error { return e.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv)) })
+	return app.Print(&e, func(io.Writer) error { return e.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv)) })
 }
 
 func notExplained(text string) error {

@@ -28,12 +28,12 @@ import (
 
 type validateOptions struct {
 	validate.Options
-	kafkaVersion, upgradeTo    string
-	profile, failLevel, output string
-	settings, baseline         string
-	configs, ignore            []string
-	writeBaseline, fix, write  bool
-	disk, listRules, resolve   bool
+	kafkaVersion, upgradeTo   string
+	profile, failLevel        string
+	settings, baseline        string
+	configs, ignore           []string
+	writeBaseline, fix, write bool
+	disk, listRules, resolve  bool
 }
 
 // NewValidate builds the command validate.
@@ -66,7 +66,7 @@ Exit codes: 0 no finding at the fail level; 1 findings; 2 wrong arguments, or a 
   kraftctl validate --list-rules`,
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			if o.listRules {
-				return listRules(app, o.output)
+				return listRules(app)
 			}
 			if paths = append(o.configs, paths...); len(paths) == 0 {
 				return cli.UsageError(fmt.Errorf("name what to check: a file, a directory, a pattern, or - for standard input"), "run 'kraftctl validate --help' for examples")
@@ -74,17 +74,17 @@ Exit codes: 0 no finding at the fail level; 1 findings; 2 wrong arguments, or a 
 			return runValidate(app, &o, cmd.Flags().Changed, paths)
 		},
 	}
-	o.register(cmd)
+	o.register(app, cmd)
 	return cmd
 }
 
-func (o *validateOptions) register(cmd *cobra.Command) {
+func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	flags.StringVar(&o.upgradeTo, "upgrade-to", "", "report what a newer Kafka `release` would refuse or ignore")
 	cli.RegisterChoice(cmd, &o.profile, "profile", "", "`rules` to apply: default, or production to check for good practice as well", "default", "production")
 	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "", "exit with 1 for findings of this `severity` or worse: error, warning or info", "error", "warning", "info")
-	cli.RegisterForms(cmd, &o.output, output.Names...)
+	app.RegisterForms(cmd, output.Names...)
 	flags.StringVar(&o.ClusterID, "cluster-id", "", "the `ID` that every meta.properties must have; implies --cluster")
 	flags.StringVar(&o.settings, "settings", "", "the settings `file` (default: .kraftctl.yaml in the working directory, if there is one)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "a `file` to check, like an argument (repeatable)")
@@ -106,8 +106,8 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	switch {
 	case o.write && !o.fix:
 		return cli.UsageError(errors.New("--write goes with --fix"), "")
-	case o.fix && o.output != cli.OutputText:
-		return cli.UsageError(fmt.Errorf("--fix prints a diff, and --output %s is none", o.output), "")
+	case o.fix && app.Output != cli.OutputText:
+		return cli.UsageError(fmt.Errorf("--fix prints a diff, and --output %s is none", app.Output), "")
 	}
 	env := app.LookupEnv
 	if !o.resolve {
@@ -136,11 +136,11 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 		return reportExit(report, failLevel)
 	}
 	out := app.Out
-	if o.output == cli.OutputText {
+	if app.Output == cli.OutputText {
 		out = output.Wrapped(out)
 	}
 	shown := output.Options{Color: output.Colored(app.Out, app.LookupEnv), Version: cli.VersionText(), FailLevel: failLevel}
-	if err := output.Reporters[o.output](out, report, shown); err != nil {
+	if err := output.Reporters[app.Output](out, report, shown); err != nil {
 		return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("the report cannot be written: %w", err)}
 	}
 	return reportExit(report, failLevel)
@@ -372,12 +372,12 @@ func fileError(err error) error {
 	return fmt.Errorf("the baseline cannot be written: %w", err)
 }
 
-func listRules(app *cli.App, form string) error {
+func listRules(app *cli.App) error {
 	rows := []output.RuleInfo{}
 	for _, r := range validate.Rules() {
 		rows = append(rows, output.NewRuleInfo(&r.Rule))
 	}
-	return cli.Print(app, form, map[string]any{"version": 1, "rules": rows}, func(out io.Writer) error {
+	return app.Print(map[string]any{"version": 1, "rules": rows}, func(out io.Writer) error {
 		table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(table, "RULE\tSEVERITY\tSCOPE\tRELEASES\tPROFILE")
 		for _, r := range rows {

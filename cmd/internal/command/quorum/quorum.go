@@ -203,7 +203,7 @@ func (f *changeFlags) run(app *cli.App, change func(context.Context, *remote.Clu
 	for _, step := range done.Next {
 		lines = append(lines, "next: "+step)
 	}
-	return errors.Join(err, cli.Print(app, f.output, struct {
+	return errors.Join(err, app.Print(struct {
 		Version int `json:"version"`
 		*quorum.Change
 	}{1, done}, cli.Lines(lines)))
@@ -212,13 +212,12 @@ func (f *changeFlags) run(app *cli.App, change func(context.Context, *remote.Clu
 // target is what a command is for: the node of a configuration, or in its place the address of a running cluster.
 type target struct {
 	cli.ConfigOptions
-	output string
 }
 
 func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 	t.Register(cmd)
 	app.RegisterRemote(cmd.Flags())
-	cli.RegisterOutput(cmd, &t.output, outputs...)
+	app.RegisterOutput(cmd, outputs...)
 }
 
 func (t *target) node(app *cli.App) (*config.Node, error) {

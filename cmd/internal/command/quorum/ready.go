@@ -81,7 +81,7 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 			lines = append(lines, "  hint: "+check.Hint)
 		}
 	}
-	return cli.Verdict(cli.Print(app, t.output, report, cli.Lines(lines)), report.Ready)
+	return cli.Verdict(app.Print(report, cli.Lines(lines)), report.Ready)
 }
 
 // Check checks whether a node serves its roles now, one for each of its listeners.
@@ -164,17 +164,17 @@ func runStatus(app *cli.App, t *target) error {
 	ctx := context.Background()
 	status, err := quorum.Describe(ctx, c, c.Servers()...)
 	if err != nil {
-		if t.output == openMetrics && cli.ExitCode(err) == int(cli.ExitFindings) {
+		if app.Output == openMetrics && cli.ExitCode(err) == int(cli.ExitFindings) {
 			_ = metrics(app.Out, statusJSON{}) // the error counts more
 		}
 		return err
 	}
 	report := statusJSON{Version: 1, Status: status, MayFail: max(0, status.Spare())}
 	report.Findings, report.NotChecked = quorum.Findings(ctx, c, status, !cli.IsCluster(t.File))
-	if t.output == openMetrics {
+	if app.Output == openMetrics {
 		err = metrics(app.Out, report)
 	} else {
-		err = cli.Print(app, t.output, report, func(out io.Writer) error { return printStatus(out, text.Escaped(report)) })
+		err = app.Print(report, func(out io.Writer) error { return printStatus(out, text.Escaped(report)) })
 	}
 	return cli.Verdict(err, len(report.Findings) == 0)
 }

@@ -27,7 +27,6 @@ import (
 type backupFlags struct {
 	series
 	whole, untilDamage, dryRun, stopped bool
-	output                              string
 }
 
 // NewBackup builds the command backup.
@@ -81,7 +80,7 @@ changed its files in every attempt. Nothing is written unless it is 0.`,
 	f.BoolVar(&flags.dryRun, "dry-run", false, "read everything, say what would be taken, and write nothing")
 	f.BoolVar(&flags.stopped, "stopped", false, "refuse while a node runs on DIR: the backup is all that the node will ever have written")
 	f.StringVar(&flags.report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
-	cli.RegisterOutput(cmd, &flags.output)
+	app.RegisterOutput(cmd)
 	cmd.AddCommand(newBackupVerify(app), newBackupLs(app))
 	app.RegisterRemote(cmd.Flags())
 	return cmd
@@ -130,7 +129,7 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	if !flags.dryRun {
 		out.Removed, err = every.prune(app, now, out.Details)
 	}
-	return errors.Join(cli.Print(app, flags.output, out, cli.Text(out.text())), err)
+	return errors.Join(app.Print(out, cli.Text(out.text())), err)
 }
 
 // openLog opens the one log that a path means, for what is made of one. The caller closes the targets, also after an error.

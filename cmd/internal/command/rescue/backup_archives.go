@@ -23,7 +23,6 @@ import (
 )
 
 func newBackupLs(app *cli.App) *cobra.Command {
-	var output string
 	cmd := &cobra.Command{
 		Use:   "ls FILE...",
 		Short: "Show what backups hold",
@@ -36,10 +35,10 @@ Exit codes: 0 listed; 2 the file is truncated, damaged, changed, or not a backup
   kraftctl backup ls *.tar.zst --output json | jq -r '.backups[] | [.file, .details.endOffset] | @tsv'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runBackupLs(app, args, output)
+			return runBackupLs(app, args)
 		},
 	}
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 
@@ -54,7 +53,7 @@ type listedBackups struct {
 	Backups []listedBackup `json:"backups"`
 }
 
-func runBackupLs(app *cli.App, paths []string, output string) error {
+func runBackupLs(app *cli.App, paths []string) error {
 	out := listedBackups{Version: 1, Backups: []listedBackup{}}
 	var unusable []error
 	for _, path := range paths {
@@ -67,7 +66,7 @@ func runBackupLs(app *cli.App, paths []string, output string) error {
 			unusable = append(unusable, err)
 		}
 	}
-	if err := cli.Print(app, output, out, func(w io.Writer) error { return writeBackups(w, out.Backups) }); err != nil {
+	if err := app.Print(out, func(w io.Writer) error { return writeBackups(w, out.Backups) }); err != nil {
 		return err
 	}
 	return cli.Joined(unusable)
@@ -195,7 +194,7 @@ func detailsOf(app *cli.App, name string) (*backup.Details, error) {
 }
 
 func newBackupVerify(app *cli.App) *cobra.Command {
-	var output, digest string
+	var digest string
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
 		Short: "Check that backups are complete and unchanged",
@@ -213,11 +212,11 @@ there is no room to unpack it in TMPDIR.`,
 			if digest != "" && len(args) > 1 {
 				return cli.UsageError(errors.New("--digest is of one file"), "verify the files one by one")
 			}
-			return runBackupVerify(app, args, digest, output)
+			return runBackupVerify(app, args, digest)
 		},
 	}
 	cli.RegisterDigest(cmd, &digest)
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 
@@ -239,7 +238,7 @@ type verifiedFile struct {
 	err error
 }
 
-func runBackupVerify(app *cli.App, paths []string, digest, output string) error {
+func runBackupVerify(app *cli.App, paths []string, digest string) error {
 	out := verifiedJSON{Version: 1, Valid: true}
 	var unusable []error
 	for _, path := range paths {
@@ -250,7 +249,7 @@ func runBackupVerify(app *cli.App, paths []string, digest, output string) error 
 			unusable = append(unusable, one.err)
 		}
 	}
-	err := cli.Print(app, output, out, verifiedText(out.Backups))
+	err := app.Print(out, verifiedText(out.Backups))
 	if err == nil && len(unusable) > 0 {
 		return cli.Joined(unusable)
 	}

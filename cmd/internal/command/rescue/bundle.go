@@ -26,7 +26,6 @@ import (
 type bundleFlags struct {
 	result
 	bundle.Options
-	output  string
 	configs []string
 	dryRun  bool
 }
@@ -65,7 +64,7 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 	f.StringVar(&flags.report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
 	f.BoolVar(&flags.KeepUnknownConfigs, "keep-unknown-configs", false, "keep the values of configurations that no Kafka release knows, such as those of plugins, unless they look like secrets")
 	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle although secrets are still found; the report lists where")
-	cli.RegisterOutput(cmd, &flags.output)
+	app.RegisterOutput(cmd)
 	_ = cmd.MarkFlagRequired("out") // the flag is there
 	return cmd
 }
@@ -105,7 +104,7 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 			return err
 		}
 	}
-	return cli.Print(app, flags.output, bundleReport(b, flags, digest), cli.Text(bundleText(b, flags, digest)))
+	return app.Print(bundleReport(b, flags, digest), cli.Text(bundleText(b, flags, digest)))
 }
 
 func writeBundle(b *bundle.Bundle, flags *bundleFlags) (digest string, err error) {

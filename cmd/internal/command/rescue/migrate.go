@@ -16,8 +16,8 @@ import (
 )
 
 type migrateOptions struct {
-	kafkaVersion, backup, output string
-	configs                      []string
+	kafkaVersion, backup string
+	configs              []string
 }
 
 // NewMigrate builds the command migrate.
@@ -51,7 +51,7 @@ wrong arguments; 4 reading failed.`,
 	flags.StringVar(&o.kafkaVersion, "kafka-version", "", "the Kafka `release` that the nodes run, by whose rules the configurations are checked (default: that of the Kafka found here, else 3.9)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "a node's server.properties `FILE` (repeatable); also taken as an argument")
 	flags.StringVar(&o.backup, "compare", "", "also show what changed since this `BACKUP`: an archive or a directory")
-	cli.RegisterOutput(cmd, &o.output)
+	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
 }
@@ -81,7 +81,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) (err error) {
 	if err != nil {
 		return err
 	}
-	err = cli.Print(app, o.output, report, func(out io.Writer) error { return migration.WriteText(out, report) })
+	err = app.Print(report, func(out io.Writer) error { return migration.WriteText(out, report) })
 	return cli.Verdict(err, report.Valid())
 }
 

@@ -38,8 +38,8 @@ import (
 const allReleases = "all"
 
 type preflightOptions struct {
-	kafkaVersion, output string
-	configs              []string
+	kafkaVersion string
+	configs      []string
 }
 
 // NewPreflight builds the command preflight.
@@ -86,7 +86,7 @@ Exit codes: 0 all nodes start and nothing is lost, or the release loads every di
 	cmd.Flags().StringVar(&opts.kafkaVersion, "kafka-version", "",
 		fmt.Sprintf("the `release` that is started, %s … %s, or all (default: all for a directory, the Kafka found here for configurations)", release.Oldest(), release.Newest()))
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "the server.properties `file` of a node; also taken as an argument (repeatable)")
-	cli.RegisterOutput(cmd, &opts.output)
+	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
 }
@@ -109,7 +109,7 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) (err err
 	if err != nil {
 		return err
 	}
-	err = cli.Print(app, opts.output, map[string]any{"version": 1, "reports": reports}, func(out io.Writer) error {
+	err = app.Print(map[string]any{"version": 1, "reports": reports}, func(out io.Writer) error {
 		return writePreflight(out, reports, len(releases))
 	})
 	well := true
@@ -227,7 +227,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 		report.NotChecked = append(report.NotChecked, finding.Skipped{What: "the other controllers", Because: silent.Error()})
 	}
 	report.NotChecked = append(report.NotChecked, unknownHosts(facts.Nodes)...)
-	err = cli.Print(app, opts.output, report, func(out io.Writer) error { return writeForecast(app, out, report) })
+	err = app.Print(report, func(out io.Writer) error { return writeForecast(app, out, report) })
 	return cli.Verdict(err, report.Fine())
 }
 

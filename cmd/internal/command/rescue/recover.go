@@ -36,10 +36,10 @@ type recoverOptions struct {
 	// What is to be parsed.
 	dead, endpoints, configs, brokers []string
 
-	apply, output string
-	next          string // the seed with which a recovery goes on
-	wait          time.Duration
-	dryRun        bool
+	apply  string
+	next   string // the seed with which a recovery goes on
+	wait   time.Duration
+	dryRun bool
 }
 
 // NewRecover builds the command recover.
@@ -114,7 +114,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.DurationVar(&o.wait, "wait", 0, "with --continue: how long to wait for what takes time")
 	f.BoolVar(&o.dryRun, "dry-run", false, "with --continue: say what comes next, and do nothing")
 	app.RegisterRemote(f)
-	cli.RegisterOutput(cmd, &o.output)
+	app.RegisterOutput(cmd)
 	cmd.MarkFlagsMutuallyExclusive("continue", "apply")
 	cmd.MarkFlagsMutuallyExclusive("continue", "dead")
 	cmd.MarkFlagsMutuallyExclusive("apply", "dry-run")
@@ -130,7 +130,7 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		if o.apply != "" {
 			return o.carryOut(app, plan)
 		}
-		err := cli.Print(app, o.output, plan, cli.Text(recovery.Text(plan)+"Nothing was written. Follow the steps.\n"))
+		err := app.Print(plan, cli.Text(recovery.Text(plan)+"Nothing was written. Follow the steps.\n"))
 		return cli.Verdict(err, !plan.LosesData())
 	})
 }
@@ -319,7 +319,7 @@ func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
 		}
 		return err
 	}
-	return cli.Print(app, o.output, plan, cli.Text(fmt.Sprintf("Made the seed %s for node %d; reports: %s\nNothing is recovered yet. Go on with the next step of the plan, on the machine of node %d:\n  %s\n",
+	return app.Print(plan, cli.Text(fmt.Sprintf("Made the seed %s for node %d; reports: %s\nNothing is recovered yet. Go on with the next step of the plan, on the machine of node %d:\n  %s\n",
 		o.out, plan.Seed.NodeID, strings.Join(stage.ReportPaths(o.prefix()), ", "), plan.Seed.NodeID, o.continued())))
 }
 

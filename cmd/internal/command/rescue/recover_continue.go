@@ -81,7 +81,7 @@ func (o *recoverOptions) goOn(app *cli.App) error {
 	}
 	turn.Done = append(turn.Done, f.done...)
 	f.command(turn)
-	return cli.Verdict(cli.Print(app, o.output, turn, cli.Text(turn.Text())), turn.GoOn)
+	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.GoOn)
 }
 
 // untilDone takes step after step, until there is something that a person has to do. As long as --wait lasts, it waits for what takes time.

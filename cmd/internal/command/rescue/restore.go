@@ -22,9 +22,9 @@ import (
 
 type restoreFlags struct {
 	restore.Options
-	kafkaVersion, output string
-	endpoints, brokers   []string
-	dryRun               bool
+	kafkaVersion       string
+	endpoints, brokers []string
+	dryRun             bool
 }
 
 const restoreLong = `Create the log directory DIR from a backup. DIR must be missing or empty. - is standard input.
@@ -75,7 +75,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 	cli.RegisterDigest(cmd, &flags.Digest)
 	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup, print the plan and write nothing")
 	f.StringVar(&flags.Report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: DIR)")
-	cli.RegisterOutput(cmd, &flags.output)
+	app.RegisterOutput(cmd)
 	f.StringVar(&flags.kafkaVersion, "kafka-version", "", "write meta.properties as this Kafka `release` does (default: that of the Kafka found here, else the newest)")
 	return cmd
 }
@@ -122,12 +122,12 @@ func restoreCopy(app *cli.App, a *archive.Archive, file, dir string, flags *rest
 		return cli.UsageError(fmt.Errorf("%s has the digest %s, not %s", file, a.Manifest.Digest, flags.Digest), "find out which file is meant")
 	}
 	o := &recoverOptions{
-		result: result{dir, flags.Report}, output: flags.output,
+		result:  result{dir, flags.Report},
 		Options: recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node}, endpoints: flags.endpoints,
 	}
 	return o.withPlan(app, []string{file}, false, func(plan *recovery.Plan) error {
 		if flags.dryRun {
-			return cli.Print(app, flags.output, plan, cli.Text(recovery.Text(plan)))
+			return app.Print(plan, cli.Text(recovery.Text(plan)))
 		}
 		o.apply = plan.Hash
 		return o.carryOut(app, plan)
@@ -143,7 +143,7 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 		if err := stage.Check(fsx.OS{}, work); err != nil {
 			return err
 		}
-		if err := cli.Print(app, flags.output, plan, cli.Text(plan.Text())); err != nil || plan.Newer() == nil {
+		if err := app.Print(plan, cli.Text(plan.Text())); err != nil || plan.Newer() == nil {
 			return err
 		}
 		return &cli.ExitError{Code: cli.ExitFindings}
@@ -156,7 +156,7 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 	if err := stage.Make(ctx, fsx.OS{}, work); err != nil {
 		return err
 	}
-	return cli.Print(app, flags.output, done, cli.Text(done.Text()))
+	return app.Print(done, cli.Text(done.Text()))
 }
 
 // outsideLogDirs refuses to make a directory within a log directory: Kafka takes one that it does not know there for a failed disk.

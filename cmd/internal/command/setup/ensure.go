@@ -159,7 +159,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 			report.Reason = f.Message
 			return o.conflict(app, report, &cli.ExitError{Err: errors.New("the node must not start like this:"), Details: []string{f.File + ": " + f.Message, f.Why}, Hint: f.Fix})
 		}
-		return cli.Print(app, o.output, report, cli.Text("All of the log directories are already formatted.\n"))
+		return app.Print(report, cli.Text("All of the log directories are already formatted.\n"))
 	}
 	if why != "" {
 		fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(why))
@@ -183,7 +183,7 @@ type ensureJSON struct {
 // conflict prints that nothing was written, and returns the problem.
 func (o *formatOptions) conflict(app *cli.App, report ensureJSON, problem *cli.ExitError) error {
 	report.Version, report.Conflict, problem.Code = 1, true, cli.ExitConflict
-	if err := cli.Print(app, o.output, report, cli.Text("")); err != nil {
+	if err := app.Print(report, cli.Text("")); err != nil {
 		return err
 	}
 	return problem
@@ -246,7 +246,7 @@ type ensureOptions struct {
 }
 
 func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
-	o.formatOptions.register(cmd)
+	o.formatOptions.register(app, cmd)
 	app.RegisterRemote(cmd.Flags())
 	f := cmd.Flags()
 	f.Lookup("cluster-id").Usage = "the cluster's `ID`, the same on every node; auto takes the one on disk or that of the running cluster"

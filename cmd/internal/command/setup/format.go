@@ -33,10 +33,9 @@ type formatOptions struct {
 	scramPlaces []string
 	owner       string
 	dryRun      bool
-	output      string
 }
 
-func (o *formatOptions) register(cmd *cobra.Command) {
+func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.config.Register(cmd)
 	o.req.Release = release.Newest()
 	RegisterRequest(cmd, &o.req)
@@ -45,7 +44,7 @@ func (o *formatOptions) register(cmd *cobra.Command) {
 	f.BoolVar(&o.req.Portable, "portable", false, "write files that every release reads the same way")
 	f.StringVar(&o.owner, "owner", "", "as root, make `USER[:GROUP]`, as whom Kafka runs, the owner of the new files")
 	f.BoolVar(&o.dryRun, "dry-run", false, "print the plan and write nothing")
-	cli.RegisterOutput(cmd, &o.output)
+	app.RegisterOutput(cmd)
 }
 
 // RegisterRequest adds the flags with which kafka-storage of the request's release says how to format.
@@ -190,7 +189,7 @@ already formatted, belongs to another cluster or node, or is in use; 4 writing f
 			return o.carryOut(app, req.Node, plan)
 		},
 	}
-	o.register(cmd)
+	o.register(app, cmd)
 	cmd.Flags().BoolVarP(&o.req.IgnoreFormatted, "ignore-formatted", "g", false,
 		"leave directories alone that are formatted, and format the others")
 	return cmd
@@ -205,14 +204,14 @@ func (o *formatOptions) carryOut(app *cli.App, node *config.Node, plan *format.P
 	o.warnOwner(app, node, plan)
 	if o.dryRun {
 		report := planReport(plan, false)
-		return cli.Print(app, o.output, report, func(out io.Writer) error { return writePlan(out, text.Escaped(report)) })
+		return app.Print(report, func(out io.Writer) error { return writePlan(out, text.Escaped(report)) })
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	if err := plan.Apply(ctx, disk); err != nil {
 		return err
 	}
-	return cli.Print(app, o.output, planReport(plan, len(plan.Directories) > 0), cli.Lines(plan.Lines()))
+	return app.Print(planReport(plan, len(plan.Directories) > 0), cli.Lines(plan.Lines()))
 }
 
 // Surroundings returns the machine of a node, for planning.

@@ -42,7 +42,6 @@ type infoDirectoryJSON struct {
 // NewInfo builds the command info.
 func NewInfo(app *cli.App) *cobra.Command {
 	o := &cli.ConfigOptions{}
-	var output string
 	cmd := &cobra.Command{
 		Use:   "info FILE|DIR",
 		Short: "Show which cluster and node a log directory belongs to",
@@ -57,7 +56,7 @@ Exit codes: 0 all directories are formatted; 1 something is missing or wrong; 2 
   kraftctl info server.properties --output json | jq -r '.directories[].state'`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if _, err := os.Stat(o.File); err == nil && !cli.IsConfig(o.File) {
-				return inspect.LogDirs(app, []string{o.File}, output)
+				return inspect.LogDirs(app, []string{o.File})
 			}
 			q, err := which(app, o)
 			if err != nil {
@@ -71,15 +70,15 @@ Exit codes: 0 all directories are formatted; 1 something is missing or wrong; 2 
 			if err != nil {
 				return err
 			}
-			return runInfo(app, node, output)
+			return runInfo(app, node)
 		},
 	}
 	o.Register(cmd)
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 
-func runInfo(app *cli.App, node *config.Node, output string) error {
+func runInfo(app *cli.App, node *config.Node) error {
 	dirs := node.Directories()
 	ensemble := metaprops.Load(node.Disk, dirs)
 	for _, dir := range ensemble {
@@ -100,7 +99,7 @@ func runInfo(app *cli.App, node *config.Node, output string) error {
 	for _, dir := range ensemble {
 		report.Directories = append(report.Directories, infoDirectory(dir))
 	}
-	err = cli.Print(app, output, report, func(out io.Writer) error {
+	err = app.Print(report, func(out io.Writer) error {
 		warn(app, warnings)
 		_, err := fmt.Fprint(out, text.Escaped(info).Text())
 		return err
@@ -145,7 +144,7 @@ func infoDirectory(dir metaprops.Directory) infoDirectoryJSON {
 
 // releaseCommand completes a command that prints what a Kafka release has.
 func releaseCommand(app *cli.App, cmd *cobra.Command, look func(release.Release) (report any, lines []string, err error)) *cobra.Command {
-	var kafkaVersion, output string
+	var kafkaVersion string
 	cmd.Annotations = map[string]string{"rare": "true"} // the first help screen leaves it out
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(*cobra.Command, []string) error {
@@ -157,10 +156,10 @@ func releaseCommand(app *cli.App, cmd *cobra.Command, look func(release.Release)
 		if err != nil {
 			return err
 		}
-		return cli.Print(app, output, report, cli.Lines(lines))
+		return app.Print(report, cli.Lines(lines))
 	}
 	cli.RegisterKafkaVersion(cmd, &kafkaVersion)
-	cli.RegisterOutput(cmd, &output)
+	app.RegisterOutput(cmd)
 	return cmd
 }
 
