@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -26,7 +26,7 @@ func (s *situation) copies() {
 	if !used || len(logs) < 2 {
 		return
 	}
-	answer, err := trust.Ask(logs)
+	answer, err := copies.AssessLogs(logs)
 	if err != nil {
 		s.skip("whether the controllers have all of the metadata", err.Error())
 	} else if f := Unsafe(answer); f != nil {
@@ -64,10 +64,10 @@ func (s *situation) forgotten() {
 }
 
 // Unsafe returns why controllers are not safe to start, by copies of the metadata log; nil when they are.
-func Unsafe(a *trust.Answer) *finding.Finding {
-	held := slices.ContainsFunc(a.Ranked, func(c *trust.Copy) bool {
-		return slices.Contains(a.Hold, c.NodeID) && slices.ContainsFunc(c.Flaws, func(f trust.FlawOf) bool {
-			return f.Flaw != trust.Torn && f.Flaw != trust.Unconfirmed // a node does not vote with what it had not flushed
+func Unsafe(a *copies.Assessment) *finding.Finding {
+	held := slices.ContainsFunc(a.Ranked, func(c *copies.Copy) bool {
+		return slices.Contains(a.Hold, c.NodeID) && slices.ContainsFunc(c.Flaws, func(f copies.FlawOf) bool {
+			return f.Flaw != copies.Truncated && f.Flaw != copies.Unconfirmed // a node does not vote with what it had not flushed
 		})
 	})
 	if a.Conflict == nil && (!held || a.Even()) {

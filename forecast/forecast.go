@@ -107,7 +107,7 @@ func newSituation(facts Facts) *situation {
 	s := &situation{Facts: facts}
 	for _, one := range facts.Nodes {
 		s.nodes = append(s.nodes, &node{
-			Node: one.Verdict.Node, Start: one, situation: s, fate: Starts, tip: metalog.Tip{Epoch: -1}, opened: map[string]func() (*remote.Stores, error){},
+			Node: one.Verdict.Node, Start: one, situation: s, fate: Starts, tip: metalog.OffsetAndEpoch{Epoch: -1}, opened: map[string]func() (*remote.Stores, error){},
 		})
 	}
 	return s

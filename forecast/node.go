@@ -32,7 +32,7 @@ type node struct {
 	clusterID string
 	// log is the metadata log; nil when the node has none. tip is where it goes on after the start, and state what the node knows then.
 	log    *metalog.Log
-	tip    metalog.Tip
+	tip    metalog.OffsetAndEpoch
 	state  *image.Image
 	quorum *metalog.Quorum
 

@@ -33,7 +33,7 @@ func (n *node) metadataLog() (err error) {
 	if n.log, err = metalog.OpenLog(fsys, inner, path.Join(filepath.ToSlash(n.MetadataLogDir), inner)); err != nil {
 		return err
 	}
-	if n.tip, err = n.log.Tip(); err != nil {
+	if n.tip, err = n.log.End(); err != nil {
 		return err
 	}
 	whole := true
@@ -148,7 +148,7 @@ func (n *node) without(r replica) bool {
 	if err != nil {
 		return false
 	}
-	tip, err := log.Tip()
+	tip, err := log.End()
 	return err == nil && tip.Epoch < 0 && len(log.Segments) <= 1
 }
 
@@ -228,8 +228,8 @@ func (s *situation) lacks(n *node, partition string, replicas []int32) bool {
 	}
 	log, err := metalog.OpenLog(fsx.Dir(n.Disk, own.dir), partition, path.Join(own.dir, partition))
 	if err == nil {
-		var tip metalog.Tip
-		if tip, err = log.Tip(); err == nil {
+		var tip metalog.OffsetAndEpoch
+		if tip, err = log.End(); err == nil {
 			return tip.Offset < committed
 		}
 	}

@@ -239,7 +239,7 @@ func recall(fsys fsx.FS, dir string, partitions bool) (*memory, error) {
 			return err
 		}
 		m.Image = state
-		end, err := log.Tip()
+		end, err := log.End()
 		m.begun = end.Offset > 0
 		return err
 	}

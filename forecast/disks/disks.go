@@ -162,7 +162,9 @@ type Reach struct {
 	EndOffset   int64 `json:"endOffset"`
 }
 
-func (r Reach) tip() metalog.Tip { return metalog.Tip{Offset: r.EndOffset, Epoch: r.LeaderEpoch} }
+func (r Reach) tip() metalog.OffsetAndEpoch {
+	return metalog.OffsetAndEpoch{Offset: r.EndOffset, Epoch: r.LeaderEpoch}
+}
 
 func (r Reach) String() string {
 	if r.EndOffset == 0 {
@@ -183,7 +185,7 @@ func Reaches(dirs []Dir, partition string, replicas []int32) []Reach {
 		if err != nil {
 			continue // this broker has no replica in this directory
 		}
-		if tip, err := log.Tip(); err == nil {
+		if tip, err := log.End(); err == nil {
 			out = append(out, Reach{Broker: props.NodeID, LeaderEpoch: tip.Epoch, EndOffset: tip.Offset})
 		}
 	}

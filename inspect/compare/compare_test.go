@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -21,11 +21,11 @@ const corpusDir = "../../testdata/corpus"
 
 func report(t *testing.T, logs []*metalog.Log, opts compare.Options) *compare.Report {
 	t.Helper()
-	copies, err := trust.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := compare.Copies(copies, opts)
+	r, err := compare.Copies(all, opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,8 +47,8 @@ func mustSay(t *testing.T, r *compare.Report, parts ...string) {
 	}
 }
 
-func chances(r *compare.Report) map[int32]trust.Chance {
-	m := map[int32]trust.Chance{}
+func chances(r *compare.Report) map[int32]copies.Chance {
+	m := map[int32]copies.Chance{}
 	for _, c := range r.Election {
 		m[c.Voter] = c.Chance
 	}
@@ -76,7 +76,7 @@ func TestQuorum(t *testing.T) {
 	if r.CommonUntil != 486 || r.Difference != nil || r.Committed.Certain != 493 || r.Committed.Possible != 493 {
 		t.Errorf("common %d, difference %v, committed %+v", r.CommonUntil, r.Difference, r.Committed)
 	}
-	leaders := []trust.Epoch{{Epoch: 1, Leader: 3, Start: 0}, {Epoch: 3, Leader: 1, Start: 62}, {Epoch: 4, Leader: 2, Start: 127}, {Epoch: 5, Leader: 1, Start: 493}}
+	leaders := []copies.Epoch{{Epoch: 1, Leader: 3, Start: 0}, {Epoch: 3, Leader: 1, Start: 62}, {Epoch: 4, Leader: 2, Start: 127}, {Epoch: 5, Leader: 1, Start: 493}}
 	if !slices.Equal(r.Copies[0].Epochs, leaders) {
 		t.Errorf("epochs %v", r.Copies[0].Epochs)
 	}
@@ -168,9 +168,9 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 	}
 	node := lab.NewNode(1).Control(1, voters(1, 2)).Append(1, topic("a"))
 	node.Snapshot(10, 2, voters(1, 2, 3))
-	copies, err := trust.Read([]*metalog.Log{node.Log(t)})
-	if err != nil || copies[0].End != 10 || !slices.Equal(copies[0].Voters, []int32{1, 2, 3}) {
-		t.Errorf("%+v, %v", copies[0], err)
+	all, err := copies.Read([]*metalog.Log{node.Log(t)})
+	if err != nil || all[0].End != 10 || !slices.Equal(all[0].Voters, []int32{1, 2, 3}) {
+		t.Errorf("%+v, %v", all[0], err)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestParted(t *testing.T) {
 	if r.Committed.Certain != 3 || r.Committed.Possible != 3 || r.Agree() {
 		t.Errorf("committed %+v", r.Committed)
 	}
-	if got := chances(r); got[1] != trust.Cannot || got[2] != trust.Can || got[3] != trust.Can {
+	if got := chances(r); got[1] != copies.Cannot || got[2] != copies.Can || got[3] != copies.Can {
 		t.Errorf("chances %v", got)
 	}
 	mustSay(t, r, "node 1 diverges from node 2 at offset 2", "USER_SCRAM_CREDENTIAL_RECORD", `"salt":"(redacted)"`, "LEADER_CHANGE")
@@ -260,14 +260,14 @@ func TestRefusals(t *testing.T) {
 	one, other := lab.NewNode(1).Elect(1, 1, 1), lab.NewNode(2).Elect(1, 1, 1)
 	other.Extra["meta.properties"] = []byte("version=1\ncluster.id=elsewhere\nnode.id=2\n")
 	foreign := other.Log(t)
-	copies, err := trust.Read([]*metalog.Log{one.Log(t), foreign})
+	all, err := copies.Read([]*metalog.Log{one.Log(t), foreign})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := compare.Copies(copies, compare.Options{}); !errors.Is(err, trust.ErrForeign) {
+	if _, err := compare.Copies(all, compare.Options{}); !errors.Is(err, copies.ErrForeign) {
 		t.Errorf("copies of two clusters: %v", err)
 	}
-	if _, err := compare.Copies(copies[:1], compare.Options{Dead: []int32{7}}); !errors.Is(err, compare.ErrNoVoter) {
+	if _, err := compare.Copies(all[:1], compare.Options{Dead: []int32{7}}); !errors.Is(err, compare.ErrNoVoter) {
 		t.Errorf("a dead stranger: %v", err)
 	}
 }

@@ -1,5 +1,5 @@
 // Package compare compares the copies that several nodes have of one metadata log: where they agree, where they diverge, who could win
-// an election, and whether everything that was committed is in the copies at hand. What is committed is the answer of package trust.
+// an election, and whether everything that was committed is in the copies at hand. What is committed is the answer of package copies.
 //
 // A committed offset is in the log of everybody who can win an election, because a voter refuses candidates whose log ends in
 // an earlier epoch, or in the same one at a smaller offset than its own.
@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -37,11 +37,11 @@ type Report struct {
 	Copies      []CopyReport `json:"copies"`
 	CommonUntil int64        `json:"commonEndOffset"` // the offset up to which all copies agree, exclusive
 	// Difference is the first batch that is not the same in a copy and the reference; nil when there is none.
-	Difference *Difference       `json:"difference,omitempty"`
-	Election   []trust.Candidate `json:"election"`
-	Committed  trust.Committed   `json:"committed"`
+	Difference *Difference        `json:"difference,omitempty"`
+	Election   []copies.Candidate `json:"election"`
+	Committed  copies.Committed   `json:"committed"`
 	// Conflict is proof that none of the copies can be trusted blindly; null when there is none.
-	Conflict *trust.Conflict   `json:"contradiction,omitempty"`
+	Conflict *copies.Conflict  `json:"contradiction,omitempty"`
 	States   []StateDifference `json:"states"` // the differences between what the copies say of the cluster
 	Verdict  Verdict           `json:"assessment"`
 
@@ -74,7 +74,7 @@ type CopyReport struct {
 	LastEpoch   int32           `json:"lastEpoch"`
 	LastTime    image.Timestamp `json:"lastTime,omitzero"`
 	Snapshot    string          `json:"snapshot,omitempty"` // the name of the newest snapshot
-	Epochs      []trust.Epoch   `json:"epochs"`
+	Epochs      []copies.Epoch  `json:"epochs"`
 	Quorum      *QuorumState    `json:"quorumState,omitempty"`
 	Relation    Relation        `json:"relation"`
 	AgreesUntil int64           `json:"commonEndOffset"` // the offset up to which the copy agrees with the reference, exclusive
@@ -111,9 +111,9 @@ func (r *Report) Agree() bool {
 // ErrNoVoter means that a node said to be dead is none of the voters.
 var ErrNoVoter error = fault.New(fault.Usage, "--dead takes IDs of voters", "not a voter")
 
-// Copies compares copies. The error is [trust.ErrForeign], [ErrNoVoter], or one of reading.
-func Copies(copies []*trust.Copy, opts Options) (*Report, error) {
-	a, err := trust.Weigh(copies, opts.Dead)
+// Copies compares copies. The error is [copies.ErrForeign], [ErrNoVoter], or one of reading.
+func Copies(all []*copies.Copy, opts Options) (*Report, error) {
+	a, err := copies.Assess(all, opts.Dead)
 	if err != nil {
 		return nil, err
 	}
@@ -127,38 +127,38 @@ func Copies(copies []*trust.Copy, opts Options) (*Report, error) {
 		Version: 1, ClusterID: a.ClusterID, Voters: a.Voters, Dead: a.Dead, Majority: a.Majority, Reference: ref.Name, Election: a.Election(),
 		Committed: a.Committed, Conflict: a.Conflict, States: []StateDifference{}, CommonUntil: ref.End,
 	}
-	for _, c := range copies {
+	for _, c := range all {
 		r.add(c, a)
 	}
-	if r.Difference, err = r.difference(copies, ref, opts.ShowSecrets); err != nil {
+	if r.Difference, err = r.difference(all, ref, opts.ShowSecrets); err != nil {
 		return nil, err
 	}
 	if !opts.NoStates {
-		if err := r.compareStates(copies, ref, opts.ShowSecrets); err != nil {
+		if err := r.compareStates(all, ref, opts.ShowSecrets); err != nil {
 			return nil, err
 		}
 	}
-	r.Verdict, r.broken = r.verdict(copies, a), len(a.SayBroken()) > 0
+	r.Verdict, r.broken = r.verdict(all, a), len(a.SayBroken()) > 0
 	return r, nil
 }
 
 // add compares a copy with the best one.
-func (r *Report) add(c *trust.Copy, a *trust.Answer) {
-	g := trust.Agree(a.Best(), c)
+func (r *Report) add(c *copies.Copy, a *copies.Assessment) {
+	g := copies.Agree(a.Best(), c)
 	if c.End > 0 {
 		r.CommonUntil = min(r.CommonUntil, g.Until)
 	}
 	one := CopyReport{
 		Name: c.Name, DirectoryID: c.DirectoryID, Voter: slices.Contains(a.Voters, c.NodeID),
-		StartOffset: c.Start, EndOffset: c.End, LastEpoch: c.LastEpoch, LastTime: image.Timestamp(c.LastTime), Epochs: append([]trust.Epoch{}, c.Epochs...),
+		StartOffset: c.Start, EndOffset: c.End, LastEpoch: c.LastEpoch, LastTime: image.Timestamp(c.LastTime), Epochs: append([]copies.Epoch{}, c.Epochs...),
 		Relation: relation(c, a.Best(), &g), AgreesUntil: g.Until, Lacks: g.Lacks, Extra: g.Extra,
-		Findings: findings(c), Notes: append([]string{}, c.Troubles...), Damages: c.Damages,
+		Findings: findings(c), Notes: append([]string{}, c.Notes...), Damages: c.Damages,
 	}
 	if c.NodeID >= 0 {
 		one.NodeID = &c.NodeID
 	}
-	if c.Extent != nil && len(c.Extent.Snapshots) > 0 {
-		one.Snapshot = c.Extent.Snapshots[0].Base
+	if c.Prefix != nil && len(c.Prefix.Snapshots) > 0 {
+		one.Snapshot = c.Prefix.Snapshots[0].Base
 	}
 	if q := c.Quorum; q != nil {
 		one.Quorum = &QuorumState{LeaderID: q.LeaderID, LeaderEpoch: q.LeaderEpoch, VotedID: q.VotedID}
@@ -169,13 +169,13 @@ func (r *Report) add(c *trust.Copy, a *trust.Answer) {
 	r.Copies = append(r.Copies, one)
 }
 
-func relation(c, ref *trust.Copy, g *trust.Agreement) Relation {
+func relation(c, ref *copies.Copy, g *copies.Agreement) Relation {
 	switch {
 	case c.End == 0 && c.Damage == nil:
 		return Empty
 	case c == ref:
 		return Reference
-	case c.Extent == nil && c.Damage != nil:
+	case c.Prefix == nil && c.Damage != nil:
 		return Damaged
 	case g.Diverged:
 		return Diverged
@@ -204,7 +204,7 @@ type Verdict struct {
 	Words []string `json:"explanation"`
 }
 
-func (r *Report) verdict(copies []*trust.Copy, a *trust.Answer) Verdict {
+func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 	best := a.Best()
 	v := Verdict{
 		Complete: a.Complete, WithoutDead: a.CompleteWithoutDead, Electable: len(a.Voters) > 0 && len(a.Surviving) >= a.Majority,
@@ -219,7 +219,7 @@ func (r *Report) verdict(copies []*trust.Copy, a *trust.Answer) Verdict {
 	if v.Complete && !v.WithoutDead && len(a.Dead) > 0 {
 		v.say("Without the copies of the dead (%s) that would not be certain.", text.IDs(a.Dead))
 	}
-	for _, c := range copies {
+	for _, c := range all {
 		if c.NodeID < 0 && c.End > 0 {
 			v.say("Nothing says whose copy %s is, because no meta.properties is beside it; it does not count as a voter's. Say whose it is with ID=%s.", c.Name, c.Name)
 		}
@@ -235,7 +235,7 @@ func (r *Report) verdict(copies []*trust.Copy, a *trust.Answer) Verdict {
 		} else if c.Possible >= 0 && c.Possible < best.End {
 			v.say("What %s has from offset %d on was not committed, if the copies are from the same moment: too few voters have it.", best.Title(), max(c.Possible, c.Certain))
 		}
-		for i, c := range copies {
+		for i, c := range all {
 			if at := r.Copies[i].AgreesUntil; r.Copies[i].Relation == Diverged {
 				v.say("%s diverges from %s at offset %d: it has a batch of epoch %d there, %s one of epoch %d. When both run and %s does not lead, it removes what it has from there on and takes what the leader has.",
 					c.Title(), best.Title(), at, c.EpochAt(at), best.Title(), best.EpochAt(at), c.Title())
@@ -251,20 +251,20 @@ func (v *Verdict) say(format string, args ...any) {
 }
 
 // rules are the reasons why a copy may lack something that its node once had.
-var rules = map[trust.Flaw]*finding.Rule{
-	trust.Empty: rule("copy-empty", "The copy has no records, as after formatting a new disk.",
+var rules = map[copies.Flaw]*finding.Rule{
+	copies.Empty: rule("copy-empty", "The copy has no records, as after formatting a new disk.",
 		"An empty voter votes for anybody, so a leader can win that lacks committed records.", "Start it only beside a majority of whole copies."),
-	trust.Damaged: rule("copy-damaged", "The log is damaged behind its valid part, or has no valid part.",
+	copies.Damaged: rule("copy-damaged", "The log is damaged behind its valid part, or has no valid part.",
 		"Kafka truncates the log there when it starts, and does not read what follows.", "Look for a whole copy of the same node, or let the node fetch the log from a leader."),
-	trust.Torn: rule("copy-truncated", "The log ends within a batch.",
+	copies.Truncated: rule("copy-truncated", "The log ends within a batch.",
 		"The batch may have been committed.", "Compare with the copies of other voters."),
-	trust.Backup: rule("copy-backup", "The copy is a backup or an earlier state.",
+	copies.Backup: rule("copy-backup", "The copy is a backup or an earlier state.",
 		"The node may have written more since.", "If the disk of the node can be read, use that as well."),
-	trust.Replaced: rule("copy-replaced", "The log names another directory of the node as the voter.",
+	copies.Replaced: rule("copy-replaced", "The log names another directory of the node as the voter.",
 		"This disk came in its place, and may lack what the other had.", "Look for the old disk."),
-	trust.Unconfirmed: rule("copy-epoch-unconfirmed", "The log ends in an epoch that the quorum-state of its node does not know.",
+	copies.Unconfirmed: rule("copy-epoch-unconfirmed", "The log ends in an epoch that the quorum-state of its node does not know.",
 		"A node writes quorum-state first. So that file is older than the log, or the epoch is damaged: no checksum covers it.", "Do not trust the epoch. Compare with the copies of other voters."),
-	trust.Older: rule("copy-outdated", "Another copy proves that the node knew a later epoch than this copy has.",
+	copies.Older: rule("copy-outdated", "Another copy proves that the node knew a later epoch than this copy has.",
 		"A voter that forgot its vote can vote twice in an epoch, and then two histories can be committed.", "Use a newer copy of the node. Do not start it from this one beside the others."),
 }
 
@@ -273,7 +273,7 @@ func rule(slug, what, why, fix string) *finding.Rule {
 }
 
 // findings returns the reasons why a copy is not whole.
-func findings(c *trust.Copy) []finding.Finding {
+func findings(c *copies.Copy) []finding.Finding {
 	list := []finding.Finding{}
 	for _, f := range c.Flaws {
 		list = append(list, rules[f.Flaw].At(finding.Place{File: c.Name}, "%s", f.Text))

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/inspect/trust"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -57,7 +57,7 @@ type RecordView struct {
 const maxRecords = 100
 
 // difference finds the earliest difference and looks at both sides of it.
-func (r *Report) difference(copies []*trust.Copy, ref *trust.Copy, secrets bool) (*Difference, error) {
+func (r *Report) difference(all []*copies.Copy, ref *copies.Copy, secrets bool) (*Difference, error) {
 	first := -1
 	for i, c := range r.Copies {
 		if (c.Relation == Diverged || c.Relation == Damaged) && (first < 0 || c.AgreesUntil < r.Copies[first].AgreesUntil) {
@@ -68,7 +68,7 @@ func (r *Report) difference(copies []*trust.Copy, ref *trust.Copy, secrets bool)
 		return nil, nil
 	}
 	d := &Difference{Kind: r.Copies[first].Relation, Offset: r.Copies[first].AgreesUntil}
-	for i, c := range []*trust.Copy{ref, copies[first]} {
+	for i, c := range []*copies.Copy{ref, all[first]} {
 		batch, err := view(c, d.Offset, secrets)
 		if err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func (r *Report) difference(copies []*trust.Copy, ref *trust.Copy, secrets bool)
 }
 
 // view looks at the batch with an offset; nil when there is none.
-func view(c *trust.Copy, offset int64, secrets bool) (*BatchView, error) {
+func view(c *copies.Copy, offset int64, secrets bool) (*BatchView, error) {
 	for b, err := range c.Log.Batches(offset) {
 		var damage *metalog.Damage
 		if err != nil && !errors.As(err, &damage) {
@@ -140,16 +140,16 @@ const maxChanges = 1000
 // compareStates compares the state of each copy with that of the reference: at its end, when the copy does not have the same log, and
 // at the end of what all agree on, when one of them begins with another snapshot, which may not fit the log. It does where the states are the same
 // once the last of these snapshots is read, as the log behind that is the same.
-func (r *Report) compareStates(copies []*trust.Copy, ref *trust.Copy, secrets bool) error {
+func (r *Report) compareStates(all []*copies.Copy, ref *copies.Copy, secrets bool) error {
 	newest := int64(0)
-	for _, c := range copies {
+	for _, c := range all {
 		n, _ := c.Log.SnapshotBefore(r.CommonUntil)
 		newest = max(newest, n.Offset)
 	}
-	found, fits := make([][]StateDifference, len(copies)), make([]bool, len(copies))
+	found, fits := make([][]StateDifference, len(all)), make([]bool, len(all))
 	for pass, at := range []int64{newest, r.CommonUntil, image.End} {
 		reference := sync.OnceValues(func() (*image.Image, error) { return stateOf(ref, at) }) // only one at a time, as each may be large
-		for i, c := range copies {
+		for i, c := range all {
 			var err error
 			var d *StateDifference
 			switch {
@@ -173,7 +173,7 @@ func (r *Report) compareStates(copies []*trust.Copy, ref *trust.Copy, secrets bo
 
 // sameState reports whether a copy and the reference, whose state is given, are certain to have the same state before an offset. Where only one of
 // them has a snapshot there, that is compared with the state of the other.
-func sameState(c, ref *trust.Copy, state func() (*image.Image, error), at int64) (bool, error) {
+func sameState(c, ref *copies.Copy, state func() (*image.Image, error), at int64) (bool, error) {
 	if sameSnapshot(c.Log, ref.Log, at) {
 		return true, nil
 	}
@@ -235,7 +235,7 @@ func content(log *metalog.Log, n metalog.Name) (sum uint64) {
 
 // compareState compares the state of a copy before an offset with that of the reference. It is nil when one of them is not known, as its log begins
 // later.
-func compareState(c *trust.Copy, reference func() (*image.Image, error), at int64, secrets bool) (*StateDifference, error) {
+func compareState(c *copies.Copy, reference func() (*image.Image, error), at int64, secrets bool) (*StateDifference, error) {
 	own, err := stateOf(c, at)
 	if err != nil || own == nil {
 		return nil, err
@@ -252,7 +252,7 @@ func compareState(c *trust.Copy, reference func() (*image.Image, error), at int6
 }
 
 // stateOf returns the state before an offset; nil when it is not known.
-func stateOf(c *trust.Copy, at int64) (*image.Image, error) {
+func stateOf(c *copies.Copy, at int64) (*image.Image, error) {
 	img, err := image.Load(c.Log, at, image.DefaultOptions(), nil)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return nil, nil

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -55,7 +55,7 @@ func (r *Report) writeCopies(out io.Writer) {
 		if c.Relation == Diverged || c.Relation == Damaged {
 			relation += fmt.Sprintf(" at %d (lacks %s, has %d of its own)", c.AgreesUntil, text.Count(c.Lacks, "batch"), c.Extra)
 		}
-		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\n", node, role, trust.Span(c.StartOffset, c.EndOffset), c.LastEpoch,
+		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\n", node, role, copies.Span(c.StartOffset, c.EndOffset), c.LastEpoch,
 			cmp.Or(image.Time(int64(c.LastTime)), "-"), leader, voted, relation, c.Name)
 	}
 	for _, c := range r.Copies {
@@ -91,7 +91,7 @@ func (r *Report) writeLeaders(out io.Writer) {
 			if e.Leader >= 0 {
 				leader = fmt.Sprint(e.Leader)
 			}
-			fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", e.Epoch, leader, trust.Span(e.Start, end))
+			fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", e.Epoch, leader, copies.Span(e.Start, end))
 		}
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -63,20 +63,20 @@ func (t *Timeline) compare(logs []*metalog.Log) error {
 		t.parts = []part{{log: logs[0], to: math.MaxInt64}}
 		return nil
 	}
-	copies, err := trust.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		return err
 	}
-	a, err := trust.Weigh(copies, nil)
+	a, err := copies.Assess(all, nil)
 	if err != nil {
 		return err
 	}
 	t.ClusterID = a.ClusterID
 	for i, c := range a.Histories() {
-		p := part{log: c.Log, to: math.MaxInt64, history: i, holders: holders(c, copies)}
+		p := part{log: c.Log, to: math.MaxInt64, history: i, holders: holders(c, all)}
 		h := History{Copies: []string{}, Trusted: a.Conflict == nil}
 		if i > 0 {
-			p.from = trust.Agree(a.Best(), c).Until
+			p.from = copies.Agree(a.Best(), c).Until
 			h.Offset = p.from
 		}
 		for _, one := range p.holders {
@@ -87,13 +87,13 @@ func (t *Timeline) compare(logs []*metalog.Log) error {
 		t.Histories = append(t.Histories, h)
 		t.parts = append(t.parts, p)
 	}
-	t.spoiled(copies)
+	t.spoiled(all)
 	return t.reachBack(a)
 }
 
 // spoiled shows the damage of copies that no history is read from. What they have after it counts as missing.
-func (t *Timeline) spoiled(copies []*trust.Copy) {
-	for _, c := range copies {
+func (t *Timeline) spoiled(all []*copies.Copy) {
+	for _, c := range all {
 		d := c.Damage
 		if d == nil || slices.ContainsFunc(t.parts, func(p part) bool { return p.log == c.Log }) {
 			continue
@@ -106,7 +106,7 @@ func (t *Timeline) spoiled(copies []*trust.Copy) {
 		if d.FirstOffset >= 0 {
 			e.Offset, e.LastOffset = d.FirstOffset, max(d.FirstOffset, d.LastOffset)
 		}
-		if b := c.Beyond; b != nil {
+		if b := c.Tail; b != nil {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s is damaged at offset %d: what it has after that, up to offset %d, counts as missing "+
 				"('kraftctl inspect timeline %s' shows it)", c.Name, b.From, b.Until-1, text.ShellQuote(c.Name)))
 		}
@@ -123,10 +123,10 @@ func (t *Timeline) spoiled(copies []*trust.Copy) {
 }
 
 // holders returns the copies that have a part of the history that a copy stands for.
-func holders(of *trust.Copy, copies []*trust.Copy) []holder {
+func holders(of *copies.Copy, all []*copies.Copy) []holder {
 	var list []holder
-	for _, c := range copies {
-		until := trust.Agree(of, c).Until
+	for _, c := range all {
+		until := copies.Agree(of, c).Until
 		h := holder{name: c.Name, until: until, ends: until >= c.End}
 		if c == of { // what is read after its damage, it has
 			h.until = math.MaxInt64
@@ -137,7 +137,7 @@ func holders(of *trust.Copy, copies []*trust.Copy) []holder {
 }
 
 // reachBack reads the time before the log of the best copy begins from one that reaches back further.
-func (t *Timeline) reachBack(a *trust.Answer) error {
+func (t *Timeline) reachBack(a *copies.Assessment) error {
 	first, err := t.parts[0].log.Start(metalog.Since(0))
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (t *Timeline) reachBack(a *trust.Answer) error {
 		if err != nil {
 			return err
 		}
-		if first.Offset < earliest && len(c.Log.Segments) > 0 && trust.Agree(a.Best(), c).Until >= base {
+		if first.Offset < earliest && len(c.Log.Segments) > 0 && copies.Agree(a.Best(), c).Until >= base {
 			earliest, before.log = first.Offset, c.Log
 		}
 	}

@@ -70,7 +70,7 @@ func Forecast(log *metalog.Log, files []*File) (*StartUp, error) {
 
 // recover finds where the log ends after LogLoader has recovered it and KafkaRaftLog has compared it with the newest snapshot.
 func (s *StartUp) recover(files []*File, snapshots []metalog.Name) {
-	var end metalog.Tip
+	var end metalog.OffsetAndEpoch
 	for _, f := range files {
 		for i := range f.Problems {
 			p := &f.Problems[i]

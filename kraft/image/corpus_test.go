@@ -112,7 +112,7 @@ func TestStatesGoOn(t *testing.T) {
 	files := corpus.Load(t, archives)
 	for _, node := range nodes(files) {
 		log := openLog(t, files, node)
-		tip, err := log.Tip()
+		tip, err := log.End()
 		if err != nil {
 			t.Fatal(err)
 		}

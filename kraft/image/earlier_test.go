@@ -41,7 +41,7 @@ func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end,
 	}
 	defer view.Close()
 	then := openLog(t, view, node)
-	tip, err := then.Tip()
+	tip, err := then.End()
 	if err != nil || tip.Offset != whole {
 		t.Errorf("%s before %d: it ends at %d, not %d (%v)", node, end, tip.Offset, whole, err)
 	}

@@ -194,8 +194,8 @@ func (f *File) Unfinished() (*Damage, error) {
 	}, nil
 }
 
-// Tip is where a log ends.
-type Tip struct {
+// An OffsetAndEpoch is where a log ends.
+type OffsetAndEpoch struct {
 	// Offset is the one after the last record, 0 when there is none. Epoch and Time (ms since 1970) are those of the last batch, -1 when there
 	// is none.
 	Offset int64
@@ -203,32 +203,34 @@ type Tip struct {
 	Time   int64
 }
 
-// Compare is positive when a log that ends here goes further than one that ends at the other tip, as voters decide it
+// Compare is positive when a log that ends here goes further than one that ends at other, as voters decide it
 // (org.apache.kafka.raft.OffsetAndEpoch): a later epoch counts more than a longer log, whose end may never have been committed.
-func (t Tip) Compare(other Tip) int {
+func (t OffsetAndEpoch) Compare(other OffsetAndEpoch) int {
 	return cmp.Or(cmp.Compare(t.Epoch, other.Epoch), cmp.Compare(t.Offset, other.Offset))
 }
 
 // Resumed returns where a node goes on whose log ends here: at the end of the newest of its snapshots, when that goes further
 // (KafkaRaftLog.truncateToLatestSnapshot).
-func (t Tip) Resumed(snapshots []Name) Tip {
+func (t OffsetAndEpoch) Resumed(snapshots []Name) OffsetAndEpoch {
 	if n := len(snapshots); n > 0 {
-		if end := (Tip{Offset: snapshots[n-1].Offset, Epoch: snapshots[n-1].Epoch, Time: t.Time}); end.Compare(t) > 0 {
+		if end := (OffsetAndEpoch{Offset: snapshots[n-1].Offset, Epoch: snapshots[n-1].Epoch, Time: t.Time}); end.Compare(t) > 0 {
 			return end
 		}
 	}
 	return t
 }
 
-// Tip finds the end of a log without reading all of it. A log that is behind its newest snapshot goes on from there. The error is one of
+// End finds the end of a log without reading all of it. A log that is behind its newest snapshot goes on from there. The error is one of
 // reading.
-func (l *Log) Tip() (Tip, error) {
-	if far, ok := l.fsys.(interface{ Tip() (Tip, bool, error) }); ok { // a running cluster says it, and need not send the files
-		if t, ok, err := far.Tip(); ok || err != nil {
+func (l *Log) End() (OffsetAndEpoch, error) {
+	if far, ok := l.fsys.(interface {
+		End() (OffsetAndEpoch, bool, error)
+	}); ok { // a running cluster says it, and need not send the files
+		if t, ok, err := far.End(); ok || err != nil {
 			return t, err
 		}
 	}
-	t := Tip{Epoch: -1, Time: -1}
+	t := OffsetAndEpoch{Epoch: -1, Time: -1}
 	for _, n := range slices.Backward(l.Segments) {
 		f, err := l.Open(n)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -237,7 +239,7 @@ func (l *Log) Tip() (Tip, error) {
 		if err != nil {
 			return t, err
 		}
-		last, ok, err := f.Tip()
+		last, ok, err := f.End()
 		if err = errors.Join(err, f.Close()); err != nil {
 			return t, err
 		}
@@ -249,8 +251,8 @@ func (l *Log) Tip() (Tip, error) {
 	return t.Resumed(l.Snapshots), nil
 }
 
-// Tip returns where a segment ends; false when it has no batch.
-func (f *File) Tip() (t Tip, ok bool, err error) {
+// End returns where a segment ends; false when it has no batch.
+func (f *File) End() (t OffsetAndEpoch, ok bool, err error) {
 	pos, err := f.SeekOffset(End)
 	if err != nil {
 		return t, false, err
@@ -260,7 +262,7 @@ func (f *File) Tip() (t Tip, ok bool, err error) {
 			return t, false, err
 		}
 		if b.Data != nil {
-			t, ok = Tip{Offset: b.NextOffset(), Epoch: b.LeaderEpoch, Time: b.MaxTimestamp}, true
+			t, ok = OffsetAndEpoch{Offset: b.NextOffset(), Epoch: b.LeaderEpoch, Time: b.MaxTimestamp}, true
 		}
 	}
 	return t, ok, nil

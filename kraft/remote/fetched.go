@@ -286,15 +286,15 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 	}
 }
 
-// Tip returns where the committed log ends; false when all of it is in a snapshot.
-func (v *View) Tip() (metalog.Tip, bool, error) {
+// End returns where the committed log ends; false when all of it is in a snapshot.
+func (v *View) End() (metalog.OffsetAndEpoch, bool, error) {
 	for f, err := range v.Pieces(Part{Range: metalog.Whole(), Backward: true}) {
 		if err != nil {
-			return metalog.Tip{}, false, err
+			return metalog.OffsetAndEpoch{}, false, err
 		}
-		return f.Tip()
+		return f.End()
 	}
-	return metalog.Tip{}, false, nil
+	return metalog.OffsetAndEpoch{}, false, nil
 }
 
 func (v *View) piece(data []byte, uncommitted bool) (*metalog.File, error) {

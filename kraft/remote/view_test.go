@@ -169,7 +169,7 @@ func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	at(end)
-	if tip, err := log.Tip(); err != nil || tip.Offset != end {
+	if tip, err := log.End(); err != nil || tip.Offset != end {
 		t.Errorf("%+v, %v", tip, err)
 	}
 }

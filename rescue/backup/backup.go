@@ -1,7 +1,7 @@
 // Package backup takes the metadata of a node into an archive, beside the running node and without a lock.
 //
 // What is taken is the newest valid snapshot, the log from the segment that has its end on, up to the last complete batch, and the
-// small files beside them. What of a damaged log is valid is the answer of package trust, as for recover.
+// small files beside them. What of a damaged log is valid is the answer of package copies, as for recover.
 //
 //	meta.properties                                     as it is
 //	bootstrap.checkpoint                                as it is

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
@@ -151,21 +151,21 @@ func (p *Plan) openSegments(snapshots []*File) error {
 	return nil
 }
 
-// cut shortens the segments to what a node could start from, as package trust finds it, and as recover uses it.
-func (p *Plan) cut(snapshots []*File) (*trust.Copy, error) {
+// cut shortens the segments to what a node could start from, as package copies finds it, and as recover uses it.
+func (p *Plan) cut(snapshots []*File) (*copies.Copy, error) {
 	// A log with this file is one that a node works in, so that its last segment may end within a batch.
 	alive := memory(path.Join(metalog.PartitionDir, "leader-epoch-checkpoint"), 0o644, time.Time{}, nil)
 	log, err := metalog.OpenLog(view(slices.Concat(snapshots, p.segments, []*File{alive})...), metalog.PartitionDir, p.log.Path(""))
 	if err != nil {
 		return nil, err
 	}
-	copies, err := trust.Read([]*metalog.Log{log})
+	all, err := copies.Read([]*metalog.Log{log})
 	if err != nil {
 		return nil, err
 	}
-	c := copies[0]
+	c := all[0]
 	damage, end := c.Damage, int64(-1)
-	if c.Extent != nil {
+	if c.Prefix != nil {
 		end = c.End
 	}
 	if n := len(log.Segments); damage == nil && n > 0 && log.Segments[0].Offset > max(end, 0) {
@@ -179,7 +179,7 @@ func (p *Plan) cut(snapshots []*File) (*trust.Copy, error) {
 	}
 	segments := p.segments
 	p.segments = nil
-	if c.Extent == nil {
+	if c.Prefix == nil {
 		return c, nil
 	}
 	for _, piece := range c.Pieces {
@@ -190,17 +190,17 @@ func (p *Plan) cut(snapshots []*File) (*trust.Copy, error) {
 		p.segments = append(p.segments, &one)
 	}
 	if len(p.segments) == 0 && len(segments) > 0 {
-		p.warn("the snapshot alone is taken: the log, %d bytes, does not go on from its end at offset %d", c.Extent.Cut, c.End)
-	} else if c.Extent.Cut > 0 {
-		p.Details.Cut = &Cut{Reason: Unfinished, Bytes: c.Extent.Cut, Message: "a batch that was being written"}
+		p.warn("the snapshot alone is taken: the log, %d bytes, does not go on from its end at offset %d", c.Prefix.Cut, c.End)
+	} else if c.Prefix.Cut > 0 {
+		p.Details.Cut = &Cut{Reason: Unfinished, Bytes: c.Prefix.Cut, Message: "a batch that was being written"}
 		if damage != nil {
-			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Extent.Cut, Message: damage.Error()}
+			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Prefix.Cut, Message: damage.Error()}
 		}
 	}
 	return c, nil
 }
 
-func (p *Plan) list(snapshots []*File, c *trust.Copy, img *image.Image) error {
+func (p *Plan) list(snapshots []*File, c *copies.Copy, img *image.Image) error {
 	d, modified, epochs := &p.Details, p.Files[0].Modified, []metalog.EpochStart(nil)
 	d.FirstOffset, d.EndOffset, d.LastEpoch = c.Start, c.End, c.LastEpoch
 	if n := len(snapshots); n > 0 {
@@ -235,9 +235,9 @@ func (p *Plan) warn(format string, args ...any) {
 	p.Details.Warnings = append(p.Details.Warnings, fmt.Sprintf(format, args...))
 }
 
-func replay(c *trust.Copy) (*image.Image, error) {
+func replay(c *copies.Copy) (*image.Image, error) {
 	log := c.Log
-	if c.Extent != nil { // a node that was only formatted has nothing that could be damaged
+	if c.Prefix != nil { // a node that was only formatted has nothing that could be damaged
 		var err error
 		if log, err = c.Valid(); err != nil {
 			return nil, err

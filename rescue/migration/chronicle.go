@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -208,7 +208,7 @@ func (f *facts) since(backup []*metalog.Log) (*Comparison, error) {
 		return nil, err
 	}
 	if report.ClusterID != "" && f.cluster != "" && report.ClusterID != f.cluster {
-		return nil, fmt.Errorf("%w: %s and %s (%s)", trust.ErrForeign, f.cluster, report.ClusterID, log.LogDir().Path)
+		return nil, fmt.Errorf("%w: %s and %s (%s)", copies.ErrForeign, f.cluster, report.ClusterID, log.LogDir().Path)
 	}
 	then, err := readLog(log, f.in.Release)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -176,13 +176,13 @@ func TestFurthestCopy(t *testing.T) {
 		t.Errorf("read from %s up to %d", r.Log.Name, r.Log.LastOffset)
 	}
 	logs := append(openLogs(t, fsys, ctl+"1-pre-migration"), openLogs(t, blocked(t), "stage1-ibp38")...)
-	if _, err := migration.Examine(migration.Input{Logs: logs, Release: release.V3_9}); !errors.Is(err, trust.ErrForeign) {
+	if _, err := migration.Examine(migration.Input{Logs: logs, Release: release.V3_9}); !errors.Is(err, copies.ErrForeign) {
 		t.Errorf("copies of two clusters: %v", err)
 	}
 	_, err := migration.Examine(migration.Input{
 		Logs: openLogs(t, fsys, ctl+"1-pre-migration"), Backup: openLogs(t, blocked(t), "stage1-ibp38"), Release: release.V3_9,
 	})
-	if !errors.Is(err, trust.ErrForeign) {
+	if !errors.Is(err, copies.ErrForeign) {
 		t.Errorf("a backup of another cluster: %v", err)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -83,7 +83,7 @@ func (r *Report) Valid() bool {
 	return len(r.Blockers) == 0 && (r.Compared == nil || len(r.Compared.Lost) == 0)
 }
 
-// Examine makes the report. The error is [trust.ErrForeign] or one of reading.
+// Examine makes the report. The error is [copies.ErrForeign] or one of reading.
 func Examine(in Input) (*Report, error) {
 	f, err := gather(in)
 	if err != nil {
@@ -185,16 +185,16 @@ func (f *facts) elect() {
 }
 
 func furthest(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
-	copies, err := trust.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		return nil, nil, err
 	}
-	report, err := compare.Copies(copies, compare.Options{NoStates: true})
+	report, err := compare.Copies(all, compare.Options{NoStates: true})
 	if err != nil {
 		return nil, nil, err
 	}
 	at := slices.IndexFunc(report.Copies, func(c compare.CopyReport) bool { return c.Name == report.Reference })
-	return copies[at].Log, report, nil
+	return all[at].Log, report, nil
 }
 
 func (f *facts) decide() {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/forecast/disks"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -17,8 +17,8 @@ import (
 
 type planner struct {
 	opts   Options
-	answer *trust.Answer
-	chosen *trust.Copy
+	answer *copies.Assessment
+	chosen *copies.Copy
 	valid  *metalog.Log // the part of the chosen copy that the seed is made of
 	*replayed
 	// restarts are the brokers that stop for the recovery, because they are controllers, too. The seed fences them: otherwise the new leader takes the
@@ -26,14 +26,14 @@ type planner struct {
 	restarts map[int32]bool
 	kept     map[metadata.UUID]bool // the log directories that are left of dead brokers
 
-	seed *trust.Copy // the copy that belongs to the seed's node; nil when there is none
+	seed *copies.Copy // the copy that belongs to the seed's node; nil when there is none
 	plan *Plan
 }
 
-// NewPlan decides everything. The error is a *fault.Error, one of trust.Weigh, or one of reading. The copies must have been read
+// NewPlan decides everything. The error is a *fault.Error, one of copies.Assess, or one of reading. The copies must have been read
 // together, and stay open until the plan's Work is done.
-func NewPlan(copies []*trust.Copy, opts Options) (*Plan, error) {
-	answer, err := trust.Weigh(copies, opts.Dead)
+func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
+	answer, err := copies.Assess(all, opts.Dead)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (p *planner) voter(id int32) bool { return slices.Contains(p.answer.Voters,
 
 func (p *planner) choose() error {
 	best := p.answer.Best()
-	if best.Extent == nil {
+	if best.Prefix == nil {
 		return misused("give a copy that has a log, or a finished snapshot", "no copy has anything a node could start from")
 	}
 	p.chosen = best
@@ -69,14 +69,14 @@ func (p *planner) choose() error {
 		}
 	}
 	p.plan.Chosen = Chosen{
-		Name: p.chosen.Name, Overridden: trust.Further(best, p.chosen) != 0, Undecided: p.answer.Conflict != nil && p.opts.From == "",
+		Name: p.chosen.Name, Overridden: copies.Further(best, p.chosen) != 0, Undecided: p.answer.Conflict != nil && p.opts.From == "",
 	}
 	p.plan.Chosen.Why = p.why(best)
 	return nil
 }
 
 func (p *planner) override() error {
-	var found []*trust.Copy
+	var found []*copies.Copy
 	id, err := strconv.ParseInt(p.opts.From, 10, 32)
 	for _, c := range p.answer.Ranked {
 		if c.Name == p.opts.From || err == nil && int64(c.NodeID) == id {
@@ -88,21 +88,21 @@ func (p *planner) override() error {
 		return misused("name one of the copies as the plan lists them, or a node ID", "--copy %s: no such copy", p.opts.From)
 	case len(found) > 1 && found[0].Name != p.opts.From:
 		return misused("name the copy by its path", "--copy %s: node %s has %d copies", p.opts.From, p.opts.From, len(found))
-	case found[0].Extent == nil:
+	case found[0].Prefix == nil:
 		return misused("choose another copy", "--copy %s: that copy has nothing a node could start from", p.opts.From)
 	}
 	p.chosen = found[0]
 	return nil
 }
 
-func (p *planner) why(best *trust.Copy) string {
+func (p *planner) why(best *copies.Copy) string {
 	c, ranked := p.chosen, p.answer.Ranked
 	switch {
 	case p.plan.Chosen.Undecided:
 		return fmt.Sprintf("of %d histories it goes furthest (epoch %d, offset %d), which does not make it the right one: choose with --copy", len(p.answer.Conflict.Histories), c.LastEpoch, c.End-1)
 	case p.plan.Chosen.Overridden:
 		return fmt.Sprintf("it was asked for, although %s goes further: epoch %d, offset %d", best.Title(), best.LastEpoch, best.End-1)
-	case len(ranked) > 1 && trust.Further(best, ranked[1]) > 0:
+	case len(ranked) > 1 && copies.Further(best, ranked[1]) > 0:
 		return fmt.Sprintf("it goes furthest: epoch %d, offset %d", c.LastEpoch, c.End-1)
 	}
 	return fmt.Sprintf("no copy goes further than epoch %d, offset %d", c.LastEpoch, c.End-1)
@@ -129,7 +129,7 @@ func (p *planner) load() (err error) {
 	for _, c := range a.Ranked {
 		r := RankedCopy{
 			Name: c.Name, Voter: p.voter(c.NodeID), Dead: slices.Contains(a.Dead, c.NodeID), HeardEpoch: c.HeardEpoch(), InUse: c.InUse,
-			StartOffset: -1, EndOffset: -1, LastEpoch: -1, LastTime: -1, Troubles: append([]string{}, c.Troubles...),
+			StartOffset: -1, EndOffset: -1, LastEpoch: -1, LastTime: -1, Troubles: append([]string{}, c.Notes...),
 		}
 		if c.NodeID >= 0 {
 			r.NodeID = &c.NodeID
@@ -137,8 +137,8 @@ func (p *planner) load() (err error) {
 		for _, f := range c.Flaws {
 			r.Troubles = append(r.Troubles, "not whole: "+f.Text)
 		}
-		if c.Extent != nil {
-			r.StartOffset, r.EndOffset, r.LastEpoch, r.LastTime, r.Cut = c.Start, c.End, c.LastEpoch, image.Timestamp(c.LastTime), c.Extent.Cut
+		if c.Prefix != nil {
+			r.StartOffset, r.EndOffset, r.LastEpoch, r.LastTime, r.Cut = c.Start, c.End, c.LastEpoch, image.Timestamp(c.LastTime), c.Prefix.Cut
 		}
 		p.plan.Copies = append(p.plan.Copies, r)
 	}
@@ -241,7 +241,7 @@ func (p *planner) deadAnd(ids ...int32) string {
 // demandSurviving refuses while the copy of a surviving voter is not given: it may go further, and it can be had.
 func (p *planner) demandSurviving() error {
 	for _, id := range p.plan.Quorum.Surviving {
-		if !slices.ContainsFunc(p.answer.Ranked, func(c *trust.Copy) bool { return c.NodeID == id }) {
+		if !slices.ContainsFunc(p.answer.Ranked, func(c *copies.Copy) bool { return c.NodeID == id }) {
 			return refuse(fmt.Sprintf("give its directory as well, or name it with --dead when its disk is lost: --dead %s", p.deadAnd(id)),
 				"voter %d is not said to be dead, and no copy of it is given: its log may go further than these", id)
 		}
@@ -252,7 +252,7 @@ func (p *planner) demandSurviving() error {
 // decideNode finds the node that the seed is for: the one that was asked for, or the surviving voter whose copy is best.
 func (p *planner) decideNode() error {
 	node, ranked := p.opts.Node, p.answer.Ranked
-	for _, c := range append([]*trust.Copy{p.chosen}, ranked...) {
+	for _, c := range append([]*copies.Copy{p.chosen}, ranked...) {
 		if node < 0 && slices.Contains(p.answer.Surviving, c.NodeID) {
 			node = c.NodeID
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -25,7 +25,7 @@ func (n *node) split(pos int, offset int64) *node {
 	return n
 }
 
-func extentOf(t *testing.T, n *node) *trust.Extent { return copiesOf(t, n)[0].Extent }
+func extentOf(t *testing.T, n *node) *copies.Prefix { return copiesOf(t, n)[0].Prefix }
 
 // TestExtents says, of logs with all that can be wrong with them, what a node can start from.
 func TestExtents(t *testing.T) {
@@ -70,11 +70,11 @@ func TestExtents(t *testing.T) {
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			c := copiesOf(t, one.node)[0]
-			e := c.Extent
+			e := c.Prefix
 			if e == nil {
 				t.Fatal("there is none")
 			}
-			got := fmt.Sprint(c.Start, c.End, c.LastEpoch, len(e.Snapshots), e.Cut > 0, e.Torn)
+			got := fmt.Sprint(c.Start, c.End, c.LastEpoch, len(e.Snapshots), e.Cut > 0, e.Truncated)
 			if want := fmt.Sprint(one.start, one.end, one.epoch, one.snapshots, one.cut, one.torn); got != want {
 				t.Errorf("start, end, epoch, snapshots, cut, torn: %s, want %s", got, want)
 			}

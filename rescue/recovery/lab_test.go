@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -144,7 +144,7 @@ func (n *node) open(tb testing.TB) *metalog.Log {
 	return log
 }
 
-func copiesOf(tb testing.TB, nodes ...*node) []*trust.Copy {
+func copiesOf(tb testing.TB, nodes ...*node) []*copies.Copy {
 	tb.Helper()
 	var logs []*metalog.Log
 	for _, n := range nodes {
@@ -153,13 +153,13 @@ func copiesOf(tb testing.TB, nodes ...*node) []*trust.Copy {
 	return copiesOfLogs(tb, logs...)
 }
 
-func copiesOfLogs(tb testing.TB, logs ...*metalog.Log) []*trust.Copy {
+func copiesOfLogs(tb testing.TB, logs ...*metalog.Log) []*copies.Copy {
 	tb.Helper()
-	copies, err := trust.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return copies
+	return all
 }
 
 // made is the seed of a plan in memory.

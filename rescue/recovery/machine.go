@@ -96,7 +96,7 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 }
 
 func (p *Plan) reached(node *config.Node, log *metalog.Log) (Disk, error) {
-	tip, err := log.Tip()
+	tip, err := log.End()
 	if err != nil || tip.Offset == 0 {
 		return Empty, err
 	}

@@ -138,11 +138,11 @@ func (c *machine) metalog() *metalog.Log {
 	return log
 }
 
-func (c *machine) tip() metalog.Tip {
+func (c *machine) tip() metalog.OffsetAndEpoch {
 	if c.log() == nil {
-		return metalog.Tip{Epoch: -1}
+		return metalog.OffsetAndEpoch{Epoch: -1}
 	}
-	tip, err := c.metalog().Tip()
+	tip, err := c.metalog().End()
 	if err != nil {
 		c.model.fatalf("%v", err)
 	}

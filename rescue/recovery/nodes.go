@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -74,7 +74,7 @@ func (p *planner) findNodes() error {
 		for _, c := range p.answer.Ranked {
 			if c.NodeID == id {
 				n.Running = n.Running || c.InUse != ""
-				n.ahead = n.ahead || !n.voter && !n.Dead && c != p.chosen && c.Extent != nil && trust.Agree(p.chosen, c).Until < c.End
+				n.ahead = n.ahead || !n.voter && !n.Dead && c != p.chosen && c.Prefix != nil && copies.Agree(p.chosen, c).Until < c.End
 			}
 		}
 		n.Task = p.task(&n)

@@ -17,7 +17,7 @@
 //
 // quorum-state is set to the same epoch, without a vote: in none of the epochs that the node has voted in can it vote again.
 //
-// Which copy it is made of, and what may be missing in that, is the answer of package trust.
+// Which copy it is made of, and what may be missing in that, is the answer of package copies.
 package recovery
 
 import (

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -84,15 +84,15 @@ func TestSeedOfRealClusters(t *testing.T) {
 					t.Errorf("the seed's state differs at %s", c.Path)
 				}
 			}
-			copies, err := trust.Read([]*metalog.Log{seed})
+			all, err := copies.Read([]*metalog.Log{seed})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if c := copies[0]; c.End != p.Seed.EndOffset || c.DirectoryID != p.Seed.DirectoryID || c.Quorum == nil || c.Quorum.LeaderEpoch != p.Seed.Epoch {
+			if c := all[0]; c.End != p.Seed.EndOffset || c.DirectoryID != p.Seed.DirectoryID || c.Quorum == nil || c.Quorum.LeaderEpoch != p.Seed.Epoch {
 				t.Errorf("the seed is %+v, planned was %+v", c, p.Seed)
 			}
-			if p.Mode == Standalone && !slices.Equal(copies[0].Voters, []int32{2}) {
-				t.Errorf("the voters are %v", copies[0].Voters)
+			if p.Mode == Standalone && !slices.Equal(all[0].Voters, []int32{2}) {
+				t.Errorf("the voters are %v", all[0].Voters)
 			}
 		})
 	}
@@ -154,7 +154,7 @@ func TestRefusals(t *testing.T) {
 func TestForeignCopiesAreRefused(t *testing.T) {
 	a, b := newNode(1).elect(1, 1, 1, 2, 3), newNode(4).elect(1, 1, 1, 2, 3)
 	b.files["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\ncluster.id=other\nnode.id=4\n")}
-	if _, err := NewPlan(copiesOf(t, a, b), Options{Dead: []int32{2, 3}, Node: -1}); !errors.Is(err, trust.ErrForeign) {
+	if _, err := NewPlan(copiesOf(t, a, b), Options{Dead: []int32{2, 3}, Node: -1}); !errors.Is(err, copies.ErrForeign) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -206,7 +206,7 @@ func TestAllControllersGone(t *testing.T) {
 	if again := planned(t, opts, broker); again.Hash != p.Hash {
 		t.Error("the same plan has another hash: the new directory ID differs")
 	}
-	c, err := trust.Read([]*metalog.Log{madeLog(t, p)})
+	c, err := copies.Read([]*metalog.Log{madeLog(t, p)})
 	if err != nil || c[0].NodeID != 1 || c[0].ClusterID != labCluster {
 		t.Errorf("the seed belongs to %+v, %v", c[0], err)
 	}

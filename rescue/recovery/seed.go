@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -92,7 +92,7 @@ func (p *planner) newProperties() ([]byte, error) {
 	s.NewDirectoryID = true
 	props := metaprops.Properties{Version: 1, ClusterID: p.plan.ClusterID, NodeID: s.NodeID}
 	rel := release.V3_6
-	if p.plan.Quorum.KRaftVersion > 0 || slices.ContainsFunc(p.answer.Ranked, func(c *trust.Copy) bool { return c.DirectoryID != "" }) {
+	if p.plan.Quorum.KRaftVersion > 0 || slices.ContainsFunc(p.answer.Ranked, func(c *copies.Copy) bool { return c.DirectoryID != "" }) {
 		seed := sha256.Sum256(fmt.Appendf(nil, "%s %d %d %d %d", p.plan.ClusterID, s.NodeID, s.Epoch, c.End, c.LastTime))
 		id, err := clusterid.NewDirectory(rand.NewChaCha8(seed)) //nolint:gosec // it has to be unique, and no secret
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/forecast/impact"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -209,16 +209,16 @@ func (p *planner) describeLoss() {
 		return
 	}
 	c := p.chosen // what makes a loss less likely
-	heard, certain := p.answer.HeardEpoch(), c.Beyond == nil && p.answer.Conflict == nil
+	heard, certain := p.answer.HeardEpoch(), c.Tail == nil && p.answer.Conflict == nil
 	if n := len(c.Epochs); certain && n > 0 && c.Epochs[n-1].Leader == c.NodeID && c.Epochs[n-1].Epoch == heard {
 		p.sayf("%s led epoch %d, the latest that any copy knows of, and a leader has everything that is committed in its epoch. So records are missing only if the others elected a new leader after %s was gone.",
 			c.Title(), c.Epochs[n-1].Epoch, c.Title())
 	}
 	for _, one := range p.answer.Ranked {
-		if one == c || p.voter(one.NodeID) || one.Extent == nil || one.HeardEpoch() > one.LastEpoch {
+		if one == c || p.voter(one.NodeID) || one.Prefix == nil || one.HeardEpoch() > one.LastEpoch {
 			continue
 		}
-		if trust.Further(c, one) >= 0 {
+		if copies.Further(c, one) >= 0 {
 			p.sayf("%s copied from every leader and does not go further (offset %d). If it ran to the end, a loss is less likely.", one.Title(), one.End-1)
 		}
 	}

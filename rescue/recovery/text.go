@@ -8,7 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -56,7 +56,7 @@ func (w *writer) head(p *Plan) {
 	fmt.Fprintf(w, "Kind     %s\n", modeWords[p.Mode])
 	s := &p.Seed
 	fmt.Fprintf(w, "Seed     node %d, from %s: %s\n", s.NodeID, p.Chosen.Name, p.Chosen.Why)
-	fmt.Fprintf(w, "         directory ID %s, log %s, epoch %d\n", cmp.Or(s.DirectoryID, "none"), trust.Span(s.StartOffset, s.EndOffset), s.Epoch)
+	fmt.Fprintf(w, "         directory ID %s, log %s, epoch %d\n", cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
 	safe := "nothing that was committed is missing"
 	if !p.Loss.Safe {
 		safe = fmt.Sprintf("COMMITTED RECORDS MAY BE MISSING: all after offset %d, written %s", p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
@@ -83,7 +83,7 @@ func (w *writer) copies(p *Plan) {
 		}
 		usable, last := "nothing", "-"
 		if c.EndOffset >= 0 {
-			usable, last = trust.Span(c.StartOffset, c.EndOffset), fmt.Sprint(c.LastEpoch)
+			usable, last = copies.Span(c.StartOffset, c.EndOffset), fmt.Sprint(c.LastEpoch)
 		}
 		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, last, cmp.Or(image.Time(int64(c.LastTime)), "-"), c.HeardEpoch, c.Name)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/forecast/disks"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -151,7 +151,9 @@ type Broker struct {
 	Newer     bool   `json:"newer"` // its log goes further than the backup
 }
 
-func (b *Broker) tip() metalog.Tip { return metalog.Tip{Offset: b.EndOffset, Epoch: b.LastEpoch} }
+func (b *Broker) tip() metalog.OffsetAndEpoch {
+	return metalog.OffsetAndEpoch{Offset: b.EndOffset, Epoch: b.LastEpoch}
+}
 
 func (p *Plan) compareBrokers() error {
 	if len(p.opts.Brokers) == 0 {
@@ -188,16 +190,16 @@ func (p *Plan) readBroker(dir disks.Dir, to *Broker) error {
 	if err != nil {
 		return err
 	}
-	copies, err := trust.Read([]*metalog.Log{log})
+	all, err := copies.Read([]*metalog.Log{log})
 	if err != nil {
 		return err
 	}
-	c := copies[0]
+	c := all[0]
 	if c.ClusterID != "" && c.ClusterID != p.props.ClusterID {
 		return refuse("give brokers of the cluster that the backup is of", "--broker-dir %s: it is of cluster %s, and the backup of cluster %s", dir.Name, c.ClusterID, p.props.ClusterID)
 	}
 	to.EndOffset, to.LastEpoch, to.LastTime = c.End, c.LastEpoch, image.Time(c.LastTime)
-	to.Newer = to.tip().Compare(metalog.Tip{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
+	to.Newer = to.tip().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
 	return nil
 }
 

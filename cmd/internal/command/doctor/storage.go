@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/forecast/preflight"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -146,7 +146,7 @@ func (e *examination) copies(logs []*metalog.Log) {
 	}
 	best := logs[0]
 	if len(logs) > 1 {
-		answer, err := trust.Ask(logs)
+		answer, err := copies.AssessLogs(logs)
 		if err != nil {
 			e.skip("partitions", err)
 			return

@@ -14,8 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/history"
-	"github.com/kraftctl/kraftctl/inspect/trust"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -69,12 +69,12 @@ func Owners(args []string) (paths []string, nodes []int32) {
 }
 
 // ReadCopies reads the logs of all targets. nodes are the IDs that were given for them, -1 for what meta.properties says.
-func ReadCopies(t *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*trust.Copy, error) {
-	copies, err := trust.Read(logs)
+func ReadCopies(t *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*copies.Copy, error) {
+	all, err := copies.Read(logs)
 	if err != nil {
 		return nil, err
 	}
-	rest := copies
+	rest := all
 	for i, one := range t.List {
 		for _, c := range rest[:len(one.Logs)] {
 			if nodes[i] >= 0 {
@@ -84,7 +84,7 @@ func ReadCopies(t *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*trust.Co
 		}
 		rest = rest[len(one.Logs):]
 	}
-	return copies, nil
+	return all, nil
 }
 
 func isBackup(src *source.Source) bool {
@@ -103,11 +103,11 @@ func runCompare(app *cli.App, args []string, opts compare.Options) (err error) {
 	if len(logs) < 2 {
 		return cli.UsageError(errors.New("there is only one metadata log to compare"), "give the directories of two nodes or more")
 	}
-	copies, err := ReadCopies(t, logs, nodes)
+	all, err := ReadCopies(t, logs, nodes)
 	if err != nil {
 		return err
 	}
-	report, err := compare.Copies(copies, opts)
+	report, err := compare.Copies(all, opts)
 	if err != nil {
 		return err
 	}

@@ -170,7 +170,7 @@ func noteNone(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter) {
 // noteEmpty reports that nothing was selected, and how far the logs go.
 func noteEmpty(app *cli.App, what string, logs ...*metalog.Log) {
 	for _, log := range logs {
-		switch tip, err := log.Tip(); {
+		switch tip, err := log.End(); {
 		case err != nil:
 		case tip.Offset == 0:
 			fmt.Fprintf(app.Err, "kraftctl: note: no %s in %s: the node has not run\n", what, log.LogDir().Path)

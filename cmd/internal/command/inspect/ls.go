@@ -294,7 +294,7 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 }
 
 func (r *logDirReport) extent(log *metalog.Log) error {
-	tip, err := log.Tip()
+	tip, err := log.End()
 	r.Log = &logExtent{EndOffset: tip.Offset, LastEpoch: tip.Epoch, Segments: len(log.Segments), Snapshots: len(log.Snapshots), Newest: -1}
 	if tip.Time >= 0 {
 		r.Log.LastTime = image.Time(tip.Time)

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -80,7 +80,7 @@ func OpenChronicle(app *cli.App, path string, kafka string) (*Chronicle, error) 
 
 // choose takes, of several copies of one cluster's log, the one that inspect compare and recover take, and says so.
 func (h *Chronicle) choose(logs []*metalog.Log) error {
-	answer, err := trust.Ask(logs)
+	answer, err := copies.AssessLogs(logs)
 	if err != nil {
 		return fmt.Errorf("%s: %w", h.Path, err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/inspect/trust"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -190,11 +190,11 @@ func addReports(b *bundle.Bundle) error {
 	add("timeline", ".jsonl", func(text, asJSON io.Writer) error { return writeTimeline(logs, text, asJSON) })
 	if len(logs) > 1 {
 		add("compare", ".json", func(text, asJSON io.Writer) error {
-			copies, err := trust.Read(logs)
+			all, err := copies.Read(logs)
 			if err != nil {
 				return err
 			}
-			r, err := compare.Copies(copies, compare.Options{})
+			r, err := compare.Copies(all, compare.Options{})
 			if err != nil {
 				return err
 			}
@@ -207,7 +207,7 @@ func addReports(b *bundle.Bundle) error {
 func writeTimeline(logs []*metalog.Log, text, asJSON io.Writer) error {
 	opts := timeline.Everything()
 	for _, log := range logs {
-		end, err := log.Tip()
+		end, err := log.End()
 		if err != nil {
 			return err
 		}

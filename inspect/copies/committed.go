@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ type Committed struct {
 const noEvidence = "nothing in these copies proves how far committing got"
 
 // findCommitted weighs the evidence for the history of the best copy. What another history proves counts as far as the two agree.
-func (a *Answer) findCommitted() {
+func (a *Assessment) findCommitted() {
 	best := a.Best()
 	a.Committed = Committed{Possible: -1, Why: noEvidence}
 	for _, c := range a.Histories() {
@@ -37,10 +37,10 @@ func (a *Answer) findCommitted() {
 }
 
 // Histories returns the copies that stand for the histories there are: the best one, and those that have something else than it.
-func (a *Answer) Histories() []*Copy {
+func (a *Assessment) Histories() []*Copy {
 	list := []*Copy{a.Best()}
 	for _, c := range a.Ranked[1:] {
-		if c.Extent != nil && !slices.ContainsFunc(list, func(one *Copy) bool { return a.agree(one, c).Until >= c.End }) {
+		if c.Prefix != nil && !slices.ContainsFunc(list, func(one *Copy) bool { return a.agree(one, c).Until >= c.End }) {
 			list = append(list, c)
 		}
 	}
@@ -50,9 +50,9 @@ func (a *Answer) Histories() []*Copy {
 // certain returns what was certainly committed before the given epoch of the history that a copy stands for: what a snapshot covers, and
 // what a majority of the voters took in the epoch it was written in. A snapshot's own epoch says when its last record was written, and
 // a later leader may have committed that; so a snapshot counts when its node has heard of no such epoch.
-func (a *Answer) certain(ref *Copy, before int32) Committed {
+func (a *Assessment) certain(ref *Copy, before int32) Committed {
 	c := Committed{Possible: -1, Why: noEvidence}
-	if ref.Extent == nil {
+	if ref.Prefix == nil {
 		return c
 	}
 	holds := map[int32]int64{}
@@ -61,9 +61,9 @@ func (a *Answer) certain(ref *Copy, before int32) Committed {
 		until := a.agree(ref, one).Until
 		if end := one.snapshotEnd(); end > c.Certain && until >= end && (before == math.MaxInt32 || one.Quorum != nil && one.HeardEpoch() < before) {
 			c.Certain = end
-			c.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots are made of committed records only", one.Title(), one.Extent.Snapshots[0].Base)
+			c.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots are made of committed records only", one.Title(), one.Prefix.Snapshots[0].Base)
 		}
-		if voters[one.NodeID] == one && one.Extent != nil && !one.has(Unconfirmed) {
+		if voters[one.NodeID] == one && one.Prefix != nil && !one.has(Unconfirmed) {
 			holds[one.NodeID] = until
 		}
 	}
@@ -118,7 +118,7 @@ func (c *Copy) tookIn(end int64, epoch int32) bool {
 
 // possible returns the offset from which on less than a majority can have a batch of the best copy. Voters without a whole copy may have
 // all of it, and so may those of an earlier voter set.
-func (a *Answer) possible() int64 {
+func (a *Assessment) possible() int64 {
 	if len(a.Voters) == 0 || !a.enough(a.Voters, a.Missing) {
 		return -1
 	}
@@ -172,7 +172,7 @@ type Candidate struct {
 }
 
 // Election says of every voter whether it could win an election now. A damaged log counts as far as Kafka keeps it at start-up.
-func (a *Answer) Election() []Candidate {
+func (a *Assessment) Election() []Candidate {
 	copies := a.voterCopies()
 	list := make([]Candidate, 0, len(a.Voters))
 	for _, id := range a.Voters {
@@ -206,7 +206,7 @@ func (a *Answer) Election() []Candidate {
 
 // findStart finds the voters that can be started now. A majority whose logs are whole elects a leader that has every committed
 // record; a voter without a copy here is taken to be whole.
-func (a *Answer) findStart() {
+func (a *Assessment) findStart() {
 	copies := a.voterCopies()
 	for _, id := range a.Surviving {
 		given := slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == id })
@@ -222,7 +222,7 @@ func (a *Answer) findStart() {
 }
 
 // Even reports whether the voters to start all have the same: then none of them can win without a committed record, whoever else votes.
-func (a *Answer) Even() bool {
+func (a *Assessment) Even() bool {
 	copies := a.voterCopies()
 	return len(a.Start) > 0 && !slices.ContainsFunc(a.Start, func(id int32) bool {
 		c := copies[id]

@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"fmt"
@@ -70,13 +70,13 @@ func (c *Copy) contradicts(other *Copy) (int64, bool) {
 		return 0, false
 	}
 	epoch := other.EpochAt(at)
-	return at, epoch >= 0 && epoch != c.Extent.Snapshots[0].Epoch
+	return at, epoch >= 0 && epoch != c.Prefix.Snapshots[0].Epoch
 }
 
 // byEpochs returns the offset up to which two copies have the same records by what their epochs say, because an epoch and an offset name
 // one record (KIP-595), and by their snapshots, which are made of committed records.
 func byEpochs(x, y *Copy) int64 {
-	if x.Extent == nil || y.Extent == nil {
+	if x.Prefix == nil || y.Prefix == nil {
 		return 0
 	}
 	end := min(x.End, y.End)
@@ -92,30 +92,30 @@ func byEpochs(x, y *Copy) int64 {
 }
 
 // terms returns where the epochs of a copy end, that of its first snapshot too.
-func (c *Copy) terms() []metalog.Tip {
-	var terms []metalog.Tip
-	if s := c.Extent.Snapshots; len(s) > 0 && s[0].Offset == c.Start && s[0].Offset > 0 {
-		terms = append(terms, metalog.Tip{Epoch: s[0].Epoch, Offset: s[0].Offset})
+func (c *Copy) terms() []metalog.OffsetAndEpoch {
+	var terms []metalog.OffsetAndEpoch
+	if s := c.Prefix.Snapshots; len(s) > 0 && s[0].Offset == c.Start && s[0].Offset > 0 {
+		terms = append(terms, metalog.OffsetAndEpoch{Epoch: s[0].Epoch, Offset: s[0].Offset})
 	}
 	for i, e := range c.Epochs {
 		end := c.End
 		if i+1 < len(c.Epochs) {
 			end = c.Epochs[i+1].Start
 		}
-		terms = append(terms, metalog.Tip{Epoch: e.Epoch, Offset: end})
+		terms = append(terms, metalog.OffsetAndEpoch{Epoch: e.Epoch, Offset: end})
 	}
 	return terms
 }
 
 // snapshotEnd returns the end offset of the newest snapshot of the valid part, 0 when there is none.
 func (c *Copy) snapshotEnd() int64 {
-	if c.Extent == nil || len(c.Extent.Snapshots) == 0 {
+	if c.Prefix == nil || len(c.Prefix.Snapshots) == 0 {
 		return 0
 	}
-	return c.Extent.Snapshots[0].Offset
+	return c.Prefix.Snapshots[0].Offset
 }
 
-func (a *Answer) atMost(x, y *Copy) int64 {
+func (a *Assessment) atMost(x, y *Copy) int64 {
 	if g := a.agree(x, y); g.Diverged {
 		return g.At
 	}
@@ -131,8 +131,8 @@ func (c *Copy) EpochAt(offset int64) int32 {
 			}
 		}
 	}
-	if c.Extent != nil {
-		for _, s := range c.Extent.Snapshots {
+	if c.Prefix != nil {
+		for _, s := range c.Prefix.Snapshots {
 			if s.Offset == offset+1 {
 				return s.Epoch
 			}
@@ -162,7 +162,7 @@ type History struct {
 }
 
 // findConflict looks for what cannot be when every voter kept what it had written.
-func (a *Answer) findConflict() {
+func (a *Assessment) findConflict() {
 	x := &Conflict{}
 	for _, vote := range a.forgottenVotes() {
 		x.Proofs = append(x.Proofs, "N"+strings.TrimPrefix(vote, "n")+".")
@@ -195,16 +195,16 @@ func (a *Answer) findConflict() {
 
 // unseenVote returns a forgotten vote after which nothing shows whether two copies are the same, because they have no offset in common:
 // an epoch and an offset name one record only as long as nobody votes twice. Empty when there is none.
-func (a *Answer) unseenVote() string {
+func (a *Assessment) unseenVote() string {
 	forgot := a.forgottenVotes()
-	if len(forgot) > 0 && slices.ContainsFunc(a.Ranked[1:], func(c *Copy) bool { return c.Extent != nil && !a.agree(a.Best(), c).Overlap }) {
+	if len(forgot) > 0 && slices.ContainsFunc(a.Ranked[1:], func(c *Copy) bool { return c.Prefix != nil && !a.agree(a.Best(), c).Overlap }) {
 		return forgot[len(forgot)-1]
 	}
 	return ""
 }
 
 // forgottenVotes says in words which votes nodes have forgotten.
-func (a *Answer) forgottenVotes() []string {
+func (a *Assessment) forgottenVotes() []string {
 	var list []string
 	for _, c := range a.Ranked {
 		for _, f := range c.Flaws {
@@ -217,7 +217,7 @@ func (a *Answer) forgottenVotes() []string {
 }
 
 // contradiction is proof that two histories cannot both be of one Raft quorum; empty when there is none. The first goes further.
-func (a *Answer) contradiction(one, other *Copy) string {
+func (a *Assessment) contradiction(one, other *Copy) string {
 	g := a.agree(one, other)
 	if g.Diverged && one.EpochAt(g.At) == other.EpochAt(g.At) {
 		return fmt.Sprintf("%s and %s have different records at offset %d, both of epoch %d: an epoch has one leader, who writes an offset once.",
@@ -229,7 +229,7 @@ func (a *Answer) contradiction(one, other *Copy) string {
 	return ""
 }
 
-func (a *Answer) history(of *Copy, from int64) History {
+func (a *Assessment) history(of *Copy, from int64) History {
 	h := History{Nodes: []int32{}, Copies: []string{}, End: of.End, LastEpoch: of.LastEpoch, LastTime: image.Timestamp(of.LastTime)}
 	for _, c := range a.Ranked {
 		if c.End > from && a.agree(of, c).Until >= c.End {

@@ -1,4 +1,4 @@
-package trust_test
+package copies_test
 
 import (
 	"errors"
@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
@@ -86,11 +86,11 @@ func recoverFrom(t *testing.T, rt *rapid.T, q *raft.Quorum) string {
 	for _, disk := range d.disks {
 		logs = append(logs, disk.Log)
 	}
-	copies, err := trust.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		rt.Fatal(err)
 	}
-	plan, err := recovery.NewPlan(copies, d.opts)
+	plan, err := recovery.NewPlan(all, d.opts)
 	report := compared(t, rt, logs, d.opts.Dead)
 	var refusal *fault.Error
 	switch {
@@ -116,11 +116,11 @@ func recoverFrom(t *testing.T, rt *rapid.T, q *raft.Quorum) string {
 // compared is what inspect compare says of the copies; nil when it refuses them.
 func compared(t *testing.T, rt *rapid.T, logs []*metalog.Log, dead []int32) *compare.Report {
 	t.Helper()
-	copies, err := trust.Read(logs)
+	all, err := copies.Read(logs)
 	if err != nil {
 		rt.Fatal(err)
 	}
-	report, err := compare.Copies(copies, compare.Options{Dead: dead, NoStates: true})
+	report, err := compare.Copies(all, compare.Options{Dead: dead, NoStates: true})
 	if err != nil {
 		return nil
 	}

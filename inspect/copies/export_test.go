@@ -1,4 +1,4 @@
-package trust
+package copies
 
 // SetFewPrints sets how many prints a run has before batches share them, and returns what sets it back.
 func SetFewPrints(n int) (restore func()) {

@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"fmt"
@@ -12,11 +12,11 @@ import (
 type Flaw string
 
 const (
-	Empty    Flaw = "empty"    // there are no records, as after formatting a new disk
-	Damaged  Flaw = "damaged"  // the log is damaged behind its valid part, or has no valid part
-	Torn     Flaw = "torn"     // the log ends within a batch
-	Backup   Flaw = "backup"   // the node may have written more since
-	Replaced Flaw = "replaced" // the log names another directory of the node as the voter: this disk came in its place
+	Empty     Flaw = "empty"    // there are no records, as after formatting a new disk
+	Damaged   Flaw = "damaged"  // the log is damaged behind its valid part, or has no valid part
+	Truncated Flaw = "torn"     // the log ends within a batch
+	Backup    Flaw = "backup"   // the node may have written more since
+	Replaced  Flaw = "replaced" // the log names another directory of the node as the voter: this disk came in its place
 	// Unconfirmed: the log ends in an epoch that the node's quorum-state has not heard of, although a node writes that file first:
 	// the file is older than the log, or the epoch is wrong, which no checksum covers.
 	Unconfirmed Flaw = "unconfirmed"
@@ -41,7 +41,7 @@ func (c *Copy) flaw(f Flaw, format string, args ...any) {
 }
 
 // findFlaws says of each copy why it does not count as whole.
-func (a *Answer) findFlaws() {
+func (a *Assessment) findFlaws() {
 	votes := a.votes()
 	for _, c := range a.Ranked {
 		c.Flaws = nil
@@ -49,7 +49,7 @@ func (a *Answer) findFlaws() {
 			c.flaw(Damaged, "its newest snapshot, %s, is damaged, and its log does not have what was in it", c.broken.Base)
 		}
 		switch {
-		case c.Extent != nil && c.End > 0:
+		case c.Prefix != nil && c.End > 0:
 			a.findFlawsOfLog(c)
 		case c.Damage != nil:
 			c.flaw(Damaged, "it is damaged so early that no node can start from it")
@@ -64,7 +64,7 @@ func (a *Answer) findFlaws() {
 }
 
 // findShorter finds proof in other copies that the node had read further than its copy goes. Only voters are sure to have it on the disk.
-func (a *Answer) findShorter(c *Copy) {
+func (a *Assessment) findShorter(c *Copy) {
 	if c.Backup || c.has(Older) || c.has(Replaced) || !slices.Contains(a.Voters, c.NodeID) {
 		return
 	}
@@ -83,12 +83,12 @@ func (a *Answer) findShorter(c *Copy) {
 	}
 }
 
-func (a *Answer) findFlawsOfLog(c *Copy) {
+func (a *Assessment) findFlawsOfLog(c *Copy) {
 	switch {
-	case c.Beyond != nil:
-		c.flaw(Damaged, "%s", c.sayBeyond())
-	case c.Extent.Torn:
-		c.flaw(Torn, "what follows offset %d cannot be read: a batch that was being written when the node died, or a damaged one. It may have been committed", c.End-1)
+	case c.Tail != nil:
+		c.flaw(Damaged, "%s", c.sayTail())
+	case c.Prefix.Truncated:
+		c.flaw(Truncated, "what follows offset %d cannot be read: a batch that was being written when the node died, or a damaged one. It may have been committed", c.End-1)
 	}
 	if d := c.Damage; d != nil && d.Kind == metalog.Overlap && !c.has(Damaged) {
 		c.flaw(Damaged, "two batches claim the same offset (%v): one of the offsets is damaged, and where the log ends is not known", d)
@@ -108,7 +108,7 @@ func (a *Answer) findFlawsOfLog(c *Copy) {
 }
 
 // otherEpoch finds a copy that has the same batch in an earlier epoch, and where; nil when there is none.
-func (a *Answer) otherEpoch(c *Copy) (*Copy, int64) {
+func (a *Assessment) otherEpoch(c *Copy) (*Copy, int64) {
 	for _, other := range a.Ranked {
 		if g := a.agree(c, other); other != c && g.SameContent && c.EpochAt(g.At) > other.EpochAt(g.At) {
 			return other, g.At
@@ -117,11 +117,11 @@ func (a *Answer) otherEpoch(c *Copy) (*Copy, int64) {
 	return nil, 0
 }
 
-func (c *Copy) sayBeyond() string {
+func (c *Copy) sayTail() string {
 	words := fmt.Sprintf("it is damaged at offset %d and continues after that, to offset %d, with %s that a node no longer reads",
-		c.End, c.Beyond.Until-1, text.Count(c.Beyond.Records, "record"))
-	if len(c.Beyond.Topics) > 0 {
-		words += " about " + topics(c.Beyond.Topics)
+		c.End, c.Tail.Until-1, text.Count(c.Tail.Records, "record"))
+	if len(c.Tail.Topics) > 0 {
+		words += " about " + topics(c.Tail.Topics)
 	}
 	return words
 }
@@ -144,7 +144,7 @@ type vote struct {
 }
 
 // votes returns those that the elections in all logs report.
-func (a *Answer) votes() []vote {
+func (a *Assessment) votes() []vote {
 	var votes []vote
 	for _, c := range a.Ranked {
 		for _, e := range c.elections {

@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"errors"
@@ -11,13 +11,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Extent is what makes a run of batches something that a node can start from: it begins with the log, or continues a snapshot.
-type Extent struct {
+// Prefix is what makes a run of batches something that a node can start from: it begins with the log, or continues a snapshot.
+type Prefix struct {
 	Snapshots []metalog.Name // the valid snapshots that belong to it: the newest at or before its end, and the one at offset 0
 	Cut       int64          // how many bytes of the segments are left out because they are damaged, unfinished, or not joined to the rest
-	// Torn is set when something follows the last batch that is not joined to it: a batch that was being written when the node
+	// Truncated is set when something follows the last batch that is not joined to it: a batch that was being written when the node
 	// died, or one that was whole once.
-	Torn bool
+	Truncated bool
 }
 
 // Valid returns the valid part of the copy as a log of its own, without what is damaged. It is read from the files of the copy.
@@ -26,7 +26,7 @@ func (c *Copy) Valid() (*metalog.Log, error) {
 	add := func(name string, p Piece) {
 		files[path.Join(metalog.PartitionDir, name)] = source.Content{R: contentOf{c.Log, p}, Size: p.To - p.From}
 	}
-	for _, s := range c.Extent.Snapshots {
+	for _, s := range c.Prefix.Snapshots {
 		f, err := c.Log.OpenAt(s)
 		if err != nil {
 			return nil, err
@@ -58,10 +58,10 @@ func (c contentOf) ReadAt(b []byte, at int64) (int, error) {
 	return f.ReadAt(b, c.From+at)
 }
 
-// start finds the run from which a node can start that goes furthest; the extent is nil when there is none, and the run then the last
+// start finds the run from which a node can start that goes furthest; the prefix is nil when there is none, and the run then the last
 // one. A snapshot is a run without batches.
-func (s *scan) start(valid []metalog.Name) (*Run, *Extent) {
-	best, extent := &Run{LastEpoch: -1, LastTime: -1}, (*Extent)(nil)
+func (s *scan) start(valid []metalog.Name) (*Run, *Prefix) {
+	best, prefix := &Run{LastEpoch: -1, LastTime: -1}, (*Prefix)(nil)
 	runs := slices.Clone(s.runs)
 	for _, n := range valid {
 		if n.Offset > 0 {
@@ -72,21 +72,21 @@ func (s *scan) start(valid []metalog.Name) (*Run, *Extent) {
 	for i := range runs {
 		r := &runs[i]
 		snapshots, ok := r.continues(valid)
-		if ok && (extent == nil || r.tip().Compare(best.tip()) > 0) {
-			best, extent = r, &Extent{Snapshots: snapshots}
+		if ok && (prefix == nil || r.tip().Compare(best.tip()) > 0) {
+			best, prefix = r, &Prefix{Snapshots: snapshots}
 		}
 	}
 	switch n := len(s.runs); {
-	case extent == nil && n > 0:
+	case prefix == nil && n > 0:
 		best = &s.runs[n-1]
-	case extent != nil:
-		extent.Cut = s.total
+	case prefix != nil:
+		prefix.Cut = s.total
 		for _, p := range best.Pieces {
-			extent.Cut -= p.To - p.From
+			prefix.Cut -= p.To - p.From
 		}
-		extent.Torn = s.torn || s.more(best)
+		prefix.Truncated = s.torn || s.more(best)
 	}
-	return best, extent
+	return best, prefix
 }
 
 // more reports whether a part of the log follows a run.
@@ -124,7 +124,7 @@ func (c *Copy) readSnapshots() (valid []metalog.Name, sets map[metalog.Name]vote
 		if !whole {
 			c.broken = s
 			c.Damages++
-			c.Troubles = append(c.Troubles, "damage: "+c.Log.Path(s.Base)+": the snapshot cannot be read from header to footer, so that it proves nothing")
+			c.Notes = append(c.Notes, "damage: "+c.Log.Path(s.Base)+": the snapshot cannot be read from header to footer, so that it proves nothing")
 			continue
 		}
 		valid = append(valid, s)
@@ -158,9 +158,9 @@ func (c *Copy) readSnapshot(n metalog.Name) (set *voterSet, whole bool, err erro
 	return set, unfinished == nil, err
 }
 
-// Beyond is what can still be read behind the valid part of a copy. It proves that the node had more than a node that starts
+// Tail is what can still be read behind the valid part of a copy. It proves that the node had more than a node that starts
 // from the valid part.
-type Beyond struct {
+type Tail struct {
 	// From is the first offset after the valid part, Until the one after the last record that can be read.
 	From, Until int64
 	Records     int // how many records of metadata can be read there
@@ -172,9 +172,9 @@ type Beyond struct {
 	most int64
 }
 
-// readBeyond reads what follows the valid part. Damaged copies only are read a second time.
-func (c *Copy) readBeyond() error {
-	if c.Extent.Cut == 0 {
+// readTail reads what follows the valid part. Damaged copies only are read a second time.
+func (c *Copy) readTail() error {
+	if c.Prefix.Cut == 0 {
 		return nil
 	}
 	names := map[metadata.UUID]string{}
@@ -191,7 +191,7 @@ func (c *Copy) readBeyond() error {
 			names[t.TopicId] = string([]byte(t.Name))
 		}
 	}
-	found := &Beyond{From: c.End, most: c.End + c.Extent.Cut, topics: map[string]bool{}}
+	found := &Tail{From: c.End, most: c.End + c.Prefix.Cut, topics: map[string]bool{}}
 	for i, n := range c.Log.Segments {
 		if i+1 < len(c.Log.Segments) && c.Log.Segments[i+1].Offset <= c.End {
 			continue
@@ -202,12 +202,12 @@ func (c *Copy) readBeyond() error {
 	}
 	if found.Until > found.From {
 		found.Topics = slices.Sorted(maps.Keys(found.topics))
-		c.Beyond = found
+		c.Tail = found
 	}
 	return nil
 }
 
-func (f *Beyond) read(log *metalog.Log, n metalog.Name, names map[metadata.UUID]string) (err error) {
+func (f *Tail) read(log *metalog.Log, n metalog.Name, names map[metadata.UUID]string) (err error) {
 	file, err := log.Open(n)
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"cmp"
@@ -22,36 +22,36 @@ type Copy struct {
 	// a directory of the file system, not in an archive, and InUse says which process holds that; empty when none is known to.
 	Backup, Directory bool
 	InUse             string
-	// Run is its valid part. Extent is nil when that is nothing that a node could start from.
+	// Run is its valid part. Prefix is nil when that is nothing that a node could start from.
 	Run
-	Extent *Extent
+	Prefix *Prefix
 	// Voters are the voters at its end: as the last record about them says, else as quorum-state does. InLog is set when
 	// records decide who votes (kraft.version 1), and not the configuration.
 	Voters []int32
 	InLog  bool
 	Quorum *metalog.Quorum // the node's quorum-state; nil when there is none that can be read
-	// Damage is the first damage in the log, nil when there is none; an unfinished batch at the end is Extent.Torn instead.
+	// Damage is the first damage in the log, nil when there is none; an unfinished batch at the end is Prefix.Truncated instead.
 	Damage *metalog.Damage
-	Beyond *Beyond // what can be read behind the valid part; nil when there is nothing
-	// Flaws are the reasons why the copy may lack something its node once had. Weigh finds them.
+	Tail   *Tail // what can be read behind the valid part; nil when there is nothing
+	// Flaws are the reasons why the copy may lack something its node once had. Assess finds them.
 	Flaws []FlawOf
-	// Troubles are what is wrong with the files. Damages counts those places that no crash explains; not all of them are listed.
-	Troubles []string
-	Damages  int
+	// Notes are what is wrong with the files. Damages counts those places that no crash explains; not all of them are listed.
+	Notes   []string
+	Damages int
 
-	broken  metalog.Name // the newest snapshot when that is damaged: a node reads it when it starts
-	reached int64        // where the log ended when all copies had been read, damaged or not
-	keeps   metalog.Tip  // where the log ends once Kafka has started on it
+	broken  metalog.Name           // the newest snapshot when that is damaged: a node reads it when it starts
+	reached int64                  // where the log ended when all copies had been read, damaged or not
+	keeps   metalog.OffsetAndEpoch // where the log ends once Kafka has started on it
 }
 
-// maxTroubles bounds how many damaged places of a copy are listed.
-const maxTroubles = 20
+// maxNotes bounds how many damaged places of a copy are listed.
+const maxNotes = 20
 
 // Read reads the copies in the given logs.
 func Read(logs []*metalog.Log) ([]*Copy, error) {
 	copies := make([]*Copy, len(logs))
 	for i, log := range logs {
-		c := &Copy{Log: log, Name: log.LogDir().Path, NodeID: -1, keeps: metalog.Tip{Epoch: -1}}
+		c := &Copy{Log: log, Name: log.LogDir().Path, NodeID: -1, keeps: metalog.OffsetAndEpoch{Epoch: -1}}
 		c.readProperties()
 		c.readQuorum()
 		if err := c.read(); err != nil {
@@ -66,7 +66,7 @@ func Read(logs []*metalog.Log) ([]*Copy, error) {
 			c.Quorum = &q
 		}
 		c.reached = c.End
-		if tip, err := c.Log.Tip(); err == nil {
+		if tip, err := c.Log.End(); err == nil {
 			c.reached = max(c.End, tip.Offset)
 		}
 	}
@@ -90,20 +90,20 @@ func (c *Copy) read() error {
 	if err != nil {
 		return err
 	}
-	best, extent := s.start(valid)
-	c.Run, c.Extent = *best, extent
-	if extent == nil {
+	best, prefix := s.start(valid)
+	c.Run, c.Prefix = *best, prefix
+	if prefix == nil {
 		c.readVoters(valid, sets, s.voters())
 		return nil
 	}
-	if newest := extent.Snapshots; c.LastTime < 0 && len(newest) > 0 && newest[0].Offset > 0 { // there is nothing but a snapshot
+	if newest := prefix.Snapshots; c.LastTime < 0 && len(newest) > 0 && newest[0].Offset > 0 { // there is nothing but a snapshot
 		if c.LastTime, err = c.Log.SnapshotTime(newest[0]); err != nil {
 			return err
 		}
 	}
 	c.keeps = s.kept.Resumed(valid)
-	c.readVoters(extent.Snapshots, sets, s.voters())
-	return c.readBeyond()
+	c.readVoters(prefix.Snapshots, sets, s.voters())
+	return c.readTail()
 }
 
 // readVoters finds who votes at the end of the valid part. The newest snapshot may be the only place that says it; where nothing does,
@@ -133,7 +133,7 @@ func (c *Copy) readProperties() {
 	case errors.Is(err, fs.ErrNotExist):
 		return
 	case err != nil:
-		c.Troubles = append(c.Troubles, err.Error())
+		c.Notes = append(c.Notes, err.Error())
 		return
 	}
 	c.ClusterID = p.ClusterID
@@ -151,7 +151,7 @@ func (c *Copy) readQuorum() {
 	case err == nil:
 		c.Quorum = &q
 	case !errors.Is(err, fs.ErrNotExist):
-		c.Troubles = append(c.Troubles, fmt.Sprintf("quorum-state: %v", err))
+		c.Notes = append(c.Notes, fmt.Sprintf("quorum-state: %v", err))
 	}
 }
 

@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"errors"
@@ -47,8 +47,8 @@ type begin struct {
 	position, lastTime int64
 }
 
-func (r *Run) tip() metalog.Tip {
-	return metalog.Tip{Offset: r.End, Epoch: r.LastEpoch, Time: r.LastTime}
+func (r *Run) tip() metalog.OffsetAndEpoch {
+	return metalog.OffsetAndEpoch{Offset: r.End, Epoch: r.LastEpoch, Time: r.LastTime}
 }
 
 type election struct {
@@ -78,7 +78,7 @@ type scan struct {
 	torn  bool
 
 	// kept is where the log ends once Kafka has recovered it, and truncated says that this is before its end.
-	kept      metalog.Tip
+	kept      metalog.OffsetAndEpoch
 	truncated bool
 
 	now      *Run
@@ -112,7 +112,7 @@ func (s *scan) read(c *Copy) error {
 		}
 		s.total += int64(len(b.Data))
 		if !s.truncated {
-			s.kept = metalog.Tip{Epoch: max(s.kept.Epoch, b.LeaderEpoch), Offset: b.NextOffset()}
+			s.kept = metalog.OffsetAndEpoch{Epoch: max(s.kept.Epoch, b.LeaderEpoch), Offset: b.NextOffset()}
 		}
 		if joined {
 			s.add(&b)
@@ -126,14 +126,14 @@ func (s *scan) read(c *Copy) error {
 // damaged notes a damaged place. The end of a log that is being written, or was when the node died, is no damage.
 func (c *Copy) damaged(d *metalog.Damage) {
 	if d.Tail {
-		c.Troubles = append(c.Troubles, fmt.Sprintf("note: %v: still being written, or cut off when the node died", d))
+		c.Notes = append(c.Notes, fmt.Sprintf("note: %v: still being written, or cut off when the node died", d))
 		return
 	}
 	if c.Damage == nil && d.Kind != metalog.ZeroTail {
 		c.Damage = d
 	}
-	if c.Damages++; c.Damages <= maxTroubles {
-		c.Troubles = append(c.Troubles, fmt.Sprintf("damage: %v", d))
+	if c.Damages++; c.Damages <= maxNotes {
+		c.Notes = append(c.Notes, fmt.Sprintf("damage: %v", d))
 	}
 }
 

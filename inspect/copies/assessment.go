@@ -1,7 +1,7 @@
-// Package trust answers one question about the copies that several nodes have of one metadata log: what is committed, and which
+// Package copies answers one question about the copies that several nodes have of one metadata log: what is committed, and which
 // copy can be trusted? `inspect compare` and `recover` both ask it, so that they never contradict each other.
 //
-//	logs ──► Read: a Copy each, valid up to its first damage ──► Weigh ──► Answer: best copy, committed offsets, missing voters
+//	logs ──► Read: a Copy each, valid up to its first damage ──► Assess ──► Assessment: best copy, committed offsets, missing voters
 //
 // # What is certain
 //
@@ -25,7 +25,7 @@
 // All of this rests on voters that keep what they have written. A voter whose directory was put back to an older state votes
 // again in epochs it has voted in, and two histories can be committed. The files often prove it (see [Conflict]); then no copy is
 // trusted, and a person has to choose.
-package trust
+package copies
 
 import (
 	"cmp"
@@ -39,8 +39,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Answer is what several copies of one log prove together.
-type Answer struct {
+// Assessment is what several copies of one log prove together.
+type Assessment struct {
 	ClusterID string // the cluster they belong to, empty when no copy says it
 	// Ranked are the copies, the one that goes furthest first. Their order does not depend on that of the arguments.
 	Ranked []*Copy
@@ -65,7 +65,7 @@ type Answer struct {
 }
 
 // agree is Agree, each pair of copies being compared once.
-func (a *Answer) agree(ref, c *Copy) *Agreement {
+func (a *Assessment) agree(ref, c *Copy) *Agreement {
 	g, ok := a.agreements[[2]*Copy{ref, c}]
 	if !ok {
 		g = Agree(ref, c)
@@ -74,22 +74,22 @@ func (a *Answer) agree(ref, c *Copy) *Agreement {
 	return &g
 }
 
-// Ask reads logs and weighs what is in them, when no node is said to be dead. The error is [ErrForeign], or one of reading.
-func Ask(logs []*metalog.Log) (*Answer, error) {
+// AssessLogs reads logs and weighs what is in them, when no node is said to be dead. The error is [ErrForeign], or one of reading.
+func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 	copies, err := Read(logs)
 	if err != nil {
 		return nil, err
 	}
-	return Weigh(copies, nil)
+	return Assess(copies, nil)
 }
 
 // ErrForeign is returned for copies of different clusters.
 var ErrForeign error = fault.New(fault.Usage, "give copies of one cluster", "the copies belong to different clusters")
 
-// Weigh compares copies that were read together. dead are the nodes that will not run again; what their copies hold counts all the
+// Assess compares copies that were read together. dead are the nodes that will not run again; what their copies hold counts all the
 // same, and those that do not vote decide nothing. The error is [ErrForeign].
-func Weigh(copies []*Copy, dead []int32) (*Answer, error) {
-	a := &Answer{Ranked: slices.Clone(copies), Dead: sorted(dead), Surviving: []int32{}, agreements: map[[2]*Copy]Agreement{}}
+func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
+	a := &Assessment{Ranked: slices.Clone(copies), Dead: sorted(dead), Surviving: []int32{}, agreements: map[[2]*Copy]Agreement{}}
 	for _, c := range copies {
 		if a.ClusterID != "" && c.ClusterID != "" && c.ClusterID != a.ClusterID {
 			return nil, fmt.Errorf("%w: %s and %s (%s)", ErrForeign, a.ClusterID, c.ClusterID, c.Name)
@@ -110,7 +110,7 @@ func Weigh(copies []*Copy, dead []int32) (*Answer, error) {
 	a.findCommitted()
 	a.findEarlier()
 	best := a.Best()
-	a.Complete = len(a.Voters) > 0 && a.Conflict == nil && a.unseenVote() == "" && best.Extent != nil && !best.has(Unconfirmed) && a.Committed.Certain <= best.End &&
+	a.Complete = len(a.Voters) > 0 && a.Conflict == nil && a.unseenVote() == "" && best.Prefix != nil && !best.has(Unconfirmed) && a.Committed.Certain <= best.End &&
 		a.enough(a.Voters, a.Missing) && (len(a.Earlier) == 0 || a.enough(a.Earlier, a.EarlierMissing))
 	a.CompleteWithoutDead = a.Complete && a.enough(a.Voters, sorted(append(slices.Clone(a.Missing), a.Dead...)))
 	a.findStart()
@@ -118,7 +118,7 @@ func Weigh(copies []*Copy, dead []int32) (*Answer, error) {
 }
 
 // Best returns the copy that goes furthest.
-func (a *Answer) Best() *Copy { return a.Ranked[0] }
+func (a *Assessment) Best() *Copy { return a.Ranked[0] }
 
 func sorted(list []int32) []int32 {
 	list = append([]int32{}, list...)
@@ -138,18 +138,18 @@ func order(a, b bool) int {
 
 // Further is positive when the valid part of a goes further than that of b.
 func Further(a, b *Copy) int {
-	return cmp.Or(order(b.Extent == nil, a.Extent == nil), a.tip().Compare(b.tip()))
+	return cmp.Or(order(b.Prefix == nil, a.Prefix == nil), a.tip().Compare(b.tip()))
 }
 
 // rank puts the copy first that goes furthest; of equal ones an undamaged one, then that of a surviving voter, then of a voter.
-func (a *Answer) rank() {
+func (a *Assessment) rank() {
 	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int { return Further(y, x) })
 	a.findVoters()
 	voters := a.Voters
 	slices.SortFunc(a.Ranked, func(x, y *Copy) int {
 		return cmp.Or(
 			Further(y, x),
-			order(x.Damage != nil || x.torn(), y.Damage != nil || y.torn()),
+			order(x.Damage != nil || x.truncated(), y.Damage != nil || y.truncated()),
 			order(!slices.Contains(voters, x.NodeID), !slices.Contains(voters, y.NodeID)),
 			order(slices.Contains(a.Dead, x.NodeID), slices.Contains(a.Dead, y.NodeID)),
 			cmp.Compare(x.NodeID, y.NodeID),
@@ -158,10 +158,10 @@ func (a *Answer) rank() {
 	})
 }
 
-func (c *Copy) torn() bool { return c.Extent != nil && c.Extent.Torn }
+func (c *Copy) truncated() bool { return c.Prefix != nil && c.Prefix.Truncated }
 
 // findVoters takes the voters from the best copy that names any, if possible one whose epochs are right.
-func (a *Answer) findVoters() {
+func (a *Assessment) findVoters() {
 	a.Voters, a.InLog = []int32{}, false
 	var from *Copy
 	for _, c := range a.Ranked {
@@ -180,14 +180,14 @@ func (a *Answer) findVoters() {
 // majority to commit. Where the voters are in the log, half of an even number is enough: one of them that leads adds a voter or
 // removes one, and commits that by the majority of the new set (KIP-853), which the others need not have heard of. Of 1 and 2, for
 // example, 2 removes 1.
-func (a *Answer) enough(voters, missing []int32) bool {
+func (a *Assessment) enough(voters, missing []int32) bool {
 	if a.InLog {
 		return len(missing) < (len(voters)+1)/2
 	}
 	return len(missing) < len(voters)/2+1
 }
 
-func (a *Answer) missing(voters []int32) []int32 {
+func (a *Assessment) missing(voters []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(voters), func(v int32) bool {
 		return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == v && c.Whole() })
 	})
@@ -195,7 +195,7 @@ func (a *Answer) missing(voters []int32) []int32 {
 
 // findEarlier finds the voters before the last change, if it is not certain that it was committed: then they decide as well
 // (KIP-853 changes one voter at a time).
-func (a *Answer) findEarlier() {
+func (a *Assessment) findEarlier() {
 	sets := a.Best().sets
 	if n := len(sets); n > 1 && sets[n-1].offset >= a.Committed.Certain && !slices.Equal(sets[n-1].ids, sets[n-2].ids) {
 		a.Earlier = sets[n-2].ids
@@ -204,7 +204,7 @@ func (a *Answer) findEarlier() {
 }
 
 // voterCopies returns the copies of voters' disks: of each voter the one that goes furthest.
-func (a *Answer) voterCopies() map[int32]*Copy {
+func (a *Assessment) voterCopies() map[int32]*Copy {
 	copies := map[int32]*Copy{}
 	for _, c := range a.Ranked {
 		if slices.Contains(a.Voters, c.NodeID) && copies[c.NodeID] == nil && !c.has(Replaced) {
@@ -222,7 +222,7 @@ type Loss struct {
 }
 
 // Loss weighs what a node lacks that starts from the valid part of a copy.
-func (a *Answer) Loss(c *Copy) Loss {
+func (a *Assessment) Loss(c *Copy) Loss {
 	best := a.Best()
 	agrees := a.agree(best, c).Until
 	switch same := c == best || Further(best, c) == 0 && agrees >= c.End; {
@@ -240,10 +240,10 @@ func (a *Answer) Loss(c *Copy) Loss {
 
 // undisputed returns the offset up to which no copy has anything else than the given one, or its snapshot proves that this was
 // committed.
-func (a *Answer) undisputed(c *Copy) int64 {
+func (a *Assessment) undisputed(c *Copy) int64 {
 	until := int64(math.MaxInt64)
 	for _, other := range a.Ranked {
-		if other == c || other.Extent == nil {
+		if other == c || other.Prefix == nil {
 			continue
 		}
 		if agrees := a.agree(c, other).Until; agrees < other.End {
@@ -257,7 +257,7 @@ func (a *Answer) undisputed(c *Copy) int64 {
 }
 
 // Words answer whether every committed record is in the best copy, and why. Both compare and recover print them.
-func (a *Answer) Words() []string {
+func (a *Assessment) Words() []string {
 	if len(a.Voters) == 0 {
 		return []string{"No copy names the voters, so it is unknown what is committed."}
 	}
@@ -314,7 +314,7 @@ func Span(start, end int64) string {
 }
 
 // votersEnd returns where the best copy of a voter ends; 0 when there is none.
-func (a *Answer) votersEnd() int64 {
+func (a *Assessment) votersEnd() int64 {
 	for _, c := range a.Ranked {
 		if slices.Contains(a.Voters, c.NodeID) {
 			return c.End
@@ -324,7 +324,7 @@ func (a *Answer) votersEnd() int64 {
 }
 
 // HeardEpoch returns the latest epoch that any copy has heard of.
-func (a *Answer) HeardEpoch() int32 {
+func (a *Assessment) HeardEpoch() int32 {
 	epoch := int32(-1)
 	for _, c := range a.Ranked {
 		epoch = max(epoch, c.HeardEpoch())
@@ -333,7 +333,7 @@ func (a *Answer) HeardEpoch() int32 {
 }
 
 // sayUnseen reports an epoch that was heard of and of which no copy has a record; empty when there is none.
-func (a *Answer) sayUnseen() string {
+func (a *Assessment) sayUnseen() string {
 	epoch := a.HeardEpoch()
 	if epoch <= a.Best().LastEpoch {
 		return ""
@@ -361,7 +361,7 @@ func (a *Answer) sayUnseen() string {
 }
 
 // sayEnough returns why the voters that are missing can have committed records without the others.
-func (a *Answer) sayEnough(list, missing []int32) string {
+func (a *Assessment) sayEnough(list, missing []int32) string {
 	n := len(list)
 	switch {
 	case n == 1:
@@ -373,7 +373,7 @@ func (a *Answer) sayEnough(list, missing []int32) string {
 }
 
 // sayOverruled names the copies that prove that something else was committed than what the best copy has.
-func (a *Answer) sayOverruled() []string {
+func (a *Assessment) sayOverruled() []string {
 	var list []string
 	best := a.Best()
 	for _, c := range a.Histories()[1:] {
@@ -386,13 +386,13 @@ func (a *Answer) sayOverruled() []string {
 }
 
 // sayLost names what is readable behind the damage of a copy and in no other: it is lost.
-func (a *Answer) sayLost() []string {
+func (a *Assessment) sayLost() []string {
 	var list []string
 	for _, c := range a.Ranked {
-		if c.Beyond == nil || c.Beyond.Until <= a.Best().End {
+		if c.Tail == nil || c.Tail.Until <= a.Best().End {
 			continue
 		}
-		b := c.Beyond
+		b := c.Tail
 		one := fmt.Sprintf("Records are lost: %s had offsets up to %d, and the best copy ends at offset %d.", c.Title(), b.Until-1, a.Best().End-1)
 		if len(b.Created) > 0 {
 			one += fmt.Sprintf(" Among them is the creation of %s.", topics(b.Created))
@@ -406,7 +406,7 @@ func (a *Answer) sayLost() []string {
 }
 
 // SayStart says who of the surviving voters can be started now, and what to do with the others.
-func (a *Answer) SayStart() string {
+func (a *Assessment) SayStart() string {
 	n := len(a.Voters)
 	switch {
 	case a.Conflict != nil:
@@ -436,7 +436,7 @@ func (a *Answer) SayStart() string {
 }
 
 // SayBroken says of each voter to start what to do about its newest snapshot when that is damaged: with it the node does not start.
-func (a *Answer) SayBroken() []string {
+func (a *Assessment) SayBroken() []string {
 	var list []string
 	copies := a.voterCopies()
 	for _, id := range a.Start {

@@ -1,4 +1,4 @@
-package trust_test
+package copies_test
 
 import (
 	"io/fs"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -45,15 +45,15 @@ func TestVoteWhileReading(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).Heard(2, 1, 1).Log(t)
-	copies, err := trust.Read([]*metalog.Log{second, first})
+	all, err := copies.Read([]*metalog.Log{second, first})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := trust.Weigh(copies, nil); err != nil {
+	if _, err := copies.Assess(all, nil); err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range copies[0].Flaws {
-		if f.Flaw == trust.Older {
+	for _, f := range all[0].Flaws {
+		if f.Flaw == copies.Older {
 			t.Errorf("node 2 runs, and it is said: %s", f.Text)
 		}
 	}
@@ -67,18 +67,18 @@ func TestVoteWhileReading(t *testing.T) {
 func TestVoteInDamagedEpoch(t *testing.T) {
 	for _, c := range []struct{ before, heard, elected, damaged int32 }{{3, 3, 4, 5}, {1, 2, 3, 259}} {
 		node := func(id int32) *lab.Node { return lab.NewNode(id).ElectBy(c.before, 1, []int32{1, 2}, 1, 2, 3) }
-		copies, err := trust.Read([]*metalog.Log{
+		all, err := copies.Read([]*metalog.Log{
 			node(1).ElectBy(c.damaged, 1, []int32{1, 2}, 1, 2, 3).Heard(c.elected, 1, 1).Log(t), node(2).Heard(c.heard, 1, 1).Log(t), node(3).Heard(c.heard, 1, 1).Log(t),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		a, err := trust.Weigh(copies, nil)
+		a, err := copies.Assess(all, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if forgot := slices.ContainsFunc(copies[1].Flaws, func(f trust.FlawOf) bool { return f.Flaw == trust.Older }); !forgot || a.Complete {
-			t.Errorf("%+v: complete: %v, node 2: %v", c, a.Complete, copies[1].Flaws)
+		if forgot := slices.ContainsFunc(all[1].Flaws, func(f copies.FlawOf) bool { return f.Flaw == copies.Older }); !forgot || a.Complete {
+			t.Errorf("%+v: complete: %v, node 2: %v", c, a.Complete, all[1].Flaws)
 		}
 	}
 }
@@ -98,16 +98,16 @@ func TestDisksOfLastWeek(t *testing.T) {
 		second *lab.Node
 		start  []int32
 	}{{"both", old(2), nil}, {"one", last.Clone(2), []int32{2, 3}}} {
-		copies, err := trust.Read([]*metalog.Log{old(1).Heard(1, 3, -1).Log(t), test.second.Heard(1, 3, 3).Log(t), last.Heard(1, 3, 3).Log(t)})
+		all, err := copies.Read([]*metalog.Log{old(1).Heard(1, 3, -1).Log(t), test.second.Heard(1, 3, 3).Log(t), last.Heard(1, 3, 3).Log(t)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		a, err := trust.Weigh(copies, nil)
+		a, err := copies.Assess(all, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.Equal(a.Start, test.start) || copies[0].Whole() || !copies[2].Whole() {
-			t.Errorf("%s: start %v, want %v; %v", test.name, a.Start, test.start, copies[0].Flaws)
+		if !slices.Equal(a.Start, test.start) || all[0].Whole() || !all[2].Whole() {
+			t.Errorf("%s: start %v, want %v; %v", test.name, a.Start, test.start, all[0].Flaws)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package trust
+package copies
 
 import (
 	"path/filepath"

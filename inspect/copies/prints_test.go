@@ -1,11 +1,11 @@
-package trust_test
+package copies_test
 
 import (
 	"testing"
 
 	"pgregory.net/rapid"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -35,16 +35,16 @@ func TestSharedPrints(t *testing.T) {
 	}
 }
 
-func agreements(rt *rapid.T, logs []*metalog.Log, few int) []trust.Agreement {
-	defer trust.SetFewPrints(few)()
-	copies, err := trust.Read(logs)
+func agreements(rt *rapid.T, logs []*metalog.Log, few int) []copies.Agreement {
+	defer copies.SetFewPrints(few)()
+	all, err := copies.Read(logs)
 	if err != nil {
 		rt.Fatal(err)
 	}
-	var list []trust.Agreement
-	for _, a := range copies {
-		for _, b := range copies {
-			list = append(list, trust.Agree(a, b))
+	var list []copies.Agreement
+	for _, a := range all {
+		for _, b := range all {
+			list = append(list, copies.Agree(a, b))
 		}
 	}
 	return list

@@ -1,4 +1,4 @@
-package trust_test
+package copies_test
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/kraftctl/kraftctl/inspect/trust"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -17,7 +17,7 @@ import (
 func TestAnswersHoldInModel(t *testing.T) {
 	for name, inLog := range map[string]bool{"configured voters": false, "voters in the log": true} {
 		t.Run(name, func(t *testing.T) {
-			defer trust.SetFewPrints(3)() // so that batches share prints, as in a large log
+			defer copies.SetFewPrints(3)() // so that batches share prints, as in a large log
 			count := map[string]int{}
 			for range 10 { // a hundred quorums may all be too simple
 				rapid.Check(t, func(rt *rapid.T) {
@@ -52,7 +52,7 @@ func TestAnswersHoldInModel(t *testing.T) {
 }
 
 // weigh takes some disks of a quorum, or all, in any order; nil when none is left.
-func weigh(t *testing.T, rt *rapid.T, q *raft.Quorum, all bool) (a *trust.Answer, damaged bool) {
+func weigh(t *testing.T, rt *rapid.T, q *raft.Quorum, all bool) (a *copies.Assessment, damaged bool) {
 	var logs []*metalog.Log
 	for _, d := range q.Disks(rt, t, all) {
 		logs, damaged = append(logs, d.Log), damaged || d.Damaged
@@ -61,22 +61,22 @@ func weigh(t *testing.T, rt *rapid.T, q *raft.Quorum, all bool) (a *trust.Answer
 		return nil, damaged
 	}
 	logs = rapid.Permutation(logs).Draw(rt, "order")
-	copies, err := trust.Read(logs)
+	read, err := copies.Read(logs)
 	if err != nil {
 		rt.Fatal(err)
 	}
-	if a, err = trust.Weigh(copies, nil); err != nil {
+	if a, err = copies.Assess(read, nil); err != nil {
 		rt.Fatal(err)
 	}
 	return a, damaged
 }
 
 // logOf is the part of a node's log that its copy still has.
-func logOf(q *raft.Quorum, c *trust.Copy) []int32 {
+func logOf(q *raft.Quorum, c *copies.Copy) []int32 {
 	return raft.Epochs(q.Nodes[c.NodeID].Log[:min(int(c.End), len(q.Nodes[c.NodeID].Log))])
 }
 
-func checkTruth(rt *rapid.T, q *raft.Quorum, a *trust.Answer) {
+func checkTruth(rt *rapid.T, q *raft.Quorum, a *copies.Assessment) {
 	chosen := raft.Epochs(q.Chosen())
 	best := a.Best()
 	if best.NodeID < 0 {
@@ -95,7 +95,7 @@ func checkTruth(rt *rapid.T, q *raft.Quorum, a *trust.Answer) {
 	for _, c := range a.Ranked {
 		loss, have := a.Loss(c), logOf(q, c)
 		for at, epoch := range chosen {
-			if missing := at >= len(have) || have[at] != epoch; missing && (loss.From < 0 || at < int(loss.From) || loss.Until >= 0 && at >= int(loss.Until)) && c.Extent != nil {
+			if missing := at >= len(have) || have[at] != epoch; missing && (loss.From < 0 || at < int(loss.From) || loss.Until >= 0 && at >= int(loss.Until)) && c.Prefix != nil {
 				rt.Fatalf("of %v, %v has lost offset %d, and it is said that from %d to %d something may be", chosen, have, at, loss.From, loss.Until)
 			}
 		}
@@ -104,7 +104,7 @@ func checkTruth(rt *rapid.T, q *raft.Quorum, a *trust.Answer) {
 }
 
 // checkStart starts the voters that may be started, and lets each that can win an election among them lead.
-func checkStart(rt *rapid.T, q *raft.Quorum, a *trust.Answer, chosen []int32) {
+func checkStart(rt *rapid.T, q *raft.Quorum, a *copies.Assessment, chosen []int32) {
 	for _, id := range a.Start {
 		own, votes := q.Nodes[id].Log, 0
 		for _, v := range a.Start {
@@ -148,8 +148,8 @@ func TestForgottenVotesInModel(t *testing.T) {
 }
 
 // lostHistory is something committed that a copy has and the best copy has not; nil when there is nothing.
-func lostHistory(q *raft.Quorum, a *trust.Answer) []raft.Entry {
-	has := func(c *trust.Copy, log []raft.Entry) bool {
+func lostHistory(q *raft.Quorum, a *copies.Assessment) []raft.Entry {
+	has := func(c *copies.Copy, log []raft.Entry) bool {
 		own := q.Nodes[c.NodeID].Log
 		return int(c.End) >= len(log) && len(own) >= len(log) && slices.Equal(own[:len(log)], log)
 	}
@@ -166,7 +166,7 @@ func lostHistory(q *raft.Quorum, a *trust.Answer) []raft.Entry {
 }
 
 // forgotten reports whether a log that is here has a vote of a node whose files, which are here, know nothing of that epoch.
-func forgotten(q *raft.Quorum, a *trust.Answer) bool {
+func forgotten(q *raft.Quorum, a *copies.Assessment) bool {
 	for _, c := range a.Ranked {
 		log := q.Nodes[c.NodeID].Log
 		for _, e := range log[min(int(c.Start), len(log)):min(int(c.End), len(log))] {
