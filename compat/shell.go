@@ -21,7 +21,7 @@ import (
 //
 // Source: org.apache.kafka.shell, org.apache.kafka.image.node, and the toString methods of org.apache.kafka.metadata.
 func ShellTree(f *metalog.File, damaged func(*metalog.Damage)) (*image.Node, error) {
-	state := image.NewBuilder(image.DefaultOptions())
+	state := image.NewBuilder(image.Options{})
 	read := int64(0)
 	for rec, err := range f.Records(0) {
 		if read++; f.Name.Kind != metalog.Segment {

@@ -145,7 +145,7 @@ func (c *trial) lost(t *testing.T) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		state, err := image.Load(log, image.End, image.DefaultOptions(), func(*metalog.Damage) {})
+		state, err := image.Load(log, image.End, func(*metalog.Damage) {})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -205,7 +205,7 @@ func secondEpoch(t *testing.T, n *node) (int64, int) {
 	if err != nil || len(epochs) == 0 {
 		t.Fatalf("%q, %v", data, err)
 	}
-	img, err := image.Load(dirs[0].Log, image.End, image.DefaultOptions(), nil)
+	img, err := image.Load(dirs[0].Log, image.End, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func (s *situation) forgotten() {
 			}
 			lacks := slices.DeleteFunc(slices.Collect(other.state.Topics.IDs()), func(id metadata.UUID) bool { return c.state.Topics.ByID(id) != nil })
 			if len(lacks) > 0 && c.tip.Offset > other.tip.Offset && c.tip.Epoch >= other.tip.Epoch {
-				then, err := image.Load(c.log, other.tip.Offset, image.DefaultOptions(), nil)
+				then, err := image.Load(c.log, other.tip.Offset, nil)
 				lacks = slices.DeleteFunc(lacks, func(id metadata.UUID) bool { return err != nil || then.Topics.ByID(id) != nil })
 			}
 			var topics []string

@@ -43,7 +43,7 @@ func (n *node) metadataLog() (err error) {
 		whole = errors.Is(err, fs.ErrNotExist)
 	}
 	if n.situation.Quick && whole {
-		if n.state, err = image.Load(n.log, image.End, image.DefaultOptions(), func(*metalog.Damage) { whole = false }); err == nil && whole {
+		if n.state, err = image.Load(n.log, image.End, func(*metalog.Damage) { whole = false }); err == nil && whole {
 			return nil
 		}
 	}

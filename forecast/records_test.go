@@ -22,7 +22,7 @@ func TestUntiered(t *testing.T) {
 		{broker, "false", 0},
 		{broker + "remote.log.storage.system.enable=true\n", "true", 0},
 	} {
-		b := image.NewBuilder(image.DefaultOptions())
+		b := image.NewBuilder(image.Options{})
 		b.Apply(&metalog.Record{Record: &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "orders", Name: "remote.storage.enable", Value: metadata.Str(c.topic)}})
 		start := forecast.Start{Verdict: config.Check([]byte(c.config), config.Options{File: "broker.properties", Release: release.Newest()})}
 		if found := forecast.Untiered([]forecast.Start{start}, b.Image()); len(found) != c.found {

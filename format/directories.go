@@ -226,11 +226,12 @@ func recall(fsys fsx.FS, dir string, partitions bool) (*memory, error) {
 		if err != nil {
 			return err
 		}
-		states := image.States{Log: log, Opts: image.DefaultOptions(), Damaged: func(d *metalog.Damage) {
+		states := image.States{Log: log}
+		states.Damaged = func(d *metalog.Damage) {
 			if !d.Tail {
 				damage = d
 			}
-		}}
+		}
 		if !partitions {
 			states.Skip = metadata.OfPartition
 		}

@@ -28,7 +28,7 @@ func TestFailedDisk(t *testing.T) {
 		p.Replicas, p.EligibleLeaderReplicas, p.Directories = []int32{11, 12}, []int32{11}, []metadata.UUID{dir, works}
 		records = append(records, p)
 	}
-	b := image.NewBuilder(image.DefaultOptions())
+	b := image.NewBuilder(image.Options{})
 	for i, r := range records {
 		b.Apply(&metalog.Record{Offset: int64(i), Record: r})
 	}
@@ -52,7 +52,7 @@ func TestFailedDisk(t *testing.T) {
 // TestEndlessMoves: Kafka 4.3.1 ended none of these moves, as findings/kafka-move-taken-back-never-ends.sh shows for the second one.
 func TestEndlessMoves(t *testing.T) {
 	topic := metadata.UUID{15: 7}
-	b := image.NewBuilder(image.DefaultOptions())
+	b := image.NewBuilder(image.Options{})
 	b.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: topic}})
 	for i, removing := range [][]int32{{11}, {12}} {
 		p := metadata.NewPartitionRecord()
@@ -75,7 +75,7 @@ func TestMetadataLogOfBefore(t *testing.T) {
 		"meta.properties":                         {Data: []byte("version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n")},
 		"__cluster_metadata-0.b60ebbf9-stray/log": {}, "orders-0.b60ebbf9-stray/log": {},
 	}}
-	r, err := disks.Examine([]disks.Dir{dir}, image.NewBuilder(image.DefaultOptions()).Image())
+	r, err := disks.Examine([]disks.Dir{dir}, image.NewBuilder(image.Options{}).Image())
 	if err != nil || len(r.Directories[0].LeftOvers) != 1 {
 		t.Errorf("%+v, %v", r, err)
 	}

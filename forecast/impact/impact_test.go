@@ -14,7 +14,7 @@ import (
 
 // cluster has brokers 11 to 13, of which some are fenced, controllers 1 to 3, and a topic with one partition.
 func cluster(p *metadata.PartitionRecord, configs map[string]string, fenced ...int32) *impact.Cluster {
-	b := image.NewBuilder(image.DefaultOptions())
+	b := image.NewBuilder(image.Options{})
 	topic := metadata.UUID{15: 9}
 	records := []metadata.Record{&metadata.TopicRecord{Name: "orders", TopicId: topic}}
 	for id := int32(11); id <= 13; id++ {

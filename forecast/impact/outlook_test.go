@@ -15,7 +15,7 @@ import (
 // TestOutlook: what it says of each node, after any restarts, is what a look at all partitions says.
 func TestOutlook(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b, offset := image.NewBuilder(image.DefaultOptions()), int64(0)
+		b, offset := image.NewBuilder(image.Options{}), int64(0)
 		apply := func(r metadata.Record) {
 			b.Apply(&metalog.Record{Offset: offset, Record: r})
 			offset++

@@ -153,7 +153,7 @@ func (c *checker) neverLogged() error {
 }
 
 func (c *checker) lost(v *metalog.Log) ([]image.Change, error) {
-	whole, seen := image.NewBuilder(image.DefaultOptions()), image.NewBuilder(image.DefaultOptions())
+	whole, seen := image.NewBuilder(image.Options{}), image.NewBuilder(image.Options{})
 	err := errors.Join(each(c.log.Records(wholeLog), whole.Apply), each(v.Records(wholeLog), seen.Apply), c.file(c.zero, controls(seen.Apply)))
 	if c.Reads.Bootstrap == metalog.BootstrapName {
 		err = errors.Join(err, c.file(c.log.Bootstrap, seen.Apply))

@@ -253,7 +253,7 @@ func compareState(c *copies.Copy, reference func() (*image.Image, error), at int
 
 // stateOf returns the state before an offset; nil when it is not known.
 func stateOf(c *copies.Copy, at int64) (*image.Image, error) {
-	img, err := image.Load(c.Log, at, image.DefaultOptions(), nil)
+	img, err := image.Load(c.Log, at, nil)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return nil, nil
 	}

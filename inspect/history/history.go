@@ -77,7 +77,7 @@ type follower struct {
 }
 
 func newFollower(path string) *follower {
-	f := &follower{path: path, build: image.NewBuilder(image.DefaultOptions()), elsewhere: map[int16]bool{}, topics: map[metadata.UUID]bool{}}
+	f := &follower{path: path, build: image.NewBuilder(image.Options{}), elsewhere: map[int16]bool{}, topics: map[metadata.UUID]bool{}}
 	for _, t := range metadata.Types() {
 		touched := f.build.Image().Touches(t.New())
 		f.elsewhere[t.APIKey] = len(touched) > 0 && !slices.ContainsFunc(touched, func(p string) bool {

@@ -33,7 +33,7 @@ func newPrompt(t *testing.T) *Prompt {
 		if !ok {
 			return nil, errors.New("no such point")
 		}
-		return image.Load(log, end, image.DefaultOptions(), nil)
+		return image.Load(log, end, nil)
 	}
 	p.History = func(path string, found func(*history.Change) error) error {
 		for c, err := range history.Of(log, path, metalog.Whole()) {

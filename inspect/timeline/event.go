@@ -152,7 +152,7 @@ type observer struct {
 
 func newObserver(opts *Options, history int, out func(*Event) bool) *observer {
 	return &observer{
-		build: image.NewBuilder(image.DefaultOptions()), opts: opts, terms: terms{history: history}, queue: queue{subjects: map[about]*subject{}, out: out},
+		build: image.NewBuilder(image.Options{}), opts: opts, terms: terms{history: history}, queue: queue{subjects: map[about]*subject{}, out: out},
 	}
 }
 

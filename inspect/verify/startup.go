@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Effect is how much a problem matters to a node that starts.
@@ -110,7 +111,7 @@ func (s *StartUp) load(log *metalog.Log) error {
 			s.Stops = fmt.Sprintf("offset %d: ", at) + fmt.Sprintf(format, args...)
 		}
 	}
-	opts := image.DefaultOptions()
+	opts := image.Options{Release: release.Newest()}
 	opts.OnProblem = func(p image.Problem) {
 		if fatal[p.Kind] {
 			stop(p.Offset, "%s", p.Message)

@@ -78,7 +78,7 @@ func BenchmarkMillionPartitions(b *testing.B) {
 	}
 	var img *image.Image
 	for b.Loop() {
-		if img, err = image.Load(log, image.End, image.DefaultOptions(), nil); err != nil {
+		if img, err = image.Load(log, image.End, nil); err != nil {
 			b.Fatal(err)
 		}
 	}

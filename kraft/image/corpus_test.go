@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 const archives = "../../testdata/corpus"
@@ -28,7 +29,7 @@ func openLog(t testing.TB, files fs.FS, node string) *metalog.Log {
 
 func load(t testing.TB, log *metalog.Log, end int64) *image.Image {
 	t.Helper()
-	img, err := image.Load(log, end, image.DefaultOptions(), func(d *metalog.Damage) { t.Error(d) })
+	img, err := image.Load(log, end, func(d *metalog.Damage) { t.Error(d) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +60,7 @@ func TestRealLogsAreValid(t *testing.T) {
 	compared, orphans := 0, 0
 	for _, node := range nodes(files) {
 		log := openLog(t, files, node)
-		opts := image.DefaultOptions()
+		opts := image.Options{Release: release.Newest()}
 		opts.OnProblem = func(p image.Problem) {
 			if p.Kind == image.SnapshotDiffers && p.Path == orphan && strings.HasSuffix(node, "/broker2") {
 				orphans++
@@ -67,7 +68,7 @@ func TestRealLogsAreValid(t *testing.T) {
 			}
 			t.Errorf("%s: %v %s", node, &p, p.Path)
 		}
-		_, checked, err := image.CheckSnapshots(log, opts, nil)
+		_, checked, err := image.CheckSnapshots(log, opts)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +80,7 @@ func TestRealLogsAreValid(t *testing.T) {
 				compared++
 			}
 		}
-		if _, err := image.Load(log, image.End, opts, nil); err != nil {
+		if _, err := (&image.States{Log: log, Options: opts}).Before(image.End); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -116,7 +117,7 @@ func TestStatesGoOn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		states := image.States{Log: log, Opts: image.DefaultOptions()}
+		states := image.States{Log: log}
 		var ends []int64
 		var images []*image.Image
 		for end := tip.Offset % 7; end <= tip.Offset; end += 1 + tip.Offset/7 {
@@ -130,7 +131,7 @@ func TestStatesGoOn(t *testing.T) {
 			ends, images = append(ends, end), append(images, img)
 		}
 		for i, end := range ends {
-			alone, err := image.Load(log, end, image.DefaultOptions(), nil)
+			alone, err := image.Load(log, end, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -168,7 +169,7 @@ func TestTouches(t *testing.T) {
 	files := corpus.Load(t, archives, "combined-1node", "quorum-3c2b")
 	for _, node := range []string{"combined-1node/4.3.1/node1", "quorum-3c2b/4.3.1/controller1"} {
 		log := openLog(t, files, node)
-		b := image.NewBuilder(image.DefaultOptions())
+		b := image.NewBuilder(image.Options{})
 		seen := 0
 		for r, err := range log.Replay(metalog.Since(0)) {
 			if err != nil {
@@ -243,8 +244,8 @@ func TestTree(t *testing.T) {
 }
 
 func TestDiff(t *testing.T) {
-	p := newPlayer(image.DefaultOptions()).play(foo, partition(1, 0, 1, 2), broker(1, 5))
-	q := newPlayer(image.DefaultOptions()).play(foo, partition(1, 0, 1, 2), partition(1, 1, 2, 1),
+	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, partition(1, 0, 1, 2), broker(1, 5))
+	q := newPlayer(image.Options{Release: release.Newest()}).play(foo, partition(1, 0, 1, 2), partition(1, 1, 2, 1),
 		change(1, 0, func(r *metadata.PartitionChangeRecord) { r.Isr = []int32{1} }), broker(2, 6))
 	var got []string
 	for _, c := range image.Diff(p.Image(), q.Image()) {
@@ -257,7 +258,7 @@ func TestDiff(t *testing.T) {
 	if len(image.Diff(p.Image(), p.Image())) != 0 {
 		t.Error("an image differs from itself")
 	}
-	again := newPlayer(image.DefaultOptions()).play(&metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}, partition(2, 0, 1, 2), broker(1, 5))
+	again := newPlayer(image.Options{Release: release.Newest()}).play(&metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}, partition(2, 0, 1, 2), broker(1, 5))
 	if changes := image.Diff(p.Image(), again.Image()); len(changes) != 1 || changes[0].Path != "/topics/byName/foo/id" {
 		t.Errorf("%+v", changes)
 	}

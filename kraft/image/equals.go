@@ -11,7 +11,7 @@ import (
 // memory of [Changes], as topics are compared while they are read. Where records behind a snapshot change topics, it is not certain.
 func (img *Image) Equals(log *metalog.Log, end int64) (bool, error) {
 	m := matching{topics: &img.Topics}
-	states := States{Log: log, Opts: DefaultOptions(), Skip: m.same}
+	states := States{Log: log, Skip: m.same}
 	other, err := states.Before(end)
 	if err != nil || m.differ || m.topicCount != img.Topics.Len() || m.partitionCount != img.Topics.Partitions() {
 		return false, err

@@ -25,7 +25,7 @@ func Example() {
 		return
 	}
 	for _, end := range []int64{image.End, 1} {
-		state, err := image.Load(log, end, image.DefaultOptions(), nil)
+		state, err := image.Load(log, end, nil)
 		if err != nil {
 			fmt.Println(err)
 			return

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // FuzzReplay applies any records in any order; data is values of records, each after its length. Whatever they say, the image can be
@@ -18,7 +19,7 @@ func FuzzReplay(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var dec metadata.Decoder
-		opts := image.DefaultOptions()
+		opts := image.Options{Release: release.Newest()}
 		opts.OnProblem = func(p image.Problem) {
 			if p.Error() == "" {
 				t.Error("a problem without words")

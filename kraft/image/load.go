@@ -16,10 +16,9 @@ const End = metalog.End
 
 // States loads states of one log. Each goes on from the one before where that is less work than beginning with a snapshot.
 type States struct {
-	Log     *metalog.Log
-	Opts    Options
-	Damaged func(*metalog.Damage)   // gets damage, which is left out of the state; it may be nil
-	Skip    func(value []byte) bool // passes over records that are not needed, by their value, such as [metadata.OfPartition]; it may be nil
+	Options
+	Log  *metalog.Log
+	Skip func(value []byte) bool // passes over records that are not needed, by their value, such as [metadata.OfPartition]; it may be nil
 
 	last *Builder
 	end  int64
@@ -28,7 +27,7 @@ type States struct {
 // Before returns the state before an offset. It is replayed from the newest valid snapshot at or before it; what a directory that was
 // only formatted holds is its bootstrap snapshot. The error is a [*metalog.UnknownError], or one of reading.
 func (s *States) Before(end int64) (*Image, error) {
-	span, b := metalog.Until(end), NewBuilder(s.Opts)
+	span, b := metalog.Until(end), NewBuilder(s.Options)
 	newest, _ := s.Log.SnapshotBefore(end)
 	if s.last != nil && s.end <= end && newest.Offset <= s.end {
 		span, b = metalog.Span{From: s.end, To: end, Known: true}, s.last
@@ -50,7 +49,7 @@ func (s *States) Before(end int64) (*Image, error) {
 	}
 	defer r.Close()
 	b.img = b.img.clone(func(metadata.UUID) bool { return true })
-	img, err := b.load(r.Records(s.Skip), end, s.Damaged)
+	img, err := b.load(r.Records(s.Skip), end)
 	if err == nil {
 		s.last = b
 	}
@@ -75,24 +74,24 @@ func (s *States) quickly(b *Builder, span metalog.Span) (bool, error) {
 		}
 		r.Until(tip.Offset)
 	}
-	return b.inShares(r, shares, s.Skip, s.Damaged), nil
+	return b.inShares(r, shares, s.Skip), nil
 }
 
 // Load returns the state of a log before an offset; see [States.Before].
-func Load(log *metalog.Log, end int64, opts Options, damaged func(*metalog.Damage)) (*Image, error) {
-	s := States{Log: log, Opts: opts, Damaged: damaged}
+func Load(log *metalog.Log, end int64, damaged func(*metalog.Damage)) (*Image, error) {
+	s := States{Log: log, Options: Options{Damaged: damaged}}
 	return s.Before(end)
 }
 
 // LoadFile replays one file of records up to offset end, exclusive; a snapshot is replayed as a whole.
-func LoadFile(f *metalog.File, end int64, opts Options, damaged func(*metalog.Damage)) (*Image, error) {
-	return NewBuilder(opts).load(f.Records(0), end, damaged)
+func LoadFile(f *metalog.File, end int64, opts Options) (*Image, error) {
+	return NewBuilder(opts).load(f.Records(0), end)
 }
 
-func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64, damaged func(*metalog.Damage)) (*Image, error) {
+func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*Image, error) {
 	for r, err := range records {
 		if err != nil {
-			if err := report(err, damaged); err != nil {
+			if err := b.report(err); err != nil {
 				return nil, err
 			}
 			continue
@@ -107,13 +106,13 @@ func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64, dam
 }
 
 // report passes damage on; other errors come back.
-func report(err error, damaged func(*metalog.Damage)) error {
-	var damage *metalog.Damage
-	if !errors.As(err, &damage) {
+func (b *Builder) report(err error) error {
+	damage, ok := errors.AsType[*metalog.Damage](err)
+	if !ok {
 		return err
 	}
-	if damaged != nil {
-		damaged(damage)
+	if b.opts.Damaged != nil {
+		b.opts.Damaged(damage)
 	}
 	return nil
 }
@@ -126,68 +125,48 @@ type CheckedSnapshot struct {
 }
 
 // CheckSnapshots replays all of a log and compares each of its snapshots with the state by the log at the same offset. What only
-// the log has (who leads) does not count. Each difference also goes to opts.OnProblem, as [SnapshotDiffers]. The image is that at
+// the log has (who leads) does not count. Each difference also goes to opts.OnProblem, which must be set, as [SnapshotDiffers]. The image is that at
 // the end.
-func CheckSnapshots(log *metalog.Log, opts Options, damaged func(*metalog.Damage)) (*Image, []CheckedSnapshot, error) {
-	c := checker{log: log, opts: opts, damaged: damaged}
+func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, error) {
+	checked := make([]CheckedSnapshot, len(log.Snapshots))
+	for i, n := range log.Snapshots {
+		checked[i].Name = n.Base
+	}
 	b := NewBuilder(opts)
-	began := false
+	next, began := 0, false
 	for r, err := range log.Records(metalog.Since(0)) {
-		if err != nil {
-			if err := report(err, damaged); err != nil {
-				return nil, nil, err
-			}
+		if err != nil && b.report(err) == nil {
 			continue
 		}
-		for !r.InSnapshot() && c.more() && c.next().Offset <= r.Offset {
-			if !began {
-				// It is what the replay begins with, or nothing older is there to compare it with.
-				c.checked = append(c.checked, CheckedSnapshot{Name: c.next().Base})
-			} else if err := c.compare(b); err != nil {
-				return nil, nil, err
+		for ; err == nil && !r.InSnapshot() && next < len(checked) && log.Snapshots[next].Offset <= r.Offset; next++ {
+			if began { // else it is what the replay begins with, or nothing older is there to compare it with
+				err = b.compare(log, log.Snapshots[next], &checked[next])
 			}
+		}
+		if err != nil {
+			return nil, nil, err
 		}
 		began = began || !r.InSnapshot()
 		b.Apply(r)
 	}
 	b.Finish()
-	if began && c.more() && c.next().Offset == b.img.Provenance.Offset+1 {
-		if err := c.compare(b); err != nil {
-			return nil, nil, err
-		}
+	if began && next < len(checked) && log.Snapshots[next].Offset == b.img.Provenance.Offset+1 {
+		return b.img, checked, b.compare(log, log.Snapshots[next], &checked[next])
 	}
-	for _, n := range log.Snapshots[len(c.checked):] {
-		c.checked = append(c.checked, CheckedSnapshot{Name: n.Base})
-	}
-	return b.img, c.checked, nil
+	return b.img, checked, nil
 }
 
-// checker compares the snapshots of a log one after the other.
-type checker struct {
-	log     *metalog.Log
-	opts    Options
-	damaged func(*metalog.Damage)
-	checked []CheckedSnapshot
-}
-
-func (c *checker) more() bool { return len(c.checked) < len(c.log.Snapshots) }
-
-func (c *checker) next() metalog.Name { return c.log.Snapshots[len(c.checked)] }
-
-func (c *checker) compare(b *Builder) error {
-	n := c.next()
-	f, err := c.log.Open(n)
+// compare compares a snapshot with the state so far.
+func (b *Builder) compare(log *metalog.Log, n metalog.Name, c *CheckedSnapshot) error {
+	f, err := log.Open(n)
 	if errors.Is(err, fs.ErrNotExist) { // a running node removed it
-		c.checked = append(c.checked, CheckedSnapshot{Name: n.Base})
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	quiet := c.opts
-	quiet.OnProblem = nil
-	img, err := LoadFile(f, End, quiet, c.damaged)
+	img, err := LoadFile(f, End, Options{Damaged: b.opts.Damaged})
 	if err != nil {
 		return err
 	}
@@ -195,16 +174,13 @@ func (c *checker) compare(b *Builder) error {
 	if len(img.Voters) == 0 {
 		img.Voters, img.KRaftVersion = b.img.Voters, b.img.KRaftVersion
 	}
-	one := CheckedSnapshot{Name: n.Base, Compared: true, Changes: Diff(b.img, img)}
-	c.checked = append(c.checked, one)
-	for _, change := range one.Changes {
-		if c.opts.OnProblem != nil {
-			c.opts.OnProblem(Problem{
-				Offset: n.Offset - 1, Kind: SnapshotDiffers, Path: change.Path,
-				Message:     fmt.Sprintf("%s: %s in the snapshot, compared with the log", c.log.Path(n.Base), change.Operation),
-				Consequence: "a node that starts from the snapshot has another state than one that read the log",
-			})
-		}
+	c.Compared, c.Changes = true, Diff(b.img, img)
+	for _, change := range c.Changes {
+		b.opts.OnProblem(Problem{
+			Offset: n.Offset - 1, Kind: SnapshotDiffers, Path: change.Path,
+			Message:     fmt.Sprintf("%s: %s in the snapshot, compared with the log", log.Path(n.Base), change.Operation),
+			Consequence: "a node that starts from the snapshot has another state than one that read the log",
+		})
 	}
 	return nil
 }

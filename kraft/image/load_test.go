@@ -24,10 +24,10 @@ func TestSharesEndTogether(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.Until(end)
-		b := NewBuilder(DefaultOptions())
-		fine := b.inShares(r, make([]share, 3), nil, nil)
+		b := NewBuilder(Options{})
+		fine := b.inShares(r, make([]share, 3), nil)
 		r.Close()
-		want, err := Load(log, end, DefaultOptions(), nil)
+		want, err := Load(log, end, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,14 +11,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Options say as whom to replay.
+// Options say who hears of what is wrong with the records. The zero value leaves it out of the state without a word.
 type Options struct {
-	Release   release.Release // whose feature levels are known
-	OnProblem func(Problem)   // gets the records that do not fit; it may be nil
+	Damaged   func(*metalog.Damage) // gets damage; it may be nil
+	OnProblem func(Problem)         // gets the records that do not fit; it may be nil
+	Release   release.Release       // for OnProblem: whose feature levels are known
 }
-
-// DefaultOptions returns those of the newest release.
-func DefaultOptions() Options { return Options{Release: release.Newest()} }
 
 // Builder makes an image of records. It is not safe for concurrent use.
 type Builder struct {

@@ -93,7 +93,7 @@ func TestProblems(t *testing.T) {
 		"abort of nothing":      {[]metadata.Record{&metadata.AbortTransactionRecord{}}, image.BadTransaction, true},
 		"begin within":          {[]metadata.Record{&metadata.BeginTransactionRecord{}, &metadata.BeginTransactionRecord{}}, image.BadTransaction, true},
 	} {
-		p := newPlayer(image.DefaultOptions()).play(c.records...)
+		p := newPlayer(image.Options{Release: release.Newest()}).play(c.records...)
 		if len(p.problems) == 0 {
 			t.Errorf("%s: no problem", name)
 			continue
@@ -110,7 +110,7 @@ func TestProblems(t *testing.T) {
 
 func TestTransactions(t *testing.T) {
 	begin, end, abort := &metadata.BeginTransactionRecord{}, &metadata.EndTransactionRecord{}, &metadata.AbortTransactionRecord{}
-	p := newPlayer(image.DefaultOptions()).play(broker(1, 5), begin, foo, partition(1, 0, 1))
+	p := newPlayer(image.Options{Release: release.Newest()}).play(broker(1, 5), begin, foo, partition(1, 0, 1))
 	if start, inside := p.InTransaction(); !inside || start != 1 {
 		t.Errorf("in a transaction: %t since %d", inside, start)
 	}
@@ -133,7 +133,7 @@ func TestTransactions(t *testing.T) {
 }
 
 func TestPartitionChanges(t *testing.T) {
-	p := newPlayer(image.DefaultOptions()).play(foo, partition(1, 0, 1, 2, 3),
+	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, partition(1, 0, 1, 2, 3),
 		change(1, 0, func(r *metadata.PartitionChangeRecord) {
 			r.Isr, r.Leader, r.EligibleLeaderReplicas = []int32{2}, 2, []int32{1, 3}
 		}),
@@ -158,7 +158,7 @@ func TestPartitionChanges(t *testing.T) {
 
 // Partitions may come in any order, and with any number.
 func TestSparsePartitions(t *testing.T) {
-	p := newPlayer(image.DefaultOptions()).play(foo, partition(1, 3, 1), partition(1, 1<<30, 1), partition(1, 0, 1), partition(1, 2, 1), partition(1, 1, 1))
+	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, partition(1, 3, 1), partition(1, 1<<30, 1), partition(1, 0, 1), partition(1, 2, 1), partition(1, 1, 1))
 	topic := p.Image().Topics.ByID(uuid(1))
 	if ids := topic.IDs(); !slices.Equal(ids, []int32{0, 1, 2, 3, 1 << 30}) || topic.Len() != 5 || p.Image().Topics.Partitions() != 5 {
 		t.Error(ids)
@@ -175,7 +175,7 @@ func TestSparsePartitions(t *testing.T) {
 func TestBrokers(t *testing.T) {
 	r := broker(1, 5)
 	r.LogDirs = []metadata.UUID{{0: 0x80}, {0: 0x01}}
-	p := newPlayer(image.DefaultOptions()).play(r)
+	p := newPlayer(image.Options{Release: release.Newest()}).play(r)
 	b := p.Image().Brokers[1]
 	if b.State() != "fenced" || b.Directories[0][0] != 0x80 {
 		t.Errorf("halves of IDs are signed: %+v", b)
@@ -199,7 +199,7 @@ func TestConfigsAndQuotas(t *testing.T) {
 		return &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "foo", Name: name, Value: metadata.Str(value)}
 	}
 	quota := &metadata.ClientQuotaRecord{Entity: []metadata.QuotaEntity{{EntityType: "user"}, {EntityType: "client-id", EntityName: metadata.Str("a(b)")}}, Key: "k", Value: 2}
-	p := newPlayer(image.DefaultOptions()).play(foo, set("a", "1"), set("b", "2"), quota)
+	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, set("a", "1"), set("b", "2"), quota)
 	root := p.Image().Root()
 	if len(root.Find("/configs/topic/foo").Names()) != 2 || root.Find("/configs/topic/foo/b").Fields()[0].Value != "2" {
 		t.Error("configs")
@@ -221,7 +221,7 @@ func TestFeatureLevels(t *testing.T) {
 	if p := newPlayer(image.Options{Release: release.V3_3}).play(latest); len(p.problems) != 1 || len(p.Image().Features) != 1 {
 		t.Error(p.problems)
 	}
-	if p := newPlayer(image.DefaultOptions()).play(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1}); len(p.problems) != 0 || len(p.Image().Features) != 2 {
+	if p := newPlayer(image.Options{Release: release.Newest()}).play(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1}); len(p.problems) != 0 || len(p.Image().Features) != 2 {
 		t.Error(p.problems)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // seen is what replaying a log shows on a number of cores: two states, the second one going on from the first, and all that is reported.
@@ -23,9 +24,10 @@ type seen struct {
 func replayed(t *testing.T, log *metalog.Log, cores int) (s seen) {
 	t.Helper()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
-	opts := image.DefaultOptions()
+	opts := image.Options{Release: release.Newest()}
 	opts.OnProblem = func(p image.Problem) { s.reports = append(s.reports, fmt.Sprint(&p)) }
-	states := image.States{Log: log, Opts: opts, Damaged: func(d *metalog.Damage) { s.reports = append(s.reports, fmt.Sprint(d)) }}
+	opts.Damaged = func(d *metalog.Damage) { s.reports = append(s.reports, fmt.Sprint(d)) }
+	states := image.States{Log: log, Options: opts}
 	for i, end := range []int64{200_000, image.End} {
 		img, err := states.Before(end)
 		if err != nil {
@@ -97,12 +99,12 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 		done <- errors.Join(err, f.Close())
 	}()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
-	img, err := image.Load(log, image.End, image.DefaultOptions(), nil)
+	img, err := image.Load(log, image.End, nil)
 	if err := errors.Join(err, <-done); err != nil {
 		t.Fatal(err)
 	}
 	runtime.GOMAXPROCS(1)
-	alone, err := image.Load(log, img.Provenance.Offset+1, image.DefaultOptions(), nil)
+	alone, err := image.Load(log, img.Provenance.Offset+1, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

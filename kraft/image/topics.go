@@ -235,6 +235,7 @@ func (s *share) begin(b *Builder) {
 	if s.opts.OnProblem != nil {
 		s.opts.OnProblem = func(Problem) { s.failed = true }
 	}
+	s.opts.Damaged = func(d *metalog.Damage) { s.tail, s.failed = d, s.failed || !d.Tail }
 	if s.index == 0 {
 		*s.img = *b.img
 	}
@@ -242,14 +243,9 @@ func (s *share) begin(b *Builder) {
 	s.img = s.img.clone(s.has)
 }
 
-func (s *share) damaged(d *metalog.Damage) {
-	s.tail = d
-	s.failed = s.failed || !d.Tail
-}
-
 // inShares replays a part of a log on as many cores as there are shares; only a single one can skip records. False means that something is wrong:
 // then b is as it was, and the records have to be replayed one after the other, so that problems are reported in their order.
-func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) bool, damaged func(*metalog.Damage)) bool {
+func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) bool) bool {
 	var wg sync.WaitGroup
 	for i := range shares {
 		s := &shares[i]
@@ -261,7 +257,7 @@ func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) 
 		wg.Go(func() {
 			s.begin(b)
 			records := r.Records(func(value []byte) bool { return skip != nil && skip(value) || s.Repeated(value) })
-			if _, err := s.load(records, End, s.damaged); err != nil {
+			if _, err := s.load(records, End); err != nil {
 				s.failed = true
 			}
 		})
@@ -278,8 +274,8 @@ func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) 
 		whole.Topics.take(&shares[i])
 	}
 	b.img = whole
-	if shares[0].tail != nil && damaged != nil {
-		damaged(shares[0].tail)
+	if shares[0].tail != nil && b.opts.Damaged != nil {
+		b.opts.Damaged(shares[0].tail)
 	}
 	return true
 }

@@ -195,7 +195,7 @@ func TestSnapshotInPieces(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		state, err := image.Load(log, image.End, image.DefaultOptions(), nil)
+		state, err := image.Load(log, image.End, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -226,7 +226,7 @@ func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := image.Load(log, image.End, image.DefaultOptions(), nil); err == nil || !strings.Contains(err.Error(), "sooner than they can be read") || asked > 20 {
+	if _, err := image.Load(log, image.End, nil); err == nil || !strings.Contains(err.Error(), "sooner than they can be read") || asked > 20 {
 		t.Error(asked, err)
 	}
 }
@@ -246,7 +246,7 @@ func TestDamagedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		_, err = image.Load(log, image.End, image.DefaultOptions(), nil)
+		_, err = image.Load(log, image.End, nil)
 		if !errors.Is(err, remote.ErrDamaged) || !strings.Contains(err.Error(), "at offset 1770") || asked > 0 {
 			t.Error(asked, err)
 		}

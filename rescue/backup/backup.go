@@ -222,7 +222,7 @@ func (f *Findings) log(log *metalog.Log) (int64, error) {
 	if len(f.Problems) > 0 {
 		return end, nil
 	}
-	_, err := image.Load(log, image.End, image.DefaultOptions(), func(d *metalog.Damage) { f.problem("%v", d) })
+	_, err := image.Load(log, image.End, func(d *metalog.Damage) { f.problem("%v", d) })
 	return end, err
 }
 

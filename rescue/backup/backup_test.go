@@ -68,7 +68,7 @@ func state(t testing.TB, fsys fs.FS, dir string, end int64) *image.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
-	img, err := image.Load(log, end, image.DefaultOptions(), nil)
+	img, err := image.Load(log, end, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

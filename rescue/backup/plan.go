@@ -244,7 +244,7 @@ func replay(c *copies.Copy) (*image.Image, error) {
 		}
 	}
 	var first *metalog.Damage
-	img, err := image.Load(log, image.End, image.DefaultOptions(), func(d *metalog.Damage) { first = cmp.Or(first, d) })
+	img, err := image.Load(log, image.End, func(d *metalog.Damage) { first = cmp.Or(first, d) })
 	switch {
 	case first == nil:
 		return img, err

@@ -68,7 +68,7 @@ func bundled(t *testing.T, records []metadata.Record) *image.Image {
 	if log, err = metalog.OpenLog(a.FS, "node-10/"+metalog.PartitionDir, "node-10"); err != nil {
 		t.Fatal(err)
 	}
-	builder := image.NewBuilder(image.DefaultOptions())
+	builder := image.NewBuilder(image.Options{})
 	for r, err := range log.Records(metalog.Until(metalog.End)) {
 		if err != nil {
 			t.Fatal(err)

@@ -31,7 +31,7 @@ func load(t testing.TB, scenario, dir string) *image.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
-	img, err := image.Load(log, image.End, image.DefaultOptions(), nil)
+	img, err := image.Load(log, image.End, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ type state struct {
 
 // newState is a cluster of the brokers 1, 2, 9 and 10.
 func newState() *state {
-	b := image.NewBuilder(image.DefaultOptions())
+	b := image.NewBuilder(image.Options{})
 	s := &state{Image: b.Image(), builder: b}
 	for _, id := range []int32{1, 2, 9, 10} {
 		r := metadata.NewRegisterBrokerRecord()

@@ -184,7 +184,7 @@ func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
 		return nil, refuse("name the configuration of a node of this cluster with -c", "the controllers are those of cluster %s, and the seed is for %s", status.ClusterID, p.ClusterID)
 	}
-	state, err := image.Load(log, image.End, image.DefaultOptions(), nil)
+	state, err := image.Load(log, image.End, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func corpusLogs(t *testing.T, scenario, below string, nodes ...string) []*metalo
 
 func load(t *testing.T, log *metalog.Log) *image.Image {
 	t.Helper()
-	img, err := image.Load(log, image.End, image.DefaultOptions(), func(d *metalog.Damage) { t.Error(d) })
+	img, err := image.Load(log, image.End, func(d *metalog.Damage) { t.Error(d) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -100,7 +100,7 @@ func loaded(t *rapid.T, dir fs.FS) *image.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
-	img, err := image.Load(log, image.End, image.DefaultOptions(), func(d *metalog.Damage) { t.Fatalf("damage: %v", d) })
+	img, err := image.Load(log, image.End, func(d *metalog.Damage) { t.Fatalf("damage: %v", d) })
 	if err != nil {
 		t.Fatal(err)
 	}

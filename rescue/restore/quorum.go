@@ -163,7 +163,7 @@ func (p *Plan) compareBrokers() error {
 	if err != nil {
 		return err
 	}
-	state, err := image.Load(log, image.End, image.DefaultOptions(), nil)
+	state, err := image.Load(log, image.End, nil)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // TestValid writes a directory of several segments in which nothing is wrong.
@@ -49,9 +50,10 @@ func TestSnapshots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	opts := image.DefaultOptions()
+	opts := image.Options{Release: release.Newest()}
 	opts.OnProblem = func(p image.Problem) { t.Error(&p) }
-	img, checked, err := image.CheckSnapshots(log, opts, func(d *metalog.Damage) { t.Error(d) })
+	opts.Damaged = func(d *metalog.Damage) { t.Error(d) }
+	img, checked, err := image.CheckSnapshots(log, opts)
 	if err != nil || len(checked) != 2 || !checked[1].Compared {
 		t.Fatalf("%+v, %v", checked, err)
 	}

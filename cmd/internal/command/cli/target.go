@@ -282,7 +282,7 @@ func StateOf(app *App, controllers remote.Options) (*image.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	return image.Load(logs[0], image.End, image.DefaultOptions(), nil)
+	return image.Load(logs[0], image.End, nil)
 }
 
 // openSource opens what a path means. An archive of kraftctl's is verified, and refused if it was changed. what says what the path can be.

@@ -156,7 +156,7 @@ func (e *examination) copies(logs []*metalog.Log) {
 			e.add(*f)
 		}
 	}
-	state, err := image.Load(best, image.End, image.DefaultOptions(), nil)
+	state, err := image.Load(best, image.End, nil)
 	if err != nil {
 		e.skip("partitions", err)
 		return

@@ -315,7 +315,7 @@ var notOfNodes = metadata.Except((*metadata.FeatureLevelRecord)(nil),
 
 // state takes the roles and features from the state at the end of the log.
 func (r *logDirReport) state(log *metalog.Log) error {
-	states := image.States{Log: log, Opts: image.DefaultOptions(), Skip: notOfNodes}
+	states := image.States{Log: log, Skip: notOfNodes}
 	img, err := states.Before(image.End)
 	if err != nil {
 		return err

@@ -43,7 +43,6 @@ func (f *stateFlags) registerRest(cmd *cobra.Command) {
 // Chronicle is a log, or a file of records, whose states can be looked at.
 type Chronicle struct {
 	app     *cli.App
-	release release.Release
 	targets *cli.Targets
 	MetaLog *metalog.Log // nil when path means a single file
 	Path    string
@@ -63,7 +62,7 @@ func OpenChronicle(app *cli.App, path string, kafka string) (*Chronicle, error) 
 	if err != nil {
 		return h, err
 	}
-	h.release = rel
+	h.states.Options = image.Options{Release: rel, OnProblem: h.problem, Damaged: h.damage}
 	if h.targets, err = cli.OpenTargets(app, []string{h.Path}); err != nil {
 		return h, err
 	}
@@ -120,8 +119,7 @@ func (h *Chronicle) at(point string) (*image.Image, error) {
 
 // Load returns the state before an offset.
 func (h *Chronicle) Load(end int64) (*image.Image, error) {
-	h.states.Log, h.states.Damaged = h.MetaLog, h.damage
-	h.states.Opts = image.Options{Release: h.release, OnProblem: h.problem}
+	h.states.Log = h.MetaLog
 	load := h.states.Before
 	if h.MetaLog == nil {
 		load = h.loadFile
@@ -187,7 +185,7 @@ func (h *Chronicle) loadFile(end int64) (*image.Image, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return image.LoadFile(f, end, h.states.Opts, h.damage)
+	return image.LoadFile(f, end, h.states.Options)
 }
 
 // most is how many problems are reported; the rest is counted.

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 func newInspectVerify(app *cli.App) *cobra.Command {
@@ -260,9 +261,8 @@ func replayLogs(t *cli.Targets) ([]*replayReport, error) {
 
 func replayLog(log *metalog.Log) (*replayReport, error) {
 	report := &replayReport{Log: log.Path(""), Snapshots: []image.CheckedSnapshot{}, Problems: []image.Problem{}}
-	opts := image.DefaultOptions()
-	opts.OnProblem = func(p image.Problem) { report.Problems = append(report.Problems, p) }
-	img, checked, err := image.CheckSnapshots(log, opts, nil)
+	opts := image.Options{Release: release.Newest(), OnProblem: func(p image.Problem) { report.Problems = append(report.Problems, p) }}
+	img, checked, err := image.CheckSnapshots(log, opts)
 	if err != nil {
 		return nil, err
 	}

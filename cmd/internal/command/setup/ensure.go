@@ -361,7 +361,7 @@ func erasesAlone(node *config.Node) *disks.Erasure {
 	if err != nil {
 		return nil
 	}
-	state, err := image.Load(log, image.End, image.DefaultOptions(), nil)
+	state, err := image.Load(log, image.End, nil)
 	if err != nil {
 		return nil
 	}
