@@ -10,6 +10,7 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +21,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -35,7 +35,6 @@ const Stdin = "-"
 // Options say what to open a source with.
 type Options struct {
 	Stdin       io.Reader // read when the path is "-"
-	Disk        fsx.FS    // has the path; nil is that of the machine
 	TempDir     string    // where to unpack what cannot be read in place; "" is the system's default
 	MaxUnpacked int64     // bounds what is unpacked, in bytes; 0 is 256 GiB
 	Part        string    // the name of directories that are opened together with what lies beside them; see [Source.Dir]
@@ -97,12 +96,7 @@ func Read(r io.Reader, shown string, opts Options) (*Source, error) {
 }
 
 func opened(shown string, opts Options, open func(*Source) error) (*Source, error) {
-	if opts.Disk == nil {
-		opts.Disk = fsx.OS{}
-	}
-	if opts.MaxUnpacked <= 0 {
-		opts.MaxUnpacked = 256 << 30
-	}
+	opts.MaxUnpacked = cmp.Or(opts.MaxUnpacked, 256<<30)
 	s := &Source{Dir: ".", Shown: shown, opts: opts, left: opts.MaxUnpacked}
 	if err := open(s); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -114,14 +108,14 @@ func (s *Source) open(name string) error {
 	if name == "" {
 		return &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	info, err := s.opts.Disk.Stat(name)
+	info, err := fsx.OS{}.Stat(name)
 	if err != nil {
 		return s.inside(name, err)
 	}
 	if info.IsDir() {
-		s.FS, s.Name = fsx.Dir(s.opts.Disk, name), "."
-		if abs, err := filepath.Abs(name); err == nil && s.opts.Part != "" && filepath.Base(abs) == s.opts.Part {
-			s.FS, s.Dir = fsx.Dir(s.opts.Disk, filepath.Dir(abs)), s.opts.Part
+		s.FS, s.Name = fsx.Dir(fsx.OS{}, name), "."
+		if abs, err := filepath.Abs(name); err == nil && filepath.Base(abs) == s.opts.Part {
+			s.FS, s.Dir = fsx.Dir(fsx.OS{}, filepath.Dir(abs)), s.opts.Part
 		}
 		return nil
 	}
@@ -133,13 +127,13 @@ func (s *Source) open(name string) error {
 		s.closers = append(s.closers, f)
 		return s.stream(f)
 	}
-	f, err := s.opts.Disk.Open(name)
+	f, err := fsx.OS{}.Open(name)
 	if err != nil {
 		return err
 	}
 	s.closers = append(s.closers, f)
-	s.FS, s.Name = fsx.Dir(s.opts.Disk, filepath.Dir(name)), info.Name()
-	return s.read(blob{r: f.(io.ReaderAt), size: info.Size(), modified: info.ModTime()}, info.Name(), false) // files of every FS are read at any position
+	s.FS, s.Name = fsx.Dir(fsx.OS{}, filepath.Dir(name)), info.Name()
+	return s.read(Content{R: f.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}, info.Name(), false) // files of every FS are read at any position
 }
 
 // stream reads a regular file where it lies, and keeps any other stream in a temporary file.
@@ -149,7 +143,7 @@ func (s *Source) stream(r io.Reader) error {
 	}
 	if f, ok := r.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			return s.read(blob{r: f, size: info.Size(), modified: info.ModTime()}, "stdin", false)
+			return s.read(Content{R: f, Size: info.Size(), Modified: info.ModTime()}, "stdin", false)
 		}
 	}
 	b, err := s.spill(r)
@@ -160,53 +154,31 @@ func (s *Source) stream(r io.Reader) error {
 }
 
 // split cuts a path into that of a regular file and what follows it; both are empty when there is no such file on the way.
-func split(disk fsx.FS, name string) (outer, inner string) {
-	at := filepath.Clean(name)
-	for {
-		up := filepath.Dir(at)
-		if up == at {
-			return "", ""
+func split(name string) (outer, inner string) {
+	for at := filepath.Clean(name); at != filepath.Dir(at); at = outer {
+		outer, inner = filepath.Dir(at), path.Join(filepath.Base(at), inner)
+		if info, err := (fsx.OS{}).Stat(outer); err == nil && info.Mode().IsRegular() && fs.ValidPath(inner) {
+			return outer, inner
 		}
-		inner = path.Join(filepath.Base(at), inner)
-		at = up
-		info, err := disk.Stat(at)
-		switch {
-		case err != nil:
-			continue
-		case !info.Mode().IsRegular() || !fs.ValidPath(inner):
-			return "", ""
-		}
-		return at, inner
 	}
+	return "", ""
 }
 
-func (s *Source) enter(name string, isDir bool) (err error) {
-	dir := name
-	switch {
-	case !isDir:
-		dir, s.Name = path.Dir(name), path.Base(name)
-	case s.opts.Part != "" && path.Base(name) == s.opts.Part:
-		dir, s.Dir = path.Dir(name), s.opts.Part
-	}
-	s.FS, err = fs.Sub(s.Root, dir)
-	return err
-}
-
-// spill copies a stream into a temporary file that is gone when the source is closed.
-func (s *Source) spill(r io.Reader) (blob, error) {
-	f, err := newTemp(s.opts.TempDir)
+// spill copies a stream into a temporary file that is gone when the source is closed. Blocks of zeros take no room.
+func (s *Source) spill(r io.Reader) (Content, error) {
+	f, err := Temp(s.opts.TempDir)
 	if err != nil {
-		return blob{}, s.noRoom(err)
+		return Content{}, s.noRoom(err)
 	}
 	s.closers = append(s.closers, f)
-	n, err := f.fill(io.LimitReader(r, s.left+1))
-	if err != nil {
-		return blob{}, s.broken(err)
+	n, err := io.Copy(holes{f}, io.LimitReader(r, s.left+1))
+	if err = errors.Join(err, f.file.Truncate(n)); err != nil {
+		return Content{}, s.broken(err)
 	}
 	if s.left -= n; s.left < 0 {
-		return blob{}, fmt.Errorf("%s: it unpacks to more than %d bytes", s.Shown, s.opts.MaxUnpacked)
+		return Content{}, fmt.Errorf("%s: it unpacks to more than %d bytes", s.Shown, s.opts.MaxUnpacked)
 	}
-	return blob{r: f, size: n}, nil
+	return Content{R: f, Size: n}, nil
 }
 
 func (s *Source) broken(err error) error {
@@ -223,23 +195,14 @@ func (s *Source) noRoom(err error) error {
 	return fault.New(fault.Failure, "TMPDIR names the directory to unpack in; it needs as much room as the log has", "%s cannot be unpacked: %w", s.Shown, err)
 }
 
-// blob is bytes that can be read at any position.
-type blob struct {
-	r        io.ReaderAt
-	size     int64
-	modified time.Time
-}
-
-func (b blob) section() *io.SectionReader { return io.NewSectionReader(b.r, 0, b.size) }
-
 // maxWindow bounds how far back zstd data refers, in bytes: what the command line tool reads by default.
 const maxWindow = 128 << 20
 
 // read opens bytes by how they begin: an archive, or one file, either of which may be compressed. unpacked says that they were.
-func (s *Source) read(b blob, name string, unpacked bool) error {
+func (s *Source) read(b Content, name string, unpacked bool) error {
 	const magicEnd = 262 // of a tar archive
 	head := make([]byte, magicEnd)
-	n, err := b.section().ReadAt(head, 0)
+	n, err := b.Reader().ReadAt(head, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
@@ -247,10 +210,10 @@ func (s *Source) read(b blob, name string, unpacked bool) error {
 	switch head = head[:n]; {
 	case bytes.HasPrefix(head, []byte{0x1f, 0x8b, 8}):
 		name = strings.TrimSuffix(name, ".gz")
-		z, err = gzip.NewReader(b.section())
+		z, err = gzip.NewReader(b.Reader())
 	case bytes.HasPrefix(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
 		name = strings.TrimSuffix(name, ".zst")
-		decoder, failed := zstd.NewReader(b.section(), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+		decoder, failed := zstd.NewReader(b.Reader(), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		if err = failed; err == nil {
 			defer decoder.Close()
 		}
@@ -264,7 +227,7 @@ func (s *Source) read(b blob, name string, unpacked bool) error {
 	default:
 		t := newTree()
 		s.FS, s.Name = t, name
-		return t.add(name, b.modified, b.size, func() (blob, error) { return b, nil })
+		return t.add(name, b, nil)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Shown, err)
@@ -276,7 +239,7 @@ func (s *Source) read(b blob, name string, unpacked bool) error {
 	if err != nil {
 		return err
 	}
-	inner.modified, s.FS = b.modified, nil
+	inner.Modified, s.FS = b.Modified, nil
 	return s.read(inner, name, true)
 }
 
@@ -288,8 +251,8 @@ func (s *Source) archive() tree {
 }
 
 // untar lists a tar archive. Its files are read where they lie.
-func (s *Source) untar(b blob) error {
-	t, section := s.archive(), b.section()
+func (s *Source) untar(b Content) error {
+	t, section := s.archive(), b.Reader()
 	for r, number := tar.NewReader(section), 1; ; number++ {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -303,12 +266,12 @@ func (s *Source) untar(b blob) error {
 		}
 		// The reader has read exactly the headers, so that the file begins here.
 		at, err := section.Seek(0, io.SeekCurrent)
-		open := func() (blob, error) { return blob{r: io.NewSectionReader(b.r, at, h.Size), size: h.Size}, nil }
+		var open func() (Content, error)
 		if sparse(h) {
-			open = func() (blob, error) { return s.unpack(b, number) }
+			open = func() (Content, error) { return s.unpack(b, number) }
 		}
 		if err == nil {
-			err = t.add(h.Name, h.ModTime, h.Size, open)
+			err = t.add(h.Name, Content{R: io.NewSectionReader(b.R, at, h.Size), Size: h.Size, Modified: h.ModTime}, open)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.Shown, err)
@@ -320,19 +283,19 @@ func (s *Source) untar(b blob) error {
 const largest = math.MaxInt32
 
 // unpack unpacks the entry of a tar archive with a number, from 1. A few bytes can stand for any number of zeros.
-func (s *Source) unpack(b blob, number int) (blob, error) {
-	r := tar.NewReader(b.section())
+func (s *Source) unpack(b Content, number int) (Content, error) {
+	r := tar.NewReader(b.Reader())
 	for range number - 1 {
 		if _, err := r.Next(); err != nil {
-			return blob{}, err
+			return Content{}, err
 		}
 	}
 	h, err := r.Next()
 	switch {
 	case err != nil:
-		return blob{}, err
+		return Content{}, err
 	case h.Size > largest:
-		return blob{}, fmt.Errorf("it would unpack to %d bytes, and no file of Kafka's is so large", h.Size)
+		return Content{}, fmt.Errorf("it would unpack to %d bytes, and no file of Kafka's is so large", h.Size)
 	}
 	return s.spill(r)
 }
@@ -348,8 +311,8 @@ func sparse(h *tar.Header) bool {
 }
 
 // unzip lists a zip archive. Stored files are read where they lie, compressed ones are unpacked when they are opened.
-func (s *Source) unzip(b blob) error {
-	z, err := zip.NewReader(b.r, b.size)
+func (s *Source) unzip(b Content) error {
+	z, err := zip.NewReader(b.R, b.Size)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Shown, err)
 	}
@@ -359,19 +322,19 @@ func (s *Source) unzip(b blob) error {
 			continue
 		}
 		size := int64(f.UncompressedSize64)
-		open := func() (blob, error) {
+		open := func() (Content, error) {
 			if f.Method == zip.Store {
 				at, err := f.DataOffset()
-				return blob{r: io.NewSectionReader(b.r, at, size), size: size}, err
+				return Content{R: io.NewSectionReader(b.R, at, size), Size: size}, err
 			}
 			r, err := f.Open()
 			if err != nil {
-				return blob{}, err
+				return Content{}, err
 			}
 			unpacked, err := s.spill(r)
 			return unpacked, errors.Join(err, r.Close())
 		}
-		if err := t.add(f.Name, f.Modified, size, open); err != nil {
+		if err := t.add(f.Name, Content{Size: size, Modified: f.Modified}, open); err != nil {
 			return fmt.Errorf("%s: %w", s.Shown, err)
 		}
 	}
@@ -380,7 +343,7 @@ func (s *Source) unzip(b blob) error {
 
 // inside opens a path that leads into an archive. cause is why it is no path of the file system.
 func (s *Source) inside(name string, cause error) error {
-	outer, inner := split(s.opts.Disk, name)
+	outer, inner := split(name)
 	if outer == "" {
 		return cause
 	}
@@ -394,5 +357,12 @@ func (s *Source) inside(name string, cause error) error {
 	if err != nil {
 		return fmt.Errorf("%s: there is no %s in it", outer, inner)
 	}
-	return s.enter(inner, info.IsDir())
+	switch base := path.Base(inner); {
+	case !info.IsDir():
+		inner, s.Name = path.Dir(inner), base
+	case base == s.opts.Part:
+		inner, s.Dir = path.Dir(inner), base
+	}
+	s.FS, err = fs.Sub(s.Root, inner)
+	return err
 }

@@ -22,18 +22,17 @@ type tree map[string]*node
 
 // node is a file or directory of a tree, as described by its methods.
 type node struct {
-	name     string
-	size     int64
-	modified time.Time
-	entries  []fs.DirEntry // of a directory
-	open     func() (blob, error)
-	grow     func() (int64, error) // see [Content.Grow]
+	name    string
+	content Content
+	open    func() (Content, error) // unless nil, gets the bytes of a file when it is opened
+	dir     bool
+	entries []fs.DirEntry // of a directory
 }
 
 func (n *node) Name() string       { return n.name }
-func (n *node) Size() int64        { return n.size }
-func (n *node) ModTime() time.Time { return n.modified }
-func (n *node) IsDir() bool        { return n.open == nil }
+func (n *node) Size() int64        { return n.content.Size }
+func (n *node) ModTime() time.Time { return n.content.Modified }
+func (n *node) IsDir() bool        { return n.dir }
 func (n *node) Sys() any           { return nil }
 func (n *node) Mode() fs.FileMode {
 	if n.IsDir() {
@@ -42,15 +41,15 @@ func (n *node) Mode() fs.FileMode {
 	return 0
 }
 
-func newTree() tree { return tree{".": {name: "."}} }
+func newTree() tree { return tree{".": {name: ".", dir: true}} }
 
 // add adds a file and the directories it lies in. A file that was added before is replaced, as in a tar archive.
-func (t tree) add(name string, modified time.Time, size int64, open func() (blob, error)) error {
+func (t tree) add(name string, content Content, open func() (Content, error)) error {
 	p := path.Clean(strings.TrimLeft(strings.ReplaceAll(name, `\`, "/"), "/"))
 	if !fs.ValidPath(p) || p == "." {
 		return fmt.Errorf("%q is no path within an archive", name)
 	}
-	n := node{name: path.Base(p), size: size, modified: modified, open: open}
+	n := node{name: path.Base(p), content: content, open: open}
 	if t[p] != nil {
 		*t[p] = n
 		return nil
@@ -59,7 +58,7 @@ func (t tree) add(name string, modified time.Time, size int64, open func() (blob
 	for known := false; !known; p = path.Dir(p) {
 		dir := path.Dir(p)
 		if known = t[dir] != nil; !known {
-			t[dir] = &node{name: path.Base(dir)}
+			t[dir] = &node{name: path.Base(dir), dir: true}
 		}
 		t[dir].entries = append(t[dir].entries, fs.FileInfoToDirEntry(t[p]))
 	}
@@ -76,13 +75,16 @@ func (t tree) Open(name string) (fs.File, error) {
 		entries, err := t.ReadDir(name)
 		return &dir{node: n, entries: entries}, err
 	}
-	b, err := n.open()
-	if err != nil {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
+	f := &file{node: *n}
+	if n.open != nil {
+		opened, err := n.open()
+		if err != nil {
+			return nil, &fs.PathError{Op: "open", Path: name, Err: err}
+		}
+		f.node.content.R, f.node.content.Size = opened.R, opened.Size
 	}
-	f := &file{SectionReader: b.section(), node: *n}
-	f.node.size = b.size
-	_, err = f.Stat()
+	f.SectionReader = f.node.content.Reader()
+	_, err := f.Stat()
 	return f, err
 }
 
@@ -119,15 +121,11 @@ type file struct {
 
 func (f *file) Close() error { return nil }
 
-func (f *file) Stat() (fs.FileInfo, error) {
-	if f.node.grow == nil {
-		return &f.node, nil
-	}
-	size, err := f.node.grow()
-	if size != f.node.size {
-		f.node.size = size
-		r, _, _ := f.Outer()
-		f.SectionReader = io.NewSectionReader(r, 0, size)
+func (f *file) Stat() (_ fs.FileInfo, err error) {
+	if c := &f.node.content; c.Grow != nil {
+		if c.Size, err = c.Grow(); c.Size != f.Size() {
+			f.SectionReader = c.Reader()
+		}
 	}
 	return &f.node, err
 }
@@ -156,7 +154,7 @@ func (d *dir) ReadDir(n int) ([]fs.DirEntry, error) {
 	return next, nil
 }
 
-// Content is the bytes of a file of [Files].
+// Content is the bytes of a file, which can be read at any position.
 type Content struct {
 	R        io.ReaderAt // holds them from its position 0 on
 	Size     int64
@@ -166,61 +164,65 @@ type Content struct {
 	Grow func() (int64, error)
 }
 
+// Bytes returns content that is at hand.
+func Bytes(data []byte, modified time.Time) Content {
+	return Content{R: bytes.NewReader(data), Size: int64(len(data)), Modified: modified}
+}
+
+// Reader returns a new reader of the bytes.
+func (c Content) Reader() *io.SectionReader { return io.NewSectionReader(c.R, 0, c.Size) }
+
 // Files returns a file system with just the given files, by valid path. Closing one of them leaves what it is read from open.
 func Files(files map[string]Content) fs.FS {
 	t := newTree()
 	for name, c := range files {
-		if err := t.add(name, c.Modified, c.Size, func() (blob, error) { return blob{r: c.R, size: c.Size}, nil }); err != nil {
+		if err := t.add(name, c, nil); err != nil {
 			panic(err)
 		}
-		t[path.Clean(name)].grow = c.Grow
 	}
 	return t
 }
 
 // TempFile is a temporary file that is gone once it is closed.
-type TempFile interface {
-	io.WriteSeeker
-	io.ReaderAt
-	io.Closer
+type TempFile struct {
+	file      *os.File
+	named     bool
+	unchecked int // how much was written since the room was looked at
 }
 
 // Temp returns a new temporary file in dir, or in the system's default for "". Where the system allows it, it loses its name at
 // once, and nobody else can open it. It leaves a twentieth of the file system to others.
-func Temp(dir string) (TempFile, error) { return newTemp(dir) }
-
-func newTemp(dir string) (*temp, error) {
+func Temp(dir string) (*TempFile, error) {
 	f, err := os.CreateTemp(dir, "kraftctl-")
 	if err != nil {
 		return nil, err
 	}
-	return &temp{file: f, dir: fsx.Parent(f.Name()), named: os.Remove(f.Name()) != nil}, nil
-}
-
-type temp struct {
-	file      *os.File
-	dir       string
-	named     bool
-	unchecked int // how much was written since the room was looked at
+	return &TempFile{file: f, named: os.Remove(f.Name()) != nil}, nil
 }
 
 // roomEvery is how often the room is looked at, in bytes: less can always be written.
 const roomEvery = 64 << 20
 
-func (t *temp) Write(data []byte) (int, error) {
+// Write implements io.Writer.
+func (t *TempFile) Write(data []byte) (int, error) {
 	if t.unchecked += len(data); t.unchecked >= roomEvery {
 		t.unchecked = 0
-		if free, all, err := fsx.Space(t.dir); err == nil && free < all/20 {
-			return 0, fmt.Errorf("%s is nearly full: %w", t.dir, syscall.ENOSPC)
+		dir := fsx.Parent(t.file.Name())
+		if free, all, err := fsx.Space(dir); err == nil && free < all/20 {
+			return 0, fmt.Errorf("%s is nearly full: %w", dir, syscall.ENOSPC)
 		}
 	}
 	return t.file.Write(data)
 }
 
-func (t *temp) ReadAt(into []byte, at int64) (int, error)    { return t.file.ReadAt(into, at) }
-func (t *temp) Seek(offset int64, whence int) (int64, error) { return t.file.Seek(offset, whence) }
+// ReadAt implements io.ReaderAt.
+func (t *TempFile) ReadAt(into []byte, at int64) (int, error) { return t.file.ReadAt(into, at) }
 
-func (t *temp) Close() error {
+// Seek implements io.Seeker.
+func (t *TempFile) Seek(offset int64, whence int) (int64, error) { return t.file.Seek(offset, whence) }
+
+// Close closes and removes the file.
+func (t *TempFile) Close() error {
 	err := t.file.Close()
 	if t.named {
 		err = errors.Join(err, os.Remove(t.file.Name()))
@@ -228,14 +230,8 @@ func (t *temp) Close() error {
 	return err
 }
 
-// fill copies what a reader has into the file. Blocks of zeros take no room.
-func (t *temp) fill(r io.Reader) (size int64, err error) {
-	size, err = io.Copy(holes{t}, r)
-	return size, errors.Join(err, t.file.Truncate(size))
-}
-
 // holes writes a file without its blocks of zeros.
-type holes struct{ *temp }
+type holes struct{ *TempFile }
 
 // zeros is as long as what io.Copy writes at once.
 var zeros [32 << 10]byte
@@ -245,5 +241,5 @@ func (h holes) Write(data []byte) (int, error) {
 		_, err := h.file.Seek(int64(len(data)), io.SeekCurrent)
 		return len(data), err
 	}
-	return h.temp.Write(data)
+	return h.TempFile.Write(data)
 }

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -23,7 +22,7 @@ import (
 
 // fetched is a file of a view: as much of it as was fetched so far.
 type fetched struct {
-	source.TempFile
+	*source.TempFile
 	size int64
 
 	view *View
@@ -303,7 +302,7 @@ func (v *View) piece(data []byte, uncommitted bool) (*metalog.File, error) {
 		return nil, err
 	}
 	name := metalog.SegmentName(first.BaseOffset)
-	files := source.Files(map[string]source.Content{name: {R: bytes.NewReader(data), Size: int64(len(data))}})
+	files := source.Files(map[string]source.Content{name: source.Bytes(data, time.Time{})})
 	f, err := metalog.OpenFile(files, name, path.Join(v.Name, metalog.PartitionDir, name))
 	if err == nil {
 		f.Uncommitted = uncommitted

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -40,7 +39,7 @@ type View struct {
 	// expired means that something is gone since the files were listed.
 	listed, lost int
 	expired      bool
-	temps        []source.TempFile
+	temps        []*source.TempFile
 }
 
 // OpenView looks at the metadata of a running cluster. Its files get the time now. Closing the view closes the cluster.
@@ -180,7 +179,7 @@ func (v *View) identity() map[string]source.Content {
 		metaprops.Name: props.Marshal(release.Newest(), v.now),
 		path.Join(metalog.PartitionDir, "quorum-state"): quorum.Marshal(),
 	} {
-		files[name] = source.Content{R: bytes.NewReader(data), Size: int64(len(data)), Modified: v.now}
+		files[name] = source.Bytes(data, v.now)
 	}
 	return files
 }

@@ -63,7 +63,7 @@ type Bundle struct {
 	patterns *patterns
 	summary  Summary
 	names    map[string]bool
-	temp     source.TempFile // has the files of records, one behind the other
+	temp     *source.TempFile // has the files of records, one behind the other
 }
 
 type entry struct {
