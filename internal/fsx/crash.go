@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -112,7 +113,7 @@ func (c *Crash) parent(name string) (*node, string, error) {
 }
 
 func cleaned(name string) string {
-	if name = slashed(name); strings.HasPrefix(name, "/") {
+	if name = filepath.ToSlash(name); strings.HasPrefix(name, "/") {
 		return path.Clean(name) // which takes no memory where there is nothing to clean
 	}
 	return path.Join("/", name)

@@ -45,11 +45,12 @@ type crashDraft struct {
 	lock io.Closer
 }
 
-func (d *crashDraft) Reread() (io.ReadCloser, error) {
+// ReadAt reads what was written. Each reading can fail.
+func (d *crashDraft) ReadAt(into []byte, at int64) (int, error) {
 	if err := d.fsys.Fault.fail("read", d.name); err != nil {
-		return nil, err
+		return 0, err
 	}
-	return &crashReader{io.NewSectionReader(bytes.NewReader(d.node.data), 0, int64(len(d.node.data))), d.fsys, d.name}, nil
+	return bytes.NewReader(d.node.data).ReadAt(into, at)
 }
 
 // Own has no owners to change.

@@ -39,7 +39,7 @@ func everything(fsys fsx.FS) error {
 		func() (err error) { draft, err = fsys.LockFile("/d/b", 0o666); return err },
 		func() error { _, err := draft.Write([]byte("text")); return err },
 		func() error { return draft.Sync() },
-		func() error { _, err := draft.Reread(); return err },
+		func() error { _, err := draft.ReadAt(make([]byte, 1), 0); return err },
 		func() error { return draft.Own(info) },
 		func() error { return draft.Close() },
 		func() (err error) { lock, err = fsys.LockDir("/d"); return err },

@@ -75,8 +75,7 @@ type File interface {
 // Draft is a file that is being made, held by its descriptor: others who may write to its directory can give its name to something else.
 type Draft interface {
 	File
-	// Reread opens what was written.
-	Reread() (io.ReadCloser, error)
+	io.ReaderAt // reads what was written
 	// Own gives the file the owner, the group and the permissions of another.
 	Own(like fs.FileInfo) error
 	// Has reports whether a name leads to the file.
@@ -157,11 +156,11 @@ func Same(fsys FS, a, b string) bool {
 
 // Parent is name without its last element, by text alone: the parent of x/.. is x.
 func Parent(name string) string {
-	trimmed := strings.TrimRight(slashed(name), "/")
+	trimmed := strings.TrimRight(filepath.ToSlash(name), "/")
 	cut := strings.LastIndexByte(trimmed, '/')
 	switch {
 	case cut > 0:
-		return name[:len(strings.TrimRight(slashed(name[:cut]), "/"))]
+		return name[:len(strings.TrimRight(filepath.ToSlash(name[:cut]), "/"))]
 	case cut == 0 || trimmed == "":
 		return name[:1]
 	}
@@ -170,7 +169,7 @@ func Parent(name string) string {
 
 // Within reports whether a path is that of a directory or leads below it, going by the names alone.
 func Within(name, dir string) bool {
-	name, dir = slashed(filepath.Clean(name)), slashed(filepath.Clean(dir))
+	name, dir = filepath.ToSlash(filepath.Clean(name)), filepath.ToSlash(filepath.Clean(dir))
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
 
@@ -179,18 +178,10 @@ func Join(dir, base string) string {
 	if dir == "" {
 		return base
 	}
-	if strings.HasSuffix(slashed(dir), "/") {
+	if strings.HasSuffix(filepath.ToSlash(dir), "/") {
 		return dir + base
 	}
 	return dir + string(os.PathSeparator) + base
-}
-
-// slashed is name with the system's separators as slashes.
-func slashed(name string) string {
-	if os.PathSeparator == '/' {
-		return name
-	}
-	return strings.ReplaceAll(name, string(os.PathSeparator), "/")
 }
 
 // Dir returns the tree below a directory for packages that read through io/fs. Its files are io.ReaderAt.

@@ -123,14 +123,6 @@ func (o OS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 
 type draft struct{ *os.File }
 
-func (d draft) Reread() (io.ReadCloser, error) {
-	info, err := d.Stat()
-	if err != nil {
-		return nil, err
-	}
-	return io.NopCloser(io.NewSectionReader(d, 0, info.Size())), nil
-}
-
 // User is a user of the machine as the system knows it.
 type User struct {
 	UID, GID int
@@ -167,34 +159,33 @@ func (u User) String() string {
 	return fmt.Sprintf("user %d", u.UID)
 }
 
-// DeniedError reports that a user for whom root acts may not do something.
-type DeniedError struct {
-	User User
-	Err  error
-}
-
-func (e *DeniedError) Error() string {
-	return fmt.Sprintf("%v for %s, as whom root acts here", e.Err, e.User)
-}
-
-func (e *DeniedError) Unwrap() error { return e.Err }
-
-// As makes it a failure; see [fault.As].
-func (e *DeniedError) As(target any) bool {
-	return fault.As(target, fault.Failure, e, "give that place to the node's user (chown), or the configuration to root")
+// May reports whether the permissions of a file let a user read it, or read and write it. It knows no access control lists.
+func (u User) May(info fs.FileInfo, write bool) bool {
+	uid, ok := OwnerOf(info)
+	if !ok || u.UID == 0 {
+		return true
+	}
+	needed, mode := fs.FileMode(4), info.Mode().Perm()
+	if write {
+		needed = 6
+	}
+	if group := GroupOf(info); uid == u.UID {
+		mode >>= 6
+	} else if group == u.GID || slices.Contains(u.Groups, group) {
+		mode >>= 3
+	}
+	return mode&needed == needed
 }
 
 // denied says in an error of the file system whose rights did not suffice.
 func (u User) denied(err error) error {
-	var at *fs.PathError
-	var said *DeniedError
-	switch {
-	case !errors.Is(err, fs.ErrPermission) || errors.As(err, &said):
+	if !errors.Is(err, fs.ErrPermission) {
 		return err
-	case errors.As(err, &at):
+	}
+	if at, ok := errors.AsType[*fs.PathError](err); ok {
 		return &fs.PathError{Op: at.Op, Path: at.Path, Err: u.denied(at.Err)}
 	}
-	return &DeniedError{u, err}
+	return fault.New(fault.Failure, "give that place to the node's user (chown), or the configuration to root", "%w for %s, as whom root acts here", err, u)
 }
 
 // As returns the file system of the machine with the rights of a user. Only root can act for others; for anybody else it is OS{}, as for root

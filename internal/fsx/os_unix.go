@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -257,24 +256,6 @@ func OwnerOf(info fs.FileInfo) (uid int, ok bool) {
 		return 0, false
 	}
 	return int(stat.Uid), true
-}
-
-// May reports whether the permissions of a file let a user read it, or read and write it. It knows no access control lists.
-func (u User) May(info fs.FileInfo, write bool) bool {
-	uid, ok := OwnerOf(info)
-	if !ok || u.UID == 0 {
-		return true
-	}
-	needed, mode := fs.FileMode(4), info.Mode().Perm()
-	if write {
-		needed = 6
-	}
-	if group := GroupOf(info); uid == u.UID {
-		mode >>= 6
-	} else if group == u.GID || slices.Contains(u.Groups, group) {
-		mode >>= 3
-	}
-	return mode&needed == needed
 }
 
 // GroupOf returns the ID of a file's group; -1 where the system has none.

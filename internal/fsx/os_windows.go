@@ -17,23 +17,15 @@ func (OS) Rename(from, to string) error { return os.Rename(from, to) }
 
 // RenameNew is MoveFileEx without MOVEFILE_REPLACE_EXISTING.
 func (OS) RenameNew(from, to string) error {
-	err := move(from, to)
+	old, err := windows.UTF16PtrFromString(from)
+	target, invalid := windows.UTF16PtrFromString(to)
+	if err = cmp.Or(err, invalid); err == nil {
+		err = windows.MoveFileEx(old, target, windows.MOVEFILE_WRITE_THROUGH)
+	}
 	if err != nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 	}
 	return nil
-}
-
-func move(from, to string) error {
-	old, err := windows.UTF16PtrFromString(from)
-	if err != nil {
-		return err
-	}
-	target, err := windows.UTF16PtrFromString(to)
-	if err != nil {
-		return err
-	}
-	return windows.MoveFileEx(old, target, windows.MOVEFILE_WRITE_THROUGH)
 }
 
 // Writable implements FS.
@@ -114,9 +106,6 @@ func (OS) LockNode(dir string) (io.Closer, error) {
 
 // OwnerOf returns the user ID that a file belongs to; ok is false where the system has none.
 func OwnerOf(fs.FileInfo) (uid int, ok bool) { return 0, false }
-
-// May reports whether a user may read or write a file, which is not known here.
-func (u User) May(fs.FileInfo, bool) bool { return true }
 
 // GroupOf returns the ID of a file's group; -1 where the system has none.
 func GroupOf(fs.FileInfo) int { return -1 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"slices"
 
@@ -147,12 +148,7 @@ func (r *Result) content(ctx context.Context, fsys fsx.FS, part string, draft fs
 	if r.Check == nil {
 		return nil
 	}
-	in, err := draft.Reread()
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	return r.Check(in)
+	return r.Check(io.NewSectionReader(draft, 0, math.MaxInt64))
 }
 
 // create makes the file under a temporary name, durably, and checks it against what was planned.
