@@ -17,8 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// CheckFile says, without writing, why NewFile would refuse to make path with reports at the paths given: *ExistsError, or *OpError
-// where the directory is missing or cannot be written to.
+// CheckFile says, without writing, why NewFile would refuse to make path with reports at the paths given: ErrExists, or
+// that the directory is missing or cannot be written to.
 func CheckFile(fsys fsx.FS, path string, reports ...string) error {
 	if err := canPlace(fsys, path, false); err != nil {
 		return err
@@ -60,7 +60,7 @@ const (
 //
 // An error, or the end of ctx, leaves nothing, as far as it can be removed; a power cut leaves nothing but PATH.kraftctl-part and reports,
 // which the next run for PATH replaces. Two runs for one PATH exclude each other with *fsx.LockedError.
-// A link at PATH.kraftctl-part, or the file of another user, is an *ExistsError. Other errors are *ExistsError for PATH or a report, *OpError, and those of the functions.
+// A link at PATH.kraftctl-part, or the file of another user, is ErrExists. Other errors are ErrExists for PATH or a report, those of writing, and those of the functions.
 func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 	if err := canPlace(fsys, r.Path, false); err != nil {
 		return err
@@ -117,7 +117,7 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 func newDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
 	draft, err := fsys.LockFile(part, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return nil, &ExistsError{part}
+		return nil, exists(part)
 	}
 	return draft, Failed("lock", err)
 }
@@ -207,7 +207,7 @@ func interrupted(ctx context.Context, path string) error {
 func rename(how func(from, to string) error, from, to string) error {
 	err := how(from, to)
 	if errors.Is(err, fs.ErrExist) {
-		return &ExistsError{to}
+		return exists(to)
 	}
 	return Failed("rename", err)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -153,15 +154,13 @@ func TestNewFileReplacesNothing(t *testing.T) {
 	if err := stage.CheckFile(emptyDir(t), "/b/x.tar.zst", stage.ReportPaths("/b/x")...); err != nil {
 		t.Error(err)
 	}
-	var op *stage.OpError
-	if err := stage.CheckFile(emptyDir(t), "/missing/x"); !errors.As(err, &op) || op.Path != "/missing" {
+	if err := stage.CheckFile(emptyDir(t), "/missing/x"); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(err.Error(), "cannot write to /missing: ") {
 		t.Errorf("a missing directory: %v", err)
 	}
 }
 
 func exists(err error, path string) bool {
-	var there *stage.ExistsError
-	return errors.As(err, &there) && there.Path == path
+	return errors.Is(err, stage.ErrExists) && strings.HasPrefix(err.Error(), path+" already exists")
 }
 
 // Another process makes the file while this one writes its part.

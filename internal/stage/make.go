@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -23,7 +24,7 @@ import (
 //   - commit, one directory after the other: the files get their names, the last one when all others are durable.
 //
 // An error, or the end of ctx, takes back what was done to a directory that is not finished. Errors are those of Check, *fsx.LockedError when another run
-// is at work on a directory, *OpError and one for content that is not what was planned, within a *PartialError when some directories were finished or could not be left as they were.
+// is at work on a directory, those of writing and one for content that is not what was planned. They name the directories that were finished or could not be left as they were.
 func Make(ctx context.Context, fsys fsx.FS, work ...Work) error {
 	dirs := make([]*directory, len(work))
 	for i, w := range work {
@@ -44,25 +45,34 @@ func Make(ctx context.Context, fsys fsx.FS, work ...Work) error {
 	return nil
 }
 
-// abandon takes back what was not finished, and reports.
+// abandon takes back what was not finished. The error says which directories are not as they were.
 func abandon(dirs []*directory, cause error) error {
-	failure := &PartialError{Err: cause}
+	var done, undone, left []string
 	for _, d := range slices.Backward(dirs) {
 		if !d.done && !d.undo() {
-			failure.Left = append(failure.Left, d.Dir)
+			left = append(left, d.Dir)
 		}
 	}
 	for _, d := range dirs {
 		if d.done {
-			failure.Done = append(failure.Done, d.Dir)
+			done = append(done, d.Dir)
 		} else {
-			failure.Undone = append(failure.Undone, d.Dir)
+			undone = append(undone, d.Dir)
 		}
 	}
-	if len(failure.Done)+len(failure.Left) == 0 {
+	more := ""
+	if len(done) > 0 {
+		more = fmt.Sprintf("; finished before that: %s; not finished: %s", strings.Join(done, ", "), strings.Join(undone, ", "))
+	}
+	if len(left) > 0 {
+		more += "; unfinished files were left in " + strings.Join(left, ", ")
+	}
+	if more == "" {
 		return cause
 	}
-	return failure
+	reason := &fault.Error{Code: fault.Failure, Hint: tryAgain}
+	errors.As(cause, &reason)
+	return fault.New(reason.Code, reason.Hint, "%w%s", cause, more)
 }
 
 type directory struct {
@@ -301,7 +311,7 @@ const (
 // lostAndFound is the directory that mkfs puts into the root of a file system.
 const lostAndFound = "lost+found"
 
-// Check says, without writing, why Make would refuse the work: *ExistsError, *fsx.HeldError, *OpError for what cannot be read or
+// Check says, without writing, why Make would refuse the work: ErrExists, *fsx.HeldError, or what cannot be read or
 // written.
 func Check(fsys fsx.FS, work Work) error {
 	d := newDirectory(context.Background(), fsys, work)
@@ -317,7 +327,7 @@ func (d *directory) look() error {
 	case err != nil:
 		err = Failed("look at", err)
 	case !info.IsDir():
-		err = &ExistsError{d.Dir}
+		err = exists(d.Dir)
 	default:
 		if err = d.enter(); errors.Is(err, fs.ErrNotExist) {
 			err = nil // another run that gave up has just removed the directory it created; prepare creates it again
@@ -373,7 +383,7 @@ func (d *directory) examine() error {
 	for i, file := range d.Files {
 		name := d.path(file.Path)
 		if info, err := d.fsys.Lstat(d.temp(file)); err == nil && info.IsDir() {
-			return &OpError{"create", d.temp(file), syscall.EISDIR}
+			return cannot("create", d.temp(file), syscall.EISDIR)
 		}
 		info, err := d.fsys.Lstat(name)
 		last := i == len(d.Files)-1
@@ -382,9 +392,9 @@ func (d *directory) examine() error {
 		case err != nil:
 			return Failed("look at", err)
 		case info.IsDir():
-			return &OpError{"create", name, syscall.EISDIR}
+			return cannot("create", name, syscall.EISDIR)
 		case last && !d.leadsNowhere(file) || !file.Replace && !d.begun:
-			return &ExistsError{name}
+			return exists(name)
 		}
 	}
 	return nil
@@ -427,7 +437,7 @@ func isFree(fsys fsx.FS, name string, ours bool) error {
 	_, err := fsys.Lstat(name)
 	switch {
 	case err == nil && !ours:
-		return &ExistsError{name}
+		return exists(name)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return Failed("look at", err)
 	}
@@ -442,7 +452,7 @@ func canEnter(fsys fsx.FS, dir string) error {
 			return Failed("write to", err)
 		}
 		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			return &OpError{"write to", dir, errors.New("it is a link to nothing")}
+			return cannot("write to", dir, errors.New("it is a link to nothing"))
 		}
 		dir = fsx.Parent(dir)
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -319,19 +320,21 @@ func TestAFaultLeavesWhatWasThere(t *testing.T) {
 // compare checks that every directory is whole, or as it was, and that the error says which.
 func compare(t *testing.T, disk fsx.FS, shape shape, before map[string]string, err error, when string) {
 	t.Helper()
-	partial := &stage.PartialError{}
-	errors.As(err, &partial)
+	var done, undone []string
+	if m := regexp.MustCompile(`; finished before that: ([^;]*); not finished: ([^;]*)`).FindStringSubmatch(fmt.Sprint(err)); m != nil {
+		done, undone = strings.Split(m[1], ", "), strings.Split(m[2], ", ")
+	}
 	after := tree(t, disk, "/")
 	for _, work := range shape.work {
 		switch verdict := stateOf(t, disk, work); {
 		case verdict == "whole":
-			if err != nil && !slices.Contains(partial.Done, work.Dir) {
+			if err != nil && !slices.Contains(done, work.Dir) {
 				t.Errorf("%s: %s is finished, and the error does not list it: %v", when, work.Dir, err)
 			}
 		case verdict != "unformatted" || err == nil:
 			t.Errorf("%s: %s is %s, error %v", when, work.Dir, verdict, err)
 		default:
-			if len(partial.Done) > 0 && !slices.Contains(partial.Undone, work.Dir) {
+			if len(done) > 0 && !slices.Contains(undone, work.Dir) {
 				t.Errorf("%s: %s is unfinished, and the error does not list it: %v", when, work.Dir, err)
 			}
 			within := func(all map[string]string) map[string]string {

@@ -54,13 +54,12 @@ func realWork(dirs []string, tag string) []stage.Work {
 // outcome is "won", or the reason not to have.
 func outcome(err error) string {
 	var locked *fsx.LockedError
-	var formatted *stage.ExistsError
 	switch {
 	case err == nil:
 		return "won"
 	case errors.As(err, &locked):
 		return "locked"
-	case errors.As(err, &formatted):
+	case errors.Is(err, stage.ErrExists):
 		return "formatted before"
 	}
 	return err.Error()

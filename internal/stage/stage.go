@@ -26,7 +26,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"strings"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -102,7 +101,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 		return Failed("look at", err)
 	}
 	if !info.Mode().IsRegular() {
-		return &OpError{"replace", path, errors.New("it is not a regular file")}
+		return cannot("replace", path, errors.New("it is not a regular file"))
 	}
 	part := path + partSuffix
 	draft, err := newDraft(fsys, part, Secret)
@@ -134,71 +133,27 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	return errors.Join(still(draft, path), Failed("sync the directory", fsys.SyncDir(fsx.Parent(path))))
 }
 
-// ExistsError reports that a result or a report has the name of something that is there.
-type ExistsError struct {
-	Path string
+// ErrExists reports that a result or a report has the name of something that is there.
+var ErrExists = errors.New("already exists; kraftctl overwrites nothing")
+
+func exists(path string) error {
+	return fault.New(fault.Conflict, "choose another name, or move it away", "%s %w", path, ErrExists)
 }
 
-func (e *ExistsError) Error() string {
-	return fmt.Sprintf("%s already exists; kraftctl overwrites nothing", e.Path)
-}
+const tryAgain = "fix the cause and run the same command again"
 
-// As makes it a conflict; see [fault.As].
-func (e *ExistsError) As(target any) bool {
-	return fault.As(target, fault.Conflict, e, "choose another name, or move it away")
-}
-
-// PartialError reports that Make failed, and some of the directories are not as they were.
-type PartialError struct {
-	Err error
-	// Done are the directories that were finished before, Undone the others.
-	Done, Undone []string
-	Left         []string // those of Undone in which not everything could be taken back
-}
-
-func (e *PartialError) Error() string {
-	text := e.Err.Error()
-	if len(e.Done) > 0 {
-		text += fmt.Sprintf("; finished before that: %s; not finished: %s", strings.Join(e.Done, ", "), strings.Join(e.Undone, ", "))
-	}
-	if len(e.Left) > 0 {
-		text += "; unfinished files were left in " + strings.Join(e.Left, ", ")
-	}
-	return text
-}
-
-func (e *PartialError) Unwrap() error { return e.Err }
-
-// As makes it what its reason is, or a failure; see [fault.As].
-func (e *PartialError) As(target any) bool {
-	reason := &fault.Error{Code: fault.Failure, Hint: "fix the cause and run the same command again"}
-	errors.As(e.Err, &reason)
-	return fault.As(target, reason.Code, e, reason.Hint)
-}
-
-// OpError reports which operation on which path failed, and why.
-type OpError struct {
-	Op   string // what was being done, as it reads after "cannot"
-	Path string // what it was done to
-	Err  error
-}
-
-func (e *OpError) Error() string { return fmt.Sprintf("cannot %s %s: %v", e.Op, e.Path, e.Err) }
-
-func (e *OpError) Unwrap() error { return e.Err }
-
-// As makes it what its reason says it is, a path that cannot be a matter of usage, and the rest a failure; see [fault.As].
-func (e *OpError) As(target any) bool {
-	known, says := errors.AsType[*fault.Error](e.Err)
-	switch {
+// cannot returns the error for an operation on a path. It is what its reason says it is; a path that cannot be is a matter of usage, and the rest a failure.
+func cannot(op, path string, reason error) error {
+	err := fault.New(fault.Failure, tryAgain, "cannot %s %s: %w", op, path, reason)
+	switch known, says := errors.AsType[*fault.Error](reason); {
 	case says:
-		return fault.As(target, known.Code, e, known.Hint)
-	case errors.Is(e.Err, fs.ErrNotExist), errors.Is(e.Err, syscall.ENOTDIR), errors.Is(e.Err, syscall.ENAMETOOLONG):
-		return fault.As(target, fault.Usage, e, "choose another place")
-	case errors.Is(e.Err, fs.ErrPermission):
-		return fault.As(target, fault.Failure, e, permissionHint(e.Path))
+		err.Code, err.Hint = known.Code, known.Hint
+	case errors.Is(reason, fs.ErrNotExist), errors.Is(reason, syscall.ENOTDIR), errors.Is(reason, syscall.ENAMETOOLONG):
+		err.Code, err.Hint = fault.Usage, "choose another place"
+	case errors.Is(reason, fs.ErrPermission):
+		err.Hint = permissionHint(path)
 	}
-	return fault.As(target, fault.Failure, e, "fix the cause and run the same command again")
+	return err
 }
 
 // permissionHint returns what to do where something may not be written. What belongs to root was often made by Docker, for a volume that was not there.
@@ -225,9 +180,9 @@ func Failed(op string, err error) error {
 	var linkError *os.LinkError
 	switch {
 	case errors.As(err, &pathError):
-		return &OpError{op, pathError.Path, pathError.Err}
+		return cannot(op, pathError.Path, pathError.Err)
 	case errors.As(err, &linkError):
-		return &OpError{op, linkError.Old, linkError.Err}
+		return cannot(op, linkError.Old, linkError.Err)
 	}
 	return err
 }

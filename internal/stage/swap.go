@@ -34,8 +34,8 @@ type Swap struct {
 	Files        []File // what the new directory holds, and no directories
 }
 
-// Run does all of it, or says what is in the way: *fsx.LockedError and *fsx.HeldError for others at work, *ExistsError for an old directory
-// that would get the name of another, *OpError. After an error the node starts as before, or not at all; running it again goes on.
+// Run does all of it, or says what is in the way: *fsx.LockedError and *fsx.HeldError for others at work, ErrExists for an old directory
+// that would get the name of another, or what cannot be written. After an error the node starts as before, or not at all; running it again goes on.
 func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 	var held locks
 	defer held.release()
@@ -50,11 +50,11 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 		return fault.New(fault.Conflict, "if no node has run on it since, move "+guard+" away, and run the same command again",
 			"%s was formatted while its %s was being replaced", s.Dir, s.Name)
 	case !begun && !there(fsys, guard):
-		return &OpError{"find", guard, fs.ErrNotExist}
+		return cannot("find", guard, fs.ErrNotExist)
 	case done && !begun:
 		return nil
 	case !done && there(fsys, name) && there(fsys, before):
-		return &ExistsError{before}
+		return exists(before)
 	}
 	// What is there behind a held guard was durable before.
 	if !done && !(begun && s.in(fsys, next)) {

@@ -123,8 +123,7 @@ func TestSwapRefuses(t *testing.T) {
 		change(disk)
 		return swapping().Run(context.Background(), disk)
 	}
-	var exists *stage.ExistsError
-	if err := run(func(disk *fsx.Crash) { _ = disk.Mkdir("/data/log.before", 0o777) }); !errors.As(err, &exists) {
+	if err := run(func(disk *fsx.Crash) { _ = disk.Mkdir("/data/log.before", 0o777) }); !errors.Is(err, stage.ErrExists) {
 		t.Errorf("over another old log: %v", err)
 	}
 	if err := run(func(disk *fsx.Crash) { _ = disk.Remove("/data/meta.properties") }); !errors.Is(err, fs.ErrNotExist) {

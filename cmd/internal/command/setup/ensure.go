@@ -93,8 +93,7 @@ func runEnsure(app *cli.App, cmd *cobra.Command, o *ensureOptions) error {
 	for range lockAttempts {
 		err = o.ensure(app, req)
 		// Another run may format the very same node, or have done so since this one looked at it.
-		_, running := errors.AsType[*fsx.LockedError](err)
-		if _, formatted := errors.AsType[*stage.ExistsError](err); !running && !formatted {
+		if _, running := errors.AsType[*fsx.LockedError](err); !running && !errors.Is(err, stage.ErrExists) {
 			break
 		}
 		time.Sleep(lockPause)
