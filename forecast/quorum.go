@@ -25,11 +25,7 @@ func (n *node) voters() (ids []int32, inLog bool) {
 	if n.state != nil && len(n.state.Voters) > 0 && release.Since(release.V3_9).Contains(n.situation.Release) {
 		return slices.Sorted(maps.Keys(n.state.Voters)), true
 	}
-	for _, v := range n.Voters {
-		ids = append(ids, v.ID)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids), false
+	return n.VoterIDs(), false
 }
 
 // votes reports whether a node is a voter for another one: by its ID and, where records name the voters, by its disk.

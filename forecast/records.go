@@ -57,9 +57,7 @@ func (n *node) verify() error {
 		return err
 	}
 	n.state, n.tip.Offset = started.State, started.End
-	o := preflight.Options{Release: n.situation.Release, Verified: verified}
-	o.Configure(n.Node)
-	report, err := preflight.Check(n.log, o)
+	report, err := preflight.Check(n.log, preflight.Options{Release: n.situation.Release, Config: n.Verdict, Verified: verified})
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func zkBroker() versioned {
 	return versioned{r, 2}
 }
 
-func otherVoters(o *preflight.Options) { o.Voters = []int32{1, 2} }
+var otherVoters = withVoters(1, 2)
 
 // turns are the columns of the table of behaviours, one after the other; what they say was seen in starts (conformance/preflight_test.go
 // and testdata/starts.jsonl).

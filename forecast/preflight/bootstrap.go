@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -39,7 +38,7 @@ func (c *checker) bootstrap() error {
 	default:
 		c.use(name, ignored, "the 0-0 snapshot has metadata records")
 	}
-	b := newScan(&c.Options)
+	b := c.newScan()
 	b.bootstrap, b.first = true, begins
 	if err := c.file(file, b.record); err != nil {
 		return err
@@ -133,7 +132,7 @@ func (c *checker) withoutVersion() {
 func (c *checker) neverLogged() error {
 	without := *c.log
 	without.Snapshots = nil
-	own := newScan(&c.Options)
+	own := c.newScan()
 	err := each(without.Records(wholeLog), own.record)
 	if _, ok := own.levels[release.MetadataVersionFeature]; ok || err != nil {
 		return err
@@ -144,8 +143,8 @@ func (c *checker) neverLogged() error {
 		Effect: Note, Role: ControllerRole, Count: c.zeroRecords, phase: atReplay, place: -1,
 	}
 	f.Fix = "for a cluster of several nodes format with kraftctl format --portable"
-	several := len(c.registered.voters) > 1 || len(c.Voters) > 1 || c.quorum != nil && len(c.quorum.Voters) > 1
-	if several || len(c.Roles) > 0 && !(slices.Contains(c.Roles, "broker") && slices.Contains(c.Roles, "controller")) {
+	several := len(c.registered.voters) > 1 || len(c.node.Voters) > 1 || c.quorum != nil && len(c.quorum.Voters) > 1
+	if several || c.node.IsBroker() != c.node.IsController() {
 		f.Effect = Hides // the node is not the only one of its cluster
 	}
 	c.find(f)

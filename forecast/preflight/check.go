@@ -18,6 +18,7 @@ package preflight
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"iter"
 	"maps"
 	"math"
@@ -33,30 +34,16 @@ import (
 
 // Options say what to ask.
 type Options struct {
-	Release      release.Release // the release that would load the directory
-	Unstable     bool            // adds the levels of unstable.feature.versions.enable=true
-	Roles        []string        // the values of process.roles, when a configuration has them
-	Voters       []int32         // the IDs of controller.quorum.voters, when a configuration has them
-	Bootstrapped bool            // a configuration names no such voters but controller.quorum.bootstrap.servers
-	Config       []Finding       // findings about the node's configuration, which come first
-	Verified     *verify.Report  // what verify found out about the files; when it is nil, verify is asked
-}
-
-// Configure takes what the configuration of the node says.
-func (o *Options) Configure(node *config.Node) {
-	o.Roles = node.List("process.roles")
-	o.Unstable = node.Bool("unstable.feature.versions.enable")
-	for _, v := range node.Voters {
-		o.Voters = append(o.Voters, v.ID)
-	}
-	o.Bootstrapped = len(node.Voters) == 0 && len(node.List("controller.quorum.bootstrap.servers")) > 0
+	Release  release.Release // the release that would load the directory
+	Config   *config.Verdict // what it makes of the node's configuration; nil when that is not known
+	Verified *verify.Report  // what verify found out about the files; when it is nil, verify is asked
 }
 
 type checker struct {
-	Options
 	*Report
-	rel release.Release
-	log *metalog.Log
+	rel  release.Release
+	node *config.Node // empty when the configuration is not known, or refused
+	log  *metalog.Log
 	// zero is the 0-0 snapshot, with an empty name when there is none, and zeroRecords counts its metadata records.
 	zero        metalog.Name
 	zeroRecords int64
@@ -69,14 +56,15 @@ type checker struct {
 
 // Check finds out whether a release can load the log directory that a metadata log lies in. The error is one of reading.
 func Check(log *metalog.Log, opts Options) (*Report, error) {
-	c := &checker{log: log, rel: opts.Release, Options: opts, Report: &Report{
+	c := &checker{log: log, rel: opts.Release, node: &config.Node{}, Report: &Report{
 		Version: 1, Directory: log.LogDir().Path, Release: opts.Release.String(), Observed: opts.Release.Observed(),
-		Features: []Feature{}, Findings: append([]Finding{}, opts.Config...), Files: []FileUse{}, Steps: []Step{}, Raises: []Raise{},
+		Features: []Feature{}, Findings: []Finding{}, Files: []FileUse{}, Steps: []Step{}, Raises: []Raise{},
 	}}
 	if i := slices.IndexFunc(log.Snapshots, isZero); i >= 0 {
 		c.zero = log.Snapshots[i]
 	}
-	for _, step := range []func() error{c.metaProperties, c.records, c.damage} {
+	c.configuration(opts.Config)
+	for _, step := range []func() error{c.metaProperties, c.records, func() error { return c.damage(opts.Verified) }} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -102,6 +90,19 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 	return c.Report, nil
 }
 
+func (c *checker) configuration(v *config.Verdict) {
+	switch {
+	case v == nil:
+	case v.Refusal == nil:
+		c.node = v.Node
+	default:
+		f := Finding{Finding: at(configRefused, finding.Place{File: v.Node.File}, "%s refuses the configuration: %v", c.rel, v.Refusal), Effect: Stops, Role: AnyRole}
+		f.Fix = fmt.Sprintf("kraftctl validate %s --kafka-version %s says what to change", text.ShellQuote(f.File), c.rel)
+		f.Log = []string{v.Refusal.Message}
+		c.find(f)
+	}
+}
+
 func (c *checker) records() error {
 	if c.data() {
 		c.Reads.Bootstrap = elsewhere
@@ -121,7 +122,7 @@ func (c *checker) records() error {
 		return err
 	}
 	v := c.view()
-	s := newScan(&c.Options)
+	s := c.newScan()
 	whole := wholeLog
 	whole.Skip = s.plain
 	for r, err := range v.Records(whole) {
@@ -196,8 +197,7 @@ func (c *checker) file(n metalog.Name, do func(*metalog.Record)) error {
 // unknownRecord is the kind of problem that verify calls a record no release knows.
 const unknownRecord = "unknown-record"
 
-func (c *checker) damage() error {
-	report := c.Verified
+func (c *checker) damage(report *verify.Report) error {
 	if report == nil {
 		report = verify.Log(c.log, verify.Options{Workers: 1})
 	}
@@ -253,7 +253,7 @@ func worst(f *verify.File) *verify.Problem {
 
 func (c *checker) features() {
 	for _, name := range slices.Sorted(maps.Keys(c.levels)) {
-		can := supported(c.rel, name, c.Unstable)
+		can := supported(c.rel, name, c.node.UnstableFeatureVersions)
 		f := Feature{Name: name, Level: c.levels[name], Lowest: can.low, Highest: can.high}
 		if name == release.MetadataVersionFeature {
 			f.VersionName = release.MetadataVersionName(f.Level)
@@ -275,12 +275,13 @@ const fromLeader = "the first records come from the active controller"
 // fetches reports whether the node is known to have the first records of the log from others: it is no controller, or one that was
 // formatted with --no-initial-controllers and knows no voters, so that it never begins a log.
 func (c *checker) fetches() bool {
-	return len(c.Roles) > 0 && !slices.Contains(c.Roles, "controller") || c.joins()
+	return c.node.IsBroker() && !c.node.IsController() || c.joins()
 }
 
 func (c *checker) joins() bool {
 	_, inLog := c.levels[release.KRaftVersionFeature]
-	return (inLog || c.Bootstrapped) && len(c.registered.voters) == 0 && (c.quorum == nil || len(c.quorum.Voters) == 0)
+	bootstrapped := len(c.node.Voters) == 0 && len(c.node.BootstrapServers) > 0
+	return (inLog || bootstrapped) && len(c.registered.voters) == 0 && (c.quorum == nil || len(c.quorum.Voters) == 0)
 }
 
 // empty reports whether the release would find no metadata record, and so begin the log itself.
@@ -307,8 +308,7 @@ const (
 
 // The rules of findings. Only some have advice that always holds.
 var (
-	// ConfigRefused is what those report who check the configuration.
-	ConfigRefused = rule(finding.Error, "configuration-refused", "The Kafka release refuses the configuration of the node.", startingStops, "kraftctl validate says what to change.")
+	configRefused = rule(finding.Error, "configuration-refused", "The Kafka release refuses the configuration of the node.", startingStops, "kraftctl validate says what to change.")
 
 	// VotersChanged is about the voters of static quorums.
 	VotersChanged = rule(finding.Warning, "voters-changed",

@@ -117,7 +117,7 @@ func (c *checker) quorumState() error {
 	c.quorum = &q
 	c.use(shown, read, fmt.Sprintf("data_version %d", q.DataVersion))
 	// org.apache.kafka.raft.QuorumState.initialize
-	configured, known := slices.Sorted(slices.Values(c.Voters)), slices.Sorted(slices.Values(q.Voters))
+	configured, known := c.node.VoterIDs(), slices.Sorted(slices.Values(q.Voters))
 	if comparesVoters.Contains(c.rel) && len(configured) > 0 && len(known) > 0 && !slices.Equal(configured, known) {
 		bad.Log = []string{"is different from the voter set read from the state file"}
 		bad.Finding = at(VotersChanged, bad.Place, "its voters are %v, and those of controller.quorum.voters are %v: up to Kafka 3.7 they have to be the same", known, configured)

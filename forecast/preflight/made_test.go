@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/forecast/preflight"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -250,7 +251,7 @@ func TestRecordsNeverLogged(t *testing.T) {
 	if r := check(t, fsys, ".", "4.2"); r.Verdict != preflight.Loads || finding(t, r, "records-not-in-log").Effect != preflight.Note {
 		t.Errorf("4.2: %s", said(t, r))
 	}
-	apart := func(o *preflight.Options) { o.Roles = []string{"controller"} }
+	apart := configured(config.Node{Roles: config.Roles{Controller: true}})
 	if r := check(t, fsys, ".", "4.2", apart); r.Verdict != preflight.LoadsIgnoring {
 		t.Errorf("4.2, a controller of its own: %s", said(t, r))
 	}
@@ -302,7 +303,7 @@ func TestVoters(t *testing.T) {
 		voters  []int32
 		loads   bool
 	}{{"3.7", []int32{9}, false}, {"3.3", []int32{1, 2}, false}, {"3.7", []int32{1}, true}, {"3.7", nil, true}, {"3.8", []int32{9}, true}} {
-		r := check(t, fsys, ".", c.release, func(o *preflight.Options) { o.Voters = c.voters })
+		r := check(t, fsys, ".", c.release, withVoters(c.voters...))
 		if f := first(r, preflight.Stops); (f == nil) != c.loads || f != nil && f.Rule != "voters-changed" {
 			t.Errorf("%v: %s", c, said(t, r))
 		}
@@ -350,7 +351,7 @@ func TestLevels(t *testing.T) {
 		{level("foo.version", 1), "4.4", false, preflight.Fails, "but this controller only supports versions 0"},
 		{level("foo.version", 0), "4.4", false, preflight.Loads, ""},
 	} {
-		r := check(t, made(nil, batch(1, mv(21)), batch(2, c.level)), ".", c.release, func(o *preflight.Options) { o.Unstable = c.unstable })
+		r := check(t, made(nil, batch(1, mv(21)), batch(2, c.level)), ".", c.release, configured(config.Node{UnstableFeatureVersions: c.unstable}))
 		if r.Verdict != c.verdict {
 			t.Errorf("%v on %s: %s", c.level.record, c.release, said(t, r))
 		}

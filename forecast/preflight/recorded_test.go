@@ -34,7 +34,7 @@ func TestRecordedStarts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := check(t, dir, ".", s.Release, func(o *preflight.Options) { o.Voters = []int32{1} })
+			r := check(t, dir, ".", s.Release, withVoters(1))
 			switch {
 			case s.Started != (r.Verdict == preflight.Loads || r.Verdict == preflight.LoadsIgnoring):
 				t.Errorf("started: %t\n%s\n%s", s.Started, strings.Join(s.Says, "\n"), said(t, r))

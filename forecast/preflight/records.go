@@ -48,9 +48,9 @@ type group struct {
 	inSnapshot bool
 }
 
-func newScan(o *Options) *scan {
+func (c *checker) newScan() *scan {
 	known := registrations{controllers: map[int32]int16{}, brokers: map[int32]int16{}}
-	return &scan{rel: o.Release, unstable: o.Unstable, levels: map[string]int16{}, position: -1, registrations: known}
+	return &scan{rel: c.rel, unstable: c.node.UnstableFeatureVersions, levels: map[string]int16{}, position: -1, registrations: known}
 }
 
 // plain passes over partitions in versions that the release reads, which are most of a log.

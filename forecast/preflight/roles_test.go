@@ -5,11 +5,12 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/forecast/preflight"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // A broker of its own takes nothing from bootstrap.checkpoint, though 3.x looks at it; a further data directory is not looked at at all.
 func TestNotTheMetadataOfAController(t *testing.T) {
-	broker := func(o *preflight.Options) { o.Roles = []string{"broker"} }
+	broker := configured(config.Node{Roles: config.Roles{Broker: true}})
 	fsys := made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(30))})
 	r := check(t, fsys, ".", "4.2", broker)
 	if r.Verdict != preflight.Loads {
@@ -31,7 +32,7 @@ func TestNotTheMetadataOfAController(t *testing.T) {
 // A controller that joins a quorum never begins the log, so what would begin it does not count (seen with leaders of 4.1.2 and 4.3.1);
 // but 3.6 … 4.2 load a 0-0 snapshot with records before they have the leader's.
 func TestControllerThatJoins(t *testing.T) {
-	joining := func(o *preflight.Options) { o.Roles, o.Bootstrapped = []string{"controller"}, true }
+	joining := configured(config.Node{Roles: config.Roles{Controller: true}, BootstrapServers: []string{"c1:9093"}})
 	by42 := made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29), level("share.version", 1))})
 	by44 := made(map[string]string{zeroSnapshot: zeroOf(0, mv(33))})
 	at39 := made(map[string]string{zeroSnapshot: zeroOf(0, mv(21))})
@@ -69,7 +70,7 @@ func TestSeveralVotersAreApart(t *testing.T) {
 		}
 	}
 	static := made(map[string]string{zeroSnapshot: snapshotOf(mv(21))})
-	if r := check(t, static, ".", "4.1", func(o *preflight.Options) { o.Voters = []int32{1, 2, 3} }); r.Verdict != preflight.LoadsIgnoring {
+	if r := check(t, static, ".", "4.1", withVoters(1, 2, 3)); r.Verdict != preflight.LoadsIgnoring {
 		t.Errorf("%s", said(t, r))
 	}
 }

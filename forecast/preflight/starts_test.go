@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/forecast/preflight"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -96,6 +97,20 @@ func check(t *testing.T, fsys fs.FS, dir, version string, change ...func(*prefli
 		t.Fatal(err)
 	}
 	return r
+}
+
+// configured gives a check the configuration of a node, which the release accepts.
+func configured(node config.Node) func(*preflight.Options) {
+	return func(o *preflight.Options) { o.Config = &config.Verdict{Node: &node} }
+}
+
+// withVoters is configured for a node that has these in controller.quorum.voters.
+func withVoters(ids ...int32) func(*preflight.Options) {
+	var node config.Node
+	for _, id := range ids {
+		node.Voters = append(node.Voters, config.Voter{ID: id})
+	}
+	return configured(node)
 }
 
 func parse(t *testing.T, version string) release.Release {

@@ -60,7 +60,7 @@ func (c *checker) again(why string) {
 func (c *checker) possible() bool {
 	const feature = release.MetadataVersionFeature
 	version, versioned := c.levels[feature]
-	can, back := supported(c.rel, feature, c.Unstable), lowestFrom(version)
+	can, back := supported(c.rel, feature, c.node.UnstableFeatureVersions), lowestFrom(version)
 	if versioned && version < can.low {
 		c.step(featuresTool+fmt.Sprintf("upgrade --feature metadata.version=%d", can.low), Safe,
 			"while 3.3 … 3.9 still runs: %s needs at least %s, and the cluster is at %s", c.rel, levelText(feature, can.low), levelText(feature, version))

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	found "github.com/kraftctl/kraftctl/internal/finding"
-
 	"github.com/kraftctl/kraftctl/forecast/preflight"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Parts of steps. A step is written "risk command: text" here, without the command where there is none, and cut off at "…".
@@ -165,15 +165,16 @@ func TestFormatAnewWithoutClusterID(t *testing.T) {
 	}
 }
 
-// Two findings with one remedy give one step.
+// Two findings with one remedy give one step, and a note gives none.
 func TestStepsAreNamedOnce(t *testing.T) {
-	fix := preflight.Finding{Finding: found.Finding{Rule: "configuration", Message: "it names another directory", Fix: "fix the configuration"}, Effect: preflight.Stops, Role: preflight.AnyRole}
-	note := preflight.Finding{Finding: found.Finding{Rule: "configuration", Message: "it is old", Fix: "read it again"}, Effect: preflight.Note, Role: preflight.AnyRole}
-	r := check(t, made(nil, batch(1, mv(7))), ".", "4.4", func(o *preflight.Options) { o.Config = []preflight.Finding{note, fix, fix} })
-	if len(r.Findings) != 3 || r.Verdict != preflight.Fails || r.Raises == nil || len(r.Raises) > 0 {
+	r := check(t, made(map[string]string{zeroSnapshot: zeroOf(1)}, control(1, metadata.NewVotersRecord())), ".", "3.7")
+	if len(r.Findings) != 2 || len(r.Steps) != 2 || r.Steps[0].Text != r.Findings[1].Fix {
 		t.Errorf("%s", said(t, r))
 	}
-	if len(r.Steps) != 2 || r.Steps[0].Text != fix.Fix {
-		t.Errorf("steps %v", r.Steps)
+	r = check(t, made(map[string]string{zeroSnapshot: zeroOf(1, mv(21))}), ".", "4.1", func(o *preflight.Options) {
+		o.Config = &config.Verdict{Node: &config.Node{File: "server.properties"}, Refusal: &config.Problem{Message: "it names another directory"}}
+	})
+	if len(r.Findings) != 2 || r.Verdict != preflight.Fails || r.Raises == nil || len(r.Raises) > 0 || len(r.Steps) != 2 || r.Steps[0].Text != r.Findings[0].Fix {
+		t.Errorf("%s", said(t, r))
 	}
 }

@@ -90,6 +90,15 @@ func (n *Node) IsBroker() bool { return n.Roles.Broker }
 // IsController reports whether the node has the controller role.
 func (n *Node) IsController() bool { return n.Roles.Controller }
 
+// VoterIDs returns the IDs of controller.quorum.voters, sorted, each once.
+func (n *Node) VoterIDs() (ids []int32) {
+	for _, v := range n.Voters {
+		ids = append(ids, v.ID)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
 // Voter returns the voter with an id; of several the last, as in Kafka.
 func (n *Node) Voter(id int32) (Voter, bool) {
 	for _, v := range slices.Backward(n.Voters) {

@@ -105,7 +105,7 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) (err err
 	if err != nil {
 		return err
 	}
-	reports, err := preflightAll(app, logs, releases, opts)
+	reports, err := preflightAll(app, logs, releases, opts.configs)
 	if err != nil {
 		return err
 	}
@@ -119,22 +119,27 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) (err err
 	return cli.Verdict(err, well)
 }
 
-func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release, opts *preflightOptions) ([]*preflight.Report, error) {
-	var reports []*preflight.Report
+func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release, configs []string) (reports []*preflight.Report, err error) {
+	var read *cli.Configuration
+	if len(configs) > 0 { // there is one at most
+		if read, err = app.ReadConfig(configs[0]); err != nil {
+			return nil, err
+		}
+	}
 	for _, log := range logs {
 		verified := verify.Log(log, verify.Options{Workers: runtime.GOMAXPROCS(0)})
 		for _, r := range releases {
 			o := preflight.Options{Release: r, Verified: verified}
-			verdict, err := checkConfig(app, strings.Join(opts.configs, ""), &o) // there is one at most
-			if err != nil {
-				return nil, err
+			if read != nil {
+				o.Config = read.Check(r)
 			}
 			report, err := preflight.Check(log, o)
 			if err != nil {
 				return nil, err
 			}
-			if verdict != nil && slices.ContainsFunc(verdict.Node.Directories(), func(own string) bool { return fsx.Same(fsx.OS{}, own, report.Directory) }) { // it is no copy
-				f, err := forecast.Of(forecast.Facts{Release: r, Nodes: []forecast.Start{{Verdict: verdict}}, Partial: true, Quick: true, JavaLogin: true})
+			own := func(dir string) bool { return fsx.Same(fsx.OS{}, dir, report.Directory) } // it is no copy
+			if read != nil && o.Config.Refusal == nil && slices.ContainsFunc(o.Config.Node.Directories(), own) {
+				f, err := forecast.Of(forecast.Facts{Release: r, Nodes: []forecast.Start{{Verdict: o.Config}}, Partial: true, Quick: true, JavaLogin: true})
 				if err != nil {
 					return nil, err
 				}
@@ -144,25 +149,6 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 		}
 	}
 	return reports, nil
-}
-
-func checkConfig(app *cli.App, file string, o *preflight.Options) (*config.Verdict, error) {
-	if file == "" {
-		return nil, nil
-	}
-	read, err := app.ReadConfig(file)
-	if err != nil {
-		return nil, err
-	}
-	verdict := read.Check(o.Release)
-	if p := verdict.Refusal; p != nil {
-		f := preflight.ConfigRefused.At(finding.Place{File: file}, "%s refuses the configuration: %s", o.Release, p.Error())
-		f.Fix = "kraftctl validate " + text.ShellQuote(file) + " --kafka-version " + o.Release.String() + " says what to change"
-		o.Config = []preflight.Finding{{Finding: f, Effect: preflight.Stops, Role: preflight.AnyRole, Log: []string{p.Error()}}}
-		return nil, nil
-	}
-	o.Configure(verdict.Node)
-	return verdict, nil
 }
 
 // writePreflight writes a page for each report, or a line for each release that was asked about.
