@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -46,7 +45,7 @@ func (c *checker) bootstrap() error {
 	if begins {
 		maps.Copy(c.levels, b.levels)
 	}
-	c.take(b)
+	c.find(b.findings...)
 	if _, ok := b.levels[release.MetadataVersionFeature]; !ok && found && file == c.log.Bootstrap && len(b.findings) == 0 {
 		c.unusableBootstrap()
 	}
@@ -57,14 +56,11 @@ func (c *checker) bootstrap() error {
 // that is there (org.apache.kafka.metadata.bootstrap.BootstrapMetadata.fromRecords).
 func (c *checker) unusableBootstrap() {
 	name := c.Directory + "/" + metalog.BootstrapName
-	f := Finding{
-		Finding: at(bootstrapDamaged, finding.Place{File: name}, "it is damaged: no record in it sets metadata.version"),
-		Effect:  Stops, Role: AnyRole, phase: atBootstrap,
-		Log: []string{"No FeatureLevelRecord for metadata.version was found in the bootstrap metadata from the binary bootstrap metadata file: " + name},
-	}
+	f := bootstrapDamaged.at(name, "it is damaged: no record in it sets metadata.version")
+	f.Log = []string{"No FeatureLevelRecord for metadata.version was found in the bootstrap metadata from the binary bootstrap metadata file: " + name}
 	f.Fix = "the node has never run: remove the files that formatting wrote, and format it again"
 	if !c.empty() || c.fetches() {
-		f.Fix = fmt.Sprintf("move the file away: mv %s %s.damaged. The log has its own records", text.ShellQuote(name), text.ShellQuote(name))
+		f.Fix = "move the file away: " + text.Aside(name) + ". The log has its own records"
 	}
 	c.find(f)
 }
@@ -91,11 +87,8 @@ func (c *checker) hidden(v *metalog.Log, s *scan) error {
 	if err != nil || len(changes) == 0 {
 		return err
 	}
-	f := Finding{
-		Finding: at(recordsIgnored, finding.Place{File: c.log.Path(c.zero.Base)}, "%s ignores the metadata records of the 0-0 snapshot, and no other file has them", c.rel),
-		Effect:  Hides, Role: ControllerRole, Count: c.zeroRecords,
-		Details: details(changes), phase: atReplay, place: -1,
-	}
+	f := recordsIgnored.at(c.log.Path(c.zero.Base), "%s ignores the metadata records of the 0-0 snapshot, and no other file has them", c.rel)
+	f.Count, f.Details, f.place = c.zeroRecords, details(changes), inSnapshot
 	switch {
 	case c.Reads.Bootstrap == metalog.BootstrapName:
 		f.Message += "; it starts the log with " + metalog.BootstrapName + " instead"
@@ -110,16 +103,14 @@ func (c *checker) hidden(v *metalog.Log, s *scan) error {
 }
 
 func (c *checker) withoutVersion() {
-	f := Finding{
-		Finding: at(noVersionSet, finding.Place{File: c.Directory}, "no record that %s loads sets metadata.version", c.rel),
-		Effect:  Note, Role: AnyRole, phase: atReplay, place: c.Reads.EndOffset,
-	}
+	f := noVersionSet.at(c.Directory, "no record that %s loads sets metadata.version", c.rel)
+	f.place = c.Reads.EndOffset
 	if wantsVersion.Contains(c.rel) {
-		f.Effect, f.Log = Stops, []string{noVersion}
+		f.Log = []string{noVersion}
 		f.Fix = "the log began before 3.3, at 1 (3.0-IV1): raise the level while 3.3 … 3.9 runs, with " + featuresTool +
 			"upgrade --feature metadata.version=7, and wait for a snapshot"
 	} else {
-		f.Message += "; it takes it for 1 (3.0-IV1)"
+		f.Effect, f.Message = Note, f.Message+"; it takes it for 1 (3.0-IV1)"
 	}
 	if c.zeroRecords > 0 && !zeroState.Contains(c.rel) {
 		f.Message += "; the 0-0 snapshot does, but only 3.6 … 4.2 load that"
@@ -137,15 +128,13 @@ func (c *checker) neverLogged() error {
 	if _, ok := own.levels[release.MetadataVersionFeature]; ok || err != nil {
 		return err
 	}
-	f := Finding{
-		Finding: at(recordsNotInLog, finding.Place{File: c.log.Path(c.zero.Base)}, "%s loads the records of the 0-0 snapshot, but never writes them to the log: "+
-			"other nodes do not get them, separate brokers never start, and 4.3 and later cannot load the log before there is a newer snapshot", c.rel),
-		Effect: Note, Role: ControllerRole, Count: c.zeroRecords, phase: atReplay, place: -1,
-	}
+	f := recordsNotInLog.at(c.log.Path(c.zero.Base), "%s loads the records of the 0-0 snapshot, but never writes them to the log: "+
+		"other nodes do not get them, separate brokers never start, and 4.3 and later cannot load the log before there is a newer snapshot", c.rel)
+	f.Count, f.place = c.zeroRecords, inSnapshot
 	f.Fix = "for a cluster of several nodes format with kraftctl format --portable"
 	several := len(c.registered.voters) > 1 || len(c.node.Voters) > 1 || c.quorum != nil && len(c.quorum.Voters) > 1
-	if several || c.node.IsBroker() != c.node.IsController() {
-		f.Effect = Hides // the node is not the only one of its cluster
+	if !several && c.node.IsBroker() == c.node.IsController() {
+		f.Effect = Note // the node may be the only one of its cluster
 	}
 	c.find(f)
 	return nil

@@ -72,7 +72,11 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 	c.features()
 	c.believe()
 	for i := range c.Findings {
-		c.Findings[i].Severity = severities[c.Findings[i].Effect]
+		f := &c.Findings[i]
+		f.Severity = severities[f.Effect]
+		if f.Effect == Hides && f.Why == loadingStops {
+			f.Why = "The node starts, and does not see what these records say."
+		}
 	}
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.place, b.place), a.applied()-b.applied())
@@ -80,13 +84,6 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 	_, c.Verdict = c.decisive()
 	c.steps()
 	c.raises()
-	for i := range c.Findings {
-		f := &c.Findings[i]
-		f.Fix = cmp.Or(f.Fix, advice[f.Rule])
-		if f.Effect == Hides && f.Why == loadingStops {
-			f.Why = "The node starts, and does not see what these records say."
-		}
-	}
 	return c.Report, nil
 }
 
@@ -96,7 +93,7 @@ func (c *checker) configuration(v *config.Verdict) {
 	case v.Refusal == nil:
 		c.node = v.Node
 	default:
-		f := Finding{Finding: at(configRefused, finding.Place{File: v.Node.File}, "%s refuses the configuration: %v", c.rel, v.Refusal), Effect: Stops, Role: AnyRole}
+		f := configRefused.at(v.Node.File, "%s refuses the configuration: %v", c.rel, v.Refusal)
 		f.Fix = fmt.Sprintf("kraftctl validate %s --kafka-version %s says what to change", text.ShellQuote(f.File), c.rel)
 		f.Log = []string{v.Refusal.Message}
 		c.find(f)
@@ -147,7 +144,7 @@ func (c *checker) records() error {
 		c.Reads.FirstOffset = v.Segments[0].Offset
 	}
 	c.levels, c.registered = s.levels, s.registrations
-	c.take(s)
+	c.find(s.findings...)
 	if err := c.bootstrap(); err != nil {
 		return err
 	}
@@ -214,7 +211,8 @@ func (c *checker) damage(report *verify.Report) error {
 		if f.Verdict != verify.Damaged || f.Kind == metalog.MetaProperties || p == nil || f.Kind == metalog.QuorumState && c.newerQuorum {
 			continue
 		}
-		found := Finding{Finding: at(damage, finding.Place{File: f.Path}, "%s", p.Message), Effect: Breaks, Role: AnyRole, Count: f.Count, Type: p.Kind, phase: atEnd}
+		found := damage.at(f.Path, "%s", p.Message)
+		found.Count, found.Type = f.Count, p.Kind
 		// The voters of a 0-0 snapshot count, whatever becomes of its records.
 		if p.Effect == verify.Harmless && (c.zero.Base == "" || f.Path != c.log.Path(c.zero.Base)) {
 			found.Effect = Note
@@ -287,18 +285,20 @@ func (c *checker) joins() bool {
 // empty reports whether the release would find no metadata record, and so begin the log itself.
 func (c *checker) empty() bool { return c.Reads.Records == 0 }
 
-func rule(severity finding.Severity, slug, what, why, fix string) *finding.Rule {
-	advice[slug] = fix
-	return finding.Register(finding.Rule{Slug: slug, Severity: severity, What: what, Why: why, Fix: fix})
+// A rule is a kind of finding, with what it usually means, for which nodes, and when they come to it.
+type rule struct {
+	*finding.Rule
+	effect Effect
+	role   Role
+	phase  phase
 }
 
-// advice is what the rules advise. A finding gets it once the steps are known: what a finding itself advises is a step.
-var advice = map[string]string{}
+func newRule(effect Effect, role Role, when phase, slug, what, why, fix string) *rule {
+	return &rule{finding.Register(finding.Rule{Slug: slug, Severity: severities[effect], What: what, Why: why, Fix: fix}), effect, role, when}
+}
 
-func at(rule *finding.Rule, place finding.Place, format string, args ...any) finding.Finding {
-	f := rule.At(place, format, args...)
-	f.Fix = ""
-	return f
+func (r *rule) at(file, format string, args ...any) Finding {
+	return Finding{Finding: r.At(finding.Place{File: file}, format, args...), Effect: r.effect, Role: r.role, rule: r, phase: r.phase}
 }
 
 const (
@@ -306,33 +306,35 @@ const (
 	startingStops = "The node stops when it starts."
 )
 
+// VotersChanged is about the voters of static quorums.
+var VotersChanged = finding.Register(finding.Rule{
+	Slug: "voters-changed", Severity: finding.Warning,
+	What: "controller.quorum.voters of a static quorum has other voters than the disk. Up to Kafka 3.7 the node refuses to start; later nothing compares them.",
+	Why:  "New voters with empty disks can elect one of them, and the cluster forgets everything.",
+	Fix: "Add voters while the old ones run with their old configuration: start the new ones, wait until kraftctl quorum status shows no lag, " +
+		"then restart the old ones with the new configuration.",
+})
+
 // The rules of findings. Only some have advice that always holds.
 var (
-	configRefused = rule(finding.Error, "configuration-refused", "The Kafka release refuses the configuration of the node.", startingStops, "kraftctl validate says what to change.")
+	configRefused  = newRule(Stops, AnyRole, atDirectory, "configuration-refused", "The Kafka release refuses the configuration of the node.", startingStops, "kraftctl validate says what to change.")
+	votersRefused  = &rule{VotersChanged, Stops, AnyRole, atQuorum}
+	metaProperties = newRule(Stops, AnyRole, atDirectory, "meta-properties", "meta.properties is not there, or the release cannot use it.", startingStops, "If this is a copy, copy meta.properties, too; otherwise format the directory: kraftctl format.")
+	quorumState    = newRule(Stops, AnyRole, atQuorum, "quorum-state", "The release does not know the version of the file quorum-state.", startingStops, "Use Kafka 3.8 or later.")
+	damage         = newRule(Breaks, AnyRole, atEnd, "damage", "A file of the metadata log is damaged.", "Records may be lost, or the node may not start.", "kraftctl inspect verify shows what is lost, and what Kafka does about it.")
 
-	// VotersChanged is about the voters of static quorums.
-	VotersChanged = rule(finding.Warning, "voters-changed",
-		"controller.quorum.voters of a static quorum has other voters than the disk. Up to Kafka 3.7 the node refuses to start; later nothing compares them.",
-		"New voters with empty disks can elect one of them, and the cluster forgets everything.",
-		"Add voters while the old ones run with their old configuration: start the new ones, wait until kraftctl quorum status shows no lag, "+
-			"then restart the old ones with the new configuration.")
+	recordType         = newRule(Stops, AnyRole, atReplay, "record-type", "The log has records of a type that the release does not know.", loadingStops, "Wait for a snapshot without them, or use a later release.")
+	recordVersion      = newRule(Stops, AnyRole, atReplay, "record-version", "The log has records of a version that the release does not know.", loadingStops, "Wait for a snapshot without them, or use a later release.")
+	recordLayout       = newRule(Stops, AnyRole, atReplay, "record-layout", "The log has SCRAM credentials in a layout that Kafka 3.4 and earlier cannot read.", loadingStops, "Use Kafka 3.5 or later.")
+	featureLevel       = newRule(Stops, ControllerRole, atReplay, "feature-level", "The log sets a feature to a level that the release does not support.", loadingStops, "Lower the level while the present release runs, and wait for a snapshot.")
+	bootstrapLevel     = newRule(Stops, ControllerRole, atReplay, "bootstrap-level", "The file that begins an empty log sets a feature to a level that the release does not support.", "A controller that founds a cluster stops.", "Format the node again for the release: kraftctl format --portable.")
+	bootstrapDamaged   = newRule(Stops, AnyRole, atBootstrap, "bootstrap-damaged", "bootstrap.checkpoint does not set metadata.version, as after a power failure.", startingStops, "If the log has records, move the file away. Otherwise format the node again.")
+	kraftVersionRecord = newRule(Note, ControllerRole, atReplay, "kraft-version-record", "Somebody asked Kafka 3.9 or 4.0 to raise kraft.version of a static quorum.", "These releases write a record and change nothing: the quorum stays static.", "kraftctl quorum make-dynamic makes the quorum dynamic.")
+	noVersionSet       = newRule(Stops, AnyRole, atReplay, "no-metadata-version", "No record that the release loads sets metadata.version.", "Kafka 4.0 and later stop. Earlier ones take it for 3.0-IV1.", "Raise metadata.version while Kafka 3.3 … 3.9 runs, and wait for a snapshot.")
+	dynamicQuorum      = newRule(Stops, AnyRole, atReplay, "dynamic-quorum", "The voters are in the log, and the release knows only controller.quorum.voters.", startingStops, "kraft.version cannot be lowered: this quorum needs Kafka 3.9 or later.")
 
-	metaProperties = rule(finding.Error, "meta-properties", "meta.properties is not there, or the release cannot use it.", startingStops, "If this is a copy, copy meta.properties, too; otherwise format the directory: kraftctl format.")
-	quorumState    = rule(finding.Error, "quorum-state", "The release does not know the version of the file quorum-state.", startingStops, "Use Kafka 3.8 or later.")
-	damage         = rule(finding.Error, "damage", "A file of the metadata log is damaged.", "Records may be lost, or the node may not start.", "kraftctl inspect verify shows what is lost, and what Kafka does about it.")
-
-	recordType         = rule(finding.Error, "record-type", "The log has records of a type that the release does not know.", loadingStops, "Wait for a snapshot without them, or use a later release.")
-	recordVersion      = rule(finding.Error, "record-version", "The log has records of a version that the release does not know.", loadingStops, "Wait for a snapshot without them, or use a later release.")
-	recordLayout       = rule(finding.Error, "record-layout", "The log has SCRAM credentials in a layout that Kafka 3.4 and earlier cannot read.", loadingStops, "Use Kafka 3.5 or later.")
-	featureLevel       = rule(finding.Error, "feature-level", "The log sets a feature to a level that the release does not support.", loadingStops, "Lower the level while the present release runs, and wait for a snapshot.")
-	bootstrapLevel     = rule(finding.Error, "bootstrap-level", "The file that begins an empty log sets a feature to a level that the release does not support.", "A controller that founds a cluster stops.", "Format the node again for the release: kraftctl format --portable.")
-	bootstrapDamaged   = rule(finding.Error, "bootstrap-damaged", "bootstrap.checkpoint does not set metadata.version, as after a power failure.", startingStops, "If the log has records, move the file away. Otherwise format the node again.")
-	kraftVersionRecord = rule(finding.Info, "kraft-version-record", "Somebody asked Kafka 3.9 or 4.0 to raise kraft.version of a static quorum.", "These releases write a record and change nothing: the quorum stays static.", "kraftctl quorum make-dynamic makes the quorum dynamic.")
-	noVersionSet       = rule(finding.Error, "no-metadata-version", "No record that the release loads sets metadata.version.", "Kafka 4.0 and later stop. Earlier ones take it for 3.0-IV1.", "Raise metadata.version while Kafka 3.3 … 3.9 runs, and wait for a snapshot.")
-	dynamicQuorum      = rule(finding.Error, "dynamic-quorum", "The voters are in the log, and the release knows only controller.quorum.voters.", startingStops, "kraft.version cannot be lowered: this quorum needs Kafka 3.9 or later.")
-
-	recordsIgnored  = rule(finding.Warning, "records-ignored", "The release ignores the metadata records of the 0-0 snapshot, and no other file has them.", "The node starts without them.", "The steps that kraftctl preflight shows keep them.")
-	recordsNotInLog = rule(finding.Warning, "records-not-in-log", "The first metadata records are only in the 0-0 snapshot, and never get into the log.", "Other nodes do not get them, and separate brokers never start.", "For a cluster of several nodes, format with kraftctl format --portable.")
-	zkMigration     = rule(finding.Warning, "migration-unfinished", "The migration from ZooKeeper is not finished, and the release cannot migrate.", "The cluster loses the brokers that still run on ZooKeeper, and cannot go back.", "Finish the migration on Kafka 3.9 first. kraftctl migrate shows what is missing.")
-	zkBroker        = rule(finding.Info, "zookeeper-broker", "A broker registered in ZooKeeper mode, and the release does not support that.", "The record does no harm. The broker cannot register again.", "Restart the broker in KRaft mode.")
+	recordsIgnored  = newRule(Hides, ControllerRole, atReplay, "records-ignored", "The release ignores the metadata records of the 0-0 snapshot, and no other file has them.", "The node starts without them.", "The steps that kraftctl preflight shows keep them.")
+	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, "records-not-in-log", "The first metadata records are only in the 0-0 snapshot, and never get into the log.", "Other nodes do not get them, and separate brokers never start.", "For a cluster of several nodes, format with kraftctl format --portable.")
+	zkMigration     = newRule(Hides, ControllerRole, atReplay, "migration-unfinished", "The migration from ZooKeeper is not finished, and the release cannot migrate.", "The cluster loses the brokers that still run on ZooKeeper, and cannot go back.", "Finish the migration on Kafka 3.9 first. kraftctl migrate shows what is missing.")
+	zkBroker        = newRule(Note, ControllerRole, atReplay, "zookeeper-broker", "A broker registered in ZooKeeper mode, and the release does not support that.", "The record does no harm. The broker cannot register again.", "Restart the broker in KRaft mode.")
 )

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -41,7 +40,7 @@ func (c *checker) data() bool {
 
 func (c *checker) metaProperties() error {
 	shown := path.Join(c.Directory, metaprops.Name)
-	bad := Finding{Finding: at(metaProperties, finding.Place{File: shown}, ""), Effect: Stops, Role: AnyRole}
+	bad := metaProperties.at(shown, "")
 	data, err := c.log.LogDir().ReadFile(metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) && c.inner() {
 		bad.Effect, bad.File = Note, ""
@@ -98,7 +97,6 @@ func (c *checker) quorumState() error {
 	if c.rel >= release.V3_8 {
 		highest = 1
 	}
-	bad := Finding{Finding: at(quorumState, finding.Place{File: shown}, ""), Effect: Stops, Role: AnyRole, phase: atQuorum}
 	q, err := metalog.ParseQuorum(data)
 	var version struct { // it may be of a newer Kafka than is known here
 		Data int16 `json:"data_version"`
@@ -106,7 +104,7 @@ func (c *checker) quorumState() error {
 	if json.Unmarshal(data, &version) == nil && version.Data > highest {
 		c.quorum, c.newerQuorum = &q, err != nil
 		c.use(shown, misread, fmt.Sprintf("data_version %d", version.Data))
-		bad.Message = fmt.Sprintf("data_version %d; %s knows it up to %d (3.8 and later write 1 for voters in the log)", version.Data, c.rel, highest)
+		bad := quorumState.at(shown, "data_version %d; %s knows it up to %d (3.8 and later write 1 for voters in the log)", version.Data, c.rel, highest)
 		bad.Log = []string{fmt.Sprintf(quorumText.of(c.rel), version.Data), noVoters}
 		c.find(bad)
 		return nil
@@ -119,8 +117,8 @@ func (c *checker) quorumState() error {
 	// org.apache.kafka.raft.QuorumState.initialize
 	configured, known := c.node.VoterIDs(), slices.Sorted(slices.Values(q.Voters))
 	if comparesVoters.Contains(c.rel) && len(configured) > 0 && len(known) > 0 && !slices.Equal(configured, known) {
+		bad := votersRefused.at(shown, "its voters are %v, and those of controller.quorum.voters are %v: up to Kafka 3.7 they have to be the same", known, configured)
 		bad.Log = []string{"is different from the voter set read from the state file"}
-		bad.Finding = at(VotersChanged, bad.Place, "its voters are %v, and those of controller.quorum.voters are %v: up to Kafka 3.7 they have to be the same", known, configured)
 		c.find(bad)
 	}
 	return nil
@@ -197,7 +195,7 @@ func (c *checker) use(file, use, why string) {
 	c.Files = append(c.Files, FileUse{File: strings.TrimPrefix(file, "./"), Use: use, Why: why})
 }
 
-func (c *checker) find(f Finding) { c.Findings = append(c.Findings, f) }
+func (c *checker) find(f ...Finding) { c.Findings = append(c.Findings, f...) }
 
 // defaultLevel returns the metadata.version a release gives a cluster it finds no records of.
 func defaultLevel(r release.Release) int16 { return r.LatestStableMetadataVersion().Level }

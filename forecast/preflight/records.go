@@ -1,12 +1,10 @@
 package preflight
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -28,7 +26,7 @@ type scan struct {
 	// bootstrap means that the records are those of a file that begins a log; first, that the log is empty, so that they count.
 	bootstrap, first bool
 
-	findings []*Finding
+	findings []Finding
 	levels   map[string]int16
 	registrations
 	records  int64
@@ -40,12 +38,6 @@ type scan struct {
 	batch   int64
 	passed  bool
 	damaged bool // records may be missing
-}
-
-type group struct {
-	id, name   string
-	number     int16
-	inSnapshot bool
 }
 
 func (c *checker) newScan() *scan {
@@ -92,10 +84,7 @@ func (s *scan) record(r *metalog.Record) {
 		s.migration(r, rec.ZkMigrationState)
 	case *metadata.RegisterBrokerRecord:
 		if rec.IsMigratingZkBroker && !release.Migrating.Contains(s.rel) {
-			s.add(r, 0, Finding{
-				Finding: at(zkBroker, finding.Place{}, "a broker registered in ZooKeeper mode; %s loads the record, but does not support such brokers", s.rel),
-				Effect:  Note, Role: ControllerRole, Type: "RegisterBrokerRecord",
-			})
+			s.add(r, "RegisterBrokerRecord", zkBroker.at("", "a broker registered in ZooKeeper mode; %s loads the record, but does not support such brokers", s.rel))
 		}
 	}
 }
@@ -103,51 +92,52 @@ func (s *scan) record(r *metalog.Record) {
 // decodable reports whether the release makes of a record what was meant.
 func (s *scan) decodable(r *metalog.Record) bool {
 	key, version := r.Record.APIKey(), r.Version
-	f := Finding{Effect: Stops, Role: AnyRole}
 	t, ok := metadata.TypeOf(key)
+	var name string
 	highest := int16(-1)
 	if ok {
-		f.Type = t.Name
+		name = t.Name
 		highest, ok = t.HighestIn(s.rel)
 	} else {
-		f.Type = fmt.Sprintf("type %d", key)
+		name = fmt.Sprintf("type %d", key)
 	}
+	var f Finding
 	switch {
 	case !ok:
-		f.RecordVersion, f.Log = &version, []string{fmt.Sprintf("Unknown metadata id %d", key)}
-		f.Finding = at(recordType, finding.Place{}, "%s is a record type that %s does not know", f.Type, s.rel)
-	case f.Type == "UserScramCredentialRecord" && s.rel <= release.V3_4: // its layout changed without a new version
+		f = recordType.at("", "%s is a record type that %s does not know", name, s.rel)
+		f.RecordVersion, f.Log = new(version), []string{fmt.Sprintf("Unknown metadata id %d", key)}
+	case name == "UserScramCredentialRecord" && s.rel <= release.V3_4: // its layout changed without a new version
+		f = recordLayout.at("", "%s had another layout up to %s, which cannot read this one", name, release.V3_4)
 		f.Log = []string{"Failed to deserialize record with type 11"}
-		f.Finding = at(recordLayout, finding.Place{}, "%s had another layout up to %s, which cannot read this one", f.Type, release.V3_4)
 	case version > highest:
-		f.RecordVersion = &version
-		return s.laterVersion(r, f, highest)
+		return s.laterVersion(r, name, highest)
 	default:
 		return true
 	}
 	if passesOver.Contains(s.rel) && !s.bootstrap {
 		f.Effect, f.Message = Hides, f.Message+"; it logs a fault and skips the whole batch"
 		s.passed = true // no level in the batch is applied either
-		s.findings = slices.DeleteFunc(s.findings, func(f *Finding) bool { return f.applied() > 0 && f.batch == s.batch })
+		s.findings = slices.DeleteFunc(s.findings, func(f Finding) bool { return f.applied() > 0 && f.batch == s.batch })
 	}
-	s.add(r, r.Version, f)
+	s.add(r, name, f)
 	return false
 }
 
-func (s *scan) laterVersion(r *metalog.Record, f Finding, highest int16) bool {
-	f.Finding = at(recordVersion, finding.Place{}, "version %d of %s; %s knows versions up to %d", r.Version, f.Type, s.rel, highest)
-	if refusal, ok := refusals[f.Type]; ok {
+func (s *scan) laterVersion(r *metalog.Record, name string, highest int16) bool {
+	f := recordVersion.at("", "version %d of %s; %s knows versions up to %d", r.Version, name, s.rel, highest)
+	f.RecordVersion = new(r.Version)
+	if refusal, ok := refusals[name]; ok {
 		f.Log = []string{strings.Replace(refusal, "VERSION", fmt.Sprint(r.Version), 1)}
-	} else if fields, ok := unseen[f.Type]; ok {
+	} else if fields, ok := unseen[name]; ok {
 		f.Effect, f.Message = Hides, f.Message+" and reads it without "+fields
 	}
-	s.add(r, r.Version, f)
+	s.add(r, name, f)
 	return f.Effect == Hides
 }
 
 // applied is 1 for a finding about a level, else 0: a batch is decoded before any of it is applied.
 func (f *Finding) applied() int {
-	if f.Rule == featureLevel.Slug || f.Rule == bootstrapLevel.Slug {
+	if f.rule == featureLevel || f.rule == bootstrapLevel {
 		return 1
 	}
 	return 0
@@ -157,13 +147,14 @@ func (f *Finding) applied() int {
 func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 	name, level := strings.Clone(rec.Name), rec.FeatureLevel
 	can := supported(s.rel, name, s.unstable)
-	f := Finding{Effect: Stops, Role: ControllerRole, Feature: name, Level: &level, Type: "FeatureLevelRecord"}
+	add := func(f Finding) {
+		f.Feature, f.Level = name, &level
+		s.add(r, "FeatureLevelRecord", f)
+	}
 	if name == release.KRaftVersionFeature && can.has(level) {
 		// 3.9 and 4.0 answer that kraft.version was raised, and later releases take it for 0 (seen on 3.9.2 and 4.0.2, then 4.1.2 and 4.4.0).
-		f.Effect = Note
-		f.Finding = at(kraftVersionRecord, finding.Place{}, "somebody asked Kafka 3.9 or 4.0 to raise kraft.version to %d: this record is all that they write, "+
-			"and the quorum stays static", level)
-		s.add(r, level, f)
+		add(kraftVersionRecord.at("", "somebody asked Kafka 3.9 or 4.0 to raise kraft.version to %d: this record is all that they write, "+
+			"and the quorum stays static", level))
 		return
 	}
 	if s.levels[name] = level; level == 0 {
@@ -180,7 +171,7 @@ func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 	if s.first {
 		rule = bootstrapLevel
 	}
-	f.Finding = at(rule, finding.Place{}, "%s is set to %s; %s supports %s", name, levelText(name, level), s.rel, can)
+	f := rule.at("", "%s is set to %s; %s supports %s", name, levelText(name, level), s.rel, can)
 	unknown := fmt.Sprintf(unknownLevel.of(s.rel), level, s.rel.LatestMetadataVersion().Level)
 	refusal := fmt.Sprintf("Tried to apply FeatureLevelRecord FeatureLevelRecord(name='%s', featureLevel=%d), but this controller only supports versions %s", name, level, can)
 	switch {
@@ -194,7 +185,7 @@ func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 	default:
 		f.Log = []string{refusal, unknown}
 	}
-	s.add(r, level, f)
+	add(f)
 }
 
 func levelText(feature string, level int16) string {
@@ -204,26 +195,28 @@ func levelText(feature string, level int16) string {
 	return fmt.Sprint(level)
 }
 
-// add files a finding about a record with those about the same version or level of the same thing.
-func (s *scan) add(r *metalog.Record, number int16, f Finding) {
-	f.group = group{f.Rule, cmp.Or(f.Feature, f.Type), number, r.InSnapshot()}
-	offset := r.Offset
-	i := slices.IndexFunc(s.findings, func(known *Finding) bool { return known.group == f.group })
+// inSnapshot is the place of what a snapshot has: it comes first.
+const inSnapshot = -1
+
+// add files a finding about a record of a type with those that say the same.
+func (s *scan) add(r *metalog.Record, recordType string, f Finding) {
+	i := slices.IndexFunc(s.findings, func(known Finding) bool {
+		return known.Message == f.Message && (known.place == inSnapshot) == r.InSnapshot() && (known.RecordVersion == nil || *known.RecordVersion == r.Version)
+	})
 	if i < 0 {
-		i = len(s.findings)
-		s.findings = append(s.findings, &f)
-		f.File, f.batch, f.place, f.phase = r.File.Path, s.batch, s.base, s.phase(&f)
+		f.Type, f.File, f.batch, f.place, f.phase = recordType, r.File.Path, s.batch, s.base, s.phase(&f)
 		if !r.InSnapshot() || s.bootstrap {
-			f.Offset = &offset
+			f.Offset = new(r.Offset)
 		}
 		if r.InSnapshot() {
-			f.place = -1 // a snapshot comes first
+			f.place = inSnapshot
 		}
+		i, s.findings = len(s.findings), append(s.findings, f)
 	}
-	known := s.findings[i]
+	known := &s.findings[i]
 	known.Count++
 	if known.Offset != nil {
-		known.LastOffset = &offset
+		known.LastOffset = new(r.Offset)
 	}
 }
 
@@ -237,24 +230,18 @@ func (s *scan) phase(f *Finding) phase {
 	return atReplay
 }
 
-func (c *checker) take(s *scan) {
-	for _, f := range s.findings {
-		c.find(*f)
-	}
-}
-
 // control checks a control record: those of dynamic quorums (KIP-853) are all that releases differ in.
 func (s *scan) control(r *metalog.Record) {
-	f := Finding{Finding: at(dynamicQuorum, finding.Place{}, ""), Effect: Stops, Role: AnyRole, Feature: release.KRaftVersionFeature, Level: new(int16(1)), Log: []string{noVoters}}
+	var name string
 	switch rec := r.Control.(type) {
 	case *metadata.KRaftVersionRecord:
 		if rec.KRaftVersion == 0 {
 			delete(s.levels, release.KRaftVersionFeature)
 			return
 		}
-		s.levels[release.KRaftVersionFeature], f.Type = rec.KRaftVersion, "KRaftVersionRecord"
+		s.levels[release.KRaftVersionFeature], name = rec.KRaftVersion, "KRaftVersionRecord"
 	case *metadata.VotersRecord:
-		s.voters, f.Type = nil, "VotersRecord"
+		s.voters, name = nil, "VotersRecord"
 		for _, v := range rec.Voters {
 			s.voters = append(s.voters, v.VoterId)
 		}
@@ -264,12 +251,13 @@ func (s *scan) control(r *metalog.Record) {
 	if dynamic.Contains(s.rel) {
 		return
 	}
+	f := dynamicQuorum.at("", "the voters are in the log (kraft.version 1); %s knows only controller.quorum.voters", s.rel)
+	f.Feature, f.Level, f.Log = release.KRaftVersionFeature, new(int16(1)), []string{noVoters}
 	if scansFirst.Contains(s.rel) {
 		f.Log = []string{"Next offset -1 must be greater than or equal to 0", noVoters}
 	}
-	f.Message = fmt.Sprintf("the voters are in the log (kraft.version 1); %s knows only controller.quorum.voters", s.rel)
 	f.Fix = "kraft.version cannot be lowered: this quorum needs Kafka 3.9 or later"
-	s.add(r, 1, f)
+	s.add(r, name, f)
 }
 
 // The states of a migration from ZooKeeper that are not its end (org.apache.kafka.metadata.migration.ZkMigrationState).
@@ -280,14 +268,11 @@ const (
 
 // migration checks a state of the migration from ZooKeeper: 4.x reads it and does nothing about it. Only the last one counts.
 func (s *scan) migration(r *metalog.Record, state int8) {
-	s.findings = slices.DeleteFunc(s.findings, func(f *Finding) bool { return f.Rule == zkMigration.Slug })
+	s.findings = slices.DeleteFunc(s.findings, func(f Finding) bool { return f.rule == zkMigration })
 	if (state == migrationRuns || state == migrationWaits) && !release.Migrating.Contains(s.rel) {
-		f := Finding{
-			Effect: Hides, Role: ControllerRole, Type: "ZkMigrationStateRecord",
-			Finding: at(zkMigration, finding.Place{}, "the migration from ZooKeeper is not finished (%s); %s ignores that and continues in KRaft mode: the cluster loses the brokers that still run on ZooKeeper, and cannot go back",
-				image.Name(image.MigrationStates, state), s.rel),
-		}
+		f := zkMigration.at("", "the migration from ZooKeeper is not finished (%s); %s ignores that and continues in KRaft mode: the cluster loses the brokers that still run on ZooKeeper, and cannot go back",
+			image.Name(image.MigrationStates, state), s.rel)
 		f.Fix = "finish the migration on 3.9 first: kraftctl migrate DIR shows what is missing"
-		s.add(r, 0, f)
+		s.add(r, "ZkMigrationStateRecord", f)
 	}
 }

@@ -104,7 +104,7 @@ type Finding struct {
 	Log     []string `json:"kafkaMessages,omitempty"`
 	Details []string `json:"hidden,omitempty"` // what is hidden, one thing a line
 
-	group group
+	rule  *rule
 	phase phase
 	place int64
 	batch int64

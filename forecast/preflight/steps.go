@@ -22,27 +22,24 @@ func (c *checker) steps() {
 	if !c.empty() {
 		c.snapshot(c.lower())
 	}
-	has := func(is func(f *Finding) bool) bool {
-		return slices.ContainsFunc(c.Findings, func(f Finding) bool { return is(&f) })
-	}
-	if !c.empty() && has(func(f *Finding) bool { return f.phase == atBootstrap && f.Effect == Stops }) {
+	if !c.empty() && slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.phase == atBootstrap && f.Effect == Stops }) {
 		file := c.Directory + "/" + metalog.BootstrapName
 		c.step(fmt.Sprintf("mv %s %s.old", text.ShellQuote(file), text.ShellQuote(file)), Safe,
 			"on every node, while it is stopped: the log has these records by now, but %s still reads the file at every start", c.rel)
 	}
-	if c.empty() && has(func(f *Finding) bool {
-		return f.applied() > 0 || slices.Contains([]string{recordLayout.Slug, recordType.Slug, recordsIgnored.Slug}, f.Rule)
+	if c.empty() && slices.ContainsFunc(c.Findings, func(f Finding) bool {
+		return f.applied() > 0 || f.rule == recordLayout || f.rule == recordType || f.rule == recordsIgnored
 	}) {
 		c.step(fmt.Sprintf("kraftctl format --portable --release-version %s -c server.properties -t %s", c.rel, text.ShellQuote(cmp.Or(c.ClusterID, "CLUSTER_ID"))), Safe,
 			"the node has never run: remove the files that formatting wrote, and format it again in a way that %s can read; "+
 				"keep the other flags (--standalone, --initial-controllers, --no-initial-controllers, --add-scram)", c.rel)
 	}
-	for _, f := range c.Findings {
-		if f.Fix != "" && f.Effect != Note && !slices.Contains(c.Steps, Step{Risk: Safe, Text: f.Fix}) {
+	for _, f := range c.Findings { // what its rule advises in general is no step
+		if f.Fix != f.rule.Fix && f.Effect != Note && !slices.Contains(c.Steps, Step{Risk: Safe, Text: f.Fix}) {
 			c.step("", Safe, "%s", f.Fix)
 		}
 	}
-	if has(func(f *Finding) bool { return f.Effect == Breaks }) {
+	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Effect == Breaks }) {
 		c.step("kraftctl inspect verify "+text.ShellQuote(c.Directory), Safe, "shows what is lost in each damaged file, and what Kafka does about it when it starts")
 	}
 	c.again("check the directory of every node again before you start the new release")
@@ -77,7 +74,7 @@ func (c *checker) possible() bool {
 			"metadata.version %s %s, because the format of the records changed there. Kafka answers: %s With --unsafe: %s",
 			levelText(feature, version), howFar, refusedSafe, refusedUnsafe)
 	}
-	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Rule == dynamicQuorum.Slug }) {
+	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.rule == dynamicQuorum }) {
 		c.step(featuresTool+"downgrade --feature kraft.version=0", Impossible, "Kafka answers: "+refusedKRaft)
 	}
 	if len(c.Steps) == 0 {
@@ -131,13 +128,13 @@ func (c *checker) lower() bool {
 
 // snapshot reports that records of the log that stand in the way have to be behind a snapshot.
 func (c *checker) snapshot(lowered bool) {
-	last, inSnapshot := int64(-1), false
+	last, ofSnapshot := int64(-1), false
 	for _, f := range c.Findings {
-		if f.Effect == Stops && f.phase != atBootstrap && f.phase != atDirectory && f.phase != atQuorum && f.Rule != noVersionSet.Slug {
+		if f.Effect == Stops && f.phase >= atScan && f.rule != noVersionSet {
 			if f.LastOffset != nil {
 				last = max(last, *f.LastOffset)
 			}
-			inSnapshot = inSnapshot || f.LastOffset == nil
+			ofSnapshot = ofSnapshot || f.LastOffset == nil
 		}
 	}
 	switch {
@@ -145,7 +142,7 @@ func (c *checker) snapshot(lowered bool) {
 		c.waitForSnapshot("ends after the downgrade of the levels")
 	case last >= 0:
 		c.waitForSnapshot(fmt.Sprintf("ends after offset %d", last))
-	case inSnapshot:
+	case ofSnapshot:
 		c.waitForSnapshot("is newer than the one that is read")
 	}
 }
