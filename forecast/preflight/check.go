@@ -252,7 +252,7 @@ func worst(f *verify.File) *verify.Problem {
 func (c *checker) features() {
 	for _, name := range slices.Sorted(maps.Keys(c.levels)) {
 		can := supported(c.rel, name, c.node.UnstableFeatureVersions)
-		f := Feature{Name: name, Level: c.levels[name], Lowest: can.low, Highest: can.high}
+		f := Feature{Name: name, Level: c.levels[name], Lowest: can.Min, Highest: can.Max}
 		if name == release.MetadataVersionFeature {
 			f.VersionName = release.MetadataVersionName(f.Level)
 		}

@@ -43,8 +43,8 @@ func TestSupported(t *testing.T) {
 			t.Errorf("%s %s: %s, the server says %s", c.release, c.feature, got, c.want)
 		}
 	}
-	if got := supported(release.V4_3, "metadata.version", true); got.high != 31 {
-		t.Errorf("with unstable levels 4.3 goes to %d", got.high)
+	if got := supported(release.V4_3, "metadata.version", true); got.Max != 31 {
+		t.Errorf("with unstable levels 4.3 goes to %d", got.Max)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestTables(t *testing.T) {
 
 func TestFirstToSupport(t *testing.T) {
 	first := func(feature string, level int16) int {
-		return slices.IndexFunc(release.All(), func(r release.Release) bool { return supported(r, feature, false).has(level) })
+		return slices.IndexFunc(release.All(), func(r release.Release) bool { return supported(r, feature, false).Has(level) })
 	}
 	for level, want := range map[int16]release.Release{7: release.V3_3, 21: release.V3_9, 30: release.V4_3, 33: release.V4_4} {
 		if got := first(release.MetadataVersionFeature, level); got != int(want) {

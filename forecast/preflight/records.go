@@ -151,7 +151,7 @@ func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 		f.Feature, f.Level = name, &level
 		s.add(r, "FeatureLevelRecord", f)
 	}
-	if name == release.KRaftVersionFeature && can.has(level) {
+	if name == release.KRaftVersionFeature && can.Has(level) {
 		// 3.9 and 4.0 answer that kraft.version was raised, and later releases take it for 0 (seen on 3.9.2 and 4.0.2, then 4.1.2 and 4.4.0).
 		add(kraftVersionRecord.at("", "somebody asked Kafka 3.9 or 4.0 to raise kraft.version to %d: this record is all that they write, "+
 			"and the quorum stays static", level))
@@ -160,7 +160,7 @@ func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 	if s.levels[name] = level; level == 0 {
 		delete(s.levels, name)
 	}
-	if can.has(level) || s.passed {
+	if can.Has(level) || s.passed {
 		return
 	}
 	known := true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -193,11 +194,11 @@ func WriteText(out io.Writer, r *Report) error {
 	fmt.Fprintf(&b, "%s on Kafka %s: %s\n  it would load %s\n", r.name(), r.Release, verdictWords[r.Verdict], r.Reads.text())
 	r.findings(&b)
 	text.Table(&b, "\nFeature levels\n", "", r.Features, func(f Feature) string {
-		verdict, can := "", span{f.Lowest, f.Highest}
+		verdict, can := "", image.Range{Min: f.Lowest, Max: f.Highest}
 		switch {
-		case f.Level > can.high:
+		case f.Level > can.Max:
 			verdict = "too high"
-		case f.Level < can.low:
+		case f.Level < can.Min:
 			verdict = "too low"
 		}
 		return fmt.Sprintf("  %s\t%s\t%s supports %s\t%s", f.Name, levelText(f.Name, f.Level), r.Release, can, verdict)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -58,19 +59,19 @@ func (c *checker) possible() bool {
 	const feature = release.MetadataVersionFeature
 	version, versioned := c.levels[feature]
 	can, back := supported(c.rel, feature, c.node.UnstableFeatureVersions), lowestFrom(version)
-	if versioned && version < can.low {
-		c.step(featuresTool+fmt.Sprintf("upgrade --feature metadata.version=%d", can.low), Safe,
-			"while 3.3 … 3.9 still runs: %s needs at least %s, and the cluster is at %s", c.rel, levelText(feature, can.low), levelText(feature, version))
+	if versioned && version < can.Min {
+		c.step(featuresTool+fmt.Sprintf("upgrade --feature metadata.version=%d", can.Min), Safe,
+			"while 3.3 … 3.9 still runs: %s needs at least %s, and the cluster is at %s", c.rel, levelText(feature, can.Min), levelText(feature, version))
 		c.waitForSnapshot("ends after the upgrade of the level")
 		c.again("check again")
 		return false
 	}
-	if versioned && back > can.high {
+	if versioned && back > can.Max {
 		howFar := "cannot be lowered at all"
 		if back < version {
 			howFar = fmt.Sprintf("can be lowered to %s and no further", levelText(feature, back))
 		}
-		c.step(featuresTool+fmt.Sprintf("downgrade --feature metadata.version=%d", can.high), Impossible,
+		c.step(featuresTool+fmt.Sprintf("downgrade --feature metadata.version=%d", can.Max), Impossible,
 			"metadata.version %s %s, because the format of the records changed there. Kafka answers: %s With --unsafe: %s",
 			levelText(feature, version), howFar, refusedSafe, refusedUnsafe)
 	}
@@ -93,7 +94,7 @@ func (c *checker) possible() bool {
 
 func (c *checker) supportsAll(r release.Release) bool {
 	for name, level := range c.levels {
-		if !supported(r, name, false).has(level) {
+		if !supported(r, name, false).Has(level) {
 			return false
 		}
 	}
@@ -114,7 +115,7 @@ func (c *checker) lower() bool {
 				risk = Loses
 			}
 		}
-		if !slices.ContainsFunc(release.All(), func(r release.Release) bool { return supported(r, f.Name, true).has(f.Level) }) {
+		if !slices.ContainsFunc(release.All(), func(r release.Release) bool { return supported(r, f.Name, true).Has(f.Level) }) {
 			texts = append(texts, fmt.Sprintf("; %s: level %d belongs to a release that this kraftctl does not know, so whether it can be lowered, and what is lost, is not known either", f.Name, f.Level))
 			risk, accepted = Loses, ""
 		}
@@ -173,43 +174,23 @@ func (c *checker) raises() {
 	}
 }
 
-// span are the levels of a feature that a release supports; 0 to 0 for a feature it does not know.
-type span struct{ low, high int16 }
-
-func (s span) has(level int16) bool { return s.low <= level && level <= s.high }
-
-// String is the span as Kafka's VersionRange prints it.
-func (s span) String() string {
-	if s.low == s.high {
-		return fmt.Sprint(s.low)
-	}
-	return fmt.Sprintf("%d-%d", s.low, s.high)
-}
-
 // supported returns the levels a node of release r accepts (QuorumFeatures.defaultSupportedFeatureMap), which the active controller
-// and each standby check when a record sets a level; unstable adds those of unstable.feature.versions.enable.
-func supported(r release.Release, feature string, unstable bool) span {
+// and each standby check when a record sets a level; 0 to 0 for a feature it does not know. unstable adds those of unstable.feature.versions.enable.
+func supported(r release.Release, feature string, unstable bool) (can image.Range) {
 	if feature == release.MetadataVersionFeature {
-		lowest := release.LevelKRaft
-		for _, known := r.MetadataVersionAt(lowest); !known; _, known = r.MetadataVersionAt(lowest) {
-			lowest++
-		}
-		high := r.LatestStableMetadataVersion()
+		known := r.MetadataVersions()
+		can.Min, can.Max = max(known[0].Level, release.LevelKRaft), defaultLevel(r)
 		if unstable {
-			high = r.LatestMetadataVersion()
+			can.Max = r.LatestMetadataVersion().Level
 		}
-		return span{lowest, high.Level}
+		return can
 	}
-	s := span{}
-	f, ok := r.Feature(feature)
-	if !ok {
-		return s
-	}
-	for level := int16(1); ; level++ {
-		if _, ok := f.Level(r, level, unstable); !ok {
-			return s
+	f, _ := r.Feature(feature) // one that is not known has no levels
+	for {
+		if _, ok := f.Level(r, can.Max+1, unstable); !ok {
+			return can
 		}
-		s.high = level
+		can.Max++
 	}
 }
 
@@ -238,14 +219,12 @@ const (
 	refusedKRaft  = "Invalid update version 0 for feature kraft.version. Can't downgrade the version of this feature."
 )
 
-// loss is what is gone when a feature is lowered below a level.
-type loss struct {
+// losses are what is gone when a feature is lowered below a level.
+var losses = []struct {
 	feature string
 	below   int16
 	text    string
-}
-
-var losses = []loss{
+}{
 	{"transaction.version", 2, "producers no longer use transactions of the second version (KIP-890), which fence stray writes of an earlier transaction"},
 	{"transaction.version", 1, "transaction state is written in the old format"},
 	{"group.version", 1, "consumers with group.protocol=consumer (KIP-848) can no longer join; their groups have to use the classic protocol"},
@@ -253,6 +232,34 @@ var losses = []loss{
 	{"share.version", 2, "dead-letter queues of share groups end"},
 	{"share.version", 1, "share groups (KIP-932) end"},
 	{"streams.version", 1, "Kafka Streams applications with group.protocol=streams (KIP-1071) can no longer join"},
+}
+
+// believe takes back what is said of a level that no release known here has, when the node itself has registered it: it runs a newer Kafka.
+func (c *checker) believe() {
+	if c.rel != release.Newest() || c.NodeID == nil {
+		return
+	}
+	highest := max(c.registered.controllers[*c.NodeID], c.registered.brokers[*c.NodeID])
+	for i := range c.Findings {
+		f := &c.Findings[i]
+		if f.Feature == release.MetadataVersionFeature && f.Level != nil && *f.Level > defaultLevel(c.rel) && *f.Level <= highest {
+			f.Effect, f.Log = Note, nil
+			f.Message = fmt.Sprintf("metadata.version %s is newer than Kafka %s, the newest that this kraftctl knows; the node has registered that it supports it",
+				levelText(f.Feature, *f.Level), release.Newest())
+		}
+	}
+}
+
+// blocking returns the controllers that keep metadata.version from being raised to a level although they do not vote any more: Kafka counts every
+// registration (seen on 4.3.1: "Controller 2 only supports versions 7-27").
+func (c *checker) blocking(level int16) []int32 {
+	voters := c.registered.voters
+	if len(voters) == 0 && c.quorum != nil {
+		voters = c.quorum.Voters
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.registered.controllers)), func(id int32) bool {
+		return c.registered.controllers[id] >= level || len(voters) == 0 || slices.Contains(voters, id)
+	})
 }
 
 // registrations are the highest levels of metadata.version that nodes have registered, by their IDs.
@@ -278,33 +285,4 @@ func (r *registrations) take(rec metadata.Record) {
 			}
 		}
 	}
-}
-
-// believe takes back what is said of a level that no release known here has, when the node itself has registered it: it runs a newer Kafka.
-func (c *checker) believe() {
-	if c.rel != release.Newest() || c.NodeID == nil {
-		return
-	}
-	highest := max(c.registered.controllers[*c.NodeID], c.registered.brokers[*c.NodeID])
-	for i := range c.Findings {
-		f := &c.Findings[i]
-		if f.Feature == release.MetadataVersionFeature && f.Level != nil && *f.Level > release.Newest().LatestStableMetadataVersion().Level && *f.Level <= highest {
-			f.Effect, f.Log = Note, nil
-			f.Message = fmt.Sprintf("metadata.version %s is newer than Kafka %s, the newest that this kraftctl knows; the node has registered that it supports it",
-				levelText(f.Feature, *f.Level), release.Newest())
-		}
-	}
-}
-
-// blocking returns the controllers that keep metadata.version from being raised to a level although they do not vote any more: Kafka counts every
-// registration (seen on 4.3.1: "Controller 2 only supports versions 7-27").
-func (c *checker) blocking(level int16) []int32 {
-	voters := c.registered.voters
-	if len(voters) == 0 && c.quorum != nil {
-		voters = c.quorum.Voters
-	}
-	gone := func(id int32) bool {
-		return c.registered.controllers[id] < level && len(voters) > 0 && !slices.Contains(voters, id)
-	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.registered.controllers)), func(id int32) bool { return !gone(id) })
 }

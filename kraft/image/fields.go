@@ -180,6 +180,9 @@ func (t *Timestamp) UnmarshalText(text []byte) error {
 	return err
 }
 
+// Has reports whether a level is in the range.
+func (r Range) Has(level int16) bool { return r.Min <= level && level <= r.Max }
+
 // String is the range as Kafka prints it: "1-30", or "1" when it is a single level.
 func (r Range) String() string {
 	if r.Min == r.Max {
