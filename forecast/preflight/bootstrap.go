@@ -26,7 +26,7 @@ func (c *checker) bootstrap() error {
 		c.Reads.Bootstrap = file.Base
 	case begins:
 		c.Reads.Bootstrap = byDefault
-		c.levels[release.MetadataVersionFeature] = defaultLevel(c.rel)
+		c.loaded.levels[release.MetadataVersionFeature] = defaultLevel(c.rel)
 	case c.empty():
 		c.Reads.Bootstrap = byLeader
 	}
@@ -43,7 +43,7 @@ func (c *checker) bootstrap() error {
 		return err
 	}
 	if begins {
-		maps.Copy(c.levels, b.levels)
+		maps.Copy(c.loaded.levels, b.levels)
 	}
 	c.find(b.findings...)
 	if _, ok := b.levels[release.MetadataVersionFeature]; !ok && found && file == c.log.Bootstrap && len(b.findings) == 0 {
@@ -69,9 +69,9 @@ func (c *checker) unusableBootstrap() {
 const waitForOwnSnapshot = "run the node with its previous release until it has written a snapshot, which then has everything"
 
 // hidden finds what the release passes over although no other file has it: the metadata records of a 0-0 snapshot.
-func (c *checker) hidden(v *metalog.Log, s *scan) error {
-	_, hasVersion := s.levels[release.MetadataVersionFeature]
-	lacking := s.records > 0 && !hasVersion && !s.damaged // damage may have taken the record
+func (c *checker) hidden(v *metalog.Log) error {
+	_, hasVersion := c.loaded.levels[release.MetadataVersionFeature]
+	lacking := !c.empty() && !hasVersion && !c.loaded.damaged // damage may have taken the record
 	if lacking {
 		c.withoutVersion()
 	}
@@ -132,7 +132,7 @@ func (c *checker) neverLogged() error {
 		"other nodes do not get them, separate brokers never start, and 4.3 and later cannot load the log before there is a newer snapshot", c.rel)
 	f.Count, f.place = c.zeroRecords, inSnapshot
 	f.Fix = "for a cluster of several nodes format with kraftctl format --portable"
-	several := len(c.registered.voters) > 1 || len(c.node.Voters) > 1 || c.quorum != nil && len(c.quorum.Voters) > 1
+	several := len(c.loaded.voters) > 1 || len(c.node.Voters) > 1 || c.quorum != nil && len(c.quorum.Voters) > 1
 	if !several && c.node.IsBroker() == c.node.IsController() {
 		f.Effect = Note // the node may be the only one of its cluster
 	}

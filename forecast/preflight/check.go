@@ -50,8 +50,7 @@ type checker struct {
 	// quorum is quorum-state; newerQuorum means that it is of a data_version that the release does not know.
 	quorum      *metalog.Quorum
 	newerQuorum bool
-	levels      map[string]int16
-	registered  registrations
+	loaded      *scan // what the release loads of the snapshot and the log
 }
 
 // Check finds out whether a release can load the log directory that a metadata log lies in. The error is one of reading.
@@ -64,6 +63,7 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 		c.zero = log.Snapshots[i]
 	}
 	c.configuration(opts.Config)
+	c.loaded = c.newScan()
 	for _, step := range []func() error{c.metaProperties, c.records, func() error { return c.damage(opts.Verified) }} {
 		if err := step(); err != nil {
 			return nil, err
@@ -118,9 +118,7 @@ func (c *checker) records() error {
 	}); err != nil {
 		return err
 	}
-	v := c.view()
-	s := c.newScan()
-	whole := wholeLog
+	v, s, whole := c.view(), c.loaded, wholeLog
 	whole.Skip = s.plain
 	for r, err := range v.Records(whole) {
 		switch {
@@ -143,13 +141,12 @@ func (c *checker) records() error {
 	} else if len(v.Segments) > 0 {
 		c.Reads.FirstOffset = v.Segments[0].Offset
 	}
-	c.levels, c.registered = s.levels, s.registrations
 	c.find(s.findings...)
 	if err := c.bootstrap(); err != nil {
 		return err
 	}
 	c.fileUses(v)
-	return c.hidden(v, s)
+	return c.hidden(v)
 }
 
 // controls passes control records on: the voters of a 0-0 snapshot count for every release that knows voters.
@@ -167,13 +164,10 @@ var wholeLog = metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true}
 // each calls do with every record that can be read; damage is reported elsewhere.
 func each(records iter.Seq2[*metalog.Record, error], do func(*metalog.Record)) error {
 	for r, err := range records {
-		var damage *metalog.Damage
-		switch {
-		case errors.As(err, &damage):
-		case err != nil:
-			return err
-		default:
+		if err == nil {
 			do(r)
+		} else if !errors.As(err, new(*metalog.Damage)) {
+			return err
 		}
 	}
 	return nil
@@ -191,9 +185,6 @@ func (c *checker) file(n metalog.Name, do func(*metalog.Record)) error {
 	return errors.Join(each(f.Records(0), do), f.Close())
 }
 
-// unknownRecord is the kind of problem that verify calls a record no release knows.
-const unknownRecord = "unknown-record"
-
 func (c *checker) damage(report *verify.Report) error {
 	if report == nil {
 		report = verify.Log(c.log, verify.Options{Workers: 1})
@@ -207,10 +198,12 @@ func (c *checker) damage(report *verify.Report) error {
 		}
 	}
 	for _, f := range report.Files {
-		p := worst(f)
-		if f.Verdict != verify.Damaged || f.Kind == metalog.MetaProperties || p == nil || f.Kind == metalog.QuorumState && c.newerQuorum {
+		// What a release does about records that it does not know is reported for each.
+		problems := slices.DeleteFunc(slices.Clone(f.Problems), func(p verify.Problem) bool { return p.Kind == "unknown-record" })
+		if f.Verdict != verify.Damaged || f.Kind == metalog.MetaProperties || len(problems) == 0 || f.Kind == metalog.QuorumState && c.newerQuorum {
 			continue
 		}
+		p := slices.MaxFunc(problems, func(a, b verify.Problem) int { return cmp.Compare(a.Effect, b.Effect) })
 		found := damage.at(f.Path, "%s", p.Message)
 		found.Count, found.Type = f.Count, p.Kind
 		// The voters of a 0-0 snapshot count, whatever becomes of its records.
@@ -238,21 +231,10 @@ var without = map[metalog.Kind]string{
 	metalog.EpochCheckpoint: "Kafka writes it again from the log",
 }
 
-// worst returns the problem of a file that matters most; what a release does about records it does not know is reported for each.
-func worst(f *verify.File) *verify.Problem {
-	var found *verify.Problem
-	for i := range f.Problems {
-		if p := &f.Problems[i]; p.Kind != unknownRecord && (found == nil || p.Effect > found.Effect) {
-			found = p
-		}
-	}
-	return found
-}
-
 func (c *checker) features() {
-	for _, name := range slices.Sorted(maps.Keys(c.levels)) {
+	for _, name := range slices.Sorted(maps.Keys(c.loaded.levels)) {
 		can := supported(c.rel, name, c.node.UnstableFeatureVersions)
-		f := Feature{Name: name, Level: c.levels[name], Lowest: can.Min, Highest: can.Max}
+		f := Feature{Name: name, Level: c.loaded.levels[name], Lowest: can.Min, Highest: can.Max}
 		if name == release.MetadataVersionFeature {
 			f.VersionName = release.MetadataVersionName(f.Level)
 		}
@@ -277,9 +259,9 @@ func (c *checker) fetches() bool {
 }
 
 func (c *checker) joins() bool {
-	_, inLog := c.levels[release.KRaftVersionFeature]
+	_, inLog := c.loaded.levels[release.KRaftVersionFeature]
 	bootstrapped := len(c.node.Voters) == 0 && len(c.node.BootstrapServers) > 0
-	return (inLog || bootstrapped) && len(c.registered.voters) == 0 && (c.quorum == nil || len(c.quorum.Voters) == 0)
+	return (inLog || bootstrapped) && len(c.loaded.voters) == 0 && (c.quorum == nil || len(c.quorum.Voters) == 0)
 }
 
 // empty reports whether the release would find no metadata record, and so begin the log itself.

@@ -28,7 +28,10 @@ type scan struct {
 
 	findings []Finding
 	levels   map[string]int16
-	registrations
+	// controllers and brokers are the highest levels of metadata.version that nodes have registered, by their IDs.
+	controllers, brokers map[int32]int16
+	voters               []int32 // those that the log names
+
 	records  int64
 	end      int64
 	base     int64
@@ -41,8 +44,7 @@ type scan struct {
 }
 
 func (c *checker) newScan() *scan {
-	known := registrations{controllers: map[int32]int16{}, brokers: map[int32]int16{}}
-	return &scan{rel: c.rel, unstable: c.node.UnstableFeatureVersions, levels: map[string]int16{}, position: -1, registrations: known}
+	return &scan{rel: c.rel, unstable: c.node.UnstableFeatureVersions, levels: map[string]int16{}, controllers: map[int32]int16{}, brokers: map[int32]int16{}}
 }
 
 // plain passes over partitions in versions that the release reads, which are most of a log.
@@ -76,13 +78,25 @@ func (s *scan) record(r *metalog.Record) {
 	if !s.decodable(r) {
 		return
 	}
-	s.registrations.take(r.Record)
 	switch rec := r.Record.(type) {
 	case *metadata.FeatureLevelRecord:
 		s.level(r, rec)
 	case *metadata.ZkMigrationStateRecord:
 		s.migration(r, rec.ZkMigrationState)
+	case *metadata.RegisterControllerRecord:
+		for _, f := range rec.Features {
+			if f.Name == release.MetadataVersionFeature {
+				s.controllers[rec.ControllerId] = f.MaxSupportedVersion
+			}
+		}
+	case *metadata.UnregisterControllerRecord:
+		delete(s.controllers, rec.ControllerId)
 	case *metadata.RegisterBrokerRecord:
+		for _, f := range rec.Features {
+			if f.Name == release.MetadataVersionFeature {
+				s.brokers[rec.BrokerId] = f.MaxSupportedVersion
+			}
+		}
 		if rec.IsMigratingZkBroker && !release.Migrating.Contains(s.rel) {
 			s.add(r, "RegisterBrokerRecord", zkBroker.at("", "a broker registered in ZooKeeper mode; %s loads the record, but does not support such brokers", s.rel))
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -57,7 +56,7 @@ func (c *checker) again(why string) {
 // possible reports whether everything can be undone. If not, it adds the steps that are left.
 func (c *checker) possible() bool {
 	const feature = release.MetadataVersionFeature
-	version, versioned := c.levels[feature]
+	version, versioned := c.loaded.levels[feature]
 	can, back := supported(c.rel, feature, c.node.UnstableFeatureVersions), lowestFrom(version)
 	if versioned && version < can.Min {
 		c.step(featuresTool+fmt.Sprintf("upgrade --feature metadata.version=%d", can.Min), Safe,
@@ -93,7 +92,7 @@ func (c *checker) possible() bool {
 }
 
 func (c *checker) supportsAll(r release.Release) bool {
-	for name, level := range c.levels {
+	for name, level := range c.loaded.levels {
 		if !supported(r, name, false).Has(level) {
 			return false
 		}
@@ -158,7 +157,7 @@ func (c *checker) waitForSnapshot(when string) {
 }
 
 func (c *checker) raises() {
-	from, ok := c.levels[release.MetadataVersionFeature]
+	from, ok := c.loaded.levels[release.MetadataVersionFeature]
 	if c.Verdict == Fails || !ok {
 		return
 	}
@@ -167,7 +166,7 @@ func (c *checker) raises() {
 		c.Raises = append(c.Raises, Raise{release.MetadataVersionFeature, from, to, lowestFrom(to) <= from, c.blocking(to)})
 	}
 	for _, f := range c.rel.Features() {
-		level, wanted, kraft := c.levels[f.Name], f.Default(c.rel, to), f.Name == release.KRaftVersionFeature
+		level, wanted, kraft := c.loaded.levels[f.Name], f.Default(c.rel, to), f.Name == release.KRaftVersionFeature
 		if level < wanted && (!kraft || c.rel >= raisesKRaft) {
 			c.Raises = append(c.Raises, Raise{Name: f.Name, From: level, To: wanted, Back: !kraft})
 		}
@@ -239,7 +238,7 @@ func (c *checker) believe() {
 	if c.rel != release.Newest() || c.NodeID == nil {
 		return
 	}
-	highest := max(c.registered.controllers[*c.NodeID], c.registered.brokers[*c.NodeID])
+	highest := max(c.loaded.controllers[*c.NodeID], c.loaded.brokers[*c.NodeID])
 	for i := range c.Findings {
 		f := &c.Findings[i]
 		if f.Feature == release.MetadataVersionFeature && f.Level != nil && *f.Level > defaultLevel(c.rel) && *f.Level <= highest {
@@ -253,36 +252,11 @@ func (c *checker) believe() {
 // blocking returns the controllers that keep metadata.version from being raised to a level although they do not vote any more: Kafka counts every
 // registration (seen on 4.3.1: "Controller 2 only supports versions 7-27").
 func (c *checker) blocking(level int16) []int32 {
-	voters := c.registered.voters
+	voters := c.loaded.voters
 	if len(voters) == 0 && c.quorum != nil {
 		voters = c.quorum.Voters
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.registered.controllers)), func(id int32) bool {
-		return c.registered.controllers[id] >= level || len(voters) == 0 || slices.Contains(voters, id)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.loaded.controllers)), func(id int32) bool {
+		return c.loaded.controllers[id] >= level || len(voters) == 0 || slices.Contains(voters, id)
 	})
-}
-
-// registrations are the highest levels of metadata.version that nodes have registered, by their IDs.
-type registrations struct {
-	controllers, brokers map[int32]int16
-	voters               []int32 // those that the log names
-}
-
-func (r *registrations) take(rec metadata.Record) {
-	switch rec := rec.(type) {
-	case *metadata.RegisterControllerRecord:
-		for _, f := range rec.Features {
-			if f.Name == release.MetadataVersionFeature {
-				r.controllers[rec.ControllerId] = f.MaxSupportedVersion
-			}
-		}
-	case *metadata.UnregisterControllerRecord:
-		delete(r.controllers, rec.ControllerId)
-	case *metadata.RegisterBrokerRecord:
-		for _, f := range rec.Features {
-			if f.Name == release.MetadataVersionFeature {
-				r.brokers[rec.BrokerId] = f.MaxSupportedVersion
-			}
-		}
-	}
 }
