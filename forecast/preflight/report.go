@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -187,8 +186,8 @@ var verdictWords = map[Verdict]string{
 	Loads: "loads", LoadsIgnoring: "LOADS, BUT IGNORES SOMETHING", Damaged: "IS DAMAGED", Fails: "DOES NOT LOAD", MustNot: "MUST NOT START",
 }
 
-// WriteText writes a report for people.
-func WriteText(out io.Writer, r *Report) error {
+// Text returns the report for people.
+func (r *Report) Text() string {
 	r = text.Escaped(r)
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s on Kafka %s: %s\n  it would load %s\n", r.name(), r.Release, verdictWords[r.Verdict], r.Reads.text())
@@ -235,13 +234,10 @@ func WriteText(out io.Writer, r *Report) error {
 			fmt.Fprintf(&b, "  %s: %s\n", x.Name, side)
 		}
 	}
-	for line := range strings.Lines(b.String()) {
-		if _, err := io.WriteString(out, strings.TrimRight(line, " \n")+"\n"); err != nil {
-			return err
-		}
-	}
-	return nil
+	return blanksAtEnd().ReplaceAllString(b.String(), "\n")
 }
+
+var blanksAtEnd = text.LazyRegexp(` +\n`)
 
 // sideEffects are what else Kafka changes when a level rises.
 var sideEffects = map[string]string{
@@ -250,15 +246,14 @@ var sideEffects = map[string]string{
 		"    and stays so when the level is lowered again",
 }
 
-// WriteLine writes the verdict of one release of several, and the first finding that it rests on.
-func WriteLine(out io.Writer, r *Report) error {
+// Line returns the verdict of one release of several, and the first finding that it rests on.
+func (r *Report) Line() string {
 	r = text.Escaped(r)
 	line := fmt.Sprintf("  %-4s  %-28s", r.Release, verdictWords[r.Verdict])
 	if f, _ := r.decisive(); f != nil {
 		line += "  " + f.String()
 	}
-	_, err := fmt.Fprintln(out, strings.TrimRight(line, " "))
-	return err
+	return strings.TrimRight(line, " ") + "\n"
 }
 
 func (r *Report) name() string {

@@ -144,11 +144,7 @@ func finding(t *testing.T, r *preflight.Report, id string) *preflight.Finding {
 
 func said(t *testing.T, r *preflight.Report) string {
 	t.Helper()
-	var b strings.Builder
-	if err := preflight.WriteText(&b, r); err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
+	return r.Text()
 }
 
 func mustSay(t *testing.T, r *preflight.Report, parts ...string) {

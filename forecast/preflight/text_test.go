@@ -3,7 +3,6 @@ package preflight_test
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,9 +78,7 @@ func TestLines(t *testing.T) {
 	ranOn := corpus.Load(t, "testdata", "directories")
 	var b strings.Builder
 	for _, rel := range release.All() {
-		if err := preflight.WriteLine(&b, check(t, ranOn, "Z1", rel.String())); err != nil {
-			t.Fatal(err)
-		}
+		b.WriteString(check(t, ranOn, "Z1", rel.String()).Line())
 	}
 	golden.Check(t, "Z1-on-all.txt", b.String())
 	if strings.Contains(b.String(), " \n") {
@@ -158,30 +155,5 @@ func TestWhoEnds(t *testing.T) {
 		if r.Verdict != preflight.Fails || strings.Count(got, controller) != c.controller || strings.Count(got, begins) != c.begins {
 			t.Errorf("%s: %s", c.name, got)
 		}
-	}
-}
-
-// full is a disk that takes so many bytes.
-type full int
-
-var errFull = errors.New("no space left")
-
-func (f *full) Write(data []byte) (int, error) {
-	if *f -= full(len(data)); *f < 0 {
-		return 0, errFull
-	}
-	return len(data), nil
-}
-
-func TestWritingFails(t *testing.T) {
-	r := check(t, made(nil, batch(1, mv(7))), ".", "4.4")
-	for _, room := range []full{0, 100, full(len(said(t, r)) - 1)} {
-		if err := preflight.WriteText(&room, r); !errors.Is(err, errFull) {
-			t.Errorf("%v", err)
-		}
-	}
-	none := full(0)
-	if err := preflight.WriteLine(&none, r); !errors.Is(err, errFull) {
-		t.Errorf("%v", err)
 	}
 }

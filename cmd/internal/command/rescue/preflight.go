@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"os"
@@ -109,9 +108,7 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) (err err
 	if err != nil {
 		return err
 	}
-	err = app.Print(map[string]any{"version": 1, "reports": reports}, func(out io.Writer) error {
-		return writePreflight(out, reports, len(releases))
-	})
+	err = app.Print(map[string]any{"version": 1, "reports": reports}, cli.Text(preflightText(reports, len(releases))))
 	well := true
 	for directory := range slices.Chunk(reports, len(releases)) {
 		well = well && slices.ContainsFunc(directory, func(r *preflight.Report) bool { return r.Verdict == preflight.Loads })
@@ -151,24 +148,16 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 	return reports, nil
 }
 
-// writePreflight writes a page for each report, or a line for each release that was asked about.
-func writePreflight(out io.Writer, reports []*preflight.Report, releases int) error {
-	for i, r := range reports {
-		write := preflight.WriteText
-		switch {
-		case releases > 1:
-			write = preflight.WriteLine
-			if i%releases == 0 {
-				fmt.Fprintln(out, text.Escape(r.Directory))
-			}
-		case i > 0:
-			fmt.Fprintln(out)
-		}
-		if err := write(out, r); err != nil {
-			return err
-		}
+// preflightText returns a page for each report, or a line for each release that was asked about.
+func preflightText(reports []*preflight.Report, releases int) string {
+	if releases == 1 {
+		return strings.Join(text.Each(reports, (*preflight.Report).Text), "\n")
 	}
-	return nil
+	var b strings.Builder
+	for directory := range slices.Chunk(reports, releases) {
+		b.WriteString(text.Escape(directory[0].Directory) + "\n" + strings.Join(text.Each(directory, (*preflight.Report).Line), ""))
+	}
+	return b.String()
 }
 
 func runForecast(app *cli.App, opts *preflightOptions) error {
@@ -213,7 +202,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 		report.NotChecked = append(report.NotChecked, finding.Skipped{What: "the other controllers", Because: silent.Error()})
 	}
 	report.NotChecked = append(report.NotChecked, unknownHosts(facts.Nodes)...)
-	err = app.Print(report, func(out io.Writer) error { return writeForecast(app, out, report) })
+	err = app.Print(report, cli.Text(forecastText(app, report)))
 	return cli.Verdict(err, report.Fine())
 }
 
@@ -303,11 +292,10 @@ func running(app *cli.App, nodes []forecast.Start) (*image.Image, error) {
 	return nil, nil
 }
 
-func writeForecast(app *cli.App, out io.Writer, r *forecast.Forecast) error {
-	findings := output.Findings(r.Findings, output.Colored(app.Out, app.LookupEnv))
-	r = text.Escaped(r)
+func forecastText(app *cli.App, r *forecast.Forecast) string {
 	var b strings.Builder
-	b.WriteString(findings)
+	b.WriteString(output.Findings(r.Findings, output.Colored(app.Out, app.LookupEnv)))
+	r = text.Escaped(r)
 	text.Table(&b, "", "NODE\tROLES\tKAFKA "+r.Release.String()+"\tFILE", r.Nodes, func(n forecast.Node) string {
 		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), n.Fate, n.File)
 	})
@@ -322,6 +310,5 @@ func writeForecast(app *cli.App, out io.Writer, r *forecast.Forecast) error {
 	for _, one := range r.NotChecked {
 		fmt.Fprintf(&b, "not checked: %s: %s\n", one.What, one.Because)
 	}
-	_, err := io.WriteString(out, b.String())
-	return err
+	return b.String()
 }
