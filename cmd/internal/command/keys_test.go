@@ -9,11 +9,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/itchyny/gojq"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/spf13/cobra"
 
@@ -52,14 +54,32 @@ func notes(cmd *cobra.Command, args []string, printed io.Reader) string {
 			return b.String()
 		}
 		fmt.Fprintln(&b, "command", cmd.CommandPath())
+		for _, example := range jqExample.FindAllStringSubmatch(cmd.Example, -1) {
+			if findsValues(example[1], report) {
+				fmt.Fprintln(&b, "example", cmd.CommandPath(), example[0])
+			}
+		}
 		for _, wrong := range wrongKeys(report) {
 			fmt.Fprintf(&b, "wrong %s: %s\n", strings.Join(args, " "), wrong)
 		}
 	}
 }
 
-// checkKeys looks, once all scripts have run, at what they noted in dir: each key is in the table and has its type there, and each command that
-// can print JSON has done so.
+// jqExample is the end of an example in a help text that gives a report to jq.
+var jqExample = regexp.MustCompile(`(?m)\| jq (?:-r )?'?(.*?)'?$`)
+
+// findsValues reports whether a jq program prints something of a report, and no null: that is what jq makes of a key that is not there.
+func findsValues(program string, report any) bool {
+	query, err := gojq.Parse("[" + program + `] | length > 0 and (tojson | contains("null") | not)`)
+	if err != nil {
+		return false
+	}
+	found, _ := query.Run(report).Next()
+	return found == true
+}
+
+// checkKeys looks, once all scripts have run, at what they noted in dir: each key is in the table and has its type there, each command that
+// can print JSON has done so, and the examples in its help work on that.
 func checkKeys(t *testing.T, dir string) {
 	seen := map[string]bool{}
 	files, err := os.ReadDir(dir)
@@ -85,6 +105,11 @@ func checkKeys(t *testing.T, dir string) {
 	visit = func(cmd *cobra.Command) {
 		if form := cmd.Flags().Lookup("output"); form != nil && strings.Contains(form.Usage, "json") && cmd.Name() != "export" && !seen["command "+cmd.CommandPath()] {
 			t.Errorf("no script runs %s --output json", cmd.CommandPath())
+		}
+		for _, example := range jqExample.FindAllString(cmd.Example, -1) {
+			if cmd.Name() != "export" && !seen["example "+cmd.CommandPath()+" "+example] {
+				t.Errorf("%s: the example %s finds nothing in any report of the scripts", cmd.CommandPath(), example)
+			}
 		}
 		for _, sub := range cmd.Commands() {
 			visit(sub)

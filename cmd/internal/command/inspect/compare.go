@@ -40,7 +40,7 @@ Exit codes: 0 the copies agree, or some are only behind, and every committed rec
 		Example: `  kraftctl inspect compare controller1 controller2 controller3
   kraftctl inspect compare 1=a/__cluster_metadata-0 2=b/__cluster_metadata-0
   kraftctl inspect compare backup1.tar.gz backup2.tar.gz --dead 3
-  kraftctl inspect compare copies/ --output json | jq -r '.verdict.words[]'`,
+  kraftctl inspect compare copies/ --output json | jq -r '.assessment.explanation[]'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runCompare(app, args, opts)

@@ -41,7 +41,7 @@ wrong arguments; 4 reading failed.`,
 		Example: `  kraftctl migrate /var/lib/kafka/metadata /etc/kafka/*.properties
   kraftctl migrate controller1/ controller2/ controller3/ configs/
   kraftctl migrate /var/lib/kafka/metadata --compare before.tar.zst
-  kraftctl migrate copies.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.node) \(.what): \(.do)"'`,
+  kraftctl migrate copies.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.rule): \(.message): \(.fix)"'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runMigrate(app, args, &o)

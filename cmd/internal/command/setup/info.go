@@ -53,7 +53,7 @@ on standard error.
 Exit codes: 0 all directories are formatted; 1 something is missing or wrong; 2 wrong configuration; 4 a file could not be read.`,
 		Example: `  kraftctl info /etc/kafka/server.properties
   kraftctl info /var/lib/kafka
-  kraftctl info server.properties --output json | jq -r '.directories[].state'`,
+  kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if _, err := os.Stat(o.File); err == nil && !cli.IsConfig(o.File) {
 				return inspect.LogDirs(app, []string{o.File})
