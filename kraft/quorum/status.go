@@ -181,39 +181,27 @@ func EndpointText(name, host string, port int) string {
 	return name + "://" + net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// Describe returns the quorum as its leader sees it. It asks all servers at once, because those that are down take long; one that is no leader
-// may know the leader.
+// Describe returns the quorum as its leader sees it. It asks all servers at once; one that is no leader may know the leader.
 func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Status, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	type answer struct {
-		status *Status
-		err    error
-	}
-	answers := make(chan answer, len(servers))
-	for _, server := range servers {
-		go func() {
-			status, err := ask(ctx, c, server)
-			if follower, ok := errors.AsType[*notLeaderError](err); ok {
-				status, err = askLeader(ctx, c, follower)
-			}
-			answers <- answer{status, err}
-		}()
-	}
 	var errs []error
-	for range servers {
-		select {
-		case one := <-answers:
-			if one.err == nil {
-				one.status.ClusterID = clusterOf(ctx, c, one.status.Answered)
-				return one.status, nil
-			}
-			errs = append(errs, one.err)
-		case <-ctx.Done():
-			if errors.Is(ctx.Err(), context.Canceled) {
-				return nil, ctx.Err()
-			}
-			return nil, noLeader(errs) // the others did not answer in time
+	for _, one := range remote.First(ctx, servers, func(ctx context.Context, server string) (*Status, error) {
+		status, err := ask(ctx, c, server)
+		if follower, ok := errors.AsType[*notLeaderError](err); ok {
+			status, err = askLeader(ctx, c, follower)
+		}
+		if err != nil && ctx.Err() != nil {
+			err = ctx.Err()
+		}
+		return status, err
+	}) {
+		switch {
+		case one.Err == nil:
+			one.Value.ClusterID = clusterOf(ctx, c, one.Value.Answered)
+			return one.Value, nil
+		case errors.Is(one.Err, context.Canceled):
+			return nil, one.Err
+		case one.Err != ctx.Err(): //nolint:errorlint // the caller's time was over: that says nothing about the server
+			errs = append(errs, one.Err)
 		}
 	}
 	return nil, noLeader(errs)

@@ -125,6 +125,32 @@ func (c *Cluster) Split(ctx context.Context) []*Cluster {
 	return all
 }
 
+// An Answer is what came of asking a server.
+type Answer[T any] struct {
+	Value T
+	Err   error
+}
+
+// First asks all servers at once, because those that are down take long. It returns the first answer without an error, alone; if there is none,
+// all answers in the order of the servers, so that the same trouble always gets the same words.
+func First[T any](ctx context.Context, servers []string, ask func(ctx context.Context, server string) (T, error)) []Answer[T] {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answers, done := make([]Answer[T], len(servers)), make(chan int, len(servers))
+	for i, server := range servers {
+		go func() {
+			answers[i].Value, answers[i].Err = ask(ctx, server)
+			done <- i
+		}()
+	}
+	for range servers {
+		if i := <-done; answers[i].Err == nil {
+			return answers[i : i+1]
+		}
+	}
+	return answers
+}
+
 // Connected returns those of the servers that have answered, and with which there still is a connection.
 func (c *Cluster) Connected() []string {
 	return slices.DeleteFunc(slices.Clone(c.options.Servers), func(server string) bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -28,46 +29,26 @@ func (l *leader) find(ctx context.Context) (again bool, err error) {
 	if l.server != "" {
 		return false, nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	type answer struct {
-		claim
-		err error
-	}
-	answers := make(chan answer, len(l.cluster.Servers()))
 	newest := l.epoch
-	for _, server := range l.cluster.Servers() {
-		go func() {
-			one, err := l.cluster.leaderBy(ctx, server, newest)
-			answers <- answer{one, err}
-		}()
-	}
-	says := func(a answer) int { // what can be changed here says more than who leads, and that more than silence
+	answers := First(ctx, l.cluster.Servers(), func(ctx context.Context, server string) (claim, error) { return l.cluster.leaderBy(ctx, server, newest) })
+	says := func(a Answer[claim]) int { // what can be changed here says more than who leads, and that more than silence
 		switch {
-		case a.err == nil:
-			return 0
-		case fault.KindOf(a.err) == fault.Usage:
+		case fault.KindOf(a.Err) == fault.Usage:
 			return 3
-		case a.server != "":
+		case a.Value.server != "":
 			return 2
 		}
 		return 1
 	}
-	var most answer
-	for range l.cluster.Servers() {
-		one := <-answers
-		if one.err == nil {
-			l.claim = one.claim
-			return false, nil
-		}
-		if says(one) > says(most) {
-			most = one
-		}
+	most := slices.MaxFunc(answers, func(a, b Answer[claim]) int { return says(a) - says(b) })
+	switch {
+	case most.Err == nil:
+		l.claim = most.Value
+		return false, nil
+	case l.epoch > 0: // it was there a moment ago
+		return says(most) < 3, most.Err
 	}
-	if l.epoch > 0 { // it was there a moment ago
-		return says(most) < 3, most.err
-	}
-	return says(most) == 2 && !IsUnknownHost(most.err), most.err
+	return says(most) == 2 && !IsUnknownHost(most.Err), most.Err
 }
 
 // leaderBy returns the leader by what a server says, which it may say beside an error. That is the server itself if it answers as the leader,

@@ -3,6 +3,7 @@ package remote_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -298,6 +299,15 @@ func TestNoLeader(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := openView(t, 0, serve(t, controller.Serve)); err == nil || errors.Is(err, fs.ErrNotExist) {
+		t.Error(err)
+	}
+}
+
+// TestNobodyAnswers names the first server that was given, whichever fails first.
+func TestNobodyAnswers(t *testing.T) {
+	silent := serve(t, each(func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }))
+	closed := serve(t, func(l net.Listener) { _ = l.Close() })
+	if _, err := openView(t, 200*time.Millisecond, silent, closed); err == nil || !strings.HasPrefix(err.Error(), silent) {
 		t.Error(err)
 	}
 }
