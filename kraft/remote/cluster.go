@@ -302,19 +302,16 @@ func (s *seat) with(ctx context.Context, do func(*conn) error) (err error) {
 func (c *Cluster) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var errs []error
+	var err error
 	for _, at := range c.seats {
 		at.mu.Lock()
 		if at.conn != nil {
-			errs = append(errs, at.conn.Close())
+			err = errors.Join(err, at.conn.Close())
 		}
 		at.conn = nil
 		at.mu.Unlock()
 	}
-	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("closing connections: %w", err)
-	}
-	return nil
+	return err
 }
 
 // BrokerConfig is a configuration of a running broker. Kafka does not show the values of secrets.

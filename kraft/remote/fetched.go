@@ -337,11 +337,9 @@ func (p *part) preceding(v *View, n int64) (data []byte, err error) {
 		}
 		data = append(data, more...)
 	}
-	for b := range batches(data) {
-		p.end = b.BaseOffset
-		break
-	}
-	return data, nil
+	first, err := record.ParseHeader(data)
+	p.end = first.BaseOffset
+	return data, err
 }
 
 // find returns the part of the log that is committed by now, and then the rest of it if that is wanted.

@@ -30,7 +30,9 @@ func (l *leader) find(ctx context.Context) (again bool, err error) {
 		return false, nil
 	}
 	newest := l.epoch
-	answers := First(ctx, l.cluster.Servers(), func(ctx context.Context, server string) (claim, error) { return l.cluster.leaderBy(ctx, server, newest) })
+	answers := First(ctx, l.cluster.Servers(), func(ctx context.Context, server string) (claim, error) {
+		return l.cluster.leaderBy(ctx, server, newest)
+	})
 	says := func(a Answer[claim]) int { // what can be changed here says more than who leads, and that more than silence
 		switch {
 		case fault.KindOf(a.Err) == fault.Usage:

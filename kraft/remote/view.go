@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -33,6 +34,7 @@ type View struct {
 
 	leader leader
 	now    time.Time
+	files  map[string]source.Content
 	tree   fs.FS
 	first  point // where the log begins, as far as the leader has it
 	// listed is how often the log's directory was read, and lost how often in a row something was gone before it was fetched.
@@ -85,21 +87,20 @@ func (v *View) list() error {
 		return err
 	}
 	v.Name, v.expired, v.first = v.leader.server, false, point{}
-	l := listing{v, v.identity()}
+	v.files = v.identity()
 	newest := point{answer.SnapshotID.EndOffset, answer.SnapshotID.Epoch}
 	switch start := answer.LogStartOffset; {
 	case newest.offset < 0:
-		err = l.beginning(answer, math.MaxInt64)
+		err = v.beginning(answer, math.MaxInt64)
 	case start == 0:
 		// Offset 0 is answered with the snapshot. A first batch that only says who led first is out of reach.
 		v.first = point{1, current}
 		if answer, err = v.leader.fetch(v.first, little); err == nil {
-			err = l.beginning(answer, newest.offset)
+			err = v.beginning(answer, newest.offset)
 		}
 	case start < newest.offset:
 		v.first, err = v.oldest(start)
-		l.snapshot(v.first)
-		l.part(&part{next: v.first, end: newest.offset})
+		v.addFrom(v.first, newest.offset)
 	default:
 		v.first = newest
 	}
@@ -107,40 +108,32 @@ func (v *View) list() error {
 		return err
 	}
 	if newest.offset >= 0 {
-		l.snapshot(newest)
-		l.part(&part{next: newest, end: math.MaxInt64})
+		v.addFrom(newest, math.MaxInt64)
 	}
-	v.tree = source.Files(l.files)
+	v.tree = source.Files(v.files)
 	return nil
 }
 
-type listing struct {
-	view  *View
-	files map[string]source.Content
-}
-
-func (l *listing) add(name string, more func(*fetched) (bool, error)) *fetched {
-	f := &fetched{view: l.view, more: more}
-	l.files[path.Join(metalog.PartitionDir, name)] = source.Content{R: f, Grow: f.grow, Modified: l.view.now}
+// add lists a file that more fetches when it is opened.
+func (v *View) add(name string, more func(*fetched) (bool, error)) *fetched {
+	f := &fetched{view: v, more: more}
+	v.files[path.Join(metalog.PartitionDir, name)] = source.Content{R: f, Grow: f.grow, Modified: v.now}
 	return f
 }
 
-func (l *listing) snapshot(at point) {
-	l.add(metalog.SnapshotName(at.offset, at.epoch), at.snapshot)
-}
-
-func (l *listing) part(p *part) *fetched {
-	return l.add(metalog.SegmentName(p.next.offset), p.more)
+// addFrom lists the snapshot that ends at a point, and the log from there to an offset.
+func (v *View) addFrom(at point, end int64) {
+	v.add(metalog.SnapshotName(at.offset, at.epoch), at.snapshot)
+	v.add(metalog.SegmentName(at.offset), (&part{next: at, end: end}).more)
 }
 
 // beginning adds the part of the log that begins with an answer. That is kept at once: as soon as there is a snapshot, it is out of reach.
-func (l *listing) beginning(answer *kmsg.FetchResponseTopicPartition, end int64) error {
+func (v *View) beginning(answer *kmsg.FetchResponseTopicPartition, end int64) error {
 	p := &part{end: end}
-	for b := range batches(answer.RecordBatches) {
-		p.next.offset = b.BaseOffset
-		break
+	if first, err := record.ParseHeader(answer.RecordBatches); err == nil {
+		p.next.offset = first.BaseOffset
 	}
-	return l.part(p).append(p.take(answer))
+	return v.add(metalog.SegmentName(p.next.offset), p.more).append(p.take(answer))
 }
 
 // oldest returns the snapshot that ends where the log starts. A leader that is asked for an offset after the end answers with its newest
