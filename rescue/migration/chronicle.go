@@ -133,7 +133,7 @@ func (c *chronicle) state(r *metalog.Record, state int8) {
 		return // the image refused it, and a problem says so
 	}
 	if n := len(c.history); n == 0 || c.history[n-1].State != image.MigrationStates[state] {
-		c.history = append(c.history, Transition{Stage: stageOf(state, c.level, c.img), State: image.MigrationStates[state], Moment: *momentOf(r)})
+		c.history = append(c.history, Transition{Stage: c.stage(), State: image.MigrationStates[state], Moment: *momentOf(r)})
 	}
 }
 
@@ -174,20 +174,25 @@ func (c *chronicle) copied(r *metalog.Record) {
 	}
 }
 
+// stage returns the stage that the state of the migration stands for: in a log of Kafka 3.4, which wrote 1 when the controllers began to
+// wait, it takes a topic to show that the copy was done.
 func (c *chronicle) stage() Stage {
-	if c.img.Migration == nil {
-		return None
+	switch state := c.img.Migration; {
+	case state == nil:
+	case *state == statePre, *state == stateMigration && c.level == release.LevelMigration && c.img.Topics.Len() == 0:
+		return PreMigration
+	case *state == stateMigration:
+		return DualWrite
+	case *state == statePost:
+		return Finalised
 	}
-	return stageOf(*c.img.Migration, c.level, c.img)
+	return None
 }
 
 // empty means that the node was formatted and has not run.
 func (c *chronicle) empty() bool {
 	return c.img.Provenance.Offset < 0 || len(c.log.Segments)+len(c.log.Snapshots) == 0
 }
-
-// complete means that the log reaches back to its first record.
-func (c *chronicle) complete() bool { return len(c.log.Segments) > 0 && c.log.Segments[0].Offset == 0 }
 
 // Comparison is what changed since a backup.
 type Comparison struct {

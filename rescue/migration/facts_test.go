@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -61,17 +62,17 @@ func TestOrigins(t *testing.T) {
 	for name, test := range map[string]struct {
 		logs   []*metalog.Log
 		files  []string
-		dirs   []migration.Directory
+		dirs   []metaprops.Directory
 		origin migration.Origin
 		done   bool
 		why    string
 	}{
 		"formatted, and a controller that is to guide": {formatted(t, 21), []string{guiding}, nil, migration.FromZooKeeper, false, "formatted, but have never run"},
-		"formatted, and a directory of ZooKeeper":      {formatted(t, 21), nil, []migration.Directory{directory(1, "")}, migration.FromZooKeeper, false, "formatted, but have never run"},
+		"formatted, and a directory of ZooKeeper":      {formatted(t, 21), nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "formatted, but have never run"},
 		"formatted, and nothing else":                  {formatted(t, 21), nil, nil, migration.FromUnknown, false, "has never run"},
 		"nothing but a KRaft broker":                   {nil, []string{kraft}, nil, migration.FromKRaft, true, "no node is configured for ZooKeeper"},
 		"nothing but a broker on ZooKeeper":            {nil, []string{zk}, nil, migration.FromZooKeeper, false, "no metadata log was given"},
-		"nothing but a directory of ZooKeeper":         {nil, nil, []migration.Directory{directory(1, "")}, migration.FromZooKeeper, false, "no metadata log was given"},
+		"nothing but a directory of ZooKeeper":         {nil, nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "no metadata log was given"},
 		"damaged, of 3.9":                              {broken(21, -1), nil, nil, migration.FromUnknown, false, "part of the log cannot be read"},
 		"damaged, of 4.1":                              {broken(27, -1), nil, nil, migration.FromKRaft, true, "began in KRaft mode"},
 		"damaged, and it says NONE":                    {broken(21, 0), nil, nil, migration.FromKRaft, true, "ZkMigrationState NONE"},
@@ -180,7 +181,7 @@ func TestNodeZero(t *testing.T) {
 func TestOnceForEachNode(t *testing.T) {
 	fsys := real(t)
 	r := examine(t, migration.Input{
-		Logs: atStage(t, migration.PreMigration).logs(), Directories: []migration.Directory{directory(5, ""), directory(6, ""), directory(6, "")},
+		Logs: atStage(t, migration.PreMigration).logs(), Directories: []metaprops.Directory{directory(5, ""), directory(6, ""), directory(6, "")},
 		Configs: []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9, "broker.id=5"), readConfig(t, fsys, hybrid, release.V3_9, "broker.id=5")},
 	})
 	var ids []int32
@@ -191,7 +192,7 @@ func TestOnceForEachNode(t *testing.T) {
 		t.Errorf("%v: %+v", ids, r.Blockers)
 	}
 	r = examine(t, migration.Input{
-		Logs: atStage(t, migration.PreMigration).broker(3000, true).logs(), Directories: []migration.Directory{directory(3000, "")},
+		Logs: atStage(t, migration.PreMigration).broker(3000, true).logs(), Directories: []metaprops.Directory{directory(3000, "")},
 		Configs: []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9, "broker.id=3000")},
 	})
 	if n := len(slices.DeleteFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule != "node-id-taken" })); n != 1 {

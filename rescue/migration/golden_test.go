@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -23,7 +24,7 @@ func TestRealReports(t *testing.T) {
 		"3-back":       {Logs: openLogs(t, fsys, stage3), Backup: openLogs(t, fsys, stage4)},
 		"4-finalised":  {Logs: openLogs(t, fsys, stage1, stage4), Configs: []*migration.Config{readConfig(t, fsys, kraft, release.V3_9), readConfig(t, fsys, guiding, release.V3_9)}},
 		"4-left":       {Logs: openLogs(t, bad, "stage4-early"), Configs: []*migration.Config{readConfig(t, bad, "controller3000-without-flag.properties", release.V3_9)}},
-		"no-log":       {Configs: []*migration.Config{readConfig(t, fsys, zk, release.V3_9)}, Directories: []migration.Directory{directory(1, cluster)}},
+		"no-log":       {Configs: []*migration.Config{readConfig(t, fsys, zk, release.V3_9)}, Directories: []metaprops.Directory{directory(1, cluster)}},
 		"formatted":    {Logs: openLogs(t, fsys, stage0)},
 		"born-in-4.3":  {Logs: openLogs(t, clusters(t, "snapshots"), "snapshots/4.3.1")},
 		"dynamic-4.1":  {Logs: openLogs(t, clusters(t, "dynamic-initial-controllers"), "dynamic-initial-controllers/4.1.2")},
@@ -60,7 +61,7 @@ func TestMadeReports(t *testing.T) {
 	for name, in := range map[string]migration.Input{
 		"unfinished": {Logs: unfinished, Configs: []*migration.Config{readConfig(t, fsys, guiding, release.V3_9, "controller.quorum.voters=3000@h:1,3001@h:1,3002@h:1")}},
 		"several": {
-			Logs: several.logs(), Directories: []migration.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg"), directory(4, cluster)},
+			Logs: several.logs(), Directories: []metaprops.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg"), directory(4, cluster)},
 			Configs: []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, kraft, release.V3_9, "node.id=2"), readConfig(t, fsys, zk, release.V3_9, "-broker.id")},
 		},
 		"kafka-3.4":   {Logs: old.logs(), Release: release.V3_4},

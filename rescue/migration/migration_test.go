@@ -188,8 +188,8 @@ func TestFurthestCopy(t *testing.T) {
 }
 
 // directory is a log directory of a broker on ZooKeeper.
-func directory(id int32, cluster string) migration.Directory {
-	return migration.Directory{Path: "broker", Properties: metaprops.Properties{ClusterID: cluster, NodeID: id}}
+func directory(id int32, cluster string) metaprops.Directory {
+	return metaprops.Directory{Path: "broker", Properties: metaprops.Properties{ClusterID: cluster, NodeID: id}}
 }
 
 // clusters are the directories of clusters that never migrated.

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -77,13 +78,7 @@ func (f *facts) nodes() []Node {
 		list = append(list, *all[id])
 	}
 	for i, n := range list {
-		list[i].Roles = []string{}
-		if n.Broker {
-			list[i].Roles = append(list[i].Roles, "broker")
-		}
-		if n.Controller {
-			list[i].Roles = append(list[i].Roles, "controller")
-		}
+		list[i].Roles = config.Roles{Broker: n.Broker, Controller: n.Controller}.Names()
 	}
 	slices.SortStableFunc(list, func(a, b Node) int { return rank(a) - rank(b) })
 	return list
@@ -100,14 +95,7 @@ func rank(n Node) int {
 func (f *facts) remaining() []int32 { return f.registeredBrokers(true) }
 
 func (f *facts) registeredBrokers(onZooKeeper bool) []int32 {
-	var list []int32
-	for id, b := range f.img.Brokers {
-		if b.MigratingZK == onZooKeeper {
-			list = append(list, id)
-		}
-	}
-	slices.Sort(list)
-	return list
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.img.Brokers)), func(id int32) bool { return f.img.Brokers[id].MigratingZK != onZooKeeper })
 }
 
 func (f *facts) config(id int32, controller bool) *Config {
@@ -120,13 +108,12 @@ func (f *facts) config(id int32, controller bool) *Config {
 }
 
 func (f *facts) configs(holds func(*Config) bool) []*Config {
-	var list []*Config
-	for _, c := range f.in.Configs {
-		if holds(c) {
-			list = append(list, c)
-		}
-	}
-	return list
+	return slices.DeleteFunc(slices.Clone(f.in.Configs), func(c *Config) bool { return !holds(c) })
+}
+
+// configured returns the configurations that are in one of some modes.
+func (f *facts) configured(modes ...Mode) []*Config {
+	return f.configs(func(c *Config) bool { return slices.Contains(modes, c.Mode) })
 }
 
 func (f *facts) brokerPlace(id int32) finding.Place { return f.brokers[id].place() }
@@ -253,8 +240,6 @@ func (c *Config) at(key string) finding.Place {
 	return finding.Place{File: c.File, Line: config.Anchor(c.verdict.Props).Line}
 }
 
-func (c *Config) controllerListeners() []string { return c.node().List(namesKey) }
-
 func (c *Config) mapsListener(name string) bool {
 	return c.node().ProtocolMap[strings.ToUpper(name)] != ""
 }
@@ -262,13 +247,6 @@ func (c *Config) mapsListener(name string) bool {
 // protocol returns the version brokers on ZooKeeper speak among one another: inter.broker.protocol.version, or what the release
 // takes when the file has none.
 func (c *Config) protocol(rel release.Release) (release.MetadataVersion, bool) {
-	text := c.value(ibpKey)
-	if text == "" {
-		key, ok := release.LookupConfigKey(rel, ibpKey)
-		if !ok {
-			return release.MetadataVersion{}, false
-		}
-		text = key.Default
-	}
-	return rel.ParseMetadataVersion(text)
+	text, _ := c.node().Text(ibpKey)
+	return rel.ParseMetadataVersion(cmp.Or(c.value(ibpKey), text))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -46,7 +47,7 @@ func TestVotersInOrder(t *testing.T) {
 func TestOneNode(t *testing.T) {
 	c := readConfig(t, real(t), hybrid, release.V3_9, "broker.id=0")
 	r := examine(t, migration.Input{
-		Logs: atStage(t, migration.PreMigration).broker(0, true).logs(), Configs: []*migration.Config{c}, Directories: []migration.Directory{directory(0, "")},
+		Logs: atStage(t, migration.PreMigration).broker(0, true).logs(), Configs: []*migration.Config{c}, Directories: []metaprops.Directory{directory(0, "")},
 	})
 	n := r.Nodes[0]
 	if len(r.Nodes) != 2 || n.ID != 0 || n.Runs != migration.Migrating || n.Configured != migration.Migrating || n.MetaVersion == nil || *n.MetaVersion != 0 || n.Registered == nil {

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
@@ -13,16 +14,13 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// Directory is a log directory that has no metadata log: that of a broker on ZooKeeper.
-type Directory = metaprops.Directory
-
 // Input is what a report is made of.
 type Input struct {
-	Logs        []*metalog.Log  // the metadata logs of nodes of one cluster
-	Directories []Directory     // log directories without one
-	Configs     []*Config       // the nodes' configurations
-	Release     release.Release // what the nodes run
-	Backup      []*metalog.Log  // the metadata logs of an earlier time to compare with; none to leave that out
+	Logs        []*metalog.Log        // the metadata logs of nodes of one cluster
+	Directories []metaprops.Directory // log directories without one: those of brokers on ZooKeeper
+	Configs     []*Config             // the nodes' configurations
+	Release     release.Release       // what the nodes run
+	Backup      []*metalog.Log        // the metadata logs of an earlier time to compare with; none to leave that out
 }
 
 // Report is where a migration stands. Its JSON form is stable at version 1.
@@ -120,9 +118,9 @@ type facts struct {
 	stage   Stage
 	origin  Origin
 	why     string
-	cluster string      // the cluster's ID; empty when no meta.properties has it
-	voters  []int32     // the IDs of the quorum's voters, sorted
-	metas   []Directory // the log directories with a meta.properties, those with a metadata log first
+	cluster string                // the cluster's ID; empty when no meta.properties has it
+	voters  []int32               // the IDs of the quorum's voters, sorted
+	metas   []metaprops.Directory // the log directories with a meta.properties, those with a metadata log first
 	// copies are those that were given, diverging those of them that contradict the one that was read.
 	copies, diverging []CopyRead
 }
@@ -155,7 +153,7 @@ func gather(in Input) (*facts, error) {
 	}
 	for _, log := range in.Logs {
 		if p, err := log.LogDir().Properties(); err == nil {
-			f.metas = append(f.metas, Directory{Path: log.LogDir().Path, Properties: p})
+			f.metas = append(f.metas, metaprops.Directory{Path: log.LogDir().Path, Properties: p})
 		}
 	}
 	f.metas = append(f.metas, in.Directories...)
@@ -170,12 +168,10 @@ func gather(in Input) (*facts, error) {
 // elect finds the voters: those the log names, and, where it holds no voter set of its own (kraft.version 0), those of the
 // configurations, which are what Kafka goes by.
 func (f *facts) elect() {
-	for id := range f.img.Voters {
-		f.voters = append(f.voters, id)
-	}
-	if len(f.img.Voters) == 0 {
-		for _, c := range f.in.Configs {
-			for _, v := range c.node().Voters {
+	f.voters = slices.AppendSeq(f.voters, maps.Keys(f.img.Voters))
+	for _, c := range f.in.Configs {
+		for _, v := range c.node().Voters {
+			if len(f.img.Voters) == 0 {
 				f.voters = append(f.voters, v.ID)
 			}
 		}
@@ -217,14 +213,14 @@ func (f *facts) decide() {
 
 // unmigrated shows what a cluster is whose log has nothing of a migration.
 func (f *facts) unmigrated() (Origin, string) {
-	zookeeper := slices.ContainsFunc(f.in.Configs, func(c *Config) bool { return c.onZooKeeper() || c.Mode == Guiding }) ||
-		slices.ContainsFunc(f.metas, func(d Directory) bool { return d.Properties.Version == 0 })
+	zookeeper := len(f.configured(ZooKeeper, Migrating, Guiding)) > 0 ||
+		slices.ContainsFunc(f.metas, func(d metaprops.Directory) bool { return d.Properties.Version == 0 })
 	switch {
 	case f.img.Migration == nil && len(f.problems) > 0 && !f.past4():
 		return FromUnknown, "part of the log cannot be read, and the rest shows no migration"
 	case f.img.Migration != nil:
 		return FromKRaft, "the cluster began in KRaft mode (ZkMigrationState NONE)"
-	case f.log != nil && !f.empty() && !f.complete() && f.past4():
+	case f.log != nil && !f.empty() && (len(f.log.Segments) == 0 || f.log.Segments[0].Offset > 0) && f.past4():
 		return FromUnknown, "the cluster runs in KRaft mode; the log no longer shows whether it ever migrated"
 	case f.log != nil && !f.empty():
 		return FromKRaft, "the log shows no migration: the cluster began in KRaft mode"
@@ -243,8 +239,7 @@ func (f *facts) past4() bool { return f.level > release.V3_9.LatestStableMetadat
 
 // done means that nothing is left to migrate: the cluster has got past it, or was born in KRaft and no node says otherwise.
 func (f *facts) done() bool {
-	zookeeper := slices.ContainsFunc(f.in.Configs, func(c *Config) bool { return c.onZooKeeper() || c.Mode == Guiding })
-	return !zookeeper && (f.past4() || f.stage == None && f.origin == FromKRaft)
+	return len(f.configured(ZooKeeper, Migrating, Guiding)) == 0 && (f.past4() || f.stage == None && f.origin == FromKRaft)
 }
 
 func versionName(level int16) string { return cmp.Or(release.MetadataVersionName(level), "unknown") }

@@ -27,9 +27,7 @@ var (
 	notLeft = []Stage{None, PreMigration, DualWrite}
 )
 
-func rules() []rule {
-	return slices.Concat(evidenceRules, clusterRules, brokerRules, controllerRules, leftoverRules)
-}
+func rules() []rule { return slices.Concat(evidenceRules, clusterRules, brokerRules, controllerRules) }
 
 func (f *facts) check() (blockers, warnings []finding.Finding) {
 	blockers, warnings = []finding.Finding{}, []finding.Finding{}
@@ -48,10 +46,8 @@ func (f *facts) check() (blockers, warnings []finding.Finding) {
 }
 
 func found(rule string, severity finding.Severity, node int32, where finding.Place, what, do string) finding.Finding {
-	f := finding.Finding{Rule: rule, Severity: severity, Place: where, Message: what, Fix: do}
-	if known, ok := finding.Lookup(rule); ok {
-		f.Why = known.Why
-	}
+	f := finding.Of(rule, where, "%s", what)
+	f.Severity, f.Fix = severity, do
 	if node >= 0 {
 		f.NodeID = &node
 	}
@@ -199,7 +195,7 @@ var controllerRules = []rule{
 			return
 		}
 		broker := f.in.Configs[with]
-		for _, c := range f.configs(func(c *Config) bool { return c.Mode == Guiding }) {
+		for _, c := range f.configured(Guiding) {
 			what := "differs from"
 			switch {
 			case !c.has(encoderKey):
@@ -219,6 +215,16 @@ var controllerRules = []rule{
 		for _, c := range f.configs(func(c *Config) bool { return c.Controller && c.value(authorizerKey) == "" }) {
 			add(c.ID, c.at(authorizerKey), fmt.Sprintf("the controller has no authorizer, but brokers do (%s)", with[0].at(authorizerKey)),
 				"set authorizer.class.name="+kraftAuthorizer+" and super.users as on the brokers")
+		}
+	}},
+	{"zookeeper-leftover", after, false, func(f *facts, add adder) {
+		for _, c := range f.configs(func(c *Config) bool { return !c.onZooKeeper() }) {
+			if c.has(connectKey) && (!c.Controller || f.stage == Finalised) {
+				add(c.ID, c.at(connectKey), "zookeeper.connect is left over", "remove it")
+			}
+			if c.has(flagKey) && f.stage == Finalised {
+				add(c.ID, c.at(flagKey), "the migration is finalised, and Kafka ignores the flag", "remove it")
+			}
 		}
 	}},
 }
@@ -254,17 +260,4 @@ func (f *facts) startVoter(id int32) string {
 	default:
 		return fmt.Sprintf("%s has the migration enabled: restart it, and look at its log", c.File)
 	}
-}
-
-var leftoverRules = []rule{
-	{"zookeeper-leftover", after, false, func(f *facts, add adder) {
-		for _, c := range f.configs(func(c *Config) bool { return !c.onZooKeeper() }) {
-			if c.has(connectKey) && (!c.Controller || f.stage == Finalised) {
-				add(c.ID, c.at(connectKey), "zookeeper.connect is left over", "remove it")
-			}
-			if c.has(flagKey) && f.stage == Finalised {
-				add(c.ID, c.at(flagKey), "the migration is finalised, and Kafka ignores the flag", "remove it")
-			}
-		}
-	}},
 }

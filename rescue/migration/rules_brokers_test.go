@@ -2,6 +2,7 @@ package migration_test
 
 import (
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -118,13 +119,13 @@ var brokerModeCases = map[string]ruleCases{
 		raised: []situation{
 			{name: "ready", at: preAndDual, configs: []one{{hybrid, "broker.id=5"}}},
 			{name: "in KRaft mode", at: dual, configs: []one{{kraft, "-node.id", "node.id=5"}}},
-			{name: "a directory of ZooKeeper", at: preAndDual, dirs: []migration.Directory{directory(7, "")}},
+			{name: "a directory of ZooKeeper", at: preAndDual, dirs: []metaprops.Directory{directory(7, "")}},
 		},
 		quiet: []situation{
 			{name: "registered", at: preAndDual, log: func(l *lab) { l.broker(1, true).broker(5, true) }, configs: []one{{hybrid}, {hybrid, "broker.id=5"}}},
 			{name: "not to register yet", at: pre, configs: []one{{kraft}}},
-			{name: "a directory of KRaft", at: preAndDual, dirs: []migration.Directory{ofKRaft(7)}},
-			{name: "known by its configuration", at: pre, configs: []one{{zk, "broker.id=7"}}, dirs: []migration.Directory{directory(7, "")}},
+			{name: "a directory of KRaft", at: preAndDual, dirs: []metaprops.Directory{ofKRaft(7)}},
+			{name: "known by its configuration", at: pre, configs: []one{{zk, "broker.id=7"}}, dirs: []metaprops.Directory{directory(7, "")}},
 			{name: "no ID", at: preAndDual, configs: []one{{hybrid, "-broker.id"}}},
 			{name: "a controller", at: preAndDual, configs: []one{{guiding, "node.id=3005"}}},
 		},

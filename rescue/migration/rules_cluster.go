@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 var clusterRules = []rule{
@@ -52,15 +53,14 @@ var clusterRules = []rule{
 	}},
 	// In KRaft brokers and controllers share one set of IDs.
 	{"node-id-taken", notLeft, true, func(f *facts, add adder) {
-		controllers := slices.Clone(f.voters)
+		controllers := slices.Clone(f.voters) // those that are not reported yet
 		for _, c := range f.configs(func(c *Config) bool { return c.Controller && !c.Broker }) {
 			controllers = append(controllers, c.ID)
 		}
 		const do = "format the controllers again with node.ids that no broker uses: brokers have to keep theirs"
-		seen := map[int32]bool{}
 		report := func(id int32, where finding.Place) {
-			if id >= 0 && slices.Contains(controllers, id) && !seen[id] {
-				seen[id] = true
+			if id >= 0 && slices.Contains(controllers, id) {
+				controllers = slices.DeleteFunc(controllers, func(other int32) bool { return other == id })
 				add(id, where, fmt.Sprintf("broker %d and a controller have the same ID", id), do)
 			}
 		}
@@ -78,12 +78,12 @@ var clusterRules = []rule{
 	}},
 	{"zookeeper-differs", notLeft, true, func(f *facts, add adder) {
 		var first *Config
-		for _, c := range f.configs(func(c *Config) bool { return c.onZooKeeper() || c.Mode == Guiding }) {
+		for _, c := range f.configured(ZooKeeper, Migrating, Guiding) {
 			switch {
 			case c.value(connectKey) == "" || unresolved(c.value(connectKey)):
 			case first == nil:
 				first = c
-			case !sameZooKeeper(c.value(connectKey), first.value(connectKey)):
+			case ensemble(c.value(connectKey)) != ensemble(first.value(connectKey)):
 				add(c.ID, c.at(connectKey), fmt.Sprintf("zookeeper.connect differs from that of %s", first.at(connectKey)),
 					"use the same ZooKeeper and path on all brokers and controllers")
 			}
@@ -114,25 +114,19 @@ var clusterRules = []rule{
 	}},
 }
 
-func nodeOf(d Directory) int32 {
+func nodeOf(d metaprops.Directory) int32 {
 	if d.Properties.NoNodeID {
 		return -1
 	}
 	return d.Properties.NodeID
 }
 
-func sameZooKeeper(a, b string) bool {
-	set := func(text string) (map[string]bool, string) {
-		servers, root, _ := strings.Cut(text, "/")
-		all := map[string]bool{}
-		for s := range strings.SplitSeq(servers, ",") {
-			all[strings.TrimSpace(s)] = true
-		}
-		return all, root
-	}
-	sa, ra := set(a)
-	sb, rb := set(b)
-	return ra == rb && maps.Equal(sa, sb)
+// ensemble returns a zookeeper.connect in a form that does not depend on the order of its servers.
+func ensemble(connect string) string {
+	servers, root, _ := strings.Cut(connect, "/")
+	all := text.Each(strings.Split(servers, ","), strings.TrimSpace)
+	slices.Sort(all)
+	return strings.Join(slices.Compact(all), ",") + "/" + root
 }
 
 const (
@@ -151,7 +145,7 @@ var brokerRules = []rule{
 	}},
 	// Kafka itself refuses brokers that have the flag.
 	{"ibp-too-low", before, true, func(f *facts, add adder) {
-		for _, c := range f.configs(func(c *Config) bool { return c.Mode == ZooKeeper }) {
+		for _, c := range f.configured(ZooKeeper) {
 			if v, ok := c.protocol(f.in.Release); ok && v.Level < release.LevelMigration {
 				add(c.ID, c.at(ibpKey), fmt.Sprintf("inter.broker.protocol.version is %s; it has to be 3.4 or later, and the same as metadata.version of the controllers", v.Name),
 					"before the migration, upgrade all brokers, and then raise it on all of them")
@@ -184,9 +178,9 @@ var brokerRules = []rule{
 	{"broker-not-prepared", []Stage{PreMigration, DualWrite}, true, func(f *facts, add adder) {
 		var listeners []string // of the controllers, as the configuration of one has them
 		if controllers := f.configs(func(c *Config) bool { return c.Controller }); len(controllers) > 0 {
-			listeners = controllers[0].controllerListeners()
+			listeners = controllers[0].node().List(namesKey)
 		}
-		for _, c := range f.configs(func(c *Config) bool { return c.Mode == ZooKeeper }) {
+		for _, c := range f.configured(ZooKeeper) {
 			if f.stage == DualWrite {
 				if f.img.Brokers[c.ID] == nil && !c.elsewhere(brokerIDKey) {
 					add(c.ID, c.at(flagKey), "the broker took no part in the migration, and is not registered with the controllers", "restart it in KRaft mode: "+f.conversion(c))
@@ -210,8 +204,8 @@ var brokerRules = []rule{
 		}
 	}},
 	{"listener-unmapped", during, true, func(f *facts, add adder) {
-		for _, c := range f.configs(func(c *Config) bool { return c.Mode == Migrating }) {
-			for _, name := range c.controllerListeners() {
+		for _, c := range f.configured(Migrating) {
+			for _, name := range c.node().List(namesKey) {
 				if !c.mapsListener(name) {
 					add(c.ID, c.at(mapKey), fmt.Sprintf("listener.security.protocol.map has no entry for %s, the controllers' listener: the broker fails to start, \"No enum constant org.apache.kafka.common.security.auth.SecurityProtocol.%s\"", name, strings.ToUpper(name)), "add "+name+":PLAINTEXT, or the protocol the controllers use")
 				}
@@ -288,7 +282,7 @@ var brokerRules = []rule{
 	}},
 	{"broker-fenced", after, false, func(f *facts, add adder) {
 		for _, n := range f.nodes() {
-			if b := f.img.Brokers[n.ID]; b != nil && b.Fenced {
+			if n.Fenced {
 				add(n.ID, f.brokerPlace(n.ID), "the broker is fenced: it is down, or has not caught up", "start it, or read its log, before the next step")
 			}
 		}

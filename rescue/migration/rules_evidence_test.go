@@ -3,7 +3,7 @@ package migration_test
 import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/migration"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // fromEnv names a config provider, as the lines of a configuration whose values are known where the node runs.
@@ -111,27 +111,27 @@ var clusterCases = map[string]ruleCases{
 	},
 	"cluster-id-differs": {
 		raised: []situation{
-			{name: "a broker of another cluster", at: none, log: func(*lab) {}, configs: []one{{zk}}, dirs: []migration.Directory{directory(1, cluster)}},
-			{name: "a broker of another cluster", at: preAndDual, dirs: []migration.Directory{directory(1, cluster)}},
-			{name: "two brokers, and no log", at: none, configs: []one{{zk}}, dirs: []migration.Directory{directory(1, cluster), directory(2, "AAAAAAAAQACAAAAAAAAAAg")}},
+			{name: "a broker of another cluster", at: none, log: func(*lab) {}, configs: []one{{zk}}, dirs: []metaprops.Directory{directory(1, cluster)}},
+			{name: "a broker of another cluster", at: preAndDual, dirs: []metaprops.Directory{directory(1, cluster)}},
+			{name: "two brokers, and no log", at: none, configs: []one{{zk}}, dirs: []metaprops.Directory{directory(1, cluster), directory(2, "AAAAAAAAQACAAAAAAAAAAg")}},
 		},
 		quiet: []situation{
-			{name: "the same cluster", at: preAndDual, dirs: []migration.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg")}},
-			{name: "a directory without an ID", at: preAndDual, dirs: []migration.Directory{directory(1, "")}},
-			{name: "the other is too late to matter", at: finalised, dirs: []migration.Directory{directory(1, cluster)}},
+			{name: "the same cluster", at: preAndDual, dirs: []metaprops.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg")}},
+			{name: "a directory without an ID", at: preAndDual, dirs: []metaprops.Directory{directory(1, "")}},
+			{name: "the other is too late to matter", at: finalised, dirs: []metaprops.Directory{directory(1, cluster)}},
 		},
 	},
 	"node-id-taken": {
 		raised: []situation{
 			{name: "in a configuration", at: none, configs: []one{{zk, "-broker.id", "broker.id=3000"}, {guiding}}},
-			{name: "in a directory", at: none, configs: []one{{zk}, {guiding}}, dirs: []migration.Directory{directory(3000, cluster)}},
+			{name: "in a directory", at: none, configs: []one{{zk}, {guiding}}, dirs: []metaprops.Directory{directory(3000, cluster)}},
 			{name: "in a registration", at: preAndDual, log: func(l *lab) { l.broker(3000, true) }},
 			{name: "of a controller that is no voter yet", at: pre, configs: []one{{zk, "-broker.id", "broker.id=7"}, {guiding, "-node.id", "node.id=7", "-controller.quorum.voters", "controller.quorum.bootstrap.servers=h:1"}}},
 		},
 		quiet: []situation{
-			{name: "IDs of their own", at: none, configs: []one{{zk}, {guiding}}, dirs: []migration.Directory{directory(1, cluster)}},
+			{name: "IDs of their own", at: none, configs: []one{{zk}, {guiding}}, dirs: []metaprops.Directory{directory(1, cluster)}},
 			{name: "no ID at all", at: none, configs: []one{{zk, "-broker.id"}, {guiding}}},
-			{name: "the controller's own directory", at: preAndDual, dirs: []migration.Directory{ofKRaft(3000)}},
+			{name: "the controller's own directory", at: preAndDual, dirs: []metaprops.Directory{ofKRaft(3000)}},
 			{name: "both roles in one node", at: pre, log: func(l *lab) { l.broker(3000, false) }},
 			{name: "a KRaft broker with both roles", at: none, configs: []one{{zk, "-broker.id", "broker.id=5"}, {kraft, "-node.id", "node.id=5"}}},
 		},

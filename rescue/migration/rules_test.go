@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -33,7 +34,7 @@ func TestRules(t *testing.T) {
 	for name, test := range map[string]struct {
 		dir      string
 		configs  []one
-		metas    []migration.Directory
+		metas    []metaprops.Directory
 		release  release.Release
 		blockers []string
 		warnings []string
@@ -69,7 +70,7 @@ func TestRules(t *testing.T) {
 			blockers: []string{"configuration-refused", "node-id-taken"}, where: "broker1.stage1-zk.properties:19",
 		},
 		"another cluster ID": {
-			dir: stage0, configs: []one{{zk}, {guiding}}, metas: []migration.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg")},
+			dir: stage0, configs: []one{{zk}, {guiding}}, metas: []metaprops.Directory{directory(1, "AAAAAAAAQACAAAAAAAAAAg")},
 			blockers: []string{"cluster-id-differs"}, where: "broker",
 		},
 		"another ZooKeeper": {
@@ -116,7 +117,7 @@ func TestRules(t *testing.T) {
 			blockers: []string{"broker-not-registered"}, where: "broker1.stage2-migrating.properties:22",
 		},
 		"a directory whose broker has not registered": {
-			dir: stage1, metas: []migration.Directory{directory(7, cluster)},
+			dir: stage1, metas: []metaprops.Directory{directory(7, cluster)},
 			blockers: []string{"broker-not-registered"}, where: "broker",
 		},
 		"a listener without a protocol": {

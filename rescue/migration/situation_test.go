@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -25,7 +26,7 @@ type situation struct {
 	// formatted is metadata.version of a directory that was formatted and has not run, in place of a log; 0 for none.
 	formatted int16
 	configs   []one
-	dirs      []migration.Directory
+	dirs      []metaprops.Directory
 	release   release.Release
 }
 
@@ -215,7 +216,7 @@ func (l *lab) partitionOfNone() *lab {
 }
 
 // ofKRaft is a log directory of a node in KRaft mode.
-func ofKRaft(id int32) migration.Directory {
+func ofKRaft(id int32) metaprops.Directory {
 	d := directory(id, "AAAAAAAAQACAAAAAAAAAAg")
 	d.Properties.Version = 1
 	return d

@@ -28,7 +28,6 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -53,7 +52,6 @@ const (
 
 // The states of org.apache.kafka.metadata.migration.ZkMigrationState as records carry them.
 const (
-	stateNone      int8 = 0
 	stateMigration int8 = 1
 	statePre       int8 = 2
 	statePost      int8 = 3
@@ -61,23 +59,6 @@ const (
 
 // levelControllers is 3.7-IV0, the first metadata.version with RegisterControllerRecord (isControllerRegistrationSupported).
 const levelControllers int16 = 15
-
-// stageOf returns the stage that a state of the migration stands for in an image: in a log of Kafka 3.4, which wrote 1 when the
-// controllers began to wait, it takes a topic to show that the copy was done.
-func stageOf(state int8, level int16, img *image.Image) Stage {
-	switch state {
-	case statePre:
-		return PreMigration
-	case statePost:
-		return Finalised
-	case stateMigration:
-		if level == release.LevelMigration && img.Topics.Len() == 0 {
-			return PreMigration
-		}
-		return DualWrite
-	}
-	return None
-}
 
 // copied are the types of the records that a migration copies from ZooKeeper.
 var copied = []string{
@@ -123,11 +104,9 @@ func (f *facts) next() Step {
 		return Step{Steps: []string{}, Notes: []string{}}
 	case f.stage == Finalised:
 		return Step{To: "kafka 4", Possible: true, Steps: []string{"shut down ZooKeeper, unless something else uses it", "fix what is listed below, if anything, and upgrade to Kafka 4"}, Notes: []string{}}
-	}
-	if f.origin == FromUnknown && f.empty() && len(f.problems) == 0 {
+	case f.origin == FromUnknown && f.empty() && len(f.problems) == 0:
 		return Step{Steps: []string{}, Notes: []string{"give the configurations of the brokers, too, to see whether they run on ZooKeeper. A controller that has started once without " + flagKey + "=true can never migrate"}}
-	}
-	if f.origin == FromKRaft && len(f.problems) == 0 {
+	case f.origin == FromKRaft && len(f.problems) == 0:
 		return Step{Steps: []string{}, Notes: []string{"this cluster began in KRaft mode: there is nothing to migrate"}}
 	}
 	return Step{Steps: []string{}, Notes: []string{"give a copy of the log without damage"}}
@@ -158,7 +137,7 @@ func (f *facts) back() Step {
 		back.Steps = []string{"nothing to undo: the migration has not started"}
 	case f.stage == None:
 		return Step{Steps: []string{}, Notes: []string{}}
-	case f.stage == PreMigration && len(f.img.Brokers) == 0 && len(f.configs(func(c *Config) bool { return c.Mode == Migrating })) == 0:
+	case f.stage == PreMigration && len(f.img.Brokers) == 0 && len(f.configured(Migrating)) == 0:
 		back.Steps = []string{stepControllers}
 	case f.stage == PreMigration:
 		back.Steps = []string{stepControllers, stepZNode, stepZNodeState, stepBrokerKeys}

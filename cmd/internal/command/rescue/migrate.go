@@ -154,7 +154,7 @@ func (m *migrateInput) directory(name string) error {
 		if dir := log.LogDir(); dir.HasMetadata() {
 			m.Logs = append(m.Logs, log)
 		} else if p, err := dir.Properties(); err == nil {
-			m.Directories = append(m.Directories, migration.Directory{Path: dir.Path, Properties: p})
+			m.Directories = append(m.Directories, metaprops.Directory{Path: dir.Path, Properties: p})
 		} else {
 			return cli.UsageError(err, "")
 		}
