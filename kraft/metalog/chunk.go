@@ -1,6 +1,8 @@
 package metalog
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"sync"
 )
@@ -154,82 +156,48 @@ type Worker interface {
 }
 
 // Work runs the workers over all chunks that next returns, until it returns nil, each on a goroutine of its own. Calls of next
-// come one at a time. The first error ends the work.
+// come one at a time. The first error ends the work, once what was read before it is delivered.
 func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
-	g := &pool{next: next}
-	g.turned.L = &g.mu
+	var mu sync.Mutex // guards next, ended and last
+	var ended error
+	// Each chunk has a channel, which says after its delivery whether the work goes on.
+	last := make(chan error, 1)
+	last <- nil
+	take := func() (c *Chunk, before, own chan error, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if ended == nil {
+			if c, ended = next(); c == nil {
+				ended = cmp.Or(ended, errDone)
+			}
+		}
+		before, last = last, make(chan error, 1)
+		return c, before, last, ended
+	}
 	var wg sync.WaitGroup
-	for _, w := range workers[1:] {
-		wg.Go(func() { g.run(w) })
+	for _, w := range workers {
+		wg.Go(func() {
+			for more := true; more; {
+				c, before, own, err := take()
+				if err == nil {
+					err = w.Work(c)
+					c.pool.Put(c)
+				}
+				if err = cmp.Or(<-before, err); err != nil {
+					more = false
+				} else if more, err = w.Deliver(); !more {
+					err = cmp.Or(err, errDone)
+				}
+				own <- err
+			}
+		})
 	}
-	g.run(workers[0])
 	wg.Wait()
-	return g.err
+	if err := <-last; !errors.Is(err, errDone) {
+		return err
+	}
+	return nil
 }
 
-type pool struct {
-	next func() (*Chunk, error)
-
-	reading sync.Mutex // guards next, taken and ended
-	taken   int
-	ended   bool
-
-	mu     sync.Mutex // guards what follows
-	turned sync.Cond
-	turn   int
-	over   bool
-	err    error
-}
-
-func (g *pool) run(w Worker) {
-	for {
-		c, ticket, err := g.take()
-		if c != nil {
-			err = w.Work(c)
-			c.pool.Put(c)
-		}
-		if c == nil && err == nil || !g.deliver(w, ticket, err) {
-			return
-		}
-	}
-}
-
-// take returns the next chunk and its place in the order; no chunk at the end. A failure has a place in the order too, so that
-// what was read before it is delivered.
-func (g *pool) take() (*Chunk, int, error) {
-	g.reading.Lock()
-	defer g.reading.Unlock()
-	if g.ended {
-		return nil, 0, nil
-	}
-	c, err := g.next()
-	g.ended = c == nil || err != nil
-	ticket := g.taken
-	g.taken++
-	if err != nil {
-		c = nil
-	}
-	return c, ticket, err
-}
-
-// deliver waits for the ticket's turn and delivers; false when the work is over.
-func (g *pool) deliver(w Worker, ticket int, err error) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for g.turn != ticket && !g.over {
-		g.turned.Wait()
-	}
-	if g.over {
-		return false
-	}
-	more := err == nil
-	if more {
-		more, err = w.Deliver()
-	}
-	g.turn++
-	if !more {
-		g.over, g.err = true, err
-	}
-	g.turned.Broadcast()
-	return more
-}
+// errDone ends the work when nothing is wrong.
+var errDone = errors.New("done")
