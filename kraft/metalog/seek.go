@@ -3,27 +3,26 @@ package metalog
 import (
 	"errors"
 	"math"
-	"sort"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// nearby is how close, in bytes, a search by offset comes before batch headers are read one by one.
-const nearby = 256 << 10
+// nearby is how close, in bytes, a search comes before batch headers are read one by one.
+const nearby = 4 << 10
 
-// SeekOffset returns the position of a batch at or before the one with the given offset, and not far from it. It asks the index if
-// that agrees with the segment, and else halves the file again and again; nothing is decoded.
+// SeekOffset returns the position of a batch at or before the one with the given offset, and not far from it.
 func (f *File) SeekOffset(offset int64) (int64, error) {
-	return f.seek(func(p place) bool { return p.base < offset }, func(s *scanner) (low, high int64) { return s.byIndex(offset) })
+	return f.seek(func(p place) bool { return p.base < offset })
 }
 
 // SeekEpoch returns the position of a batch at or before the first one of a leader epoch, or of a later epoch, and not far from it.
 func (f *File) SeekEpoch(epoch int32) (int64, error) {
-	return f.seek(func(p place) bool { return p.epoch < epoch }, func(s *scanner) (low, high int64) { return 0, s.end })
+	return f.seek(func(p place) bool { return p.epoch < epoch })
 }
 
-// seek returns the position of a batch that is before what is wanted, not far from its end, or 0.
-func (f *File) seek(before func(place) bool, between func(*scanner) (low, high int64)) (int64, error) {
+// seek returns the position of a batch that is before what is wanted, not far from its end, or 0. It halves the file again and again, which is
+// as fast as asking an index, and needs none that can be believed; nothing is decoded.
+func (f *File) seek(before func(place) bool) (int64, error) {
 	end, err := f.Size()
 	if err != nil {
 		return 0, err
@@ -33,8 +32,7 @@ func (f *File) seek(before func(place) bool, between func(*scanner) (low, high i
 	if first, ok, err := s.placeAt(0); err != nil || !ok || !before(first) {
 		return 0, err
 	}
-	low, high := between(s)
-	return s.halve(before, low, high)
+	return s.halve(before, 0, end)
 }
 
 // SeekBack returns the position of a batch about size bytes before the one at end, or 0.
@@ -115,50 +113,6 @@ func (s *scanner) placeAt(pos int64) (place, bool, error) {
 		return place{}, false, err
 	}
 	return placeOf(head), true, nil
-}
-
-// byIndex looks up in the index between which positions the offset is; when there is no index, or none that can be believed,
-// it is the whole file.
-func (s *scanner) byIndex(offset int64) (low, high int64) {
-	if s.file.Name.Kind != Segment {
-		return 0, s.end
-	}
-	index, err := s.file.beside(".index")
-	if err != nil {
-		return 0, s.end
-	}
-	defer index.Close()
-	size, err := index.Size()
-	if err != nil {
-		return 0, s.end
-	}
-	var failed error
-	entry := func(i int) IndexEntry {
-		b := make([]byte, OffsetIndex.EntrySize())
-		_, err := index.ReadAt(b, int64(i*len(b)))
-		failed = errors.Join(failed, err)
-		return OffsetIndex.Entry(b, s.file.Name.Offset)
-	}
-	// Behind the last entry there may be zeros.
-	count := int(size) / OffsetIndex.EntrySize()
-	n := sort.Search(count, func(i int) bool {
-		e := entry(i)
-		return e.Offset > offset || i > 0 && e.Position == 0
-	})
-	if n == 0 || failed != nil {
-		return 0, s.end
-	}
-	low, high = entry(n-1).Position, s.end
-	if n < count {
-		if next := entry(n).Position; next > low && next < high {
-			high = next
-		}
-	}
-	at, ok, err := s.placeAt(low)
-	if failed != nil || err != nil || !ok || at.base > offset || at.base < s.file.Name.Offset {
-		return 0, s.end
-	}
-	return low, high
 }
 
 // halve finds the position by halving the file between two positions, for which its offsets must rise.
