@@ -98,16 +98,13 @@ func (r *run) file(f *metalog.File) error {
 		r.last = nil // what is missing between this file and the next is of no interest
 	}
 	if r.opts.Reverse {
-		return r.backward(f, pos, end)
+		return r.backward(f, pos, end, size)
 	}
 	if pos >= end {
 		return r.unfinished(f)
 	}
-	chunks, err := f.Chunks(pos, chunkSize)
-	if err != nil {
-		return err
-	}
-	chunks.Until(end)
+	chunks := f.ChunksBetween(pos, size, chunkSize)
+	chunks.Until = end
 	err = metalog.Work(r.printers(), chunks.Next)
 	if end == size {
 		r.ended(f, chunks)
@@ -224,19 +221,16 @@ func appendHeading(dst []byte, f *metalog.File) []byte {
 // stretch is how much of a file is read at a time when it is printed from its end, in bytes.
 const stretch = 16 * chunkSize
 
-// backward prints a file from the position end back to begin, a stretch at a time.
-func (r *run) backward(f *metalog.File, begin, end int64) error {
+// backward prints a file of size bytes from the position end back to begin, a stretch at a time.
+func (r *run) backward(f *metalog.File, begin, end, size int64) error {
 	for last := true; begin < end && r.left() != 0; last = false {
 		start, err := f.SeekBack(end, stretch)
 		if err != nil {
 			return err
 		}
 		start = max(start, begin)
-		chunks, err := f.Chunks(start, chunkSize)
-		if err != nil {
-			return err
-		}
-		chunks.Until(end)
+		chunks := f.ChunksBetween(start, size, chunkSize)
+		chunks.Until = end
 		var ready []*metalog.Chunk
 		for {
 			c, err := chunks.Next()

@@ -98,11 +98,8 @@ func (r *run) follow(ctx context.Context, log *metalog.Log, every time.Duration)
 	if err != nil {
 		return nil, err
 	}
-	chunks, err := f.Chunks(pos, chunkSize)
-	if err != nil {
-		return nil, err
-	}
-	chunks.Follow()
+	chunks := f.ChunksBetween(pos, pos, chunkSize) // More finds the end
+	chunks.Follow = true
 	for {
 		if err := metalog.Work(r.printers(), chunks.Next); err != nil {
 			return nil, err

@@ -153,10 +153,7 @@ func TestChunks(t *testing.T) {
 
 func chunked(t *testing.T, f *metalog.File, size int64) []string {
 	t.Helper()
-	chunks, err := f.Chunks(0, size)
-	if err != nil {
-		t.Fatal(err)
-	}
+	chunks := chunksOf(t, f, size)
 	var lines []string
 	for {
 		c, err := chunks.Next()

@@ -63,10 +63,7 @@ func BenchmarkChunks(b *testing.B) {
 			b.SetBytes(benchSize)
 			b.ReportAllocs()
 			for b.Loop() {
-				chunks, err := f.Chunks(0, 1<<20)
-				if err != nil {
-					b.Fatal(err)
-				}
+				chunks := chunksOf(b, f, 1<<20)
 				walkChunks(b, chunks, entries)
 			}
 		})

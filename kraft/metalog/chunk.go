@@ -11,11 +11,12 @@ import (
 type Chunk struct {
 	File *File // where they lie
 
-	at     int64
-	buf    []byte
 	frames []frame
-	pool   *sync.Pool
+	data   []byte // the batches, one after the other
 }
+
+// spare has the chunks that were worked on, whose memory is used again.
+var spare = sync.Pool{New: func() any { return new(Chunk) }}
 
 // Entries calls do for every batch and every damage, in order, until it returns false. The batches' CRCs are checked here, so
 // that several chunks can be worked on at once.
@@ -23,15 +24,8 @@ func (c *Chunk) Entries(do func(e *Entry) bool) error {
 	var e Entry
 	for i := range c.frames {
 		fr := &c.frames[i]
-		var data []byte
-		if fr.batch {
-			data = c.buf[fr.pos-c.at:]
-		}
-		if err := e.complete(c.File, fr, data); err != nil {
+		if err := e.complete(c.File, fr, c.data[fr.at:]); err != nil || !do(&e) {
 			return err
-		}
-		if !do(&e) {
-			return nil
 		}
 	}
 	return nil
@@ -45,91 +39,57 @@ func (c *Chunk) Backward(do func(e *Entry) bool) error {
 
 // ChunkReader cuts a file into chunks.
 type ChunkReader struct {
-	file   *File
-	scan   *scanner
-	pool   *sync.Pool
-	follow bool
+	// Until makes the reader end before the batch at a position. It knows what comes there, so that it finds what is wrong up to it.
+	Until int64
+	// Follow makes the reader stop before what is being written at the end of an active segment, so that it can go on later with More.
+	Follow bool
+
+	scan *scanner
 }
 
-// Chunks returns a reader of the file's chunks of about size bytes, from position pos on, where a batch must begin.
-func (f *File) Chunks(pos, size int64) (*ChunkReader, error) {
-	end, err := f.Size()
-	if err != nil {
-		return nil, err
-	}
-	return f.ChunksBetween(pos, end, size), nil
-}
-
-// ChunksBetween returns a reader of the chunks between two positions at which batches begin.
+// ChunksBetween returns a reader of the chunks of about size bytes between two positions at which batches begin.
 func (f *File) ChunksBetween(pos, end, size int64) *ChunkReader {
-	r := &ChunkReader{file: f, scan: newScanner(f, pos, end)}
-	r.pool = &sync.Pool{New: func() any { return new(Chunk) }}
+	r := &ChunkReader{Until: End, scan: newScanner(f, pos, end)}
 	r.scan.size = size
 	return r
 }
 
 // Next returns the next chunk, or nil at the end. [Work] uses its memory again once the chunk was worked on.
 func (r *ChunkReader) Next() (*Chunk, error) {
-	c := r.pool.Get().(*Chunk)
-	c.File, c.frames, c.pool = r.file, c.frames[:0], r.pool
-	spare := c.buf
-	c.buf = nil
-	s := r.scan
-	s.fresh = func() []byte { b := spare; spare = nil; return b[:0] }
-	for {
-		if len(s.queue) == 0 {
-			c.frames = s.plain(c.frames)
-			s.held = s.held || len(c.frames) > 0
-		}
+	s, c := r.scan, spare.Get().(*Chunk)
+	*c = Chunk{File: s.file, frames: c.frames[:0], data: c.data[:0]}
+	for begin := s.pos; s.pos-begin < s.size; {
 		fr, ok, err := s.advance()
 		if err != nil {
 			return nil, err
 		}
-		if ok && fr.batch && s.until > 0 && fr.pos >= s.until {
-			s.back(fr)
-			ok = false
+		if !ok || fr.batch && fr.pos >= r.Until {
+			s.end = s.pos
+			break
 		}
-		if ok && fr.batch && s.old == nil {
-			if _, err := s.view(fr.pos, fr.size); err != nil {
+		if r.Follow && fr.damage != nil && fr.damage.Tail {
+			s.pos, s.end = fr.pos, fr.pos
+			break
+		}
+		if fr.batch {
+			fr.at = len(c.data)
+			if c.data, err = s.appendTo(c.data, fr.pos, fr.size); err != nil {
 				return nil, err
 			}
 		}
-		if s.old != nil {
-			// The scanner moved on to other memory: what the chunk has is complete, and the frame begins the next one.
-			if ok {
-				s.back(fr)
-			}
-			c.buf, c.at, s.old = s.old, s.oldAt, nil
-			break
-		}
-		if ok && r.follow && fr.damage != nil && fr.damage.Tail {
-			s.pos, ok = fr.pos, false
-		}
-		if !ok {
-			c.buf, c.at = s.buf, s.at
-			s.buf, s.held = nil, false
-			break
-		}
 		c.frames = append(c.frames, fr)
-		s.held = s.held || fr.batch
 	}
 	if len(c.frames) == 0 {
+		spare.Put(c)
 		return nil, nil
 	}
 	return c, nil
 }
 
-// Until makes the reader end before the batch at a position. It knows what comes there, so that it finds what is wrong up to it.
-func (r *ChunkReader) Until(pos int64) { r.scan.until = pos }
-
-// Follow makes the reader stop before what is being written at the end of an active segment, so that it can go on later with
-// More.
-func (r *ChunkReader) Follow() { r.follow = true }
-
 // More looks whether the file has become longer, so that Next may return more. When it has become shorter, because the node
 // removed what a new leader does not have, reading goes on from its new end.
 func (r *ChunkReader) More() (bool, error) {
-	size, err := r.file.Size()
+	size, err := r.scan.file.Size()
 	if err != nil {
 		return false, err
 	}
@@ -181,7 +141,7 @@ func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
 				c, before, own, err := take()
 				if err == nil {
 					err = w.Work(c)
-					c.pool.Put(c)
+					spare.Put(c)
 				}
 				if err = cmp.Or(<-before, err); err != nil {
 					more = false

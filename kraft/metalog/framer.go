@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -20,6 +21,7 @@ type frame struct {
 	checked   bool    // the CRC was found right
 	moved     bool    // the batch begins at offset base, whatever its header says
 	base      int64
+	at        int // where the batch is in the data of its [Chunk]
 }
 
 // framer cuts a file into batches. It looks at headers only, and at CRCs where a header is in doubt, so that the cut is
@@ -157,11 +159,6 @@ type window struct {
 	at  int64 // position of buf[0] in the file
 
 	size int64 // how much is read at a time
-	// held keeps buf from being overwritten: the next read goes to other memory, and buf moves to old.
-	held  bool
-	old   []byte
-	oldAt int64
-	fresh func() []byte
 }
 
 // view returns the bytes from pos on, n of them at least unless the file ends before. They are valid until the next call.
@@ -172,10 +169,6 @@ func (w *window) view(pos, n int64) ([]byte, error) {
 	}
 	if w.shows(pos, n) {
 		return w.buf[pos-w.at:], nil
-	}
-	if w.held {
-		w.old, w.oldAt, w.held = w.buf, w.at, false
-		w.buf = w.fresh()
 	}
 	want := int(min(max(n, w.size), w.end-pos))
 	if cap(w.buf) < want {
@@ -200,4 +193,17 @@ func (w *window) view(pos, n int64) ([]byte, error) {
 func (w *window) shows(pos, n int64) bool {
 	from := pos - w.at
 	return from >= 0 && from+n <= int64(len(w.buf))
+}
+
+// appendTo appends the n bytes from pos on. What the window does not show is read straight into dst, as a batch of a snapshot has megabytes.
+func (w *window) appendTo(dst []byte, pos, n int64) ([]byte, error) {
+	if w.shows(pos, n) {
+		return append(dst, w.buf[pos-w.at:][:n]...), nil
+	}
+	dst = slices.Grow(dst, int(n))
+	read, err := w.r.ReadAt(dst[len(dst):][:n], pos)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return dst[:len(dst)+read], err
 }

@@ -116,3 +116,12 @@ func batches(count, n int) []byte {
 	}
 	return data
 }
+
+func chunksOf(tb testing.TB, f *metalog.File, size int64) *metalog.ChunkReader {
+	tb.Helper()
+	end, err := f.Size()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return f.ChunksBetween(0, end, size)
+}

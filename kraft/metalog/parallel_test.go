@@ -42,17 +42,14 @@ func (e *echo) Deliver() (bool, error) {
 
 func work(t *testing.T, limit int, fail int64) ([]int64, error) {
 	t.Helper()
-	chunks, err := segment(t, batches(400, 5)).Chunks(0, 500)
-	if err != nil {
-		t.Fatal(err)
-	}
+	chunks := chunksOf(t, segment(t, batches(400, 5)), 500)
 	var out []int64
 	var active atomic.Int32
 	workers := make([]*echo, 5)
 	for i := range workers {
 		workers[i] = &echo{active: &active, out: &out, limit: limit, fail: fail}
 	}
-	err = metalog.Work(workers, chunks.Next)
+	err := metalog.Work(workers, chunks.Next)
 	for i := 1; i < len(out); i++ {
 		if out[i] <= out[i-1] {
 			t.Fatalf("chunk at %d after the one at %d", out[i], out[i-1])
@@ -75,14 +72,11 @@ func TestWork(t *testing.T) {
 
 // TestWorkReadFailure delivers what was read before reading failed.
 func TestWorkReadFailure(t *testing.T) {
-	chunks, err := segment(t, batches(400, 5)).Chunks(0, 500)
-	if err != nil {
-		t.Fatal(err)
-	}
+	chunks := chunksOf(t, segment(t, batches(400, 5)), 500)
 	var out []int64
 	var active atomic.Int32
 	n := 0
-	err = metalog.Work([]*echo{{active: &active, out: &out}, {active: &active, out: &out}}, func() (*metalog.Chunk, error) {
+	err := metalog.Work([]*echo{{active: &active, out: &out}, {active: &active, out: &out}}, func() (*metalog.Chunk, error) {
 		if n++; n > 4 {
 			return nil, errTest
 		}

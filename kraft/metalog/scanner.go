@@ -3,7 +3,6 @@ package metalog
 import (
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -14,8 +13,7 @@ type scanner struct {
 	seq  sequence
 	file *File
 
-	until int64   // where the last batch ends that a [ChunkReader] returns; 0 is the end of the file
-	queue []frame // has frames that were read and not yet returned
+	waiting frame // a batch that does not go on from the one before, whose damage was returned first
 }
 
 func newScanner(f *File, pos, end int64) *scanner {
@@ -28,9 +26,8 @@ func newScanner(f *File, pos, end int64) *scanner {
 }
 
 func (s *scanner) advance() (frame, bool, error) {
-	if len(s.queue) > 0 {
-		fr := s.queue[0]
-		s.queue = append(s.queue[:0], s.queue[1:]...)
+	if fr := s.waiting; fr.batch {
+		s.waiting = frame{}
 		return fr, true, nil
 	}
 	fr, ok, err := s.framer.next()
@@ -55,7 +52,7 @@ func (s *scanner) advance() (frame, bool, error) {
 	if d == nil || d.Kind == Gap && s.file.OfTopic {
 		return fr, true, nil
 	}
-	s.queue = append(s.queue, fr)
+	s.waiting = fr
 	return frame{pos: fr.pos, damage: d}, true, nil
 }
 
@@ -78,35 +75,6 @@ func (s *scanner) moved(fr *frame, here place) (bool, error) {
 	}
 	return true, nil
 }
-
-// plain appends the frames of the batches that lie in the window one after the other, as advance would return them, up to the
-// first one that needs a closer look. It is a short cut: nearly all of a log goes this way.
-func (s *scanner) plain(frames []frame) []frame {
-	pos := s.pos - s.at
-	if pos < 0 || pos >= int64(len(s.buf)) || !s.seq.started {
-		return frames
-	}
-	for size := possible(s.buf[pos:]); size > 0; {
-		behind := pos + size
-		if behind+record.HeaderSize > int64(len(s.buf)) || s.until > 0 && s.at+pos >= s.until {
-			break
-		}
-		following := possible(s.buf[behind:])
-		here := placeOf(s.buf[pos:])
-		if following == 0 || s.at+behind+following > s.end || here.base != s.seq.next || here.epoch < s.seq.epoch ||
-			placeOf(s.buf[behind:]).base != here.last+1 {
-			break
-		}
-		s.seq.next, s.seq.epoch = here.last+1, here.epoch
-		frames = append(frames, frame{pos: s.at + pos, size: size, batch: true})
-		pos, size = behind, following
-	}
-	s.allowance = min(allowanceStart, s.allowance+allowancePerB*(s.at+pos-s.pos))
-	s.pos = s.at + pos
-	return frames
-}
-
-func (s *scanner) back(fr frame) { s.queue = slices.Insert(s.queue, 0, fr) }
 
 // Entry is one step through a file: a batch, damage, or both.
 type Entry struct {

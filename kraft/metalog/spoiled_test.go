@@ -72,10 +72,7 @@ func TestSpoiledOffset(t *testing.T) {
 				t.Fatalf("batch %d, bit %d: read up to %d, %d damaged", at, bit, next, damaged)
 			}
 			next = 0
-			r, err := f.Chunks(0, int64(size*7))
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := chunksOf(t, f, int64(size*7))
 			for c, err := r.Next(); c != nil; c, err = r.Next() {
 				if err != nil {
 					t.Fatal(err)
