@@ -99,14 +99,7 @@ func (f *File) beside(ext string) (*File, error) {
 // Batches iterates over the batches and the damage of the file, from position pos on, where a batch must begin. The error is a
 // [*Damage], or an I/O error, after which the iteration ends. A batch that is whole but not right comes along with its damage.
 func (f *File) Batches(pos int64) iter.Seq2[Batch, error] {
-	return func(yield func(Batch, error) bool) {
-		end, err := f.Size()
-		if err != nil {
-			yield(Batch{}, err)
-			return
-		}
-		newScanner(f, pos, end).each(yield)
-	}
+	return func(yield func(Batch, error) bool) { f.scan(pos, chunk).each(yield) }
 }
 
 // Batches are record batches as controllers write them into a log or snapshot. Their times are in ms since 1970.

@@ -49,8 +49,8 @@ type ChunkReader struct {
 
 // ChunksBetween returns a reader of the chunks of about size bytes between two positions at which batches begin.
 func (f *File) ChunksBetween(pos, end, size int64) *ChunkReader {
-	r := &ChunkReader{Until: End, scan: newScanner(f, pos, end)}
-	r.scan.size = size
+	r := &ChunkReader{Until: End, scan: f.scan(pos, size)}
+	r.scan.end = end
 	return r
 }
 
@@ -58,12 +58,9 @@ func (f *File) ChunksBetween(pos, end, size int64) *ChunkReader {
 func (r *ChunkReader) Next() (*Chunk, error) {
 	s, c := r.scan, spare.Get().(*Chunk)
 	*c = Chunk{File: s.file, frames: c.frames[:0], data: c.data[:0]}
+	var fr frame
 	for begin := s.pos; s.pos-begin < s.size; {
-		fr, ok, err := s.advance()
-		if err != nil {
-			return nil, err
-		}
-		if !ok || fr.batch && fr.pos >= r.Until {
+		if !s.advance(&fr) || fr.batch && fr.pos >= r.Until {
 			s.end = s.pos
 			break
 		}
@@ -73,15 +70,13 @@ func (r *ChunkReader) Next() (*Chunk, error) {
 		}
 		if fr.batch {
 			fr.at = len(c.data)
-			if c.data, err = s.appendTo(c.data, fr.pos, fr.size); err != nil {
-				return nil, err
-			}
+			c.data = s.appendTo(c.data, fr.pos, fr.size)
 		}
 		c.frames = append(c.frames, fr)
 	}
-	if len(c.frames) == 0 {
+	if len(c.frames) == 0 || s.err != nil {
 		spare.Put(c)
-		return nil, nil
+		return nil, s.err
 	}
 	return c, nil
 }

@@ -69,65 +69,40 @@ func (d *Damage) Error() string {
 
 func (d *Damage) Unwrap() error { return d.Err }
 
-// broken returns the region at pos, where no batch can be framed: up to the next batch that checks out, or to the end.
-func (f *framer) broken(pos int64) (frame, error) {
-	view, err := f.view(pos, record.HeaderSize)
-	if err != nil {
-		return frame{}, err
-	}
-	head := bytes.Clone(view[:min(len(view), record.HeaderSize)])
-	d := &Damage{File: f.path, Position: pos, FirstOffset: -1, LastOffset: -1}
-	if fr, ok, err := f.otherMagic(pos, head, d); ok || err != nil {
-		return fr, err
-	}
-	zeros, err := f.zeros(pos)
-	if err != nil {
-		return frame{}, err
-	}
-	if pos+zeros == f.end && zeros >= record.LogOverhead {
-		d.Kind, d.Length = ZeroTail, zeros
-		d.Err = fmt.Errorf("%d zero bytes at the end of the file, as preallocation or a crash leaves them", zeros)
-		return frame{pos: pos, size: zeros, damage: d}, nil
-	}
-	again, err := f.resync(pos+1, f.end)
-	if err != nil {
-		return frame{}, err
-	}
-	d.Length = again - pos
-	d.Kind, d.Err = f.diagnose(head, pos, again)
-	return frame{pos: pos, size: d.Length, damage: d}, nil
-}
-
-// otherMagic recognises a batch in which only the magic is wrong, which the CRC does not cover.
-func (f *framer) otherMagic(pos int64, head []byte, d *Damage) (frame, bool, error) {
-	if len(head) < record.PrefixSize || head[16] == record.Magic {
-		return frame{}, false, nil
-	}
-	d.Kind = BadMagic
-	if size := claimedSize(head); size > 0 {
-		fits, err := f.crcFits(pos, size)
-		if err != nil || fits {
-			d.Whole, d.newer = fits, fits && int8(head[16]) > record.Magic
-			d.Length, d.Err = size, fmt.Errorf("magic is %d and should be 2; the rest of the batch is intact", int8(head[16]))
-			return frame{pos: pos, size: size, damage: d, batch: true, checked: true}, fits, err
+// broken returns the region at pos, where no batch can be framed: up to the next batch that checks out, or to the end. It is a batch all the
+// same when only its magic is wrong, which the CRC does not cover.
+func (f *framer) broken(pos int64) frame {
+	head := f.view(pos, record.HeaderSize)
+	head = bytes.Clone(head[:min(len(head), record.HeaderSize)])
+	d := &Damage{File: f.file.Path, Position: pos, FirstOffset: -1, LastOffset: -1}
+	if len(head) == record.HeaderSize && head[16] != record.Magic {
+		if size, at := claimedSize(head), placeOf(head); size > 0 && f.crcFits(pos, size) {
+			d.Kind, d.Length, d.FirstOffset, d.LastOffset = BadMagic, size, at.base, at.last
+			d.Whole, d.newer = true, int8(head[16]) > record.Magic
+			d.Err = fmt.Errorf("magic is %d and should be 2; the rest of the batch is intact", int8(head[16]))
+			return frame{pos: pos, size: size, place: at, damage: d, batch: true, checked: true}
 		}
 	}
-	return frame{}, false, nil
+	if zeros := f.zeros(pos); pos+zeros == f.end && zeros >= record.LogOverhead {
+		d.Kind, d.Length = ZeroTail, zeros
+		d.Err = fmt.Errorf("%d zero bytes at the end of the file, as preallocation or a crash leaves them", zeros)
+	} else {
+		again := f.resync(pos+1, f.end)
+		d.Length = again - pos
+		d.Kind, d.Err = f.diagnose(head, pos, again)
+	}
+	return frame{pos: pos, size: d.Length, damage: d}
 }
 
 // zeros returns the number of zero bytes from pos on.
-func (f *framer) zeros(pos int64) (int64, error) {
-	for at := pos; at < f.end; {
-		view, err := f.view(at, 1)
-		if err != nil || len(view) == 0 {
-			return at - pos, err
+func (f *framer) zeros(pos int64) (n int64) {
+	for {
+		more := leadingZeros(f.view(pos+n, 1))
+		if more == 0 {
+			return n
 		}
-		if n := leadingZeros(view); n < len(view) {
-			return at + int64(n) - pos, nil
-		}
-		at += int64(len(view))
+		n += int64(more)
 	}
-	return f.end - pos, nil
 }
 
 func leadingZeros(b []byte) int {
@@ -142,45 +117,33 @@ func leadingZeros(b []byte) int {
 }
 
 // resync returns the position of the first batch from pos on, and before limit, that is wholly right, or limit.
-func (f *framer) resync(pos, limit int64) (int64, error) {
-	for limit > pos && f.end-pos >= record.HeaderSize {
-		view, err := f.view(pos, record.HeaderSize)
-		if err != nil || len(view) < record.HeaderSize {
-			return limit, err
+func (f *framer) resync(pos, limit int64) int64 {
+	for ; pos < limit; pos++ {
+		view := f.view(pos, record.HeaderSize)
+		if len(view) < record.HeaderSize {
+			break
 		}
 		i := bytes.IndexByte(view[16:], record.Magic)
 		if i < 0 {
 			i = len(view) - 17
 		}
-		f.allowance = min(allowanceStart, f.allowance+allowancePerB*int64(i+1))
-		pos += int64(i)
-		if pos >= limit {
-			break
+		f.earn(int64(i + 1))
+		if pos += int64(i); pos < limit && f.right(pos) != nil {
+			return pos
 		}
-		right, err := f.right(pos)
-		if right || err != nil {
-			return pos, err
-		}
-		pos++
 	}
-	return limit, nil
+	return limit
 }
 
-// right reports whether there is a batch at pos whose header makes sense and whose CRC fits.
-func (f *framer) right(pos int64) (bool, error) {
-	head, err := f.view(pos, record.HeaderSize)
-	if err != nil {
-		return false, err
-	}
+// right returns the place of the batch at pos if its header makes sense and its CRC fits; else nil.
+func (f *framer) right(pos int64) *place {
+	head := f.view(pos, record.HeaderSize)
 	size := possible(head)
-	if size == 0 || pos+size > f.end {
-		return false, nil
+	b, _ := record.ParseHeader(head) // it is there when it is possible
+	if size == 0 || b.BaseOffset < 0 || b.Count < 0 || int64(b.Count) > size || b.LastOffsetDelta < 0 || b.Attributes&^0x7f != 0 || !f.crcFits(pos, size) {
+		return nil
 	}
-	b, err := record.ParseHeader(head)
-	if err != nil || b.BaseOffset < 0 || b.Count < 0 || int64(b.Count) > size || b.LastOffsetDelta < 0 || b.Attributes&^0x7f != 0 {
-		return false, nil //nolint:nilerr // a header that cannot be read is no header
-	}
-	return f.crcFits(pos, size)
+	return &place{base: b.BaseOffset, last: b.LastOffset(), epoch: b.LeaderEpoch}
 }
 
 // diagnose returns what is wrong with the region from pos to again, whose first bytes are head.

@@ -16,12 +16,11 @@ const maxBatch = 32 << 20
 // frame is a piece of a file: a batch, or a region that is none.
 type frame struct {
 	pos, size int64
-	damage    *Damage // set for a region that is no batch, and for a batch whose magic is wrong but whose CRC fits
+	place             // that of a batch
+	damage    *Damage // set for a region that is no batch, and for a batch whose magic or base offset is wrong
 	batch     bool    // the region is a batch
 	checked   bool    // the CRC was found right
-	moved     bool    // the batch begins at offset base, whatever its header says
-	base      int64
-	at        int // where the batch is in the data of its [Chunk]
+	at        int     // where the batch is in the data of its [Chunk]
 }
 
 // framer cuts a file into batches. It looks at headers only, and at CRCs where a header is in doubt, so that the cut is
@@ -32,10 +31,7 @@ type frame struct {
 // and another header follows, is it a batch whose CRC is wrong.
 type framer struct {
 	window
-	path string
-	pos  int64
-
-	allowance int64 // how many bytes may be read again to check CRCs in broken regions; see spend
+	allowance int64 // how many bytes may be read again to check CRCs in broken regions
 	head      [record.HeaderSize]byte
 }
 
@@ -45,64 +41,34 @@ const (
 	allowancePerB  = 16
 )
 
-// spend takes size bytes of the work that hostile bytes may cause; false when there is no more to be had.
-func (f *framer) spend(size int64) bool {
-	if f.allowance < size {
+// earn adds to the allowance for size bytes that were passed.
+func (f *framer) earn(size int64) { f.allowance = min(allowanceStart, f.allowance+allowancePerB*size) }
+
+// crcFits reports whether the batch at pos is whole and has the CRC it should have; false when the allowance is used up.
+func (f *framer) crcFits(pos, size int64) bool {
+	if pos+size > f.end || size > f.allowance {
 		return false
 	}
 	f.allowance -= size
-	return true
+	data := f.view(pos, size)
+	return int64(len(data)) >= size && record.CheckCRC(data[:size]) == nil
 }
 
-// crcFits reports whether the batch at pos is whole and has the CRC it should have.
-func (f *framer) crcFits(pos, size int64) (bool, error) {
-	if pos+size > f.end || !f.spend(size) {
-		return false, nil
-	}
-	data, err := f.view(pos, size)
-	return err == nil && int64(len(data)) >= size && record.CheckCRC(data[:size]) == nil, err
-}
-
-func (f *framer) next() (frame, bool, error) {
-	if f.pos >= f.end {
-		return frame{}, false, nil
-	}
-	fr, err := f.frame(f.pos)
-	if err != nil {
-		return frame{}, false, err
-	}
-	f.pos = fr.pos + fr.size
-	f.allowance = min(allowanceStart, f.allowance+allowancePerB*fr.size)
-	return fr, true, nil
-}
-
-func (f *framer) frame(pos int64) (frame, error) {
-	head, err := f.view(pos, record.HeaderSize)
-	if err != nil {
-		return frame{}, err
-	}
+// frame returns what is at pos.
+func (f *framer) frame(pos int64) frame {
+	head := f.view(pos, record.HeaderSize)
 	size := possible(head)
 	if size == 0 || pos+size > f.end {
 		return f.broken(pos)
 	}
-	next := placeOf(head).last + 1
-	follows, continued, err := f.follows(pos+size, next)
-	if err != nil {
-		return frame{}, err
-	}
+	fr := frame{pos: pos, size: size, place: placeOf(head), batch: true}
+	follows, continued := f.follows(pos+size, fr.last+1)
 	if continued {
-		return frame{pos: pos, size: size, batch: true}, nil
+		return fr
 	}
-	if fits, err := f.crcFits(pos, size); err != nil {
-		return frame{}, err
-	} else if fits {
-		return frame{pos: pos, size: size, batch: true, checked: true}, nil
-	}
-	if follows {
-		// Its length may lead past other batches.
-		if within, err := f.resync(pos+1, pos+size); err != nil || within == pos+size {
-			return frame{pos: pos, size: size, batch: true}, err
-		}
+	// Its length may lead past other batches.
+	if fr.checked = f.crcFits(pos, size); fr.checked || follows && f.resync(pos+1, pos+size) == pos+size {
+		return fr
 	}
 	return f.broken(pos)
 }
@@ -125,50 +91,59 @@ func claimedSize(head []byte) int64 {
 }
 
 // follows reports whether the file ends at pos or the header of a whole batch is there, and whether that goes on from offset next.
-func (f *framer) follows(pos, next int64) (follows, continued bool, err error) {
+func (f *framer) follows(pos, next int64) (follows, continued bool) {
 	if pos == f.end {
-		return true, false, nil
+		return true, false
 	}
-	head, err := f.peek(pos)
+	head := f.peek(pos)
 	size := possible(head)
 	follows = size > 0 && pos+size <= f.end
-	return follows, follows && placeOf(head).base == next, err
+	return follows, follows && placeOf(head).base == next
 }
 
-// peek returns the header at pos. It keeps what the window shows when it can.
-func (f *framer) peek(pos int64) ([]byte, error) {
+// peek returns the header at pos. It keeps what the window shows.
+func (f *framer) peek(pos int64) []byte {
 	if f.shows(pos, record.HeaderSize) {
-		return f.buf[pos-f.at:], nil
+		return f.buf[pos-f.at:]
 	}
-	n, err := f.r.ReadAt(f.head[:min(record.HeaderSize, f.end-pos)], pos)
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return f.head[:n], err
+	return f.read(f.head[:max(0, min(record.HeaderSize, f.end-pos))], pos)
 }
 
 // chunk is how much is read at a time, in bytes. Larger reads are not faster: see docs/performance.md.
 const chunk = 1 << 20
 
-// window is a reused piece of memory that shows parts of a file.
+// window is a reused piece of memory that shows parts of a file. The first error sticks: nothing is read after it, so that who asks for bytes
+// need not ask for errors until it has a result.
 type window struct {
-	r   io.ReaderAt
-	end int64 // where reading stops: the size of the file when it was last looked at
+	file *File
+	end  int64 // where reading stops: the size of the file when it was last looked at
+	size int64 // how much is read at a time
+	err  error
 
 	buf []byte
 	at  int64 // position of buf[0] in the file
+}
 
-	size int64 // how much is read at a time
+// read fills buf with the bytes from pos on, and returns those that are there.
+func (w *window) read(buf []byte, pos int64) []byte {
+	if w.err != nil {
+		return buf[:0]
+	}
+	n, err := w.file.ReadAt(buf, pos)
+	if !errors.Is(err, io.EOF) {
+		w.err = err
+	}
+	return buf[:n]
 }
 
 // view returns the bytes from pos on, n of them at least unless the file ends before. They are valid until the next call.
-func (w *window) view(pos, n int64) ([]byte, error) {
+func (w *window) view(pos, n int64) []byte {
 	n = min(n, w.end-pos)
 	if n <= 0 {
-		return nil, nil
+		return nil
 	}
 	if w.shows(pos, n) {
-		return w.buf[pos-w.at:], nil
+		return w.buf[pos-w.at:]
 	}
 	want := int(min(max(n, w.size), w.end-pos))
 	if cap(w.buf) < want {
@@ -178,16 +153,11 @@ func (w *window) view(pos, n int64) ([]byte, error) {
 		}
 		w.buf = make([]byte, room)
 	}
-	read, err := w.r.ReadAt(w.buf[:want], pos)
-	w.buf, w.at = w.buf[:read], pos
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
-	}
-	if read < want {
+	if w.buf, w.at = w.read(w.buf[:want], pos), pos; len(w.buf) < want {
 		// The file became shorter since its size was asked: a node truncates its log when it follows a new leader.
-		w.end = pos + int64(read)
+		w.end = pos + int64(len(w.buf))
 	}
-	return w.buf, nil
+	return w.buf
 }
 
 func (w *window) shows(pos, n int64) bool {
@@ -196,14 +166,10 @@ func (w *window) shows(pos, n int64) bool {
 }
 
 // appendTo appends the n bytes from pos on. What the window does not show is read straight into dst, as a batch of a snapshot has megabytes.
-func (w *window) appendTo(dst []byte, pos, n int64) ([]byte, error) {
+func (w *window) appendTo(dst []byte, pos, n int64) []byte {
 	if w.shows(pos, n) {
-		return append(dst, w.buf[pos-w.at:][:n]...), nil
+		return append(dst, w.buf[pos-w.at:][:n]...)
 	}
 	dst = slices.Grow(dst, int(n))
-	read, err := w.r.ReadAt(dst[len(dst):][:n], pos)
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return dst[:len(dst)+read], err
+	return dst[:len(dst)+len(w.read(dst[len(dst):][:n], pos))]
 }

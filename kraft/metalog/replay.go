@@ -304,10 +304,7 @@ func (r *Reader) read(dec *recordDecoder, yield func(*Record, error) bool) {
 		c.first = r.log.Segments[0].Offset
 	}
 	for _, f := range files {
-		if more, err := r.segment(f, &c, dec, yield); !more || err != nil {
-			if err != nil {
-				yield(&Record{}, err)
-			}
+		if !r.segment(f, &c, dec, yield) {
 			return
 		}
 	}
@@ -316,15 +313,12 @@ func (r *Reader) read(dec *recordDecoder, yield func(*Record, error) bool) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // the next one reports what is missing
 		}
-		more := err == nil
-		if more {
-			more, err = r.segment(f, &c, dec, yield)
-			err = errors.Join(err, f.Close())
-		}
 		if err != nil {
 			yield(&Record{}, err)
+			return
 		}
-		if !more || err != nil {
+		more := r.segment(f, &c, dec, yield)
+		if _ = f.Close(); !more { // it was only read
 			return
 		}
 	}
@@ -352,7 +346,7 @@ type continued struct {
 }
 
 // segment yields the records of a segment that belong to the span; false when no more are wanted.
-func (r *Reader) segment(f *File, c *continued, dec *recordDecoder, yield func(*Record, error) bool) (bool, error) {
+func (r *Reader) segment(f *File, c *continued, dec *recordDecoder, yield func(*Record, error) bool) bool {
 	from := r.base.Offset
 	dec.from, dec.end = from, r.span.To
 	return f.batchesOf(from, &c.seq, func(b Batch, err error) bool {

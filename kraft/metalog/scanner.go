@@ -1,6 +1,7 @@
 package metalog
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 
@@ -10,70 +11,59 @@ import (
 // scanner finds the batches of one file, with their damage, in order.
 type scanner struct {
 	framer
-	seq  sequence
-	file *File
-
+	pos     int64
+	seq     sequence
 	waiting frame // a batch that does not go on from the one before, whose damage was returned first
 }
 
-func newScanner(f *File, pos, end int64) *scanner {
-	s := &scanner{file: f}
+// scan returns a scanner from a position to the present end of the file, which reads size bytes at a time.
+func (f *File) scan(pos, size int64) *scanner {
+	s := &scanner{framer: framer{window: window{file: f, size: size}, allowance: allowanceStart}, pos: pos}
 	if pos == 0 && f.Name.Kind.Records() {
 		s.seq = sequence{started: true, next: f.Name.firstOffset(), epoch: -1}
 	}
-	s.framer = framer{window: window{r: f, end: end, size: chunk}, path: f.Path, pos: pos, allowance: allowanceStart}
+	s.end, s.err = f.Size()
 	return s
 }
 
-func (s *scanner) advance() (frame, bool, error) {
-	if fr := s.waiting; fr.batch {
-		s.waiting = frame{}
-		return fr, true, nil
+// advance finds the next frame; false at the end, and after an error.
+func (s *scanner) advance(fr *frame) bool {
+	if s.waiting.batch {
+		*fr, s.waiting = s.waiting, frame{}
+		return s.err == nil
 	}
-	fr, ok, err := s.framer.next()
-	if !ok || err != nil {
-		return frame{}, false, err
+	if s.pos >= s.end {
+		return false
 	}
+	*fr = s.frame(s.pos)
+	s.pos += fr.size
+	s.earn(fr.size)
 	if !fr.batch {
-		return fr, true, s.region(&fr)
+		s.region(fr.damage)
+	} else if !s.moved(fr) {
+		if d := s.seq.step(s.file.Path, fr.place, fr.pos); d != nil && (d.Kind != Gap || !s.file.OfTopic) {
+			s.waiting, *fr = *fr, frame{pos: fr.pos, damage: d}
+		}
 	}
-	head, err := s.peek(fr.pos)
-	if err != nil {
-		return frame{}, false, err
-	}
-	here := placeOf(head)
-	if fr.damage != nil {
-		fr.damage.FirstOffset, fr.damage.LastOffset = here.base, here.last
-	}
-	if moved, err := s.moved(&fr, here); err != nil || moved {
-		return fr, err == nil, err
-	}
-	d := s.seq.step(s.path, here, fr.pos)
-	if d == nil || d.Kind == Gap && s.file.OfTopic {
-		return fr, true, nil
-	}
-	s.waiting = fr
-	return frame{pos: fr.pos, damage: d}, true, nil
+	return s.err == nil
 }
 
 // moved reports whether only the base offset of a batch is wrong, which its CRC does not cover: those before and after it leave one place for
 // it. The frame gets that place, and the damage.
-func (s *scanner) moved(fr *frame, here place) (bool, error) {
-	base, count := s.seq.next, here.last-here.base+1
-	if !s.seq.started || here.base == base || fr.pos+fr.size >= s.end || fr.damage != nil {
-		return false, nil //nolint:nilerr // damage is a value, not a failure
+func (s *scanner) moved(fr *frame) bool {
+	base, next := s.seq.next, s.seq.next+fr.last-fr.base+1
+	if !s.seq.started || fr.base == base || fr.damage != nil {
+		return false
 	}
-	_, continued, err := s.follows(fr.pos+fr.size, base+count)
-	if err != nil || !continued {
-		return false, err
+	if _, continued := s.follows(s.pos, next); !continued {
+		return false
 	}
-	s.seq.next, s.seq.epoch = base+count, here.epoch
-	fr.moved, fr.base = true, base
 	fr.damage = &Damage{
-		File: s.path, Position: fr.pos, Length: fr.size, FirstOffset: base, LastOffset: base + count - 1, Kind: BadOffset, Whole: true,
-		Err: fmt.Errorf("the batch says that it begins at offset %d, but by those before and after it that is %d", here.base, base),
+		File: s.file.Path, Position: fr.pos, Length: fr.size, FirstOffset: base, LastOffset: next - 1, Kind: BadOffset, Whole: true,
+		Err: fmt.Errorf("the batch says that it begins at offset %d, but by those before and after it that is %d", fr.base, base),
 	}
-	return true, nil
+	s.seq.next, s.seq.epoch, fr.base = next, fr.epoch, base
+	return true
 }
 
 // Entry is one step through a file: a batch, damage, or both.
@@ -90,29 +80,23 @@ func (e *Entry) problem() error {
 	return e.Damage
 }
 
-// each yields what the scanner finds, up to the end or an I/O error; false when yield did not want more.
+// each yields what the scanner finds, up to the end or an I/O error; false after that error, and when yield did not want more.
 func (s *scanner) each(yield func(Batch, error) bool) bool {
 	var e Entry
-	for {
-		fr, ok, err := s.advance()
+	var fr frame
+	for s.advance(&fr) {
 		var data []byte
-		if err == nil && ok && fr.batch {
-			data, err = s.view(fr.pos, fr.size)
+		if fr.batch {
+			data = s.view(fr.pos, fr.size)
 		}
-		if err == nil && ok {
-			err = e.complete(s.file, &fr, data)
-		}
-		if err != nil {
-			yield(Batch{}, err)
-			return false
-		}
-		if !ok {
-			return true
-		}
-		if !yield(e.Batch, e.problem()) {
+		if s.err = cmp.Or(s.err, e.complete(s.file, &fr, data)); s.err == nil && !yield(e.Batch, e.problem()) {
 			return false
 		}
 	}
+	if s.err != nil {
+		yield(Batch{}, s.err)
+	}
+	return s.err == nil
 }
 
 // complete parses the header of the batch whose bytes are data, and checks its CRC unless that is done already.
@@ -126,14 +110,9 @@ func (e *Entry) complete(f *File, fr *frame, data []byte) error {
 		return fmt.Errorf("%s@%d: the file was cut off while it was read", f.Path, fr.pos)
 	}
 	data = data[:fr.size:fr.size]
-	b, err := record.ParseHeader(data)
-	if err != nil {
-		return err
-	}
-	if fr.moved {
-		b.BaseOffset = fr.base
-	}
-	e.Batch.Batch, e.Batch.File, e.Batch.Position, e.Batch.Data = b, f, fr.pos, data
+	b, _ := record.ParseHeader(data) // no batch is smaller
+	b.BaseOffset = fr.base
+	e.Batch = Batch{Batch: b, File: f, Position: fr.pos, Data: data}
 	if fr.checked {
 		return nil
 	}
@@ -147,47 +126,25 @@ func (e *Entry) complete(f *File, fr *frame, data []byte) error {
 	return nil
 }
 
-// region completes the damage of a region with the offsets that must have been in it.
-func (s *scanner) region(fr *frame) error {
-	d := fr.damage
-	tail, err := s.tail(fr)
-	if err != nil {
-		return err
-	}
-	d.Tail = tail
-	if d.FirstOffset < 0 && s.seq.started {
+// region completes the damage of the region that was just passed with the offsets that must have been in it.
+func (s *scanner) region(d *Damage) {
+	if s.seq.started {
 		d.FirstOffset = s.seq.next
 	}
-	if fr.pos+fr.size >= s.end {
-		return nil
-	}
-	head, err := s.peek(fr.pos + fr.size)
-	if err != nil {
-		return err
-	}
-	if b, err := record.ParseHeader(head); err == nil {
+	if s.pos >= s.end {
+		d.Tail = s.file.Active && (d.Kind == ZeroTail || d.Kind == Truncated && s.comesNext(d.Position))
+	} else if b, err := record.ParseHeader(s.peek(s.pos)); err == nil {
 		if d.FirstOffset >= 0 && b.BaseOffset > d.FirstOffset {
 			d.LastOffset = b.BaseOffset - 1
 		}
 		s.seq.next = max(s.seq.next, b.BaseOffset)
 	}
-	return nil
 }
 
-// tail reports whether a region is what a node leaves that is writing, or died at it: zeros, or the first part of the batch
-// that comes next.
-func (s *scanner) tail(fr *frame) (bool, error) {
-	if !s.file.Active || fr.pos+fr.size < s.end {
-		return false, nil
-	}
-	if fr.damage.Kind != Truncated {
-		return fr.damage.Kind == ZeroTail, nil
-	}
-	head, err := s.peek(fr.pos)
-	if err != nil || len(head) < 8 || !s.seq.started {
-		return err == nil, err
-	}
-	return int64(binary.BigEndian.Uint64(head)) == s.seq.next, nil
+// comesNext reports whether the bytes at pos may be the first part of the batch that comes next, as a node leaves it that is writing, or died at it.
+func (s *scanner) comesNext(pos int64) bool {
+	head := s.peek(pos)
+	return len(head) < 8 || !s.seq.started || int64(binary.BigEndian.Uint64(head)) == s.seq.next
 }
 
 // sequence follows offsets and epochs from batch to batch.

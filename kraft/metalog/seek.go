@@ -7,8 +7,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// nearby is how close, in bytes, a search comes before batch headers are read one by one.
-const nearby = 4 << 10
+// A search reads probe bytes at a time, and comes nearby before batch headers are read one by one.
+const probe, nearby = 64 << 10, 4 << 10
 
 // SeekOffset returns the position of a batch at or before the one with the given offset, and not far from it.
 func (f *File) SeekOffset(offset int64) (int64, error) {
@@ -23,28 +23,32 @@ func (f *File) SeekEpoch(epoch int32) (int64, error) {
 // seek returns the position of a batch that is before what is wanted, not far from its end, or 0. It halves the file again and again, which is
 // as fast as asking an index, and needs none that can be believed; nothing is decoded.
 func (f *File) seek(before func(place) bool) (int64, error) {
-	end, err := f.Size()
-	if err != nil {
-		return 0, err
+	s := f.scan(0, probe)
+	if first := s.right(0); first == nil || !before(*first) {
+		return 0, s.err
 	}
-	s := newScanner(f, 0, end)
-	s.size = 64 << 10
-	if first, ok, err := s.placeAt(0); err != nil || !ok || !before(first) {
-		return 0, err
+	low, least := int64(0), int64(0) // an offset further on that is less than least is a spoiled one
+	for high := s.end; high-low > nearby; {
+		middle := low + (high-low)/2
+		pos := s.resync(middle, high)
+		if at := s.right(pos); pos < high && at != nil && before(*at) && at.base >= least {
+			low, least = pos, at.base
+		} else {
+			high = middle
+		}
 	}
-	return s.halve(before, 0, end)
+	return low, s.err
 }
 
 // SeekBack returns the position of a batch about size bytes before the one at end, or 0.
 func (f *File) SeekBack(end, size int64) (int64, error) {
-	s := newScanner(f, 0, end)
-	s.size = 64 << 10
-	for ; size < end; size *= 2 { // what is damaged may be longer
-		if pos, err := s.resync(end-size, end); err != nil || pos < end {
-			return pos, err
+	s := f.scan(0, probe)
+	for s.end = end; size < end; size *= 2 { // what is damaged may be longer
+		if pos := s.resync(end-size, end); pos < end {
+			return pos, s.err
 		}
 	}
-	return 0, nil
+	return 0, s.err
 }
 
 // SeekTime returns the position of a batch before which no record is as young as the given time in ms. It asks the time index, and
@@ -100,45 +104,6 @@ func (f *File) Sample(pos int64, fits func(*Batch) bool) int64 {
 		pos = e.Position + sampled
 	}
 	return -1
-}
-
-// placeAt returns the place of the batch at pos, if there is one whose CRC fits.
-func (s *scanner) placeAt(pos int64) (place, bool, error) {
-	right, err := s.right(pos)
-	if err != nil || !right {
-		return place{}, false, err
-	}
-	head, err := s.view(pos, record.HeaderSize)
-	if err != nil || len(head) < record.HeaderSize {
-		return place{}, false, err
-	}
-	return placeOf(head), true, nil
-}
-
-// halve finds the position by halving the file between two positions, for which its offsets must rise.
-func (s *scanner) halve(before func(place) bool, low, high int64) (int64, error) {
-	least := int64(0) // a smaller offset further on is a spoiled one
-	for high-low > nearby {
-		middle := low + (high-low)/2
-		pos, err := s.resync(middle, high)
-		if err != nil {
-			return 0, err
-		}
-		if pos == high {
-			high = middle
-			continue
-		}
-		at, ok, err := s.placeAt(pos)
-		if err != nil {
-			return 0, err
-		}
-		if ok && before(at) && at.base >= least {
-			low, least = pos, at.base
-		} else {
-			high = middle
-		}
-	}
-	return low, nil
 }
 
 // Range is a part of a log: offsets, and times in ms since 1970, both with their ends.

@@ -17,15 +17,12 @@ func (l *Log) Batches(from int64) iter.Seq2[Batch, error] {
 		var seq sequence
 		for _, n := range l.Segments[l.segmentOf(from):] {
 			f, err := l.Open(n)
-			more := err == nil
-			if more {
-				more, err = f.batchesOf(from, &seq, yield)
-				_ = f.Close() // it was only read
-			}
 			if err != nil {
 				yield(Batch{}, err)
+				return
 			}
-			if !more || err != nil {
+			more := f.batchesOf(from, &seq, yield)
+			if _ = f.Close(); !more { // it was only read
 				return
 			}
 		}
@@ -41,18 +38,12 @@ func (l *Log) segmentOf(offset int64) int {
 	return i
 }
 
-// batchesOf yields the batches of a segment of a log from the one that has the given offset, and the damage before it that lies nearby; false when
-// yield did not want more.
-func (f *File) batchesOf(from int64, seq *sequence, yield func(Batch, error) bool) (bool, error) {
+// batchesOf yields the batches of a segment of a log from the one that has the given offset, and the damage before it that lies nearby; false after
+// an error of reading, and when yield did not want more.
+func (f *File) batchesOf(from int64, seq *sequence, yield func(Batch, error) bool) bool {
 	pos, err := f.SeekOffset(from)
-	if err != nil {
-		return false, err
-	}
-	end, err := f.Size()
-	if err != nil {
-		return false, err
-	}
-	s := newScanner(f, pos, end)
+	s := f.scan(pos, chunk)
+	s.err = cmp.Or(err, s.err)
 	if seq.started {
 		s.seq = *seq
 	}
@@ -60,7 +51,7 @@ func (f *File) batchesOf(from int64, seq *sequence, yield func(Batch, error) boo
 		return b.Data != nil && b.LastOffset() < from || yield(b, err)
 	})
 	*seq = s.seq
-	return more, nil
+	return more
 }
 
 // Record is a decoded record of a log or snapshot. Its slices and strings alias memory that the next step overwrites.
