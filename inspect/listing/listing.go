@@ -188,8 +188,8 @@ type Options struct {
 	NewCheck func() func(b *metalog.Batch) *metalog.Damage
 }
 
-// chunkSize is how much of a file a worker takes at a time, in bytes.
-const chunkSize = 1 << 20
+// chunkSize is how much of a file a worker takes at a time, in bytes: so much stays in the cache.
+const chunkSize = 256 << 10
 
 // Summarize reads a file and shows what it holds. The error is one of reading.
 func Summarize(f *metalog.File, o Options) (*Summary, error) {

@@ -57,7 +57,7 @@ func (f *File) ChunksBetween(pos, end, size int64) *ChunkReader {
 // Next returns the next chunk, or nil at the end. [Work] uses its memory again once the chunk was worked on.
 func (r *ChunkReader) Next() (*Chunk, error) {
 	s, c := r.scan, spare.Get().(*Chunk)
-	*c = Chunk{File: s.file, frames: c.frames[:0], data: c.data[:0]}
+	*c = Chunk{File: s.file, frames: c.frames[:0], data: slices.Grow(c.data[:0], int(s.size))}
 	var fr frame
 	for begin := s.pos; s.pos-begin < s.size; {
 		if !s.advance(&fr) || fr.batch && fr.pos >= r.Until {

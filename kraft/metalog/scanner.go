@@ -112,7 +112,7 @@ func (e *Entry) complete(f *File, fr *frame, data []byte) error {
 	data = data[:fr.size:fr.size]
 	b, _ := record.ParseHeader(data) // no batch is smaller
 	b.BaseOffset = fr.base
-	e.Batch = Batch{Batch: b, File: f, Position: fr.pos, Data: data}
+	e.Batch.Batch, e.Batch.File, e.Batch.Position, e.Batch.Data = b, f, fr.pos, data
 	if fr.checked {
 		return nil
 	}
