@@ -42,8 +42,9 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 	return m, nil
 }
 
-// Controllers say how a node reaches the controllers: at the addresses in its configuration, with its own security settings.
-func Controllers(node *config.Node) (remote.Options, error) {
+// Controllers say how a node reaches the controllers: at the addresses in its configuration, with its own security settings. Where it names none,
+// there are no servers, and to connect says why.
+func Controllers(node *config.Node) remote.Options {
 	o := remote.Options{Servers: slices.Clone(node.BootstrapServers)}
 	for _, voter := range node.Voters {
 		if server := voter.HostPort.String(); !slices.Contains(o.Servers, server) {
@@ -51,11 +52,11 @@ func Controllers(node *config.Node) (remote.Options, error) {
 		}
 	}
 	if len(o.Servers) == 0 || len(node.ControllerListenerNames) == 0 {
-		return o, fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names", "%s names no controllers", node.File)
+		return remote.Options{Unusable: fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names", "%s names no controllers", node.File)}
 	}
 	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerNames[0])
 	o.ReadFile = node.Disk.ReadFile
-	return o, nil
+	return o
 }
 
 // Listener is one of a node's own listeners, for one of its roles.
@@ -76,11 +77,12 @@ func Listeners(node *config.Node) ([]Listener, error) {
 		all = append(all, Listener{"broker", o})
 	}
 	if node.IsController() && len(node.AdvertisedControllerListeners) > 0 {
-		o, err := Controllers(node)
-		if err != nil {
-			return nil, err
+		others := Controllers(node)
+		if len(others.Servers) == 0 {
+			return nil, others.Unusable
 		}
-		if o, err = own(node, node.ControllerListenerNames[0], node.AdvertisedControllerListeners, o); err != nil {
+		o, err := own(node, node.ControllerListenerNames[0], node.AdvertisedControllerListeners, others)
+		if err != nil {
 			return nil, err
 		}
 		all = append(all, Listener{"controller", o})

@@ -34,7 +34,7 @@ const DefaultTimeout = 5 * time.Second
 type Options struct {
 	Servers    []string          // host:port, as given
 	Properties map[string]string // those of a Java client.properties
-	Unusable   error             // why Properties cannot be used; nil if they can
+	Unusable   error             // why Properties cannot be used, or there are no Servers; nil if all is well
 	// ReadFile reads the files that Properties name, with the rights of whoever wrote them; nil for one's own.
 	ReadFile func(name string) ([]byte, error)
 	Resolve  map[string]string // gives for an advertised host:port one that can be reached from here
@@ -85,7 +85,7 @@ func checkServers(servers []string) error {
 func Connect(o Options) (*Cluster, error) {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if len(o.Servers) == 0 {
-		return nil, fault.New(fault.Usage, addressHint, "no server is given")
+		return nil, cmp.Or[error](o.Unusable, fault.New(fault.Usage, addressHint, "no server is given"))
 	}
 	if err := checkServers(o.Servers); err != nil {
 		return nil, err

@@ -408,7 +408,7 @@ func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 		}
 		o.Resolve[advertised] = reachable
 	}
-	if app.remote.config != "" {
+	if app.remote.config != "" && len(o.Servers) > 0 {
 		o.Properties, o.ReadFile, o.Unusable = app.ClientProperties(app.remote.config)
 	}
 	return remote.Connect(o)

@@ -78,9 +78,9 @@ func (c *cluster) add(found ...finding.Finding) {
 }
 
 func (c *cluster) addWay(n *node) {
-	o, err := quorum.Controllers(n.Node)
-	if err != nil {
-		c.skip("the controllers of "+n.Title(), err)
+	o := quorum.Controllers(n.Node)
+	if len(o.Servers) == 0 {
+		c.skip("the controllers of "+n.Title(), o.Unusable)
 		return
 	}
 	if i := slices.IndexFunc(c.ways, func(w *way) bool { return slices.Equal(w.Servers, o.Servers) }); i >= 0 {

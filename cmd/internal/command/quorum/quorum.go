@@ -245,14 +245,5 @@ func (t *target) cluster(app *cli.App) (*remote.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Connect(app, node)
-}
-
-// Connect connects to the controllers that the configuration of a node names.
-func Connect(app *cli.App, node *config.Node) (*remote.Cluster, error) {
-	o, err := quorum.Controllers(node)
-	if err != nil {
-		return nil, err
-	}
-	return app.Connect(o)
+	return app.Connect(quorum.Controllers(node))
 }

@@ -273,11 +273,7 @@ func running(app *cli.App, nodes []forecast.Start) (*image.Image, error) {
 		if n.Verdict.Refusal != nil || len(node.Voters) > 0 && !slices.ContainsFunc(node.Voters, func(v config.Voter) bool { return !here[v.ID] }) {
 			continue
 		}
-		servers, err := quorum.Controllers(node)
-		if err != nil {
-			return nil, err
-		}
-		state, err := cli.StateOf(app, servers)
+		state, err := cli.StateOf(app, quorum.Controllers(node))
 		if len(node.Voters) > 0 || !node.IsController() {
 			return state, err
 		}

@@ -119,10 +119,7 @@ func (f *follower) untilDone() (*recovery.Turn, error) {
 // ask asks the controllers in the configuration of the node. When none leads, waiting says whether one runs that has the seed.
 func (f *follower) ask() error {
 	f.cluster, f.waiting = nil, false
-	controllers, err := quorum.Controllers(f.node)
-	if err != nil {
-		return err
-	}
+	controllers := quorum.Controllers(f.node)
 	c, err := f.app.Connect(controllers)
 	if err != nil {
 		return err
@@ -178,7 +175,7 @@ func (f *follower) act(task recovery.Task, m *recovery.Machine) error {
 }
 
 func (f *follower) join(ctx context.Context) error {
-	c, err := voters.Connect(f.app, f.node)
+	c, err := f.app.Connect(quorum.Controllers(f.node))
 	if err != nil {
 		return err
 	}

@@ -222,11 +222,7 @@ func (o *ensureOptions) foresee(app *cli.App, req *format.Request, a *format.Ass
 
 // leads reports whether the other controllers have a leader: then they know better than the disk who votes.
 func leads(app *cli.App, node *config.Node) bool {
-	controllers, err := quorum.Controllers(node)
-	if err != nil {
-		return false
-	}
-	_, err = cli.StateOf(app, controllers)
+	_, err := cli.StateOf(app, quorum.Controllers(node))
 	return err == nil
 }
 
@@ -306,11 +302,7 @@ func (o *ensureOptions) decide(app *cli.App, node *config.Node, newcomer quorum.
 	if decision, err := newcomer.Decide(nil); err == nil && !decision.Found {
 		return decision, nil
 	}
-	controllers, err := quorum.Controllers(node)
-	if err != nil {
-		return quorum.Decision{}, err
-	}
-	c, err := app.Connect(controllers)
+	c, err := app.Connect(quorum.Controllers(node))
 	if err != nil {
 		return quorum.Decision{}, err
 	}
@@ -335,10 +327,7 @@ func (o *ensureOptions) erases(app *cli.App, node *config.Node, a *format.Assess
 	if o.unled || !node.IsBroker() && !o.deployed(app) || slices.ContainsFunc(a.Directories, failed) { // with a failed disk, the broker creates no replicas that it had there
 		return nil, nil
 	}
-	controllers, err := quorum.Controllers(node)
-	if err != nil {
-		return nil, o.silent(app, controllers, err)
-	}
+	controllers := quorum.Controllers(node)
 	if node.IsController() && len(controllers.Servers) == 1 {
 		return nil, nil // it is alone
 	}
