@@ -8,7 +8,6 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
@@ -151,7 +150,7 @@ func (e OnlyHereError) Error() string { return string(e) + " is reached from thi
 const portTaken = "Address already in use"
 
 func failedToBind(e config.Endpoint, why string) string {
-	return fmt.Sprintf("Socket server failed to bind to %s: %s.", net.JoinHostPort(cmp.Or(e.Host, "0.0.0.0"), strconv.Itoa(e.Port)), why)
+	return fmt.Sprintf("Socket server failed to bind to %s: %s.", remote.Server(cmp.Or(e.Host, "0.0.0.0"), e.Port), why)
 }
 
 func (n *node) binds(e config.Endpoint) bool {

@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // Erasure is what a broker erases everywhere when it starts on an empty disk. Of these partitions it has the last replica in sync, so Kafka
@@ -193,7 +192,7 @@ func BootstrapServer(state *image.Image, option string) string {
 	for _, id := range slices.Sorted(maps.Keys(state.Brokers)) {
 		if b := state.Brokers[id]; !b.Fenced && len(b.Endpoints) > 0 {
 			at := b.Endpoints[max(0, slices.IndexFunc(b.Endpoints, func(e image.Endpoint) bool { return e.Protocol == plaintext }))]
-			server := config.Address(net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), fmt.Sprintf("BROKER%d:PORT", id))
+			server := config.Address(remote.Server(at.Host, at.Port), fmt.Sprintf("BROKER%d:PORT", id))
 			if at.Protocol != plaintext {
 				server += " " + option + " client.properties"
 			}

@@ -3,8 +3,6 @@ package quorum
 import (
 	"context"
 	"fmt"
-	"net"
-	"strconv"
 	"strings"
 	"time"
 
@@ -271,7 +269,7 @@ func (s *Status) outdated(ctx context.Context, c *remote.Cluster) (steps []strin
 		if all, err := c.DescribeCluster(ctx, s.Answered); err == nil {
 			for _, b := range all.Brokers {
 				if s.Voter(b.NodeID) == nil {
-					nodes = append(nodes, node{b.NodeID, net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))})
+					nodes = append(nodes, node{b.NodeID, remote.Server(b.Host, b.Port)})
 				}
 			}
 		}

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -98,16 +96,13 @@ func own(node *config.Node, name string, advertised []config.Endpoint, o remote.
 	if at < 0 || listening < 0 {
 		return o, fault.New(fault.Usage, "", "%s has no listener %s", node.File, name)
 	}
-	address := func(e config.Endpoint, host string) string {
-		return net.JoinHostPort(cmp.Or(e.Host, host), strconv.Itoa(e.Port))
-	}
 	bound := node.Listeners[listening]
 	if config.IsWildcard(bound.Host) {
-		bound.Host = ""
+		bound.Host = "localhost"
 	}
-	server := address(advertised[at], "localhost")
+	server := remote.Server(cmp.Or(advertised[at].Host, "localhost"), advertised[at].Port)
 	o.Servers = slices.Insert(slices.DeleteFunc(o.Servers, func(other string) bool { return other == server }), 0, server)
-	if reach := address(bound, "localhost"); reach != server {
+	if reach := bound.HostPort.String(); reach != server {
 		o.Resolve = map[string]string{server: reach}
 	}
 	o.Properties, o.Unusable = node.ClientProperties(name)

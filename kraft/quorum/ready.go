@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -73,7 +71,7 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	}
 	live := false
 	for _, broker := range cluster.Brokers {
-		if self.ID < 0 && net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))) == server {
+		if self.ID < 0 && remote.Server(broker.Host, broker.Port) == server {
 			self.ID = broker.NodeID
 		}
 		live = live || broker.NodeID == self.ID

@@ -7,9 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -178,7 +176,7 @@ func newStatus(server string, p *kmsg.DescribeQuorumResponseTopicPartition, node
 
 // EndpointText returns an endpoint as Kafka writes it: NAME://host:port.
 func EndpointText(name, host string, port int) string {
-	return name + "://" + net.JoinHostPort(host, strconv.Itoa(port))
+	return name + "://" + remote.Server(host, port)
 }
 
 // Describe returns the quorum as its leader sees it. It asks all servers at once; one that is no leader may know the leader.
@@ -245,7 +243,7 @@ func askLeader(ctx context.Context, c *remote.Cluster, follower *notLeaderError)
 	}
 	for _, node := range cluster.Brokers {
 		if node.NodeID == cluster.ControllerID {
-			status, err := ask(ctx, c, net.JoinHostPort(node.Host, strconv.Itoa(int(node.Port))))
+			status, err := ask(ctx, c, remote.Server(node.Host, node.Port))
 			if remote.IsUnknownHost(err) {
 				err = fault.New(fault.Failure, "give the address of the leader or of a broker, or --resolve NAME:PORT=ADDRESS:PORT for the name", "%w",
 					&elsewhereError{fmt.Errorf("%s says that node %d leads, and %w", follower.server, node.NodeID, err)})

@@ -59,6 +59,11 @@ type seat struct {
 	conn    *conn
 }
 
+// Server returns host:port.
+func Server[Port int | int32 | uint16](host string, port Port) string {
+	return net.JoinHostPort(host, strconv.Itoa(int(port)))
+}
+
 // ParseAddress reads kafka://host:port[,host:port…].
 func ParseAddress(address string) ([]string, error) {
 	list, ok := strings.CutPrefix(address, Scheme)

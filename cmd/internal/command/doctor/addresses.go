@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -53,7 +51,7 @@ func (c *cluster) reach(state *image.Image) (silent map[int32]bool) {
 	at := map[string]*advertiser{}
 	var group sync.WaitGroup
 	for _, broker := range cluster.Brokers {
-		a := &advertiser{id: broker.NodeID, address: net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port)))}
+		a := &advertiser{id: broker.NodeID, address: remote.Server(broker.Host, broker.Port)}
 		if other := at[a.address]; other != nil {
 			c.sameAddress(other, a)
 		} else if n := c.withID(a.id); n == nil || n.ready { // what is wrong with others is a finding already

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 func newInspectImpact(app *cli.App) *cobra.Command {
@@ -272,7 +272,7 @@ func (r *restartRound) refuses(id int32) bool {
 	defer conn.Close() //nolint:errcheck // it was only asked
 	ctx, cancel := context.WithTimeout(context.Background(), restartPause)
 	defer cancel()
-	_, err = conn.Versions(ctx, net.JoinHostPort(b.Endpoints[0].Host, strconv.Itoa(int(b.Endpoints[0].Port))))
+	_, err = conn.Versions(ctx, remote.Server(b.Endpoints[0].Host, b.Endpoints[0].Port))
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -31,6 +30,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -254,7 +254,7 @@ func canListen(host string, port int) error {
 	if at, ok := listener.Addr().(*net.TCPAddr); ok && at.IP.IsLoopback() && net.ParseIP(host) == nil && !strings.HasPrefix(host, "localhost") {
 		return forecast.OnlyHereError(at.IP.String())
 	}
-	if conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
+	if conn, err := new(net.Dialer).DialContext(ctx, "tcp", remote.Server(host, port)); err == nil {
 		return errors.Join(syscall.EADDRINUSE, conn.Close())
 	}
 	return nil
