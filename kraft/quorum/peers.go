@@ -60,6 +60,7 @@ func Controllers(node *config.Node) remote.Options {
 // Listener is one of a node's own listeners, for one of its roles.
 type Listener struct {
 	Role string // broker or controller; "" when only its address is known
+	Self Member // the node
 	// Options say how to reach it from the node's machine. It is the first server; the others may know the leader.
 	remote.Options
 }
@@ -67,12 +68,13 @@ type Listener struct {
 // Listeners returns those of a node, one for each of its roles.
 func Listeners(node *config.Node) ([]Listener, error) {
 	var all []Listener
+	self, _ := MemberOf(node, "") // without meta.properties the node's ID must do
 	if node.IsBroker() {
 		o, err := own(node, node.InterBrokerListenerName, node.AdvertisedListeners, remote.Options{})
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Listener{"broker", o})
+		all = append(all, Listener{"broker", self, o})
 	}
 	if node.IsController() && len(node.AdvertisedControllerListeners) > 0 {
 		others := Controllers(node)
@@ -83,7 +85,7 @@ func Listeners(node *config.Node) ([]Listener, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Listener{"controller", o})
+		all = append(all, Listener{"controller", self, o})
 	}
 	return all, nil
 }

@@ -233,12 +233,12 @@ type asked struct {
 
 // askNode asks a node whether it is ready. One that has just started gets some time.
 func (c *cluster) askNode(app *cli.App, n *node) {
-	n.self, _ = asks.Member(n.Node) // without meta.properties the node's ID must do
+	n.self, _ = quorum.MemberOf(n.Node, "") // without meta.properties the node's ID must do
 	if n.listeners, n.err = quorum.Listeners(n.Node); n.err != nil {
 		return
 	}
 	for end := c.app.Now().Add(patience); ; time.Sleep(patience / 4) {
-		if n.checks, n.err = asks.Check(app, n.listeners, n.self); n.err != nil {
+		if n.checks, n.err = asks.Check(app, n.listeners); n.err != nil {
 			n.up = remote.Connected(n.err)
 			return
 		}

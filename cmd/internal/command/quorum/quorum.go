@@ -60,13 +60,9 @@ the way: it is another one, or the other voters have no majority.`,
 		Example: `  kraftctl quorum join -c /etc/kafka/server.properties
   kraftctl quorum join -c server.properties --output json | jq .changed`,
 		RunE: func(*cobra.Command, []string) error {
-			return f.run(app, func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
-				if cli.IsCluster(f.File) {
+			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+				if node == nil {
 					return nil, cli.UsageError(errors.New("join needs the configuration of the controller, not an address"), "run it there: kraftctl quorum join -c FILE")
-				}
-				node, err := f.node(app)
-				if err != nil {
-					return nil, err
 				}
 				if !node.IsController() {
 					return nil, cli.UsageError(fmt.Errorf("%s: process.roles has no controller, and only controllers vote", f.File), "")
@@ -102,14 +98,10 @@ have no majority.`,
 		Example: `  kraftctl quorum leave -c /etc/kafka/server.properties
   kraftctl quorum leave kafka://controller1:9093 --node 3`,
 		RunE: func(*cobra.Command, []string) error {
-			return f.run(app, func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
+			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 				if id < 0 {
-					if cli.IsCluster(f.File) {
+					if node == nil {
 						return nil, cli.UsageError(errors.New("which controller is to leave?"), "name it with --node ID; kraftctl quorum status lists them")
-					}
-					node, err := f.node(app)
-					if err != nil {
-						return nil, err
 					}
 					id = node.NodeID
 				}
@@ -143,7 +135,7 @@ is too old.`,
 		Example: `  kraftctl quorum make-dynamic -c /etc/kafka/server.properties --dry-run
   kraftctl quorum make-dynamic kafka://broker1:9092`,
 		RunE: func(*cobra.Command, []string) error {
-			return f.run(app, func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
+			return f.run(app, func(ctx context.Context, c *remote.Cluster, _ *config.Node) (*quorum.Change, error) {
 				if would, err := quorum.MakeDynamic(ctx, c, true); f.dryRun || err == nil && !would.Changed {
 					return would, err
 				}
@@ -175,8 +167,8 @@ func confirm(app *cli.App, what string) error {
 	return nil
 }
 
-func (f *changeFlags) run(app *cli.App, change func(context.Context, *remote.Cluster) (*quorum.Change, error)) error {
-	c, err := f.cluster(app)
+func (f *changeFlags) run(app *cli.App, change func(context.Context, *remote.Cluster, *config.Node) (*quorum.Change, error)) error {
+	c, node, err := f.cluster(app)
 	if err != nil {
 		return err
 	}
@@ -185,7 +177,7 @@ func (f *changeFlags) run(app *cli.App, change func(context.Context, *remote.Clu
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.wait)
 	defer cancel()
-	done, err := change(ctx, c)
+	done, err := change(ctx, c, node)
 	if done == nil || err != nil && !done.Changed {
 		return err
 	}
@@ -220,12 +212,17 @@ func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 	app.RegisterOutput(cmd, outputs...)
 }
 
-func (t *target) node(app *cli.App) (*config.Node, error) {
-	r, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)
-	if err != nil {
-		return nil, err
+// read returns the node, or else the way to the address.
+func (t *target) read(app *cli.App) (node *config.Node, at remote.Options, err error) {
+	if cli.IsCluster(t.File) {
+		at.Servers, err = remote.ParseAddress(t.File)
+		return nil, at, err
 	}
-	return t.Node(app, r)
+	r, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)
+	if err == nil {
+		node, err = t.Node(app, r)
+	}
+	return node, at, err
 }
 
 // Member returns the node of the configuration as the quorum knows it.
@@ -237,13 +234,15 @@ func Member(node *config.Node) (quorum.Member, error) {
 	return quorum.MemberOf(node, host)
 }
 
-func (t *target) cluster(app *cli.App) (*remote.Cluster, error) {
-	if cli.IsCluster(t.File) {
-		return app.ConnectTo(t.File)
-	}
-	node, err := t.node(app)
+// cluster connects to the address, or to the controllers of the node, which is nil for an address.
+func (t *target) cluster(app *cli.App) (*remote.Cluster, *config.Node, error) {
+	node, at, err := t.read(app)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return app.Connect(quorum.Controllers(node))
+	if node != nil {
+		at = quorum.Controllers(node)
+	}
+	c, err := app.Connect(at)
+	return c, node, err
 }

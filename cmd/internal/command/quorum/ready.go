@@ -20,7 +20,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 type readyJSON struct {
@@ -59,14 +58,18 @@ Exit codes: 0 ready; 1 not ready; 2 the arguments, the configuration or the secu
 }
 
 func runReady(app *cli.App, t *target, wait time.Duration) error {
-	listeners, self, err := t.listeners(app)
+	node, at, err := t.read(app)
+	listeners := []quorum.Listener{{Self: quorum.Member{ID: -1}, Options: at}}
+	if err == nil && node != nil {
+		listeners, err = quorum.Listeners(node)
+	}
 	if err != nil {
 		return err
 	}
 	report := readyJSON{Version: 1}
 	for end := app.Now().Add(wait); ; time.Sleep(pause) {
 		app.EndInTime()
-		if report.Checks, err = Check(app, listeners, self); err != nil {
+		if report.Checks, err = Check(app, listeners); err != nil {
 			return err
 		}
 		report.Ready = !slices.ContainsFunc(report.Checks, func(c quorum.Check) bool { return c.State == quorum.NotReady })
@@ -85,14 +88,14 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 }
 
 // Check checks whether a node serves its roles now, one for each of its listeners.
-func Check(app *cli.App, listeners []quorum.Listener, self quorum.Member) ([]quorum.Check, error) {
+func Check(app *cli.App, listeners []quorum.Listener) ([]quorum.Check, error) {
 	checks, errs := make([]quorum.Check, len(listeners)), make([]error, len(listeners))
 	var all sync.WaitGroup
 	for i, l := range listeners {
 		all.Go(func() {
 			c, err := app.Connect(l.Options)
 			if err == nil {
-				checks[i], err = quorum.CheckListener(context.Background(), c, l.Role, self)
+				checks[i], err = quorum.CheckListener(context.Background(), c, l.Role, l.Self)
 				err = errors.Join(err, c.Close())
 			}
 			errs[i] = err
@@ -106,20 +109,6 @@ func Check(app *cli.App, listeners []quorum.Listener, self quorum.Member) ([]quo
 }
 
 const pause = 500 * time.Millisecond
-
-func (t *target) listeners(app *cli.App) ([]quorum.Listener, quorum.Member, error) {
-	if cli.IsCluster(t.File) {
-		servers, err := remote.ParseAddress(t.File)
-		return []quorum.Listener{{Options: remote.Options{Servers: servers}}}, quorum.Member{ID: -1}, err
-	}
-	node, err := t.node(app)
-	if err != nil {
-		return nil, quorum.Member{}, err
-	}
-	self, _ := Member(node) // without meta.properties the node's ID must do
-	listeners, err := quorum.Listeners(node)
-	return listeners, self, err
-}
 
 const openMetrics = "openmetrics"
 
@@ -156,7 +145,7 @@ Exit codes: 0 all is well; 1 there is a problem, or no leader; 2 the arguments, 
 
 func runStatus(app *cli.App, t *target) error {
 	app.EndInTime()
-	c, err := t.cluster(app)
+	c, node, err := t.cluster(app)
 	if err != nil {
 		return err
 	}
@@ -170,7 +159,7 @@ func runStatus(app *cli.App, t *target) error {
 		return err
 	}
 	report := statusJSON{Version: 1, Status: status, MayFail: max(0, status.Spare())}
-	report.Findings, report.NotChecked = quorum.Findings(ctx, c, status, !cli.IsCluster(t.File))
+	report.Findings, report.NotChecked = quorum.Findings(ctx, c, status, node != nil)
 	if app.Output == openMetrics {
 		err = metrics(app.Out, report)
 	} else {
