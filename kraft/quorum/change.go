@@ -3,6 +3,7 @@ package quorum
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,17 +44,11 @@ func Join(ctx context.Context, c *remote.Cluster, m Member, dry bool) (*Change, 
 		case entry != nil && entry.Follows():
 			return nil, fmt.Errorf("another node runs as voter %d, with the disk %s: stop it, or give this one another node.id", m.ID, entry.DirectoryID)
 		case follower == nil:
-			return nil, fmt.Errorf("the leader, %d, has not heard from node %s; is it running?", s.LeaderID, m.String())
+			return nil, fmt.Errorf("the leader, %d, has not heard from node %d@%s; is it running?", s.LeaderID, m.ID, m.DirectoryID)
 		case !follower.Follows():
 			return nil, fmt.Errorf("node %d is still %d records behind", m.ID, follower.Lag)
 		case entry != nil:
-			if err := s.without(m.ID); err != nil {
-				return nil, err
-			}
-			return &step{
-				fmt.Sprintf("remove voter %d with the disk %s, which is gone", entry.ID, entry.DirectoryID),
-				func() error { return RemoveVoter(ctx, c, s.Answered, entry.ID, entry.DirectoryID) },
-			}, nil
+			return s.remove(ctx, c, entry, ", which is gone")
 		}
 		return &step{
 			fmt.Sprintf("add voter %d with the disk %s", m.ID, m.DirectoryID), func() error { return AddVoter(ctx, c, s.Answered, m) },
@@ -72,13 +67,7 @@ func Leave(ctx context.Context, c *remote.Cluster, id int32, dry bool) (*Change,
 		if entry == nil {
 			return nil, nil
 		}
-		if err := s.without(id); err != nil {
-			return nil, err
-		}
-		return &step{
-			fmt.Sprintf("remove voter %d with the disk %s", id, entry.DirectoryID),
-			func() error { return RemoveVoter(ctx, c, s.Answered, id, entry.DirectoryID) },
-		}, nil
+		return s.remove(ctx, c, entry, "")
 	})
 	if err == nil && done.Changed {
 		done.Next = append(done.Next, fmt.Sprintf("stop controller %d if it runs: it follows the leader, but has no vote any more", id),
@@ -90,22 +79,20 @@ func Leave(ctx context.Context, c *remote.Cluster, id int32, dry bool) (*Change,
 
 var errFixed = fault.New(fault.Usage, "kraftctl quorum make-dynamic changes that", "the voters of this cluster are fixed by controller.quorum.voters")
 
-// without refuses to go on without a voter if the others have no majority among themselves.
-func (s *Status) without(id int32) error {
-	rest := Status{}
-	for _, voter := range s.Voters {
-		if voter.ID != id {
-			rest.Voters = append(rest.Voters, voter)
-		}
-	}
+// remove returns the step that removes a voter, with a remark on its disk. It refuses if the others have no majority among themselves.
+func (s *Status) remove(ctx context.Context, c *remote.Cluster, voter *Replica, remark string) (*step, error) {
+	rest := Status{Voters: slices.DeleteFunc(slices.Clone(s.Voters), func(other Replica) bool { return other.ID == voter.ID })}
 	switch {
 	case len(rest.Voters) == 0:
-		return fault.New(fault.Conflict, "add another voter first: kraftctl quorum join", "node %d is the only voter", id)
+		return nil, fault.New(fault.Conflict, "add another voter first: kraftctl quorum join", "node %d is the only voter", voter.ID)
 	case rest.Spare() < 0:
-		return fault.New(fault.Conflict, "start the voters that are down first; kraftctl quorum status lists them",
-			"without voter %d the quorum would stop: too few of the others follow", id)
+		return nil, fault.New(fault.Conflict, "start the voters that are down first; kraftctl quorum status lists them",
+			"without voter %d the quorum would stop: too few of the others follow", voter.ID)
 	}
-	return nil
+	return &step{
+		fmt.Sprintf("remove voter %d with the disk %s%s", voter.ID, voter.DirectoryID, remark),
+		func() error { return RemoveVoter(ctx, c, s.Answered, voter.ID, voter.DirectoryID) },
+	}, nil
 }
 
 type step struct {
@@ -160,9 +147,7 @@ func AddVoter(ctx context.Context, c *remote.Cluster, server string, m Member) e
 	}
 	req.VoterDirectoryID = disk
 	for _, e := range m.Endpoints {
-		listener := kmsg.NewAddRaftVoterRequestListener()
-		listener.Name, listener.Host, listener.Port = e.Name, e.Host, uint16(e.Port)
-		req.Listeners = append(req.Listeners, listener)
+		req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: uint16(e.Port)})
 	}
 	resp, err := req.RequestWith(ctx, c.At(server))
 	if err != nil {
@@ -234,10 +219,8 @@ func (r *Replica) keepsVoters(ctx context.Context, c *remote.Cluster) error {
 }
 
 func upgradeFeature(ctx context.Context, c *remote.Cluster, server string) error {
-	update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-	update.Feature, update.MaxVersionLevel, update.UpgradeType = "kraft.version", 1, 1
 	req := kmsg.NewPtrUpdateFeaturesRequest()
-	req.FeatureUpdates = append(req.FeatureUpdates, update)
+	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: release.KRaftVersionFeature, MaxVersionLevel: 1, UpgradeType: 1}}
 	resp, err := req.RequestWith(ctx, c.At(server))
 	if err != nil {
 		return err

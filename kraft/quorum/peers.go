@@ -112,9 +112,6 @@ func own(node *config.Node, name string, advertised []config.Endpoint, o remote.
 	return o, nil
 }
 
-// String is the node with its disk, as 3@DIRECTORY.
-func (m *Member) String() string { return fmt.Sprintf("%d@%s", m.ID, m.DirectoryID) }
-
 // Peer is what a controller shows of its cluster.
 type Peer struct {
 	Server string
