@@ -4,14 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -231,37 +229,24 @@ func upgradeFeature(ctx context.Context, c *remote.Cluster, server string) error
 // outdated returns the steps for the nodes whose configurations still name the voters: the controllers, the leader last, then the brokers, of which
 // only brokers know.
 func (s *Status) outdated(ctx context.Context, c *remote.Cluster) (steps []string) {
-	type node struct {
-		id     int32
-		server string
+	check := func(id int32, servers ...string) {
+		for _, server := range servers {
+			if configs, err := c.BrokerConfigs(ctx, server, []int32{id}, votersKey); err != nil || configs[votersKey].InFile {
+				steps = append(steps, fmt.Sprintf("restart node %d with controller.quorum.bootstrap.servers=%s in place of %s, and wait until it is ready",
+					id, s.BootstrapServers(), votersKey))
+			}
+		}
 	}
-	var nodes, leader []node
-	var controllers []string
 	for _, voter := range s.Voters {
-		for _, server := range voter.servers() {
-			controllers = append(controllers, config.Address(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
-			if voter.ID == s.LeaderID {
-				leader = append(leader, node{voter.ID, server})
-			} else {
-				nodes = append(nodes, node{voter.ID, server})
-			}
+		if voter.ID != s.LeaderID {
+			check(voter.ID, voter.servers()...)
 		}
 	}
-	nodes = append(nodes, leader...)
-	if broker, err := c.IsBroker(ctx, s.Answered); err == nil && broker {
-		if all, err := c.DescribeCluster(ctx, s.Answered); err == nil {
-			for _, b := range all.Brokers {
-				if s.Voter(b.NodeID) == nil {
-					nodes = append(nodes, node{b.NodeID, remote.Server(b.Host, b.Port)})
-				}
-			}
-		}
+	if leader := s.Voter(s.LeaderID); leader != nil {
+		check(leader.ID, leader.servers()...)
 	}
-	for _, n := range nodes {
-		if configs, err := c.BrokerConfigs(ctx, n.server, []int32{n.id}, votersKey); err != nil || configs[votersKey].InFile {
-			steps = append(steps, fmt.Sprintf("restart node %d with controller.quorum.bootstrap.servers=%s in place of %s, and wait until it is ready",
-				n.id, strings.Join(controllers, ","), votersKey))
-		}
+	for _, b := range s.others(ctx, c, true) {
+		check(b.NodeID, remote.Server(b.Host, b.Port))
 	}
 	return steps
 }

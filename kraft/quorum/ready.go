@@ -252,8 +252,12 @@ func Findings(ctx context.Context, c *remote.Cluster, s *Status, inside bool) (f
 			add(lagging, "voter %d is %d records behind, for %s", voter.ID, voter.Lag, (time.Duration(voter.CaughtUpAgo) * time.Millisecond).Round(time.Second)).NodeID = &voter.ID
 		}
 	}
-	for _, id := range s.followers(ctx, c) {
-		add(neverVotes, "controller %d follows the leader, and does not vote: run 'kraftctl quorum join' there", id).NodeID = &id
+	if s.Dynamic() {
+		for _, node := range s.others(ctx, c, false) {
+			if find(s.Observers, node.NodeID, "") != nil {
+				add(neverVotes, "controller %d follows the leader, and does not vote: run 'kraftctl quorum join' there", node.NodeID).NodeID = &node.NodeID
+			}
+		}
 	}
 	if len(s.Voters) > 2 && s.Spare() <= 0 {
 		add(noSpare, "the cluster stops when one more voter fails")
@@ -284,24 +288,16 @@ func Findings(ctx context.Context, c *remote.Cluster, s *Status, inside bool) (f
 	return findings, skipped
 }
 
-// followers returns the controllers of a dynamic quorum that do not vote. Brokers follow, too: only a controller says which observers are controllers.
-func (s *Status) followers(ctx context.Context, c *remote.Cluster) (ids []int32) {
-	if !s.Dynamic() {
-		return nil
-	}
-	if broker, err := c.IsBroker(ctx, s.Answered); err != nil || broker {
+// others returns the brokers, or the controllers, that do not vote. Only a server of their kind knows them: nil when another one has answered.
+func (s *Status) others(ctx context.Context, c *remote.Cluster, brokers bool) []kmsg.DescribeClusterResponseBroker {
+	if broker, err := c.IsBroker(ctx, s.Answered); err != nil || broker != brokers {
 		return nil
 	}
 	cluster, err := c.DescribeCluster(ctx, s.Answered)
 	if err != nil {
 		return nil
 	}
-	for _, node := range cluster.Brokers {
-		if s.Voter(node.NodeID) == nil && find(s.Observers, node.NodeID, "") != nil {
-			ids = append(ids, node.NodeID)
-		}
-	}
-	return ids
+	return slices.DeleteFunc(cluster.Brokers, func(node kmsg.DescribeClusterResponseBroker) bool { return s.Voter(node.NodeID) != nil })
 }
 
 // probed is what is wrong at a server, if anything. It is certain when it does not depend on where one asks. Without a rule it is not known.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -80,6 +81,17 @@ func (r *Replica) servers() (servers []string) {
 		servers = append(servers, server)
 	}
 	return servers
+}
+
+// BootstrapServers returns the voters as a value of controller.quorum.bootstrap.servers; "" when the leader does not say where they are.
+func (s *Status) BootstrapServers() string {
+	var servers []string
+	for _, voter := range s.Voters {
+		for _, server := range voter.servers() {
+			servers = append(servers, config.Address(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
+		}
+	}
+	return strings.Join(servers, ",")
 }
 
 // Dynamic reports whether voters can be added and removed. Only their directory IDs prove it.

@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -235,26 +234,16 @@ func (c *cluster) observes(n *node) bool {
 
 // brokersForControllers finds nodes that look for the controllers at the port of a broker, which answers what it is asked about them.
 func (c *cluster) brokersForControllers(ctx context.Context, w *way) {
+	where := "they usually listen on port 9093"
+	if servers := c.leads().status.BootstrapServers(); servers != "" {
+		where = "controller.quorum.bootstrap.servers=" + servers
+	}
 	for _, server := range w.Servers {
 		if broker, err := w.conn.IsBroker(ctx, server); err == nil && broker {
-			c.find(controllersAddress, finding.Error, w.place, "give the addresses of the controllers: "+c.controllerServers(),
+			c.find(controllersAddress, finding.Error, w.place, "give the addresses of the controllers: "+where,
 				"a broker listens at %s, and %s looks for a controller there", server, w.nodes[0].Title())
 		}
 	}
-}
-
-func (c *cluster) controllerServers() string {
-	var servers []string
-	for _, voter := range c.leads().status.Voters {
-		for _, endpoint := range voter.Endpoints {
-			_, server, _ := strings.Cut(endpoint, "://")
-			servers = append(servers, config.Address(server, "HOST:PORT"))
-		}
-	}
-	if len(servers) == 0 {
-		return "they usually listen on port 9093"
-	}
-	return "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 }
 
 func (c *cluster) noLeader(w *way) {
