@@ -57,9 +57,6 @@ func TestClusterRulesAreLinear(t *testing.T) {
 	}
 	measure := func(n int) float64 {
 		sources := fleet(n)
-		for i := range sources { // what is measured is not reading the files
-			sources[i].Verdict = nil
-		}
 		result := testing.Benchmark(func(b *testing.B) {
 			for b.Loop() {
 				validate.Check(sources, validate.Options{Release: release.Newest(), Profile: validate.Production})

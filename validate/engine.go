@@ -40,7 +40,7 @@ func newRun(sources []Source, opts Options) *run {
 	nodes := make([]*node, len(r.sources))
 	each(len(r.sources), func(i int) {
 		if r.sources[i].Err == nil {
-			nodes[i] = r.check(&r.sources[i], i)
+			nodes[i] = newNode(&r.sources[i], opts, i)
 		}
 	})
 	r.nodes = only(nodes, func(n *node) bool { return n != nil })
@@ -63,22 +63,6 @@ func each(n int, work func(i int)) {
 		group.Go(func() error { work(i); return nil })
 	}
 	_ = group.Wait() // there are no errors
-}
-
-func (r *run) check(src *Source, index int) *node {
-	reading := config.Options{}
-	if r.opts.Reading != nil && src.Container.Lines == nil { // a container runs elsewhere, with another environment and other files
-		reading = r.opts.Reading(src.Path)
-	}
-	reading.File, reading.Release = src.Path, r.opts.Release
-	if src.Release != nil {
-		reading.Release = *src.Release
-	}
-	reading.Unknown = src.Container.Unknown
-	if src.Verdict == nil {
-		src.Verdict = config.Check(src.Text, reading)
-	}
-	return newNode(src, src.Verdict, reading, index)
 }
 
 func (r *run) report() *Report {
@@ -213,7 +197,7 @@ func (r *run) upgrade(now *Report, to release.Release) *Upgrade {
 	opts.Release, opts.UpgradeTo = to, nil
 	sources := slices.Clone(r.sources)
 	for i := range sources {
-		sources[i].Release, sources[i].Verdict = nil, nil
+		sources[i].Release = nil
 	}
 	then := newRun(sources, opts).report()
 	known := map[Accepted]finding.Severity{}

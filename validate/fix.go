@@ -27,7 +27,7 @@ type Fix struct {
 }
 
 // Apply gives the source its new text, to be checked again.
-func (f *Fix) Apply() { f.source.Text, f.source.Verdict = f.After, nil }
+func (f *Fix) Apply() { f.source.Text = f.After }
 
 // Diff returns the change as a unified diff, with three lines of context. Values of secret keys are masked, so it is for
 // reading, not for patching.

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"bytes"
+	"cmp"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -73,7 +74,13 @@ type node struct {
 	metas                 []*metaFile
 }
 
-func newNode(src *Source, verdict *config.Verdict, reading config.Options, index int) *node {
+func newNode(src *Source, opts Options, index int) *node {
+	var reading config.Options
+	if opts.Reading != nil && src.Container.Lines == nil { // a container runs elsewhere, with another environment and other files
+		reading = opts.Reading(src.Path)
+	}
+	reading.File, reading.Release, reading.Unknown = src.Path, *cmp.Or(src.Release, &opts.Release), src.Container.Unknown
+	verdict := config.Check(src.Text, reading)
 	n := &node{src: src, index: index, verdict: verdict, Node: verdict.Node, props: verdict.Props}
 	text, marked := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
 	if marked { // the first key is meant; byte-order-mark says that it is lost

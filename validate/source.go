@@ -44,7 +44,6 @@ type Source struct {
 	Deployment *Deployment      // what the node is started by; nil for a properties file, which says nothing of it
 	Origin     []byte           // the file that Text was put together from, for the comments in it; nil when Text is the file itself
 	Err        error            // says why the source could not be read; everything else but Path is empty then
-	Verdict    *config.Verdict  // Kafka's judgement; Check asks config when it is nil
 }
 
 // said returns a piece of advice in the words of the source: with the variable that stands for a key.

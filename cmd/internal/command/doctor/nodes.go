@@ -152,7 +152,7 @@ func (t *targets) addNode(app *cli.App, file string, running []process, named bo
 	}
 	t.reading[file] = read.Options(t.release, overrides...)
 	verdict := read.Check(t.release, overrides...)
-	source := validate.Source{Path: file, Text: read.Text, Verdict: verdict}
+	source := validate.Source{Path: file, Text: read.Text}
 	if at := slices.IndexFunc(t.sources.Sources, func(s validate.Source) bool { return s.Path == file }); at >= 0 {
 		t.sources.Sources[at] = source
 	} else {
