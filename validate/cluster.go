@@ -13,6 +13,7 @@ type cluster struct {
 	name      string
 	why       string // says why the nodes were taken together
 	release   release.Release
+	profile   Profile
 	partial   bool   // there may be nodes nobody showed us
 	clusterID string // the ID every node should have; empty when nobody gave one
 	// nodes are in the order of their paths; controllers and brokers are those of a role, ZooKeeper brokers that migrate included.
@@ -27,7 +28,7 @@ type cluster struct {
 
 func newCluster(name string, together fellows, opts Options) *cluster {
 	nodes := together.nodes
-	c := &cluster{name: name, why: together.why, nodes: nodes, clusterID: opts.ClusterID, hosts: map[string]bool{}, ids: map[int32]*node{}}
+	c := &cluster{name: name, why: together.why, nodes: nodes, profile: opts.Profile, clusterID: opts.ClusterID, hosts: map[string]bool{}, ids: map[int32]*node{}}
 	c.release = nodes[0].Release
 	loopback, hidden := false, false
 	for _, n := range nodes {
@@ -124,17 +125,17 @@ func deviating(nodes, among []*node, of func(*node) (string, bool), prefer func(
 }
 
 // differ returns a rule that reports the nodes whose value of a key is not what most have.
-func differ(of func(*node) (string, bool), key, message string) func(c *cluster, r *reporter) {
-	return func(c *cluster, r *reporter) {
+func differ(of func(*node) (string, bool), key, message string) func(c *cluster, r *Rule) {
+	return func(c *cluster, r *Rule) {
 		deviating(c.nodes, c.nodes, of, nil, func(n, ref *node) { r.at(n, key, "%s", message).see(ref, key, "most nodes have this") })
 	}
 }
 
 // presenceDiffers returns a rule about what may be there or not, such as "an authorizer".
-func presenceDiffers(of func(*node) (string, bool), what string, keys ...string) func(c *cluster, r *reporter) {
+func presenceDiffers(of func(*node) (string, bool), what string, keys ...string) func(c *cluster, r *Rule) {
 	has := func(n *node) bool { value, _ := of(n); return value != "" }
 	_, noun, _ := strings.Cut(what, " ")
-	return func(c *cluster, r *reporter) {
+	return func(c *cluster, r *Rule) {
 		nodes := only(c.nodes, func(n *node) bool { return n.kraft || n.zkBroker })
 		deviating(nodes, nodes, of, has, func(n, ref *node) {
 			message := "this node has another " + noun + " than most"

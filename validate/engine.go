@@ -18,43 +18,54 @@ import (
 
 // Check reads sources together. The sources may come in any order; each Path must be there once.
 func Check(sources []Source, opts Options) *Report {
-	run := newRun(sources, opts)
-	report := run.report()
+	nodes := readNodes(sources, opts)
+	each(len(nodes), func(i int) { nodes[i].check(opts.Profile) })
+	report := &Report{Release: opts.Release, Profile: opts.Profile, Files: []File{}}
+	clusters := clustersOf(nodes, opts)
+	for _, c := range clusters {
+		report.Clusters = append(report.Clusters, c.check(len(clusters) > 1))
+	}
+	for _, n := range nodes {
+		report.Files = append(report.Files, n.file())
+	}
+	for _, src := range sources {
+		if src.Err != nil {
+			report.Files = append(report.Files, File{Path: src.Path, Error: src.Err.Error()})
+		}
+	}
+	slices.SortFunc(report.Files, func(a, b File) int { return cmp.Compare(a.Path, b.Path) })
+	report.Findings = findingsOf(nodes)
+	for _, f := range opts.Found {
+		if !slices.ContainsFunc(report.Findings, func(own finding.Finding) bool { return accepted(&own) == accepted(&f) }) {
+			report.Findings = append(report.Findings, f)
+		}
+	}
+	texts := textsOf(sources, opts.Metas)
+	report.suppress(commentsIn(texts, sources), opts)
+	report.excerpts(texts)
 	if opts.UpgradeTo != nil {
-		report.Upgrade = run.upgrade(report, *opts.UpgradeTo)
+		report.Upgrade = &Upgrade{*opts.UpgradeTo, report.upgraded(sources, opts), changedDefaults(nodes, opts.Release, *opts.UpgradeTo)}
 	}
 	return report
 }
 
-type run struct {
-	opts     Options
-	sources  []Source
-	nodes    []*node
-	clusters []*cluster
-	found    []*draft
-}
-
-func newRun(sources []Source, opts Options) *run {
-	r := &run{opts: opts, sources: slices.Clone(sources)}
-	slices.SortStableFunc(r.sources, func(a, b Source) int { return cmp.Compare(a.Path, b.Path) })
-	nodes := make([]*node, len(r.sources))
-	each(len(r.sources), func(i int) {
-		if r.sources[i].Err == nil {
-			nodes[i] = newNode(&r.sources[i], opts, i)
-		}
-	})
-	r.nodes = only(nodes, func(n *node) bool { return n != nil })
-	for _, m := range r.opts.Metas {
-		byPath := func(n *node, path string) int { return cmp.Compare(n.src.Path, path) }
-		if i, found := slices.BinarySearchFunc(r.nodes, m.Owner, byPath); found {
+// readNodes returns the nodes of the sources that could be read, in the order of their paths.
+func readNodes(sources []Source, opts Options) []*node {
+	sources = only(sources, func(s Source) bool { return s.Err == nil })
+	nodes := make([]*node, len(sources))
+	each(len(sources), func(i int) { nodes[i] = newNode(&sources[i], opts) })
+	slices.SortFunc(nodes, byPath)
+	for _, m := range opts.Metas {
+		if i, found := slices.BinarySearchFunc(nodes, m.Owner, func(n *node, path string) int { return cmp.Compare(n.src.Path, path) }); found {
 			file := readMeta(m)
-			file.owner = r.nodes[i]
+			file.owner = nodes[i]
 			file.owner.metas = append(file.owner.metas, file)
 		}
 	}
-	r.clusters = clustersOf(r.nodes, opts)
-	return r
+	return nodes
 }
+
+func byPath(a, b *node) int { return cmp.Compare(a.src.Path, b.src.Path) }
 
 func each(n int, work func(i int)) {
 	var group errgroup.Group
@@ -65,88 +76,51 @@ func each(n int, work func(i int)) {
 	_ = group.Wait() // there are no errors
 }
 
-func (r *run) report() *Report {
-	r.fileRules()
-	r.clusterRules()
-	r.refusals()
-	report := &Report{Release: r.opts.Release, Profile: r.opts.Profile}
-	everywhere := references(r.nodes)
-	for _, f := range r.settled() {
-		own := references([]*node{f.node}) // two nodes may have one value from different places
-		shown := func(text string) string { return everywhere(own(text)) }
-		f.Message, f.Fix = shown(f.Message), f.node.src.said(shown(f.Fix), f.Key)
-		for i := range f.Related {
-			f.Related[i].Message = shown(f.Related[i].Message)
-		}
-		report.Findings = append(report.Findings, f.Finding)
+// check applies the rules of scope file, behind what the reader of a manifest has found.
+func (n *node) check(profile Profile) {
+	for _, fault := range n.src.Container.Faults {
+		rule, _ := Lookup(fault.Rule)
+		f := rule.add(n, fault.Key, fault.Place, fault.Message)
+		f.Fix = cmp.Or(fault.Fix, f.Fix)
 	}
-	for _, f := range r.opts.Found {
-		if !slices.ContainsFunc(report.Findings, func(own finding.Finding) bool { return accepted(&own) == accepted(&f) }) {
-			report.Findings = append(report.Findings, f)
-		}
+	if n.hopeless() {
+		return
 	}
-	r.describe(report)
-	r.suppress(report)
-	r.excerpts(report)
-	return report
-}
-
-func (r *run) fileRules() {
-	perNode := make([][]*draft, len(r.nodes))
-	each(len(r.nodes), func(i int) {
-		n := r.nodes[i]
-		perNode[i] = faults(n)
-		if n.hopeless() {
-			return
+	unreadable := n.verdict.Refusal != nil && n.verdict.Refusal.Code == config.BadEscape
+	for _, rule := range Rules() {
+		// Of a file that cannot be loaded only the text is checked: a key that seems absent may be the broken one.
+		if rule.file == nil || rule.Textual && n.src.Container.Lines != nil || unreadable && !rule.Textual {
+			continue
 		}
-		unreadable := n.verdict.Refusal != nil && n.verdict.Refusal.Code == config.BadEscape
-		for _, rule := range Rules() {
-			// Of a file that cannot be loaded only the text is checked: a key that seems absent may be the broken one.
-			if rule.file == nil || !rule.holds(n.Release, r.opts.Profile) || rule.Textual && n.src.Container.Lines != nil || unreadable && !rule.Textual {
-				continue
-			}
-			rep := &reporter{rule: rule, profile: r.opts.Profile}
-			rule.file(n, rep)
-			perNode[i] = append(perNode[i], rep.findings...)
-		}
-	})
-	r.found = slices.Concat(perNode...)
-}
-
-// refusals adds what Kafka refuses files for and no rule has said better.
-func (r *run) refusals() {
-	of := make(map[*node][]*draft, len(r.nodes))
-	for _, f := range r.found {
-		of[f.node] = append(of[f.node], f)
-	}
-	for _, n := range r.nodes {
-		if !n.hopeless() {
-			r.found = append(r.found, refusals(n, of[n])...)
+		if rule.holds(n.Release, profile) {
+			rule.file(n, rule)
 		}
 	}
 }
 
-func (r *run) clusterRules() {
-	for _, c := range r.clusters {
-		for _, rule := range Rules() {
-			if rule.cluster == nil || !rule.holds(c.release, r.opts.Profile) {
-				continue
-			}
-			rep := &reporter{rule: rule, profile: r.opts.Profile}
-			rule.cluster(c, rep)
-			if len(r.clusters) > 1 {
-				for _, f := range rep.findings {
-					f.Cluster = c.name
-				}
-			}
-			r.found = append(r.found, rep.findings...)
+// check applies the rules of scope cluster, and then adds the refusals that no rule has said better. Of several clusters, findings name theirs.
+func (c *cluster) check(several bool) ClusterSummary {
+	summary := ClusterSummary{Name: c.name, ID: c.knownID(), Why: c.why}
+	for _, n := range c.nodes {
+		summary.Files = append(summary.Files, n.src.Path)
+		if several {
+			n.cluster = c.name
 		}
 	}
+	for _, rule := range Rules() {
+		if rule.cluster != nil && rule.holds(c.release, c.profile) {
+			rule.cluster(c, rule)
+		}
+	}
+	for _, n := range c.nodes {
+		n.refusals()
+	}
+	return summary
 }
 
-// settled returns the findings in the order of files and lines. Of several of one rule about one key of one file, the worst
-// stays: one cause, one finding.
-func (r *run) settled() []*draft {
+// findingsOf returns the findings of nodes as they are shown, in the order of files and lines. Of several of one rule about one key of one file,
+// the worst stays: one cause, one finding.
+func findingsOf(nodes []*node) []finding.Finding {
 	type subject struct {
 		Accepted
 		line int // distinguishes the nodes of a file that has several; 0 in a file of one
@@ -157,61 +131,43 @@ func (r *run) settled() []*draft {
 		}
 		return subject{accepted(&f.Finding), 0}
 	}
-	worst := map[subject]*draft{}
-	for _, f := range r.found {
-		if other := worst[subjectOf(f)]; other == nil || f.Severity > other.Severity {
-			worst[subjectOf(f)] = f
-		}
+	var drafts []*draft
+	for _, n := range nodes {
+		drafts = append(drafts, n.found...)
 	}
-	kept := slices.DeleteFunc(r.found, func(f *draft) bool { return worst[subjectOf(f)] != f })
-	slices.SortStableFunc(kept, func(a, b *draft) int {
+	var all []finding.Finding
+	everywhere := references(nodes)
+	for _, same := range groupBy(drafts, subjectOf) {
+		f := slices.MaxFunc(same, func(a, b *draft) int { return cmp.Compare(a.Severity, b.Severity) })
+		own := references([]*node{f.node}) // two nodes may have one value from different places
+		shown := func(text string) string { return everywhere(own(text)) }
+		f.Message, f.Fix = shown(f.Message), f.node.src.said(shown(f.Fix), f.Key)
+		for i := range f.Related {
+			f.Related[i].Message = shown(f.Related[i].Message)
+		}
+		all = append(all, f.Finding)
+	}
+	slices.SortStableFunc(all, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(b.Severity, a.Severity))
 	})
-	return kept
+	return all
 }
 
-func (r *run) describe(report *Report) {
-	report.Files = make([]File, len(r.sources))
-	for i, src := range r.sources {
-		if src.Err != nil {
-			report.Files[i] = File{Path: src.Path, Error: src.Err.Error()}
-		}
-	}
-	for _, n := range r.nodes {
-		report.Files[n.index] = n.file()
-	}
-	for _, c := range r.clusters {
-		summary := ClusterSummary{Name: c.name, ID: c.knownID(), Why: c.why}
-		for _, n := range c.nodes {
-			summary.Files = append(summary.Files, n.src.Path)
-			if len(r.clusters) > 1 {
-				report.Files[n.index].Cluster = c.name
-			}
-		}
-		report.Clusters = append(report.Clusters, summary)
-	}
-}
-
-func (r *run) upgrade(now *Report, to release.Release) *Upgrade {
-	opts := r.opts
-	opts.Release, opts.UpgradeTo = to, nil
-	sources := slices.Clone(r.sources)
+// upgraded returns the findings that the release to upgrade to adds, or makes worse.
+func (r *Report) upgraded(sources []Source, opts Options) []finding.Finding {
+	opts.Release, opts.UpgradeTo = *opts.UpgradeTo, nil
+	sources = slices.Clone(sources)
 	for i := range sources {
 		sources[i].Release = nil
 	}
-	then := newRun(sources, opts).report()
 	known := map[Accepted]finding.Severity{}
-	for _, f := range now.Findings {
+	for _, f := range r.Findings {
 		known[accepted(&f)] = f.Severity
 	}
-	up := &Upgrade{To: to, Findings: []finding.Finding{}}
-	for _, f := range then.Findings {
-		if before, ok := known[accepted(&f)]; !ok || f.Severity > before {
-			up.Findings = append(up.Findings, f)
-		}
-	}
-	up.Defaults = changedDefaults(r.nodes, r.opts.Release, to)
-	return up
+	return slices.DeleteFunc(Check(sources, opts).Findings, func(f finding.Finding) bool {
+		before, ok := known[accepted(&f)]
+		return ok && f.Severity <= before
+	})
 }
 
 // changedDefaults lists the documented keys whose default differs and that some node does not set.
@@ -270,8 +226,8 @@ func (s skipped) notes() []string {
 	return notes
 }
 
-func (r *run) excerpts(report *Report) {
-	texts, masked := r.texts(), map[string][]string{}
+func (r *Report) excerpts(texts map[string][]byte) {
+	masked := map[string][]string{}
 	fill := func(p *finding.Place) {
 		text, known := texts[p.File]
 		if known && masked[p.File] == nil {
@@ -281,8 +237,8 @@ func (r *run) excerpts(report *Report) {
 			p.Excerpt = lines[p.Line-1]
 		}
 	}
-	for i := range report.Findings {
-		f := &report.Findings[i]
+	for i := range r.Findings {
+		f := &r.Findings[i]
 		fill(&f.Place)
 		for j := range f.Related {
 			fill(&f.Related[j].Place)

@@ -335,10 +335,9 @@ func own(found *Found) {
 // OnDisk reads the meta.properties in the log directories that the sources configure. A directory that several sources
 // configure is on this machine for one of them at most: the one whose ID it has, or else nobody.
 func OnDisk(fsys FileSystem, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
-	r := newRun(found.Sources, Options{Release: rel, Reading: reading})
 	users := map[string][]*node{}
 	var dirs []string
-	for _, n := range r.nodes {
+	for _, n := range readNodes(found.Sources, Options{Release: rel, Reading: reading}) {
 		n.dataDirs(func(_, dir string) {
 			if n.src.Container.Lines != nil {
 				if dir = n.mountedFrom(dir); dir == "" {

@@ -161,8 +161,8 @@ type Rule struct {
 	Bad  string `json:"bad,omitempty"`
 	Good string `json:"good,omitempty"`
 
-	file    func(n *node, r *reporter)
-	cluster func(c *cluster, r *reporter)
+	file    func(n *node, r *Rule)
+	cluster func(c *cluster, r *Rule)
 }
 
 // Rules lists every rule in the order of the catalogue. They must not be changed.
@@ -186,30 +186,29 @@ func (r *Rule) holds(rel release.Release, profile Profile) bool {
 	return r.Contains(rel) && (r.Profile != Production || profile == Production)
 }
 
-type reporter struct {
-	rule     *Rule
-	profile  Profile
-	findings []*draft
-}
-
+// draft is a finding of a node that its rule is still filling in.
 type draft struct {
 	finding.Finding
 	node *node
 }
 
 // at reports about a key of a node; an absent key is shown at the anchor.
-func (r *reporter) at(n *node, key, format string, args ...any) *draft {
+func (r *Rule) at(n *node, key, format string, args ...any) *draft {
 	return r.add(n, key, n.place(key), fmt.Sprintf(format, args...))
 }
 
-func (r *reporter) atLine(n *node, line int, key, format string, args ...any) *draft {
+func (r *Rule) atLine(n *node, line int, key, format string, args ...any) *draft {
 	return r.add(n, key, n.at(line, 1), fmt.Sprintf(format, args...))
 }
 
-func (r *reporter) add(n *node, key string, at finding.Place, message string) *draft {
-	f := &draft{node: n, Finding: r.rule.At(at, "%s", release.HideSecrets(message))}
+// add leaves a finding with the node that it is about.
+func (r *Rule) add(n *node, key string, at finding.Place, message string) *draft {
+	f := &draft{node: n, Finding: r.At(at, "%s", release.HideSecrets(message))}
 	f.Key = key
-	r.findings = append(r.findings, f)
+	if r.cluster != nil {
+		f.Cluster = n.cluster
+	}
+	n.found = append(n.found, f)
 	return f
 }
 

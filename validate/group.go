@@ -55,7 +55,7 @@ func named(groups []fellows, opts Options) []*cluster {
 	}
 	neighbours := hostOwners(files)
 	for i, g := range groups {
-		slices.SortFunc(g.nodes, func(a, b *node) int { return a.index - b.index })
+		slices.SortFunc(g.nodes, byPath)
 		name := dirs[i]
 		if slices.Contains(dirs[:i], name) || slices.Contains(dirs[i+1:], name) {
 			name = g.nodes[0].src.Path
@@ -63,21 +63,21 @@ func named(groups []fellows, opts Options) []*cluster {
 		clusters[i] = newCluster(name, g, opts)
 		clusters[i].neighbours = neighbours
 	}
-	slices.SortFunc(clusters, func(a, b *cluster) int { return a.nodes[0].index - b.nodes[0].index })
+	slices.SortFunc(clusters, func(a, b *cluster) int { return byPath(a.nodes[0], b.nodes[0]) })
 	return clusters
 }
 
 // shippedConfigs takes the files apart that Kafka comes with: in one directory it has a controller, a broker that looks for
 // it, and server.properties, which is both in one and has the ID of the first.
 func shippedConfigs(nodes []*node) (apart []fellows, rest []*node) {
-	byPath := map[string]*node{}
+	at := map[string]*node{}
 	for _, n := range nodes {
-		byPath[n.src.Path] = n
+		at[n.src.Path] = n
 	}
 	taken := map[*node]bool{}
 	for _, n := range nodes {
 		dir, name := path.Split(n.src.Path)
-		controller, broker := byPath[dir+"controller.properties"], byPath[dir+"broker.properties"]
+		controller, broker := at[dir+"controller.properties"], at[dir+"broker.properties"]
 		if name != "server.properties" || controller == nil || broker == nil || !n.broker || !n.controller ||
 			!controller.onlyController() || !broker.onlyBroker() || n.id != controller.id {
 			continue
@@ -89,7 +89,7 @@ func shippedConfigs(nodes []*node) (apart []fellows, rest []*node) {
 			apart = append(apart, fellows{nodes, why})
 		}
 		take("the controller and the broker of the configurations that Kafka comes with", controller, broker)
-		for _, alone := range []*node{n, byPath[dir+"reconfig-server.properties"]} {
+		for _, alone := range []*node{n, at[dir+"reconfig-server.properties"]} {
 			if alone != nil && len(alone.voters) < 2 { // with more voters it was made one of a cluster
 				take("one of the configurations that Kafka comes with", alone)
 			}

@@ -46,8 +46,9 @@ const (
 type node struct {
 	*config.Node
 	src     *Source
-	index   int
 	verdict *config.Verdict
+	cluster string   // the name of its cluster; empty when there is only one
+	found   []*draft // what rules have found so far
 	// props are the properties as they are written, entries those that decide a key, and lines the physical lines of the text.
 	props   *java.Properties
 	entries []java.Entry
@@ -74,14 +75,14 @@ type node struct {
 	metas                 []*metaFile
 }
 
-func newNode(src *Source, opts Options, index int) *node {
+func newNode(src *Source, opts Options) *node {
 	var reading config.Options
 	if opts.Reading != nil && src.Container.Lines == nil { // a container runs elsewhere, with another environment and other files
 		reading = opts.Reading(src.Path)
 	}
 	reading.File, reading.Release, reading.Unknown = src.Path, *cmp.Or(src.Release, &opts.Release), src.Container.Unknown
 	verdict := config.Check(src.Text, reading)
-	n := &node{src: src, index: index, verdict: verdict, Node: verdict.Node, props: verdict.Props}
+	n := &node{src: src, verdict: verdict, Node: verdict.Node, props: verdict.Props}
 	text, marked := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
 	if marked { // the first key is meant; byte-order-mark says that it is lost
 		n.Node = config.Check(text, reading).Node

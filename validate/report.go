@@ -25,22 +25,18 @@ var structural = []string{
 
 // refusals reports what Kafka refuses a file for, unless a finding about the file says it better. Of what Kafka would
 // refuse next, that which may only follow from a mistake another rule has reported is left out.
-func refusals(n *node, findings []*draft) []*draft {
-	r := &reporter{}
+func (n *node) refusals() {
+	findings := n.found
 	broken := slices.ContainsFunc(findings, func(f *draft) bool { return f.Severity == finding.Error })
 	for i, p := range n.verdict.Problems() {
-		if saidBetter(p, findings) || i > 0 && broken && !p.Single {
-			continue
+		if !saidBetter(p, findings) && (i == 0 || !broken || p.Single) {
+			rule, _ := Lookup(cmp.Or(string(p.Code), "kafka-rejects"))
+			rule.refusal(n, p, i > 0)
 		}
-		if r.rule, _ = Lookup(string(p.Code)); r.rule == nil {
-			r.rule, _ = Lookup("kafka-rejects")
-		}
-		r.refusal(n, p, i > 0)
 	}
-	return r.findings
 }
 
-func (r *reporter) refusal(n *node, p *config.Problem, next bool) {
+func (r *Rule) refusal(n *node, p *config.Problem, next bool) {
 	f := r.at(n, p.Key, "%s", p.Message)
 	if next {
 		f.Message = "after that is fixed: " + f.Message
@@ -94,7 +90,7 @@ func (n *node) file() File {
 		}
 		return Where{key, at.Line, at.Column}
 	}
-	f := File{Path: n.src.Path, KafkaVersion: n.Release.String(), Kafka: &Verdict{Accepted: true}}
+	f := File{Path: n.src.Path, KafkaVersion: n.Release.String(), Cluster: n.cluster, Kafka: &Verdict{Accepted: true}}
 	if f.Roles = (config.Roles{Broker: n.broker, Controller: n.controller}).Names(); n.zkBroker {
 		f.Roles = []string{"ZooKeeper broker"}
 	}
@@ -115,17 +111,6 @@ func (n *node) file() File {
 	return f
 }
 
-// faults reports what the reader of a manifest has found.
-func faults(n *node) []*draft {
-	r := &reporter{}
-	for _, fault := range n.src.Container.Faults {
-		r.rule, _ = Lookup(fault.Rule)
-		f := r.add(n, fault.Key, fault.Place, fault.Message)
-		f.Fix = cmp.Or(fault.Fix, f.Fix)
-	}
-	return r.findings
-}
-
 // hopeless reports whether Kafka never gets to read the text.
 func (n *node) hopeless() bool {
 	return slices.ContainsFunc(n.src.Container.Faults, func(f Fault) bool { return f.Fatal })
@@ -135,24 +120,23 @@ func (n *node) hopeless() bool {
 const ignoreMark = "kraftctl:ignore"
 
 // suppress takes out of a report what somebody accepted, and sets the severities a project wants.
-func (r *run) suppress(report *Report) {
-	comments := r.comments()
+func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
 	for _, file := range slices.Sorted(maps.Keys(comments)) {
 		for _, i := range comments[file] {
 			if _, known := Lookup(i.Rule); !known && i.Rule != "*" { // it would have no effect in silence
-				report.Notes = append(report.Notes, fmt.Sprintf("%s: %s has no effect: %v", file, ignoreMark, unknownRule(i.Rule)))
+				r.Notes = append(r.Notes, fmt.Sprintf("%s: %s has no effect: %v", file, ignoreMark, unknownRule(i.Rule)))
 			}
 		}
 	}
-	settings := cmp.Or(r.opts.Settings, &Settings{})
-	report.take(func(f *finding.Finding) (by, reason string) {
+	settings := cmp.Or(opts.Settings, &Settings{})
+	r.take(func(f *finding.Finding) (by, reason string) {
 		if severity, ok := settings.Severities[f.Rule]; ok {
 			f.Severity = severity
 		}
 		for _, accepted := range []struct {
 			by      string
 			ignores []Ignore
-		}{{"comment", comments[f.File]}, {"flag", r.opts.Ignores}, {"settings", settings.Ignores}} {
+		}{{"comment", comments[f.File]}, {"flag", opts.Ignores}, {"settings", settings.Ignores}} {
 			for _, i := range accepted.ignores {
 				if (i.Rule == f.Rule || i.Rule == "*") && i.matches(f.File) {
 					return accepted.by, i.Reason
@@ -176,12 +160,13 @@ func (r *Report) take(accepted func(f *finding.Finding) (by, reason string)) {
 	r.Findings = kept
 }
 
-func (r *run) comments() map[string][]Ignore {
+// commentsIn returns the ignores in the comments of properties files and manifests, by file.
+func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 	comments := map[string][]Ignore{}
-	for file, text := range r.texts() {
+	for file, text := range texts {
 		comments[file] = ignoresIn(text, false)
 	}
-	for _, src := range r.sources {
+	for _, src := range sources {
 		if src.Origin != nil {
 			comments[src.Container.Lines[0].File] = ignoresIn(src.Origin, true)
 		}
@@ -189,15 +174,15 @@ func (r *run) comments() map[string][]Ignore {
 	return comments
 }
 
-// texts returns those of the properties files.
-func (r *run) texts() map[string][]byte {
+// textsOf returns the texts of the properties files.
+func textsOf(sources []Source, metas []Meta) map[string][]byte {
 	texts := map[string][]byte{}
-	for i := range r.sources {
-		if r.sources[i].Container.Lines == nil {
-			texts[r.sources[i].Path] = r.sources[i].Text
+	for _, src := range sources {
+		if src.Container.Lines == nil {
+			texts[src.Path] = src.Text
 		}
 	}
-	for _, m := range r.opts.Metas {
+	for _, m := range metas {
 		if m.Lines == nil {
 			texts[m.Path] = m.Text
 		}

@@ -19,7 +19,7 @@ func controllerProtocol(n *node) (string, bool) {
 	return protocol, protocol != ""
 }
 
-func securityProtocolDiffers(c *cluster, r *reporter) {
+func securityProtocolDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, controllerProtocol, nil, func(n, ref *node) {
 		own, _ := controllerProtocol(n)
 		theirs, _ := controllerProtocol(ref)
@@ -66,7 +66,7 @@ func firstLacking(servers []*node, listener func(*node) string) func(mechanism s
 	}
 }
 
-func saslMechanismDiffers(c *cluster, r *reporter) {
+func saslMechanismDiffers(c *cluster, r *Rule) {
 	lacking := firstLacking(c.controllers, (*node).controllerName)
 	for _, n := range c.nodes {
 		mechanism, ok := n.text(ctrlMechanism)
@@ -96,7 +96,7 @@ func saslMechanismDiffers(c *cluster, r *reporter) {
 	}
 }
 
-func scramBetweenControllers(n *node, r *reporter) {
+func scramBetweenControllers(n *node, r *Rule) {
 	mechanism, _ := n.text(ctrlMechanism)
 	protocol, _ := controllerProtocol(n)
 	if n.controller && len(n.Voters)+len(n.BootstrapServers) > 1 && strings.HasPrefix(protocol, "SASL_") && strings.HasPrefix(mechanism, "SCRAM-") {
@@ -104,7 +104,7 @@ func scramBetweenControllers(n *node, r *reporter) {
 	}
 }
 
-func duplicateNodeID(c *cluster, r *reporter) {
+func duplicateNodeID(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		if first := c.ids[n.id]; n.hasID && first != n {
 			r.at(n, n.idKey(), "%s has the ID %d as well", first.src.Path, n.id).see(first, first.idKey(), "the other node with this ID")
@@ -112,13 +112,13 @@ func duplicateNodeID(c *cluster, r *reporter) {
 	}
 }
 
-func (r *reporter) atMeta(m *metaFile, key, format string, args ...any) *draft {
+func (r *Rule) atMeta(m *metaFile, key, format string, args ...any) *draft {
 	f := r.at(m.owner, key, format, args...)
 	f.Place = m.place(key)
 	return f
 }
 
-func clusterIDDiffers(c *cluster, r *reporter) {
+func clusterIDDiffers(c *cluster, r *Rule) {
 	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.formattedOtherwise(r) }) {
 		return
 	}
@@ -148,7 +148,7 @@ func clusterIDDiffers(c *cluster, r *reporter) {
 }
 
 // formattedOtherwise reports whether the disk of a container belongs to another cluster than it is given the ID of.
-func (n *node) formattedOtherwise(r *reporter) bool {
+func (n *node) formattedOtherwise(r *Rule) bool {
 	given := only(n.metas, func(m *metaFile) bool { return m.Lines != nil })
 	for _, m := range n.metas {
 		if m.Lines == nil && m.readable && len(given) > 0 && m.ClusterID != given[0].ClusterID {
@@ -161,7 +161,7 @@ func (n *node) formattedOtherwise(r *reporter) bool {
 	return false
 }
 
-func metaNodeIDDiffers(c *cluster, r *reporter) {
+func metaNodeIDDiffers(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		var f *draft
 		for _, m := range n.metas {
@@ -180,7 +180,7 @@ func metaNodeIDDiffers(c *cluster, r *reporter) {
 	}
 }
 
-func directoryIDDuplicate(c *cluster, r *reporter) {
+func directoryIDDuplicate(c *cluster, r *Rule) {
 	seen := map[string]*metaFile{}
 	for _, m := range c.metas {
 		if !m.readable || m.DirectoryID == nil {
@@ -231,10 +231,10 @@ func (n *node) comparable(keys []string) (string, bool) {
 	return strings.ToLower(text), ok
 }
 
-func brokerDefaultsDiffer(c *cluster, r *reporter) { r.settingsDiffer(c.brokers, uniform, "brokers") }
+func brokerDefaultsDiffer(c *cluster, r *Rule) { r.settingsDiffer(c.brokers, uniform, "brokers") }
 
 // settingsDiffer compares settings that somebody has set. Of several keys for one thing the first that is set counts.
-func (r *reporter) settingsDiffer(nodes []*node, settings [][]string, who string) {
+func (r *Rule) settingsDiffer(nodes []*node, settings [][]string, who string) {
 	for _, keys := range settings {
 		if !slices.ContainsFunc(nodes, func(n *node) bool { return slices.ContainsFunc(keys, n.IsSet) }) {
 			continue
@@ -298,7 +298,7 @@ const (
 	heartbeatKey = "broker.heartbeat.interval.ms"
 )
 
-func sessionTimeoutTooShort(c *cluster, r *reporter) {
+func sessionTimeoutTooShort(c *cluster, r *Rule) {
 	slowest, interval := outermost(c.brokers, heartbeatKey, 1)
 	shortest, session := outermost(c.controllers, sessionKey, -1)
 	if slowest != nil && shortest != nil && session < 2*interval {
@@ -324,6 +324,6 @@ var quorumTimeouts = [][]string{
 	{"controller.quorum.request.timeout.ms"},
 }
 
-func quorumTimeoutsDiffer(c *cluster, r *reporter) {
+func quorumTimeoutsDiffer(c *cluster, r *Rule) {
 	r.settingsDiffer(c.controllers, quorumTimeouts, "controllers")
 }

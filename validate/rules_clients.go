@@ -20,7 +20,7 @@ func (t takers) take(what config.HostPort, n *node) *node {
 	return t[what]
 }
 
-func advertisedCollision(c *cluster, r *reporter) {
+func advertisedCollision(c *cluster, r *Rule) {
 	seen := takers{}
 	for _, n := range c.nodes {
 		entries := n.advertised
@@ -40,7 +40,7 @@ func advertisedCollision(c *cluster, r *reporter) {
 	}
 }
 
-func advertisedLocalhost(c *cluster, r *reporter) {
+func advertisedLocalhost(c *cluster, r *Rule) {
 	if len(c.hosts) == 0 || len(c.nodes) < 2 && !c.partial {
 		return
 	}
@@ -51,14 +51,14 @@ func advertisedLocalhost(c *cluster, r *reporter) {
 			}
 			if e.Name == n.interBroker {
 				r.at(n, n.given(advertisedKey, listenersKey), "the other brokers connect to %s for this one, and reach themselves", e.HostPort)
-			} else if r.profile == Production {
+			} else if c.profile == Production {
 				r.at(n, n.given(advertisedKey, listenersKey), "clients connect to %s for this broker, and reach themselves", e.HostPort).warn()
 			}
 		}
 	}
 }
 
-func clientsSentToLocalhost(n *node, r *reporter) {
+func clientsSentToLocalhost(n *node, r *Rule) {
 	for _, l := range n.brokerEndpoints(n.listeners) {
 		e, advertised := find(n.advertised, l.Name)
 		clients := only(n.src.Container.Network.Clients, func(c manifest.Client) bool { return c.Port == l.Port })
@@ -81,7 +81,7 @@ func clientsSentToLocalhost(n *node, r *reporter) {
 
 // listenerUnreachable finds listeners that are bound to localhost although others look for them elsewhere, and those of a container that are bound to an
 // address that it does not have.
-func listenerUnreachable(n *node, r *reporter) {
+func listenerUnreachable(n *node, r *Rule) {
 	network := n.src.Container.Network
 	contained := n.src.Deployment != nil && !network.Host
 	for _, l := range n.listeners {
@@ -110,7 +110,7 @@ func listenerUnreachable(n *node, r *reporter) {
 	}
 }
 
-func advertisedMissing(c *cluster, r *reporter) {
+func advertisedMissing(c *cluster, r *Rule) {
 	if len(c.nodes) < 2 {
 		return
 	}
@@ -133,7 +133,7 @@ func interBrokerName(n *node) (string, bool) {
 	return n.interBroker, ok
 }
 
-func interBrokerListenerDiffers(c *cluster, r *reporter) {
+func interBrokerListenerDiffers(c *cluster, r *Rule) {
 	offers := func(n *node, name string) bool { _, ok := find(n.advertised, name); return ok }
 	deviating(c.brokers, c.brokers, interBrokerName, nil, func(n, ref *node) {
 		lacking := func(b *node) bool {
@@ -161,7 +161,7 @@ func (c *cluster) machine(n *node, e config.Endpoint) string {
 	return ""
 }
 
-func portConflict(c *cluster, r *reporter) {
+func portConflict(c *cluster, r *Rule) {
 	seen := takers{}
 	for _, n := range c.nodes {
 		if !n.serves() && !n.IsSet(listenersKey) {
@@ -179,7 +179,7 @@ func portConflict(c *cluster, r *reporter) {
 	}
 }
 
-func dataDirShared(c *cluster, r *reporter) {
+func dataDirShared(c *cluster, r *Rule) {
 	type place struct{ machine, dir string }
 	type user struct {
 		node *node

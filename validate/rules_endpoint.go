@@ -15,7 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-func advertisedUnroutable(n *node, r *reporter) {
+func advertisedUnroutable(n *node, r *Rule) {
 	if !n.serves() && !n.hasAdvertised {
 		return
 	}
@@ -31,7 +31,7 @@ func advertisedUnroutable(n *node, r *reporter) {
 	}
 }
 
-func portOutOfRange(n *node, r *reporter) {
+func portOutOfRange(n *node, r *Rule) {
 	check := func(key string, port, least int) {
 		if port < least || port > 65535 {
 			r.at(n, key, "%d is no port", port)
@@ -52,7 +52,7 @@ func portOutOfRange(n *node, r *reporter) {
 	})
 }
 
-func ipv6Unbracketed(n *node, r *reporter) {
+func ipv6Unbracketed(n *node, r *Rule) {
 	for _, key := range []string{listenersKey, advertisedKey, votersKey, bootstrapKey} {
 		if !n.IsSet(key) {
 			continue
@@ -69,13 +69,13 @@ func ipv6Unbracketed(n *node, r *reporter) {
 	}
 }
 
-func severalControllerListeners(n *node, r *reporter) {
+func severalControllerListeners(n *node, r *Rule) {
 	if n.onlyBroker() && len(n.controllerNames) > 1 {
 		r.at(n, controllerKey, "of %s only %s is used", text.Some(n.controllerNames), n.controllerName())
 	}
 }
 
-func sslKeystoreMissing(n *node, r *reporter) {
+func sslKeystoreMissing(n *node, r *Rule) {
 	for _, e := range n.listeners {
 		protocol := n.protocol(e.Name)
 		if protocol != "SSL" && protocol != "SASL_SSL" || n.onlyBroker() && n.isControllerName(e.Name) {
@@ -95,7 +95,7 @@ func sslKeystoreMissing(n *node, r *reporter) {
 	}
 }
 
-func refusedAtStart(n *node, r *reporter) {
+func refusedAtStart(n *node, r *Rule) {
 	guessed := n.src.Deployment != nil && n.src.Release == nil // nobody knows the release of the image
 	for _, late := range n.RefusedLater() {
 		if late.Stops {
@@ -108,7 +108,7 @@ func refusedAtStart(n *node, r *reporter) {
 }
 
 // urlNotAllowed finds the server of a login by OAuth that Kafka 4 asks only when an option of Java allows it. What a properties file is started with is not known.
-func urlNotAllowed(n *node, r *reporter) {
+func urlNotAllowed(n *node, r *Rule) {
 	const option, handlers = "org.apache.kafka.sasl.oauthbearer.allowed.urls", "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
 	logsIn := func(e config.Endpoint) bool { return strings.HasPrefix(n.protocol(e.Name), "SASL_") }
 	given := n.src.Container.JavaOptions
@@ -127,13 +127,13 @@ func urlNotAllowed(n *node, r *reporter) {
 	}
 }
 
-func jbodUnsupported(n *node, r *reporter) {
+func jbodUnsupported(n *node, r *Rule) {
 	if n.broker && len(n.LogDirs) > 1 {
 		r.at(n, n.given(logDirsKey, logDirKey), "Kafka %s does not handle a failed disk in KRaft mode, and there are %d", n.Release, len(n.LogDirs))
 	}
 }
 
-func logDirOverlap(n *node, r *reporter) {
+func logDirOverlap(n *node, r *Rule) {
 	if !n.IsSet(logDirsKey) {
 		return
 	}
@@ -177,7 +177,7 @@ func (n *node) dataDirs(say func(key, dir string)) {
 
 var volatileDirs = []string{"/tmp", "/var/tmp", "/dev/shm"}
 
-func logDirInTmp(n *node, r *reporter) {
+func logDirInTmp(n *node, r *Rule) {
 	if n.src.Deployment != nil {
 		return // a container keeps /tmp as long as everything else; what counts is its volumes
 	}
@@ -195,7 +195,7 @@ func logDirInTmp(n *node, r *reporter) {
 	})
 }
 
-func logDirRelative(n *node, r *reporter) {
+func logDirRelative(n *node, r *Rule) {
 	n.dataDirs(func(key, dir string) {
 		switch {
 		case isQuoted(dir), dir[0] > 0x7f, isDrive(dir), strings.HasPrefix(dir, "/"), dir[0] == '"':
@@ -231,7 +231,7 @@ func (n *node) route(v config.Voter) (manifest.Route, bool) {
 	return route, known
 }
 
-func podsNeverReady(c *cluster, r *reporter) {
+func podsNeverReady(c *cluster, r *Rule) {
 	ref := c.referenceVoters()
 	if ref == nil {
 		return
@@ -275,7 +275,7 @@ func podsNeverReady(c *cluster, r *reporter) {
 		advise("Set %s in Service %s.", settings, route.Service.Name).also(route.Service.Place, "the Service")
 }
 
-func voterUnreachable(c *cluster, r *reporter) {
+func voterUnreachable(c *cluster, r *Rule) {
 	said := map[string]bool{}
 	for _, n := range c.nodes {
 		for _, v := range n.voters {
@@ -311,7 +311,7 @@ func voterUnreachable(c *cluster, r *reporter) {
 
 // dataInPod finds data that is gone when Kubernetes makes the pod again. What controllers forget is worse where brokers keep their data, and then a Compose
 // file is looked at, too: its containers are all made again at once.
-func dataInPod(c *cluster, r *reporter) {
+func dataInPod(c *cluster, r *Rule) {
 	gone := func(n *node, dir string) bool {
 		volume, known := n.src.Container.Storage[dir]
 		return known && volume.Source == ""
@@ -344,7 +344,7 @@ func dataInPod(c *cluster, r *reporter) {
 	}
 }
 
-func diskRootAsLogDir(n *node, r *reporter) {
+func diskRootAsLogDir(n *node, r *Rule) {
 	for _, dir := range n.LogDirs {
 		if n.broker && n.src.Container.Storage[dir].Root {
 			r.at(n, n.given(logDirsKey, logDirKey, logDirsKey), "%s is the root of a volume, where ext4 has a directory lost+found", dir).
@@ -353,7 +353,7 @@ func diskRootAsLogDir(n *node, r *reporter) {
 	}
 }
 
-func retentionExceedsDisk(n *node, r *reporter) {
+func retentionExceedsDisk(n *node, r *Rule) {
 	const key = "log.retention.bytes"
 	kept, known := n.Int(key)
 	segment, _ := n.Int("log.segment.bytes")

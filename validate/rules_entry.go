@@ -28,7 +28,7 @@ func (n *node) strange(known bool, say func(key string, in release.Range)) {
 	}
 }
 
-func unknownKey(n *node, r *reporter) {
+func unknownKey(n *node, r *Rule) {
 	n.strange(false, func(key string, _ release.Range) {
 		if meant, ok := release.SimilarConfigKey(n.Release, key); ok {
 			f := r.at(n, key, "Kafka %s knows no %s; did you mean %s?", n.Release, key, meant).advise("Write %s.", n.src.said(meant, meant))
@@ -39,7 +39,7 @@ func unknownKey(n *node, r *reporter) {
 	})
 }
 
-func foreignKey(n *node, r *reporter) {
+func foreignKey(n *node, r *Rule) {
 	var keys []string
 	n.strange(false, func(key string, _ release.Range) {
 		if _, ok := release.SimilarConfigKey(n.Release, key); !ok {
@@ -55,7 +55,7 @@ func foreignKey(n *node, r *reporter) {
 	}
 }
 
-func keyNotYetSupported(n *node, r *reporter) {
+func keyNotYetSupported(n *node, r *Rule) {
 	n.strange(true, func(key string, in release.Range) {
 		if in.Since > n.Release {
 			r.at(n, key, "Kafka %s ignores %s, which came with %s", n.Release, key, in.Since).advise("Upgrade to %s or later, or remove the line.", in.Since)
@@ -69,7 +69,7 @@ var successors = map[string]struct{ key, why string }{
 	"log.message.timestamp.difference.max.ms": {"log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms", "Kafka now refuses records with a time of more than an hour ahead."},
 }
 
-func removedKey(n *node, r *reporter) {
+func removedKey(n *node, r *Rule) {
 	n.strange(true, func(key string, in release.Range) {
 		if in.Until >= n.Release || strings.HasPrefix(key, zookeeperPrefix) {
 			return
@@ -83,7 +83,7 @@ func removedKey(n *node, r *reporter) {
 	})
 }
 
-func deprecatedKey(n *node, r *reporter) {
+func deprecatedKey(n *node, r *Rule) {
 	if !n.kraft {
 		return
 	}
@@ -111,7 +111,7 @@ func deprecatedKey(n *node, r *reporter) {
 	}
 }
 
-func zookeeperLeftover(n *node, r *reporter) {
+func zookeeperLeftover(n *node, r *Rule) {
 	if n.Release < release.V4_0 && (!n.kraft || n.migrating) {
 		return
 	}
@@ -123,7 +123,7 @@ func zookeeperLeftover(n *node, r *reporter) {
 	}
 }
 
-func duplicateKey(n *node, r *reporter) {
+func duplicateKey(n *node, r *Rule) {
 	seen := map[string]bool{}
 	for _, hidden := range n.props.Hidden() {
 		last, _ := n.props.Lookup(hidden.Key)
@@ -139,7 +139,7 @@ func duplicateKey(n *node, r *reporter) {
 // settingLine is a line that sets something, when its key is one Kafka knows.
 var settingLine = text.LazyRegexp(`^[ \t\f]*([A-Za-z][A-Za-z0-9._-]*)[ \t\f]*[=:]`)
 
-func trailingBackslash(n *node, r *reporter) {
+func trailingBackslash(n *node, r *Rule) {
 	for i, line := range n.lines {
 		if !line.Continues {
 			continue
@@ -167,7 +167,7 @@ func isSetting(key string) bool {
 	return known || release.ReadElsewhere(key)
 }
 
-func byteOrderMark(n *node, r *reporter) {
+func byteOrderMark(n *node, r *Rule) {
 	if !bytes.HasPrefix(n.src.Text, []byte("\uFEFF")) {
 		return
 	}
@@ -178,7 +178,7 @@ func byteOrderMark(n *node, r *reporter) {
 	r.atLine(n, 1, key, "the file starts with a byte order mark, so Kafka does not find %s", key).advise("Save the file without a byte order mark; %s is not set as it is.", key)
 }
 
-func nonASCII(n *node, r *reporter) {
+func nonASCII(n *node, r *Rule) {
 	for i, line := range n.lines {
 		if i == 0 {
 			line.Text, line.Key = bytes.TrimPrefix(line.Text, []byte("\uFEFF")), strings.TrimPrefix(line.Key, "\uFEFF")
@@ -199,7 +199,7 @@ func nonASCII(n *node, r *reporter) {
 // drivePath is a drive and a single backslash in a value.
 var drivePath = text.LazyRegexp(`[=:\s,][A-Za-z]:\\[^\\]`)
 
-func windowsPath(n *node, r *reporter) {
+func windowsPath(n *node, r *Rule) {
 	for _, line := range n.lines {
 		if line.Comment || !bytes.Contains(line.Text, []byte(`:\`)) || release.LooksSecret(line.Key) || !drivePath().Match(line.Text) {
 			continue
@@ -221,7 +221,7 @@ func commentIn(value string) int {
 	return -1
 }
 
-func inlineComment(n *node, r *reporter) {
+func inlineComment(n *node, r *Rule) {
 	for _, e := range n.entries {
 		at := commentIn(e.Value)
 		if at < 0 || e.KeyPos.IsZero() {
@@ -238,7 +238,7 @@ func inlineComment(n *node, r *reporter) {
 	}
 }
 
-func quotedValue(n *node, r *reporter) {
+func quotedValue(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if text := java.Trim(e.Value); isQuoted(text) && !e.KeyPos.IsZero() {
 			f := r.at(n, e.Key, "the quotes are part of the value of %s", e.Key).asIf(n.refusedFor(e.Key), finding.Error)
@@ -256,7 +256,7 @@ func isQuoted(text string) bool {
 // placeholder is a reference to a config provider or a shell variable, or a template's.
 var placeholder = text.LazyRegexp(`\$\{([^}:]*)(:?)[^}]*\}|\{\{.*?\}\}`)
 
-func unresolvedPlaceholder(n *node, r *reporter) {
+func unresolvedPlaceholder(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if slices.Contains(n.src.Container.Unknown, e.Key) {
 			continue
@@ -285,7 +285,7 @@ func (n *node) firstUnresolvable(value string) (string, bool) {
 
 var nulls = []string{"null", "<no value>", "<nil>", "None", "undefined"}
 
-func nullValue(n *node, r *reporter) {
+func nullValue(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if value := java.Trim(e.Value); !slices.Contains(nulls, value) || e.KeyPos.IsZero() || n.refusedFor(e.Key) || strings.HasSuffix(e.Key, hostCheckKey) {
 			continue
@@ -301,7 +301,7 @@ func nullValue(n *node, r *reporter) {
 const hostCheckKey = "ssl.endpoint.identification.algorithm"
 
 // hostCheckUnknown looks at the connections that the node makes itself: as a server it does not check the names of hosts.
-func hostCheckUnknown(n *node, r *reporter) {
+func hostCheckUnknown(n *node, r *Rule) {
 	for _, listener := range []string{n.interBroker, n.controllerName()} {
 		key, value := n.listenerSetting(listener, hostCheckKey)
 		known := value == "" || slices.Contains([]string{"HTTPS", "LDAPS", "LDAP"}, strings.ToUpper(value)) || config.HasReference(value)
@@ -317,7 +317,7 @@ const loginKey = "sasl.jaas.config"
 // quotedText may be a part of a password.
 var quotedText = text.LazyRegexp(`'.*'`)
 
-func loginUnreadable(n *node, r *reporter) {
+func loginUnreadable(n *node, r *Rule) {
 	for _, e := range n.entries {
 		listener, key := n.settingOf(e.Key)
 		value, _ := n.Given(e.Key)
@@ -361,7 +361,7 @@ func (n *node) settingOf(key string) (listener, rest string) {
 	return listener, strings.TrimPrefix(key, listenerPrefix+listener+".")
 }
 
-func listenerPrefixCase(n *node, r *reporter) {
+func listenerPrefixCase(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if !strings.HasPrefix(e.Key, listenerPrefix) {
 			continue
@@ -373,7 +373,7 @@ func listenerPrefixCase(n *node, r *reporter) {
 	}
 }
 
-func listenerPrefixUnknown(n *node, r *reporter) {
+func listenerPrefixUnknown(n *node, r *Rule) {
 	if n.unknown(listenersKey) || n.unknown(controllerKey) {
 		return
 	}

@@ -59,28 +59,28 @@ func (c *cluster) quorumSize() (int, bool) {
 
 func quorumKey(n *node) string { return n.given(votersKey, bootstrapKey) }
 
-func evenQuorum(c *cluster, r *reporter) {
+func evenQuorum(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > 0 && size%2 == 0 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "%d voters tolerate the loss of %d, the same as %s", size, size/2-1, text.Count(size-1, "voter"))
 	}
 }
 
-func singleController(c *cluster, r *reporter) {
+func singleController(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size == 1 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "there is one controller, and nobody takes over when it fails")
 	}
 }
 
-func quorumTooLarge(c *cluster, r *reporter) {
+func quorumTooLarge(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > 5 && size%2 == 1 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "%d voters make commits slower than 5 do", size)
 	}
 }
 
-func controllersOnOneHost(c *cluster, r *reporter) {
+func controllersOnOneHost(c *cluster, r *Rule) {
 	ref := c.referenceVoters()
 	if ref == nil || len(c.controllers) == 0 {
 		return
@@ -96,7 +96,7 @@ func controllersOnOneHost(c *cluster, r *reporter) {
 	}
 }
 
-func votersDiffer(c *cluster, r *reporter) {
+func votersDiffer(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, voterMap, isController, func(n, ref *node) {
 		if difference := compareVoters(n, ref); difference != "" {
 			r.at(n, votersKey, "%s", difference).see(ref, votersKey, "most nodes have this")
@@ -135,7 +135,7 @@ func scheme(n *node) (string, bool) {
 	return "", false
 }
 
-func mixedQuorumConfig(c *cluster, r *reporter) {
+func mixedQuorumConfig(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, scheme, isController, func(n, ref *node) {
 		own, _ := scheme(n)
 		theirs, _ := scheme(ref)
@@ -143,7 +143,7 @@ func mixedQuorumConfig(c *cluster, r *reporter) {
 	})
 }
 
-func migrationInconsistent(c *cluster, r *reporter) {
+func migrationInconsistent(c *cluster, r *Rule) {
 	with := only(c.nodes, func(n *node) bool { return n.migrating && (n.controller || n.zkBroker) })
 	if len(with) == 0 {
 		return
@@ -169,7 +169,7 @@ func ensemble(n *node) (string, bool) {
 
 var migrationZookeeperDiffers = differ(ensemble, zookeeperKey, "this node migrates from another ZooKeeper than most")
 
-func migrationBridge(c *cluster, r *reporter) {
+func migrationBridge(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		if n.migrating {
 			r.at(n, migrationKey, "this migration runs on %s", n.Release)
@@ -180,7 +180,7 @@ func migrationBridge(c *cluster, r *reporter) {
 
 const standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
-func zookeeperAuthorizer(n *node, r *reporter) {
+func zookeeperAuthorizer(n *node, r *Rule) {
 	class, _ := n.text(authorizerKey)
 	name := class[strings.LastIndexByte(class, '.')+1:]
 	if n.kraft && strings.HasPrefix(class, "kafka.security.auth") && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer") {
@@ -188,13 +188,13 @@ func zookeeperAuthorizer(n *node, r *reporter) {
 	}
 }
 
-func migrationUnsupported(n *node, r *reporter) {
+func migrationUnsupported(n *node, r *Rule) {
 	if text, _ := n.Given(migrationKey); strings.EqualFold(text, "true") {
 		r.at(n, migrationKey, "Kafka %s cannot migrate from ZooKeeper", n.Release)
 	}
 }
 
-func voterEndpointMismatch(c *cluster, r *reporter) {
+func voterEndpointMismatch(c *cluster, r *Rule) {
 	owners := hostOwners(c.nodes)
 	for _, n := range c.controllers {
 		own, votes := n.voter(n.id)
@@ -234,7 +234,7 @@ func hostOwners(nodes []*node) map[string]*node {
 	return owners
 }
 
-func voterNotAController(c *cluster, r *reporter) {
+func voterNotAController(c *cluster, r *Rule) {
 	ref := c.referenceVoters()
 	if len(c.controllers) == 0 || ref == nil || c.partial || slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID }) {
 		return
@@ -256,7 +256,7 @@ func voterNotAController(c *cluster, r *reporter) {
 	}
 }
 
-func processRolesMissing(c *cluster, r *reporter) {
+func processRolesMissing(c *cluster, r *Rule) {
 	if !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.kraft }) {
 		return
 	}
@@ -279,7 +279,7 @@ func firstControllerName(n *node) (string, bool) {
 	return name, name != "" && !n.unknown(controllerKey)
 }
 
-func controllerListenerNameDiffers(c *cluster, r *reporter) {
+func controllerListenerNameDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, firstControllerName, nil, func(n, ref *node) {
 		r.at(n, controllerKey, "the controllers call their listener %s, and this node calls it %s", ref.controllerName(), n.controllerName()).
 			asIf(len(n.voters) > 0, finding.Info).see(ref, controllerKey, "the controllers' name")
@@ -307,7 +307,7 @@ func (c *cluster) controllerAddresses() (ports map[int]bool, exact map[config.Ho
 	return ports, exact
 }
 
-func bootstrapEndpointMismatch(c *cluster, r *reporter) {
+func bootstrapEndpointMismatch(c *cluster, r *Rule) {
 	ports, exact := c.controllerAddresses()
 	if len(ports) == 0 || c.partial {
 		return
@@ -336,7 +336,7 @@ func bootstrapSet(n *node) (string, bool) {
 
 var bootstrapServersDiffer = differ(bootstrapSet, bootstrapKey, "this node has other bootstrap servers than most")
 
-func duplicateVoterID(n *node, r *reporter) {
+func duplicateVoterID(n *node, r *Rule) {
 	seen := map[int32]config.Voter{}
 	for _, v := range n.voters {
 		if earlier, twice := seen[v.ID]; twice {
@@ -346,7 +346,7 @@ func duplicateVoterID(n *node, r *reporter) {
 	}
 }
 
-func duplicateVoterEndpoint(n *node, r *reporter) {
+func duplicateVoterEndpoint(n *node, r *Rule) {
 	seen := map[config.HostPort]int32{}
 	for _, v := range n.voters {
 		at := v.HostPort
@@ -357,7 +357,7 @@ func duplicateVoterEndpoint(n *node, r *reporter) {
 	}
 }
 
-func voterUnroutable(n *node, r *reporter) {
+func voterUnroutable(n *node, r *Rule) {
 	n.quorumAddresses(func(key string, h config.HostPort) {
 		switch {
 		case h.Host == "":

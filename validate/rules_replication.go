@@ -30,7 +30,7 @@ var topicFactors = []struct {
 	{"share.coordinator.state.topic.replication.factor", false},
 }
 
-func replicationFactorExceedsBrokers(c *cluster, r *reporter) {
+func replicationFactorExceedsBrokers(c *cluster, r *Rule) {
 	if len(c.brokers) == 0 || c.partial || !lacksNoController(c.nodes) {
 		return
 	}
@@ -61,7 +61,7 @@ func (c *cluster) whole() bool {
 		!slices.ContainsFunc(c.nodes, func(n *node) bool { return n.src.Deployment != d })
 }
 
-func consumerGroupsCannotWork(c *cluster, r *reporter) {
+func consumerGroupsCannotWork(c *cluster, r *Rule) {
 	if !c.whole() {
 		return
 	}
@@ -74,7 +74,7 @@ func consumerGroupsCannotWork(c *cluster, r *reporter) {
 	}
 }
 
-func defaultReplicationOne(c *cluster, r *reporter) {
+func defaultReplicationOne(c *cluster, r *Rule) {
 	if len(c.controllers) == 0 || len(c.brokers) < 3 {
 		return
 	}
@@ -84,7 +84,7 @@ func defaultReplicationOne(c *cluster, r *reporter) {
 	}
 }
 
-func topicDefaultsDiffer(c *cluster, r *reporter) {
+func topicDefaultsDiffer(c *cluster, r *Rule) {
 	if len(c.controllers) == 0 {
 		return
 	}
@@ -104,7 +104,7 @@ func topicDefaultsDiffer(c *cluster, r *reporter) {
 	}
 }
 
-func minISRFromController(c *cluster, r *reporter) {
+func minISRFromController(c *cluster, r *Rule) {
 	const key = "min.insync.replicas"
 	for _, n := range c.controllers {
 		own, ok := n.Int(key)
@@ -126,7 +126,7 @@ func rack(n *node) (string, bool) {
 	return name, name != ""
 }
 
-func rackPartial(c *cluster, r *reporter) {
+func rackPartial(c *cluster, r *Rule) {
 	with := only(c.brokers, func(n *node) bool { return n.IsSet(rackKey) })
 	if len(with) == 0 {
 		return
@@ -138,7 +138,7 @@ func rackPartial(c *cluster, r *reporter) {
 	}
 }
 
-func rackUnbalanced(c *cluster, r *reporter) {
+func rackUnbalanced(c *cluster, r *Rule) {
 	racks := agreement(c.brokers, rack)
 	if len(racks) == 0 || c.partial || slices.ContainsFunc(c.brokers, func(n *node) bool { return n.unknown(rackKey) }) {
 		return
@@ -163,7 +163,7 @@ func rackUnbalanced(c *cluster, r *reporter) {
 // commaUser is a principal behind a comma; in a distinguished name a comma is followed by an attribute and =.
 var commaUser = text.LazyRegexp(`,\s*[A-Za-z]+:`)
 
-func superUsersSeparator(n *node, r *reporter) {
+func superUsersSeparator(n *node, r *Rule) {
 	text, ok := n.Given(superUsersKey)
 	if ok && commaUser().MatchString(text) {
 		fixed := commaUser().ReplaceAllStringFunc(text, func(m string) string { return ";" + strings.TrimLeft(m, ", \t") })
@@ -172,7 +172,7 @@ func superUsersSeparator(n *node, r *reporter) {
 }
 
 // exposed reports the first listener among some that has a protocol, and that others than this machine reach.
-func (r *reporter) exposed(n *node, among []config.Endpoint, protocol, message string) {
+func (r *Rule) exposed(n *node, among []config.Endpoint, protocol, message string) {
 	for _, e := range among {
 		if n.protocol(e.Name) == protocol && !isLoopback(e.Host) {
 			r.at(n, n.given(protocolsKey, listenersKey), message, e.Name)
@@ -181,7 +181,7 @@ func (r *reporter) exposed(n *node, among []config.Endpoint, protocol, message s
 	}
 }
 
-func authorizerOnPlaintext(n *node, r *reporter) {
+func authorizerOnPlaintext(n *node, r *Rule) {
 	if class, _ := n.text(authorizerKey); class != "" {
 		r.exposed(n, n.listeners, "PLAINTEXT", "the authorizer sees everybody on %s as User:ANONYMOUS")
 	}
@@ -211,7 +211,7 @@ func (n *node) eachISR(say func(key string, pairISR, pairFactor string, isr, fac
 	}
 }
 
-func minISRExceedsReplication(n *node, r *reporter) {
+func minISRExceedsReplication(n *node, r *Rule) {
 	n.eachISR(func(key, isrKey, factorKey string, isr, factor int64) {
 		if isr > factor && factor > 0 {
 			r.at(n, key, "%s is %d and %s is %d", isrKey, isr, factorKey, factor).asIf(n.Release >= release.V3_7, finding.Info)
@@ -219,7 +219,7 @@ func minISRExceedsReplication(n *node, r *reporter) {
 	})
 }
 
-func minISRNoSpare(n *node, r *reporter) {
+func minISRNoSpare(n *node, r *Rule) {
 	n.eachISR(func(key, isrKey, factorKey string, isr, factor int64) {
 		if isr == factor && factor > 1 {
 			r.at(n, key, "%s and %s are both %d: one broker down stops writes", isrKey, factorKey, isr).advise("Set %s to %d.", isrKey, factor-1)
@@ -227,19 +227,19 @@ func minISRNoSpare(n *node, r *reporter) {
 	})
 }
 
-func combinedInProduction(n *node, r *reporter) {
+func combinedInProduction(n *node, r *Rule) {
 	if n.broker && n.controller {
 		r.at(n, rolesKey, "this node is a broker and a controller")
 	}
 }
 
-func controllerListenerPlaintext(n *node, r *reporter) {
+func controllerListenerPlaintext(n *node, r *Rule) {
 	if e, ok := find(n.listeners, n.controllerName()); ok && n.controller && n.protocol(e.Name) == "PLAINTEXT" {
 		r.at(n, n.given(protocolsKey, controllerKey), "the controller listener %s is PLAINTEXT", e.Name)
 	}
 }
 
-func votersByIP(n *node, r *reporter) {
+func votersByIP(n *node, r *Rule) {
 	n.quorumAddresses(func(key string, at config.HostPort) {
 		if isIP(at.Host) && isNamed(at.Host) {
 			r.at(n, key, "%s is an IP address", at)
@@ -247,7 +247,7 @@ func votersByIP(n *node, r *reporter) {
 	})
 }
 
-func metadataDirShared(n *node, r *reporter) {
+func metadataDirShared(n *node, r *Rule) {
 	if !n.broker || !n.controller || n.unknown(metadataDirKey) || n.unknown(logDirsKey) {
 		return
 	}
@@ -258,31 +258,31 @@ func metadataDirShared(n *node, r *reporter) {
 	r.at(n, n.given(metadataDirKey, logDirsKey), "the metadata log shares a disk with the data of the broker")
 }
 
-func brokerListenerPlaintext(n *node, r *reporter) {
+func brokerListenerPlaintext(n *node, r *Rule) {
 	if n.serves() {
 		r.exposed(n, n.brokerEndpoints(n.listeners), "PLAINTEXT", "%s is PLAINTEXT")
 	}
 }
 
-func saslWithoutTLS(n *node, r *reporter) {
+func saslWithoutTLS(n *node, r *Rule) {
 	r.exposed(n, n.listeners, "SASL_PLAINTEXT", "%s is SASL_PLAINTEXT")
 }
 
-func allowEveryone(n *node, r *reporter) {
+func allowEveryone(n *node, r *Rule) {
 	const key = "allow.everyone.if.no.acl.found"
 	if text, _ := n.Given(key); strings.EqualFold(text, "true") {
 		r.at(n, key, "a resource without an ACL is open to all").edit(finding.DeleteKey, key, "")
 	}
 }
 
-func uncleanLeaderElection(n *node, r *reporter) {
+func uncleanLeaderElection(n *node, r *Rule) {
 	const key = "unclean.leader.election.enable"
 	if n.IsSet(key) && n.Bool(key) {
 		r.at(n, key, "a replica that lags behind may become leader, and what it lacks is lost").edit(finding.SetValue, key, "false")
 	}
 }
 
-func autoCreateTopics(n *node, r *reporter) {
+func autoCreateTopics(n *node, r *Rule) {
 	const key = "auto.create.topics.enable"
 	if n.serves() && n.Bool(key) {
 		f := r.at(n, key, "topics are made as soon as a client names them")
@@ -292,7 +292,7 @@ func autoCreateTopics(n *node, r *reporter) {
 	}
 }
 
-func authorizerMissing(n *node, r *reporter) {
+func authorizerMissing(n *node, r *Rule) {
 	if n.IsSet(authorizerKey) {
 		return
 	}
