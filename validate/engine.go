@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // Check reads sources together. The sources may come in any order; each Path must be there once.
@@ -56,10 +57,9 @@ func readNodes(sources []Source, opts Options) []*node {
 	each(len(sources), func(i int) { nodes[i] = newNode(&sources[i], opts) })
 	slices.SortFunc(nodes, byPath)
 	for _, m := range opts.Metas {
-		if i, found := slices.BinarySearchFunc(nodes, m.Owner, func(n *node, path string) int { return cmp.Compare(n.src.Path, path) }); found {
-			file := readMeta(m)
-			file.owner = nodes[i]
-			file.owner.metas = append(file.owner.metas, file)
+		i, found := slices.BinarySearchFunc(nodes, m.Owner, func(n *node, path string) int { return cmp.Compare(n.src.Path, path) })
+		if properties, err := metaprops.Parse(m.Text); found && err == nil {
+			nodes[i].metas = append(nodes[i].metas, &metaFile{m, properties, nodes[i]})
 		}
 	}
 	return nodes

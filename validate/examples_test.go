@@ -35,7 +35,7 @@ func checkFiles(t *testing.T, files []exampleFile, opts validate.Options) *valid
 	for name := range tree {
 		paths = append(paths, name)
 	}
-	found, err := validate.Find(tree, nil, nil, paths)
+	found, err := validate.Find(tree.fs(), nil, nil, paths)
 	if err != nil {
 		t.Fatal(err)
 	}

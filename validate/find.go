@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -21,16 +21,6 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
-
-// FileSystem is where Find looks.
-type FileSystem interface {
-	Stat(name string) (fs.FileInfo, error)
-	ReadDir(name string) ([]fs.DirEntry, error)
-	Open(name string) (io.ReadCloser, error)
-}
-
-// MaxSize is far above the size of any configuration, and keeps a file named by mistake out of memory.
-const MaxSize = 16 << 20
 
 // Found is what Find has found.
 type Found struct {
@@ -49,7 +39,7 @@ const Stdin = "-"
 // (looked through for *.properties, *.yaml and *.yml), patterns as of path/filepath.Match, and - for in. A file that cannot be read becomes a
 // Source with Err; an error is about a path that leads to nothing at all. env has the variables that Compose files may refer to; with nil
 // nothing but what lies below the paths is read, so that a configuration cannot show what else is on this machine.
-func Find(fsys FileSystem, env func(string) (string, bool), in io.Reader, paths []string) (*Found, error) {
+func Find(fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []string) (*Found, error) {
 	f := &finder{fsys: fsys, env: env, seen: map[string]bool{}, skipped: skipped{}}
 	for _, p := range paths {
 		if err := f.path(p); err != nil {
@@ -66,7 +56,7 @@ func Find(fsys FileSystem, env func(string) (string, bool), in io.Reader, paths 
 }
 
 type finder struct {
-	fsys    FileSystem
+	fsys    fsx.FS
 	env     func(string) (string, bool)
 	files   []foundFile
 	seen    map[string]bool
@@ -244,39 +234,17 @@ func plain(err error) error {
 	return err
 }
 
-// readFile reads one configuration. Only regular files are opened: opening a pipe could wait forever.
-func readFile(fsys FileSystem, in io.Reader, name string) ([]byte, error) {
-	if name != Stdin {
-		info, err := fsys.Stat(name)
-		switch {
-		case err != nil:
-			return nil, err
-		case !info.Mode().IsRegular():
-			return nil, fmt.Errorf("it is not a regular file (%s)", info.Mode().Type())
-		case info.Size() > MaxSize:
-			return nil, tooLarge(info.Size())
-		}
-		file, err := fsys.Open(name)
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = file.Close() }() // it was only read
-		in = file
+// readFile reads one configuration. Where there is no standard input, in is nil.
+func readFile(fsys fsx.FS, in io.Reader, name string) (text []byte, err error) {
+	if name == Stdin && in != nil {
+		text, err = fsx.ReadAll(in, name)
+	} else {
+		text, err = fsys.ReadFile(name)
 	}
-	text, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
-	switch {
-	case err != nil:
-		return nil, err
-	case len(text) > MaxSize:
-		return nil, tooLarge(int64(len(text)))
-	case isBinary(text):
+	if err == nil && isBinary(text) {
 		return nil, errors.New("it is not a text file")
 	}
-	return text, nil
-}
-
-func tooLarge(size int64) error {
-	return fmt.Errorf("it has more than %d MiB (%d), which no configuration has", MaxSize>>20, size>>20)
+	return text, err
 }
 
 // isBinary reports whether a tenth of the bytes are control characters no text has. A few of them Kafka reads as part
@@ -334,56 +302,39 @@ func own(found *Found) {
 
 // OnDisk reads the meta.properties in the log directories that the sources configure. A directory that several sources
 // configure is on this machine for one of them at most: the one whose ID it has, or else nobody.
-func OnDisk(fsys FileSystem, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
+func OnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
 	users := map[string][]*node{}
-	var dirs []string
 	for _, n := range readNodes(found.Sources, Options{Release: rel, Reading: reading}) {
 		n.dataDirs(func(_, dir string) {
-			if n.src.Container.Lines != nil {
-				if dir = n.mountedFrom(dir); dir == "" {
-					return
-				}
-			}
-			if users[dir] == nil {
-				dirs = append(dirs, dir)
-			}
-			if !slices.Contains(users[dir], n) {
+			if dir = n.onMachine(dir); dir != "" && !slices.Contains(users[dir], n) {
 				users[dir] = append(users[dir], n)
 			}
 		})
 	}
-	var known []fs.FileInfo
-	for _, m := range found.Metas {
-		if info, err := fsys.Stat(m.Path); err == nil {
-			known = append(known, info)
-		}
-	}
 	var metas []Meta
-	for _, dir := range dirs {
+	for _, dir := range slices.Sorted(maps.Keys(users)) {
 		name := metaprops.FileIn(dir)
 		text, err := readFile(fsys, nil, name)
-		if err != nil {
-			continue // not formatted here, which is no mistake of the configuration
+		if err != nil || slices.ContainsFunc(found.Metas, func(m Meta) bool { return fsx.Same(fsys, m.Path, name) }) {
+			continue // not formatted here, which is no mistake of the configuration; or found by another path
 		}
-		if info, err := fsys.Stat(name); err == nil && slices.ContainsFunc(known, func(m fs.FileInfo) bool { return os.SameFile(m, info) }) {
-			continue // it was found by another path
-		}
-		m := readMeta(Meta{Path: name, Text: text})
+		m, err := metaprops.Parse(text)
 		own := func(n *node) bool {
-			return len(users[dir]) == 1 || m.readable && !m.NoNodeID && n.hasID && m.NodeID == n.id
+			return len(users[dir]) == 1 || err == nil && !m.NoNodeID && n.hasID && m.NodeID == n.id
 		}
 		if i := slices.IndexFunc(users[dir], own); i >= 0 {
-			m.Owner = users[dir][i].src.Path
-			metas = append(metas, m.Meta)
+			metas = append(metas, Meta{Path: name, Text: text, Owner: users[dir][i].src.Path})
 		}
 	}
 	return metas
 }
 
-// mountedFrom returns the directory of this machine that a container has as one of its own; empty when it is none.
-func (n *node) mountedFrom(dir string) string {
+// onMachine returns where a directory of the node is on this machine; empty for one of a container that is not mounted from here.
+func (n *node) onMachine(dir string) string {
 	source := n.src.Container.Storage[dir].Source
 	switch {
+	case n.src.Container.Lines == nil:
+		return dir
 	case strings.HasPrefix(source, "/"):
 		return source
 	case strings.HasPrefix(source, "."):
@@ -392,29 +343,21 @@ func (n *node) mountedFrom(dir string) string {
 	return ""
 }
 
+// metaFile is a meta.properties of a node that Kafka can make sense of.
 type metaFile struct {
 	Meta
 	metaprops.Properties
-	readable bool // Kafka could make sense of it
-	lines    *java.Properties
-	owner    *node
-}
-
-func readMeta(m Meta) *metaFile {
-	file := &metaFile{Meta: m}
-	properties, err := metaprops.Parse(m.Text)
-	file.Properties, file.readable = properties, err == nil
-	file.lines, _ = java.ParseProperties(m.Text) // what can be read of a broken one still has its places
-	return file
+	owner *node
 }
 
 // place returns where a key stands; the first line when it is absent.
 func (m *metaFile) place(key string) finding.Place {
-	if len(m.Lines) > 0 {
-		return m.Lines[0]
+	if m.Given != nil {
+		return *m.Given
 	}
 	at := java.Position{Line: 1, Column: 1}
-	if e, ok := m.lines.Lookup(key); ok {
+	props, _ := java.ParseProperties(m.Text) // it was read before
+	if e, ok := props.Lookup(key); ok {
 		at = e.Place()
 	}
 	return finding.Place{File: m.Path, Line: at.Line, Column: at.Column}

@@ -20,7 +20,7 @@ func TestFindPaths(t *testing.T) {
 		"elsewhere/lost/meta.properties":     "version=1\n",
 		"elsewhere/named-otherwise.anything": "node.id=4\n",
 	}
-	found, err := validate.Find(tree, nil, nil, []string{"etc", "elsewhere/named-otherwise.anything", "elsewhere"})
+	found, err := validate.Find(tree.fs(), nil, nil, []string{"etc", "elsewhere/named-otherwise.anything", "elsewhere"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,12 +44,12 @@ func TestFindPaths(t *testing.T) {
 	if found.Partial {
 		t.Error("two directories are not part of a cluster")
 	}
-	one, err := validate.Find(tree, nil, strings.NewReader("node.id=9\n"), []string{"-"})
+	one, err := validate.Find(tree.fs(), nil, strings.NewReader("node.id=9\n"), []string{"-"})
 	if err != nil || len(one.Sources) != 1 || !one.Partial || string(one.Sources[0].Text) != "node.id=9\n" {
 		t.Errorf("standard input: %+v, %v", one, err)
 	}
 	for _, pattern := range []string{"etc/*.conf", "*/x.properties", "etc/[.properties"} {
-		if _, err := validate.Find(tree, nil, nil, []string{pattern}); err == nil {
+		if _, err := validate.Find(tree.fs(), nil, nil, []string{pattern}); err == nil {
 			t.Errorf("%s finds something", pattern)
 		}
 	}

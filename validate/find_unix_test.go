@@ -15,13 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// disk is the real file system.
-type disk struct{}
-
-func (disk) Stat(name string) (fs.FileInfo, error)      { return os.Stat(name) }
-func (disk) ReadDir(name string) ([]fs.DirEntry, error) { return os.ReadDir(name) }
-func (disk) Open(name string) (io.ReadCloser, error)    { return os.Open(name) }
-
 func place(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -61,7 +54,7 @@ func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	found, err := validate.Find(disk{}, nil, nil, []string{dir})
+	found, err := validate.Find(fsx.OS{}, nil, nil, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}

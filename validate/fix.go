@@ -153,9 +153,9 @@ func (f *Found) addNodes(results []manifest.Result) {
 			f.Sources = append(f.Sources, Source{
 				Path: name, Text: n.Text, Origin: result.Data, Container: n, Release: n.Release, Deployment: deployments[n.Profile],
 			})
-			if at := n.ClusterIDPlace; n.ClusterID != "" { // version 0 may lack the node ID
+			if n.ClusterID != "" { // version 0 may lack the node ID
 				text := "version=0\ncluster.id=" + n.ClusterID + "\n"
-				f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte(text), Lines: []finding.Place{at, at}})
+				f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte(text), Given: &n.ClusterIDPlace})
 			}
 		}
 	}

@@ -257,7 +257,7 @@ func (n *node) lookedFor() []string {
 func clusterIDOf(nodes []*node) string {
 	var metas []*metaFile
 	for _, n := range nodes {
-		metas = append(metas, only(n.metas, func(m *metaFile) bool { return m.Lines == nil })...)
+		metas = append(metas, only(n.metas, func(m *metaFile) bool { return m.Given == nil })...)
 	}
 	return mostCommonID(metas)
 }
@@ -266,7 +266,7 @@ func clusterIDOf(nodes []*node) string {
 func mostCommonID(metas []*metaFile) (best string) {
 	count := map[string]int{}
 	for _, m := range metas {
-		if m.readable && !m.NoClusterID {
+		if !m.NoClusterID {
 			if count[m.ClusterID]++; best == "" || count[m.ClusterID] > count[best] {
 				best = m.ClusterID
 			}

@@ -183,7 +183,7 @@ func textsOf(sources []Source, metas []Meta) map[string][]byte {
 		}
 	}
 	for _, m := range metas {
-		if m.Lines == nil {
+		if m.Given == nil {
 			texts[m.Path] = m.Text
 		}
 	}

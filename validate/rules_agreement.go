@@ -130,28 +130,23 @@ func clusterIDDiffers(c *cluster, r *Rule) {
 	if c.clusterID != "" {
 		whose = "and the cluster's ID is"
 	}
-	var first *metaFile
+	first := slices.IndexFunc(c.metas, func(m *metaFile) bool { return m.ClusterID == want })
 	for _, m := range c.metas {
-		if first == nil && m.readable && m.ClusterID == want {
-			first = m
-		}
-	}
-	for _, m := range c.metas {
-		if !m.readable || m.NoClusterID || m.ClusterID == want {
+		if m.NoClusterID || m.ClusterID == want {
 			continue
 		}
 		f := r.atMeta(m, "cluster.id", "this is a directory of cluster %s, %s %s", m.ClusterID, whose, want)
-		if first != nil && c.clusterID == "" {
-			f.also(first.place("cluster.id"), "most directories have this")
+		if first >= 0 && c.clusterID == "" {
+			f.also(c.metas[first].place("cluster.id"), "most directories have this")
 		}
 	}
 }
 
 // formattedOtherwise reports whether the disk of a container belongs to another cluster than it is given the ID of.
 func (n *node) formattedOtherwise(r *Rule) bool {
-	given := only(n.metas, func(m *metaFile) bool { return m.Lines != nil })
+	given := only(n.metas, func(m *metaFile) bool { return m.Given != nil })
 	for _, m := range n.metas {
-		if m.Lines == nil && m.readable && len(given) > 0 && m.ClusterID != given[0].ClusterID {
+		if m.Given == nil && len(given) > 0 && m.ClusterID != given[0].ClusterID {
 			r.atMeta(given[0], "cluster.id", "this is %s, and the disk of the node belongs to cluster %s", given[0].ClusterID, m.ClusterID).
 				because("Kafka's storage tool refuses the disk, and the container exits.").
 				advise("To keep the data, write %s here.", m.ClusterID).also(m.place("cluster.id"), "the disk")
@@ -165,7 +160,7 @@ func metaNodeIDDiffers(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		var f *draft
 		for _, m := range n.metas {
-			if !n.hasID || !m.readable || m.NoNodeID || m.NodeID == n.id {
+			if !n.hasID || m.NoNodeID || m.NodeID == n.id {
 				continue
 			}
 			if f == nil {
@@ -181,17 +176,12 @@ func metaNodeIDDiffers(c *cluster, r *Rule) {
 }
 
 func directoryIDDuplicate(c *cluster, r *Rule) {
-	seen := map[string]*metaFile{}
-	for _, m := range c.metas {
-		if !m.readable || m.DirectoryID == nil {
-			continue
+	withID := only(c.metas, func(m *metaFile) bool { return m.DirectoryID != nil })
+	for _, same := range groupBy(withID, func(m *metaFile) string { return m.DirectoryID.String() }) {
+		for _, m := range same[1:] {
+			r.atMeta(m, "directory.id", "%s has the same directory ID: one is a copy of the other", same[0].Path).
+				also(same[0].place("directory.id"), "the first directory with this ID")
 		}
-		if first := seen[m.DirectoryID.String()]; first != nil {
-			r.atMeta(m, "directory.id", "%s has the same directory ID: one is a copy of the other", first.Path).
-				also(first.place("directory.id"), "the first directory with this ID")
-			continue
-		}
-		seen[m.DirectoryID.String()] = m
 	}
 }
 

@@ -9,7 +9,7 @@
 // reads what can be read. A value that holds an unresolved reference or template is unknown to that view, neither set nor
 // default, so that no rule guesses what it will be.
 //
-// The package prints nothing and reads no file of its own: Find takes a FileSystem, Check takes Sources.
+// The package prints nothing and reads no file of its own: Find takes a file system, Check takes Sources.
 package validate
 
 import (
@@ -69,8 +69,8 @@ type Fault = manifest.Fault
 type Meta struct {
 	Path  string
 	Text  []byte
-	Owner string          // the Path of the Source whose log directory it is in; empty when nobody knows
-	Lines []finding.Place // says where the lines of Text stand in the original, as those of a Source; nil when Text is the file itself
+	Owner string         // the Path of the Source whose log directory it is in; empty when nobody knows
+	Given *finding.Place // where a container is given the cluster ID that Text was made of; nil when Text is the file itself
 }
 
 // Options say how sources are checked.

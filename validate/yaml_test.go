@@ -175,13 +175,18 @@ func TestYAMLSamples(t *testing.T) {
 	}
 }
 
-// mapFiles are files in memory; Open gives what io/fs gives.
-type mapFiles struct{ fstest.MapFS }
+// MapFiles are files in memory, which can only be read.
+type MapFiles struct {
+	fsx.FS
+	Files fstest.MapFS
+}
 
-func (m mapFiles) Open(name string) (io.ReadCloser, error) { return m.MapFS.Open(name) }
+func (m MapFiles) Stat(name string) (fs.FileInfo, error)      { return m.Files.Stat(name) }
+func (m MapFiles) ReadDir(name string) ([]fs.DirEntry, error) { return m.Files.ReadDir(name) }
+func (m MapFiles) ReadFile(name string) ([]byte, error)       { return m.Files.ReadFile(name) }
 
 func TestFindYAML(t *testing.T) {
-	files := mapFiles{fstest.MapFS{
+	files := MapFiles{Files: fstest.MapFS{
 		"d/compose.yaml":        {Data: []byte(cluster3)},
 		"d/ci.yml":              {Data: []byte("on: push\n")},
 		"d/other/broken.yaml":   {Data: []byte("a: [kafka\n b: {\n")},
@@ -242,7 +247,7 @@ func TestContainersElsewhere(t *testing.T) {
 	if errors, warnings, _ := report.Count(); errors+warnings > 0 {
 		t.Errorf("findings\n%s", listed(report))
 	}
-	files := mapFiles{fstest.MapFS{"/var/lib/kafka/data/meta.properties": {Data: []byte("version=1\n")}}}
+	files := MapFiles{Files: fstest.MapFS{"/var/lib/kafka/data/meta.properties": {Data: []byte("version=1\n")}}}
 	if metas := OnDisk(files, y, release.Newest(), reading); len(metas) > 0 {
 		t.Errorf("read %v", metas)
 	}
@@ -253,7 +258,7 @@ func TestDiskOfAnotherCluster(t *testing.T) {
 	text := strings.NewReplacer("  k1:\n", "  k1:\n    volumes: ['one:/var/lib/kafka/data']\n", "  k2:\n", "  k2:\n    volumes: ['two:/var/lib/kafka/data']\n",
 		"  k3:\n", "  k3:\n    volumes: ['./disk:/var/lib/kafka/data']\n").Replace(cluster3)
 	y := readYAML(t, "d/compose.yaml", text)
-	disk := mapFiles{fstest.MapFS{"d/disk/meta.properties": {Data: []byte("version=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\nnode.id=3\n")}}}
+	disk := MapFiles{Files: fstest.MapFS{"d/disk/meta.properties": {Data: []byte("version=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\nnode.id=3\n")}}}
 	report := Check(y.Sources, Options{Release: release.Newest(), Metas: slices.Concat(y.Metas, OnDisk(disk, y, release.Newest(), nil))})
 	if f := report.Findings; len(f) != 1 || f[0].Rule != "cluster-id-differs" || !strings.Contains(f[0].Excerpt, "CLUSTER_ID") || !strings.Contains(f[0].Fix, "q1Sh") {
 		t.Errorf("findings\n%s%+v", listed(report), report.Findings)

@@ -198,7 +198,7 @@ func (l *log) mayBeOf(id int32) bool {
 
 // stdin takes standard input for a log, or else for a configuration.
 func (t *targets) stdin(app *cli.App) (configs []string, err error) {
-	text, err := io.ReadAll(io.LimitReader(app.In, validate.MaxSize))
+	text, err := io.ReadAll(io.LimitReader(app.In, fsx.MaxRead))
 	if err != nil {
 		return nil, &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("standard input: %w", err)}
 	}
