@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -40,52 +41,59 @@ const Stdin = "-"
 // Source with Err; an error is about a path that leads to nothing at all. env has the variables that Compose files may refer to; with nil
 // nothing but what lies below the paths is read, so that a configuration cannot show what else is on this machine.
 func Find(fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []string) (*Found, error) {
-	f := &finder{fsys: fsys, env: env, seen: map[string]bool{}, skipped: skipped{}}
+	f := &finder{fsys: fsys, env: env, files: map[string]*foundFile{}}
 	for _, p := range paths {
 		if err := f.path(p); err != nil {
 			return nil, err
 		}
 	}
-	found := &Found{Partial: len(paths) == 1 && f.named == 1}
-	f.read(found, in)
-	found.Notes = append(found.Notes, f.skipped.notes()...)
-	found.NotChecked = slices.Concat(found.NotChecked, f.skipped[unreadable], f.skipped[brokenYAML])
-	found.Partial = found.Partial && len(found.Sources) == 1 // a YAML file may be a whole cluster
-	own(found)
-	return found, nil
+	f.read(in)
+	f.skipped(f.unreadable, "unreadable file", "", 10)
+	f.skipped(f.brokenYAML, "broken YAML file", "", 10)
+	f.skipped(f.templates, "template", " (render it first, as with: helm template CHART | kraftctl validate -)", 3)
+	f.skipped(f.others, "properties file", " (no Kafka node is configured there)", 3)
+	f.NotChecked = slices.Concat(f.NotChecked, f.unreadable, f.brokenYAML)
+	f.Partial = len(paths) == 1 && f.files[paths[0]] != nil && len(f.Sources) == 1 // a YAML file may be a whole cluster
+	f.own()
+	return &f.Found, nil
 }
 
 type finder struct {
-	fsys    fsx.FS
-	env     func(string) (string, bool)
-	files   []foundFile
-	seen    map[string]bool
-	roots   []string // the directories that were named, and those of files that were
-	named   int      // counts files that were named one by one
-	skipped skipped
+	Found
+	fsys  fsx.FS
+	env   func(string) (string, bool)
+	files map[string]*foundFile
+	roots []string // the directories that were named, and those of files that were
+	// The files of directories that are not checked, by the reason.
+	unreadable, brokenYAML, templates, others []finding.Skipped
 }
 
 type foundFile struct {
-	path string
 	sure bool // somebody named the file, so that it is a node's whatever it looks like
+	text []byte
 	err  error
 }
 
-func (f *finder) add(file foundFile) {
-	if !f.seen[file.path] {
-		f.seen[file.path] = true
-		f.files = append(f.files, file)
+func (f *finder) add(name string, sure bool, err error) {
+	f.files[name] = cmp.Or(f.files[name], &foundFile{sure: sure, err: err})
+}
+
+// skipped makes one note of the files of a kind that are not checked, and names the first ones: there may be hundreds.
+func (f *finder) skipped(files []finding.Skipped, noun, advice string, most int) {
+	names := text.Each(files, func(one finding.Skipped) string { return strings.TrimSuffix(one.File+": "+one.Because, ": ") })
+	if len(names) > most {
+		names = append(names[:most], fmt.Sprintf("%d more", len(names)-most))
+	}
+	if len(names) > 0 {
+		f.Notes = append(f.Notes, "skipped "+text.Count(len(files), noun)+advice+": "+text.And(names))
 	}
 }
 
 func (f *finder) path(p string) error {
-	if p == Stdin {
-		f.named++
-		f.add(foundFile{path: Stdin, sure: true})
-		return nil
-	}
 	info, err := f.fsys.Stat(p)
 	switch {
+	case p == Stdin:
+		f.add(p, true, nil)
 	case p == "":
 		return errors.New("a path is empty")
 	case err == nil && info.IsDir():
@@ -93,13 +101,11 @@ func (f *finder) path(p string) error {
 		f.walk(strings.TrimSuffix(p, "/"))
 	case err == nil:
 		f.roots = append(f.roots, path.Dir(p))
-		f.named++
-		f.add(foundFile{path: p, sure: path.Base(p) != metaprops.Name})
+		f.add(p, path.Base(p) != metaprops.Name, nil)
 	case strings.ContainsAny(p, "*?["):
 		return f.glob(p)
 	default:
-		f.named++
-		f.add(foundFile{path: p, sure: true, err: err})
+		f.add(p, true, err)
 	}
 	return nil
 }
@@ -113,7 +119,7 @@ func (f *finder) glob(pattern string) error {
 	if err != nil {
 		return err
 	}
-	matched, named := false, f.named
+	matched := false
 	for _, entry := range entries {
 		ok, err := filepath.Match(filepath.Base(pattern), entry.Name())
 		if err != nil {
@@ -126,7 +132,7 @@ func (f *finder) glob(pattern string) error {
 			}
 		}
 	}
-	if f.named = named; !matched { // a pattern names no single file
+	if !matched {
 		return fmt.Errorf("%s: no file matches", pattern)
 	}
 	return nil
@@ -137,7 +143,7 @@ func (f *finder) glob(pattern string) error {
 func (f *finder) walk(dir string) {
 	entries, err := f.fsys.ReadDir(dir)
 	if err != nil {
-		f.add(foundFile{path: dir, sure: true, err: err})
+		f.add(dir, true, err)
 		return
 	}
 	for _, entry := range entries {
@@ -147,45 +153,43 @@ func (f *finder) walk(dir string) {
 		case entry.IsDir():
 			f.walk(name)
 		case strings.HasSuffix(entry.Name(), ".properties") || manifest.IsYAML(entry.Name()):
-			f.add(foundFile{path: name})
+			f.add(name, false, nil)
 		}
 	}
 }
 
-func (f *finder) read(found *Found, in io.Reader) {
-	slices.SortFunc(f.files, func(a, b foundFile) int { return cmp.Compare(a.path, b.path) })
-	texts := make([][]byte, len(f.files))
-	each(len(f.files), func(i int) {
-		if file := &f.files[i]; file.err == nil {
-			texts[i], file.err = readFile(f.fsys, in, file.path)
+func (f *finder) read(in io.Reader) {
+	names := slices.Sorted(maps.Keys(f.files))
+	each(len(names), func(i int) {
+		if file := f.files[names[i]]; file.err == nil {
+			file.text, file.err = readFile(f.fsys, in, names[i])
 		}
 	})
-	var yaml []foundFile
 	var manifests []manifest.File
-	for i, file := range f.files {
-		switch {
-		case path.Base(file.path) == metaprops.Name && file.err == nil:
-			found.Metas = append(found.Metas, Meta{Path: file.path, Text: texts[i]})
+	for _, name := range names {
+		switch file := f.files[name]; {
+		case path.Base(name) == metaprops.Name && file.err == nil:
+			f.Metas = append(f.Metas, Meta{Path: name, Text: file.text})
 		case file.err != nil && (file.sure || errors.Is(file.err, fs.ErrPermission)):
-			found.Sources = append(found.Sources, Source{Path: file.path, Err: plain(file.err)})
+			f.Sources = append(f.Sources, Source{Path: name, Err: plain(file.err)})
 		case file.err != nil:
-			f.skipped.add(unreadable, file.path, plain(file.err))
-		case manifest.IsYAML(file.path) || file.path == Stdin && manifest.LooksLikeYAML(texts[i]):
-			yaml, manifests = append(yaml, file), append(manifests, manifest.File{Name: file.path, Data: texts[i]})
-		case !file.sure && !config.OfNode(texts[i]):
-			f.skipped.add(otherPrograms, file.path, nil)
-		case !file.sure && isTemplate(texts[i]):
-			f.skipped.add(templates, file.path, nil)
+			f.unreadable = append(f.unreadable, finding.Skipped{File: name, What: name, Because: plain(file.err).Error()})
+		case manifest.IsYAML(name) || name == Stdin && manifest.LooksLikeYAML(file.text):
+			manifests = append(manifests, manifest.File{Name: name, Data: file.text})
+		case !file.sure && !config.OfNode(file.text):
+			f.others = append(f.others, finding.Skipped{File: name})
+		case !file.sure && isTemplate(file.text):
+			f.templates = append(f.templates, finding.Skipped{File: name})
 		default:
-			found.Sources = append(found.Sources, Source{Path: file.path, Text: texts[i]})
+			f.Sources = append(f.Sources, Source{Path: name, Text: file.text})
 		}
 	}
-	f.manifests(found, yaml, manifests)
+	f.manifests(manifest.Read(manifests, manifest.Surroundings{Env: f.env, ReadFile: f.beside, Owner: f.owner}))
 }
 
 // beside reads a file that a Compose file names.
 func (f *finder) beside(name string) ([]byte, error) {
-	if f.env == nil && !slices.ContainsFunc(f.roots, func(root string) bool { return f.within(name, root) }) {
+	if f.env == nil && !f.within(name) {
 		return nil, errors.New("it is outside of the given paths: --resolve reads it")
 	}
 	return readFile(f.fsys, nil, name)
@@ -193,7 +197,7 @@ func (f *finder) beside(name string) ([]byte, error) {
 
 // owner is whose a directory is that a Compose file mounts.
 func (f *finder) owner(dir string) (uid int, known bool) {
-	if !slices.ContainsFunc(f.roots, func(root string) bool { return f.within(dir, root) }) {
+	if !f.within(dir) {
 		return 0, false
 	}
 	info, err := f.fsys.Stat(dir)
@@ -206,8 +210,8 @@ func (f *finder) owner(dir string) (uid int, known bool) {
 	return fsx.OwnerOf(info)
 }
 
-// within reports whether a file is below a directory, links followed.
-func (f *finder) within(name, dir string) bool {
+// within reports whether a file is below one of the roots, links followed.
+func (f *finder) within(name string) bool {
 	real := func(p string) string {
 		if links, ok := f.fsys.(interface{ EvalSymlinks(string) (string, error) }); ok {
 			if followed, err := links.EvalSymlinks(p); err == nil {
@@ -216,8 +220,10 @@ func (f *finder) within(name, dir string) bool {
 		}
 		return p
 	}
-	relative, err := filepath.Rel(real(dir), real(name))
-	return err == nil && filepath.IsLocal(relative)
+	return slices.ContainsFunc(f.roots, func(root string) bool {
+		relative, err := filepath.Rel(real(root), real(name))
+		return err == nil && filepath.IsLocal(relative)
+	})
 }
 
 // plain returns an error of the file system without the path, which the caller shows anyway.
@@ -279,86 +285,85 @@ func isTemplate(text []byte) bool {
 	})
 }
 
-// own finds the owner of each meta.properties: the node whose file is X/server.properties, at any depth above, or X.properties.
-func own(found *Found) {
-	nodes := map[string]bool{}
-	for _, s := range found.Sources {
-		nodes[s.Path] = true
+// addNodes makes sources of the Kafka nodes of a Compose file or a manifest. The cluster IDs that containers format their storage with become
+// meta.properties. What is not checked for one reason makes one note.
+func (f *Found) addNodes(result manifest.Result) {
+	taken, deployments := map[string]int{}, map[string]*Deployment{}
+	leftOut := len(result.LeftOut) > 0 || slices.ContainsFunc(result.Nodes, func(n manifest.Node) bool { return n.Profile != "" })
+	for _, n := range result.Nodes {
+		name := result.File + "#" + strings.NewReplacer("/", ".", " ", ".").Replace(strings.TrimPrefix(n.Name, "service ")) // a slash would mean a directory
+		if taken[name]++; taken[name] > 1 {
+			name = fmt.Sprintf("%s~%d", name, taken[name])
+		}
+		if deployments[n.Profile] == nil { // which profiles are chosen together nobody knows
+			deployments[n.Profile] = &Deployment{File: result.File, LeftOut: leftOut, Scattered: result.Scattered}
+		}
+		f.Sources = append(f.Sources, Source{Path: name, Text: n.Text, Origin: result.Data, Container: n, Release: n.Release, Deployment: deployments[n.Profile]})
+		if n.ClusterID != "" { // version 0 may lack the node ID
+			f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte("version=0\ncluster.id=" + n.ClusterID + "\n"), Given: &n.ClusterIDPlace})
+		}
 	}
-	for i := range found.Metas {
-		m := &found.Metas[i]
-		for dir := path.Dir(m.Path); ; dir = path.Dir(dir) {
-			for _, candidate := range []string{path.Join(dir, "server.properties"), dir + ".properties"} {
-				if nodes[candidate] && m.Owner == "" {
-					m.Owner = candidate
-				}
+	skipped := slices.Concat(result.LeftOut, result.Unknown)
+	f.NotChecked = append(f.NotChecked, skipped...)
+	for _, same := range groupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
+		names, verb := text.Each(same, func(s finding.Skipped) string { return s.What }), "is"
+		if len(names) > 1 {
+			verb = "are"
+		}
+		f.Notes = append(f.Notes, fmt.Sprintf("%s: %s %s not checked: %s", result.File, text.And(names), verb, same[0].Because))
+	}
+	f.Notes = append(f.Notes, text.Each(result.Notes, func(note string) string { return result.File + ": " + note })...)
+}
+
+// manifests adds the nodes of YAML files, and notes on what was made of them.
+func (f *finder) manifests(results []manifest.Result) {
+	images, unread := map[string]string{}, map[string]bool{}
+	for _, result := range results {
+		switch sure := f.files[result.File].sure; {
+		case result.Err != nil && sure:
+			f.Sources = append(f.Sources, Source{Path: result.File, Err: result.Err})
+		case result.Err != nil && manifest.Certain(result.Data):
+			f.brokenYAML = append(f.brokenYAML, finding.Skipped{File: result.File, What: result.File, Because: result.Err.Error()})
+		case result.Template:
+			f.templates = append(f.templates, finding.Skipped{File: result.File})
+		case sure && len(result.Nodes)+len(result.LeftOut)+len(result.Unread) == 0:
+			f.Notes = append(f.Notes, result.File+" has no Kafka node in it")
+		}
+		f.addNodes(result)
+		for _, kind := range result.Unread {
+			unread[kind] = true
+		}
+		for _, n := range result.Nodes {
+			if n.Release != nil && n.Image != "" {
+				images[n.Image] = n.Release.String()
 			}
-			if m.Owner != "" || dir == path.Dir(dir) {
-				break
-			}
 		}
+	}
+	for _, image := range slices.Sorted(maps.Keys(images)) {
+		f.Notes = append(f.Notes, image+" is checked as Kafka "+images[image])
+	}
+	if len(unread) > 0 {
+		f.Notes = append(f.Notes, "resources that are not read: "+text.And(slices.Sorted(maps.Keys(unread))))
 	}
 }
 
-// OnDisk reads the meta.properties in the log directories that the sources configure. A directory that several sources
-// configure is on this machine for one of them at most: the one whose ID it has, or else nobody.
-func OnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
-	users := map[string][]*node{}
-	for _, n := range readNodes(found.Sources, Options{Release: rel, Reading: reading}) {
-		n.dataDirs(func(_, dir string) {
-			if dir = n.onMachine(dir); dir != "" && !slices.Contains(users[dir], n) {
-				users[dir] = append(users[dir], n)
-			}
-		})
-	}
-	var metas []Meta
-	for _, dir := range slices.Sorted(maps.Keys(users)) {
-		name := metaprops.FileIn(dir)
-		text, err := readFile(fsys, nil, name)
-		if err != nil || slices.ContainsFunc(found.Metas, func(m Meta) bool { return fsx.Same(fsys, m.Path, name) }) {
-			continue // not formatted here, which is no mistake of the configuration; or found by another path
-		}
-		m, err := metaprops.Parse(text)
-		own := func(n *node) bool {
-			return len(users[dir]) == 1 || err == nil && !m.NoNodeID && n.hasID && m.NodeID == n.id
-		}
-		if i := slices.IndexFunc(users[dir], own); i >= 0 {
-			metas = append(metas, Meta{Path: name, Text: text, Owner: users[dir][i].src.Path})
-		}
-	}
-	return metas
+// Tagged reports whether the image of every source names its release.
+func (f *Found) Tagged() bool {
+	return !slices.ContainsFunc(f.Sources, func(s Source) bool { return s.Err == nil && s.Release == nil })
 }
 
-// onMachine returns where a directory of the node is on this machine; empty for one of a container that is not mounted from here.
-func (n *node) onMachine(dir string) string {
-	source := n.src.Container.Storage[dir].Source
-	switch {
-	case n.src.Container.Lines == nil:
-		return dir
-	case strings.HasPrefix(source, "/"):
-		return source
-	case strings.HasPrefix(source, "."):
-		return filepath.Join(filepath.Dir(n.src.Deployment.File), source)
+// OneRelease returns the release that every source that could be read names by itself, as image tags do; nil when one names none or
+// another.
+func (f *Found) OneRelease() *release.Release {
+	var one *release.Release
+	for _, s := range f.Sources {
+		if s.Err != nil {
+			continue
+		}
+		if s.Release == nil || one != nil && *one != *s.Release {
+			return nil
+		}
+		one = s.Release
 	}
-	return ""
-}
-
-// metaFile is a meta.properties of a node that Kafka can make sense of.
-type metaFile struct {
-	Meta
-	metaprops.Properties
-	owner *node
-}
-
-// place returns where a key stands; the first line when it is absent.
-func (m *metaFile) place(key string) finding.Place {
-	if m.Given != nil {
-		return *m.Given
-	}
-	at := java.Position{Line: 1, Column: 1}
-	props, _ := java.ParseProperties(m.Text) // it was read before
-	if e, ok := props.Lookup(key); ok {
-		at = e.Place()
-	}
-	return finding.Place{File: m.Path, Line: at.Line, Column: at.Column}
+	return one
 }

@@ -2,8 +2,6 @@ package validate
 
 import (
 	"bytes"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -11,9 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // Fix is one file as it would be after its findings were fixed automatically.
@@ -132,103 +127,4 @@ func applyEdit(lines []java.Line, edit *finding.Edit) []byte {
 // escapedValue writes a value so that Java reads it back; = and : need no escape there, and stay readable without.
 func escapedValue(value string) string {
 	return strings.NewReplacer(`\=`, "=", `\:`, ":", `\#`, "#", `\!`, "!").Replace(java.EscapeValue(value, java.ToWriter))
-}
-
-// addNodes makes sources of the Kafka nodes that were found in Compose files and Kubernetes manifests. The cluster IDs that containers
-// format their storage with become meta.properties.
-func (f *Found) addNodes(results []manifest.Result) {
-	for _, result := range results {
-		taken := map[string]int{}
-		deployments := map[string]*Deployment{}
-		for _, n := range result.Nodes {
-			name := result.File + "#" + strings.NewReplacer("/", ".", " ", ".").Replace(strings.TrimPrefix(n.Name, "service ")) // a slash would mean a directory
-			if taken[name]++; taken[name] > 1 {
-				name = fmt.Sprintf("%s~%d", name, taken[name])
-			}
-			if deployments[n.Profile] == nil { // which profiles are chosen together nobody knows
-				deployments[n.Profile] = &Deployment{
-					File: result.File, LeftOut: len(result.LeftOut) > 0 || slices.ContainsFunc(result.Nodes, func(n manifest.Node) bool { return n.Profile != "" }), Scattered: result.Scattered,
-				}
-			}
-			f.Sources = append(f.Sources, Source{
-				Path: name, Text: n.Text, Origin: result.Data, Container: n, Release: n.Release, Deployment: deployments[n.Profile],
-			})
-			if n.ClusterID != "" { // version 0 may lack the node ID
-				text := "version=0\ncluster.id=" + n.ClusterID + "\n"
-				f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte(text), Given: &n.ClusterIDPlace})
-			}
-		}
-	}
-}
-
-func (f *finder) manifests(found *Found, named []foundFile, files []manifest.File) {
-	around := manifest.Surroundings{Env: f.env, ReadFile: f.beside, Owner: f.owner}
-	results := manifest.Read(files, around)
-	images, unread := map[string]string{}, map[string]bool{}
-	for i, result := range results {
-		switch sure := named[i].sure; {
-		case result.Err != nil && sure:
-			found.Sources = append(found.Sources, Source{Path: result.File, Err: result.Err})
-		case result.Err != nil && manifest.Certain(files[i].Data):
-			f.skipped.add(brokenYAML, result.File, result.Err)
-		case result.Template:
-			f.skipped.add(templates, result.File, nil)
-		case sure && len(result.Nodes)+len(result.LeftOut)+len(result.Unread) == 0:
-			found.Notes = append(found.Notes, result.File+" has no Kafka node in it")
-		}
-		found.Notes = append(found.Notes, leftOut(result)...)
-		for _, n := range slices.Concat(result.LeftOut, result.Unknown) {
-			found.NotChecked = append(found.NotChecked, finding.Skipped{File: result.File, What: n.Name, Because: n.Why})
-		}
-		for _, kind := range result.Unread {
-			unread[kind] = true
-		}
-		for _, n := range result.Nodes {
-			if n.Release != nil && n.Image != "" {
-				images[n.Image] = n.Release.String()
-			}
-		}
-	}
-	for _, image := range slices.Sorted(maps.Keys(images)) {
-		found.Notes = append(found.Notes, image+" is checked as Kafka "+images[image])
-	}
-	if len(unread) > 0 {
-		found.Notes = append(found.Notes, "resources that are not read: "+text.And(slices.Sorted(maps.Keys(unread))))
-	}
-	found.addNodes(results)
-}
-
-// leftOut returns which nodes of a file are not checked, those with one reason together.
-func leftOut(result manifest.Result) []string {
-	var notes []string
-	for _, same := range groupBy(slices.Concat(result.LeftOut, result.Unknown), func(n manifest.LeftOut) string { return n.Why }) {
-		names := text.Each(same, func(n manifest.LeftOut) string { return n.Name })
-		verb := "is"
-		if len(names) > 1 {
-			verb = "are"
-		}
-		notes = append(notes, fmt.Sprintf("%s: %s %s not checked: %s", result.File, text.And(names), verb, same[0].Why))
-	}
-	return append(notes, text.Each(result.Notes, func(note string) string { return result.File + ": " + note })...)
-}
-
-// Tagged reports whether the image of every source names its release.
-func (f *Found) Tagged() bool {
-	return !slices.ContainsFunc(f.Sources, func(s Source) bool { return s.Err == nil && s.Release == nil })
-}
-
-// OneRelease returns the release that every source that could be read names by itself, as image tags do; nil when one names none or
-// another.
-func (f *Found) OneRelease() *release.Release {
-	var one *release.Release
-	for _, s := range f.Sources {
-		if s.Err != nil {
-			continue
-		}
-		if s.Release == nil || one != nil && *one != *s.Release {
-			return nil
-		}
-		one = s.Release
-	}
-	return one
 }

@@ -22,7 +22,7 @@ func readYAML(t *testing.T, file, text string) *Found {
 		t.Fatal(results[0].Err)
 	}
 	found := &Found{}
-	found.addNodes(results)
+	found.addNodes(results[0])
 	return found
 }
 

@@ -78,7 +78,7 @@ func (n *Node) write(title string, at finding.Place, props settings, r *Result) 
 		props[i].value = "${unknown}"
 		n.Unknown = append(n.Unknown, p.name)
 		if def, known := release.LookupConfigKey(n.rules(), p.name); known && def.Type != release.TypePassword { // few rules ask for others
-			r.Unknown = append(r.Unknown, LeftOut{p.name + " of " + n.Name, p.unknown})
+			r.Unknown = append(r.Unknown, finding.Skipped{File: r.File, What: p.name + " of " + n.Name, Because: p.unknown})
 		}
 	}
 	n.Text = []byte("# " + strings.NewReplacer("\n", " ", "\r", " ").Replace(title) + "\n")

@@ -32,7 +32,7 @@ func readWith(t *testing.T, text string, files, env map[string]string) Result {
 func (r Result) notes() string {
 	notes := strings.Join(r.Notes, "\n")
 	for _, n := range slices.Concat(r.LeftOut, r.Unknown) {
-		notes += n.Name + ": " + n.Why + "\n"
+		notes += n.What + ": " + n.Because + "\n"
 	}
 	return notes
 }

@@ -98,7 +98,7 @@ type Result struct {
 	Data  []byte
 	Nodes []Node
 	// LeftOut are the nodes that could not be checked, and Unknown the settings of others whose values are not in the files.
-	LeftOut, Unknown []LeftOut
+	LeftOut, Unknown []finding.Skipped
 	Scattered        bool     // parts of a cluster stand in other files, so that there may be more elsewhere
 	Unread           []string // resources of operators that are not read, such as "Kafka of platform.confluent.io"
 	// Notes say what was assumed.
@@ -106,9 +106,6 @@ type Result struct {
 	Template bool  // the file is a template of YAML (Helm, Jinja), which has to be rendered first
 	Err      error // says that the file is no YAML, or too large or too deep to be read
 }
-
-// LeftOut is a node or a setting that could not be checked, and why.
-type LeftOut struct{ Name, Why string }
 
 // IsYAML says by its name whether a file may be for Read.
 func IsYAML(name string) bool {
@@ -189,7 +186,7 @@ func Read(files []File, around Surroundings) []Result {
 }
 
 func (r *Result) leaveOut(name, format string, args ...any) {
-	r.LeftOut = append(r.LeftOut, LeftOut{name, fmt.Sprintf(format, args...)})
+	r.LeftOut = append(r.LeftOut, finding.Skipped{File: r.File, What: name, Because: fmt.Sprintf(format, args...)})
 }
 
 func (r *Result) note(format string, args ...any) {

@@ -22,10 +22,10 @@ func show(result Result) string {
 		fmt.Fprintf(&b, "note %s\n", note)
 	}
 	for _, n := range result.LeftOut {
-		fmt.Fprintf(&b, "left out %s: %s\n", n.Name, n.Why)
+		fmt.Fprintf(&b, "left out %s: %s\n", n.What, n.Because)
 	}
 	for _, s := range result.Unknown {
-		fmt.Fprintf(&b, "unknown %s: %s\n", s.Name, s.Why)
+		fmt.Fprintf(&b, "unknown %s: %s\n", s.What, s.Because)
 	}
 	for _, n := range result.Nodes {
 		version := "unknown"
