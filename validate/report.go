@@ -123,25 +123,23 @@ const ignoreMark = "kraftctl:ignore"
 func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
 	for _, file := range slices.Sorted(maps.Keys(comments)) {
 		for _, i := range comments[file] {
-			if _, known := Lookup(i.Rule); !known && i.Rule != "*" { // it would have no effect in silence
-				r.Notes = append(r.Notes, fmt.Sprintf("%s: %s has no effect: %v", file, ignoreMark, unknownRule(i.Rule)))
+			if err := CheckSlug(i.Rule); err != nil && i.Rule != "*" { // it would have no effect in silence
+				r.Notes = append(r.Notes, fmt.Sprintf("%s: %s has no effect: %v", file, ignoreMark, err))
 			}
 		}
 	}
 	settings := cmp.Or(opts.Settings, &Settings{})
 	r.take(func(f *finding.Finding) (by, reason string) {
-		if severity, ok := settings.Severities[f.Rule]; ok {
-			f.Severity = severity
+		_ = f.Severity.UnmarshalText([]byte(settings.Severities[f.Rule])) // where they name none, it stays
+		accepts := func(i Ignore) bool { return (i.Rule == f.Rule || i.Rule == "*") && i.matches(f.File) }
+		if i := slices.IndexFunc(comments[f.File], accepts); i >= 0 {
+			return "comment", comments[f.File][i].Reason
 		}
-		for _, accepted := range []struct {
-			by      string
-			ignores []Ignore
-		}{{"comment", comments[f.File]}, {"flag", opts.Ignores}, {"settings", settings.Ignores}} {
-			for _, i := range accepted.ignores {
-				if (i.Rule == f.Rule || i.Rule == "*") && i.matches(f.File) {
-					return accepted.by, i.Reason
-				}
-			}
+		if slices.Contains(opts.Ignored, f.Rule) {
+			return "flag", ""
+		}
+		if i := slices.IndexFunc(settings.Ignores, accepts); i >= 0 {
+			return "settings", settings.Ignores[i].Reason
 		}
 		return "", ""
 	})
@@ -207,19 +205,12 @@ func ignoresIn(text []byte, yaml bool) []Ignore {
 
 // matches reports whether the pattern is for a file: for its whole path, or for its end from a slash on.
 func (i Ignore) matches(file string) bool {
-	if i.Path == "" {
-		return true
-	}
-	for rest := file; ; {
+	for rest := file; rest != ""; _, rest, _ = strings.Cut(rest, "/") {
 		if ok, _ := path.Match(i.Path, rest); ok || strings.HasPrefix(rest, strings.TrimSuffix(i.Path, "/")+"/") {
 			return true
 		}
-		_, after, found := strings.Cut(rest, "/")
-		if !found {
-			return false
-		}
-		rest = after
 	}
+	return i.Path == ""
 }
 
 // Baseline is findings that were accepted at some time. Lines are not kept, so that a file may be edited around them, and

@@ -89,18 +89,27 @@ type Options struct {
 	// Found is what others have found in the sources. It is accepted, sorted and shown as if a rule had found it.
 	Found    []finding.Finding
 	Settings *Settings // severities and ignores; nil for none
-	Ignores  []Ignore  // those of the caller, besides those of the Settings
+	Ignored  []string  // the rules whose findings the caller accepts
 	// UpgradeTo asks what a newer release would add; nil for nothing.
 	UpgradeTo *release.Release
 }
 
-// Settings are what a project decided about rules, as .kraftctl.yaml has it.
+// Settings are what a project decided about rules, as .kraftctl.yaml has it:
+//
+//	kafka-version: "3.9"
+//	profile: production
+//	severities:
+//	  rack-unbalanced: warning
+//	  foreign-key: off
+//	ignore:
+//	  - rule: log-dir-in-tmp
+//	    path: dev/*
+//	    reason: thrown away every night
 type Settings struct {
-	// Severities replace those of findings, by slug; a rule that is off is in Ignores.
-	Severities   map[string]finding.Severity
-	Ignores      []Ignore
+	KafkaVersion string `yaml:"kafka-version"` // the release as written; empty when it is not given
 	Profile      string
-	KafkaVersion string // the release as written; empty when it is not given
+	Severities   map[string]string // replace those of findings, by slug; a rule that is off is in Ignores, too
+	Ignores      []Ignore          `yaml:"ignore"`
 }
 
 // Ignore accepts the findings of a rule.
@@ -113,70 +122,38 @@ type Ignore struct {
 // SettingsName is the file a project's settings are in.
 const SettingsName = ".kraftctl.yaml"
 
-// settingsFile is the form of the settings:
-//
-//	kafka-version: "3.9"
-//	profile: production
-//	severities:
-//	  rack-unbalanced: warning
-//	  foreign-key: off
-//	ignore:
-//	  - rule: log-dir-in-tmp
-//	    path: dev/*
-//	    reason: thrown away every night
-type settingsFile struct {
-	KafkaVersion string            `yaml:"kafka-version"`
-	Profile      string            `yaml:"profile"`
-	Severities   map[string]string `yaml:"severities"`
-	Ignore       []Ignore          `yaml:"ignore"`
-}
-
 // ParseSettings reads a settings file. What it does not understand is an error: a setting with a slip in it would be
 // ignored silently.
 func ParseSettings(text []byte) (*Settings, error) {
-	var file settingsFile
+	var s Settings
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
-	if err := decoder.Decode(&file); err != nil && !errors.Is(err, io.EOF) {
+	if err := decoder.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	s := &Settings{Severities: map[string]finding.Severity{}, Profile: file.Profile, KafkaVersion: file.KafkaVersion}
-	for slug, text := range file.Severities {
-		if _, ok := Lookup(slug); !ok {
-			return nil, unknownRule(slug)
+	for slug, text := range s.Severities {
+		if err := CheckSlug(slug); err != nil {
+			return nil, err
 		}
 		if text == "off" {
-			s.Ignores = append(s.Ignores, Ignore{Rule: slug, Reason: "off"})
-			continue
-		}
-		var severity finding.Severity
-		if err := severity.UnmarshalText([]byte(text)); err != nil {
+			s.Ignores = slices.Insert(s.Ignores, 0, Ignore{Rule: slug, Reason: "off"})
+		} else if err := new(finding.Severity).UnmarshalText([]byte(text)); err != nil {
 			return nil, fmt.Errorf("severities: %s: %w, or off", slug, err)
 		}
-		s.Severities[slug] = severity
 	}
-	for _, i := range file.Ignore {
-		if _, ok := Lookup(i.Rule); !ok && i.Rule != "*" {
-			return nil, unknownRule(i.Rule)
+	for _, i := range s.Ignores {
+		if err := CheckSlug(i.Rule); err != nil && i.Rule != "*" {
+			return nil, err
 		}
-		s.Ignores = append(s.Ignores, i)
 	}
-	return s, nil
+	return &s, nil
 }
 
-// IgnoreRules accepts all findings of some rules.
-func IgnoreRules(slugs []string) ([]Ignore, error) {
-	ignores := make([]Ignore, len(slugs))
-	for i, slug := range slugs {
-		if _, ok := Lookup(slug); !ok {
-			return nil, unknownRule(slug)
-		}
-		ignores[i] = Ignore{Rule: slug}
+// CheckSlug returns an error unless a rule has the name.
+func CheckSlug(slug string) error {
+	if _, known := Lookup(slug); known {
+		return nil
 	}
-	return ignores, nil
-}
-
-func unknownRule(slug string) error {
 	if names := textual.Closest(slug, Slugs()); len(names) > 0 {
 		return fmt.Errorf("there is no rule %q; did you mean %s?", slug, textual.Or(names))
 	}

@@ -31,7 +31,7 @@ type validateOptions struct {
 	kafkaVersion, upgradeTo   string
 	profile, failLevel        string
 	settings, baseline        string
-	configs, ignore           []string
+	configs                   []string
 	writeBaseline, fix, write bool
 	disk, listRules, resolve  bool
 }
@@ -88,7 +88,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&o.ClusterID, "cluster-id", "", "the `ID` that every meta.properties must have; implies --cluster")
 	flags.StringVar(&o.settings, "settings", "", "the settings `file` (default: .kraftctl.yaml in the working directory, if there is one)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "a `file` to check, like an argument (repeatable)")
-	flags.StringSliceVar(&o.ignore, "ignore", nil, "leave out the findings of a `rule` (repeatable)")
+	flags.StringSliceVar(&o.Ignored, "ignore", nil, "leave out the findings of a `rule` (repeatable)")
 	flags.StringVar(&o.baseline, "baseline", "", "a `file` of accepted findings, which are left out")
 	flags.BoolVar(&o.writeBaseline, "write-baseline", false, "write today's findings to the --baseline file instead of reporting them")
 	flags.BoolVar(&o.disk, "disk", false, "read the configured log directories of this machine, too, and predict whether the nodes start on them")
@@ -164,8 +164,10 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 	if o.Settings, err = cli.LoadSettings(o.settings); err != nil {
 		return "", err
 	}
-	if o.Ignores, err = validate.IgnoreRules(o.ignore); err != nil {
-		return "", cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
+	for _, slug := range o.Ignored {
+		if err := validate.CheckSlug(slug); err != nil {
+			return "", cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
+		}
 	}
 	if o.resolve {
 		o.Reading = func(string) config.Options { return config.Options{Env: app.LookupEnv, Disk: fsx.OS{}} }
