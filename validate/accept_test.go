@@ -84,9 +84,9 @@ func TestIgnoredPaths(t *testing.T) {
 
 func TestBaseline(t *testing.T) {
 	report := checkOne(inTmp, nil)
-	text, err := validate.NewBaseline(report).Marshal()
-	if err != nil || strings.Contains(string(text), "/tmp/x") {
-		t.Fatalf("%s, %v", text, err)
+	text := report.Baseline()
+	if strings.Contains(string(text), "/tmp/x") {
+		t.Fatalf("%s", text)
 	}
 	baseline, err := validate.ParseBaseline(text)
 	if err != nil {

@@ -347,11 +347,6 @@ func (f *finder) manifests(results []manifest.Result) {
 	}
 }
 
-// Tagged reports whether the image of every source names its release.
-func (f *Found) Tagged() bool {
-	return !slices.ContainsFunc(f.Sources, func(s Source) bool { return s.Err == nil && s.Release == nil })
-}
-
 // OneRelease returns the release that every source that could be read names by itself, as image tags do; nil when one names none or
 // another.
 func (f *Found) OneRelease() *release.Release {

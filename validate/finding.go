@@ -136,17 +136,6 @@ const (
 	Production     Profile = "production" // adds the practices of production; nothing is removed
 )
 
-// ParseProfile reads the name of a profile; the empty text is the default one.
-func ParseProfile(text string) (Profile, bool) {
-	switch p := Profile(text); p {
-	case "", DefaultProfile:
-		return DefaultProfile, true
-	case Production:
-		return p, true
-	}
-	return "", false
-}
-
 // Rule is one thing the linter looks for. Its JSON form is a contract: fields are added, never changed.
 type Rule struct {
 	finding.Rule

@@ -13,27 +13,21 @@ import (
 
 // Fix is one file as it would be after its findings were fixed automatically.
 type Fix struct {
-	Path string // the file
-	// Before and After are its text.
-	Before, After []byte
-	Findings      []finding.Finding // those that are fixed
-
-	source *Source
+	*Source                    // the file as it is
+	After    []byte            // its new text
+	Findings []finding.Finding // those that are fixed
 }
-
-// Apply gives the source its new text, to be checked again.
-func (f *Fix) Apply() { f.source.Text = f.After }
 
 // Diff returns the change as a unified diff, with three lines of context. Values of secret keys are masked, so it is for
 // reading, not for patching.
 func (f *Fix) Diff() string {
 	shown := func(text []byte) []byte { return []byte(strings.Join(maskedLines(text), "\n") + "\n") }
-	_, changes, _ := bytes.Cut(diff.Diff(f.Path, shown(f.Before), f.Path, shown(f.After)), []byte("\n")) // without the names
+	_, changes, _ := bytes.Cut(diff.Diff(f.Path, shown(f.Text), f.Path, shown(f.After)), []byte("\n")) // without the names
 	return string(changes)
 }
 
 // Fixes makes the edits of findings in the sources they are about. Of two edits of one entry the first is made; the other
-// finding remains, and is found again. Sources of other formats than properties are left alone.
+// finding remains, and is found again. Findings in other formats than properties have no edits.
 func Fixes(sources []Source, findings []finding.Finding) []Fix {
 	edited := map[string][]finding.Finding{}
 	for _, f := range findings {
@@ -43,11 +37,7 @@ func Fixes(sources []Source, findings []finding.Finding) []Fix {
 	}
 	var fixes []Fix
 	for i := range sources {
-		src := &sources[i]
-		if src.Err != nil || src.Container.Lines != nil || len(edited[src.Path]) == 0 {
-			continue
-		}
-		if fix := fixText(src, edited[src.Path]); !bytes.Equal(fix.Before, fix.After) {
+		if fix := fixText(&sources[i], edited[sources[i].Path]); !bytes.Equal(fix.Text, fix.After) {
 			fixes = append(fixes, fix)
 		}
 	}
@@ -55,7 +45,7 @@ func Fixes(sources []Source, findings []finding.Finding) []Fix {
 }
 
 func fixText(src *Source, findings []finding.Finding) Fix {
-	fix := Fix{Path: src.Path, Before: src.Text, source: src}
+	fix := Fix{Source: src}
 	lines := java.Lines(src.Text)
 	edited := map[int][]byte{} // new texts of entries, by the index of their first line
 	var added []byte

@@ -86,8 +86,8 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	profile, _ := validate.ParseProfile(c.expect.Profile)
-	found, err := validate.Find(c.files, nil, nil, []string{"fleet"})
+	profile := validate.Profile(c.expect.Profile)
+	found, err := validate.Find(c.files.fs(), nil, nil, []string{"fleet"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +149,7 @@ func TestManyClusters(t *testing.T) {
 			}
 		}
 	}
-	found, err := validate.Find(all, nil, nil, []string{"fleet"})
+	found, err := validate.Find(all.fs(), nil, nil, []string{"fleet"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -231,19 +231,14 @@ func accepted(f *finding.Finding) Accepted { return Accepted{f.Rule, f.File, f.K
 
 const baselineVersion = 1
 
-// NewBaseline accepts all findings of a report.
-func NewBaseline(report *Report) *Baseline {
-	b := &Baseline{Version: baselineVersion, Findings: []Accepted{}}
-	for i := range report.Findings {
-		b.Findings = append(b.Findings, accepted(&report.Findings[i]))
+// Baseline returns a file that accepts all findings of the report.
+func (r *Report) Baseline() []byte {
+	b := Baseline{Version: baselineVersion, Findings: []Accepted{}}
+	for _, f := range r.Findings {
+		b.Findings = append(b.Findings, accepted(&f))
 	}
-	return b
-}
-
-// Marshal returns the baseline as a file.
-func (b *Baseline) Marshal() ([]byte, error) {
-	text, err := json.MarshalIndent(b, "", "  ")
-	return append(text, '\n'), err
+	text, _ := json.MarshalIndent(b, "", "  ") // it has only texts and a number
+	return append(text, '\n')
 }
 
 // ParseBaseline reads a baseline file.

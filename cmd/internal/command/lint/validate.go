@@ -2,13 +2,13 @@
 package lint
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -125,7 +126,10 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	report.ReleaseFrom = from
 	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), found.NotChecked
 	if o.baseline != "" {
-		if done, err := applyBaseline(app, o, report); done || err != nil {
+		if o.writeBaseline {
+			return writeBaseline(app, o.baseline, report)
+		}
+		if err := applyBaseline(app, o.baseline, report); err != nil {
 			return err
 		}
 	}
@@ -151,12 +155,7 @@ func reportExit(report *validate.Report, failLevel finding.Severity) error {
 	if report.Unreadable() {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}
-	for _, f := range report.Findings {
-		if f.Severity >= failLevel {
-			return &cli.ExitError{Code: cli.ExitFindings}
-		}
-	}
-	return nil
+	return cli.Verdict(nil, !slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Severity >= failLevel }))
 }
 
 // complete puts flags, settings and what lies beside the files together. from says where the release was read.
@@ -176,8 +175,7 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 	if !given("profile") && o.Settings != nil {
 		o.profile = o.Settings.Profile
 	}
-	var ok bool
-	if o.Profile, ok = validate.ParseProfile(o.profile); !ok {
+	if o.Profile = cmp.Or(validate.Profile(o.profile), validate.DefaultProfile); o.Profile != validate.DefaultProfile && o.Profile != validate.Production {
 		return "", cli.UsageError(fmt.Errorf("--profile %q is neither default nor production", o.profile), "")
 	}
 	if from, err = o.findRelease(app, found, paths); err != nil {
@@ -209,11 +207,10 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 		q.Settings, q.SettingsName = o.Settings.KafkaVersion, validate.SettingsName
 	}
 	answer, err := q.Find()
-	var none *whichkafka.NotFoundError
-	switch {
-	case errors.As(err, &none):
+	switch _, none := errors.AsType[*whichkafka.NotFoundError](err); {
+	case none:
 		o.Release = release.Newest()
-		if !found.Tagged() {
+		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
 			found.Notes = append(found.Notes,
 				fmt.Sprintf("%v; the rules are those of the newest, %s. Name another with --kafka-version", err, o.Release))
 		}
@@ -250,7 +247,7 @@ func (o *validateOptions) withDisks(app *cli.App, found *validate.Found) ([]find
 		formatted := func(dir string) bool {
 			return len(metaprops.Load(v.Node.Disk, []string{dir}).In(metaprops.Formatted)) > 0
 		}
-		if v.Refusal == nil && slices.ContainsFunc(append(slices.Clone(v.Node.LogDirs), v.Node.MetadataLogDir), formatted) {
+		if v.Refusal == nil && slices.ContainsFunc(v.Node.Directories(), formatted) {
 			facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: v})
 		}
 	}
@@ -278,9 +275,6 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 		if err := writeFixes(fixes); err != nil {
 			return nil, err
 		}
-		for i := range fixes {
-			fixes[i].Apply()
-		}
 		report = validate.Check(sources, o.Options)
 		shown += fmt.Sprintf("fixed %s in %s; %d remain\n", text.Count(fixed, "finding"), text.Count(len(fixes), "file"), len(report.Findings))
 	} else {
@@ -290,88 +284,69 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 	if left := len(slices.DeleteFunc(slices.Clone(sources), isFile)); left > 0 {
 		shown += fmt.Sprintf("%s read from Compose files or manifests left alone: --fix changes .properties files only\n", text.Count(left, "node"))
 	}
-	if _, err := io.WriteString(app.Out, shown); err != nil {
-		return nil, err
-	}
-	return report, nil
+	_, err := io.WriteString(app.Out, shown)
+	return report, err
 }
 
+// writeFixes changes the files, and the texts of their sources.
 func writeFixes(fixes []validate.Fix) error {
-	for i := range fixes {
-		path := fixes[i].Path
-		if path == "-" {
+	for i, fix := range fixes {
+		if fix.Path == validate.Stdin {
 			return cli.UsageError(errors.New("standard input cannot be written"), "leave --write out, or name the file")
 		}
-		resolved, err := fsx.OS{}.Resolve(path)
+		resolved, err := fsx.OS{}.Resolve(fix.Path)
 		if err == nil {
-			err = stage.Replace(fsx.OS{}, resolved, fixes[i].Before, fixes[i].After)
+			err = stage.Replace(fsx.OS{}, resolved, fix.Text, fix.After)
 		}
 		if err != nil {
-			return &cli.ExitError{
-				Code: cli.ExitFailure, Err: fmt.Errorf("%s was not fixed: %w", path, err),
-				Hint: text.Count(i, "file") + " written before it; run again when the cause is gone",
-			}
+			return fault.New(fault.Failure, text.Count(i, "file")+" written before it; run again when the cause is gone", "%s was not fixed: %w", fix.Path, err)
 		}
+		fix.Text = fix.After
 	}
 	return nil
 }
 
-// applyBaseline writes the baseline, and is done then, or takes what it accepts out of the report.
-func applyBaseline(app *cli.App, o *validateOptions, report *validate.Report) (done bool, err error) {
-	if o.writeBaseline {
-		data, err := validate.NewBaseline(report).Marshal()
-		if err == nil {
-			err = writeBaseline(o.baseline, data)
-		}
-		if err != nil {
-			return true, err
-		}
-		return true, cli.Text(fmt.Sprintf("%s accepts %s\n", o.baseline, text.Count(len(report.Findings), "finding")))(app.Out)
-	}
-	data, err := app.ReadFile(o.baseline)
+// applyBaseline takes what a baseline accepts out of the report.
+func applyBaseline(app *cli.App, name string, report *validate.Report) error {
+	data, err := app.ReadFile(name)
 	if err != nil {
-		return true, cli.UsageError(fmt.Errorf("the baseline cannot be read: %w", err), "--write-baseline makes one")
+		return cli.UsageError(fmt.Errorf("the baseline cannot be read: %w", err), "--write-baseline makes one")
 	}
 	baseline, err := validate.ParseBaseline(data)
 	if err != nil {
-		return true, cli.UsageError(fmt.Errorf("%s is not a baseline: %w", o.baseline, err), "--write-baseline makes one")
+		return cli.UsageError(fmt.Errorf("%s is not a baseline: %w", name, err), "--write-baseline makes one")
 	}
 	if gone := baseline.Apply(report); len(gone) > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("%s accepts %s that no longer occur; --write-baseline brings it up to date", o.baseline, text.Count(len(gone), "finding")))
+		report.Notes = append(report.Notes, fmt.Sprintf("%s accepts %s that no longer occur; --write-baseline brings it up to date", name, text.Count(len(gone), "finding")))
 	}
-	return false, nil
+	return nil
 }
 
 // writeBaseline makes the file, or replaces it where it is a baseline.
-func writeBaseline(name string, data []byte) error {
+func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
-	path, err := fsx.OS{}.Resolve(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		write := func(w io.Writer) error { _, err := w.Write(data); return err }
-		return fileError(stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write}))
-	}
 	var before []byte
+	path, err := fsx.OS{}.Resolve(name)
 	if err == nil {
 		before, err = fsx.OS{}.ReadFile(path)
 	}
-	if err != nil {
-		return fileError(err)
-	}
-	if _, err := validate.ParseBaseline(before); err != nil {
-		return &cli.ExitError{
-			Code: cli.ExitConflict, Err: fmt.Errorf("%s already exists, and is not a baseline: nothing was written", name),
-			Hint: "give --baseline the name of a baseline, or of a file that is not there",
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		write := func(w io.Writer) error { _, err := w.Write(report.Baseline()); return err }
+		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
+	case err == nil:
+		if _, err := validate.ParseBaseline(before); err != nil {
+			return fault.New(fault.Conflict, "give --baseline the name of a baseline, or of a file that is not there",
+				"%s already exists, and is not a baseline: nothing was written", name)
 		}
+		err = stage.Replace(fsx.OS{}, path, before, report.Baseline())
 	}
-	return fileError(stage.Replace(fsx.OS{}, path, before, data))
-}
-
-func fileError(err error) error {
-	if err == nil {
-		return nil
+	if err != nil {
+		return fmt.Errorf("the baseline cannot be written: %w", err)
 	}
-	return fmt.Errorf("the baseline cannot be written: %w", err)
+	_, err = fmt.Fprintf(app.Out, "%s accepts %s\n", name, text.Count(len(report.Findings), "finding"))
+	return err
 }
 
 func listRules(app *cli.App) error {
@@ -379,12 +354,9 @@ func listRules(app *cli.App) error {
 	for _, r := range validate.Rules() {
 		rows = append(rows, output.NewRuleInfo(&r.Rule))
 	}
-	return app.Print(map[string]any{"version": 1, "rules": rows}, func(out io.Writer) error {
-		table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "RULE\tSEVERITY\tSCOPE\tRELEASES\tPROFILE")
-		for _, r := range rows {
-			fmt.Fprintf(table, "%s\t%s\t%s\t%s–%s\t%s\n", r.Slug, r.Severity, r.Scope, r.Since, r.Until, r.Profile)
-		}
-		return table.Flush()
+	var table strings.Builder
+	text.Table(&table, "", "RULE\tSEVERITY\tSCOPE\tRELEASES\tPROFILE", rows, func(r output.RuleInfo) string {
+		return fmt.Sprintf("%s\t%s\t%s\t%s–%s\t%s", r.Slug, r.Severity, r.Scope, r.Since, r.Until, r.Profile)
 	})
+	return app.Print(map[string]any{"version": 1, "rules": rows}, cli.Text(table.String()))
 }
