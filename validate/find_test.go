@@ -54,3 +54,12 @@ func TestFindPaths(t *testing.T) {
 		}
 	}
 }
+
+// A Compose file cannot name standard input: - is a file there.
+func TestEnvFileCalledDash(t *testing.T) {
+	tree := memory{"compose.yaml": "services: {k: {image: apache/kafka, env_file: '-'}}\n", "-": "KAFKA_NODE_ID=7\n"}
+	found, err := validate.Find(tree.fs(), nil, nil, []string{"compose.yaml"})
+	if err != nil || len(found.Sources) != 1 || !strings.Contains(string(found.Sources[0].Text), "node.id=7") {
+		t.Errorf("%+v, %v", found, err)
+	}
+}
