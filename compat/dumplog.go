@@ -108,7 +108,7 @@ func (t *DumpLog) problem(err error) {
 // index prints an index, and checks it against its segment.
 func (t *DumpLog) index(f *metalog.File) error {
 	fsys, name := t.FS(f.Path)
-	report, err := verify.One(fsys, name, f.Path, verify.Options{Workers: t.Workers})
+	report, err := verify.One(fsys, name, f.Path)
 	if err != nil {
 		return err
 	}

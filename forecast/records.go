@@ -51,7 +51,7 @@ func (n *node) metadataLog() (err error) {
 }
 
 func (n *node) verify() error {
-	verified := verify.Log(n.log, verify.Options{Workers: 1})
+	verified := verify.Log(n.log)
 	started, err := verify.Forecast(n.log, verified.Files)
 	if err != nil {
 		return err

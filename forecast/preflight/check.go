@@ -187,7 +187,7 @@ func (c *checker) file(n metalog.Name, do func(*metalog.Record)) error {
 
 func (c *checker) damage(report *verify.Report) error {
 	if report == nil {
-		report = verify.Log(c.log, verify.Options{Workers: 1})
+		report = verify.Log(c.log)
 	}
 	if report.Valid() {
 		return nil

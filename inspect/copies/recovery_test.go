@@ -179,7 +179,7 @@ func checkPlan(t *testing.T, rt *rapid.T, q *raft.Quorum, plan *recovery.Plan, d
 			rt.Fatalf("epoch %d of the seed was one of the old quorum's, which came to %d", plan.Seed.Epoch, one.Epoch)
 		}
 	}
-	for _, f := range verify.Log(seed, verify.Options{Workers: 1}).Files {
+	for _, f := range verify.Log(seed).Files {
 		// A flipped bit in the epoch of an election can leave the epochs in order, too.
 		if len(f.Problems) > 0 && !(damaged && f.Problems[0].Kind == "no-leader-change") {
 			rt.Fatalf("the seed does not verify: %+v", f)

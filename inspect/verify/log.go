@@ -10,17 +10,22 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // Log verifies every file of a log, by itself and against the others. That a file cannot be read is reported for that file.
-func Log(log *metalog.Log, o Options) *Report {
-	v := &verifier{log: log, opts: o, report: &Report{}}
-	if v.opts.ofTopic = log.OfTopic; !log.OfTopic {
-		v.identity()
+func Log(log *metalog.Log) *Report {
+	v := newVerifier(log)
+	if v.ofTopic = log.OfTopic; !v.ofTopic && log.LogDir().Nested { // else meta.properties is one of the files of the log
+		v.small(log.LogDir().FileName(metaprops.Name), metalog.MetaProperties)
 	}
 	v.segments()
 	v.snapshots()
-	v.small()
+	for _, n := range log.Files {
+		if smallChecks[n.Kind] != nil && !n.Deleted && !n.Partial {
+			v.small(n.Base, n.Kind)
+		}
+	}
 	v.rest()
 	if !v.report.Valid() && !log.OfTopic {
 		s, err := Forecast(log, v.report.Files)
@@ -33,9 +38,9 @@ func Log(log *metalog.Log, o Options) *Report {
 }
 
 type verifier struct {
-	log    *metalog.Log
-	opts   Options
-	report *Report
+	log     *metalog.Log
+	report  *Report
+	ofTopic bool // the records are not of the metadata, so that they are not decoded
 
 	// epochs are the leader epochs of all segments; start and next are the log's first offset and the one after its last, -1
 	// when there is none.
@@ -44,10 +49,11 @@ type verifier struct {
 	done        map[string]bool
 }
 
+func newVerifier(log *metalog.Log) *verifier {
+	return &verifier{log: log, report: &Report{}, start: -1, next: -1, done: map[string]bool{}}
+}
+
 func (v *verifier) add(f *File) *File {
-	if v.done == nil {
-		v.done = map[string]bool{}
-	}
 	v.done[f.Path] = true
 	v.report.Files = append(v.report.Files, f)
 	return f
@@ -55,10 +61,9 @@ func (v *verifier) add(f *File) *File {
 
 // segments verifies the segments, their indexes, and how the segments go on from each other.
 func (v *verifier) segments() {
-	v.start, v.next = -1, -1
 	for i, n := range v.log.Segments {
 		x := v.openIndexes(n)
-		out := v.records(n, x)
+		out := v.open(n, x)
 		if out == nil {
 			continue
 		}
@@ -89,17 +94,16 @@ func (v *verifier) segments() {
 	}
 }
 
-// records verifies a segment or snapshot by itself. One that cannot be read is a problem of that file, and the others are gone on
+// open verifies a segment or snapshot of the log. One that cannot be read is a problem of that file, and the others are gone on
 // with; nil stands for one that the node removed meanwhile.
-func (v *verifier) records(n metalog.Name, x indexes) *File {
+func (v *verifier) open(n metalog.Name, x indexes) *File {
 	f, err := v.log.Open(n)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	var out *File
 	if err == nil {
-		out, err = v.opts.records(f, x)
-		err = errors.Join(err, f.Close())
+		out, err = v.records(f, x)
 	}
 	if err != nil {
 		out = &File{Path: v.log.Path(n.Base), Kind: n.Kind, Size: -1}
@@ -179,7 +183,7 @@ func (v *verifier) snapshots() {
 		names = append([]metalog.Name{v.log.Bootstrap}, names...)
 	}
 	for _, n := range names {
-		out := v.records(n, nil)
+		out := v.open(n, nil)
 		if out == nil {
 			continue
 		}
@@ -233,28 +237,23 @@ var beside = map[string]bool{
 
 // One verifies one file, called name in fsys, without the others of its directory, except that an index is compared with its
 // segment. Messages will call it shown. A file whose name says nothing is taken for one of record batches.
-func One(fsys fs.FS, name, shown string, o Options) (*Report, error) {
+func One(fsys fs.FS, name, shown string) (*Report, error) {
 	n := metalog.ParseName(name)
-	v := &verifier{opts: o, report: &Report{}, start: -1, next: -1}
 	if n.Kind.Records() || n.Kind == metalog.Other {
 		f, err := metalog.OpenFile(fsys, name, shown)
 		if err != nil {
 			return nil, err
 		}
-		out, err := o.records(f, nil)
-		if err = errors.Join(err, f.Close()); err != nil {
-			return nil, err
-		}
-		v.add(out)
-		return v.report, nil
+		out, err := newVerifier(nil).records(f, nil)
+		return &Report{Files: []*File{out}}, err
 	}
 	log, err := metalog.OpenLog(fsys, path.Dir(name), strings.TrimSuffix(strings.TrimSuffix(shown, n.Base), "/"))
 	if err != nil {
 		return nil, err
 	}
-	v.log = log
-	if check := smallChecks[n.Kind]; check != nil {
-		v.one(n.Base, n.Kind, check)
+	v := newVerifier(log)
+	if smallChecks[n.Kind] != nil {
+		v.small(n.Base, n.Kind)
 		return v.report, nil
 	}
 	return v.report, v.indexAlone(n)
@@ -272,8 +271,8 @@ func (v *verifier) indexAlone(n metalog.Name) error {
 	case err != nil:
 		return err
 	}
-	segment, err := v.opts.records(f, x)
-	if err = errors.Join(err, f.Close()); err != nil {
+	segment, err := v.records(f, x)
+	if err != nil {
 		return err
 	}
 	x.finish(v, segment.Size, segment.Summary.NextOffset)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strconv"
 
@@ -15,19 +16,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// Options say how to verify.
-type Options struct {
-	Workers int // the number of goroutines; at least 1
-
-	ofTopic bool // the records are not of the metadata, so that they are not decoded
-}
-
-func (o Options) records(f *metalog.File, x indexes) (*File, error) {
-	var check func() func(*metalog.Batch) *metalog.Damage
-	if x != nil {
-		check = x.check
-	}
-	s, err := listing.Summarize(f, listing.Options{Workers: o.Workers, Decode: !o.ofTopic, NewCheck: check})
+// records verifies a segment or snapshot by itself, and against the indexes x, and closes it.
+func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
+	defer f.Close()
+	s, err := listing.Summarize(f, listing.Options{Workers: runtime.GOMAXPROCS(0), Decode: !v.ofTopic, NewCheck: x.check})
 	if err != nil {
 		return nil, err
 	}

@@ -14,48 +14,33 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-var smallChecks = map[metalog.Kind]func(v *verifier, f *File, data []byte){
+// smallChecks verify the small files. The error is that the content cannot be parsed.
+var smallChecks = map[metalog.Kind]func(v *verifier, f *File, data []byte) error{
 	metalog.ProducerState:     (*verifier).producerState,
 	metalog.EpochCheckpoint:   (*verifier).epochCheckpoint,
 	metalog.QuorumState:       (*verifier).quorumState,
 	metalog.PartitionMetadata: (*verifier).partitionMetadata,
-	metalog.MetaProperties:    checkIdentity,
+	metalog.MetaProperties:    (*verifier).identity,
 }
 
-func (v *verifier) small() {
-	for _, n := range v.log.Files {
-		check := smallChecks[n.Kind]
-		if check == nil || n.Deleted || n.Partial {
-			continue
-		}
-		v.one(n.Base, n.Kind, check)
-	}
-}
-
-func (v *verifier) one(base string, kind metalog.Kind, check func(v *verifier, f *File, data []byte)) {
+func (v *verifier) small(base string, kind metalog.Kind) {
 	data, err := v.log.ReadFile(base)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
 	f := v.add(&File{Path: v.log.Path(base), Kind: kind, Size: int64(len(data)), Verdict: Valid})
+	if err == nil {
+		err = smallChecks[kind](v, f, data)
+	}
 	if err != nil {
 		f.wrong(kindUnreadable, err)
-		return
-	}
-	check(v, f, data)
-}
-
-func (v *verifier) identity() {
-	if dir := v.log.LogDir(); dir.Nested { // else it is one of the files of the log
-		v.one(dir.FileName(metaprops.Name), metalog.MetaProperties, checkIdentity)
 	}
 }
 
-func checkIdentity(_ *verifier, f *File, data []byte) {
+func (*verifier) identity(f *File, data []byte) error {
 	p, err := metaprops.Parse(data)
 	if err != nil {
-		f.wrong(kindUnreadable, err)
-		return
+		return err
 	}
 	if p.NoNodeID {
 		f.wrong(kindIdentity, errors.New("it does not say which node the directory belongs to"))
@@ -66,25 +51,23 @@ func checkIdentity(_ *verifier, f *File, data []byte) {
 	if _, err := clusterid.Parse(p.ClusterID); err != nil && !p.NoClusterID {
 		f.note(fmt.Sprintf("cluster.id %q is not a UUID; Kafka accepts any text from 3.7 on", p.ClusterID))
 	}
+	return nil
 }
 
-func (v *verifier) producerState(f *File, data []byte) {
+func (v *verifier) producerState(f *File, data []byte) error {
 	entries, err := metalog.ParseProducerState(data)
-	switch {
-	case err != nil:
-		f.wrong(kindUnreadable, err)
-	case len(entries) > 0 && !v.log.OfTopic:
+	if err == nil && len(entries) > 0 && !v.log.OfTopic {
 		f.note(fmt.Sprintf("has %d producers, which a metadata log does not have", len(entries)))
 	}
+	return err
 }
 
 // epochCheckpoint compares the checkpoint with the epochs of the log. It may know epochs that began before the log does, and one
 // that begins at its end: a leader's that has not written yet.
-func (v *verifier) epochCheckpoint(f *File, data []byte) {
+func (v *verifier) epochCheckpoint(f *File, data []byte) error {
 	entries, err := metalog.ParseEpochs(data)
 	if err != nil {
-		f.wrong(kindUnreadable, err)
-		return
+		return err
 	}
 	bad := func(offset int64, format string, args ...any) {
 		f.add(Problem{Kind: kindEpochs, Position: -1, FirstOffset: offset, LastOffset: offset, Message: fmt.Sprintf(format, args...)})
@@ -99,6 +82,7 @@ func (v *verifier) epochCheckpoint(f *File, data []byte) {
 	if v.start >= 0 && !v.log.OfTopic {
 		v.compareEpochs(entries, known, bad)
 	}
+	return nil
 }
 
 func (v *verifier) compareEpochs(entries []metalog.EpochStart, known map[int32]int64, bad func(int64, string, ...any)) {
@@ -138,25 +122,20 @@ func (v *verifier) logStart(entries []metalog.EpochStart) int64 {
 	return v.start
 }
 
-func (v *verifier) quorumState(f *File, data []byte) {
+func (v *verifier) quorumState(f *File, data []byte) error {
 	q, err := metalog.ParseQuorum(data)
-	if err != nil {
-		f.wrong(kindUnreadable, err)
-		return
-	}
-	if n := len(v.epochs); n > 0 && q.LeaderEpoch < v.epochs[n-1].Epoch {
+	if n := len(v.epochs); err == nil && n > 0 && q.LeaderEpoch < v.epochs[n-1].Epoch {
 		f.wrong(kindQuorum, fmt.Errorf("it knows epoch %d, but the log has records of epoch %d", q.LeaderEpoch, v.epochs[n-1].Epoch))
 	}
+	return err
 }
 
-func (v *verifier) partitionMetadata(f *File, data []byte) {
+func (v *verifier) partitionMetadata(f *File, data []byte) error {
 	id, err := metalog.ParsePartitionMetadata(data)
-	switch {
-	case err != nil:
-		f.wrong(kindUnreadable, err)
-	case id != metalog.TopicID && !v.log.OfTopic:
+	if err == nil && id != metalog.TopicID && !v.log.OfTopic {
 		f.wrong(kindTopicID, fmt.Errorf("topic ID %s, that of the metadata log is %s", id, metalog.TopicID))
 	}
+	return err
 }
 
 // maxIndex is the most that is read of an index, in bytes: Kafka's are of 10 MiB at most (log.index.size.max.bytes).

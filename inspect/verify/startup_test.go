@@ -16,7 +16,7 @@ func TestForecast(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report := verify.Log(log, verify.Options{Workers: 1})
+		report := verify.Log(log)
 		s, err := verify.Forecast(log, report.Files)
 		if err != nil {
 			t.Fatalf("%s: %v", c.Name, err)

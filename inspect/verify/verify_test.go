@@ -34,7 +34,7 @@ func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return verify.Log(log, verify.Options{Workers: 2})
+	return verify.Log(log)
 }
 
 // TestValidCorpus finds nothing wrong with what real clusters left, killed ones included.
@@ -46,7 +46,7 @@ func TestValidCorpus(t *testing.T) {
 	}
 	count := 0
 	for _, dir := range dirs {
-		for _, f := range verify.Log(dir.Log, verify.Options{Workers: 2}).Files {
+		for _, f := range verify.Log(dir.Log).Files {
 			count++
 			if f.Verdict != verify.Valid && f.Verdict != verify.Ignored {
 				t.Errorf("%s: %s %+v %v", f.Path, f.Verdict, f.Problems, f.Notes)
@@ -219,21 +219,21 @@ func TestOne(t *testing.T) {
 		if !strings.HasPrefix(p, logDir) || metalog.ParseName(p).Deleted {
 			continue
 		}
-		r, err := verify.One(files, p, "shown/"+path.Base(p), verify.Options{})
+		r, err := verify.One(files, p, "shown/"+path.Base(p))
 		if err != nil || len(r.Files) != 1 || r.Files[0].Verdict != verify.Valid || r.Files[0].Path != "shown/"+path.Base(p) {
 			t.Errorf("%s: %+v, %v", p, r, err)
 		}
 	}
 	flip(middle+".index", 7, 1)(files)
-	if r, err := verify.One(files, middle+".index", "x", verify.Options{}); err != nil || r.Valid() {
+	if r, err := verify.One(files, middle+".index", "x"); err != nil || r.Valid() {
 		t.Errorf("%+v, %v", r, err)
 	}
 	delete(files, middle+".log")
-	r, err := verify.One(files, middle+".timeindex", "x", verify.Options{})
+	r, err := verify.One(files, middle+".timeindex", "x")
 	if err != nil || !r.Valid() || len(r.Files[0].Notes) != 1 {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if _, err := verify.One(files, "nothing.log", "x", verify.Options{}); err == nil {
+	if _, err := verify.One(files, "nothing.log", "x"); err == nil {
 		t.Error("a file that does not exist is valid")
 	}
 }
@@ -259,7 +259,7 @@ func TestDenied(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report := verify.Log(log, verify.Options{})
+		report := verify.Log(log)
 		for _, f := range report.Files {
 			bad := f.Path == path
 			if bad != (f.Verdict == verify.Damaged) || bad && f.Problems[0].Kind != "unreadable" {

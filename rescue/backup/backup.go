@@ -28,7 +28,6 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"runtime"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -202,7 +201,7 @@ func Check(a *archive.Archive, shown string) (*Findings, error) {
 // log verifies and replays a log, and returns the offset after its last record, -1 when there is none.
 func (f *Findings) log(log *metalog.Log) (int64, error) {
 	end := int64(-1)
-	report := verify.Log(log, verify.Options{Workers: runtime.GOMAXPROCS(0)})
+	report := verify.Log(log)
 	for _, file := range report.Files {
 		for _, p := range file.Problems {
 			message := fmt.Sprintf("%s: %s", file.Path, p.Message)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"runtime"
 	"slices"
 	"time"
 
@@ -360,7 +359,7 @@ func (p *Plan) snapshots() ([]*File, error) {
 }
 
 func (p *Plan) broken(f *File, n metalog.Name) (string, error) {
-	report, err := verify.One(view(f), f.Name, p.log.Path(n.Base), verify.Options{Workers: runtime.GOMAXPROCS(0)})
+	report, err := verify.One(view(f), f.Name, p.log.Path(n.Base))
 	if err != nil {
 		return "", err
 	}

@@ -23,7 +23,7 @@ func FuzzSeed(f *testing.F) {
 		if err != nil {
 			return
 		}
-		report := verify.Log(madeLog(t, p), verify.Options{Workers: 1})
+		report := verify.Log(madeLog(t, p))
 		for _, file := range report.Files {
 			for _, problem := range file.Problems {
 				if problem.Kind == metalog.BadCRC.String() || problem.Kind == metalog.Gap.String() || problem.Kind == metalog.Truncated.String() {

@@ -25,7 +25,7 @@ func TestValid(t *testing.T) {
 	if err != nil || len(log.Segments) != 5 {
 		t.Fatalf("%+v, %v", log, err)
 	}
-	r := verify.Log(log, verify.Options{})
+	r := verify.Log(log)
 	total := int64(0)
 	for _, f := range r.Files {
 		if f.Verdict != verify.Valid {

@@ -270,7 +270,7 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 			r.DirectoryID = p.DirectoryID.String()
 		}
 	}
-	for _, f := range verify.Log(dir.Log, verify.Options{Workers: runtime.GOMAXPROCS(0)}).Files {
+	for _, f := range verify.Log(dir.Log).Files {
 		switch f.Verdict {
 		case verify.Damaged:
 			r.Damaged++

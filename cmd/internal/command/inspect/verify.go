@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -51,8 +50,7 @@ func runVerify(app *cli.App, paths []string, quiet, replay bool) (err error) {
 	if quiet {
 		app.Progress.Stop()
 	}
-	opts := verify.Options{Workers: runtime.GOMAXPROCS(0)}
-	report, err := VerifyTargets(t, opts)
+	report, err := VerifyTargets(t)
 	if err != nil {
 		return err
 	}
@@ -74,18 +72,18 @@ func runVerify(app *cli.App, paths []string, quiet, replay bool) (err error) {
 }
 
 // VerifyTargets checks all files of the targets.
-func VerifyTargets(t *cli.Targets, opts verify.Options) (*verify.Report, error) {
+func VerifyTargets(t *cli.Targets) (*verify.Report, error) {
 	all := &verify.Report{}
 	for _, one := range t.List {
 		if one.File != "" {
-			r, err := verify.One(one.Src.FS, one.File, one.Src.Path(one.File), opts)
+			r, err := verify.One(one.Src.FS, one.File, one.Src.Path(one.File))
 			if err != nil {
 				return nil, err
 			}
 			all.Files = append(all.Files, r.Files...)
 		}
 		for _, log := range one.Logs {
-			r := verify.Log(log, opts)
+			r := verify.Log(log)
 			all.Files, all.StartUps = append(all.Files, r.Files...), append(all.StartUps, r.StartUps...)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"runtime"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -180,7 +178,7 @@ func addReports(b *bundle.Bundle) error {
 		b.AddReport(name+json, asJSON.Bytes())
 	}
 	add("verify", ".json", func(text, asJSON io.Writer) error {
-		r, err := inspect.VerifyTargets(&cli.Targets{List: []cli.Target{{Src: source.Of(fsys, "", nil), Logs: logs}}}, verify.Options{Workers: runtime.GOMAXPROCS(0)})
+		r, err := inspect.VerifyTargets(&cli.Targets{List: []cli.Target{{Src: source.Of(fsys, "", nil), Logs: logs}}})
 		if err != nil {
 			return err
 		}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -124,7 +123,7 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 		}
 	}
 	for _, log := range logs {
-		verified := verify.Log(log, verify.Options{Workers: runtime.GOMAXPROCS(0)})
+		verified := verify.Log(log)
 		for _, r := range releases {
 			o := preflight.Options{Release: r, Verified: verified}
 			if read != nil {
