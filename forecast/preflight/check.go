@@ -199,13 +199,13 @@ func (c *checker) damage(report *verify.Report) error {
 	}
 	for _, f := range report.Files {
 		// What a release does about records that it does not know is reported for each.
-		problems := slices.DeleteFunc(slices.Clone(f.Problems), func(p verify.Problem) bool { return p.Kind == "unknown-record" })
+		problems := slices.DeleteFunc(slices.Clone(f.Problems), func(p *verify.Problem) bool { return p.Kind == "unknown-record" })
 		if f.Verdict != verify.Damaged || f.Kind == metalog.MetaProperties || len(problems) == 0 || f.Kind == metalog.QuorumState && c.newerQuorum {
 			continue
 		}
-		p := slices.MaxFunc(problems, func(a, b verify.Problem) int { return cmp.Compare(a.Effect, b.Effect) })
+		p := slices.MaxFunc(problems, func(a, b *verify.Problem) int { return cmp.Compare(a.Effect, b.Effect) })
 		found := damage.at(f.Path, "%s", p.Message)
-		found.Count, found.Type = f.Count, p.Kind
+		found.Count, found.Type = f.Count, string(p.Kind)
 		// The voters of a 0-0 snapshot count, whatever becomes of its records.
 		if p.Effect == verify.Harmless && (c.zero.Base == "" || f.Path != c.log.Path(c.zero.Base)) {
 			found.Effect = Note

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/listing"
@@ -62,7 +63,8 @@ func (v *verifier) add(f *File) *File {
 // segments verifies the segments, their indexes, and how the segments go on from each other.
 func (v *verifier) segments() {
 	for i, n := range v.log.Segments {
-		x := v.openIndexes(n)
+		stem := strings.TrimSuffix(n.Base, ".log")
+		x := slices.Concat(v.openIndex(stem+".index"), v.openIndex(stem+".timeindex"))
 		out := v.open(n, x)
 		if out == nil {
 			continue
@@ -75,13 +77,9 @@ func (v *verifier) segments() {
 		}
 		if i == 0 {
 			v.start = n.Offset
-			if n.Offset > 0 && !v.log.OfTopic {
-				v.snapshotCovers(out, n)
-			}
-		} else if n.Offset < v.next || v.next >= 0 && n.Offset > v.next && !v.log.OfTopic { // the offsets of a topic may have gaps
-			v.jump(out, n)
 		}
-		if !v.log.OfTopic {
+		v.follows(out, n, i == 0)
+		if !v.ofTopic {
 			v.elections(out, i == 0)
 		}
 		if out.Summary.NextOffset >= 0 {
@@ -107,34 +105,30 @@ func (v *verifier) open(n metalog.Name, x indexes) *File {
 	}
 	if err != nil {
 		out = &File{Path: v.log.Path(n.Base), Kind: n.Kind, Size: -1}
-		out.wrong(kindUnreadable, err)
+		out.wrong(kindUnreadable, "%v", err)
 	}
 	return out
 }
 
-func (v *verifier) snapshotCovers(out *File, n metalog.Name) {
-	for _, s := range v.log.Snapshots {
-		if s.Offset >= n.Offset {
-			return
-		}
-	}
-	out.add(Problem{
-		Kind: kindStart, Position: -1, FirstOffset: 0, LastOffset: n.Offset - 1,
-		Message: fmt.Sprintf("the log begins at offset %d, and no snapshot covers what was before", n.Offset),
-		Lost:    fmt.Sprintf("the state before offset %d", n.Offset),
-	})
+// covered reports whether a snapshot has what was before an offset.
+func (v *verifier) covered(offset int64) bool {
+	return slices.ContainsFunc(v.log.Snapshots, func(s metalog.Name) bool { return s.Offset >= offset })
 }
 
-// jump is a segment that does not begin where the one before ends.
-func (v *verifier) jump(out *File, n metalog.Name) {
-	p := Problem{Kind: metalog.Gap.String(), FirstOffset: v.next, LastOffset: n.Offset - 1}
-	p.Message = fmt.Sprintf("the segment before ends at offset %d: offsets %d to %d are missing", v.next-1, v.next, n.Offset-1)
-	p.Lost = fmt.Sprintf("offsets %d to %d", v.next, n.Offset-1)
-	if n.Offset < v.next {
-		p = Problem{Kind: metalog.Overlap.String(), FirstOffset: n.Offset, LastOffset: v.next - 1}
-		p.Message = fmt.Sprintf("the segment before ends at offset %d, this one begins at %d", v.next-1, n.Offset)
+// follows checks that a segment begins where the one before ends, or the first one where a snapshot does.
+func (v *verifier) follows(out *File, n metalog.Name, first bool) {
+	switch {
+	case n.Offset < v.next:
+		out.wrongAt(metalog.Overlap, n.Offset, v.next-1, "the segment before ends at offset %d, this one begins at %d", v.next-1, n.Offset).Position = 0
+	case v.ofTopic: // the offsets of a topic may have gaps
+	case first && n.Offset > 0 && !v.covered(n.Offset):
+		p := out.wrongAt(kindStart, 0, n.Offset-1, "the log begins at offset %d, and no snapshot covers what was before", n.Offset)
+		p.Lost = fmt.Sprintf("the state before offset %d", n.Offset)
+	case v.next >= 0 && n.Offset > v.next:
+		lost := fmt.Sprintf("offsets %d to %d", v.next, n.Offset-1)
+		p := out.wrongAt(metalog.Gap, v.next, n.Offset-1, "the segment before ends at offset %d: %s are missing", v.next-1, lost)
+		p.Position, p.Lost = 0, lost
 	}
-	out.add(p)
 }
 
 // elections checks that epochs rise from segment to segment, and that each begins with its leader's LeaderChange record.
@@ -148,16 +142,10 @@ func (v *verifier) elections(out *File, first bool) {
 			continue
 		}
 		if i == 0 && e.Epoch < last {
-			out.add(Problem{
-				Kind: metalog.EpochBack.String(), FirstOffset: e.Offset, LastOffset: e.Offset,
-				Message: fmt.Sprintf("leader epoch %d follows epoch %d of the segment before", e.Epoch, last),
-			})
+			out.wrongAt(metalog.EpochBack, e.Offset, e.Offset, "leader epoch %d follows epoch %d of the segment before", e.Epoch, last).Position = 0
 		}
 		if !e.Elected && e.Epoch > last && !(first && i == 0 && e.Offset > 0) {
-			out.add(Problem{
-				Kind: kindElection, Position: -1, FirstOffset: e.Offset, LastOffset: e.Offset,
-				Message: fmt.Sprintf("epoch %d begins at offset %d without the LeaderChange record of its leader", e.Epoch, e.Offset),
-			})
+			out.wrongAt(kindElection, e.Offset, e.Offset, "epoch %d begins at offset %d without the LeaderChange record of its leader", e.Epoch, e.Offset)
 		}
 		v.epochs = append(v.epochs, e)
 	}
@@ -165,16 +153,12 @@ func (v *verifier) elections(out *File, first bool) {
 
 // epochAt returns the epoch of an offset of the log; false when the log does not have it.
 func (v *verifier) epochAt(offset int64) (int32, bool) {
-	if offset < v.start || offset >= v.next || v.start < 0 {
-		return 0, false
-	}
-	epoch, found := int32(0), false
-	for _, e := range v.epochs {
+	for _, e := range slices.Backward(v.epochs) {
 		if e.Offset <= offset {
-			epoch, found = e.Epoch, true
+			return e.Epoch, v.start >= 0 && offset >= v.start && offset < v.next
 		}
 	}
-	return epoch, found
+	return 0, false
 }
 
 func (v *verifier) snapshots() {
@@ -195,14 +179,11 @@ func (v *verifier) snapshots() {
 }
 
 func (v *verifier) snapshotID(out *File, n metalog.Name) {
-	bad := func(format string, args ...any) {
-		out.add(Problem{Kind: kindSnapshotID, Position: -1, FirstOffset: -1, LastOffset: n.Offset - 1, Message: fmt.Sprintf(format, args...)})
-	}
 	switch epoch, ok := v.epochAt(n.Offset - 1); {
 	case ok && epoch != n.Epoch:
-		bad("the snapshot is of epoch %d, but offset %d of the log is of epoch %d", n.Epoch, n.Offset-1, epoch)
+		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot is of epoch %d, but offset %d of the log is of epoch %d", n.Epoch, n.Offset-1, epoch)
 	case v.next >= 0 && n.Offset > v.next:
-		bad("the snapshot ends at offset %d, but the log already at %d", n.Offset, v.next)
+		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot ends at offset %d, but the log already at %d", n.Offset, v.next)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"math"
 	"runtime"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -30,7 +29,9 @@ func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
 			continue
 		}
 		p := problemOf(d)
-		p.special = specialCase(f, d)
+		if f.Name.Kind == metalog.Segment {
+			p.consequence = recovered(f, d)
+		}
 		out.add(p)
 	}
 	if s.DamageCount > listing.MaxDamage {
@@ -52,8 +53,7 @@ func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
 		if out.Verdict == Valid {
 			out.Verdict = Unfinished
 		}
-		out.note(fmt.Sprintf("byte %d: %v: still being written, or cut off when the node died; then Kafka truncates it when it starts",
-			d.Position, d.Err))
+		out.note("byte %d: %v: still being written, or cut off when the node died; then Kafka truncates it when it starts", d.Position, d.Err)
 	}
 	if f.Name.Kind == metalog.Snapshot || f.Name.Kind == metalog.Bootstrap {
 		snapshotFrame(out)
@@ -61,37 +61,31 @@ func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
 	return out, nil
 }
 
-// specialCase returns what Kafka does about damage that recovery finds: it truncates the log, or stops at an offset that cannot be in the segment.
-// It is nil for all others.
-func specialCase(f *metalog.File, d *metalog.Damage) *consequence {
-	switch d.Kind {
-	case metalog.Gap, metalog.Overlap, metalog.BadOffset:
-		var data [record.HeaderSize]byte
-		if _, err := f.ReadAt(data[:], d.Position); err != nil {
-			return nil
-		}
-		b, err := record.ParseHeader(data[:])
-		size, _ := f.Size() //nolint:errcheck // it was read before
-		if f.Active && b.LastOffset() >= f.Name.Offset && d.Position+record.LogOverhead+int64(b.Length) == size {
-			return nil // the last batch gets a segment of its own (LogLoader.retryOnOffsetOverflow)
-		}
-		if last := b.LastOffset() - f.Name.Offset; err == nil && (last < 0 || last > math.MaxInt32) {
-			return &consequence{opens, "does not start: offset " + strconv.FormatInt(b.LastOffset(), 10) + " cannot be in this segment (LogSegment.recover)"}
-		}
-	default:
-		if d.Truncates() {
-			return &consequence{stage: recovers}
-		}
+// recovered returns what Kafka does about damage that recovery finds: it truncates the log, or stops at an offset that cannot be in the segment.
+// It is zero for all others.
+func recovered(f *metalog.File, d *metalog.Damage) consequence {
+	if d.Truncates() {
+		return consequence{stage: recovers}
 	}
-	return nil
+	if d.Kind != metalog.Gap && d.Kind != metalog.Overlap && d.Kind != metalog.BadOffset {
+		return consequence{}
+	}
+	var data [record.HeaderSize]byte
+	_, unread := f.ReadAt(data[:], d.Position)
+	b, err := record.ParseHeader(data[:])
+	size, _ := f.Size() //nolint:errcheck // it was read before
+	last := b.LastOffset() - f.Name.Offset
+	// The last batch gets a segment of its own (LogLoader.retryOnOffsetOverflow).
+	split := f.Active && last >= 0 && d.Position+record.LogOverhead+int64(b.Length) == size
+	if unread != nil || err != nil || split || last >= 0 && last <= math.MaxInt32 {
+		return consequence{}
+	}
+	return consequence{overflows, fmt.Sprintf("does not start: offset %d cannot be in this segment (LogSegment.recover)", b.LastOffset())}
 }
 
 // problemOf is damage as a problem, with what it costs.
-func problemOf(d *metalog.Damage) Problem {
-	p := Problem{
-		Kind: d.Kind.String(), Position: d.Position, Length: d.Length, FirstOffset: d.FirstOffset, LastOffset: d.LastOffset,
-		Message: d.Err.Error(),
-	}
+func problemOf(d *metalog.Damage) *Problem {
+	p := &Problem{Kind: d.Kind, Position: d.Position, Length: d.Length, FirstOffset: d.FirstOffset, LastOffset: d.LastOffset, Message: d.Err.Error()}
 	if errors.Is(d.Err, listing.ErrText) {
 		p.Kind = kindText
 	}
@@ -113,21 +107,15 @@ func problemOf(d *metalog.Damage) Problem {
 func snapshotFrame(f *File) {
 	s := f.Summary
 	if s.First != "SNAPSHOT_HEADER" {
-		f.add(Problem{
-			Kind: kindNoHeader, FirstOffset: -1, LastOffset: -1,
-			Message: fmt.Sprintf("the first record is %s, not a SNAPSHOT_HEADER", cmp.Or(s.First, "nothing")),
-		})
+		f.wrong(kindNoHeader, "the first record is %s, not a SNAPSHOT_HEADER", cmp.Or(s.First, "nothing")).Position = 0
 	}
 	if s.Last != "SNAPSHOT_FOOTER" {
-		f.add(Problem{
-			Kind: kindNoFooter, Position: s.Size, FirstOffset: -1, LastOffset: -1,
-			Message: fmt.Sprintf("the last record is %s, not a SNAPSHOT_FOOTER: the snapshot was not finished", cmp.Or(s.Last, "nothing")),
-			Lost:    "whatever the snapshot had after its last record",
-		})
+		p := f.wrong(kindNoFooter, "the last record is %s, not a SNAPSHOT_FOOTER: the snapshot was not finished", cmp.Or(s.Last, "nothing"))
+		p.Position, p.Lost = s.Size, "whatever the snapshot had after its last record"
 	}
 	for _, name := range []string{"SNAPSHOT_HEADER", "SNAPSHOT_FOOTER"} {
 		if n := s.Types[name]; n > 1 {
-			f.add(Problem{Kind: kindNoFooter, Position: -1, FirstOffset: -1, LastOffset: -1, Message: fmt.Sprintf("there are %d %s records", n, name)})
+			f.wrong(kindNoFooter, "there are %d %s records", n, name)
 		}
 	}
 }
@@ -144,7 +132,7 @@ const (
 
 // Problem is something wrong with a file.
 type Problem struct {
-	Kind string // a [metalog.DamageKind], or one of the names in consequences.go, such as "index-entry"
+	Kind metalog.DamageKind // one of those of package metalog, or of this one, such as "index-entry"
 	// Position and Length are the bytes concerned; Position is -1 when no place in the file is meant.
 	Position, Length int64
 	// FirstOffset and LastOffset are the offsets concerned; -1 when not known.
@@ -155,7 +143,7 @@ type Problem struct {
 	Kafka  string
 	Effect Effect
 
-	special *consequence // what Kafka does about this one, when that is not what it does about its kind
+	consequence
 }
 
 // File is what was found out about a file.
@@ -166,7 +154,7 @@ type File struct {
 	Size    int64 // in bytes; -1 when it is not known
 	Verdict Verdict
 	// Problems are what is wrong, at most [listing.MaxDamage] of them; Count is how many there are in all.
-	Problems []Problem
+	Problems []*Problem
 	Count    int64
 	Notes    []string         // worth knowing, but not wrong
 	Summary  *listing.Summary // what a file of records holds; nil for others
@@ -180,30 +168,30 @@ type Report struct {
 
 // Valid reports whether nothing is wrong with any file.
 func (r *Report) Valid() bool {
-	for _, f := range r.Files {
-		if f.Verdict == Damaged {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(r.Files, func(f *File) bool { return f.Verdict == Damaged })
 }
 
-func (f *File) note(text string) { f.Notes = append(f.Notes, text) }
+func (f *File) note(format string, args ...any) {
+	f.Notes = append(f.Notes, fmt.Sprintf(format, args...))
+}
 
-func (f *File) add(p Problem) {
+func (f *File) add(p *Problem) *Problem {
 	f.Verdict = Damaged
 	f.Count++
-	if len(f.Problems) == listing.MaxDamage {
-		return
+	p.consequence = cmp.Or(p.consequence, consequenceOf(f.Kind, p.Kind))
+	p.Kafka = cmp.Or(p.text, alone[p.stage])
+	if len(f.Problems) < listing.MaxDamage {
+		f.Problems = append(f.Problems, p)
 	}
-	c := consequenceOf(f.Kind, &p)
-	if p.Kafka = c.text; p.Kafka == "" {
-		p.Kafka = alone[c.stage]
-	}
-	f.Problems = append(f.Problems, p)
+	return p
 }
 
 // wrong adds a problem that has no place and no offsets.
-func (f *File) wrong(kind string, err error) {
-	f.add(Problem{Kind: kind, Position: -1, FirstOffset: -1, LastOffset: -1, Message: err.Error()})
+func (f *File) wrong(kind metalog.DamageKind, format string, args ...any) *Problem {
+	return f.wrongAt(kind, -1, -1, format, args...)
+}
+
+// wrongAt adds a problem with some offsets, which has no place in the file.
+func (f *File) wrongAt(kind metalog.DamageKind, first, last int64, format string, args ...any) *Problem {
+	return f.add(&Problem{Kind: kind, Position: -1, FirstOffset: first, LastOffset: last, Message: fmt.Sprintf(format, args...)})
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -33,7 +31,7 @@ func (v *verifier) small(base string, kind metalog.Kind) {
 		err = smallChecks[kind](v, f, data)
 	}
 	if err != nil {
-		f.wrong(kindUnreadable, err)
+		f.wrong(kindUnreadable, "%v", err)
 	}
 }
 
@@ -43,13 +41,13 @@ func (*verifier) identity(f *File, data []byte) error {
 		return err
 	}
 	if p.NoNodeID {
-		f.wrong(kindIdentity, errors.New("it does not say which node the directory belongs to"))
+		f.wrong(kindIdentity, "it does not say which node the directory belongs to")
 	}
 	if p.DirectoryID != nil && p.DirectoryID.ReservedDirectory() {
-		f.wrong(kindIdentity, fmt.Errorf("directory.id %s is reserved and cannot be that of a directory", p.DirectoryID))
+		f.wrong(kindIdentity, "directory.id %s is reserved and cannot be that of a directory", p.DirectoryID)
 	}
 	if _, err := clusterid.Parse(p.ClusterID); err != nil && !p.NoClusterID {
-		f.note(fmt.Sprintf("cluster.id %q is not a UUID; Kafka accepts any text from 3.7 on", p.ClusterID))
+		f.note("cluster.id %q is not a UUID; Kafka accepts any text from 3.7 on", p.ClusterID)
 	}
 	return nil
 }
@@ -57,7 +55,7 @@ func (*verifier) identity(f *File, data []byte) error {
 func (v *verifier) producerState(f *File, data []byte) error {
 	entries, err := metalog.ParseProducerState(data)
 	if err == nil && len(entries) > 0 && !v.log.OfTopic {
-		f.note(fmt.Sprintf("has %d producers, which a metadata log does not have", len(entries)))
+		f.note("has %d producers, which a metadata log does not have", len(entries))
 	}
 	return err
 }
@@ -69,24 +67,26 @@ func (v *verifier) epochCheckpoint(f *File, data []byte) error {
 	if err != nil {
 		return err
 	}
-	bad := func(offset int64, format string, args ...any) {
-		f.add(Problem{Kind: kindEpochs, Position: -1, FirstOffset: offset, LastOffset: offset, Message: fmt.Sprintf(format, args...)})
-	}
 	known := map[int32]int64{}
 	for i, e := range entries {
 		if i > 0 && (e.Epoch <= entries[i-1].Epoch || e.Offset < entries[i-1].Offset) {
-			bad(e.Offset, "epoch %d from offset %d comes after epoch %d from offset %d", e.Epoch, e.Offset, entries[i-1].Epoch, entries[i-1].Offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d from offset %d comes after epoch %d from offset %d",
+				e.Epoch, e.Offset, entries[i-1].Epoch, entries[i-1].Offset)
 		}
 		known[e.Epoch] = e.Offset
 	}
 	if v.start >= 0 && !v.log.OfTopic {
-		v.compareEpochs(entries, known, bad)
+		v.compareEpochs(f, entries, known)
 	}
 	return nil
 }
 
-func (v *verifier) compareEpochs(entries []metalog.EpochStart, known map[int32]int64, bad func(int64, string, ...any)) {
-	start := v.logStart(entries)
+func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart, known map[int32]int64) {
+	// For Kafka the log begins with the first segment, or within it, where a snapshot made the log superfluous. The checkpoint then begins there.
+	start := v.start
+	if len(entries) > 0 && v.covered(entries[0].Offset) {
+		start = max(start, entries[0].Offset)
+	}
 	began := map[int32]bool{}
 	for i, e := range v.epochs {
 		began[e.Epoch] = true
@@ -96,36 +96,22 @@ func (v *verifier) compareEpochs(entries []metalog.EpochStart, known map[int32]i
 		offset, ok := known[e.Epoch]
 		switch {
 		case !ok:
-			bad(e.Offset, "epoch %d, which begins at offset %d of the log, is missing", e.Epoch, e.Offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d, which begins at offset %d of the log, is missing", e.Epoch, e.Offset)
 		case e.Offset > start && offset != e.Offset || offset > max(e.Offset, start):
-			bad(e.Offset, "epoch %d begins at offset %d of the log, not at %d", e.Epoch, e.Offset, offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d begins at offset %d of the log, not at %d", e.Epoch, e.Offset, offset)
 		}
 	}
 	for _, e := range entries {
 		if !began[e.Epoch] && e.Offset > start && e.Offset < v.next {
-			bad(e.Offset, "epoch %d from offset %d is not in the log", e.Epoch, e.Offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d from offset %d is not in the log", e.Epoch, e.Offset)
 		}
 	}
-}
-
-// logStart returns the offset where the log begins for Kafka: that of the first segment, or one in it, up to which a snapshot made
-// the log superfluous. The checkpoint then begins there.
-func (v *verifier) logStart(entries []metalog.EpochStart) int64 {
-	if len(entries) == 0 {
-		return v.start
-	}
-	for _, n := range v.log.Snapshots {
-		if first := entries[0].Offset; first > v.start && n.Offset >= first {
-			return first
-		}
-	}
-	return v.start
 }
 
 func (v *verifier) quorumState(f *File, data []byte) error {
 	q, err := metalog.ParseQuorum(data)
 	if n := len(v.epochs); err == nil && n > 0 && q.LeaderEpoch < v.epochs[n-1].Epoch {
-		f.wrong(kindQuorum, fmt.Errorf("it knows epoch %d, but the log has records of epoch %d", q.LeaderEpoch, v.epochs[n-1].Epoch))
+		f.wrong(kindQuorum, "it knows epoch %d, but the log has records of epoch %d", q.LeaderEpoch, v.epochs[n-1].Epoch)
 	}
 	return err
 }
@@ -133,7 +119,7 @@ func (v *verifier) quorumState(f *File, data []byte) error {
 func (v *verifier) partitionMetadata(f *File, data []byte) error {
 	id, err := metalog.ParsePartitionMetadata(data)
 	if err == nil && id != metalog.TopicID && !v.log.OfTopic {
-		f.wrong(kindTopicID, fmt.Errorf("topic ID %s, that of the metadata log is %s", id, metalog.TopicID))
+		f.wrong(kindTopicID, "topic ID %s, that of the metadata log is %s", id, metalog.TopicID)
 	}
 	return err
 }
@@ -256,11 +242,6 @@ func (t *table) order(size, next int64) {
 	}
 }
 
-func (v *verifier) openIndexes(n metalog.Name) indexes {
-	stem := strings.TrimSuffix(n.Base, ".log")
-	return slices.Concat(v.openIndex(stem+".index"), v.openIndex(stem+".timeindex"))
-}
-
 func (v *verifier) openIndex(base string) indexes {
 	n := metalog.ParseName(base)
 	f, err := v.log.OpenAt(n)
@@ -273,7 +254,7 @@ func (v *verifier) openIndex(base string) indexes {
 		err = t.read(f)
 	}
 	if err != nil {
-		t.wrong(kindUnreadable, err)
+		t.wrong(kindUnreadable, "%v", err)
 	}
 	return indexes{t}
 }

@@ -1,9 +1,9 @@
 package verify
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -62,8 +62,8 @@ func Forecast(log *metalog.Log, files []*File) (*StartUp, error) {
 	s.recover(files, log.Snapshots)
 	err := s.load(log)
 	for _, f := range files {
-		for i := range f.Problems {
-			s.explain(f, &f.Problems[i])
+		for _, p := range f.Problems {
+			s.explain(f, p)
 		}
 	}
 	return s, err
@@ -73,16 +73,13 @@ func Forecast(log *metalog.Log, files []*File) (*StartUp, error) {
 func (s *StartUp) recover(files []*File, snapshots []metalog.Name) {
 	var end metalog.OffsetAndEpoch
 	for _, f := range files {
-		for i := range f.Problems {
-			p := &f.Problems[i]
-			if p.special != nil && s.cut >= 0 {
-				p.special = &consequence{stage: recovers} // the log was truncated before it
-			}
-			c := consequenceOf(f.Kind, p)
-			if c.stage == opens && s.Stops == "" {
-				s.Stops = f.Path + ": " + p.Message
-			}
-			if c.stage == recovers && s.cut < 0 {
+		for _, p := range f.Problems {
+			switch {
+			case p.stage == overflows && s.cut >= 0:
+				p.consequence = consequence{stage: recovers} // the log was truncated before it
+			case p.stage == overflows || p.stage == opens:
+				p.stage, s.Stops = opens, cmp.Or(s.Stops, f.Path+": "+p.Message)
+			case p.stage == recovers && s.cut < 0:
 				s.cut = max(p.FirstOffset, 0)
 			}
 		}
@@ -107,9 +104,7 @@ func (s *StartUp) recover(files []*File, snapshots []metalog.Name) {
 // load replays what the node reads: the newest snapshot, and the log up to its end.
 func (s *StartUp) load(log *metalog.Log) error {
 	stop := func(at int64, format string, args ...any) {
-		if s.Stops == "" {
-			s.Stops = fmt.Sprintf("offset %d: ", at) + fmt.Sprintf(format, args...)
-		}
+		s.Stops = cmp.Or(s.Stops, fmt.Sprintf("offset %d: ", at)+fmt.Sprintf(format, args...))
 	}
 	opts := image.Options{Release: release.Newest()}
 	opts.OnProblem = func(p image.Problem) {
@@ -171,14 +166,13 @@ func harmful(d *metalog.Damage) bool {
 }
 
 func (s *StartUp) explain(f *File, p *Problem) {
-	c := consequenceOf(f.Kind, p)
-	p.Kafka, p.Effect = c.text, Harmless
+	p.Kafka, p.Effect = p.text, Harmless
 	records := f.Kind == metalog.Segment || f.Kind == metalog.Snapshot
 	switch {
-	case c.stage == opens:
+	case p.stage == opens:
 		p.Effect = Stops
-	case c.stage == passes || !records:
-	case f.Kind == metalog.Segment && c.stage == recovers && p.FirstOffset == s.cut:
+	case p.stage == passes || !records:
+	case f.Kind == metalog.Segment && p.stage == recovers && p.FirstOffset == s.cut:
 		s.truncated(p)
 	case f.Kind == metalog.Segment && s.cut >= 0 && (s.restarted || p.FirstOffset >= s.cut):
 		p.Kafka = fmt.Sprintf("has truncated the log before it, at offset %d", s.cut)
@@ -228,17 +222,13 @@ const (
 type stage uint8
 
 const (
-	passes   stage = iota // it does not matter, or Kafka corrects it
-	opens                 // the node does not start, whatever else there is
-	recovers              // the log is truncated there
-	reads                 // reading the batch is a fatal fault, if it is read at all
-	replays               // the records before or after it may not fit, if they are read at all
+	passes    stage = iota // it does not matter, or Kafka corrects it
+	opens                  // the node does not start, whatever else there is
+	recovers               // the log is truncated there
+	overflows              // the node does not start, unless the log is truncated before
+	reads                  // reading the batch is a fatal fault, if it is read at all
+	replays                // the records before or after it may not fit, if they are read at all
 )
-
-type rule struct {
-	file    metalog.Kind
-	problem string
-}
 
 // consequence is what Kafka does about it; what is said of problems in segments and snapshots depends on where they are, too.
 type consequence struct {
@@ -246,59 +236,50 @@ type consequence struct {
 	text  string
 }
 
-var consequences = sync.OnceValue(func() map[rule]consequence {
-	return map[rule]consequence{
-		{metalog.Segment, metalog.BadMagic.String()}:    {reads, ""},
-		{metalog.Segment, metalog.Undecodable.String()}: {reads, ""},
-		{metalog.Segment, kindUnknown}:                  {reads, ""},
-		{metalog.Segment, metalog.Gap.String()}:         {replays, ""},
-		{metalog.Segment, metalog.Overlap.String()}:     {replays, ""},
-		{metalog.Segment, metalog.BadOffset.String()}:   {replays, ""},
-		{metalog.Segment, metalog.EpochBack.String()}:   {passes, unnoticed},
-		{metalog.Segment, kindElection}:                 {passes, unnoticed},
-		{metalog.Segment, kindText}:                     {passes, replaces},
-		{metalog.Segment, kindStart}:                    {opens, "does not start: it has no state to begin with"},
-		{metalog.Segment, kindUnreadable}:               {opens, "does not start (by its sources: FileRecords.open)"},
+// consequences are those of the kinds of problems, but for what recovery finds in segments, and files that cannot be read.
+var consequences = map[metalog.DamageKind]consequence{
+	metalog.BadCRC:      {reads, ""},
+	metalog.BadLength:   {reads, ""},
+	metalog.ZeroTail:    {reads, ""},
+	metalog.BadMagic:    {reads, ""},
+	metalog.Undecodable: {reads, ""},
+	kindUnknown:         {reads, ""},
+	kindNoHeader:        {reads, ""},
+	metalog.Truncated:   {replays, ""},
+	metalog.Gap:         {replays, ""},
+	metalog.Overlap:     {replays, ""},
+	metalog.BadOffset:   {replays, ""},
+	kindNoFooter:        {replays, unnoticed},
+	metalog.EpochBack:   {passes, unnoticed},
+	kindElection:        {passes, unnoticed},
+	kindText:            {passes, "reads U+FFFD in place of the bytes and continues"},
+	kindIndex:           {passes, rebuilds},
+	kindEpochs:          {passes, "corrects entries that lie behind the end of the log, and believes the others"},
+	kindQuorum:          {passes, "warns, and takes the epoch of the log (QuorumState.initialize)"},
+	kindSnapshotID: {passes, "drops the whole log and continues after the snapshot when that is ahead of it " +
+		"(truncateToLatestSnapshot); else does not notice"},
+	kindStart:    {opens, "does not start: it has no state to begin with"},
+	kindTopicID:  {opens, "does not start (UnifiedLog: inconsistent topic ID)"},
+	kindIdentity: {opens, "does not start (MetaPropertiesEnsemble.verify)"},
+}
 
-		{metalog.Snapshot, metalog.BadCRC.String()}:      {reads, ""},
-		{metalog.Snapshot, metalog.BadLength.String()}:   {reads, ""},
-		{metalog.Snapshot, metalog.ZeroTail.String()}:    {reads, ""},
-		{metalog.Snapshot, metalog.BadMagic.String()}:    {reads, ""},
-		{metalog.Snapshot, metalog.Undecodable.String()}: {reads, ""},
-		{metalog.Snapshot, kindUnknown}:                  {reads, ""},
-		{metalog.Snapshot, kindNoHeader}:                 {reads, ""},
-		{metalog.Snapshot, kindUnreadable}:               {reads, ""},
-		{metalog.Snapshot, metalog.Truncated.String()}:   {replays, ""},
-		{metalog.Snapshot, metalog.Gap.String()}:         {replays, ""},
-		{metalog.Snapshot, metalog.Overlap.String()}:     {replays, ""},
-		{metalog.Snapshot, metalog.BadOffset.String()}:   {passes, unnoticed},
-		{metalog.Snapshot, metalog.EpochBack.String()}:   {passes, unnoticed},
-		{metalog.Snapshot, kindNoFooter}:                 {replays, unnoticed},
-		{metalog.Snapshot, kindText}:                     {passes, replaces},
-		{metalog.Snapshot, kindSnapshotID}: {passes, "drops the whole log and continues after the snapshot when that is ahead of it " +
-			"(truncateToLatestSnapshot); else does not notice"},
-
-		{metalog.OffsetIndex, kindIndex}:      {passes, rebuilds},
-		{metalog.OffsetIndex, kindUnreadable}: {passes, rebuilds},
-		{metalog.TimeIndex, kindIndex}:        {passes, rebuilds},
-		{metalog.TimeIndex, kindUnreadable}:   {passes, rebuilds},
-
-		{metalog.ProducerState, kindUnreadable}:     {passes, "removes the file and continues (ProducerStateManager.loadFromSnapshot)"},
-		{metalog.EpochCheckpoint, kindEpochs}:       {passes, "corrects entries that lie behind the end of the log, and believes the others"},
-		{metalog.EpochCheckpoint, kindUnreadable}:   {opens, "does not start (CheckpointFile.read)"},
-		{metalog.QuorumState, kindUnreadable}:       {opens, "does not start (FileQuorumStateStore)"},
-		{metalog.QuorumState, kindQuorum}:           {passes, "warns, and takes the epoch of the log (QuorumState.initialize)"},
-		{metalog.PartitionMetadata, kindUnreadable}: {opens, "does not start (PartitionMetadataFile.read)"},
-		{metalog.PartitionMetadata, kindTopicID}:    {opens, "does not start (UnifiedLog: inconsistent topic ID)"},
-		{metalog.MetaProperties, kindUnreadable}:    {opens, "does not start (MetaPropertiesEnsemble)"},
-		{metalog.MetaProperties, kindIdentity}:      {opens, "does not start (MetaPropertiesEnsemble.verify)"},
-	}
-})
+// unreadable are the consequences of files that cannot be read.
+var unreadable = [...]consequence{
+	metalog.Segment:           {opens, "does not start (by its sources: FileRecords.open)"},
+	metalog.Snapshot:          {reads, ""},
+	metalog.Bootstrap:         {reads, ""},
+	metalog.OffsetIndex:       {passes, rebuilds},
+	metalog.TimeIndex:         {passes, rebuilds},
+	metalog.ProducerState:     {passes, "removes the file and continues (ProducerStateManager.loadFromSnapshot)"},
+	metalog.EpochCheckpoint:   {opens, "does not start (CheckpointFile.read)"},
+	metalog.QuorumState:       {opens, "does not start (FileQuorumStateStore)"},
+	metalog.PartitionMetadata: {opens, "does not start (PartitionMetadataFile.read)"},
+	metalog.MetaProperties:    {opens, "does not start (MetaPropertiesEnsemble)"},
+}
 
 const (
 	unnoticed = "does not notice"
 	rebuilds  = "rebuilds the index"
-	replaces  = "reads U+FFFD in place of the bytes and continues"
 )
 
 // alone is what is known of a file that is verified without the others.
@@ -308,12 +289,12 @@ var alone = map[stage]string{
 	replays:  "does not notice by itself; it stops where a record does not fit the others, else its state is wrong",
 }
 
-func consequenceOf(file metalog.Kind, p *Problem) consequence {
-	if file == metalog.Bootstrap {
-		file = metalog.Snapshot
+func consequenceOf(file metalog.Kind, kind metalog.DamageKind) consequence {
+	switch {
+	case kind == kindUnreadable || file == metalog.Other:
+		return unreadable[file]
+	case kind == metalog.BadOffset && file != metalog.Segment:
+		return consequence{passes, unnoticed}
 	}
-	if p.special != nil && file == metalog.Segment {
-		return *p.special
-	}
-	return consequences()[rule{file, p.Kind}]
+	return consequences[kind]
 }

@@ -157,7 +157,7 @@ func checkSpoiled(t *testing.T, name string, r *verify.Report, file, kind string
 	for _, f := range r.Files {
 		for _, p := range f.Problems {
 			if f.Path == file && found == "" {
-				found = p.Kind
+				found = string(p.Kind)
 			}
 			if f.Path != file && kind != "gap" && kind != "log-start" {
 				t.Errorf("%s: also %s: %s", name, f.Path, p.Message)

@@ -331,7 +331,7 @@ func view(files ...*File) fs.FS {
 
 // tolerable are problems of a file, as package verify names them, with which it is still worth as much as Kafka made it: records of a
 // later Kafka, names that are no text, and what is odd about elections.
-var tolerable = map[string]bool{"unknown-record": true, "invalid-text": true, "no-leader-change": true, "quorum-epoch": true}
+var tolerable = map[metalog.DamageKind]bool{"unknown-record": true, "invalid-text": true, "no-leader-change": true, "quorum-epoch": true}
 
 // snapshots returns the valid snapshots to take, oldest first: the newest, or all when the whole log is asked for.
 func (p *Plan) snapshots() ([]*File, error) {

@@ -26,7 +26,7 @@ func FuzzSeed(f *testing.F) {
 		report := verify.Log(madeLog(t, p))
 		for _, file := range report.Files {
 			for _, problem := range file.Problems {
-				if problem.Kind == metalog.BadCRC.String() || problem.Kind == metalog.Gap.String() || problem.Kind == metalog.Truncated.String() {
+				if problem.Kind == metalog.BadCRC || problem.Kind == metalog.Gap || problem.Kind == metalog.Truncated {
 					t.Errorf("%s: %s", file.Path, problem.Message)
 				}
 			}

@@ -137,7 +137,7 @@ func contents(f *verify.File) string {
 	return fmt.Sprintf(" (offsets %d to %d, %d batches, %d records)", s.FirstOffset, s.NextOffset-1, s.Batches, s.Records)
 }
 
-func problemPlace(p verify.Problem) string {
+func problemPlace(p *verify.Problem) string {
 	var parts []string
 	if p.Position >= 0 {
 		parts = append(parts, fmt.Sprintf("byte %d", p.Position))
@@ -218,7 +218,7 @@ func VerifyJSON(r *verify.Report) VerdictJSON {
 		}
 		for _, p := range f.Problems {
 			v.Problems = append(v.Problems, problemJSON{
-				Kind: p.Kind, Position: known(p.Position), Length: p.Length, FirstOffset: known(p.FirstOffset), LastOffset: known(p.LastOffset),
+				Kind: string(p.Kind), Position: known(p.Position), Length: p.Length, FirstOffset: known(p.FirstOffset), LastOffset: known(p.LastOffset),
 				Message: p.Message, Lost: p.Lost, Kafka: p.Kafka,
 			})
 		}
