@@ -66,8 +66,8 @@ func (s *situation) forgotten() {
 // Unsafe returns why controllers are not safe to start, by copies of the metadata log; nil when they are.
 func Unsafe(a *copies.Assessment) *finding.Finding {
 	held := slices.ContainsFunc(a.Ranked, func(c *copies.Copy) bool {
-		return slices.Contains(a.Hold, c.NodeID) && slices.ContainsFunc(c.Flaws, func(f copies.FlawOf) bool {
-			return f.Flaw != copies.Truncated && f.Flaw != copies.Unconfirmed // a node does not vote with what it had not flushed
+		return slices.Contains(a.Hold, c.NodeID) && slices.ContainsFunc(c.Findings, func(f finding.Finding) bool {
+			return f.Rule != copies.Truncated.Slug && f.Rule != copies.Unconfirmed.Slug // a node does not vote with what it had not flushed
 		})
 	})
 	if a.Conflict == nil && (!held || a.Even()) {

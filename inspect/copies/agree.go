@@ -207,9 +207,9 @@ func (a *Assessment) unseenVote() string {
 func (a *Assessment) forgottenVotes() []string {
 	var list []string
 	for _, c := range a.Ranked {
-		for _, f := range c.Flaws {
-			if f.Flaw == Older {
-				list = append(list, f.Text)
+		for _, f := range c.Findings {
+			if f.Rule == Outdated.Slug {
+				list = append(list, f.Message)
 			}
 		}
 	}

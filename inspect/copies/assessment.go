@@ -74,7 +74,7 @@ func (a *Assessment) agree(ref, c *Copy) *Agreement {
 	return &g
 }
 
-// AssessLogs reads logs and weighs what is in them, when no node is said to be dead. The error is [ErrForeign], or one of reading.
+// AssessLogs reads logs and assesses what is in them, when no node is said to be dead. The error is [ErrForeign], or one of reading.
 func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 	copies, err := Read(logs)
 	if err != nil {
@@ -99,7 +99,7 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 		}
 	}
 	a.rank()
-	a.findFlaws()
+	a.checkCopies()
 	a.findVoters()
 	a.Dead = slices.DeleteFunc(a.Dead, func(id int32) bool { return !slices.Contains(a.Voters, id) })
 	if a.Missing = a.missing(a.Voters); a.enough(a.Voters, a.Missing) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -33,8 +34,8 @@ type Copy struct {
 	// Damage is the first damage in the log, nil when there is none; an unfinished batch at the end is Prefix.Truncated instead.
 	Damage *metalog.Damage
 	Tail   *Tail // what can be read behind the valid part; nil when there is nothing
-	// Flaws are the reasons why the copy may lack something its node once had. Assess finds them.
-	Flaws []FlawOf
+	// Findings are the reasons why the copy may lack something its node once had. Assess finds them.
+	Findings []finding.Finding
 	// Notes are what is wrong with the files. Damages counts those places that no crash explains; not all of them are listed.
 	Notes   []string
 	Damages int

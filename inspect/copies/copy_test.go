@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -52,9 +53,9 @@ func TestVoteWhileReading(t *testing.T) {
 	if _, err := copies.Assess(all, nil); err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range all[0].Flaws {
-		if f.Flaw == copies.Older {
-			t.Errorf("node 2 runs, and it is said: %s", f.Text)
+	for _, f := range all[0].Findings {
+		if f.Rule == copies.Outdated.Slug {
+			t.Errorf("node 2 runs, and it is said: %s", f.Message)
 		}
 	}
 	if dir.reads < 2 {
@@ -77,8 +78,8 @@ func TestVoteInDamagedEpoch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if forgot := slices.ContainsFunc(all[1].Flaws, func(f copies.FlawOf) bool { return f.Flaw == copies.Older }); !forgot || a.Complete {
-			t.Errorf("%+v: complete: %v, node 2: %v", c, a.Complete, all[1].Flaws)
+		if forgot := slices.ContainsFunc(all[1].Findings, func(f finding.Finding) bool { return f.Rule == copies.Outdated.Slug }); !forgot || a.Complete {
+			t.Errorf("%+v: complete: %v, node 2: %v", c, a.Complete, all[1].Findings)
 		}
 	}
 }
@@ -107,7 +108,7 @@ func TestDisksOfLastWeek(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !slices.Equal(a.Start, test.start) || all[0].Whole() || !all[2].Whole() {
-			t.Errorf("%s: start %v, want %v; %v", test.name, a.Start, test.start, all[0].Flaws)
+			t.Errorf("%s: start %v, want %v; %v", test.name, a.Start, test.start, all[0].Findings)
 		}
 	}
 }

@@ -4,59 +4,61 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Flaw is a reason why a copy may lack something that its node once had.
-type Flaw string
-
-const (
-	Empty     Flaw = "empty"    // there are no records, as after formatting a new disk
-	Damaged   Flaw = "damaged"  // the log is damaged behind its valid part, or has no valid part
-	Truncated Flaw = "torn"     // the log ends within a batch
-	Backup    Flaw = "backup"   // the node may have written more since
-	Replaced  Flaw = "replaced" // the log names another directory of the node as the voter: this disk came in its place
-	// Unconfirmed: the log ends in an epoch that the node's quorum-state has not heard of, although a node writes that file first:
-	// the file is older than the log, or the epoch is wrong, which no checksum covers.
-	Unconfirmed Flaw = "unconfirmed"
-	Older       Flaw = "older" // another copy proves that the node had heard of a later epoch than this copy has
+// The reasons why a copy may lack something that its node once had.
+var (
+	Empty = rule("copy-empty", "The copy has no records, as after formatting a new disk.",
+		"An empty voter votes for anybody, so a leader can win that lacks committed records.", "Start it only beside a majority of whole copies.")
+	Damaged = rule("copy-damaged", "The log is damaged behind its valid part, or has no valid part.",
+		"Kafka truncates the log there when it starts, and does not read what follows.", "Look for a whole copy of the same node, or let the node fetch the log from a leader.")
+	Truncated = rule("copy-truncated", "The log ends within a batch.",
+		"The batch may have been committed.", "Compare with the copies of other voters.")
+	Backup = rule("copy-backup", "The copy is a backup or an earlier state.",
+		"The node may have written more since.", "If the disk of the node can be read, use that as well.")
+	Replaced = rule("copy-replaced", "The log names another directory of the node as the voter.",
+		"This disk came in its place, and may lack what the other had.", "Look for the old disk.")
+	Unconfirmed = rule("copy-epoch-unconfirmed", "The log ends in an epoch that the quorum-state of its node does not know.",
+		"A node writes quorum-state first. So that file is older than the log, or the epoch is damaged: no checksum covers it.", "Do not trust the epoch. Compare with the copies of other voters.")
+	Outdated = rule("copy-outdated", "Another copy proves that the node knew a later epoch than this copy has.",
+		"A voter that forgot its vote can vote twice in an epoch, and then two histories can be committed.", "Use a newer copy of the node. Do not start it from this one beside the others.")
 )
 
-// FlawOf is a flaw of a copy, in words.
-type FlawOf struct {
-	Flaw Flaw
-	Text string
+func rule(slug, what, why, fix string) *finding.Rule {
+	return finding.Register(finding.Rule{Slug: slug, Severity: finding.Warning, What: what, Why: why, Fix: fix})
 }
 
-func (c *Copy) has(f Flaw) bool {
-	return slices.ContainsFunc(c.Flaws, func(one FlawOf) bool { return one.Flaw == f })
+func (c *Copy) has(r *finding.Rule) bool {
+	return slices.ContainsFunc(c.Findings, func(f finding.Finding) bool { return f.Rule == r.Slug })
 }
 
-// Whole reports whether the copy can be all that its node had. It is known once the copies were weighed.
-func (c *Copy) Whole() bool { return len(c.Flaws) == 0 }
+// Whole reports whether the copy can be all that its node had. It is known once the copies were assessed.
+func (c *Copy) Whole() bool { return len(c.Findings) == 0 }
 
-func (c *Copy) flaw(f Flaw, format string, args ...any) {
-	c.Flaws = append(c.Flaws, FlawOf{Flaw: f, Text: fmt.Sprintf(format, args...)})
+func (c *Copy) report(r *finding.Rule, format string, args ...any) {
+	c.Findings = append(c.Findings, r.At(finding.Place{File: c.Name}, format, args...))
 }
 
-// findFlaws says of each copy why it does not count as whole.
-func (a *Assessment) findFlaws() {
+// checkCopies says of each copy why it does not count as whole.
+func (a *Assessment) checkCopies() {
 	votes := a.votes()
 	for _, c := range a.Ranked {
-		c.Flaws = nil
+		c.Findings = []finding.Finding{}
 		if c.broken.Offset > c.End {
-			c.flaw(Damaged, "its newest snapshot, %s, is damaged, and its log does not have what was in it", c.broken.Base)
+			c.report(Damaged, "its newest snapshot, %s, is damaged, and its log does not have what was in it", c.broken.Base)
 		}
 		switch {
 		case c.Prefix != nil && c.End > 0:
-			a.findFlawsOfLog(c)
+			a.checkLog(c)
 		case c.Damage != nil:
-			c.flaw(Damaged, "it is damaged so early that no node can start from it")
+			c.report(Damaged, "it is damaged so early that no node can start from it")
 		case c.End > 0:
-			c.flaw(Damaged, "it begins at offset %d, and no snapshot has what was before: no node can start from it", c.Start)
+			c.report(Damaged, "it begins at offset %d, and no snapshot has what was before: no node can start from it", c.Start)
 		case !c.has(Damaged):
-			c.flaw(Empty, "it is empty, as after formatting: such a voter votes for anybody")
+			c.report(Empty, "it is empty, as after formatting: such a voter votes for anybody")
 		}
 		c.findForgotten(votes)
 		a.findShorter(c)
@@ -65,45 +67,45 @@ func (a *Assessment) findFlaws() {
 
 // findShorter finds proof in other copies that the node had read further than its copy goes. Only voters are sure to have it on the disk.
 func (a *Assessment) findShorter(c *Copy) {
-	if c.Backup || c.has(Older) || c.has(Replaced) || !slices.Contains(a.Voters, c.NodeID) {
+	if c.Backup || c.has(Outdated) || c.has(Replaced) || !slices.Contains(a.Voters, c.NodeID) {
 		return
 	}
 	for _, other := range a.Ranked {
 		for _, proof := range other.reads {
 			switch {
-			case proof.node != c.NodeID || c.has(Older):
+			case proof.node != c.NodeID || c.has(Outdated):
 			case c.Quorum != nil && c.HeardEpoch() < proof.epoch && other.Quorum != nil && other.Quorum.LeaderEpoch >= proof.epoch:
-				c.flaw(Older, "node %d had heard of epoch %d when it registered, as offset %d in the log of %s proves, and this copy knows of epoch %d only: the directory was put back to an older state",
+				c.report(Outdated, "node %d had heard of epoch %d when it registered, as offset %d in the log of %s proves, and this copy knows of epoch %d only: the directory was put back to an older state",
 					c.NodeID, proof.epoch, proof.offset, other.Title(), c.HeardEpoch())
 			case proof.upTo >= c.reached:
-				c.flaw(Older, "node %d had read up to offset %d, as offset %d in the log of %s proves, and this copy ends before offset %d: the directory was put back to an older state",
+				c.report(Outdated, "node %d had read up to offset %d, as offset %d in the log of %s proves, and this copy ends before offset %d: the directory was put back to an older state",
 					c.NodeID, proof.upTo, proof.offset, other.Title(), c.reached)
 			}
 		}
 	}
 }
 
-func (a *Assessment) findFlawsOfLog(c *Copy) {
+func (a *Assessment) checkLog(c *Copy) {
 	switch {
 	case c.Tail != nil:
-		c.flaw(Damaged, "%s", c.sayTail())
+		c.report(Damaged, "%s", c.sayTail())
 	case c.Prefix.Truncated:
-		c.flaw(Truncated, "what follows offset %d cannot be read: a batch that was being written when the node died, or a damaged one. It may have been committed", c.End-1)
+		c.report(Truncated, "what follows offset %d cannot be read: a batch that was being written when the node died, or a damaged one. It may have been committed", c.End-1)
 	}
 	if d := c.Damage; d != nil && d.Kind == metalog.Overlap && !c.has(Damaged) {
-		c.flaw(Damaged, "two batches claim the same offset (%v): one of the offsets is damaged, and where the log ends is not known", d)
+		c.report(Damaged, "two batches claim the same offset (%v): one of the offsets is damaged, and where the log ends is not known", d)
 	}
 	if q := c.Quorum; q != nil && q.LeaderEpoch < c.LastEpoch {
-		c.flaw(Unconfirmed, "its log ends in epoch %d, and its quorum-state has heard of epoch %d only: that file is older than the log, or the epoch is damaged", c.LastEpoch, q.LeaderEpoch)
+		c.report(Unconfirmed, "its log ends in epoch %d, and its quorum-state has heard of epoch %d only: that file is older than the log, or the epoch is damaged", c.LastEpoch, q.LeaderEpoch)
 	}
 	if other, at := a.otherEpoch(c); other != nil {
-		c.flaw(Unconfirmed, "its batch at offset %d has epoch %d, and %s has the same batch in epoch %d: the later epoch is damaged", at, c.EpochAt(at), other.Title(), other.EpochAt(at))
+		c.report(Unconfirmed, "its batch at offset %d has epoch %d, and %s has the same batch in epoch %d: the later epoch is damaged", at, c.EpochAt(at), other.Title(), other.EpochAt(at))
 	}
 	if c.Backup {
-		c.flaw(Backup, "it is a backup, or an earlier state: what the node wrote afterwards is not in it. If the node's disk can be read, give that as well")
+		c.report(Backup, "it is a backup, or an earlier state: what the node wrote afterwards is not in it. If the node's disk can be read, give that as well")
 	}
 	if dir := a.Best().directoryOf(c.NodeID); dir != "" && c.DirectoryID != "" && dir != c.DirectoryID {
-		c.flaw(Replaced, "its directory ID is %s, and voter %d is the directory %s: this disk replaced the one that votes", c.DirectoryID, c.NodeID, dir)
+		c.report(Replaced, "its directory ID is %s, and voter %d is the directory %s: this disk replaced the one that votes", c.DirectoryID, c.NodeID, dir)
 	}
 }
 
@@ -188,10 +190,10 @@ func (c *Copy) findForgotten(votes []vote) {
 	}
 	switch {
 	case last != nil:
-		c.flaw(Older, "node %d has forgotten a vote: it voted in epoch %d, as offset %d in the log of %s proves, and this copy knows of epoch %d only. The copy was made earlier, or the directory was put back to an older state",
+		c.report(Outdated, "node %d has forgotten a vote: it voted in epoch %d, as offset %d in the log of %s proves, and this copy knows of epoch %d only. The copy was made earlier, or the directory was put back to an older state",
 			c.NodeID, last.epoch, last.offset, last.in.Title(), c.HeardEpoch())
 	case possible != nil:
-		c.flaw(Older, "node %d may have forgotten a vote: offset %d in the log of %s proves one, in an epoch that is damaged or later than that of its quorum-state, and this copy knows of epoch %d only",
+		c.report(Outdated, "node %d may have forgotten a vote: offset %d in the log of %s proves one, in an epoch that is damaged or later than that of its quorum-state, and this copy knows of epoch %d only",
 			c.NodeID, possible.offset, possible.in.Title(), c.HeardEpoch())
 	}
 }

@@ -135,7 +135,7 @@ func TestForgottenVotesInModel(t *testing.T) {
 			count[fmt.Sprintf("conflict %v, lost %v", a.Conflict != nil, lost != nil)]++
 			if lost != nil && a.Complete && forgotten(q, a) {
 				for _, c := range a.Ranked {
-					rt.Logf("node %d: heard of epoch %d, log %v from %d to %d, flaws %v", c.NodeID, q.Nodes[c.NodeID].Epoch, q.Nodes[c.NodeID].Log, c.Start, c.End, c.Flaws)
+					rt.Logf("node %d: heard of epoch %d, log %v from %d to %d, flaws %v", c.NodeID, q.Nodes[c.NodeID].Epoch, q.Nodes[c.NodeID].Log, c.Start, c.End, c.Findings)
 				}
 				rt.Fatalf("everything committed is in the copy of node %d, it is said, and another copy has %v", a.Best().NodeID, lost)
 			}

@@ -134,8 +134,8 @@ func (p *planner) load() (err error) {
 		if c.NodeID >= 0 {
 			r.NodeID = &c.NodeID
 		}
-		for _, f := range c.Flaws {
-			r.Troubles = append(r.Troubles, "not whole: "+f.Text)
+		for _, f := range c.Findings {
+			r.Troubles = append(r.Troubles, "not whole: "+f.Message)
 		}
 		if c.Prefix != nil {
 			r.StartOffset, r.EndOffset, r.LastEpoch, r.LastTime, r.Cut = c.Start, c.End, c.LastEpoch, image.Timestamp(c.LastTime), c.Prefix.Cut
@@ -227,7 +227,7 @@ func (p *planner) nothingToRecover() error {
 func (p *planner) flaw(voter int32) string {
 	for _, c := range p.answer.Ranked {
 		if c.NodeID == voter && !c.Whole() {
-			return c.Flaws[0].Text
+			return c.Findings[0].Message
 		}
 	}
 	return "Kafka cuts it at the first damage when it starts"
