@@ -115,13 +115,6 @@ func (c *Copy) snapshotEnd() int64 {
 	return c.Prefix.Snapshots[0].Offset
 }
 
-func (a *Assessment) atMost(x, y *Copy) int64 {
-	if g := a.agree(x, y); g.Diverged {
-		return g.At
-	}
-	return min(x.End, y.End)
-}
-
 // EpochAt returns the epoch of the batch with an offset, -1 when it is not in the valid part.
 func (c *Copy) EpochAt(offset int64) int32 {
 	if offset >= c.Start && offset < c.End {
@@ -230,16 +223,16 @@ func (a *Assessment) contradiction(one, other *Copy) string {
 }
 
 func (a *Assessment) history(of *Copy, from int64) History {
-	h := History{Nodes: []int32{}, Copies: []string{}, End: of.End, LastEpoch: of.LastEpoch, LastTime: image.Timestamp(of.LastTime)}
+	h := History{Copies: []string{}, End: of.End, LastEpoch: of.LastEpoch, LastTime: image.Timestamp(of.LastTime)}
 	for _, c := range a.Ranked {
 		if c.End > from && a.agree(of, c).Until >= c.End {
 			h.Copies = append(h.Copies, c.Name)
-			if c.NodeID >= 0 && !slices.Contains(h.Nodes, c.NodeID) {
+			if c.NodeID >= 0 {
 				h.Nodes = append(h.Nodes, c.NodeID)
 			}
 		}
 	}
-	slices.Sort(h.Nodes)
+	h.Nodes = sorted(h.Nodes)
 	return h
 }
 

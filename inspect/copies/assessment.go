@@ -89,14 +89,12 @@ var ErrForeign error = fault.New(fault.Usage, "give copies of one cluster", "the
 // Assess compares copies that were read together. dead are the nodes that will not run again; what their copies hold counts all the
 // same, and those that do not vote decide nothing. The error is [ErrForeign].
 func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
-	a := &Assessment{Ranked: slices.Clone(copies), Dead: sorted(dead), Surviving: []int32{}, agreements: map[[2]*Copy]Agreement{}}
+	a := &Assessment{Ranked: slices.Clone(copies), Dead: sorted(dead), agreements: map[[2]*Copy]Agreement{}}
 	for _, c := range copies {
 		if a.ClusterID != "" && c.ClusterID != "" && c.ClusterID != a.ClusterID {
 			return nil, fmt.Errorf("%w: %s and %s (%s)", ErrForeign, a.ClusterID, c.ClusterID, c.Name)
 		}
-		if c.ClusterID != "" {
-			a.ClusterID = c.ClusterID
-		}
+		a.ClusterID = cmp.Or(a.ClusterID, c.ClusterID)
 	}
 	a.rank()
 	a.checkCopies()
@@ -120,10 +118,20 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 // Best returns the copy that goes furthest.
 func (a *Assessment) Best() *Copy { return a.Ranked[0] }
 
+// Has reports whether one of the copies is that of a node.
+func (a *Assessment) Has(node int32) bool {
+	return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == node })
+}
+
 func sorted(list []int32) []int32 {
 	list = append([]int32{}, list...)
 	slices.Sort(list)
 	return slices.Compact(list)
+}
+
+// without returns a copy of a list without some items.
+func without[T any](list []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), drop)
 }
 
 func order(a, b bool) int {
@@ -145,12 +153,11 @@ func Further(a, b *Copy) int {
 func (a *Assessment) rank() {
 	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int { return Further(y, x) })
 	a.findVoters()
-	voters := a.Voters
 	slices.SortFunc(a.Ranked, func(x, y *Copy) int {
 		return cmp.Or(
 			Further(y, x),
 			order(x.Damage != nil || x.truncated(), y.Damage != nil || y.truncated()),
-			order(!slices.Contains(voters, x.NodeID), !slices.Contains(voters, y.NodeID)),
+			order(!slices.Contains(a.Voters, x.NodeID), !slices.Contains(a.Voters, y.NodeID)),
 			order(slices.Contains(a.Dead, x.NodeID), slices.Contains(a.Dead, y.NodeID)),
 			cmp.Compare(x.NodeID, y.NodeID),
 			cmp.Compare(x.Name, y.Name),
@@ -173,7 +180,7 @@ func (a *Assessment) findVoters() {
 		a.Voters, a.InLog = sorted(from.Voters), from.InLog
 	}
 	a.Majority = len(a.Voters)/2 + 1
-	a.Surviving = slices.DeleteFunc(slices.Clone(a.Voters), func(id int32) bool { return slices.Contains(a.Dead, id) })
+	a.Surviving = without(a.Voters, func(id int32) bool { return slices.Contains(a.Dead, id) })
 }
 
 // enough reports whether whatever these voters committed is in a whole copy, when of some there is none. Configured voters need a
@@ -188,7 +195,7 @@ func (a *Assessment) enough(voters, missing []int32) bool {
 }
 
 func (a *Assessment) missing(voters []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(voters), func(v int32) bool {
+	return without(voters, func(v int32) bool {
 		return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == v && c.Whole() })
 	})
 }
@@ -243,10 +250,7 @@ func (a *Assessment) Loss(c *Copy) Loss {
 func (a *Assessment) undisputed(c *Copy) int64 {
 	until := int64(math.MaxInt64)
 	for _, other := range a.Ranked {
-		if other == c || other.Prefix == nil {
-			continue
-		}
-		if agrees := a.agree(c, other).Until; agrees < other.End {
+		if agrees := a.agree(c, other).Until; other != c && other.Prefix != nil && agrees < other.End {
 			until = min(until, agrees)
 		}
 	}
@@ -426,10 +430,7 @@ func (a *Assessment) SayStart() string {
 	if len(a.Hold) > 0 {
 		words = fmt.Sprintf("Start %s first: whoever of them is elected has every committed record. Start %s only after that.", text.Nodes("node", a.Start), text.Nodes("node", a.Hold))
 	}
-	unseen := slices.DeleteFunc(slices.Clone(a.Start), func(id int32) bool {
-		return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == id })
-	})
-	if len(unseen) > 0 {
+	if unseen := without(a.Start, a.Has); len(unseen) > 0 {
 		words += fmt.Sprintf(" That holds if the log of %s, of which no copy is here, is whole.", text.Nodes("node", unseen))
 	}
 	return strings.Join(append([]string{words}, a.SayBroken()...), " ")

@@ -68,7 +68,7 @@ func (a *Assessment) certain(ref *Copy, before int32) Committed {
 		}
 	}
 	ends := ends(holds)
-	if len(ends) == 0 || len(ends) < a.Majority {
+	if len(ends) < a.Majority {
 		return c
 	}
 	tries := []int64{ends[a.Majority-1]}
@@ -132,7 +132,10 @@ func (a *Assessment) possible() int64 {
 		holds := map[int32]int64{}
 		for _, v := range voters {
 			if c := copies[v]; c != nil && c.Whole() {
-				holds[v] = a.atMost(a.Best(), c)
+				holds[v] = min(a.Best().End, c.End)
+				if g := a.agree(a.Best(), c); g.Diverged {
+					holds[v] = g.At
+				}
 			}
 		}
 		ends := ends(holds)
@@ -181,11 +184,9 @@ func (a *Assessment) Election() []Candidate {
 		for _, v := range a.Surviving {
 			other := copies[v]
 			switch {
-			case v == id:
-				c.Grants = append(c.Grants, v)
-			case own == nil || other == nil:
+			case v != id && (own == nil || other == nil):
 				c.Unknown = append(c.Unknown, v)
-			case other.keeps.Compare(own.keeps) > 0:
+			case v != id && other.keeps.Compare(own.keeps) > 0:
 				c.Refuses = append(c.Refuses, v)
 			default:
 				c.Grants = append(c.Grants, v)
@@ -209,8 +210,8 @@ func (a *Assessment) Election() []Candidate {
 func (a *Assessment) findStart() {
 	copies := a.voterCopies()
 	for _, id := range a.Surviving {
-		given := slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == id })
-		if c := copies[id]; given && (c == nil || !c.Whole() || c.loses()) {
+		// Kafka removes a part of the valid log at start-up when there is damage before it.
+		if c := copies[id]; a.Has(id) && (c == nil || !c.Whole() || c.tip().Compare(c.keeps) > 0) {
 			a.Hold = append(a.Hold, id)
 		} else {
 			a.Start = append(a.Start, id)
@@ -229,6 +230,3 @@ func (a *Assessment) Even() bool {
 		return c == nil || Further(c, copies[a.Start[0]]) != 0
 	})
 }
-
-// loses reports whether Kafka removes a part of the valid log at start-up, because of damage before it.
-func (c *Copy) loses() bool { return c.tip().Compare(c.keeps) > 0 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"sort"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -19,10 +20,10 @@ type Copy struct {
 	// NodeID is the node it belongs to, -1 when meta.properties does not say; ClusterID and DirectoryID are then empty.
 	NodeID                 int32
 	ClusterID, DirectoryID string
-	// The caller sets the next three. Backup is for a backup: the node may have written more since. Directory means that the copy lies in
-	// a directory of the file system, not in an archive, and InUse says which process holds that; empty when none is known to.
-	Backup, Directory bool
-	InUse             string
+	// The caller sets the next two. Backup is for a backup: the node may have written more since. InUse says which process holds the
+	// directory; empty when none is known to.
+	Backup bool
+	InUse  string
 	// Run is its valid part. Prefix is nil when that is nothing that a node could start from.
 	Run
 	Prefix *Prefix
@@ -109,11 +110,9 @@ func (c *Copy) read() error {
 
 // readVoters finds who votes at the end of the valid part. The newest snapshot may be the only place that says it; where nothing does,
 // the voters are those of the last election in the whole log.
-func (c *Copy) readVoters(snapshots []metalog.Name, named map[metalog.Name]voterSet, elected []int32) {
+func (c *Copy) readVoters(snapshots []metalog.Name, named map[metalog.Name][]voterSet, elected []int32) {
 	for _, s := range snapshots {
-		if set, ok := named[s]; ok {
-			c.sets = append(c.sets, set)
-		}
+		c.sets = append(c.sets, named[s]...)
 	}
 	slices.SortStableFunc(c.sets, func(a, b voterSet) int { return cmp.Compare(a.offset, b.offset) })
 	switch n, m := len(c.sets), len(c.elections); {
@@ -166,10 +165,8 @@ func (c *Copy) HeardEpoch() int32 {
 
 // directoryOf returns the directory that the log names for a voter; empty when it names none.
 func (c *Copy) directoryOf(voter int32) string {
-	if n := len(c.sets); n > 0 {
-		if id, ok := c.sets[n-1].directories[voter]; ok && id != (clusterid.ID{}) {
-			return id.String()
-		}
+	if n := len(c.sets); n > 0 && c.sets[n-1].directories[voter] != (clusterid.ID{}) {
+		return c.sets[n-1].directories[voter].String()
 	}
 	return ""
 }
@@ -212,7 +209,7 @@ func (p *prints) add(one print) {
 		return
 	}
 	for len(p.list) > p.most/2 && p.shift < 40 {
-		p.coarsen(p.shift + 1)
+		p.list, p.shift = p.at(p.shift+1), p.shift+1
 	}
 	p.most = max(fewPrints, 2*len(p.list)) // epochs do not share prints
 }
@@ -226,25 +223,18 @@ func (p *print) join(next *print, shift uint) bool {
 	return true
 }
 
-func (p *prints) coarsen(shift uint) {
-	p.shift = shift
-	kept := p.list[:0]
-	for _, one := range p.list {
-		if k := len(kept); k == 0 || !kept[k-1].join(&one, shift) {
-			kept = append(kept, one)
-		}
-	}
-	p.list = kept
-}
-
 // at returns the prints with larger windows; those of the run stay.
 func (p *prints) at(shift uint) []print {
 	if shift == p.shift {
 		return p.list
 	}
-	c := prints{list: slices.Clone(p.list)}
-	c.coarsen(shift)
-	return c.list
+	var list []print
+	for _, one := range p.list {
+		if k := len(list); k == 0 || !list[k-1].join(&one, shift) {
+			list = append(list, one)
+		}
+	}
+	return list
 }
 
 // printsFrom returns the prints from the batch with an offset on, or after it.
@@ -258,13 +248,7 @@ func (c *Copy) printsFrom(offset int64, shift uint) []print {
 
 // ending returns those prints that end after an offset.
 func ending(list []print, offset int64) []print {
-	i, _ := slices.BinarySearchFunc(list, offset, func(p print, from int64) int {
-		if p.next <= from {
-			return -1
-		}
-		return 1
-	})
-	return list[i:]
+	return list[sort.Search(len(list), func(i int) bool { return list[i].next > offset }):]
 }
 
 // refine replaces the first of some prints by those of its batches. It stays when it is one batch, and when the batches cannot be read

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -27,15 +28,11 @@ func (c *Copy) Valid() (*metalog.Log, error) {
 		files[path.Join(metalog.PartitionDir, name)] = source.Content{R: contentOf{c.Log, p}, Size: p.To - p.From}
 	}
 	for _, s := range c.Prefix.Snapshots {
-		f, err := c.Log.OpenAt(s)
+		info, err := c.Log.Stat(s.Base)
 		if err != nil {
 			return nil, err
 		}
-		size, err := f.Size()
-		if err = errors.Join(err, f.Close()); err != nil {
-			return nil, err
-		}
-		add(s.Base, Piece{Segment: s, To: size})
+		add(s.Base, Piece{Segment: s, To: info.Size()})
 	}
 	for _, p := range c.Pieces {
 		add(metalog.SegmentName(p.Base), p)
@@ -113,8 +110,8 @@ func (r *Run) continues(valid []metalog.Name) (snapshots []metalog.Name, ok bool
 
 // readSnapshots reads all finished snapshots, and returns those that can be read from header to footer, by offset, with the voters
 // that each names.
-func (c *Copy) readSnapshots() (valid []metalog.Name, sets map[metalog.Name]voterSet, err error) {
-	sets = map[metalog.Name]voterSet{}
+func (c *Copy) readSnapshots() (valid []metalog.Name, sets map[metalog.Name][]voterSet, err error) {
+	sets = map[metalog.Name][]voterSet{}
 	for _, s := range c.Log.Snapshots {
 		set, whole, err := c.readSnapshot(s)
 		if err != nil {
@@ -127,16 +124,13 @@ func (c *Copy) readSnapshots() (valid []metalog.Name, sets map[metalog.Name]vote
 			c.Notes = append(c.Notes, "damage: "+c.Log.Path(s.Base)+": the snapshot cannot be read from header to footer, so that it proves nothing")
 			continue
 		}
-		valid = append(valid, s)
-		if set != nil {
-			set.offset = s.Offset - 1
-			sets[s] = *set
-		}
+		valid, sets[s] = append(valid, s), set
 	}
 	return valid, sets, nil
 }
 
-func (c *Copy) readSnapshot(n metalog.Name) (set *voterSet, whole bool, err error) {
+// readSnapshot returns the last set of voters in a snapshot, if there is one, as if it stood at the last offset that the snapshot covers.
+func (c *Copy) readSnapshot(n metalog.Name) (set []voterSet, whole bool, err error) {
 	f, err := c.Log.Open(n)
 	if err != nil {
 		return nil, false, err
@@ -147,11 +141,9 @@ func (c *Copy) readSnapshot(n metalog.Name) (set *voterSet, whole bool, err erro
 		if err != nil {
 			return nil, false, notDamage(err)
 		}
-		if !b.Control() {
-			continue
-		}
 		if _, sets := reader.read(&b); len(sets) > 0 {
-			set = &sets[len(sets)-1]
+			set = sets[len(sets)-1:]
+			set[0].offset = n.Offset - 1
 		}
 	}
 	unfinished, err := f.Unfinished()
@@ -161,15 +153,10 @@ func (c *Copy) readSnapshot(n metalog.Name) (set *voterSet, whole bool, err erro
 // Tail is what can still be read behind the valid part of a copy. It proves that the node had more than a node that starts
 // from the valid part.
 type Tail struct {
-	// From is the first offset after the valid part, Until the one after the last record that can be read.
-	From, Until int64
-	Records     int // how many records of metadata can be read there
+	Until   int64 // the offset after the last record that can be read
+	Records int   // how many records of metadata can be read there
 	// Created are the names of the topics created there; Topics those of all that a record there is about.
 	Created, Topics []string
-
-	topics map[string]bool
-	// most is beyond any offset there can be: every record takes a byte. No checksum covers offsets.
-	most int64
 }
 
 // readTail reads what follows the valid part. Damaged copies only are read a second time.
@@ -188,27 +175,27 @@ func (c *Copy) readTail() error {
 			return plain
 		}
 		if t, ok := r.Record.(*metadata.TopicRecord); ok && err == nil {
-			names[t.TopicId] = string([]byte(t.Name))
+			names[t.TopicId] = strings.Clone(t.Name)
 		}
 	}
-	found := &Tail{From: c.End, most: c.End + c.Prefix.Cut, topics: map[string]bool{}}
+	found, topics := &Tail{}, map[string]bool{}
 	for i, n := range c.Log.Segments {
 		if i+1 < len(c.Log.Segments) && c.Log.Segments[i+1].Offset <= c.End {
 			continue
 		}
-		if err := found.read(c.Log, n, names); err != nil {
+		if err := found.read(c, n, names, topics); err != nil {
 			return err
 		}
 	}
-	if found.Until > found.From {
-		found.Topics = slices.Sorted(maps.Keys(found.topics))
+	if found.Until > c.End {
+		found.Topics = slices.Sorted(maps.Keys(topics))
 		c.Tail = found
 	}
 	return nil
 }
 
-func (f *Tail) read(log *metalog.Log, n metalog.Name, names map[metadata.UUID]string) (err error) {
-	file, err := log.Open(n)
+func (f *Tail) read(c *Copy, n metalog.Name, names map[metadata.UUID]string, topics map[string]bool) (err error) {
+	file, err := c.Log.Open(n)
 	if err != nil {
 		return err
 	}
@@ -217,7 +204,8 @@ func (f *Tail) read(log *metalog.Log, n metalog.Name, names map[metadata.UUID]st
 		if plain := notDamage(err); plain != nil {
 			return plain
 		}
-		if err != nil || r.Offset < f.From || r.Offset >= f.most || r.Record == nil && r.Control == nil {
+		// No checksum covers offsets, but every record takes a byte.
+		if err != nil || r.Offset < c.End || r.Offset >= c.End+c.Prefix.Cut || r.Record == nil && r.Control == nil {
 			continue
 		}
 		f.Until = max(f.Until, r.Offset+1)
@@ -226,11 +214,11 @@ func (f *Tail) read(log *metalog.Log, n metalog.Name, names map[metadata.UUID]st
 		}
 		f.Records++
 		if t, ok := r.Record.(*metadata.TopicRecord); ok {
-			names[t.TopicId] = string([]byte(t.Name))
+			names[t.TopicId] = strings.Clone(t.Name)
 			f.Created = append(f.Created, names[t.TopicId])
 		}
 		if name := topicOf(r.Record, names); name != "" {
-			f.topics[name] = true
+			topics[name] = true
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package copies
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -171,31 +172,19 @@ func (r Run) upTo(epoch int32) *Run {
 	}
 	begin := r.begins[at]
 	r.End, r.LastEpoch, r.LastTime, r.Epochs = r.Epochs[at].Start, r.Epochs[at-1].Epoch, begin.lastTime, r.Epochs[:at]
-	r.Pieces = slices.Clone(before(r.Pieces, r.End, func(p Piece) int64 { return p.Base }))
+	r.Pieces = without(r.Pieces, func(p Piece) bool { return p.Base >= r.End })
 	if last := &r.Pieces[len(r.Pieces)-1]; last.Segment == begin.segment {
 		last.To = begin.position
 	}
-	r.prints.list = before(r.prints.list, r.End, func(p print) int64 { return p.base })
-	r.sets = before(r.sets, r.End, func(v voterSet) int64 { return v.offset })
-	r.elections = before(r.elections, r.End, func(e election) int64 { return e.offset })
-	r.reads = before(r.reads, r.End, func(p hasRead) int64 { return p.offset })
+	r.prints.list = without(r.prints.list, func(p print) bool { return p.base >= r.End })
+	r.sets = without(r.sets, func(v voterSet) bool { return v.offset >= r.End })
+	r.elections = without(r.elections, func(e election) bool { return e.offset >= r.End })
+	r.reads = without(r.reads, func(p hasRead) bool { return p.offset >= r.End })
 	return &r
 }
 
-// before returns the beginning of a list in the order of offsets, up to an offset.
-func before[T any](list []T, end int64, offset func(T) int64) []T {
-	if at := slices.IndexFunc(list, func(one T) bool { return offset(one) >= end }); at >= 0 {
-		return list[:at]
-	}
-	return list
-}
-
 func (s *scan) add(b *metalog.Batch) {
-	var elections []election
-	var sets []voterSet
-	if b.Control() {
-		elections, sets = s.controls.read(b)
-	}
+	elections, sets := s.controls.read(b)
 	s.restore(b, len(elections) > 0)
 	if s.now != nil {
 		switch last := s.now.LastEpoch; {
@@ -226,9 +215,7 @@ func (s *scan) add(b *metalog.Batch) {
 	}
 	n.End, n.LastEpoch, n.LastTime = b.NextOffset(), b.LeaderEpoch, b.MaxTimestamp
 	n.elections, n.sets = append(n.elections, elections...), append(n.sets, sets...)
-	if !b.Control() {
-		n.reads = s.controls.appendReads(n.reads, b)
-	}
+	n.reads = s.controls.appendReads(n.reads, b)
 }
 
 // is reports whether two runs begin at the same batch.
@@ -256,8 +243,11 @@ type controls struct {
 	dec metadata.Decoder
 }
 
-// read returns the elections and voter sets that a control batch reports.
+// read returns the elections and voter sets that a batch reports.
 func (r *controls) read(b *metalog.Batch) (elections []election, sets []voterSet) {
+	if !b.Control() {
+		return nil, nil
+	}
 	for r.it.Start(&b.Batch, b.Data); r.it.Next(); {
 		rec := r.it.Record()
 		_, number, _ := record.ParseControlKey(rec.Key)
@@ -267,17 +257,15 @@ func (r *controls) read(b *metalog.Batch) (elections []election, sets []voterSet
 		}
 		switch body := body.(type) {
 		case *metadata.LeaderChangeMessage:
-			id := func(v metadata.LeaderChangeVoter) int32 { return v.VoterId }
 			elections = append(elections, election{
-				offset: b.Offset(rec), epoch: b.LeaderEpoch, leader: body.LeaderId, voters: voterIDs(body.Voters, id), granted: voterIDs(body.GrantingVoters, id),
+				offset: b.Offset(rec), epoch: b.LeaderEpoch, leader: body.LeaderId, voters: voterIDs(body.Voters), granted: voterIDs(body.GrantingVoters),
 			})
 		case *metadata.VotersRecord:
-			set := voterSet{
-				offset: b.Offset(rec), ids: voterIDs(body.Voters, func(v metadata.Voter) int32 { return v.VoterId }), directories: map[int32]clusterid.ID{},
-			}
+			set := voterSet{offset: b.Offset(rec), directories: map[int32]clusterid.ID{}}
 			for _, v := range body.Voters {
 				set.directories[v.VoterId] = v.VoterDirectoryId
 			}
+			set.ids = sorted(slices.Collect(maps.Keys(set.directories)))
 			sets = append(sets, set)
 		}
 	}
@@ -286,7 +274,7 @@ func (r *controls) read(b *metalog.Batch) (elections []election, sets []voterSet
 
 // appendReads adds what the batch says of brokers that may serve from now on, and of controllers that have found the leader.
 func (r *controls) appendReads(list []hasRead, b *metalog.Batch) []hasRead {
-	for r.it.Start(&b.Batch, b.Data); r.it.Next(); {
+	for r.it.Start(&b.Batch, b.Data); !b.Control() && r.it.Next(); {
 		rec := r.it.Record()
 		if len(rec.Value) < 2 || !slices.Contains(proofs, rec.Value[1]) {
 			continue
@@ -314,11 +302,10 @@ var proofs = []byte{
 	byte((&metadata.UnfenceBrokerRecord{}).APIKey()), byte((&metadata.BrokerRegistrationChangeRecord{}).APIKey()), byte((&metadata.RegisterControllerRecord{}).APIKey()),
 }
 
-func voterIDs[V any](voters []V, id func(V) int32) []int32 {
-	ids := make([]int32, len(voters))
-	for i, v := range voters {
-		ids[i] = id(v)
+func voterIDs(voters []metadata.LeaderChangeVoter) []int32 {
+	var ids []int32
+	for _, v := range voters {
+		ids = append(ids, v.VoterId)
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return sorted(ids)
 }

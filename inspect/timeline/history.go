@@ -108,7 +108,7 @@ func (t *Timeline) spoiled(all []*copies.Copy) {
 		}
 		if b := c.Tail; b != nil {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s is damaged at offset %d: what it has after that, up to offset %d, counts as missing "+
-				"('kraftctl inspect timeline %s' shows it)", c.Name, b.From, b.Until-1, text.ShellQuote(c.Name)))
+				"('kraftctl inspect timeline %s' shows it)", c.Name, c.End, b.Until-1, text.ShellQuote(c.Name)))
 		}
 		for _, p := range t.parts {
 			if slices.ContainsFunc(p.holders, func(h holder) bool { return h.name == c.Name && h.ends }) {

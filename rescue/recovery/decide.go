@@ -241,7 +241,7 @@ func (p *planner) deadAnd(ids ...int32) string {
 // demandSurviving refuses while the copy of a surviving voter is not given: it may go further, and it can be had.
 func (p *planner) demandSurviving() error {
 	for _, id := range p.plan.Quorum.Surviving {
-		if !slices.ContainsFunc(p.answer.Ranked, func(c *copies.Copy) bool { return c.NodeID == id }) {
+		if !p.answer.Has(id) {
 			return refuse(fmt.Sprintf("give its directory as well, or name it with --dead when its disk is lost: --dead %s", p.deadAnd(id)),
 				"voter %d is not said to be dead, and no copy of it is given: its log may go further than these", id)
 		}

@@ -262,8 +262,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, apply bool, use f
 		return err
 	}
 	for i, c := range copies {
-		info, err := os.Stat(filepath.FromSlash(c.Name))
-		c.Directory, c.InUse = err == nil && info.IsDir(), inUse[i]
+		c.InUse = inUse[i]
 	}
 	plan, err := recovery.NewPlan(copies, o.Options)
 	if err != nil {
