@@ -218,7 +218,7 @@ func (c *checker) damage(report *verify.Report) error {
 		}
 		found.Details = append(found.Details, "Kafka at start-up: "+p.Kafka)
 		if p.FirstOffset >= 0 {
-			found.Offset = &p.FirstOffset
+			found.Offset = new(int64(p.FirstOffset))
 		}
 		c.find(found)
 	}

@@ -88,7 +88,7 @@ func (v *verifier) segments() {
 			v.next = n.Offset
 		}
 		v.add(out)
-		x.finish(v, out.Size, out.Summary.NextOffset)
+		x.finish(v, out.Summary.Size, out.Summary.NextOffset)
 	}
 }
 
@@ -104,7 +104,7 @@ func (v *verifier) open(n metalog.Name, x indexes) *File {
 		out, err = v.records(f, x)
 	}
 	if err != nil {
-		out = &File{Path: v.log.Path(n.Base), Kind: n.Kind, Size: -1}
+		out = newFile(v.log.Path(n.Base), n.Kind, -1)
 		out.wrong(kindUnreadable, "%v", err)
 	}
 	return out
@@ -193,7 +193,8 @@ func (v *verifier) rest() {
 		if v.done[path] {
 			continue
 		}
-		f := &File{Path: path, Kind: n.Kind, Size: -1, Verdict: Ignored}
+		f := newFile(path, n.Kind, -1)
+		f.Verdict = Ignored
 		switch {
 		case n.Deleted:
 			f.note("waits for its removal; Kafka removes it when it starts")
@@ -256,6 +257,6 @@ func (v *verifier) indexAlone(n metalog.Name) error {
 	if err != nil {
 		return err
 	}
-	x.finish(v, segment.Size, segment.Summary.NextOffset)
+	x.finish(v, segment.Summary.Size, segment.Summary.NextOffset)
 	return nil
 }

@@ -22,7 +22,10 @@ func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &File{Path: f.Path, Kind: f.Name.Kind, Size: s.Size, Verdict: Valid, Summary: s}
+	out := newFile(f.Path, f.Name.Kind, s.Size)
+	if out.Summary = s; s.FirstOffset >= 0 {
+		out.Contents = &Contents{s.FirstOffset, Known(s.NextOffset - 1), s.Batches, s.Records}
+	}
 	for _, d := range s.Damage {
 		if i := slices.IndexFunc(x, func(t *table) bool { return t.Path == d.File }); i >= 0 {
 			x[i].take(d)
@@ -85,7 +88,9 @@ func recovered(f *metalog.File, d *metalog.Damage) consequence {
 
 // problemOf is damage as a problem, with what it costs.
 func problemOf(d *metalog.Damage) *Problem {
-	p := &Problem{Kind: d.Kind, Position: d.Position, Length: d.Length, FirstOffset: d.FirstOffset, LastOffset: d.LastOffset, Message: d.Err.Error()}
+	p := &Problem{
+		Kind: d.Kind, Position: Known(d.Position), Length: d.Length, FirstOffset: Known(d.FirstOffset), LastOffset: Known(d.LastOffset), Message: d.Err.Error(),
+	}
 	if errors.Is(d.Err, listing.ErrText) {
 		p.Kind = kindText
 	}
@@ -111,7 +116,7 @@ func snapshotFrame(f *File) {
 	}
 	if s.Last != "SNAPSHOT_FOOTER" {
 		p := f.wrong(kindNoFooter, "the last record is %s, not a SNAPSHOT_FOOTER: the snapshot was not finished", cmp.Or(s.Last, "nothing"))
-		p.Position, p.Lost = s.Size, "whatever the snapshot had after its last record"
+		p.Position, p.Lost = f.Size, "whatever the snapshot had after its last record"
 	}
 	for _, name := range []string{"SNAPSHOT_HEADER", "SNAPSHOT_FOOTER"} {
 		if n := s.Types[name]; n > 1 {
@@ -130,34 +135,53 @@ const (
 	Ignored    Verdict = "ignored"    // a file that waits for its removal, that was never finished, or that is none of Kafka's
 )
 
+// A Known is a size, a position or an offset; -1 when there is none or it is not known.
+type Known int64
+
+// IsZero reports whether JSON leaves the number out.
+func (n Known) IsZero() bool { return n < 0 }
+
 // Problem is something wrong with a file.
 type Problem struct {
-	Kind metalog.DamageKind // one of those of package metalog, or of this one, such as "index-entry"
-	// Position and Length are the bytes concerned; Position is -1 when no place in the file is meant.
-	Position, Length int64
-	// FirstOffset and LastOffset are the offsets concerned; -1 when not known.
-	FirstOffset, LastOffset int64
-	Message                 string
-	Lost                    string // says what can no longer be read, "" for nothing
+	Kind metalog.DamageKind `json:"kind"` // one of those of package metalog, or of this one, such as "index-entry"
+	// Position and Length are the bytes concerned, FirstOffset and LastOffset the offsets.
+	Position    Known  `json:"position,omitzero"`
+	Length      int64  `json:"length,omitzero"`
+	FirstOffset Known  `json:"firstOffset,omitzero"`
+	LastOffset  Known  `json:"lastOffset,omitzero"`
+	Message     string `json:"message"`
+	Lost        string `json:"lost,omitempty"` // says what can no longer be read, "" for nothing
 	// Kafka says what Kafka does about it when it starts, and Effect how much that matters.
-	Kafka  string
-	Effect Effect
+	Kafka  string `json:"consequence,omitempty"`
+	Effect Effect `json:"-"`
 
 	consequence
 }
 
-// File is what was found out about a file.
+// File is what was found out about a file. Its JSON form is stable; docs/inspect-verify.md describes it.
 type File struct {
-	// Path is how messages call the file, Kind what it is.
-	Path    string
-	Kind    metalog.Kind
-	Size    int64 // in bytes; -1 when it is not known
-	Verdict Verdict
+	Path      string       `json:"file"` // how messages call it
+	Kind      metalog.Kind `json:"kind"`
+	Verdict   Verdict      `json:"verdict"`
+	Size      Known        `json:"size,omitzero"`
+	*Contents              // nil when it has no records
 	// Problems are what is wrong, at most [listing.MaxDamage] of them; Count is how many there are in all.
-	Problems []*Problem
-	Count    int64
-	Notes    []string         // worth knowing, but not wrong
-	Summary  *listing.Summary // what a file of records holds; nil for others
+	Count    int64            `json:"damageCount"`
+	Problems []*Problem       `json:"damage"`
+	Notes    []string         `json:"notes"` // worth knowing, but not wrong
+	Summary  *listing.Summary `json:"-"`     // what a file of records holds; nil for others
+}
+
+// Contents are the records of a file.
+type Contents struct {
+	FirstOffset int64 `json:"firstOffset"`
+	LastOffset  Known `json:"lastOffset,omitzero"`
+	Batches     int64 `json:"batchCount"`
+	Records     int64 `json:"recordCount,omitzero"`
+}
+
+func newFile(path string, kind metalog.Kind, size int64) *File {
+	return &File{Path: path, Kind: kind, Verdict: Valid, Size: Known(size), Problems: []*Problem{}, Notes: []string{}}
 }
 
 // Report is what was found out about all files.
@@ -193,5 +217,5 @@ func (f *File) wrong(kind metalog.DamageKind, format string, args ...any) *Probl
 
 // wrongAt adds a problem with some offsets, which has no place in the file.
 func (f *File) wrongAt(kind metalog.DamageKind, first, last int64, format string, args ...any) *Problem {
-	return f.add(&Problem{Kind: kind, Position: -1, FirstOffset: first, LastOffset: last, Message: fmt.Sprintf(format, args...)})
+	return f.add(&Problem{Kind: kind, Position: -1, FirstOffset: Known(first), LastOffset: Known(last), Message: fmt.Sprintf(format, args...)})
 }

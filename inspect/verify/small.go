@@ -26,7 +26,7 @@ func (v *verifier) small(base string, kind metalog.Kind) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	f := v.add(&File{Path: v.log.Path(base), Kind: kind, Size: int64(len(data)), Verdict: Valid})
+	f := v.add(newFile(v.log.Path(base), kind, int64(len(data))))
 	if err == nil {
 		err = smallChecks[kind](v, f, data)
 	}
@@ -136,7 +136,7 @@ type table struct {
 
 func (t *table) read(f *metalog.File) error {
 	size, err := f.Size()
-	if t.Size = size; err != nil {
+	if t.Size = Known(size); err != nil {
 		return err
 	}
 	if size > maxIndex {
@@ -248,7 +248,7 @@ func (v *verifier) openIndex(base string) indexes {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	t := &table{File: &File{Path: v.log.Path(base), Kind: n.Kind, Size: -1, Verdict: Valid}, base: n.Offset}
+	t := &table{File: newFile(v.log.Path(base), n.Kind, -1), base: n.Offset}
 	if err == nil {
 		defer f.Close()
 		err = t.read(f)

@@ -80,7 +80,7 @@ func (s *StartUp) recover(files []*File, snapshots []metalog.Name) {
 			case p.stage == overflows || p.stage == opens:
 				p.stage, s.Stops = opens, cmp.Or(s.Stops, f.Path+": "+p.Message)
 			case p.stage == recovers && s.cut < 0:
-				s.cut = max(p.FirstOffset, 0)
+				s.cut = max(int64(p.FirstOffset), 0)
 			}
 		}
 		if f.Kind != metalog.Segment || f.Summary == nil {
@@ -172,11 +172,11 @@ func (s *StartUp) explain(f *File, p *Problem) {
 	case p.stage == opens:
 		p.Effect = Stops
 	case p.stage == passes || !records:
-	case f.Kind == metalog.Segment && p.stage == recovers && p.FirstOffset == s.cut:
+	case f.Kind == metalog.Segment && p.stage == recovers && int64(p.FirstOffset) == s.cut:
 		s.truncated(p)
-	case f.Kind == metalog.Segment && s.cut >= 0 && (s.restarted || p.FirstOffset >= s.cut):
+	case f.Kind == metalog.Segment && s.cut >= 0 && (s.restarted || int64(p.FirstOffset) >= s.cut):
 		p.Kafka = fmt.Sprintf("has truncated the log before it, at offset %d", s.cut)
-	case f.Kind == metalog.Snapshot && f.Summary != nil && f.Summary.Name != s.Snapshot, f.Kind == metalog.Segment && p.LastOffset < s.Snapshot.Offset:
+	case f.Kind == metalog.Snapshot && f.Summary != nil && f.Summary.Name != s.Snapshot, f.Kind == metalog.Segment && int64(p.LastOffset) < s.Snapshot.Offset:
 		p.Kafka = "does not read it: the newest snapshot, " + s.Snapshot.Base + ", is later"
 	case s.Stops != "":
 		p.Kafka, p.Effect = "does not start: "+s.Stops, Stops

@@ -35,6 +35,9 @@ var kindNames = [...]string{
 // String names the kind, such as "time index".
 func (k Kind) String() string { return kindNames[k] }
 
+// MarshalText returns the name of the kind.
+func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
 // Records reports whether such a file consists of record batches.
 func (k Kind) Records() bool { return k == Segment || k == Snapshot || k == Bootstrap }
 

@@ -32,7 +32,7 @@ func TestValid(t *testing.T) {
 			t.Errorf("%s: %s %+v", f.Path, f.Verdict, f.Problems)
 		}
 		if f.Kind == metalog.Segment {
-			total += f.Size
+			total += int64(f.Size)
 		}
 	}
 	if len(r.Files) != 5*3+4 || total < 4<<20 || total > 5<<20 {

@@ -100,7 +100,11 @@ func WriteVerdicts(w io.Writer, r *verify.Report, quiet bool) error {
 		if quiet && f.Verdict != verify.Damaged {
 			continue
 		}
-		fmt.Fprintf(&b, "%-10s %s%s\n", f.Verdict, f.Path, contents(f))
+		fmt.Fprintf(&b, "%-10s %s", f.Verdict, f.Path)
+		if f.Contents != nil {
+			fmt.Fprintf(&b, " (offsets %d to %d, %d batches, %d records)", f.FirstOffset, f.LastOffset, f.Batches, f.Records)
+		}
+		b.WriteString("\n")
 		for _, p := range f.Problems {
 			fmt.Fprintf(&b, "           %s: %s%s\n", p.Kind, problemPlace(p), p.Message)
 			if p.Lost != "" {
@@ -129,14 +133,6 @@ func WriteVerdicts(w io.Writer, r *verify.Report, quiet bool) error {
 	return err
 }
 
-func contents(f *verify.File) string {
-	s := f.Summary
-	if s == nil || s.FirstOffset < 0 {
-		return ""
-	}
-	return fmt.Sprintf(" (offsets %d to %d, %d batches, %d records)", s.FirstOffset, s.NextOffset-1, s.Batches, s.Records)
-}
-
 func problemPlace(p *verify.Problem) string {
 	var parts []string
 	if p.Position >= 0 {
@@ -158,7 +154,7 @@ func problemPlace(p *verify.Problem) string {
 type VerdictJSON struct {
 	Version  int             `json:"version"`
 	Valid    bool            `json:"valid"`
-	Files    []fileVerdict   `json:"files"`
+	Files    []*verify.File  `json:"files"`
 	StartUps []startUpJSON   `json:"startUps"`
 	Replays  []*replayReport `json:"replays,omitempty"`
 }
@@ -173,56 +169,15 @@ type startUpJSON struct {
 	LostRecords int64  `json:"lostRecordCount"`
 }
 
-type fileVerdict struct {
-	File         string        `json:"file"`
-	Kind         string        `json:"kind"`
-	Verdict      string        `json:"verdict"`
-	Size         *int64        `json:"size,omitempty"`
-	FirstOffset  *int64        `json:"firstOffset,omitempty"`
-	LastOffset   *int64        `json:"lastOffset,omitempty"`
-	Batches      int64         `json:"batchCount,omitempty"`
-	Records      int64         `json:"recordCount,omitempty"`
-	ProblemCount int64         `json:"damageCount"`
-	Problems     []problemJSON `json:"damage"`
-	Notes        []string      `json:"notes"`
-}
-
-type problemJSON struct {
-	Kind        string `json:"kind"`
-	Position    *int64 `json:"position,omitempty"`
-	Length      int64  `json:"length,omitempty"`
-	FirstOffset *int64 `json:"firstOffset,omitempty"`
-	LastOffset  *int64 `json:"lastOffset,omitempty"`
-	Message     string `json:"message"`
-	Lost        string `json:"lost,omitempty"`
-	Kafka       string `json:"consequence,omitempty"`
-}
-
 // VerifyJSON returns a report in its JSON form.
 func VerifyJSON(r *verify.Report) VerdictJSON {
-	out := VerdictJSON{Version: 1, Valid: r.Valid(), Files: []fileVerdict{}, StartUps: []startUpJSON{}}
+	out := VerdictJSON{Version: 1, Valid: r.Valid(), Files: append([]*verify.File{}, r.Files...), StartUps: []startUpJSON{}}
 	for _, s := range r.StartUps {
 		one := startUpJSON{Directory: s.Log, Starts: s.Stops == "", Why: s.Stops}
 		if one.Starts {
 			one.EndOffset, one.LostRecords = &s.End, max(0, s.Last+1-s.End)
 		}
 		out.StartUps = append(out.StartUps, one)
-	}
-	for _, f := range r.Files {
-		v := fileVerdict{
-			File: f.Path, Kind: f.Kind.String(), Verdict: string(f.Verdict), Size: known(f.Size), ProblemCount: f.Count,
-			Problems: []problemJSON{}, Notes: append([]string{}, f.Notes...),
-		}
-		if s := f.Summary; s != nil && s.FirstOffset >= 0 {
-			v.FirstOffset, v.LastOffset, v.Batches, v.Records = known(s.FirstOffset), known(s.NextOffset-1), s.Batches, s.Records
-		}
-		for _, p := range f.Problems {
-			v.Problems = append(v.Problems, problemJSON{
-				Kind: string(p.Kind), Position: known(p.Position), Length: p.Length, FirstOffset: known(p.FirstOffset), LastOffset: known(p.LastOffset),
-				Message: p.Message, Lost: p.Lost, Kafka: p.Kafka,
-			})
-		}
-		out.Files = append(out.Files, v)
 	}
 	return out
 }
