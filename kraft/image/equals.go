@@ -45,14 +45,15 @@ func (m *matching) same(value []byte) bool {
 	if m.differ || ofOthers(value) {
 		return false
 	}
+	var p *partition
 	if id, number, ok := metadata.PartitionOf(value); ok {
 		m.partitionCount++
 		if topic := m.topics.of(id); topic != nil {
-			p := topic.find(number)
-			if state, ok := m.alike.Of(value); ok && p != nil && *p == state {
-				return true
-			}
+			p = topic.find(number)
 		}
+	}
+	if state, ok := m.alike.Of(value); ok && p != nil && *p == state {
+		return true
 	}
 	same := false
 	rec, _, _ := m.dec.Decode(value) //nolint:errcheck // then there is no record
@@ -62,28 +63,10 @@ func (m *matching) same(value []byte) bool {
 		same = topic != nil && topic.Name == r.Name
 		m.topicCount++
 	case *metadata.PartitionRecord:
-		if same = m.topics.has(r); same {
-			m.alike.Keep(value, func() partition { return *m.topics.of(r.TopicId).find(r.PartitionId) })
+		if same = p != nil && *p == m.topics.lists.made(r); same {
+			m.alike.Keep(value, func() partition { return *p })
 		}
 	}
 	m.differ = !same
 	return same
-}
-
-// has reports whether a partition is as a record makes it.
-func (t *Topics) has(r *metadata.PartitionRecord) bool {
-	topic := t.of(r.TopicId)
-	if topic == nil {
-		return false
-	}
-	p, ok := topic.Partition(r.PartitionId)
-	made := Partition{
-		ID: r.PartitionId, Leader: r.Leader, LeaderEpoch: r.LeaderEpoch, Epoch: r.PartitionEpoch, Recovery: r.LeaderRecoveryState,
-		Replicas: r.Replicas, ISR: r.Isr, Removing: r.RemovingReplicas, Adding: r.AddingReplicas,
-		ELR: r.EligibleLeaderReplicas, LastKnownELR: r.LastKnownElr, Directories: r.Directories,
-	}
-	if unassigned(made.Directories) && unassigned(p.Directories) {
-		made.Directories, p.Directories = nil, nil
-	}
-	return ok && samePartition(&p, &made)
 }

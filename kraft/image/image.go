@@ -71,20 +71,18 @@ func New() *Image {
 
 // clone returns a copy that stays as it is when records are applied to the image. It has the partitions of those topics only that has wants.
 func (img *Image) clone(has func(topic metadata.UUID) bool) *Image {
-	c := *img
+	c, l := *img, img.Topics.lists
 	c.Voters, c.Features, c.Controllers = maps.Clone(img.Voters), maps.Clone(img.Features), maps.Clone(img.Controllers)
 	c.ACLs, c.Users, c.Tokens = maps.Clone(img.ACLs), maps.Clone(img.Users), maps.Clone(img.Tokens)
-	c.Brokers = cloneEach(img.Brokers, func(b *Broker) *Broker { copied := *b; return &copied })
+	c.Brokers = cloneEach(img.Brokers, func(b *Broker) *Broker { return new(*b) })
 	c.Configs = cloneEach(img.Configs, maps.Clone)
 	c.Quotas = cloneEach(img.Quotas, func(q *Quota) *Quota { return &Quota{Entity: q.Entity, Values: maps.Clone(q.Values)} })
-	c.Topics.recent, c.Topics.free, c.Topics.lists = make([]*Topic, len(img.Topics.recent)), nil, newLists()
-	m := moving{from: img.Topics.lists, to: c.Topics.lists}
+	c.Topics.recent, c.Topics.free, c.Topics.lists = make([]*Topic, len(img.Topics.recent)), nil, &lists{ids: l.ids.clone(), dirs: l.dirs.clone(), rare: l.rare.clone()}
 	c.Topics.byID = cloneEach(img.Topics.byID, func(t *Topic) *Topic {
 		copied := &Topic{ID: t.ID, Name: t.Name, lists: c.Topics.lists}
 		if has(t.ID) {
 			copied.dense = slices.Clone(t.dense)
-			copied.sparse = cloneEach(t.sparse, func(p *partition) *partition { one := *p; return &one })
-			copied.move(&m)
+			copied.sparse = cloneEach(t.sparse, func(p *partition) *partition { return new(*p) })
 		}
 		return copied
 	})

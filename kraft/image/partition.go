@@ -169,41 +169,25 @@ func (l *lists) view(id int32, p *partition) (v Partition) {
 	return v
 }
 
-// moving gives partitions the numbers that the lists of another image have for theirs.
-type moving struct {
-	from, to        *lists
-	ids, dirs, rare []uint32 // the new numbers that are known, by the old ones
+// made returns the partition that a record makes.
+func (l *lists) made(r *metadata.PartitionRecord) partition {
+	replicas := l.ids.of(r.Replicas)
+	isr := replicas
+	if !slices.Equal(r.Isr, r.Replicas) {
+		isr = l.ids.of(r.Isr)
+	}
+	return partition{
+		leader: r.Leader, leaderEpoch: r.LeaderEpoch, epoch: r.PartitionEpoch, recovery: r.LeaderRecoveryState,
+		replicas: replicas, isr: isr, dirs: l.directories(r.Directories),
+		rare: l.rareOf(0, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr),
+	}
 }
 
-func (m *moving) partition(p *partition) partition {
-	moved := *p
-	moved.replicas, moved.isr = m.list(p.replicas), m.list(p.isr)
-	moved.dirs = move(&m.dirs, p.dirs, func() uint32 { return m.to.dirs.of(m.from.dirs.list(p.dirs)) })
-	moved.rare = move(&m.rare, p.rare, func() uint32 {
-		numbers := slices.Clone(m.from.rare.list(p.rare))
-		for i, number := range numbers {
-			numbers[i] = m.list(number)
-		}
-		return m.to.rare.of(numbers)
-	})
-	return moved
-}
-
-func (m *moving) list(number uint32) uint32 {
-	return move(&m.ids, number, func() uint32 { return m.to.ids.of(m.from.ids.list(number)) })
-}
-
-func move(known *[]uint32, number uint32, find func() uint32) uint32 {
-	if number == 0 {
-		return 0
-	}
-	if int(number) >= len(*known) {
-		*known = append(*known, make([]uint32, int(number)+1)...)
-	}
-	if (*known)[number] == 0 {
-		(*known)[number] = find()
-	}
-	return (*known)[number]
+// adopt gives a partition of other lists the numbers that l has for them.
+func (l *lists) adopt(p *partition, from *lists) {
+	v := from.view(0, p)
+	p.replicas, p.isr, p.dirs = l.ids.of(v.Replicas), l.ids.of(v.ISR), l.directories(v.Directories)
+	p.rare = l.rareOf(0, v.Removing, v.Adding, v.ELR, v.LastKnownELR)
 }
 
 // directories returns the number of a list of directories: 0 when none is assigned.
@@ -250,6 +234,11 @@ type numbered[T comparable] struct {
 	// slots has each number at the hash of its list, or behind it; its length is a power of 2, and at least twice that of lists.
 	slots []uint32
 	hash  func([]T) uint64 // a number for a list, the same for few others
+}
+
+func (n numbered[T]) clone() numbered[T] {
+	n.lists, n.slots = slices.Clip(n.lists), slices.Clone(n.slots)
+	return n
 }
 
 func (n *numbered[T]) list(number uint32) []T {

@@ -56,17 +56,8 @@ func (b *Builder) partition(r *metadata.PartitionRecord) {
 		b.problem(DuplicatePartition, topic.path(r.PartitionId), false,
 			"partition %s-%d is created again (leader epoch %d, was %d)", topic.Name, r.PartitionId, r.LeaderEpoch, old.leaderEpoch)
 	}
-	p, l := topic.put(r.PartitionId), topic.lists
-	replicas := l.ids.of(r.Replicas)
-	isr := replicas
-	if !slices.Equal(r.Isr, r.Replicas) {
-		isr = l.ids.of(r.Isr)
-	}
-	*p = partition{
-		leader: r.Leader, leaderEpoch: r.LeaderEpoch, epoch: r.PartitionEpoch, recovery: r.LeaderRecoveryState,
-		replicas: replicas, isr: isr, dirs: l.directories(r.Directories),
-		rare: l.rareOf(0, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr),
-	}
+	p := topic.put(r.PartitionId)
+	*p = topic.lists.made(r)
 	b.checkLeader(topic, r.PartitionId, p)
 	b.alike.Keep(b.value, func() partition { return *p })
 }

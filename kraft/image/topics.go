@@ -84,7 +84,7 @@ func (t *Topics) Partitions() int {
 	return n
 }
 
-func (t *Topics) add(id metadata.UUID, name string) *Topic {
+func (t *Topics) add(id metadata.UUID, name string) {
 	t.made++
 	if len(t.byID) == len(t.recent) {
 		t.recent = make([]*Topic, 4*len(t.recent))
@@ -94,7 +94,6 @@ func (t *Topics) add(id metadata.UUID, name string) *Topic {
 		topic.dense, t.free = t.free[n], t.free[:n]
 	}
 	t.byID[id], t.byName[name] = topic, topic
-	return topic
 }
 
 // remove takes a topic away. The name stays when another topic has taken it over.
@@ -107,16 +106,6 @@ func (t *Topics) remove(topic *Topic) {
 	delete(t.byID, topic.ID)
 	if t.byName[topic.Name] == topic {
 		delete(t.byName, topic.Name)
-	}
-}
-
-// move gives the partitions the numbers that other lists have for theirs.
-func (t *Topic) move(m *moving) {
-	for i := range t.dense {
-		t.dense[i] = m.partition(&t.dense[i])
-	}
-	for _, p := range t.sparse {
-		*p = m.partition(p)
 	}
 }
 
@@ -143,13 +132,8 @@ func (t *Topic) Partition(id int32) (Partition, bool) {
 // Partitions iterates over the partitions by number.
 func (t *Topic) Partitions() iter.Seq[Partition] {
 	return func(yield func(Partition) bool) {
-		for i := range t.dense {
-			if !yield(t.lists.view(int32(i), &t.dense[i])) {
-				return
-			}
-		}
-		for _, id := range slices.Sorted(maps.Keys(t.sparse)) {
-			if !yield(t.lists.view(id, t.sparse[id])) {
+		for _, id := range t.IDs() {
+			if !yield(t.lists.view(id, t.find(id))) {
 				return
 			}
 		}
@@ -280,13 +264,14 @@ func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) 
 	return true
 }
 
+// take takes over the partitions of a share's topics.
 func (t *Topics) take(s *share) {
-	m := moving{from: s.img.Topics.lists, to: t.lists}
 	for id, topic := range t.byID {
-		if s.has(id) {
-			applied := s.img.Topics.byID[id]
-			applied.move(&m)
+		if applied := s.img.Topics.byID[id]; s.has(id) {
 			topic.dense, topic.sparse = applied.dense, applied.sparse
+			for _, number := range topic.IDs() {
+				t.lists.adopt(topic.find(number), applied.lists)
+			}
 		}
 	}
 }
