@@ -63,7 +63,7 @@ func New() *Image {
 	return &Image{
 		Provenance: Provenance{Offset: -1, Epoch: -1, Timestamp: -1}, Leader: Leader{ID: -1, Epoch: -1, Offset: -1},
 		Voters: map[int32]*Voter{}, Features: map[string]int16{}, Brokers: map[int32]*Broker{}, Controllers: map[int32]*Controller{},
-		Topics:  Topics{byID: map[metadata.UUID]*Topic{}, byName: map[string]*Topic{}, recent: make([]*Topic, 1<<10), lists: newLists()},
+		Topics:  Topics{byID: map[metadata.UUID]*Topic{}, byName: map[string]*Topic{}, recent: make([]*Topic, 1<<10), lists: &lists{}},
 		Configs: map[Resource]map[string]string{}, Quotas: map[string]*Quota{}, ACLs: map[metadata.UUID]*ACL{},
 		Users: map[User]*Credential{}, Tokens: map[string]*Token{},
 	}

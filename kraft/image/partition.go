@@ -1,10 +1,9 @@
 package image
 
 import (
-	"encoding/binary"
 	"hash/maphash"
-	"math/bits"
 	"slices"
+	"unsafe"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -110,32 +109,8 @@ type lists struct {
 	room []partition // memory for new partitions; see [lists.more]
 }
 
-func newLists() *lists {
-	return &lists{ids: numbered[int32]{hash: hashOf[int32]}, dirs: numbered[metadata.UUID]{hash: hashOfIDs}, rare: numbered[uint32]{hash: hashOf[uint32]}}
-}
-
-// seed and factor are other ones in each process, so that no log can be made whose lists all have the same place.
-var (
-	seed   = maphash.String(maphash.MakeSeed(), "seed")
-	factor = maphash.String(maphash.MakeSeed(), "factor") | 1
-)
-
-func hashOf[T int32 | uint32](list []T) uint64 {
-	hash := uint64(0)
-	for _, v := range list {
-		hash = (hash + uint64(v) + 1) * factor
-	}
-	return hash >> 32
-}
-
-func hashOfIDs(list []metadata.UUID) uint64 {
-	hash := seed
-	for i := range list {
-		high, low := bits.Mul64(hash^binary.LittleEndian.Uint64(list[i][:8]), factor^binary.LittleEndian.Uint64(list[i][8:]))
-		hash = high ^ low
-	}
-	return hash
-}
+// seed is another one in each process, so that no log can be made whose lists all have the same place.
+var seed = maphash.MakeSeed()
 
 // more returns a topic's list with room for one more partition. Mostly they are created one after the other: then they lie in a row, so that no list
 // needs memory to grow.
@@ -229,16 +204,14 @@ func (l *lists) rareOf(old uint32, changed ...[]int32) uint32 {
 }
 
 // numbered are lists by number; 0 is the empty one.
-type numbered[T comparable] struct {
+type numbered[T int32 | uint32 | metadata.UUID] struct {
 	lists [][]T
 	// slots has each number at the hash of its list, or behind it; its length is a power of 2, and at least twice that of lists.
 	slots []uint32
-	hash  func([]T) uint64 // a number for a list, the same for few others
 }
 
-func (n numbered[T]) clone() numbered[T] {
-	n.lists, n.slots = slices.Clip(n.lists), slices.Clone(n.slots)
-	return n
+func (n *numbered[T]) clone() numbered[T] {
+	return numbered[T]{slices.Clip(n.lists), slices.Clone(n.slots)}
 }
 
 func (n *numbered[T]) list(number uint32) []T {
@@ -269,7 +242,8 @@ func (n *numbered[T]) of(list []T) uint32 {
 
 // slot returns where the number of a list is, or belongs.
 func (n *numbered[T]) slot(list []T) *uint32 {
-	for hash := n.hash(list); ; hash++ {
+	raw := unsafe.Slice((*byte)(unsafe.Pointer(&list[0])), uintptr(len(list))*unsafe.Sizeof(list[0]))
+	for hash := maphash.Bytes(seed, raw); ; hash++ {
 		slot := &n.slots[hash&uint64(len(n.slots)-1)]
 		if *slot == 0 || slices.Equal(n.lists[*slot-1], list) {
 			return slot
