@@ -179,19 +179,14 @@ func (p *Prompt) completePath(prefix string) []string {
 	if !strings.HasPrefix(prefix, "/") {
 		absolute = p.Dir + "/" + folder
 	}
-	node := p.Root
-	for _, part := range split(absolute) {
-		if node = node.Child(part); node == nil {
-			return nil
-		}
-	}
+	node := p.Root.Find(strings.Join(split(absolute), "/"))
 	var found []string
 	for _, name := range p.sorted(node) {
 		if !strings.HasPrefix(name, last) {
 			continue
 		}
 		candidate := folder + name
-		if child := node.Child(name); child != nil && child.IsDir() {
+		if node.Child(name).IsDir() {
 			candidate += "/"
 		}
 		found = append(found, candidate)

@@ -307,10 +307,8 @@ func (s *Session) columns(out *bufio.Writer, title string, names []string, in *i
 		for i := row; i < len(names); i += rows {
 			name := s.shown(names[i])
 			pad := width - utf8.RuneCountInString(name)
-			if s.Colored && in != nil {
-				if child := in.Child(names[i]); child != nil && child.IsDir() {
-					name = blue + name + plain
-				}
+			if s.Colored && in.Child(names[i]).IsDir() {
+				name = blue + name + plain
 			}
 			if i+rows < len(names) {
 				name += strings.Repeat(" ", pad)

@@ -86,55 +86,21 @@ func DiffNodes(path string, a, b *Node) []Change {
 }
 
 func diffNodes(path string, a, b *Node, do func(Change)) {
+	c := Change{Path: path, Operation: Changed, Fields: diffFields(a.Fields(), b.Fields())}
 	switch {
-	case a == nil && b == nil:
-	case leaf(a) || leaf(b):
-		diffLeaves(path, a, b, do)
-	default:
-		for _, name := range mergedNames(a, b) {
-			diffNodes(Join(path, name), child(a, name), child(b, name), do)
-		}
-	}
-}
-
-func leaf(n *Node) bool { return n != nil && !n.IsDir() }
-
-func child(n *Node, name string) *Node {
-	if n == nil {
-		return nil
-	}
-	return n.Child(name)
-}
-
-func mergedNames(nodes ...*Node) []string {
-	var names []string
-	for _, n := range nodes {
-		if n != nil {
-			names = append(names, n.Names()...)
-		}
-	}
-	slices.SortFunc(names, Natural)
-	return slices.Compact(names)
-}
-
-func diffLeaves(path string, a, b *Node, do func(Change)) {
-	var old, current []Field
-	if a != nil {
-		old = a.Fields()
-	}
-	if b != nil {
-		current = b.Fields()
-	}
-	c := Change{Path: path, Operation: Changed, Fields: diffFields(old, current)}
-	switch {
-	case len(c.Fields) == 0:
-		return
 	case a == nil:
 		c.Operation = Added
 	case b == nil:
 		c.Operation = Removed
 	}
-	do(c)
+	if len(c.Fields) > 0 {
+		do(c)
+	}
+	names := slices.Concat(a.Names(), b.Names())
+	slices.SortFunc(names, Natural)
+	for _, name := range slices.Compact(names) {
+		diffNodes(Join(path, name), a.Child(name), b.Child(name), do)
+	}
 }
 
 // diffFields returns the fields that differ; a field that one side leaves out is nil there.
@@ -166,14 +132,9 @@ func find(fields []Field, name string) (Field, bool) {
 
 // diffTopics compares topics by name. It looks at partitions as they are kept, so that large images are compared quickly.
 func diffTopics(a, b *Image, do func(Change)) {
-	names := slices.Collect(maps.Keys(a.Topics.byName))
-	for name := range b.Topics.byName {
-		if a.Topics.byName[name] == nil {
-			names = append(names, name)
-		}
-	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(a.Topics.byName)), maps.Keys(b.Topics.byName))
 	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Compact(names) {
 		ta, tb := a.Topics.ByName(name), b.Topics.ByName(name)
 		path := "/topics/byName/" + name
 		if ta == nil || tb == nil {
@@ -183,32 +144,16 @@ func diffTopics(a, b *Image, do func(Change)) {
 		if ta.ID != tb.ID {
 			do(Change{Path: path + "/id", Operation: Changed, Fields: []FieldChange{{Old: ta.ID.String(), New: tb.ID.String()}}})
 		}
-		ids, others := ta.IDs(), tb.IDs()
-		if !slices.Equal(ids, others) {
-			ids = append(ids, others...)
-			slices.Sort(ids)
-			ids = slices.Compact(ids)
+		ids := append(ta.IDs(), tb.IDs()...)
+		slices.Sort(ids)
+		for _, id := range slices.Compact(ids) {
+			pa, inA := ta.Partition(id)
+			if pb, inB := tb.Partition(id); inA != inB || !samePartition(&pa, &pb) {
+				number := strconv.Itoa(int(id))
+				diffNodes(path+"/"+number, ta.node().Child(number), tb.node().Child(number), do)
+			}
 		}
-		for _, id := range ids {
-			diffPartition(ta, tb, id, do)
-		}
 	}
-}
-
-func diffPartition(a, b *Topic, id int32, do func(Change)) {
-	var na, nb *Node
-	pa, inA := a.Partition(id)
-	pb, inB := b.Partition(id)
-	if inA && inB && samePartition(&pa, &pb) {
-		return
-	}
-	if inA {
-		na = Leaf(pa.fields)
-	}
-	if inB {
-		nb = Leaf(pb.fields)
-	}
-	diffLeaves(a.path(id), na, nb, do)
 }
 
 func samePartition(a, b *Partition) bool {

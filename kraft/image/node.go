@@ -15,7 +15,7 @@ import (
 )
 
 // Node is a place in a tree of paths: a directory, or a leaf with a value. Trees are made on the way, so that a large image
-// costs nothing where nobody looks.
+// costs nothing where nobody looks. A nil Node has neither names nor a value.
 type Node struct {
 	list   func() []string
 	child  func(name string) *Node
@@ -77,26 +77,22 @@ func ByNumber(name string) (int32, error) {
 }
 
 // IsDir reports whether the node is a directory.
-func (n *Node) IsDir() bool { return n.list != nil }
+func (n *Node) IsDir() bool { return n != nil && n.list != nil }
 
 // Names returns the names in a directory in the order it keeps them, which may be none.
 func (n *Node) Names() []string {
-	if n.list == nil {
+	if !n.IsDir() {
 		return nil
 	}
 	return n.list()
 }
 
 // Sorted returns the names in a directory in the order of people: numbers by size, everything else by letters.
-func (n *Node) Sorted() []string {
-	names := slices.Clone(n.Names())
-	slices.SortFunc(names, Natural)
-	return names
-}
+func (n *Node) Sorted() []string { return slices.SortedFunc(slices.Values(n.Names()), Natural) }
 
 // Child returns the node of a name in a directory, or nil.
 func (n *Node) Child(name string) *Node {
-	if n.child == nil {
+	if !n.IsDir() {
 		return nil
 	}
 	return n.child(name)
@@ -104,7 +100,7 @@ func (n *Node) Child(name string) *Node {
 
 // Fields returns the value of a leaf, nil for a directory.
 func (n *Node) Fields() []Field {
-	if n.fields == nil {
+	if n == nil || n.IsDir() {
 		return nil
 	}
 	return n.fields()
@@ -113,11 +109,8 @@ func (n *Node) Fields() []Field {
 // Find returns the node at a path, or nil. Empty elements of the path do not count.
 func (n *Node) Find(path string) *Node {
 	for name := range strings.SplitSeq(path, "/") {
-		if name == "" {
-			continue
-		}
-		if n = n.Child(name); n == nil {
-			return nil
+		if name != "" {
+			n = n.Child(name)
 		}
 	}
 	return n
