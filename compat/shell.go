@@ -173,7 +173,7 @@ func quotasTree(quotas map[string]*image.Quota) *image.Node {
 
 // partitionText is org.apache.kafka.metadata.PartitionRegistration.toString.
 func partitionText(p *image.Partition) string {
-	list := func(numbers []int32) string { return "[" + image.Numbers(numbers, ", ") + "]" }
+	list := func(numbers []int32) string { return "[" + image.Numbers(numbers) + "]" }
 	return fmt.Sprintf("PartitionRegistration(replicas=%s, directories=%s, isr=%s, removingReplicas=%s, addingReplicas=%s, elr=%s, lastKnownElr=%s, "+
 		"leader=%d, leaderRecoveryState=%s, leaderEpoch=%d, partitionEpoch=%d)",
 		list(p.Replicas), idList(p.Directories), list(p.ISR), list(p.Removing), list(p.Adding), list(p.ELR), list(p.LastKnownELR),

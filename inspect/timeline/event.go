@@ -303,4 +303,4 @@ func (o *observer) elected(c *metadata.LeaderChangeMessage, before image.Leader)
 	o.emit(ControllerElected, []int32{c.LeaderId}, nil, "%s", words)
 }
 
-func numbers(ids []int32) string { return cmp.Or(image.Numbers(ids, ", "), "nobody") }
+func numbers(ids []int32) string { return cmp.Or(image.Numbers(ids), "nobody") }

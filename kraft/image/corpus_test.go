@@ -3,6 +3,7 @@ package image_test
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -231,7 +232,7 @@ func TestTree(t *testing.T) {
 	for _, node := range nodes(files) {
 		root := load(t, openLog(t, files, node), image.End).Root()
 		leaves := 0
-		for p, leaf := range root.Walk("/") {
+		for p, leaf := range leavesOf("/", root) {
 			if again := root.Find(p); again == nil || len(again.Fields()) != len(leaf.Fields()) {
 				t.Errorf("%s: %s is not found again", node, p)
 			}
@@ -262,4 +263,16 @@ func TestDiff(t *testing.T) {
 	if changes := image.Diff(p.Image(), again.Image()); len(changes) != 1 || changes[0].Path != "/topics/byName/foo/id" {
 		t.Errorf("%+v", changes)
 	}
+}
+
+// leavesOf returns the leaves at or below a node by their paths.
+func leavesOf(path string, n *image.Node) map[string]*image.Node {
+	if !n.IsDir() {
+		return map[string]*image.Node{path: n}
+	}
+	all := map[string]*image.Node{}
+	for _, name := range n.Names() {
+		maps.Copy(all, leavesOf(image.Join(path, name), n.Child(name)))
+	}
+	return all
 }

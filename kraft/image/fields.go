@@ -57,7 +57,7 @@ func (b *Broker) fields() []Field {
 		{Name: "inControlledShutdown", Value: b.InControlledShutdown},
 		{Name: "rack", Value: nullable(b.Rack)},
 		{Name: "listeners", Value: text.Strings(b.Endpoints)},
-		{Name: "features", Value: RangeTexts(b.Features)},
+		{Name: "features", Value: rangeTexts(b.Features)},
 		{Name: "directories", Value: IDTexts(b.Directories)},
 	}
 	if len(b.Cordoned) > 0 {
@@ -85,7 +85,7 @@ func (c *Controller) fields() []Field {
 		{Name: "id", Value: int64(c.ID)},
 		{Name: "incarnation", Value: c.Incarnation.String()},
 		{Name: "listeners", Value: text.Strings(c.Endpoints)},
-		{Name: "features", Value: RangeTexts(c.Features)},
+		{Name: "features", Value: rangeTexts(c.Features)},
 		{Name: "migrationReady", Value: c.MigrationReady},
 	}
 }
@@ -200,20 +200,10 @@ func (e Endpoint) String() string {
 	return text
 }
 
-// RangeTexts are feature ranges as text, by name.
-func RangeTexts(ranges map[string]Range) []string {
-	texts := make([]string, 0, len(ranges))
-	for _, name := range slices.Sorted(maps.Keys(ranges)) {
-		texts = append(texts, name+" "+ranges[name].String())
-	}
-	return texts
+// rangeTexts returns feature ranges as text, by name.
+func rangeTexts(ranges map[string]Range) []string {
+	return text.Each(slices.Sorted(maps.Keys(ranges)), func(name string) string { return name + " " + ranges[name].String() })
 }
 
-// IDTexts are IDs as text.
-func IDTexts(ids []metadata.UUID) []string {
-	texts := make([]string, len(ids))
-	for i, id := range ids {
-		texts[i] = id.String()
-	}
-	return texts
-}
+// IDTexts returns IDs as text.
+func IDTexts(ids []metadata.UUID) []string { return text.Each(ids, metadata.UUID.String) }

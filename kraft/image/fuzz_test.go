@@ -36,7 +36,7 @@ func FuzzReplay(f *testing.F) {
 		}
 		b.Finish()
 		leaves := 0
-		for range b.Image().Root().Walk("/") {
+		for range leavesOf("/", b.Image().Root()) {
 			leaves++
 		}
 		if leaves == 0 || len(image.Diff(b.Image(), b.Image())) != 0 {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -116,24 +115,6 @@ func (n *Node) Find(path string) *Node {
 	return n
 }
 
-// Walk iterates over the leaves below a node with their paths, in the order of Sorted. The path of the node itself is given.
-func (n *Node) Walk(path string) iter.Seq2[string, *Node] {
-	return func(yield func(string, *Node) bool) { n.walk(path, yield) }
-}
-
-func (n *Node) walk(path string, yield func(string, *Node) bool) bool {
-	if !n.IsDir() {
-		return yield(path, n)
-	}
-	for _, name := range n.Sorted() {
-		child := n.Child(name)
-		if child != nil && !child.walk(Join(path, name), yield) {
-			return false
-		}
-	}
-	return true
-}
-
 // Join returns the path of a name in the directory at a path.
 func Join(path, name string) string {
 	if strings.HasSuffix(path, "/") {
@@ -177,19 +158,17 @@ func (f Field) Text(secrets bool) string {
 	case []byte:
 		return base64.StdEncoding.EncodeToString(v)
 	case []int32:
-		return "[" + Numbers(v, ", ") + "]"
+		return "[" + Numbers(v) + "]"
 	case []string:
 		return "[" + strings.Join(v, ", ") + "]"
 	}
 	return fmt.Sprint(f.Value)
 }
 
-// Numbers joins numbers to a text.
-func Numbers(list []int32, separator string) string {
-	return string(AppendNumbers(nil, list, separator))
-}
+// Numbers joins numbers with commas.
+func Numbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
 
-// AppendNumbers appends what Numbers returns.
+// AppendNumbers appends numbers with a separator between them.
 func AppendNumbers(text []byte, list []int32, separator string) []byte {
 	for i, n := range list {
 		if i > 0 {

@@ -20,7 +20,7 @@ func (img *Image) Root() *Node {
 		"migration":   Leaf(img.migrationFields),
 		"brokers":     DirOf(img.Brokers, ByNumber, leafOf((*Broker).fields)),
 		"controllers": DirOf(img.Controllers, ByNumber, leafOf((*Controller).fields)),
-		"topics":      Nodes{"byName": img.topicsByName(), "byId": DirOf(img.Topics.byID, clusterid.Parse, (*Topic).node)}.Dir(),
+		"topics":      Nodes{"byName": DirOf(img.Topics.byName, ByName, (*Topic).node), "byId": DirOf(img.Topics.byID, clusterid.Parse, (*Topic).node)}.Dir(),
 		"configs":     img.configs(),
 		"quotas": DirOf(img.Quotas, ByName, func(q *Quota) *Node {
 			return DirOf(q.Values, ByName, func(limit float64) *Node { return Scalar(limit) })
@@ -35,11 +35,6 @@ func (img *Image) Root() *Node {
 // leafOf makes leaves whose values are made when they are asked for.
 func leafOf[V any](fields func(V) []Field) func(V) *Node {
 	return func(v V) *Node { return Leaf(func() []Field { return fields(v) }) }
-}
-
-func (img *Image) topicsByName() *Node {
-	topics := img.Topics.byName
-	return Dir(func() []string { return slices.Collect(maps.Keys(topics)) }, func(name string) *Node { return topics[name].node() })
 }
 
 func (t *Topic) node() *Node {
@@ -65,8 +60,8 @@ func (t *Topic) Node(fields func(*Partition) []Field) *Node {
 		case "name":
 			return Scalar(t.Name)
 		}
-		id, err := strconv.ParseInt(name, 10, 32)
-		p, ok := t.Partition(int32(id))
+		id, err := ByNumber(name)
+		p, ok := t.Partition(id)
 		if err != nil || !ok {
 			return nil
 		}
@@ -74,14 +69,19 @@ func (t *Topic) Node(fields func(*Partition) []Field) *Node {
 	})
 }
 
-func (img *Image) configs() *Node {
-	return Dir(func() []string {
-		types := map[string]bool{}
-		for r := range img.Configs {
-			types[NameOr(ConfigTypes, r.Type)] = true
+// distinct lists the names of the keys of a map, each once.
+func distinct[K comparable, V any](m map[K]V, name func(K) string) func() []string {
+	return func() []string {
+		names := map[string]bool{}
+		for key := range m {
+			names[name(key)] = true
 		}
-		return slices.Collect(maps.Keys(types))
-	}, func(name string) *Node {
+		return slices.Collect(maps.Keys(names))
+	}
+}
+
+func (img *Image) configs() *Node {
+	return Dir(distinct(img.Configs, func(r Resource) string { return NameOr(ConfigTypes, r.Type) }), func(name string) *Node {
 		for r := range img.Configs {
 			if NameOr(ConfigTypes, r.Type) == name {
 				return img.configsOf(r.Type)
@@ -109,24 +109,16 @@ func (img *Image) configsOf(resourceType int8) *Node {
 		if !ok {
 			return nil
 		}
-		return Dir(func() []string { return slices.Collect(maps.Keys(settings)) }, func(key string) *Node {
-			value, ok := settings[key]
-			if !ok {
-				return nil
-			}
-			return Leaf(func() []Field { return []Field{{Value: value, Secret: release.Sensitive(key)}} })
-		})
+		leaves := Nodes{}
+		for key, value := range settings {
+			leaves[key] = Leaf(func() []Field { return []Field{{Value: value, Secret: release.Sensitive(key)}} })
+		}
+		return leaves.Dir()
 	})
 }
 
 func (img *Image) users() *Node {
-	return Dir(func() []string {
-		names := map[string]bool{}
-		for u := range img.Users {
-			names[u.Name] = true
-		}
-		return slices.Collect(maps.Keys(names))
-	}, func(name string) *Node {
+	return Dir(distinct(img.Users, func(u User) string { return u.Name }), func(name string) *Node {
 		mechanisms := map[string]*Credential{}
 		for number, mechanism := range Mechanisms {
 			if c, ok := img.Users[User{Name: name, Mechanism: number}]; ok {

@@ -74,7 +74,9 @@ func printState(app *cli.App, img *image.Image, path string, secrets bool) (err 
 	if app.Output == cli.OutputText || app.Output == outputTable {
 		out := bufio.NewWriter(app.Out)
 		if app.Output == outputTable {
-			err = printLeaves(out, path, node, secrets)
+			tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+			printLeaves(tab, path, node, secrets)
+			err = tab.Flush()
 		} else {
 			session := &shell.Session{Root: node, Dir: "/", Secrets: secrets}
 			err = session.Run(out, "tree", []string{"/"})
@@ -166,10 +168,7 @@ func (w *nodeWriter) leaf(node *image.Node, indent string) []byte {
 // nearestHint names what there is on the way to a path that does not exist.
 func nearestHint(root *image.Node, path string) string {
 	at, node := "/", root
-	for part := range strings.SplitSeq(path, "/") {
-		if part == "" {
-			continue
-		}
+	for part := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' }) {
 		next := node.Child(part)
 		if next == nil {
 			break
@@ -177,7 +176,7 @@ func nearestHint(root *image.Node, path string) string {
 		at, node = image.Join(at, part), next
 	}
 	names := node.Sorted()
-	if !node.IsDir() || len(names) == 0 {
+	if len(names) == 0 {
 		return at + " has nothing below it"
 	}
 	const shown = 12
@@ -187,25 +186,15 @@ func nearestHint(root *image.Node, path string) string {
 	return at + " has " + strings.Join(names, ", ")
 }
 
-func printLeaves(out io.Writer, path string, node *image.Node, secrets bool) error {
-	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	for path, leaf := range node.Walk(path) {
-		if _, err := fmt.Fprintf(tab, "%s\t%s\n", text.Escape(path), text.Escape(leafText(leaf.Fields(), secrets))); err != nil {
-			return err
-		}
+// printLeaves prints a line for each leaf at or below a path.
+func printLeaves(out io.Writer, path string, node *image.Node, secrets bool) {
+	for _, name := range node.Sorted() {
+		printLeaves(out, image.Join(path, name), node.Child(name), secrets)
 	}
-	return tab.Flush()
-}
-
-func leafText(fields []image.Field, secrets bool) string {
-	parts := make([]string, len(fields))
-	for i, f := range fields {
-		parts[i] = f.Text(secrets)
-		if f.Name != "" {
-			parts[i] = f.Name + "=" + parts[i]
-		}
+	values := text.Each(node.Fields(), func(f image.Field) string { return strings.TrimPrefix(f.Name+"=", "=") + f.Text(secrets) })
+	if len(values) > 0 {
+		fmt.Fprintf(out, "%s\t%s\n", text.Escape(path), text.Escape(strings.Join(values, " ")))
 	}
-	return strings.Join(parts, " ")
 }
 
 func provenanceJSON(img *image.Image) map[string]any {
