@@ -157,8 +157,8 @@ func quotasTree(quotas map[string]*image.Quota) *image.Node {
 	for _, q := range quotas {
 		var parts []string
 		for _, e := range q.Entity {
-			if e.Name.Valid {
-				parts = append(parts, strings.Replace(e.Type, "client-id", "clientId", 1)+"("+quotaEscapes.Replace(e.Name.String)+")")
+			if !e.Default {
+				parts = append(parts, strings.Replace(e.Type, "client-id", "clientId", 1)+"("+quotaEscapes.Replace(*e.Name)+")")
 			}
 		}
 		name := strings.Join(parts, "_")
@@ -221,8 +221,8 @@ func listenersAndFeatures(endpoints []image.Endpoint, features map[string]image.
 // aclText is org.apache.kafka.metadata.authorizer.StandardAcl.toString.
 func aclText(a *image.ACL) string {
 	return fmt.Sprintf("StandardAcl[resourceType=%s, resourceName=%s, patternType=%s, principal=%s, host=%s, operation=%s, permissionType=%s]",
-		image.Name(image.ResourceTypes, a.ResourceType), a.ResourceName, image.Name(image.PatternTypes, a.PatternType),
-		a.Principal, a.Host, image.Name(image.Operations, a.Operation), image.Name(image.Permissions, a.Permission))
+		a.ResourceType, a.ResourceName, a.PatternType,
+		a.Principal, a.Host, a.Operation, a.Permission)
 }
 
 // tokenText returns what a delegation token prints, without the brackets that Kafka forgets.

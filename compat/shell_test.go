@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -39,11 +38,11 @@ func TestShellTreeOfDamagedFiles(t *testing.T) {
 
 // A name that leaves out a default entity leads to what is called so without one.
 func TestQuotaNames(t *testing.T) {
-	name := metadata.Str
+	name := func(s string) *string { return &s }
 	quotas := map[string]*image.Quota{}
 	for key, entity := range map[string][]image.QuotaEntity{
 		"1": {{Type: "client-id", Name: name("x")}, {Type: "user", Name: name("y")}}, "2": {{Type: "ip", Name: name("1)2")}},
-		"3": {{Type: "user", Name: name("")}}, "4": {{Type: "client-id", Name: name("z")}, {Type: "user"}}, "5": {{Type: "user"}},
+		"3": {{Type: "user", Name: name("")}}, "4": {{Type: "client-id", Name: name("z")}, {Type: "user", Default: true}}, "5": {{Type: "user", Default: true}},
 	} {
 		quotas[key] = &image.Quota{Entity: entity, Values: map[string]float64{key: 1}}
 	}

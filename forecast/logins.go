@@ -199,13 +199,6 @@ func (s *situation) authorize() {
 	}
 }
 
-// Kafka's numbers for the permission that nodes need of each other: ClusterAction on the cluster.
-const (
-	cluster, literal = 4, 3 // org.apache.kafka.common.resource.ResourceType and PatternType
-	all, action      = 2, 9 // org.apache.kafka.common.acl.AclOperation
-	allow            = 3    // org.apache.kafka.common.acl.AclPermissionType
-)
-
 // denies returns the user as which a node comes to a controller, when the authorizer there allows that user no ClusterAction; "" when it
 // does, or nobody knows (org.apache.kafka.metadata.authorizer.StandardAuthorizerData.authorize).
 func (n *node) denies(client *node) (user string) {
@@ -235,11 +228,11 @@ func (n *node) denies(client *node) (user string) {
 	rules := 0
 	if n.state != nil {
 		for _, rule := range n.state.ACLs {
-			if rule.ResourceType != cluster || rule.PatternType != literal {
+			if rule.ResourceType != "CLUSTER" || rule.PatternType != "LITERAL" {
 				continue
 			}
 			rules++
-			if rule.Permission == allow && (rule.Operation == all || rule.Operation == action) && (rule.Principal == user || rule.Principal == "User:*") {
+			if rule.Permission == "ALLOW" && (rule.Operation == "ALL" || rule.Operation == "CLUSTER_ACTION") && (rule.Principal == user || rule.Principal == "User:*") {
 				return ""
 			}
 		}

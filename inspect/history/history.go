@@ -285,7 +285,7 @@ type Writer struct {
 
 // Text writes a change for people: a line with where and when, and a line for each path.
 func (w *Writer) Text(c *Change) error {
-	b := fmt.Appendf(nil, "%s  offset %d", image.Time(int64(c.Timestamp)), c.Offset)
+	b := fmt.Appendf(nil, "%s  offset %d", c.Timestamp, c.Offset)
 	if c.Committed != c.Offset {
 		b = fmt.Appendf(b, " (committed at %d)", c.Committed)
 	}

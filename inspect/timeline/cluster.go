@@ -107,8 +107,7 @@ func (o *observer) removeACL(r *metadata.RemoveAccessControlEntryRecord) {
 
 // rule returns an access control entry in words: "User:alice ALLOW READ on TOPIC orders (PREFIXED) from *".
 func rule(a *image.ACL) string {
-	return fmt.Sprintf("%s %s %s on %s %s (%s) from %s", a.Principal, image.Name(image.Permissions, a.Permission), image.Name(image.Operations, a.Operation),
-		image.Name(image.ResourceTypes, a.ResourceType), a.ResourceName, image.Name(image.PatternTypes, a.PatternType), a.Host)
+	return fmt.Sprintf("%s %s %s on %s %s (%s) from %s", a.Principal, a.Permission, a.Operation, a.ResourceType, a.ResourceName, a.PatternType, a.Host)
 }
 
 func (o *observer) user(name string, mechanism int8) {
@@ -137,7 +136,7 @@ func (o *observer) token(r *metadata.DelegationTokenRecord) {
 	if old != nil {
 		verb = "is renewed"
 	}
-	o.emit(TokenChanged, nil, nil, "delegation token %s of %s %s until %s", now.ID, now.Owner, verb, image.Time(now.Expires))
+	o.emit(TokenChanged, nil, nil, "delegation token %s of %s %s until %s", now.ID, now.Owner, verb, now.Expires)
 }
 
 func (o *observer) migration() {

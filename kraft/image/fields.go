@@ -116,11 +116,11 @@ func (p *Partition) fields() []Field {
 func (a *ACL) fields() []Field {
 	return []Field{
 		{Name: "principal", Value: a.Principal},
-		{Name: "permission", Value: Name(Permissions, a.Permission)},
-		{Name: "operation", Value: Name(Operations, a.Operation)},
-		{Name: "resourceType", Value: Name(ResourceTypes, a.ResourceType)},
+		{Name: "permission", Value: a.Permission},
+		{Name: "operation", Value: a.Operation},
+		{Name: "resourceType", Value: a.ResourceType},
 		{Name: "resourceName", Value: a.ResourceName},
-		{Name: "patternType", Value: Name(PatternTypes, a.PatternType)},
+		{Name: "patternType", Value: a.PatternType},
 		{Name: "host", Value: a.Host},
 	}
 }
@@ -140,9 +140,9 @@ func (t *Token) fields() []Field {
 		{Name: "owner", Value: t.Owner},
 		{Name: "requester", Value: t.Requester},
 		{Name: "renewers", Value: t.Renewers},
-		{Name: "issued", Value: Time(t.Issued)},
-		{Name: "expires", Value: Time(t.Expires)},
-		{Name: "max", Value: Time(t.Max)},
+		{Name: "issued", Value: t.Issued.String()},
+		{Name: "expires", Value: t.Expires.String()},
+		{Name: "max", Value: t.Max.String()},
 	}
 }
 
@@ -170,8 +170,11 @@ type Timestamp int64
 // IsZero reports whether the time is not known, or no RFC 3339 text can say it.
 func (t Timestamp) IsZero() bool { return t <= 0 || t >= 253402300800000 } // the year 10000
 
+// String returns the time as [Time] does.
+func (t Timestamp) String() string { return Time(int64(t)) }
+
 // MarshalText returns the time as RFC 3339 text.
-func (t Timestamp) MarshalText() ([]byte, error) { return []byte(Time(int64(t))), nil }
+func (t Timestamp) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
 // UnmarshalText reads RFC 3339 text.
 func (t *Timestamp) UnmarshalText(text []byte) error {

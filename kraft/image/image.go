@@ -167,10 +167,11 @@ type Resource struct {
 	Name string // empty for the default of the type
 }
 
-// QuotaEntity is a part of whom a quota is for.
+// QuotaEntity is a part of whom a quota is for: one with a name, or the default of its type.
 type QuotaEntity struct {
-	Type string              `json:"type"` // "user", "client-id" or "ip"
-	Name metadata.NullString `json:"-"`    // null for the default of the type
+	Type    string  `json:"type"` // "user", "client-id" or "ip"
+	Name    *string `json:"name,omitempty"`
+	Default bool    `json:"default,omitempty"`
 }
 
 // Quota is the quotas of one entity.
@@ -179,16 +180,16 @@ type Quota struct {
 	Values map[string]float64
 }
 
-// ACL is an access control entry. The numbers are those of Kafka's enumerations of the same names.
+// ACL is an access control entry. Types, operation and permission have the names of Kafka's enumerations, such as [Operations].
 type ACL struct {
-	ID           metadata.UUID
-	ResourceType int8
-	ResourceName string
-	PatternType  int8
-	Principal    string
-	Host         string
-	Operation    int8
-	Permission   int8
+	ID           metadata.UUID `json:"-"`
+	ResourceType string        `json:"resourceType"`
+	PatternType  string        `json:"patternType"`
+	ResourceName string        `json:"resourceName"`
+	Principal    string        `json:"principal"`
+	Host         string        `json:"host"`
+	Operation    string        `json:"operation"`
+	Permission   string        `json:"permission"`
 }
 
 // User names a SCRAM credential.
@@ -205,8 +206,11 @@ type Credential struct {
 
 // Token is a delegation token. Its HMAC is not in the log.
 type Token struct {
-	ID, Owner, Requester string
-	Renewers             []string
-	// Issued, Max and Expires are ms since 1970.
-	Issued, Max, Expires int64
+	ID        string    `json:"-"`
+	Owner     string    `json:"owner"`
+	Requester string    `json:"requester"`
+	Renewers  []string  `json:"renewers"`
+	Issued    Timestamp `json:"issued"`
+	Expires   Timestamp `json:"expires"`
+	Max       Timestamp `json:"max"`
 }

@@ -260,6 +260,9 @@ func Name(names []string, number int8) string {
 	return names[number]
 }
 
+// ByPlace compares two names by their numbers in one of the lists of names.
+func ByPlace(names []string, a, b string) int { return slices.Index(names, a) - slices.Index(names, b) }
+
 // NameOr returns the name of a number, or the number.
 func NameOr(names map[int8]string, number int8) string {
 	if name, ok := names[number]; ok {

@@ -190,13 +190,11 @@ func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
 		b.problem(BrokerEpochBack, path, false, "broker %d registers with epoch %d after %d", r.BrokerId, r.BrokerEpoch, old.Epoch)
 	}
 	broker := &Broker{
-		ID: r.BrokerId, Epoch: r.BrokerEpoch, Incarnation: r.IncarnationId, Rack: cloneNull(r.Rack), Fenced: r.Fenced,
+		ID: r.BrokerId, Epoch: r.BrokerEpoch, Incarnation: r.IncarnationId, Rack: r.Rack, Fenced: r.Fenced,
 		InControlledShutdown: r.InControlledShutdown, MigratingZK: r.IsMigratingZkBroker,
-		Directories: sortedIDs(r.LogDirs), Features: map[string]Range{},
+		Directories: sortedIDs(r.LogDirs), Cordoned: slices.Clone(r.CordonedLogDirs), Features: map[string]Range{},
 	}
-	if r.CordonedLogDirs != nil {
-		broker.Cordoned = append([]metadata.UUID{}, r.CordonedLogDirs...)
-	}
+	broker.Rack.String = b.intern(r.Rack.String)
 	for _, e := range r.EndPoints {
 		broker.Endpoints = append(broker.Endpoints, Endpoint{Name: b.intern(e.Name), Host: b.intern(e.Host), Port: e.Port, Protocol: e.SecurityProtocol})
 	}
@@ -258,7 +256,7 @@ func (b *Builder) brokerChange(r *metadata.BrokerRegistrationChangeRecord) {
 		broker.Directories = sortedIDs(r.LogDirs)
 	}
 	if r.CordonedLogDirs != nil {
-		broker.Cordoned = append([]metadata.UUID{}, r.CordonedLogDirs...)
+		broker.Cordoned = slices.Clone(r.CordonedLogDirs)
 	}
 }
 
@@ -295,8 +293,7 @@ func (b *Builder) control(body metadata.Control) {
 	case *metadata.KRaftVersionRecord:
 		b.img.KRaftVersion = c.KRaftVersion
 	case *metadata.SnapshotHeaderRecord:
-		covered := c.LastContainedLogTimestamp
-		b.covered = &covered
+		b.covered = new(c.LastContainedLogTimestamp)
 	case *metadata.VotersRecord:
 		b.voters(c)
 	}
@@ -318,19 +315,10 @@ func (b *Builder) voters(c *metadata.VotersRecord) {
 
 func brokerPath(id int32) string { return fmt.Sprintf("/brokers/%d", id) }
 
-func cloneNull(s metadata.NullString) metadata.NullString {
-	s.String = strings.Clone(s.String)
-	return s
-}
-
 // sortedIDs copies IDs in the order of org.apache.kafka.common.Uuid: by the halves, as signed numbers.
 func sortedIDs(ids []metadata.UUID) []metadata.UUID {
-	sorted := slices.Clone(ids)
-	slices.SortFunc(sorted, compareIDs)
-	return sorted
-}
-
-func compareIDs(a, b metadata.UUID) int {
-	a[0], b[0], a[8], b[8] = a[0]^0x80, b[0]^0x80, a[8]^0x80, b[8]^0x80
-	return bytes.Compare(a[:], b[:])
+	return slices.SortedFunc(slices.Values(ids), func(a, b metadata.UUID) int {
+		a[0], b[0], a[8], b[8] = a[0]^0x80, b[0]^0x80, a[8]^0x80, b[8]^0x80
+		return bytes.Compare(a[:], b[:])
+	})
 }

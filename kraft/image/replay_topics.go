@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -225,7 +226,10 @@ func (b *Builder) quota(r *metadata.ClientQuotaRecord) {
 func entityOf(r *metadata.ClientQuotaRecord) []QuotaEntity {
 	entity := make([]QuotaEntity, len(r.Entity))
 	for i, e := range r.Entity {
-		entity[i] = QuotaEntity{Type: strings.Clone(e.EntityType), Name: cloneNull(e.EntityName)}
+		entity[i] = QuotaEntity{Type: strings.Clone(e.EntityType), Default: !e.EntityName.Valid}
+		if e.EntityName.Valid {
+			entity[i].Name = new(strings.Clone(e.EntityName.String))
+		}
 	}
 	slices.SortStableFunc(entity, func(x, y QuotaEntity) int { return strings.Compare(x.Type, y.Type) })
 	return entity
@@ -233,21 +237,12 @@ func entityOf(r *metadata.ClientQuotaRecord) []QuotaEntity {
 
 // QuotaOf returns the name, in paths, of the entity that a record sets a quota for: "client-id(app)_user(<default>)".
 func QuotaOf(r *metadata.ClientQuotaRecord) string {
-	var name strings.Builder
-	for i, e := range entityOf(r) {
-		if i > 0 {
-			name.WriteByte('_')
+	return strings.Join(text.Each(entityOf(r), func(e QuotaEntity) string {
+		if e.Default {
+			return e.Type + "(" + defaultName + ")"
 		}
-		name.WriteString(e.Type)
-		name.WriteByte('(')
-		if e.Name.Valid {
-			name.WriteString(entityEscapes.Replace(e.Name.String))
-		} else {
-			name.WriteString(defaultName)
-		}
-		name.WriteByte(')')
-	}
-	return name.String()
+		return e.Type + "(" + entityEscapes.Replace(*e.Name) + ")"
+	}), "_")
 }
 
 // entityEscapes keeps names apart from what surrounds them, and from the default.
@@ -276,8 +271,8 @@ func (b *Builder) feature(r *metadata.FeatureLevelRecord) {
 
 func (b *Builder) acl(r *metadata.AccessControlEntryRecord) {
 	b.img.ACLs[r.Id] = &ACL{
-		ID: r.Id, ResourceType: r.ResourceType, ResourceName: b.intern(r.ResourceName), PatternType: r.PatternType,
-		Principal: b.intern(r.Principal), Host: b.intern(r.Host), Operation: r.Operation, Permission: r.PermissionType,
+		ID: r.Id, ResourceType: Name(ResourceTypes, r.ResourceType), ResourceName: b.intern(r.ResourceName), PatternType: Name(PatternTypes, r.PatternType),
+		Principal: b.intern(r.Principal), Host: b.intern(r.Host), Operation: Name(Operations, r.Operation), Permission: Name(Permissions, r.PermissionType),
 	}
 }
 
@@ -298,10 +293,7 @@ func (b *Builder) credential(r *metadata.UserScramCredentialRecord) {
 func (b *Builder) token(r *metadata.DelegationTokenRecord) {
 	t := &Token{
 		ID: strings.Clone(r.TokenId), Owner: b.intern(r.Owner), Requester: b.intern(r.Requester),
-		Issued: r.IssueTimestamp, Max: r.MaxTimestamp, Expires: r.ExpirationTimestamp,
-	}
-	for _, name := range r.Renewers {
-		t.Renewers = append(t.Renewers, b.intern(name))
+		Renewers: text.Each(r.Renewers, b.intern), Issued: Timestamp(r.IssueTimestamp), Max: Timestamp(r.MaxTimestamp), Expires: Timestamp(r.ExpirationTimestamp),
 	}
 	b.img.Tokens[t.ID] = t
 }
@@ -311,6 +303,5 @@ func (b *Builder) migration(r *metadata.ZkMigrationStateRecord) {
 		b.problem(BadMigrationState, "/migration", true, "state %d of the migration from ZooKeeper is none", r.ZkMigrationState)
 		return
 	}
-	state := r.ZkMigrationState
-	b.img.Migration = &state
+	b.img.Migration = new(r.ZkMigrationState)
 }

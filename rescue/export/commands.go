@@ -203,7 +203,7 @@ func (a *acl) create(s *script) {
 }
 
 func (a *acl) String() string {
-	x := &a.Spec
+	x := a.Spec
 	return strings.Join([]string{
 		"ACL", x.Permission, x.Operation, "on", x.PatternType, named(x.ResourceType, x.ResourceName), named("to", x.Principal), named("from", x.Host),
 	}, " ")
@@ -279,7 +279,7 @@ func operationName(operation string) string {
 
 // refuses returns why kafka-acls.sh cannot make an ACL; empty when it can.
 func (t Tools) refuses(a *acl) string {
-	x := &a.Spec
+	x := a.Spec
 	known, ok := release.ACLOperations[x.ResourceType]
 	switch {
 	case x.Permission != "ALLOW" && x.Permission != "DENY":

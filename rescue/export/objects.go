@@ -198,7 +198,7 @@ func resources(img *image.Image, o *Options) iter.Seq[object] {
 type quota struct {
 	header
 	Metadata struct {
-		Entity []entity `json:"entity"`
+		Entity []image.QuotaEntity `json:"entity"`
 	} `json:"metadata"`
 	Spec struct {
 		Quotas map[string]number `json:"quotas"`
@@ -206,24 +206,10 @@ type quota struct {
 	name string // that of the entity in paths
 }
 
-// entity is a part of what a quota is for: one with a name, or the default.
-type entity struct {
-	Type    string  `json:"type"`
-	Name    *string `json:"name,omitempty"`
-	Default bool    `json:"default,omitempty"`
-}
-
 func quotas(img *image.Image, _ *Options) iter.Seq[object] {
 	return each(slices.Sorted(maps.Keys(img.Quotas)), func(name string) object {
 		x := &quota{header: header{APIVersion, KindQuota}, name: name}
-		for _, e := range img.Quotas[name].Entity {
-			one := entity{Type: e.Type, Default: !e.Name.Valid}
-			if e.Name.Valid {
-				one.Name = &e.Name.String
-			}
-			x.Metadata.Entity = append(x.Metadata.Entity, one)
-		}
-		x.Spec.Quotas = map[string]number{}
+		x.Metadata.Entity, x.Spec.Quotas = img.Quotas[name].Entity, map[string]number{}
 		for key, value := range img.Quotas[name].Values {
 			x.Spec.Quotas[key] = number(value)
 		}
@@ -291,54 +277,29 @@ type objectID struct {
 
 type token struct {
 	header
-	Metadata objectID `json:"metadata"`
-	Spec     struct {
-		Owner     string   `json:"owner"`
-		Requester string   `json:"requester"`
-		Renewers  []string `json:"renewers"`
-		Issued    string   `json:"issued"`
-		Expires   string   `json:"expires"`
-		Max       string   `json:"max"`
-	} `json:"spec"`
+	Metadata objectID     `json:"metadata"`
+	Spec     *image.Token `json:"spec"`
 }
 
 func tokens(img *image.Image, _ *Options) iter.Seq[object] {
-	return each(slices.Sorted(maps.Keys(img.Tokens)), func(id string) object {
-		t, x := img.Tokens[id], &token{header: header{APIVersion, KindToken}, Metadata: objectID{id}}
-		x.Spec.Owner, x.Spec.Requester, x.Spec.Renewers = t.Owner, t.Requester, append([]string{}, t.Renewers...)
-		x.Spec.Issued, x.Spec.Expires, x.Spec.Max = image.Time(t.Issued), image.Time(t.Expires), image.Time(t.Max)
-		return x
-	})
+	return each(slices.Sorted(maps.Keys(img.Tokens)), func(id string) object { return &token{header{APIVersion, KindToken}, objectID{id}, img.Tokens[id]} })
 }
 
 type acl struct {
 	header
-	Metadata objectID `json:"metadata"`
-	Spec     struct {
-		ResourceType string `json:"resourceType"`
-		PatternType  string `json:"patternType"`
-		ResourceName string `json:"resourceName"`
-		Principal    string `json:"principal"`
-		Host         string `json:"host"`
-		Operation    string `json:"operation"`
-		Permission   string `json:"permission"`
-	} `json:"spec"`
+	Metadata objectID   `json:"metadata"`
+	Spec     *image.ACL `json:"spec"`
 }
 
 // acls are in an order that does not depend on their IDs, but for equal ones.
 func acls(img *image.Image, _ *Options) iter.Seq[object] {
 	list := slices.SortedFunc(maps.Values(img.ACLs), func(a, b *image.ACL) int {
 		return cmp.Or(
-			cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.PatternType, b.PatternType), strings.Compare(a.ResourceName, b.ResourceName),
-			cmp.Compare(b.Permission, a.Permission), strings.Compare(a.Principal, b.Principal), strings.Compare(a.Host, b.Host),
-			cmp.Compare(a.Operation, b.Operation), strings.Compare(string(a.ID[:]), string(b.ID[:])),
+			image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType), image.ByPlace(image.PatternTypes, a.PatternType, b.PatternType),
+			strings.Compare(a.ResourceName, b.ResourceName), image.ByPlace(image.Permissions, b.Permission, a.Permission),
+			strings.Compare(a.Principal, b.Principal), strings.Compare(a.Host, b.Host),
+			image.ByPlace(image.Operations, a.Operation, b.Operation), slices.Compare(a.ID[:], b.ID[:]),
 		)
 	})
-	return each(list, func(a *image.ACL) object {
-		x := &acl{header: header{APIVersion, KindACL}, Metadata: objectID{a.ID.String()}}
-		x.Spec.ResourceType, x.Spec.PatternType = image.Name(image.ResourceTypes, a.ResourceType), image.Name(image.PatternTypes, a.PatternType)
-		x.Spec.ResourceName, x.Spec.Principal, x.Spec.Host = a.ResourceName, a.Principal, a.Host
-		x.Spec.Operation, x.Spec.Permission = image.Name(image.Operations, a.Operation), image.Name(image.Permissions, a.Permission)
-		return x
-	})
+	return each(list, func(a *image.ACL) object { return &acl{header{APIVersion, KindACL}, objectID{a.ID.String()}, a} })
 }

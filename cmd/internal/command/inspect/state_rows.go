@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -161,8 +162,8 @@ func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
 		cells := map[string]any{}
 		for _, e := range q.Entity {
 			cells[e.Type] = "<default>"
-			if e.Name.Valid {
-				cells[e.Type] = e.Name.String
+			if !e.Default {
+				cells[e.Type] = *e.Name
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(q.Values)) {
@@ -183,16 +184,15 @@ func userRows(img *image.Image, f *viewFlags, add func(...any)) {
 }
 
 func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
-	acls := slices.Collect(maps.Values(img.ACLs))
-	slices.SortFunc(acls, func(a, b *image.ACL) int { return strings.Compare(aclKey(a), aclKey(b)) })
-	for _, a := range acls {
-		add(a.Principal, image.Name(image.Permissions, a.Permission), image.Name(image.Operations, a.Operation),
-			image.Name(image.ResourceTypes, a.ResourceType), a.ResourceName, image.Name(image.PatternTypes, a.PatternType), a.Host, a.ID.String())
+	order := func(a, b *image.ACL) int {
+		return cmp.Or(
+			cmp.Compare(a.Principal, b.Principal), image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType), cmp.Compare(a.ResourceName, b.ResourceName),
+			image.ByPlace(image.Operations, a.Operation, b.Operation), cmp.Compare(a.ID.String(), b.ID.String()),
+		)
 	}
-}
-
-func aclKey(a *image.ACL) string {
-	return fmt.Sprintf("%s\x00%02d\x00%s\x00%02d\x00%s", a.Principal, a.ResourceType, a.ResourceName, a.Operation, a.ID)
+	for _, a := range slices.SortedFunc(maps.Values(img.ACLs), order) {
+		add(a.Principal, a.Permission, a.Operation, a.ResourceType, a.ResourceName, a.PatternType, a.Host, a.ID.String())
+	}
 }
 
 func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
@@ -240,6 +240,6 @@ func common(nodes []map[string]image.Range, name string) any {
 func tokenRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, id := range slices.Sorted(maps.Keys(img.Tokens)) {
 		t := img.Tokens[id]
-		add(t.ID, t.Owner, t.Requester, t.Renewers, image.Time(t.Issued), image.Time(t.Expires), image.Time(t.Max))
+		add(t.ID, t.Owner, t.Requester, t.Renewers, t.Issued.String(), t.Expires.String(), t.Max.String())
 	}
 }
