@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -110,7 +111,7 @@ func (c *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
 	t.Helper()
 	plan, err := format.NewPlan(req, surroundings())
 	if c.Expected.Exit != 0 {
-		var refusal *format.Refusal
+		var refusal *fault.Error
 		if !errors.As(err, &refusal) {
 			t.Errorf("%s %q: %v; want %s", c.ID, c.Args, err, c.Expected.Stderr)
 		}

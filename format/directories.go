@@ -23,8 +23,8 @@ func (p *planner) sortedDirectories() []string {
 }
 
 func (p *planner) findDirectories() error {
-	if refusal := p.requirePlaces(); refusal != nil {
-		return refusal
+	if err := p.requirePlaces(); err != nil {
+		return err
 	}
 	if p.in(release.FormatsByName) {
 		return p.findByName()
@@ -53,9 +53,9 @@ func (p *planner) findByName() error {
 	return nil
 }
 
-func alreadyFormatted(dir string) *Refusal {
-	return refuse("kraftctl info shows what it is formatted for; kraftctl ensure formats only what is missing",
-		"Log directory %s is already formatted. Use --ignore-formatted to ignore this directory and format the others.", dir).conflict()
+func alreadyFormatted(dir string) error {
+	return conflict("kraftctl info shows what it is formatted for; kraftctl ensure formats only what is missing",
+		"Log directory %s is already formatted. Use --ignore-formatted to ignore this directory and format the others.", dir)
 }
 
 // loadDirectories splits the directories as 3.7 and later do: by what their meta.properties say, all of which must
@@ -63,7 +63,7 @@ func alreadyFormatted(dir string) *Refusal {
 func (p *planner) loadDirectories() error {
 	ensemble := metaprops.Load(p.env.FS, p.sortedDirectories())
 	if err := ensemble.Verify(p.plan.ClusterID, p.plan.NodeID); err != nil {
-		return refuse("kraftctl info shows what is on disk; nothing was changed", "%s", err).conflict()
+		return conflict("kraftctl info shows what is on disk; nothing was changed", "%s", err)
 	}
 	p.empty, p.plan.Formatted = ensemble.In(metaprops.Empty), ensemble.In(metaprops.Formatted)
 	if len(p.plan.Formatted) > 0 && !p.req.IgnoreFormatted {
@@ -78,7 +78,7 @@ func (p *planner) loadDirectories() error {
 		}
 		p.plan.Skipped = append(p.plan.Skipped, dir)
 		if !p.in(release.SkipsBrokenDirectories) || len(p.empty)+len(p.plan.Formatted) == 0 { // 3.7 skips none
-			return refuse("repair its disk or its meta.properties", "log directory %s cannot be read: %s", dir.Path, dir.Err).conflict()
+			return conflict("repair its disk or its meta.properties", "log directory %s cannot be read: %s", dir.Path, dir.Err)
 		}
 	}
 	return nil
@@ -96,10 +96,10 @@ func (p *planner) oneSpelling() {
 }
 
 // requirePlaces refuses directories that Kafka's tool formats, and that no node starts on.
-func (p *planner) requirePlaces() *Refusal {
+func (p *planner) requirePlaces() error {
 	if slices.Contains(p.sortedDirectories(), "") {
-		return refuse("name the directory, or leave the key out: it then is the first of log.dirs",
-			"metadata.log.dir is empty; Kafka would write to its working directory and to the root directory").about("metadata.log.dir")
+		return p.refuseKey("metadata.log.dir", "name the directory, or leave the key out: it then is the first of log.dirs",
+			"metadata.log.dir is empty; Kafka would write to its working directory and to the root directory")
 	}
 	if p.req.Exact {
 		return nil
@@ -109,7 +109,7 @@ func (p *planner) requirePlaces() *Refusal {
 		for _, other := range node.LogDirs[:i] {
 			dropped := dir == other && node.Release >= release.V4_2 // with a warning
 			if !dropped && p.same(dir, other) {
-				return refuse("name it once", "log.dirs names one directory twice: %s and %s", other, dir).about("log.dirs")
+				return p.refuseKey("log.dirs", "name it once", "log.dirs names one directory twice: %s and %s", other, dir)
 			}
 		}
 	}
@@ -119,7 +119,8 @@ func (p *planner) requirePlaces() *Refusal {
 	for _, dir := range p.sortedDirectories() {
 		for outer := fsx.Parent(dir); outer != "." && outer != fsx.Parent(outer); outer = fsx.Parent(outer) {
 			if i := slices.IndexFunc(node.LogDirs, func(other string) bool { return p.same(outer, other) }); i >= 0 {
-				return refuse("put them side by side", "log directory %s is inside log directory %s, and a broker does not start on that", dir, node.LogDirs[i]).about("log.dirs")
+				return p.refuseKey("log.dirs", "put them side by side",
+					"log directory %s is inside log directory %s, and a broker does not start on that", dir, node.LogDirs[i])
 			}
 		}
 	}
@@ -127,13 +128,13 @@ func (p *planner) requirePlaces() *Refusal {
 }
 
 // requireNoHost refuses to make a log directory inside that of another node, whose broker then does not start any more.
-func (p *planner) requireNoHost(dir string) *Refusal {
+func (p *planner) requireNoHost(dir string) error {
 	host, breaks, found := metaprops.Host(p.env.FS, dir)
 	if !found || !breaks || p.req.Exact || slices.ContainsFunc(p.sortedDirectories(), func(own string) bool { return p.same(own, host) }) {
 		return nil
 	}
-	return refuse("choose a directory beside it",
-		"%s is inside %s, the log directory of another node (it has a meta.properties), whose broker would not start any more", dir, host).conflict()
+	return conflict("choose a directory beside it",
+		"%s is inside %s, the log directory of another node (it has a meta.properties), whose broker would not start any more", dir, host)
 }
 
 func (p *planner) same(a, b string) bool {
@@ -161,8 +162,8 @@ func (p *planner) identify(dir string) (identity, error) {
 	}
 	m, err := recall(p.env.FS, metadataDir, len(partitions) > 0)
 	if err != nil {
-		return identity{}, refuse(fmt.Sprintf("kraftctl inspect verify %s shows what is wrong with it", text.ShellQuote(metadataDir)),
-			"log directory %s has no meta.properties, and the metadata log cannot say whose it is: %s", dir, err).conflict()
+		return identity{}, conflict(fmt.Sprintf("kraftctl inspect verify %s shows what is wrong with it", text.ShellQuote(metadataDir)),
+			"log directory %s has no meta.properties, and the metadata log cannot say whose it is: %s", dir, err)
 	}
 	if voter := m.Voters[p.plan.NodeID]; dir == metadataDir && m.begun && voter != nil {
 		return identity{held: true, id: &voter.Directory}, nil
@@ -192,15 +193,15 @@ func (m *memory) identify(dir string, node int32, partitions []metalog.Partition
 			continue
 		}
 		if found.id != nil && *found.id != id {
-			return found, refuse("move the partitions of the other directory away", "log directory %s has no meta.properties, and holds partitions of two directories of node %d: %s and %s",
-				dir, node, found.id, id).conflict()
+			return found, conflict("move the partitions of the other directory away", "log directory %s has no meta.properties, and holds partitions of two directories of node %d: %s and %s",
+				dir, node, found.id, id)
 		}
 		found.id = &id
 	}
 	if !found.held {
-		return found, refuse("put back its meta.properties, or empty the directory if you do not need its data",
+		return found, conflict("put back its meta.properties, or empty the directory if you do not need its data",
 			"log directory %s has no meta.properties, but holds partitions (such as %s) that the metadata log of node %d does not know as its own: formatting it would give them to node %d",
-			dir, partitions[0].Name, node, node).conflict()
+			dir, partitions[0].Name, node, node)
 	}
 	return found, nil
 }

@@ -61,8 +61,8 @@ func Ensure(req Request, env Surroundings) (*Assessment, error) {
 		return nil, err
 	}
 	check.oneSpelling()
-	if refusal := check.requirePlaces(); refusal != nil {
-		return nil, refusal
+	if err := check.requirePlaces(); err != nil {
+		return nil, err
 	}
 	a := &Assessment{}
 	ensemble := metaprops.Load(env.FS, check.sortedDirectories())
@@ -97,7 +97,7 @@ func (a *Assessment) Refuse(reason string) {
 	a.Plan = nil
 }
 
-func (p *planner) assess(dir metaprops.Directory, conflict string) Directory {
+func (p *planner) assess(dir metaprops.Directory, mismatch string) Directory {
 	f := Directory{Path: dir.Path, State: StateConflict}
 	properties := dir.Properties
 	if dir.State == metaprops.Formatted && properties.DirectoryID != nil {
@@ -112,8 +112,8 @@ func (p *planner) assess(dir metaprops.Directory, conflict string) Directory {
 		return p.assessEmpty(f)
 	case properties.Version == 0:
 		f.Reason = "it is formatted for a ZooKeeper cluster (meta.properties version 0)"
-	case conflict != "":
-		f.Reason = "it " + conflict
+	case mismatch != "":
+		f.Reason = "it " + mismatch
 	default:
 		f.State, f.Reason = StateFormatted, "it belongs to this cluster and node"
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -97,8 +98,8 @@ func TestForeignPartitions(t *testing.T) {
 		"format": func() error { _, err := format.NewPlan(req, surroundings()); return err },
 		"ensure": func() error { _, err := format.Ensure(req, surroundings()); return err },
 	} {
-		var refused *format.Refusal
-		if err := plan(); !errors.As(err, &refused) || !refused.Conflict || !strings.Contains(err.Error(), "holds partitions") {
+		var refused *fault.Error
+		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "holds partitions") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -41,7 +41,7 @@ func (p *planner) chooseVersion() error {
 	return nil
 }
 
-func unknownVersion(r release.Release, text string) *Refusal {
+func unknownVersion(r release.Release, text string) error {
 	return refuse(fmt.Sprintf("its newest stable version, and its default, is %s", r.LatestStableMetadataVersion().Name),
 		"Kafka %s does not know metadata.version %s", r, text)
 }
@@ -52,12 +52,12 @@ func (p *planner) requireOneDirectory() error {
 	if p.in(release.ChoosesLevels) || p.in(release.FormatsByName) || !p.req.Node.IsBroker() || len(p.req.Node.LogDirs) < 2 || version.Level >= release.LevelDirectories {
 		return nil
 	}
-	return refuse("choose --release-version 3.7 or leave one directory",
-		"metadata.version %s does not support several log directories on a broker", version.Name).about("log.dirs")
+	return p.refuseKey("log.dirs", "choose --release-version 3.7 or leave one directory",
+		"metadata.version %s does not support several log directories on a broker", version.Name)
 }
 
 // parseFeature reads NAME=LEVEL as the storage tool does: the first equals sign separates, both sides are trimmed.
-func parseFeature(text string) (name string, level int16, refusal *Refusal) {
+func parseFeature(text string) (name string, level int16, err error) {
 	name, digits, _ := strings.Cut(text, "=")
 	n, err := java.ParseInt(java.Trim(digits), 16)
 	if err != nil {
@@ -73,9 +73,9 @@ func (p *planner) readFeatures() error {
 	}
 	p.features = map[string]int16{}
 	for _, text := range p.req.Features {
-		name, level, refusal := parseFeature(text)
-		if refusal != nil {
-			return refusal
+		name, level, err := parseFeature(text)
+		if err != nil {
+			return err
 		}
 		p.features[name] = level
 	}
@@ -88,9 +88,9 @@ func (p *planner) chooseLevels() error {
 		return nil
 	}
 	r, version := p.req.Release, p.plan.MetadataVersion.Level
-	kraft, refusal := p.kraftVersion()
-	if refusal != nil {
-		return refusal
+	kraft, err := p.kraftVersion()
+	if err != nil {
+		return err
 	}
 	p.plan.Levels = map[string]int16{release.KRaftVersionFeature: kraft}
 	for _, f := range r.Features() {
@@ -108,21 +108,21 @@ func (p *planner) chooseLevels() error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.plan.Levels)) {
-		if refusal := checkLevel(r, name, p.plan.Levels[name], version, p.unstable); refusal != nil {
-			return refusal
+		if err := checkLevel(r, name, p.plan.Levels[name], version, p.unstable); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func unknownFeature(r release.Release, name string) *Refusal {
+func unknownFeature(r release.Release, name string) error {
 	return refuse(fmt.Sprintf("kraftctl version-mapping --kafka-version %s lists the features", r), "Kafka %s has no feature %s", r, name)
 }
 
 // checkLevel refuses a level that the release does not know or that needs a newer metadata.version.
 //
 // Source: org.apache.kafka.server.common.Feature.featureVersion and validateVersion.
-func checkLevel(r release.Release, name string, level, metadataVersion int16, unstable bool) *Refusal {
+func checkLevel(r release.Release, name string, level, metadataVersion int16, unstable bool) error {
 	if level == 0 {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (m *Mapping) Lines() []string {
 // known by their full names.
 //
 // Source: kafka.tools.StorageTool.runVersionMappingCommand (KIP-1022).
-func VersionMapping(r release.Release, text *string) (*Mapping, *Refusal) {
+func VersionMapping(r release.Release, text *string) (*Mapping, error) {
 	version, known := r.LatestStableMetadataVersion(), true
 	if text != nil {
 		version, known = r.ParseMetadataVersion(*text)
@@ -220,16 +220,16 @@ func (d *Dependency) Lines() []string {
 // production count as known.
 //
 // Source: kafka.tools.StorageTool.runFeatureDependenciesCommand (KIP-1022).
-func Dependencies(r release.Release, text string) (*Dependency, *Refusal) {
+func Dependencies(r release.Release, text string) (*Dependency, error) {
 	if r < release.V4_2 { // it splits the text, and drops empty parts at the end, but trims none
 		text = strings.TrimRight(text, "=")
 	}
-	name, number, refusal := parseFeature(text)
-	if refusal == nil && r < release.V4_2 && strings.Contains(text, " ") {
-		refusal = refuse("leave the blanks out", "%q is not NAME=LEVEL", text)
+	name, number, err := parseFeature(text)
+	if err == nil && r < release.V4_2 && strings.Contains(text, " ") {
+		err = refuse("leave the blanks out", "%q is not NAME=LEVEL", text)
 	}
-	if refusal != nil {
-		return nil, refusal
+	if err != nil {
+		return nil, err
 	}
 	d := &Dependency{NamedLevel{Name: name, Level: number}, []NamedLevel{}}
 	if name == release.MetadataVersionFeature {

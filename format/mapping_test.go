@@ -4,11 +4,13 @@ import (
 	"bufio"
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -42,8 +44,8 @@ func TestLevelsAsKafka(t *testing.T) {
 		}
 		message := ""
 		if refusal != nil {
-			message = refusal.Message
-			if refusal.Hint == "" {
+			message = refusal.Error()
+			if known, ok := errors.AsType[*fault.Error](refusal); !ok || known.Hint == "" {
 				t.Errorf("%s %s %q: no hint", row.Version, row.Command, row.Values)
 			}
 		}
@@ -57,7 +59,7 @@ func TestLevelsAsKafka(t *testing.T) {
 	}
 }
 
-func mappingLines(r release.Release, values []string) ([]string, *format.Refusal) {
+func mappingLines(r release.Release, values []string) ([]string, error) {
 	var asked *string
 	if len(values) > 0 {
 		asked = &values[len(values)-1]
@@ -69,7 +71,7 @@ func mappingLines(r release.Release, values []string) ([]string, *format.Refusal
 	return mapping.Lines(), nil
 }
 
-func dependencyLines(r release.Release, values []string) (lines []string, refusal *format.Refusal) {
+func dependencyLines(r release.Release, values []string) (lines []string, refusal error) {
 	for _, value := range values {
 		dependency, refusal := format.Dependencies(r, value)
 		if refusal != nil {

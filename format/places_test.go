@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -43,11 +44,11 @@ func TestPlaces(t *testing.T) {
 			req := format.Request{Release: r, Node: node(t, r, config, strings.Split(here(c.dirs), ",")...), ClusterID: testCluster}
 			_, err := format.NewPlan(req, surroundings())
 			_, again := format.Ensure(req, surroundings())
-			var refused *format.Refusal
+			var refused *fault.Error
 			switch {
 			case c.want == "" && (err != nil || again != nil):
 				t.Errorf("format: %v; ensure: %v", err, again)
-			case c.want != "" && (!errors.As(err, &refused) || !strings.HasPrefix(err.Error(), here(c.want)) || again == nil || again.Error() != err.Error()):
+			case c.want != "" && (!errors.As(err, &refused) || !strings.Contains(err.Error(), here(c.want)) || again == nil || again.Error() != err.Error()):
 				t.Errorf("format: %v; ensure: %v; want %s", err, again, here(c.want))
 			}
 		})

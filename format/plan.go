@@ -91,8 +91,8 @@ type planner struct {
 
 func (p *planner) in(r release.Range) bool { return r.Contains(p.req.Release) }
 
-// NewPlan decides what the request means. A *Refusal says that it cannot be carried out; any other
-// error is one of the surroundings. Nothing is written.
+// NewPlan decides what the request means. An error of the kind [fault.Usage] or [fault.Conflict] says that it cannot be carried
+// out. Nothing is written.
 func NewPlan(req Request, env Surroundings) (*Plan, error) {
 	p := &planner{
 		req:      req,
@@ -130,8 +130,8 @@ func (p *planner) layOut() error {
 			p.plan.Again = append(p.plan.Again, DirectoryWork{Work: stage.Work{Dir: dir}, Kind: p.kind(dir)})
 			continue
 		}
-		if refusal := p.requireNoHost(dir); refusal != nil {
-			return refusal
+		if err := p.requireNoHost(dir); err != nil {
+			return err
 		}
 		work, err := p.work(dir)
 		if err != nil {

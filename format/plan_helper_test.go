@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -61,11 +62,11 @@ func surroundings() format.Surroundings {
 }
 
 // refusal plans a request that must be refused.
-func refusal(t *testing.T, req format.Request) *format.Refusal {
+func refusal(t *testing.T, req format.Request) *fault.Error {
 	t.Helper()
 	_, err := format.NewPlan(req, surroundings())
-	var refused *format.Refusal
-	if !errors.As(err, &refused) {
+	var refused *fault.Error
+	if !errors.As(err, &refused) || refused.Code == fault.Failure {
 		t.Fatalf("NewPlan error = %v; want a refusal", err)
 	}
 	return refused

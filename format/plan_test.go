@@ -196,7 +196,7 @@ func TestEmptyDirectoryName(t *testing.T) {
 	for _, r := range release.All() {
 		n := node(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d")
 		got := refusal(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
-		if got.Key != "metadata.log.dir" {
+		if !strings.HasPrefix(got.Error(), "node.properties:6: metadata.log.dir is empty") {
 			t.Errorf("%s: %+v", r, got)
 		}
 	}

@@ -34,8 +34,9 @@ func (p *planner) chooseQuorum() (err error) {
 	switch asksForVoters := p.req.Standalone || p.req.InitialControllers != nil; {
 	case !p.in(release.ChoosesLevels):
 	case asksForVoters && len(node.Voters) > 0:
-		return refuse("leave the flag out; or, for a dynamic quorum, replace controller.quorum.voters by controller.quorum.bootstrap.servers",
-			"--standalone and --initial-controllers are for a dynamic quorum, and controller.quorum.voters makes this one static").about("controller.quorum.voters")
+		return p.refuseKey("controller.quorum.voters",
+			"leave the flag out; or, for a dynamic quorum, replace controller.quorum.voters by controller.quorum.bootstrap.servers",
+			"--standalone and --initial-controllers are for a dynamic quorum, and controller.quorum.voters makes this one static")
 	case p.req.InitialControllers != nil:
 		p.plan.Voters, err = parseVoters(*p.req.InitialControllers)
 	case p.req.Standalone:
@@ -50,10 +51,10 @@ func (p *planner) chooseQuorum() (err error) {
 func (p *planner) standalone() error {
 	node := p.req.Node
 	if !node.IsController() {
-		return refuse("leave the flag out on a broker", "--standalone is for a controller").about("process.roles")
+		return p.refuseKey("process.roles", "leave the flag out on a broker", "--standalone is for a controller")
 	}
 	if len(node.AdvertisedControllerListeners) == 0 {
-		return refuse("give the controller a listener", "this controller has no listener").about("listeners")
+		return p.refuseKey("listeners", "give the controller a listener", "this controller has no listener")
 	}
 	endpoint := node.AdvertisedControllerListeners[0]
 	id, err := clusterid.New(p.env.Rand)
@@ -61,14 +62,14 @@ func (p *planner) standalone() error {
 		endpoint.Host = ""
 	}
 	if endpoint.Port < 0 || endpoint.Port > 65535 || p.req.Exact && strings.Contains(endpoint.Host, ":") {
-		return refuse("correct the listener", "the controller cannot be reached at %s:%d", endpoint.Host, endpoint.Port).about("listeners")
+		return p.refuseKey("listeners", "correct the listener", "the controller cannot be reached at %s:%d", endpoint.Host, endpoint.Port)
 	}
 	p.plan.Voters = []Voter{{node.NodeID, config.HostPort{Host: hostText(endpoint.Host), Port: endpoint.Port}, id}}
 	return err
 }
 
 // kraftVersion settles the level of kraft.version: 1 where the voters are kept in the log, 0 where they are configured.
-func (p *planner) kraftVersion() (int16, *Refusal) {
+func (p *planner) kraftVersion() (int16, error) {
 	var own int16
 	if len(p.req.Node.Voters) == 0 {
 		own = 1

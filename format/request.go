@@ -27,7 +27,8 @@ type Request struct {
 	ReleaseVersion  *string // the text of --release-version; nil when it was not given
 	Features        []string
 	Scram           []string
-	IgnoreFormatted bool // --ignore-formatted
+	ScramPlaces     map[int]string // by index in Scram, where a user was read, as errors begin: "users.txt:3: "
+	IgnoreFormatted bool           // --ignore-formatted
 	// Standalone, NoInitialControllers and InitialControllers choose the kind of quorum (KIP-853).
 	Standalone           bool
 	NoInitialControllers bool
@@ -62,7 +63,8 @@ func (p *planner) requireRoles() error {
 	if p.req.Node.IsBroker() || p.req.Node.IsController() {
 		return nil
 	}
-	return refuse("set process.roles to broker, controller or both", "this is the configuration of a ZooKeeper broker, and only KRaft nodes are formatted").about("process.roles")
+	return p.refuseKey("process.roles", "set process.roles to broker, controller or both",
+		"this is the configuration of a ZooKeeper broker, and only KRaft nodes are formatted")
 }
 
 // readClusterID takes the cluster ID as the release does: as a UUID in canonical text until 3.6, as any text since.
@@ -97,38 +99,22 @@ func (p *planner) collectRecords() error {
 	return nil
 }
 
-// Refusal reports why a request cannot be carried out; nothing has been written when it is returned.
-type Refusal struct {
-	Message    string
-	Key        string // the configuration key the refusal is about; "" if it is about an argument or a directory
-	Credential int    // counts from 1 the element of Request.Scram the refusal is about; 0 if it is about none
-	Conflict   bool   // the request is valid, and contradicts what is on disk
-	Hint       string
+// refuse returns the error for a request that cannot be carried out.
+func refuse(hint, format string, args ...any) error {
+	return fault.New(fault.Usage, hint, format, args...)
 }
 
-func (r *Refusal) Error() string { return r.Message }
-
-// As makes it a conflict or a matter of usage; see [fault.As].
-func (r *Refusal) As(target any) bool {
-	code := fault.Usage
-	if r.Conflict {
-		code = fault.Conflict
+// refuseKey is refuse where a key of the configuration is to blame: it names the line.
+func (p *planner) refuseKey(key, hint, format string, args ...any) error {
+	if line := p.req.Node.Pos(key).Line; line > 0 {
+		return refuse(hint, "%s:%d: %s", p.req.Node.File, line, fmt.Sprintf(format, args...))
 	}
-	return fault.As(target, code, r, r.Hint)
+	return refuse(hint, format, args...)
 }
 
-func refuse(hint, format string, args ...any) *Refusal {
-	return &Refusal{Message: fmt.Sprintf(format, args...), Hint: hint}
-}
-
-func (r *Refusal) about(key string) *Refusal {
-	r.Key = key
-	return r
-}
-
-func (r *Refusal) conflict() *Refusal {
-	r.Conflict = true
-	return r
+// conflict returns the error for a valid request that contradicts what is on disk.
+func conflict(hint, format string, args ...any) error {
+	return fault.New(fault.Conflict, hint, format, args...)
 }
 
 // Bounds and default of the iteration count (org.apache.kafka.common.security.scram.internals.ScramMechanism).
@@ -145,10 +131,8 @@ func (p *planner) readScram() error {
 	for i, argument := range p.req.Scram {
 		user, err := p.scramUser(argument)
 		if err != nil {
-			refusal := refuse("write it as SCRAM-SHA-256=[name=alice,password=…], or with salt, iterations and saltedpassword in base64",
-				"a SCRAM user cannot be used: %s", err)
-			refusal.Credential = i + 1
-			return refusal
+			return refuse("write it as SCRAM-SHA-256=[name=alice,password=…], or with salt, iterations and saltedpassword in base64",
+				"%sa SCRAM user cannot be used: %s", p.req.ScramPlaces[i], err)
 		}
 		p.scram = append(p.scram, user)
 	}

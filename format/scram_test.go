@@ -86,14 +86,16 @@ func TestScramRefusals(t *testing.T) {
 		"SCRAM-SHA-256=[name=ann,salt=!,password=secret]":                 "its salt is not base64",
 		"SCRAM-SHA-256=[name=ann,salt=N3E=,iterations=1,password=secret]": "from 4096 to 16384",
 	} {
-		got := refusal(t, scramRequest(t, release.Newest(), argument))
-		if text := got.Error() + got.Hint; got.Credential != 1 || !strings.Contains(text, want) || strings.Contains(text, "secret") {
+		req := scramRequest(t, release.Newest(), argument)
+		req.ScramPlaces = map[int]string{0: "users:3: "}
+		got := refusal(t, req)
+		if text := got.Error() + got.Hint; !strings.HasPrefix(text, "users:3: ") || !strings.Contains(text, want) || strings.Contains(text, "secret") {
 			t.Errorf("%q: %+v; want %q", argument, got, want)
 		}
 	}
 	req := scramRequest(t, release.Newest(), "SCRAM-SHA-256=[name=ann,password=x]")
 	req.ReleaseVersion = pointer("3.4")
-	if got := refusal(t, req); !strings.Contains(got.Message, "has no SCRAM users") {
+	if got := refusal(t, req); !strings.Contains(got.Error(), "has no SCRAM users") {
 		t.Errorf("%+v", got)
 	}
 }

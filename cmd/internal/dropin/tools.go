@@ -51,9 +51,9 @@ func (s *standIn) versionMapping() *cobra.Command {
 	var version *string
 	cmd := &cobra.Command{Use: "version-mapping", Short: "Print the feature levels that go with a metadata.version."}
 	cmd.RunE = func(*cobra.Command, []string) error {
-		mapping, refusal := format.VersionMapping(s.release, version)
-		if refusal != nil {
-			return refusal
+		mapping, err := format.VersionMapping(s.release, version)
+		if err != nil {
+			return err
 		}
 		return cli.Lines(mapping.Lines())(s.App.Out)
 	}
@@ -68,9 +68,9 @@ func (s *standIn) featureDependencies() *cobra.Command {
 	cmd := &cobra.Command{Use: "feature-dependencies", Short: "Print what feature levels depend on."}
 	cmd.RunE = func(*cobra.Command, []string) error {
 		for _, feature := range features {
-			dependency, refusal := format.Dependencies(s.release, feature)
-			if refusal != nil {
-				return refusal
+			dependency, err := format.Dependencies(s.release, feature)
+			if err != nil {
+				return err
 			}
 			if err := cli.Lines(dependency.Lines())(s.App.Out); err != nil {
 				return err

@@ -127,7 +127,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 	}
 	a, err := format.Ensure(req, Surroundings(app, req.Node))
 	if err != nil {
-		return o.refused(err, req.Node)
+		return err
 	}
 	warn(app, a.Warnings)
 	hint := "check --cluster-id, node.id and log.dirs against these directories (kraftctl info -c FILE shows them)"

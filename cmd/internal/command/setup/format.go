@@ -27,12 +27,11 @@ import (
 
 // formatOptions are the flags format and ensure share.
 type formatOptions struct {
-	req         format.Request // what the flags of Kafka's own tool say
-	config      cli.ConfigOptions
-	scramFiles  []string
-	scramPlaces []string
-	owner       string
-	dryRun      bool
+	req        format.Request // what the flags of Kafka's own tool say
+	config     cli.ConfigOptions
+	scramFiles []string
+	owner      string
+	dryRun     bool
 }
 
 func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
@@ -85,7 +84,7 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	if req.Node, err = o.config.Node(app, req.Release); err != nil {
 		return req, err
 	}
-	req.Scram, err = o.scramArguments(app)
+	err = o.readScramFiles(app, &req)
 	return req, err
 }
 
@@ -128,35 +127,22 @@ func checkClusterID(cmd *cobra.Command, id string) error {
 
 const newClusterID = "give the cluster's ID; kraftctl random-uuid prints one for a new cluster"
 
-// scramArguments returns the users of --add-scram and of the files, in that order; it remembers where each is from.
-func (o *formatOptions) scramArguments(app *cli.App) ([]string, error) {
-	all := slices.Clone(o.req.Scram)
-	o.scramPlaces = make([]string, len(all))
+// readScramFiles adds the users of the files to those of --add-scram.
+func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error {
+	req.ScramPlaces = map[int]string{}
 	for _, name := range o.scramFiles {
 		text, err := app.ReadFile(name)
 		if err != nil {
-			return nil, cli.UsageError(fmt.Errorf("--add-scram-file: %w", err), "")
+			return cli.UsageError(fmt.Errorf("--add-scram-file: %w", err), "")
 		}
 		for i, line := range strings.Split(string(text), "\n") {
 			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
-				all = append(all, line)
-				o.scramPlaces = append(o.scramPlaces, cli.Located(name, i+1)+": ")
+				req.ScramPlaces[len(req.Scram)] = cli.Located(name, i+1) + ": "
+				req.Scram = append(req.Scram, line)
 			}
 		}
 	}
-	return all, nil
-}
-
-// refused adds the line of the file that is to blame to the error of a request.
-func (o *formatOptions) refused(err error, node *config.Node) error {
-	refusal, ok := errors.AsType[*format.Refusal](err)
-	switch {
-	case ok && refusal.Credential > 0:
-		return fmt.Errorf("%s%w", o.scramPlaces[refusal.Credential-1], err)
-	case ok && refusal.Key != "" && node.Pos(refusal.Key).Line > 0:
-		return fmt.Errorf("%s: %w", cli.Located(node.File, node.Pos(refusal.Key).Line), err)
-	}
-	return err
+	return nil
 }
 
 // NewFormat builds the command format.
@@ -184,7 +170,7 @@ already formatted, belongs to another cluster or node, or is in use; 4 writing f
 			}
 			plan, err := format.NewPlan(req, Surroundings(app, req.Node))
 			if err != nil {
-				return o.refused(err, req.Node)
+				return err
 			}
 			return o.carryOut(app, req.Node, plan)
 		},

@@ -177,9 +177,9 @@ func NewVersionMapping(app *cli.App) *cobra.Command {
 	cmd.Flags().VarP(cli.Optional{Text: &version}, "release-version", "r",
 		"the `release` or metadata.version to look up (default the newest stable one)")
 	return releaseCommand(app, cmd, func(r release.Release) (any, []string, error) {
-		mapping, refusal := format.VersionMapping(r, version)
-		if refusal != nil {
-			return nil, nil, refusal
+		mapping, err := format.VersionMapping(r, version)
+		if err != nil {
+			return nil, nil, err
 		}
 		return struct {
 			Version      int    `json:"version"`
@@ -209,9 +209,9 @@ func NewFeatureDependencies(app *cli.App) *cobra.Command {
 		}{Version: 1, KafkaVersion: r.String()}
 		var lines []string
 		for _, feature := range features {
-			dependency, refusal := format.Dependencies(r, feature)
-			if refusal != nil {
-				return nil, nil, refusal
+			dependency, err := format.Dependencies(r, feature)
+			if err != nil {
+				return nil, nil, err
 			}
 			report.Features, lines = append(report.Features, dependency), append(lines, dependency.Lines()...)
 		}
