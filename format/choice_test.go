@@ -109,7 +109,7 @@ func TestChoice(t *testing.T) {
 // compare plans what the run asked for, and reports whether it was accepted.
 func (c *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
 	t.Helper()
-	plan, err := format.NewPlan(req, surroundings())
+	plan, err := format.NewPlan(seeded(req))
 	if c.Expected.Exit != 0 {
 		var refusal *fault.Error
 		if !errors.As(err, &refusal) {

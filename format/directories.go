@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -18,8 +19,8 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-func (p *planner) sortedDirectories() []string {
-	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(p.req.Node.LogDirs), p.req.Node.MetadataLogDir))))
+func sortedDirectories(node *config.Node) []string {
+	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(node.LogDirs), node.MetadataLogDir))))
 }
 
 func (p *planner) findDirectories() error {
@@ -34,20 +35,20 @@ func (p *planner) findDirectories() error {
 
 // findByName splits the directories as 3.3 … 3.6 do: formatted is one in which anything is called meta.properties.
 func (p *planner) findByName() error {
-	for _, dir := range p.sortedDirectories() {
-		info, err := p.env.FS.Stat(dir)
+	for _, dir := range sortedDirectories(p.Node) {
+		info, err := p.Node.Disk.Stat(dir)
 		formatted := false
 		if err == nil && info.IsDir() {
-			_, err = p.env.FS.Stat(metaprops.FileIn(dir))
+			_, err = p.Node.Disk.Stat(metaprops.FileIn(dir))
 			formatted = err == nil
 		}
 		switch {
 		case !formatted:
 			p.empty = append(p.empty, dir)
-		case !p.req.IgnoreFormatted:
+		case !p.IgnoreFormatted:
 			return alreadyFormatted(dir)
 		default:
-			p.plan.Formatted = append(p.plan.Formatted, dir)
+			p.Formatted = append(p.Formatted, dir)
 		}
 	}
 	return nil
@@ -61,13 +62,13 @@ func alreadyFormatted(dir string) error {
 // loadDirectories splits the directories as 3.7 and later do: by what their meta.properties say, all of which must
 // belong to this cluster and node.
 func (p *planner) loadDirectories() error {
-	ensemble := metaprops.Load(p.env.FS, p.sortedDirectories())
-	if err := ensemble.Verify(p.plan.ClusterID, p.plan.NodeID); err != nil {
+	ensemble := metaprops.Load(p.Node.Disk, sortedDirectories(p.Node))
+	if err := ensemble.Verify(p.ClusterID, p.Node.NodeID); err != nil {
 		return conflict("kraftctl info shows what is on disk; nothing was changed", "%s", err)
 	}
-	p.empty, p.plan.Formatted = ensemble.In(metaprops.Empty), ensemble.In(metaprops.Formatted)
-	if len(p.plan.Formatted) > 0 && !p.req.IgnoreFormatted {
-		return alreadyFormatted(p.plan.Formatted[0])
+	p.empty, p.Formatted = ensemble.In(metaprops.Empty), ensemble.In(metaprops.Formatted)
+	if len(p.Formatted) > 0 && !p.IgnoreFormatted {
+		return alreadyFormatted(p.Formatted[0])
 	}
 	for _, dir := range ensemble {
 		if id := dir.Properties.DirectoryID; id != nil {
@@ -76,8 +77,8 @@ func (p *planner) loadDirectories() error {
 		if dir.State != metaprops.Unreadable {
 			continue
 		}
-		p.plan.Skipped = append(p.plan.Skipped, dir)
-		if !p.in(release.SkipsBrokenDirectories) || len(p.empty)+len(p.plan.Formatted) == 0 { // 3.7 skips none
+		p.Skipped = append(p.Skipped, dir)
+		if !p.in(release.SkipsBrokenDirectories) || len(p.empty)+len(p.Formatted) == 0 { // 3.7 skips none
 			return conflict("repair its disk or its meta.properties", "log directory %s cannot be read: %s", dir.Path, dir.Err)
 		}
 	}
@@ -86,25 +87,25 @@ func (p *planner) loadDirectories() error {
 
 // oneSpelling spells the metadata directory as log.dirs does when both are one.
 func (p *planner) oneSpelling() {
-	node := *p.req.Node
+	node := *p.Node
 	for _, dir := range node.LogDirs {
 		if metaprops.JavaPath(dir) == metaprops.JavaPath(node.MetadataLogDir) {
 			node.MetadataLogDir = dir
 		}
 	}
-	p.req.Node = &node
+	p.Node = &node
 }
 
 // requirePlaces refuses directories that Kafka's tool formats, and that no node starts on.
 func (p *planner) requirePlaces() error {
-	if slices.Contains(p.sortedDirectories(), "") {
+	if slices.Contains(sortedDirectories(p.Node), "") {
 		return p.refuseKey("metadata.log.dir", "name the directory, or leave the key out: it then is the first of log.dirs",
 			"metadata.log.dir is empty; Kafka would write to its working directory and to the root directory")
 	}
-	if p.req.Exact {
+	if p.Exact {
 		return nil
 	}
-	node := p.req.Node
+	node := p.Node
 	for i, dir := range node.LogDirs {
 		for _, other := range node.LogDirs[:i] {
 			dropped := dir == other && node.Release >= release.V4_2 // with a warning
@@ -116,7 +117,7 @@ func (p *planner) requirePlaces() error {
 	if !node.IsBroker() {
 		return nil // only a broker reads all of log.dirs
 	}
-	for _, dir := range p.sortedDirectories() {
+	for _, dir := range sortedDirectories(p.Node) {
 		for outer := fsx.Parent(dir); outer != "." && outer != fsx.Parent(outer); outer = fsx.Parent(outer) {
 			if i := slices.IndexFunc(node.LogDirs, func(other string) bool { return p.same(outer, other) }); i >= 0 {
 				return p.refuseKey("log.dirs", "put them side by side",
@@ -129,8 +130,8 @@ func (p *planner) requirePlaces() error {
 
 // requireNoHost refuses to make a log directory inside that of another node, whose broker then does not start any more.
 func (p *planner) requireNoHost(dir string) error {
-	host, breaks, found := metaprops.Host(p.env.FS, dir)
-	if !found || !breaks || p.req.Exact || slices.ContainsFunc(p.sortedDirectories(), func(own string) bool { return p.same(own, host) }) {
+	host, breaks, found := metaprops.Host(p.Node.Disk, dir)
+	if !found || !breaks || p.Exact || slices.ContainsFunc(sortedDirectories(p.Node), func(own string) bool { return p.same(own, host) }) {
 		return nil
 	}
 	return conflict("choose a directory beside it",
@@ -138,7 +139,7 @@ func (p *planner) requireNoHost(dir string) error {
 }
 
 func (p *planner) same(a, b string) bool {
-	return metaprops.JavaPath(a) == metaprops.JavaPath(b) || fsx.Same(p.env.FS, a, b)
+	return metaprops.JavaPath(a) == metaprops.JavaPath(b) || fsx.Same(p.Node.Disk, a, b)
 }
 
 // A directory that lost its meta.properties still belongs to somebody. A quorum counts on the voter with the old directory ID forever, and
@@ -152,26 +153,26 @@ type identity struct {
 
 // identify finds out whose directory it is. A refusal says that it holds partitions and that nothing shows them to be this node's.
 func (p *planner) identify(dir string) (identity, error) {
-	if p.req.Exact {
+	if p.Exact {
 		return identity{}, nil
 	}
-	partitions, _ := metalog.Partitions(fsx.Dir(p.env.FS, dir)) // a missing directory holds none, and Apply reports the others
-	metadataDir := p.req.Node.MetadataLogDir
+	partitions, _ := metalog.Partitions(fsx.Dir(p.Node.Disk, dir)) // a missing directory holds none, and Apply reports the others
+	metadataDir := p.Node.MetadataLogDir
 	if len(partitions) == 0 && dir != metadataDir {
 		return identity{}, nil
 	}
-	m, err := recall(p.env.FS, metadataDir, len(partitions) > 0)
+	m, err := recall(p.Node.Disk, metadataDir, len(partitions) > 0)
 	if err != nil {
 		return identity{}, conflict(fmt.Sprintf("kraftctl inspect verify %s shows what is wrong with it", text.ShellQuote(metadataDir)),
 			"log directory %s has no meta.properties, and the metadata log cannot say whose it is: %s", dir, err)
 	}
-	if voter := m.Voters[p.plan.NodeID]; dir == metadataDir && m.begun && voter != nil {
+	if voter := m.Voters[p.Node.NodeID]; dir == metadataDir && m.begun && voter != nil {
 		return identity{held: true, id: &voter.Directory}, nil
 	}
 	if len(partitions) == 0 {
 		return identity{held: m.begun}, nil
 	}
-	return m.identify(dir, p.plan.NodeID, partitions)
+	return m.identify(dir, p.Node.NodeID, partitions)
 }
 
 // identify finds the directory ID by the partitions in a directory.

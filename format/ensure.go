@@ -53,10 +53,11 @@ func (a *Assessment) Conflicts() []Directory {
 // release: a directory of another cluster or node, one that cannot be read, or one that a running
 // node holds while work is due, is a conflict, and then nothing is planned. Errors are those of NewPlan, and a *fsx.LockedError while
 // another kraftctl is at work.
-func Ensure(req Request, env Surroundings) (*Assessment, error) {
-	req.IgnoreFormatted = true
-	env.FS = withoutBlank{env.FS}
-	check := &planner{req: req, env: env, plan: &Plan{Release: req.Release, NodeID: req.Node.NodeID}}
+func Ensure(req Request) (*Assessment, error) {
+	node, given := *req.Node, req.Node
+	node.Disk = withoutBlank{node.Disk}
+	req.Node, req.IgnoreFormatted = &node, true
+	check := &planner{Plan: Plan{Request: req}}
 	if err := check.readClusterID(); err != nil {
 		return nil, err
 	}
@@ -65,25 +66,25 @@ func Ensure(req Request, env Surroundings) (*Assessment, error) {
 		return nil, err
 	}
 	a := &Assessment{}
-	ensemble := metaprops.Load(env.FS, check.sortedDirectories())
-	conflicts := ensemble.Conflicts(check.plan.ClusterID, check.plan.NodeID)
+	ensemble := metaprops.Load(node.Disk, sortedDirectories(check.Node))
+	conflicts := ensemble.Conflicts(check.ClusterID, node.NodeID)
 	for _, dir := range ensemble {
 		f := check.assess(dir, conflicts[dir.Path])
-		if dir.Path == check.req.Node.MetadataLogDir {
+		if dir.Path == check.Node.MetadataLogDir {
 			check.assessLog(&f, a, len(ensemble.In(metaprops.Formatted)) > 0)
 		}
 		a.Directories = append(a.Directories, f)
 	}
-	a.withoutFailed(&req)
+	a.withoutFailed(&node)
 	isMissing := func(f Directory) bool { return f.State == StateUnformatted }
 	if len(a.Conflicts()) > 0 || !slices.ContainsFunc(a.Directories, isMissing) {
 		return a, nil
 	}
-	if err := a.assessLocks(env.FS); err != nil || len(a.Conflicts()) > 0 {
+	if err := a.assessLocks(node.Disk); err != nil || len(a.Conflicts()) > 0 {
 		return a, err
 	}
-	plan, err := NewPlan(req, env)
-	a.Plan = plan
+	plan, err := NewPlan(req)
+	a.Plan, plan.Node = plan, given // it is applied to the disk as it is
 	return a, err
 }
 
@@ -104,7 +105,7 @@ func (p *planner) assess(dir metaprops.Directory, mismatch string) Directory {
 		f.DirectoryID = properties.DirectoryID.String()
 	}
 	switch {
-	case dir.State == metaprops.Unreadable && dir.Path != p.req.Node.MetadataLogDir && p.in(release.DirectoryIDs) && diskFailed(dir.Err):
+	case dir.State == metaprops.Unreadable && dir.Path != p.Node.MetadataLogDir && p.in(release.DirectoryIDs) && diskFailed(dir.Err):
 		f.State, f.Reason = StateFailed, dir.Err.Error()
 	case dir.State == metaprops.Unreadable:
 		f.Reason = fmt.Sprintf("meta.properties cannot be read: %v", dir.Err)
@@ -127,20 +128,18 @@ func diskFailed(err error) bool {
 	return ok && !errors.Is(err, fs.ErrPermission) && !slices.Contains(names, errno)
 }
 
-// withoutFailed takes the directories on failed disks out of the request, and says so.
-func (a *Assessment) withoutFailed(req *Request) {
-	node := *req.Node
+// withoutFailed takes the directories on failed disks out of log.dirs, and says so.
+func (a *Assessment) withoutFailed(node *config.Node) {
 	for _, f := range a.Directories {
 		if f.State == StateFailed {
 			node.LogDirs = slices.DeleteFunc(slices.Clone(node.LogDirs), func(dir string) bool { return dir == f.Path })
 			a.Warnings = append(a.Warnings, fmt.Sprintf("the disk of log directory %s has failed (%s); the node starts without it", f.Path, f.Reason))
 		}
 	}
-	req.Node = &node
 }
 
 func (p *planner) assessEmpty(f Directory) Directory {
-	info, err := p.env.FS.Stat(f.Path)
+	info, err := p.Node.Disk.Stat(f.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		f.State, f.Reason = StateUnformatted, "it does not exist"
@@ -157,9 +156,9 @@ func (p *planner) assessEmpty(f Directory) Directory {
 // assessLog looks at the metadata directory. It is a conflict where the node was to found its quorum and only this directory is empty, and
 // where this Kafka cannot load the log: the node would die on it.
 func (p *planner) assessLog(f *Directory, a *Assessment, others bool) {
-	m, err := recall(p.env.FS, f.Path, false)
-	founds := p.req.Standalone || p.req.InitialControllers != nil
-	_, known := p.req.Release.MetadataVersionAt(m.level())
+	m, err := recall(p.Node.Disk, f.Path, false)
+	founds := p.Standalone || p.InitialControllers != nil
+	_, known := p.Release.MetadataVersionAt(m.level())
 	switch {
 	case f.State == StateUnformatted && founds && others && err == nil && !m.begun:
 		f.State = StateConflict
@@ -167,11 +166,11 @@ func (p *planner) assessLog(f *Directory, a *Assessment, others bool) {
 			"use --no-initial-controllers and let the controller join (kraftctl quorum join)"
 	case f.State == StateFormatted && err != nil:
 		a.Warnings = append(a.Warnings,
-			fmt.Sprintf("whether Kafka %s can load the metadata log in %s is not known: %v", p.req.Release, f.Path, err))
+			fmt.Sprintf("whether Kafka %s can load the metadata log in %s is not known: %v", p.Release, f.Path, err))
 	case f.State == StateFormatted && m.level() > 0 && !known:
 		f.State = StateConflict
 		f.Reason = fmt.Sprintf("its metadata.version is %s, which Kafka %s does not know: the node would not start",
-			cmp.Or(release.MetadataVersionName(m.level()), fmt.Sprintf("level %d", m.level())), p.req.Release)
+			cmp.Or(release.MetadataVersionName(m.level()), fmt.Sprintf("level %d", m.level())), p.Release)
 	}
 }
 
@@ -209,16 +208,15 @@ func (a *Assessment) assessLocks(fsys fsx.FS) error {
 
 // Holds looks at the log directories of a node: the ID of the cluster they were formatted for, "" when none says, and whether they are blank.
 // Blank directories hold nothing of any cluster; what a format that was interrupted left there does not count.
-func Holds(fsys fsx.FS, node *config.Node) (clusterID string, blank bool) {
-	p := &planner{req: Request{Node: node}, env: Surroundings{FS: fsys}}
+func Holds(node *config.Node) (clusterID string, blank bool) {
 	blank = true
-	for _, dir := range metaprops.Load(fsys, p.sortedDirectories()) {
-		partitions, _ := metalog.Partitions(fsx.Dir(fsys, dir.Path))
+	for _, dir := range metaprops.Load(node.Disk, sortedDirectories(node)) {
+		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
 		blank = blank && dir.State == metaprops.Empty && len(partitions) == 0
 		if dir.State == metaprops.Formatted && (clusterID == "" || dir.Path == node.MetadataLogDir) {
 			clusterID = dir.Properties.ClusterID
 		}
 	}
-	m, err := recall(fsys, node.MetadataLogDir, false)
+	m, err := recall(node.Disk, node.MetadataLogDir, false)
 	return clusterID, blank && err == nil && !m.begun
 }

@@ -18,7 +18,7 @@ func ensureRequest(t *testing.T, r release.Release, root string) format.Request 
 
 func assessed(t *testing.T, req format.Request) *format.Assessment {
 	t.Helper()
-	a, err := format.Ensure(req, surroundings())
+	a, err := format.Ensure(seeded(req))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,9 +152,8 @@ func TestEnsureWithoutAFailedDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, failed := range []string{"/a", "/b"} {
-			env := surroundings()
-			env.FS = failedDisk{env.FS, root + failed}
-			a, err := format.Ensure(req, env)
+			req.Node.Disk = failedDisk{fsx.OS{}, root + failed}
+			a, err := format.Ensure(seeded(req))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -198,9 +197,8 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	r := release.Newest()
 	req := format.Request{Release: r, Node: node(t, r, dynamicConfig+"metadata.log.dir=/m\n", "/d", "/e"), ClusterID: testCluster, Standalone: true}
 	disk := fsx.NewCrash()
-	env := surroundings()
-	env.FS = disk
-	plan, err := format.NewPlan(req, env)
+	req.Node.Disk = disk
+	plan, err := format.NewPlan(seeded(req))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,9 +220,8 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 // finish runs ensure on what a power cut left, twice.
 func finish(t *testing.T, req format.Request, state *fsx.Crash) {
 	t.Helper()
-	env := surroundings()
-	env.FS = state
-	a, err := format.Ensure(req, env)
+	req.Node.Disk = state
+	a, err := format.Ensure(seeded(req))
 	if err != nil || len(a.Conflicts()) > 0 {
 		t.Fatalf("after a power cut: %v, %+v", err, a)
 	}
@@ -233,7 +230,7 @@ func finish(t *testing.T, req format.Request, state *fsx.Crash) {
 			t.Fatal(err)
 		}
 	}
-	if a, err = format.Ensure(req, env); err != nil || a.Plan != nil || len(a.Conflicts()) > 0 {
+	if a, err = format.Ensure(seeded(req)); err != nil || a.Plan != nil || len(a.Conflicts()) > 0 {
 		t.Fatalf("ensure did not complete the node: %v, %+v", err, a)
 	}
 }

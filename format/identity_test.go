@@ -95,8 +95,8 @@ func TestForeignPartitions(t *testing.T) {
 		}
 	}
 	for name, plan := range map[string]func() error{
-		"format": func() error { _, err := format.NewPlan(req, surroundings()); return err },
-		"ensure": func() error { _, err := format.Ensure(req, surroundings()); return err },
+		"format": func() error { _, err := format.NewPlan(seeded(req)); return err },
+		"ensure": func() error { _, err := format.Ensure(seeded(req)); return err },
 	} {
 		var refused *fault.Error
 		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "holds partitions") {

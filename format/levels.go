@@ -12,19 +12,19 @@ import (
 
 // chooseVersion settles the metadata.version: that of --release-version, of --feature, or the release's default.
 func (p *planner) chooseVersion() error {
-	r := p.req.Release
-	text, asked := p.req.releaseVersion()
+	r := p.Release
+	text, asked := p.releaseVersion()
 	level, byFeature := p.features[release.MetadataVersionFeature]
 	version, known := r.LatestStableMetadataVersion(), true
 	switch {
-	case byFeature && asked && (p.in(release.ChoosesLevels) || p.req.ReleaseVersion != nil):
+	case byFeature && asked && (p.in(release.ChoosesLevels) || p.ReleaseVersion != nil):
 		return refuse("leave one of the two out", "--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
 	case byFeature:
 		text = fmt.Sprint(level)
 		version, known = r.MetadataVersionAt(level)
 	case asked:
 		version, known = r.ParseMetadataVersion(text)
-	case p.unstable && p.in(release.ChoosesLevels):
+	case p.Node.UnstableFeatureVersions && p.in(release.ChoosesLevels):
 		version = r.LatestMetadataVersion()
 	}
 	switch {
@@ -33,11 +33,11 @@ func (p *planner) chooseVersion() error {
 	case version.Level < release.LevelBootstrap:
 		return refuse("choose --release-version 3.3 or later", "metadata.version %s is too old for a new cluster", version.Name)
 	case version.Stable(r) || p.in(release.FormatsByName):
-	case !p.unstable:
+	case !p.Node.UnstableFeatureVersions:
 		return refuse("choose an earlier --release-version; or set unstable.feature.versions.enable=true on a cluster you can lose",
 			"metadata.version %s is not ready for production in Kafka %s", version.Name, r)
 	}
-	p.plan.MetadataVersion = version
+	p.MetadataVersion = version
 	return nil
 }
 
@@ -48,8 +48,8 @@ func unknownVersion(r release.Release, text string) error {
 
 // requireOneDirectory refuses several log directories on a broker whose metadata.version has no directory IDs.
 func (p *planner) requireOneDirectory() error {
-	version := p.plan.MetadataVersion
-	if p.in(release.ChoosesLevels) || p.in(release.FormatsByName) || !p.req.Node.IsBroker() || len(p.req.Node.LogDirs) < 2 || version.Level >= release.LevelDirectories {
+	version := p.MetadataVersion
+	if p.in(release.ChoosesLevels) || p.in(release.FormatsByName) || !p.Node.IsBroker() || len(p.Node.LogDirs) < 2 || version.Level >= release.LevelDirectories {
 		return nil
 	}
 	return p.refuseKey("log.dirs", "choose --release-version 3.7 or leave one directory",
@@ -68,11 +68,11 @@ func parseFeature(text string) (name string, level int16, err error) {
 
 // readFeatures reads --feature; the last level given for a name counts. 3.8 does not allow it beside --release-version.
 func (p *planner) readFeatures() error {
-	if !p.in(release.ChoosesLevels) && len(p.req.Features) > 0 && p.req.ReleaseVersion != nil {
-		return refuse("leave one of the two out", "Kafka %s takes either --release-version or --feature", p.req.Release)
+	if !p.in(release.ChoosesLevels) && len(p.Features) > 0 && p.ReleaseVersion != nil {
+		return refuse("leave one of the two out", "Kafka %s takes either --release-version or --feature", p.Release)
 	}
 	p.features = map[string]int16{}
-	for _, text := range p.req.Features {
+	for _, text := range p.Features {
 		name, level, err := parseFeature(text)
 		if err != nil {
 			return err
@@ -87,19 +87,19 @@ func (p *planner) chooseLevels() error {
 	if !p.in(release.ChoosesLevels) {
 		return nil
 	}
-	r, version := p.req.Release, p.plan.MetadataVersion.Level
+	r, version := p.Release, p.MetadataVersion.Level
 	kraft, err := p.kraftVersion()
 	if err != nil {
 		return err
 	}
-	p.plan.Levels = map[string]int16{release.KRaftVersionFeature: kraft}
+	p.Levels = map[string]int16{release.KRaftVersionFeature: kraft}
 	for _, f := range r.Features() {
 		level, given := p.features[f.Name]
 		if !given {
 			level = f.Default(r, version)
 		}
 		if f.Name != release.KRaftVersionFeature {
-			p.plan.Levels[f.Name] = level
+			p.Levels[f.Name] = level
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.features)) {
@@ -107,8 +107,8 @@ func (p *planner) chooseLevels() error {
 			return unknownFeature(r, name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.plan.Levels)) {
-		if err := checkLevel(r, name, p.plan.Levels[name], version, p.unstable); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(p.Levels)) {
+		if err := checkLevel(r, name, p.Levels[name], version, p.Node.UnstableFeatureVersions); err != nil {
 			return err
 		}
 	}

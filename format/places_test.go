@@ -42,8 +42,8 @@ func TestPlaces(t *testing.T) {
 			r := release.Newest()
 			config := strings.ReplaceAll(c.config, "dir=@", "dir="+root)
 			req := format.Request{Release: r, Node: node(t, r, config, strings.Split(here(c.dirs), ",")...), ClusterID: testCluster}
-			_, err := format.NewPlan(req, surroundings())
-			_, again := format.Ensure(req, surroundings())
+			_, err := format.NewPlan(seeded(req))
+			_, again := format.Ensure(seeded(req))
 			var refused *fault.Error
 			switch {
 			case c.want == "" && (err != nil || again != nil):

@@ -8,13 +8,11 @@ package format
 import (
 	"context"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -26,18 +24,10 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// Surroundings is what planning needs of the world.
-type Surroundings struct {
-	FS   fsx.FS    // where the log directories are looked at; planning writes nothing
-	Now  time.Time // the time written into snapshots and meta.properties
-	Rand io.Reader
-}
-
 // Plan is all that formatting a node will do.
 type Plan struct {
-	Release         release.Release
-	ClusterID       string
-	NodeID          int32
+	Request
+	ClusterID       string // that of the request, as the release writes it
 	MetadataVersion release.MetadataVersion
 	Levels          map[string]int16 // the level of every other feature the release knows, zero included; nil before 3.9
 	Records         []metadata.Record
@@ -78,42 +68,31 @@ func (p *Plan) Apply(ctx context.Context, fsys fsx.FS) error {
 }
 
 type planner struct {
-	req  Request
-	env  Surroundings
-	plan *Plan
-
-	unstable bool                  // unstable.feature.versions.enable (unstable.metadata.versions.enable in 3.7)
+	Plan
 	features map[string]int16      // the levels asked for with --feature
 	empty    []string              // the directories to format, sorted
 	taken    map[clusterid.ID]bool // the directory IDs in use on this node
-	scram    []*metadata.UserScramCredentialRecord
 }
 
-func (p *planner) in(r release.Range) bool { return r.Contains(p.req.Release) }
+func (p *planner) in(r release.Range) bool { return r.Contains(p.Release) }
 
 // NewPlan decides what the request means. An error of the kind [fault.Usage] or [fault.Conflict] says that it cannot be carried
 // out. Nothing is written.
-func NewPlan(req Request, env Surroundings) (*Plan, error) {
-	p := &planner{
-		req:      req,
-		env:      env,
-		plan:     &Plan{Release: req.Release, NodeID: req.Node.NodeID},
-		unstable: req.Node.UnstableFeatureVersions,
-		taken:    map[clusterid.ID]bool{},
-	}
+func NewPlan(req Request) (*Plan, error) {
+	p := &planner{Plan: Plan{Request: req}, taken: map[clusterid.ID]bool{}}
 	if !req.Exact {
 		p.oneSpelling()
 	}
 	for _, step := range []func() error{
 		p.requireRoles, p.readClusterID, p.readFeatures, p.chooseVersion, p.requireOneDirectory, p.chooseQuorum, p.chooseLevels,
-		p.readScram, p.collectRecords, p.findDirectories, p.layOut,
+		p.collectRecords, p.readScram, p.findDirectories, p.layOut,
 	} {
 		if err := step(); err != nil {
-			return p.plan, err
+			return &p.Plan, err
 		}
 	}
 	p.warn()
-	return p.plan, nil
+	return &p.Plan, nil
 }
 
 var firstSnapshot = metalog.PartitionDir + "/" + metalog.SnapshotName(0, 0)
@@ -125,9 +104,9 @@ const (
 )
 
 func (p *planner) layOut() error {
-	for _, dir := range metadataFirst(p.empty, p.req.Node.MetadataLogDir) {
-		if slices.ContainsFunc(p.plan.Directories, func(w DirectoryWork) bool { return p.same(w.Dir, dir) }) {
-			p.plan.Again = append(p.plan.Again, DirectoryWork{Work: stage.Work{Dir: dir}, Kind: p.kind(dir)})
+	for _, dir := range metadataFirst(p.empty, p.Node.MetadataLogDir) {
+		if slices.ContainsFunc(p.Directories, func(w DirectoryWork) bool { return p.same(w.Dir, dir) }) {
+			p.Again = append(p.Again, DirectoryWork{Work: stage.Work{Dir: dir}, Kind: p.kind(dir)})
 			continue
 		}
 		if err := p.requireNoHost(dir); err != nil {
@@ -137,7 +116,7 @@ func (p *planner) layOut() error {
 		if err != nil {
 			return err
 		}
-		p.plan.Directories = append(p.plan.Directories, work)
+		p.Directories = append(p.Directories, work)
 	}
 	return nil
 }
@@ -166,7 +145,7 @@ func (p *planner) work(dir string) (DirectoryWork, error) {
 	case before.id != nil:
 		p.warning("log directory %s had lost its meta.properties; it gets back %s, the directory ID that the metadata log knows it by", dir, before.id)
 	case before.held:
-		p.warning("log directory %s had lost its meta.properties; the metadata log says that its data is node %d's", dir, p.plan.NodeID)
+		p.warning("log directory %s had lost its meta.properties; the metadata log says that its data is node %d's", dir, p.Node.NodeID)
 	}
 	work.Files = append(work.Files, properties)
 	return work, err
@@ -174,9 +153,9 @@ func (p *planner) work(dir string) (DirectoryWork, error) {
 
 func (p *planner) kind(dir string) string {
 	switch {
-	case dir != p.req.Node.MetadataLogDir:
+	case dir != p.Node.MetadataLogDir:
 		return "data directory"
-	case p.plan.Voters == nil:
+	case p.Voters == nil:
 		return "metadata directory"
 	case p.isVoter():
 		return "dynamic metadata voter directory"
@@ -185,12 +164,12 @@ func (p *planner) kind(dir string) string {
 }
 
 func (p *planner) isVoter() bool {
-	return slices.ContainsFunc(p.plan.Voters, func(v Voter) bool { return v.ID == p.req.Node.NodeID })
+	return slices.ContainsFunc(p.Voters, func(v Voter) bool { return v.ID == p.Node.NodeID })
 }
 
 // metaProperties is meta.properties of a directory; known is the ID that the cluster knows it by, if any.
 func (p *planner) metaProperties(dir string, known *clusterid.ID) (stage.File, error) {
-	properties := metaprops.Properties{Version: 1, ClusterID: p.plan.ClusterID, NodeID: p.req.Node.NodeID}
+	properties := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
 	if p.in(release.DirectoryIDs) {
 		if known == nil {
 			id, err := p.directoryID(dir)
@@ -201,7 +180,7 @@ func (p *planner) metaProperties(dir string, known *clusterid.ID) (stage.File, e
 		}
 		properties.DirectoryID = known
 	}
-	file := stage.Bytes(metaprops.Name, modeFile, properties.Marshal(p.req.Release, p.env.Now))
+	file := stage.Bytes(metaprops.Name, modeFile, properties.Marshal(p.Release, p.Now))
 	file.Replace = true
 	return file, nil
 }
@@ -209,15 +188,15 @@ func (p *planner) metaProperties(dir string, known *clusterid.ID) (stage.File, e
 // directoryID returns the voter's directory ID in the metadata directory of an initial voter, else a random one that no
 // other directory of the node has.
 func (p *planner) directoryID(dir string) (clusterid.ID, error) {
-	if dir == p.req.Node.MetadataLogDir {
-		for _, voter := range p.plan.Voters {
-			if voter.ID == p.req.Node.NodeID {
+	if dir == p.Node.MetadataLogDir {
+		for _, voter := range p.Voters {
+			if voter.ID == p.Node.NodeID {
 				return voter.Directory, nil
 			}
 		}
 	}
 	for {
-		id, err := clusterid.NewDirectory(p.env.Rand)
+		id, err := clusterid.NewDirectory(p.Rand)
 		if err != nil || !p.taken[id] {
 			p.taken[id] = true
 			return id, err
@@ -230,32 +209,32 @@ func (p *planner) warn() {
 	p.warnClusterID()
 	p.warnScram()
 	p.warnLossElsewhere()
-	for _, skipped := range p.plan.Skipped {
+	for _, skipped := range p.Skipped {
 		p.warning("log directory %s is skipped because it cannot be read: %v", skipped.Path, skipped.Err)
 	}
-	for _, dir := range p.sortedDirectories() {
+	for _, dir := range sortedDirectories(p.Node) {
 		p.warnTemporary(dir)
-		if _, err := p.env.FS.Stat(fsx.Join(dir, "lost+found")); err == nil {
+		if _, err := p.Node.Disk.Stat(fsx.Join(dir, "lost+found")); err == nil {
 			p.warning("log directory %s holds lost+found, so it is the root of a file system; a broker does not start on it "+
 				"(Kafka: %q is not in the form of topic-partition). Use a directory below the mount point", dir, "lost+found")
 		}
 	}
-	for _, dir := range p.plan.Formatted {
+	for _, dir := range p.Formatted {
 		p.warnForeign(dir)
 	}
 }
 
 func (p *planner) warning(format string, args ...any) {
-	p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf(format, args...))
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }
 
 // warnClusterID warns of an ID that only some releases, or some commands, will take.
 func (p *planner) warnClusterID() {
-	id := p.req.ClusterID
+	id := p.Request.ClusterID
 	switch {
 	case !clusterid.Canonical(id):
 		p.warning("cluster ID %q is not a canonical base64 UUID; Kafka %s stores it as it is, older releases and many tools refuse it. "+
-			"kraftctl random-uuid prints a valid one", id, p.req.Release)
+			"kraftctl random-uuid prints a valid one", id, p.Release)
 	case strings.HasPrefix(id, "-"):
 		p.warning("cluster ID %q begins with a dash; Kafka's own tools take it for an option unless it is given as --cluster-id=%s", id, id)
 	}
@@ -264,10 +243,10 @@ func (p *planner) warnClusterID() {
 // warnScram warns of users that are never created, or cannot log in: those of SCRAM are in the metadata log, which only controllers begin, and which
 // none of several controllers can read before one leads (seen on 4.3.1; 3.9.2, 4.1.2 and 4.4.0).
 func (p *planner) warnScram() {
-	node := p.req.Node
+	node := p.Node
 	mechanism, _ := node.Text("sasl.mechanism.controller.protocol")
 	switch {
-	case len(p.scram) == 0:
+	case len(p.Scram) == 0:
 	case !node.IsController():
 		p.warning("the SCRAM users are never created: this node is only a broker. Give them with --add-scram where a first controller is formatted, " +
 			"or create them in the running cluster with kafka-configs.sh")
@@ -279,16 +258,16 @@ func (p *planner) warnScram() {
 // warnLossElsewhere warns when a neighbouring release would start on these files and silently leave the bootstrap records
 // out, or when files are meant to be portable and their metadata.version is not.
 func (p *planner) warnLossElsewhere() {
-	r, version := p.req.Release, p.plan.MetadataVersion
+	r, version := p.Release, p.MetadataVersion
 	switch {
-	case p.req.Portable:
+	case p.Portable:
 		if older := r - 1; older >= release.Oldest() && !version.KnownTo(older) {
 			p.warning("metadata.version %s is unknown to Kafka %s, so the directory cannot be read there however portable its files are; "+
 				"choose an older --release-version", version.Name, older)
 		}
-	case p.bootstrapInSnapshot() && p.req.Node.IsController() && slices.Contains(p.empty, p.req.Node.MetadataLogDir):
+	case p.bootstrapInSnapshot() && p.Node.IsController() && slices.Contains(p.empty, p.Node.MetadataLogDir):
 		lost := "features"
-		if len(p.scram) > 0 {
+		if len(p.Scram) > 0 {
 			lost = "features and SCRAM users"
 		}
 		p.warning("Kafka %s keeps the bootstrap records in %s only: a node of 4.3 started on this directory silently "+
@@ -311,10 +290,10 @@ func (p *planner) warnForeign(dir string) {
 	if !p.in(release.FormatsByName) {
 		return
 	}
-	found := metaprops.Load(p.env.FS, []string{dir})[0]
+	found := metaprops.Load(p.Node.Disk, []string{dir})[0]
 	if found.State == metaprops.Unreadable {
 		p.warning("log directory %s counts as formatted, but its meta.properties cannot be read: %v", dir, found.Err)
-	} else if differs := found.Properties.Differs(p.plan.ClusterID, p.plan.NodeID); found.State == metaprops.Formatted && differs != "" {
+	} else if differs := found.Properties.Differs(p.ClusterID, p.Node.NodeID); found.State == metaprops.Formatted && differs != "" {
 		p.warning("log directory %s %s; the node will not start on it", dir, differs)
 	}
 }

@@ -38,7 +38,7 @@ controller.listener.names=CONTROLLER
 func node(t *testing.T, r release.Release, lines string, dirs ...string) *config.Node {
 	t.Helper()
 	text := []byte(lines + "log.dirs=" + commaList(dirs) + "\n")
-	got := config.Check(text, config.Options{File: "node.properties", Release: r})
+	got := config.Check(text, config.Options{File: "node.properties", Release: r, Disk: fsx.OS{}})
 	if got.Refusal != nil {
 		t.Fatalf("%s: %s", r, got.Refusal.Message)
 	}
@@ -56,15 +56,16 @@ func commaList(dirs []string) string {
 	return b.String()
 }
 
-// surroundings is the real file system, a fixed time and a seeded source of randomness.
-func surroundings() format.Surroundings {
-	return format.Surroundings{FS: fsx.OS{}, Now: time.UnixMilli(1_700_000_000_000).UTC(), Rand: rand.NewChaCha8([32]byte{1})}
+// seeded returns the request with a fixed time and a seeded source of randomness.
+func seeded(req format.Request) format.Request {
+	req.Now, req.Rand = time.UnixMilli(1_700_000_000_000).UTC(), rand.NewChaCha8([32]byte{1})
+	return req
 }
 
 // refusal plans a request that must be refused.
 func refusal(t *testing.T, req format.Request) *fault.Error {
 	t.Helper()
-	_, err := format.NewPlan(req, surroundings())
+	_, err := format.NewPlan(seeded(req))
 	var refused *fault.Error
 	if !errors.As(err, &refused) || refused.Code == fault.Failure {
 		t.Fatalf("NewPlan error = %v; want a refusal", err)
@@ -74,7 +75,7 @@ func refusal(t *testing.T, req format.Request) *fault.Error {
 
 func planned(t *testing.T, req format.Request) *format.Plan {
 	t.Helper()
-	plan, err := format.NewPlan(req, surroundings())
+	plan, err := format.NewPlan(seeded(req))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,18 +30,18 @@ const quorumHint = "on a new cluster: --standalone on one controller, or --initi
 
 // chooseQuorum reads --standalone, --initial-controllers and --no-initial-controllers (KIP-853).
 func (p *planner) chooseQuorum() (err error) {
-	node := p.req.Node
-	switch asksForVoters := p.req.Standalone || p.req.InitialControllers != nil; {
+	node := p.Node
+	switch asksForVoters := p.Standalone || p.InitialControllers != nil; {
 	case !p.in(release.ChoosesLevels):
 	case asksForVoters && len(node.Voters) > 0:
 		return p.refuseKey("controller.quorum.voters",
 			"leave the flag out; or, for a dynamic quorum, replace controller.quorum.voters by controller.quorum.bootstrap.servers",
 			"--standalone and --initial-controllers are for a dynamic quorum, and controller.quorum.voters makes this one static")
-	case p.req.InitialControllers != nil:
-		p.plan.Voters, err = parseVoters(*p.req.InitialControllers)
-	case p.req.Standalone:
+	case p.InitialControllers != nil:
+		p.Voters, err = parseVoters(*p.InitialControllers)
+	case p.Standalone:
 		return p.standalone()
-	case node.IsController() && len(node.Voters) == 0 && !p.req.NoInitialControllers:
+	case node.IsController() && len(node.Voters) == 0 && !p.NoInitialControllers:
 		return refuse(quorumHint, "the first controllers of this dynamic quorum are not given")
 	}
 	return err
@@ -49,7 +49,7 @@ func (p *planner) chooseQuorum() (err error) {
 
 // standalone makes this node the only voter, reached at its advertised controller endpoint.
 func (p *planner) standalone() error {
-	node := p.req.Node
+	node := p.Node
 	if !node.IsController() {
 		return p.refuseKey("process.roles", "leave the flag out on a broker", "--standalone is for a controller")
 	}
@@ -57,21 +57,21 @@ func (p *planner) standalone() error {
 		return p.refuseKey("listeners", "give the controller a listener", "this controller has no listener")
 	}
 	endpoint := node.AdvertisedControllerListeners[0]
-	id, err := clusterid.New(p.env.Rand)
+	id, err := clusterid.New(p.Rand)
 	if endpoint.Host == "0.0.0.0" {
 		endpoint.Host = ""
 	}
-	if endpoint.Port < 0 || endpoint.Port > 65535 || p.req.Exact && strings.Contains(endpoint.Host, ":") {
+	if endpoint.Port < 0 || endpoint.Port > 65535 || p.Exact && strings.Contains(endpoint.Host, ":") {
 		return p.refuseKey("listeners", "correct the listener", "the controller cannot be reached at %s:%d", endpoint.Host, endpoint.Port)
 	}
-	p.plan.Voters = []Voter{{node.NodeID, config.HostPort{Host: hostText(endpoint.Host), Port: endpoint.Port}, id}}
+	p.Voters = []Voter{{node.NodeID, config.HostPort{Host: hostText(endpoint.Host), Port: endpoint.Port}, id}}
 	return err
 }
 
 // kraftVersion settles the level of kraft.version: 1 where the voters are kept in the log, 0 where they are configured.
 func (p *planner) kraftVersion() (int16, error) {
 	var own int16
-	if len(p.req.Node.Voters) == 0 {
+	if len(p.Node.Voters) == 0 {
 		own = 1
 	}
 	if level, asked := p.features[release.KRaftVersionFeature]; asked && level != own {
@@ -139,7 +139,7 @@ func hostText(host string) string {
 // kind of cluster, while all of 3.7 … 4.4 load bootstrap.checkpoint alike, which is why a portable directory has that
 // (docs/portable.md).
 func (p *planner) bootstrapInSnapshot() bool {
-	return p.in(release.BootstrapInSnapshot) && !p.req.Portable
+	return p.in(release.BootstrapInSnapshot) && !p.Portable
 }
 
 func (p *planner) checkpoints(dir string) []stage.File {
@@ -149,13 +149,13 @@ func (p *planner) checkpoints(dir string) []stage.File {
 		file.Replace = true
 		files = append(files, file)
 	}
-	records, first := p.plan.Records, p.req.Node.IsController()
+	records, first := p.Records, p.Node.IsController()
 	if !p.bootstrapInSnapshot() {
 		add(metalog.BootstrapName, modeFile, p.snapshot(0, nil, records))
-		records, first = nil, p.plan.Voters != nil
+		records, first = nil, p.Voters != nil
 	}
-	if first && dir == p.req.Node.MetadataLogDir {
-		add(firstSnapshot, modeFrozen, p.snapshot(p.env.Now.UnixMilli(), p.quorumRecords(), records))
+	if first && dir == p.Node.MetadataLogDir {
+		add(firstSnapshot, modeFrozen, p.snapshot(p.Now.UnixMilli(), p.quorumRecords(), records))
 	}
 	return files
 }
@@ -167,7 +167,7 @@ const batchRecords = 10000
 // time of the last record that it stands for, in ms since 1970.
 func (p *planner) snapshot(last int64, control []metadata.Control, records []metadata.Record) []byte {
 	var batches metalog.Batches
-	now := p.env.Now.UnixMilli()
+	now := p.Now.UnixMilli()
 	batches.Control(now, slices.Insert(control, 0, metadata.Control(&metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: last}))...)
 	for chunk := range slices.Chunk(records, batchRecords) {
 		var values [][]byte
@@ -183,20 +183,20 @@ func (p *planner) snapshot(last int64, control []metadata.Control, records []met
 // quorumRecords are kraft.version, unless it is 0, and the voters of a dynamic quorum. Kafka names their endpoint after the first
 // controller listener, in upper case, and writes them in the order of a hash map (org.apache.kafka.raft.VoterSet).
 func (p *planner) quorumRecords() (control []metadata.Control) {
-	if level := p.plan.Levels[release.KRaftVersionFeature]; level > 0 {
+	if level := p.Levels[release.KRaftVersionFeature]; level > 0 {
 		control = append(control, &metadata.KRaftVersionRecord{KRaftVersion: level})
 	}
-	if p.plan.Voters == nil {
+	if p.Voters == nil {
 		return control
 	}
-	ids := make([]int32, len(p.plan.Voters))
-	for i, v := range p.plan.Voters {
+	ids := make([]int32, len(p.Voters))
+	for i, v := range p.Voters {
 		ids[i] = v.ID
 	}
-	listener, voters := strings.ToUpper(p.req.Node.ControllerListenerNames[0]), &metadata.VotersRecord{}
+	listener, voters := strings.ToUpper(p.Node.ControllerListenerNames[0]), &metadata.VotersRecord{}
 	ordered := java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
 	for _, id := range java.HashOrder(ordered, java.IntHash, java.CopyBuckets(len(ids))) { // of a copy of the map
-		v := p.plan.Voters[slices.Index(ids, id)]
+		v := p.Voters[slices.Index(ids, id)]
 		voters.Voters = append(voters.Voters, metadata.Voter{
 			VoterId: v.ID, VoterDirectoryId: v.Directory,
 			Endpoints:           []metadata.VoterEndpoint{{Name: listener, Host: v.Host, Port: uint16(v.Port)}},

@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -22,7 +23,7 @@ import (
 // Request is what a person asks `kafka-storage format` for.
 type Request struct {
 	Release         release.Release
-	Node            *config.Node
+	Node            *config.Node // the log directories are looked at on its Disk
 	ClusterID       string
 	ReleaseVersion  *string // the text of --release-version; nil when it was not given
 	Features        []string
@@ -38,6 +39,9 @@ type Request struct {
 	// Exact asks for Kafka's behaviour where Kafka is known to fall short: directories that no node starts on, an IPv6 listener that
 	// --standalone cannot use.
 	Exact bool
+
+	Now  time.Time // the time written into snapshots and meta.properties
+	Rand io.Reader
 }
 
 var readKeys = []string{
@@ -60,7 +64,7 @@ func (q *Request) releaseVersion() (string, bool) {
 
 // requireRoles refuses a configuration without process.roles, which is one of a ZooKeeper cluster.
 func (p *planner) requireRoles() error {
-	if p.req.Node.IsBroker() || p.req.Node.IsController() {
+	if p.Node.IsBroker() || p.Node.IsController() {
 		return nil
 	}
 	return p.refuseKey("process.roles", "set process.roles to broker, controller or both",
@@ -69,32 +73,29 @@ func (p *planner) requireRoles() error {
 
 // readClusterID takes the cluster ID as the release does: as a UUID in canonical text until 3.6, as any text since.
 func (p *planner) readClusterID() error {
-	p.plan.ClusterID = p.req.ClusterID
+	p.ClusterID = p.Request.ClusterID
 	if !p.in(release.FormatsByName) {
 		return nil
 	}
-	id, err := clusterid.Parse(p.req.ClusterID)
+	id, err := clusterid.Parse(p.Request.ClusterID)
 	if err != nil {
 		return refuse("kraftctl random-uuid prints one", "the cluster ID cannot be used: %s", err)
 	}
-	p.plan.ClusterID = id.String()
+	p.ClusterID = id.String()
 	return nil
 }
 
-// collectRecords puts the bootstrap records in order: metadata.version, the other features above zero by name
-// (kraft.version is a control record), then the SCRAM credentials as given.
+// collectRecords begins the bootstrap records: metadata.version, then the other features above zero by name
+// (kraft.version is a control record).
 func (p *planner) collectRecords() error {
 	level := func(name string, level int16) {
-		p.plan.Records = append(p.plan.Records, &metadata.FeatureLevelRecord{Name: name, FeatureLevel: level})
+		p.Records = append(p.Records, &metadata.FeatureLevelRecord{Name: name, FeatureLevel: level})
 	}
-	level(release.MetadataVersionFeature, p.plan.MetadataVersion.Level)
-	for _, name := range slices.Sorted(maps.Keys(p.plan.Levels)) {
-		if p.plan.Levels[name] > 0 && name != release.KRaftVersionFeature {
-			level(name, p.plan.Levels[name])
+	level(release.MetadataVersionFeature, p.MetadataVersion.Level)
+	for _, name := range slices.Sorted(maps.Keys(p.Levels)) {
+		if p.Levels[name] > 0 && name != release.KRaftVersionFeature {
+			level(name, p.Levels[name])
 		}
-	}
-	for _, record := range p.scram {
-		p.plan.Records = append(p.plan.Records, record)
 	}
 	return nil
 }
@@ -106,8 +107,8 @@ func refuse(hint, format string, args ...any) error {
 
 // refuseKey is refuse where a key of the configuration is to blame: it names the line.
 func (p *planner) refuseKey(key, hint, format string, args ...any) error {
-	if line := p.req.Node.Pos(key).Line; line > 0 {
-		return refuse(hint, "%s:%d: %s", p.req.Node.File, line, fmt.Sprintf(format, args...))
+	if line := p.Node.Pos(key).Line; line > 0 {
+		return refuse(hint, "%s:%d: %s", p.Node.File, line, fmt.Sprintf(format, args...))
 	}
 	return refuse(hint, format, args...)
 }
@@ -124,17 +125,18 @@ const (
 	defaultScramIterations = 4096
 )
 
+// readScram adds the records of the SCRAM users, as given.
 func (p *planner) readScram() error {
-	if len(p.req.Scram) > 0 && p.plan.MetadataVersion.Level < release.LevelScram {
-		return refuse("choose --release-version 3.5 or later", "metadata.version %s has no SCRAM users", p.plan.MetadataVersion.Name)
+	if len(p.Scram) > 0 && p.MetadataVersion.Level < release.LevelScram {
+		return refuse("choose --release-version 3.5 or later", "metadata.version %s has no SCRAM users", p.MetadataVersion.Name)
 	}
-	for i, argument := range p.req.Scram {
+	for i, argument := range p.Scram {
 		user, err := p.scramUser(argument)
 		if err != nil {
 			return refuse("write it as SCRAM-SHA-256=[name=alice,password=…], or with salt, iterations and saltedpassword in base64",
-				"%sa SCRAM user cannot be used: %s", p.req.ScramPlaces[i], err)
+				"%sa SCRAM user cannot be used: %s", p.ScramPlaces[i], err)
 		}
-		p.scram = append(p.scram, user)
+		p.Records = append(p.Records, user)
 	}
 	return nil
 }
@@ -236,7 +238,7 @@ func (p *planner) scramRecord(mechanism scram.Mechanism, parts map[string]string
 	case parts["password"] == "" && (hasPassword || len(salted) == 0):
 		return nil, errors.New("its password is empty")
 	case !hasSalt:
-		if salt, err = randomSalt(p.env.Rand); err != nil {
+		if salt, err = randomSalt(p.Rand); err != nil {
 			return nil, err
 		}
 	}

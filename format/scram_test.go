@@ -42,7 +42,7 @@ func TestScramKeys(t *testing.T) {
 			hash scram.HashGeneratorFcn
 		}{{"SCRAM-SHA-256", 1, scram.SHA256}, {"SCRAM-SHA-512", 2, scram.SHA512}}).Draw(t, "mechanism")
 		argument := fmt.Sprintf("%s=[name=ann,salt=%s,iterations=4097,password=%s]", mechanism.name, base64.StdEncoding.EncodeToString(salt), password)
-		plan, err := format.NewPlan(format.Request{Release: r, Node: base, ClusterID: testCluster, Scram: []string{argument}}, surroundings())
+		plan, err := format.NewPlan(seeded(format.Request{Release: r, Node: base, ClusterID: testCluster, Scram: []string{argument}}))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -65,7 +65,7 @@ func TestVotersRoundTrip(t *testing.T) {
 		}
 		req := base
 		req.InitialControllers = pointer(strings.Join(entries, " , "))
-		plan, err := format.NewPlan(req, surroundings())
+		plan, err := format.NewPlan(seeded(req))
 		if err != nil {
 			t.Fatal(err)
 		}

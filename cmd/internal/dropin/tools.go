@@ -119,8 +119,8 @@ func (s *standIn) format() *cobra.Command {
 	cmd.Flags().BoolVarP(&req.IgnoreFormatted, "ignore-formatted", "g", false,
 		"leave directories alone that are formatted, and format the others")
 	return s.withConfig(cmd, func(node *config.Node) error {
-		req.Node = node
-		plan, err := format.NewPlan(req, setup.Surroundings(s.App, node))
+		req.Node, req.Now, req.Rand = node, s.Now(), s.Rand
+		plan, err := format.NewPlan(req)
 		if err != nil {
 			return err
 		}

@@ -125,7 +125,8 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 	if err != nil {
 		return err
 	}
-	a, err := format.Ensure(req, Surroundings(app, req.Node))
+	req.Now = app.Now() // it may have waited
+	a, err := format.Ensure(req)
 	if err != nil {
 		return err
 	}
@@ -163,7 +164,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 	if why != "" {
 		fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(why))
 	}
-	return o.carryOut(app, req.Node, a.Plan)
+	return o.carryOut(app, a.Plan)
 }
 
 // ensureJSON is the JSON form of an outcome in which nothing was written, version 1; the fields are those of a plan.
@@ -278,7 +279,7 @@ func (o *ensureOptions) choose(app *cli.App, req *format.Request) (why string, e
 		return "", cli.UsageError(errors.New("the controllers in controller.quorum.voters cannot learn the ID of a new cluster from one another"), newClusterID)
 	}
 	newcomer := quorum.Newcomer{ID: node.NodeID, FirstVoter: o.firstVoter, Until: o.until}
-	newcomer.ClusterID, newcomer.Blank = format.Holds(node.Disk, node)
+	newcomer.ClusterID, newcomer.Blank = format.Holds(node)
 	if o.req.ClusterID != auto {
 		newcomer.ClusterID = o.req.ClusterID
 	}

@@ -71,6 +71,7 @@ func RegisterRequest(cmd *cobra.Command, req *format.Request) {
 
 func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Request, error) {
 	req := o.req
+	req.Now, req.Rand = app.Now(), app.Rand
 	if err := checkClusterID(cmd, req.ClusterID); err != nil {
 		return req, err
 	}
@@ -168,11 +169,11 @@ already formatted, belongs to another cluster or node, or is in use; 4 writing f
 			if err != nil {
 				return err
 			}
-			plan, err := format.NewPlan(req, Surroundings(app, req.Node))
+			plan, err := format.NewPlan(req)
 			if err != nil {
 				return err
 			}
-			return o.carryOut(app, req.Node, plan)
+			return o.carryOut(app, plan)
 		},
 	}
 	o.register(app, cmd)
@@ -181,13 +182,13 @@ already formatted, belongs to another cluster or node, or is in use; 4 writing f
 	return cmd
 }
 
-func (o *formatOptions) carryOut(app *cli.App, node *config.Node, plan *format.Plan) error {
-	disk, err := o.disk(node)
+func (o *formatOptions) carryOut(app *cli.App, plan *format.Plan) error {
+	disk, err := o.disk(plan.Node)
 	if err != nil {
 		return err
 	}
 	warn(app, plan.Warnings)
-	o.warnOwner(app, node, plan)
+	o.warnOwner(app, plan)
 	if o.dryRun {
 		report := planReport(plan, false)
 		return app.Print(report, func(out io.Writer) error { return writePlan(out, text.Escaped(report)) })
@@ -198,11 +199,6 @@ func (o *formatOptions) carryOut(app *cli.App, node *config.Node, plan *format.P
 		return err
 	}
 	return app.Print(planReport(plan, len(plan.Directories) > 0), cli.Lines(plan.Lines()))
-}
-
-// Surroundings returns the machine of a node, for planning.
-func Surroundings(app *cli.App, node *config.Node) format.Surroundings {
-	return format.Surroundings{FS: node.Disk, Now: app.Now(), Rand: app.Rand}
 }
 
 func warn(app *cli.App, warnings []string) {
@@ -252,7 +248,7 @@ type fileJSON struct {
 // planReport returns a plan in its JSON form; changed says whether it has been carried out.
 func planReport(plan *format.Plan, changed bool) planJSON {
 	report := planJSON{
-		Version: 1, Changed: changed, KafkaVersion: plan.Release.String(), ClusterID: plan.ClusterID, NodeID: plan.NodeID,
+		Version: 1, Changed: changed, KafkaVersion: plan.Release.String(), ClusterID: plan.ClusterID, NodeID: plan.Node.NodeID,
 		MetadataVersion: plan.MetadataVersion.Name, Features: []format.NamedLevel{format.MetadataVersion(plan.MetadataVersion)}, Users: []userJSON{}, Records: []string{}, Voters: []voterJSON{}, Directories: []directoryJSON{},
 		Warnings: append([]string{}, plan.Warnings...),
 	}
@@ -374,8 +370,8 @@ func (o *formatOptions) disk(node *config.Node) (fsx.FS, error) {
 }
 
 // warnOwner warns when root makes files in the place of another user, whose node then cannot write them.
-func (o *formatOptions) warnOwner(app *cli.App, node *config.Node, plan *format.Plan) {
-	if o.owner != "" || os.Geteuid() != 0 || node.Disk != (fsx.OS{}) {
+func (o *formatOptions) warnOwner(app *cli.App, plan *format.Plan) {
+	if o.owner != "" || os.Geteuid() != 0 || plan.Node.Disk != (fsx.OS{}) {
 		return
 	}
 	for _, work := range plan.Directories {
