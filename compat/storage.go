@@ -11,9 +11,12 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // What kafka-storage format prints in some releases and not in others, as seen with 3.3.2 … 4.4.0.
@@ -32,13 +35,11 @@ var (
 
 // FormatLines returns what kafka-storage format of the plan's release prints when it has carried out the plan.
 func FormatLines(p *format.Plan) []string {
-	var lines, skipped, dirs []string
+	var lines []string
 	if warning := warnings[p.Release]; warning != "" && !p.MetadataVersion.Stable(p.Release) {
 		lines = append(lines, fmt.Sprintf(warning, p.MetadataVersion.Name))
 	}
-	for _, s := range p.Skipped {
-		skipped = append(skipped, s.Path)
-	}
+	skipped := p.Skipped.In(metaprops.Unreadable)
 	for _, dir := range java.HashOrder(skipped, java.StringHash, max(java.CopyBuckets(len(skipped)), java.DefaultBuckets)) {
 		lines = append(lines, fmt.Sprintf("I/O error trying to read log directory %s. Ignoring...", dir))
 	}
@@ -48,13 +49,7 @@ func FormatLines(p *format.Plan) []string {
 	if printsBootstrap.Contains(p.Release) {
 		lines = append(lines, bootstrapNotice(p))
 	}
-	kinds := map[string]string{}
-	for _, d := range slices.Concat(p.Directories, p.Again) {
-		dirs = append(dirs, d.Dir)
-		if namesKinds.Contains(p.Release) {
-			kinds[d.Dir] = d.Kind + " "
-		}
-	}
+	dirs := append(text.Each(p.Directories, func(d stage.Work) string { return d.Dir }), p.Again...)
 	slices.Sort(dirs)
 	order := dirs
 	switch {
@@ -67,7 +62,10 @@ func FormatLines(p *format.Plan) []string {
 		order = workOrder(p.Formatted, dirs)
 	}
 	for _, dir := range order {
-		lines = append(lines, fmt.Sprintf("Formatting %s%s with metadata.version %s.", kinds[dir], dir, p.MetadataVersion.Name))
+		if namesKinds.Contains(p.Release) {
+			dir = p.Kind(dir) + " " + dir
+		}
+		lines = append(lines, fmt.Sprintf("Formatting %s with metadata.version %s.", dir, p.MetadataVersion.Name))
 	}
 	return lines
 }

@@ -30,7 +30,7 @@ const (
 // Directory is the state of one directory, and why. Its JSON form is stable.
 type Directory struct {
 	Path        string         `json:"directory"`
-	Kind        string         `json:"kind,omitempty"` // that of [DirectoryWork], for a directory in a plan
+	Kind        string         `json:"kind,omitempty"` // that of [Plan.Kind], for a directory in a plan
 	State       DirectoryState `json:"state"`
 	Reason      string         `json:"reason"`
 	DirectoryID string         `json:"directoryId,omitempty"` // the directory.id of a formatted directory; "" if it has none
@@ -54,8 +54,8 @@ func (a *Assessment) Conflicts() []Directory {
 // node holds while work is due, is a conflict, and then nothing is planned. Errors are those of NewPlan, and a *fsx.LockedError while
 // another kraftctl is at work.
 func Ensure(req Request) (*Assessment, error) {
-	node, given := *req.Node, req.Node
-	node.Disk = withoutBlank{node.Disk}
+	node, disk := *req.Node, req.Node.Disk
+	node.Disk = withoutBlank{disk}
 	req.Node, req.IgnoreFormatted = &node, true
 	check := &planner{Plan: Plan{Request: req}}
 	if err := check.readClusterID(); err != nil {
@@ -84,7 +84,7 @@ func Ensure(req Request) (*Assessment, error) {
 		return a, err
 	}
 	plan, err := NewPlan(req)
-	a.Plan, plan.Node = plan, given // it is applied to the disk as it is
+	a.Plan, plan.Node.Disk = plan, disk // it is applied to the disk as it is
 	return a, err
 }
 

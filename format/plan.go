@@ -31,12 +31,12 @@ type Plan struct {
 	MetadataVersion release.MetadataVersion
 	Levels          map[string]int16 // the level of every other feature the release knows, zero included; nil before 3.9
 	Records         []metadata.Record
-	Voters          []Voter               // the initial voters of a dynamic quorum; nil when the node is formatted without any
-	Skipped         []metaprops.Directory // those passed over because they cannot be read
+	Voters          []Voter            // the initial voters of a dynamic quorum; nil when the node is formatted without any
+	Skipped         metaprops.Ensemble // those passed over because they cannot be read
 	Formatted       []string
-	Directories     []DirectoryWork // the work, the metadata directory first; empty when every directory is formatted
-	Again           []DirectoryWork // the same directories under other names, which Kafka's tool formats again
-	Warnings        []string        // what a person should know although it stops nothing
+	Directories     []stage.Work // the work, the metadata directory first; empty when every directory is formatted
+	Again           []string     // the same directories under other names, which Kafka's tool formats again
+	Warnings        []string     // what a person should know although it stops nothing
 }
 
 // Lines returns what there is to say when the plan is carried out.
@@ -44,33 +44,23 @@ func (p *Plan) Lines() []string {
 	if len(p.Directories) == 0 {
 		return []string{"All of the log directories are already formatted."}
 	}
-	return text.Each(p.Directories, func(d DirectoryWork) string {
-		return fmt.Sprintf("Formatting %s %s with metadata.version %s.", d.Kind, d.Dir, p.MetadataVersion.Name)
+	return text.Each(p.Directories, func(d stage.Work) string {
+		return fmt.Sprintf("Formatting %s %s with metadata.version %s.", p.Kind(d.Dir), d.Dir, p.MetadataVersion.Name)
 	})
-}
-
-// DirectoryWork is what formatting does to one log directory.
-type DirectoryWork struct {
-	stage.Work
-	Kind string // Kafka's word for the directory, such as "metadata directory"
 }
 
 // Apply carries the plan out, all or nothing for each directory; see [stage.Make]. Running again finishes the work.
 func (p *Plan) Apply(ctx context.Context, fsys fsx.FS) error {
-	work := make([]stage.Work, len(p.Directories))
-	for i, d := range p.Directories {
-		work[i] = d.Work
-	}
 	if err := p.removeBlank(fsys); err != nil {
 		return err
 	}
-	return stage.Make(ctx, fsys, work...)
+	return stage.Make(ctx, fsys, p.Directories...)
 }
 
 type planner struct {
 	Plan
 	features map[string]int16      // the levels asked for with --feature
-	empty    []string              // the directories to format, sorted
+	empty    []string              // the directories to format
 	taken    map[clusterid.ID]bool // the directory IDs in use on this node
 }
 
@@ -104,9 +94,14 @@ const (
 )
 
 func (p *planner) layOut() error {
-	for _, dir := range metadataFirst(p.empty, p.Node.MetadataLogDir) {
-		if slices.ContainsFunc(p.Directories, func(w DirectoryWork) bool { return p.same(w.Dir, dir) }) {
-			p.Again = append(p.Again, DirectoryWork{Work: stage.Work{Dir: dir}, Kind: p.kind(dir)})
+	// The metadata directory comes first. Should the work stop half-way, a node whose other directories are formatted has its metadata
+	// directory too, so that a missing one always means a disk that was replaced.
+	if at := slices.Index(p.empty, p.Node.MetadataLogDir); at > 0 {
+		p.empty = slices.Concat(p.empty[at:at+1], p.empty[:at], p.empty[at+1:])
+	}
+	for _, dir := range p.empty {
+		if slices.ContainsFunc(p.Directories, func(w stage.Work) bool { return p.same(w.Dir, dir) }) {
+			p.Again = append(p.Again, dir)
 			continue
 		}
 		if err := p.requireNoHost(dir); err != nil {
@@ -121,18 +116,8 @@ func (p *planner) layOut() error {
 	return nil
 }
 
-// metadataFirst moves the metadata directory to the front. Should the work stop half-way, a node whose other directories
-// are formatted has its metadata directory too, so that a missing one always means a disk that was replaced.
-func metadataFirst(order []string, metadataDir string) []string {
-	at := slices.Index(order, metadataDir)
-	if at <= 0 {
-		return order
-	}
-	return append([]string{metadataDir}, slices.Delete(slices.Clone(order), at, at+1)...)
-}
-
-func (p *planner) work(dir string) (DirectoryWork, error) {
-	work := DirectoryWork{Work: stage.Work{Dir: dir, Temp: ".tmp"}, Kind: p.kind(dir)}
+func (p *planner) work(dir string) (stage.Work, error) {
+	work := stage.Work{Dir: dir, Temp: ".tmp"}
 	before, err := p.identify(dir)
 	if err != nil {
 		return work, err
@@ -140,66 +125,59 @@ func (p *planner) work(dir string) (DirectoryWork, error) {
 	if !before.held {
 		work.Files = p.checkpoints(dir)
 	}
-	properties, err := p.metaProperties(dir, before.id)
 	switch {
 	case before.id != nil:
 		p.warning("log directory %s had lost its meta.properties; it gets back %s, the directory ID that the metadata log knows it by", dir, before.id)
 	case before.held:
 		p.warning("log directory %s had lost its meta.properties; the metadata log says that its data is node %d's", dir, p.Node.NodeID)
 	}
-	work.Files = append(work.Files, properties)
+	properties := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
+	if p.in(release.DirectoryIDs) {
+		properties.DirectoryID, err = p.directoryID(dir, before.id)
+	}
+	work.Files = append(work.Files, file(metaprops.Name, modeFile, properties.Marshal(p.Release, p.Now)))
 	return work, err
 }
 
-func (p *planner) kind(dir string) string {
+// Kind returns Kafka's word for a directory, such as "metadata directory".
+func (p *Plan) Kind(dir string) string {
 	switch {
 	case dir != p.Node.MetadataLogDir:
 		return "data directory"
 	case p.Voters == nil:
 		return "metadata directory"
-	case p.isVoter():
+	case p.voter() >= 0:
 		return "dynamic metadata voter directory"
 	}
 	return "dynamic metadata directory"
 }
 
-func (p *planner) isVoter() bool {
-	return slices.ContainsFunc(p.Voters, func(v Voter) bool { return v.ID == p.Node.NodeID })
+// voter returns the index of the node among the initial voters, or -1.
+func (p *Plan) voter() int {
+	return slices.IndexFunc(p.Voters, func(v Voter) bool { return v.ID == p.Node.NodeID })
 }
 
-// metaProperties is meta.properties of a directory; known is the ID that the cluster knows it by, if any.
-func (p *planner) metaProperties(dir string, known *clusterid.ID) (stage.File, error) {
-	properties := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
-	if p.in(release.DirectoryIDs) {
-		if known == nil {
-			id, err := p.directoryID(dir)
-			if err != nil {
-				return stage.File{}, err
-			}
-			known = &id
-		}
-		properties.DirectoryID = known
+// file returns a file that takes the place of what an interrupted run left.
+func file(name string, mode fs.FileMode, data []byte) stage.File {
+	f := stage.Bytes(name, mode, data)
+	f.Replace = true
+	return f
+}
+
+// directoryID returns the ID that the cluster knows a directory by, if any; else that of an initial voter for its metadata directory; else a
+// random one that no other directory of the node has.
+func (p *planner) directoryID(dir string, known *clusterid.ID) (*clusterid.ID, error) {
+	if known != nil {
+		return known, nil
 	}
-	file := stage.Bytes(metaprops.Name, modeFile, properties.Marshal(p.Release, p.Now))
-	file.Replace = true
-	return file, nil
-}
-
-// directoryID returns the voter's directory ID in the metadata directory of an initial voter, else a random one that no
-// other directory of the node has.
-func (p *planner) directoryID(dir string) (clusterid.ID, error) {
-	if dir == p.Node.MetadataLogDir {
-		for _, voter := range p.Voters {
-			if voter.ID == p.Node.NodeID {
-				return voter.Directory, nil
-			}
-		}
+	if i := p.voter(); i >= 0 && dir == p.Node.MetadataLogDir {
+		return &p.Voters[i].Directory, nil
 	}
 	for {
 		id, err := clusterid.NewDirectory(p.Rand)
 		if err != nil || !p.taken[id] {
 			p.taken[id] = true
-			return id, err
+			return &id, err
 		}
 	}
 }

@@ -29,7 +29,7 @@ func contentOf(t *testing.T, file stage.File) []byte {
 	return data
 }
 
-func metaPropertiesOf(t *testing.T, work format.DirectoryWork) metaprops.Properties {
+func metaPropertiesOf(t *testing.T, work stage.Work) metaprops.Properties {
 	t.Helper()
 	properties, err := metaprops.Parse(contentOf(t, work.Files[len(work.Files)-1]))
 	if err != nil {
@@ -39,7 +39,7 @@ func metaPropertiesOf(t *testing.T, work format.DirectoryWork) metaprops.Propert
 }
 
 // names lists the files of a directory's work by their base names.
-func names(work format.DirectoryWork) []string {
+func names(work stage.Work) []string {
 	var all []string
 	for _, file := range work.Files {
 		all = append(all, filepath.Base(file.Path))

@@ -2,7 +2,6 @@ package format
 
 import (
 	"cmp"
-	"io/fs"
 	"net"
 	"net/netip"
 	"slices"
@@ -144,18 +143,13 @@ func (p *planner) bootstrapInSnapshot() bool {
 
 func (p *planner) checkpoints(dir string) []stage.File {
 	var files []stage.File
-	add := func(name string, mode fs.FileMode, data []byte) {
-		file := stage.Bytes(name, mode, data)
-		file.Replace = true
-		files = append(files, file)
-	}
 	records, first := p.Records, p.Node.IsController()
 	if !p.bootstrapInSnapshot() {
-		add(metalog.BootstrapName, modeFile, p.snapshot(0, nil, records))
+		files = append(files, file(metalog.BootstrapName, modeFile, p.snapshot(0, nil, records)))
 		records, first = nil, p.Voters != nil
 	}
 	if first && dir == p.Node.MetadataLogDir {
-		add(firstSnapshot, modeFrozen, p.snapshot(p.Now.UnixMilli(), p.quorumRecords(), records))
+		files = append(files, file(firstSnapshot, modeFrozen, p.snapshot(p.Now.UnixMilli(), p.quorumRecords(), records)))
 	}
 	return files
 }

@@ -265,7 +265,7 @@ func planReport(plan *format.Plan, changed bool) planJSON {
 		report.Voters = append(report.Voters, voterJSON{voter.ID, []string{voter.HostPort.String()}, voter.Directory.String()})
 	}
 	for _, work := range plan.Directories {
-		dir := directoryJSON{Directory: format.Directory{Path: work.Dir, Kind: work.Kind}}
+		dir := directoryJSON{Directory: format.Directory{Path: work.Dir, Kind: plan.Kind(work.Dir)}}
 		dir.State, dir.Reason = format.StateUnformatted, "it has no meta.properties"
 		if changed {
 			dir.State, dir.Reason = format.StateFormatted, "it had no meta.properties and was formatted now"
