@@ -1,15 +1,15 @@
 package metaprops
 
 import (
+	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
-	textual "github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -22,38 +22,33 @@ type Info struct {
 
 // Text returns the report as kafka-storage prints it.
 func (i *Info) Text() string {
-	var text strings.Builder
-	block := func(one, many string, lines []string) {
-		switch len(lines) {
-		case 0:
-			return
-		case 1:
-			text.WriteString(one + "\n")
-		default:
-			text.WriteString(many + "\n")
-		}
-		for _, line := range lines {
-			text.WriteString("  " + line + "\n")
-		}
-		text.WriteString("\n")
-	}
-	block("Found log directory:", "Found log directories:", i.Found)
+	report := block("Found log directory:", "Found log directories:", i.Found)
 	if i.Metadata != "" {
-		text.WriteString("Found metadata: " + i.Metadata + "\n\n")
+		report += "Found metadata: " + i.Metadata + "\n\n"
 	}
-	block("Found problem:", "Found problems:", i.Problems)
-	return text.String()
+	return report + block("Found problem:", "Found problems:", i.Problems)
+}
+
+// block returns lines below a title for one or for many.
+func block(one, many string, lines []string) string {
+	switch len(lines) {
+	case 0:
+		return ""
+	case 1:
+		many = one
+	}
+	return many + "\n  " + strings.Join(lines, "\n  ") + "\n\n"
 }
 
 type inspection struct {
-	info    Info
+	Info
 	first   *Properties // of the first readable file, as 3.7 and later see it
 	version int         // the format of the first readable file
 }
 
 // Inspect looks at the log directories as the storage tool of a release does. kraft says that the configuration
 // has process.roles. An error is one that ends Kafka's tool before it prints anything: a file that cannot be read
-// (*fs.PathError), or, depending on the release, one it cannot make sense of (*ParseError).
+// (*fs.PathError), or, depending on the release, one it cannot make sense of.
 //
 // Source: kafka.tools.StorageTool.infoCommand.
 func Inspect(fsys FS, rel release.Release, kraft bool, dirs []string) (*Info, error) {
@@ -63,7 +58,7 @@ func Inspect(fsys FS, rel release.Release, kraft bool, dirs []string) (*Info, er
 			return nil, err
 		}
 	}
-	if i.info.Metadata != "" {
+	if i.Metadata != "" {
 		switch {
 		case kraft && i.version == 0:
 			i.problem("The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
@@ -71,34 +66,34 @@ func Inspect(fsys FS, rel release.Release, kraft bool, dirs []string) (*Info, er
 			i.problem("The kafka configuration file appears to be for a legacy cluster, but the directories are formatted for a cluster in KRaft mode.")
 		}
 	}
-	return &i.info, nil
+	return &i.Info, nil
 }
 
 func (i *inspection) problem(format string, args ...any) {
-	i.info.Problems = append(i.info.Problems, fmt.Sprintf(format, args...))
+	i.Problems = append(i.Problems, fmt.Sprintf(format, args...))
 }
 
 func (i *inspection) look(fsys FS, rel release.Release, dir string) error {
 	path := JavaPath(dir)
-	switch status := stat(fsys, dir); {
-	case status == nil:
+	switch status, err := fsys.Stat(dir); {
+	case err != nil: // Java's Files.exists takes whatever cannot be known for absence
 		i.problem("%s does not exist", path)
-		return nil
+		return nil //nolint:nilerr // it is a problem in the report
 	case !status.IsDir():
 		i.problem("%s is not a directory", path)
 		return nil
 	}
-	i.info.Found = append(i.info.Found, path)
+	i.Found = append(i.Found, path)
 	name := FileIn(dir)
-	if stat(fsys, name) == nil {
+	if _, err := fsys.Stat(name); err != nil {
 		i.problem("%s is not formatted.", path)
-		return nil
+		return nil //nolint:nilerr // it is a problem in the report
 	}
 	data, err := fsys.ReadFile(name)
 	if err != nil {
 		return err
 	}
-	scanned, err := scan(data)
+	scanned, err := java.ParseProperties(data)
 	switch {
 	case err != nil:
 		return err
@@ -109,22 +104,13 @@ func (i *inspection) look(fsys FS, rel release.Release, dir string) error {
 	return nil
 }
 
-// stat returns what a name leads to; nil when that cannot be known, which Java's Files.exists takes for absence.
-func stat(fsys FS, name string) fs.FileInfo {
-	status, err := fsys.Stat(name)
-	if err != nil {
-		return nil
-	}
-	return status
-}
-
 // takeRaw compares all that is in the files, as 3.3 … 3.6 do. They check nothing but the version, and that late.
-func (i *inspection) takeRaw(file string, raw text) error {
+func (i *inspection) takeRaw(file string, raw *java.Properties) error {
 	version := int64(0)
 	if written, ok := raw.Get(versionKey); ok {
 		var err error
 		if version, err = java.ParseInt(written, 32); err != nil {
-			return raw.fail(versionKey, `Failed to parse version property as an int: For input string: "%s"`, written)
+			return fmt.Errorf(`Failed to parse version property as an int: For input string: "%s"`, written)
 		}
 	}
 	shown := map[string]string{}
@@ -134,28 +120,28 @@ func (i *inspection) takeRaw(file string, raw text) error {
 	switch text := braces(shown); {
 	case version != 0 && version != 1:
 		i.problem("Unsupported version for %s: %d", file, version)
-		if i.info.Metadata != "" {
-			return &ParseError{Message: "None.get"}
+		if i.Metadata != "" {
+			return errors.New("None.get")
 		}
-	case i.info.Metadata == "":
-		i.info.Metadata, i.version = text, int(version)
-	case i.info.Metadata != text:
-		i.problem("Metadata for %s was %s, but other directories featured %s", file, text, i.info.Metadata)
+	case i.Metadata == "":
+		i.Metadata, i.version = text, int(version)
+	case i.Metadata != text:
+		i.problem("Metadata for %s was %s, but other directories featured %s", file, text, i.Metadata)
 	}
 	return nil
 }
 
 // takeParsed compares the IDs, as 3.7 and later do; a file that makes no sense is a problem like others.
-func (i *inspection) takeParsed(file string, scanned text) {
-	properties, err := scanned.properties()
+func (i *inspection) takeParsed(file string, scanned *java.Properties) {
+	p, err := properties(scanned)
 	switch {
 	case err != nil:
 		i.problem("Error loading %s: %s", file, err)
 	case i.first == nil:
-		i.first, i.version, i.info.Metadata = &properties, properties.Version, properties.String()
-	case i.first.NoClusterID != properties.NoClusterID || i.first.ClusterID != properties.ClusterID:
+		i.first, i.version, i.Metadata = &p, p.Version, p.String()
+	case i.first.NoClusterID != p.NoClusterID || i.first.ClusterID != p.ClusterID:
 		i.problem("Mismatched cluster IDs between storage directories.")
-	case i.first.NoNodeID != properties.NoNodeID || i.first.NodeID != properties.NodeID:
+	case i.first.NoNodeID != p.NoNodeID || i.first.NodeID != p.NodeID:
 		i.problem("Mismatched node IDs between storage directories.")
 	}
 }
@@ -167,11 +153,7 @@ func (p Properties) String() string {
 		shown[clusterIDKey] = p.ClusterID
 	}
 	if !p.NoNodeID {
-		key := nodeIDKey
-		if p.Version == 0 {
-			key = brokerIDKey
-		}
-		shown[key] = strconv.Itoa(int(p.NodeID))
+		shown[p.idKey()] = strconv.Itoa(int(p.NodeID))
 	}
 	if p.DirectoryID != nil {
 		shown[directoryIDKey] = p.DirectoryID.String()
@@ -180,6 +162,6 @@ func (p Properties) String() string {
 }
 
 func braces(shown map[string]string) string {
-	pairs := textual.Each(slices.Sorted(maps.Keys(shown)), func(key string) string { return key + "=" + shown[key] })
+	pairs := text.Each(slices.Sorted(maps.Keys(shown)), func(key string) string { return key + "=" + shown[key] })
 	return "{" + strings.Join(pairs, ", ") + "}"
 }

@@ -35,7 +35,6 @@ const (
 	versionKey     = "version"
 	clusterIDKey   = "cluster.id"
 	nodeIDKey      = "node.id"
-	brokerIDKey    = "broker.id"
 	directoryIDKey = "directory.id"
 )
 
@@ -55,91 +54,59 @@ type Properties struct {
 	NoClusterID, NoNodeID bool
 }
 
-// ParseError reports why Kafka cannot make sense of a file. Its text is Kafka's message.
-type ParseError struct {
-	Message string // Kafka's text
-	Key     string // the key it is about, which may be absent from the file
-	Line    int    // where the key stands, from 1; 0 when it is absent
-}
-
-func (e *ParseError) Error() string { return e.Message }
-
-// Parse reads the file as 3.7 and later do. The error is a *ParseError.
+// Parse reads the file as 3.7 and later do. The text of an error is Kafka's message.
 func Parse(data []byte) (Properties, error) {
-	text, err := scan(data)
+	text, err := java.ParseProperties(data)
 	if err != nil {
 		return Properties{}, err
 	}
-	return text.properties()
+	return properties(text)
 }
 
-type text struct{ *java.Properties }
-
-func scan(data []byte) (text, error) {
-	scanned, err := java.ParseProperties(data)
-	if err != nil {
-		fault := &ParseError{Message: err.Error()}
-		if escape, ok := errors.AsType[*java.MalformedEscapeError](err); ok {
-			fault.Key, fault.Line = escape.Key, escape.Pos.Line
-		}
-		return text{}, fault
-	}
-	return text{scanned}, nil
-}
-
-func (t text) fail(key, format string, args ...any) error {
-	entry, _ := t.Lookup(key)
-	return &ParseError{Message: fmt.Sprintf(format, args...), Key: key, Line: entry.KeyPos.Line}
-}
-
-func (t text) properties() (Properties, error) {
+func properties(t *java.Properties) (Properties, error) {
 	var p Properties
 	version, given := t.Get(versionKey)
 	number, err := java.ParseInt(java.Trim(version), 32)
 	switch {
 	case !given:
 	case err != nil:
-		return p, t.fail(versionKey, "Invalid meta.properties version string '%s'", version)
+		return p, fmt.Errorf("Invalid meta.properties version string '%s'", version)
 	case number != 0 && number != 1:
-		return p, t.fail(versionKey, "Unknown meta.properties version number %d", number)
+		return p, fmt.Errorf("Unknown meta.properties version number %d", number)
 	}
 	p.Version = int(number) // 0 without one
-	idKey := nodeIDKey
-	if p.Version == 0 {
-		idKey = brokerIDKey
-		_, given := t.Get(idKey)
-		p.NoNodeID = !given
-	}
-	if !p.NoNodeID {
-		if p.NodeID, err = t.int(idKey); err != nil {
-			return p, err
-		}
+	written, given := t.Get(p.idKey())
+	number, err = java.ParseInt(written, 32)
+	switch p.NoNodeID = !given && p.Version == 0; {
+	case p.NoNodeID:
+	case !given:
+		return p, fmt.Errorf("Failed to find %s", p.idKey())
+	case err != nil:
+		return p, fmt.Errorf("Unable to read %s as a base-10 number.", p.idKey())
+	default:
+		p.NodeID = int32(number)
 	}
 	clusterID, given := t.Get(clusterIDKey)
 	p.ClusterID, p.NoClusterID = clusterID, !given
 	if written, ok := t.Get(directoryIDKey); ok {
 		id, err := clusterid.Parse(written)
 		if err != nil {
-			return p, t.fail(directoryIDKey, "Unable to read directory.id as a Uuid: %s", err)
+			return p, fmt.Errorf("Unable to read directory.id as a Uuid: %w", err)
 		}
 		p.DirectoryID = &id
 	}
 	if p.NoClusterID && p.Version > 0 {
-		return p, t.fail(clusterIDKey, "cluster.id was not found.")
+		return p, errors.New("cluster.id was not found.")
 	}
 	return p, nil
 }
 
-func (t text) int(key string) (int32, error) {
-	written, ok := t.Get(key)
-	if !ok {
-		return 0, t.fail(key, "Failed to find %s", key)
+// idKey returns the key of the node's ID.
+func (p Properties) idKey() string {
+	if p.Version == 0 {
+		return "broker.id"
 	}
-	number, err := java.ParseInt(written, 32)
-	if err != nil {
-		return 0, t.fail(key, "Unable to read %s as a base-10 number.", key)
-	}
-	return int32(number), nil
+	return nodeIDKey
 }
 
 // Marshal returns the file as Kafka of the release writes it at a time: the keys in the order of Java's hash table, the date in
@@ -199,14 +166,14 @@ const (
 	Unreadable
 )
 
-func (s State) String() string { return [...]string{"empty", "formatted", "unreadable"}[s] }
+func (s State) String() string { return [...]string{"unformatted", "formatted", "unreadable"}[s] }
 
 // Directory is one log directory.
 type Directory struct {
 	Path       string     // the directory as configured
 	State      State      // what Properties and Err follow from
 	Properties Properties // what the file of a formatted directory says
-	Err        error      // says why an unreadable directory is that: a *ParseError, or an error of the file system
+	Err        error      // says why an unreadable directory is that: that of [Parse], or an error of the file system
 }
 
 // Ensemble is what the log directories of a node say, in the order they were given in

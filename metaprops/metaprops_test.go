@@ -86,21 +86,15 @@ func TestMarshalParseRoundTrip(t *testing.T) {
 	})
 }
 
-func TestParseErrorNamesTheLine(t *testing.T) {
-	tests := []struct {
-		text, key string
-		line      int
-	}{
-		{"#\nversion=1\nnode.id=x\ncluster.id=a\n", "node.id", 3},
-		{"version=1\nnode.id=1\n", "cluster.id", 0},
-		{"a=b\nversion=2\n", "version", 2},
-		{"a=b\nc=\\u12\n", "c", 2},
-	}
-	for _, test := range tests {
-		_, err := metaprops.Parse([]byte(test.text))
-		var fault *metaprops.ParseError
-		if !errors.As(err, &fault) || fault.Key != test.key || fault.Line != test.line {
-			t.Errorf("Parse(%q) = %+v; want key %q in line %d", test.text, fault, test.key, test.line)
+func TestParseErrors(t *testing.T) {
+	for text, want := range map[string]string{
+		"#\nversion=1\nnode.id=x\ncluster.id=a\n": "Unable to read node.id as a base-10 number.",
+		"version=1\nnode.id=1\n":                  "cluster.id was not found.",
+		"a=b\nversion=2\n":                        "Unknown meta.properties version number 2",
+		"a=b\nc=\\u12\n":                          `Malformed \uxxxx encoding.`,
+	} {
+		if _, err := metaprops.Parse([]byte(text)); err == nil || err.Error() != want {
+			t.Errorf("Parse(%q) = %v; want %s", text, err, want)
 		}
 	}
 }

@@ -123,8 +123,6 @@ func infoDirectory(dir metaprops.Directory) infoDirectoryJSON {
 	report := infoDirectoryJSON{Path: dir.Path, State: dir.State.String()}
 	p := dir.Properties
 	switch dir.State {
-	case metaprops.Empty:
-		report.State = "unformatted"
 	case metaprops.Unreadable:
 		report.Reason = dir.Err.Error()
 	case metaprops.Formatted:
