@@ -57,7 +57,7 @@ func checkFlag(t *testing.T, cmd *cobra.Command, f *pflag.Flag) {
 	if f.Name != "output" {
 		return
 	}
-	forms, ok := f.Value.(*cli.Choice)
+	forms, ok := f.Value.(*cli.Value)
 	if !ok || !slices.Contains(forms.Words, cli.OutputJSON) || !slices.Contains([]string{cli.OutputText, cli.OutputYAML}, forms.Words[0]) {
 		t.Errorf("%s --output: register it with cli.RegisterOutput", cmd.CommandPath())
 	}

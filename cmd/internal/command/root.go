@@ -317,7 +317,7 @@ func typeWords() []string {
 func offerValues(app *cli.App, cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		var offer cobra.CompletionFunc
-		if choice, ok := f.Value.(*cli.Choice); ok {
+		if choice, ok := f.Value.(*cli.Value); ok && choice.Words != nil {
 			offer = cobra.FixedCompletions(choice.Words, cobra.ShellCompDirectiveNoFileComp)
 		} else if words := flagWords[f.Name]; words != nil {
 			offer = cobra.FixedCompletions(words(), cobra.ShellCompDirectiveNoFileComp)

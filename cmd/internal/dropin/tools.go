@@ -57,7 +57,7 @@ func (s *standIn) versionMapping() *cobra.Command {
 		}
 		return cli.Lines(mapping.Lines())(s.App.Out)
 	}
-	cmd.Flags().VarP(cli.Optional{Text: &version}, "release-version", "r",
+	cmd.Flags().VarP(cli.Optional(&version), "release-version", "r",
 		"the `release`, or metadata.version, to look up; else the newest stable one")
 	return cmd
 }

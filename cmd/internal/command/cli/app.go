@@ -194,32 +194,6 @@ func (app *App) RegisterForms(cmd *cobra.Command, forms ...string) {
 	RegisterChoice(cmd, &app.Output, "output", "o", "output `format`: "+text.Or(forms), forms...)
 }
 
-// RegisterChoice adds a flag that takes one of some words; the first is the default.
-func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage string, words ...string) {
-	*into = words[0]
-	cmd.Flags().VarP(&Choice{into, words}, name, shorthand, usage)
-}
-
-// Choice is the value of a flag that takes one of some words.
-type Choice struct {
-	value *string
-	Words []string
-}
-
-func (c *Choice) String() string { return *c.value }
-
-// Type returns how help texts call it.
-func (*Choice) Type() string { return "string" }
-
-// Set takes one of the words.
-func (c *Choice) Set(word string) error {
-	if !slices.Contains(c.Words, word) {
-		return fmt.Errorf("it is one of %s", strings.Join(c.Words, ", "))
-	}
-	*c.value = word
-	return nil
-}
-
 // Print prints a report in the form that --output names: as text, or the value as JSON or YAML.
 func (app *App) Print(value any, text func(io.Writer) error) error {
 	switch app.Output {

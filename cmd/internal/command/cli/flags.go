@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,11 +17,55 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// Value is the value of a flag that a function reads. Unlike those of pflag's Func, it prints as it was typed.
+type Value struct {
+	Words []string // all that it may be, where it is one of some words
+
+	text string
+	read func(text string) error
+}
+
+func (v *Value) String() string { return v.text }
+
+// Type returns how help texts call it.
+func (*Value) Type() string { return "string" }
+
+// Set takes the text.
+func (v *Value) Set(text string) error {
+	v.text = text
+	return v.read(text)
+}
+
+// RegisterFunc adds a flag that a function reads.
+func RegisterFunc(cmd *cobra.Command, name, usage string, read func(text string) error) {
+	cmd.Flags().Var(&Value{read: read}, name, usage)
+}
+
+// Optional returns the value of a flag without which a text is nil.
+func Optional(into **string) *Value {
+	return &Value{read: func(text string) error {
+		*into = &text
+		return nil
+	}}
+}
+
+// RegisterChoice adds a flag that takes one of some words; the first is the default.
+func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage string, words ...string) {
+	*into = words[0]
+	cmd.Flags().VarP(&Value{Words: words, text: words[0], read: func(word string) error {
+		if !slices.Contains(words, word) {
+			return fmt.Errorf("it is one of %s", strings.Join(words, ", "))
+		}
+		*into = word
+		return nil
+	}}, name, shorthand, usage)
+}
+
 // RegisterClusterID adds the flag --cluster-id of commands that can give a copy an identity of its own. An empty one, as of a variable
 // that is not set, is refused: the copy would keep the identity of the original.
 func RegisterClusterID(cmd *cobra.Command, into *string) {
 	const usage = "make a copy with this new `ID`, for staging: a cluster of its own beside the original"
-	cmd.Flags().Func("cluster-id", usage, func(text string) error {
+	RegisterFunc(cmd, "cluster-id", usage, func(text string) error {
 		if text == "" {
 			return errors.New("it is empty; kraftctl random-uuid prints a new one")
 		}
@@ -36,25 +81,6 @@ func RegisterClusterID(cmd *cobra.Command, into *string) {
 func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
 	flags.Int32Var(id, name, -1, usage)
 	flags.Lookup(name).DefValue = "0"
-}
-
-// Optional is the value of a flag without which a text is nil.
-type Optional struct{ Text **string }
-
-func (o Optional) String() string {
-	if o.Text == nil || *o.Text == nil {
-		return ""
-	}
-	return **o.Text
-}
-
-// Type returns how help texts call it.
-func (Optional) Type() string { return "string" }
-
-// Set takes the text.
-func (o Optional) Set(text string) error {
-	*o.Text = &text
-	return nil
 }
 
 // Point is a moment of a metadata log: an offset, or a time in ms since 1970.
@@ -131,7 +157,7 @@ func EndAt(app *App, log *metalog.Log, at string) (int64, error) {
 func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 	*r = metalog.Whole()
 	add := func(name, usage string, set func(*metalog.Range, Point)) {
-		cmd.Flags().Func(name, usage, func(text string) error {
+		RegisterFunc(cmd, name, usage, func(text string) error {
 			p, err := ParsePoint(text, app.Now())
 			if err == nil {
 				set(r, p)

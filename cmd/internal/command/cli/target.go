@@ -355,7 +355,7 @@ func Joined(errs []error) error {
 
 // RegisterDigest adds the flag --digest. An empty one, as of a variable that is not set, is refused: it would check nothing.
 func RegisterDigest(cmd *cobra.Command, into *string) {
-	cmd.Flags().Func("digest", "refuse a backup whose digest is not this `SHA-256`", func(text string) error {
+	RegisterFunc(cmd, "digest", "refuse a backup whose digest is not this `SHA-256`", func(text string) error {
 		if raw, err := hex.DecodeString(text); err != nil || len(raw) != 32 {
 			return errors.New("a digest has 64 hexadecimal digits, as kraftctl backup ls prints it")
 		}

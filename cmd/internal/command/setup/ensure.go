@@ -248,10 +248,12 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.Lookup("cluster-id").Usage = "the cluster's `ID`, the same on every node; auto takes the one on disk or that of the running cluster"
 	cli.RegisterChoice(cmd, &o.quorum, "quorum", "", "auto: found a dynamic quorum or join it, whichever is right; manual: as the flags say", "manual", auto)
 	cli.RegisterNodeID(f, &o.firstVoter, "first-voter", "the `ID` of the one controller that may found the cluster, the same on every node")
-	f.Func("first-deployment-until", "until this `time` (RFC 3339), no answer means a new cluster; afterwards an empty disk waits until the cluster runs", func(text string) (err error) {
-		o.until, err = cli.ParseTime(text)
-		return err
-	})
+	cli.RegisterFunc(cmd, "first-deployment-until",
+		"until this `time` (RFC 3339), no answer means a new cluster; afterwards an empty disk waits until the cluster runs",
+		func(text string) (err error) {
+			o.until, err = cli.ParseTime(text)
+			return err
+		})
 	f.DurationVar(&o.wait, "wait", 0, "how long to wait for the other controllers where their answer is needed")
 	for _, flag := range []string{"standalone", "initial-controllers", "no-initial-controllers"} {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)

@@ -51,7 +51,7 @@ func RegisterRequest(cmd *cobra.Command, req *format.Request) {
 	f := cmd.Flags()
 	f.StringVarP(&req.ClusterID, "cluster-id", "t", "", "the cluster's `ID`, the same on every node (kraftctl random-uuid prints one)")
 	_ = cmd.MarkFlagRequired("cluster-id") // the flag is there
-	f.VarP(cli.Optional{Text: &req.ReleaseVersion}, "release-version", "r",
+	f.VarP(cli.Optional(&req.ReleaseVersion), "release-version", "r",
 		"the release whose metadata.version and features the new cluster starts with")
 	if req.Release >= release.V3_5 {
 		f.StringArrayVarP(&req.Scram, "add-scram", "S", nil,
@@ -62,7 +62,7 @@ func RegisterRequest(cmd *cobra.Command, req *format.Request) {
 	}
 	if req.Release >= release.V3_9 {
 		f.BoolVarP(&req.Standalone, "standalone", "s", false, "make this controller the only voter of a new dynamic quorum")
-		f.VarP(cli.Optional{Text: &req.InitialControllers}, "initial-controllers", "I",
+		f.VarP(cli.Optional(&req.InitialControllers), "initial-controllers", "I",
 			"the first `voters` of a new dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…")
 		f.BoolVarP(&req.NoInitialControllers, "no-initial-controllers", "N", false, "this controller joins a dynamic quorum that exists already")
 		cmd.MarkFlagsMutuallyExclusive("standalone", "initial-controllers", "no-initial-controllers")

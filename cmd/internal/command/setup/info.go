@@ -172,7 +172,7 @@ func NewVersionMapping(app *cli.App) *cobra.Command {
   kraftctl version-mapping --release-version 4.0 --kafka-version 4.1
   kraftctl version-mapping -r 3.9 --output json`,
 	}
-	cmd.Flags().VarP(cli.Optional{Text: &version}, "release-version", "r",
+	cmd.Flags().VarP(cli.Optional(&version), "release-version", "r",
 		"the `release` or metadata.version to look up (default the newest stable one)")
 	return releaseCommand(app, cmd, func(r release.Release) (any, []string, error) {
 		mapping, err := format.VersionMapping(r, version)
