@@ -53,12 +53,16 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 		return 0, false
 	}
 	s := &standIn{App: app, name: name, args: args}
-	err := s.findRelease()
-	if _, none := errors.AsType[*whichkafka.NotFoundError](err); none {
-		return s.handOver(err), true
-	}
-	if err != nil {
+	// The tool belongs to an installation, so that is asked first after the environment, and kraftctl's own settings are not.
+	answer, err := whichkafka.Question{LookupEnv: s.LookupEnv, Paths: append([]string{s.program()}, filesAmong(args)...)}.Find()
+	switch s.release = answer.Release; {
+	case err != nil:
 		return s.fail(err), true
+	case answer.Guess == "":
+	case answer.From != "" && s.runClass() != "": // a release that only its own tool knows
+		return s.handOver(errors.New(answer.Guess)), true
+	default:
+		fmt.Fprintf(s.Err, "kraftctl: note: %s; this acts as the newest, %s. Set %s or %s\n", answer.Guess, s.release, whichkafka.Variable, whichkafka.Home)
 	}
 	if output.Terminal(app.Out) { // elsewhere what they print equals what Kafka's tools do, byte for byte
 		defer app.PrintSafely()()
@@ -118,24 +122,6 @@ func (s *standIn) help(cmd *cobra.Command) int {
 	}
 	fmt.Fprintf(output.Wrapped(out), "%s\n\n%s\n", cmd.Short, strings.TrimSpace(cmd.UsageString()))
 	return code
-}
-
-// findRelease finds the release to act as: the tool belongs to an installation, so that is asked first after the environment, and
-// kraftctl's own settings are not. Where nothing names a release it takes the newest, and says so. A *whichkafka.NotFoundError says that the
-// installation is of a release that only its own tool knows.
-func (s *standIn) findRelease() error {
-	answer, err := whichkafka.Question{LookupEnv: s.LookupEnv, Paths: append([]string{s.program()}, filesAmong(s.args)...)}.Find()
-	s.release = answer.Release
-	none, unknown := errors.AsType[*whichkafka.NotFoundError](err)
-	if !unknown {
-		return err
-	}
-	s.release = release.Newest()
-	if none.Jar != "" && s.runClass() != "" {
-		return err
-	}
-	fmt.Fprintf(s.Err, "kraftctl: note: %v; this acts as the newest, %s. Set %s or %s\n", err, release.Newest(), whichkafka.Variable, whichkafka.Home)
-	return nil
 }
 
 // program returns the path that the program was started as.

@@ -8,7 +8,7 @@
 //  6. the kafka-clients jar in $KAFKA_HOME
 //  7. the metadata.version of the log directory itself
 //
-// An answer always says where it came from. Where there is none, the caller decides: what writes must not guess.
+// An answer always says where it came from. Where there is none, it is a guess, and the caller decides: what writes must not guess.
 package whichkafka
 
 import (
@@ -28,7 +28,7 @@ const (
 	Home     = "KAFKA_HOME"
 )
 
-// Question is what a command knows about the Kafka it works for. What is empty is not asked.
+// Question is what a command knows about the Kafka it works for. Of the sources, what is empty is not asked.
 type Question struct {
 	Flag      string
 	LookupEnv func(key string) (string, bool)
@@ -37,36 +37,22 @@ type Question struct {
 	Images                 *release.Release // the release that the image tags agree on
 	// Paths are the program, when it stands in for one of Kafka's, and the configurations.
 	Paths     []string
-	Directory func() (r release.Release, from string, ok bool) // reads the release off the log directory, and names the file
+	Directory func() Answer // reads the release off the log directory; without From, it has none
 }
 
 // Answer is a release and where it was read.
 type Answer struct {
 	Release release.Release
 	From    string // a flag, a variable, a file, or "image tags"; it fits after "from"
+	// Guess says why the release is not known, and is the newest. From is then the jar of a release that kraftctl does not know, or empty.
+	Guess string
 }
 
-// NotFoundError reports that nothing names the release.
-type NotFoundError struct {
-	Jar string // the jar of a release that kraftctl does not know; "" when there is none at all
-}
-
-func (e *NotFoundError) Error() string {
-	if e.Jar != "" {
-		return fmt.Sprintf("%s belongs to a Kafka release that kraftctl does not know; it knows %s to %s", e.Jar, release.Oldest(), release.Newest())
-	}
-	return "nothing here says which Kafka release this is for"
-}
-
-// Find answers the question. The error is a *release.UnknownError for a text that is no release, or a *NotFoundError.
+// Find answers the question. The error is a *release.UnknownError for a text that is no release.
 func (q Question) Find() (Answer, error) {
 	env := func(key string) string {
-		if q.LookupEnv != nil {
-			if value, ok := q.LookupEnv(key); ok {
-				return value
-			}
-		}
-		return ""
+		value, _ := q.LookupEnv(key)
+		return value
 	}
 	for _, named := range []struct{ text, from string }{
 		{q.Flag, Flag}, {env(Variable), Variable}, {q.Settings, q.SettingsName},
@@ -78,27 +64,29 @@ func (q Question) Find() (Answer, error) {
 		if err != nil {
 			return Answer{}, fmt.Errorf("%s: %w", named.from, err)
 		}
-		return Answer{r, named.from}, nil
+		return Answer{Release: r, From: named.from}, nil
 	}
 	if q.Images != nil {
-		return Answer{*q.Images, "image tags"}, nil
+		return Answer{Release: *q.Images, From: "image tags"}, nil
 	}
 	for _, path := range q.Paths {
-		if jar, ok := installed(path); ok {
-			return jar.answer()
+		for _, path := range Links(path) {
+			if answer := around(path); answer.From != "" {
+				return answer, nil
+			}
 		}
 	}
+	var answer Answer
 	if home := env(Home); home != "" {
-		if jar, ok := jarIn(home, places[:archivePlaces]); ok {
-			return jar.answer()
-		}
+		answer = jarIn(home, places[:archivePlaces])
 	}
-	if q.Directory != nil {
-		if r, from, ok := q.Directory(); ok {
-			return Answer{r, from}, nil
-		}
+	if answer.From == "" && q.Directory != nil {
+		answer = q.Directory()
 	}
-	return Answer{}, &NotFoundError{}
+	if answer.From == "" {
+		answer = Answer{Release: release.Newest(), Guess: "nothing here says which Kafka release this is for"}
+	}
+	return answer, nil
 }
 
 // places are where installations keep their jars, seen from the directory they are installed in: archives of Apache and of Confluent, the
@@ -130,29 +118,19 @@ func Links(path string) []string {
 	return paths
 }
 
-// installed finds the jar of the Kafka that a program or configuration belongs to. The path itself is asked first, then what it links to.
-func installed(path string) (jar, bool) {
-	for _, path := range Links(path) {
-		if found, ok := around(path); ok {
-			return found, true
-		}
-	}
-	return jar{}, false
-}
-
 // around looks above a path for the directory that its Kafka is installed in.
-func around(path string) (jar, bool) {
+func around(path string) Answer {
 	absolute, err := filepath.Abs(path)
 	if err != nil {
-		return jar{}, false
+		return Answer{}
 	}
 	dir := absolute
 	if info, err := os.Stat(absolute); err != nil || !info.IsDir() {
 		dir = filepath.Dir(absolute)
 	}
 	for range maxLevels {
-		if found, ok := jarIn(dir, places[:archivePlaces]); ok {
-			return found, true
+		if found := jarIn(dir, places[:archivePlaces]); found.From != "" {
+			return found
 		}
 		parent := filepath.Dir(dir)
 		if name := filepath.Base(dir); name == "bin" || name == "etc" {
@@ -160,44 +138,32 @@ func around(path string) (jar, bool) {
 		}
 		dir = parent
 	}
-	return jar{}, false
+	return Answer{}
 }
 
-type jar struct {
-	path    string
-	release release.Release
-	known   bool
-}
-
-func (j jar) answer() (Answer, error) {
-	if !j.known {
-		return Answer{}, &NotFoundError{Jar: j.path}
-	}
-	return Answer{j.release, j.path}, nil
-}
-
-// jarIn returns the newest kafka-clients jar of an installation. One of a release we do not know counts when there is no other.
-func jarIn(home string, places []string) (found jar, ok bool) {
+// jarIn answers with the newest kafka-clients jar of an installation. One of a release we do not know counts when there is no other.
+func jarIn(home string, places []string) (found Answer) {
 	for _, place := range places {
 		libs := filepath.Join(home, filepath.FromSlash(place))
-		entries, err := fsx.OS{}.ReadDir(libs)
-		if err != nil {
-			continue
-		}
+		entries, _ := fsx.OS{}.ReadDir(libs) // most places are not there
 		for _, entry := range entries {
 			version, named := strings.CutPrefix(entry.Name(), "kafka-clients-")
 			version, isJar := strings.CutSuffix(version, ".jar")
 			if !named || !isJar {
 				continue
 			}
-			r, err := release.Parse(version)
-			if !ok || err == nil && (!found.known || r > found.release) {
-				found, ok = jar{filepath.Join(libs, entry.Name()), r, err == nil}, true
+			jar := filepath.Join(libs, entry.Name())
+			switch r, err := release.Parse(version); {
+			case err == nil && (found.From == "" || found.Guess != "" || r > found.Release):
+				found = Answer{Release: r, From: jar}
+			case found.From == "":
+				guess := fmt.Sprintf("%s belongs to a Kafka release that kraftctl does not know; it knows %s to %s", jar, release.Oldest(), release.Newest())
+				found = Answer{release.Newest(), jar, guess}
 			}
 		}
-		if ok {
-			return found, true
+		if found.From != "" {
+			break
 		}
 	}
-	return jar{}, false
+	return found
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+func noEnv(string) (string, bool) { return "", false }
+
 // install makes empty files below a new directory, and links written as "name -> target".
 func install(t *testing.T, names ...string) string {
 	t.Helper()
@@ -74,8 +76,8 @@ func TestInstallations(t *testing.T) {
 		}},
 	} {
 		dir := install(t, c.files...)
-		got, err := whichkafka.Question{Paths: []string{filepath.Join(dir, filepath.FromSlash(c.asked))}}.Find()
-		if err != nil || got.Release != c.want || !strings.Contains(got.From, "kafka-clients-") {
+		got, err := whichkafka.Question{LookupEnv: noEnv, Paths: []string{filepath.Join(dir, filepath.FromSlash(c.asked))}}.Find()
+		if err != nil || got.Guess != "" || got.Release != c.want || !strings.Contains(got.From, "kafka-clients-") {
 			t.Errorf("%s: %v from %q, %v; want %v", c.name, got.Release, got.From, err, c.want)
 		}
 	}
@@ -90,7 +92,7 @@ func TestOrder(t *testing.T) {
 		Flag: "4.2", Settings: "3.9", SettingsName: ".kraftctl.yaml", Images: &images,
 		LookupEnv: func(key string) (string, bool) { value, ok := env[key]; return value, ok },
 		Paths:     []string{filepath.Join(dir, "kafka/config/server.properties")},
-		Directory: func() (release.Release, string, bool) { return release.V3_5, "the log", true },
+		Directory: func() whichkafka.Answer { return whichkafka.Answer{Release: release.V3_5, From: "the log"} },
 	}
 	for _, step := range []struct {
 		want   release.Release
@@ -110,31 +112,29 @@ func TestOrder(t *testing.T) {
 		}
 		step.forget()
 	}
-	var none *whichkafka.NotFoundError
-	if _, err := q.Find(); !errors.As(err, &none) || none.Jar != "" {
-		t.Errorf("with nothing to go by: %v", err)
+	if got, err := q.Find(); err != nil || got.Guess == "" || got.From != "" || got.Release != release.Newest() {
+		t.Errorf("with nothing to go by: %+v, %v", got, err)
 	}
 }
 
 // What names a release and is none is an error, never a reason to ask on.
 func TestUnknown(t *testing.T) {
 	var unknown *release.UnknownError
-	if _, err := (whichkafka.Question{Flag: "2.8", Settings: "3.9"}).Find(); !errors.As(err, &unknown) || !strings.HasPrefix(err.Error(), "--kafka-version: ") {
+	if _, err := (whichkafka.Question{LookupEnv: noEnv, Flag: "2.8", Settings: "3.9"}).Find(); !errors.As(err, &unknown) || !strings.HasPrefix(err.Error(), "--kafka-version: ") {
 		t.Error(err)
 	}
 	dir := install(t, "bin/kafka-storage", "libs/kafka-clients-9.0.0.jar")
 	env := func(key string) (string, bool) { return dir, key == whichkafka.Home }
-	var none *whichkafka.NotFoundError
-	_, err := whichkafka.Question{LookupEnv: env, Paths: []string{filepath.Join(dir, "bin", "kafka-storage")}}.Find()
-	if !errors.As(err, &none) || !strings.HasSuffix(none.Jar, "kafka-clients-9.0.0.jar") {
-		t.Error(err)
+	got, err := whichkafka.Question{LookupEnv: env, Paths: []string{filepath.Join(dir, "bin", "kafka-storage")}}.Find()
+	if err != nil || got.Guess == "" || !strings.HasSuffix(got.From, "kafka-clients-9.0.0.jar") {
+		t.Error(got, err)
 	}
 }
 
 // A loop of links ends.
 func TestLoop(t *testing.T) {
 	dir := install(t, "a/b/c/loop -> loop")
-	if got, err := (whichkafka.Question{Paths: []string{filepath.Join(dir, "a/b/c/loop")}}).Find(); err == nil {
+	if got, err := (whichkafka.Question{LookupEnv: noEnv, Paths: []string{filepath.Join(dir, "a/b/c/loop")}}).Find(); err != nil || got.Guess == "" {
 		t.Errorf("got %v from %q", got.Release, got.From)
 	}
 }

@@ -260,63 +260,43 @@ func ParseKafkaVersion(text string) (release.Release, error) {
 	return r, nil
 }
 
-// Which returns the question which Kafka release a command acts as; flag is the value of --kafka-version.
-func (app *App) Which(flag string, configs ...string) (whichkafka.Question, error) {
-	q := whichkafka.Question{Flag: flag, LookupEnv: app.LookupEnv, Paths: configs}
+// Which answers which Kafka release a command acts as, with the environment and the settings of the working directory as sources, too.
+func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
 	settings, err := LoadSettings("")
-	if settings != nil {
+	if err != nil {
+		return whichkafka.Answer{}, err
+	}
+	if q.LookupEnv = app.LookupEnv; settings != nil {
 		q.Settings, q.SettingsName = settings.KafkaVersion, validate.SettingsName
 	}
-	return q, err
+	answer, err := q.Find()
+	return answer, UsageError(err, "")
 }
 
-// ReleaseOrNewest answers for commands that can do with the newest release, and says so when they have to.
-func (app *App) ReleaseOrNewest(q whichkafka.Question) (release.Release, error) {
-	answer, err := q.Find()
-	if _, none := errors.AsType[*whichkafka.NotFoundError](err); none {
-		fmt.Fprintf(app.Err, "kraftctl: note: %v; this takes the newest, %s. Name another with --kafka-version\n", err, release.Newest())
-		return release.Newest(), nil
+// OrNewest takes what Which returns for commands that can do with the newest release, and says so when they have to.
+func (app *App) OrNewest(answer whichkafka.Answer, err error) (release.Release, error) {
+	if answer.Guess != "" {
+		fmt.Fprintf(app.Err, "kraftctl: note: %s; this takes the newest, %s. Name another with --kafka-version\n", answer.Guess, answer.Release)
 	}
-	return answer.Release, UsageError(err, "")
+	return answer.Release, err
 }
 
 // KafkaRelease returns the release that a command acts as which can do with the newest; paths are configurations, or programs of a Kafka.
 func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, error) {
-	q, err := app.Which(flag, paths...)
-	if err != nil {
-		return 0, err
-	}
-	return app.ReleaseOrNewest(q)
+	return app.OrNewest(app.Which(whichkafka.Question{Flag: flag, Paths: paths}))
 }
 
 // ReleaseOr answers for commands whose help names the release that they take when nothing else names one.
 func (app *App) ReleaseOr(flag string, otherwise release.Release, configs ...string) (release.Release, error) {
-	q, err := app.Which(flag, configs...)
-	if err != nil {
-		return 0, err
-	}
-	answer, err := q.Find()
-	if _, none := errors.AsType[*whichkafka.NotFoundError](err); none {
+	answer, err := app.Which(whichkafka.Question{Flag: flag, Paths: configs})
+	if answer.Guess != "" {
 		return otherwise, nil
 	}
-	return answer.Release, UsageError(err, "")
+	return answer.Release, err
 }
 
-// ReleaseToWrite answers for commands that must not guess: a node does not start on files made for a newer release.
-func (app *App) ReleaseToWrite(q whichkafka.Question, cmd *cobra.Command) (release.Release, error) {
-	answer, err := q.Find()
-	if _, none := errors.AsType[*whichkafka.NotFoundError](err); none {
-		return 0, UsageError(err,
-			"name the release that the node runs (kafka-topics.sh --version prints it): "+retyped(cmd)+" --kafka-version RELEASE")
-	}
-	if err == nil && answer.From != whichkafka.Flag && answer.From != whichkafka.Variable {
-		fmt.Fprintf(app.Err, "kraftctl: note: this is for Kafka %s (from %s)\n", answer.Release, answer.From)
-	}
-	return answer.Release, UsageError(err, "")
-}
-
-// retyped returns the command line that a person typed, without its secrets.
-func retyped(cmd *cobra.Command) string {
+// Retyped returns the command line that a person typed, without its secrets.
+func Retyped(cmd *cobra.Command) string {
 	words := []string{cmd.CommandPath()}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}

@@ -207,18 +207,16 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 		q.Settings, q.SettingsName = o.Settings.KafkaVersion, validate.SettingsName
 	}
 	answer, err := q.Find()
-	switch _, none := errors.AsType[*whichkafka.NotFoundError](err); {
-	case none:
-		o.Release = release.Newest()
+	switch o.Release = answer.Release; {
+	case answer.Guess != "":
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
 			found.Notes = append(found.Notes,
-				fmt.Sprintf("%v; the rules are those of the newest, %s. Name another with --kafka-version", err, o.Release))
+				fmt.Sprintf("%s; the rules are those of the newest, %s. Name another with --kafka-version", answer.Guess, o.Release))
 		}
 		return "", nil
 	case err != nil:
 		return "", cli.UsageError(err, "")
 	}
-	o.Release = answer.Release
 	switch answer.From {
 	case whichkafka.Flag, whichkafka.Variable, q.SettingsName:
 		for i := range found.Sources {

@@ -75,12 +75,15 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	if err := checkClusterID(cmd, req.ClusterID); err != nil {
 		return req, err
 	}
-	q, err := which(app, &o.config)
-	if err != nil {
+	answer, err := which(app, &o.config)
+	switch req.Release = answer.Release; {
+	case err != nil:
 		return req, err
-	}
-	if req.Release, err = app.ReleaseToWrite(q, cmd); err != nil {
-		return req, err
+	case answer.Guess != "": // a node does not start on files made for a newer release
+		return req, cli.UsageError(errors.New(answer.Guess),
+			"name the release that the node runs (kafka-topics.sh --version prints it): "+cli.Retyped(cmd)+" --kafka-version RELEASE")
+	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
+		fmt.Fprintf(app.Err, "kraftctl: note: this is for Kafka %s (from %s)\n", answer.Release, answer.From)
 	}
 	if req.Node, err = o.config.Node(app, req.Release); err != nil {
 		return req, err
@@ -89,26 +92,25 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	return req, err
 }
 
-// which returns the question for which Kafka release a node's directories are. They answer it themselves when nothing else does: the oldest
+// which answers for which Kafka release a node's directories are. They answer it themselves when nothing else does: the oldest
 // release that knows their metadata.version can load them.
-func which(app *cli.App, o *cli.ConfigOptions) (whichkafka.Question, error) {
-	q, err := app.Which(o.KafkaVersion, o.File)
-	q.Directory = func() (release.Release, string, bool) {
+func which(app *cli.App, o *cli.ConfigOptions) (whichkafka.Answer, error) {
+	directory := func() whichkafka.Answer {
 		quiet := *app // what it has to say of the configuration comes with the answer
 		quiet.Err = io.Discard
 		node, err := o.Node(&quiet, release.Newest())
 		if err != nil {
-			return 0, "", false
+			return whichkafka.Answer{}
 		}
 		level, err := format.Level(node.Disk, node.MetadataLogDir)
 		for _, r := range release.All() {
 			if _, known := r.MetadataVersionAt(level); known && level > 0 && err == nil {
-				return r, "metadata.version in " + node.MetadataLogDir, true
+				return whichkafka.Answer{Release: r, From: "metadata.version in " + node.MetadataLogDir}
 			}
 		}
-		return 0, "", false
+		return whichkafka.Answer{}
 	}
-	return q, err
+	return app.Which(whichkafka.Question{Flag: o.KafkaVersion, Paths: []string{o.File}, Directory: directory})
 }
 
 // checkClusterID refuses what a shell variable without a value leaves of -t "$ID" and of -t $ID --dry-run. Kafka since 3.7

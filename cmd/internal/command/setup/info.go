@@ -58,11 +58,7 @@ Exit codes: 0 all directories are formatted; 1 something is missing or wrong; 2 
 			if _, err := os.Stat(o.File); err == nil && !cli.IsConfig(o.File) {
 				return inspect.LogDirs(app, []string{o.File})
 			}
-			q, err := which(app, o)
-			if err != nil {
-				return err
-			}
-			r, err := app.ReleaseOrNewest(q)
+			r, err := app.OrNewest(which(app, o))
 			if err != nil {
 				return err
 			}
