@@ -10,12 +10,10 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -293,28 +291,6 @@ func (app *App) ReleaseOr(flag string, otherwise release.Release, configs ...str
 		return otherwise, nil
 	}
 	return answer.Release, err
-}
-
-// Retyped returns the command line that a person typed, without its secrets.
-func Retyped(cmd *cobra.Command) string {
-	words := []string{cmd.CommandPath()}
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		values := []string{f.Value.String()}
-		if many, ok := f.Value.(pflag.SliceValue); ok {
-			values = many.GetSlice()
-		}
-		for _, value := range values {
-			switch {
-			case f.Value.Type() == "bool":
-				words = append(words, "--"+f.Name)
-			case f.Name == "add-scram":
-				words = append(words, "--"+f.Name, "'…'")
-			default:
-				words = append(words, "--"+f.Name, text.ShellQuote(value))
-			}
-		}
-	})
-	return strings.Join(words, " ")
 }
 
 // LoadSettings reads the settings file: the one named, which must be there, or that of the working directory. Without

@@ -83,6 +83,31 @@ func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
 	flags.Lookup(name).DefValue = "0"
 }
 
+// Retyped returns the command line that a person typed, without its secrets and without some flags.
+func Retyped(cmd *cobra.Command, args []string, without ...string) string {
+	words := append(strings.Fields(cmd.CommandPath()), args...)
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if many, ok := f.Value.(pflag.SliceValue); ok {
+			values = many.GetSlice()
+		}
+		switch name := "--" + f.Name; {
+		case slices.Contains(without, f.Name):
+		case f.Value.Type() == "bool":
+			words = append(words, strings.TrimSuffix(name+"="+values[0], "=true"))
+		case f.Name == "add-scram":
+			words = append(words, slices.Repeat([]string{name, "…"}, len(values))...)
+		case f.Value.Type() == "stringArray":
+			for _, value := range values {
+				words = append(words, name, value)
+			}
+		default:
+			words = append(words, name, strings.Join(values, ","))
+		}
+	})
+	return strings.Join(text.Each(words, text.ShellQuote), " ")
+}
+
 // Point is a moment of a metadata log: an offset, or a time in ms since 1970.
 type Point struct {
 	N      int64

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -88,7 +87,7 @@ or was interrupted (run it again to finish). With --continue: 0 done, go on; 1 n
 				o.configs = append(o.configs, args...)
 				return o.goOn(app)
 			}
-			o.Command = commandLine(cmd, args)
+			o.Command = cli.Retyped(cmd, args, "apply", "out", "output", "report")
 			return runRecover(app, args, o)
 		},
 	}
@@ -189,31 +188,6 @@ func (o *recoverOptions) parse(app *cli.App) error {
 	}
 	o.Brokers, o.Out = disks.Open(fsx.OS{}, o.brokers...), o.out
 	return nil
-}
-
-// commandLine returns what to type for the same plan.
-func commandLine(cmd *cobra.Command, args []string) string {
-	words := append([]string{"kraftctl", "recover"}, args...)
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		list, many := f.Value.(pflag.SliceValue)
-		switch name := "--" + f.Name; {
-		case slices.Contains([]string{"apply", "out", "output", "report"}, f.Name):
-		case f.Value.Type() == "bool":
-			words = append(words, strings.TrimSuffix(name+"="+f.Value.String(), "=true"))
-		case f.Value.Type() == "stringArray":
-			for _, value := range list.GetSlice() {
-				words = append(words, name, value)
-			}
-		case many:
-			words = append(words, name, strings.Join(list.GetSlice(), ","))
-		default:
-			words = append(words, name, f.Value.String())
-		}
-	})
-	for i, w := range words {
-		words[i] = text.ShellQuote(w)
-	}
-	return strings.Join(words, " ")
 }
 
 // withPlan makes the plan and hands it to use while the copies are open. With apply, no node can start on them meanwhile.

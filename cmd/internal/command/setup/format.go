@@ -81,7 +81,7 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 		return req, err
 	case answer.Guess != "": // a node does not start on files made for a newer release
 		return req, cli.UsageError(errors.New(answer.Guess),
-			"name the release that the node runs (kafka-topics.sh --version prints it): "+cli.Retyped(cmd)+" --kafka-version RELEASE")
+			"name the release that the node runs (kafka-topics.sh --version prints it): "+cli.Retyped(cmd, nil)+" --kafka-version RELEASE")
 	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
 		fmt.Fprintf(app.Err, "kraftctl: note: this is for Kafka %s (from %s)\n", answer.Release, answer.From)
 	}
