@@ -67,9 +67,7 @@ var steps = sync.OnceValue(func() []step {
 })
 
 type config struct {
-	opts  Options
-	props *Properties
-	values
+	opts       Options
 	failed     map[string]bool // keys, and the names of derived values, that later checks cannot rely on
 	problems   []*Problem
 	unresolved []Unresolved
@@ -79,10 +77,10 @@ type config struct {
 	hasAdvert bool // whether Advertised are those of advertised.listeners
 }
 
-func newConfig(props *Properties, opts Options) *config {
+func newConfig(props *java.Properties, opts Options) *config {
 	c := &config{
-		opts: opts, props: props, failed: map[string]bool{derivedListeners: true, derivedAdvertised: true},
-		values: values{release: opts.Release, set: map[string]string{}, broken: map[string]bool{}, missing: map[string]string{}},
+		opts: opts, failed: map[string]bool{derivedListeners: true, derivedAdvertised: true}, resolved: map[string]string{},
+		Node: Node{File: opts.File, Release: opts.Release, Props: props, set: map[string]string{}, broken: map[string]bool{}, missing: map[string]string{}},
 	}
 	for _, e := range props.Entries() {
 		c.set[e.Key] = e.Value
@@ -93,9 +91,9 @@ func newConfig(props *Properties, opts Options) *config {
 	return c
 }
 
-func (c *config) since(r release.Release) bool { return c.opts.Release >= r }
+func (c *config) since(r release.Release) bool { return c.Release >= r }
 
-func (c *config) until(r release.Release) bool { return c.opts.Release <= r }
+func (c *config) until(r release.Release) bool { return c.Release <= r }
 
 func (c *config) usable(keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { return c.failed[key] })
@@ -148,9 +146,9 @@ func (c *config) given(keys ...string) string {
 
 // written returns the name the file gives a key by: a synonym's when only that is there.
 func (c *config) written(key string) string {
-	_, ok := c.props.Get(key)
+	_, ok := c.Props.Get(key)
 	other := synonymOf[key]
-	if _, instead := c.props.Get(other); !ok && instead && other != "" {
+	if _, instead := c.Props.Get(other); !ok && instead && other != "" {
 		return other
 	}
 	return key
@@ -158,14 +156,14 @@ func (c *config) written(key string) string {
 
 // place returns where the value of key stands; zero when the file does not give it.
 func (c *config) place(key string) Position {
-	e, _ := c.props.Lookup(c.written(key))
+	e, _ := c.Props.Lookup(c.written(key))
 	return e.ValuePos
 }
 
 // placeOf returns where byte at of the trimmed value of key stands. When a config provider has put other text there
 // it is the start of the value.
 func (c *config) placeOf(key string, at int) Position {
-	e, ok := c.props.Lookup(c.written(key))
+	e, ok := c.Props.Lookup(c.written(key))
 	if !ok || e.Value != c.set[key] {
 		return e.ValuePos
 	}
@@ -174,7 +172,7 @@ func (c *config) placeOf(key string, at int) Position {
 }
 
 func (c *config) verdict() *Verdict {
-	v := &Verdict{Unresolved: c.unresolved, Resolved: c.resolved, Props: c.props}
+	v := &Verdict{Unresolved: c.unresolved, Resolved: c.resolved, Props: c.Props}
 	if len(c.problems) > 0 {
 		for _, p := range c.problems {
 			if keys := keysOf[p.Code]; keys != nil {
@@ -199,17 +197,17 @@ func (c *config) verdict() *Verdict {
 func (c *config) parseKeys() {
 	var keys []*release.ConfigKey
 	for name := range c.set {
-		if def, ok := release.LookupConfigKey(c.opts.Release, name); ok {
+		if def, ok := release.LookupConfigKey(c.Release, name); ok {
 			keys = append(keys, def)
 		}
 	}
-	for _, def := range release.RequiredConfigKeys(c.opts.Release) {
+	for _, def := range release.RequiredConfigKeys(c.Release) {
 		if !c.isSet(def.Name) {
 			keys = append(keys, def)
 		}
 	}
 	slices.SortFunc(keys, func(a, b *release.ConfigKey) int {
-		return cmp.Compare(a.Order(c.opts.Release), b.Order(c.opts.Release))
+		return cmp.Compare(a.Order(c.Release), b.Order(c.Release))
 	})
 	for _, def := range keys {
 		other := synonymOf[def.Name]
@@ -227,12 +225,12 @@ func (c *config) parseKey(def *release.ConfigKey) bool {
 	value, ok := c.set[def.Name]
 	if !ok {
 		c.fail(def.Name, fmt.Sprintf("Missing required configuration %q which has no default value.", def.Name),
-			fmt.Sprintf("add a line %s=…; Kafka %s does not start without it", def.Name, c.opts.Release)).Code = map[string]Code{rolesKey: RolesMissing, controllerKey: ControllerNamesMissing}[def.Name]
+			fmt.Sprintf("add a line %s=…; Kafka %s does not start without it", def.Name, c.Release)).Code = map[string]Code{rolesKey: RolesMissing, controllerKey: ControllerNamesMissing}[def.Name]
 		return false
 	}
 	text := java.Trim(value)
 	number, shown, problem := parseType(def, value, text)
-	if c.opts.Release >= release.V4_0 && strings.HasPrefix(text, movedPackage) {
+	if c.Release >= release.V4_0 && strings.HasPrefix(text, movedPackage) {
 		problem = "Class " + value + " could not be found."
 	}
 	if problem != "" {
@@ -334,8 +332,8 @@ func (c *config) complaint(def *release.ConfigKey, text string, number float64) 
 			return "String must be non-empty", "give a value or remove the line"
 		}
 	case release.CheckMetadataVersion:
-		if _, ok := c.opts.Release.ParseMetadataVersion(text); !ok {
-			return "Version " + text + " is not a valid version", fmt.Sprintf("Kafka %s knows versions up to %s", c.opts.Release, def.Default)
+		if _, ok := c.Release.ParseMetadataVersion(text); !ok {
+			return "Version " + text + " is not a valid version", fmt.Sprintf("Kafka %s knows versions up to %s", c.Release, def.Default)
 		}
 	}
 	return "", ""

@@ -156,10 +156,10 @@ func TestNodeGetters(t *testing.T) {
 	if got := node.List("log.cleanup.policy"); strings.Join(got, "|") != "compact|delete" {
 		t.Errorf("policy %q", got)
 	}
-	if voter, ok := node.Voter(1); !ok || voter.Host != "localhost" || voter.Port != 9093 || voter.Pos != at(3, 26) {
+	if voter := node.Voters[0]; voter.ID != 1 || voter.Host != "localhost" || voter.Port != 9093 || voter.Pos != at(3, 26) {
 		t.Errorf("voter %+v", voter)
 	}
-	if _, ok := node.Voter(2); ok || !node.IsBroker() || !node.IsController() {
+	if len(node.Voters) != 1 || !node.IsBroker() || !node.IsController() {
 		t.Error("roles and voters")
 	}
 }

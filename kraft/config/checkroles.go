@@ -65,7 +65,7 @@ var brokerSteps = []step{
 		}
 	}},
 	{in: release.Since(release.V4_3), who: asBroker, needs: []string{cordonedKey, logDirsKey, logDirKey}, run: func(c *config) { // * alone means all
-		cordoned := c.list(cordonedKey)
+		cordoned := c.List(cordonedKey)
 		if slices.Contains(cordoned, "*") {
 			c.require(len(cordoned) == 1, cordonedKey, "When cordoned.log.dirs is set to *, it must not contain other values", "keep * alone, or name directories")
 			return
@@ -98,8 +98,8 @@ var brokerSteps = []step{
 		if !c.parseInterBroker() || !strings.HasPrefix(c.InterBrokerProtocol, "SASL_") {
 			return
 		}
-		mechanism, _ := c.text(mechanismKey)
-		key, mechanisms := mechanismsKey, c.list(mechanismsKey)
+		mechanism := c.value(mechanismKey)
+		key, mechanisms := mechanismsKey, c.List(mechanismsKey)
 		if override := "listener.name." + strings.ToLower(c.InterBrokerListenerName) + "." + mechanismsKey; c.failed[override] {
 			return
 		} else if c.isSet(override) {
@@ -137,7 +137,7 @@ var brokerSteps = []step{
 			fmt.Sprintf("use an idle time above %d, or -1 for none", delay))
 	}},
 	{in: always, needs: []string{principalKey}, run: func(c *config) { // wants a class that can also serialize principals
-		class, _ := c.text(principalKey)
+		class := c.value(principalKey)
 		c.require(!isJDKClass(class), principalKey, principalKey+" must implement KafkaPrincipalSerde",
 			"use org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder, or a class of your own that implements KafkaPrincipalSerde")
 	}},
@@ -159,9 +159,9 @@ func (c *config) parseInterBroker() bool {
 	if c.InterBrokerListenerName != "" {
 		return true
 	}
-	text, ok := c.text(interBrokerKey)
+	text, ok := c.Text(interBrokerKey)
 	if !ok {
-		protocol, _ := c.text(interProtoKey)
+		protocol := c.value(interProtoKey)
 		c.InterBrokerListenerName, c.InterBrokerProtocol = protocol, protocol
 		return true
 	}
@@ -257,7 +257,7 @@ func (c *config) reachable(l Endpoint, isDefault bool) (Endpoint, bool) {
 }
 
 func (c *config) checkMigrationQuorum() bool {
-	if len(c.Voters) > 0 || c.since(release.V3_9) && len(c.list(bootstrapKey)) > 0 {
+	if len(c.Voters) > 0 || c.since(release.V3_9) && len(c.List(bootstrapKey)) > 0 {
 		return true
 	}
 	message := "If using zookeeper.metadata.migration.enable, controller.quorum.voters must contain a parseable set of voters."

@@ -43,7 +43,7 @@ var valueSteps = []step{
 		case c.integer("node.id") < 0:
 			c.fail("node.id", "Missing configuration `node.id` which is required when `process.roles` is defined (i.e. when running in KRaft mode).",
 				"add node.id=N, a number of 0 or more that no other node of the cluster has")
-		case c.boolean(migrationKey) && !c.has(zookeeperKey):
+		case c.Bool(migrationKey) && !c.has(zookeeperKey):
 			c.fail(zookeeperKey, "If using `zookeeper.metadata.migration.enable` in KRaft mode, `zookeeper.connect` must also be set.",
 				"add zookeeper.connect, or remove zookeeper.metadata.migration.enable once the migration is done").as(MigrationIncomplete).Pos = c.place(migrationKey)
 		}
@@ -66,7 +66,7 @@ var valueSteps = []step{
 	}},
 	{in: release.Range{Since: release.V3_6, Until: release.V3_7}, needs: []string{logDirsKey, logDirKey, tieredKey}, run: func(c *config) {
 		dirs, key := c.logDirs()
-		c.require(len(dirs) <= 1 || !c.boolean(tieredKey), key,
+		c.require(len(dirs) <= 1 || !c.Bool(tieredKey), key,
 			"Multiple log directories `"+strings.Join(dirs, ",")+"` are not supported when remote log storage is enabled",
 			"keep one directory, turn remote storage off, or upgrade to 3.8")
 	}},
@@ -92,17 +92,17 @@ func (c *config) checkZooKeeperMode() {
 	if !c.has(zookeeperKey) {
 		p := c.fail(zookeeperKey, "Missing required configuration `zookeeper.connect` which has no default value.",
 			"without process.roles this is a ZooKeeper broker; add process.roles=broker, controller or both to run in KRaft mode")
-		if p.Code = RolesMissing; c.boolean(migrationKey) {
+		if p.Code = RolesMissing; c.Bool(migrationKey) {
 			p.Code = MigrationIncomplete
 		}
 		return
 	}
 	id, reserved := c.integer("broker.id"), c.integer("reserved.broker.max.id")
-	if !c.boolean("broker.id.generation.enable") {
+	if !c.Bool("broker.id.generation.enable") {
 		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0", "give broker.id a number of 0 or more")
 		return
 	}
-	if !c.boolean(migrationKey) || c.checkMigratingID() {
+	if !c.Bool(migrationKey) || c.checkMigratingID() {
 		c.require(id >= -1 && id <= reserved, "broker.id", "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id",
 			fmt.Sprintf("use an id up to %d, or set broker.id.generation.enable=false", reserved))
 	}
@@ -132,9 +132,9 @@ func (c *config) firstGiven(units ...unit) (int64, string) {
 
 func (c *config) logDirs() (dirs []string, key string) {
 	if c.has(logDirsKey) {
-		return c.list(logDirsKey), logDirsKey
+		return c.List(logDirsKey), logDirsKey
 	}
-	return c.list(logDirKey), logDirKey
+	return c.List(logDirKey), logDirKey
 }
 
 const (
@@ -198,7 +198,7 @@ func (kind assignorKind) check(c *config) {
 	for _, item := range c.pieces(kind.key) {
 		name, builtin, missing := item.text, false, !isClassName(item.text)
 		for class, short := range kind.builtins {
-			if class == name || short == name && kind.named.Contains(c.opts.Release) {
+			if class == name || short == name && kind.named.Contains(c.Release) {
 				name, builtin = short, true
 			} else if short == name { // it is no class either
 				missing = true
@@ -274,7 +274,7 @@ func groupSteps() []step {
 		[]step{
 			relation(since40, "group.share.heartbeat.interval.ms", "<", "group.share.session.timeout.ms"),
 			{in: since41, needs: []string{shareAssignorsKey}, run: func(c *config) {
-				n := len(c.list(shareAssignorsKey))
+				n := len(c.List(shareAssignorsKey))
 				c.require(n == 1, shareAssignorsKey, fmt.Sprintf("%s must contain exactly one assignor, but found %d", shareAssignorsKey, n), "keep one assignor")
 			}},
 		},
@@ -291,7 +291,7 @@ func groupSteps() []step {
 			relation(since44, "group.streams.task.offset.interval.ms", ">=", "group.streams.min.task.offset.interval.ms"),
 			relation(since44, "group.streams.num.warmup.replicas", "<=", "group.streams.max.warmup.replicas"),
 			{in: since44, needs: []string{tagsKey}, run: func(c *config) { // as written, duplicates included
-				text, _ := c.text(tagsKey)
+				text := c.value(tagsKey)
 				tags := splitOnCommas(text)
 				c.require(text == "" || len(distinct(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.", "name each tag once")
 			}},

@@ -41,7 +41,7 @@ type Options struct {
 	Unknown   []string        // keys whose values nobody knows here: Check leaves out what depends on them
 	// Env looks up an environment variable for EnvVarConfigProvider; nil finds none.
 	Env  func(name string) (string, bool)
-	Disk FS     // what FileConfigProvider and DirectoryConfigProvider read, and the Disk of the Node; without one they find no file
+	Disk fsx.FS // what FileConfigProvider and DirectoryConfigProvider read, and the Disk of the Node; without one they find no file
 	User string // the node's user, with whose rights root reads the file; empty where everybody reads for himself
 }
 
@@ -57,7 +57,7 @@ type Verdict struct {
 	Unresolved []Unresolved
 	// Resolved are the values that were found for references, each with its reference: what is shown to people should be the latter.
 	Resolved map[string]string
-	Props    *Properties // the properties as loaded, with their places; nil when they could not be
+	Props    *java.Properties // the properties as loaded, with their places; nil when they could not be
 }
 
 // Problems returns all errors, in the order in which Kafka would report them.
@@ -78,14 +78,8 @@ func (v *Verdict) ProblemOf(key string) *Problem {
 	return nil
 }
 
-// FS is the file system of a machine.
-type FS = fsx.FS
-
 // Position is a line and a column of a file, both from 1 on; the zero value is no place.
 type Position = java.Position
-
-// Properties are the entries of a properties file, as java.util.Properties would have them, each with its Position.
-type Properties = java.Properties
 
 // Problem is an error Kafka reports for a file, and what helps to fix it.
 type Problem struct {
@@ -122,7 +116,7 @@ func OfNode(text []byte) bool {
 
 // Anchor returns the place to show for a key that the file does not give: that of process.roles, else of node.id, else
 // of broker.id, else the first line.
-func Anchor(props *Properties) Position {
+func Anchor(props *java.Properties) Position {
 	for _, key := range []string{rolesKey, "node.id", "broker.id"} {
 		if e, ok := props.Lookup(key); ok && !e.KeyPos.IsZero() {
 			return e.KeyPos

@@ -77,7 +77,7 @@ var lateChecks = []struct {
 	{"replica.selector.class", oneOf("org.apache.kafka.common.replica.RackAwareReplicaSelector")},
 	{"metric.reporters", oneOf("org.apache.kafka.common.metrics.JmxReporter")},
 	{"super.users", func(n *Node, value string) (string, string) {
-		authorizer, _ := n.Text("authorizer.class.name")
+		authorizer := n.value("authorizer.class.name")
 		for user := range strings.SplitSeq(value, ";") { // StandardAuthorizer.getConfiguredSuperUsers
 			if user = java.Trim(user); user != "" && !strings.Contains(user, ":") && strings.HasSuffix(authorizer, ".StandardAuthorizer") {
 				return "expected a string in format principalType:principalName but got " + user, "write User:" + user
@@ -140,14 +140,14 @@ func ifZero(value, message string) (string, string) {
 
 // missingClass returns the problem with a login below a prefix, of which a class looks like one of Kafka's and is not there.
 func (n *Node) missingClass(prefix string) (p *Problem, removed bool) {
-	for _, key := range slices.Sorted(maps.Keys(n.values.set)) {
-		if class := n.values.set[key]; n.Release >= release.V4_0 && strings.HasPrefix(key, prefix) && strings.HasPrefix(class, movedPackage) {
+	for _, key := range slices.Sorted(maps.Keys(n.set)) {
+		if class := n.set[key]; n.Release >= release.V4_0 && strings.HasPrefix(key, prefix) && strings.HasPrefix(class, movedPackage) {
 			return n.at(thrown("Class "+class+" could not be found.", movedHint(class)), key), true
 		}
 		if !strings.HasPrefix(key, prefix) || !strings.HasSuffix(key, ".sasl.jaas.config") {
 			continue
 		}
-		login, err := ParseLogin(n.values.set[key])
+		login, err := ParseLogin(n.set[key])
 		if err != nil || !strings.HasPrefix(login.Module, loginPackage) {
 			continue
 		}

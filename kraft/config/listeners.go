@@ -30,9 +30,9 @@ var securityProtocols = map[string]bool{plaintext: true, "SSL": true, "SASL_PLAI
 // the names, and an empty name is one.
 func (c *config) controllerListenerNames() []string {
 	if c.since(release.V4_1) {
-		return c.list(controllerKey)
+		return c.List(controllerKey)
 	}
-	text, _ := c.text(controllerKey)
+	text := c.value(controllerKey)
 	if text == "" {
 		return nil
 	}
@@ -178,9 +178,9 @@ func (c *config) parseEndpoints(key string, distinctPorts bool) ([]Endpoint, boo
 // listText returns how Kafka prints the whole value: since 4.2 as a list.
 func (c *config) listText(key string) string {
 	if c.since(release.V4_2) {
-		return javaList(c.list(key))
+		return javaList(c.List(key))
 	}
-	text, _ := c.text(key)
+	text := c.value(key)
 	return text
 }
 

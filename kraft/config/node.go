@@ -52,7 +52,7 @@ type Node struct {
 	File    string
 	Release release.Release
 	// Disk is the file system of the node's machine, with the rights of its user. Whoever acts for the node uses no other.
-	Disk FS
+	Disk fsx.FS
 
 	Roles  Roles
 	NodeID int32 // node.id, or broker.id; -1 when the file gives none
@@ -78,13 +78,15 @@ type Node struct {
 	InterBrokerProtocol     string
 	ProtocolMap             map[string]string
 
-	UnstableFeatureVersions bool        // unstable.feature.versions.enable, or by release unstable.metadata.versions.enable
-	Props                   *Properties // the properties of the file with their places; overrides stand at the end, without one
+	UnstableFeatureVersions bool             // unstable.feature.versions.enable, or by release unstable.metadata.versions.enable
+	Props                   *java.Properties // the properties of the file with their places; overrides stand at the end, without one
 
-	values *values
+	set     map[string]string // the originals, after synonyms and config providers; texts are converted when they are asked for
+	broken  map[string]bool   // keys that failed to parse: their defaults count instead
+	missing map[string]string // has for a key the reference in its value that a provider would have to resolve, and did not
 }
 
-// IsBroker and IsController report the roles of the node.
+// IsBroker reports whether the node has the broker role.
 func (n *Node) IsBroker() bool { return n.Roles.Broker }
 
 // IsController reports whether the node has the controller role.
@@ -97,16 +99,6 @@ func (n *Node) VoterIDs() (ids []int32) {
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
-}
-
-// Voter returns the voter with an id; of several the last, as in Kafka.
-func (n *Node) Voter(id int32) (Voter, bool) {
-	for _, v := range slices.Backward(n.Voters) {
-		if v.ID == id {
-			return v, true
-		}
-	}
-	return Voter{}, false
 }
 
 // IsSet reports whether the file, or an override, gives key. A synonym does not count.
@@ -124,13 +116,10 @@ func (n *Node) Pos(keys ...string) (at Position) {
 	return at
 }
 
-// Place is a position with its file.
-type Place = finding.Place
-
 // Place is Pos with the file.
-func (n *Node) Place(keys ...string) Place {
+func (n *Node) Place(keys ...string) finding.Place {
 	at := n.Pos(keys...)
-	return Place{File: n.File, Line: at.Line, Column: at.Column}
+	return finding.Place{File: n.File, Line: at.Line, Column: at.Column}
 }
 
 // Title returns how sentences call the node.
@@ -153,31 +142,12 @@ func (n *Node) Directories() (dirs []string) {
 
 // Given returns the value that the file, or an override, gives for key, whether Kafka knows the key or not: trimmed, its providers resolved.
 func (n *Node) Given(key string) (string, bool) {
-	text, ok := n.values.set[key]
+	text, ok := n.set[key]
 	return java.Trim(text), ok && n.IsSet(key)
 }
 
 // Unresolved reports whether the value of a key is a reference that was not resolved, so that only its text is known.
-func (n *Node) Unresolved(key string) bool { return n.values.missing[key] != "" }
-
-// Text returns the value of key as Kafka holds it, trimmed, its providers resolved, or its default; false when
-// the release does not know the key or the value is null.
-func (n *Node) Text(key string) (string, bool) { return n.values.text(key) }
-
-// Int returns the value of a key of type INT, SHORT or LONG; false when it has none.
-func (n *Node) Int(key string) (int64, bool) {
-	text, ok, def := n.values.lookup(key)
-	if !ok {
-		return 0, false
-	}
-	return parseInteger(text, integerBits[def.Type])
-}
-
-// Bool is the value of a key of type BOOLEAN; false when it has none.
-func (n *Node) Bool(key string) bool { return n.values.boolean(key) }
-
-// List returns the value of a key of type LIST, or of another key split as Kafka splits lists.
-func (n *Node) List(key string) []string { return n.values.list(key) }
+func (n *Node) Unresolved(key string) bool { return n.missing[key] != "" }
 
 // ClientProperties returns the settings with which the node itself connects to a listener, as a client.properties has them. A reference that was
 // not resolved is an error: its text is no password and no path.
@@ -189,10 +159,10 @@ func (n *Node) ClientProperties(listener string) (map[string]string, error) {
 		mechanism = "sasl.mechanism.controller.protocol"
 	}
 	found, from := map[string]string{}, map[string]string{}
-	method, _ := n.Text(mechanism)
+	method := n.value(mechanism)
 	prefix := "listener.name." + strings.ToLower(listener) + "."
 	for _, prefix := range []string{"", prefix, prefix + strings.ToLower(method) + "."} { // the last one counts
-		for key, value := range n.values.set {
+		for key, value := range n.set {
 			if name, ok := strings.CutPrefix(key, prefix); ok && (strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")) {
 				found[name], from[name] = java.Trim(value), key
 			}
@@ -201,7 +171,7 @@ func (n *Node) ClientProperties(listener string) (map[string]string, error) {
 	found["security.protocol"], found["sasl.mechanism"] = n.ProtocolMap[strings.ToUpper(listener)], method
 	for _, name := range slices.Sorted(maps.Keys(from)) {
 		layer, _, _ := strings.Cut(name, ".")
-		if reference := n.values.missing[from[name]]; reference != "" && strings.Contains(found["security.protocol"], strings.ToUpper(layer)) {
+		if reference := n.missing[from[name]]; reference != "" && strings.Contains(found["security.protocol"], strings.ToUpper(layer)) {
 			return found, fault.New(fault.Usage, "run this as the node's user, where the value is known, or give --command-config",
 				"%s: %s: %s cannot be resolved here", n.File, from[name], reference)
 		}
@@ -224,7 +194,7 @@ func (r Roles) Names() []string {
 // readRest reads what the checks of a refused file have left out. What is wrong with it has been reported.
 func (c *config) readRest() {
 	c.broken = nil // a text that is of no use to Kafka may still be the one to show
-	roles := c.list(rolesKey)
+	roles := c.List(rolesKey)
 	c.Roles = Roles{Broker: slices.Contains(roles, "broker"), Controller: slices.Contains(roles, "controller")}
 	c.ControllerListenerNames = c.controllerListenerNames()
 	_ = c.readProtocolMap()
@@ -234,9 +204,9 @@ func (c *config) readRest() {
 	if c.hasAdvert {
 		c.Advertised, _ = readEntries(c, advertisedKey, c.parseEndpoint)
 	}
-	name, named := c.text(interBrokerKey)
+	name, named := c.Text(interBrokerKey)
 	if !named {
-		name, _ = c.text(interProtoKey)
+		name = c.value(interProtoKey)
 	}
 	c.InterBrokerListenerName = strings.ToUpper(name)
 	c.InterBrokerProtocol = c.ProtocolMap[c.InterBrokerListenerName]
@@ -244,20 +214,18 @@ func (c *config) readRest() {
 
 func (c *config) node() *Node {
 	n := &c.Node
-	n.File, n.Release, n.Props, n.values = c.opts.File, c.opts.Release, c.props, &c.values
 	if n.Disk = c.opts.Disk; n.Disk == nil {
 		n.Disk = fsx.OS{}
 	}
 	n.NodeID = -1
-	text, _ := c.text("node.id")
-	if id, ok := parseInteger(text, 32); ok {
+	if id, ok := c.Int("node.id"); ok {
 		n.NodeID = int32(id)
 	}
-	n.BootstrapServers = c.list(bootstrapKey)
+	n.BootstrapServers = c.List(bootstrapKey)
 	n.AdvertisedListeners, n.AdvertisedControllerListeners = c.advertisedToClients(), c.advertisedToControllers()
-	n.UnstableFeatureVersions = c.boolean("unstable.feature.versions.enable") || c.boolean("unstable.metadata.versions.enable")
+	n.UnstableFeatureVersions = c.Bool("unstable.feature.versions.enable") || c.Bool("unstable.metadata.versions.enable")
 	n.LogDirs, _ = c.logDirs()
-	if dir, ok := c.text("metadata.log.dir"); ok {
+	if dir, ok := c.Text("metadata.log.dir"); ok {
 		n.MetadataLogDir = dir
 	} else if len(n.LogDirs) > 0 {
 		n.MetadataLogDir = n.LogDirs[0]

@@ -53,7 +53,7 @@ func (c *config) resolveProviders() {
 
 // keys returns those set, in the order of the file.
 func (c *config) keys() []string {
-	keys := textual.Each(c.props.Deciding(), func(e java.Entry) string { return e.Key })
+	keys := textual.Each(c.Props.Deciding(), func(e java.Entry) string { return e.Key })
 	for _, synonym := range []string{"broker.id", "node.id"} {
 		if c.isSet(synonym) && !slices.Contains(keys, synonym) {
 			keys = append(keys, synonym)
@@ -143,9 +143,6 @@ func (c *config) replace(key, value string, classes map[string]string) string {
 			c.noteUnresolved(key, m[0], r, class)
 			continue
 		}
-		if c.resolved == nil {
-			c.resolved = make(map[string]string)
-		}
 		c.resolved[text] = r.text
 		out.WriteString(value[done:m[0]] + text)
 		done = m[1]
@@ -157,7 +154,7 @@ func (c *config) noteUnresolved(key string, at int, r reference, class string) {
 	if c.written(key) != key {
 		return
 	}
-	e, _ := c.props.Lookup(key)
+	e, _ := c.Props.Lookup(key)
 	u := Unresolved{Key: key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the provider has no such value"}
 	switch class {
 	case fromEnvironment, fromFile, fromDirectory:

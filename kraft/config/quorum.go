@@ -97,7 +97,7 @@ func (c *config) hostAndPort(address string) (host, port string, ok bool) {
 		return "", "", false
 	}
 	host, port = strings.TrimSuffix(address[:colon], "]"), address[colon+1:]
-	if c.until(release.V3_7) || c.opts.Release == release.V3_9 {
+	if c.until(release.V3_7) || c.Release == release.V3_9 {
 		junk := strings.TrimRight(host, hostCharacters)
 		return host[len(junk):], port, !strings.ContainsFunc(junk, isLineTerminator)
 	}
@@ -132,13 +132,13 @@ var quorumSteps = []step{
 		case c.until(release.V3_8):
 			c.fail(votersKey, "If using process.roles, controller.quorum.voters must contain a parseable set of voters.",
 				"add controller.quorum.voters=id@host:port,… with all controllers")
-		case len(c.list(bootstrapKey)) == 0:
+		case len(c.List(bootstrapKey)) == 0:
 			c.fail(bootstrapKey, "If using process.roles, either controller.quorum.bootstrap.servers must contain the set of bootstrap controllers or controller.quorum.voters must contain a parseable set of controllers.",
 				"add controller.quorum.bootstrap.servers=host:port,… (dynamic quorum) or controller.quorum.voters=id@host:port,… (static quorum)")
 		}
 	}},
 	{in: release.Until(release.V3_9), who: inKRaft, needs: []string{controlPlaneKey, derivedListeners}, run: func(c *config) { // only ZooKeeper mode has it
-		text, ok := c.text(controlPlaneKey)
+		text, ok := c.Text(controlPlaneKey)
 		if !ok {
 			return
 		}
@@ -193,7 +193,7 @@ var quorumSteps = []step{
 		}
 	}},
 	{in: release.Since(release.V4_2), who: brokerOnly, needs: []string{autoJoinKey}, run: func(c *config) {
-		c.require(!c.boolean(autoJoinKey), autoJoinKey, autoJoinKey+" is only supported when process.roles contains the 'controller' role.", "remove the line: only a controller joins the quorum")
+		c.require(!c.Bool(autoJoinKey), autoJoinKey, autoJoinKey+" is only supported when process.roles contains the 'controller' role.", "remove the line: only a controller joins the quorum")
 	}},
 	{in: release.Until(release.V3_8), who: controllerOnly, run: func(c *config) {
 		c.require(!c.isSet(advertisedKey), advertisedKey, "The advertised.listeners config must be empty when process.roles=controller",
@@ -256,14 +256,14 @@ var quorumSteps = []step{
 	{in: release.Until(release.V3_9), who: inZooKeeper, needs: []string{
 		controllerKey, migrationKey, votersKey, bootstrapKey, logDirsKey, ibpKey, "broker.id",
 	}, run: func(c *config) {
-		if !c.boolean(migrationKey) {
+		if !c.Bool(migrationKey) {
 			if len(c.ControllerListenerNames) > 0 {
 				c.fail(controllerKey, "controller.listener.names must be empty when not running in KRaft mode: "+javaList(c.ControllerListenerNames),
 					"add process.roles to run in KRaft mode, or remove controller.listener.names").Code = RolesMissing
 			}
 			return
 		}
-		if c.opts.Release == release.V3_4 && !c.require(!c.isSet("authorizer.class.name"), "authorizer.class.name",
+		if c.Release == release.V3_4 && !c.require(!c.isSet("authorizer.class.name"), "authorizer.class.name",
 			"ZooKeeper migration does not yet support authorizers. Remove authorizer.class.name before performing a migration.", "upgrade to 3.5 or later before you migrate") {
 			return
 		}

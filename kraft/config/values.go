@@ -11,68 +11,70 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// values are the keys of one configuration as KafkaConfig holds them: those set, after synonyms and config
-// providers, and defaults for the rest. Texts are converted when they are asked for.
-type values struct {
-	release release.Release
-	set     map[string]string // the originals; a key that failed to parse is not consulted, its default is
-	broken  map[string]bool
-	missing map[string]string // has for a key the reference in its value that a provider would have to resolve, and did not
-}
-
 // lookup returns the trimmed text of a key, whether it has a value at all, and its definition. A key the release does
 // not know has no value, whatever the file says.
-func (v *values) lookup(key string) (string, bool, *release.ConfigKey) {
-	def, known := release.LookupConfigKey(v.release, key)
+func (n *Node) lookup(key string) (string, bool, *release.ConfigKey) {
+	def, known := release.LookupConfigKey(n.Release, key)
 	if !known {
 		return "", false, nil
 	}
-	if text, ok := v.set[key]; ok && !v.broken[key] {
+	if text, ok := n.set[key]; ok && !n.broken[key] {
 		return java.Trim(text), true, def
 	}
 	return def.Default, def.Kind == release.DefaultValue, def
 }
 
-// isSet is originals().containsKey.
-func (v *values) isSet(key string) bool {
-	_, ok := v.set[key]
-	return ok
-}
-
-func (v *values) has(key string) bool {
-	_, ok, _ := v.lookup(key)
-	return ok
-}
-
-func (v *values) text(key string) (string, bool) {
-	text, ok, _ := v.lookup(key)
+// Text returns the value of key as Kafka holds it, trimmed, its providers resolved, or its default; false when
+// the release does not know the key or the value is null.
+func (n *Node) Text(key string) (string, bool) {
+	text, ok, _ := n.lookup(key)
 	return text, ok
 }
 
-func (v *values) integer(key string) int64 {
-	text, _, _ := v.lookup(key)
-	n, _ := parseInteger(text, 64)
-	return n
-}
-
-func (v *values) boolean(key string) bool {
-	text, _, _ := v.lookup(key)
-	return strings.EqualFold(text, "true")
-}
-
-// list is getList, or for a key that is a text in this release what Csv.parseCsvList makes of it.
-func (v *values) list(key string) []string { return texts(v.pieces(key)) }
-
-func (v *values) pieces(key string) []piece {
-	text, ok, def := v.lookup(key)
+// Int returns the value of a key of type INT, SHORT or LONG; false when it has none.
+func (n *Node) Int(key string) (int64, bool) {
+	text, ok, def := n.lookup(key)
 	if !ok {
+		return 0, false
+	}
+	return parseInteger(text, integerBits[def.Type])
+}
+
+// Bool is the value of a key of type BOOLEAN; false when it has none.
+func (n *Node) Bool(key string) bool { return strings.EqualFold(n.value(key), "true") }
+
+// List returns the value of a key of type LIST, or for a key that is a text in this release what Csv.parseCsvList makes of it.
+func (n *Node) List(key string) []string { return texts(n.pieces(key)) }
+
+// isSet is originals().containsKey.
+func (n *Node) isSet(key string) bool {
+	_, ok := n.set[key]
+	return ok
+}
+
+func (n *Node) has(key string) bool {
+	_, ok := n.Text(key)
+	return ok
+}
+
+// value is the text of a key, empty when it has none.
+func (n *Node) value(key string) string {
+	text, _ := n.Text(key)
+	return text
+}
+
+func (n *Node) integer(key string) int64 {
+	number, _ := n.Int(key)
+	return number
+}
+
+func (n *Node) pieces(key string) []piece {
+	text, ok, def := n.lookup(key)
+	if !ok || text == "" {
 		return nil
 	}
 	if def.Type != release.TypeList { // Csv.parseCsvList leaves out what is empty
 		return slices.DeleteFunc(splitOnCommas(text), func(p piece) bool { return p.text == "" })
-	}
-	if text == "" {
-		return nil
 	}
 	items := splitOnCommas(text)
 	if def.Check == release.CheckDistinctList {
@@ -127,12 +129,12 @@ var fieldSteps = []step{
 	}},
 	{in: release.Until(release.V4_0), needs: []string{overridesKey}, run: (*config).checkOverrides},
 	{in: release.Until(release.V3_9), who: inKRaft, needs: []string{ibpKey}, run: func(c *config) {
-		text, _ := c.text(ibpKey)
+		text := c.value(ibpKey)
 		c.require(!c.isSet(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
 			fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", text, ibpKey), "remove the line: KRaft does not read it")
 	}},
 	{in: release.Since(release.V3_7), needs: []string{rolesKey, protocolsKey}, run: func(c *config) {
-		protocols := c.list(protocolsKey)
+		protocols := c.List(protocolsKey)
 		inZooKeeper := c.Roles == (Roles{}) && c.since(release.V3_8) && c.until(release.V3_9)
 		if c.require(slices.Contains(protocols, "classic"), protocolsKey,
 			"Disabling the 'classic' protocol is not supported.", "add classic to the list") {
@@ -146,7 +148,7 @@ var fieldSteps = []step{
 
 // checkRoles computes the roles. Up to 4.1 a role given twice is an error; later the list is made distinct.
 func (c *config) checkRoles() {
-	roles := c.list(rolesKey)
+	roles := c.List(rolesKey)
 	c.Roles = Roles{Broker: slices.Contains(roles, "broker"), Controller: slices.Contains(roles, "controller")}
 	shown := strings.Join(roles, ", ")
 	if c.until(release.V3_3) {
@@ -165,7 +167,7 @@ type pair struct {
 //
 // Source: Csv.parseCsvMap; the message is JDK 17's for a substring that begins at -1.
 func (c *config) readMap(key string) (pairs []pair, first *Problem) {
-	text, _ := c.text(key)
+	text := c.value(key)
 	if text == "" {
 		return nil, nil
 	}
@@ -197,8 +199,8 @@ func (c *config) checkOverrides() {
 
 // protocolAtLeast compares inter.broker.protocol.version, or its default, with a level of metadata.version.
 func (c *config) protocolAtLeast(level int16) bool {
-	text, given := c.text(ibpKey)
-	version, known := c.opts.Release.ParseMetadataVersion(text)
+	text, given := c.Text(ibpKey)
+	version, known := c.Release.ParseMetadataVersion(text)
 	return !given || known && version.Level >= level
 }
 
