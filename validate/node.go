@@ -82,7 +82,7 @@ func newNode(src *Source, opts Options) *node {
 	}
 	reading.File, reading.Release, reading.Unknown = src.Path, *cmp.Or(src.Release, &opts.Release), src.Container.Unknown
 	verdict := config.Check(src.Text, reading)
-	n := &node{src: src, verdict: verdict, Node: verdict.Node, props: verdict.Props}
+	n := &node{src: src, verdict: verdict, Node: verdict.Node, props: verdict.Node.Props}
 	text, marked := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
 	if marked { // the first key is meant; byte-order-mark says that it is lost
 		n.Node = config.Check(text, reading).Node

@@ -28,7 +28,7 @@ var structural = []string{
 func (n *node) refusals() {
 	findings := n.found
 	broken := slices.ContainsFunc(findings, func(f *draft) bool { return f.Severity == finding.Error })
-	for i, p := range n.verdict.Problems() {
+	for i, p := range n.verdict.Problems {
 		if !saidBetter(p, findings) && (i == 0 || !broken || p.Single) {
 			rule, _ := Lookup(cmp.Or(string(p.Code), "kafka-rejects"))
 			rule.refusal(n, p, i > 0)
@@ -86,7 +86,7 @@ func (n *node) file() File {
 	shown := func(text string) string { return release.HideSecrets(resolved(text)) }
 	where := func(key string, at config.Position) Where {
 		if at.IsZero() {
-			at = config.Anchor(n.verdict.Props)
+			at = config.Anchor(n.verdict.Node.Props)
 		}
 		return Where{key, at.Line, at.Column}
 	}
@@ -97,7 +97,7 @@ func (n *node) file() File {
 	if n.hasID {
 		f.NodeID = &n.id
 	}
-	for i, p := range n.verdict.Problems() {
+	for i, p := range n.verdict.Problems {
 		problem := Problem{shown(p.Message), where(p.Key, p.Pos), shown(p.Hint)}
 		if i == 0 {
 			f.Kafka = &Verdict{Problem: problem}

@@ -172,16 +172,14 @@ func (c *config) placeOf(key string, at int) Position {
 }
 
 func (c *config) verdict() *Verdict {
-	v := &Verdict{Unresolved: c.unresolved, Resolved: c.resolved, Props: c.Props}
-	if len(c.problems) > 0 {
-		for _, p := range c.problems {
-			if keys := keysOf[p.Code]; keys != nil {
-				if key := c.written(c.given(keys...)); key != p.Key {
-					p.Key, p.Pos = key, c.place(key)
-				}
+	v := &Verdict{Problems: c.problems, Unresolved: c.unresolved, Resolved: c.resolved}
+	for _, p := range c.problems {
+		v.Refusal = cmp.Or(v.Refusal, p)
+		if keys := keysOf[p.Code]; keys != nil {
+			if key := c.written(c.given(keys...)); key != p.Key {
+				p.Key, p.Pos = key, c.place(key)
 			}
 		}
-		v.Refusal, v.Others = c.problems[0], c.problems[1:]
 	}
 	if len(c.problems)+len(c.opts.Unknown) > 0 {
 		c.readRest()

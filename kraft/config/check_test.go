@@ -73,7 +73,7 @@ num.partitions=many
 		t.Fatal("accepted")
 	}
 	keys := []string{verdict.Refusal.Key}
-	for _, p := range verdict.Others {
+	for _, p := range verdict.Problems[1:] {
 		keys = append(keys, p.Key)
 	}
 	want := "node.id process.roles num.partitions controller.quorum.voters log.retention.ms queued.max.request.bytes"
@@ -192,8 +192,8 @@ func TestFixingLeadsOn(t *testing.T) {
 		lines := rapid.SliceOfNDistinct(rapid.SampledFrom(bad), 1, 5, rapid.ID[string]).Draw(t, "lines")
 		r := release.Release(rapid.IntRange(int(release.V3_9), int(release.Newest())).Draw(t, "release"))
 		verdict := Check([]byte(combined+strings.Join(lines, "\n")), Options{Release: r})
-		if got := 1 + len(verdict.Others); verdict.Refusal == nil || got != len(lines) {
-			t.Fatalf("%d problems of %q: %v, %v", got, lines, verdict.Refusal, verdict.Others)
+		if got := len(verdict.Problems); verdict.Refusal == nil || got != len(lines) {
+			t.Fatalf("%d problems of %q: %v, %v", got, lines, verdict.Refusal, verdict.Problems[1:])
 		}
 		var rest []string
 		for _, line := range lines {
@@ -202,8 +202,8 @@ func TestFixingLeadsOn(t *testing.T) {
 			}
 		}
 		next := Check([]byte(combined+strings.Join(rest, "\n")), Options{Release: r})
-		if len(rest) == 0 != (next.Refusal == nil) || len(rest) > 0 && next.Refusal.Message != verdict.Others[0].Message {
-			t.Fatalf("next is %v, reported was %v", next.Refusal, verdict.Others)
+		if len(rest) == 0 != (next.Refusal == nil) || len(rest) > 0 && next.Refusal.Message != verdict.Problems[1].Message {
+			t.Fatalf("next is %v, reported was %v", next.Refusal, verdict.Problems[1:])
 		}
 	})
 }
@@ -225,7 +225,7 @@ func FuzzCheck(f *testing.F) {
 		if verdict.Node == nil {
 			t.Fatal("no node")
 		}
-		for _, p := range append(verdict.Others, verdict.Refusal) {
+		for _, p := range verdict.Problems {
 			if p != nil && p.Message == "" {
 				t.Fatalf("incomplete problem %+v", p)
 			}

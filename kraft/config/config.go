@@ -49,28 +49,19 @@ type Options struct {
 type Verdict struct {
 	// Node is the configuration Kafka would run with. When it refuses the file, Node has what can be read of it all the same: of a
 	// list the entries that are right, and no value for a key whose value is wrong.
-	Node    *Node
-	Refusal *Problem   // the first error Kafka reports; nil when it accepts the file
-	Others  []*Problem // the errors Kafka would report next, each if those before it were fixed
+	Node     *Node
+	Problems []*Problem // the errors that Kafka would report, each if those before it were fixed
+	Refusal  *Problem   // the first of them; nil when Kafka accepts the file
 	// Unresolved are references to config providers that no value was found for; Kafka leaves the text
 	// of the reference as the value.
 	Unresolved []Unresolved
 	// Resolved are the values that were found for references, each with its reference: what is shown to people should be the latter.
 	Resolved map[string]string
-	Props    *java.Properties // the properties as loaded, with their places; nil when they could not be
-}
-
-// Problems returns all errors, in the order in which Kafka would report them.
-func (v *Verdict) Problems() []*Problem {
-	if v.Refusal == nil {
-		return nil
-	}
-	return append([]*Problem{v.Refusal}, v.Others...)
 }
 
 // ProblemOf returns the first error about a key; nil when there is none.
 func (v *Verdict) ProblemOf(key string) *Problem {
-	for _, p := range v.Problems() {
+	for _, p := range v.Problems {
 		if p.Key == key {
 			return p
 		}

@@ -164,7 +164,7 @@ func TestUnknown(t *testing.T) {
 				continue
 			}
 			opts := row.options(t)
-			for _, e := range Check([]byte(row.Text), opts).Props.Deciding() {
+			for _, e := range Check([]byte(row.Text), opts).Node.Props.Deciding() {
 				opts.Overrides, opts.Unknown = []Property{{e.Key, "${X}"}}, []string{e.Key}
 				if v := Check([]byte(row.Text), opts); v.Refusal != nil {
 					t.Errorf("%s without the value of %s: %s", row.ID, e.Key, v.Refusal.Message)

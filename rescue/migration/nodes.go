@@ -234,10 +234,10 @@ func (c *Config) lacksFlag() bool { return !c.Flag && !c.elsewhere(flagKey) }
 
 // at returns the place of a key, or of the line to look at when the file does not give it.
 func (c *Config) at(key string) finding.Place {
-	if e, ok := c.verdict.Props.Lookup(key); ok {
+	if e, ok := c.verdict.Node.Props.Lookup(key); ok {
 		return finding.Place{File: c.File, Line: e.KeyPos.Line}
 	}
-	return finding.Place{File: c.File, Line: config.Anchor(c.verdict.Props).Line}
+	return finding.Place{File: c.File, Line: config.Anchor(c.verdict.Node.Props).Line}
 }
 
 func (c *Config) mapsListener(name string) bool {

@@ -74,7 +74,7 @@ var evidenceRules = []rule{
 			return // the nodes run a release that is not asked about
 		}
 		for _, c := range f.in.Configs {
-			for _, p := range c.verdict.Problems() {
+			for _, p := range c.verdict.Problems {
 				if !c.elsewhere(p.Key) {
 					add(c.ID, finding.Place{File: c.File, Line: p.Pos.Line}, fmt.Sprintf("Kafka %s refuses the configuration: %s", f.in.Release, p.Message), p.Hint)
 				}
@@ -83,7 +83,7 @@ var evidenceRules = []rule{
 	}},
 	{"config-unresolved", always, false, func(f *facts, add adder) {
 		for _, c := range f.in.Configs {
-			for _, p := range c.verdict.Problems() {
+			for _, p := range c.verdict.Problems {
 				if c.elsewhere(p.Key) {
 					add(c.ID, c.at(p.Key), p.Key+" comes from a config provider that has no value here, so what depends on it was not checked",
 						"run kraftctl on the node, or write the value into a copy of the file")

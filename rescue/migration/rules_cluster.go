@@ -312,7 +312,7 @@ func (f *facts) conversion(c *Config) string {
 		steps = append(steps, fmt.Sprintf("rename broker.id to node.id (%s)", c.at(brokerIDKey)))
 	}
 	var remove []string
-	for _, e := range c.verdict.Props.Deciding() {
+	for _, e := range c.verdict.Node.Props.Deciding() {
 		if strings.HasPrefix(e.Key, "zookeeper.") || e.Key == ibpKey || e.Key == controlPlaneKey {
 			remove = append(remove, fmt.Sprintf("%s (line %d)", e.Key, e.KeyPos.Line))
 		}

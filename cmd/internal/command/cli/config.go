@@ -149,7 +149,7 @@ func unusableConfig(err error, hint string) error { return UsageError(&ConfigErr
 func refusedConfig(file string, r release.Release, verdict *config.Verdict) error {
 	problem := verdict.Refusal
 	var others []string
-	for _, other := range verdict.Others {
+	for _, other := range verdict.Problems[1:] {
 		others = append(others, fmt.Sprintf("%s: and then: %s", Located(file, other.Pos.Line), other.Message))
 	}
 	return &ExitError{
