@@ -124,7 +124,7 @@ var brokerSteps = []step{
 		var invalid []string
 		overrides, _ := c.readMap(overridesKey)
 		for _, p := range overrides {
-			if !isHostText(p.key) && !slices.Contains(invalid, p.key) {
+			if !hostPattern().MatchString(p.key) && !slices.Contains(invalid, p.key) {
 				invalid = append(invalid, p.key)
 			}
 		}

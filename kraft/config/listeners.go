@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -21,6 +22,7 @@ const (
 	plaintext        = "PLAINTEXT"
 	nonRoutable      = "0.0.0.0"
 	endpointForm     = "write each listener as NAME://host:port, entries separated by commas; an empty host means all interfaces"
+	portForm         = "a port is a number from 0 to 65535"
 	derivedListeners = "all listeners" // marks in config.failed that they could not be read
 )
 
@@ -32,11 +34,10 @@ func (c *config) controllerListenerNames() []string {
 	if c.since(release.V4_1) {
 		return c.List(controllerKey)
 	}
-	text := c.value(controllerKey)
-	if text == "" {
-		return nil
+	if names := c.value(controllerKey); names != "" {
+		return java.Split(names, ",")
 	}
-	return java.Split(text, ",")
+	return nil
 }
 
 // normalised is ListenerName.normalised: the upper case of a name. Since 3.6 it refuses a blank one.
@@ -131,8 +132,10 @@ func isSSLOrSASL(name string) bool { return name != plaintext && securityProtoco
 // whole endpoint.
 func (c *config) listenerName(entry string) (string, bool) {
 	if c.until(release.V3_8) {
-		name, _, _, ok := splitEndpoint(entry)
-		return strings.ToUpper(name), ok
+		if m := endpointPattern().FindStringSubmatch(entry); m != nil {
+			return strings.ToUpper(m[1]), true
+		}
+		return "", false
 	}
 	name, _, found := strings.Cut(entry, ":")
 	return strings.ToUpper(name), found
@@ -142,26 +145,14 @@ func (c *config) listenerName(entry string) (string, bool) {
 // shell would run it. Kafka's listeners have no such characters.
 func Address(server, blank string) string {
 	host, port, err := net.SplitHostPort(server)
-	if _, noPort := strconv.ParseUint(port, 10, 16); err != nil || noPort != nil || host == "" || !isHostText(host) {
+	if _, noPort := strconv.ParseUint(port, 10, 16); err != nil || noPort != nil || host == "" || !hostPattern().MatchString(host) {
 		return blank
 	}
 	return server
 }
 
-// splitEndpoint matches NAME://host:port, the host perhaps in brackets.
-func splitEndpoint(entry string) (name, host, port string, ok bool) {
-	i := strings.LastIndex(entry, "://")
-	if i < 0 || strings.ContainsFunc(entry[:i], isLineTerminator) {
-		return "", "", "", false
-	}
-	name, address := entry[:i], entry[i+len("://"):]
-	colon := strings.LastIndexByte(address, ':')
-	if colon < 0 || !isDigits(strings.TrimPrefix(address[colon+1:], "-")) {
-		return "", "", "", false
-	}
-	host = strings.TrimSuffix(strings.TrimPrefix(address[:colon], "["), "]")
-	return name, host, address[colon+1:], isHostText(host)
-}
+// endpointPattern is EndPoint.uriParseExp: NAME://host:port, the host perhaps in brackets.
+var endpointPattern = text.LazyRegexp(`^(` + javaDot + `*)://\[?(` + hostText + `)\]?:(-?[0-9]+)$`)
 
 func (c *config) parseEndpoints(key string, distinctPorts bool) ([]Endpoint, bool) {
 	endpoints, t := readEntries(c, key, c.parseEndpoint)
@@ -180,25 +171,24 @@ func (c *config) listText(key string) string {
 	if c.since(release.V4_2) {
 		return javaList(c.List(key))
 	}
-	text := c.value(key)
-	return text
+	return c.value(key)
 }
 
 // parseEndpoint reads an entry of listeners or advertised.listeners. One without a protocol is a problem, and can be read all the same.
 func (c *config) parseEndpoint(entry string, at Position) (Endpoint, *Problem) {
-	name, host, port, ok := splitEndpoint(entry)
-	if !ok {
+	m := endpointPattern().FindStringSubmatch(entry)
+	if m == nil {
 		return Endpoint{}, thrown("Unable to parse "+entry+" to a broker endpoint", endpointForm)
 	}
-	upper, t := c.normalised(name)
+	upper, t := c.normalised(m[1])
 	if t != nil {
 		return Endpoint{}, t
 	}
-	number, ok := parseInteger(port, 32)
-	if !ok {
-		return Endpoint{}, thrown(fmt.Sprintf("For input string: %q", port), "a port is a number from 0 to 65535")
+	number, err := java.ParseInt(m[3], 32)
+	if err != nil {
+		return Endpoint{}, thrown(err.Error(), portForm)
 	}
-	endpoint := Endpoint{Name: upper, HostPort: HostPort{host, int(number)}, Protocol: c.ProtocolMap[upper], Pos: at}
+	endpoint := Endpoint{Name: upper, HostPort: HostPort{m[2], int(number)}, Protocol: c.ProtocolMap[upper], Pos: at}
 	if endpoint.Protocol == "" {
 		return endpoint, c.unmapped("No security protocol defined for listener "+upper, upper)
 	}

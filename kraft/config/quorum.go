@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -45,67 +46,55 @@ func (c *config) parseVoter(entry string, at Position) (Voter, *Problem) {
 		return Voter{}, thrown("Failed to parse voter ID as an integer from "+parts[0],
 			"before the @ stands the controller's node.id, digits only")
 	}
-	host, port, ok := c.hostAndPort(parts[1])
-	if !ok {
-		return Voter{}, thrown("Failed to parse host name from entry "+entry+" for the configuration "+votersKey+voterForm,
-			fmt.Sprintf("after the @ of %q stands host:port", entry))
-	}
-	number, problem := socketPort(port)
+	address, problem := c.parseAddress(parts[1], thrown("Failed to parse host name from entry "+entry+" for the configuration "+votersKey+voterForm,
+		fmt.Sprintf("after the @ of %q stands host:port", entry)))
 	if problem != nil {
 		return Voter{}, problem
 	}
-	if host == "" && c.until(release.V4_1) {
-		host = "localhost" // what InetSocketAddress resolves an empty host to
+	if address.Host == "" && c.until(release.V4_1) {
+		address.Host = "localhost" // what InetSocketAddress resolves an empty host to
 	}
-	return Voter{ID: int32(id), HostPort: HostPort{host, number}, Text: parts[1], Pos: at}, nil
+	return Voter{ID: int32(id), HostPort: address, Text: parts[1], Pos: at}, nil
 }
 
 // parseBootstrap reads an entry of controller.quorum.bootstrap.servers.
 //
 // Source: QuorumConfig.parseBootstrapServer; 3.8 forgot to fill in its message.
 func (c *config) parseBootstrap(entry string, _ Position) (string, *Problem) {
-	_, port, ok := c.hostAndPort(entry)
-	if ok {
-		_, problem := socketPort(port)
-		return entry, problem
-	}
 	shown, key := entry, bootstrapKey
 	if c.until(release.V3_8) {
 		shown, key = "{}", "{}"
 	}
-	return "", thrown("Failed to parse host name from "+shown+" for the configuration "+key+". Each entry should be in the form \"{host}:{port}\"",
-		fmt.Sprintf("write %q as host:port, entries separated by commas", entry))
+	_, problem := c.parseAddress(entry, thrown("Failed to parse host name from "+shown+" for the configuration "+key+". Each entry should be in the form \"{host}:{port}\"",
+		fmt.Sprintf("write %q as host:port, entries separated by commas", entry)))
+	return entry, problem
 }
 
-// socketPort returns the port an InetSocketAddress takes.
-func socketPort(text string) (int, *Problem) {
-	port, ok := parseInteger(text, 32)
-	if !ok {
-		return 0, thrown(fmt.Sprintf("For input string: %q", text), "a port is a number from 0 to 65535")
-	}
-	if port > 65535 {
-		return 0, thrown(fmt.Sprintf("port out of range:%d", port), "a port is a number from 0 to 65535").as(PortOutOfRange)
-	}
-	return int(port), nil
-}
+// The patterns of Utils.getHost and getPort. Up to 3.7, and again in 3.9, any text may stand before the host and is ignored; 3.8 and 4.0 onward
+// allow only a scheme there.
+var (
+	addressAfterText   = text.LazyRegexp(`^` + javaDot + `*?\[?(` + hostText + `)\]?:([0-9]+)$`)
+	addressAfterScheme = text.LazyRegexp(`^(?:[0-9a-zA-Z\-%._]*://)?\[?(` + hostText + `)\]?:([0-9]+)$`)
+)
 
-// hostAndPort splits an address as Utils.getHost and getPort do. Up to 3.7, and again in 3.9, any text may stand
-// before the host and is ignored; 3.8 and 4.0 onward allow only a scheme there.
-func (c *config) hostAndPort(address string) (host, port string, ok bool) {
-	colon := strings.LastIndexByte(address, ':')
-	if colon < 0 || !isDigits(address[colon+1:]) {
-		return "", "", false
-	}
-	host, port = strings.TrimSuffix(address[:colon], "]"), address[colon+1:]
+// parseAddress reads a host and a port that an InetSocketAddress takes. The problem is the given one when the text has another form.
+func (c *config) parseAddress(address string, malformed *Problem) (HostPort, *Problem) {
+	pattern := addressAfterScheme
 	if c.until(release.V3_7) || c.Release == release.V3_9 {
-		junk := strings.TrimRight(host, hostCharacters)
-		return host[len(junk):], port, !strings.ContainsFunc(junk, isLineTerminator)
+		pattern = addressAfterText
 	}
-	if scheme, rest, found := strings.Cut(host, "://"); found && isHostText(scheme) && !strings.Contains(scheme, ":") {
-		host = rest
+	m := pattern().FindStringSubmatch(address)
+	if m == nil {
+		return HostPort{}, malformed
 	}
-	host = strings.TrimPrefix(host, "[")
-	return host, port, isHostText(host)
+	port, err := java.ParseInt(m[2], 32)
+	switch {
+	case err != nil:
+		return HostPort{}, thrown(err.Error(), portForm)
+	case port > 65535:
+		return HostPort{}, thrown(fmt.Sprintf("port out of range:%d", port), portForm).as(PortOutOfRange)
+	}
+	return HostPort{m[1], int(port)}, nil
 }
 
 const (

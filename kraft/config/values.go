@@ -222,19 +222,13 @@ func splitOnCommas(s string) (pieces []piece) {
 	return append(pieces, piece{s[at:], at})
 }
 
-// isLineTerminator is what a dot of java.util.regex does not match.
-func isLineTerminator(r rune) bool {
-	return r == '\n' || r == '\r' || r == 0x85 || r == 0x2028 || r == 0x2029
-}
-
+// Parts of Kafka's patterns: what a dot of java.util.regex matches, and a host.
 const (
-	digits         = "0123456789"
-	hostCharacters = digits + "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-%._:" // those that Kafka's patterns allow in a host
+	javaDot  = `[^\n\r\x{85}\x{2028}\x{2029}]`
+	hostText = `[0-9a-zA-Z\-%._:]*`
 )
 
-func isHostText(s string) bool { return strings.Trim(s, hostCharacters) == "" }
-
-func isDigits(s string) bool { return s != "" && strings.Trim(s, digits) == "" }
+var hostPattern = text.LazyRegexp(`^` + hostText + `$`)
 
 func javaList(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
 
