@@ -74,7 +74,8 @@ type config struct {
 	resolved   map[string]string
 	// Node has what KafkaConfig computes from several keys, as far as it has come.
 	Node
-	hasAdvert bool // whether Advertised are those of advertised.listeners
+	hasAdvert           bool // whether Advertised are those of advertised.listeners
+	interBrokerProtocol string
 }
 
 func newConfig(props *java.Properties, opts Options) *config {

@@ -95,7 +95,7 @@ var brokerSteps = []step{
 	{in: always, code: SASLMechanismDisabled, needs: []string{
 		interBrokerKey, interProtoKey, derivedListeners, mechanismKey, mechanismsKey,
 	}, run: func(c *config) {
-		if !c.parseInterBroker() || !strings.HasPrefix(c.InterBrokerProtocol, "SASL_") {
+		if !c.parseInterBroker() || !strings.HasPrefix(c.interBrokerProtocol, "SASL_") {
 			return
 		}
 		mechanism := c.value(mechanismKey)
@@ -137,8 +137,7 @@ var brokerSteps = []step{
 			fmt.Sprintf("use an idle time above %d, or -1 for none", delay))
 	}},
 	{in: always, needs: []string{principalKey}, run: func(c *config) { // wants a class that can also serialize principals
-		class := c.value(principalKey)
-		c.require(!isJDKClass(class), principalKey, principalKey+" must implement KafkaPrincipalSerde",
+		c.require(!isJDKClass(c.value(principalKey)), principalKey, principalKey+" must implement KafkaPrincipalSerde",
 			"use org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder, or a class of your own that implements KafkaPrincipalSerde")
 	}},
 }
@@ -161,8 +160,7 @@ func (c *config) parseInterBroker() bool {
 	}
 	text, ok := c.Text(interBrokerKey)
 	if !ok {
-		protocol := c.value(interProtoKey)
-		c.InterBrokerListenerName, c.InterBrokerProtocol = protocol, protocol
+		c.InterBrokerListenerName, c.interBrokerProtocol = c.value(interProtoKey), c.value(interProtoKey)
 		return true
 	}
 	if c.isSet(interProtoKey) {
@@ -178,7 +176,7 @@ func (c *config) parseInterBroker() bool {
 		t.Code = InterBrokerListenerMissing
 		return false
 	}
-	c.InterBrokerListenerName, c.InterBrokerProtocol = name, c.ProtocolMap[name]
+	c.InterBrokerListenerName, c.interBrokerProtocol = name, c.ProtocolMap[name]
 	return true
 }
 
@@ -220,40 +218,25 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 		if i := slices.IndexFunc(advertised, named); i >= 0 {
 			found = append(found, advertised[i])
 		} else if i := slices.IndexFunc(c.Listeners, named); i >= 0 {
-			endpoint, ok := c.reachable(c.Listeners[i], written == c.ControllerListenerNames[0])
-			if !ok {
-				return nil, false
+			l := c.Listeners[i]
+			if l.Host == "" || l.Host == nonRoutable {
+				if l.Host = ""; written == c.ControllerListenerNames[0] && c.since(release.V4_2) && !c.votersRoutable() {
+					return nil, false
+				}
 			}
-			found = append(found, endpoint)
+			found = append(found, l)
 		}
 	}
 	return found, true
 }
 
-// reachable returns a listener as it is advertised. Since 4.2 the first one, bound to all addresses, takes the
-// address the voters give this node; then no voter may have 0.0.0.0, and false is returned for one that has.
-func (c *config) reachable(l Endpoint, isDefault bool) (Endpoint, bool) {
-	if l.Host != "" && l.Host != nonRoutable {
-		return l, true
+// votersRoutable wants no voter to have the host 0.0.0.0. Since 4.2 the first controller listener, bound to all addresses, is advertised with the
+// address that the voters give this node.
+func (c *config) votersRoutable() bool {
+	if i := slices.IndexFunc(c.Voters, func(v Voter) bool { return v.Host == nonRoutable }); i >= 0 && !c.failed[votersKey] {
+		c.fail(votersKey, "Host string (0.0.0.0) is not routeable", "name the address other nodes reach this voter at").as(VoterUnroutable).Pos = c.Voters[i].Pos
 	}
-	l.Host = ""
-	if !isDefault || c.until(release.V4_1) {
-		return l, true
-	}
-	if !c.usable([]string{votersKey}) {
-		return l, false
-	}
-	for _, v := range c.Voters {
-		if v.Host == nonRoutable {
-			c.fail(votersKey, "Host string (0.0.0.0) is not routeable", "name the address other nodes reach this voter at").as(VoterUnroutable).Pos = v.Pos
-			c.failed[votersKey] = true
-			return l, false
-		}
-		if int64(v.ID) == c.integer("node.id") {
-			l.Host, l.Port = v.Host, v.Port
-		}
-	}
-	return l, true
+	return !c.failed[votersKey]
 }
 
 func (c *config) checkMigrationQuorum() bool {

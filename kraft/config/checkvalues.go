@@ -21,8 +21,6 @@ const (
 	waitKey      = "replica.fetch.wait.max.ms"
 	socketKey    = "replica.socket.timeout.ms"
 	lagKey       = "replica.lag.time.max.ms"
-	minute       = 60 * 1000
-	hour         = 60 * minute
 )
 
 // valueSteps are the first checks of KafkaConfig.validateValues: those of single values and simple pairs.
@@ -48,18 +46,11 @@ var valueSteps = []step{
 				"add zookeeper.connect, or remove zookeeper.metadata.migration.enable once the migration is done").as(MigrationIncomplete).Pos = c.place(migrationKey)
 		}
 	}},
-	{in: always, needs: []string{"log.roll.ms", "log.roll.hours"}, run: func(c *config) {
-		ms, key := c.firstGiven(unit{"log.roll.ms", 1}, unit{"log.roll.hours", hour})
-		c.require(ms >= 1, key, "log.roll.ms must be greater than or equal to 1", "use 1 or more")
-	}},
-	{in: always, needs: []string{"log.roll.jitter.ms", "log.roll.jitter.hours"}, run: func(c *config) {
-		ms, key := c.firstGiven(unit{"log.roll.jitter.ms", 1}, unit{"log.roll.jitter.hours", hour})
-		c.require(ms >= 0, key, "log.roll.jitter.ms must be greater than or equal to 0", "use 0 or more")
-	}},
-	{in: always, needs: []string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"}, run: func(c *config) {
-		ms, key := c.firstGiven(unit{"log.retention.ms", 1}, unit{"log.retention.minutes", minute}, unit{"log.retention.hours", hour})
-		c.require(ms != 0, key, "log.retention.ms must be unlimited (-1) or, greater than or equal to 1", "use -1 to keep everything, or 1 or more")
-	}},
+	duration("log.roll.ms must be greater than or equal to 1", "use 1 or more", func(n int64) bool { return n >= 1 }, "log.roll.ms", "log.roll.hours"),
+	duration("log.roll.jitter.ms must be greater than or equal to 0", "use 0 or more",
+		func(n int64) bool { return n >= 0 }, "log.roll.jitter.ms", "log.roll.jitter.hours"),
+	duration("log.retention.ms must be unlimited (-1) or, greater than or equal to 1", "use -1 to keep everything, or 1 or more",
+		func(n int64) bool { return n != 0 }, "log.retention.ms", "log.retention.minutes", "log.retention.hours"),
 	{in: always, needs: []string{logDirsKey, logDirKey}, run: func(c *config) {
 		dirs, key := c.logDirs()
 		c.require(len(dirs) > 0, key, "At least one log directory must be defined via log.dirs or log.dir.", "name a directory; an empty log.dirs hides log.dir")
@@ -71,7 +62,7 @@ var valueSteps = []step{
 			"keep one directory, turn remote storage off, or upgrade to 3.8")
 	}},
 	{in: always, needs: []string{bufferKey, threadsKey}, run: func(c *config) {
-		threads := int64(int32(c.integer(threadsKey)))
+		threads := c.integer(threadsKey)
 		if threads == 0 {
 			c.fail(threadsKey, "/ by zero", "use 1 or more")
 			return
@@ -115,19 +106,12 @@ func (c *config) checkMigratingID() bool {
 		"set broker.id to the id the broker has now (see its meta.properties)")
 }
 
-type unit struct {
-	key    string
-	millis int64
-}
-
-// firstGiven returns the number of the first key with a value, times its unit in milliseconds.
-func (c *config) firstGiven(units ...unit) (int64, string) {
-	for _, u := range units {
-		if c.has(u.key) {
-			return c.integer(u.key) * u.millis, u.key
-		}
-	}
-	return 0, ""
+// duration returns a requirement of a time that several keys give in different units: the first with a value counts.
+func duration(message, hint string, holds func(n int64) bool, keys ...string) step {
+	return step{in: always, needs: keys, run: func(c *config) {
+		key := keys[slices.IndexFunc(keys, c.has)] // the last one has a default
+		c.require(holds(c.integer(key)), key, message, hint)
+	}}
 }
 
 func (c *config) logDirs() (dirs []string, key string) {
@@ -222,12 +206,11 @@ func (kind assignorKind) check(c *config) {
 			names[name] = true
 			continue
 		}
-		problem := &Problem{Message: before, Hint: hint}
+		message := before
 		if c.since(release.V4_4) {
-			problem.Message = fmt.Sprintf("Invalid value %s for configuration %s: %s", item.text, kind.key, now)
+			message = fmt.Sprintf("Invalid value %s for configuration %s: %s", item.text, kind.key, now)
 		}
-		problem.Pos = c.placeOf(kind.key, item.at)
-		c.report(kind.key, problem)
+		c.report(kind.key, c.thrownAt(kind.key, item.at, message, hint))
 		return
 	}
 }
@@ -251,7 +234,7 @@ var (
 )
 
 // groupSteps returns the checks of GroupCoordinatorConfig and ShareGroupConfig. Up to 3.8 those of consumer groups
-// come last of all (see closingSteps).
+// come last of all (see steps).
 func groupSteps() []step {
 	const heartbeat, session, assignment = "heartbeat.interval.ms", "session.timeout.ms", "assignment.interval.ms"
 	return slices.Concat(
@@ -291,9 +274,8 @@ func groupSteps() []step {
 			relation(since44, "group.streams.task.offset.interval.ms", ">=", "group.streams.min.task.offset.interval.ms"),
 			relation(since44, "group.streams.num.warmup.replicas", "<=", "group.streams.max.warmup.replicas"),
 			{in: since44, needs: []string{tagsKey}, run: func(c *config) { // as written, duplicates included
-				text := c.value(tagsKey)
-				tags := splitOnCommas(text)
-				c.require(text == "" || len(distinct(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.", "name each tag once")
+				tags := splitOnCommas(c.value(tagsKey))
+				c.require(len(distinct(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.", "name each tag once")
 			}},
 			relation(since43, "group.share.max.delivery.count.limit", ">=", "group.share.delivery.count.limit"),
 			relation(since43, "group.share.delivery.count.limit", ">=", "group.share.min.delivery.count.limit"),

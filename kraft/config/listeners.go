@@ -154,16 +154,17 @@ func Address(server, blank string) string {
 // endpointPattern is EndPoint.uriParseExp: NAME://host:port, the host perhaps in brackets.
 var endpointPattern = text.LazyRegexp(`^(` + javaDot + `*)://\[?(` + hostText + `)\]?:(-?[0-9]+)$`)
 
-func (c *config) parseEndpoints(key string, distinctPorts bool) ([]Endpoint, bool) {
+func (c *config) parseEndpoints(key string) []Endpoint {
 	endpoints, t := readEntries(c, key, c.parseEndpoint)
 	wrapped := t != nil || c.since(release.V4_3) // in another exception
 	if t == nil {
-		t = c.checkEndpoints(key, endpoints, distinctPorts)
+		t = c.checkEndpoints(key, endpoints)
 	}
 	if t != nil && wrapped {
 		t.Message = fmt.Sprintf("Error creating broker listeners from '%s': %s", c.listText(key), t.Message)
 	}
-	return endpoints, c.accept(key, t)
+	c.accept(key, t)
+	return endpoints
 }
 
 // listText returns how Kafka prints the whole value: since 4.2 as a list.
@@ -212,7 +213,7 @@ func (c *config) unmapped(message, name string) *Problem {
 // IPv6 address.
 //
 // Source: CoreUtils.listenerListToEndPoints, since 4.3 AbstractKafkaConfig.validate.
-func (c *config) checkEndpoints(key string, endpoints []Endpoint, distinctPorts bool) *Problem {
+func (c *config) checkEndpoints(key string, endpoints []Endpoint) *Problem {
 	names := make(map[string]bool, len(endpoints))
 	byPort := make(map[int][]Endpoint, len(endpoints))
 	for _, e := range endpoints {
@@ -225,7 +226,7 @@ func (c *config) checkEndpoints(key string, endpoints []Endpoint, distinctPorts 
 		byPort[e.Port] = append(byPort[e.Port], e)
 	}
 	for _, e := range endpoints {
-		if group := byPort[e.Port]; distinctPorts && e.Port != 0 && len(group) > 1 {
+		if group := byPort[e.Port]; key == listenersKey && e.Port != 0 && len(group) > 1 {
 			if p := c.checkSharedPort(key, group); p != nil {
 				return p
 			}

@@ -73,9 +73,8 @@ type Node struct {
 	// AdvertisedControllerListeners is where other nodes reach this controller, in the order of ControllerListenerNames: as
 	// advertised, else as listened on (KafkaConfig.effectiveAdvertisedControllerListeners).
 	AdvertisedControllerListeners []Endpoint
-	// InterBrokerListenerName is the listener brokers use among one another, and InterBrokerProtocol its protocol.
+	// InterBrokerListenerName is the listener brokers use among one another.
 	InterBrokerListenerName string
-	InterBrokerProtocol     string
 	ProtocolMap             map[string]string
 
 	UnstableFeatureVersions bool             // unstable.feature.versions.enable, or by release unstable.metadata.versions.enable
@@ -209,7 +208,6 @@ func (c *config) readRest() {
 		name = c.value(interProtoKey)
 	}
 	c.InterBrokerListenerName = strings.ToUpper(name)
-	c.InterBrokerProtocol = c.ProtocolMap[c.InterBrokerListenerName]
 }
 
 func (c *config) node() *Node {
@@ -236,13 +234,10 @@ func (c *config) node() *Node {
 // advertisedToControllers finds each controller listener among the advertised ones, then among the others.
 func (c *config) advertisedToControllers() []Endpoint {
 	var found []Endpoint
+	endpoints := slices.Concat(c.Advertised, c.Listeners)
 	for _, name := range c.ControllerListenerNames {
-		for _, endpoints := range [][]Endpoint{c.Advertised, c.Listeners} {
-			at := slices.IndexFunc(endpoints, func(e Endpoint) bool { return strings.EqualFold(e.Name, name) })
-			if at >= 0 {
-				found = append(found, endpoints[at])
-				break
-			}
+		if at := slices.IndexFunc(endpoints, func(e Endpoint) bool { return strings.EqualFold(e.Name, name) }); at >= 0 {
+			found = append(found, endpoints[at])
 		}
 	}
 	return found

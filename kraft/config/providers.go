@@ -198,13 +198,11 @@ func ParseLogin(text string) (*Login, error) {
 
 func parseLogin(t *java.Tokenizer) (*Login, error) {
 	login := &Login{Module: t.Text, Options: map[string]string{}}
-	switch t.Next() {
-	case java.EOF:
+	if t.Next() == java.EOF {
 		return nil, errors.New("Login module control flag not specified in JAAS config") //nolint:staticcheck // Kafka's words
-	default:
-		if !t.HasText() {
-			return nil, errors.New("Login module control flag is not available in the JAAS config") //nolint:staticcheck // Kafka's words
-		}
+	}
+	if !t.HasText() {
+		return nil, errors.New("Login module control flag is not available in the JAAS config") //nolint:staticcheck // Kafka's words
 	}
 	if !slices.Contains([]string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}, strings.ToUpper(t.Text)) {
 		return nil, fmt.Errorf("Invalid login module control flag '%s' in JAAS config", t.Text) //nolint:staticcheck // Kafka's words

@@ -107,13 +107,11 @@ const (
 // the advertised listeners, which Kafka also does first.
 var quorumSteps = []step{
 	{in: always, needs: []string{derivedListeners, advertisedKey}, run: func(c *config) { // without advertised.listeners, the listeners are advertised
-		ok := true
+		c.Advertised = c.Listeners
 		if c.hasAdvert = c.has(advertisedKey); c.hasAdvert {
-			c.Advertised, ok = c.parseEndpoints(advertisedKey, false)
-		} else {
-			c.Advertised = c.Listeners
+			c.Advertised = c.parseEndpoints(advertisedKey)
 		}
-		c.failed[derivedAdvertised] = !ok
+		c.failed[derivedAdvertised] = c.failed[advertisedKey]
 	}},
 	{in: always, who: inKRaft, needs: []string{votersKey, bootstrapKey}, code: QuorumMissing, run: func(c *config) {
 		switch {

@@ -109,14 +109,10 @@ var fieldSteps = []step{
 			c.failed[protocolMapKey] = true
 			return
 		}
-		endpoints, ok := c.parseEndpoints(listenersKey, true)
-		c.Listeners = endpoints
-		c.failed[derivedListeners] = !ok
+		c.Listeners = c.parseEndpoints(listenersKey)
+		c.failed[derivedListeners] = c.failed[listenersKey]
 	}},
 	{in: always, needs: []string{earlyKey, derivedListeners}, run: func(c *config) { // names are compared as written
-		if !c.has(earlyKey) {
-			return
-		}
 		for _, p := range c.pieces(earlyKey) {
 			name := java.Trim(p.text)
 			if name == "" || slices.ContainsFunc(c.Listeners, func(e Endpoint) bool { return e.Name == name }) {
@@ -129,9 +125,8 @@ var fieldSteps = []step{
 	}},
 	{in: release.Until(release.V4_0), needs: []string{overridesKey}, run: (*config).checkOverrides},
 	{in: release.Until(release.V3_9), who: inKRaft, needs: []string{ibpKey}, run: func(c *config) {
-		text := c.value(ibpKey)
 		c.require(!c.isSet(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
-			fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", text, ibpKey), "remove the line: KRaft does not read it")
+			fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey), "remove the line: KRaft does not read it")
 	}},
 	{in: release.Since(release.V3_7), needs: []string{rolesKey, protocolsKey}, run: func(c *config) {
 		protocols := c.List(protocolsKey)
@@ -167,11 +162,7 @@ type pair struct {
 //
 // Source: Csv.parseCsvMap; the message is JDK 17's for a substring that begins at -1.
 func (c *config) readMap(key string) (pairs []pair, first *Problem) {
-	text := c.value(key)
-	if text == "" {
-		return nil, nil
-	}
-	entries := splitOnCommas(text)
+	entries := splitOnCommas(c.value(key))
 	for len(entries) > 0 && entries[len(entries)-1].text == "" {
 		entries = entries[:len(entries)-1]
 	}
