@@ -194,21 +194,10 @@ func (c *config) verdict() *Verdict {
 //
 // Source: ConfigDef.parse.
 func (c *config) parseKeys() {
-	var keys []*release.ConfigKey
-	for name := range c.set {
-		if def, ok := release.LookupConfigKey(c.Release, name); ok {
-			keys = append(keys, def)
+	for _, def := range release.ConfigKeys(c.Release) {
+		if !c.isSet(def.Name) && def.Kind != release.DefaultRequired {
+			continue
 		}
-	}
-	for _, def := range release.RequiredConfigKeys(c.Release) {
-		if !c.isSet(def.Name) {
-			keys = append(keys, def)
-		}
-	}
-	slices.SortFunc(keys, func(a, b *release.ConfigKey) int {
-		return cmp.Compare(a.Order(c.Release), b.Order(c.Release))
-	})
-	for _, def := range keys {
 		other := synonymOf[def.Name]
 		isCopy := c.failed[other] && c.written(def.Name) == c.written(other) // one text in the file is to blame, so it is blamed once
 		if c.failed[def.Name] || isCopy || !c.parseKey(def) {

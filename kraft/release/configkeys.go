@@ -1,7 +1,6 @@
 package release
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -92,8 +91,6 @@ type ConfigKey struct {
 	Internal bool
 	Mode     UpdateMode
 	Topic    string // names the topic configurations this key is the default of, separated by spaces
-
-	row int
 }
 
 // LookupConfigKey returns what r knows of a key; false when r ignores it.
@@ -155,30 +152,12 @@ func rows(name string) []ConfigKey {
 
 // ConfigKeys lists the keys r knows in the order in which its KafkaConfig defines, and so reads, them.
 func ConfigKeys(r Release) []*ConfigKey {
-	var keys []*ConfigKey
-	for i := range configKeys {
-		if configKeys[i].Contains(r) {
-			keys = append(keys, &configKeys[i])
-		}
+	keys := make([]*ConfigKey, len(configKeyOrder[r]))
+	for i, row := range configKeyOrder[r] {
+		keys[i] = &configKeys[row]
 	}
-	slices.SortFunc(keys, func(a, b *ConfigKey) int { return cmp.Compare(a.Order(r), b.Order(r)) })
 	return keys
 }
-
-// RequiredConfigKeys lists the keys r wants every file to give, in the order in which it reads them.
-func RequiredConfigKeys(r Release) []*ConfigKey {
-	var keys []*ConfigKey
-	for _, name := range requiredKeys {
-		if key, ok := LookupConfigKey(r, name); ok && key.Kind == DefaultRequired {
-			keys = append(keys, key)
-		}
-	}
-	slices.SortFunc(keys, func(a, b *ConfigKey) int { return cmp.Compare(a.Order(r), b.Order(r)) })
-	return keys
-}
-
-// Order returns the place of the key among all that r defines, from 0.
-func (k *ConfigKey) Order(r Release) int { return int(configKeyOrder[r][k.row]) }
 
 // Redacted stands where a secret is not shown, in the word of Kafka's own RecordRedactor (org.apache.kafka.image).
 const Redacted = "(redacted)"
@@ -244,10 +223,7 @@ func knownConfig(name string) (known, secret bool) {
 	plain := plainName(name)
 	for candidate := plain; candidate != ""; {
 		if list := rows(candidate); len(list) > 0 {
-			for i := range list {
-				secret = secret || list[i].Type == TypePassword
-			}
-			return true, secret
+			return true, slices.ContainsFunc(list, func(k ConfigKey) bool { return k.Type == TypePassword })
 		}
 		if plain == name {
 			break
@@ -328,14 +304,7 @@ func (c ResourceConfigs) Knows(r Release, name string) bool {
 
 // Ever reports whether any release knows a name.
 func (c ResourceConfigs) Ever(name string) bool {
-	for _, row := range c {
-		for one := range strings.FieldsSeq(row.names) {
-			if one == name {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(c, func(row resourceRow) bool { return slices.Contains(strings.Fields(row.names), name) })
 }
 
 // The configurations of resources that are no brokers; those of brokers are ConfigKeys. None is a secret. Source: LogConfig.configNames(),

@@ -8,10 +8,13 @@ import (
 
 func TestConfigKeysAreInOrder(t *testing.T) {
 	for _, r := range All() {
-		for i, key := range ConfigKeys(r) {
-			if key.Order(r) != i {
-				t.Errorf("%s: %s has place %d, want %d", r, key.Name, key.Order(r), i)
+		keys := ConfigKeys(r)
+		for i := range configKeys {
+			if key := &configKeys[i]; key.Contains(r) != slices.Contains(keys, key) {
+				t.Errorf("%s: row %d, %s, is missing or does not belong there", r, i, key.Name)
 			}
+		}
+		for _, key := range keys {
 			if found, ok := LookupConfigKey(r, key.Name); !ok || found != key {
 				t.Errorf("%s: %s is not found by its name", r, key.Name)
 			}
@@ -29,7 +32,7 @@ func TestConfigKeysAreSorted(t *testing.T) {
 		t.Error("a binary search needs the rows sorted by name and release")
 	}
 	for i, key := range configKeys {
-		if key.row != i || key.Until < key.Since {
+		if key.Until < key.Since {
 			t.Errorf("row %d is %+v", i, key)
 		}
 	}
@@ -72,8 +75,10 @@ func TestSimilarConfigKey(t *testing.T) {
 func TestRequiredConfigKeys(t *testing.T) {
 	for r, want := range map[Release]string{V3_9: "", V4_0: "process.roles node.id", V4_2: "process.roles node.id controller.listener.names"} {
 		var names []string
-		for _, key := range RequiredConfigKeys(r) {
-			names = append(names, key.Name)
+		for _, key := range ConfigKeys(r) {
+			if key.Kind == DefaultRequired {
+				names = append(names, key.Name)
+			}
 		}
 		if have := strings.Join(names, " "); have != want {
 			t.Errorf("%s requires %q, want %q", r, have, want)

@@ -215,7 +215,7 @@ func (f *facts) lookup(r release.Release, name string) (*release.ConfigKey, int)
 			return &k.row, k.Place
 		}
 	} else if k, ok := release.LookupConfigKey(r, name); ok {
-		return k, k.Order(r)
+		return k, slices.Index(release.ConfigKeys(r), k)
 	}
 	return nil, -1
 }
@@ -229,47 +229,42 @@ func (f *facts) table() ([]byte, error) {
 		}
 	}
 	slices.Sort(names)
-	var required []string
 	var rows bytes.Buffer
-	row, places := 0, make([][]string, len(release.All()))
+	row, orders := 0, make([][]string, len(release.All()))
+	for r := range orders {
+		orders[r] = make([]string, len(names))
+	}
 	for _, name := range slices.Compact(names) {
-		before, wanted := "", false
+		before := ""
 		var since, until release.Release
 		end := func() {
-			if before == "" {
-				return
+			if before != "" {
+				fmt.Fprintf(&rows, "{Name: %q, Range: Range{%s, %s}, %s},\n", name, constant(since), constant(until), before)
+				row++
 			}
-			fmt.Fprintf(&rows, "{Name: %q, Range: Range{%s, %s}, %s, row: %d},\n", name, constant(since), constant(until), before, row)
-			for _, r := range release.All() {
-				_, place := f.lookup(r, name)
-				places[r] = append(places[r], fmt.Sprint(place))
-			}
-			row++
 		}
 		for _, r := range release.All() {
 			now := ""
-			if k, _ := f.lookup(r, name); k != nil {
-				now, wanted = fields(k), wanted || k.Kind == release.DefaultRequired
+			k, place := f.lookup(r, name)
+			if k != nil {
+				now = fields(k)
 			}
 			if now != before {
 				end()
 				before, since = now, r
 			}
-			until = r
+			if until = r; k != nil {
+				orders[r][place] = fmt.Sprintf("%d, ", row)
+			}
 		}
 		end()
-		if wanted {
-			required = append(required, name)
-		}
 	}
 	var out bytes.Buffer
 	out.WriteString(header)
-	fmt.Fprintf(&out, "// requiredKeys are the keys some release wants every file to give.\nvar requiredKeys = %#v\n\n", required)
 	fmt.Fprintf(&out, "// configKeys has the rows of each key, sorted by name and then by release.\nvar configKeys = [...]ConfigKey{\n%s}\n\n", &rows)
-	fmt.Fprintf(&out, "// configKeyOrder is, for each release, the place of each row's key in its configDef; -1 where it has none.\n")
-	fmt.Fprintf(&out, "var configKeyOrder = [...][%d]int16{\n", row)
-	for r, list := range places {
-		fmt.Fprintf(&out, "%d: {%s},\n", r, strings.Join(list, ", "))
+	out.WriteString("// configKeyOrder has, for each release, the rows of its keys in the order of its configDef.\nvar configKeyOrder = [...][]int16{\n")
+	for r, order := range orders {
+		fmt.Fprintf(&out, "%d: {%s},\n", r, strings.Join(order, ""))
 	}
 	out.WriteString("}\n")
 	return format.Source(out.Bytes())

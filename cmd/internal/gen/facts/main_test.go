@@ -74,9 +74,9 @@ func TestMerge(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, row := range []string{
-		`{Name: "a", Range: Range{V4_4, V4_4}, Type: TypeInt, Default: "5", Check: CheckRange, Min: "1", row: 0}`,
+		`{Name: "a", Range: Range{V4_4, V4_4}, Type: TypeInt, Default: "5", Check: CheckRange, Min: "1"}`,
 		`{Name: "authorizer.class.name", Range: Range{V3_3, V4_3}, `,
-		"\t11: {1, -1, -1, ",
+		"\t11: {0}",
 	} {
 		if !strings.Contains(string(table), row) {
 			t.Errorf("there is no row %s", row)
