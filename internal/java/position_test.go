@@ -64,9 +64,6 @@ func TestMalformedEscape(t *testing.T) {
 	if malformed.Pos != (Position{2, 8}) || malformed.Key != "path" || malformed.Sequence != `\users` {
 		t.Errorf("error is %+v", malformed)
 	}
-	if want := `line 2, column 8: "\\users" is not \u and four hexadecimal digits`; malformed.Describe() != want {
-		t.Errorf("describes %s", malformed.Describe())
-	}
 	if len(entries) != 2 || entries[1].Key != "also" {
 		t.Errorf("the other entries are %+v", entries)
 	}

@@ -102,11 +102,6 @@ type MalformedEscapeError struct {
 // Error is Java's own text; the place is in Pos.
 func (e *MalformedEscapeError) Error() string { return "Malformed \\uxxxx encoding." }
 
-// Describe names the escape and the line, which Java's text leaves out.
-func (e *MalformedEscapeError) Describe() string {
-	return fmt.Sprintf("line %d, column %d: %q is not \\u and four hexadecimal digits", e.Pos.Line, e.Pos.Column, e.Sequence)
-}
-
 // ScanProperties reads all entries of data. The error is a *MalformedEscapeError for the first bad escape;
 // the entries before and after it are returned all the same.
 func ScanProperties(data []byte) (entries []Entry, first error) {
