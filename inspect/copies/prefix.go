@@ -47,7 +47,7 @@ type contentOf struct {
 }
 
 func (c contentOf) ReadAt(b []byte, at int64) (int, error) {
-	f, err := c.log.OpenAt(c.Segment)
+	f, err := c.log.Open(c.Segment)
 	if err != nil {
 		return 0, err
 	}

@@ -244,7 +244,7 @@ func One(fsys fs.FS, name, shown string) (*Report, error) {
 // indexAlone verifies an index against its segment, and leaves the segment out of the report.
 func (v *verifier) indexAlone(n metalog.Name) error {
 	x := v.openIndex(n.Base)
-	f, err := v.log.OpenAt(metalog.ParseName(strings.TrimSuffix(n.Base, path.Ext(n.Base)) + ".log"))
+	f, err := v.log.Open(metalog.ParseName(strings.TrimSuffix(n.Base, path.Ext(n.Base)) + ".log"))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		x.finish(v, math.MaxInt64, -1)

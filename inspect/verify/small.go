@@ -244,7 +244,7 @@ func (t *table) order(size, next int64) {
 
 func (v *verifier) openIndex(base string) indexes {
 	n := metalog.ParseName(base)
-	f, err := v.log.OpenAt(n)
+	f, err := v.log.Open(n)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -50,8 +50,8 @@ type Log struct {
 
 	fsys   fs.FS
 	shown  string
-	boot   string
-	nested bool // the log directory is the one above, as in a node; else it is Dir itself, as in some copies
+	boot   string // the name of Bootstrap as [Log.ReadFile] takes it
+	nested bool   // the log directory is the one above, as in a node; else it is Dir itself, as in some copies
 }
 
 // OpenLog looks at the log in the directory dir of fsys; messages will call that directory shown.
@@ -74,7 +74,7 @@ func OpenLog(fsys fs.FS, dir, shown string) (*Log, error) {
 		case n.Kind == Snapshot:
 			l.Snapshots = append(l.Snapshots, n)
 		case n.Kind == Bootstrap:
-			l.Bootstrap, l.boot = n, path.Join(dir, n.Base)
+			l.Bootstrap, l.boot = n, n.Base
 		}
 	}
 	slices.SortFunc(l.Segments, compareNames)
@@ -84,7 +84,7 @@ func OpenLog(fsys fs.FS, dir, shown string) (*Log, error) {
 	l.nested = !own && (path.Base(dir) == PartitionDir || dir == "." && path.Base(shown) == PartitionDir)
 	if up := path.Join(dir, "..", BootstrapName); l.nested && l.boot == "" && fs.ValidPath(up) {
 		if info, err := fs.Stat(fsys, up); err == nil && info.Mode().IsRegular() {
-			l.Bootstrap, l.boot = ParseName(up), up
+			l.Bootstrap, l.boot = ParseName(up), "../"+BootstrapName
 		}
 	}
 	return l, nil
@@ -113,16 +113,13 @@ func compareNames(a, b Name) int {
 // Again lists the directory again.
 func (l *Log) Again() (*Log, error) { return OpenLog(l.fsys, l.Dir, l.shown) }
 
-// Open opens one of the files of records. The last segment is active.
+// Open opens one of the files of the log, such as a segment or an index. The last segment is active.
 func (l *Log) Open(n Name) (*File, error) {
-	name, shown := path.Join(l.Dir, n.Base), path.Join(l.shown, n.Base)
-	if n.Kind == Bootstrap {
-		name, shown = l.boot, path.Join(l.shown, n.Base)
-		if path.Dir(l.boot) != l.Dir {
-			shown = path.Join(path.Dir(l.shown), n.Base)
-		}
+	base := n.Base
+	if n == l.Bootstrap {
+		base = l.boot
 	}
-	f, err := OpenFile(l.fsys, name, shown)
+	f, err := OpenFile(l.fsys, path.Join(l.Dir, base), l.Path(base))
 	if err != nil {
 		return nil, err
 	}

@@ -251,8 +251,3 @@ func (l *Log) Stat(base string) (fs.FileInfo, error) { return fs.Stat(l.fsys, pa
 
 // Path returns how messages call a file of the log's directory.
 func (l *Log) Path(base string) string { return path.Join(l.shown, base) }
-
-// OpenAt opens a file of the log's directory for reading at positions, such as an index.
-func (l *Log) OpenAt(n Name) (*File, error) {
-	return OpenFile(l.fsys, path.Join(l.Dir, n.Base), l.Path(n.Base))
-}

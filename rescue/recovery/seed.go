@@ -267,7 +267,7 @@ func (p *planner) logFiles(appended []byte) error {
 func read(log *metalog.Log, n metalog.Name, more []byte) (stage.File, error) {
 	size := int64(0)
 	file, err := stage.Read(log.Path(n.Base), stage.Secret, func() (io.ReadCloser, error) {
-		f, err := log.OpenAt(n)
+		f, err := log.Open(n)
 		if err != nil {
 			return nil, err
 		}
