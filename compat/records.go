@@ -195,7 +195,7 @@ const (
 )
 
 func (p *printer) control(rec *record.Record) {
-	_, number, _ := record.ParseControlKey(rec.Key)
+	number := rec.ControlType()
 	switch {
 	case number == leaderChange && !printsLeaderChange.Contains(p.Release):
 		p.text = append(p.text, " controlType: LEADER_CHANGE(2)"...)

@@ -116,7 +116,7 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		for iterator.Next() {
 			r := iterator.Record()
 			if batch.Control() {
-				_, kind, _ := record.ParseControlKey(r.Key)
+				kind := r.ControlType()
 				control = append(control, kind)
 				continue
 			}

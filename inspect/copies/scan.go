@@ -250,8 +250,7 @@ func (r *controls) read(b *metalog.Batch) (elections []election, sets []voterSet
 	}
 	for r.it.Start(&b.Batch, b.Data); r.it.Next(); {
 		rec := r.it.Record()
-		_, number, _ := record.ParseControlKey(rec.Key)
-		body, err := r.dec.DecodeControl(number, rec.Value)
+		body, err := r.dec.DecodeControl(rec.ControlType(), rec.Value)
 		if err != nil {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"maps"
 	"math"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -328,5 +330,25 @@ func TestDamage(t *testing.T) {
 		if records != want.records || damaged != want.damaged || kind != want.kind {
 			t.Errorf("%s: %d records, %d damaged, %s", name, records, damaged, kind)
 		}
+	}
+}
+
+func TestTypesByAllNames(t *testing.T) {
+	same := func(names ...string) {
+		want, _ := dump.ParseTypes(names[:1])
+		for _, name := range names {
+			if got, err := dump.ParseTypes([]string{name}); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%q is not %s: %v", name, names[0], err)
+			}
+		}
+	}
+	for _, typ := range metadata.Types() {
+		same(typ.Name, typ.DumpName, strings.ToLower(typ.DumpName), strings.TrimSuffix(typ.Name, "Record"))
+	}
+	for _, typ := range metadata.ControlTypes() {
+		same(typ.Name, typ.DumpName, typ.Label, strings.TrimSuffix(strings.TrimSuffix(typ.Name, "Record"), "Message"))
+	}
+	if _, err := dump.ParseTypes([]string{"record"}); err == nil {
+		t.Error("a type without a name was found")
 	}
 }

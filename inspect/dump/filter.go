@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -54,7 +55,7 @@ func (f *Filter) batch(b *metalog.Batch) bool {
 // header reports whether a record is selected as far as can be known without decoding it.
 func (f *Filter) header(r *row) bool {
 	return f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) &&
-		(f.Types == nil || r.state != nil || f.Types.contains(r.control, r.key))
+		(f.Types == nil || r.state != nil || slices.Contains(f.Types.records, r.typ))
 }
 
 // fields reports whether a decoded record is selected by what it is about.
@@ -65,7 +66,7 @@ func (f *Filter) fields(r *row) bool {
 	if !f.decoded() {
 		return true
 	}
-	rec := r.record
+	rec := r.value.Record
 	if rec == nil || f.Group != "" {
 		return false
 	}
@@ -75,44 +76,38 @@ func (f *Filter) fields(r *row) bool {
 
 // TypeSet is a set of record types.
 type TypeSet struct {
-	records, controls map[int16]bool
-	states            map[*coordinator.Type]bool
+	records []metalog.RecordType
+	states  []*coordinator.Type
 }
 
 // ParseTypes returns the set of the named types. A name is that of Kafka's class, with or without "Record", or the one
 // kafka-dump-log prints, of metadata or control records; upper and lower case are alike.
 func ParseTypes(names []string) (*TypeSet, error) {
-	set := &TypeSet{records: map[int16]bool{}, controls: map[int16]bool{}, states: map[*coordinator.Type]bool{}}
+	known := map[string]metalog.RecordType{}
+	for _, t := range metadata.Types() {
+		known[plainName(t.Name)] = metalog.RecordType{Number: t.APIKey}
+	}
+	for _, t := range metadata.ControlTypes() {
+		for _, name := range []string{t.Name, t.DumpName, t.Label} {
+			known[plainName(name)] = metalog.RecordType{Control: true, Number: t.Number}
+		}
+	}
+	set := &TypeSet{}
 	for _, name := range names {
 		name = strings.ReplaceAll(strings.TrimSpace(name), "-", "_")
-		if t, ok := metadata.TypeNamed(name); ok {
-			set.records[t.APIKey] = true
-			continue
-		}
-		if t := coordinator.TypeNamed(name); t != nil {
-			set.states[t] = true
-			continue
-		}
-		t, ok := controlNamed(name)
-		if !ok {
+		if t, ok := known[plainName(name)]; ok {
+			set.records = append(set.records, t)
+		} else if t := coordinator.TypeNamed(name); t != nil {
+			set.states = append(set.states, t)
+		} else {
 			return nil, fmt.Errorf("unknown record type %q", name)
 		}
-		set.controls[t.Number] = true
 	}
 	return set, nil
 }
 
-func controlNamed(name string) (metadata.ControlType, bool) {
-	plain := func(s string) string { return strings.ToLower(strings.ReplaceAll(s, "_", "")) }
-	for _, t := range metadata.ControlTypes() {
-		short := strings.TrimSuffix(strings.TrimSuffix(t.Name, "Record"), "Message")
-		for _, known := range []string{t.Name, t.DumpName, t.Label, short} {
-			if plain(known) == plain(name) {
-				return t, true
-			}
-		}
-	}
-	return metadata.ControlType{}, false
+func plainName(name string) string {
+	return strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(name, "_", "")), "record")
 }
 
 // TypeNames returns all names of types as kafka-dump-log prints them, those of control records last.
@@ -125,13 +120,6 @@ func TypeNames() []string {
 		names = append(names, t.DumpName)
 	}
 	return names
-}
-
-func (s *TypeSet) contains(control bool, key int16) bool {
-	if control {
-		return s.controls[key]
-	}
-	return s.records[key]
 }
 
 // begin returns the position in a file of the first batch that can be selected, or of one before it.

@@ -22,8 +22,8 @@ func (r *row) appendJSON(dst []byte, o *Options, same *repeated) []byte {
 	dst = same.offset.append(dst, r.batch.Offset(r.rec))
 	dst = append(dst, same.after...)
 	dst = append(append(append(dst, `,"type":"`...), r.typeName()...), '"')
-	if r.version >= 0 {
-		dst = appendInt(append(dst, `,"recordVersion":`...), int64(r.version))
+	if r.value.Version >= 0 {
+		dst = appendInt(append(dst, `,"recordVersion":`...), int64(r.value.Version))
 	}
 	if o.NoData {
 		return append(dst, '}')
@@ -48,7 +48,7 @@ func (r *row) appendJSON(dst []byte, o *Options, same *repeated) []byte {
 func (r *row) appendObject(dst []byte, showSecrets bool) []byte {
 	from := len(dst)
 	dst = r.appendData(dst, showSecrets)
-	change, ok := r.record.(*metadata.BrokerRegistrationChangeRecord)
+	change, ok := r.value.Record.(*metadata.BrokerRegistrationChangeRecord)
 	if ok && max(change.Fenced, -change.Fenced, change.InControlledShutdown, -change.InControlledShutdown) == 1 {
 		dst = append(dst[:from], truthValues.Replace(string(dst[from:]))...)
 	}
@@ -62,7 +62,7 @@ var truthValues = strings.NewReplacer(
 
 // repeated is what the lines of neighbouring records have in common: what stands before and after their offset.
 type repeated struct {
-	file      string
+	file      *metalog.File
 	position  int64
 	timestamp int64
 	before    []byte
@@ -74,10 +74,10 @@ type repeated struct {
 // fresh reports whether what is kept was made for records like this one, and if not, takes note of this one.
 func (c *repeated) fresh(r *row) bool {
 	ts := r.batch.Timestamp(r.rec)
-	if c.before != nil && c.position == r.batch.Position && c.timestamp == ts && c.file == r.file {
+	if c.before != nil && c.position == r.batch.Position && c.timestamp == ts && c.file == r.batch.File {
 		return true
 	}
-	c.file, c.position, c.timestamp = r.file, r.batch.Position, ts
+	c.file, c.position, c.timestamp = r.batch.File, r.batch.Position, ts
 	return false
 }
 
@@ -85,11 +85,11 @@ func (c *repeated) json(r *row) {
 	if c.fresh(r) {
 		return
 	}
-	c.before = metadata.AppendJSONString(append(c.before[:0], `{"file":`...), r.file)
+	c.before = metadata.AppendJSONString(append(c.before[:0], `{"file":`...), r.batch.File.Path)
 	c.before = append(appendInt(append(c.before, `,"position":`...), r.batch.Position), `,"offset":`...)
 	c.after = appendInt(append(c.after[:0], `,"epoch":`...), int64(r.batch.LeaderEpoch))
 	c.after = c.stamp.append(c.after, c.timestamp)
-	if r.control {
+	if r.typ.Control {
 		c.after = append(c.after, `,"control":true`...)
 	}
 	if r.bad {
@@ -112,8 +112,8 @@ func (c *repeated) text(r *row) {
 }
 
 // appendBatchJSON appends the header of a batch as one JSON object.
-func appendBatchJSON(dst []byte, file string, b *metalog.Batch, bad bool, stamp *stamper) []byte {
-	dst = metadata.AppendJSONString(append(dst, `{"file":`...), file)
+func appendBatchJSON(dst []byte, b *metalog.Batch, bad bool, stamp *stamper) []byte {
+	dst = metadata.AppendJSONString(append(dst, `{"file":`...), b.File.Path)
 	dst = appendInt(append(dst, `,"position":`...), b.Position)
 	dst = appendInt(append(dst, `,"size":`...), int64(b.Size()))
 	dst = appendInt(append(dst, `,"firstOffset":`...), b.BaseOffset)

@@ -99,14 +99,14 @@ const leaderChange = 2
 
 // AppendControl appends what the line of a control record says after its head.
 func AppendControl(dst []byte, rec *record.Record) []byte {
-	_, number, ok := record.ParseControlKey(rec.Key)
-	if ok && number >= 0 && int(number) < len(marker) && len(rec.Value) >= 6 {
+	number := rec.ControlType()
+	if number >= 0 && int(number) < len(marker) && len(rec.Value) >= 6 {
 		dst = append(append(dst, " endTxnMarker: "...), marker[number]...)
 		return appendInt(append(dst, " coordinatorEpoch: "...), coordinatorEpoch(rec.Value))
 	}
 	t, known := metadata.ControlTypeOf(number)
 	body, err := metadata.DecodeControl(number, rec.Value)
-	if !ok || !known || err != nil {
+	if !known || err != nil {
 		name := "UNKNOWN"
 		if known {
 			name = t.DumpName

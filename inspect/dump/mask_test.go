@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 func TestMask(t *testing.T) {
@@ -24,14 +25,14 @@ func TestMask(t *testing.T) {
 // TestSecretFields hides every field the schema calls secret, whatever is in it.
 func TestSecretFields(t *testing.T) {
 	rec := &metadata.UserScramCredentialRecord{Name: "alice", Salt: []byte("AAAA"), StoredKey: []byte("AAAA"), ServerKey: []byte("AAAA")}
-	r := row{record: rec, key: rec.APIKey()}
+	r := row{value: metalog.Record{Record: rec}}
 	if got := string(r.appendData(nil, false)); strings.Contains(got, "QUFBQQ") || strings.Count(got, "(redacted)") != 3 {
 		t.Error(got)
 	}
 	if got := string(r.appendData(nil, true)); strings.Count(got, "QUFBQQ") != 3 {
 		t.Error(got)
 	}
-	r.record = &metadata.ConfigRecord{Name: "ssl.key.password", Value: metadata.Str("hunter2")}
+	r.value.Record = &metadata.ConfigRecord{Name: "ssl.key.password", Value: metadata.Str("hunter2")}
 	if got := string(r.appendData(nil, false)); strings.Contains(got, "hunter2") {
 		t.Error(got)
 	}
@@ -43,7 +44,7 @@ func FuzzMask(f *testing.F) {
 	f.Add(`"`, `\"`)
 	f.Fuzz(func(t *testing.T, name, value string) {
 		rec := &metadata.ConfigRecord{Name: name + ".password", ResourceName: name, Value: metadata.Str("hunter2" + value)}
-		r := row{record: rec, key: rec.APIKey()}
+		r := row{value: metalog.Record{Record: rec}}
 		got := string(r.appendData(nil, false))
 		if !strings.HasSuffix(got, `,"value":"(redacted)"}`) {
 			t.Error(got)

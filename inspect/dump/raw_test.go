@@ -31,7 +31,7 @@ func TestRawSecrets(t *testing.T) {
 	} {
 		value := metadata.AppendFramed(nil, c.rec, 0)
 		value[c.at] = c.to
-		r := row{file: "a.log", batch: &metalog.Batch{File: &metalog.File{}}, rec: &record.Record{Value: value}}
+		r := row{batch: &metalog.Batch{File: &metalog.File{}}, rec: &record.Record{Value: value}}
 		r.identify()
 		r.decode(&metadata.Decoder{})
 		for _, show := range []bool{false, true} {

@@ -19,19 +19,14 @@ import (
 
 // row is a record and where it was found.
 type row struct {
-	file  string
 	batch *metalog.Batch
 	rec   *record.Record
 	bad   bool // the batch is damaged
 
-	control bool // it is a control record; its number or API key is key
-	key     int16
-	version int16
-	// record, body or err is set once the value is decoded.
-	record metadata.Record
-	body   metadata.Control
-	err    error
-	state  *state // takes the place of record in the topics of coordinators
+	typ   metalog.RecordType
+	value metalog.Record // has the version, and once the record is decoded what it holds, unless there is err
+	err   error
+	state *state // takes the place of record in the topics of coordinators
 
 	alike *metadata.Alike[[]byte] // has the fields behind partition and topic as JSON; nil where none are kept
 	said  []byte                  // those of this record, which is not decoded then
@@ -51,27 +46,20 @@ func Describe(b *metalog.Batch, rec *record.Record, showSecrets bool) (name stri
 
 // identify finds out the type without decoding the rest.
 func (r *row) identify() {
-	r.control = r.batch.Control()
-	r.key, r.version, r.record, r.body, r.err = -1, 0, nil, nil, nil
-	if r.control {
-		if _, number, ok := record.ParseControlKey(r.rec.Key); ok {
-			r.key = number
-		}
-		return
-	}
-	if r.state != nil {
-		return
-	}
-	// A frame version, API key and version of one byte each are all there is so far.
-	if v := r.rec.Value; len(v) >= 3 && v[0] < 0x80 && v[1] < 0x80 && v[2] < 0x80 {
-		r.key, r.version = int16(v[1]), int16(v[2])
+	r.typ, r.value.Version, r.value.Record, r.value.Control, r.err = r.batch.TypeOf(r.rec), 0, nil, nil, nil
+	switch {
+	case r.typ.Control:
+	case r.state != nil:
+		r.typ.Number = -1
+	case r.typ.Number >= 0 && r.rec.Value[2] < 0x80:
+		r.value.Version = int16(r.rec.Value[2])
 	}
 }
 
 // recall reports whether the record is about a partition, and the fields behind that are known from another record.
 func (r *row) recall() (known bool) {
 	r.said = nil
-	if r.alike != nil && !r.control {
+	if r.alike != nil && !r.typ.Control {
 		r.said, known = r.alike.Of(r.rec.Value)
 	}
 	return known
@@ -83,13 +71,8 @@ func (r *row) decode(dec *metadata.Decoder) {
 		r.state.decode(r)
 		return
 	}
-	if r.control {
-		r.body, r.err = dec.DecodeControl(r.key, r.rec.Value)
-		return
-	}
-	r.record, r.version, r.err = dec.Decode(r.rec.Value)
-	if r.record != nil {
-		r.key = r.record.APIKey()
+	if r.err = r.value.Decode(dec, r.batch, r.rec); r.value.Record != nil {
+		r.typ.Number = r.value.Record.APIKey()
 	}
 }
 
@@ -98,30 +81,21 @@ func (r *row) typeName() string {
 	if r.state != nil {
 		return r.state.typeName(r)
 	}
-	if !r.control {
-		if t, ok := metadata.TypeOf(r.key); ok {
-			return t.DumpName
-		}
-		return metadata.DumpName(r.key)
-	}
-	if t, ok := metadata.ControlTypeOf(r.key); ok {
-		return t.DumpName
-	}
-	return "UNKNOWN_CONTROL"
+	return r.typ.String()
 }
 
 // appendData appends the fields of the record as JSON, without its secrets unless asked for.
 func (r *row) appendData(dst []byte, showSecrets bool) []byte {
 	switch {
-	case r.body != nil:
-		return r.body.AppendJSON(dst, metadata.ControlVersion)
+	case r.value.Control != nil:
+		return r.value.Control.AppendJSON(dst, metadata.ControlVersion)
 	case r.said != nil:
 		return append(metadata.AppendPartition(dst, r.rec.Value), r.said...)
-	case r.record == nil:
+	case r.value.Record == nil:
 		return append(dst, "null"...)
 	}
 	from := len(dst)
-	dst = r.record.AppendJSON(dst, r.version)
+	dst = r.value.Record.AppendJSON(dst, r.value.Version)
 	if r.alike != nil {
 		r.alike.Keep(r.rec.Value, func() []byte {
 			var head [80]byte
@@ -129,8 +103,8 @@ func (r *row) appendData(dst []byte, showSecrets bool) []byte {
 		})
 	}
 	if !showSecrets {
-		fields := metadata.Secrets(r.record)
-		if _, ok := r.record.(*metadata.Unknown); ok && r.secretive() {
+		fields := metadata.Secrets(r.value.Record)
+		if _, ok := r.value.Record.(*metadata.Unknown); ok && r.secretive() {
 			fields = []string{"raw"} // the field that holds a record whose fields are not known
 		}
 		if len(fields) > 0 {
@@ -143,13 +117,13 @@ func (r *row) appendData(dst []byte, showSecrets bool) []byte {
 // secretive reports whether bytes that cannot be known apart into fields may hold a secret: the type has secrets, or is not known
 // even by its number.
 func (r *row) secretive() bool {
-	if r.control || r.state != nil {
+	if r.typ.Control || r.state != nil {
 		return false
 	}
-	if t, ok := metadata.TypeOf(r.key); ok && len(t.Secrets) > 0 {
+	if t, ok := metadata.TypeOf(r.typ.Number); ok && len(t.Secrets) > 0 {
 		return true
 	}
-	return r.key < 0 || r.key == (*metadata.ConfigRecord)(nil).APIKey()
+	return r.typ.Number < 0 || r.typ.Number == (*metadata.ConfigRecord)(nil).APIKey()
 }
 
 func appendInt(dst []byte, v int64) []byte { return strconv.AppendInt(dst, v, 10) }
@@ -167,7 +141,7 @@ func (r *row) appendText(dst []byte, o *Options, same *repeated) []byte {
 	if o.NoData {
 		return dst
 	}
-	if r.control {
+	if r.typ.Control {
 		return AppendControl(dst, r.rec)
 	}
 	if r.state != nil {
@@ -179,7 +153,7 @@ func (r *row) appendText(dst []byte, o *Options, same *repeated) []byte {
 		return append(append(dst, ", skipping. "...), r.err.Error()...)
 	}
 	dst = append(append(dst, `{"type":"`...), r.typeName()...)
-	dst = appendInt(append(dst, `","version":`...), int64(r.version))
+	dst = appendInt(append(dst, `","version":`...), int64(r.value.Version))
 	dst = r.appendData(append(dst, `,"data":`...), o.ShowSecrets)
 	return append(dst, '}')
 }
@@ -231,15 +205,15 @@ func newState(t *coordinator.Topic) *state {
 // decode decodes the record of a row; its type and version cannot be known before.
 func (s *state) decode(r *row) {
 	s.record = nil
-	if r.control {
+	if r.typ.Control {
 		return
 	}
 	if s.record, r.err = s.dec.Decode(r.rec.Key, r.rec.Value); s.record.Type != nil {
-		r.key, r.version = s.record.Type.Number, s.record.Version
+		r.typ.Number, r.value.Version = s.record.Type.Number, s.record.Version
 	}
 	var unknown *coordinator.UnknownError
 	if errors.As(r.err, &unknown) {
-		r.key, r.version = unknown.Type, unknown.Version
+		r.typ.Number, r.value.Version = unknown.Type, unknown.Version
 	}
 }
 
@@ -249,10 +223,10 @@ func (r *row) later() bool { return errors.As(r.err, new(*coordinator.UnknownErr
 // typeName returns the name of the record's type.
 func (s *state) typeName(r *row) string {
 	switch {
-	case r.control && r.key >= 0 && int(r.key) < len(marker):
-		return marker[r.key]
+	case r.typ.Control && r.typ.Number >= 0 && int(r.typ.Number) < len(marker):
+		return marker[r.typ.Number]
 	case s.record == nil || s.record.Type == nil:
-		return "UNKNOWN_" + strconv.Itoa(int(r.key))
+		return "UNKNOWN_" + strconv.Itoa(int(r.typ.Number))
 	}
 	return s.record.Type.DumpName
 }
@@ -264,19 +238,19 @@ func (s *state) appendText(dst []byte, r *row) []byte {
 		return append(append(dst, ", skipping. "...), r.err.Error()...)
 	}
 	if s.record.Key != nil {
-		dst = appendInt(append(dst, ` key: {"type":"`...), int64(r.key))
+		dst = appendInt(append(dst, ` key: {"type":"`...), int64(r.typ.Number))
 		dst = append(append(append(dst, `","data":`...), s.record.Key...), '}')
 	}
 	if s.record.Value == nil {
 		return append(dst, " payload: <DELETE>"...)
 	}
-	dst = appendInt(append(dst, ` payload: {"version":"`...), int64(r.version))
+	dst = appendInt(append(dst, ` payload: {"version":"`...), int64(r.value.Version))
 	return append(append(append(dst, `","data":`...), s.record.Value...), '}')
 }
 
 // appendJSON appends the fields of key and value; null is the value of a record that deletes what was known of its key.
 func (s *state) appendJSON(dst []byte, r *row) []byte {
-	if r.control {
+	if r.typ.Control {
 		return append(appendInt(append(dst, `,"data":{"coordinatorEpoch":`...), coordinatorEpoch(r.rec.Value)), '}')
 	}
 	if s.record.Key != nil {
@@ -302,7 +276,7 @@ func (s *state) selects(f *Filter) bool {
 	if rec == nil {
 		return f.Types == nil && !f.decoded()
 	}
-	if f.Types != nil && (rec.Type == nil || !f.Types.states[rec.Type]) {
+	if f.Types != nil && !slices.Contains(f.Types.states, rec.Type) {
 		return false
 	}
 	named := f.Topic == nil || slices.ContainsFunc(rec.Topics, f.Topic.named) ||

@@ -217,7 +217,7 @@ func (l *learner) look() {
 		l.found = l.row.state.learn(&l.row, l.found)
 		return
 	}
-	if l.row.identify(); l.row.key != topicRecord {
+	if l.row.identify(); l.row.typ.Number != topicRecord {
 		return
 	}
 	rec, _, err := l.dec.Decode(l.row.rec.Value)

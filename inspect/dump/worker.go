@@ -18,7 +18,6 @@ type printer struct {
 	damage  []*metalog.Damage
 	count   int64
 	limit   int64 // how many may still be printed; -1 is any number
-	file    *metalog.File
 	err     error
 	it      record.Iterator
 	dec     metadata.Decoder
@@ -32,7 +31,7 @@ type printer struct {
 
 // Work prints a chunk into memory.
 func (p *printer) Work(c *metalog.Chunk) error {
-	p.out, p.damage, p.count, p.file, p.err = p.out[:0], p.damage[:0], 0, c.File, nil
+	p.out, p.damage, p.count, p.err = p.out[:0], p.damage[:0], 0, nil
 	p.limit = p.run.left()
 	each := c.Entries
 	if p.run.opts.Reverse {
@@ -64,7 +63,7 @@ func (p *printer) entry(e *metalog.Entry) {
 	case !o.JSON:
 		p.out = append(AppendBatchLine(p.out, &e.Batch.Batch, e.Batch.Position, e.Damage == nil), '\n')
 	case o.HeadersOnly:
-		p.out = append(appendBatchJSON(p.out, p.file.Path, &e.Batch, e.Damage != nil, &p.same.stamp), '\n')
+		p.out = append(appendBatchJSON(p.out, &e.Batch, e.Damage != nil, &p.same.stamp), '\n')
 	}
 	if o.HeadersOnly {
 		p.printed(start)
@@ -86,7 +85,7 @@ func (p *printer) broken(d *metalog.Damage) {
 
 func (p *printer) records(e *metalog.Entry) {
 	r := &p.row
-	r.file, r.batch, r.bad = p.file.Path, &e.Batch, e.Damage != nil
+	r.batch, r.bad = &e.Batch, e.Damage != nil
 	p.it.Start(&e.Batch.Batch, e.Batch.Data)
 	done := 0
 	for p.limit != 0 && p.it.Next() {
@@ -197,7 +196,7 @@ func (r *run) index(f *metalog.File) error {
 	if err := r.heading(); err != nil {
 		return err
 	}
-	p := &printer{run: r, file: f, limit: r.left()}
+	p := &printer{run: r, limit: r.left()}
 	for e, err := range metalog.ReadIndex(f, f.Name.Kind, f.Name.Offset) {
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
@@ -226,7 +225,7 @@ func (p *printer) indexEntry(e metalog.IndexEntry, timed bool) {
 	if !p.run.opts.JSON {
 		p.out = append(AppendIndexEntry(p.out, e, timed), '\n')
 	} else {
-		p.out = metadata.AppendJSONString(append(p.out, `{"file":`...), p.file.Path)
+		p.out = metadata.AppendJSONString(append(p.out, `{"file":`...), p.run.current.Path)
 		p.out = appendInt(append(p.out, `,"offset":`...), e.Offset)
 		if timed {
 			p.out = p.same.stamp.append(p.out, e.Timestamp)

@@ -83,65 +83,47 @@ func StateOf(log *metalog.Log, n metalog.Name, s *Summary) State {
 	return Sealed
 }
 
-func (w *counter) decode(b *metalog.Batch, rec *record.Record, k kind) {
-	offset := b.Offset(rec)
-	if k.control {
-		if k.key < 0 {
-			w.broken(b, offset, fmt.Errorf("key of a control record has %d bytes, at least 4 are needed", len(rec.Key)))
-			return
-		}
-		body, err := w.dec.DecodeControl(k.key, rec.Value)
-		if err != nil {
-			w.broken(b, offset, err)
-		} else if u, ok := body.(*metadata.UnknownControl); ok {
-			w.later(b, offset, fmt.Errorf("control record of unknown type %d", u.Number))
-		}
-		return
+// decode notes what is wrong with a record, and counts it if a later release may have written it.
+func (w *counter) decode(b *metalog.Batch, rec *record.Record) {
+	var r metalog.Record
+	var later error
+	err := r.Decode(&w.dec, b, rec)
+	if u, ok := r.Control.(*metadata.UnknownControl); ok {
+		later = fmt.Errorf("control record of unknown type %d", u.Number)
+	} else if u, ok := r.Record.(*metadata.Unknown); ok {
+		later = errors.New(u.String())
+	} else if name := nameOf(r.Record); !utf8.ValidString(name) {
+		err = fmt.Errorf("%q, the name in a %s, %w", name, b.TypeOf(rec), ErrText)
 	}
-	value, _, err := w.dec.Decode(rec.Value)
-	if err != nil {
-		w.broken(b, offset, err)
-		return
+	switch p, offset := &w.part, b.Offset(rec); {
+	case err != nil:
+		p.Damage = append(p.Damage, b.Undecodable(offset, offset, err))
+	case later != nil:
+		p.UnknownCount++
+		p.Unknown = cmp.Or(p.Unknown, b.Undecodable(offset, offset, later))
 	}
-	if u, ok := value.(*metadata.Unknown); ok {
-		w.later(b, offset, fmt.Errorf("%s", u))
-		return
-	}
-	if name, ok := nameOf(value); ok && !utf8.ValidString(name) {
-		w.broken(b, offset, fmt.Errorf("%q, the name in a %s, %w", name, metadata.DumpName(k.key), ErrText))
-	}
-}
-
-func (w *counter) broken(b *metalog.Batch, offset int64, err error) {
-	w.part.Damage = append(w.part.Damage, b.Undecodable(offset, offset, err))
-}
-
-// later counts a record that a later release may have written.
-func (w *counter) later(b *metalog.Batch, offset int64, err error) {
-	w.part.UnknownCount++
-	w.part.Unknown = cmp.Or(w.part.Unknown, b.Undecodable(offset, offset, err))
 }
 
 // ErrText means that a name in a record is not valid UTF-8.
 var ErrText = errors.New("is not valid UTF-8")
 
-// nameOf returns the name that a record is about, which users choose.
-func nameOf(rec metadata.Record) (string, bool) {
+// nameOf returns the name that a record is about, which users choose; "" for none.
+func nameOf(rec metadata.Record) string {
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
-		return r.Name, true
+		return r.Name
 	case *metadata.ConfigRecord:
-		return r.ResourceName, true
+		return r.ResourceName
 	case *metadata.FeatureLevelRecord:
-		return r.Name, true
+		return r.Name
 	case *metadata.UserScramCredentialRecord:
-		return r.Name, true
+		return r.Name
 	case *metadata.RemoveUserScramCredentialRecord:
-		return r.Name, true
+		return r.Name
 	case *metadata.AccessControlEntryRecord:
-		return r.ResourceName, true
+		return r.ResourceName
 	}
-	return "", false
+	return ""
 }
 
 // Summary is what a file of records holds.
@@ -203,15 +185,15 @@ func Summarize(f *metalog.File, o Options) (*Summary, error) {
 	chunks := f.ChunksBetween(0, size, chunkSize)
 	workers := make([]*counter, max(1, o.Workers))
 	for i := range workers {
-		workers[i] = &counter{opts: &o, sum: s, counts: map[kind]*int64{}}
+		workers[i] = &counter{opts: &o, sum: s, counts: map[string]*int64{}}
 		if o.NewCheck != nil {
 			workers[i].check = o.NewCheck()
 		}
 	}
 	err = metalog.Work(workers, chunks.Next)
 	for _, w := range workers {
-		for k, n := range w.counts {
-			s.Types[k.String()] += *n
+		for name, n := range w.counts {
+			s.Types[name] += *n
 		}
 	}
 	return s, err
@@ -225,36 +207,15 @@ type counter struct {
 	dec   metadata.Decoder
 	check func(b *metalog.Batch) *metalog.Damage
 
-	part        Summary // what was found in the chunk at work, but for the types, of which it has the first and the last one
-	first, last kind
-
-	counts map[kind]*int64 // over all chunks
-	count  *int64          // that of last
-}
-
-type kind struct {
-	control bool
-	key     int16
-	set     bool
-}
-
-func (k kind) String() string {
-	switch {
-	case !k.set:
-		return ""
-	case !k.control:
-		return metadata.DumpName(k.key)
-	}
-	if t, ok := metadata.ControlTypeOf(k.key); ok {
-		return t.DumpName
-	}
-	return "UNKNOWN_CONTROL"
+	part   Summary           // what was found in the chunk at work, but for the types, of which it has the first and the last one
+	counts map[string]*int64 // by type, over all chunks
+	last   metalog.RecordType
+	count  *int64 // that of last
 }
 
 // Work summarizes a chunk.
 func (w *counter) Work(c *metalog.Chunk) error {
 	w.part = Summary{FirstOffset: -1, FirstTime: math.MaxInt64, LastTime: -1, Epochs: w.part.Epochs[:0], Damage: w.part.Damage[:0]}
-	w.first, w.last = kind{}, kind{}
 	return c.Entries(func(e *metalog.Entry) bool {
 		w.entry(e)
 		return true
@@ -294,7 +255,7 @@ func elects(b *metalog.Batch) bool {
 	}
 	var it record.Iterator
 	it.Start(&b.Batch, b.Data)
-	return it.Next() && identify(b, it.Record()).String() == "LEADER_CHANGE"
+	return it.Next() && b.TypeOf(it.Record()).String() == "LEADER_CHANGE"
 }
 
 func (w *counter) walk(b *metalog.Batch) {
@@ -303,19 +264,17 @@ func (w *counter) walk(b *metalog.Batch) {
 	for w.it.Next() {
 		n++
 		rec := w.it.Record()
-		k := identify(b, rec)
-		if !w.first.set {
-			w.first = k
-		}
-		if k != w.last { // most records have the type of the one before
-			if w.last, w.count = k, w.counts[k]; w.count == nil {
+		if t, p := b.TypeOf(rec), &w.part; t != w.last || p.First == "" { // most records have the type of the one before
+			w.last, p.Last = t, t.String()
+			p.First = cmp.Or(p.First, p.Last)
+			if w.count = w.counts[p.Last]; w.count == nil {
 				w.count = new(int64)
-				w.counts[k] = w.count
+				w.counts[p.Last] = w.count
 			}
 		}
 		*w.count++
-		if w.opts.Decode && (k.control || !metadata.Plain(rec.Value)) {
-			w.decode(b, rec, k)
+		if w.opts.Decode && (b.Control() || !metadata.Plain(rec.Value)) {
+			w.decode(b, rec)
 		}
 	}
 	w.part.Records += n
@@ -328,28 +287,14 @@ func (w *counter) walk(b *metalog.Batch) {
 	}
 }
 
-// identify finds the type of a record; the key is -1 when it has none.
-func identify(b *metalog.Batch, rec *record.Record) kind {
-	if b.Control() {
-		if _, number, ok := record.ParseControlKey(rec.Key); ok {
-			return kind{control: true, key: number, set: true}
-		}
-		return kind{control: true, key: -1, set: true}
-	}
-	if v := rec.Value; len(v) >= 3 && v[1] < 0x80 {
-		return kind{key: int16(v[1]), set: true}
-	}
-	return kind{key: -1, set: true}
-}
-
 // Deliver adds what was found in the chunk to the summary.
 func (w *counter) Deliver() (bool, error) {
 	s, p := w.sum, &w.part
 	if p.Batches > 0 {
 		if s.FirstOffset < 0 {
-			s.FirstOffset, s.FirstTime, s.First = p.FirstOffset, p.FirstTime, w.first.String()
+			s.FirstOffset, s.FirstTime, s.First = p.FirstOffset, p.FirstTime, p.First
 		}
-		s.NextOffset, s.Last = p.NextOffset, w.last.String()
+		s.NextOffset, s.Last = p.NextOffset, p.Last
 		s.FirstTime, s.LastTime = min(s.FirstTime, p.FirstTime), max(s.LastTime, p.LastTime)
 		s.Batches += p.Batches
 		s.Records += p.Records

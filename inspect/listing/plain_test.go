@@ -79,8 +79,8 @@ func TestPlain(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"NoOp", "Topic", "Config", "RemoveTopic", "ProducerIds", "Partition", "PartitionChange"} {
-		if typ, _ := metadata.TypeNamed(name); fitting[byte(typ.APIKey)] == 0 {
-			t.Errorf("no %s is plain", typ.Name)
+		if i := slices.IndexFunc(metadata.Types(), func(t metadata.Type) bool { return t.Name == name || t.Name == name+"Record" }); fitting[byte(metadata.Types()[i].APIKey)] == 0 {
+			t.Errorf("no %s is plain", name)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/wire"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -195,22 +194,6 @@ func TypeOf(apiKey int16) (*Type, bool) {
 		return nil, false
 	}
 	return typeByKey[apiKey], true
-}
-
-// TypeNamed returns the metadata record type with the given name: as Kafka's class, with or without "Record", or as
-// kafka-dump-log prints it; upper and lower case are alike.
-func TypeNamed(name string) (*Type, bool) {
-	plain := plainName(name)
-	for i := range types {
-		if plainName(types[i].Name) == plain {
-			return &types[i], true
-		}
-	}
-	return nil, false
-}
-
-func plainName(name string) string {
-	return strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(name, "_", "")), "record")
 }
 
 // ControlTypeOf returns the control record type with the given number.

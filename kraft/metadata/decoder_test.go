@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -151,19 +152,11 @@ func TestTypes(t *testing.T) {
 		if got, ok := metadata.TypeOf(typ.APIKey); !ok || got.Name != typ.Name || typ.New().APIKey() != typ.APIKey {
 			t.Errorf("%s is not type %d", typ.Name, typ.APIKey)
 		}
-		for _, name := range []string{typ.Name, typ.DumpName, strings.ToLower(typ.DumpName), strings.TrimSuffix(typ.Name, "Record")} {
-			if got, ok := metadata.TypeNamed(name); !ok || got.APIKey != typ.APIKey {
-				t.Errorf("%q is not %s", name, typ.Name)
-			}
-		}
 	}
 	for _, key := range []int16{-1, 13, 16, 30, 32767} {
 		if typ, ok := metadata.TypeOf(key); ok {
 			t.Errorf("type %d is %s", key, typ.Name)
 		}
-	}
-	if _, ok := metadata.TypeNamed("record"); ok {
-		t.Error("a type without a name was found")
 	}
 	for _, typ := range metadata.ControlTypes() {
 		if typ.New().ControlType() != typ.Number {
@@ -188,10 +181,8 @@ func TestHighestIn(t *testing.T) {
 		{"AccessControl", release.V3_4, 0, true},
 		{"AccessControl", release.V3_5, 0, false},
 	} {
-		typ, ok := metadata.TypeNamed(c.name)
-		if !ok {
-			t.Fatal(c.name)
-		}
+		types := metadata.Types()
+		typ := types[slices.IndexFunc(types, func(t metadata.Type) bool { return t.Name == c.name || t.Name == c.name+"Record" })]
 		if got, ok := typ.HighestIn(c.in); ok != c.ok || ok && got != c.want {
 			t.Errorf("%s in %s: %d, %t", c.name, c.in, got, ok)
 		}

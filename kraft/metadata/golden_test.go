@@ -82,7 +82,7 @@ func dump(t *testing.T, log []byte) map[int64]string {
 		for it.Next() {
 			rec := it.Record()
 			if b.Control() {
-				_, controlType, _ := record.ParseControlKey(rec.Key)
+				controlType := rec.ControlType()
 				body, err := dec.DecodeControl(controlType, rec.Value)
 				if err != nil {
 					t.Fatal(err)

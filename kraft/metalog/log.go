@@ -179,7 +179,7 @@ func (f *File) Unfinished() (*Damage, error) {
 		}
 		var it record.Iterator
 		for it.Start(&b.Batch, b.Data); b.Control() && it.Next(); {
-			_, last, _ = record.ParseControlKey(it.Record().Key)
+			last = it.Record().ControlType()
 		}
 	}
 	if last == (&metadata.SnapshotFooterRecord{}).ControlType() {

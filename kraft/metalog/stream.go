@@ -149,10 +149,9 @@ func (d *recordDecoder) batch(b *Batch, err error, yield func(*Record, error) bo
 			r.Offset, r.Epoch = b.File.Name.Offset-1, b.File.Name.Epoch
 		}
 		var err error
-		if r.Record, r.Control = nil, nil; !skipped {
-			err = d.decode(b, rec, r)
-		}
-		if err != nil {
+		if skipped {
+			r.Record, r.Control = nil, nil
+		} else if err = r.Decode(&d.dec, b, rec); err != nil {
 			err = b.Undecodable(offset, offset, err)
 		}
 		if !yield(r, err) {
@@ -165,18 +164,46 @@ func (d *recordDecoder) batch(b *Batch, err error, yield func(*Record, error) bo
 	return true
 }
 
-func (d *recordDecoder) decode(b *Batch, rec *record.Record, r *Record) (err error) {
-	r.Version = 0
-	if !b.Control() {
-		r.Record, r.Version, err = d.dec.Decode(rec.Value)
-		return err
+// Decode sets Record and Version, or Control, to what a record of a batch holds, in the memory of dec.
+func (r *Record) Decode(dec *metadata.Decoder, b *Batch, rec *record.Record) (err error) {
+	r.Record, r.Version, r.Control = nil, 0, nil
+	switch {
+	case !b.Control():
+		r.Record, r.Version, err = dec.Decode(rec.Value)
+	case len(rec.Key) < 4:
+		err = fmt.Errorf("key of a control record has %d bytes, at least 4 are needed", len(rec.Key))
+	default:
+		r.Control, err = dec.DecodeControl(rec.ControlType(), rec.Value)
 	}
-	_, number, ok := record.ParseControlKey(rec.Key)
-	if !ok {
-		return fmt.Errorf("key of a control record has %d bytes, at least 4 are needed", len(rec.Key))
-	}
-	r.Control, err = d.dec.DecodeControl(number, rec.Value)
 	return err
+}
+
+// RecordType is the type of a record.
+type RecordType struct {
+	Control bool
+	Number  int16 // that of a control record, or the API key of a metadata record; -1 when the record has none
+}
+
+// TypeOf returns the type of a record of the batch without decoding it.
+func (b *Batch) TypeOf(rec *record.Record) RecordType {
+	if b.Control() {
+		return RecordType{Control: true, Number: rec.ControlType()}
+	}
+	if v := rec.Value; len(v) >= 3 && v[0]|v[1] < 0x80 { // a frame version and an API key of one byte each are all there is so far
+		return RecordType{Number: int16(v[1])}
+	}
+	return RecordType{Number: -1}
+}
+
+// String returns the name that kafka-dump-log has for the type.
+func (t RecordType) String() string {
+	if !t.Control {
+		return metadata.DumpName(t.Number)
+	}
+	if known, ok := metadata.ControlTypeOf(t.Number); ok {
+		return known.DumpName
+	}
+	return "UNKNOWN_CONTROL"
 }
 
 // Undecodable returns the damage of records of the batch, by their offsets.

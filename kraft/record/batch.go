@@ -217,12 +217,12 @@ func ControlKey(controlType int16) []byte {
 	return binary.BigEndian.AppendUint16(key, uint16(controlType))
 }
 
-// ParseControlKey returns the version and type that the key of a control record holds; false when it is too short.
-func ParseControlKey(key []byte) (version, controlType int16, ok bool) {
-	if len(key) < 4 {
-		return 0, 0, false
+// ControlType returns the type that the key of a control record holds; None when it is too short.
+func (r *Record) ControlType() int16 {
+	if len(r.Key) < 4 {
+		return None
 	}
-	return int16(binary.BigEndian.Uint16(key)), int16(binary.BigEndian.Uint16(key[2:])), true
+	return int16(binary.BigEndian.Uint16(r.Key[2:]))
 }
 
 // Kind reports what is wrong with a batch or a record: it is the message, with [Error.Want], [Error.Have], [Error.Record] and [Error.Err].

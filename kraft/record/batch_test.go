@@ -159,10 +159,10 @@ func TestControlKey(t *testing.T) {
 	if !bytes.Equal(key, []byte{0, 0, 0, 6}) {
 		t.Errorf("%x", key)
 	}
-	if version, controlType, ok := record.ParseControlKey(key); version != 0 || controlType != 6 || !ok {
-		t.Errorf("%d %d %t", version, controlType, ok)
+	if got := (&record.Record{Key: key}).ControlType(); got != 6 {
+		t.Errorf("type %d", got)
 	}
-	if _, _, ok := record.ParseControlKey(key[:3]); ok {
+	if (&record.Record{Key: key[:3]}).ControlType() != record.None {
 		t.Error("a key of three bytes was accepted")
 	}
 }

@@ -65,7 +65,8 @@ func TestCorpusRoundTrip(t *testing.T) {
 func reencode(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.Record) []byte {
 	t.Helper()
 	if b.Control() {
-		_, controlType, ok := record.ParseControlKey(rec.Key)
+		controlType := rec.ControlType()
+		ok := controlType != record.None
 		if !ok {
 			t.Fatalf("control key %x", rec.Key)
 		}

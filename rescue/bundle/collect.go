@@ -410,8 +410,7 @@ func (s *stream) metadata(rec *record.Record, offset int64) (secret, unknown boo
 
 // control takes away what a control record has beyond the fields that are known: Kafka ignores what follows them.
 func (s *stream) control(rec *record.Record) (unknown bool) {
-	_, number, _ := record.ParseControlKey(rec.Key)
-	body, err := s.dec.DecodeControl(number, rec.Value)
+	body, err := s.dec.DecodeControl(rec.ControlType(), rec.Value)
 	if _, other := body.(*metadata.UnknownControl); other || err != nil {
 		return overwrite(rec, 0)
 	}
