@@ -16,11 +16,10 @@ import (
 )
 
 // appendJSON appends a record as one JSON object. docs/inspect-dump.md describes its fields.
-func (r *row) appendJSON(dst []byte, o *Options, same *repeated) []byte {
-	same.json(r)
-	dst = append(dst, same.before...)
-	dst = same.offset.append(dst, r.batch.Offset(r.rec))
-	dst = append(dst, same.after...)
+func (r *row) appendJSON(dst []byte, o *Options) []byte {
+	r.same.update(r)
+	dst = appendInt(append(dst, r.same.before...), r.batch.Offset(r.rec))
+	dst = append(dst, r.same.after...)
 	dst = append(append(append(dst, `,"type":"`...), r.typeName()...), '"')
 	if r.value.Version >= 0 {
 		dst = appendInt(append(dst, `,"recordVersion":`...), int64(r.value.Version))
@@ -60,61 +59,41 @@ var truthValues = strings.NewReplacer(
 	`"inControlledShutdown":1`, `"inControlledShutdown":true`, `"inControlledShutdown":-1`, `"inControlledShutdown":false`,
 )
 
-// repeated is what the lines of neighbouring records have in common: what stands before and after their offset.
+// repeated is what the objects of neighbouring records have in common: what stands before and after their offset.
 type repeated struct {
-	file      *metalog.File
-	position  int64
-	timestamp int64
-	before    []byte
-	after     []byte
-	stamp     stamper
-	offset    counting
+	file                *metalog.File
+	position, timestamp int64
+	before, after       []byte
+	stamp               stamper
 }
 
-// fresh reports whether what is kept was made for records like this one, and if not, takes note of this one.
-func (c *repeated) fresh(r *row) bool {
-	ts := r.batch.Timestamp(r.rec)
-	if c.before != nil && c.position == r.batch.Position && c.timestamp == ts && c.file == r.batch.File {
-		return true
-	}
-	c.file, c.position, c.timestamp = r.batch.File, r.batch.Position, ts
-	return false
-}
-
-func (c *repeated) json(r *row) {
-	if c.fresh(r) {
+// update makes what is kept fit a record, unless it was made for one like it.
+func (c *repeated) update(r *row) {
+	b, ms := r.batch, r.batch.Timestamp(r.rec)
+	if c.file == b.File && c.position == b.Position && c.timestamp == ms {
 		return
 	}
-	c.before = metadata.AppendJSONString(append(c.before[:0], `{"file":`...), r.batch.File.Path)
-	c.before = append(appendInt(append(c.before, `,"position":`...), r.batch.Position), `,"offset":`...)
-	c.after = appendInt(append(c.after[:0], `,"epoch":`...), int64(r.batch.LeaderEpoch))
-	c.after = c.stamp.append(c.after, c.timestamp)
-	if r.typ.Control {
+	c.file, c.position, c.timestamp = b.File, b.Position, ms
+	c.before = append(appendPlace(c.before[:0], b.File.Path, b.Position), `,"offset":`...)
+	c.after = c.stamp.append(appendInt(append(c.after[:0], `,"epoch":`...), int64(b.LeaderEpoch)), ms)
+	if b.Control() {
 		c.after = append(c.after, `,"control":true`...)
 	}
 	if r.bad {
 		c.after = append(c.after, `,"damaged":true`...)
 	}
-	c.after = appendCommitted(c.after, r.batch)
+	c.after = appendCommitted(c.after, b)
 }
 
-// text is like json, for records as metadata logs have them: without key, headers and sequence.
-func (c *repeated) text(r *row) {
-	if c.fresh(r) {
-		return
-	}
-	c.before = append(c.before[:0], "| offset: "...)
-	kind := " CreateTime: "
-	if r.batch.LogAppendTime() {
-		kind = " LogAppendTime: "
-	}
-	c.after = append(appendInt(append(c.after[:0], kind...), c.timestamp), " keySize: -1 valueSize: "...)
+// appendPlace begins an object with a file and a position in it.
+func appendPlace(dst []byte, file string, position int64) []byte {
+	dst = metadata.AppendJSONString(append(dst, `{"file":`...), file)
+	return appendInt(append(dst, `,"position":`...), position)
 }
 
 // appendBatchJSON appends the header of a batch as one JSON object.
 func appendBatchJSON(dst []byte, b *metalog.Batch, bad bool, stamp *stamper) []byte {
-	dst = metadata.AppendJSONString(append(dst, `{"file":`...), b.File.Path)
-	dst = appendInt(append(dst, `,"position":`...), b.Position)
+	dst = appendPlace(dst, b.File.Path, b.Position)
 	dst = appendInt(append(dst, `,"size":`...), int64(b.Size()))
 	dst = appendInt(append(dst, `,"firstOffset":`...), b.BaseOffset)
 	dst = appendInt(append(dst, `,"lastOffset":`...), b.LastOffset())
@@ -138,8 +117,7 @@ func appendCommitted(dst []byte, b *metalog.Batch) []byte {
 
 // appendDamageJSON appends damage as one JSON object.
 func appendDamageJSON(dst []byte, d *metalog.Damage) []byte {
-	dst = metadata.AppendJSONString(append(dst, `{"file":`...), d.File)
-	dst = appendInt(append(dst, `,"position":`...), d.Position)
+	dst = appendPlace(dst, d.File, d.Position)
 	dst = appendInt(append(dst, `,"length":`...), d.Length)
 	dst = append(append(append(dst, `,"damageKind":"`...), d.Kind.String()...), '"')
 	dst = appendInt(append(dst, `,"firstOffset":`...), d.FirstOffset)
@@ -155,13 +133,10 @@ type stamper struct {
 	text   []byte
 }
 
-// append appends the field of a time in ms since 1970, unless it is after the year 9999.
+// append appends the field of a time in ms since 1970, unless it is before that, or after the year 9999.
 func (s *stamper) append(dst []byte, ms int64) []byte {
 	second, milli := ms/1000, ms%1000
-	if milli < 0 {
-		second, milli = second-1, milli+1000
-	}
-	if second < 0 || second > lastSecond {
+	if ms < 0 || second > lastSecond {
 		return dst
 	}
 	if s.text == nil || s.second != second {
@@ -173,38 +148,6 @@ func (s *stamper) append(dst []byte, ms int64) []byte {
 
 // lastSecond is the last one of the year 9999, where RFC 3339 ends.
 const lastSecond = 253402300799
-
-// counting writes numbers that mostly count up by one, as offsets do: it keeps the digits and adds one to them, which is
-// several times faster than working them out.
-type counting struct {
-	value  int64
-	digits []byte
-}
-
-func (c *counting) append(dst []byte, v int64) []byte {
-	if len(c.digits) > 0 && v == c.value+1 && v > 0 {
-		c.increment()
-	} else if v != c.value || len(c.digits) == 0 {
-		c.digits = strconv.AppendInt(c.digits[:0], v, 10)
-	}
-	c.value = v
-	return append(dst, c.digits...)
-}
-
-func (c *counting) increment() {
-	i := len(c.digits) - 1
-	for i >= 0 && c.digits[i] == '9' {
-		c.digits[i] = '0'
-		i--
-	}
-	if i >= 0 {
-		c.digits[i]++
-		return
-	}
-	// All digits were nines.
-	c.digits[0] = '1'
-	c.digits = append(c.digits, '0')
-}
 
 // Query is a compiled jq expression.
 type Query struct{ code *gojq.Code }

@@ -35,7 +35,7 @@ func TestRawSecrets(t *testing.T) {
 		r.identify()
 		r.decode(&metadata.Decoder{})
 		for _, show := range []bool{false, true} {
-			got := string(r.appendJSON(nil, &Options{ShowSecrets: show}, &repeated{}))
+			got := string(r.appendJSON(nil, &Options{ShowSecrets: show}))
 			_, raw, _ := strings.Cut(got, `"raw":"`)
 			raw, _, _ = strings.Cut(raw, `"`)
 			bytes, err := base64.StdEncoding.DecodeString(raw)

@@ -30,6 +30,7 @@ type row struct {
 
 	alike *metadata.Alike[[]byte] // has the fields behind partition and topic as JSON; nil where none are kept
 	said  []byte                  // those of this record, which is not decoded then
+	same  repeated
 }
 
 // Describe returns the type of a record as kafka-dump-log names it, and its fields as JSON, without its secrets unless asked for. The error
@@ -129,15 +130,8 @@ func (r *row) secretive() bool {
 func appendInt(dst []byte, v int64) []byte { return strconv.AppendInt(dst, v, 10) }
 
 // appendText appends a record as kafka-dump-log prints it, without a line break.
-func (r *row) appendText(dst []byte, o *Options, same *repeated) []byte {
-	if r.rec.Key == nil && r.rec.Value != nil && len(r.rec.Headers) == 0 && r.batch.BaseSequence < 0 {
-		same.text(r)
-		dst = same.offset.append(append(dst, same.before...), r.batch.Offset(r.rec))
-		dst = appendInt(append(dst, same.after...), int64(len(r.rec.Value)))
-		dst = append(dst, " sequence: -1 headerKeys: []"...)
-	} else {
-		dst = AppendRecordHead(dst, &r.batch.Batch, r.rec)
-	}
+func (r *row) appendText(dst []byte, o *Options) []byte {
+	dst = AppendRecordHead(dst, &r.batch.Batch, r.rec)
 	if o.NoData {
 		return dst
 	}

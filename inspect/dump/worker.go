@@ -22,8 +22,6 @@ type printer struct {
 	it      record.Iterator
 	dec     metadata.Decoder
 	row     row
-	same    repeated
-	objects repeated // for queries
 	object  []byte
 	results [][]byte
 	kept    []record.Record
@@ -63,7 +61,7 @@ func (p *printer) entry(e *metalog.Entry) {
 	case !o.JSON:
 		p.out = append(AppendBatchLine(p.out, &e.Batch.Batch, e.Batch.Position, e.Damage == nil), '\n')
 	case o.HeadersOnly:
-		p.out = append(appendBatchJSON(p.out, &e.Batch, e.Damage != nil, &p.same.stamp), '\n')
+		p.out = append(appendBatchJSON(p.out, &e.Batch, e.Damage != nil, &p.row.same.stamp), '\n')
 	}
 	if o.HeadersOnly {
 		p.printed(start)
@@ -133,13 +131,13 @@ func (p *printer) record() {
 	}
 	switch {
 	case !o.JSON:
-		p.out = append(r.appendText(p.out, o, &p.same), '\n')
+		p.out = append(r.appendText(p.out, o), '\n')
 	case o.Filter.Query != nil:
 		for _, result := range p.results {
 			p.out = append(append(p.out, result...), '\n')
 		}
 	default:
-		p.out = append(r.appendJSON(p.out, o, &p.same), '\n')
+		p.out = append(r.appendJSON(p.out, o), '\n')
 	}
 	p.printed(start)
 }
@@ -147,7 +145,7 @@ func (p *printer) record() {
 // query runs the query on the record; false when nothing of the record is to be printed.
 func (p *printer) query() bool {
 	o := &p.run.opts
-	p.object = p.row.appendJSON(p.object[:0], o, &p.objects)
+	p.object = p.row.appendJSON(p.object[:0], o)
 	p.results, p.err = o.Filter.Query.run(p.object, p.results[:0])
 	if p.err != nil {
 		p.err = fmt.Errorf("offset %d: %w", p.row.batch.Offset(p.row.rec), p.err)
@@ -228,7 +226,7 @@ func (p *printer) indexEntry(e metalog.IndexEntry, timed bool) {
 		p.out = metadata.AppendJSONString(append(p.out, `{"file":`...), p.run.current.Path)
 		p.out = appendInt(append(p.out, `,"offset":`...), e.Offset)
 		if timed {
-			p.out = p.same.stamp.append(p.out, e.Timestamp)
+			p.out = p.row.same.stamp.append(p.out, e.Timestamp)
 		} else {
 			p.out = appendInt(append(p.out, `,"position":`...), e.Position)
 		}
