@@ -172,7 +172,7 @@ func (r *run) printers() []*printer {
 		n = 1
 	}
 	for len(r.workers) < n {
-		p := &printer{run: r, row: row{state: newState(r.topic)}}
+		p := &printer{run: r, row: newRow(r.topic)}
 		if r.topic == nil && !r.opts.Filter.decoded() {
 			p.row.alike = new(metadata.Alike[[]byte])
 		}

@@ -55,13 +55,13 @@ func (f *Filter) batch(b *metalog.Batch) bool {
 // header reports whether a record is selected as far as can be known without decoding it.
 func (f *Filter) header(r *row) bool {
 	return f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) &&
-		(f.Types == nil || r.state != nil || slices.Contains(f.Types.records, r.typ))
+		(f.Types == nil || r.topic != nil || slices.Contains(f.Types.records, r.typ))
 }
 
 // fields reports whether a decoded record is selected by what it is about.
 func (f *Filter) fields(r *row) bool {
-	if r.state != nil {
-		return r.state.selects(f)
+	if r.topic != nil {
+		return f.state(r.state)
 	}
 	if !f.decoded() {
 		return true

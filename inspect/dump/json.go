@@ -36,8 +36,8 @@ func (r *row) appendJSON(dst []byte, o *Options) []byte {
 		dst = base64.StdEncoding.AppendEncode(dst, r.rec.Value)
 		return append(dst, `"}}`...)
 	}
-	if r.state != nil {
-		return append(r.state.appendJSON(dst, r), '}')
+	if r.topic != nil {
+		return append(r.appendStateJSON(dst), '}')
 	}
 	return append(r.appendObject(append(dst, `,"data":`...), o.ShowSecrets), '}')
 }

@@ -33,7 +33,7 @@ func TestRawSecrets(t *testing.T) {
 		value[c.at] = c.to
 		r := row{batch: &metalog.Batch{File: &metalog.File{}}, rec: &record.Record{Value: value}}
 		r.identify()
-		r.decode(&metadata.Decoder{})
+		r.decode()
 		for _, show := range []bool{false, true} {
 			got := string(r.appendJSON(nil, &Options{ShowSecrets: show}))
 			_, raw, _ := strings.Cut(got, `"raw":"`)

@@ -26,7 +26,11 @@ type row struct {
 	typ   metalog.RecordType
 	value metalog.Record // has the version, and once the record is decoded what it holds, unless there is err
 	err   error
-	state *state // takes the place of record in the topics of coordinators
+	dec   metadata.Decoder
+
+	// In the topics of coordinators, topic takes the place of dec, and state that of what value holds; it is nil for a control record.
+	topic *coordinator.Decoder
+	state *coordinator.Record
 
 	alike *metadata.Alike[[]byte] // has the fields behind partition and topic as JSON; nil where none are kept
 	said  []byte                  // those of this record, which is not decoded then
@@ -38,8 +42,7 @@ type row struct {
 func Describe(b *metalog.Batch, rec *record.Record, showSecrets bool) (name string, data json.RawMessage, err error) {
 	r := row{batch: b, rec: rec}
 	r.identify()
-	r.decode(&metadata.Decoder{})
-	if r.err != nil {
+	if r.decode(); r.err != nil {
 		return r.typeName(), nil, r.err
 	}
 	return r.typeName(), r.appendObject(nil, showSecrets), nil
@@ -47,10 +50,10 @@ func Describe(b *metalog.Batch, rec *record.Record, showSecrets bool) (name stri
 
 // identify finds out the type without decoding the rest.
 func (r *row) identify() {
-	r.typ, r.value.Version, r.value.Record, r.value.Control, r.err = r.batch.TypeOf(r.rec), 0, nil, nil, nil
+	r.typ, r.value, r.state, r.err = r.batch.TypeOf(r.rec), metalog.Record{}, nil, nil
 	switch {
 	case r.typ.Control:
-	case r.state != nil:
+	case r.topic != nil:
 		r.typ.Number = -1
 	case r.typ.Number >= 0 && r.rec.Value[2] < 0x80:
 		r.value.Version = int16(r.rec.Value[2])
@@ -66,23 +69,34 @@ func (r *row) recall() (known bool) {
 	return known
 }
 
-// decode decodes the value.
-func (r *row) decode(dec *metadata.Decoder) {
-	if r.state != nil {
-		r.state.decode(r)
-		return
-	}
-	if r.err = r.value.Decode(dec, r.batch, r.rec); r.value.Record != nil {
-		r.typ.Number = r.value.Record.APIKey()
+// decode decodes the value. Of the record of a coordinator, type and version cannot be known before.
+func (r *row) decode() {
+	switch {
+	case r.topic == nil:
+		if r.err = r.value.Decode(&r.dec, r.batch, r.rec); r.value.Record != nil {
+			r.typ.Number = r.value.Record.APIKey()
+		}
+	case !r.typ.Control:
+		r.state, r.err = r.topic.Decode(r.rec.Key, r.rec.Value)
+		if unknown, ok := errors.AsType[*coordinator.UnknownError](r.err); ok {
+			r.typ.Number, r.value.Version = unknown.Type, unknown.Version
+		} else if r.state.Type != nil {
+			r.typ.Number, r.value.Version = r.state.Type.Number, r.state.Version
+		}
 	}
 }
 
 // typeName returns the type as kafka-dump-log names it.
 func (r *row) typeName() string {
-	if r.state != nil {
-		return r.state.typeName(r)
+	switch n := int(r.typ.Number); {
+	case r.topic == nil:
+		return r.typ.String()
+	case r.typ.Control && n >= 0 && n < len(marker):
+		return marker[n]
+	case r.state == nil || r.state.Type == nil:
+		return "UNKNOWN_" + strconv.Itoa(n)
 	}
-	return r.typ.String()
+	return r.state.Type.DumpName
 }
 
 // appendData appends the fields of the record as JSON, without its secrets unless asked for.
@@ -118,7 +132,7 @@ func (r *row) appendData(dst []byte, showSecrets bool) []byte {
 // secretive reports whether bytes that cannot be known apart into fields may hold a secret: the type has secrets, or is not known
 // even by its number.
 func (r *row) secretive() bool {
-	if r.typ.Control || r.state != nil {
+	if r.typ.Control || r.topic != nil {
 		return false
 	}
 	if t, ok := metadata.TypeOf(r.typ.Number); ok && len(t.Secrets) > 0 {
@@ -138,8 +152,8 @@ func (r *row) appendText(dst []byte, o *Options) []byte {
 	if r.typ.Control {
 		return AppendControl(dst, r.rec)
 	}
-	if r.state != nil {
-		return r.state.appendText(dst, r)
+	if r.topic != nil {
+		return r.appendStateText(dst)
 	}
 	dst = append(dst, " payload: "...)
 	if r.err != nil {
@@ -170,6 +184,14 @@ func mask(dst []byte, from int, fields []string) []byte {
 	return dst
 }
 
+// newRow returns the memory for records of a coordinator's topic, or of a metadata log when that is nil.
+func newRow(t *coordinator.Topic) row {
+	if t == nil {
+		return row{}
+	}
+	return row{topic: coordinator.NewDecoder(t)}
+}
+
 // topicOf returns the coordinator's topic that a file belongs to, by the name of its directory; nil for a metadata log.
 func topicOf(f *metalog.File) *coordinator.Topic {
 	path, err := filepath.Abs(f.Path) // the file may be in the working directory
@@ -182,78 +204,35 @@ func topicOf(f *metalog.File) *coordinator.Topic {
 // marker names the control records of transactions (ControlRecordType).
 var marker = [...]string{"ABORT", "COMMIT"}
 
-// state is a record of a coordinator's topic.
-type state struct {
-	dec    *coordinator.Decoder
-	record *coordinator.Record // what was decoded, nil for a control record
-}
-
-// newState returns the memory for records of a topic, nil for those of a metadata log.
-func newState(t *coordinator.Topic) *state {
-	if t == nil {
-		return nil
-	}
-	return &state{dec: coordinator.NewDecoder(t)}
-}
-
-// decode decodes the record of a row; its type and version cannot be known before.
-func (s *state) decode(r *row) {
-	s.record = nil
-	if r.typ.Control {
-		return
-	}
-	if s.record, r.err = s.dec.Decode(r.rec.Key, r.rec.Value); s.record.Type != nil {
-		r.typ.Number, r.value.Version = s.record.Type.Number, s.record.Version
-	}
-	var unknown *coordinator.UnknownError
-	if errors.As(r.err, &unknown) {
-		r.typ.Number, r.value.Version = unknown.Type, unknown.Version
-	}
-}
-
-// later reports whether the record is one that a later release may have written, which is no damage.
-func (r *row) later() bool { return errors.As(r.err, new(*coordinator.UnknownError)) }
-
-// typeName returns the name of the record's type.
-func (s *state) typeName(r *row) string {
-	switch {
-	case r.typ.Control && r.typ.Number >= 0 && int(r.typ.Number) < len(marker):
-		return marker[r.typ.Number]
-	case s.record == nil || s.record.Type == nil:
-		return "UNKNOWN_" + strconv.Itoa(int(r.typ.Number))
-	}
-	return s.record.Type.DumpName
-}
-
-// appendText appends key and payload as kafka-dump-log prints them.
-func (s *state) appendText(dst []byte, r *row) []byte {
+// appendStateText appends key and payload of a coordinator's record as kafka-dump-log prints them.
+func (r *row) appendStateText(dst []byte) []byte {
 	if r.err != nil {
 		dst = appendInt(append(dst, " key: Error at offset "...), r.batch.Offset(r.rec))
 		return append(append(dst, ", skipping. "...), r.err.Error()...)
 	}
-	if s.record.Key != nil {
+	if r.state.Key != nil {
 		dst = appendInt(append(dst, ` key: {"type":"`...), int64(r.typ.Number))
-		dst = append(append(append(dst, `","data":`...), s.record.Key...), '}')
+		dst = append(append(append(dst, `","data":`...), r.state.Key...), '}')
 	}
-	if s.record.Value == nil {
+	if r.state.Value == nil {
 		return append(dst, " payload: <DELETE>"...)
 	}
 	dst = appendInt(append(dst, ` payload: {"version":"`...), int64(r.value.Version))
-	return append(append(append(dst, `","data":`...), s.record.Value...), '}')
+	return append(append(append(dst, `","data":`...), r.state.Value...), '}')
 }
 
-// appendJSON appends the fields of key and value; null is the value of a record that deletes what was known of its key.
-func (s *state) appendJSON(dst []byte, r *row) []byte {
+// appendStateJSON appends the fields of its key and value; null is the value of a record that deletes what was known of its key.
+func (r *row) appendStateJSON(dst []byte) []byte {
 	if r.typ.Control {
 		return append(appendInt(append(dst, `,"data":{"coordinatorEpoch":`...), coordinatorEpoch(r.rec.Value)), '}')
 	}
-	if s.record.Key != nil {
-		dst = append(append(dst, `,"recordKey":`...), s.record.Key...)
+	if r.state.Key != nil {
+		dst = append(append(dst, `,"recordKey":`...), r.state.Key...)
 	}
-	if s.record.Value == nil {
+	if r.state.Value == nil {
 		return append(dst, `,"data":null`...)
 	}
-	return append(append(dst, `,"data":`...), s.record.Value...)
+	return append(append(dst, `,"data":`...), r.state.Value...)
 }
 
 // coordinatorEpoch returns what the marker of a transaction holds, after a version.
@@ -264,9 +243,8 @@ func coordinatorEpoch(value []byte) int64 {
 	return int64(int32(binary.BigEndian.Uint32(value[2:])))
 }
 
-// selects reports whether the record is about what is asked for.
-func (s *state) selects(f *Filter) bool {
-	rec := s.record
+// state reports whether the record of a coordinator is about what is asked for.
+func (f *Filter) state(rec *coordinator.Record) bool {
 	if rec == nil {
 		return f.Types == nil && !f.decoded()
 	}
@@ -277,15 +255,4 @@ func (s *state) selects(f *Filter) bool {
 		slices.ContainsFunc(rec.TopicIDs, func(id metadata.UUID) bool { return f.Topic.ids[id] })
 	return named && f.Broker == nil && f.User == "" && (f.Group == "" || slices.Contains(rec.Groups, f.Group)) &&
 		(f.Partition == nil || slices.Contains(rec.Partitions, *f.Partition))
-}
-
-// learn takes the IDs of topics from a record that names as many by name as by ID: such a record gives both of each.
-func (s *state) learn(r *row, found []metadata.TopicRecord) []metadata.TopicRecord {
-	s.decode(r)
-	if rec := s.record; r.err == nil && rec != nil && len(rec.Topics) == len(rec.TopicIDs) {
-		for i, name := range rec.Topics {
-			found = append(found, metadata.TopicRecord{Name: string([]byte(name)), TopicId: rec.TopicIDs[i]})
-		}
-	}
-	return found
 }

@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -27,7 +28,7 @@ type Topic struct {
 	ids   map[metadata.UUID]bool
 }
 
-// NewTopic returns the topics given by name, by ID, or by a glob. Learn makes names and IDs known from the log.
+// NewTopic returns the topics given by name, by ID, or by a glob. [Learn] makes names and IDs known from the log.
 func NewTopic(text string) *Topic {
 	t := &Topic{glob: text, names: map[string]bool{text: true}, ids: map[metadata.UUID]bool{}}
 	if id, err := clusterid.Parse(text); err == nil {
@@ -40,15 +41,6 @@ func NewTopic(text string) *Topic {
 func (t *Topic) named(name string) bool {
 	match, err := path.Match(t.glob, name)
 	return t.names[name] || match && err == nil
-}
-
-// Learn takes from a TopicRecord the ID that belongs to a name, or the name that belongs to an ID.
-func (t *Topic) Learn(rec *metadata.TopicRecord) {
-	if !t.named(rec.Name) && !t.ids[rec.TopicId] {
-		return
-	}
-	t.ids[rec.TopicId] = true
-	t.names[string([]byte(rec.Name))] = true
 }
 
 // Known reports whether an ID of the topic was found in the log.
@@ -159,26 +151,18 @@ func Naming(log *metalog.Log, filter *Filter) []metalog.Name {
 // Damage is skipped. Of a metadata log only TopicRecords are decoded.
 func Learn(files []*metalog.File, opts *Options) error {
 	for _, f := range files {
-		size, err := f.Size()
+		end, err := f.Size()
+		if err == nil && f.Name.Kind == metalog.Segment {
+			end, err = opts.Filter.end(f, end)
+		}
 		if err != nil {
 			return err
 		}
-		end := size
-		if f.Name.Kind == metalog.Segment {
-			if end, err = opts.Filter.end(f, size); err != nil {
-				return err
-			}
-		}
-		if end == 0 {
-			continue
-		}
-		chunks := f.ChunksBetween(0, end, chunkSize)
 		learners := make([]*learner, max(1, opts.Workers))
 		for i := range learners {
-			learners[i] = &learner{topic: opts.Filter.Topic, row: row{state: newState(topicOf(f))}}
+			learners[i] = &learner{topic: opts.Filter.Topic, row: newRow(topicOf(f))}
 		}
-		err = metalog.Work(learners, chunks.Next)
-		if err != nil {
+		if err := metalog.Work(learners, f.ChunksBetween(0, end, chunkSize).Next); err != nil {
 			return err
 		}
 	}
@@ -191,7 +175,6 @@ type learner struct {
 	found []metadata.TopicRecord
 
 	it  record.Iterator
-	dec metadata.Decoder
 	row row
 }
 
@@ -206,34 +189,36 @@ func (l *learner) Work(c *metalog.Chunk) error {
 		l.row.batch = &e.Batch
 		for l.it.Next() {
 			l.row.rec = l.it.Record()
-			l.look()
+			l.look(&l.row)
 		}
 		return true
 	})
 }
 
-func (l *learner) look() {
-	if l.row.state != nil {
-		l.found = l.row.state.learn(&l.row, l.found)
+// look keeps the names and IDs of topics that a record has both of. The names are copied, as the chunk is given back before Deliver.
+func (l *learner) look(r *row) {
+	if r.identify(); r.topic == nil && r.typ.Number != topicRecord {
 		return
 	}
-	if l.row.identify(); l.row.typ.Number != topicRecord {
-		return
-	}
-	rec, _, err := l.dec.Decode(l.row.rec.Value)
-	if t, ok := rec.(*metadata.TopicRecord); ok && err == nil {
-		// The name aliases the chunk, which is given back before Deliver.
-		l.found = append(l.found, metadata.TopicRecord{Name: string([]byte(t.Name)), TopicId: t.TopicId})
+	r.decode()
+	if t, ok := r.value.Record.(*metadata.TopicRecord); ok {
+		l.found = append(l.found, metadata.TopicRecord{Name: strings.Clone(t.Name), TopicId: t.TopicId})
+	} else if s := r.state; r.err == nil && s != nil && len(s.Topics) == len(s.TopicIDs) {
+		for i, name := range s.Topics {
+			l.found = append(l.found, metadata.TopicRecord{Name: strings.Clone(name), TopicId: s.TopicIDs[i]})
+		}
 	}
 }
 
 // topicRecord is the API key of TopicRecord.
 var topicRecord = (*metadata.TopicRecord)(nil).APIKey()
 
-// Deliver learns from what was found.
+// Deliver learns from what was found the ID that belongs to a name, or the name that belongs to an ID.
 func (l *learner) Deliver() (bool, error) {
-	for i := range l.found {
-		l.topic.Learn(&l.found[i])
+	for _, rec := range l.found {
+		if t := l.topic; t.named(rec.Name) || t.ids[rec.TopicId] {
+			t.ids[rec.TopicId], t.names[rec.Name] = true, true
+		}
 	}
 	return true, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -20,7 +21,6 @@ type printer struct {
 	limit   int64 // how many may still be printed; -1 is any number
 	err     error
 	it      record.Iterator
-	dec     metadata.Decoder
 	row     row
 	object  []byte
 	results [][]byte
@@ -49,7 +49,7 @@ func (p *printer) entry(e *metalog.Entry) {
 	if e.Batch.Data != nil && !p.run.opts.Filter.batch(&e.Batch) {
 		return // nothing of it can be selected
 	}
-	if e.Damage != nil && (p.row.state == nil || e.Damage.Kind != metalog.Gap) { // a compacted log has gaps
+	if e.Damage != nil && (p.row.topic == nil || e.Damage.Kind != metalog.Gap) { // a compacted log has gaps
 		p.broken(e.Damage)
 	}
 	if e.Batch.Data == nil {
@@ -115,9 +115,9 @@ func (p *printer) record() {
 	if !o.Filter.header(r) {
 		return
 	}
-	if (!o.NoData || o.Filter.content() || r.state != nil) && !r.recall() {
-		r.decode(&p.dec)
-		if r.err != nil && !r.bad && !r.later() {
+	if (!o.NoData || o.Filter.content() || r.topic != nil) && !r.recall() {
+		r.decode()
+		if r.err != nil && !r.bad && !errors.As(r.err, new(*coordinator.UnknownError)) { // what a later release has written is no damage
 			offset := r.batch.Offset(r.rec)
 			p.broken(r.batch.Undecodable(offset, offset, r.err))
 		}
