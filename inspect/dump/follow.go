@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -52,14 +53,11 @@ func Follow(ctx context.Context, log *metalog.Log, opts Options, every time.Dura
 			return err
 		}
 	}
-	for r.left() != 0 {
-		next, err := r.follow(ctx, log, every)
-		if err != nil || next == nil {
-			return err
-		}
-		log = next
+	var err error
+	for log != nil && r.left() != 0 {
+		log, err = r.follow(ctx, log, every)
 	}
-	return nil
+	return err
 }
 
 // Sink is where output goes.
@@ -69,25 +67,18 @@ type Sink struct {
 	Damaged func(*metalog.Damage) // gets all damage, in order
 }
 
-// follow prints the active segment until there is another one, and returns the log as it is then; nil when it is over.
+// follow prints the active segment until there is another one, and returns the log as it is then; nil when it is over, and with an error.
 func (r *run) follow(ctx context.Context, log *metalog.Log, every time.Duration) (*metalog.Log, error) {
 	if len(log.Segments) == 0 { // the node has not begun its log
 		if !pause(ctx, every) {
 			return nil, nil
 		}
-		again, err := log.Again()
-		if err != nil {
-			return nil, err
-		}
-		return after(again, -1), nil
+		return after(log, -1)
 	}
 	active := log.Segments[len(log.Segments)-1]
 	f, err := log.Open(active)
 	if errors.Is(err, fs.ErrNotExist) { // a node that goes on quickly has removed it
-		if log, err = log.Again(); err != nil {
-			return nil, err
-		}
-		return after(log, active.Offset), nil
+		return after(log, active.Offset)
 	}
 	if err != nil {
 		return nil, err
@@ -107,47 +98,42 @@ func (r *run) follow(ctx context.Context, log *metalog.Log, every time.Duration)
 		if err := r.Flush(); err != nil || r.left() == 0 {
 			return nil, err
 		}
-		again, err := log.Again()
+		next, err := after(log, active.Offset)
 		if err != nil {
 			return nil, err
 		}
 		// Look for more after looking for a new segment: nothing is appended to a segment that has a successor.
-		more, err := chunks.More()
-		if err != nil {
+		switch more, err := chunks.More(); {
+		case err != nil:
 			return nil, err
-		}
-		if more {
-			continue
-		}
-		if n := len(again.Segments); n > 0 && again.Segments[n-1].Offset > active.Offset {
+		case more:
+		case len(next.Segments) > 0 && next.Segments[len(next.Segments)-1].Offset > active.Offset:
 			r.ended(f, chunks)
-			return after(again, active.Offset), nil
-		}
-		if !pause(ctx, every) {
+			return next, nil
+		case !pause(ctx, every):
 			return nil, nil
 		}
 	}
 }
 
-// after returns the log up to the first segment behind offset, which is the next one to be followed.
-func after(log *metalog.Log, offset int64) *metalog.Log {
-	for i, n := range log.Segments {
-		if n.Offset > offset {
-			log.Segments = log.Segments[:i+1]
-			break
-		}
+// after lists the log again, up to the first segment behind offset, which is the next one to be followed.
+func after(log *metalog.Log, offset int64) (*metalog.Log, error) {
+	log, err := log.Again()
+	if err != nil {
+		return nil, err
 	}
-	return log
+	if i := slices.IndexFunc(log.Segments, func(n metalog.Name) bool { return n.Offset > offset }); i >= 0 {
+		log.Segments = log.Segments[:i+1]
+	}
+	return log, nil
 }
 
 // pause waits; false when ctx is done.
 func pause(ctx context.Context, every time.Duration) bool {
-	timer := time.NewTimer(every)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return false
-	case <-timer.C:
+	case <-time.After(every):
 		return true
 	}
 }
