@@ -142,8 +142,7 @@ func (l *Log) SnapshotTime(n Name) (int64, error) {
 	}
 	defer f.Close()
 	for r, err := range f.Records(0) {
-		var damage *Damage
-		if err != nil && !errors.As(err, &damage) {
+		if err != nil && !errors.As(err, new(*Damage)) {
 			return 0, err
 		}
 		if header, ok := r.Control.(*metadata.SnapshotHeaderRecord); ok {
@@ -164,26 +163,16 @@ func (f *File) Unfinished() (*Damage, error) {
 	if err != nil {
 		return nil, err
 	}
-	pos, err := f.SeekBack(size, record.HeaderSize)
-	if err != nil {
-		return nil, err
-	}
-	last := int16(-1)
-	for b, err := range f.Batches(pos) {
-		if err != nil && !errors.As(err, new(*Damage)) {
-			return nil, err
-		}
-		if last = -1; err != nil {
-			last = (&metadata.SnapshotFooterRecord{}).ControlType() // it is reported already
-			continue
-		}
+	s, ended := f.sought(f.SeekBack(size, record.HeaderSize)), false
+	for b, err := range s.each {
+		ended = err != nil // it is reported already
 		var it record.Iterator
-		for it.Start(&b.Batch, b.Data); b.Control() && it.Next(); {
-			last = it.Record().ControlType()
+		for it.Start(&b.Batch, b.Data); err == nil && b.Control() && it.Next(); {
+			ended = it.Record().ControlType() == (*metadata.SnapshotFooterRecord)(nil).ControlType()
 		}
 	}
-	if last == (&metadata.SnapshotFooterRecord{}).ControlType() {
-		return nil, nil
+	if ended {
+		return nil, s.err
 	}
 	return &Damage{
 		File: f.Path, Position: size, FirstOffset: -1, LastOffset: -1, Kind: Truncated,
@@ -250,19 +239,13 @@ func (l *Log) End() (OffsetAndEpoch, error) {
 
 // End returns where a segment ends; false when it has no batch.
 func (f *File) End() (t OffsetAndEpoch, ok bool, err error) {
-	pos, err := f.SeekOffset(End)
-	if err != nil {
-		return t, false, err
-	}
-	for b, err := range f.Batches(pos) {
-		if err != nil && !errors.As(err, new(*Damage)) {
-			return t, false, err
-		}
+	s := f.sought(f.SeekOffset(End))
+	for b := range s.each {
 		if b.Data != nil {
 			t, ok = OffsetAndEpoch{Offset: b.NextOffset(), Epoch: b.LeaderEpoch, Time: b.MaxTimestamp}, true
 		}
 	}
-	return t, ok, nil
+	return t, ok, s.err
 }
 
 // GapBefore returns the damage when records are missing between two segments of a log, of which the first ends at an offset; nil when the other

@@ -208,8 +208,7 @@ func (f *finder) path(dir string) string {
 
 // shownAs returns an error of a file system with the path as messages call it.
 func shownAs(err error, shown string) error {
-	var at *fs.PathError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*fs.PathError](err); ok {
 		return &fs.PathError{Op: at.Op, Path: shown, Err: at.Err}
 	}
 	return err
@@ -258,16 +257,16 @@ type Earlier struct {
 	fs.FS
 	dir string
 	end int64
-	// last is the segment that has the end in it; tail holds what is left of it, file is open.
+	// last is the segment that has the end in it, and file that segment; tail has what is left of it, and no other file.
 	last string
-	tail fs.FS
 	file *File
+	tail fs.FS
 }
 
 // Earlier is fsys, in which the log lies, with the log as it was before an offset. A batch counts when all of it is before. The error is an
 // [*UnknownError] when neither the log nor a snapshot goes back so far.
 func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
-	e := &Earlier{FS: fsys, dir: l.Dir, end: end}
+	e := &Earlier{FS: fsys, dir: l.Dir, end: end, tail: source.Files(nil)}
 	switch base, err := l.Start(Until(end)); {
 	case err != nil:
 		return nil, err
@@ -286,32 +285,23 @@ func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 }
 
 // cut finds out how much of the last segment there was.
-func (e *Earlier) cut() error {
-	f, err := OpenFile(e.FS, e.last, e.last)
+func (e *Earlier) cut() (err error) {
+	if e.file, err = OpenFile(e.FS, e.last, e.last); err != nil {
+		return err
+	}
+	info, err := e.file.file.Stat()
 	if err != nil {
 		return err
 	}
-	e.file = f
-	info, err := f.file.Stat()
-	if err != nil {
-		return err
-	}
-	size := info.Size()
-	pos, err := f.SeekOffset(e.end)
-	if err != nil {
-		return err
-	}
-	for b, err := range f.Batches(pos) {
-		if err != nil && !errors.As(err, new(*Damage)) {
-			return err
-		}
+	s, size := e.file.sought(e.file.SeekOffset(e.end)), info.Size()
+	for b := range s.each {
 		if b.Data != nil && b.NextOffset() > e.end {
 			size = b.Position
 			break
 		}
 	}
-	e.tail = source.Files(map[string]source.Content{e.last: {R: f, Size: size, Modified: info.ModTime()}})
-	return nil
+	e.tail = source.Files(map[string]source.Content{e.last: {R: e.file, Size: size, Modified: info.ModTime()}})
+	return s.err
 }
 
 // Close closes what is open.
@@ -322,16 +312,18 @@ func (e *Earlier) Close() error {
 	return e.file.Close()
 }
 
-// at returns the file system that has a file, or none for one that was not there.
-func (e *Earlier) at(name string) fs.FS {
+// missing reports whether a file was not there.
+func (e *Earlier) missing(name string) bool {
 	n := ParseName(name)
-	switch {
-	case name == e.last:
+	later := n.Offset > e.end || n.Offset == e.end && n.Kind != Snapshot
+	made := n.Kind == EpochCheckpoint || name != e.last && strings.HasPrefix(name, strings.TrimSuffix(e.last, ".log")+".")
+	return path.Dir(name) == e.dir && (later || made)
+}
+
+// at returns the file system to ask for a file.
+func (e *Earlier) at(name string) fs.FS {
+	if name == e.last || e.missing(name) {
 		return e.tail
-	case path.Dir(name) != e.dir:
-	case n.Kind == EpochCheckpoint, n.Offset > e.end, n.Offset == e.end && n.Kind != Snapshot,
-		strings.HasPrefix(name, strings.TrimSuffix(e.last, ".log")+"."):
-		return nothing{}
 	}
 	return e.FS
 }
@@ -345,17 +337,5 @@ func (e *Earlier) Stat(name string) (fs.FileInfo, error) { return fs.Stat(e.at(n
 // ReadDir lists a directory.
 func (e *Earlier) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(e.FS, name)
-	var there []fs.DirEntry
-	for _, entry := range entries {
-		if e.at(path.Join(name, entry.Name())) != (nothing{}) {
-			there = append(there, entry)
-		}
-	}
-	return there, err
-}
-
-type nothing struct{}
-
-func (nothing) Open(name string) (fs.File, error) {
-	return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+	return slices.DeleteFunc(entries, func(d fs.DirEntry) bool { return e.missing(path.Join(name, d.Name())) }), err
 }

@@ -26,6 +26,13 @@ func (f *File) scan(pos, size int64) *scanner {
 	return s
 }
 
+// sought returns a scanner from the position that a search has found, or one with its error.
+func (f *File) sought(pos int64, err error) *scanner {
+	s := f.scan(pos, chunk)
+	s.err = cmp.Or(err, s.err)
+	return s
+}
+
 // advance finds the next frame; false at the end, and after an error.
 func (s *scanner) advance(fr *frame) bool {
 	if s.waiting.batch {
@@ -80,8 +87,8 @@ func (e *Entry) problem() error {
 	return e.Damage
 }
 
-// each yields what the scanner finds, up to the end or an I/O error; false after that error, and when yield did not want more.
-func (s *scanner) each(yield func(Batch, error) bool) bool {
+// each yields what the scanner finds, up to the end or an I/O error, which it keeps, too.
+func (s *scanner) each(yield func(Batch, error) bool) {
 	var e Entry
 	var fr frame
 	for s.advance(&fr) {
@@ -90,13 +97,12 @@ func (s *scanner) each(yield func(Batch, error) bool) bool {
 			data = s.view(fr.pos, fr.size)
 		}
 		if s.err = cmp.Or(s.err, e.complete(s.file, &fr, data)); s.err == nil && !yield(e.Batch, e.problem()) {
-			return false
+			return
 		}
 	}
 	if s.err != nil {
 		yield(Batch{}, s.err)
 	}
-	return s.err == nil
 }
 
 // complete parses the header of the batch whose bytes are data, and checks its CRC unless that is done already.

@@ -184,13 +184,10 @@ func (l *Log) endIn(n Name, ms int64) (end int64, earlier bool, err error) {
 		return 0, false, err
 	}
 	for r, err := range f.Records(pos) {
-		var damage *Damage
-		switch {
-		case errors.As(err, &damage):
-			continue
-		case err != nil:
+		if err != nil && !errors.As(err, new(*Damage)) {
 			return 0, false, err
-		case r.Timestamp > ms:
+		}
+		if err == nil && r.Timestamp > ms {
 			return r.Offset, r.Offset == n.Offset && pos == 0, nil
 		}
 	}

@@ -41,17 +41,17 @@ func (l *Log) segmentOf(offset int64) int {
 // batchesOf yields the batches of a segment of a log from the one that has the given offset, and the damage before it that lies nearby; false after
 // an error of reading, and when yield did not want more.
 func (f *File) batchesOf(from int64, seq *sequence, yield func(Batch, error) bool) bool {
-	pos, err := f.SeekOffset(from)
-	s := f.scan(pos, chunk)
-	s.err = cmp.Or(err, s.err)
+	s := f.sought(f.SeekOffset(from))
 	if seq.started {
 		s.seq = *seq
 	}
-	more := s.each(func(b Batch, err error) bool {
-		return b.Data != nil && b.LastOffset() < from || yield(b, err)
-	})
+	for b, err := range s.each {
+		if (b.Data == nil || b.LastOffset() >= from) && !yield(b, err) {
+			return false
+		}
+	}
 	*seq = s.seq
-	return more
+	return s.err == nil
 }
 
 // Record is a decoded record of a log or snapshot. Its slices and strings alias memory that the next step overwrites.
