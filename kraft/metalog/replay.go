@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"slices"
+	"sort"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -80,37 +81,26 @@ func (l *Log) Start(s Span) (Base, error) {
 	if len(l.Segments) > 0 {
 		first = l.Segments[0].Offset
 	}
-	var passed []*Damage
-	use := func(n Name) (Base, bool, error) {
-		if n.Offset < first {
-			return Base{}, false, nil // the log does not go on from it
-		}
-		var damage *Damage
-		var err error
-		if !s.Unchecked {
-			damage, err = l.checkSnapshot(n)
-		}
-		if damage != nil {
-			passed = append(passed, damage)
-		}
-		return Base{Offset: n.Offset, Snapshot: n, HasSnapshot: true, Passed: passed}, damage == nil, err
-	}
-	later := len(l.Snapshots)
-	for later > 0 && l.Snapshots[later-1].Offset > s.From {
-		later--
-	}
-	for _, n := range slices.Backward(l.Snapshots[:later]) {
-		if b, ok, err := use(n); ok || err != nil {
-			return b, err
-		}
-	}
+	// The choices in their order: the snapshots up to the span, newest first; the beginning of the log; the later snapshots.
+	choices := slices.Clone(l.Snapshots)
+	earlier := sort.Search(len(choices), func(i int) bool { return choices[i].Offset > s.From })
+	slices.Reverse(choices[:earlier])
 	if first <= 1 && len(l.Segments) > 0 { // offset 0 only says who led first, and a running cluster may leave it out
-		return Base{Offset: first, Passed: passed}, nil
+		choices = slices.Insert(choices, earlier, l.Segments[0])
 	}
-	for _, n := range l.Snapshots[later:] {
-		if b, ok, err := use(n); ok || err != nil {
-			return b, err
+	var passed []*Damage
+	for _, n := range choices {
+		if n.Kind == Segment {
+			return Base{Offset: first, Passed: passed}, nil
 		}
+		if n.Offset < first {
+			continue // the log does not go on from it
+		}
+		damage, err := l.checkSnapshot(n, s)
+		if damage == nil {
+			return Base{Offset: n.Offset, Snapshot: n, HasSnapshot: true, Passed: passed}, err
+		}
+		passed = append(passed, damage)
 	}
 	// Nothing valid is left: what can be read of a snapshot is better than nothing.
 	b := l.startAsKafka(s.From)
@@ -132,20 +122,24 @@ func (l *Log) startAsKafka(from int64) Base {
 	return Base{}
 }
 
-// checkSnapshot returns what is wrong with a snapshot; nil when all of it can be read.
-func (l *Log) checkSnapshot(n Name) (*Damage, error) {
+// checkSnapshot returns what is wrong with a snapshot; nil when all of it can be read, or the span takes it for valid.
+func (l *Log) checkSnapshot(n Name, s Span) (*Damage, error) {
+	if s.Unchecked {
+		return nil, nil
+	}
 	f, err := l.Open(n)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	var damage *Damage
-	(&recordDecoder{skip: metadata.Plain}).file(f, 0, func(_ *Record, e error) bool {
+	d := recordDecoder{skip: metadata.Plain, yield: func(_ *Record, e error) bool {
 		if !errors.As(e, &damage) {
 			err = e
 		}
 		return e == nil
-	})
+	}}
+	d.file(f, 0)
 	return damage, err
 }
 
@@ -188,9 +182,9 @@ type Reader struct {
 	log  *Log
 	span Span
 	base Base
-	// files are the snapshots and the first segments, which are the first that a node removes; later are those after them.
+	// names are the snapshots and segments to read. files are the first of them, which are the first that a node removes.
+	names []Name
 	files []*File
-	later []Name
 }
 
 // openFiles is how many segments are opened before the first is read.
@@ -221,22 +215,19 @@ func (r *Reader) open() (err error) {
 	if r.base.Offset > r.span.To && !r.base.Unknown {
 		return &UnknownError{Log: r.log.LogDir().Path, Before: r.base.Offset}
 	}
-	var names []Name
 	if r.base.HasSnapshot && r.base.Snapshot.Kind == Bootstrap {
-		names = append(names, r.log.Snapshots...)
+		r.names = append(r.names, r.log.Snapshots...)
 	}
 	if r.base.HasSnapshot {
-		names = append(names, r.base.Snapshot)
+		r.names = append(r.names, r.base.Snapshot)
 	}
 	for i, n := range r.log.Segments {
 		behind := i+1 < len(r.log.Segments) && r.log.Segments[i+1].Offset <= r.base.Offset
 		if !behind && n.Offset < r.span.To {
-			names = append(names, n)
+			r.names = append(r.names, n)
 		}
 	}
-	now := min(len(names), openFiles)
-	r.later = names[now:]
-	for _, n := range names[:now] {
+	for _, n := range r.names[:min(len(r.names), openFiles)] {
 		f, err := r.log.Open(n)
 		if err != nil {
 			return err
@@ -279,51 +270,26 @@ const long = 16 << 20
 
 // Records iterates over the records as [Log.Records] does, but for those whose value skip passes over; see [Span].
 func (r *Reader) Records(skip func(value []byte) bool) iter.Seq2[*Record, error] {
-	return func(yield func(*Record, error) bool) { r.read(&recordDecoder{skip: skip}, yield) }
-}
-
-func (r *Reader) read(dec *recordDecoder, yield func(*Record, error) bool) {
-	for _, d := range r.base.Passed {
-		passed := *d
-		passed.Err = fmt.Errorf("%w; the state is taken from %v instead", d.Err, r.base)
-		if !yield(&Record{}, &passed) {
-			return
+	return func(yield func(*Record, error) bool) {
+		for _, d := range r.base.Passed {
+			passed := *d
+			passed.Err = fmt.Errorf("%w; the state is taken from %v instead", d.Err, r.base)
+			if !yield(&Record{}, &passed) {
+				return
+			}
 		}
-	}
-	files := r.files
-	for ; len(files) > 0 && files[0].Name.Kind != Segment; files = files[1:] {
-		if !dec.file(files[0], 0, yield) {
-			return
+		p := &pass{Reader: r, recordDecoder: recordDecoder{skip: skip, yield: yield}, next: r.base.Offset}
+		if r.base.Unknown {
+			p.next = 0
 		}
-	}
-	c := continued{next: r.base.Offset}
-	if r.base.Unknown {
-		c.next = 0
-	}
-	if len(r.log.Segments) > 0 {
-		c.first = r.log.Segments[0].Offset
-	}
-	for _, f := range files {
-		if !r.segment(f, &c, dec, yield) {
-			return
+		for i := range r.names {
+			if !p.read(i) {
+				return
+			}
 		}
-	}
-	for _, n := range r.later {
-		f, err := r.log.Open(n)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // the next one reports what is missing
+		if d := r.hole(max(r.base.Offset, p.seq.next)); d != nil {
+			yield(&Record{}, d)
 		}
-		if err != nil {
-			yield(&Record{}, err)
-			return
-		}
-		more := r.segment(f, &c, dec, yield)
-		if _ = f.Close(); !more { // it was only read
-			return
-		}
-	}
-	if d := r.hole(max(r.base.Offset, c.seq.next)); d != nil {
-		yield(&Record{}, d)
 	}
 }
 
@@ -338,47 +304,58 @@ func (r *Reader) hole(end int64) *Damage {
 	return nil
 }
 
-// continued follows the offsets over several segments.
-type continued struct {
-	seq sequence
-	// next is the offset at which the first batch has to begin, until that came; then End. first is where the log begins.
-	next, first int64
+// pass is one way through the files of a reader.
+type pass struct {
+	*Reader
+	recordDecoder
+	seq  sequence
+	next int64 // the offset at which the first batch of the log has to begin, until that came; then End
 }
 
-// segment yields the records of a segment that belong to the span; false when no more are wanted.
-func (r *Reader) segment(f *File, c *continued, dec *recordDecoder, yield func(*Record, error) bool) bool {
-	from := r.base.Offset
-	dec.from, dec.end = from, r.span.To
-	return f.batchesOf(from, &c.seq, func(b Batch, err error) bool {
-		if b.Data != nil {
-			if b.BaseOffset >= r.span.To {
-				return false
-			}
-			if d := c.begins(&b); d != nil && !yield(&Record{File: f}, d) {
-				return false
-			}
-		} else if c.next != End && before(err, from) {
-			return true
+// read yields the records of one of the files that belong to the span; false when no more are wanted.
+func (p *pass) read(i int) bool {
+	if i < len(p.files) {
+		return p.records(p.files[i])
+	}
+	f, err := p.log.Open(p.names[i])
+	if errors.Is(err, fs.ErrNotExist) {
+		return true // the next one reports what is missing
+	}
+	if err != nil {
+		return p.batch(&Batch{}, err)
+	}
+	defer f.Close()
+	return p.records(f)
+}
+
+func (p *pass) records(f *File) bool {
+	if f.Name.Kind != Segment {
+		return p.file(f, 0)
+	}
+	p.from, p.end = p.base.Offset, p.span.To
+	return f.batchesOf(p.from, &p.seq, func(b Batch, err error) bool {
+		if b.Data == nil {
+			return p.next != End && before(err, p.from) || p.batch(&b, err)
 		}
-		return dec.batch(&b, err, yield)
+		return b.BaseOffset < p.end && p.begins(&b) && p.batch(&b, err)
 	})
 }
 
-// begins returns the damage when the first batch comes later than it has to.
-func (c *continued) begins(b *Batch) *Damage {
-	next := c.next
-	c.next = End
+// begins yields the damage when the first batch comes later than it has to; false when no more is wanted.
+func (p *pass) begins(b *Batch) bool {
+	next := p.next
+	p.next = End
 	if b.BaseOffset <= next {
-		return nil
+		return true
 	}
 	d := gap(b.File.Path, b.Position, next, b.BaseOffset-1)
-	if c.first == b.BaseOffset {
+	if p.log.Segments[0].Offset == b.BaseOffset {
 		d.Err = fmt.Errorf("the log begins at offset %d, and no snapshot covers what was before", b.BaseOffset)
 	}
-	return d
+	return p.yield(&Record{File: b.File}, d)
 }
 
-// before reports whether damage lies before an offset, or is a gap that [continued.begins] reports.
+// before reports whether damage lies before an offset, or is a gap that [pass.begins] reports.
 func before(err error, offset int64) bool {
 	d, ok := err.(*Damage) //nolint:errorlint // the iterators yield it bare
 	return ok && (d.Kind == Gap || d.LastOffset >= 0 && d.LastOffset < offset)

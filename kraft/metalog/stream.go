@@ -73,7 +73,7 @@ func (r *Record) InSnapshot() bool { return r.File.Name.Kind != Segment }
 // Records iterates over the decoded records of one file. Besides the damage of [File.Batches] there is that of records that
 // cannot be decoded. Batches that do not check out are left out.
 func (f *File) Records(pos int64) iter.Seq2[*Record, error] {
-	return func(yield func(*Record, error) bool) { new(recordDecoder).file(f, pos, yield) }
+	return func(yield func(*Record, error) bool) { (&recordDecoder{yield: yield}).file(f, pos) }
 }
 
 // SnapshotBefore returns the newest snapshot that ends at or before an offset.
@@ -93,38 +93,33 @@ type recordDecoder struct {
 	// from and end bound the offsets, unless end is 0.
 	from, end int64
 	skip      func(value []byte) bool // that of [Span], or nil
+	yield     func(*Record, error) bool
 }
 
 // file yields the records of a file from a position on; false when no more are wanted.
-func (d *recordDecoder) file(f *File, pos int64, yield func(*Record, error) bool) bool {
+func (d *recordDecoder) file(f *File, pos int64) bool {
 	for b, err := range f.Batches(pos) {
-		if !d.batch(&b, err, yield) {
+		if !d.batch(&b, err) {
 			return false
 		}
 	}
 	unfinished, err := f.Unfinished()
-	if err == nil && unfinished == nil {
-		return true
-	}
-	if err == nil {
+	if unfinished != nil {
 		err = unfinished
 	}
-	return yield(&Record{File: f}, err)
+	return err == nil || d.yield(&Record{File: f}, err)
 }
 
 // batch yields the records of a batch, or its damage; false when no more are wanted.
-func (d *recordDecoder) batch(b *Batch, err error, yield func(*Record, error) bool) bool {
+func (d *recordDecoder) batch(b *Batch, err error) bool {
 	if err != nil {
 		damage, ok := err.(*Damage) //nolint:errorlint // the iterators yield it bare
-		if !yield(&Record{File: b.File}, err) || !ok {
+		if !d.yield(&Record{File: b.File}, err) || !ok {
 			return false
 		}
 		if damage.Kind == BadCRC || b.Data == nil {
 			return true
 		}
-	}
-	if b.Data == nil {
-		return true
 	}
 	d.it.Start(&b.Batch, b.Data)
 	r, inSnapshot := &d.rec, b.File.Name.Kind == Snapshot
@@ -154,12 +149,12 @@ func (d *recordDecoder) batch(b *Batch, err error, yield func(*Record, error) bo
 		} else if err = r.Decode(&d.dec, b, rec); err != nil {
 			err = b.Undecodable(offset, offset, err)
 		}
-		if !yield(r, err) {
+		if !d.yield(r, err) {
 			return false
 		}
 	}
 	if err := d.it.Err(); err != nil {
-		return yield(&Record{File: b.File}, b.Undecodable(b.BaseOffset+done, b.LastOffset(), err))
+		return d.yield(&Record{File: b.File}, b.Undecodable(b.BaseOffset+done, b.LastOffset(), err))
 	}
 	return true
 }
