@@ -1,6 +1,7 @@
 package metalog
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/wire"
 )
 
 // Quorum is the content of quorum-state: what a node knows of the leader, and for whom it voted
@@ -131,21 +131,15 @@ func ParseEpochs(data []byte) ([]EpochStart, error) {
 	}
 	epochs := make([]EpochStart, len(lines))
 	for i, line := range lines {
-		if epochs[i], err = parseEpoch(line); err != nil {
-			return nil, fmt.Errorf("line %d: %w", i+3, err)
+		epoch, offset, _ := strings.Cut(line, " ")
+		e, errEpoch := strconv.ParseInt(epoch, 10, 32)
+		o, errOffset := strconv.ParseInt(strings.TrimLeft(offset, " "), 10, 64)
+		if errEpoch != nil || errOffset != nil {
+			return nil, fmt.Errorf("line %d: %q is not of the form EPOCH OFFSET", i+3, line)
 		}
+		epochs[i] = EpochStart{Epoch: int32(e), Offset: o}
 	}
 	return epochs, nil
-}
-
-func parseEpoch(line string) (EpochStart, error) {
-	epoch, offset, ok := strings.Cut(line, " ")
-	e, errEpoch := strconv.ParseInt(epoch, 10, 32)
-	o, errOffset := strconv.ParseInt(strings.TrimLeft(offset, " "), 10, 64)
-	if !ok || errEpoch != nil || errOffset != nil {
-		return EpochStart{}, fmt.Errorf("%q is not of the form EPOCH OFFSET", line)
-	}
-	return EpochStart{Epoch: int32(e), Offset: o}, nil
 }
 
 // MarshalEpochs returns the content of a leader-epoch-checkpoint.
@@ -157,7 +151,7 @@ func MarshalEpochs(epochs []EpochStart) []byte {
 	return out
 }
 
-// ProducerStateEntry is what is known of one producer.
+// ProducerStateEntry is what is known of one producer, its fields in their order in the file.
 type ProducerStateEntry struct {
 	ProducerID            int64
 	ProducerEpoch         int16
@@ -169,10 +163,6 @@ type ProducerStateEntry struct {
 	CurrentTxnFirstOffset int64
 }
 
-const producerEntrySize = 46
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 // ParseProducerState reads an OFFSET.snapshot: what is known of idempotent producers at an offset, nothing in a metadata log
 // (org.apache.kafka.storage.internals.log.ProducerStateManager).
 //
@@ -181,29 +171,23 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 //	| int16=1 | follows it, uint32   | int32  |         |
 //	+---------+----------------------+--------+---------+
 func ParseProducerState(data []byte) ([]ProducerStateEntry, error) {
-	rd := wire.NewReader(data)
-	version, crc := rd.Int16(), rd.Uint32()
-	if rd.Failed() {
+	be := binary.BigEndian
+	if len(data) < 10 {
 		return nil, fmt.Errorf("%d bytes are too few for a producer state", len(data))
 	}
-	if version != 1 {
+	if version := int16(be.Uint16(data)); version != 1 {
 		return nil, fmt.Errorf("version %d, only 1 is known", version)
 	}
-	if computed := crc32.Checksum(data[rd.Pos():], castagnoli); computed != crc {
+	if crc, computed := be.Uint32(data[2:]), crc32.Checksum(data[6:], crc32.MakeTable(crc32.Castagnoli)); computed != crc {
 		return nil, fmt.Errorf("CRC mismatch: %08x is stored, the bytes give %08x", crc, computed)
 	}
-	count := rd.Int32()
-	if rd.Failed() || count < 0 || int64(count)*producerEntrySize != int64(rd.Remaining()) {
-		return nil, fmt.Errorf("%d entries do not fit %d bytes", count, rd.Remaining())
+	count, data := int32(be.Uint32(data[6:])), data[10:]
+	if int64(count)*int64(binary.Size(ProducerStateEntry{})) != int64(len(data)) {
+		return nil, fmt.Errorf("%d entries do not fit %d bytes", count, len(data))
 	}
 	entries := make([]ProducerStateEntry, count)
-	for i := range entries {
-		entries[i] = ProducerStateEntry{
-			ProducerID: rd.Int64(), ProducerEpoch: rd.Int16(), LastSequence: rd.Int32(), LastOffset: rd.Int64(),
-			OffsetDelta: rd.Int32(), Timestamp: rd.Int64(), CoordinatorEpoch: rd.Int32(), CurrentTxnFirstOffset: rd.Int64(),
-		}
-	}
-	return entries, rd.Err()
+	_, err := binary.Decode(data, be, entries)
+	return entries, err
 }
 
 // ParsePartitionMetadata reads a partition.metadata: the ID of the topic, 1 for the metadata log
