@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -36,6 +37,8 @@ type Cluster struct {
 	// Defaults are the values of MinISR and Unclean in the server.properties of the brokers. They are not in the metadata.
 	Defaults map[string]string
 	Silent   []int32 // nodes from which the leader of the controllers hears nothing now, whatever State says
+
+	restarted []int32 // nodes that are up and in sync again, whatever State says
 }
 
 // The configurations that decide what a partition loses.
@@ -76,6 +79,8 @@ type Report struct {
 	Quorum  *Quorum `json:"quorum,omitempty"` // nil when the voters are not known
 	// Assumed are settings of which neither the metadata nor Defaults has a value, with the one Kafka takes.
 	Assumed []string `json:"assumed"`
+
+	worst Effect // of Partitions
 }
 
 // Loss reports whether something does not work meanwhile, or is lost for good.
@@ -87,60 +92,41 @@ func (r *Report) losses() (found [3]int) {
 	if r.Quorum != nil && !r.Quorum.Majority {
 		found[0] = 1
 	}
-	if len(r.Partitions) > 0 && r.Partitions[0].Effect > LastCopy {
-		found[1], found[2] = int(r.Partitions[0].Effect), len(r.Partitions)
+	if r.worst > LastCopy {
+		found[1], found[2] = int(r.worst), len(r.Partitions)
 	}
 	return found
 }
 
-// Of predicts what happens while nodes are down. restarted are nodes that are up and in sync again, whatever the state says.
-func (c *Cluster) Of(down []int32, restarted ...int32) *Report {
-	r := &Report{Version: 1, Down: down, Partitions: []Partition{}, Assumed: []string{}, Quorum: c.quorum(down, restarted)}
-	before, after := c.situation(nil, restarted), c.situation(down, restarted)
+// Of predicts what happens while nodes are down.
+func (c *Cluster) Of(down []int32) *Report {
+	before, after := c.situation(), c.situation(down...)
 	for topic, p := range c.State.Topics.All() {
-		hit := slices.ContainsFunc(p.ISR, func(id int32) bool { return slices.Contains(down, id) })
-		if !hit && len(p.ISR) == len(p.Replicas) {
-			continue
-		}
-		is := after.of(topic.Name, &p)
-		switch {
-		case is.Effect > before.of(topic.Name, &p).Effect:
-			r.Partitions = append(r.Partitions, is)
-		case is.Effect > None:
-			r.Already++
-		}
-		if hit && is.Effect < Offline {
-			r.Pausing++
+		if after.hits(&p) || len(p.ISR) < len(p.Replicas) {
+			after.add(topic.Name, &p, before.of(topic.Name, &p).Effect)
 		}
 	}
-	slices.SortStableFunc(r.Partitions, func(a, b Partition) int { return cmp.Compare(b.Effect, a.Effect) })
-	r.Assumed = append(r.Assumed, slices.Sorted(maps.Keys(after.assumed))...)
-	return r
+	return after.report()
 }
 
 // Now lists the partitions that have lost something already, worst first.
 func (c *Cluster) Now() []Partition {
-	var hurt []Partition
-	now := c.situation(nil, nil)
+	now := c.situation()
 	for topic, p := range c.State.Topics.All() {
-		if !p.Offline() && len(p.ISR) == len(p.Replicas) {
-			continue
-		}
-		if is := now.of(topic.Name, &p); is.Effect > None {
-			hurt = append(hurt, is)
+		if p.Offline() || len(p.ISR) < len(p.Replicas) {
+			now.add(topic.Name, &p, None)
 		}
 	}
-	slices.SortStableFunc(hurt, func(a, b Partition) int { return cmp.Compare(b.Effect, a.Effect) })
-	return hurt
+	return now.report().Partitions
 }
 
-func (c *Cluster) quorum(down, restarted []int32) *Quorum {
+func (c *Cluster) quorum(down []int32) *Quorum {
 	q := &Quorum{Voters: c.voters(), Left: []int32{}}
 	if len(q.Voters) == 0 {
 		return nil
 	}
 	for _, id := range q.Voters {
-		if !slices.Contains(down, id) && (slices.Contains(restarted, id) || !slices.Contains(c.Silent, id)) {
+		if !slices.Contains(down, id) && (slices.Contains(c.restarted, id) || !slices.Contains(c.Silent, id)) {
 			q.Left = append(q.Left, id)
 		}
 	}
@@ -155,11 +141,12 @@ func (c *Cluster) voters() []int32 {
 	return c.Voters
 }
 
-// situation is a cluster of which some brokers can lead and others cannot.
+// situation is a cluster of which some brokers can lead and others cannot, and what the partitions that were added lose by that.
 type situation struct {
 	*Cluster
-	up, restarted map[int32]bool
-	assumed       map[string]bool
+	Report
+	up, back map[int32]bool // back are the brokers that have restarted
+	assumed  map[string]bool
 
 	// topic is the one that was looked at last, with its settings; general are those settings that topics without their own have.
 	topic   string
@@ -173,13 +160,42 @@ type applied struct {
 	node int32
 }
 
-func (c *Cluster) situation(down, restarted []int32) *situation {
-	s := &situation{Cluster: c, up: map[int32]bool{}, restarted: map[int32]bool{}, assumed: map[string]bool{}, general: map[applied]string{}}
+func (c *Cluster) situation(down ...int32) *situation {
+	s := &situation{Cluster: c, up: map[int32]bool{}, back: map[int32]bool{}, assumed: map[string]bool{}, general: map[applied]string{}}
+	s.Report = Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)}
 	for id, b := range c.State.Brokers {
-		s.restarted[id] = slices.Contains(restarted, id)
-		s.up[id] = !slices.Contains(down, id) && (s.restarted[id] || !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id))
+		s.back[id] = slices.Contains(c.restarted, id)
+		s.up[id] = !slices.Contains(down, id) && (s.back[id] || !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id))
 	}
 	return s
+}
+
+// hits reports whether a replica that is in sync goes down.
+func (s *situation) hits(p *image.Partition) bool {
+	return slices.ContainsFunc(p.ISR, func(id int32) bool { return slices.Contains(s.Down, id) })
+}
+
+// add adds what a partition loses; before is what it had lost while the nodes were up.
+func (s *situation) add(topic string, p *image.Partition, before Effect) {
+	is := s.of(topic, p)
+	switch {
+	case is.Effect > before:
+		s.Partitions, s.worst = append(s.Partitions, is), max(s.worst, is.Effect)
+	case is.Effect > None:
+		s.Already++
+	}
+	if is.Effect < Offline && s.hits(p) {
+		s.Pausing++
+	}
+}
+
+// report returns the report when all partitions are added.
+func (s *situation) report() *Report {
+	slices.SortFunc(s.Partitions, func(a, b Partition) int {
+		return cmp.Or(cmp.Compare(b.Effect, a.Effect), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	s.Assumed = append([]string{}, slices.Sorted(maps.Keys(s.assumed))...)
+	return &s.Report
 }
 
 // of returns what a partition has lost. Who is in sync is only said if it has lost something.
@@ -195,7 +211,7 @@ func (s *situation) of(topic string, p *image.Partition) Partition {
 		if first == image.NoLeader {
 			first = id
 		}
-		if slices.Contains(p.ISR, id) || s.restarted[id] {
+		if slices.Contains(p.ISR, id) || s.back[id] {
 			inSync = append(inSync, id)
 		}
 	}
@@ -263,71 +279,38 @@ func (s *situation) inherited(key, kafkas string, node int32) string {
 // outlook answers what the stop of each single node does without a look at all partitions for each: a partition that is whole loses the same
 // whatever has been restarted, and one that is not matters only to the nodes of its replicas.
 type outlook struct {
-	*Cluster
-	nodes map[int32]*prospect
-	// weak are the partitions that are not whole, and hurt what each of them has lost already, now that some nodes were restarted.
-	weak      []weak
-	hurt      []Effect
-	already   int
-	restarted []int32
+	Cluster
+	whole   map[int32]*situation // what the stop of each node does to those that are whole
+	weak    map[int32][]*weak    // the others that have a replica there
+	already int                  // how many of all have lost something, and lack a replica
 }
 
-type prospect struct {
-	situation *situation
-	whole     []ranked
-	pausing   int
-	weak      []int
-}
-
-// weak is a partition that is not whole, its place among all, and the settings of its topic.
+// weak is a partition that is not whole, and what it has lost already, now that some nodes were restarted.
 type weak struct {
-	topic    *image.Topic
-	id       int32
-	rank     int
-	settings map[string]string
+	topic   *image.Topic
+	id      int32
+	hurt    Effect
+	already int8 // 1 when it counts for outlook.already
 }
 
-func (w *weak) in(s *situation, p *image.Partition) Partition {
-	s.topic, s.own = w.topic.Name, w.settings
-	return s.of(w.topic.Name, p)
-}
-
-type ranked struct {
-	Partition
-	rank int
-}
-
-func (c *Cluster) outlook(nodes []Step) *outlook {
-	o := &outlook{Cluster: c, nodes: map[int32]*prospect{}}
-	for _, s := range nodes {
-		o.nodes[s.Node] = &prospect{situation: c.situation([]int32{s.Node}, nil)}
+func (c *Cluster) outlook() *outlook {
+	o := &outlook{Cluster: *c, whole: map[int32]*situation{}, weak: map[int32][]*weak{}}
+	for _, s := range c.Nodes() {
+		o.whole[s.Node] = c.situation(s.Node)
 	}
-	now, rank := c.situation(nil, nil), 0
+	now := c.situation()
 	for topic, p := range c.State.Topics.All() {
-		rank++
-		if len(p.ISR) < len(p.Replicas) || slices.ContainsFunc(p.Replicas, func(id int32) bool { return !now.up[id] }) {
+		if len(p.ISR) == len(p.Replicas) && !slices.ContainsFunc(p.Replicas, func(id int32) bool { return !now.up[id] }) {
 			for _, id := range p.Replicas {
-				if n := o.nodes[id]; n != nil {
-					n.weak = append(n.weak, len(o.weak))
-				}
+				o.whole[id].add(topic.Name, &p, None)
 			}
-			o.weak = append(o.weak, weak{topic, p.ID, rank, c.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]})
 			continue
 		}
+		w := &weak{topic: topic, id: p.ID}
+		o.check(w, now)
 		for _, id := range p.Replicas {
-			n := o.nodes[id]
-			is := n.situation.of(topic.Name, &p)
-			if is.Effect > None {
-				n.whole = append(n.whole, ranked{is, rank})
-			}
-			if is.Effect < Offline {
-				n.pausing++
-			}
+			o.weak[id] = append(o.weak[id], w)
 		}
-	}
-	o.hurt = make([]Effect, len(o.weak))
-	for i := range o.weak {
-		o.check(i, now)
 	}
 	return o
 }
@@ -335,62 +318,33 @@ func (c *Cluster) outlook(nodes []Step) *outlook {
 // restart takes notice that a node is up and in sync again.
 func (o *outlook) restart(node int32) {
 	o.restarted = append(o.restarted, node)
-	now := o.situation(nil, o.restarted)
-	for _, i := range o.nodes[node].weak {
-		o.check(i, now)
+	now := o.situation()
+	for _, w := range o.weak[node] {
+		o.check(w, now)
 	}
 }
 
-func (o *outlook) check(i int, now *situation) {
-	w := &o.weak[i]
+func (o *outlook) check(w *weak, now *situation) {
 	p, _ := w.topic.Partition(w.id)
-	short, before := len(p.ISR) < len(p.Replicas), o.hurt[i]
-	o.hurt[i] = w.in(now, &p).Effect
-	if short && before > None {
-		o.already--
-	}
-	if short && o.hurt[i] > None {
+	o.already -= int(w.already)
+	if w.hurt, w.already = now.of(w.topic.Name, &p).Effect, 0; w.hurt > None && len(p.ISR) < len(p.Replicas) {
+		w.already = 1
 		o.already++
 	}
 }
 
-// of is Cluster.Of for one node. With harmless it is nil as soon as something turns out to be lost, which saves most of the work.
-func (o *outlook) of(node int32, harmless bool) *Report {
-	n, down := o.nodes[node], []int32{node}
-	r := &Report{Version: 1, Down: down, Partitions: []Partition{}, Already: o.already, Pausing: n.pausing, Quorum: o.quorum(down, o.restarted)}
-	if harmless && (r.Loss() || slices.ContainsFunc(n.whole, func(p ranked) bool { return p.Effect > LastCopy })) {
-		return nil
-	}
-	after, lost := o.situation(down, o.restarted), slices.Clone(n.whole)
-	for _, i := range n.weak {
-		w := &o.weak[i]
+// without returns the situation in which one node is down. With harmless it ends as soon as something turns out to be lost, which saves most of the work.
+func (o *outlook) without(node int32, harmless bool) *situation {
+	s, whole := o.situation(node), o.whole[node]
+	s.Partitions, s.worst, s.Pausing, s.Already = slices.Clip(whole.Partitions), whole.worst, whole.Pausing, o.already
+	maps.Copy(s.assumed, whole.assumed)
+	for _, w := range o.weak[node] {
+		if harmless && s.Loss() {
+			break
+		}
 		p, _ := w.topic.Partition(w.id)
-		hit, short := slices.Contains(p.ISR, node), len(p.ISR) < len(p.Replicas)
-		if !hit && !short {
-			continue
-		}
-		is := w.in(after, &p)
-		if is.Effect > o.hurt[i] {
-			if harmless && is.Effect > LastCopy {
-				return nil
-			}
-			lost = append(lost, ranked{is, w.rank})
-			if o.hurt[i] > None && short {
-				r.Already--
-			}
-		} else if is.Effect > None && !short {
-			r.Already++
-		}
-		if hit && is.Effect < Offline {
-			r.Pausing++
-		}
+		s.Already -= int(w.already)
+		s.add(w.topic.Name, &p, w.hurt)
 	}
-	slices.SortFunc(lost, func(a, b ranked) int { return cmp.Or(cmp.Compare(b.Effect, a.Effect), a.rank-b.rank) })
-	r.Partitions = slices.Grow(r.Partitions, len(lost))
-	for i := range lost {
-		r.Partitions = append(r.Partitions, lost[i].Partition)
-	}
-	maps.Copy(after.assumed, n.situation.assumed)
-	r.Assumed = append([]string{}, slices.Sorted(maps.Keys(after.assumed))...)
-	return r
+	return s
 }

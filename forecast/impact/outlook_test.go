@@ -48,19 +48,19 @@ func TestOutlook(t *testing.T) {
 			apply(r)
 		}
 		c := &Cluster{State: b.Image(), Voters: []int32{0, 7}, Silent: rapid.SliceOfNDistinct(rapid.SampledFrom(all), 0, 1, rapid.ID).Draw(t, "silent")}
-		o, restarted := c.outlook(c.Nodes()), []int32{}
+		o := c.outlook()
 		for _, node := range rapid.Permutation(all).Draw(t, "order") {
 			for _, s := range c.Nodes() {
-				got, want := o.of(s.Node, false), c.Of([]int32{s.Node}, restarted...)
-				if harmless := o.of(s.Node, true); (harmless == nil) != want.Loss() || harmless != nil && !reflect.DeepEqual(harmless, got) {
-					t.Fatalf("node %d after %v is harmless:\n%+v, want\n%+v", s.Node, restarted, harmless, got)
+				got, want := o.without(s.Node, false).report(), c.Of([]int32{s.Node})
+				if harmless := o.without(s.Node, true).report(); harmless.Loss() != want.Loss() || !want.Loss() && !reflect.DeepEqual(harmless, got) {
+					t.Fatalf("node %d after %v is harmless:\n%+v, want\n%+v", s.Node, c.restarted, harmless, got)
 				}
 				got.Assumed, want.Assumed = nil, nil // Of also names settings of partitions that this node does not have
 				if !reflect.DeepEqual(got, want) {
-					t.Fatalf("node %d after %v:\n%+v, want\n%+v", s.Node, restarted, got, want)
+					t.Fatalf("node %d after %v:\n%+v, want\n%+v", s.Node, c.restarted, got, want)
 				}
 			}
-			restarted = append(restarted, node)
+			c.restarted = append(c.restarted, node)
 			o.restart(node)
 		}
 	})

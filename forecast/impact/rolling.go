@@ -28,23 +28,24 @@ func (s Step) Loss() bool { return s.Report.Loss() }
 func (c *Cluster) Rolling() []Step {
 	needed := c.needed()
 	left := slices.DeleteFunc(c.Nodes(), func(s Step) bool { return !needed[s.Node] })
-	o := c.outlook(left)
+	o := c.outlook()
 	var steps []Step
 	for len(left) > 0 {
 		// The impact of a restart can only get smaller as others return to the replicas in sync.
-		next, least := 0, (*Report)(nil)
-		for i := 0; i < len(left) && least == nil; i++ {
-			next, least = i, o.of(left[i].Node, true)
+		next, least := 0, o.without(left[0].Node, true)
+		for least.Loss() && next < len(left)-1 {
+			next++
+			least = o.without(left[next].Node, true)
 		}
-		if least == nil {
-			for i, s := range left {
-				if r := o.of(s.Node, false); least == nil || r.worse(least) < 0 {
-					next, least = i, r
+		if least.Loss() {
+			for i, step := range left {
+				if s := o.without(step.Node, false); i == 0 || s.worse(&least.Report) < 0 {
+					next, least = i, s
 				}
 			}
 		}
 		step := left[next]
-		step.Report = least
+		step.Report = least.report()
 		steps = append(steps, step)
 		o.restart(step.Node)
 		left = slices.Delete(left, next, next+1)
