@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -26,9 +28,7 @@ func (s Step) Loss() bool { return s.Report.Loss() }
 // Rolling returns an order in which all nodes can be restarted, one at a time, if each is back and in sync before the next one stops. What is
 // down already comes first, the active controller as late as it can. A step loses something only where no order avoids it.
 func (c *Cluster) Rolling() []Step {
-	needed := c.needed()
-	left := slices.DeleteFunc(c.Nodes(), func(s Step) bool { return !needed[s.Node] })
-	o := c.outlook()
+	left, o := c.needed(), c.outlook()
 	var steps []Step
 	for len(left) > 0 {
 		// The impact of a restart can only get smaller as others return to the replicas in sync.
@@ -79,28 +79,14 @@ func (c *Cluster) Parallel() []*Next {
 
 // Nodes returns all nodes, in the order in which they should be restarted if nothing else matters.
 func (c *Cluster) Nodes() []Step {
-	controllers := map[int32]bool{}
-	for _, id := range c.voters() {
-		controllers[id] = true
-	}
-	for id := range c.State.Controllers {
-		controllers[id] = true
-	}
-	all := maps.Clone(controllers)
-	for id := range c.State.Brokers {
-		all[id] = true
-	}
+	controllers := slices.AppendSeq(slices.Clone(c.voters()), maps.Keys(c.State.Controllers))
+	all := slices.AppendSeq(slices.Clone(controllers), maps.Keys(c.State.Brokers))
+	slices.Sort(all)
 	var nodes []Step
-	for _, id := range slices.Sorted(maps.Keys(all)) {
+	for _, id := range slices.Compact(all) {
 		b := c.State.Brokers[id]
-		s := Step{Node: id, Active: id == c.State.Leader.ID, Down: slices.Contains(c.Silent, id) || b != nil && b.Fenced}
-		if b != nil {
-			s.Roles = append(s.Roles, "broker")
-		}
-		if controllers[id] {
-			s.Roles = append(s.Roles, "controller")
-		}
-		nodes = append(nodes, s)
+		roles := config.Roles{Broker: b != nil, Controller: slices.Contains(controllers, id)}
+		nodes = append(nodes, Step{Node: id, Roles: roles.Names(), Active: id == c.State.Leader.ID, Down: slices.Contains(c.Silent, id) || b != nil && b.Fenced})
 	}
 	rank := func(s Step) int {
 		switch {
@@ -125,6 +111,9 @@ type Next struct {
 	Report *Report `json:"impact,omitempty"` // what does not work until they are back
 }
 
+// Wait returns the answer that no node may restart yet.
+func Wait(reason string) *Next { return &Next{Version: 1, Nodes: []int32{}, Reason: "wait: " + reason} }
+
 // Loss reports whether something does not work meanwhile, or no node may restart.
 func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
 
@@ -132,45 +121,40 @@ func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
 // replica is missing, none may stop. Brokers go first, the active controller last; where every step loses something, the least does.
 // restarted are the nodes that are done.
 func (c *Cluster) Next(restarted map[int32]bool, racks bool) *Next {
-	n := &Next{Version: 1, Nodes: []int32{}}
-	needed := c.needed()
-	if missing := c.missing(needed); len(missing) > 0 {
-		n.Reason = "wait: " + text.Some(missing)
-		return n
+	left := c.needed()
+	if missing := c.missing(left); len(missing) > 0 {
+		return Wait(text.Some(missing))
 	}
-	names := []string{}
-	for _, step := range c.Nodes() {
-		if restarted[step.Node] || !needed[step.Node] {
-			continue
-		}
+	left = slices.DeleteFunc(left, func(s Step) bool { return restarted[s.Node] })
+	n := &Next{Version: 1, Nodes: []int32{}, Done: len(left) == 0, Reason: "all nodes have restarted"}
+	tried := map[string]bool{}
+	for _, step := range left {
 		nodes, name := []int32{step.Node}, fmt.Sprintf("node %d (%s)", step.Node, strings.Join(step.Roles, ", "))
 		if b := c.State.Brokers[step.Node]; racks && b != nil && b.Rack.Valid && len(step.Roles) == 1 {
-			if name = "the brokers of rack " + b.Rack.String; slices.Contains(names, name) {
-				continue
-			}
-			nodes = c.rack(b.Rack.String, restarted, needed)
+			nodes, name = c.rack(b.Rack, left), "the brokers of rack "+b.Rack.String
 		}
-		names = append(names, name)
+		if tried[name] {
+			continue
+		}
+		tried[name] = true
 		if r := c.Of(nodes); n.Report == nil || r.worse(n.Report) < 0 {
 			n.Nodes, n.Report, n.Reason = nodes, r, name+" next"
 		}
 		if !n.Report.Loss() {
-			break
+			return n
 		}
 	}
-	n.Done = len(n.Nodes) == 0
-	if n.Done {
-		n.Reason = "all nodes have restarted"
-	} else if n.Report.Loss() {
+	if !n.Done {
 		n.Reason += ", although something stops meanwhile: " + strings.Join(n.Report.lines(), "; ")
 	}
 	return n
 }
 
-func (c *Cluster) rack(name string, restarted, needed map[int32]bool) (ids []int32) {
-	for id, b := range c.State.Brokers {
-		if b.Rack.Valid && b.Rack.String == name && !restarted[id] && needed[id] && !slices.Contains(c.voters(), id) {
-			ids = append(ids, id)
+// rack returns those of some nodes that are brokers of a rack, and do not vote.
+func (c *Cluster) rack(name metadata.NullString, nodes []Step) (ids []int32) {
+	for _, s := range nodes {
+		if b := c.State.Brokers[s.Node]; b != nil && b.Rack == name && !slices.Contains(c.voters(), s.Node) {
+			ids = append(ids, s.Node)
 		}
 	}
 	slices.Sort(ids)
@@ -185,12 +169,9 @@ func (r *Report) worse(than *Report) int {
 
 // missing returns which nodes are not there, and in how many partitions a replica is not in sync. A broker that is gone and has no replicas is
 // missed by nobody.
-func (c *Cluster) missing(needed map[int32]bool) (reasons []string) {
+func (c *Cluster) missing(needed []Step) (reasons []string) {
 	partitions := map[int32]int{}
 	for _, p := range c.State.Topics.All() {
-		if len(p.ISR) == len(p.Replicas) {
-			continue
-		}
 		for _, id := range p.Replicas {
 			if !slices.Contains(p.ISR, id) {
 				partitions[id]++
@@ -198,7 +179,7 @@ func (c *Cluster) missing(needed map[int32]bool) (reasons []string) {
 		}
 	}
 	for _, id := range c.Silent {
-		if partitions[id] == 0 && needed[id] {
+		if partitions[id] == 0 && slices.ContainsFunc(needed, func(s Step) bool { return s.Node == id }) {
 			reasons = append(reasons, fmt.Sprintf("node %d is down or does not follow the controllers", id))
 		}
 	}
@@ -210,19 +191,18 @@ func (c *Cluster) missing(needed map[int32]bool) (reasons []string) {
 
 // needed returns all nodes but those that were taken out of service, and whose registration stays: brokers that are fenced and have no replicas, and
 // controllers that are silent and do not vote.
-func (c *Cluster) needed() map[int32]bool {
-	needed, voters := map[int32]bool{}, c.voters()
-	for _, step := range c.Nodes() {
-		b := c.State.Brokers[step.Node]
-		removed := len(voters) > 0 && !slices.Contains(voters, step.Node) && slices.Contains(c.Silent, step.Node)
-		needed[step.Node] = b != nil && !b.Fenced || slices.Contains(step.Roles, "controller") && !removed
-	}
+func (c *Cluster) needed() []Step {
+	replicas, voters := map[int32]bool{}, c.voters()
 	for _, p := range c.State.Topics.All() {
 		for _, id := range p.Replicas {
-			needed[id] = true
+			replicas[id] = true
 		}
 	}
-	return needed
+	return slices.DeleteFunc(c.Nodes(), func(s Step) bool {
+		b := c.State.Brokers[s.Node]
+		removed := len(voters) > 0 && !slices.Contains(voters, s.Node) && slices.Contains(c.Silent, s.Node)
+		return !replicas[s.Node] && (b == nil || b.Fenced) && (removed || !slices.Contains(s.Roles, "controller"))
+	})
 }
 
 // Restarted returns the nodes that run as another process than in an earlier state: a process registers once. Controllers register from

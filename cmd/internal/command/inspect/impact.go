@@ -230,7 +230,7 @@ func (f *restartFlags) run(app *cli.App, address string) error {
 		case err != nil && cli.ExitCode(err) == int(cli.ExitUsage):
 			return err
 		case err != nil: // who restarts a controller may find none for a moment
-			next = &impact.Next{Version: 1, Nodes: []int32{}, Reason: "wait: " + err.Error()}
+			next = impact.Wait(err.Error())
 		case round.hasty(next):
 			continue
 		}
@@ -310,7 +310,7 @@ func (r *restartRound) look() (next *impact.Next, err error) {
 			next = c.Next(registered, r.racks)
 		}
 		if !serves {
-			next = &impact.Next{Version: 1, Nodes: []int32{}, Reason: fmt.Sprintf("wait: node %d leads the controllers, and still loads the metadata", img.Leader.ID)}
+			next = impact.Wait(fmt.Sprintf("node %d leads the controllers, and still loads the metadata", img.Leader.ID))
 		}
 		return nil
 	})
