@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -46,6 +47,15 @@ const (
 	MinISR  = "min.insync.replicas"
 	Unclean = "unclean.leader.election.enable"
 )
+
+// Configure adds the Defaults that the configuration of a node gives.
+func (c *Cluster) Configure(node *config.Node) {
+	for _, key := range []string{MinISR, Unclean} {
+		if value, ok := node.Given(key); ok {
+			c.Defaults[key] = value
+		}
+	}
+}
 
 // Partition is what becomes of a partition.
 type Partition struct {

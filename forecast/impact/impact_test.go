@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // cluster has brokers 11 to 13, of which some are fenced, controllers 1 to 3, and a topic with one partition.
@@ -79,6 +81,18 @@ func TestOf(t *testing.T) {
 				t.Errorf("Loss() = %v", r.Loss())
 			}
 		})
+	}
+}
+
+// A file that does not set a key, such as that of a controller, does not put Kafka's default in the place of what a broker has.
+func TestConfigure(t *testing.T) {
+	c := cluster(partition([]int32{11, 12}, []int32{11}, nil), nil)
+	c.Defaults = map[string]string{}
+	for _, text := range []string{"process.roles=broker\nmin.insync.replicas=2", "process.roles=controller"} {
+		c.Configure(config.Check([]byte(text), config.Options{Release: release.Newest()}).Node)
+	}
+	if now := c.Now(); len(now) != 1 || now[0].Effect != impact.RefusesWrites {
+		t.Errorf("%+v", now)
 	}
 }
 

@@ -34,11 +34,7 @@ var effects = []struct {
 func (c *cluster) brokers(state *image.Image, name string, live bool) {
 	cluster := impact.Cluster{State: state, Defaults: map[string]string{}}
 	for _, n := range c.nodes {
-		for _, key := range []string{impact.MinISR, impact.Unclean} {
-			if value, ok := n.Text(key); ok {
-				cluster.Defaults[key] = value
-			}
-		}
+		cluster.Configure(n.Node)
 	}
 	silent := map[int32]bool{}
 	if live {

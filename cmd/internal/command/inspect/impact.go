@@ -86,33 +86,27 @@ The exit code is 1 when something stops working.`,
 	return cmd
 }
 
-// cluster returns what a prediction rests on, with the defaults of a broker's configuration.
-func (h *Chronicle) cluster(img *image.Image, config string) (*impact.Cluster, error) {
-	defaults, err := brokerDefaults(h.app, config, img)
-	return &impact.Cluster{State: img, Voters: h.quorum().Voters, Defaults: defaults}, err
-}
-
-// brokerDefaults returns the settings of a broker that decide what a partition survives, from its configuration or the running broker.
-func brokerDefaults(app *cli.App, file string, img *image.Image) (map[string]string, error) {
-	values := map[string]string{}
+// cluster returns what a prediction rests on, with the defaults of a broker: those in its configuration, or that it runs with.
+func (h *Chronicle) cluster(img *image.Image, file string) (*impact.Cluster, error) {
+	c := &impact.Cluster{State: img, Voters: h.quorum().Voters, Defaults: map[string]string{}}
 	if file == "" {
-		return values, nil
+		return c, nil
 	}
 	if cli.IsCluster(file) {
-		c, err := app.ConnectTo(file)
+		conn, err := h.app.ConnectTo(file)
 		if err != nil {
 			return nil, err
 		}
-		defer c.Close() //nolint:errcheck // it was only asked
-		running, err := c.BrokerConfigs(context.Background(), c.Servers()[0], slices.Collect(maps.Keys(img.Brokers)), impact.MinISR, impact.Unclean)
+		defer conn.Close() //nolint:errcheck // it was only asked
+		running, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], slices.Collect(maps.Keys(img.Brokers)), impact.MinISR, impact.Unclean)
 		for key, config := range running {
 			if config.Value != nil {
-				values[key] = *config.Value
+				c.Defaults[key] = *config.Value
 			}
 		}
-		return values, err
+		return c, err
 	}
-	read, err := app.ReadConfig(file)
+	read, err := h.app.ReadConfig(file)
 	if err != nil {
 		return nil, err
 	}
@@ -120,12 +114,8 @@ func brokerDefaults(app *cli.App, file string, img *image.Image) (map[string]str
 	if p := verdict.Refusal; p != nil && p.Code == config.BadEscape {
 		return nil, cli.UsageError(fmt.Errorf("%s: %w", file, p), p.Hint)
 	}
-	for _, key := range []string{impact.MinISR, impact.Unclean} {
-		if value, ok := verdict.Node.Given(key); ok {
-			values[key] = value
-		}
-	}
-	return values, nil
+	c.Configure(verdict.Node)
+	return c, nil
 }
 
 func nodesNamed(img *image.Image, names []string) ([]int32, error) {
