@@ -52,11 +52,9 @@ func (r *Replica) Follows() bool { return r.CaughtUpAgo >= 0 && r.CaughtUpAgo <=
 
 // Follower returns what the leader knows of a node that follows it, voter or not; nil when it has not heard of it lately.
 func (s *Status) Follower(id int32) *Replica {
-	for _, list := range [][]Replica{s.Voters, s.Observers} {
-		for i := range list {
-			if list[i].ID == id && list[i].Follows() {
-				return &list[i]
-			}
+	for _, r := range slices.Concat(s.Voters, s.Observers) {
+		if r.ID == id && r.Follows() {
+			return &r
 		}
 	}
 	return nil
@@ -65,14 +63,10 @@ func (s *Status) Follower(id int32) *Replica {
 // quiet is how long a node that runs may say nothing, in milliseconds: it asks for records twice a second.
 const quiet = 2000
 
-// Silent returns the nodes of ids from which the leader hears nothing.
-func (s *Status) Silent(ids []int32) (silent []int32) {
-	for _, id := range ids {
-		if r := s.Follower(id); r == nil || r.FetchedAgo < 0 || r.FetchedAgo > quiet {
-			silent = append(silent, id)
-		}
-	}
-	return silent
+// Silent reports whether the leader hears nothing from a node.
+func (s *Status) Silent(id int32) bool {
+	r := s.Follower(id)
+	return r == nil || r.FetchedAgo < 0 || r.FetchedAgo > quiet
 }
 
 func (r *Replica) servers() (servers []string) {

@@ -93,7 +93,7 @@ func (c *cluster) hears(id int32) bool {
 	}
 	time.Sleep(patience)
 	status, err := quorum.Describe(context.Background(), w.conn, w.conn.Servers()...)
-	return err == nil && len(status.Silent([]int32{id})) == 0
+	return err == nil && !status.Silent(id)
 }
 
 // sameAddress reports two brokers at one address. validate finds that in the configurations.

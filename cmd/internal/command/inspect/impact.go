@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -118,12 +117,12 @@ func (h *Chronicle) cluster(img *image.Image, file string) (*impact.Cluster, err
 	return c, nil
 }
 
-func nodesNamed(img *image.Image, names []string) ([]int32, error) {
+func printDown(app *cli.App, c *impact.Cluster, names []string) error {
 	var nodes []int32
 	for _, name := range names {
 		rack, isRack := strings.CutPrefix(name, "rack=")
 		before := len(nodes)
-		for id, b := range img.Brokers {
+		for id, b := range c.State.Brokers {
 			if isRack && b.Rack.Valid && b.Rack.String == rack {
 				nodes = append(nodes, id)
 			}
@@ -132,26 +131,16 @@ func nodesNamed(img *image.Image, names []string) ([]int32, error) {
 			nodes = append(nodes, int32(id))
 		}
 		if len(nodes) == before {
-			return nil, cli.UsageError(fmt.Errorf("--down %s: there is no such node", name), "give node IDs, or rack=NAME; 'kraftctl inspect brokers' lists both")
+			return cli.UsageError(fmt.Errorf("--down %s: there is no such node", name), "give node IDs, or rack=NAME; 'kraftctl inspect brokers' lists both")
 		}
 	}
 	slices.Sort(nodes)
-	return slices.Compact(nodes), nil
-}
-
-func printDown(app *cli.App, c *impact.Cluster, names []string) error {
-	nodes, err := nodesNamed(c.State, names)
-	if err != nil {
-		return err
-	}
-	r := c.Of(nodes)
+	r := c.Of(slices.Compact(nodes))
 	return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.Loss())
 }
 
 func printOrder[S interface{ Loss() bool }](app *cli.App, steps []S, text func(steps []S, dir string) string, dir string) error {
-	err := cli.PrintItems(app, map[string]any{"version": 1, "steps": []S{}}, "steps", slices.Values(steps), func(out io.Writer) error {
-		return cli.Text(text(steps, dir))(out)
-	})
+	err := cli.PrintItems(app, map[string]any{"version": 1, "steps": []S{}}, "steps", slices.Values(steps), cli.Text(text(steps, dir)))
 	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
 }
 
@@ -161,15 +150,23 @@ const (
 	sessionLooks = 10
 )
 
-type restartFlags struct {
-	since, config string
-	next, racks   bool
-	wait          time.Duration
+// restartRound is the flags of one run, and what it has seen of the cluster.
+type restartRound struct {
+	app                    *cli.App
+	address, since, config string
+	next, racks            bool
+	wait                   time.Duration
+
+	// began is the state in which the round began, once it is known, and now that of the last look.
+	began, now *image.Image
+	down       map[int32]bool // nodes that were seen down: when they are back, they have restarted
+	said       []int32        // what the last of some looks named
+	looks      int
 }
 
 // NewRestart builds the command restart.
 func NewRestart(app *cli.App) *cobra.Command {
-	f := &restartFlags{}
+	r := &restartRound{app: app, down: map[int32]bool{}}
 	cmd := &cobra.Command{
 		Use:   "restart --next kafka://HOST:PORT[,HOST:PORT] --since TIME",
 		Short: "Say which node can restart now without stopping the cluster",
@@ -192,55 +189,42 @@ Exit codes: 0 a node can restart, or all have (then standard output is empty); 1
   done`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if !f.next {
+			if !r.next {
 				return cli.UsageError(errors.New("kraftctl restarts no node itself"), "'kraftctl restart --next kafka://HOST:PORT' says which to restart")
 			}
-			if !cli.IsCluster(args[0]) {
-				return cli.UsageError(fmt.Errorf("%s is not a running cluster", args[0]), "give the address of a controller: kafka://HOST:PORT")
+			if r.address = args[0]; !cli.IsCluster(r.address) {
+				return cli.UsageError(fmt.Errorf("%s is not a running cluster", r.address), "give the address of a controller: kafka://HOST:PORT")
 			}
-			return f.run(app, args[0])
+			return r.run()
 		},
 	}
 	app.RegisterOutput(cmd)
 	flags := cmd.Flags()
-	flags.BoolVar(&f.next, "next", false, "say which node is next")
-	flags.StringVar(&f.since, "since", "", "the `time` at which the round began (RFC 3339), or how long ago (15m); default: now")
-	flags.DurationVar(&f.wait, "wait", 0, "how long to wait until a node can restart")
-	flags.BoolVar(&f.racks, "rack", false, "restart the brokers of a rack together")
-	flags.StringVarP(&f.config, "config", "c", "", "server.properties `file` of a broker, or kafka://HOST:PORT of a running one, for defaults that the metadata does not have")
+	flags.BoolVar(&r.next, "next", false, "say which node is next")
+	flags.StringVar(&r.since, "since", "", "the `time` at which the round began (RFC 3339), or how long ago (15m); default: now")
+	flags.DurationVar(&r.wait, "wait", 0, "how long to wait until a node can restart")
+	flags.BoolVar(&r.racks, "rack", false, "restart the brokers of a rack together")
+	flags.StringVarP(&r.config, "config", "c", "", "server.properties `file` of a broker, or kafka://HOST:PORT of a running one, for defaults that the metadata does not have")
 	app.RegisterRemote(flags)
 	return cmd
 }
 
-func (f *restartFlags) run(app *cli.App, address string) error {
-	round := restartRound{restartFlags: f, app: app, address: address, down: map[int32]bool{}}
-	for end := app.Now().Add(f.wait); ; time.Sleep(restartPause) {
-		next, err := round.look()
+func (r *restartRound) run() error {
+	for end := r.app.Now().Add(r.wait); ; time.Sleep(restartPause) {
+		next, err := r.look()
 		switch {
-		case err != nil && cli.ExitCode(err) == int(cli.ExitUsage):
+		case cli.ExitCode(err) == int(cli.ExitUsage):
 			return err
 		case err != nil: // who restarts a controller may find none for a moment
 			next = impact.Wait(err.Error())
-		case round.hasty(next):
+		case r.hasty(next):
 			continue
 		}
-		if ready := next.Done || len(next.Nodes) > 0; ready || !app.Now().Before(end) {
-			fmt.Fprintf(app.Err, "kraftctl: %s\n", text.Escape(next.Reason))
-			return cli.Verdict(app.Print(next, cli.Lines(text.Strings(next.Nodes))), ready)
+		if ready := next.Done || len(next.Nodes) > 0; ready || !r.app.Now().Before(end) {
+			fmt.Fprintf(r.app.Err, "kraftctl: %s\n", text.Escape(next.Reason))
+			return cli.Verdict(r.app.Print(next, cli.Lines(text.Strings(next.Nodes))), ready)
 		}
 	}
-}
-
-// restartRound is what one run has seen of the cluster.
-type restartRound struct {
-	*restartFlags
-	app     *cli.App
-	address string
-	// began is the state in which the round began, once it is known, and now that of the last look.
-	began, now *image.Image
-	down       map[int32]bool // nodes that were seen down: when they are back, they have restarted
-	said       []int32        // what the last of some looks named
-	looks      int
 }
 
 // hasty reports whether an answer has to be confirmed by another look: a controller that is back follows the leader before it registers, and would be
@@ -318,11 +302,11 @@ func addLive(app *cli.App, address string, c *impact.Cluster) (status *quorum.St
 	if status, err = quorum.Describe(ctx, conn, conn.Servers()...); err != nil {
 		return nil, false, err
 	}
-	var nodes []int32
 	for _, step := range c.Nodes() {
-		nodes = append(nodes, step.Node)
+		if status.Silent(step.Node) {
+			c.Silent = append(c.Silent, step.Node)
+		}
 	}
-	c.Silent = status.Silent(nodes)
 	c.State.Leader.ID = status.LeaderID
 	serves, err = quorum.Serves(ctx, conn, status)
 	return status, serves, err
