@@ -237,23 +237,17 @@ type Stream struct {
 
 // NewStream begins the output of such a command, which closes it.
 func NewStream(app *App) Stream {
-	end := &streamEnd{out: app.Out}
-	if app.Output == OutputJSON {
-		end.array = bufio.NewWriterSize(app.Out, 64<<10)
-	}
+	end := &streamEnd{out: app.Out, array: app.Output == OutputJSON, before: "["}
 	return Stream{bufio.NewWriterSize(end, 64<<10), end}
 }
 
 // Close writes what is left.
 func (s Stream) Close() error {
-	if err := s.Flush(); err != nil || s.end.array == nil {
+	if err := s.Flush(); err != nil || !s.end.array {
 		return err
 	}
-	if !s.end.wrote {
-		fmt.Fprint(s.end.array, "[")
-	}
-	fmt.Fprintln(s.end.array, "]")
-	return s.end.array.Flush()
+	_, err := fmt.Fprintln(s.end.out, strings.TrimSuffix(s.end.before, ",")+"]")
+	return err
 }
 
 // Empty reports, after Close, that nothing was printed.
@@ -261,30 +255,25 @@ func (s Stream) Empty() bool { return !s.end.wrote }
 
 type streamEnd struct {
 	out    io.Writer
-	array  *bufio.Writer // nil unless the lines are to be an array
 	wrote  bool
-	inLine bool
+	array  bool   // the lines are to be an array
+	before string // what stands in the array before the next byte: the bracket, a comma, or nothing within a line
+	buf    []byte
 }
 
 func (e *streamEnd) Write(b []byte) (int, error) {
-	if e.array == nil {
-		e.wrote = e.wrote || len(b) > 0
+	if e.wrote = e.wrote || len(b) > 0; !e.array {
 		return e.out.Write(b)
 	}
+	e.buf = e.buf[:0]
 	for line := range bytes.Lines(b) {
-		switch {
-		case e.inLine:
-		case e.wrote:
-			fmt.Fprint(e.array, ",")
-		default:
-			fmt.Fprint(e.array, "[")
-		}
-		e.wrote, e.inLine = true, !bytes.HasSuffix(line, []byte("\n"))
-		if _, err := e.array.Write(line); err != nil {
-			return 0, err
+		e.buf, e.before = append(append(e.buf, e.before...), line...), ""
+		if bytes.HasSuffix(line, []byte("\n")) {
+			e.before = ","
 		}
 	}
-	return len(b), nil
+	_, err := e.out.Write(e.buf)
+	return len(b), err
 }
 
 // Text prints a text that is ready.
@@ -294,7 +283,7 @@ func Text(text string) func(io.Writer) error {
 
 // Lines prints lines, whatever names they hold.
 func Lines(lines []string) func(io.Writer) error {
-	return Text(strings.Join(text.Escaped(lines), "\n") + "\n")
+	return Text(strings.Join(append(text.Escaped(lines), ""), "\n"))
 }
 
 // WriteJSON prints a report as indented JSON.

@@ -300,8 +300,5 @@ func verifiedText(files []verifiedFile) func(io.Writer) error {
 			lines = append(lines, "  note: "+n)
 		}
 	}
-	if len(lines) == 0 {
-		return cli.Text("")
-	}
 	return cli.Lines(lines)
 }
