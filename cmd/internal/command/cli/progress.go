@@ -11,22 +11,20 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// A bar appears when reading has taken longWork, and is brought up to date every refresh.
+// A bar appears when a command has taken longWork, and is brought up to date every refresh.
 const (
 	longWork = time.Second
 	refresh  = 200 * time.Millisecond
 )
 
 // progress shows on a terminal how far a command has come that reads for more than a second. It counts the bytes of all files that
-// commands read through [App.openSource], and gives way to what they print. A nil progress shows nothing.
+// commands read through openSource, and gives way to what they print. A nil progress shows nothing.
 type progress struct {
 	read, size atomic.Int64 // in bytes; size is that of all files opened so far
 
 	mu      sync.Mutex // guards what follows
-	started bool
 	stopped bool
 	shown   int64 // how much was read when the bar was last drawn; 0 when there is no bar
 	midLine bool  // what was printed last is not a whole line
@@ -39,6 +37,7 @@ func (app *App) showProgress() {
 		return
 	}
 	app.Progress = &progress{out: app.Err}
+	time.AfterFunc(longWork, app.Progress.tick)
 	for _, stream := range []*io.Writer{&app.Out, &app.Err} {
 		if file, ok := (*stream).(*os.File); ok && output.Terminal(file) {
 			*stream = besideBar{file, app.Progress}
@@ -49,12 +48,6 @@ func (app *App) showProgress() {
 func (p *progress) count(fsys fs.FS) fs.FS {
 	if p == nil {
 		return fsys
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.started {
-		p.started = true
-		time.AfterFunc(longWork, p.tick)
 	}
 	return countedFS{fsys, p}
 }
@@ -135,15 +128,8 @@ func (c countedFS) Open(name string) (fs.File, error) {
 // Stat needs no permission to open the file.
 func (c countedFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
 
-// ReadFile reads a small file.
-func (c countedFS) ReadFile(name string) ([]byte, error) {
-	f, err := c.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return fsx.ReadAll(f, name)
-}
+// ReadFile reads a small file, which does not count.
+func (c countedFS) ReadFile(name string) ([]byte, error) { return fs.ReadFile(c.FS, name) }
 
 // ReadDir lists a directory.
 func (c countedFS) ReadDir(name string) ([]fs.DirEntry, error) { return fs.ReadDir(c.FS, name) }
