@@ -62,7 +62,7 @@ func imageTree(img *image.Image) *image.Node {
 		"provenance":      image.Scalar(fmt.Sprintf("offset %d, epoch %d, time %s[UTC]", p.Offset, p.Epoch, at)),
 		"features":        featuresTree(img.Features),
 		"cluster":         image.Nodes{"brokers": image.DirOf(img.Brokers, image.ByNumber, leaf(brokerText)), "controllers": image.DirOf(img.Controllers, image.ByNumber, leaf(controllerText))}.Dir(),
-		"topics":          topicsTree(&img.Topics),
+		"topics":          img.Topics.Tree(func(p *image.Partition) []image.Field { return []image.Field{{Value: partitionText(p)}} }),
 		"configs":         configsTree(img.Configs),
 		"clientQuotas":    quotasTree(img.Quotas),
 		"producerIds":     image.Nodes{"nextProducerId": image.Scalar(next)}.Dir(),
@@ -84,29 +84,6 @@ func featuresTree(levels map[string]int16) *image.Node {
 		}
 	}
 	return features.Dir()
-}
-
-func topicsTree(topics *image.Topics) *image.Node {
-	node := func(t *image.Topic) *image.Node {
-		if t == nil {
-			return nil
-		}
-		return t.Node(func(p *image.Partition) []image.Field { return []image.Field{{Value: partitionText(p)}} })
-	}
-	byName := image.Dir(topics.Names, func(name string) *image.Node { return node(topics.ByName(name)) })
-	byID := image.Dir(func() (names []string) {
-		for id := range topics.IDs() {
-			names = append(names, id.String())
-		}
-		return names
-	}, func(name string) *image.Node {
-		id, err := clusterid.Parse(name)
-		if err != nil {
-			return nil
-		}
-		return node(topics.ByID(id))
-	})
-	return image.Nodes{"byName": byName, "byId": byID}.Dir()
 }
 
 func scramTree(img *image.Image, mechanism int8) *image.Node {

@@ -20,7 +20,7 @@ func (img *Image) Root() *Node {
 		"migration":   Leaf(img.migrationFields),
 		"brokers":     DirOf(img.Brokers, ByNumber, leafOf((*Broker).fields)),
 		"controllers": DirOf(img.Controllers, ByNumber, leafOf((*Controller).fields)),
-		"topics":      Nodes{"byName": DirOf(img.Topics.byName, ByName, (*Topic).node), "byId": DirOf(img.Topics.byID, clusterid.Parse, (*Topic).node)}.Dir(),
+		"topics":      img.Topics.Tree((*Partition).fields),
 		"configs":     img.configs(),
 		"quotas": DirOf(img.Quotas, ByName, func(q *Quota) *Node {
 			return DirOf(q.Values, ByName, func(limit float64) *Node { return Scalar(limit) })
@@ -35,6 +35,12 @@ func (img *Image) Root() *Node {
 // leafOf makes leaves whose values are made when they are asked for.
 func leafOf[V any](fields func(V) []Field) func(V) *Node {
 	return func(v V) *Node { return Leaf(func() []Field { return fields(v) }) }
+}
+
+// Tree returns the topics by name and by ID, with what fields shows of their partitions.
+func (t *Topics) Tree(fields func(*Partition) []Field) *Node {
+	node := func(topic *Topic) *Node { return topic.Node(fields) }
+	return Nodes{"byName": DirOf(t.byName, ByName, node), "byId": DirOf(t.byID, clusterid.Parse, node)}.Dir()
 }
 
 func (t *Topic) node() *Node {
