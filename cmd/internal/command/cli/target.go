@@ -88,14 +88,17 @@ func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missi
 	return t, nil
 }
 
-// OpenCluster opens what the leader of a running cluster has of the metadata. The caller closes it, also after an error.
-func OpenCluster(app *App, o remote.Options) (*Targets, error) {
+// OpenCluster opens the log that the leader of a running cluster has of the metadata. The caller closes it, also after an error.
+func OpenCluster(app *App, o remote.Options) (*Targets, *metalog.Log, error) {
 	src, err := openCluster(app, o)
 	if err != nil {
-		return &Targets{}, err
+		return &Targets{}, nil, err
 	}
 	t := &Targets{List: []Target{{Src: src}}}
-	return t, t.find(app, &t.List[0], "")
+	if err := t.find(app, &t.List[0], ""); err != nil || len(t.List[0].Logs) == 0 {
+		return t, nil, cmp.Or(err, errors.New("the cluster has no metadata log"))
+	}
+	return t, t.List[0].Logs[0], nil
 }
 
 // Add opens what a path means: all log directories in or below it, also those without a metadata log, or a single file; with @POINT behind
@@ -274,15 +277,12 @@ func Logs(t *Targets, err error) (*Targets, []*metalog.Log, error) {
 
 // StateOf returns the state of a running cluster.
 func StateOf(app *App, controllers remote.Options) (*image.Image, error) {
-	t, logs, err := Logs(OpenCluster(app, controllers))
+	t, log, err := OpenCluster(app, controllers)
 	defer t.Close() //nolint:errcheck,staticcheck // it was only read, and what was opened before an error is closed, too
-	if err == nil && len(logs) == 0 {
-		err = errors.New("the cluster has no metadata log")
-	}
 	if err != nil {
 		return nil, err
 	}
-	return image.Load(logs[0], image.End, nil)
+	return image.Load(log, image.End, nil)
 }
 
 // openSource opens what a path means. An archive of kraftctl's is verified, and refused if it was changed. what says what the path can be.

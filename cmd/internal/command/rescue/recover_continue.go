@@ -138,16 +138,12 @@ func (f *follower) ask() error {
 		})
 		return nil
 	}
-	t, err := cli.OpenCluster(f.app, controllers)
+	t, log, err := cli.OpenCluster(f.app, controllers)
 	defer t.Close() //nolint:errcheck,staticcheck // it was only read, and what was opened before an error is closed, too
 	if err != nil {
 		return err
 	}
-	logs, err := t.Logs()
-	if err != nil || len(logs) == 0 {
-		return errors.Join(err, errors.New("the leader has no metadata log"))
-	}
-	f.cluster, err = f.plan.See(status, logs[0])
+	f.cluster, err = f.plan.See(status, log)
 	return err
 }
 
