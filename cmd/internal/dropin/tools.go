@@ -42,45 +42,18 @@ func (s *standIn) storage() *cobra.Command {
 		RunE: func(*cobra.Command, []string) error { return setup.PrintIDs(s.App, 1) },
 	})
 	if s.release >= release.V4_0 {
-		root.AddCommand(s.versionMapping(), s.featureDependencies())
+		root.AddCommand(s.lookUp(setup.VersionMapping()), s.lookUp(setup.FeatureDependencies()))
 	}
 	return root
 }
 
-func (s *standIn) versionMapping() *cobra.Command {
-	var version *string
-	cmd := &cobra.Command{Use: "version-mapping", Short: "Print the feature levels that go with a metadata.version."}
-	cmd.RunE = func(*cobra.Command, []string) error {
-		mapping, err := format.VersionMapping(s.release, version)
-		if err != nil {
-			return err
-		}
-		return cli.Lines(mapping.Lines())(s.App.Out)
+// lookUp completes a command that prints what the release has. A bad argument leaves the answers before it.
+func (s *standIn) lookUp(l setup.Lookup) *cobra.Command {
+	l.RunE = func(*cobra.Command, []string) error {
+		_, lines, err := l.Look(s.release)
+		return errors.Join(cli.Lines(lines)(s.Out), err)
 	}
-	cmd.Flags().VarP(cli.Optional(&version), "release-version", "r",
-		"the `release`, or metadata.version, to look up; else the newest stable one")
-	return cmd
-}
-
-// featureDependencies answers one argument after the other, so that a bad one leaves the answers before it.
-func (s *standIn) featureDependencies() *cobra.Command {
-	var features []string
-	cmd := &cobra.Command{Use: "feature-dependencies", Short: "Print what feature levels depend on."}
-	cmd.RunE = func(*cobra.Command, []string) error {
-		for _, feature := range features {
-			dependency, err := format.Dependencies(s.release, feature)
-			if err != nil {
-				return err
-			}
-			if err := cli.Lines(dependency.Lines())(s.App.Out); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	cmd.Flags().StringArrayVarP(&features, "feature", "f", nil, "the feature level, as `NAME=LEVEL` (repeatable)")
-	_ = cmd.MarkFlagRequired("feature") // the flag is there
-	return cmd
+	return l.Command
 }
 
 // withConfig adds the flag that names the node's configuration, which is read before run.
@@ -129,7 +102,7 @@ func (s *standIn) format() *cobra.Command {
 		if err := plan.Apply(ctx, node.Disk); err != nil {
 			return err
 		}
-		return cli.Lines(compat.FormatLines(plan))(s.App.Out)
+		return cli.Lines(compat.FormatLines(plan))(s.Out)
 	})
 }
 
@@ -289,9 +262,9 @@ func (s *standIn) runShell(session *shell.Session, command string, targets []str
 	case command == "":
 		return nil
 	case !slices.Contains(commands, command):
-		return cli.Lines([]string{fmt.Sprintf("invalid choice: '%s' (choose from '%s')", command, strings.Join(commands, "', '"))})(s.App.Out)
+		return cli.Lines([]string{fmt.Sprintf("invalid choice: '%s' (choose from '%s')", command, strings.Join(commands, "', '"))})(s.Out)
 	case len(targets) == 0 && (command == "cat" || command == "tree"):
-		return cli.Lines([]string{"too few arguments"})(s.App.Out)
+		return cli.Lines([]string{"too few arguments"})(s.Out)
 	}
 	return session.Run(s.Out, command, targets)
 }

@@ -136,17 +136,25 @@ func infoDirectory(dir metaprops.Directory) infoDirectoryJSON {
 	return report
 }
 
-// releaseCommand completes a command that prints what a Kafka release has.
-func releaseCommand(app *cli.App, cmd *cobra.Command, look func(release.Release) (report any, lines []string, err error)) *cobra.Command {
+// Lookup is a command that prints what a Kafka release has, with the flags that kafka-storage has for it.
+type Lookup struct {
+	*cobra.Command
+	// Look answers as a report and as Kafka's lines. With an error, the lines are those of the arguments before the bad one.
+	Look func(release.Release) (report any, lines []string, err error)
+}
+
+// native completes it as a command of kraftctl.
+func (l Lookup) native(app *cli.App, long, example string) *cobra.Command {
+	cmd := l.Command
 	var kafkaVersion string
 	cmd.Annotations = map[string]string{"rare": "true"} // the first help screen leaves it out
-	cmd.Args = cobra.NoArgs
+	cmd.Long, cmd.Example, cmd.Args = long, example, cobra.NoArgs
 	cmd.RunE = func(*cobra.Command, []string) error {
 		r, err := app.KafkaRelease(kafkaVersion)
 		if err != nil {
 			return err
 		}
-		report, lines, err := look(r)
+		report, lines, err := l.Look(r)
 		if err != nil {
 			return err
 		}
@@ -159,18 +167,19 @@ func releaseCommand(app *cli.App, cmd *cobra.Command, look func(release.Release)
 
 // NewVersionMapping builds the command version-mapping.
 func NewVersionMapping(app *cli.App) *cobra.Command {
-	var version *string
-	cmd := &cobra.Command{
-		Use:   "version-mapping",
-		Short: "Print the metadata.version and feature levels of a release",
-		Long:  `Print the metadata.version and the feature levels of a cluster that is formatted with --release-version.`,
-		Example: `  kraftctl version-mapping
+	return VersionMapping().native(app, `Print the metadata.version and the feature levels of a cluster that is formatted with --release-version.`,
+		`  kraftctl version-mapping
   kraftctl version-mapping --release-version 4.0 --kafka-version 4.1
-  kraftctl version-mapping -r 3.9 --output json`,
-	}
+  kraftctl version-mapping -r 3.9 --output json`)
+}
+
+// VersionMapping looks up the levels of a release.
+func VersionMapping() Lookup {
+	var version *string
+	cmd := &cobra.Command{Use: "version-mapping", Short: "Print the metadata.version and feature levels of a release"}
 	cmd.Flags().VarP(cli.Optional(&version), "release-version", "r",
 		"the `release` or metadata.version to look up (default the newest stable one)")
-	return releaseCommand(app, cmd, func(r release.Release) (any, []string, error) {
+	return Lookup{cmd, func(r release.Release) (any, []string, error) {
 		mapping, err := format.VersionMapping(r, version)
 		if err != nil {
 			return nil, nil, err
@@ -180,22 +189,23 @@ func NewVersionMapping(app *cli.App) *cobra.Command {
 			KafkaVersion string `json:"kafkaVersion"`
 			*format.Mapping
 		}{1, r.String(), mapping}, mapping.Lines(), nil
-	})
+	}}
 }
 
 // NewFeatureDependencies builds the command feature-dependencies.
 func NewFeatureDependencies(app *cli.App) *cobra.Command {
+	return FeatureDependencies().native(app, `Print the metadata.version that a feature level needs.`,
+		`  kraftctl feature-dependencies -f eligible.leader.replicas.version=1
+  kraftctl feature-dependencies -f group.version=1 -f metadata.version=25 --kafka-version 4.0`)
+}
+
+// FeatureDependencies looks up what levels depend on.
+func FeatureDependencies() Lookup {
 	var features []string
-	cmd := &cobra.Command{
-		Use:   "feature-dependencies -f NAME=LEVEL",
-		Short: "Print the metadata.version that a feature level needs",
-		Long:  `Print the metadata.version that a feature level needs.`,
-		Example: `  kraftctl feature-dependencies -f eligible.leader.replicas.version=1
-  kraftctl feature-dependencies -f group.version=1 -f metadata.version=25 --kafka-version 4.0`,
-	}
+	cmd := &cobra.Command{Use: "feature-dependencies -f NAME=LEVEL", Short: "Print the metadata.version that a feature level needs"}
 	cmd.Flags().StringArrayVarP(&features, "feature", "f", nil, "the feature and its level, as `NAME=LEVEL` (repeatable)")
 	_ = cmd.MarkFlagRequired("feature") // the flag is there
-	return releaseCommand(app, cmd, func(r release.Release) (any, []string, error) {
+	return Lookup{cmd, func(r release.Release) (any, []string, error) {
 		report := struct {
 			Version      int                  `json:"version"`
 			KafkaVersion string               `json:"kafkaVersion"`
@@ -205,12 +215,12 @@ func NewFeatureDependencies(app *cli.App) *cobra.Command {
 		for _, feature := range features {
 			dependency, err := format.Dependencies(r, feature)
 			if err != nil {
-				return nil, nil, err
+				return nil, lines, err
 			}
 			report.Features, lines = append(report.Features, dependency), append(lines, dependency.Lines()...)
 		}
 		return report, lines, nil
-	})
+	}}
 }
 
 // NewRandomUUID builds the command random-uuid.
