@@ -34,6 +34,14 @@ type Directory struct {
 	State       DirectoryState `json:"state"`
 	Reason      string         `json:"reason"`
 	DirectoryID string         `json:"directoryId,omitempty"` // the directory.id of a formatted directory; "" if it has none
+	Files       []File         `json:"files,omitempty"`       // those that a plan writes
+}
+
+// File is a file that formatting writes.
+type File struct {
+	Path string `json:"path"`
+	Size int64  `json:"size"`
+	Mode string `json:"mode"`
 }
 
 // Assessment is what has to be done so that a node's directories are formatted.

@@ -193,7 +193,7 @@ func (o *formatOptions) carryOut(app *cli.App, plan *format.Plan) error {
 	o.warnOwner(app, plan)
 	if o.dryRun {
 		report := planReport(plan, false)
-		return app.Print(report, func(out io.Writer) error { return writePlan(out, text.Escaped(report)) })
+		return app.Print(report, cli.Text(planText(text.Escaped(report))))
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()
@@ -220,7 +220,7 @@ type planJSON struct {
 	Users           []userJSON          `json:"scramUsers"`
 	Records         []string            `json:"recordTypes"`
 	Voters          []voterJSON         `json:"voters"`
-	Directories     []directoryJSON     `json:"directories"`
+	Directories     []format.Directory  `json:"directories"`
 	Warnings        []string            `json:"warnings"`
 }
 
@@ -236,22 +236,12 @@ type voterJSON struct {
 	DirectoryID string   `json:"directoryId"`
 }
 
-type directoryJSON struct {
-	format.Directory
-	Files []fileJSON `json:"files,omitempty"`
-}
-
-type fileJSON struct {
-	Path string `json:"path"`
-	Size int64  `json:"size"`
-	Mode string `json:"mode"`
-}
-
 // planReport returns a plan in its JSON form; changed says whether it has been carried out.
 func planReport(plan *format.Plan, changed bool) planJSON {
 	report := planJSON{
 		Version: 1, Changed: changed, KafkaVersion: plan.Release.String(), ClusterID: plan.ClusterID, NodeID: plan.Node.NodeID,
-		MetadataVersion: plan.MetadataVersion.Name, Features: []format.NamedLevel{format.MetadataVersion(plan.MetadataVersion)}, Users: []userJSON{}, Records: []string{}, Voters: []voterJSON{}, Directories: []directoryJSON{},
+		MetadataVersion: plan.MetadataVersion.Name, Features: []format.NamedLevel{format.MetadataVersion(plan.MetadataVersion)},
+		Users: []userJSON{}, Records: []string{}, Voters: []voterJSON{}, Directories: []format.Directory{},
 		Warnings: append([]string{}, plan.Warnings...),
 	}
 	for _, name := range slices.Sorted(maps.Keys(plan.Levels)) {
@@ -267,29 +257,25 @@ func planReport(plan *format.Plan, changed bool) planJSON {
 		report.Voters = append(report.Voters, voterJSON{voter.ID, []string{voter.HostPort.String()}, voter.Directory.String()})
 	}
 	for _, work := range plan.Directories {
-		dir := directoryJSON{Directory: format.Directory{Path: work.Dir, Kind: plan.Kind(work.Dir)}}
-		dir.State, dir.Reason = format.StateUnformatted, "it has no meta.properties"
+		dir := format.Directory{Path: work.Dir, Kind: plan.Kind(work.Dir), State: format.StateUnformatted, Reason: "it has no meta.properties"}
 		if changed {
 			dir.State, dir.Reason = format.StateFormatted, "it had no meta.properties and was formatted now"
 		}
 		for _, file := range work.Files {
-			dir.Files = append(dir.Files, fileJSON{fsx.Join(work.Dir, file.Path), file.Size, fmt.Sprintf("%04o", file.Mode&^0o022)})
+			dir.Files = append(dir.Files, format.File{Path: fsx.Join(work.Dir, file.Path), Size: file.Size, Mode: fmt.Sprintf("%04o", file.Mode&^0o022)})
 		}
 		report.Directories = append(report.Directories, dir)
 	}
-	add := func(dir string, state format.DirectoryState, reason string) {
-		report.Directories = append(report.Directories, directoryJSON{Directory: format.Directory{Path: dir, State: state, Reason: reason}})
-	}
 	for _, dir := range plan.Formatted {
-		add(dir, format.StateFormatted, "it was formatted before")
+		report.Directories = append(report.Directories, format.Directory{Path: dir, State: format.StateFormatted, Reason: "it was formatted before"})
 	}
 	for _, skipped := range plan.Skipped {
-		add(skipped.Path, "unreadable", skipped.Err.Error())
+		report.Directories = append(report.Directories, format.Directory{Path: skipped.Path, State: "unreadable", Reason: skipped.Err.Error()})
 	}
 	return report
 }
 
-func writePlan(out io.Writer, report planJSON) error {
+func planText(report planJSON) string {
 	w := &strings.Builder{}
 	fmt.Fprintf(w, "Plan for node %d of cluster %s, as Kafka %s would format it (nothing is written):\n", report.NodeID, report.ClusterID, report.KafkaVersion)
 	for _, feature := range report.Features {
@@ -301,61 +287,42 @@ func writePlan(out io.Writer, report planJSON) error {
 	for _, voter := range report.Voters {
 		fmt.Fprintf(w, "  voter %d at %s, directory %s\n", voter.ID, voter.Endpoints[0], voter.DirectoryID)
 	}
-	fmt.Fprintf(w, "  bootstrap records: %s\n", strings.Join(foldRepeats(report.Records), ", "))
+	fmt.Fprintf(w, "  bootstrap records: %d FEATURE_LEVEL_RECORD", len(report.Records)-len(report.Users))
+	if len(report.Users) > 0 {
+		fmt.Fprintf(w, ", %d USER_SCRAM_CREDENTIAL_RECORD", len(report.Users))
+	}
+	fmt.Fprintln(w)
 	for _, dir := range report.Directories {
 		fmt.Fprintf(w, "%s: %s\n", dir.Path, dir.State)
 		for _, file := range dir.Files {
 			fmt.Fprintf(w, "  write %s (%d bytes, mode %s)\n", file.Path, file.Size, file.Mode)
 		}
 	}
-	_, err := io.WriteString(out, w.String())
-	return err
-}
-
-// foldRepeats counts runs: "6 FEATURE_LEVEL_RECORD".
-func foldRepeats(names []string) []string {
-	var folded []string
-	for i := 0; i < len(names); {
-		run := 1
-		for i+run < len(names) && names[i+run] == names[i] {
-			run++
-		}
-		folded = append(folded, fmt.Sprintf("%d %s", run, names[i]))
-		i += run
-	}
-	return folded
+	return w.String()
 }
 
 // parseOwner reads USER[:GROUP], each a name or a number; without a group it is the user's own.
 func parseOwner(text string) (owned fsx.Owned, err error) {
 	name, group, hasGroup := strings.Cut(text, ":")
-	owned.UID, owned.GID = -1, -1
 	found, err := user.Lookup(name)
 	if err != nil {
 		found, err = user.LookupId(name)
 	}
-	switch number, notNumber := strconv.Atoi(name); {
-	case err == nil:
-		owned.UID, _ = strconv.Atoi(found.Uid) // it is a number where there are such owners
-		owned.GID, _ = strconv.Atoi(found.Gid)
-	case notNumber == nil && number >= 0:
-		owned.UID = number
-	default:
+	if err != nil {
+		found = &user.User{Uid: name, Gid: "-1"} // a number needs no account
+	}
+	if owned.UID, err = strconv.Atoi(found.Uid); err != nil || owned.UID < 0 {
 		return owned, fmt.Errorf("--owner: there is no user %q here", name)
 	}
 	if !hasGroup {
-		return owned, nil
+		group = found.Gid
+	} else if there, err := user.LookupGroup(group); err == nil {
+		group = there.Gid
 	}
-	if number, notNumber := strconv.Atoi(group); notNumber == nil && number >= 0 {
-		owned.GID = number
-		return owned, nil
-	}
-	there, err := user.LookupGroup(group)
-	if err != nil {
+	if owned.GID, err = strconv.Atoi(group); err != nil || hasGroup && owned.GID < 0 {
 		return owned, fmt.Errorf("--owner: there is no group %q here", group)
 	}
-	owned.GID, err = strconv.Atoi(there.Gid)
-	return owned, err
+	return owned, nil
 }
 
 // disk returns the file system to format on: everything made there belongs to --owner.
