@@ -36,17 +36,31 @@ func (w *SafeWriter) Fd() uintptr {
 	return ^uintptr(0)
 }
 
-// Write writes what may be shown of b.
+// Write writes what may be shown of b, but for the beginning of something that is not complete.
 func (w *SafeWriter) Write(b []byte) (int, error) {
 	given := len(b)
 	if len(w.rest) > 0 {
 		b = append(w.rest, b...)
-		w.rest = nil
 	}
-	if _, err := w.Out.Write(w.clean(b)); err != nil {
-		return 0, err
+	out, done, i := w.buf[:0], 0, 0 // out is b up to done, escaped
+	for i < len(b) {
+		n := w.harmless(b[i:])
+		if n < 0 {
+			break
+		}
+		if n == 0 {
+			_, n = utf8.DecodeRune(b[i:])
+			out, done = text.AppendEscaped(append(out, b[done:i]...), b[i:i+n]), i+n
+		}
+		i += n
 	}
-	return given, nil
+	w.rest, b = bytes.Clone(b[i:]), b[done:i]
+	if done > 0 { // else there is nothing to copy
+		w.buf = append(out, b...)
+		b = w.buf
+	}
+	_, err := w.Out.Write(b)
+	return given, err
 }
 
 // Close writes what is left of a character that was never completed. It does not close what is below.
@@ -59,48 +73,17 @@ func (w *SafeWriter) Close() error {
 	return err
 }
 
-// clean is b as it may be shown, without the beginning of something that is not complete.
-func (w *SafeWriter) clean(b []byte) []byte {
-	out, done := w.buf[:0], 0
-	for i := 0; i < len(b); {
-		i += text.Plain(b[i:])
-		if i == len(b) {
-			break
-		}
-		c := b[i]
-		if c == '\n' || c == '\t' {
-			i++
-			continue
-		}
-		size, whole := 1, true
-		switch {
-		case c >= utf8.RuneSelf:
-			_, size = utf8.DecodeRune(b[i:])
-			whole = size > 1 || utf8.FullRune(b[i:])
-		case c == '\x1b' && w.Colored:
-			if n := colour(b[i:]); n > 0 {
-				i += n
-				continue
-			} else if n < 0 {
-				whole = false
-			}
-		}
-		if !whole {
-			w.rest = bytes.Clone(b[i:])
-			b = b[:i]
-			break
-		}
-		out = append(out, b[done:i]...)
-		out = text.AppendEscaped(out, b[i:i+size])
-		i += size
-		done = i
+// harmless returns how many bytes at the beginning of b get through as they are, and -1 when b ends before that is clear.
+func (w *SafeWriter) harmless(b []byte) int {
+	switch {
+	case b[0] == '\n' || b[0] == '\t':
+		return 1 + text.Plain(b[1:])
+	case b[0] == '\x1b' && w.Colored:
+		return colour(b)
+	case !utf8.FullRune(b):
+		return -1
 	}
-	if done == 0 {
-		return b
-	}
-	out = append(out, b[done:]...)
-	w.buf = out
-	return out
+	return text.Plain(b)
 }
 
 // colour returns the length of the sequence at the beginning of b that changes colours: ESC [ digits m. It is 0 for another one, and -1
