@@ -9,6 +9,7 @@ package keys
 
 import (
 	"encoding/json"
+	"maps"
 )
 
 // Key is a key of the reports.
@@ -54,9 +55,7 @@ func Schema(id string) ([]byte, error) {
 	properties := object{}
 	for _, key := range Table {
 		property := object{"description": key.Means}
-		for name, value := range schemas[key.Type] {
-			property[name] = value
-		}
+		maps.Copy(property, schemas[key.Type])
 		properties[key.Name] = property
 	}
 	return json.MarshalIndent(object{

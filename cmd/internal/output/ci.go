@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -182,8 +183,7 @@ var sarifLevels = [...]string{finding.Info: "note", finding.Warning: "warning", 
 // SARIF writes a SARIF 2.1.0 log (OASIS, errata 01) with one run. The rules that found something are described in it; accepted findings
 // are results with a suppression. A library for it would cost every command its schema validator at start-up.
 func SARIF(out io.Writer, report *validate.Report, o Options) error {
-	rules := sarifRules{list: []object{}, index: map[string]int{}}
-	results, notes := []object{}, []object{}
+	rules, results, notes := sarifRules{}, []object{}, []object{}
 	for _, f := range report.Findings {
 		results = append(results, rules.result(f))
 	}
@@ -195,19 +195,14 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 		result["suppressions"] = []object{{"kind": kind, "justification": f.Reason}}
 		results = append(results, result)
 	}
-	for _, f := range report.Files {
-		if f.Error != "" {
-			notes = append(notes, object{"level": "error", "message": sarifText("it cannot be read: " + f.Error), "locations": []object{locate(finding.Place{File: f.Path})}})
-		}
-	}
-	for _, s := range report.NotChecked {
-		notes = append(notes, object{"level": "note", "message": sarifText(s.What + " is not checked: " + s.Because), "locations": []object{locate(finding.Place{File: s.File})}})
+	for _, f := range everything(&validate.Report{Files: report.Files, NotChecked: report.NotChecked}) {
+		notes = append(notes, object{"level": sarifLevels[f.Severity], "message": sarifText(f.Message), "locations": []object{locate(finding.Place{File: f.File})}})
 	}
 	return encode.JSON(out, "  ").Encode(object{
 		"$schema": "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		"version": "2.1.0",
 		"runs": []object{{
-			"tool":        object{"driver": object{"name": "kraftctl", "version": o.Version, "informationUri": home, "rules": rules.list}},
+			"tool":        object{"driver": object{"name": "kraftctl", "version": o.Version, "informationUri": home, "rules": rules}},
 			"columnKind":  "unicodeCodePoints",
 			"invocations": []object{{"executionSuccessful": !report.Unreadable(), "toolExecutionNotifications": notes}},
 			"results":     results,
@@ -217,25 +212,23 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 
 func sarifText(text string) object { return object{"text": text} }
 
-type sarifRules struct {
-	list  []object
-	index map[string]int
-}
+// sarifRules are the descriptions of rules.
+type sarifRules []object
 
+// find returns the index of a rule, which it adds if need be.
 func (s *sarifRules) find(slug string) int {
-	if i, ok := s.index[slug]; ok {
+	if i := slices.IndexFunc(*s, func(rule object) bool { return rule["id"] == slug }); i >= 0 {
 		return i
 	}
-	s.index[slug] = len(s.list)
 	what, why, fix, level := slug, "", "", "warning"
 	if rule, ok := finding.Lookup(slug); ok {
 		what, why, fix, level = rule.What, rule.Why, rule.Fix, sarifLevels[rule.Severity]
 	}
-	s.list = append(s.list, object{
+	*s = append(*s, object{
 		"id": slug, "helpUri": RulePage(slug), "defaultConfiguration": object{"level": level},
 		"shortDescription": sarifText(what), "fullDescription": sarifText(what + " " + why), "help": sarifText(why + " Fix: " + fix),
 	})
-	return len(s.list) - 1
+	return len(*s) - 1
 }
 
 // RulePage returns the address of a rule's documentation.

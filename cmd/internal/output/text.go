@@ -282,18 +282,11 @@ func (t *textReport) upgrade(u *validate.Upgrade) {
 		t.finding(f)
 	}
 	for _, d := range u.Defaults {
-		fmt.Fprintf(&t.b, "  default of %s: %s → %s\n", d.Key, orNone(d.From), orNone(d.To))
+		fmt.Fprintf(&t.b, "  default of %s: %s → %s\n", d.Key, cmp.Or(plain(d.From), "(none)"), cmp.Or(plain(d.To), "(none)"))
 	}
 	if len(u.Defaults) > 0 {
 		t.b.WriteByte('\n')
 	}
-}
-
-func orNone(text string) string {
-	if text == "" {
-		return "(none)"
-	}
-	return plain(text)
 }
 
 // nodes is a line for each file something was found in; of many files, for each with an error.
