@@ -121,7 +121,7 @@ func (t *DumpLog) index(f *metalog.File) error {
 		return err
 	case size == 0 && f.Name.Kind == metalog.OffsetIndex:
 		fmt.Fprintf(t.out, "%s is empty.\n", f.Path)
-	case t.IndexSanityCheck && report.Valid():
+	case t.IndexSanityCheck && report.Valid:
 		fmt.Fprintf(t.out, "%s passed sanity check.\n", f.Path)
 	case !t.IndexSanityCheck && !t.VerifyIndexOnly && size > 0:
 		return t.entries(f)

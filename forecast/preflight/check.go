@@ -189,7 +189,7 @@ func (c *checker) damage(report *verify.Report) error {
 	if report == nil {
 		report = verify.Log(c.log)
 	}
-	if report.Valid() {
+	if report.Valid {
 		return nil
 	}
 	if !c.data() {

@@ -28,19 +28,17 @@ func Log(log *metalog.Log) *Report {
 		}
 	}
 	v.rest()
-	if !v.report.Valid() && !log.OfTopic {
-		s, err := Forecast(log, v.report.Files)
-		if err != nil { // the file that cannot be read has a problem of its own
-			s.Stops = err.Error()
-		}
-		v.report.StartUps = append(v.report.StartUps, s)
+	report := NewReport(v.files...)
+	if !report.Valid && !log.OfTopic {
+		s, _ := Forecast(log, v.files) //nolint:errcheck // the file that cannot be read has a problem of its own
+		report.StartUps = append(report.StartUps, s)
 	}
-	return v.report
+	return report
 }
 
 type verifier struct {
 	log     *metalog.Log
-	report  *Report
+	files   []*File
 	ofTopic bool // the records are not of the metadata, so that they are not decoded
 
 	// epochs are the leader epochs of all segments; start and next are the log's first offset and the one after its last, -1
@@ -51,12 +49,12 @@ type verifier struct {
 }
 
 func newVerifier(log *metalog.Log) *verifier {
-	return &verifier{log: log, report: &Report{}, start: -1, next: -1, done: map[string]bool{}}
+	return &verifier{log: log, start: -1, next: -1, done: map[string]bool{}}
 }
 
 func (v *verifier) add(f *File) *File {
 	v.done[f.Path] = true
-	v.report.Files = append(v.report.Files, f)
+	v.files = append(v.files, f)
 	return f
 }
 
@@ -227,7 +225,10 @@ func One(fsys fs.FS, name, shown string) (*Report, error) {
 			return nil, err
 		}
 		out, err := newVerifier(nil).records(f, nil)
-		return &Report{Files: []*File{out}}, err
+		if err != nil {
+			return nil, err
+		}
+		return NewReport(out), nil
 	}
 	log, err := metalog.OpenLog(fsys, path.Dir(name), strings.TrimSuffix(strings.TrimSuffix(shown, n.Base), "/"))
 	if err != nil {
@@ -236,9 +237,10 @@ func One(fsys fs.FS, name, shown string) (*Report, error) {
 	v := newVerifier(log)
 	if smallChecks[n.Kind] != nil {
 		v.small(n.Base, n.Kind)
-		return v.report, nil
+	} else {
+		err = v.indexAlone(n)
 	}
-	return v.report, v.indexAlone(n)
+	return NewReport(v.files...), err
 }
 
 // indexAlone verifies an index against its segment, and leaves the segment out of the report.
@@ -248,7 +250,7 @@ func (v *verifier) indexAlone(n metalog.Name) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		x.finish(v, math.MaxInt64, -1)
-		v.report.Files[0].note("its log segment is missing, so only the index itself was checked")
+		v.files[0].note("its log segment is missing, so only the index itself was checked")
 		return nil
 	case err != nil:
 		return err

@@ -97,10 +97,8 @@ func problemOf(d *metalog.Damage) *Problem {
 	switch {
 	case d.Whole:
 	case d.Kind == metalog.Overlap, d.Kind == metalog.EpochBack, d.Kind == metalog.ZeroTail, d.Kind == metalog.BadOffset:
-	case d.FirstOffset >= 0 && d.LastOffset > d.FirstOffset:
-		p.Lost = fmt.Sprintf("offsets %d to %d", d.FirstOffset, d.LastOffset)
-	case d.FirstOffset >= 0 && d.LastOffset == d.FirstOffset:
-		p.Lost = fmt.Sprintf("offset %d", d.FirstOffset)
+	case d.FirstOffset >= 0 && d.LastOffset >= d.FirstOffset:
+		p.Lost = offsets(d.FirstOffset, d.LastOffset)
 	case d.FirstOffset >= 0:
 		p.Lost = fmt.Sprintf("whatever was at offset %d and after it", d.FirstOffset)
 	default:
@@ -182,17 +180,6 @@ type Contents struct {
 
 func newFile(path string, kind metalog.Kind, size int64) *File {
 	return &File{Path: path, Kind: kind, Verdict: Valid, Size: Known(size), Problems: []*Problem{}, Notes: []string{}}
-}
-
-// Report is what was found out about all files.
-type Report struct {
-	Files    []*File
-	StartUps []*StartUp
-}
-
-// Valid reports whether nothing is wrong with any file.
-func (r *Report) Valid() bool {
-	return !slices.ContainsFunc(r.Files, func(f *File) bool { return f.Verdict == Damaged })
 }
 
 func (f *File) note(format string, args ...any) {

@@ -22,13 +22,17 @@ const (
 
 // StartUp is what a controller of Kafka 4.3 does when it starts on a damaged directory.
 type StartUp struct {
-	Log   string // how messages call the log directory
-	Stops string // says why the node does not start; "" when it does
-	// End is the offset at which the log goes on. What the log had from there on up to Last is lost; nothing when Last is smaller.
-	End, Last int64
-	Snapshot  metalog.Name // what the state begins with; its Kind is Other when there is none
-	State     *image.Image // what the node loads, as far as it comes
+	Log    string `json:"directory"` // how messages call the log directory
+	Starts bool   `json:"starts"`
+	Stops  string `json:"why,omitempty"` // says why the node does not start; "" when it does
+	// Resumes is End, and Lost how many offsets the log had from there on, if the node starts.
+	Resumes *int64       `json:"endOffset,omitempty"`
+	Lost    int64        `json:"lostRecordCount"`
+	End     int64        `json:"-"` // the offset at which the log goes on
+	State   *image.Image `json:"-"` // what the node loads, as far as it comes
 
+	last     int64        // the last offset that the log had
+	snapshot metalog.Name // what the state begins with; its Kind is Other when there is none
 	// cut is the offset at which recovery truncates the log, -1 for nowhere; restarted means that the newest snapshot is then ahead of
 	// the log, which goes on after it.
 	cut       int64
@@ -39,25 +43,26 @@ func (s *StartUp) String() string {
 	switch {
 	case s.Stops != "":
 		return "does not start: " + s.Stops
-	case s.Last < s.End:
+	case s.last < s.End:
 		return fmt.Sprintf("starts, and the log continues at offset %d", s.End)
 	}
-	return fmt.Sprintf("starts, and the log continues at offset %d: %s lost, unless another node has them", s.End, offsets(s.End, s.Last))
+	return fmt.Sprintf("starts, and the log continues at offset %d: %s, unless another node has them", s.End, s.lost())
 }
 
-func offsets(first, last int64) string {
-	if first == last {
-		return fmt.Sprintf("offset %d is", first)
+// lost names the offsets that the log had from its new end on.
+func (s *StartUp) lost() string {
+	if s.last == s.End {
+		return offsets(s.End, s.last) + " is lost"
 	}
-	return fmt.Sprintf("offsets %d to %d are", first, last)
+	return offsets(s.End, s.last) + " are lost"
 }
 
 // Forecast returns what a controller does when it starts on a log with the files that were verified, and completes their problems with it.
-// The error is one of reading.
+// The error is one of reading; the node then does not start.
 func Forecast(log *metalog.Log, files []*File) (*StartUp, error) {
-	s := &StartUp{Log: log.LogDir().Path, Last: -1, cut: -1}
+	s := &StartUp{Log: log.LogDir().Path, last: -1, cut: -1}
 	if n := len(log.Snapshots); n > 0 {
-		s.Snapshot = log.Snapshots[n-1]
+		s.snapshot = log.Snapshots[n-1]
 	}
 	s.recover(files, log.Snapshots)
 	err := s.load(log)
@@ -65,6 +70,12 @@ func Forecast(log *metalog.Log, files []*File) (*StartUp, error) {
 		for _, p := range f.Problems {
 			s.explain(f, p)
 		}
+	}
+	if err != nil {
+		s.Stops = err.Error()
+	}
+	if s.Starts = s.Stops == ""; s.Starts {
+		s.Resumes, s.Lost = &s.End, max(0, s.last+1-s.End)
 	}
 	return s, err
 }
@@ -86,14 +97,14 @@ func (s *StartUp) recover(files []*File, snapshots []metalog.Name) {
 		if f.Kind != metalog.Segment || f.Summary == nil {
 			continue
 		}
-		s.Last = max(s.Last, f.Summary.NextOffset-1)
+		s.last = max(s.last, f.Summary.NextOffset-1)
 		for _, e := range f.Summary.Epochs {
 			if s.cut < 0 || e.Offset < s.cut {
 				end.Epoch = max(end.Epoch, e.Epoch)
 			}
 		}
 	}
-	end.Offset = s.Last + 1
+	end.Offset = s.last + 1
 	if s.cut >= 0 {
 		end.Offset = min(end.Offset, s.cut)
 	}
@@ -114,7 +125,7 @@ func (s *StartUp) load(log *metalog.Log) error {
 	}
 	b := image.NewBuilder(opts)
 	s.State = b.Image()
-	first := s.Snapshot.Kind == metalog.Snapshot
+	first := s.snapshot.Kind == metalog.Snapshot
 	for r, err := range log.Records(metalog.Span{From: metalog.End, To: s.End, AsKafka: true}) {
 		var damage *metalog.Damage
 		switch {
@@ -129,7 +140,7 @@ func (s *StartUp) load(log *metalog.Log) error {
 			return err
 		}
 		if _, header := r.Control.(*metadata.SnapshotHeaderRecord); first && !header {
-			stop(s.Snapshot.Offset-1, "%s does not begin with a SnapshotHeader", s.Snapshot.Base)
+			stop(s.snapshot.Offset-1, "%s does not begin with a SnapshotHeader", s.snapshot.Base)
 		}
 		first = false
 		if u, ok := r.Record.(*metadata.Unknown); ok {
@@ -143,7 +154,7 @@ func (s *StartUp) load(log *metalog.Log) error {
 		}
 	}
 	if first {
-		stop(s.Snapshot.Offset-1, "%s is empty", s.Snapshot.Base)
+		stop(s.snapshot.Offset-1, "%s is empty", s.snapshot.Base)
 	}
 	return nil
 }
@@ -176,8 +187,8 @@ func (s *StartUp) explain(f *File, p *Problem) {
 		s.truncated(p)
 	case f.Kind == metalog.Segment && s.cut >= 0 && (s.restarted || int64(p.FirstOffset) >= s.cut):
 		p.Kafka = fmt.Sprintf("has truncated the log before it, at offset %d", s.cut)
-	case f.Kind == metalog.Snapshot && f.Summary != nil && f.Summary.Name != s.Snapshot, f.Kind == metalog.Segment && int64(p.LastOffset) < s.Snapshot.Offset:
-		p.Kafka = "does not read it: the newest snapshot, " + s.Snapshot.Base + ", is later"
+	case f.Kind == metalog.Snapshot && f.Summary != nil && f.Summary.Name != s.snapshot, f.Kind == metalog.Segment && int64(p.LastOffset) < s.snapshot.Offset:
+		p.Kafka = "does not read it: the newest snapshot, " + s.snapshot.Base + ", is later"
 	case s.Stops != "":
 		p.Kafka, p.Effect = "does not start: "+s.Stops, Stops
 	default:
@@ -191,12 +202,12 @@ func (s *StartUp) truncated(p *Problem) {
 	if s.restarted {
 		p.Kafka = fmt.Sprintf("truncates the log at offset %d, and as the newest snapshot is then ahead of it, drops it all and continues at offset %d", s.cut, s.End)
 	}
-	if s.Last < s.End {
+	if s.last < s.End {
 		p.Kafka += ": nothing else is lost"
 		return
 	}
 	p.Effect = Loses
-	p.Kafka += fmt.Sprintf(": %s lost; a follower fetches them from the leader again", offsets(s.End, s.Last))
+	p.Kafka += fmt.Sprintf(": %s; a follower fetches them from the leader again", s.lost())
 }
 
 const (

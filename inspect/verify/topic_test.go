@@ -12,8 +12,8 @@ import (
 func TestTopicPartition(t *testing.T) {
 	const dir = "orders-0"
 	original := corpus.Load(t, "testdata", "topic")
-	if r := verifyDir(t, original, dir); !r.Valid() || len(r.Files) < 10 {
-		t.Errorf("%d files, valid: %t", len(r.Files), r.Valid())
+	if r := verifyDir(t, original, dir); !r.Valid || len(r.Files) < 10 {
+		t.Errorf("%d files, valid: %t", len(r.Files), r.Valid)
 	}
 	for _, c := range []struct {
 		name  string
@@ -34,7 +34,7 @@ func TestTopicPartition(t *testing.T) {
 	}
 	files := maps.Clone(original)
 	delete(files, dir+"/00000000000000000000.log")
-	if r := verifyDir(t, files, dir); !r.Valid() {
+	if r := verifyDir(t, files, dir); !r.Valid {
 		t.Error("a first segment that retention removed is damage")
 	}
 }

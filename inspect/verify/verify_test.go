@@ -77,8 +77,8 @@ func TestDamagedCorpus(t *testing.T) {
 				fmt.Fprintf(&out, "  note: %s\n", n)
 			}
 		}
-		if base := path.Base(path.Dir(p)); r.Valid() != (base == "00-original" || base == "15-zero-length-file") {
-			t.Errorf("%s: valid is %t", p, r.Valid())
+		if base := path.Base(path.Dir(p)); r.Valid != (base == "00-original" || base == "15-zero-length-file") {
+			t.Errorf("%s: valid is %t", p, r.Valid)
 		}
 	}
 	const name = "testdata/damage.golden"
@@ -207,7 +207,7 @@ func TestUnfinished(t *testing.T) {
 			t.Errorf("%s: %s %v", f.Path, f.Verdict, f.Problems)
 		}
 	}
-	if !r.Valid() {
+	if !r.Valid {
 		t.Error("not valid")
 	}
 }
@@ -225,12 +225,12 @@ func TestOne(t *testing.T) {
 		}
 	}
 	flip(middle+".index", 7, 1)(files)
-	if r, err := verify.One(files, middle+".index", "x"); err != nil || r.Valid() {
+	if r, err := verify.One(files, middle+".index", "x"); err != nil || r.Valid {
 		t.Errorf("%+v, %v", r, err)
 	}
 	delete(files, middle+".log")
 	r, err := verify.One(files, middle+".timeindex", "x")
-	if err != nil || !r.Valid() || len(r.Files[0].Notes) != 1 {
+	if err != nil || !r.Valid || len(r.Files[0].Notes) != 1 {
 		t.Errorf("%+v, %v", r, err)
 	}
 	if _, err := verify.One(files, "nothing.log", "x"); err == nil {

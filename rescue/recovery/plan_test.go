@@ -76,7 +76,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 				t.Errorf("mode %s, safe %v, node %d", p.Mode, p.Loss.Safe, p.Seed.NodeID)
 			}
 			seed := madeLog(t, p)
-			if report := verify.Log(seed); !report.Valid() {
+			if report := verify.Log(seed); !report.Valid {
 				t.Errorf("the seed does not verify: %+v", report)
 			}
 			for _, c := range image.Diff(load(t, logs[0]), load(t, seed)) {

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -178,11 +178,11 @@ func addReports(b *bundle.Bundle) error {
 		b.AddReport(name+json, asJSON.Bytes())
 	}
 	add("verify", ".json", func(text, asJSON io.Writer) error {
-		r, err := inspect.VerifyTargets(&cli.Targets{List: []cli.Target{{Src: source.Of(fsys, "", nil), Logs: logs}}})
-		if err != nil {
-			return err
+		r := verify.NewReport()
+		for _, log := range logs {
+			r.Add(verify.Log(log))
 		}
-		return errors.Join(inspect.WriteVerdicts(text, r, false), cli.WriteJSON(asJSON, inspect.VerifyJSON(r)))
+		return errors.Join(cli.Text(r.Text(false))(text), cli.WriteJSON(asJSON, r))
 	})
 	logs = metalog.OnePerNode(logs)
 	add("timeline", ".jsonl", func(text, asJSON io.Writer) error { return writeTimeline(logs, text, asJSON) })
