@@ -126,30 +126,16 @@ func CopyBuckets(keys int) int {
 }
 
 // HashOrder returns the order in which a table iterates that began with a number of buckets and got the keys one by one. None may be there twice.
+// That Java also enlarges a small table when nine keys share a bucket is left out.
 func HashOrder[K comparable](keys []K, hash func(K) int32, buckets int) []K {
-	const crowded, treeTable = 8, 64
-	spread := make(map[K]uint32, len(keys))
-	bucket := func(key K) int { return int(spread[key]) & (buckets - 1) }
-	ordered := make([]K, 0, len(keys))
-	for _, key := range keys {
-		h := uint32(hash(key))
-		spread[key] = h ^ h>>16
-		ordered = append(ordered, key)
-		if buckets < treeTable {
-			beside := 0
-			for _, other := range ordered {
-				if bucket(other) == bucket(key) {
-					beside++
-				}
-			}
-			if beside > crowded {
-				buckets *= 2
-			}
-		}
-		if len(ordered)*4 > buckets*3 {
-			buckets *= 2
-		}
+	for len(keys)*4 > buckets*3 {
+		buckets *= 2
 	}
+	bucket := func(key K) int {
+		h := uint32(hash(key))
+		return int(h^h>>16) & (buckets - 1)
+	}
+	ordered := slices.Clone(keys)
 	slices.SortStableFunc(ordered, func(a, b K) int { return bucket(a) - bucket(b) })
 	return ordered
 }
