@@ -153,7 +153,7 @@ func (b *Batch) Timestamp(r *Record) int64 {
 // whatever the magic says, because Kafka reads every magic from 2 on alike.
 func ParseHeader(data []byte) (Batch, error) {
 	if len(data) < HeaderSize {
-		return Batch{}, &Error{Kind: Truncated, Want: HeaderSize, Have: int64(len(data))}
+		return Batch{}, &CutError{Want: HeaderSize, Have: int64(len(data))}
 	}
 	be := binary.BigEndian
 	return Batch{
@@ -182,11 +182,11 @@ func Parse(data []byte) (Batch, []byte, error) {
 	case err != nil:
 		return b, nil, err
 	case b.Magic < Magic:
-		return b, nil, &Error{Kind: BadMagic, Pos: magicAt, Have: int64(b.Magic)}
+		return b, nil, fmt.Errorf("byte %d: batch format (magic) %d, expected 2", magicAt, b.Magic)
 	case b.Length < HeaderSize-LogOverhead:
-		return b, nil, &Error{Kind: BadLength, Pos: 8, Want: HeaderSize - LogOverhead, Have: int64(b.Length)}
+		return b, nil, fmt.Errorf("byte 8: batch length %d is less than the smallest possible, %d", b.Length, HeaderSize-LogOverhead)
 	case size > int64(len(data)):
-		return b, nil, &Error{Kind: Truncated, Want: size, Have: int64(len(data))}
+		return b, nil, &CutError{Want: size, Have: int64(len(data))}
 	}
 	return b, data[:size:size], nil
 }
@@ -196,14 +196,14 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Checksum returns the CRC32C of a whole batch, computed over what it covers.
 func Checksum(batch []byte) uint32 { return crc32.Checksum(batch[attributesAt:], castagnoli) }
 
-// CheckCRC compares the stored CRC of a whole batch with the one of its bytes; the error is an [*Error] of kind BadCRC.
+// CheckCRC compares the stored CRC of a whole batch with the one of its bytes.
 func CheckCRC(batch []byte) error {
 	if len(batch) < HeaderSize {
-		return &Error{Kind: Truncated, Want: HeaderSize, Have: int64(len(batch))}
+		return &CutError{Want: HeaderSize, Have: int64(len(batch))}
 	}
 	stored, computed := binary.BigEndian.Uint32(batch[crcAt:]), Checksum(batch)
 	if stored != computed {
-		return &Error{Kind: BadCRC, Pos: crcAt, Want: int64(stored), Have: int64(computed)}
+		return fmt.Errorf("byte %d: CRC mismatch: %d is stored, the bytes give %d", crcAt, stored, computed)
 	}
 	return nil
 }
@@ -225,42 +225,11 @@ func (r *Record) ControlType() int16 {
 	return int16(binary.BigEndian.Uint16(r.Key[2:]))
 }
 
-// Kind reports what is wrong with a batch or a record: it is the message, with [Error.Want], [Error.Have], [Error.Record] and [Error.Err].
-type Kind string
-
-// The ways in which a batch can be broken.
-const (
-	Truncated        Kind = "batch is cut off: needs %[1]d bytes, only %[2]d are there"
-	BadLength        Kind = "batch length %[2]d is less than the smallest possible, %[1]d"
-	BadMagic         Kind = "batch format (magic) %[2]d, expected 2"
-	BadCRC           Kind = "CRC mismatch: %[1]d is stored, the bytes give %[2]d"
-	BadCompression   Kind = "compression codec %[2]d does not exist"
-	Undecompressable Kind = "records do not decompress: %[4]v"
-	TooLarge         Kind = "records decompress to more than %[1]d bytes"
-	BadCount         Kind = "record count %[2]d"
-	RecordSize       Kind = "record %[3]d of the batch: size %[1]d, but only %[2]d bytes are left"
-	RecordStructure  Kind = "record %[3]d of the batch: lengths do not add up: %[4]v"
-	RecordLength     Kind = "record %[3]d of the batch: size %[1]d, but its fields take %[2]d bytes"
-	HeaderCount      Kind = "record %[3]d of the batch: %[2]d headers"
-	HeaderKey        Kind = "record %[3]d of the batch: header key of %[2]d bytes"
-	Premature        Kind = "batch ends after %[3]d records, its count says %[1]d"
-	Leftover         Kind = "%[2]d bytes are left after the last record"
-)
-
-// Error reports what is wrong with a batch, and where.
-type Error struct {
-	Kind Kind
-	// Pos is where, in bytes from the start of the batch; within the records of a compressed batch, from the start of
-	// the decompressed records.
-	Pos    int
-	Record int // the index of the record within its batch, for kinds that concern a record
-	// Want and Have are numbers that do not fit, by Kind.
-	Want, Have int64
-	Err        error // the cause, or nil
+// A CutError reports that data ends within a batch.
+type CutError struct {
+	Want, Have int64 // how many bytes the batch needs, and how many are there
 }
 
-func (e *Error) Error() string {
-	return fmt.Sprintf("byte %[5]d: "+string(e.Kind), e.Want, e.Have, e.Record, e.Err, e.Pos)
+func (e *CutError) Error() string {
+	return fmt.Sprintf("byte 0: batch is cut off: needs %d bytes, only %d are there", e.Want, e.Have)
 }
-
-func (e *Error) Unwrap() error { return e.Err }

@@ -3,7 +3,6 @@ package record_test
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -14,14 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// kindOf is the kind of an error of the package; empty for another one.
-func kindOf(err error) record.Kind {
-	var e *record.Error
-	if !errors.As(err, &e) {
-		return ""
-	}
-	return e.Kind
-}
+// says reports whether there is an error with a text in it.
+func says(err error, text string) bool { return err != nil && strings.Contains(err.Error(), text) }
 
 // sample is a small valid batch.
 func sample() []byte {
@@ -69,26 +62,26 @@ func TestAttributes(t *testing.T) {
 func TestParseDamage(t *testing.T) {
 	whole := sample()
 	for name, c := range map[string]struct {
-		kind   record.Kind
+		kind   string
 		text   string
 		damage func([]byte) []byte
 	}{
-		"empty":       {record.Truncated, "needs 61 bytes, only 0", func([]byte) []byte { return nil }},
-		"cut off":     {record.Truncated, "only 80 are there", func(b []byte) []byte { return b[:80] }},
-		"magic 1":     {record.BadMagic, "byte 16: batch format (magic) 1", func(b []byte) []byte { b[16] = 1; return b }},
-		"length 48":   {record.BadLength, "byte 8: batch length 48", func(b []byte) []byte { b[11] = 48; return b }},
-		"length -1":   {record.BadLength, "length -1", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxUint32); return b }},
-		"length 2^31": {record.Truncated, "cut off", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxInt32); return b }},
+		"empty":       {"batch is cut off", "needs 61 bytes, only 0", func([]byte) []byte { return nil }},
+		"cut off":     {"batch is cut off", "only 80 are there", func(b []byte) []byte { return b[:80] }},
+		"magic 1":     {"(magic)", "byte 16: batch format (magic) 1", func(b []byte) []byte { b[16] = 1; return b }},
+		"length 48":   {"less than the smallest possible", "byte 8: batch length 48", func(b []byte) []byte { b[11] = 48; return b }},
+		"length -1":   {"less than the smallest possible", "length -1", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxUint32); return b }},
+		"length 2^31": {"batch is cut off", "cut off", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxInt32); return b }},
 	} {
 		_, _, err := record.Parse(c.damage(bytes.Clone(whole)))
-		if kindOf(err) != c.kind || !strings.Contains(err.Error(), c.text) {
+		if !says(err, c.kind) || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := record.ParseHeader(whole[:60]); kindOf(err) != record.Truncated {
+	if _, err := record.ParseHeader(whole[:60]); !says(err, "batch is cut off") {
 		t.Errorf("half a header: %v", err)
 	}
-	if err := record.CheckCRC(whole[:60]); kindOf(err) != record.Truncated {
+	if err := record.CheckCRC(whole[:60]); !says(err, "batch is cut off") {
 		t.Errorf("CRC of half a header: %v", err)
 	}
 }
@@ -97,7 +90,7 @@ func TestCRC(t *testing.T) {
 	whole := sample()
 	for i := 17; i < len(whole); i++ {
 		whole[i] ^= 0x40
-		if err := record.CheckCRC(whole); kindOf(err) != record.BadCRC {
+		if err := record.CheckCRC(whole); !says(err, "CRC mismatch") {
 			t.Errorf("a flipped bit in byte %d: %v", i, err)
 		}
 		whole[i] ^= 0x40
@@ -114,20 +107,20 @@ func TestCRC(t *testing.T) {
 func TestIteratorDamage(t *testing.T) {
 	const first = record.HeaderSize
 	for name, c := range map[string]struct {
-		kind   record.Kind
+		kind   string
 		damage func(b []byte)
 	}{
-		"count too large":  {record.Premature, func(b []byte) { b[60] = 3 }},
-		"count too small":  {record.Leftover, func(b []byte) { b[60] = 1 }},
-		"count negative":   {record.BadCount, func(b []byte) { copy(b[57:], "\xff\xff\xff\xff") }},
-		"record too large": {record.RecordSize, func(b []byte) { b[first] = 120 }},
-		"record too small": {record.RecordLength, func(b []byte) { b[first] = 20 }},
-		"value too long":   {record.RecordStructure, func(b []byte) { b[first+5] = 120 }},
-		"varint endless":   {record.RecordStructure, func(b []byte) { copy(b[first:], "\xff\xff\xff\xff\xff\xff") }},
-		"headers -1":       {record.HeaderCount, func(b []byte) { b[first+11] = 1 }},
-		"headers 60":       {record.HeaderCount, func(b []byte) { b[first+11] = 120 }},
-		"header key -1":    {record.HeaderKey, func(b []byte) { b[len(b)-4] = 1 }},
-		"codec 7":          {record.BadCompression, func(b []byte) { b[22] = 7 }},
+		"count too large":  {"batch ends after", func(b []byte) { b[60] = 3 }},
+		"count too small":  {"left after the last record", func(b []byte) { b[60] = 1 }},
+		"count negative":   {"record count -1", func(b []byte) { copy(b[57:], "\xff\xff\xff\xff") }},
+		"record too large": {"but only", func(b []byte) { b[first] = 120 }},
+		"record too small": {"but its fields take", func(b []byte) { b[first] = 20 }},
+		"value too long":   {"lengths do not add up", func(b []byte) { b[first+5] = 120 }},
+		"varint endless":   {"lengths do not add up", func(b []byte) { copy(b[first:], "\xff\xff\xff\xff\xff\xff") }},
+		"headers -1":       {" headers", func(b []byte) { b[first+11] = 1 }},
+		"headers 60":       {" headers", func(b []byte) { b[first+11] = 120 }},
+		"header key -1":    {"header key of", func(b []byte) { b[len(b)-4] = 1 }},
+		"codec 7":          {"does not exist", func(b []byte) { b[22] = 7 }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			data := sample()
@@ -140,8 +133,7 @@ func TestIteratorDamage(t *testing.T) {
 			it.Start(&b, data)
 			for it.Next() {
 			}
-			var e *record.Error
-			if !errors.As(it.Err(), &e) || e.Kind != c.kind {
+			if !says(it.Err(), c.kind) {
 				t.Errorf("%v", it.Err())
 			}
 			if it.Next() {

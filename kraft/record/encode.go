@@ -2,8 +2,10 @@ package record
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/klauspost/compress/gzip"
@@ -171,30 +173,27 @@ type Decompressor struct {
 // else memory that the next call overwrites.
 func (d *Decompressor) Records(b *Batch, data []byte) ([]byte, error) {
 	if len(data) < HeaderSize {
-		return nil, &Error{Kind: Truncated, Want: HeaderSize, Have: int64(len(data))}
+		return nil, &CutError{Want: HeaderSize, Have: int64(len(data))}
 	}
 	return d.Decompress(b.Compression(), data[HeaderSize:])
 }
 
-// Decompress returns what src holds. Errors are of the kinds BadCompression, Undecompressable and TooLarge.
+// Decompress returns what src holds.
 func (d *Decompressor) Decompress(c Compression, src []byte) ([]byte, error) {
 	if c == Uncompressed {
 		return src, nil
 	}
 	if !c.Known() {
-		return nil, &Error{Kind: BadCompression, Pos: attributesAt, Have: int64(c)}
+		return nil, fmt.Errorf("byte %d: compression codec %d does not exist", attributesAt, c)
 	}
-	limit := d.Limit
-	if limit <= 0 {
-		limit = DefaultLimit
-	}
+	limit := cmp.Or(d.Limit, DefaultLimit)
 	d.out.Reset()
 	err := d.decompress(c, src, limit)
 	switch {
 	case errors.Is(err, errLimit):
-		return nil, &Error{Kind: TooLarge, Pos: HeaderSize, Want: int64(limit)}
+		return nil, fmt.Errorf("byte %d: records decompress to more than %d bytes", HeaderSize, limit)
 	case err != nil:
-		return nil, &Error{Kind: Undecompressable, Pos: HeaderSize, Err: err}
+		return nil, fmt.Errorf("byte %d: records do not decompress: %w", HeaderSize, err)
 	}
 	return d.out.Bytes(), nil
 }

@@ -1,6 +1,10 @@
 package record
 
-import "github.com/kraftctl/kraftctl/internal/wire"
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/wire"
+)
 
 // Record is one record of a batch.
 type Record struct {
@@ -37,17 +41,13 @@ type Iterator struct {
 
 // Start begins with the records of a batch; data is the whole batch as Parse returns it.
 func (it *Iterator) Start(b *Batch, data []byte) {
-	it.index, it.count, it.err = 0, int(b.Count), nil
-	it.rd.Reset(nil)
+	var body []byte
 	if b.Count < 0 {
-		it.err = &Error{Kind: BadCount, Pos: HeaderSize - 4, Have: int64(b.Count)}
-		return
+		it.err = fmt.Errorf("byte %d: record count %d", HeaderSize-4, b.Count)
+	} else {
+		body, it.err = it.Decompressor.Records(b, data)
 	}
-	body, err := it.Decompressor.Records(b, data)
-	if err != nil {
-		it.err = err
-		return
-	}
+	it.index, it.count = 0, int(b.Count)
 	it.rd.Reset(body)
 }
 
@@ -58,7 +58,7 @@ func (it *Iterator) Next() bool {
 	}
 	if it.index == it.count {
 		if n := it.rd.Remaining(); n > 0 {
-			it.err = it.fail(Leftover, 0, int64(n))
+			it.err = fmt.Errorf("byte %d: %d bytes are left after the last record", it.rd.Pos(), n)
 		}
 		return false
 	}
@@ -75,11 +75,12 @@ func (it *Iterator) Next() bool {
 // Decompressor.
 func (it *Iterator) Record() *Record { return &it.rec }
 
-// Err returns the failure that ended the iteration, an [*Error], or nil.
+// Err returns the failure that ended the iteration, or nil.
 func (it *Iterator) Err() error { return it.err }
 
-func (it *Iterator) fail(kind Kind, want, have int64) error {
-	return &Error{Kind: kind, Pos: it.rd.Pos(), Record: it.index, Want: want, Have: have}
+// fail returns what is wrong with the record that is being read.
+func (it *Iterator) fail(format string, args ...any) error {
+	return fmt.Errorf("byte %d: record %d of the batch: %w", it.rd.Pos(), it.index, fmt.Errorf(format, args...))
 }
 
 // plain reads a record as nearly all of a metadata log are: short, with neither key nor headers. For any other it returns false, and nothing
@@ -130,14 +131,11 @@ func zigzag(v int) int64 { return int64(v>>1) ^ -int64(v&1) }
 func (it *Iterator) read() error {
 	rd, rec := &it.rd, &it.rec
 	if rd.Remaining() == 0 {
-		return it.fail(Premature, int64(it.count), 0)
+		return fmt.Errorf("byte %d: batch ends after %d records, its count says %d", rd.Pos(), it.index, it.count)
 	}
 	size := int(rd.Varint())
-	if rd.Failed() {
-		return it.structure()
-	}
 	if rd.Remaining() < size {
-		return it.fail(RecordSize, int64(size), int64(rd.Remaining()))
+		return it.fail("size %d, but only %d bytes are left", size, rd.Remaining())
 	}
 	start := rd.Pos()
 	rec.Attributes = rd.Int8()
@@ -145,40 +143,23 @@ func (it *Iterator) read() error {
 	rec.OffsetDelta = int64(rd.Varint())
 	rec.Key = nullable(rd)
 	rec.Value = nullable(rd)
-	if err := it.headers(); err != nil {
-		return err
-	}
-	if rd.Failed() {
-		return it.structure()
-	}
-	if read := rd.Pos() - start; read != size {
-		return it.fail(RecordLength, int64(size), int64(read))
-	}
-	return nil
-}
-
-// structure returns the error for lengths that lead out of the batch.
-func (it *Iterator) structure() error {
-	return &Error{Kind: RecordStructure, Pos: it.rd.Pos(), Record: it.index, Err: it.rd.Err()}
-}
-
-func (it *Iterator) headers() error {
-	rd, rec := &it.rd, &it.rec
 	rec.Headers = rec.Headers[:0]
-	n := rd.Varint()
-	if rd.Failed() || n == 0 {
-		return nil
-	}
+	n := rd.Varint() // 0 after a failure, as all that is read
 	if n < 0 || int(n) > rd.Remaining() {
-		return it.fail(HeaderCount, 0, int64(n))
+		return it.fail("%d headers", n)
 	}
 	for ; n > 0 && !rd.Failed(); n-- {
-		size := rd.Varint()
-		if size < 0 && !rd.Failed() {
-			return it.fail(HeaderKey, 0, int64(size))
+		length := rd.Varint()
+		if length < 0 {
+			return it.fail("header key of %d bytes", length)
 		}
-		key := rd.Bytes(int(size))
-		rec.Headers = append(rec.Headers, Header{Key: wire.AliasString(key), Value: nullable(rd)})
+		rec.Headers = append(rec.Headers, Header{Key: wire.AliasString(rd.Bytes(int(length))), Value: nullable(rd)})
+	}
+	if rd.Failed() {
+		return it.fail("lengths do not add up: %w", rd.Err())
+	}
+	if read := rd.Pos() - start; read != size {
+		return it.fail("size %d, but its fields take %d bytes", size, read)
 	}
 	return nil
 }

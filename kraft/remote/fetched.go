@@ -231,8 +231,8 @@ func checked(data []byte, next int64) (size int, after int64, err error) {
 
 // isCut reports whether a batch may be whole once more of it is there.
 func isCut(err error) bool {
-	broken, ok := errors.AsType[*record.Error](err)
-	return ok && broken.Kind == record.Truncated && broken.Want <= maxAnswer
+	cut, ok := errors.AsType[*record.CutError](err)
+	return ok && cut.Want <= maxAnswer
 }
 
 // ErrDamaged means that the leader sends what cannot be read. It sends everything as it has it.
