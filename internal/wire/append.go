@@ -3,7 +3,6 @@ package wire
 import (
 	"encoding/binary"
 	"math"
-	"math/bits"
 	"unsafe"
 )
 
@@ -26,9 +25,6 @@ func AppendUint16(dst []byte, v uint16) []byte { return binary.BigEndian.AppendU
 
 // AppendInt32 appends four bytes.
 func AppendInt32(dst []byte, v int32) []byte { return binary.BigEndian.AppendUint32(dst, uint32(v)) }
-
-// AppendUint32 appends four bytes.
-func AppendUint32(dst []byte, v uint32) []byte { return binary.BigEndian.AppendUint32(dst, v) }
 
 // AppendInt64 appends eight bytes.
 func AppendInt64(dst []byte, v int64) []byte { return binary.BigEndian.AppendUint64(dst, uint64(v)) }
@@ -81,33 +77,12 @@ func (r *Reader) Varint() int32 {
 
 // Varlong reads a zigzag variable-length 64-bit integer of at most 10 bytes.
 func (r *Reader) Varlong() int64 {
-	if r.pos < len(r.buf) {
-		if b := r.buf[r.pos]; b < 0x80 {
-			r.pos++
-			return int64(b>>1) ^ -int64(b&1)
-		}
-	}
 	u := r.varint(10)
 	return int64(u>>1) ^ -int64(u&1)
 }
 
 // AppendUvarint appends an unsigned variable-length integer.
 func AppendUvarint(dst []byte, v uint32) []byte { return binary.AppendUvarint(dst, uint64(v)) }
-
-// AppendVarint appends a zigzag variable-length 32-bit integer.
-func AppendVarint(dst []byte, v int32) []byte { return binary.AppendVarint(dst, int64(v)) }
-
-// AppendVarlong appends a zigzag variable-length 64-bit integer.
-func AppendVarlong(dst []byte, v int64) []byte { return binary.AppendVarint(dst, v) }
-
-// SizeUvarint returns the number of bytes AppendUvarint writes for v.
-func SizeUvarint(v uint32) int { return (bits.Len32(v|1) + 6) / 7 }
-
-// SizeVarint returns the number of bytes AppendVarint writes for v.
-func SizeVarint(v int32) int { return SizeVarlong(int64(v)) }
-
-// SizeVarlong returns the number of bytes AppendVarlong writes for v.
-func SizeVarlong(v int64) int { return (bits.Len64(uint64(v)<<1^uint64(v>>63)|1) + 6) / 7 }
 
 // carve cuts n elements off the unused end of slab. A slab too small is left to the slices already cut from it
 // and replaced by a larger one. The cut is never nil, which would be a null array.

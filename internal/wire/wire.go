@@ -15,6 +15,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"unsafe"
 )
 
@@ -227,14 +228,8 @@ func appendTag(dst []byte, t tag) []byte {
 
 // InsertSize puts the size of what was appended to dst since mark, as an unsigned varint, before it.
 func InsertSize(dst []byte, mark int) []byte {
-	size := uint32(len(dst) - mark)
-	width := SizeUvarint(size)
-	for range width {
-		dst = append(dst, 0)
-	}
-	copy(dst[mark+width:], dst[mark:len(dst)-width])
-	AppendUvarint(dst[mark:mark:mark+width], size)
-	return dst
+	var size [binary.MaxVarintLen32]byte
+	return slices.Insert(dst, mark, AppendUvarint(size[:0], uint32(len(dst)-mark))...)
 }
 
 // TagCount reads the number of tagged fields of a structure; a negative one counts as none, as in Kafka.

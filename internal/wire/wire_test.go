@@ -2,6 +2,7 @@ package wire_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -34,14 +35,14 @@ func TestPrimitives(t *testing.T) {
 		b = wire.AppendInt16(b, i16)
 		b = wire.AppendUint16(b, u16)
 		b = wire.AppendInt32(b, i32)
-		b = wire.AppendUint32(b, u32)
+		b = binary.BigEndian.AppendUint32(b, u32)
 		b = wire.AppendInt64(b, i64)
 		b = wire.AppendFloat64(b, f)
 		b = wire.AppendBool(b, yes)
 		b = wire.AppendUUID(b, id)
 		b = wire.AppendUvarint(b, u32)
-		b = wire.AppendVarint(b, i32)
-		b = wire.AppendVarlong(b, i64)
+		b = binary.AppendVarint(b, int64(i32))
+		b = binary.AppendVarint(b, i64)
 
 		r := wire.NewReader(b)
 		got := fmt.Sprint(r.Int8(), r.Int16(), r.Uint16(), r.Int32(), r.Uint32(), r.Int64(), r.Float64(), r.Bool(), r.UUID(), r.Uvarint(), r.Varint(), r.Varlong())
@@ -50,9 +51,6 @@ func TestPrimitives(t *testing.T) {
 		}
 		if r.Err() != nil || r.Remaining() != 0 || r.Pos() != len(b) {
 			t.Fatalf("%v, %d bytes left", r.Err(), r.Remaining())
-		}
-		if n := wire.SizeUvarint(u32) + wire.SizeVarint(i32) + wire.SizeVarlong(i64); n != len(b)-(1+2+2+4+4+8+8+1+16) {
-			t.Fatalf("sizes add up to %d", n)
 		}
 	})
 }
@@ -197,7 +195,7 @@ func TestExtend(t *testing.T) {
 }
 
 func BenchmarkReader(b *testing.B) {
-	buf := wire.AppendVarlong(wire.AppendString(wire.AppendInt32(nil, 7), "metadata.version"), 1<<40)
+	buf := binary.AppendVarint(wire.AppendString(wire.AppendInt32(nil, 7), "metadata.version"), 1<<40)
 	var r wire.Reader
 	for b.Loop() {
 		r.Reset(buf)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/s2"
@@ -37,73 +38,47 @@ func AppendBatch(dst []byte, b Batch, records []Record) []byte {
 	}
 	b.Magic, b.Count, b.Length, b.CRC = Magic, int32(len(records)), 0, 0
 	dst, _ = binary.Append(dst, binary.BigEndian, &b) // the size of every field is fixed
-	if c := b.Compression(); c == Uncompressed || !c.Known() {
-		for i := range records {
-			dst = AppendRecord(dst, &records[i])
-		}
-	} else {
-		var body []byte
-		for i := range records {
-			body = AppendRecord(body, &records[i])
-		}
-		dst = appendCompressed(dst, c, body)
+	for i := range records {
+		dst = AppendRecord(dst, &records[i])
 	}
-	seal(dst[start:])
-	return dst
-}
-
-// seal writes the length and the CRC of a whole batch into it.
-func seal(batch []byte) {
+	if c, body := b.Compression(), start+HeaderSize; c != Uncompressed && c.Known() {
+		dst = append(dst[:body], compress(c, dst[body:])...)
+	}
+	batch := dst[start:]
 	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-LogOverhead))
 	binary.BigEndian.PutUint32(batch[crcAt:], Checksum(batch))
+	return dst
 }
 
 // AppendRecord appends one record as it stands within a batch.
 func AppendRecord(dst []byte, r *Record) []byte {
-	dst = wire.AppendVarint(dst, int32(bodySize(r)))
+	start := len(dst)
 	dst = wire.AppendInt8(dst, r.Attributes)
-	dst = wire.AppendVarlong(dst, r.TimestampDelta)
-	dst = wire.AppendVarint(dst, int32(r.OffsetDelta))
+	dst = binary.AppendVarint(dst, r.TimestampDelta)
+	dst = binary.AppendVarint(dst, int64(int32(r.OffsetDelta)))
 	dst = appendNullable(dst, r.Key)
 	dst = appendNullable(dst, r.Value)
-	dst = wire.AppendVarint(dst, int32(len(r.Headers)))
+	dst = binary.AppendVarint(dst, int64(len(r.Headers)))
 	for _, h := range r.Headers {
-		dst = wire.AppendVarint(dst, int32(len(h.Key)))
-		dst = append(dst, h.Key...)
+		dst = append(binary.AppendVarint(dst, int64(len(h.Key))), h.Key...)
 		dst = appendNullable(dst, h.Value)
 	}
-	return dst
-}
-
-// bodySize returns the size of a record without its length field.
-func bodySize(r *Record) int {
-	n := 1 + wire.SizeVarlong(r.TimestampDelta) + wire.SizeVarint(int32(r.OffsetDelta)) +
-		nullableSize(r.Key) + nullableSize(r.Value) + wire.SizeVarint(int32(len(r.Headers)))
-	for _, h := range r.Headers {
-		n += wire.SizeVarint(int32(len(h.Key))) + len(h.Key) + nullableSize(h.Value)
-	}
-	return n
-}
-
-func nullableSize(b []byte) int {
-	if b == nil {
-		return wire.SizeVarint(None)
-	}
-	return wire.SizeVarint(int32(len(b))) + len(b)
+	var size [binary.MaxVarintLen64]byte
+	return slices.Insert(dst, start, binary.AppendVarint(size[:0], int64(len(dst)-start))...)
 }
 
 func appendNullable(dst, b []byte) []byte {
 	if b == nil {
-		return wire.AppendVarint(dst, None)
+		return binary.AppendVarint(dst, None)
 	}
-	return append(wire.AppendVarint(dst, int32(len(b))), b...)
+	return append(binary.AppendVarint(dst, int64(len(b))), b...)
 }
 
-func appendCompressed(dst []byte, c Compression, src []byte) []byte {
+func compress(c Compression, src []byte) []byte {
 	if c == Snappy {
-		return append(dst, xerial.Encode(nil, src)...)
+		return xerial.Encode(nil, src)
 	}
-	out := bytes.NewBuffer(dst)
+	out := new(bytes.Buffer)
 	var w io.WriteCloser
 	var err error
 	switch c {
@@ -142,7 +117,7 @@ var compressionNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}
 
 // String is the name kafka-dump-log prints; "unknown" for a number that is no codec.
 func (c Compression) String() string {
-	if int(c) < len(compressionNames) {
+	if c.Known() {
 		return compressionNames[c]
 	}
 	return "unknown"
