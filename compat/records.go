@@ -258,15 +258,15 @@ func (p *printer) payload(afterKey bool) {
 // release or of another topic.
 func (p *printer) metadataRecord(offset int64, value []byte) {
 	rec, version, err := p.metadata.Decode(value)
-	problem, _ := errors.AsType[*metadata.DecodeError](err)
+	problem, _ := errors.AsType[*metadata.HeaderError](err)
 	_, unknown := rec.(*metadata.Unknown)
 	switch {
 	case unknown:
 		err = fmt.Errorf("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id %d", rec.APIKey())
-	case problem != nil && problem.Problem == metadata.BadHeader:
+	case problem != nil && problem.Field != "":
 		err = errors.New("Error while reading " + problem.Field)
-	case problem != nil && problem.Problem == metadata.BadFrame:
-		err = fmt.Errorf("Could not deserialize metadata record due to unknown frame version %d(only frame version 1 is supported)", problem.Value) //nolint:staticcheck // Kafka's text
+	case problem != nil:
+		err = fmt.Errorf("Could not deserialize metadata record due to unknown frame version %d(only frame version 1 is supported)", problem.Frame) //nolint:staticcheck // Kafka's text
 	case err == nil:
 		p.text = metadata.AppendDump(p.text, rec, version)
 		return

@@ -55,7 +55,7 @@ func (r *Reader) varint(most int) uint64 {
 	var v uint64
 	for n := range most {
 		if r.pos >= len(r.buf) {
-			r.fail(start, Short, "", int64(n+1), int64(n))
+			r.fail(start, "", short, n+1, n)
 			return 0
 		}
 		b := r.buf[r.pos]
@@ -65,7 +65,7 @@ func (r *Reader) varint(most int) uint64 {
 			return v
 		}
 	}
-	r.fail(start, LongVarint, "", int64(most), 0)
+	r.fail(start, "", "variable-length integer runs past %d bytes", most)
 	return 0
 }
 
@@ -112,7 +112,7 @@ func (r *Reader) CompactString(field string) string {
 	pos := r.pos
 	s, valid := r.CompactNullString(field)
 	if !valid {
-		r.fail(pos, UnexpectedNull, field, 0, 0) // unless it has failed already
+		r.fail(pos, field, UnexpectedNull) // unless it has failed already
 	}
 	return s
 }
@@ -125,7 +125,7 @@ func (r *Reader) CompactNullString(field string) (s string, valid bool) {
 		return "", false
 	}
 	if n > math.MaxInt16 {
-		r.fail(pos, LongString, field, int64(n), int64(r.Remaining()))
+		r.fail(pos, field, "string of %d bytes, at most 32767 are allowed", n)
 		return "", false
 	}
 	s = AliasString(r.take(n, field))
@@ -137,7 +137,7 @@ func (r *Reader) CompactBytes(field string) []byte {
 	pos := r.pos
 	n := r.compactLen()
 	if n < 0 {
-		r.fail(pos, UnexpectedNull, field, 0, 0)
+		r.fail(pos, field, UnexpectedNull)
 		return nil
 	}
 	return r.take(n, field)
@@ -148,7 +148,7 @@ func (r *Reader) Count(field string) int {
 	pos := r.pos
 	n := r.NullCount(field)
 	if n < 0 {
-		r.fail(pos, UnexpectedNull, field, 0, 0)
+		r.fail(pos, field, UnexpectedNull)
 	}
 	return max(n, 0)
 }
@@ -159,7 +159,7 @@ func (r *Reader) NullCount(field string) int {
 	pos := r.pos
 	n := r.compactLen()
 	if n > r.Remaining() {
-		r.fail(pos, LargeCount, field, int64(n), int64(r.Remaining()))
+		r.fail(pos, field, LargeCount, n, r.Remaining())
 		return 0
 	}
 	return max(n, -1)

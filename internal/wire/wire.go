@@ -19,42 +19,18 @@ import (
 	"unsafe"
 )
 
-// Kind reports what was wrong with the bytes a [Reader] met: it is the message, with [Error.Want] and [Error.Have].
-type Kind string
-
-// The ways in which bytes can fail to be what a reader expects.
+// What can be wrong with bytes, as messages for [Reader.Fail].
 const (
-	Short          Kind = "needs %d bytes, only %d are left"
-	LongVarint     Kind = "variable-length integer runs past %d bytes"
-	UnexpectedNull Kind = "null, where null is not allowed"
-	LongString     Kind = "string of %d bytes, at most 32767 are allowed"
-	LargeCount     Kind = "collection of %d elements, but only %d bytes are left"
-	TagVersion     Kind = "tagged field %d does not exist in version %d"
-	StructVersion  Kind = "structure is not defined at version %[2]d"
+	UnexpectedNull = "null, where null is not allowed"
+	LargeCount     = "collection of %d elements, but only %d bytes are left"
+	short          = "needs %d bytes, only %d are left"
 )
-
-// Error is the first failure of a [Reader].
-type Error struct {
-	Kind  Kind   // what went wrong
-	Pos   int    // where, in bytes from the start of the reader's input, the value that failed begins
-	Field string // the name of the field being read, in the spelling of Kafka's schema; "" when the reader does not know it
-	Want  int64  // what the bytes claim: a length in bytes, a count, a tag or a version, by Kind
-	Have  int64  // what there is: bytes left, or the version being read, by Kind
-}
-
-func (e *Error) Error() string {
-	where := fmt.Sprintf("byte %d", e.Pos)
-	if e.Field != "" {
-		where += fmt.Sprintf(" (field %s)", e.Field)
-	}
-	return where + ": " + fmt.Sprintf(string(e.Kind)+"%[3]s", e.Want, e.Have, "") // the index allows for numbers that are not used
-}
 
 // Reader is a cursor over bytes with a sticky error. What it returns aliases its input. The zero value reads nothing.
 type Reader struct {
 	buf []byte
 	pos int
-	err *Error
+	err error
 	// written and known are versions; see SetVersion.
 	written, known int16
 	// ints, ids and texts are the memory of the arrays that were returned since the last Reset. Their size settles at about twice what the
@@ -73,13 +49,8 @@ func (r *Reader) Reset(buf []byte) {
 	r.ints, r.ids, r.texts = r.ints[:0], r.ids[:0], r.texts[:0]
 }
 
-// Err returns the first failure, or nil. The error is an [*Error].
-func (r *Reader) Err() error {
-	if r.err == nil {
-		return nil
-	}
-	return r.err
-}
+// Err returns the first failure, or nil. It says at which byte the value that failed begins, and its field if the reader knows it.
+func (r *Reader) Err() error { return r.err }
 
 // Failed reports whether a read has failed.
 func (r *Reader) Failed() bool { return r.err != nil }
@@ -91,16 +62,19 @@ func (r *Reader) Pos() int { return r.pos }
 func (r *Reader) Remaining() int { return len(r.buf) - r.pos }
 
 // fail keeps the first error and moves to the end, so that later reads fail without a check of their own.
-func (r *Reader) fail(pos int, kind Kind, field string, want, have int64) {
-	if r.err == nil {
-		r.err = &Error{Kind: kind, Pos: pos, Field: field, Want: want, Have: have}
+func (r *Reader) fail(pos int, field, format string, args ...any) {
+	if r.pos = len(r.buf); r.err != nil {
+		return
 	}
-	r.pos = len(r.buf)
+	if field != "" {
+		field = " (field " + field + ")"
+	}
+	r.err = fmt.Errorf("byte %d%s: %w", pos, field, fmt.Errorf(format, args...))
 }
 
 func (r *Reader) take(n int, field string) []byte {
 	if uint(n) > uint(len(r.buf)-r.pos) {
-		r.fail(r.pos, Short, field, int64(n), int64(r.Remaining()))
+		r.fail(r.pos, field, short, n, r.Remaining())
 		return nil
 	}
 	b := r.buf[r.pos : r.pos+n : r.pos+n]
@@ -160,10 +134,8 @@ func (r *Reader) UUID() [16]byte { return [16]byte(r.next(16)) }
 // AliasString is b as a string that shares its memory.
 func AliasString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// Fail records a failure that only the caller can see, unless there was one before; want is what the bytes claim.
-func (r *Reader) Fail(kind Kind, field string, want int64) {
-	r.fail(r.pos, kind, field, want, int64(r.Remaining()))
-}
+// Fail records a failure of a field that only the caller can see, unless there was one before.
+func (r *Reader) Fail(field, format string, args ...any) { r.fail(r.pos, field, format, args...) }
 
 // tag is a tagged field kept as it was read, because the schema at hand does not know it: its number within the structure, and its
 // encoded value.
@@ -179,7 +151,7 @@ func (r *Reader) SetVersion(written, known int16) { r.written, r.known = written
 // well as it can, but not the structures within it.
 func (r *Reader) CheckStruct(field string) {
 	if r.written > r.known {
-		r.fail(r.pos, StructVersion, field, int64(r.known), int64(r.written))
+		r.Fail(field, "structure is not defined at version %d", r.written)
 	}
 }
 
@@ -189,7 +161,7 @@ func (r *Reader) EarlyTag(number uint32, since int16, field string) bool {
 	if since > r.known {
 		return false
 	}
-	r.fail(r.pos, TagVersion, field, int64(number), int64(r.written))
+	r.Fail(field, "tagged field %d does not exist in version %d", number, r.written)
 	return true
 }
 

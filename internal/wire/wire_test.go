@@ -105,36 +105,35 @@ func TestFailures(t *testing.T) {
 	for name, c := range map[string]struct {
 		in   string
 		read func(*wire.Reader)
-		kind wire.Kind
 		text string
 	}{
-		"int32":            {"abc", func(r *wire.Reader) { r.Int32() }, wire.Short, "byte 0: needs 4 bytes, only 3 are left"},
-		"bool":             {"", func(r *wire.Reader) { r.Bool() }, wire.Short, "byte 0: needs 1 bytes"},
-		"uuid":             {"abc", func(r *wire.Reader) { r.Int8(); r.UUID() }, wire.Short, "byte 1: needs 16 bytes, only 2 are left"},
-		"bytes -1":         {"abc", func(r *wire.Reader) { r.Bytes(-1) }, wire.Short, "byte 0"},
-		"uvarint cut":      {"\xff\xff", func(r *wire.Reader) { r.Uvarint() }, wire.Short, "byte 0: needs 3 bytes, only 2"},
-		"uvarint long":     {"\xff\xff\xff\xff\xff\x01", func(r *wire.Reader) { r.Uvarint() }, wire.LongVarint, "runs past 5 bytes"},
-		"varlong cut":      {"\xff", func(r *wire.Reader) { r.Varlong() }, wire.Short, "byte 0"},
-		"varlong long":     {strings.Repeat("\xff", 11), func(r *wire.Reader) { r.Varlong() }, wire.LongVarint, "runs past 10 bytes"},
-		"null string":      {"\x00", func(r *wire.Reader) { r.CompactString("name") }, wire.UnexpectedNull, "byte 0 (field name): null, where"},
-		"null bytes":       {"\x00", func(r *wire.Reader) { r.CompactBytes("salt") }, wire.UnexpectedNull, "(field salt)"},
-		"null array":       {"\x00", func(r *wire.Reader) { r.Int32s("isr") }, wire.UnexpectedNull, "(field isr)"},
-		"null strings":     {"\x00", func(r *wire.Reader) { r.Strings("renewers") }, wire.UnexpectedNull, "(field renewers)"},
-		"short string":     {"\x05abc", func(r *wire.Reader) { r.CompactString("name") }, wire.Short, "byte 1 (field name): needs 4 bytes, only 3"},
-		"long string":      {string(long), func(r *wire.Reader) { r.CompactString("name") }, wire.LongString, "string of 32768 bytes"},
-		"long null":        {string(long), func(r *wire.Reader) { r.CompactNullString("rack") }, wire.LongString, "(field rack)"},
-		"hostile count":    {"\xff\xff\xff\xff\x07", func(r *wire.Reader) { r.Int32s("isr") }, wire.LargeCount, "collection of 2147483646 elements, but only 0"},
-		"count of null":    {"\x7f", func(r *wire.Reader) { wire.NullUUIDs[uuid](r, "dirs") }, wire.LargeCount, "(field dirs)"},
-		"ints too many":    {"\x03abcdefg", func(r *wire.Reader) { r.Int32s("isr") }, wire.Short, "needs 8 bytes, only 7"},
-		"uuids too many":   {"\x02abcdefg", func(r *wire.Reader) { wire.UUIDs[uuid](r, "dirs") }, wire.Short, "needs 16 bytes, only 7"},
-		"tag too long":     {"abc", func(r *wire.Reader) { wire.UnknownTag[tag](r, nil, 1, 4) }, wire.Short, "needs 4 bytes, only 3"},
-		"tag of later":     {"abc", func(r *wire.Reader) { r.SetVersion(0, 2); r.EarlyTag(7, 1, "x") }, wire.TagVersion, "tagged field 7 does not exist in version 0"},
-		"version of later": {"abc", func(r *wire.Reader) { r.SetVersion(3, 2); r.CheckStruct("x") }, wire.StructVersion, "not defined at version 3"},
+		"int32":            {"abc", func(r *wire.Reader) { r.Int32() }, "byte 0: needs 4 bytes, only 3 are left"},
+		"bool":             {"", func(r *wire.Reader) { r.Bool() }, "byte 0: needs 1 bytes"},
+		"uuid":             {"abc", func(r *wire.Reader) { r.Int8(); r.UUID() }, "byte 1: needs 16 bytes, only 2 are left"},
+		"bytes -1":         {"abc", func(r *wire.Reader) { r.Bytes(-1) }, "byte 0: needs"},
+		"uvarint cut":      {"\xff\xff", func(r *wire.Reader) { r.Uvarint() }, "byte 0: needs 3 bytes, only 2"},
+		"uvarint long":     {"\xff\xff\xff\xff\xff\x01", func(r *wire.Reader) { r.Uvarint() }, "runs past 5 bytes"},
+		"varlong cut":      {"\xff", func(r *wire.Reader) { r.Varlong() }, "byte 0: needs"},
+		"varlong long":     {strings.Repeat("\xff", 11), func(r *wire.Reader) { r.Varlong() }, "runs past 10 bytes"},
+		"null string":      {"\x00", func(r *wire.Reader) { r.CompactString("name") }, "byte 0 (field name): null, where"},
+		"null bytes":       {"\x00", func(r *wire.Reader) { r.CompactBytes("salt") }, "(field salt): null"},
+		"null array":       {"\x00", func(r *wire.Reader) { r.Int32s("isr") }, "(field isr): null"},
+		"null strings":     {"\x00", func(r *wire.Reader) { r.Strings("renewers") }, "(field renewers): null"},
+		"short string":     {"\x05abc", func(r *wire.Reader) { r.CompactString("name") }, "byte 1 (field name): needs 4 bytes, only 3"},
+		"long string":      {string(long), func(r *wire.Reader) { r.CompactString("name") }, "string of 32768 bytes"},
+		"long null":        {string(long), func(r *wire.Reader) { r.CompactNullString("rack") }, "(field rack): string of"},
+		"hostile count":    {"\xff\xff\xff\xff\x07", func(r *wire.Reader) { r.Int32s("isr") }, "collection of 2147483646 elements, but only 0"},
+		"count of null":    {"\x7f", func(r *wire.Reader) { wire.NullUUIDs[uuid](r, "dirs") }, "(field dirs): collection of"},
+		"ints too many":    {"\x03abcdefg", func(r *wire.Reader) { r.Int32s("isr") }, "needs 8 bytes, only 7"},
+		"uuids too many":   {"\x02abcdefg", func(r *wire.Reader) { wire.UUIDs[uuid](r, "dirs") }, "needs 16 bytes, only 7"},
+		"tag too long":     {"abc", func(r *wire.Reader) { wire.UnknownTag[tag](r, nil, 1, 4) }, "needs 4 bytes, only 3"},
+		"tag of later":     {"abc", func(r *wire.Reader) { r.SetVersion(0, 2); r.EarlyTag(7, 1, "x") }, "tagged field 7 does not exist in version 0"},
+		"version of later": {"abc", func(r *wire.Reader) { r.SetVersion(3, 2); r.CheckStruct("x") }, "not defined at version 3"},
 	} {
 		r := wire.NewReader([]byte(c.in))
 		c.read(&r)
-		var e *wire.Error
-		if !errors.As(r.Err(), &e) || e.Kind != c.kind || !strings.Contains(e.Error(), c.text) {
+		e := r.Err()
+		if e == nil || !strings.Contains(e.Error(), c.text) {
 			t.Errorf("%s: %v", name, r.Err())
 			continue
 		}

@@ -205,7 +205,7 @@ func (d *Decoder) whole(dst []byte, f *field, version int16) []byte {
 		return append(dst, "null"...)
 	}
 	if n > d.rd.Remaining() {
-		d.rd.Fail(wire.LargeCount, f.Name, int64(n))
+		d.rd.Fail(f.Name, wire.LargeCount, n, d.rd.Remaining())
 	}
 	dst = append(dst, '[')
 	for i := 0; i < n && !d.rd.Failed(); i++ {
@@ -266,7 +266,7 @@ func (d *Decoder) length(f *field, width int) int {
 		n = int(d.rd.Int32())
 	}
 	if n < 0 && !f.Nullable {
-		d.rd.Fail(wire.UnexpectedNull, f.Name, 0)
+		d.rd.Fail(f.Name, wire.UnexpectedNull)
 	}
 	return n
 }

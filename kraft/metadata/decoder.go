@@ -27,17 +27,15 @@ type Decoder struct {
 }
 
 // Decode decodes the value of a metadata record into a record of its own and returns the version it was written at.
-// A type or version that is not known gives [*Unknown]; the error is a [*DecodeError].
+// A type or version that is not known gives [*Unknown].
 func Decode(value []byte) (Record, int16, error) {
-	var d Decoder
-	return d.Decode(value)
+	return new(Decoder).Decode(value)
 }
 
 // DecodeControl decodes the value of a control record of the given type into a body of its own.
-// A type that is not known gives [*UnknownControl]; the error is a [*DecodeError].
+// A type that is not known gives [*UnknownControl].
 func DecodeControl(controlType int16, value []byte) (Control, error) {
-	var d Decoder
-	return d.DecodeControl(controlType, value)
+	return new(Decoder).DecodeControl(controlType, value)
 }
 
 // Decode is like the function [Decode], with the memory of d.
@@ -50,10 +48,10 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 	rec := d.record(key, version)
 	rec.decode(&d.rd, d.schema)
 	if err := d.rd.Err(); err != nil {
-		return nil, version, &DecodeError{Problem: BadBody, Pos: errPos(err), Err: fmt.Errorf("%s version %d: %w", typeByKey[key].Name, version, err)}
+		return nil, version, fmt.Errorf("%s version %d: %w", typeByKey[key].Name, version, err)
 	}
 	if n := d.rd.Remaining(); n > 0 {
-		return nil, version, &DecodeError{Problem: Garbage, Pos: d.rd.Pos(), Err: fmt.Errorf("byte %d: %d bytes are left after %s version %d", d.rd.Pos(), n, typeByKey[key].Name, version)}
+		return nil, version, fmt.Errorf("byte %d: %d bytes are left after %s version %d", d.rd.Pos(), n, typeByKey[key].Name, version)
 	}
 	return rec, version, nil
 }
@@ -64,15 +62,15 @@ func (d *Decoder) header() (key, version int16, err error) {
 		d.rd.Skip(3)
 		return int16(b[1]), int16(b[2]), nil
 	}
-	frame, err := d.number(frameField)
+	frame, err := d.number("frame version")
 	if err == nil && frame != frameVersion {
-		err = &DecodeError{Problem: BadFrame, Value: int64(frame), Err: fmt.Errorf("byte 0: frame version %d of the record, only 1 is known", frame)}
+		err = &HeaderError{Frame: frame, error: fmt.Errorf("byte 0: frame version %d of the record, only 1 is known", frame)}
 	}
 	if err == nil {
-		key, err = d.number(apiKeyField)
+		key, err = d.number("type")
 	}
 	if err == nil {
-		version, err = d.number(versionField)
+		version, err = d.number("version")
 	}
 	return key, version, err
 }
@@ -83,10 +81,10 @@ func (d *Decoder) number(field string) (int16, error) {
 	pos := d.rd.Pos()
 	v := int32(d.rd.Uvarint())
 	if err := d.rd.Err(); err != nil {
-		return 0, &DecodeError{Problem: BadHeader, Pos: pos, Field: field, Err: fmt.Errorf("%s of the record: %w", field, err)}
+		return 0, &HeaderError{Field: field, error: fmt.Errorf("%s of the record: %w", field, err)}
 	}
 	if v > math.MaxInt16 {
-		return 0, &DecodeError{Problem: LargeHeader, Pos: pos, Err: fmt.Errorf("byte %d: %s %d of the record is larger than 32767", pos, field, v)}
+		return 0, fmt.Errorf("byte %d: %s %d of the record is larger than 32767", pos, field, v)
 	}
 	return int16(v), nil
 }
@@ -118,7 +116,7 @@ func (d *Decoder) DecodeControl(controlType int16, value []byte) (Control, error
 	body.decode(&d.rd, ControlVersion)
 	if err := d.rd.Err(); err != nil {
 		t, _ := ControlTypeOf(controlType) // one that is not known has any bytes
-		return nil, &DecodeError{Problem: BadBody, Pos: errPos(err), Err: fmt.Errorf("%s version %d: %w", t.Name, ControlVersion, err)}
+		return nil, fmt.Errorf("%s version %d: %w", t.Name, ControlVersion, err)
 	}
 	return body, nil
 }

@@ -117,25 +117,23 @@ func TestUnknown(t *testing.T) {
 func TestDecodeErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		value, text string
-		problem     metadata.Problem
-		pos         int
+		header      bool
 	}{
-		"empty":         {"", "frame version of the record: byte 0: needs 1 bytes, only 0 are left", metadata.BadHeader, 0},
-		"frame 2":       {"\x02\x02\x00", "byte 0: frame version 2 of the record, only 1 is known", metadata.BadFrame, 0},
-		"no version":    {"\x01\x02", "version of the record: byte 2: needs", metadata.BadHeader, 2},
-		"endless type":  {"\x01\xff\xff\xff\xff\xff", "type of the record: byte 1: variable-length integer runs past 5 bytes", metadata.BadHeader, 1},
-		"large version": {"\x01\x02\x80\x80\x02", "byte 2: version 32768 of the record is larger than 32767", metadata.LargeHeader, 2},
-		"null name":     {"\x01\x02\x00\x00", "TopicRecord version 0: byte 3 (field name): null, where null is not allowed", metadata.BadBody, 3},
-		"long name":     {"\x01\x02\x00\x81\x80\x02", "byte 3 (field name): string of 32768 bytes, at most 32767", metadata.BadBody, 3},
-		"short id":      {"\x01\x02\x00\x02ab", "byte 5: needs 16 bytes, only 1 are left", metadata.BadBody, 5},
-		"garbage":       {"\x01\x14\x00\x00xyz", "byte 4: 3 bytes are left after NoOpRecord version 0", metadata.Garbage, 4},
-		"count":         {"\x01\x0e\x00\x7f", "byte 3 (field entity): collection of 126 elements, but only 0 bytes are left", metadata.BadBody, 3},
-		"early tag":     {"\x01\x11\x00" + strings.Repeat("\x00", 12) + "\x01\x01\x01\x01", "tagged field 1 does not exist in version 0", metadata.BadBody, 18},
+		"empty":         {"", "frame version of the record: byte 0: needs 1 bytes, only 0 are left", true},
+		"frame 2":       {"\x02\x02\x00", "byte 0: frame version 2 of the record, only 1 is known", true},
+		"no version":    {"\x01\x02", "version of the record: byte 2: needs", true},
+		"endless type":  {"\x01\xff\xff\xff\xff\xff", "type of the record: byte 1: variable-length integer runs past 5 bytes", true},
+		"large version": {"\x01\x02\x80\x80\x02", "byte 2: version 32768 of the record is larger than 32767", false},
+		"null name":     {"\x01\x02\x00\x00", "TopicRecord version 0: byte 3 (field name): null, where null is not allowed", false},
+		"long name":     {"\x01\x02\x00\x81\x80\x02", "byte 3 (field name): string of 32768 bytes, at most 32767", false},
+		"short id":      {"\x01\x02\x00\x02ab", "byte 5: needs 16 bytes, only 1 are left", false},
+		"garbage":       {"\x01\x14\x00\x00xyz", "byte 4: 3 bytes are left after NoOpRecord version 0", false},
+		"count":         {"\x01\x0e\x00\x7f", "byte 3 (field entity): collection of 126 elements, but only 0 bytes are left", false},
+		"early tag":     {"\x01\x11\x00" + strings.Repeat("\x00", 12) + "\x01\x01\x01\x01", "byte 18 (field inControlledShutdown): tagged field 1 does not exist in version 0", false},
 	} {
 		_, _, err := metadata.Decode([]byte(c.value))
-		var e *metadata.DecodeError
-		if !errors.As(err, &e) || e.Problem != c.problem || e.Pos != c.pos || !strings.Contains(err.Error(), c.text) {
-			t.Errorf("%s: %v at %+v", name, err, e)
+		if errors.As(err, new(*metadata.HeaderError)) != c.header || err == nil || !strings.Contains(err.Error(), c.text) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 	_, err := metadata.DecodeControl(2, nil)

@@ -27,7 +27,6 @@
 package metadata
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -153,43 +152,9 @@ func (x *UnknownControl) AppendJSON(dst []byte, _ int16) []byte { return appendR
 
 func (x *UnknownControl) decode(rd *wire.Reader, _ int16) { x.Raw = rd.Rest() }
 
-// Problem reports which part of a record's value could not be read.
-type Problem uint8
-
-// The parts of a value that can be wrong.
-const (
-	BadHeader   Problem = iota + 1 // a number before the body is cut off or does not end
-	LargeHeader                    // a number before the body is larger than 32767
-	BadFrame                       // the frame version, in Value, is not 1
-	BadBody                        // the body does not follow the schema
-	Garbage                        // bytes are left after the body
-)
-
-// The numbers before the body, as Kafka names them in messages.
-const (
-	frameField   = "frame version"
-	apiKeyField  = "type"
-	versionField = "version"
-)
-
-// DecodeError reports why the value of a record could not be decoded.
-type DecodeError struct {
-	Problem Problem
-	Pos     int    // where, in bytes from the start of the value
-	Field   string // the number before the body that is cut off: "frame version", "type" or "version"
-	Value   int64  // the frame version that is not known
-	Err     error  // says what is wrong and at which byte of the value
-}
-
-func (e *DecodeError) Error() string { return e.Err.Error() }
-
-func (e *DecodeError) Unwrap() error { return e.Err }
-
-// errPos returns where the cursor failed.
-func errPos(err error) int {
-	var at *wire.Error
-	if errors.As(err, &at) {
-		return at.Pos
-	}
-	return 0
+// A HeaderError reports that a number before the body of a record cannot be read, or is a frame version that is not known.
+type HeaderError struct {
+	error
+	Field string // the number that is cut off or does not end, as Kafka names it: "frame version", "type" or "version"
+	Frame int16  // without a field, the frame version
 }
