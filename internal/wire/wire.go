@@ -137,11 +137,10 @@ func AliasString(b []byte) string { return unsafe.String(unsafe.SliceData(b), le
 // Fail records a failure of a field that only the caller can see, unless there was one before.
 func (r *Reader) Fail(field, format string, args ...any) { r.fail(r.pos, field, format, args...) }
 
-// tag is a tagged field kept as it was read, because the schema at hand does not know it: its number within the structure, and its
-// encoded value.
-type tag = struct {
-	Number uint32
-	Data   []byte
+// Tag is a tagged field that the schema does not know, kept as it was read.
+type Tag struct {
+	Number uint32 // identifies the field within its structure
+	Data   []byte // its encoded value
 }
 
 // SetVersion lets the reader know at which version the structure was written, and up to which one its schema is known.
@@ -155,47 +154,30 @@ func (r *Reader) CheckStruct(field string) {
 	}
 }
 
-// EarlyTag decides about a tagged field that the version lacks. It fails and returns true when the field is known to be of later
-// versions, and returns false when even those are not known, so that it is one of the unknown fields.
-func (r *Reader) EarlyTag(number uint32, since int16, field string) bool {
-	if since > r.known {
-		return false
-	}
+// EarlyTag fails because of a tagged field that is of later versions.
+func (r *Reader) EarlyTag(number uint32, field string) {
 	r.Fail(field, "tagged field %d does not exist in version %d", number, r.written)
-	return true
 }
 
 // UnknownTag reads size bytes as the value of a field that the schema does not know.
-func UnknownTag[T ~tag](r *Reader, tags []T, number, size uint32) []T {
-	data := r.take(int(size), "tagged field")
-	if r.err != nil {
-		return tags
-	}
-	return append(tags, T(tag{Number: number, Data: data}))
+func (r *Reader) UnknownTag(number, size uint32) Tag {
+	return Tag{Number: number, Data: r.take(int(size), "tagged field")}
 }
 
-// AppendTags appends the unknown fields from index next on whose number is below limit, and returns the index of the
-// first field left. Fields are written in ascending order of their numbers, so an encoder calls this before each
-// field it knows.
-func AppendTags[T ~tag](dst []byte, tags []T, next int, limit uint32) ([]byte, int) {
-	for ; next < len(tags) && tag(tags[next]).Number < limit; next++ {
-		dst = appendTag(dst, tag(tags[next]))
-	}
-	return dst, next
-}
-
-// AppendRemainingTags appends the unknown fields from index next on.
-func AppendRemainingTags[T ~tag](dst []byte, tags []T, next int) []byte {
-	for _, t := range tags[next:] {
-		dst = appendTag(dst, tag(t))
+// AppendTags appends unknown fields.
+func AppendTags(dst []byte, tags []Tag) []byte {
+	for _, t := range tags {
+		dst = append(AppendUvarint(AppendUvarint(dst, t.Number), uint32(len(t.Data))), t.Data...)
 	}
 	return dst
 }
 
-func appendTag(dst []byte, t tag) []byte {
-	dst = AppendUvarint(dst, t.Number)
-	dst = AppendUvarint(dst, uint32(len(t.Data)))
-	return append(dst, t.Data...)
+// AppendTag begins a field that is known, and returns the unknown ones that are left: fields are written in ascending order of their numbers.
+func AppendTag(dst []byte, number uint32, unknown []Tag) ([]byte, []Tag) {
+	for ; len(unknown) > 0 && unknown[0].Number < number; unknown = unknown[1:] {
+		dst = AppendTags(dst, unknown[:1])
+	}
+	return AppendUvarint(dst, number), unknown
 }
 
 // InsertSize puts the size of what was appended to dst since mark, as an unsigned varint, before it.
@@ -206,8 +188,3 @@ func InsertSize(dst []byte, mark int) []byte {
 
 // TagCount reads the number of tagged fields of a structure; a negative one counts as none, as in Kafka.
 func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }
-
-// AppendTagSection appends the tagged fields of a structure whose schema has none.
-func AppendTagSection[T ~tag](dst []byte, tags []T) []byte {
-	return AppendRemainingTags(AppendUvarint(dst, uint32(len(tags))), tags, 0)
-}

@@ -15,14 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/wire"
 )
 
-// uuid and tag are types like those that kraft/metadata reads into.
-type (
-	uuid [16]byte
-	tag  struct {
-		Number uint32
-		Data   []byte
-	}
-)
+// uuid is a type like the one that kraft/metadata reads into.
+type uuid [16]byte
 
 // TestPrimitives writes one of each and reads it again.
 func TestPrimitives(t *testing.T) {
@@ -126,8 +120,8 @@ func TestFailures(t *testing.T) {
 		"count of null":    {"\x7f", func(r *wire.Reader) { wire.NullUUIDs[uuid](r, "dirs") }, "(field dirs): collection of"},
 		"ints too many":    {"\x03abcdefg", func(r *wire.Reader) { r.Int32s("isr") }, "needs 8 bytes, only 7"},
 		"uuids too many":   {"\x02abcdefg", func(r *wire.Reader) { wire.UUIDs[uuid](r, "dirs") }, "needs 16 bytes, only 7"},
-		"tag too long":     {"abc", func(r *wire.Reader) { wire.UnknownTag[tag](r, nil, 1, 4) }, "needs 4 bytes, only 3"},
-		"tag of later":     {"abc", func(r *wire.Reader) { r.SetVersion(0, 2); r.EarlyTag(7, 1, "x") }, "tagged field 7 does not exist in version 0"},
+		"tag too long":     {"abc", func(r *wire.Reader) { r.UnknownTag(1, 4) }, "needs 4 bytes, only 3"},
+		"tag of later":     {"abc", func(r *wire.Reader) { r.SetVersion(0, 2); r.EarlyTag(7, "x") }, "tagged field 7 does not exist in version 0"},
 		"version of later": {"abc", func(r *wire.Reader) { r.SetVersion(3, 2); r.CheckStruct("x") }, "not defined at version 3"},
 	} {
 		r := wire.NewReader([]byte(c.in))
@@ -150,24 +144,16 @@ func TestFailures(t *testing.T) {
 func TestTags(t *testing.T) {
 	r := wire.NewReader([]byte("valuerest"))
 	r.SetVersion(1, 2)
-	if r.EarlyTag(7, 3, "x") {
-		t.Error("a tag of a version that is not known is not unknown")
-	}
 	if r.CheckStruct("x"); r.Failed() {
 		t.Error(r.Err())
 	}
-	tags := wire.UnknownTag(&r, []tag{{Number: 2, Data: []byte("two")}}, 9, 5)
+	tags := []wire.Tag{{Number: 2, Data: []byte("two")}, r.UnknownTag(9, 5)}
 	if len(tags) != 2 || string(tags[1].Data) != "value" || string(r.Rest()) != "rest" {
 		t.Errorf("%v", tags)
 	}
-	var got []byte
-	got, next := wire.AppendTags(got, tags, 0, 5)
-	got = append(got, "known"...)
-	if got = wire.AppendRemainingTags(got, tags, next); string(got) != "\x02\x03twoknown\x09\x05value" {
+	got, rest := wire.AppendTag(nil, 5, tags)
+	if got = wire.AppendTags(append(got, "known"...), rest); string(got) != "\x02\x03two\x05known\x09\x05value" {
 		t.Errorf("%q", got)
-	}
-	if section := wire.AppendTagSection(nil, tags[:1]); string(section) != "\x01\x02\x03two" {
-		t.Errorf("%q", section)
 	}
 	negative := wire.NewReader([]byte("\xff\xff\xff\xff\x0f"))
 	if n := negative.TagCount(); n != 0 {

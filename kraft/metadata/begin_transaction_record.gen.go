@@ -25,7 +25,7 @@ func (x *BeginTransactionRecord) decode(rd *wire.Reader, version int16) {
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
 		if !x.decodeTag(rd, version, number) {
-			x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+			x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 		}
 	}
 }
@@ -48,15 +48,14 @@ func (x *BeginTransactionRecord) Append(dst []byte, version int16) []byte {
 		known++
 	}
 	dst = wire.AppendUvarint(dst, uint32(known+len(x.UnknownTags)))
-	next := 0
+	unknown := x.UnknownTags
 	if x.Name.Valid {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 0)
-		dst = wire.AppendUvarint(dst, 0)
+		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
 		dst = wire.AppendNullString(dst, x.Name.String, x.Name.Valid)
 		dst = wire.InsertSize(dst, mark)
 	}
-	return wire.AppendRemainingTags(dst, x.UnknownTags, next)
+	return wire.AppendTags(dst, unknown)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

@@ -41,7 +41,7 @@ func (x *BrokerRegistrationChangeRecord) decode(rd *wire.Reader, version int16) 
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
 		if !x.decodeTag(rd, version, number) {
-			x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+			x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 		}
 	}
 }
@@ -53,17 +53,17 @@ func (x *BrokerRegistrationChangeRecord) decodeTag(rd *wire.Reader, version int1
 		x.Fenced = rd.Int8()
 	case 1:
 		if version < 1 {
-			return rd.EarlyTag(1, 1, "inControlledShutdown")
+			rd.EarlyTag(1, "inControlledShutdown")
 		}
 		x.InControlledShutdown = rd.Int8()
 	case 2:
 		if version < 2 {
-			return rd.EarlyTag(2, 2, "logDirs")
+			rd.EarlyTag(2, "logDirs")
 		}
 		x.LogDirs = wire.UUIDs[UUID](rd, "logDirs")
 	case 3:
 		if version < 3 {
-			return rd.EarlyTag(3, 3, "cordonedLogDirs")
+			rd.EarlyTag(3, "cordonedLogDirs")
 		}
 		x.CordonedLogDirs = wire.NullUUIDs[UUID](rd, "cordonedLogDirs")
 	default:
@@ -90,36 +90,32 @@ func (x *BrokerRegistrationChangeRecord) Append(dst []byte, version int16) []byt
 		known++
 	}
 	dst = wire.AppendUvarint(dst, uint32(known+len(x.UnknownTags)))
-	next := 0
+	unknown := x.UnknownTags
 	if x.Fenced != 0 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 0)
-		dst = wire.AppendUvarint(dst, 0)
+		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt8(dst, x.Fenced)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 1 && x.InControlledShutdown != 0 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 1)
-		dst = wire.AppendUvarint(dst, 1)
+		dst, unknown = wire.AppendTag(dst, 1, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt8(dst, x.InControlledShutdown)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && len(x.LogDirs) > 0 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 2)
-		dst = wire.AppendUvarint(dst, 2)
+		dst, unknown = wire.AppendTag(dst, 2, unknown)
 		mark := len(dst)
 		dst = wire.AppendUUIDs(dst, x.LogDirs)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 3 && x.CordonedLogDirs != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 3)
-		dst = wire.AppendUvarint(dst, 3)
+		dst, unknown = wire.AppendTag(dst, 3, unknown)
 		mark := len(dst)
 		dst = wire.AppendUUIDs(dst, x.CordonedLogDirs)
 		dst = wire.InsertSize(dst, mark)
 	}
-	return wire.AppendRemainingTags(dst, x.UnknownTags, next)
+	return wire.AppendTags(dst, unknown)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

@@ -38,7 +38,7 @@ func (x *ClientQuotaRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -51,7 +51,7 @@ func (x *ClientQuotaRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Key)
 	dst = wire.AppendFloat64(dst, x.Value)
 	dst = wire.AppendBool(dst, x.Remove)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
@@ -86,14 +86,14 @@ func (x *QuotaEntity) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
 func (x *QuotaEntity) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.EntityType)
 	dst = wire.AppendNullString(dst, x.EntityName.String, x.EntityName.Valid)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *QuotaEntity) appendJSON(dst []byte, version int16) []byte {

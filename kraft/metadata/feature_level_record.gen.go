@@ -30,7 +30,7 @@ func (x *FeatureLevelRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -38,7 +38,7 @@ func (x *FeatureLevelRecord) decode(rd *wire.Reader, version int16) {
 func (x *FeatureLevelRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Name)
 	dst = wire.AppendInt16(dst, x.FeatureLevel)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

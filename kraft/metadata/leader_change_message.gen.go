@@ -42,7 +42,7 @@ func (x *LeaderChangeMessage) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -58,7 +58,7 @@ func (x *LeaderChangeMessage) Append(dst []byte, version int16) []byte {
 	for i := range x.GrantingVoters {
 		dst = x.GrantingVoters[i].appendTo(dst, version)
 	}
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
@@ -100,7 +100,7 @@ func (x *LeaderChangeVoter) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -109,7 +109,7 @@ func (x *LeaderChangeVoter) appendTo(dst []byte, version int16) []byte {
 	if version >= 1 {
 		dst = wire.AppendUUID(dst, x.VoterDirectoryId)
 	}
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *LeaderChangeVoter) appendJSON(dst []byte, version int16) []byte {

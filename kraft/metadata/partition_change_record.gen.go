@@ -51,7 +51,7 @@ func (x *PartitionChangeRecord) decode(rd *wire.Reader, version int16) {
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
 		if !x.decodeTag(rd, version, number) {
-			x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+			x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 		}
 	}
 }
@@ -73,17 +73,17 @@ func (x *PartitionChangeRecord) decodeTag(rd *wire.Reader, version int16, number
 		x.LeaderRecoveryState = rd.Int8()
 	case 6:
 		if version < 2 {
-			return rd.EarlyTag(6, 2, "eligibleLeaderReplicas")
+			rd.EarlyTag(6, "eligibleLeaderReplicas")
 		}
 		x.EligibleLeaderReplicas = rd.NullInt32s("eligibleLeaderReplicas")
 	case 7:
 		if version < 2 {
-			return rd.EarlyTag(7, 2, "lastKnownElr")
+			rd.EarlyTag(7, "lastKnownElr")
 		}
 		x.LastKnownElr = rd.NullInt32s("lastKnownElr")
 	case 8:
 		if version < 1 {
-			return rd.EarlyTag(8, 1, "directories")
+			rd.EarlyTag(8, "directories")
 		}
 		x.Directories = wire.NullUUIDs[UUID](rd, "directories")
 	default:
@@ -125,71 +125,62 @@ func (x *PartitionChangeRecord) Append(dst []byte, version int16) []byte {
 		known++
 	}
 	dst = wire.AppendUvarint(dst, uint32(known+len(x.UnknownTags)))
-	next := 0
+	unknown := x.UnknownTags
 	if x.Isr != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 0)
-		dst = wire.AppendUvarint(dst, 0)
+		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.Isr)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.Leader != -2 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 1)
-		dst = wire.AppendUvarint(dst, 1)
+		dst, unknown = wire.AppendTag(dst, 1, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32(dst, x.Leader)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.Replicas != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 2)
-		dst = wire.AppendUvarint(dst, 2)
+		dst, unknown = wire.AppendTag(dst, 2, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.Replicas)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.RemovingReplicas != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 3)
-		dst = wire.AppendUvarint(dst, 3)
+		dst, unknown = wire.AppendTag(dst, 3, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.RemovingReplicas)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.AddingReplicas != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 4)
-		dst = wire.AppendUvarint(dst, 4)
+		dst, unknown = wire.AppendTag(dst, 4, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.AddingReplicas)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.LeaderRecoveryState != -1 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 5)
-		dst = wire.AppendUvarint(dst, 5)
+		dst, unknown = wire.AppendTag(dst, 5, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt8(dst, x.LeaderRecoveryState)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && x.EligibleLeaderReplicas != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 6)
-		dst = wire.AppendUvarint(dst, 6)
+		dst, unknown = wire.AppendTag(dst, 6, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.EligibleLeaderReplicas)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && x.LastKnownElr != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 7)
-		dst = wire.AppendUvarint(dst, 7)
+		dst, unknown = wire.AppendTag(dst, 7, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.LastKnownElr)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 1 && x.Directories != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 8)
-		dst = wire.AppendUvarint(dst, 8)
+		dst, unknown = wire.AppendTag(dst, 8, unknown)
 		mark := len(dst)
 		dst = wire.AppendUUIDs(dst, x.Directories)
 		dst = wire.InsertSize(dst, mark)
 	}
-	return wire.AppendRemainingTags(dst, x.UnknownTags, next)
+	return wire.AppendTags(dst, unknown)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

@@ -58,7 +58,7 @@ func (x *PartitionRecord) decode(rd *wire.Reader, version int16) {
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
 		if !x.decodeTag(rd, version, number) {
-			x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+			x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 		}
 	}
 }
@@ -70,12 +70,12 @@ func (x *PartitionRecord) decodeTag(rd *wire.Reader, version int16, number uint3
 		x.LeaderRecoveryState = rd.Int8()
 	case 1:
 		if version < 2 {
-			return rd.EarlyTag(1, 2, "eligibleLeaderReplicas")
+			rd.EarlyTag(1, "eligibleLeaderReplicas")
 		}
 		x.EligibleLeaderReplicas = rd.NullInt32s("eligibleLeaderReplicas")
 	case 2:
 		if version < 2 {
-			return rd.EarlyTag(2, 2, "lastKnownElr")
+			rd.EarlyTag(2, "lastKnownElr")
 		}
 		x.LastKnownElr = rd.NullInt32s("lastKnownElr")
 	default:
@@ -109,29 +109,26 @@ func (x *PartitionRecord) Append(dst []byte, version int16) []byte {
 		known++
 	}
 	dst = wire.AppendUvarint(dst, uint32(known+len(x.UnknownTags)))
-	next := 0
+	unknown := x.UnknownTags
 	if x.LeaderRecoveryState != 0 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 0)
-		dst = wire.AppendUvarint(dst, 0)
+		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt8(dst, x.LeaderRecoveryState)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && x.EligibleLeaderReplicas != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 1)
-		dst = wire.AppendUvarint(dst, 1)
+		dst, unknown = wire.AppendTag(dst, 1, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.EligibleLeaderReplicas)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && x.LastKnownElr != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 2)
-		dst = wire.AppendUvarint(dst, 2)
+		dst, unknown = wire.AppendTag(dst, 2, unknown)
 		mark := len(dst)
 		dst = wire.AppendInt32s(dst, x.LastKnownElr)
 		dst = wire.InsertSize(dst, mark)
 	}
-	return wire.AppendRemainingTags(dst, x.UnknownTags, next)
+	return wire.AppendTags(dst, unknown)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

@@ -32,7 +32,7 @@ func (x *ProducerIdsRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -41,7 +41,7 @@ func (x *ProducerIdsRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendInt32(dst, x.BrokerId)
 	dst = wire.AppendInt64(dst, x.BrokerEpoch)
 	dst = wire.AppendInt64(dst, x.NextProducerId)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

@@ -50,11 +50,7 @@ func Str(s string) NullString { return NullString{String: s, Valid: true} }
 func nullString(s string, valid bool) NullString { return NullString{String: s, Valid: valid} }
 
 // Tag is a tagged field that the schema does not know, kept as it was read.
-type Tag struct {
-	// Number identifies the field within its structure.
-	Number uint32
-	Data   []byte // its encoded value
-}
+type Tag = wire.Tag
 
 // Record is a metadata record: one of the generated types, or [*Unknown].
 type Record interface {

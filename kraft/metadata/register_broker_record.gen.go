@@ -63,7 +63,7 @@ func (x *RegisterBrokerRecord) decode(rd *wire.Reader, version int16) {
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
 		if !x.decodeTag(rd, version, number) {
-			x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+			x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 		}
 	}
 }
@@ -73,12 +73,12 @@ func (x *RegisterBrokerRecord) decodeTag(rd *wire.Reader, version int16, number 
 	switch number {
 	case 0:
 		if version < 3 {
-			return rd.EarlyTag(0, 3, "logDirs")
+			rd.EarlyTag(0, "logDirs")
 		}
 		x.LogDirs = wire.UUIDs[UUID](rd, "logDirs")
 	case 1:
 		if version < 4 {
-			return rd.EarlyTag(1, 4, "cordonedLogDirs")
+			rd.EarlyTag(1, "cordonedLogDirs")
 		}
 		x.CordonedLogDirs = wire.NullUUIDs[UUID](rd, "cordonedLogDirs")
 	default:
@@ -116,22 +116,20 @@ func (x *RegisterBrokerRecord) Append(dst []byte, version int16) []byte {
 		known++
 	}
 	dst = wire.AppendUvarint(dst, uint32(known+len(x.UnknownTags)))
-	next := 0
+	unknown := x.UnknownTags
 	if version >= 3 && len(x.LogDirs) > 0 {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 0)
-		dst = wire.AppendUvarint(dst, 0)
+		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
 		dst = wire.AppendUUIDs(dst, x.LogDirs)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 4 && x.CordonedLogDirs != nil {
-		dst, next = wire.AppendTags(dst, x.UnknownTags, next, 1)
-		dst = wire.AppendUvarint(dst, 1)
+		dst, unknown = wire.AppendTag(dst, 1, unknown)
 		mark := len(dst)
 		dst = wire.AppendUUIDs(dst, x.CordonedLogDirs)
 		dst = wire.InsertSize(dst, mark)
 	}
-	return wire.AppendRemainingTags(dst, x.UnknownTags, next)
+	return wire.AppendTags(dst, unknown)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
@@ -196,7 +194,7 @@ func (x *BrokerEndpoint) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -205,7 +203,7 @@ func (x *BrokerEndpoint) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Host)
 	dst = wire.AppendUint16(dst, x.Port)
 	dst = wire.AppendInt16(dst, x.SecurityProtocol)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *BrokerEndpoint) appendJSON(dst []byte, version int16) []byte {
@@ -237,7 +235,7 @@ func (x *BrokerFeature) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -245,7 +243,7 @@ func (x *BrokerFeature) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Name)
 	dst = wire.AppendInt16(dst, x.MinSupportedVersion)
 	dst = wire.AppendInt16(dst, x.MaxSupportedVersion)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *BrokerFeature) appendJSON(dst []byte, version int16) []byte {

@@ -44,7 +44,7 @@ func (x *RegisterControllerRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -61,7 +61,7 @@ func (x *RegisterControllerRecord) Append(dst []byte, version int16) []byte {
 	for i := range x.Features {
 		dst = x.Features[i].appendTo(dst, version)
 	}
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
@@ -106,7 +106,7 @@ func (x *ControllerEndpoint) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -115,7 +115,7 @@ func (x *ControllerEndpoint) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Host)
 	dst = wire.AppendUint16(dst, x.Port)
 	dst = wire.AppendInt16(dst, x.SecurityProtocol)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *ControllerEndpoint) appendJSON(dst []byte, version int16) []byte {
@@ -147,7 +147,7 @@ func (x *ControllerFeature) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -155,7 +155,7 @@ func (x *ControllerFeature) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Name)
 	dst = wire.AppendInt16(dst, x.MinSupportedVersion)
 	dst = wire.AppendInt16(dst, x.MaxSupportedVersion)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *ControllerFeature) appendJSON(dst []byte, version int16) []byte {

@@ -24,14 +24,14 @@ func (x *RemoveTopicRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
 // Append appends the body of the record at the given version. Fields the version does not have are left out.
 func (x *RemoveTopicRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendUUID(dst, x.TopicId)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

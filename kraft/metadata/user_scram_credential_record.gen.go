@@ -38,7 +38,7 @@ func (x *UserScramCredentialRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -50,7 +50,7 @@ func (x *UserScramCredentialRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendBytes(dst, x.StoredKey)
 	dst = wire.AppendBytes(dst, x.ServerKey)
 	dst = wire.AppendInt32(dst, x.Iterations)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.

@@ -34,7 +34,7 @@ func (x *VotersRecord) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -45,7 +45,7 @@ func (x *VotersRecord) Append(dst []byte, version int16) []byte {
 	for i := range x.Voters {
 		dst = x.Voters[i].appendTo(dst, version)
 	}
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
@@ -84,7 +84,7 @@ func (x *Voter) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -96,7 +96,7 @@ func (x *Voter) appendTo(dst []byte, version int16) []byte {
 		dst = x.Endpoints[i].appendTo(dst, version)
 	}
 	dst = x.KRaftVersionFeature.appendTo(dst, version)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *Voter) appendJSON(dst []byte, version int16) []byte {
@@ -132,7 +132,7 @@ func (x *VoterEndpoint) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
@@ -140,7 +140,7 @@ func (x *VoterEndpoint) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Name)
 	dst = wire.AppendString(dst, x.Host)
 	dst = wire.AppendUint16(dst, x.Port)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *VoterEndpoint) appendJSON(dst []byte, version int16) []byte {
@@ -168,14 +168,14 @@ func (x *KRaftVersionFeature) decode(rd *wire.Reader, version int16) {
 	x.UnknownTags = x.UnknownTags[:0]
 	for n := rd.TagCount(); n > 0 && !rd.Failed(); n-- {
 		number, size := rd.Uvarint(), rd.Uvarint()
-		x.UnknownTags = wire.UnknownTag(rd, x.UnknownTags, number, size)
+		x.UnknownTags = append(x.UnknownTags, rd.UnknownTag(number, size))
 	}
 }
 
 func (x *KRaftVersionFeature) appendTo(dst []byte, version int16) []byte {
 	dst = wire.AppendInt16(dst, x.MinSupportedVersion)
 	dst = wire.AppendInt16(dst, x.MaxSupportedVersion)
-	return wire.AppendTagSection(dst, x.UnknownTags)
+	return wire.AppendTags(wire.AppendUvarint(dst, uint32(len(x.UnknownTags))), x.UnknownTags)
 }
 
 func (x *KRaftVersionFeature) appendJSON(dst []byte, version int16) []byte {
