@@ -35,7 +35,7 @@ func AppendFloat64(dst []byte, v float64) []byte {
 }
 
 // AppendUUID appends sixteen bytes.
-func AppendUUID(dst []byte, u [16]byte) []byte { return append(dst, u[:]...) }
+func AppendUUID[T ~[16]byte](dst []byte, u T) []byte { return append(dst, u[:]...) }
 
 // Uvarint reads an unsigned variable-length integer of at most 5 bytes. Like Kafka it keeps the low 32 bits of what
 // the fifth byte adds (ByteUtils.readUnsignedVarint).
@@ -247,29 +247,11 @@ func AppendBytes(dst, b []byte) []byte {
 // AppendCount appends the element count of an array that is not null.
 func AppendCount(dst []byte, n int) []byte { return AppendUvarint(dst, uint32(n)+1) }
 
-// AppendInt32s appends an array; nil is written as empty.
-func AppendInt32s(dst []byte, s []int32) []byte {
+// AppendArray appends an array, each element as one does; nil is written as empty.
+func AppendArray[T any](dst []byte, s []T, one func([]byte, T) []byte) []byte {
 	dst = AppendCount(dst, len(s))
 	for _, v := range s {
-		dst = AppendInt32(dst, v)
-	}
-	return dst
-}
-
-// AppendUUIDs appends an array; nil is written as empty.
-func AppendUUIDs[T ~[16]byte](dst []byte, s []T) []byte {
-	dst = AppendCount(dst, len(s))
-	for i := range s {
-		dst = append(dst, s[i][:]...)
-	}
-	return dst
-}
-
-// AppendStrings appends an array; nil is written as empty.
-func AppendStrings(dst []byte, s []string) []byte {
-	dst = AppendCount(dst, len(s))
-	for _, v := range s {
-		dst = AppendString(dst, v)
+		dst = one(dst, v)
 	}
 	return dst
 }

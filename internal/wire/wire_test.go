@@ -63,9 +63,9 @@ func TestCompact(t *testing.T) {
 		b := wire.AppendString(nil, text)
 		b = wire.AppendNullString(b, null, valid)
 		b = wire.AppendBytes(b, raw)
-		b = wire.AppendInt32s(b, ints)
-		b = wire.AppendStrings(b, texts)
-		b = wire.AppendUUIDs(b, ids)
+		b = wire.AppendArray(b, ints, wire.AppendInt32)
+		b = wire.AppendArray(b, texts, wire.AppendString)
+		b = wire.AppendArray(b, ids, wire.AppendUUID)
 
 		r := wire.NewReader(nil)
 		for range 3 {

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // AccessControlEntryRecord is an access control entry that was created.
 //
@@ -64,18 +60,18 @@ func (x *AccessControlEntryRecord) AppendJSON(dst []byte, version int16) []byte 
 	dst = append(dst, `{"id":`...)
 	dst = appendUUID(dst, x.Id)
 	dst = append(dst, `,"resourceType":`...)
-	dst = strconv.AppendInt(dst, int64(x.ResourceType), 10)
+	dst = appendInt(dst, x.ResourceType)
 	dst = append(dst, `,"resourceName":`...)
 	dst = AppendJSONString(dst, x.ResourceName)
 	dst = append(dst, `,"patternType":`...)
-	dst = strconv.AppendInt(dst, int64(x.PatternType), 10)
+	dst = appendInt(dst, x.PatternType)
 	dst = append(dst, `,"principal":`...)
 	dst = AppendJSONString(dst, x.Principal)
 	dst = append(dst, `,"host":`...)
 	dst = AppendJSONString(dst, x.Host)
 	dst = append(dst, `,"operation":`...)
-	dst = strconv.AppendInt(dst, int64(x.Operation), 10)
+	dst = appendInt(dst, x.Operation)
 	dst = append(dst, `,"permissionType":`...)
-	dst = strconv.AppendInt(dst, int64(x.PermissionType), 10)
+	dst = appendInt(dst, x.PermissionType)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // AccessControlRecord is an access control entry of early previews; replaced by AccessControlEntryRecord.
 //
@@ -59,18 +55,18 @@ func (x *AccessControlRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *AccessControlRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"resourceType":`...)
-	dst = strconv.AppendInt(dst, int64(x.ResourceType), 10)
+	dst = appendInt(dst, x.ResourceType)
 	dst = append(dst, `,"resourceName":`...)
 	dst = appendNullString(dst, x.ResourceName)
 	dst = append(dst, `,"patternType":`...)
-	dst = strconv.AppendInt(dst, int64(x.PatternType), 10)
+	dst = appendInt(dst, x.PatternType)
 	dst = append(dst, `,"principal":`...)
 	dst = AppendJSONString(dst, x.Principal)
 	dst = append(dst, `,"host":`...)
 	dst = AppendJSONString(dst, x.Host)
 	dst = append(dst, `,"operation":`...)
-	dst = strconv.AppendInt(dst, int64(x.Operation), 10)
+	dst = appendInt(dst, x.Operation)
 	dst = append(dst, `,"permissionType":`...)
-	dst = strconv.AppendInt(dst, int64(x.PermissionType), 10)
+	dst = appendInt(dst, x.PermissionType)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // BrokerRegistrationChangeRecord is what changed of a broker's registration: fencing (1, or -1 for unfenced), controlled shutdown, log directories.
 //
@@ -106,13 +102,13 @@ func (x *BrokerRegistrationChangeRecord) Append(dst []byte, version int16) []byt
 	if version >= 2 && len(x.LogDirs) > 0 {
 		dst, unknown = wire.AppendTag(dst, 2, unknown)
 		mark := len(dst)
-		dst = wire.AppendUUIDs(dst, x.LogDirs)
+		dst = wire.AppendArray(dst, x.LogDirs, wire.AppendUUID)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 3 && x.CordonedLogDirs != nil {
 		dst, unknown = wire.AppendTag(dst, 3, unknown)
 		mark := len(dst)
-		dst = wire.AppendUUIDs(dst, x.CordonedLogDirs)
+		dst = wire.AppendArray(dst, x.CordonedLogDirs, wire.AppendUUID)
 		dst = wire.InsertSize(dst, mark)
 	}
 	return wire.AppendTags(dst, unknown)
@@ -121,24 +117,24 @@ func (x *BrokerRegistrationChangeRecord) Append(dst []byte, version int16) []byt
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *BrokerRegistrationChangeRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"brokerId":`...)
-	dst = strconv.AppendInt(dst, int64(x.BrokerId), 10)
+	dst = appendInt(dst, x.BrokerId)
 	dst = append(dst, `,"brokerEpoch":`...)
-	dst = strconv.AppendInt(dst, x.BrokerEpoch, 10)
+	dst = appendInt(dst, x.BrokerEpoch)
 	if x.Fenced != 0 {
 		dst = append(dst, `,"fenced":`...)
-		dst = strconv.AppendInt(dst, int64(x.Fenced), 10)
+		dst = appendInt(dst, x.Fenced)
 	}
 	if version >= 1 && x.InControlledShutdown != 0 {
 		dst = append(dst, `,"inControlledShutdown":`...)
-		dst = strconv.AppendInt(dst, int64(x.InControlledShutdown), 10)
+		dst = appendInt(dst, x.InControlledShutdown)
 	}
 	if version >= 2 && len(x.LogDirs) > 0 {
 		dst = append(dst, `,"logDirs":`...)
-		dst = appendUUIDs(dst, x.LogDirs)
+		dst = appendArray(dst, x.LogDirs, appendUUID)
 	}
 	if version >= 3 && x.CordonedLogDirs != nil {
 		dst = append(dst, `,"cordonedLogDirs":`...)
-		dst = appendUUIDs(dst, x.CordonedLogDirs)
+		dst = appendArray(dst, x.CordonedLogDirs, appendUUID)
 	}
 	return append(dst, '}')
 }

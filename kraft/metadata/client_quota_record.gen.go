@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // ClientQuotaRecord is one quota of a client entity, set or removed.
 //
@@ -67,7 +63,7 @@ func (x *ClientQuotaRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `,"value":`...)
 	dst = appendDouble(dst, x.Value)
 	dst = append(dst, `,"remove":`...)
-	dst = strconv.AppendBool(dst, x.Remove)
+	dst = appendBool(dst, x.Remove)
 	return append(dst, '}')
 }
 

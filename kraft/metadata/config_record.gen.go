@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // ConfigRecord is one configuration value of a resource, set, or removed by a null value.
 //
@@ -50,7 +46,7 @@ func (x *ConfigRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *ConfigRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"resourceType":`...)
-	dst = strconv.AppendInt(dst, int64(x.ResourceType), 10)
+	dst = appendInt(dst, x.ResourceType)
 	dst = append(dst, `,"resourceName":`...)
 	dst = AppendJSONString(dst, x.ResourceName)
 	dst = append(dst, `,"name":`...)

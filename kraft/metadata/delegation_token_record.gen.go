@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // DelegationTokenRecord is a delegation token that was created or renewed.
 //
@@ -48,7 +44,7 @@ func (x *DelegationTokenRecord) decode(rd *wire.Reader, version int16) {
 func (x *DelegationTokenRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendString(dst, x.Owner)
 	dst = wire.AppendString(dst, x.Requester)
-	dst = wire.AppendStrings(dst, x.Renewers)
+	dst = wire.AppendArray(dst, x.Renewers, wire.AppendString)
 	dst = wire.AppendInt64(dst, x.IssueTimestamp)
 	dst = wire.AppendInt64(dst, x.MaxTimestamp)
 	dst = wire.AppendInt64(dst, x.ExpirationTimestamp)
@@ -63,13 +59,13 @@ func (x *DelegationTokenRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `,"requester":`...)
 	dst = AppendJSONString(dst, x.Requester)
 	dst = append(dst, `,"renewers":`...)
-	dst = appendStrings(dst, x.Renewers)
+	dst = appendArray(dst, x.Renewers, AppendJSONString)
 	dst = append(dst, `,"issueTimestamp":`...)
-	dst = strconv.AppendInt(dst, x.IssueTimestamp, 10)
+	dst = appendInt(dst, x.IssueTimestamp)
 	dst = append(dst, `,"maxTimestamp":`...)
-	dst = strconv.AppendInt(dst, x.MaxTimestamp, 10)
+	dst = appendInt(dst, x.MaxTimestamp)
 	dst = append(dst, `,"expirationTimestamp":`...)
-	dst = strconv.AppendInt(dst, x.ExpirationTimestamp, 10)
+	dst = appendInt(dst, x.ExpirationTimestamp)
 	dst = append(dst, `,"tokenId":`...)
 	dst = AppendJSONString(dst, x.TokenId)
 	return append(dst, '}')

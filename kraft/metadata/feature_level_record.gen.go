@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // FeatureLevelRecord is the finalized level of a feature, metadata.version among them; level 0 turns it off.
 //
@@ -46,6 +42,6 @@ func (x *FeatureLevelRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"name":`...)
 	dst = AppendJSONString(dst, x.Name)
 	dst = append(dst, `,"featureLevel":`...)
-	dst = strconv.AppendInt(dst, int64(x.FeatureLevel), 10)
+	dst = appendInt(dst, x.FeatureLevel)
 	return append(dst, '}')
 }

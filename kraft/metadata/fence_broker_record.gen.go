@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // FenceBrokerRecord is a broker that was fenced, in the form used before BrokerRegistrationChangeRecord.
 //
@@ -44,8 +40,8 @@ func (x *FenceBrokerRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *FenceBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"id":`...)
-	dst = strconv.AppendInt(dst, int64(x.Id), 10)
+	dst = appendInt(dst, x.Id)
 	dst = append(dst, `,"epoch":`...)
-	dst = strconv.AppendInt(dst, x.Epoch, 10)
+	dst = appendInt(dst, x.Epoch)
 	return append(dst, '}')
 }

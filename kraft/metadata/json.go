@@ -19,7 +19,11 @@ func appendComma(dst []byte) []byte {
 	return append(dst, ',')
 }
 
-func appendInt(dst []byte, v int64) []byte { return strconv.AppendInt(dst, v, 10) }
+func appendInt[T int8 | int16 | uint16 | int32 | int64](dst []byte, v T) []byte {
+	return strconv.AppendInt(dst, int64(v), 10)
+}
+
+func appendBool(dst []byte, v bool) []byte { return strconv.AppendBool(dst, v) }
 
 func appendNullString(dst []byte, s NullString) []byte {
 	if !s.Valid {
@@ -44,35 +48,10 @@ func appendUUID(dst []byte, u UUID) []byte {
 	return append(dst, '"')
 }
 
-func appendInt32s(dst []byte, s []int32) []byte {
+func appendArray[T any](dst []byte, s []T, one func([]byte, T) []byte) []byte {
 	dst = append(dst, '[')
-	for i, v := range s {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = strconv.AppendInt(dst, int64(v), 10)
-	}
-	return append(dst, ']')
-}
-
-func appendUUIDs(dst []byte, s []UUID) []byte {
-	dst = append(dst, '[')
-	for i := range s {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = appendUUID(dst, s[i])
-	}
-	return append(dst, ']')
-}
-
-func appendStrings(dst []byte, s []string) []byte {
-	dst = append(dst, '[')
-	for i, v := range s {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = AppendJSONString(dst, v)
+	for _, v := range s {
+		dst = one(appendComma(dst), v)
 	}
 	return append(dst, ']')
 }
@@ -238,7 +217,7 @@ func (a *Alike[T]) Keep(value []byte, something func() T) {
 // AppendPartition appends how the JSON of each record about a partition begins: with its number and topic.
 func AppendPartition(dst, value []byte) []byte {
 	topic, partition, _ := PartitionOf(value)
-	dst = appendInt(append(dst, `{"partitionId":`...), int64(partition))
+	dst = appendInt(append(dst, `{"partitionId":`...), partition)
 	return appendUUID(append(dst, `,"topicId":`...), topic)
 }
 

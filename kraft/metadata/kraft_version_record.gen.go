@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // KRaftVersionRecord is the finalized kraft.version: 0 for a static quorum, 1 for a dynamic one (KIP-853).
 //
@@ -44,8 +40,8 @@ func (x *KRaftVersionRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *KRaftVersionRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"version":`...)
-	dst = strconv.AppendInt(dst, int64(x.Version), 10)
+	dst = appendInt(dst, x.Version)
 	dst = append(dst, `,"kRaftVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.KRaftVersion), 10)
+	dst = appendInt(dst, x.KRaftVersion)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // LeaderChangeMessage is the first record of every epoch: who won the election, among which voters, and who voted for it.
 //
@@ -64,9 +60,9 @@ func (x *LeaderChangeMessage) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *LeaderChangeMessage) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"version":`...)
-	dst = strconv.AppendInt(dst, int64(x.Version), 10)
+	dst = appendInt(dst, x.Version)
 	dst = append(dst, `,"leaderId":`...)
-	dst = strconv.AppendInt(dst, int64(x.LeaderId), 10)
+	dst = appendInt(dst, x.LeaderId)
 	dst = append(dst, `,"voters":`...)
 	dst = append(dst, '[')
 	for i := range x.Voters {
@@ -114,7 +110,7 @@ func (x *LeaderChangeVoter) appendTo(dst []byte, version int16) []byte {
 
 func (x *LeaderChangeVoter) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"voterId":`...)
-	dst = strconv.AppendInt(dst, int64(x.VoterId), 10)
+	dst = appendInt(dst, x.VoterId)
 	if version >= 1 {
 		dst = append(dst, `,"voterDirectoryId":`...)
 		dst = appendUUID(dst, x.VoterDirectoryId)

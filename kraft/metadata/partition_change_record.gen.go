@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // PartitionChangeRecord is what changed of a partition; fields that are not set stay as they were.
 //
@@ -129,7 +125,7 @@ func (x *PartitionChangeRecord) Append(dst []byte, version int16) []byte {
 	if x.Isr != nil {
 		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.Isr)
+		dst = wire.AppendArray(dst, x.Isr, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.Leader != -2 {
@@ -141,19 +137,19 @@ func (x *PartitionChangeRecord) Append(dst []byte, version int16) []byte {
 	if x.Replicas != nil {
 		dst, unknown = wire.AppendTag(dst, 2, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.Replicas)
+		dst = wire.AppendArray(dst, x.Replicas, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.RemovingReplicas != nil {
 		dst, unknown = wire.AppendTag(dst, 3, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.RemovingReplicas)
+		dst = wire.AppendArray(dst, x.RemovingReplicas, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.AddingReplicas != nil {
 		dst, unknown = wire.AppendTag(dst, 4, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.AddingReplicas)
+		dst = wire.AppendArray(dst, x.AddingReplicas, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if x.LeaderRecoveryState != -1 {
@@ -165,19 +161,19 @@ func (x *PartitionChangeRecord) Append(dst []byte, version int16) []byte {
 	if version >= 2 && x.EligibleLeaderReplicas != nil {
 		dst, unknown = wire.AppendTag(dst, 6, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.EligibleLeaderReplicas)
+		dst = wire.AppendArray(dst, x.EligibleLeaderReplicas, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && x.LastKnownElr != nil {
 		dst, unknown = wire.AppendTag(dst, 7, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.LastKnownElr)
+		dst = wire.AppendArray(dst, x.LastKnownElr, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 1 && x.Directories != nil {
 		dst, unknown = wire.AppendTag(dst, 8, unknown)
 		mark := len(dst)
-		dst = wire.AppendUUIDs(dst, x.Directories)
+		dst = wire.AppendArray(dst, x.Directories, wire.AppendUUID)
 		dst = wire.InsertSize(dst, mark)
 	}
 	return wire.AppendTags(dst, unknown)
@@ -186,44 +182,44 @@ func (x *PartitionChangeRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *PartitionChangeRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"partitionId":`...)
-	dst = strconv.AppendInt(dst, int64(x.PartitionId), 10)
+	dst = appendInt(dst, x.PartitionId)
 	dst = append(dst, `,"topicId":`...)
 	dst = appendUUID(dst, x.TopicId)
 	if x.Isr != nil {
 		dst = append(dst, `,"isr":`...)
-		dst = appendInt32s(dst, x.Isr)
+		dst = appendArray(dst, x.Isr, appendInt)
 	}
 	if x.Leader != -2 {
 		dst = append(dst, `,"leader":`...)
-		dst = strconv.AppendInt(dst, int64(x.Leader), 10)
+		dst = appendInt(dst, x.Leader)
 	}
 	if x.Replicas != nil {
 		dst = append(dst, `,"replicas":`...)
-		dst = appendInt32s(dst, x.Replicas)
+		dst = appendArray(dst, x.Replicas, appendInt)
 	}
 	if x.RemovingReplicas != nil {
 		dst = append(dst, `,"removingReplicas":`...)
-		dst = appendInt32s(dst, x.RemovingReplicas)
+		dst = appendArray(dst, x.RemovingReplicas, appendInt)
 	}
 	if x.AddingReplicas != nil {
 		dst = append(dst, `,"addingReplicas":`...)
-		dst = appendInt32s(dst, x.AddingReplicas)
+		dst = appendArray(dst, x.AddingReplicas, appendInt)
 	}
 	if x.LeaderRecoveryState != -1 {
 		dst = append(dst, `,"leaderRecoveryState":`...)
-		dst = strconv.AppendInt(dst, int64(x.LeaderRecoveryState), 10)
+		dst = appendInt(dst, x.LeaderRecoveryState)
 	}
 	if version >= 1 && x.Directories != nil {
 		dst = append(dst, `,"directories":`...)
-		dst = appendUUIDs(dst, x.Directories)
+		dst = appendArray(dst, x.Directories, appendUUID)
 	}
 	if version >= 2 && x.EligibleLeaderReplicas != nil {
 		dst = append(dst, `,"eligibleLeaderReplicas":`...)
-		dst = appendInt32s(dst, x.EligibleLeaderReplicas)
+		dst = appendArray(dst, x.EligibleLeaderReplicas, appendInt)
 	}
 	if version >= 2 && x.LastKnownElr != nil {
 		dst = append(dst, `,"lastKnownElr":`...)
-		dst = appendInt32s(dst, x.LastKnownElr)
+		dst = appendArray(dst, x.LastKnownElr, appendInt)
 	}
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // PartitionRecord is the whole state of a partition: written when it is created, and in snapshots.
 //
@@ -88,15 +84,15 @@ func (x *PartitionRecord) decodeTag(rd *wire.Reader, version int16, number uint3
 func (x *PartitionRecord) Append(dst []byte, version int16) []byte {
 	dst = wire.AppendInt32(dst, x.PartitionId)
 	dst = wire.AppendUUID(dst, x.TopicId)
-	dst = wire.AppendInt32s(dst, x.Replicas)
-	dst = wire.AppendInt32s(dst, x.Isr)
-	dst = wire.AppendInt32s(dst, x.RemovingReplicas)
-	dst = wire.AppendInt32s(dst, x.AddingReplicas)
+	dst = wire.AppendArray(dst, x.Replicas, wire.AppendInt32)
+	dst = wire.AppendArray(dst, x.Isr, wire.AppendInt32)
+	dst = wire.AppendArray(dst, x.RemovingReplicas, wire.AppendInt32)
+	dst = wire.AppendArray(dst, x.AddingReplicas, wire.AppendInt32)
 	dst = wire.AppendInt32(dst, x.Leader)
 	dst = wire.AppendInt32(dst, x.LeaderEpoch)
 	dst = wire.AppendInt32(dst, x.PartitionEpoch)
 	if version >= 1 {
-		dst = wire.AppendUUIDs(dst, x.Directories)
+		dst = wire.AppendArray(dst, x.Directories, wire.AppendUUID)
 	}
 	known := 0
 	if x.LeaderRecoveryState != 0 {
@@ -119,13 +115,13 @@ func (x *PartitionRecord) Append(dst []byte, version int16) []byte {
 	if version >= 2 && x.EligibleLeaderReplicas != nil {
 		dst, unknown = wire.AppendTag(dst, 1, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.EligibleLeaderReplicas)
+		dst = wire.AppendArray(dst, x.EligibleLeaderReplicas, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 2 && x.LastKnownElr != nil {
 		dst, unknown = wire.AppendTag(dst, 2, unknown)
 		mark := len(dst)
-		dst = wire.AppendInt32s(dst, x.LastKnownElr)
+		dst = wire.AppendArray(dst, x.LastKnownElr, wire.AppendInt32)
 		dst = wire.InsertSize(dst, mark)
 	}
 	return wire.AppendTags(dst, unknown)
@@ -134,38 +130,38 @@ func (x *PartitionRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *PartitionRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"partitionId":`...)
-	dst = strconv.AppendInt(dst, int64(x.PartitionId), 10)
+	dst = appendInt(dst, x.PartitionId)
 	dst = append(dst, `,"topicId":`...)
 	dst = appendUUID(dst, x.TopicId)
 	dst = append(dst, `,"replicas":`...)
-	dst = appendInt32s(dst, x.Replicas)
+	dst = appendArray(dst, x.Replicas, appendInt)
 	dst = append(dst, `,"isr":`...)
-	dst = appendInt32s(dst, x.Isr)
+	dst = appendArray(dst, x.Isr, appendInt)
 	dst = append(dst, `,"removingReplicas":`...)
-	dst = appendInt32s(dst, x.RemovingReplicas)
+	dst = appendArray(dst, x.RemovingReplicas, appendInt)
 	dst = append(dst, `,"addingReplicas":`...)
-	dst = appendInt32s(dst, x.AddingReplicas)
+	dst = appendArray(dst, x.AddingReplicas, appendInt)
 	dst = append(dst, `,"leader":`...)
-	dst = strconv.AppendInt(dst, int64(x.Leader), 10)
+	dst = appendInt(dst, x.Leader)
 	if x.LeaderRecoveryState != 0 {
 		dst = append(dst, `,"leaderRecoveryState":`...)
-		dst = strconv.AppendInt(dst, int64(x.LeaderRecoveryState), 10)
+		dst = appendInt(dst, x.LeaderRecoveryState)
 	}
 	dst = append(dst, `,"leaderEpoch":`...)
-	dst = strconv.AppendInt(dst, int64(x.LeaderEpoch), 10)
+	dst = appendInt(dst, x.LeaderEpoch)
 	dst = append(dst, `,"partitionEpoch":`...)
-	dst = strconv.AppendInt(dst, int64(x.PartitionEpoch), 10)
+	dst = appendInt(dst, x.PartitionEpoch)
 	if version >= 1 {
 		dst = append(dst, `,"directories":`...)
-		dst = appendUUIDs(dst, x.Directories)
+		dst = appendArray(dst, x.Directories, appendUUID)
 	}
 	if version >= 2 && x.EligibleLeaderReplicas != nil {
 		dst = append(dst, `,"eligibleLeaderReplicas":`...)
-		dst = appendInt32s(dst, x.EligibleLeaderReplicas)
+		dst = appendArray(dst, x.EligibleLeaderReplicas, appendInt)
 	}
 	if version >= 2 && x.LastKnownElr != nil {
 		dst = append(dst, `,"lastKnownElr":`...)
-		dst = appendInt32s(dst, x.LastKnownElr)
+		dst = appendArray(dst, x.LastKnownElr, appendInt)
 	}
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // ProducerIdsRecord is a block of producer IDs handed to a broker.
 //
@@ -47,10 +43,10 @@ func (x *ProducerIdsRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *ProducerIdsRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"brokerId":`...)
-	dst = strconv.AppendInt(dst, int64(x.BrokerId), 10)
+	dst = appendInt(dst, x.BrokerId)
 	dst = append(dst, `,"brokerEpoch":`...)
-	dst = strconv.AppendInt(dst, x.BrokerEpoch, 10)
+	dst = appendInt(dst, x.BrokerEpoch)
 	dst = append(dst, `,"nextProducerId":`...)
-	dst = strconv.AppendInt(dst, x.NextProducerId, 10)
+	dst = appendInt(dst, x.NextProducerId)
 	return append(dst, '}')
 }

@@ -96,7 +96,7 @@ func AppendDump(dst []byte, rec Record, version int16) []byte {
 	dst = append(dst, `{"type":"`...)
 	dst = append(dst, DumpName(rec.APIKey())...)
 	dst = append(dst, `","version":`...)
-	dst = appendInt(dst, int64(version))
+	dst = appendInt(dst, version)
 	dst = append(dst, `,"data":`...)
 	dst = rec.AppendJSON(dst, version)
 	return append(dst, '}')

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // RegisterBrokerRecord is a broker that joined the cluster with a new incarnation; replaces what was known of it.
 //
@@ -120,13 +116,13 @@ func (x *RegisterBrokerRecord) Append(dst []byte, version int16) []byte {
 	if version >= 3 && len(x.LogDirs) > 0 {
 		dst, unknown = wire.AppendTag(dst, 0, unknown)
 		mark := len(dst)
-		dst = wire.AppendUUIDs(dst, x.LogDirs)
+		dst = wire.AppendArray(dst, x.LogDirs, wire.AppendUUID)
 		dst = wire.InsertSize(dst, mark)
 	}
 	if version >= 4 && x.CordonedLogDirs != nil {
 		dst, unknown = wire.AppendTag(dst, 1, unknown)
 		mark := len(dst)
-		dst = wire.AppendUUIDs(dst, x.CordonedLogDirs)
+		dst = wire.AppendArray(dst, x.CordonedLogDirs, wire.AppendUUID)
 		dst = wire.InsertSize(dst, mark)
 	}
 	return wire.AppendTags(dst, unknown)
@@ -135,15 +131,15 @@ func (x *RegisterBrokerRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *RegisterBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"brokerId":`...)
-	dst = strconv.AppendInt(dst, int64(x.BrokerId), 10)
+	dst = appendInt(dst, x.BrokerId)
 	if version >= 2 {
 		dst = append(dst, `,"isMigratingZkBroker":`...)
-		dst = strconv.AppendBool(dst, x.IsMigratingZkBroker)
+		dst = appendBool(dst, x.IsMigratingZkBroker)
 	}
 	dst = append(dst, `,"incarnationId":`...)
 	dst = appendUUID(dst, x.IncarnationId)
 	dst = append(dst, `,"brokerEpoch":`...)
-	dst = strconv.AppendInt(dst, x.BrokerEpoch, 10)
+	dst = appendInt(dst, x.BrokerEpoch)
 	dst = append(dst, `,"endPoints":`...)
 	dst = append(dst, '[')
 	for i := range x.EndPoints {
@@ -159,18 +155,18 @@ func (x *RegisterBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `,"rack":`...)
 	dst = appendNullString(dst, x.Rack)
 	dst = append(dst, `,"fenced":`...)
-	dst = strconv.AppendBool(dst, x.Fenced)
+	dst = appendBool(dst, x.Fenced)
 	if version >= 1 {
 		dst = append(dst, `,"inControlledShutdown":`...)
-		dst = strconv.AppendBool(dst, x.InControlledShutdown)
+		dst = appendBool(dst, x.InControlledShutdown)
 	}
 	if version >= 3 && len(x.LogDirs) > 0 {
 		dst = append(dst, `,"logDirs":`...)
-		dst = appendUUIDs(dst, x.LogDirs)
+		dst = appendArray(dst, x.LogDirs, appendUUID)
 	}
 	if version >= 4 && x.CordonedLogDirs != nil {
 		dst = append(dst, `,"cordonedLogDirs":`...)
-		dst = appendUUIDs(dst, x.CordonedLogDirs)
+		dst = appendArray(dst, x.CordonedLogDirs, appendUUID)
 	}
 	return append(dst, '}')
 }
@@ -212,9 +208,9 @@ func (x *BrokerEndpoint) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `,"host":`...)
 	dst = AppendJSONString(dst, x.Host)
 	dst = append(dst, `,"port":`...)
-	dst = strconv.AppendInt(dst, int64(x.Port), 10)
+	dst = appendInt(dst, x.Port)
 	dst = append(dst, `,"securityProtocol":`...)
-	dst = strconv.AppendInt(dst, int64(x.SecurityProtocol), 10)
+	dst = appendInt(dst, x.SecurityProtocol)
 	return append(dst, '}')
 }
 
@@ -250,8 +246,8 @@ func (x *BrokerFeature) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"name":`...)
 	dst = AppendJSONString(dst, x.Name)
 	dst = append(dst, `,"minSupportedVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.MinSupportedVersion), 10)
+	dst = appendInt(dst, x.MinSupportedVersion)
 	dst = append(dst, `,"maxSupportedVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.MaxSupportedVersion), 10)
+	dst = appendInt(dst, x.MaxSupportedVersion)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // RegisterControllerRecord is a controller that registered with the active controller (KIP-919).
 //
@@ -67,11 +63,11 @@ func (x *RegisterControllerRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *RegisterControllerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"controllerId":`...)
-	dst = strconv.AppendInt(dst, int64(x.ControllerId), 10)
+	dst = appendInt(dst, x.ControllerId)
 	dst = append(dst, `,"incarnationId":`...)
 	dst = appendUUID(dst, x.IncarnationId)
 	dst = append(dst, `,"zkMigrationReady":`...)
-	dst = strconv.AppendBool(dst, x.ZkMigrationReady)
+	dst = appendBool(dst, x.ZkMigrationReady)
 	dst = append(dst, `,"endPoints":`...)
 	dst = append(dst, '[')
 	for i := range x.EndPoints {
@@ -124,9 +120,9 @@ func (x *ControllerEndpoint) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `,"host":`...)
 	dst = AppendJSONString(dst, x.Host)
 	dst = append(dst, `,"port":`...)
-	dst = strconv.AppendInt(dst, int64(x.Port), 10)
+	dst = appendInt(dst, x.Port)
 	dst = append(dst, `,"securityProtocol":`...)
-	dst = strconv.AppendInt(dst, int64(x.SecurityProtocol), 10)
+	dst = appendInt(dst, x.SecurityProtocol)
 	return append(dst, '}')
 }
 
@@ -162,8 +158,8 @@ func (x *ControllerFeature) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"name":`...)
 	dst = AppendJSONString(dst, x.Name)
 	dst = append(dst, `,"minSupportedVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.MinSupportedVersion), 10)
+	dst = appendInt(dst, x.MinSupportedVersion)
 	dst = append(dst, `,"maxSupportedVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.MaxSupportedVersion), 10)
+	dst = appendInt(dst, x.MaxSupportedVersion)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // RemoveUserScramCredentialRecord is a SCRAM credential that was deleted.
 //
@@ -48,6 +44,6 @@ func (x *RemoveUserScramCredentialRecord) AppendJSON(dst []byte, version int16) 
 	dst = append(dst, `{"name":`...)
 	dst = AppendJSONString(dst, x.Name)
 	dst = append(dst, `,"mechanism":`...)
-	dst = strconv.AppendInt(dst, int64(x.Mechanism), 10)
+	dst = appendInt(dst, x.Mechanism)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // SnapshotFooterRecord is the last record of every complete snapshot.
 //
@@ -41,6 +37,6 @@ func (x *SnapshotFooterRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *SnapshotFooterRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"version":`...)
-	dst = strconv.AppendInt(dst, int64(x.Version), 10)
+	dst = appendInt(dst, x.Version)
 	return append(dst, '}')
 }

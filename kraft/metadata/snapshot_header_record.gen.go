@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // SnapshotHeaderRecord is the first record of every snapshot.
 //
@@ -44,8 +40,8 @@ func (x *SnapshotHeaderRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *SnapshotHeaderRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"version":`...)
-	dst = strconv.AppendInt(dst, int64(x.Version), 10)
+	dst = appendInt(dst, x.Version)
 	dst = append(dst, `,"lastContainedLogTimestamp":`...)
-	dst = strconv.AppendInt(dst, x.LastContainedLogTimestamp, 10)
+	dst = appendInt(dst, x.LastContainedLogTimestamp)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // UnregisterBrokerRecord is a broker that was removed from the cluster.
 //
@@ -44,8 +40,8 @@ func (x *UnregisterBrokerRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *UnregisterBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"brokerId":`...)
-	dst = strconv.AppendInt(dst, int64(x.BrokerId), 10)
+	dst = appendInt(dst, x.BrokerId)
 	dst = append(dst, `,"brokerEpoch":`...)
-	dst = strconv.AppendInt(dst, x.BrokerEpoch, 10)
+	dst = appendInt(dst, x.BrokerEpoch)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // UnregisterControllerRecord is a controller that was removed from the cluster.
 //
@@ -43,6 +39,6 @@ func (x *UnregisterControllerRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *UnregisterControllerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"controllerId":`...)
-	dst = strconv.AppendInt(dst, int64(x.ControllerId), 10)
+	dst = appendInt(dst, x.ControllerId)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // UserScramCredentialRecord is the SCRAM credential of a user for one mechanism (1 SCRAM-SHA-256, 2 SCRAM-SHA-512).
 //
@@ -58,7 +54,7 @@ func (x *UserScramCredentialRecord) AppendJSON(dst []byte, version int16) []byte
 	dst = append(dst, `{"name":`...)
 	dst = AppendJSONString(dst, x.Name)
 	dst = append(dst, `,"mechanism":`...)
-	dst = strconv.AppendInt(dst, int64(x.Mechanism), 10)
+	dst = appendInt(dst, x.Mechanism)
 	dst = append(dst, `,"salt":`...)
 	dst = appendBase64(dst, x.Salt)
 	dst = append(dst, `,"storedKey":`...)
@@ -66,6 +62,6 @@ func (x *UserScramCredentialRecord) AppendJSON(dst []byte, version int16) []byte
 	dst = append(dst, `,"serverKey":`...)
 	dst = appendBase64(dst, x.ServerKey)
 	dst = append(dst, `,"iterations":`...)
-	dst = strconv.AppendInt(dst, int64(x.Iterations), 10)
+	dst = appendInt(dst, x.Iterations)
 	return append(dst, '}')
 }

@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // VotersRecord is the voters of a dynamic quorum with their directories and endpoints (KIP-853).
 //
@@ -51,7 +47,7 @@ func (x *VotersRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *VotersRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"version":`...)
-	dst = strconv.AppendInt(dst, int64(x.Version), 10)
+	dst = appendInt(dst, x.Version)
 	dst = append(dst, `,"voters":`...)
 	dst = append(dst, '[')
 	for i := range x.Voters {
@@ -101,7 +97,7 @@ func (x *Voter) appendTo(dst []byte, version int16) []byte {
 
 func (x *Voter) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"voterId":`...)
-	dst = strconv.AppendInt(dst, int64(x.VoterId), 10)
+	dst = appendInt(dst, x.VoterId)
 	dst = append(dst, `,"voterDirectoryId":`...)
 	dst = appendUUID(dst, x.VoterDirectoryId)
 	dst = append(dst, `,"endpoints":`...)
@@ -149,7 +145,7 @@ func (x *VoterEndpoint) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `,"host":`...)
 	dst = AppendJSONString(dst, x.Host)
 	dst = append(dst, `,"port":`...)
-	dst = strconv.AppendInt(dst, int64(x.Port), 10)
+	dst = appendInt(dst, x.Port)
 	return append(dst, '}')
 }
 
@@ -180,8 +176,8 @@ func (x *KRaftVersionFeature) appendTo(dst []byte, version int16) []byte {
 
 func (x *KRaftVersionFeature) appendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"minSupportedVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.MinSupportedVersion), 10)
+	dst = appendInt(dst, x.MinSupportedVersion)
 	dst = append(dst, `,"maxSupportedVersion":`...)
-	dst = strconv.AppendInt(dst, int64(x.MaxSupportedVersion), 10)
+	dst = appendInt(dst, x.MaxSupportedVersion)
 	return append(dst, '}')
 }

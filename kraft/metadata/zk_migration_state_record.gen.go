@@ -2,11 +2,7 @@
 
 package metadata
 
-import (
-	"strconv"
-
-	"github.com/kraftctl/kraftctl/internal/wire"
-)
+import "github.com/kraftctl/kraftctl/internal/wire"
 
 // ZkMigrationStateRecord is the state of a migration from ZooKeeper: 0 none, 1 migration, 2 pre-migration, 3 post-migration.
 //
@@ -41,6 +37,6 @@ func (x *ZkMigrationStateRecord) Append(dst []byte, version int16) []byte {
 // AppendJSON appends the record at the given version as Kafka's JSON converters print it.
 func (x *ZkMigrationStateRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, `{"zkMigrationState":`...)
-	dst = strconv.AppendInt(dst, int64(x.ZkMigrationState), 10)
+	dst = appendInt(dst, x.ZkMigrationState)
 	return append(dst, '}')
 }

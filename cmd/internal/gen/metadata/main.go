@@ -217,13 +217,6 @@ func (s *schema) HasShape() bool {
 	return !slices.ContainsFunc(s.Fields, func(f *field) bool { return f.Part() == "" })
 }
 
-// Numbers reports whether a field is written with package strconv.
-func (s *schema) Numbers() bool {
-	return slices.ContainsFunc(s.Objects(), func(o object) bool {
-		return slices.ContainsFunc(o.Fields, func(f *field) bool { return strings.HasPrefix(f.kind().json, "strconv.") })
-	})
-}
-
 // object is a Go type: that of the record, or of a structure in it.
 type object struct {
 	Name, About string
