@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/wire"
@@ -20,8 +21,8 @@ type Decoder struct {
 	schema int16 // the version at which the last record was decoded
 
 	rd       wire.Reader
-	records  []Record
-	controls []Control
+	records  [len(types)]Record
+	controls [len(controlTypes)]Control
 	unknown  Unknown
 	other    UnknownControl
 }
@@ -48,10 +49,10 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 	rec := d.record(key, version)
 	rec.decode(&d.rd, d.schema)
 	if err := d.rd.Err(); err != nil {
-		return nil, version, fmt.Errorf("%s version %d: %w", typeByKey[key].Name, version, err)
+		return nil, version, fmt.Errorf("%s version %d: %w", types[key].Name, version, err)
 	}
 	if n := d.rd.Remaining(); n > 0 {
-		return nil, version, fmt.Errorf("byte %d: %d bytes are left after %s version %d", d.rd.Pos(), n, typeByKey[key].Name, version)
+		return nil, version, fmt.Errorf("byte %d: %d bytes are left after %s version %d", d.rd.Pos(), n, types[key].Name, version)
 	}
 	return rec, version, nil
 }
@@ -99,11 +100,8 @@ func (d *Decoder) record(key, version int16) Record {
 	highest := t.Highest()
 	d.schema = min(version, highest)
 	d.rd.SetVersion(version, highest)
-	if d.records == nil {
-		d.records = make([]Record, len(typeByKey))
-	}
 	if d.records[key] == nil {
-		d.records[key] = typeByKey[key].New()
+		d.records[key] = t.New()
 	}
 	return d.records[key]
 }
@@ -126,9 +124,6 @@ func (d *Decoder) control(controlType int16) Control {
 	if !ok {
 		d.other.Number = controlType
 		return &d.other
-	}
-	if d.controls == nil {
-		d.controls = make([]Control, controlTypes[len(controlTypes)-1].Number+1)
 	}
 	if d.controls[controlType] == nil {
 		d.controls[controlType] = t.New()
@@ -153,11 +148,8 @@ func (t *Type) Highest() int16 { return int16(len(t.Releases) - 1) }
 
 // HighestIn returns the highest version that a release knows; false when it does not know the type.
 func (t *Type) HighestIn(r release.Release) (int16, bool) {
-	if r > t.Until {
-		return 0, false
-	}
-	v := highestIn(t.Releases, r)
-	return v, v >= 0
+	known := sort.Search(len(t.Releases), func(v int) bool { return t.Releases[v] > r })
+	return int16(known - 1), known > 0 && r <= t.Until
 }
 
 // ControlType is what is known of one control record type.
@@ -166,42 +158,33 @@ type ControlType struct {
 	DumpName string // the name in Kafka's ControlRecordType, such as "KRAFT_VOTERS"
 	Label    string // what kafka-dump-log prints before the JSON, such as "KRaftVoters"
 	Number   int16
-	Releases []release.Release // the first release line of each schema version, from version 0 on
 	New      func() Control
 }
 
-func highestIn(releases []release.Release, r release.Release) int16 {
-	v := int16(-1)
-	for i, since := range releases {
-		if since <= r {
-			v = int16(i)
-		}
-	}
-	return v
+// Types returns all metadata record types by API key.
+func Types() []Type {
+	return slices.DeleteFunc(slices.Clone(types[:]), func(t Type) bool { return t.New == nil })
 }
 
-// Types returns all metadata record types by API key.
-func Types() []Type { return slices.Clone(types) }
-
 // ControlTypes returns all control record types by number.
-func ControlTypes() []ControlType { return slices.Clone(controlTypes) }
+func ControlTypes() []ControlType {
+	return slices.DeleteFunc(slices.Clone(controlTypes[:]), func(t ControlType) bool { return t.New == nil })
+}
 
 // TypeOf returns the metadata record type with the given API key.
 func TypeOf(apiKey int16) (*Type, bool) {
-	if apiKey < 0 || int(apiKey) >= len(typeByKey) || typeByKey[apiKey] == nil {
+	if apiKey < 0 || int(apiKey) >= len(types) || types[apiKey].New == nil {
 		return nil, false
 	}
-	return typeByKey[apiKey], true
+	return &types[apiKey], true
 }
 
 // ControlTypeOf returns the control record type with the given number.
 func ControlTypeOf(number int16) (*ControlType, bool) {
-	for i := range controlTypes {
-		if controlTypes[i].Number == number {
-			return &controlTypes[i], true
-		}
+	if number < 0 || int(number) >= len(controlTypes) || controlTypes[number].New == nil {
+		return nil, false
 	}
-	return nil, false
+	return &controlTypes[number], true
 }
 
 // DumpName returns how kafka-dump-log names a record type; "UNKNOWN_n" for one that is not known.
@@ -211,12 +194,3 @@ func DumpName(apiKey int16) string {
 	}
 	return "UNKNOWN_" + strconv.Itoa(int(apiKey))
 }
-
-// typeByKey has the types at the index of their API key.
-var typeByKey = func() []*Type {
-	byKey := make([]*Type, types[len(types)-1].APIKey+1)
-	for i := range types {
-		byKey[types[i].APIKey] = &types[i]
-	}
-	return byKey
-}()

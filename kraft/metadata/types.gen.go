@@ -5,144 +5,144 @@ package metadata
 import "github.com/kraftctl/kraftctl/kraft/release"
 
 // types are the metadata record types by API key.
-var types = []Type{
-	{
+var types = [...]Type{
+	0: {
 		Name: "RegisterBrokerRecord", DumpName: "REGISTER_BROKER_RECORD", APIKey: 0,
 		Releases: []release.Release{release.V3_3, release.V3_3, release.V3_4, release.V3_7, release.V4_3}, Until: release.Newest(),
 		New: func() Record { return NewRegisterBrokerRecord() },
 	},
-	{
+	1: {
 		Name: "UnregisterBrokerRecord", DumpName: "UNREGISTER_BROKER_RECORD", APIKey: 1,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewUnregisterBrokerRecord() },
 	},
-	{
+	2: {
 		Name: "TopicRecord", DumpName: "TOPIC_RECORD", APIKey: 2,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewTopicRecord() },
 	},
-	{
+	3: {
 		Name: "PartitionRecord", DumpName: "PARTITION_RECORD", APIKey: 3,
 		Releases: []release.Release{release.V3_3, release.V3_7, release.V3_7}, Until: release.Newest(),
 		New: func() Record { return NewPartitionRecord() },
 	},
-	{
+	4: {
 		Name: "ConfigRecord", DumpName: "CONFIG_RECORD", APIKey: 4,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewConfigRecord() },
 	},
-	{
+	5: {
 		Name: "PartitionChangeRecord", DumpName: "PARTITION_CHANGE_RECORD", APIKey: 5,
 		Releases: []release.Release{release.V3_3, release.V3_7, release.V3_7}, Until: release.Newest(),
 		New: func() Record { return NewPartitionChangeRecord() },
 	},
-	{
+	6: {
 		Name: "AccessControlRecord", DumpName: "ACCESS_CONTROL_RECORD", APIKey: 6,
 		Releases: []release.Release{release.V3_3}, Until: release.V3_4,
 		New: func() Record { return NewAccessControlRecord() },
 	},
-	{
+	7: {
 		Name: "FenceBrokerRecord", DumpName: "FENCE_BROKER_RECORD", APIKey: 7,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewFenceBrokerRecord() },
 	},
-	{
+	8: {
 		Name: "UnfenceBrokerRecord", DumpName: "UNFENCE_BROKER_RECORD", APIKey: 8,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewUnfenceBrokerRecord() },
 	},
-	{
+	9: {
 		Name: "RemoveTopicRecord", DumpName: "REMOVE_TOPIC_RECORD", APIKey: 9,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewRemoveTopicRecord() },
 	},
-	{
+	10: {
 		Name: "DelegationTokenRecord", DumpName: "DELEGATION_TOKEN_RECORD", APIKey: 10,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewDelegationTokenRecord() },
 	},
-	{
+	11: {
 		Name: "UserScramCredentialRecord", DumpName: "USER_SCRAM_CREDENTIAL_RECORD", APIKey: 11,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New:     func() Record { return NewUserScramCredentialRecord() },
 		Secrets: []string{"salt", "storedKey", "serverKey"},
 	},
-	{
+	12: {
 		Name: "FeatureLevelRecord", DumpName: "FEATURE_LEVEL_RECORD", APIKey: 12,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewFeatureLevelRecord() },
 	},
-	{
+	14: {
 		Name: "ClientQuotaRecord", DumpName: "CLIENT_QUOTA_RECORD", APIKey: 14,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewClientQuotaRecord() },
 	},
-	{
+	15: {
 		Name: "ProducerIdsRecord", DumpName: "PRODUCER_IDS_RECORD", APIKey: 15,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewProducerIdsRecord() },
 	},
-	{
+	17: {
 		Name: "BrokerRegistrationChangeRecord", DumpName: "BROKER_REGISTRATION_CHANGE_RECORD", APIKey: 17,
 		Releases: []release.Release{release.V3_3, release.V3_3, release.V3_7, release.V4_3}, Until: release.Newest(),
 		New: func() Record { return NewBrokerRegistrationChangeRecord() },
 	},
-	{
+	18: {
 		Name: "AccessControlEntryRecord", DumpName: "ACCESS_CONTROL_ENTRY_RECORD", APIKey: 18,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewAccessControlEntryRecord() },
 	},
-	{
+	19: {
 		Name: "RemoveAccessControlEntryRecord", DumpName: "REMOVE_ACCESS_CONTROL_ENTRY_RECORD", APIKey: 19,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewRemoveAccessControlEntryRecord() },
 	},
-	{
+	20: {
 		Name: "NoOpRecord", DumpName: "NO_OP_RECORD", APIKey: 20,
 		Releases: []release.Release{release.V3_3}, Until: release.Newest(),
 		New: func() Record { return NewNoOpRecord() },
 	},
-	{
+	21: {
 		Name: "ZkMigrationStateRecord", DumpName: "ZK_MIGRATION_STATE_RECORD", APIKey: 21,
 		Releases: []release.Release{release.V3_4}, Until: release.Newest(),
 		New: func() Record { return NewZkMigrationStateRecord() },
 	},
-	{
+	22: {
 		Name: "RemoveUserScramCredentialRecord", DumpName: "REMOVE_USER_SCRAM_CREDENTIAL_RECORD", APIKey: 22,
 		Releases: []release.Release{release.V3_5}, Until: release.Newest(),
 		New: func() Record { return NewRemoveUserScramCredentialRecord() },
 	},
-	{
+	23: {
 		Name: "BeginTransactionRecord", DumpName: "BEGIN_TRANSACTION_RECORD", APIKey: 23,
 		Releases: []release.Release{release.V3_6}, Until: release.Newest(),
 		New: func() Record { return NewBeginTransactionRecord() },
 	},
-	{
+	24: {
 		Name: "EndTransactionRecord", DumpName: "END_TRANSACTION_RECORD", APIKey: 24,
 		Releases: []release.Release{release.V3_6}, Until: release.Newest(),
 		New: func() Record { return NewEndTransactionRecord() },
 	},
-	{
+	25: {
 		Name: "AbortTransactionRecord", DumpName: "ABORT_TRANSACTION_RECORD", APIKey: 25,
 		Releases: []release.Release{release.V3_6}, Until: release.Newest(),
 		New: func() Record { return NewAbortTransactionRecord() },
 	},
-	{
+	26: {
 		Name: "RemoveDelegationTokenRecord", DumpName: "REMOVE_DELEGATION_TOKEN_RECORD", APIKey: 26,
 		Releases: []release.Release{release.V3_6}, Until: release.Newest(),
 		New: func() Record { return NewRemoveDelegationTokenRecord() },
 	},
-	{
+	27: {
 		Name: "RegisterControllerRecord", DumpName: "REGISTER_CONTROLLER_RECORD", APIKey: 27,
 		Releases: []release.Release{release.V3_7}, Until: release.Newest(),
 		New: func() Record { return NewRegisterControllerRecord() },
 	},
-	{
+	28: {
 		Name: "ClearElrRecord", DumpName: "CLEAR_ELR_RECORD", APIKey: 28,
 		Releases: []release.Release{release.V4_0}, Until: release.Newest(),
 		New: func() Record { return NewClearElrRecord() },
 	},
-	{
+	29: {
 		Name: "UnregisterControllerRecord", DumpName: "UNREGISTER_CONTROLLER_RECORD", APIKey: 29,
 		Releases: []release.Release{release.V4_4}, Until: release.Newest(),
 		New: func() Record { return NewUnregisterControllerRecord() },
@@ -150,31 +150,26 @@ var types = []Type{
 }
 
 // controlTypes are the control record types by number.
-var controlTypes = []ControlType{
-	{
+var controlTypes = [...]ControlType{
+	2: {
 		Name: "LeaderChangeMessage", DumpName: "LEADER_CHANGE", Label: "LeaderChange", Number: 2,
-		Releases: []release.Release{release.V3_3, release.V3_9},
-		New:      func() Control { return NewLeaderChangeMessage() },
+		New: func() Control { return NewLeaderChangeMessage() },
 	},
-	{
+	3: {
 		Name: "SnapshotHeaderRecord", DumpName: "SNAPSHOT_HEADER", Label: "SnapshotHeader", Number: 3,
-		Releases: []release.Release{release.V3_3},
-		New:      func() Control { return NewSnapshotHeaderRecord() },
+		New: func() Control { return NewSnapshotHeaderRecord() },
 	},
-	{
+	4: {
 		Name: "SnapshotFooterRecord", DumpName: "SNAPSHOT_FOOTER", Label: "SnapshotFooter", Number: 4,
-		Releases: []release.Release{release.V3_3},
-		New:      func() Control { return NewSnapshotFooterRecord() },
+		New: func() Control { return NewSnapshotFooterRecord() },
 	},
-	{
+	5: {
 		Name: "KRaftVersionRecord", DumpName: "KRAFT_VERSION", Label: "KRaftVersion", Number: 5,
-		Releases: []release.Release{release.V3_8},
-		New:      func() Control { return NewKRaftVersionRecord() },
+		New: func() Control { return NewKRaftVersionRecord() },
 	},
-	{
+	6: {
 		Name: "VotersRecord", DumpName: "KRAFT_VOTERS", Label: "KRaftVoters", Number: 6,
-		Releases: []release.Release{release.V3_8},
-		New:      func() Control { return NewVotersRecord() },
+		New: func() Control { return NewVotersRecord() },
 	},
 }
 
