@@ -73,7 +73,7 @@ func appendDouble(dst []byte, v float64) []byte {
 type part int
 
 const (
-	text     part = -iota - 1 // compact string, here of ASCII characters
+	text     part = -iota - 1 // compact string, here of valid UTF-8
 	nullText                  // the same, or null
 	ints                      // compact array of int32
 	nullInts                  // the same, or null
@@ -95,7 +95,7 @@ type shape struct {
 	tags   []piece
 }
 
-// Plain reports whether the value of a record is certain to decode into one of a known type whose names are ASCII. It is several times
+// Plain reports whether the value of a record is certain to decode into one of a known type whose names are valid UTF-8. It is several times
 // faster than decoding; of a value that is not plain it says nothing.
 func Plain(value []byte) bool {
 	if len(value) < 3 || value[0] != frameVersion || int(value[1]) >= len(shapes) {
@@ -143,26 +143,18 @@ func (f part) size(b []byte) int {
 	if len(b) == 0 || b[0] >= 0x80 {
 		return -1
 	}
-	n := int(b[0]) - 1
-	switch f {
-	case nullText, nullInts, nullIDs:
-		if n < 0 {
-			return 1
-		}
-	}
-	if n < 0 {
-		return -1
-	}
-	switch f {
-	case ints, nullInts:
+	switch n := int(b[0]) - 1; {
+	case n < 0 && (f == nullText || f == nullInts || f == nullIDs):
+		return 1
+	case n < 0:
+	case f == ints || f == nullInts:
 		return 1 + 4*n
-	case ids, nullIDs:
+	case f == ids || f == nullIDs:
 		return 1 + 16*n
+	case n < len(b) && utf8.Valid(b[1:1+n]):
+		return 1 + n
 	}
-	if n > len(b)-1 || !ascii(b[1:1+n]) {
-		return -1
-	}
-	return 1 + n
+	return -1
 }
 
 // PartitionOf returns the partition that the value of a record is about; false for records of other types. It reads no more
@@ -236,21 +228,6 @@ func Except(types ...Record) func(value []byte) bool {
 	return func(value []byte) bool { return len(value) > 1 && value[1] < 0x80 && !wanted[value[1]] }
 }
 
-func ascii(b []byte) bool {
-	for len(b) >= 8 {
-		if binary.LittleEndian.Uint64(b)&0x8080808080808080 != 0 {
-			return false
-		}
-		b = b[8:]
-	}
-	for _, c := range b {
-		if c >= 0x80 {
-			return false
-		}
-	}
-	return true
-}
-
 // replacement is U+FFFD, which stands for malformed UTF-8.
 const replacement = "\uFFFD"
 
@@ -302,37 +279,22 @@ func appendEscape(dst []byte, c byte) []byte {
 // malformed returns the number of bytes at the start of s, which is not valid UTF-8, for which Java's decoder puts one
 // U+FFFD: the longest beginning of a character, or a whole surrogate in three bytes.
 func malformed(s string) int {
+	if s[0] == 0xED { // after 0xE1 all bytes fit that do in a surrogate
+		s = "\xE1" + s[1:min(3, len(s))]
+	}
 	n := 1
-	switch c := s[0]; {
-	case c >= 0xE0 && c <= 0xEF:
-		if len(s) > 1 && isContinuation(s[1]) && (c != 0xE0 || s[1] >= 0xA0) {
-			n = 2
-			if len(s) > 2 && isContinuation(s[2]) {
-				n = 3
-			}
-		}
-	case c >= 0xF0 && c <= 0xF4:
-		if len(s) > 1 && isContinuation(s[1]) && (c != 0xF0 || s[1] >= 0x90) && (c != 0xF4 || s[1] < 0x90) {
-			n = 2
-			if len(s) > 2 && isContinuation(s[2]) {
-				n = 3
-			}
-		}
+	for n < len(s) && (!utf8.FullRuneInString(s[:n+1]) || utf8.ValidString(s[:n+1])) {
+		n++
 	}
 	return n
 }
-
-func isContinuation(c byte) bool { return c&0xC0 == 0x80 }
-
-// configValue is the field that holds the value of a configuration.
-var configValue = []string{"value"}
 
 // Secrets returns the JSON names of the fields of a record that are not shown unless asked for: those of its type, and the value of
 // a ConfigRecord whose name is that of a secret ([release.Sensitive]).
 func Secrets(rec Record) []string {
 	if c, ok := rec.(*ConfigRecord); ok {
 		if c.Value.Valid && release.Sensitive(c.Name) {
-			return configValue
+			return []string{"value"}
 		}
 		return nil
 	}
