@@ -3,9 +3,10 @@ package encode
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"io"
+	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,117 +24,203 @@ func JSON(out io.Writer, indent string) *json.Encoder {
 	return encoder
 }
 
-// Object writes flat JSON objects, one after the other, as [JSON] writes them from a map, in a fraction of the time.
-type Object struct {
-	fields []field
-	indent string
-	out    []byte
-}
+// Members is an object, and Items a list, whose parts are made while [Indented], [Lines] or [YAML] writes them: there may be millions. They can
+// only be parts of one another.
+type (
+	Members func(add func(key string, value any))
+	Items   func(add func(item any))
+)
 
-type field struct {
-	key   string
-	value any
-}
-
-// Begin starts an object. indent is what begins a line of the object's own depth, the line end included; "" keeps it on one line.
-func (o *Object) Begin(indent string) { o.fields, o.indent, o.out = o.fields[:0], indent, o.out[:0] }
-
-// Add adds a value.
-func (o *Object) Add(key string, value any) { o.fields = append(o.fields, field{key, value}) }
-
-// End returns the object, until the next begins.
-func (o *Object) End() []byte {
-	slices.SortFunc(o.fields, func(a, b field) int { return cmp.Compare(a.key, b.key) })
-	o.list('{', '}', o.indent, len(o.fields), func(i int, indent string) {
-		o.value(o.fields[i].key, indent)
-		if o.out = append(o.out, ':'); indent != "" {
-			o.out = append(o.out, ' ')
+// Sorted returns the members of a map by their keys, as JSON has them.
+func Sorted(object map[string]any) Members {
+	return func(add func(string, any)) {
+		for _, key := range slices.Sorted(maps.Keys(object)) {
+			add(key, object[key])
 		}
-		o.value(o.fields[i].value, indent)
+	}
+}
+
+// Indented writes a report as JSON with a line for each value.
+func Indented(out io.Writer, report any) error {
+	if _, long := report.(Members); !long {
+		return JSON(out, "  ").Encode(report)
+	}
+	w := writer{out: out, indented: true}
+	w.json(report, 0)
+	return w.endLine()
+}
+
+// Lines writes each item as JSON on a line of its own.
+func Lines(out io.Writer, items Items) error {
+	w := writer{out: out}
+	items(func(item any) {
+		w.json(item, 0)
+		w.buf = append(w.buf, '\n')
+		_ = w.flush(chunk) // the error stays
 	})
-	return o.out
-}
-
-// Value returns a value alone, on a line that begins with indent, until the next one.
-func (o *Object) Value(value any, indent string) []byte {
-	o.out = o.out[:0]
-	o.value(value, indent)
-	return o.out
-}
-
-// list writes what stands between brackets, each on a line of its own if indent is not empty.
-func (o *Object) list(begin, end byte, indent string, n int, write func(i int, indent string)) {
-	o.out = append(o.out, begin)
-	inner := indent
-	if indent != "" {
-		inner += "  "
-	}
-	for i := range n {
-		if i > 0 {
-			o.out = append(o.out, ',')
-		}
-		o.out = append(o.out, inner...)
-		write(i, inner)
-	}
-	if n > 0 {
-		o.out = append(o.out, indent...)
-	}
-	o.out = append(o.out, end)
-}
-
-func (o *Object) value(value any, indent string) {
-	switch v := value.(type) {
-	case int32:
-		o.out = strconv.AppendInt(o.out, int64(v), 10)
-	case int64:
-		o.out = strconv.AppendInt(o.out, v, 10)
-	case int:
-		o.out = strconv.AppendInt(o.out, int64(v), 10)
-	case []int32:
-		o.list('[', ']', indent, len(v), func(i int, _ string) { o.out = strconv.AppendInt(o.out, int64(v[i]), 10) })
-	case string:
-		if text.Plain(v) < len(v) || strings.IndexByte(v, '"') >= 0 || strings.IndexByte(v, '\\') >= 0 {
-			o.other(v, indent)
-			return
-		}
-		o.out = append(append(append(o.out, '"'), v...), '"')
-	default:
-		o.other(v, indent)
-	}
-}
-
-func (o *Object) other(value any, indent string) {
-	var text, indented bytes.Buffer
-	if err := JSON(&text, "").Encode(value); err != nil {
-		o.out = append(o.out, "null"...)
-		return
-	}
-	raw := bytes.TrimSuffix(text.Bytes(), []byte("\n"))
-	if indent != "" && json.Indent(&indented, raw, indent[1:], "  ") == nil {
-		raw = indented.Bytes()
-	}
-	o.out = append(o.out, raw...)
+	return w.flush(1)
 }
 
 // YAML writes a report as a YAML document with the keys of its JSON form. Lists of simple values, and what is said of a partition, take a line
 // each. It is what the library writes, a line at a time, in a fraction of the time.
 func YAML(out io.Writer, report any) error {
-	var data bytes.Buffer
-	if err := JSON(&data, "").Encode(report); err != nil {
-		return err
-	}
-	d := document{in: data.Bytes()}
-	d.value(0, 0)
-	_, err := out.Write(append(d.out, '\n'))
-	return err
+	w := writer{out: out}
+	w.yaml(report, 0, 0)
+	return w.endLine()
 }
 
-// AppendYAML appends a value, given as JSON on one line, as YAML. It stands in a block that is indented by depth, after a key (':'), as an item of
-// a list ('-'), or is a key itself (0).
-func AppendYAML(out, value []byte, depth int, after byte) []byte {
-	d := document{in: append(value, '\n'), out: out}
-	d.value(depth, after)
-	return d.out
+// writer writes values as [JSON] does, the frequent ones in a fraction of the time. It keeps the first error.
+type writer struct {
+	out      io.Writer
+	indented bool
+	buf, raw []byte // raw is the JSON of a value that becomes YAML
+	err      error
+}
+
+// chunk is how many bytes are written at a time.
+const chunk = 64 << 10
+
+// flush writes what there is, if that is so many bytes.
+func (w *writer) flush(least int) error {
+	if len(w.buf) >= least {
+		if w.err == nil {
+			_, w.err = w.out.Write(w.buf)
+		}
+		w.buf = w.buf[:0]
+	}
+	return w.err
+}
+
+func (w *writer) endLine() error {
+	w.buf = append(w.buf, '\n')
+	return w.flush(1)
+}
+
+// json writes a value on a line that is indented by depth.
+func (w *writer) json(value any, depth int) {
+	switch v := value.(type) {
+	case Members:
+		w.buf = append(w.buf, '{')
+		v(func(key string, value any) {
+			w.next(depth)
+			w.text(key)
+			if w.buf = append(w.buf, ':'); w.indented {
+				w.buf = append(w.buf, ' ')
+			}
+			w.json(value, depth+2)
+		})
+		w.end('}', depth)
+	case Items:
+		w.buf = append(w.buf, '[')
+		v(func(item any) {
+			w.next(depth)
+			w.json(item, depth+2)
+		})
+		w.end(']', depth)
+	case *[]int32:
+		w.json(*v, depth)
+	case []int32:
+		w.buf = append(w.buf, '[')
+		for _, n := range v {
+			w.next(depth)
+			w.buf = strconv.AppendInt(w.buf, int64(n), 10)
+		}
+		w.end(']', depth)
+	case int, int32, int64:
+		w.buf = strconv.AppendInt(w.buf, reflect.ValueOf(v).Int(), 10)
+	case string:
+		w.text(v)
+	default:
+		w.other(v, depth)
+	}
+}
+
+// next begins a part of an object or list.
+func (w *writer) next(depth int) {
+	if last := w.buf[len(w.buf)-1]; last != '{' && last != '[' {
+		w.buf = append(w.buf, ',')
+	}
+	if w.indented {
+		_ = w.flush(chunk) // the error stays
+		w.buf = newLine(w.buf, depth+2)
+	}
+}
+
+// end closes an object or list.
+func (w *writer) end(bracket byte, depth int) {
+	if last := w.buf[len(w.buf)-1]; w.indented && last != '{' && last != '[' {
+		w.buf = newLine(w.buf, depth)
+	}
+	w.buf = append(w.buf, bracket)
+}
+
+func newLine(b []byte, depth int) []byte {
+	return append(append(b, '\n'), strings.Repeat(" ", depth)...)
+}
+
+func (w *writer) text(s string) {
+	if text.Plain(s) < len(s) || strings.IndexByte(s, '"') >= 0 || strings.IndexByte(s, '\\') >= 0 {
+		w.other(s, 0)
+		return
+	}
+	w.buf = append(append(append(w.buf, '"'), s...), '"')
+}
+
+func (w *writer) other(value any, depth int) {
+	buf := bytes.NewBuffer(w.buf)
+	encoder := JSON(buf, "")
+	if w.indented {
+		encoder.SetIndent(strings.Repeat(" ", depth), "  ")
+	}
+	if err := encoder.Encode(value); err != nil {
+		w.err = err
+		buf.WriteString("null")
+	}
+	w.buf = bytes.TrimSuffix(buf.Bytes(), []byte("\n"))
+}
+
+// yaml writes a value as [document.value] does.
+func (w *writer) yaml(value any, depth int, after byte) {
+	_ = w.flush(chunk) // the error stays
+	switch v := value.(type) {
+	case Members:
+		if after != 0 {
+			depth += 2
+		}
+		empty := " {}"
+		v(func(key string, value any) {
+			w.buf, empty = beginPart(w.buf, depth, after, empty != ""), ""
+			w.yaml(key, 0, 0)
+			w.buf = append(w.buf, ':')
+			w.yaml(value, depth, ':')
+		})
+		w.buf = append(w.buf, empty...)
+	case Items:
+		empty := " []"
+		v(func(item any) {
+			w.buf, empty = append(newLine(w.buf, depth), '-'), ""
+			w.yaml(item, depth, '-')
+		})
+		w.buf = append(w.buf, empty...)
+	default:
+		start := len(w.buf)
+		w.json(v, 0)
+		w.raw = append(append(w.raw[:0], w.buf[start:]...), '\n')
+		d := document{in: w.raw, out: w.buf[:start]}
+		d.value(depth, after)
+		w.buf = d.out
+	}
+}
+
+// beginPart begins a part of a block: on a new line, unless it is the first of the document or of an item.
+func beginPart(b []byte, depth int, after byte, first bool) []byte {
+	switch {
+	case !first || after == ':':
+		return newLine(b, depth)
+	case after == '-':
+		return append(b, ' ')
+	}
+	return b
 }
 
 // document turns the JSON that is left of a valid document into YAML.
@@ -154,15 +241,7 @@ func (d *document) value(depth int, after byte) {
 		depth += 2
 	}
 	for first := true; d.more(); first = false {
-		switch {
-		case !first || after == ':':
-			d.out = append(d.out, '\n')
-			for range depth {
-				d.out = append(d.out, ' ')
-			}
-		case after == '-':
-			d.out = append(d.out, ' ')
-		}
+		d.out = beginPart(d.out, depth, after, first)
 		if kind == '[' {
 			d.out = append(d.out, '-')
 			d.value(depth, '-')

@@ -2,7 +2,8 @@ package encode_test
 
 import (
 	"bytes"
-	"strings"
+	"errors"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -10,25 +11,28 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 )
 
-// TestObject: an object is what the encoder writes for a map.
-func TestObject(t *testing.T) {
+// TestLongReports: what is made while it is written is the same as a map or a slice, in every form.
+func TestLongReports(t *testing.T) {
 	value := rapid.OneOf(rapid.Int32().AsAny(), rapid.Int64().AsAny(), rapid.Int().AsAny(), rapid.String().AsAny(), rapid.Bool().AsAny(),
 		rapid.SliceOf(rapid.Int32()).AsAny(), rapid.SliceOf(rapid.StringN(0, 3, -1)).AsAny(), rapid.MapOf(rapid.StringN(0, 3, -1), rapid.Int()).AsAny())
 	rapid.Check(t, func(t *rapid.T) {
 		fields := rapid.MapOf(rapid.StringN(1, 5, -1), value).Draw(t, "fields")
-		var object encode.Object
-		for _, indent := range []string{"", "\n"} {
-			object.Begin(indent)
-			for key, value := range fields {
-				object.Add(key, value)
+		count := rapid.IntRange(0, 3).Draw(t, "count")
+		items := encode.Items(func(add func(any)) {
+			for range count {
+				add(encode.Sorted(fields))
 			}
-			var want bytes.Buffer
-			if err := encode.JSON(&want, strings.Replace(indent, "\n", "  ", 1)).Encode(fields); err != nil {
-				t.Fatal(err)
-			}
-			if got := string(object.End()) + "\n"; got != want.String() {
-				t.Fatalf("%q, want %q", got, want.String())
-			}
+		})
+		long := encode.Sorted(map[string]any{"object": encode.Sorted(map[string]any{"inner": encode.Sorted(fields), "list": items}), "list": items})
+		list := append([]any{}, slices.Repeat([]any{fields}, count)...)
+		plain := map[string]any{"object": map[string]any{"inner": fields, "list": list}, "list": list}
+		var got, want bytes.Buffer
+		err := errors.Join(encode.Indented(&got, long), encode.YAML(&got, long), encode.Lines(&got, items), encode.Indented(&want, plain), encode.YAML(&want, plain))
+		for _, item := range list {
+			err = errors.Join(err, encode.JSON(&want, "").Encode(item))
+		}
+		if err != nil || got.String() != want.String() {
+			t.Fatalf("%v: %q, want %q", err, got.String(), want.String())
 		}
 	})
 }

@@ -141,12 +141,20 @@ func isNumber(s string) bool {
 	return s != "" && s[0] <= '9' && strings.Trim(s, "0123456789") == "" && (s[0] != '0' || s == "0")
 }
 
-// Text returns the value of a field as text; a secret is masked unless it is to be shown.
-func (f Field) Text(secrets bool) string {
-	if f.Secret && !secrets {
+// Shown returns the value of a field as it is printed: a secret is masked unless it is to be shown, and a list that is empty is not null.
+func (f Field) Shown(secrets bool) any {
+	if f.Secret && !secrets && f.Value != nil {
 		return release.Redacted
 	}
-	switch v := f.Value.(type) {
+	if list, ok := f.Value.([]int32); ok && list == nil {
+		return []int32{}
+	}
+	return f.Value
+}
+
+// Text returns what is shown of a field as text.
+func (f Field) Text(secrets bool) string {
+	switch v := f.Shown(secrets).(type) {
 	case nil:
 		return "-"
 	case string:
@@ -185,28 +193,11 @@ func Masked(changes []Change, secrets bool) []Change {
 	for i, c := range changes {
 		list[i] = Change{Path: c.Path, Operation: c.Operation, Fields: make([]FieldChange, len(c.Fields))}
 		for j, f := range c.Fields {
-			hidden := f.Secret && !secrets
-			f.Old, f.New = ValueJSON(f.Old, hidden && f.Old != nil), ValueJSON(f.New, hidden && f.New != nil)
+			f.Old, f.New = Field{Value: f.Old, Secret: f.Secret}.Shown(secrets), Field{Value: f.New, Secret: f.Secret}.Shown(secrets)
 			list[i].Fields[j] = f
 		}
 	}
 	return list
-}
-
-// ValueJSON returns the value of a Field as encoding/json takes it: a list that is empty does not become null. A hidden one is redacted.
-func ValueJSON(value any, hidden bool) any {
-	if hidden {
-		return release.Redacted
-	}
-	switch v := value.(type) {
-	case []int32:
-		return append([]int32{}, v...)
-	case *[]int32:
-		return append([]int32{}, *v...)
-	case []string:
-		return append([]string{}, v...)
-	}
-	return value
 }
 
 // The types of resources that have configurations (org.apache.kafka.common.config.ConfigResource.Type).

@@ -11,12 +11,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"os"
 	"os/signal"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -205,30 +203,6 @@ func (app *App) Print(value any, text func(io.Writer) error) error {
 	return text(output.Highlighted(app.Out, app.LookupEnv))
 }
 
-// PrintItems is [App.Print] for a report whose list called key may be very long; report has it empty. As JSON, each item is written as it comes, and none is kept.
-func PrintItems[T any](app *App, report map[string]any, key string, items iter.Seq[T], text func(io.Writer) error) error {
-	if app.Output != OutputJSON {
-		if app.Output == OutputYAML {
-			report[key] = slices.AppendSeq([]T{}, items)
-		}
-		return app.Print(report, text)
-	}
-	var frame bytes.Buffer
-	if err := WriteJSON(&frame, report); err != nil {
-		return err
-	}
-	before, after, _ := strings.Cut(frame.String(), `"`+key+`": [`)
-	out, object := bufio.NewWriterSize(app.Out, 64<<10), encode.Object{}
-	fmt.Fprintf(out, "%s%q: [", before, key)
-	between, end := "\n    ", ""
-	for item := range items {
-		fmt.Fprintf(out, "%s%s", between, object.Value(item, "\n    "))
-		between, end = ",\n    ", "\n  "
-	}
-	fmt.Fprint(out, end, after)
-	return out.Flush()
-}
-
 // Stream is where commands print one thing after the other: text, JSON Lines, or one JSON array of the same objects.
 type Stream struct {
 	*bufio.Writer
@@ -287,4 +261,4 @@ func Lines(lines []string) func(io.Writer) error {
 }
 
 // WriteJSON prints a report as indented JSON.
-func WriteJSON(out io.Writer, report any) error { return encode.JSON(out, "  ").Encode(report) }
+func WriteJSON(out io.Writer, report any) error { return encode.Indented(out, report) }

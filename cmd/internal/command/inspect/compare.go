@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -209,15 +210,13 @@ func printDiff(app *cli.App, a, b *moment, flags *diffFlags) (int, error) {
 	changes := history.Between(a.img, b.img, flags.path)
 	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
 		count := 0
-		report := map[string]any{"version": 1, "a": a.json(), "b": b.json(), "changes": []image.Change{}}
-		err := cli.PrintItems(app, report, "changes", func(yield func(image.Change) bool) {
+		items := encode.Items(func(add func(any)) {
 			for c := range changes {
 				count++
-				if !yield(image.Masked([]image.Change{c}, flags.secrets)[0]) {
-					return
-				}
+				add(image.Masked([]image.Change{c}, flags.secrets)[0])
 			}
-		}, nil)
+		})
+		err := app.Print(encode.Sorted(map[string]any{"version": 1, "a": a.json(), "b": b.json(), "changes": items}), nil)
 		return count, err
 	}
 	out := bufio.NewWriter(app.Out)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -140,7 +141,12 @@ func printDown(app *cli.App, c *impact.Cluster, names []string) error {
 }
 
 func printOrder[S interface{ Loss() bool }](app *cli.App, steps []S, text func(steps []S, dir string) string, dir string) error {
-	err := cli.PrintItems(app, map[string]any{"version": 1, "steps": []S{}}, "steps", slices.Values(steps), cli.Text(text(steps, dir)))
+	items := encode.Items(func(add func(any)) {
+		for _, step := range steps {
+			add(step)
+		}
+	})
+	err := app.Print(encode.Sorted(map[string]any{"version": 1, "steps": items}), cli.Text(text(steps, dir)))
 	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
 }
 

@@ -2,9 +2,7 @@ package inspect
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -65,104 +63,42 @@ Records that contradict the state, such as a change of a partition that does not
 	return cmd
 }
 
-func printState(app *cli.App, img *image.Image, path string, secrets bool) (err error) {
+func printState(app *cli.App, img *image.Image, path string, secrets bool) error {
 	root := img.Root()
 	node := root.Find(path)
 	if node == nil {
 		return cli.UsageError(fmt.Errorf("%s: there is no such path at offset %d", path, img.Provenance.Offset), nearestHint(root, path))
 	}
-	if app.Output == cli.OutputText || app.Output == outputTable {
+	switch app.Output {
+	case cli.OutputText:
+		session := &shell.Session{Root: node, Dir: "/", Secrets: secrets}
+		return session.Run(app.Out, "tree", []string{"/"})
+	case outputTable:
 		out := bufio.NewWriter(app.Out)
-		if app.Output == outputTable {
-			tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-			printLeaves(tab, path, node, secrets)
-			err = tab.Flush()
-		} else {
-			session := &shell.Session{Root: node, Dir: "/", Secrets: secrets}
-			err = session.Run(out, "tree", []string{"/"})
-		}
-		return errors.Join(err, out.Flush())
+		tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+		printLeaves(tab, path, node, secrets)
+		return cmp.Or(tab.Flush(), out.Flush())
 	}
-	return streamNode(app.Out, map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img)}, node, app.Output == cli.OutputYAML, secrets)
+	return app.Print(encode.Sorted(map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img), "data": nodeJSON(node, secrets)}), nil)
 }
 
-// streamNode writes a report with a node below "data" while it walks through it: there may be millions of values.
-func streamNode(w io.Writer, report map[string]any, node *image.Node, yaml, secrets bool) error {
-	var frame bytes.Buffer
-	report["data"] = nil
-	write, mark, indent := cli.WriteJSON, "null", "\n  "
-	if yaml {
-		write, mark, indent = encode.YAML, " null", "\n"
+// nodeJSON returns a tree with objects for directories and for leaves with several fields. It is walked through while it is written.
+func nodeJSON(node *image.Node, secrets bool) any {
+	fields := node.Fields()
+	if len(fields) == 1 && fields[0].Name == "" {
+		return fields[0].Shown(secrets)
 	}
-	if err := write(&frame, report); err != nil {
-		return err
-	}
-	head, tail, _ := bytes.Cut(frame.Bytes(), []byte(mark)) // "data" is the first key
-	n := nodeWriter{Writer: bufio.NewWriterSize(w, 64<<10), yaml: yaml, secrets: secrets}
-	_, _ = n.Write(head)
-	n.node(node, indent)
-	_, _ = n.Write(tail)
-	return n.Flush()
-}
-
-// nodeWriter writes a tree as JSON, or as YAML, with objects for directories and leaves with several fields. An error stays in the Writer.
-type nodeWriter struct {
-	*bufio.Writer
-	object        encode.Object
-	line          []byte
-	yaml, secrets bool
-}
-
-// node writes what stands behind a key, in an object whose lines begin with indent.
-func (w *nodeWriter) node(node *image.Node, indent string) {
-	if !node.IsDir() {
-		_, _ = w.Write(w.leaf(node, indent))
-		return
-	}
-	begin, between, colon, end, none := "{", ",", ": ", indent+"}", "{}"
-	if w.yaml {
-		begin, between, colon, end, none = "", "", ":", "", " {}"
-	}
-	for _, name := range slices.Sorted(slices.Values(node.Names())) {
-		child := node.Child(name)
-		if child == nil {
-			continue
+	slices.SortFunc(fields, func(a, b image.Field) int { return strings.Compare(a.Name, b.Name) })
+	return encode.Members(func(add func(string, any)) {
+		for _, f := range fields {
+			add(f.Name, f.Shown(secrets))
 		}
-		key := w.object.Value(name, "")
-		if w.yaml {
-			w.line = encode.AppendYAML(w.line[:0], key, 0, 0)
-			key = w.line
+		for _, name := range slices.Sorted(slices.Values(node.Names())) {
+			if child := node.Child(name); child != nil {
+				add(name, nodeJSON(child, secrets))
+			}
 		}
-		fmt.Fprintf(w, "%s%s  %s%s", begin, indent, key, colon)
-		w.node(child, indent+"  ")
-		begin, none = between, end
-	}
-	_, _ = w.WriteString(none)
-}
-
-func (w *nodeWriter) leaf(node *image.Node, indent string) []byte {
-	depth := len(indent) - 1
-	if w.yaml {
-		indent = ""
-	}
-	w.object.Begin(indent)
-	var text []byte
-	for _, f := range node.Fields() {
-		value := image.ValueJSON(f.Value, f.Secret && !w.secrets)
-		if f.Name == "" {
-			text = w.object.Value(value, indent)
-			break
-		}
-		w.object.Add(f.Name, value)
-	}
-	if text == nil {
-		text = w.object.End()
-	}
-	if w.yaml {
-		w.line = encode.AppendYAML(w.line[:0], text, depth, ':')
-		return w.line
-	}
-	return text
+	})
 }
 
 // nearestHint names what there is on the way to a path that does not exist.
