@@ -3,7 +3,7 @@
 package history
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -35,39 +35,33 @@ type Change struct {
 	Paths      []image.Change `json:"changes"`
 }
 
-// Of iterates over the changes below a path within a part of a log. The error is a *metalog.Damage, after which the iteration goes on, or
+// Of calls found with each change below a path within a part of a log, and damaged with what is passed over. The error is that of found, or
 // one of reading.
-func Of(log *metalog.Log, path string, within metalog.Range) iter.Seq2[Change, error] {
-	return func(yield func(Change, error) bool) {
-		f := newFollower(path)
-		span, err := within.Span(log)
+func Of(log *metalog.Log, path string, within metalog.Range, damaged func(*metalog.Damage), found func(*Change) error) error {
+	span, err := within.Span(log)
+	if err != nil {
+		return err
+	}
+	f := newFollower(path, found)
+	span.Skip = f.skip
+	for s, err := range log.Replay(span) {
+		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
+			damaged(damage)
+			continue
+		}
+		if err == nil {
+			err = f.step(s)
+		}
 		if err != nil {
-			yield(Change{}, err)
-			return
-		}
-		span.Skip = f.skip
-		for s, err := range log.Replay(span) {
-			if err != nil {
-				if !yield(Change{Offset: s.Offset}, err) || !errors.As(err, new(*metalog.Damage)) {
-					return
-				}
-				continue
-			}
-			if f.snapshot != nil && !s.InSnapshot() && !f.begin(yield) {
-				return
-			}
-			if c, ok := f.step(s); ok && !yield(c, nil) {
-				return
-			}
-		}
-		if f.snapshot != nil {
-			f.begin(yield)
+			return err
 		}
 	}
+	return f.begin()
 }
 
 type follower struct {
 	path     string
+	found    func(*Change) error
 	build    *image.Builder
 	snapshot *metalog.Name // the one that the log begins with, until all of it was read
 	// elsewhere has the types of records that change nothing near the path, topics those whose partitions are watched.
@@ -76,8 +70,8 @@ type follower struct {
 	dec       metadata.Decoder
 }
 
-func newFollower(path string) *follower {
-	f := &follower{path: path, build: image.NewBuilder(image.Options{}), elsewhere: map[int16]bool{}, topics: map[metadata.UUID]bool{}}
+func newFollower(path string, found func(*Change) error) *follower {
+	f := &follower{path: path, found: found, build: image.NewBuilder(image.Options{}), elsewhere: map[int16]bool{}, topics: map[metadata.UUID]bool{}}
 	for _, t := range metadata.Types() {
 		touched := f.build.Image().Touches(t.New())
 		f.elsewhere[t.APIKey] = len(touched) > 0 && !slices.ContainsFunc(touched, func(p string) bool {
@@ -98,59 +92,58 @@ func (f *follower) skip(value []byte) bool {
 	if len(value) < 2 {
 		return false
 	}
-	switch key := int16(value[1]); key {
-	case (*metadata.TopicRecord)(nil).APIKey():
+	if value[1] == byte((*metadata.TopicRecord)(nil).APIKey()) {
 		rec, _, _ := f.dec.Decode(value)
-		if r, ok := rec.(*metadata.TopicRecord); ok && (f.near("/topics/byName/"+r.Name) || f.near(byID+"/"+r.TopicId.String())) {
+		if r, ok := rec.(*metadata.TopicRecord); ok && slices.ContainsFunc(f.build.Image().Touches(r), f.near) {
 			f.topics[r.TopicId] = true
 		}
 		return false
-	case (*metadata.RemoveTopicRecord)(nil).APIKey(): // it takes configurations along
-		return false
-	default:
-		return f.elsewhere[key]
 	}
+	return f.elsewhere[int16(value[1])]
 }
 
-// begin shows what the snapshot holds that the log begins with.
-func (f *follower) begin(yield func(Change, error) bool) bool {
-	n := *f.snapshot
+// begin shows what the snapshot holds that the log begins with, once.
+func (f *follower) begin() error {
+	n, img := f.snapshot, f.build.Image()
+	if n == nil {
+		return nil
+	}
 	f.snapshot = nil
-	changes := image.DiffNodes(f.path, nil, f.build.Image().Root().Find(f.path))
-	if len(changes) == 0 {
-		return true
+	c := &Change{
+		Offset: n.Offset - 1, Committed: n.Offset - 1, Epoch: n.Epoch, Timestamp: image.Timestamp(img.Provenance.Timestamp), Controller: -1,
+		Record: "snapshot " + n.Base, Paths: image.DiffNodes(f.path, nil, img.Root().Find(f.path)), Initial: true,
 	}
-	p := f.build.Image().Provenance
-	return yield(Change{
-		Offset: n.Offset - 1, Committed: n.Offset - 1, Epoch: n.Epoch, Timestamp: image.Timestamp(p.Timestamp), Controller: -1,
-		Record: "snapshot " + n.Base, Paths: changes, Initial: true,
-	}, nil)
+	if len(c.Paths) == 0 {
+		return nil
+	}
+	return f.found(c)
 }
 
-func (f *follower) step(s *metalog.Step) (Change, bool) {
+func (f *follower) step(s *metalog.Step) error {
 	if s.InSnapshot() && s.File.Name.Offset > 0 {
 		f.snapshot = &s.File.Name
 		f.build.Step(s)
-		return Change{}, false
+		return nil
 	}
-	watched := f.watched(s)
-	if len(watched) == 0 {
-		f.build.Step(s)
-		return Change{}, false
+	if err := f.begin(); err != nil {
+		return err
 	}
+	img, watched := f.build.Image(), f.watched(s)
 	before := make([]*image.Node, len(watched))
 	for i, path := range watched {
-		before[i] = frozen(f.build.Image().Root().Find(path))
+		before[i] = frozen(img.Root().Find(path))
 	}
 	f.build.Step(s)
-	c := Change{
-		Offset: s.Offset, Committed: s.Committed, Epoch: s.Epoch, Timestamp: image.Timestamp(s.Timestamp),
-		Controller: f.build.Image().Leader.ID, Record: name(s),
-	}
+	var paths []image.Change
 	for i, path := range watched {
-		c.Paths = append(c.Paths, image.DiffNodes(path, before[i], f.build.Image().Root().Find(path))...)
+		paths = append(paths, image.DiffNodes(path, before[i], img.Root().Find(path))...)
 	}
-	return c, len(c.Paths) > 0
+	if len(paths) == 0 {
+		return nil
+	}
+	return f.found(&Change{
+		Offset: s.Offset, Committed: s.Committed, Epoch: s.Epoch, Timestamp: image.Timestamp(s.Timestamp), Controller: img.Leader.ID, Record: name(s), Paths: paths,
+	})
 }
 
 // frozen returns a node that stays as it is when the image changes.
@@ -162,11 +155,11 @@ func frozen(n *image.Node) *image.Node {
 		fields := n.Fields()
 		return image.Leaf(func() []image.Field { return fields })
 	}
-	names, children := n.Names(), map[string]*image.Node{}
-	for _, name := range names {
+	children := image.Nodes{}
+	for _, name := range n.Names() {
 		children[name] = frozen(n.Child(name))
 	}
-	return image.Dir(func() []string { return names }, func(name string) *image.Node { return children[name] })
+	return children.Dir()
 }
 
 // byID is where topics are a second time.
@@ -174,18 +167,8 @@ const byID = "/topics/byId"
 
 // watched returns the paths that a record touches as far as they are watched.
 func (f *follower) watched(s *metalog.Step) []string {
-	touched := image.TouchesControl(s.Control)
-	if s.Record.Record != nil {
-		touched = f.build.Image().Touches(s.Record.Record)
-	}
-	// A topic takes its configuration along.
-	if r, ok := s.Record.Record.(*metadata.RemoveTopicRecord); ok {
-		if t := f.build.Image().Topics.ByID(r.TopicId); t != nil {
-			touched = append(touched, "/configs/topic/"+t.Name)
-		}
-	}
 	var watched []string
-	for _, path := range touched {
+	for _, path := range f.build.Image().Touches(cmp.Or[any](s.Control, s.Record.Record)) {
 		switch {
 		case Under(path, byID) && !Under(f.path, byID):
 			// It is shown by name.
@@ -217,13 +200,11 @@ func Between(a, b *image.Image, path string) iter.Seq[image.Change] {
 
 // name names a record's type as kafka-dump-log does.
 func name(s *metalog.Step) string {
-	if s.Control != nil {
-		if t, ok := metadata.ControlTypeOf(s.Control.ControlType()); ok {
-			return t.DumpName
-		}
-		return fmt.Sprintf("control record %d", s.Control.ControlType())
+	if s.Control == nil {
+		return metadata.DumpName(s.Record.Record.APIKey())
 	}
-	return metadata.DumpName(s.Record.Record.APIKey())
+	t, _ := metadata.ControlTypeOf(s.Control.ControlType()) // one that is not known changes nothing
+	return t.DumpName
 }
 
 // short are the short forms of paths, by their first element.
@@ -240,7 +221,6 @@ var kafka = []struct{ theirs, ours string }{
 	{"/acls/byId", "/acls"},
 	{"/delegationToken/tokens", "/tokens"},
 	{"/producerIds/nextProducerId", "/producerIds"},
-	{"/provenance", "/provenance"},
 }
 
 // Path makes of what a person writes the path of an image: "/topics/byName/orders/0" stays as it is, "orders/0", "topic/orders/0",
@@ -328,13 +308,9 @@ func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count
 			return count, err
 		}
 		for _, f := range c.Fields {
-			for _, side := range []struct {
-				sign  string
-				value any
-			}{{"-", f.Old}, {"+", f.New}} {
-				if side.value != nil {
-					line := strings.TrimPrefix(f.Name+": ", ": ") + image.Field{Value: side.value, Secret: f.Secret}.Text(w.ShowSecrets)
-					fmt.Fprintln(w.Out, side.sign+text.Escape(line))
+			for i, value := range []any{f.Old, f.New} {
+				if value != nil {
+					fmt.Fprintf(w.Out, "%c%s\n", "-+"[i], text.Escape(image.Field{Name: f.Name, Value: value, Secret: f.Secret}.Line(": ", w.ShowSecrets)))
 				}
 			}
 		}
@@ -378,23 +354,18 @@ func (w *Writer) appendPath(b []byte, c *image.Change) []byte {
 }
 
 func (w *Writer) appendValue(b []byte, v any, secret bool) []byte {
-	if v == nil {
-		return append(b, "none"...)
-	}
-	if secret && !w.ShowSecrets {
+	if secret && !w.ShowSecrets && v != nil {
 		return append(b, release.Redacted...)
 	}
 	switch v := v.(type) {
+	case nil:
+		return append(b, "none"...)
 	case string:
 		return strconv.AppendQuote(b, v)
 	case int64:
 		return strconv.AppendInt(b, v, 10)
 	case []int32:
-		b = append(b, '[')
-		for _, id := range v {
-			b = append(strconv.AppendInt(b, int64(id), 10), ' ')
-		}
-		return append(bytes.TrimSuffix(b, []byte{' '}), ']')
+		return append(image.AppendNumbers(append(b, '['), v, " "), ']')
 	}
 	return text.AppendEscaped(b, fmt.Append(nil, v))
 }

@@ -18,16 +18,9 @@ func printed(t *testing.T, log *metalog.Log, path string, secrets bool) string {
 	t.Helper()
 	var b bytes.Buffer
 	w := history.Writer{Out: &b, ShowSecrets: secrets}
-	for c, err := range history.Of(log, history.Path(path), metalog.Whole()) {
-		if errors.As(err, new(*metalog.Damage)) {
-			continue
-		}
-		if err == nil {
-			err = errors.Join(w.Text(&c), w.JSONLine(&c))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+	write := func(c *history.Change) error { return errors.Join(w.Text(c), w.JSONLine(c)) }
+	if err := history.Of(log, history.Path(path), metalog.Whole(), func(*metalog.Damage) {}, write); err != nil {
+		t.Fatal(err)
 	}
 	return b.String()
 }

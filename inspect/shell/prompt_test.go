@@ -36,12 +36,7 @@ func newPrompt(t *testing.T) *Prompt {
 		return image.Load(log, end, nil)
 	}
 	p.History = func(path string, found func(*history.Change) error) error {
-		for c, err := range history.Of(log, path, metalog.Whole()) {
-			if err = errors.Join(err, found(&c)); err != nil {
-				return err
-			}
-		}
-		return nil
+		return history.Of(log, path, metalog.Whole(), func(d *metalog.Damage) { t.Error(d) }, found)
 	}
 	if err := p.Open(""); err != nil {
 		t.Fatal(err)

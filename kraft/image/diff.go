@@ -163,14 +163,16 @@ func samePartition(a, b *Partition) bool {
 		slices.Equal(a.ELR, b.ELR) && slices.Equal(a.LastKnownELR, b.LastKnownELR) && slices.Equal(a.Directories, b.Directories)
 }
 
-// Touches returns the paths that a record is about, as they are called in the image before it: one in most cases. Records of
-// transactions and those that are no part of the state have none.
-func (img *Image) Touches(rec metadata.Record) []string {
+// Touches returns the paths that a record of metadata or a control record is about, as they are called in the image before it: one in most cases.
+// Records of transactions and those that are no part of the state have none.
+func (img *Image) Touches(rec any) []string {
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
 		return topicPaths(r.Name, r.TopicId, "")
 	case *metadata.RemoveTopicRecord:
-		return img.topicPaths(r.TopicId, "")
+		if t := img.Topics.ByID(r.TopicId); t != nil { // it takes its configuration along
+			return append(topicPaths(t.Name, t.ID, ""), "/configs/topic/"+t.Name)
+		}
 	case *metadata.PartitionRecord:
 		return img.topicPaths(r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
 	case *metadata.PartitionChangeRecord:
@@ -191,14 +193,14 @@ func (img *Image) Touches(rec metadata.Record) []string {
 	case *metadata.BrokerRegistrationChangeRecord:
 		return []string{brokerPath(r.BrokerId)}
 	case *metadata.RegisterControllerRecord:
-		return []string{"/controllers/" + strconv.Itoa(int(r.ControllerId))}
+		return []string{controllerPath(r.ControllerId)}
 	case *metadata.UnregisterControllerRecord:
-		return []string{"/controllers/" + strconv.Itoa(int(r.ControllerId))}
+		return []string{controllerPath(r.ControllerId)}
 	}
 	return touchesRest(rec)
 }
 
-func touchesRest(rec metadata.Record) []string {
+func touchesRest(rec any) []string {
 	switch r := rec.(type) {
 	case *metadata.ConfigRecord:
 		return []string{"/configs/" + NameOr(ConfigTypes, r.ResourceType) + "/" + cmp.Or(r.ResourceName, defaultName) + "/" + r.Name}
@@ -222,13 +224,6 @@ func touchesRest(rec metadata.Record) []string {
 		return []string{"/tokens/" + r.TokenId}
 	case *metadata.ZkMigrationStateRecord:
 		return []string{"/migration"}
-	}
-	return nil
-}
-
-// TouchesControl is like Touches for a control record.
-func TouchesControl(body metadata.Control) []string {
-	switch body.(type) {
 	case *metadata.LeaderChangeMessage, *metadata.KRaftVersionRecord:
 		return []string{"/quorum"}
 	case *metadata.VotersRecord:

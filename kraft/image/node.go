@@ -173,6 +173,14 @@ func (f Field) Text(secrets bool) string {
 	return fmt.Sprint(f.Value)
 }
 
+// Line returns the text of a field behind its name and a separator, if it has a name.
+func (f Field) Line(separator string, secrets bool) string {
+	if f.Name == "" {
+		return f.Text(secrets)
+	}
+	return f.Name + separator + f.Text(secrets)
+}
+
 // Numbers joins numbers with commas.
 func Numbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
 

@@ -264,7 +264,7 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 	c := &Controller{ID: r.ControllerId, Incarnation: r.IncarnationId, MigrationReady: r.ZkMigrationReady, Features: map[string]Range{}}
 	for _, e := range r.EndPoints {
 		if e.SecurityProtocol < 0 || int(e.SecurityProtocol) >= len(SecurityProtocols) {
-			b.problem(BadRegistration, fmt.Sprintf("/controllers/%d", r.ControllerId), true, "controller %d registers a listener with security protocol %d", r.ControllerId, e.SecurityProtocol)
+			b.problem(BadRegistration, controllerPath(r.ControllerId), true, "controller %d registers a listener with security protocol %d", r.ControllerId, e.SecurityProtocol)
 			return
 		}
 		c.Endpoints = append(c.Endpoints, Endpoint{Name: b.intern(e.Name), Host: b.intern(e.Host), Port: e.Port, Protocol: e.SecurityProtocol})
@@ -277,7 +277,7 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 
 func (b *Builder) unregisterController(r *metadata.UnregisterControllerRecord) {
 	if b.img.Controllers[r.ControllerId] == nil {
-		b.problem(UnknownController, fmt.Sprintf("/controllers/%d", r.ControllerId), false, "controller %d is unregistered, which is not registered", r.ControllerId)
+		b.problem(UnknownController, controllerPath(r.ControllerId), false, "controller %d is unregistered, which is not registered", r.ControllerId)
 	}
 	delete(b.img.Controllers, r.ControllerId)
 }
@@ -312,6 +312,8 @@ func (b *Builder) voters(c *metadata.VotersRecord) {
 		b.img.Voters[v.VoterId] = voter
 	}
 }
+
+func controllerPath(id int32) string { return fmt.Sprintf("/controllers/%d", id) }
 
 func brokerPath(id int32) string { return fmt.Sprintf("/brokers/%d", id) }
 

@@ -70,10 +70,7 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 		}
 		return write(c)
 	})
-	if err != nil {
-		return errors.Join(err, out.Close())
-	}
-	switch err := out.Close(); {
+	switch err := errors.Join(err, out.Close()); {
 	case err != nil:
 		return err
 	case found == 0:
@@ -93,20 +90,7 @@ func (h *Chronicle) history(path string, within metalog.Range, found func(*chang
 	if h.MetaLog == nil {
 		return cli.UsageError(fmt.Errorf("%s is a single file: its history is in the directory it belongs to", h.Path), "")
 	}
-	for c, err := range changes.Of(h.MetaLog, path, within) {
-		var damage *metalog.Damage
-		if errors.As(err, &damage) {
-			h.damage(damage)
-			continue
-		}
-		if err == nil {
-			err = found(&c)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return changes.Of(h.MetaLog, path, within, h.damage, found)
 }
 
 type timelineFlags struct {

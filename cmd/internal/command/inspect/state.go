@@ -127,7 +127,7 @@ func printLeaves(out io.Writer, path string, node *image.Node, secrets bool) {
 	for _, name := range node.Sorted() {
 		printLeaves(out, image.Join(path, name), node.Child(name), secrets)
 	}
-	values := text.Each(node.Fields(), func(f image.Field) string { return strings.TrimPrefix(f.Name+"=", "=") + f.Text(secrets) })
+	values := text.Each(node.Fields(), func(f image.Field) string { return f.Line("=", secrets) })
 	if len(values) > 0 {
 		fmt.Fprintf(out, "%s\t%s\n", text.Escape(path), text.Escape(strings.Join(values, " ")))
 	}
