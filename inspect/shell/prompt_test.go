@@ -20,14 +20,14 @@ func register(id int32, fenced bool) metadata.Record {
 	return r
 }
 
-func newPrompt(t *testing.T) *Prompt {
+func newPrompt(t *testing.T) *Session {
 	t.Helper()
 	log := lab.NewNode(1).Append(1,
 		register(1, true),
 		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 7},
 		&metadata.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), Iterations: 4096},
 	).Log(t)
-	p := &Prompt{Session: Session{Dir: "/"}}
+	p := &Session{Dir: "/"}
 	p.State = func(point string) (*image.Image, error) {
 		end, ok := map[string]int64{"": image.End, "0": 1, "1": 2}[point] // one record an offset
 		if !ok {

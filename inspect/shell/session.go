@@ -1,19 +1,19 @@
 // Package shell lets people walk through the state of a cluster as through directories, as Kafka's metadata shell does.
 //
-// A [Session] runs the commands ls, find, cat and tree over a tree of [image.Node], with the globs of Kafka's shell; a [Prompt] reads lines and
+// A [Session] runs the commands ls, find, cat and tree over a tree of [image.Node], with the globs of Kafka's shell, and
 // can go to other moments.
 package shell
 
 import (
 	"bufio"
-	"cmp"
 	"fmt"
-	"io"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -29,6 +29,14 @@ type Session struct {
 	Colored bool
 	// Secrets shows secret values, which are masked otherwise.
 	Secrets bool
+	// State is the state at a point of the log (see inspect state --at), "" for its end; nil leaves the commands out that need other moments.
+	State func(point string) (*image.Image, error)
+	// History shows what happened at or below a path, from the beginning of the log.
+	History func(path string, found func(*history.Change) error) error
+
+	out   *bufio.Writer // that of the command that runs; it keeps an error until the end
+	img   *image.Image
+	lines []string
 }
 
 func (s *Session) sorted(n *image.Node) []string {
@@ -36,36 +44,6 @@ func (s *Session) sorted(n *image.Node) []string {
 		return slices.Sorted(slices.Values(n.Names()))
 	}
 	return n.Sorted()
-}
-
-// Run runs one of the commands cat, find, ls, tree and writes what it prints.
-func (s *Session) Run(w io.Writer, command string, targets []string) error {
-	out := bufio.NewWriter(w)
-	return cmp.Or(s.run(out, command, targets), out.Flush())
-}
-
-func (s *Session) run(out *bufio.Writer, command string, targets []string) error {
-	switch command {
-	case "cat":
-		return s.each(targets, "cat", "No such file or directory.", out, func(target string, p place) error {
-			if p.node.IsDir() {
-				fmt.Fprintf(out, "cat: %s: Is a directory\n", target)
-				return nil
-			}
-			return s.print(out, p.node, 0)
-		})
-	case "tree":
-		return s.each(targets, "tree", "No such file or directory.", out, func(_ string, p place) error {
-			return s.print(out, p.node, 0)
-		})
-	case "find":
-		return s.each(effective(targets), "find", "no such file or directory.", out, func(target string, p place) error {
-			return s.find(out, target, p.node)
-		})
-	case "ls":
-		return s.ls(out, effective(targets))
-	}
-	return fmt.Errorf("%s: no such command", command)
 }
 
 func (s *Session) shown(name string) string {
@@ -84,65 +62,62 @@ func effective(paths []string) []string {
 	return given
 }
 
-func (s *Session) each(targets []string, command, missing string, out io.Writer, do func(string, place) error) error {
+// each calls do with the nodes that each target leads to. missing says, with a %s, that one leads to none.
+func (s *Session) each(targets []string, missing string, do func(target string, p place)) {
 	for _, target := range targets {
-		found, err := s.visit(target, func(p place) error { return do(target, p) })
-		if err != nil {
-			return err
-		}
-		if !found {
-			fmt.Fprintf(out, "%s: %s: %s\n", command, s.shown(target), missing)
+		if !s.descend(s.absolute(target), place{path: "/", name: "/", node: s.Root}, func(p place) { do(target, p) }) {
+			fmt.Fprintf(s.out, missing+"\n", s.shown(target))
 		}
 	}
+}
+
+func (s *Session) cat(targets []string) error {
+	s.each(targets, "cat: %s: No such file or directory.", func(target string, p place) {
+		if p.node.IsDir() {
+			fmt.Fprintf(s.out, "cat: %s: Is a directory\n", target)
+		} else {
+			s.print(p.node, "")
+		}
+	})
 	return nil
 }
 
-func (s *Session) find(out *bufio.Writer, path string, n *image.Node) error {
-	if _, err := out.WriteString(s.shown(path) + "\n"); err != nil {
-		return err
-	}
-	for _, name := range s.sorted(n) {
-		next, child := image.Join(path, name), n.Child(name)
-		if child == nil { // a quota of Kafka's tree that is for a default entity
-			return fmt.Errorf("%s: Kafka's shell lists this name, but has nothing there, and ends; the command tree shows the others", next)
-		}
-		if err := s.find(out, next, child); err != nil {
-			return err
-		}
-	}
+func (s *Session) tree(targets []string) error {
+	s.each(targets, "tree: %s: No such file or directory.", func(_ string, p place) { s.print(p.node, "") })
 	return nil
 }
-
-const indent = "  "
 
 // print prints a leaf, or all below a directory, as ShellNodePrinter does.
-func (s *Session) print(out *bufio.Writer, n *image.Node, level int) error {
-	if !n.IsDir() {
-		return s.printLeaf(out, n, level)
+func (s *Session) print(n *image.Node, indent string) {
+	for _, f := range n.Fields() {
+		_, _ = s.out.WriteString(indent + s.shown(f.Line(": ", s.Secrets)) + "\n")
 	}
 	for _, name := range s.sorted(n) {
-		if _, err := out.WriteString(strings.Repeat(indent, level) + s.shown(name) + ":\n"); err != nil {
-			return err
+		_, _ = s.out.WriteString(indent + s.shown(name) + ":\n")
+		s.print(n.Child(name), indent+"  ")
+	}
+}
+
+func (s *Session) find(targets []string) (err error) {
+	s.each(effective(targets), "find: %s: no such file or directory.", func(target string, p place) {
+		if err == nil {
+			err = s.printPaths(target, p.node)
 		}
-		if child := n.Child(name); child != nil {
-			if err := s.print(out, child, level+1); err != nil {
-				return err
-			}
+	})
+	return err
+}
+
+func (s *Session) printPaths(at string, n *image.Node) error {
+	if n == nil { // a quota of Kafka's tree that is for a default entity
+		return fmt.Errorf("%s: Kafka's shell lists this name, but has nothing there, and ends; the command tree shows the others", at)
+	}
+	_, _ = s.out.WriteString(s.shown(at) + "\n")
+	for _, name := range s.sorted(n) {
+		if err := s.printPaths(image.Join(at, name), n.Child(name)); err != nil {
+			return err
 		}
 	}
 	return nil
-}
-
-func (s *Session) printLeaf(out *bufio.Writer, n *image.Node, level int) error {
-	var err error
-	for _, f := range n.Fields() {
-		line := f.Text(s.Secrets)
-		if f.Name != "" {
-			line = f.Name + ": " + line
-		}
-		_, err = out.WriteString(strings.Repeat(indent, level) + s.shown(line) + "\n")
-	}
-	return err
 }
 
 // globPattern returns the pattern of one element of a path; nil when it is to be taken literally, which is also so for one that
@@ -183,75 +158,41 @@ func globPattern(glob string) *regexp.Regexp {
 		return nil
 	}
 	out.WriteString(`\z`)
-	pattern, err := regexp.Compile(out.String())
-	if err != nil {
-		return nil
-	}
+	pattern, _ := regexp.Compile(out.String()) // nil if it is too large
 	return pattern
 }
 
-// split takes a path apart: without empty elements and ".", and with ".." going up.
-func split(path string) []string {
-	var parts []string
-	for part := range strings.SplitSeq(path, "/") {
-		switch part {
-		case "", ".":
-		case "..":
-			if len(parts) > 0 {
-				parts = parts[:len(parts)-1]
-			}
-		default:
-			parts = append(parts, part)
-		}
+// absolute returns a path from the root on: without empty elements and ".", and with ".." going up.
+func (s *Session) absolute(target string) string {
+	if path.IsAbs(target) {
+		return path.Clean(target)
 	}
-	return parts
+	return path.Join(s.Dir, target)
 }
 
 // place is a node that a glob led to.
 type place struct {
-	path []string
-	node *image.Node
+	path, name string
+	node       *image.Node
 }
 
-func (p place) last() string {
-	if len(p.path) == 0 {
-		return "/"
+// descend calls back with every node that a glob leads to from a place, in Kafka's order; it returns false when there is none.
+func (s *Session) descend(glob string, at place, found func(place)) (some bool) {
+	first, rest, _ := strings.Cut(strings.TrimPrefix(glob, "/"), "/")
+	if first == "" {
+		found(at)
+		return true
 	}
-	return p.path[len(p.path)-1]
-}
-
-// visit calls back with every node that a glob leads to, in Kafka's order; it returns false when there is none.
-func (s *Session) visit(glob string, found func(place) error) (bool, error) {
-	if !strings.HasPrefix(glob, "/") {
-		glob = s.Dir + "/" + glob
-	}
-	return s.descend(split(glob), place{node: s.Root}, found)
-}
-
-func (s *Session) descend(parts []string, at place, found func(place) error) (bool, error) {
-	if len(parts) == 0 {
-		return true, found(at)
-	}
-	if !at.node.IsDir() {
-		return false, nil
-	}
-	names, pattern := parts[:1], globPattern(parts[0])
-	if pattern != nil {
+	names := []string{first}
+	if pattern := globPattern(first); pattern != nil {
 		names = slices.DeleteFunc(s.sorted(at.node), func(name string) bool { return !pattern.MatchString(name) })
 	}
-	some := false
 	for _, name := range names {
-		child := at.node.Child(name)
-		if child == nil {
-			continue
+		if child := at.node.Child(name); child != nil && s.descend(rest, place{image.Join(at.path, name), name, child}, found) {
+			some = true
 		}
-		ok, err := s.descend(parts[1:], place{path: append(slices.Clip(at.path), name), node: child}, found)
-		if err != nil {
-			return some, err
-		}
-		some = some || ok
 	}
-	return some, nil
+	return some
 }
 
 // The colour of directories on a terminal, and its end.
@@ -261,41 +202,37 @@ const (
 )
 
 // ls lists leaves first, then directories, as LsCommandHandler does.
-func (s *Session) ls(out *bufio.Writer, targets []string) error {
+func (s *Session) ls(targets []string) error {
 	var files []string
 	var dirs []place
-	err := s.each(targets, "ls", "no such file or directory.", out, func(_ string, p place) error {
+	s.each(effective(targets), "ls: %s: no such file or directory.", func(_ string, p place) {
 		if p.node.IsDir() {
 			dirs = append(dirs, p)
 		} else {
-			files = append(files, p.last())
+			files = append(files, p.name)
 		}
-		return nil
 	})
-	if err != nil {
-		return err
-	}
-	s.columns(out, "", files, nil)
+	s.columns("", files, nil)
 	for i, d := range dirs {
 		title := ""
 		if len(files) > 0 || i > 0 {
 			title = "\n"
 		}
 		if len(files) > 0 || len(dirs) > 1 {
-			title += s.shown(d.last()) + ":"
+			title += s.shown(d.name) + ":"
 		}
-		s.columns(out, title, s.sorted(d.node), d.node)
+		s.columns(title, s.sorted(d.node), d.node)
 	}
 	return nil
 }
 
 // columns prints names, which are in a directory if in is not nil, in as many columns as fit.
-func (s *Session) columns(out *bufio.Writer, title string, names []string, in *image.Node) {
+func (s *Session) columns(title string, names []string, in *image.Node) {
 	if len(names) == 0 {
 		return
 	}
 	if title != "" {
-		fmt.Fprintln(out, title)
+		fmt.Fprintln(s.out, title)
 	}
 	width := 0
 	for _, name := range names {
@@ -313,8 +250,8 @@ func (s *Session) columns(out *bufio.Writer, title string, names []string, in *i
 			if i+rows < len(names) {
 				name += strings.Repeat(" ", pad)
 			}
-			_, _ = out.WriteString(name) // Flush returns the error
+			_, _ = s.out.WriteString(name)
 		}
-		fmt.Fprintln(out)
+		fmt.Fprintln(s.out)
 	}
 }

@@ -41,12 +41,12 @@ func TestGlobPattern(t *testing.T) {
 	}
 }
 
-func TestSplit(t *testing.T) {
+func TestAbsolute(t *testing.T) {
 	for path, want := range map[string]string{
 		"": "", "/": "", "//a//b/": "a/b", "a/./b": "a/b", "a/../b": "b", "../../a": "a", "a/..": "",
 	} {
-		if got := strings.Join(split(path), "/"); got != want {
-			t.Errorf("split(%q) = %q", path, got)
+		if got := (&Session{Dir: "/"}).absolute(path); got != "/"+want {
+			t.Errorf("absolute(%q) = %q", path, got)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func TestColumns(t *testing.T) {
 	} {
 		s := &Session{Width: width, Root: leafDir(names...), Dir: "/"}
 		var out bytes.Buffer
-		if err := s.Run(&out, "ls", nil); err != nil || out.String() != want {
+		if err := s.Run(&out, "ls"); err != nil || out.String() != want {
 			t.Errorf("width %d: %v\n%s", width, err, out.String())
 		}
 	}
@@ -122,7 +122,7 @@ func TestSession(t *testing.T) {
 			s.Dir = "/"
 		}
 		var out bytes.Buffer
-		if err := s.Run(&out, c.command, strings.Fields(c.targets)); err != nil || out.String() != c.want {
+		if err := s.Run(&out, strings.Fields(c.command+" "+c.targets)...); err != nil || out.String() != c.want {
 			t.Errorf("%s %s: %v\n%s", c.command, c.targets, err, out.String())
 		}
 	}
@@ -131,7 +131,7 @@ func TestSession(t *testing.T) {
 func TestMistakes(t *testing.T) {
 	s := &Session{Root: sample(), Dir: "/"}
 	for _, command := range []string{"find", "frob"} {
-		if err := s.Run(&bytes.Buffer{}, command, []string{"/b"}); err == nil {
+		if err := s.Run(&bytes.Buffer{}, command, "/b"); err == nil {
 			t.Errorf("%s: no error", command)
 		}
 	}

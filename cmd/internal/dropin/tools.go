@@ -240,7 +240,7 @@ func (s *standIn) shell() *cobra.Command {
 			return s.runShell(session, words[0], words[1:])
 		}
 		fmt.Fprintln(s.Out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")
-		return inspect.Talk(s.App, &shell.Prompt{Session: *session})
+		return inspect.Talk(s.App, session)
 	}
 	return cmd
 }
@@ -266,7 +266,7 @@ func (s *standIn) runShell(session *shell.Session, command string, targets []str
 	case len(targets) == 0 && (command == "cat" || command == "tree"):
 		return cli.Lines([]string{"too few arguments"})(s.Out)
 	}
-	return session.Run(s.Out, command, targets)
+	return session.Run(s.Out, append([]string{command}, targets...)...)
 }
 
 // quorumTool is kafka-metadata-quorum with the flags that come before its command.

@@ -138,7 +138,7 @@ func pathWords(img *image.Image, _ []string, word string) []string {
 }
 
 func shellWords(img *image.Image, line []string, word string) []string {
-	p := shell.Prompt{Session: shell.Session{Root: img.Root(), Dir: "/"}}
+	p := shell.Session{Root: img.Root(), Dir: "/"}
 	return p.Complete(strings.Join(append(slices.Clone(line), word), " "))
 }
 

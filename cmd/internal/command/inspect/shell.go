@@ -2,13 +2,13 @@ package inspect
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"io"
 	"os"
 	"slices"
 	"strings"
 
-	"github.com/mattn/go-isatty"
 	"github.com/reeflective/readline"
 	"github.com/spf13/cobra"
 
@@ -50,57 +50,40 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 	if err != nil {
 		return err
 	}
-	prompt := &shell.Prompt{
-		Session: shell.Session{
-			Dir: "/", Secrets: flags.secrets, Colored: output.Colored(app.Out, app.LookupEnv),
-		},
-		State: h.at,
+	session := &shell.Session{
+		Dir: "/", Secrets: flags.secrets, Colored: output.Colored(app.Out, app.LookupEnv), State: h.at,
 		History: func(path string, found func(*changes.Change) error) error {
 			return h.history(path, metalog.Whole(), found)
 		},
 	}
-	if err := prompt.Open(flags.at); err != nil {
+	if err := session.Open(flags.at); err != nil {
 		return err
 	}
 	h.quiet = true
 	if len(words) == 0 {
-		return Talk(app, prompt)
+		return Talk(app, session)
 	}
 	out := bufio.NewWriter(app.Out)
-	if err := prompt.Do(out, words); err != nil {
-		var exit *cli.ExitError
-		if !errors.As(err, &exit) {
-			err = cli.UsageError(err, "")
-		}
-		return errors.Join(out.Flush(), err)
-	}
-	if err := out.Flush(); err != nil {
-		return err
-	}
-	return h.verdict()
+	err = session.Run(out, words...)
+	return cmp.Or(out.Flush(), cli.UsageError(err, ""), h.verdict())
 }
 
 // Talk reads lines until exit or the end of the input: with an editor on a terminal, else as they come.
-func Talk(app *cli.App, prompt *shell.Prompt) error {
-	if interactive(app) {
-		return editLines(app, prompt)
+func Talk(app *cli.App, session *shell.Session) error {
+	if in, ok := app.In.(*os.File); ok && output.Terminal(in) && output.Terminal(app.Out) {
+		return editLines(app, session)
 	}
 	lines := bufio.NewScanner(app.In)
 	for lines.Scan() {
-		if done, err := prompt.Line(app.Out, lines.Text()); done || err != nil {
+		if done, err := session.Line(app.Out, lines.Text()); done || err != nil {
 			return err
 		}
 	}
 	return lines.Err()
 }
 
-func interactive(app *cli.App) bool {
-	in, ok := app.In.(*os.File)
-	return ok && isatty.IsTerminal(in.Fd()) && output.Terminal(app.Out)
-}
-
 // editLines reads lines with an editor: history, completion, and a prompt with the working directory.
-func editLines(app *cli.App, prompt *shell.Prompt) error {
+func editLines(app *cli.App, session *shell.Session) error {
 	app.Progress.Stop() // the editor writes to the terminal itself
 	editor := readline.NewShell()
 	_ = editor.Config.Set("menu-complete-display-prefix", true) // Tab completes what is certain and lists the candidates; again, it goes through them
@@ -108,19 +91,19 @@ func editLines(app *cli.App, prompt *shell.Prompt) error {
 		_ = editor.Config.Bind(keys, "\t", "menu-complete", false)
 	}
 	editor.Prompt.Primary(func() string {
-		dir := text.Escape(prompt.Dir)
-		if prompt.Colored {
+		dir := text.Escape(session.Dir)
+		if session.Colored {
 			return "\x1b[1;34m" + dir + "\x1b[0m >> "
 		}
 		return dir + " >> "
 	})
 	editor.Completer = func(line []rune, cursor int) readline.Completions {
-		names := slices.DeleteFunc(prompt.Complete(string(line[:cursor])), func(name string) bool { return strings.ContainsFunc(name, text.Hidden) })
+		names := slices.DeleteFunc(session.Complete(string(line[:cursor])), func(name string) bool { return strings.ContainsFunc(name, text.Hidden) })
 		return readline.CompleteValues(names...).NoSpace('/')
 	}
 	for {
 		line, err := editor.Readline()
-		prompt.Width = output.Width(app.Out, app.LookupEnv)
+		session.Width = output.Width(app.Out, app.LookupEnv)
 		switch {
 		case errors.Is(err, readline.ErrInterrupt):
 			continue // the editor has cleared the line
@@ -129,7 +112,7 @@ func editLines(app *cli.App, prompt *shell.Prompt) error {
 		case err != nil:
 			return err
 		}
-		if done, err := prompt.Line(app.Out, line); done || err != nil {
+		if done, err := session.Line(app.Out, line); done || err != nil {
 			return err
 		}
 	}

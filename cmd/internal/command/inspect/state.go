@@ -72,7 +72,7 @@ func printState(app *cli.App, img *image.Image, path string, secrets bool) error
 	switch app.Output {
 	case cli.OutputText:
 		session := &shell.Session{Root: node, Dir: "/", Secrets: secrets}
-		return session.Run(app.Out, "tree", []string{"/"})
+		return session.Run(app.Out, "tree", "/")
 	case outputTable:
 		out := bufio.NewWriter(app.Out)
 		tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
