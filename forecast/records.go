@@ -117,14 +117,18 @@ func (s *situation) strays() {
 	for _, n := range s.nodes {
 		var aside, unnamed []string
 		for name, r := range n.storage.replicas {
-			if p, ok := s.partition(r); !ok || !slices.Contains(p.Replicas, n.NodeID) {
-				if !n.without(r) {
-					aside = append(aside, name)
-					if r.TopicID == clusterid.Zero && s.state.Topics.ByName(r.Topic) != nil {
-						unnamed = append(unnamed, n.topicIDAgain(filepath.Join(r.dir, name, "partition.metadata"), r.Topic))
-					}
+			if topic := s.state.Topics.ByID(r.TopicID); topic != nil {
+				if p, _ := topic.Partition(r.Number); slices.Contains(p.Replicas, n.NodeID) {
+					continue
 				}
-				delete(n.storage.replicas, name)
+			}
+			delete(n.storage.replicas, name)
+			if n.without(r) {
+				continue
+			}
+			aside = append(aside, name)
+			if r.TopicID == clusterid.Zero && s.state.Topics.ByName(r.Topic) != nil {
+				unnamed = append(unnamed, n.topicIDAgain(filepath.Join(r.dir, name, "partition.metadata"), r.Topic))
 			}
 		}
 		if slices.Sort(aside); len(aside) > 0 {
@@ -148,14 +152,6 @@ func (n *node) without(r replica) bool {
 	}
 	tip, err := log.End()
 	return err == nil && tip.Epoch < 0 && len(log.Segments) <= 1
-}
-
-func (s *situation) partition(r replica) (image.Partition, bool) {
-	topic := s.state.Topics.ByID(r.TopicID)
-	if topic == nil {
-		return image.Partition{}, false
-	}
-	return topic.Partition(r.Number)
 }
 
 // records finds the partitions whose leader will lack committed records: the other replicas delete them.

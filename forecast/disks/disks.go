@@ -3,6 +3,7 @@
 package disks
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -91,8 +92,9 @@ type Endangered struct {
 	Known       int32 `json:"knownLeaderEpoch"`
 }
 
-// Compare compares the partitions in a log directory of a broker with the state that the broker will find when it starts.
-func Compare(dir Dir, state *image.Image) (Check, error) {
+// Compare compares the partitions in a log directory of a broker with the state that the broker will find when it starts. others are its
+// other log directories, as far as they are known.
+func Compare(dir Dir, state *image.Image, others ...Dir) (Check, error) {
 	check := Check{Directory: dir.Name, NodeID: -1, Endangered: []Endangered{}, Unreadable: []string{}}
 	props, err := dir.properties()
 	if err != nil {
@@ -104,54 +106,45 @@ func Compare(dir Dir, state *image.Image) (Check, error) {
 	}
 	check.Registered = state.Brokers[props.NodeID] != nil
 	partitions, err := metalog.Partitions(dir.FS)
+	check.Partitions = len(partitions)
+	var twice []Endangered
 	for _, p := range partitions {
-		check.Partitions++
-		check.compare(dir.FS, p, state)
+		found := Endangered{Partition: p.Name, Danger: Twice, TopicID: p.TopicID.String(), Replicas: []int32{}, LeaderEpoch: -1, Known: -1}
+		if has(others, p.Name) {
+			twice = append(twice, found)
+		}
+		if p.TopicID == clusterid.Zero {
+			check.Unreadable = append(check.Unreadable, p.Name)
+		} else if found.Danger = found.compare(dir.FS, p, props.NodeID, state); found.Danger != "" {
+			check.Endangered = append(check.Endangered, found)
+		}
 	}
+	check.Endangered = append(check.Endangered, twice...)
 	return check, err
 }
 
-func (c *Check) compare(fsys fs.FS, p metalog.Partition, state *image.Image) {
-	if p.TopicID == clusterid.Zero {
-		c.Unreadable = append(c.Unreadable, p.Name)
-		return
+// compare adds what the metadata has of a broker's replica, and returns its danger; "" for none.
+func (e *Endangered) compare(fsys fs.FS, p metalog.Partition, broker int32, state *image.Image) Danger {
+	topic := cmp.Or(state.Topics.ByID(p.TopicID), state.Topics.ByName(p.Topic))
+	if topic == nil {
+		return UnknownTopic
 	}
-	found := Endangered{Partition: p.Name, TopicID: p.TopicID.String(), Replicas: []int32{}, LeaderEpoch: -1, Known: -1}
-	known := state.Topics.ByID(p.TopicID)
-	if known == nil {
-		found.Danger = UnknownTopic
-		if other := state.Topics.ByName(p.Topic); other != nil {
-			found.Danger, found.Expected = OtherTopicID, other.ID.String()
-		}
-		c.Endangered = append(c.Endangered, found)
-		return
+	if e.Expected = topic.ID.String(); topic.ID != p.TopicID {
+		return OtherTopicID
 	}
-	part, ok := known.Partition(p.Number)
-	found.Expected = found.TopicID
-	switch {
-	case !ok:
-		found.Danger = UnknownTopic
-	case !slices.Contains(part.Replicas, c.NodeID):
-		found.Danger, found.Replicas = NotReplica, append(found.Replicas, part.Replicas...)
-	default:
-		last := lastLeaderEpoch(fsys, p.Name)
-		if last <= part.LeaderEpoch {
-			return
-		}
-		found.Danger, found.LeaderEpoch, found.Known = LaterLeaderEpoch, last, part.LeaderEpoch
-		found.Replicas = append(found.Replicas, part.Replicas...)
+	part, ok := topic.Partition(p.Number)
+	if !ok {
+		return UnknownTopic
 	}
-	c.Endangered = append(c.Endangered, found)
-}
-
-// lastLeaderEpoch returns the last epoch of a partition's leader-epoch-checkpoint, -1 when it does not say.
-func lastLeaderEpoch(fsys fs.FS, name string) int32 {
-	data, _ := fs.ReadFile(fsys, path.Join(name, "leader-epoch-checkpoint")) // nothing is no such file either
-	epochs, err := metalog.ParseEpochs(data)
-	if err != nil || len(epochs) == 0 {
-		return -1
+	if e.Replicas = append(e.Replicas, part.Replicas...); !slices.Contains(part.Replicas, broker) {
+		return NotReplica
 	}
-	return epochs[len(epochs)-1].Epoch
+	data, _ := fs.ReadFile(fsys, path.Join(p.Name, "leader-epoch-checkpoint")) // nothing is no such file either
+	if epochs, err := metalog.ParseEpochs(data); err == nil && len(epochs) > 0 && epochs[len(epochs)-1].Epoch > part.LeaderEpoch {
+		e.LeaderEpoch, e.Known = epochs[len(epochs)-1].Epoch, part.LeaderEpoch
+		return LaterLeaderEpoch
+	}
+	return ""
 }
 
 // Reach is how far the log of a replica goes. Kafka takes the one with the later leader epoch for the better, and then the longer one.
@@ -228,21 +221,21 @@ func Examine(dirs []Dir, state *image.Image) (*Report, error) {
 	r := &Report{Version: 1, Directories: []Directory{}, Offline: []Offline{}, Erasures: []*Erasure{}}
 	of := map[int32][]Dir{}
 	for _, dir := range dirs {
-		check, err := Compare(dir, state)
+		props, _ := dir.properties() // Compare says what is wrong with it
+		of[props.NodeID] = append(of[props.NodeID], dir)
+	}
+	for _, dir := range dirs {
+		props, _ := dir.properties()
+		all := of[props.NodeID]
+		check, err := Compare(dir, state, slices.DeleteFunc(slices.Clone(all), func(other Dir) bool { return other.Name == dir.Name })...)
 		if err != nil {
 			return nil, err
 		}
-		d := Directory{Check: check, Missing: missing(dir.FS, &check, state)}
+		d := Directory{Check: check, Missing: check.missing(all, state)}
 		if d.LeftOvers, err = leftOvers(dir.FS); err != nil {
 			return nil, err
 		}
 		r.Directories = append(r.Directories, d)
-		of[check.NodeID] = append(of[check.NodeID], dir)
-	}
-	for i := range r.Directories {
-		if err := r.Directories[i].elsewhere(dirs[i], of[r.Directories[i].NodeID]); err != nil {
-			return nil, err
-		}
 	}
 	for _, broker := range slices.Sorted(maps.Keys(of)) {
 		if e := Erases(broker, of[broker], false, state); e != nil {
@@ -259,20 +252,8 @@ func Examine(dirs []Dir, state *image.Image) (*Report, error) {
 	return r, nil
 }
 
-// elsewhere looks for replicas in the other directories of their broker, which serves them from where they lie (seen on 4.3.1).
-func (d *Directory) elsewhere(own Dir, all []Dir) error {
-	others := slices.DeleteFunc(slices.Clone(all), func(other Dir) bool { return other.Name == own.Name })
-	d.Missing = slices.DeleteFunc(d.Missing, func(name string) bool { return has(others, name) })
-	partitions, err := metalog.Partitions(own.FS)
-	for _, p := range partitions {
-		if has(others, p.Name) {
-			d.Endangered = append(d.Endangered, Endangered{Partition: p.Name, TopicID: p.TopicID.String(), Danger: Twice, Replicas: []int32{}, LeaderEpoch: -1, Known: -1})
-		}
-	}
-	return err
-}
-
-func missing(fsys fs.FS, c *Check, state *image.Image) []string {
+// missing looks for replicas in all directories of their broker, which serves them from where they lie (seen on 4.3.1).
+func (c *Check) missing(all []Dir, state *image.Image) []string {
 	list := []string{}
 	broker := state.Brokers[c.NodeID]
 	for topic, p := range state.Topics.All() {
@@ -284,12 +265,8 @@ func missing(fsys fs.FS, c *Check, state *image.Image) []string {
 		if i < len(p.Directories) && p.Directories[i] != (metadata.UUID{}) {
 			here = p.Directories[i].String() == c.DirectoryID
 		}
-		if !here {
-			continue
-		}
-		partition := fmt.Sprintf("%s-%d", topic.Name, p.ID)
-		if _, err := fs.Stat(fsys, partition); err != nil {
-			list = append(list, partition)
+		if partition := (place{Topic: topic.Name, Partition: p.ID}); here && !has(all, partition.String()) {
+			list = append(list, partition.String())
 		}
 	}
 	return list
@@ -304,7 +281,7 @@ func leftOvers(fsys fs.FS) ([]LeftOver, error) {
 	}
 	for _, e := range entries {
 		kind := e.Name()[strings.LastIndexByte(e.Name(), '-')+1:]
-		if !e.IsDir() || kind != "stray" && kind != "delete" && kind != "future" || strings.HasPrefix(e.Name(), metalog.PartitionDir) { // recover keeps the old metadata log
+		if !e.IsDir() || leftOverWords[kind] == "" || strings.HasPrefix(e.Name(), metalog.PartitionDir) { // recover keeps the old metadata log
 			continue
 		}
 		one := LeftOver{Name: e.Name(), Kind: kind}
