@@ -55,8 +55,8 @@ func Failed(b *image.Broker, state *image.Image) *finding.Finding {
 // Gone returns what to do first when a broker is gone for good; "" for nothing. A partition of which it had the last replica in sync has no leader, and
 // Kafka 4.3.1 accepts that it is moved, and never moves it. It also never ends a move to a dead broker, unless that is cancelled.
 func Gone(broker int32, state *image.Image) string {
-	if moves := movesOf(state, func(p *image.Partition) bool { return slices.Contains(p.Adding, broker) }); len(moves) > 0 {
-		return fmt.Sprintf("cancel the moves of %s to it first: %s", text.Count(len(moves), "partition"), cancel(moves, state))
+	if moves, command := cancel(state, func(p *image.Partition) bool { return slices.Contains(p.Adding, broker) }); len(moves) > 0 {
+		return fmt.Sprintf("cancel the moves of %s to it first: %s", text.Count(len(moves), "partition"), command)
 	}
 	if e := Without(broker, false, state, func(*image.Partition, string) bool { return false }); e != nil {
 		return e.Fix
@@ -67,35 +67,26 @@ func Gone(broker int32, state *image.Image) string {
 // TakenBack finds partitions that were sent back to where they were while they moved; nil for none. Kafka 4.3.1 waits until a replica is in sync that it is
 // to remove, and does not count it then.
 func TakenBack(state *image.Image) *finding.Finding {
-	moves := movesOf(state, func(p *image.Partition) bool {
+	moves, command := cancel(state, func(p *image.Partition) bool {
 		return slices.ContainsFunc(p.Adding, func(id int32) bool { return slices.Contains(p.Removing, id) })
 	})
 	if len(moves) == 0 {
 		return nil
 	}
 	f := endlessMove.At(finding.Place{}, "the move of %s never ends: %s", text.Count(len(moves), "partition"), text.Some(text.Strings(moves)))
-	f.Fix = "cancel the move: " + cancel(moves, state)
+	f.Fix = "cancel the move: " + command
 	return &f
 }
 
-// move is a partition with its replicas, as kafka-reassign-partitions.sh reads it.
-type move struct {
-	place
-	Replicas []int32 `json:"replicas"`
-}
-
-func movesOf(state *image.Image, which func(*image.Partition) bool) (moves []move) {
+// cancel returns some of the partitions that move, and the command that ends that. To clear the throttles, too, the tool would wait a minute for a dead
+// broker, and fail.
+func cancel(state *image.Image, which func(*image.Partition) bool) (moves []place, command string) {
 	for topic, p := range state.Topics.All() {
 		if which(&p) {
-			moves = append(moves, move{place{topic.Name, p.ID}, p.Replicas})
+			moves = append(moves, place{topic.Name, p.ID, p.Replicas})
 		}
 	}
-	return moves
-}
-
-// cancel returns the command that ends moves. To clear the throttles, too, the tool would wait a minute for a dead broker, and fail.
-func cancel(moves []move, state *image.Image) string {
-	return onPartitions(map[string]any{"version": 1, "partitions": moves}, "kafka-reassign-partitions.sh --cancel --preserve-throttles",
+	return moves, onPartitions(map[string]any{"version": 1, "partitions": moves}, "kafka-reassign-partitions.sh --cancel --preserve-throttles",
 		"--reassignment-json-file", BootstrapServer(state, "--command-config"))
 }
 
@@ -104,12 +95,16 @@ func Without(broker int32, unsettled bool, state *image.Image, has func(p *image
 	other := func(id int32) bool { return id != broker }
 	runs := func(id int32) bool { b := state.Brokers[id]; return other(id) && b != nil && !b.Fenced }
 	var last, electable []place
+	replicas := map[int32]bool{}
 	for topic, p := range state.Topics.All() {
-		at, candidates := place{topic.Name, p.ID}, p.Candidates()
+		at, candidates := place{Topic: topic.Name, Partition: p.ID}, p.Candidates()
 		if len(p.Replicas) < 2 || !slices.Contains(candidates, broker) || slices.ContainsFunc(candidates, other) && !unsettled || has(&p, at.String()) {
 			continue
 		}
 		last = append(last, at)
+		for _, id := range p.Replicas {
+			replicas[id] = true
+		}
 		if slices.ContainsFunc(p.Replicas, runs) {
 			electable = append(electable, at)
 		}
@@ -117,15 +112,17 @@ func Without(broker int32, unsettled bool, state *image.Image, has func(p *image
 	if len(last) == 0 {
 		return nil
 	}
+	delete(replicas, broker)
+	others := text.Nodes("broker", slices.Sorted(maps.Keys(replicas)))
 	e := &Erasure{Broker: broker, Unsettled: unsettled, Partitions: text.Strings(last)}
 	switch {
 	case e.Unsettled:
-		e.Fix = fmt.Sprintf("start %s first if they do not run, and run this again", text.Nodes("broker", replicasOf(state, last, other)))
+		e.Fix = fmt.Sprintf("start %s first if they do not run, and run this again", others)
 	case len(electable) > 0:
 		e.Fix = "make another replica the leader first (it may lack the last records): " + onPartitions(map[string][]place{"partitions": electable},
 			"kafka-leader-election.sh --election-type unclean", "--path-to-json-file", BootstrapServer(state, "--admin.config"))
 	default:
-		e.Fix = fmt.Sprintf("start %s first, which may have the records, and run this again", text.Nodes("broker", replicasOf(state, last, other)))
+		e.Fix = fmt.Sprintf("start %s first, which may have the records, and run this again", others)
 	}
 	return e
 }
@@ -162,24 +159,14 @@ func has(dirs []Dir, partition string) bool {
 	return slices.ContainsFunc(dirs, func(d Dir) bool { _, err := fs.Stat(d.FS, partition); return err == nil })
 }
 
-// place is a partition, as kafka-leader-election.sh reads it.
+// place is a partition, as kafka-leader-election.sh reads it; with its replicas, as kafka-reassign-partitions.sh does.
 type place struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
+	Topic     string  `json:"topic"`
+	Partition int32   `json:"partition"`
+	Replicas  []int32 `json:"replicas,omitempty"`
 }
 
 func (p place) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Partition) }
-
-func replicasOf(state *image.Image, partitions []place, keep func(int32) bool) []int32 {
-	brokers := map[int32]bool{}
-	for _, at := range partitions {
-		p, _ := state.Topics.ByName(at.Topic).Partition(at.Partition)
-		for _, id := range p.Replicas {
-			brokers[id] = true
-		}
-	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(brokers)), func(id int32) bool { return !keep(id) })
-}
 
 // onPartitions returns a command of Kafka's that reads a list of partitions.
 func onPartitions(list any, tool, option, server string) string {
