@@ -35,8 +35,8 @@ type node struct {
 	state  *image.Image
 	quorum *metalog.Quorum
 
-	storage storage
-	denied  map[string]finding.Finding // the log directories with a file that the node's user may not use
+	replicas map[string]replica
+	offline  map[string]finding.Finding // the log directories that it takes for failed disks, each with the file that it cannot use
 
 	opened map[string]func() (*remote.Stores, error) // the stores of each listener, which are read once: each password takes time
 
@@ -169,7 +169,6 @@ func (n *node) logDirectories() {
 		n.lacksFormat(n.MetadataLogDir, "No readable meta.properties files found.")
 		return
 	}
-	n.denied = map[string]finding.Finding{}
 	for _, dir := range n.ensemble {
 		for _, f := range Usable(n.Disk, dir.Path) {
 			if f.Rule == diskFull.Slug {
@@ -177,7 +176,7 @@ func (n *node) logDirectories() {
 				n.situation.find(f)
 				continue
 			}
-			if n.denied[dir.Path] = f; dir.Path == n.MetadataLogDir {
+			if n.offline[dir.Path] = f; dir.Path == n.MetadataLogDir {
 				n.ends(f, "Could not read file "+f.File)
 			}
 		}

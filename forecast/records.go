@@ -116,13 +116,13 @@ func (s *situation) untiered() {
 func (s *situation) strays() {
 	for _, n := range s.nodes {
 		var aside, unnamed []string
-		for name, r := range n.storage.replicas {
+		for name, r := range n.replicas {
 			if topic := s.state.Topics.ByID(r.TopicID); topic != nil {
 				if p, _ := topic.Partition(r.Number); slices.Contains(p.Replicas, n.NodeID) {
 					continue
 				}
 			}
-			delete(n.storage.replicas, name)
+			delete(n.replicas, name)
 			if n.without(r) {
 				continue
 			}
@@ -207,14 +207,14 @@ func (s *situation) records() {
 
 // lacks reports whether a broker's log of a partition ends before the records that some broker knew to be committed.
 func (s *situation) lacks(n *node, partition string, replicas []int32) bool {
-	own, here := n.storage.replicas[partition]
+	own, here := n.replicas[partition]
 	if !here { // Kafka may not have made the directory yet, when nothing speaks for another disk
-		return len(n.storage.offline) == 0 && !(s.Partial && n.keepsDisks())
+		return len(n.offline) == 0 && !(s.Partial && n.keepsDisks())
 	}
 	committed := own.highWatermark
 	for _, other := range s.nodes {
 		if slices.Contains(replicas, other.NodeID) {
-			committed = max(committed, other.storage.replicas[partition].highWatermark)
+			committed = max(committed, other.replicas[partition].highWatermark)
 		}
 	}
 	if own.recovery >= committed {
@@ -235,7 +235,7 @@ func (s *situation) lacks(n *node, partition string, replicas []int32) bool {
 func (n *node) keepsDisks() bool {
 	b := n.situation.state.Brokers[n.NodeID]
 	if b != nil && len(b.Directories) == 0 { // up to 3.6 they have no IDs
-		return len(n.storage.replicas) > 0
+		return len(n.replicas) > 0
 	}
 	return b != nil && !slices.ContainsFunc(b.Directories, func(id metadata.UUID) bool {
 		return !slices.ContainsFunc(n.ensemble, func(dir metaprops.Directory) bool {

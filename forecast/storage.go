@@ -28,47 +28,34 @@ type replica struct {
 	recovery, highWatermark int64
 }
 
-type storage struct {
-	replicas map[string]replica
-	offline  map[string]finding.Finding // the directories that it takes for failed disks, each with the file that it cannot use
-}
-
 // load goes through the log directories of a broker as kafka.log.LogManager.loadLogs does. It does so once it has found a leader.
 func (n *node) load() {
-	n.storage = storage{map[string]replica{}, map[string]finding.Finding{}}
 	for _, dir := range n.ensemble {
-		switch {
-		case !slices.Contains(n.LogDirs, dir.Path):
-		case n.denied[dir.Path].File != "":
-			n.storage.offline[dir.Path] = n.denied[dir.Path]
+		switch file := metaprops.FileIn(dir.Path); {
+		case !slices.Contains(n.LogDirs, dir.Path), n.isOffline(dir.Path):
 		case dir.State == metaprops.Unreadable:
-			n.storage.offline[dir.Path] = offline(metaprops.FileIn(dir.Path), "it cannot be read", n.rewrite(metaprops.FileIn(dir.Path)))
+			n.offline[dir.Path] = offline(file, "it cannot be read", n.rewrite(file))
 		default:
 			n.loadDirectory(dir.Path)
 		}
 	}
-	maps.DeleteFunc(n.storage.replicas, func(_ string, r replica) bool { return n.storage.offline[r.dir].File != "" })
-	failed, live := "", false
-	for _, dir := range n.LogDirs {
-		if n.storage.offline[dir].File == "" {
-			live = true
-		} else {
-			failed = dir
-		}
+	maps.DeleteFunc(n.replicas, func(_ string, r replica) bool { return n.isOffline(r.dir) })
+	failed := slices.DeleteFunc(slices.Clone(n.LogDirs), func(dir string) bool { return !n.isOffline(dir) })
+	if len(failed) == 0 {
+		return
 	}
-	switch {
-	case failed == "":
-	case !live:
-		n.ends(n.storage.offline[failed], fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))
-	case n.storage.offline[n.MetadataLogDir].File != "":
-		n.ends(n.storage.offline[n.MetadataLogDir], fmt.Sprintf("Shutdown broker because the metadata log dir %s has failed", n.MetadataLogDir))
-	case n.storage.offline[failed].File == metaprops.FileIn(failed): // formatted has said so
-	default:
-		f := n.storage.offline[failed]
+	switch f := n.offline[failed[len(failed)-1]]; {
+	case len(failed) == len(n.LogDirs):
+		n.ends(f, fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))
+	case n.isOffline(n.MetadataLogDir):
+		n.ends(n.offline[n.MetadataLogDir], fmt.Sprintf("Shutdown broker because the metadata log dir %s has failed", n.MetadataLogDir))
+	case f.File != metaprops.FileIn(failed[len(failed)-1]): // of that, formatted has said so
 		f.Severity, f.Why = finding.Warning, "The broker starts without this directory: the replicas in it are offline."
 		n.situation.find(f)
 	}
 }
+
+func (n *node) isOffline(dir string) bool { return n.offline[dir].File != "" }
 
 func offline(file, why, fix string) finding.Finding {
 	f := diskOffline.At(finding.Place{File: file}, "%s", why)
@@ -85,7 +72,7 @@ func (n *node) loadDirectory(dir string) {
 	fsys := fsx.Dir(n.Disk, dir)
 	entries, err := fs.ReadDir(fsys, ".")
 	if err != nil {
-		n.storage.offline[dir] = offline(dir, err.Error(), fsx.PermissionHint)
+		n.offline[dir] = offline(dir, err.Error(), fsx.PermissionHint)
 		return
 	}
 	offsets := map[string]map[string]int64{}
@@ -93,7 +80,7 @@ func (n *node) loadDirectory(dir string) {
 		read, err := offsetsIn(fsys, name)
 		if offsets[name] = read; err != nil {
 			file := filepath.Join(dir, name)
-			n.storage.offline[dir] = offline(file, err.Error(), without(file))
+			n.offline[dir] = offline(file, err.Error(), without(file))
 		}
 	}
 	for _, e := range entries {
@@ -110,11 +97,11 @@ func (n *node) loadDirectory(dir string) {
 		if n.partitionFiles(dir, fsys, &p); p.Name != e.Name() {
 			continue // it is out of use: deleted, stray, or on its way to another directory
 		}
-		if other, twice := n.storage.replicas[p.Name]; twice {
+		if other, twice := n.replicas[p.Name]; twice {
 			f := partitionTwice.At(finding.Place{File: filepath.Join(dir, p.Name)}, "%s lies in %s, too", p.Name, other.dir)
 			n.ends(f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.", p.Name, filepath.Join(other.dir, p.Name), filepath.Join(dir, p.Name)))
 		}
-		n.storage.replicas[p.Name] = replica{p, dir, offsets[recovered][p.Name], offsets[highWatermarks][p.Name]}
+		n.replicas[p.Name] = replica{p, dir, offsets[recovered][p.Name], offsets[highWatermarks][p.Name]}
 	}
 }
 
@@ -151,14 +138,14 @@ func (n *node) partitionFiles(dir string, fsys fs.FS, p *metalog.Partition) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
-		n.storage.offline[dir] = offline(file, err.Error(), fsx.PermissionHint)
+		n.offline[dir] = offline(file, err.Error(), fsx.PermissionHint)
 	case len(data) == 0:
 		f := smallFile.At(finding.Place{File: file}, "it is empty")
 		f.Fix = n.topicIDAgain(file, p.Topic)
 		n.ends(f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
 	default:
 		if p.TopicID, err = metalog.ParsePartitionMetadata(data); err != nil {
-			n.storage.offline[dir] = offline(file, err.Error(), n.topicIDAgain(file, p.Topic))
+			n.offline[dir] = offline(file, err.Error(), n.topicIDAgain(file, p.Topic))
 			p.TopicID = clusterid.Zero
 		}
 	}
@@ -173,7 +160,7 @@ func (n *node) partitionFiles(dir string, fsys fs.FS, p *metalog.Partition) {
 		f.Fix = without(file)
 		n.ends(f, "NumberFormatException")
 	case err != nil:
-		n.storage.offline[dir] = offline(file, err.Error(), without(file))
+		n.offline[dir] = offline(file, err.Error(), without(file))
 	}
 }
 
