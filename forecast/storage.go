@@ -77,14 +77,13 @@ func (n *node) loadDirectory(dir string) {
 	}
 	offsets := map[string]map[string]int64{}
 	for _, name := range checkpoints {
-		read, err := offsetsIn(fsys, name)
-		if offsets[name] = read; err != nil {
+		if offsets[name], err = readCheckpoint(fsys, name, 3); err != nil {
 			file := filepath.Join(dir, name)
 			n.offline[dir] = offline(file, err.Error(), without(file))
 		}
 	}
 	for _, e := range entries {
-		if !isDirectory(fsys, e) || e.Name() == metalog.PartitionDir || e.Name() == "remote-log-index-cache" {
+		if info, err := fs.Stat(fsys, e.Name()); err != nil || !info.IsDir() || e.Name() == metalog.PartitionDir || e.Name() == "remote-log-index-cache" {
 			continue
 		}
 		p, ok := partitionOf(e.Name())
@@ -103,14 +102,6 @@ func (n *node) loadDirectory(dir string) {
 		}
 		n.replicas[p.Name] = replica{p, dir, offsets[recovered][p.Name], offsets[highWatermarks][p.Name]}
 	}
-}
-
-func isDirectory(fsys fs.FS, e fs.DirEntry) bool {
-	if e.Type()&fs.ModeSymlink == 0 {
-		return e.IsDir()
-	}
-	info, err := fs.Stat(fsys, e.Name())
-	return err == nil && info.IsDir()
 }
 
 // outOfUse is how a directory is called whose partition is deleted, put aside or on its way to another directory.
@@ -149,17 +140,13 @@ func (n *node) partitionFiles(dir string, fsys fs.FS, p *metalog.Partition) {
 			p.TopicID = clusterid.Zero
 		}
 	}
-	data, err = fs.ReadFile(fsys, path.Join(p.Name, epochs))
-	if err != nil {
-		return
-	}
 	file = filepath.Join(dir, p.Name, epochs)
-	switch _, err := parseCheckpoint(data, 2); {
+	switch _, err := readCheckpoint(fsys, path.Join(p.Name, epochs), 2); {
 	case errors.Is(err, errNumber):
 		f := smallFile.At(finding.Place{File: file}, "%v", err)
 		f.Fix = without(file)
 		n.ends(f, "NumberFormatException")
-	case err != nil:
+	case err != nil && !errors.As(err, new(*fs.PathError)):
 		n.offline[dir] = offline(file, err.Error(), without(file))
 	}
 }
@@ -180,55 +167,40 @@ const (
 
 var checkpoints = []string{recovered, highWatermarks, "log-start-offset-checkpoint", "cleaner-offset-checkpoint"}
 
-// offsetsIn reads a checkpoint file of a log directory: an offset for each partition.
-func offsetsIn(fsys fs.FS, name string) (map[string]int64, error) {
-	data, err := fs.ReadFile(fsys, name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	rows, err := parseCheckpoint(data, 3)
-	offsets := map[string]int64{}
-	for _, row := range rows {
-		offsets[row[0]+"-"+row[1]], _ = strconv.ParseInt(row[2], 10, 64) // parseCheckpoint has checked it
-	}
-	return offsets, err
-}
-
 // errNumber is a line with something else in the place of a number, which Kafka does not expect.
 var errNumber = errors.New("a number is expected")
 
-// parseCheckpoint reads a checkpoint file: version 0, the number of rows, and then each row with its fields, of which all but a topic's name are
-// numbers. An empty file has no rows (org.apache.kafka.server.common.CheckpointFile.CheckpointReadBuffer).
-func parseCheckpoint(data []byte, fields int) (rows [][]string, err error) {
+// readCheckpoint returns the offsets in a checkpoint file, by the fields before them: TOPIC-NUMBER for a partition. It has version 0, the number of rows,
+// and then each row with its fields, of which all but a topic's name are numbers. A file that is empty, or not there, has no rows
+// (org.apache.kafka.server.common.CheckpointFile.CheckpointReadBuffer).
+func readCheckpoint(fsys fs.FS, name string, fields int) (map[string]int64, error) {
+	data, err := fs.ReadFile(fsys, name)
 	lines := strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
-	if len(data) == 0 {
-		return nil, nil
-	}
-	if lines[0] != "0" {
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return nil, err
+	case len(data) > 0 && lines[0] != "0":
 		return nil, fmt.Errorf("its first line is %.40q, and not the version 0", lines[0])
-	}
-	if len(lines) == 1 {
+	case len(lines) == 1:
 		return nil, nil
 	}
+	offsets := map[string]int64{}
 	for _, line := range lines[2:] {
 		row := strings.Fields(line)
 		if len(row) != fields {
 			return nil, fmt.Errorf("malformed line %.40q", line)
 		}
-		for _, number := range row[max(0, fields-2):] {
-			if _, err := strconv.ParseInt(number, 10, 64); err != nil {
-				return nil, fmt.Errorf("line %.40q: %w", line, errNumber)
-			}
+		_, before := strconv.ParseInt(row[fields-2], 10, 64)
+		offset, err := strconv.ParseInt(row[fields-1], 10, 64)
+		if before != nil || err != nil {
+			return nil, fmt.Errorf("line %.40q: %w", line, errNumber)
 		}
-		rows = append(rows, row)
+		offsets[strings.Join(row[:fields-1], "-")] = offset
 	}
-	if want, err := strconv.Atoi(lines[1]); err != nil || want != len(rows) {
-		return nil, fmt.Errorf("it says that it has %.40q rows, and has %d", lines[1], len(rows))
+	if want, err := strconv.Atoi(lines[1]); err != nil || want != len(lines)-2 {
+		return nil, fmt.Errorf("it says that it has %.40q rows, and has %d", lines[1], len(lines)-2)
 	}
-	return rows, nil
+	return offsets, nil
 }
 
 var (
