@@ -244,43 +244,40 @@ func Usable(disk fsx.FS, dir string) []finding.Finding {
 		return append(found, offline(dir, "the file system is read-only, as Linux makes it after errors of the disk", "see what happened with dmesg, repair the file system, and mount it for writing"))
 	}
 	entries, _ := disk.ReadDir(dir) // what is wrong with the directory itself is found elsewhere
-	user, known := runsAs(disk, dir, entries)
-	if !known || user.UID == 0 {
+	user := runsAs(disk, dir, entries)
+	if user.UID == 0 {
 		return found
 	}
-	some := mostFiles
-	look := func(in string, entries []fs.DirEntry) (denied string) {
-		for _, entry := range entries[:min(len(entries), some)] {
-			some--
-			info, err := entry.Info()
-			if err != nil || entry.Name() == "lost+found" {
+	dirs := []string{dir}
+	for _, entry := range entries {
+		if ofKafka(entry) && entry.IsDir() {
+			dirs = append(dirs, filepath.Join(dir, entry.Name()))
+		}
+	}
+	left := mostFiles
+	for _, in := range dirs {
+		files, _ := disk.ReadDir(in)
+		for _, file := range files {
+			if left--; left < 0 {
+				return found
+			}
+			info, err := file.Info()
+			if err != nil || file.Name() == "lost+found" {
 				continue
 			}
 			if owner, _ := fsx.OwnerOf(info); owner != user.UID && !user.May(info, rewritten(info)) {
-				return filepath.Join(in, entry.Name())
+				f := fileOwner.At(finding.Place{File: filepath.Join(in, file.Name())}, "%s, to whom the other files belong, may not use %s", user, file.Name())
+				f.Fix = fmt.Sprintf("give all files to the user that Kafka runs as: chown -R %s %s", text.ShellQuote(strings.TrimPrefix(user.String(), "user ")), text.ShellQuote(dir))
+				return append(found, f)
 			}
 		}
-		return ""
-	}
-	denied := look(dir, entries)
-	for _, entry := range entries {
-		if denied == "" && ofKafka(entry) && entry.IsDir() {
-			in := filepath.Join(dir, entry.Name())
-			below, _ := disk.ReadDir(in)
-			denied = look(in, below)
-		}
-	}
-	if denied != "" {
-		f := fileOwner.At(finding.Place{File: denied}, "%s, to whom the other files belong, may not use %s", user, filepath.Base(denied))
-		f.Fix = fmt.Sprintf("give all files to the user that Kafka runs as: chown -R %s %s", text.ShellQuote(strings.TrimPrefix(user.String(), "user ")), text.ShellQuote(dir))
-		found = append(found, f)
 	}
 	return found
 }
 
 // runsAs returns the user to whom most of what Kafka makes in a log directory belongs: its partitions, meta.properties and the files of the metadata log.
-// Of two who have as many it is root, who may do everything. In a container only its files show in which groups a user is.
-func runsAs(disk fsx.FS, dir string, entries []fs.DirEntry) (fsx.User, bool) {
+// Of two who have as many it is root, who may do everything; so it is when there are no files. In a container only its files show in which groups a user is.
+func runsAs(disk fsx.FS, dir string, entries []fs.DirEntry) fsx.User {
 	made := slices.DeleteFunc(slices.Clone(entries), func(entry fs.DirEntry) bool { return !ofKafka(entry) })
 	log, _ := disk.ReadDir(filepath.Join(dir, metalog.PartitionDir)) // a broker may have none
 	groups := map[int][]int{}                                        // of each user, one for each file
@@ -291,15 +288,15 @@ func runsAs(disk fsx.FS, dir string, entries []fs.DirEntry) (fsx.User, bool) {
 			}
 		}
 	}
-	most, found := 0, false
+	most := 0
 	for uid := range groups {
-		if !found || len(groups[uid]) > len(groups[most]) || len(groups[uid]) == len(groups[most]) && uid < most {
-			most, found = uid, true
+		if len(groups[uid]) > len(groups[most]) || len(groups[uid]) == len(groups[most]) && uid < most {
+			most = uid
 		}
 	}
 	user := fsx.UserWithID(most)
 	user.Groups = append(user.Groups, groups[most]...)
-	return user, found
+	return user
 }
 
 // ofKafka reports whether an entry of a log directory is a partition, or meta.properties.
