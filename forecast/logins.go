@@ -130,36 +130,29 @@ func (n *node) logins() {
 			methods = strings.Split(own, ",")
 		}
 		for _, method := range methods {
-			if !n.login(l.Name, strings.TrimSpace(method), prefix) {
-				return
-			}
+			n.login(l.Name, strings.TrimSpace(method), prefix)
 		}
 	}
 }
 
-// login checks the login of a listener for one mechanism, and reports whether the node gets past it.
-func (n *node) login(listener, method, prefix string) bool {
+// login checks the login of a listener for one mechanism.
+func (n *node) login(listener, method, prefix string) {
 	key := prefix + strings.ToLower(method) + ".sasl.jaas.config"
-	text, ok := n.Given(key)
-	if !ok && n.situation.JavaLogin {
+	text, given := n.Given(key)
+	switch _, err := config.ParseLogin(text); {
+	case !given && n.situation.JavaLogin:
 		n.situation.skip("the logins of "+n.Title(), "they are in a login file of Java's, which KAFKA_OPTS names")
-		return true
-	}
-	if !ok {
+	case !given:
 		f := noLogin.At(n.Place("listener.security.protocol.map", "listeners"), "listener %s asks for a login by %s, and %s is not set", listener, method, key)
 		f.Key = key
 		n.ends(f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. System property 'java.security.auth.login.config' is not set",
 			strings.ToLower(listener)))
-		return false
-	}
-	_, err := config.ParseLogin(text)
-	if err != nil {
+	case err != nil:
 		f := noLogin.At(n.Place(key), "Kafka cannot read this login: %v", err)
 		f.Key, f.Why = key, "The node does not start."
 		f.Fix = `Write it as MODULE required username="…" password="…"; with the semicolon, and \" for a quotation mark in a value.`
 		n.ends(f, err.Error())
 	}
-	return err == nil
 }
 
 var (
