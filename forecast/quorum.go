@@ -292,18 +292,15 @@ func (s *situation) missing(ids []int32) string {
 
 // votersLine returns the setting that names the controllers among the nodes.
 func (s *situation) votersLine() string {
-	line := ""
+	var voters []string
 	for _, c := range s.nodes {
 		for _, l := range c.Listeners {
 			if c.IsController() && c.forControllers(l.Name) {
-				if line != "" {
-					line += ","
-				}
-				line += fmt.Sprintf("%d@%s:%d", c.NodeID, l.Host, l.Port)
+				voters = append(voters, fmt.Sprintf("%d@%s:%d", c.NodeID, l.Host, l.Port))
 			}
 		}
 	}
-	return "Set controller.quorum.voters=" + line + " in every configuration: a static quorum does not take its voters from controller.quorum.bootstrap.servers."
+	return "Set controller.quorum.voters=" + strings.Join(voters, ",") + " in every configuration: a static quorum does not take its voters from controller.quorum.bootstrap.servers."
 }
 
 func (s *situation) join() {
@@ -370,7 +367,7 @@ func (n *node) addresses() []config.Voter {
 	for _, server := range n.BootstrapServers {
 		host, port, err := net.SplitHostPort(server)
 		if number, bad := strconv.Atoi(port); err == nil && bad == nil {
-			all = append(all, config.Voter{ID: -1, HostPort: config.HostPort{Host: host, Port: number}, Text: server, Pos: n.Pos("controller.quorum.bootstrap.servers")})
+			all = append(all, config.Voter{ID: -1, HostPort: config.HostPort{Host: host, Port: number}})
 		}
 	}
 	return append(all, n.Voters...)
