@@ -81,7 +81,7 @@ func (n *node) check(profile Profile) {
 		f := rule.add(n, fault.Key, fault.Place, fault.Message)
 		f.Fix = cmp.Or(fault.Fix, f.Fix)
 	}
-	if n.hopeless() {
+	if n.src.Container.Hopeless {
 		return
 	}
 	unreadable := n.verdict.Refusal != nil && n.verdict.Refusal.Code == config.BadEscape

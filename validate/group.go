@@ -19,7 +19,7 @@ type fellows struct {
 // that a disagreement between nodes does not hide. A Compose file or a manifest is a deployment of its own: two of them are
 // alternatives more often than not, and are joined only when each lacks what the other has.
 func clustersOf(nodes []*node, opts Options) []*cluster {
-	nodes = only(nodes, func(n *node) bool { return !n.hopeless() })
+	nodes = only(nodes, func(n *node) bool { return !n.src.Container.Hopeless })
 	if len(nodes) == 0 {
 		return nil
 	}

@@ -111,11 +111,6 @@ func (n *node) file() File {
 	return f
 }
 
-// hopeless reports whether Kafka never gets to read the text.
-func (n *node) hopeless() bool {
-	return slices.ContainsFunc(n.src.Container.Faults, func(f Fault) bool { return f.Fatal })
-}
-
 // ignoreMark is what a comment begins with that accepts a finding in its file: "# kraftctl:ignore RULE reason".
 const ignoreMark = "kraftctl:ignore"
 

@@ -322,7 +322,7 @@ func dataInPod(c *cluster, r *Rule) {
 	size, _ := c.quorumSize()
 	forgotten := kept && len(only(c.controllers, func(n *node) bool { return gone(n, n.MetadataLogDir) })) > size/2
 	for _, n := range c.nodes {
-		if slices.ContainsFunc(n.src.Container.Faults, func(f Fault) bool { return f.Rule == manifest.DataNotOnVolume }) {
+		if slices.ContainsFunc(n.src.Container.Faults, func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }) {
 			continue
 		}
 		n.dataDirs(func(key, dir string) {

@@ -62,9 +62,6 @@ type Deployment struct {
 	Scattered bool   // parts of it stand in other files, so that there may be more elsewhere
 }
 
-// Fault is something wrong that the reader of a source has found, for the rule of that name to report.
-type Fault = manifest.Fault
-
 // Meta is one meta.properties file.
 type Meta struct {
 	Path  string

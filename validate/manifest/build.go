@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -52,22 +53,16 @@ func (s settings) index(name string) int {
 
 func (s settings) has(name string) bool { return s.index(name) >= 0 }
 
-func (s settings) lookup(name string) (setting, bool) {
+// get returns the setting of a name; the zero one when there is none.
+func (s settings) get(name string) setting {
 	if i := s.index(name); i >= 0 {
-		return s[i], true
+		return s[i]
 	}
-	return setting{}, false
+	return setting{}
 }
 
-func (s settings) value(name string) string {
-	v, _ := s.lookup(name)
-	return v.value
-}
-
-func (s settings) isSet(name string) bool {
-	v, _ := s.lookup(name)
-	return v.value != "" || v.unknown != ""
-}
+func (s settings) value(name string) string { return s.get(name).value }
+func (s settings) isSet(name string) bool   { return s.value(name) != "" || s.get(name).unknown != "" }
 
 // write begins a node's text with a title, and adds the properties.
 func (n *Node) write(title string, at finding.Place, props settings, r *Result) {
@@ -135,56 +130,48 @@ func (n *Node) mask() {
 	}
 }
 
-// faults returns what is wrong with a container of a known image although its properties may be right.
-func (f *family) faults(img image, c container, n *Node, props settings) []Fault {
-	var faults []Fault
-	if img.registry() == "docker.io" && img.is([]string{"bitnami/kafka"}) {
-		faults = append(faults, Fault{
-			Rule: ImageGone, Key: "image", Place: c.imagePlace, Message: "Docker Hub has no " + c.image + " any more",
-			Fix: "Use " + strings.Replace(c.image, "bitnami/", "bitnamilegacy/", 1) + " for the time being, which gets no updates, or another image.",
-		})
+// goneImage is the name that Bitnami has given up on Docker Hub.
+var goneImage = text.LazyRegexp(`^((index\.|registry-1\.)?docker\.io/)?bitnami/kafka$`)
+
+// check finds what is wrong with a container of a known image although its properties may be right.
+func (c *container) check(props settings) {
+	if goneImage().MatchString(c.image.name) {
+		c.fault(ImageGone, "image", c.imagePlace, "Docker Hub has no "+c.Image+" any more",
+			"Use "+strings.Replace(c.Image, "bitnami/", "bitnamilegacy/", 1)+" for the time being, which gets no updates, or another image.")
 	}
-	if at, ok := props.lookup("zookeeper.connect"); ok && !props.has("process.roles") && f.certainly(img.tag) && n.rules() >= release.V4_0 {
-		return append(faults, Fault{
-			Rule: ZooKeeperGone, Key: at.name, Place: at.place, Fatal: true,
-			Message: c.image + " is Kafka 4, which has no ZooKeeper",
-			Fix:     "Pin " + img.name + ":" + f.lastZooKeeper + " to stay with ZooKeeper, or configure the node for KRaft.",
-		})
+	kafka4 := c.certain && c.rules() >= release.V4_0
+	if kafka4 && props.has("zookeeper.connect") && !props.has("process.roles") {
+		c.fault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place, c.Image+" is Kafka 4, which has no ZooKeeper",
+			"Pin "+c.image.name+":"+c.family.lastZooKeeper+" to stay with ZooKeeper, or configure the node for KRaft.")
+		c.Hopeless = true
+		return
 	}
 	if c.lost != nil {
-		return append(faults, Fault{
-			Rule: ContainerExits, Key: "command", Place: c.lost.place, Fatal: true,
-			Message: "the container exits at once: there is no " + c.lost.source + ", so Docker mounts an empty directory in place of the script that is to be run",
-			Fix:     "Add the file, or correct its path.",
-		})
+		c.fault(ContainerExits, "command", c.lost.place,
+			"the container exits at once: there is no "+c.lost.source+", so Docker mounts an empty directory in place of the script that is to be run",
+			"Add the file, or correct its path.")
+		c.Hopeless = true
+		return
 	}
-	faults = append(faults, c.blocked()...)
-	faults = append(faults, c.tooLarge()...)
-	if !img.is([]string{"apache/kafka-native"}) {
-		faults = append(faults, c.refusedByJava(f.certainly(img.tag) && n.rules() >= release.V4_0)...)
+	c.blocked()
+	c.tooLarge()
+	if !c.image.is("apache/kafka-native") {
+		c.refusedByJava(kafka4)
 	}
 	for _, p := range props {
-		_, read := release.LookupConfigKey(n.rules(), p.name)
-		if read && strings.HasPrefix(p.value, "io.confluent.") && !img.is([]string{"confluentinc/cp-server"}) && !c.env.isSet("CLASSPATH") {
-			faults = append(faults, Fault{
-				Rule: ContainerExits, Key: p.name, Place: p.place, Message: "Kafka exits: " + img.name + " does not have the class " + p.value,
-				Fix: "Remove it, or use confluentinc/cp-server, which has it.",
-			})
+		_, read := release.LookupConfigKey(c.rules(), p.name)
+		if read && strings.HasPrefix(p.value, "io.confluent.") && !c.image.is("confluentinc/cp-server") && !c.env.isSet("CLASSPATH") {
+			c.fault(ContainerExits, p.name, p.place, "Kafka exits: "+c.image.name+" does not have the class "+p.value,
+				"Remove it, or use confluentinc/cp-server, which has it.")
 		}
 	}
-	if !c.scripted {
-		faults = append(faults, f.refusals(img, c, n)...)
+	if !c.scripted && len(c.family.requires) > 0 {
+		c.refusedByScript()
 	}
-	if n.ClusterID != "" && release.FormatsByName.Contains(n.rules()) && f.certainly(img.tag) {
-		if _, err := clusterid.Parse(n.ClusterID); err != nil {
-			faults = append(faults, Fault{
-				Rule: ClusterIDRefused, Key: "cluster.id", Place: n.ClusterIDPlace,
-				Message: fmt.Sprintf("Kafka %s takes only a UUID for a cluster ID, and %s is none", n.rules(), n.ClusterID),
-				Fix:     "Make one with kraftctl random-uuid.",
-			})
-		}
+	if _, err := clusterid.Parse(c.ClusterID); err != nil && c.ClusterID != "" && c.certain && release.FormatsByName.Contains(c.rules()) {
+		c.fault(ClusterIDRefused, "cluster.id", c.ClusterIDPlace, fmt.Sprintf("Kafka %s takes only a UUID for a cluster ID, and %s is none", c.rules(), c.ClusterID),
+			"Make one with kraftctl random-uuid.")
 	}
-	return faults
 }
 
 var (
@@ -193,21 +180,18 @@ var (
 )
 
 // blocked finds a health check that cannot succeed: what gives Kafka a port of its own for metrics holds for its tools in the container, too.
-func (c *container) blocked() []Fault {
+func (c *container) blocked() {
 	command := strings.Join(c.probe, " ")
 	tool := kafkaTool().FindString(command)
 	for _, name := range []string{"JMX_PORT", "KAFKA_OPTS", "KAFKA_JMX_OPTS"} {
-		v, _ := c.env.lookup(name)
-		if tool == "" || v.value == "" || strings.Contains(command, name) || name != "JMX_PORT" && !agentPort().MatchString(v.value) {
-			continue
+		v := c.env.get(name)
+		if tool != "" && v.value != "" && !strings.Contains(command, name) && (name == "JMX_PORT" || agentPort().MatchString(v.value)) {
+			c.fault(NeverReady, name, v.place,
+				fmt.Sprintf("%s never gets healthy: %s holds for %s in its health check, too, which finds the port taken by Kafka", c.Name, name, tool),
+				fmt.Sprintf("Run it without the variable: env -u %s %s", name, tool))
+			return
 		}
-		return []Fault{{
-			Rule: NeverReady, Key: name, Place: v.place,
-			Message: fmt.Sprintf("%s never gets healthy: %s holds for %s in its health check, too, which finds the port taken by Kafka", c.name, name, tool),
-			Fix:     fmt.Sprintf("Run it without the variable: env -u %s %s", name, tool),
-		}}
 	}
-	return nil
 }
 
 // size is a number of bytes as Kubernetes, Compose or Java has it.
@@ -227,23 +211,13 @@ func bytesOf(text string) int {
 }
 
 // tooLarge finds a heap that does not fit into the memory of the container. Without KAFKA_HEAP_OPTS, Kafka's start script takes 1 GiB.
-func (c *container) tooLarge() []Fault {
-	heap := "1G"
-	if v, given := c.env.lookup("KAFKA_HEAP_OPTS"); given {
-		parts := heapSize().FindStringSubmatch(v.value)
-		if parts == nil {
-			return nil
-		}
-		heap = parts[1]
+func (c *container) tooLarge() {
+	options := cmp.Or(c.env.get("KAFKA_HEAP_OPTS"), setting{value: "-Xmx1G"})
+	heap, limit := heapSize().FindStringSubmatch(options.value), bytesOf(c.memory.text())
+	if heap != nil && limit != 0 && limit <= bytesOf(heap[1]) {
+		c.fault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place, fmt.Sprintf("Java may take %s for its heap alone, and the container gets %s", heap[1], c.memory.value),
+			"Set KAFKA_HEAP_OPTS to half of the limit, as in -Xmx512m -Xms512m for 1Gi, or raise the limit.")
 	}
-	if limit := bytesOf(c.memory.text()); limit == 0 || limit > bytesOf(heap) {
-		return nil
-	}
-	return []Fault{{
-		Rule: HeapTooLarge, Key: "KAFKA_HEAP_OPTS", Place: c.memory.Place,
-		Message: fmt.Sprintf("Java may take %s for its heap alone, and the container gets %s", heap, c.memory.value),
-		Fix:     "Set KAFKA_HEAP_OPTS to half of the limit, as in -Xmx512m -Xms512m for 1Gi, or raise the limit.",
-	}}
 }
 
 var (
@@ -256,36 +230,29 @@ var (
 
 // javaOptions returns what the variables of a container give to Java. An unknown one is a reference.
 func (c *container) javaOptions() string {
-	var all []string
-	for _, name := range forJava {
-		if v, _ := c.env.lookup(name); v.unknown != "" {
-			all = append(all, "${"+name+"}")
-		} else {
-			all = append(all, v.value)
+	return strings.Join(text.Each(forJava, func(name string) string {
+		if c.env.get(name).unknown != "" {
+			return "${" + name + "}"
 		}
-	}
-	return strings.Join(all, " ")
+		return c.env.value(name)
+	}), " ")
 }
 
 // refusedByJava finds words with which Java does not start Kafka.
-func (c *container) refusedByJava(kafka4 bool) []Fault {
+func (c *container) refusedByJava(kafka4 bool) {
 	for _, name := range forJava {
-		v, _ := c.env.lookup(name)
-		fault := Fault{Rule: ContainerExits, Key: name, Place: v.place}
-		gone := goneFromJava().FindString(v.value)
-		switch {
+		v := c.env.get(name)
+		switch gone := goneFromJava().FindString(v.value); {
 		case strings.IndexAny(v.value, `"'`) == 0:
-			fault.Message = "Java does not start: the quotes are part of " + name + ", so it takes the options for the name of a class"
-			fault.Fix = "Take the quotes out, or put them around all of it: - \"" + name + "=…\"."
+			c.fault(ContainerExits, name, v.place, "Java does not start: the quotes are part of "+name+", so it takes the options for the name of a class",
+				"Take the quotes out, or put them around all of it: - \""+name+"=…\".")
+			return
 		case gone != "" && kafka4 && !strings.Contains(v.value, "-XX:+IgnoreUnrecognizedVMOptions"):
-			fault.Message = fmt.Sprintf("Java does not start: Kafka 4 runs with Java 17 or later, which has no %s any more", gone)
-			fault.Fix = "Take it out of " + name + ". The log of the garbage collector is set with -Xlog:gc*."
-		default:
-			continue
+			c.fault(ContainerExits, name, v.place, "Java does not start: Kafka 4 runs with Java 17 or later, which has no "+gone+" any more",
+				"Take it out of "+name+". The log of the garbage collector is set with -Xlog:gc*.")
+			return
 		}
-		return []Fault{fault}
 	}
-	return nil
 }
 
 // requirement is what a start script asks of a variable.
@@ -317,39 +284,25 @@ func wantsClients(e settings) bool {
 	return advertisesSSL(e) && (strings.Contains(auth, "required") || strings.Contains(auth, "requested"))
 }
 
-// refusals returns the variables for which the start script of an image exits.
-func (f *family) refusals(img image, c container, n *Node) []Fault {
-	if len(f.requires) == 0 {
-		return nil
+// refusedByScript finds the variables for which the start script of an image exits.
+func (c *container) refusedByScript() {
+	if v := c.env.get("KAFKA_CFG_PROCESS_ROLES"); v.name != "" && !isKRaft(c.env) && !c.env.isSet("KAFKA_ZOOKEEPER_CONNECT") {
+		c.fault(ContainerExits, v.name, v.place, "KAFKA_CFG_ variables are for Bitnami's image: "+c.image.name+" does not read them as settings",
+			"Write KAFKA_ in place of KAFKA_CFG_.")
+		c.Hopeless = true
+		return
 	}
-	if v, found := c.env.lookup("KAFKA_CFG_PROCESS_ROLES"); found && !isKRaft(c.env) && !c.env.isSet("KAFKA_ZOOKEEPER_CONNECT") {
-		return []Fault{{
-			Rule: ContainerExits, Key: v.name, Place: v.place, Fatal: true,
-			Message: "KAFKA_CFG_ variables are for Bitnami's image: " + img.name + " does not read them as settings",
-			Fix:     "Write KAFKA_ in place of KAFKA_CFG_.",
-		}}
-	}
-	var faults []Fault
-	for _, q := range f.requires {
-		if q.when != nil && !q.when(c.env) || q.releases != nil && !(f.certainly(img.tag) && q.releases(n.rules())) {
-			continue
+	const exits = "the container exits at once: "
+	for _, q := range c.family.requires {
+		switch name := q.variable; {
+		case q.when != nil && !q.when(c.env), q.releases != nil && !(c.certain && q.releases(c.rules())):
+		case !q.forbidden && !c.env.isSet(name):
+			c.fault(ContainerExits, name, c.place, exits+"the start script of "+c.image.name+" needs "+name, q.fix)
+		case q.forbidden && c.env.isSet(name):
+			c.fault(ContainerExits, name, c.env.get(name).place, exits+"the start script of "+c.image.name+" refuses "+name, q.fix)
+		case q.forbidden && c.injected.has(name) && !c.env.has(name):
+			c.fault(ContainerExits, name, c.place, fmt.Sprintf(exits+"Kubernetes sets %s for the Service %s, and %s refuses it", name, c.injected.value(name), c.image.name),
+				"Set enableServiceLinks: false in the pod's spec, or rename the Service.")
 		}
-		fault := Fault{Rule: ContainerExits, Key: q.variable, Place: c.place, Fix: q.fix}
-		v, given := c.env.lookup(q.variable)
-		service, injected := c.injected.lookup(q.variable)
-		switch {
-		case !q.forbidden && !c.env.isSet(q.variable):
-			fault.Message = fmt.Sprintf("the container exits at once: the start script of %s needs %s", img.name, q.variable)
-		case q.forbidden && c.env.isSet(q.variable):
-			fault.Place = v.place
-			fault.Message = fmt.Sprintf("the container exits at once: the start script of %s refuses %s", img.name, q.variable)
-		case q.forbidden && injected && !given:
-			fault.Message = fmt.Sprintf("the container exits at once: Kubernetes sets %s for the Service %s, and %s refuses it", q.variable, service.value, img.name)
-			fault.Fix = "Set enableServiceLinks: false in the pod's spec, or rename the Service."
-		default:
-			continue
-		}
-		faults = append(faults, fault)
 	}
-	return faults
 }

@@ -84,11 +84,11 @@ func (p *project) read() {
 		}
 		p.script(&s.container)
 		s.connect(clients)
-		s.profile = p.inactive(s.profiles)
+		s.Profile = p.inactive(s.profiles)
 		for i := range min(max(s.replicas, 1), maxReplica) {
 			c := s.container
 			if c.env = slices.Clone(s.env); i > 0 {
-				c.name = fmt.Sprintf("%s[%d]", c.name, i)
+				c.Name = fmt.Sprintf("%s[%d]", c.Name, i)
 			}
 			if p.result.Err == nil {
 				p.add(p.result, c)
@@ -110,7 +110,7 @@ type service struct {
 }
 
 func (p *project) merged(name string) service {
-	s := service{container: container{name: "service " + name, docker: true}}
+	s := service{container: container{Node: Node{Name: "service " + name}}}
 	for _, services := range p.layers {
 		p.service(services, name, &s, 0)
 	}
@@ -138,8 +138,8 @@ func (p *project) service(services *node, name string, s *service, depth int) {
 	if image := from.get("image"); image != nil {
 		s.imagePlace = image.Place
 		var missing string
-		if s.image, missing = interpolate(image.value, p.lookup); missing != "" {
-			s.image = image.value // its name may be shown all the same
+		if s.Image, missing = interpolate(image.value, p.lookup); missing != "" {
+			s.Image = image.value // its name may be shown all the same
 		}
 	}
 	s.user = cmp.Or(from.text("user"), s.user)
@@ -172,13 +172,9 @@ func (p *project) service(services *node, name string, s *service, depth int) {
 // deploy reads how Docker runs the service: how often, with how much memory, when it counts as healthy, and after which others.
 func (s *service) deploy(from *node) {
 	s.replicas = from.number(from.number(s.replicas, "scale"), "deploy", "replicas")
-	for _, limit := range []*node{from.get("mem_limit"), from.get("deploy", "resources", "limits", "memory")} {
-		if limit != nil {
-			s.memory = limit
-		}
-	}
+	s.memory = cmp.Or(from.get("deploy", "resources", "limits", "memory"), from.get("mem_limit"), s.memory)
 	if test := from.texts("healthcheck", "test"); test != nil {
-		s.probe, s.probed = test, portsIn(test)
+		s.probe, s.Probed = test, portsIn(test)
 	}
 	for _, f := range from.pairs("depends_on") {
 		s.needs = append(s.needs, need{f.key.value, f.value.text("condition") == "service_healthy", f.key.Place})
@@ -274,20 +270,18 @@ func (t *tree) inspected(r *Result, doc *node) {
 			continue
 		}
 		c := container{
-			name: "container " + strings.TrimPrefix(item.text("Name"), "/"), place: item.Place, imagePlace: config.Place,
-			image: config.text("Image"), hostname: config.text("Hostname"), docker: true, running: true, entrypoint: config.texts("Entrypoint"), command: config.texts("Cmd"),
-		}
-		if image := config.get("Image"); image != nil {
-			c.imagePlace = image.Place
+			Node:  Node{Name: "container " + strings.TrimPrefix(item.text("Name"), "/"), Image: config.text("Image")},
+			place: item.Place, imagePlace: config.at("Image"), running: true,
+			hostname: config.text("Hostname"), entrypoint: config.texts("Entrypoint"), command: config.texts("Cmd"),
 		}
 		for _, v := range config.list("Env") {
 			if name, value, _ := strings.Cut(v.value, "="); value != "" { // images declare variables without a value
 				c.env.set(setting{name: name, value: value, place: v.Place})
 			}
 		}
-		c.network.Host = item.text("HostConfig", "NetworkMode") == "host"
+		c.Network.Host = item.text("HostConfig", "NetworkMode") == "host"
 		for _, f := range item.pairs("NetworkSettings", "Networks") {
-			c.network.Addresses = append(c.network.Addresses, f.value.text("IPAddress"))
+			c.Network.Addresses = append(c.Network.Addresses, f.value.text("IPAddress"))
 		}
 		for _, m := range item.list("Mounts") {
 			at := mount{target: m.text("Destination"), source: m.text("Source"), place: m.Place, volume: m.text("Type") == "volume"}

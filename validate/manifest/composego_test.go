@@ -110,8 +110,8 @@ volumes: {data: , other: }
 				wanted[name] = *value
 			}
 		}
-		if !maps.Equal(env, wanted) || have.image != want.Image {
-			t.Errorf("%s has %q (%s), and with Compose %q (%s)", name, env, have.image, wanted, want.Image)
+		if !maps.Equal(env, wanted) || have.Image != want.Image {
+			t.Errorf("%s has %q (%s), and with Compose %q (%s)", name, env, have.Image, wanted, want.Image)
 		}
 		if len(have.mounts) != len(want.Volumes) {
 			t.Errorf("%s mounts %+v, and with Compose %+v", name, have.mounts, want.Volumes)

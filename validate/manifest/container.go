@@ -13,12 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// container is what a node is made of, whatever kind of file it stands in.
+// container is a Node on its way, whatever kind of file it stands in.
 type container struct {
-	// name is that of the Node, place where it is defined and imagePlace where its image is.
-	name              string
-	place, imagePlace finding.Place
-	image             string
+	Node
+	place, imagePlace finding.Place // where it is defined, and where its image is
 	env               settings
 	injected          settings // variables that Kubernetes adds for each Service, with the place of the Service
 	// entrypoint and command are the words that replace the image's own; nil when nothing does.
@@ -26,145 +24,142 @@ type container struct {
 	user                string // who runs it instead of the image's user; empty when nobody does
 	hostname            string // what the container calls itself; empty when that is not known before it runs
 	mounts              []mount
-	network             Network
-	// docker says that the volumes an image declares are made where nothing is mounted, and running that the container is there already.
-	docker, running bool
-	profile         string   // the Compose profile that has to be chosen for it to start
-	lost            *mount   // the mount of the script that is to be run, when there is no such file
-	scripted        bool     // the command does more than start the image's script
-	missing         string   // says what more the environment has that is not in the files; empty when nothing
-	probe           []string // the words of the commands that have to succeed before it counts as ready or healthy
-	memory          *node    // the limit of its memory; nil when there is none
-	probed          []int
-	after           map[string]finding.Place
-	find            func(config.Voter) string // returns why it does not find the host of a voter; nil where that is not known
-	// pod is the one that Kubernetes runs it in, and spec its part of the specification; nil elsewhere.
+	running             bool                      // it is there already
+	lost                *mount                    // the mount of the script that is to be run, when there is no such file
+	scripted            bool                      // the command does more than start the image's script
+	missing             string                    // says what more the environment has that is not in the files; empty when nothing
+	probe               []string                  // the words of the commands that have to succeed before it counts as ready or healthy
+	memory              *node                     // the limit of its memory; nil when there is none
+	find                func(config.Voter) string // returns why it does not find the host of a voter; nil where that is not known
+	// pod is the one that Kubernetes runs it in, and spec its part of the specification; nil for Docker.
 	pod  *pod
 	spec *node
+
+	image   image
+	family  *family
+	known   bool // the image is one of the family, which is only guessed otherwise
+	certain bool // its tag says which release it is: a number, or latest
 }
 
 // add checks whether a container is a Kafka node, and puts it, or why it cannot be checked, in the result.
 func (t *tree) add(r *Result, c container) {
-	img := parseImage(c.image)
-	f, known := familyOf(img, c.env)
-	if f == nil || known && c.lost == nil && !f.starts(c) {
-		if f != nil && c.running && c.env.isSet("KAFKA_PROCESS_ROLES") {
-			r.leaveOut(c.name, "its start script is unknown")
-		}
-		return // no Kafka, or a tool run from its image
-	}
-	if len(c.env) > maxVariables || len(r.Nodes) == maxNodes {
-		r.Err = errTooLarge
+	c.image = parseImage(c.Image)
+	if c.family, c.known = familyOf(c.image, c.env); c.family == nil {
 		return
 	}
-	why := f.run(&c)
+	tooOld := false
+	if c.known {
+		c.Release, tooOld = c.family.releaseOf(c.image.tag)
+		c.certain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
+	}
+	switch {
+	case c.known && c.pod != nil && c.mounted():
+	case c.known && c.lost == nil && !c.starts(): // a tool run from the image of Kafka
+		if c.running && isKRaft(c.env) {
+			r.leaveOut(c.Name, "its start script is unknown")
+		}
+	case len(c.env) > maxVariables || len(r.Nodes) == maxNodes:
+		r.Err = errTooLarge
+	default:
+		t.translate(r, &c, tooOld)
+	}
+}
+
+// translate makes a node of a container whose properties come from its variables.
+func (t *tree) translate(r *Result, c *container, tooOld bool) {
+	f, changes := c.family, c.run()
 	props := f.translate(c.env, c.imagePlace)
-	if dirs, _ := props.lookup("log.dirs"); !known && dirs.place == c.imagePlace { // not from a variable
+	if !c.known && props.get("log.dirs").place == c.imagePlace { // not from a variable
 		props.remove("log.dirs")
 	}
-	if len(props) == 0 && f.shipped != "" && known && c.missing == "" && why == "" && f.configMount(c.mounts) == nil {
+	if len(props) == 0 && f.shipped != "" && c.known && c.missing == "" && !changes && c.configMount() == nil {
 		props = shipped(f.shipped, c.imagePlace)
 	}
 	if len(props) == 0 {
-		if c.missing != "" && known {
-			r.leaveOut(c.name, "%s", c.missing)
+		if c.missing != "" && c.known {
+			r.leaveOut(c.Name, "%s", c.missing)
 		}
 		return // it has a server.properties of its own, which is checked as the file it is
 	}
-	n := Node{Name: c.name, Image: c.image, Resolved: t.resolved, Profile: c.profile, Prefix: f.prefix, Network: c.network, Probed: c.probed, After: c.after}
-	if why = cmp.Or(n.date(f, img.tag, known, props), why, undecided(f, c, &n, props)); why != "" {
-		r.leaveOut(c.name, "%s", why)
+	if !c.certain && props.has("zookeeper.connect") && !props.has("process.roles") {
+		c.Release = new(release.V3_9) // the last that has ZooKeeper
+	}
+	if why := c.undecided(props, tooOld, changes); why != "" {
+		r.leaveOut(c.Name, "%s", why)
 		return
 	}
-	if !known && c.image != "" {
-		r.note("image %s is not one kraftctl knows: its variables are read as those of %s", c.image, f.names[0])
+	if !c.known && c.Image != "" {
+		r.note("image %s is not one kraftctl knows: its variables are read as those of %s", c.Image, f.names[0])
 	}
-	if img.is([]string{"confluentinc/cp-server"}) {
-		n.Extensions = []string{"confluent."}
+	if c.image.is("confluentinc/cp-server") {
+		c.Extensions = []string{"confluent."}
 	}
-	n.clusterID(f, known, c)
-	if known {
-		n.Faults = f.faults(img, c, &n, props)
+	c.Resolved, c.Prefix = t.resolved, f.prefix
+	c.clusterID()
+	if c.known {
+		c.check(props)
 	}
-	title := c.name
-	if c.image != "" {
-		title += " (" + c.image + ")"
+	title := c.Name
+	if c.Image != "" {
+		title += " (" + c.Image + ")"
 	}
-	n.write(title, c.place, props, r)
-	n.deploy(f, c, known)
-	if known {
-		t.owned(f, c, &n)
+	c.write(title, c.place, props, r)
+	c.deploy()
+	if c.known {
+		t.owned(c)
 	}
 	for _, v := range c.env {
 		if release.LooksSecret(v.name) {
-			n.secrets = append(n.secrets, v.value)
+			c.secrets = append(c.secrets, v.value)
 		}
 	}
-	r.Nodes = append(r.Nodes, n)
+	r.Nodes = append(r.Nodes, c.Node)
 }
 
-// date finds the release of the image, and says why the node is not checked when that is too old.
-func (n *Node) date(f *family, tag string, known bool, props settings) string {
-	hasRoles, tooOld := props.has("process.roles"), false
-	if known {
-		n.Release, tooOld = f.releaseOf(tag)
-	}
+// undecided returns why a node is not checked: its image is too old, or the files do not say what its configuration is. It is empty when they do.
+func (c *container) undecided(props settings, tooOld, changes bool) string {
+	mount, roles := c.configMount(), props.get("process.roles")
+	missing := slices.IndexFunc(c.family.filledIn, func(key string) bool { return !props.has(key) })
 	switch {
-	case tooOld && hasRoles:
-		return fmt.Sprintf("%s is older than Kafka %s, and KRaft was not ready for production then", n.Image, release.Oldest())
+	case tooOld && props.has("process.roles"):
+		return fmt.Sprintf("%s is older than Kafka %s, and KRaft was not ready for production then", c.Image, release.Oldest())
 	case tooOld:
-		return fmt.Sprintf("%s is older than Kafka %s, and runs with ZooKeeper", n.Image, release.Oldest())
-	case n.Release == nil && !(known && f.certainly(tag)) && props.has("zookeeper.connect") && !hasRoles:
-		last := release.V3_9 // that has ZooKeeper
-		n.Release = &last
-	}
-	return ""
-}
-
-// undecided returns why a node's configuration cannot be known from the files; empty when it can.
-func undecided(f *family, c container, n *Node, props settings) string {
-	if c.missing != "" {
+		return fmt.Sprintf("%s is older than Kafka %s, and runs with ZooKeeper", c.Image, release.Oldest())
+	case changes:
+		return "its command changes the configuration"
+	case c.missing != "":
 		return c.missing
-	}
-	if mount := f.configMount(c.mounts); mount != nil {
-		if strings.HasPrefix(mount.source, ".") {
-			return "its server.properties is that of " + mount.source + ", which is checked by itself"
-		}
+	case mount != nil && strings.HasPrefix(mount.source, "."):
+		return "its server.properties is that of " + mount.source + ", which is checked by itself"
+	case mount != nil:
 		return "a server.properties may be mounted at " + mount.target
-	}
-	missing := slices.IndexFunc(f.filledIn, func(key string) bool { return !props.has(key) })
-	if missing >= 0 && n.Release != nil && *n.Release < release.V3_5 {
-		return "images before Kafka 3.5 fill in " + f.filledIn[missing]
-	}
-	if roles, _ := props.lookup("process.roles"); roles.unknown != "" {
+	case missing >= 0 && c.rules() < release.V3_5:
+		return "images before Kafka 3.5 fill in " + c.family.filledIn[missing]
+	case roles.unknown != "":
 		return "the value of process.roles is not in the file: " + roles.unknown
 	}
 	return ""
 }
 
 // clusterID is what the image formats the storage with.
-func (n *Node) clusterID(f *family, known bool, c container) {
+func (c *container) clusterID() {
+	f := c.family
 	for _, name := range f.cluster {
-		if v, ok := c.env.lookup(name); ok && v.value != "" {
+		if v := c.env.get(name); v.value != "" {
 			if v.unknown == "" {
-				n.ClusterID, n.ClusterIDPlace = v.value, v.place
+				c.ClusterID, c.ClusterIDPlace = v.value, v.place
 			}
 			return
 		}
 	}
-	if known {
-		n.ClusterID, n.ClusterIDPlace = f.defaultCluster, c.imagePlace
-		n.OwnCluster = f.defaultCluster == "" && len(f.requires) == 0 && !slices.ContainsFunc(f.cluster, c.env.isSet)
+	if c.known {
+		c.ClusterID, c.ClusterIDPlace = f.defaultCluster, c.imagePlace
+		c.OwnCluster = f.defaultCluster == "" && len(f.requires) == 0 && !slices.ContainsFunc(f.cluster, c.env.isSet)
 	}
 }
 
 // rules returns the release whose keys apply.
-func (n *Node) rules() release.Release {
-	if n.Release != nil {
-		return *n.Release
-	}
-	return release.Newest()
-}
+func (n *Node) rules() release.Release { return *cmp.Or(n.Release, new(release.Newest())) }
 
 func (c *container) words() []string {
 	return slices.Concat(c.entrypoint, c.command)
@@ -181,41 +176,36 @@ func (c *container) mount(m mount) {
 	c.mounts = append(c.mounts, m)
 }
 
-func (f *family) starts(c container) bool {
+func (c *container) starts() bool {
 	command := strings.Join(c.words(), " ")
-	return command == "" || strings.Contains(command, "kafka-server-start") || f.startedBy(command)
+	return command == "" || strings.Contains(command, "kafka-server-start") || c.family.startedBy(command)
 }
 
-const changesSettings = "its command changes the configuration"
-
 // run applies what the command of a container does to its variables before it starts Kafka. The usual one gives each pod its
-// ID: export KAFKA_NODE_ID=${HOSTNAME##*-}. It returns why the settings cannot be known; empty when they can.
-func (f *family) run(c *container) string {
+// ID: export KAFKA_NODE_ID=${HOSTNAME##*-}. It reports whether the command changes the settings in a way that cannot be followed.
+func (c *container) run() (changes bool) {
 	words := c.words()
 	i := slices.IndexFunc(words, func(word string) bool { return shellOption().MatchString(word) })
 	if i < 0 || i+1 == len(words) {
-		if rewrites(strings.Join(words, " ")) {
-			return changesSettings
-		}
-		return ""
+		return rewrites(strings.Join(words, " "))
 	}
 	host := setting{name: "HOSTNAME", value: c.hostname}
 	if c.hostname == "" {
 		host.unknown = "it is the name of the running container"
 	}
-	s := shell{env: &c.env, own: settings{host}, place: c.place}
+	s := shell{c, settings{host}}
 	for _, statement := range statements(words[i+1]) {
 		switch {
-		case f.startedBy(statement) && !rewrites(statement):
-			return ""
+		case c.family.startedBy(statement) && !rewrites(statement):
+			return false
 		case s.assign(statement), harmless().MatchString(statement):
 		case rewrites(statement):
-			return changesSettings
+			return true
 		default:
 			c.scripted = true
 		}
 	}
-	return ""
+	return false
 }
 
 var (
@@ -249,10 +239,8 @@ func statements(script string) []string {
 
 // shell follows the assignments of a script.
 type shell struct {
-	// env are the variables of the container, own those of the script.
-	env   *settings
-	own   settings
-	place finding.Place
+	*container
+	own settings // the variables of the script
 }
 
 const quoted = `"(?:[^"\\]|\\.)*"|'[^']*'`
@@ -313,13 +301,7 @@ func (s *shell) expand(word string) (value, unknown string) {
 	return h.fill(strings.ReplaceAll(word, `\`, ""))
 }
 
-func (s *shell) lookup(name string) setting {
-	if v, ok := s.own.lookup(name); ok {
-		return v
-	}
-	v, _ := s.env.lookup(name)
-	return v
-}
+func (s *shell) lookup(name string) setting { return cmp.Or(s.own.get(name), s.env.get(name)) }
 
 // sums are terms with signs, of which each is a number or a name.
 var (

@@ -35,11 +35,14 @@ type Node struct {
 	// not say.
 	ClusterID      string
 	ClusterIDPlace finding.Place
-	OwnCluster     bool    // no ID is given, and the image makes one for this node alone
-	Profile        string  // the Compose profile that has to be chosen for the node to start; empty when it always does
-	JavaOptions    string  // what its variables give to Java
-	Prefix         string  // what the variables for properties begin with, such as KAFKA_; empty where there are none
-	Faults         []Fault // what is wrong with the container rather than with the properties
+	OwnCluster     bool   // no ID is given, and the image makes one for this node alone
+	Profile        string // the Compose profile that has to be chosen for the node to start; empty when it always does
+	JavaOptions    string // what its variables give to Java
+	Prefix         string // what the variables for properties begin with, such as KAFKA_; empty where there are none
+	// Faults are what is wrong with the container rather than with the properties, for rules of package validate to report. Their Key is a
+	// variable or a field.
+	Faults   []finding.Finding
+	Hopeless bool // Kafka never gets to read the properties, so that nothing else about them matters
 	// Resolved are values that come from the environment, each with its reference: what is shown to people should be the latter.
 	Resolved   map[string]string
 	Unknown    []string          // the keys whose values are not in the files
@@ -55,13 +58,8 @@ type Node struct {
 	secrets []string // values that no excerpt may show, besides those of secret keys
 }
 
-// Fault is something that is wrong with a container or its file. Its Rule names the rule of package validate that reports it.
-type Fault struct {
-	Rule string
-	Key  string // the variable or field it is about
-	finding.Place
-	Message, Fix string
-	Fatal        bool // Kafka never gets to read the properties, so that nothing else about them matters
+func (n *Node) fault(rule, key string, at finding.Place, message, fix string) {
+	n.Faults = append(n.Faults, finding.Finding{Rule: rule, Key: key, Place: at, Message: message, Fix: fix})
 }
 
 // The rules that faults belong to.

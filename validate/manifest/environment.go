@@ -91,7 +91,7 @@ func (p *project) envFile(f *node, own settings, s *service) {
 					return value, true
 				}
 				for _, among := range []settings{own, s.env} {
-					if other, ok := among.lookup(name); ok && other.unknown == "" {
+					if other := among.get(name); other.name != "" && other.unknown == "" {
 						return other.value, true
 					}
 				}

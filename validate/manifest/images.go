@@ -53,27 +53,19 @@ func parseImage(reference string) image {
 }
 
 // is reports whether the image is of one of some names, whatever registry or mirror it is pulled from.
-func (i image) is(names []string) bool {
+func (i image) is(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix("/"+i.name, "/"+name) })
-}
-
-func (i image) registry() string {
-	host, _, found := strings.Cut(i.name, "/")
-	if found && (strings.ContainsAny(host, ".:") || host == "localhost") {
-		return strings.NewReplacer("index.docker.io", "docker.io", "registry-1.docker.io", "docker.io").Replace(host)
-	}
-	return "docker.io"
 }
 
 // familyOf finds the family of an image; of an unknown or unnamed one it is guessed from the variables, and known is false.
 func familyOf(i image, env settings) (f *family, known bool) {
 	for _, f := range families {
-		if i.is(f.names) {
+		if i.is(f.names...) {
 			return f, true
 		}
 	}
 	switch {
-	case i.is(foreign):
+	case i.is(foreign...):
 		return nil, false
 	case env.has("KAFKA_CFG_PROCESS_ROLES"):
 		return families[2], false
@@ -105,20 +97,12 @@ func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
 	return &known, false
 }
 
-// certainly reports whether a tag says which release it is: a number, or latest.
-func (f *family) certainly(tag string) bool {
-	known, _ := f.releaseOf(tag)
-	return tag == "latest" || tag == "" || known != nil
-}
-
 // configMount returns the first mount that may bring a server.properties; nil when there is none.
-func (f *family) configMount(mounts []mount) *mount {
-	for i := range mounts {
-		for _, at := range f.mounts {
-			target := mounts[i].target
-			if !mounts[i].empty && (target == at || target == at+"/server.properties" || target == at+"/kafka.properties") {
-				return &mounts[i]
-			}
+func (c *container) configMount() *mount {
+	for _, m := range c.mounts {
+		dir := strings.TrimSuffix(strings.TrimSuffix(m.target, "/server.properties"), "/kafka.properties")
+		if !m.empty && slices.Contains(c.family.mounts, dir) {
+			return &m
 		}
 	}
 	return nil
@@ -162,14 +146,14 @@ func scriptProperties(env settings, _ finding.Place) settings {
 			props.set(setting{scriptKey(v.name), v.value, v.place, v.unknown})
 		}
 	}
-	if advertised, ok := env.lookup("KAFKA_ADVERTISED_LISTENERS"); ok {
+	if advertised := env.get("KAFKA_ADVERTISED_LISTENERS"); advertised.name != "" {
 		if isController(env) && advertised.value == "" {
 			props.remove("advertised.listeners")
 		}
 		if advertised.value != "" && !env.isSet("KAFKA_LISTENERS") && !isController(env) { // brokers listen everywhere on the ports they advertise
 			props.set(setting{"listeners", advertisedHost().ReplaceAllString(advertised.value, "://0.0.0.0:"), advertised.place, advertised.unknown})
 		}
-		if store, _ := env.lookup("KAFKA_SSL_KEYSTORE_FILENAME"); store.value != "" && advertisesSSL(env) {
+		if store := env.get("KAFKA_SSL_KEYSTORE_FILENAME"); store.value != "" && advertisesSSL(env) {
 			props.set(setting{"ssl.keystore.location", "/etc/kafka/secrets/" + store.value, store.place, store.unknown})
 			props.set(setting{"ssl.keystore.password", "(of a file)", store.place, ""})
 		}
@@ -220,7 +204,7 @@ func bitnamiProperties(env settings, at finding.Place) settings {
 		}
 	}
 	for name, key := range bitnamiCommands {
-		if v, ok := env.lookup(name); ok && v.value != "" {
+		if v := env.get(name); v.value != "" {
 			props.set(setting{key, "", v.place, "a command in the container computes it"})
 		}
 	}

@@ -163,17 +163,13 @@ func (res resource) workload(kind string, spec *node) {
 
 func (p pod) container(from *node, title string) {
 	c := container{
-		name: title, place: from.Place, imagePlace: from.Place, pod: &p, spec: from,
-		image: from.text("image"), entrypoint: from.texts("command"), command: from.texts("args"),
+		Node: Node{Name: title, Image: from.text("image")}, place: from.Place, imagePlace: from.at("image"), pod: &p, spec: from,
+		entrypoint: from.texts("command"), command: from.texts("args"), memory: from.get("resources", "limits", "memory"),
 	}
-	if image := from.get("image"); image != nil {
-		c.imagePlace = image.Place
-	}
-	c.memory = from.get("resources", "limits", "memory")
 	for _, kind := range []string{"startupProbe", "readinessProbe", "livenessProbe"} {
 		c.probe = append(c.probe, from.texts(kind, "exec", "command")...)
 	}
-	c.network.Host = p.spec.text("hostNetwork") == "true"
+	c.Network.Host = p.spec.text("hostNetwork") == "true"
 	if !p.random {
 		c.hostname = p.name
 	}
@@ -187,9 +183,7 @@ func (p pod) container(from *node, title string) {
 	for _, e := range from.list("env") {
 		p.env(e, &c)
 	}
-	if !p.mounted(c) {
-		p.add(p.result, c)
-	}
+	p.add(p.result, c)
 }
 
 // links adds the variables that Kubernetes sets for the Services of the pod's namespace.
@@ -285,7 +279,7 @@ func expandReferences(text string, env settings) (value, unknown string) {
 		if match == "$$" {
 			return "$"
 		}
-		if v, ok := env.lookup(match[len("$(") : len(match)-1]); ok {
+		if v := env.get(match[len("$(") : len(match)-1]); v.name != "" {
 			return h.add(v)
 		}
 		return match

@@ -32,7 +32,7 @@ type Client struct {
 
 func (p *project) network(from *node, s *service) {
 	if mode := from.text("network_mode"); mode != "" {
-		s.network.Host = mode != "bridge"
+		s.Network.Host = mode != "bridge"
 	}
 	for _, key := range []string{"container_name", "hostname"} {
 		if name := from.text(key); name != "" {
@@ -47,7 +47,7 @@ func (p *project) network(from *node, s *service) {
 	for _, f := range from.pairs("networks") {
 		s.networks = append(s.networks, f.key.value)
 		s.names = append(s.names, f.value.texts("aliases")...)
-		s.network.Addresses = append(s.network.Addresses, f.value.text("ipv4_address"), f.value.text("ipv6_address"))
+		s.Network.Addresses = append(s.Network.Addresses, f.value.text("ipv4_address"), f.value.text("ipv6_address"))
 	}
 	s.linked = s.linked || from.get("extra_hosts") != nil || from.get("links") != nil || from.get("external_links") != nil
 	for _, port := range from.list("ports") {
@@ -57,7 +57,7 @@ func (p *project) network(from *node, s *service) {
 			target, _, _ = strings.Cut(target[strings.LastIndexByte(target, ':')+1:], "/")
 		}
 		if number, err := strconv.Atoi(target); err == nil {
-			s.network.Published = append(s.network.Published, number)
+			s.Network.Published = append(s.Network.Published, number)
 		}
 	}
 }
@@ -69,7 +69,7 @@ var hostAndPort = text.LazyRegexp(`([A-Za-z][\w.-]*):(\d{2,5})\b`)
 func clientsOf(services []service) map[string][]Client {
 	clients := map[string][]Client{}
 	for _, s := range services {
-		if s.network.Host {
+		if s.Network.Host {
 			continue
 		}
 		texts := slices.Clone(s.env)
@@ -90,14 +90,14 @@ func clientsOf(services []service) map[string][]Client {
 	return clients
 }
 
-func (s *service) title() string { return strings.TrimPrefix(s.name, "service ") }
+func (s *service) title() string { return strings.TrimPrefix(s.Name, "service ") }
 
 // connect adds the clients of a service, but for itself.
 func (s *service) connect(clients map[string][]Client) {
 	for _, name := range append(s.names, s.title()) {
 		for _, c := range clients[name] {
-			if c.Name != s.title() && !s.network.Host {
-				s.network.Clients = append(s.network.Clients, c)
+			if c.Name != s.title() && !s.Network.Host {
+				s.Network.Clients = append(s.Network.Clients, c)
 			}
 		}
 	}
@@ -106,17 +106,17 @@ func (s *service) connect(clients map[string][]Client) {
 // nowhere returns why a service does not find the host of a voter; empty when it does, or may.
 func (s *service) nowhere(services []service, voter config.Voter) string {
 	named, networks := false, func(of *service) []string { return append(of.networks, "default")[:max(len(of.networks), 1)] }
-	if s.network.Host || s.linked || strings.ContainsAny(voter.Host, ".:") || voter.Host == "localhost" || voter.Host == "" {
+	if s.Network.Host || s.linked || strings.ContainsAny(voter.Host, ".:") || voter.Host == "localhost" || voter.Host == "" {
 		return ""
 	}
 	for i := range services {
 		other := &services[i]
 		shared := slices.ContainsFunc(networks(other), func(name string) bool { return slices.Contains(networks(s), name) })
 		switch {
-		case slices.Contains(other.network.Published, voter.Port):
+		case slices.Contains(other.Network.Published, voter.Port):
 			return "" // it may be the name of the machine
 		case !slices.Contains(append(other.names, other.title()), voter.Host) && !strings.HasSuffix(voter.Host, "-"+other.title()+"-1"):
-		case other.network.Host || shared:
+		case other.Network.Host || shared:
 			return ""
 		default:
 			named = true
@@ -145,7 +145,7 @@ func wait(services []service) {
 	}
 	byTitle := map[string]*service{}
 	for i := range services {
-		services[i].after = map[string]finding.Place{}
+		services[i].After = map[string]finding.Place{}
 		byTitle[services[i].title()] = &services[i]
 	}
 	for range services { // the longest chain has all of them
@@ -155,11 +155,11 @@ func wait(services []service) {
 				if other == nil {
 					continue
 				}
-				for name := range other.after {
-					services[i].after[name] = n.Place
+				for name := range other.After {
+					services[i].After[name] = n.Place
 				}
 				if n.healthy {
-					services[i].after[other.name] = n.Place
+					services[i].After[other.Name] = n.Place
 				}
 			}
 		}

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -42,12 +43,7 @@ type Service struct {
 func (p pod) facts(voters []config.Voter) *Pod {
 	facts := &Pod{Routes: map[string]Route{}}
 	if p.ordinal >= 0 && p.text("spec", "podManagementPolicy") != "Parallel" {
-		facts.Ordered = p.get("spec").Place
-		for _, key := range []string{"replicas", "podManagementPolicy"} {
-			if at := p.get("spec", key); at != nil {
-				facts.Ordered = at.Place
-			}
-		}
+		facts.Ordered = cmp.Or(p.get("spec", "podManagementPolicy"), p.get("spec", "replicas"), p.get("spec")).Place
 	}
 	for _, v := range voters {
 		host := strings.ToLower(strings.TrimSuffix(v.Host, "."))
@@ -135,13 +131,8 @@ func (p pod) service(name string, namespace []string) (Service, bool) {
 
 // mounted makes a node of a container whose image reads a server.properties that a ConfigMap of the files has, and reports whether
 // there is one. Bitnami's chart has an init container complete it: it counts the nodes from KAFKA_MIN_ID and fills in their names.
-func (p pod) mounted(c container) bool {
-	img := parseImage(c.image)
-	f, known := familyOf(img, c.env)
-	if !known {
-		return false
-	}
-	at := f.configMount(c.mounts)
+func (c *container) mounted() bool {
+	p, at := c.pod, c.configMount()
 	if at == nil {
 		return false
 	}
@@ -151,25 +142,24 @@ func (p pod) mounted(c container) bool {
 		return false
 	}
 	p.used[value] = true
-	n := Node{Name: c.name, Image: c.image, Text: []byte(value.value), Lines: p.textLines(value)}
-	n.Release, _ = f.releaseOf(img.tag)
+	c.Text, c.Lines = []byte(value.value), p.textLines(value)
 	if counted {
 		host := p.name + "." + p.text("spec", "serviceName")
-		n.Text = []byte(strings.ReplaceAll(value.value, "advertised-address-placeholder", host))
-		n.append(setting{name: "node.id", value: strconv.Itoa(first + max(p.ordinal, 0)), place: p.Place})
+		c.Text = []byte(strings.ReplaceAll(value.value, "advertised-address-placeholder", host))
+		c.append(setting{name: "node.id", value: strconv.Itoa(first + max(p.ordinal, 0)), place: p.Place})
 	}
-	if f.appends {
-		for _, q := range f.translate(c.env, c.imagePlace) {
-			n.append(q)
+	if c.family.appends {
+		for _, q := range c.family.translate(c.env, c.imagePlace) {
+			c.append(q)
 		}
 	}
-	if why := incomplete(string(n.Text)); why != "" {
-		p.result.leaveOut(c.name, "the server.properties of ConfigMap %s is mounted, and %s", from.name(), why)
+	if why := incomplete(string(c.Text)); why != "" {
+		p.result.leaveOut(c.Name, "the server.properties of ConfigMap %s is mounted, and %s", from.name(), why)
 		return true
 	}
-	n.Faults = f.faults(img, c, &n, nil) // it has process.roles
-	n.deploy(f, c, known)
-	p.result.Nodes = append(p.result.Nodes, n)
+	c.check(nil) // it has process.roles
+	c.deploy()
+	p.result.Nodes = append(p.result.Nodes, c.Node)
 	return true
 }
 

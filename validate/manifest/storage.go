@@ -42,134 +42,112 @@ var askedPort = text.LazyRegexp(`--bootstrap-server[ =](?:localhost|127\.0\.0\.1
 
 // deploy finds out how the node is run: its pod, and the volumes that the data directories are on. It reports when there are volumes for data
 // and none is used. Where an image that is not known keeps its data, only its settings can say.
-func (n *Node) deploy(f *family, c container, known bool) {
-	node := config.Check(n.Text, config.Options{Release: n.rules(), Unknown: n.Unknown}).Node
-	n.JavaOptions = c.javaOptions()
-	if c.pod != nil {
-		n.Pod, n.Probed = c.pod.facts(node.Voters), probed(c.spec)
-	}
+func (c *container) deploy() {
+	node := config.Check(c.Text, config.Options{Release: c.rules(), Unknown: c.Unknown}).Node
+	c.JavaOptions = c.javaOptions()
 	if asked := askedPort().FindStringSubmatch(strings.Join(c.probe, " ")); asked != nil {
 		if port, _ := strconv.Atoi(asked[1]); !slices.ContainsFunc(node.Listeners, func(e config.Endpoint) bool { return e.Port == port }) {
-			n.Faults = append(n.Faults, Fault{
-				Rule: NeverReady, Key: "listeners", Place: c.place, Message: fmt.Sprintf("%s never gets healthy: its health check asks port %d, where it does not listen", c.name, port),
-				Fix: "Ask a port in its listeners; of a controller without the broker role, only whether it is open: nc -z localhost 9093.",
-			})
+			c.fault(NeverReady, "listeners", c.place, fmt.Sprintf("%s never gets healthy: its health check asks port %d, where it does not listen", c.Name, port),
+				"Ask a port in its listeners; of a controller without the broker role, only whether it is open: nc -z localhost 9093.")
 		}
 	}
-	n.Network.Nowhere = map[string]string{}
-	for _, voter := range node.Voters {
-		if c.find != nil {
-			n.Network.Nowhere[voter.Host] = c.find(voter)
+	if c.pod != nil {
+		c.Pod, c.Probed = c.pod.facts(node.Voters), probed(c.spec)
+	} else if c.find != nil {
+		c.Network.Nowhere = map[string]string{}
+		for _, voter := range node.Voters {
+			c.Network.Nowhere[voter.Host] = c.find(voter)
 		}
 	}
-	if !known && !node.IsSet("log.dirs") {
+	if !c.known && !node.IsSet("log.dirs") {
 		return
 	}
-	kept := slices.Contains(n.Unknown, "log.dirs") // nobody knows where
-	n.Storage = map[string]Volume{}
+	kept := slices.Contains(c.Unknown, "log.dirs") // nobody knows where
+	c.Storage = map[string]Volume{}
 	for _, dir := range append(node.LogDirs, node.MetadataLogDir) {
-		volume := f.volumeOf(c, dir)
-		n.Storage[dir] = volume
-		kept = kept || volume.Source != ""
+		c.Storage[dir] = c.volumeOf(dir)
+		kept = kept || c.Storage[dir].Source != ""
 	}
-	if kept || len(node.LogDirs) == 0 {
+	i := slices.IndexFunc(c.mounts, c.family.forData)
+	if kept || len(node.LogDirs) == 0 || i < 0 {
 		return
 	}
-	i := slices.IndexFunc(c.mounts, f.forData)
-	if i < 0 {
-		return
+	const lost = "the data is lost with the container: "
+	if m, inner := c.mounts[i], c.hidden(c.mounts[i].target, node.LogDirs[0]); inner != "" {
+		c.fault(DataNotOnVolume, "log.dirs", m.place, lost+"the image declares a volume at "+inner+", which hides the one mounted at "+m.target,
+			"Mount the volume at "+inner+".")
+	} else {
+		c.fault(DataNotOnVolume, "log.dirs", m.place, lost+"Kafka writes to "+node.LogDirs[0]+", and the volume is mounted at "+m.target,
+			"Set log.dirs to a directory below "+m.target+".")
 	}
-	m := c.mounts[i]
-	fault := Fault{
-		Rule: DataNotOnVolume, Key: "log.dirs", Place: m.place,
-		Message: "the data is lost with the container: Kafka writes to " + node.LogDirs[0] + ", and the volume is mounted at " + m.target,
-		Fix:     "Set log.dirs to a directory below " + m.target + ".",
-	}
-	if inner := f.hidden(c, m.target, node.LogDirs[0]); inner != "" {
-		fault.Message = "the data is lost with the container: the image declares a volume at " + inner + ", which hides the one mounted at " + m.target
-		fault.Fix = "Mount the volume at " + inner + "."
-	}
-	n.Faults = append(n.Faults, fault)
+}
+
+// holds reports whether data of the node is kept on a mount.
+func (c *container) holds(m mount) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.Storage)), func(v Volume) bool { return v.Place == m.place && v.Source != "" })
 }
 
 // owned reports a directory of the machine for data that the image's user cannot write to. Docker makes one that is not there, as root.
-func (t *tree) owned(f *family, c container, n *Node) {
+func (t *tree) owned(c *container) {
 	if c.pod != nil {
-		c.pod.owned(f, c, n)
-		c.pod.replaced(c, n)
-		return
-	}
-	if !c.docker || c.running || c.user != "" || t.around.Owner == nil {
+		c.pod.owned(c)
+		c.pod.replaced(c)
 		return
 	}
 	for _, m := range c.mounts {
-		holds := func(v Volume) bool { return v.Place == m.place && v.Source != "" }
-		if !strings.HasPrefix(m.source, ".") || !slices.ContainsFunc(slices.Collect(maps.Values(n.Storage)), holds) {
+		if c.running || c.user != "" || t.around.Owner == nil || !strings.HasPrefix(m.source, ".") || !c.holds(m) {
 			continue
 		}
 		owner, known := t.around.Owner(path.Join(path.Dir(m.place.File), m.source))
-		if !known || owner == f.user {
-			continue
-		}
 		whose := fmt.Sprintf("belongs to user %d", owner)
 		if owner < 0 {
 			whose = "is not there yet, so Docker makes it for root"
 		}
-		n.Faults = append(n.Faults, Fault{
-			Rule: BindMountOwner, Key: "log.dirs", Place: m.place,
-			Message: fmt.Sprintf("%s %s, and the image runs as user %d", m.source, whose, f.user),
-			Fix:     fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.", text.ShellQuote(m.source), f.user),
-		})
+		if user := c.family.user; known && owner != user {
+			c.fault(BindMountOwner, "log.dirs", m.place, fmt.Sprintf("%s %s, and the image runs as user %d", m.source, whose, user),
+				fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.", text.ShellQuote(m.source), user))
+		}
 	}
 }
 
 // owned reports a new disk, which belongs to root with most storage classes, when nobody gives it to the image's user.
-func (p *pod) owned(f *family, c container, n *Node) {
-	for _, of := range []*node{p.spec, c.spec} {
-		if user := of.text("securityContext", "runAsUser"); user == "0" || of.get("securityContext", "fsGroup") != nil {
-			return
-		}
+func (p *pod) owned(c *container) {
+	given := func(by *node) bool {
+		return by.text("securityContext", "runAsUser") == "0" || by.get("securityContext", "fsGroup") != nil
 	}
-	for _, m := range c.mounts {
-		holds := func(v Volume) bool { return v.Place == m.place && v.Source != "" }
-		if m.disk && len(p.spec.list("initContainers")) == 0 && slices.ContainsFunc(slices.Collect(maps.Values(n.Storage)), holds) {
-			n.Faults = append(n.Faults, Fault{
-				Rule: BindMountOwner, Key: "log.dirs", Place: m.place,
-				Message: fmt.Sprintf("a new disk belongs to root with most storage classes, and the image runs as user %d", f.user),
-				Fix:     fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec.", f.user),
-			})
-			return
-		}
+	i := slices.IndexFunc(c.mounts, func(m mount) bool { return m.disk && c.holds(m) })
+	if i >= 0 && !given(p.spec) && !given(c.spec) && len(p.spec.list("initContainers")) == 0 {
+		c.fault(BindMountOwner, "log.dirs", c.mounts[i].place,
+			fmt.Sprintf("a new disk belongs to root with most storage classes, and the image runs as user %d", c.family.user),
+			fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec.", c.family.user))
 	}
 }
 
 // replaced reports a Deployment whose changes never come through: unless it says otherwise, Kubernetes ends the old pod only when the new one is ready, and
 // the old one holds the disk.
-func (p *pod) replaced(c container, n *Node) {
+func (p *pod) replaced(c *container) {
 	ends := p.get("spec", "strategy", "rollingUpdate", "maxUnavailable") != nil || p.text("spec", "strategy", "type") == "Recreate"
 	if p.text("kind") != "Deployment" || ends || c.spec.get("readinessProbe") == nil && c.spec.get("startupProbe") == nil {
 		return
 	}
-	for _, dir := range slices.Sorted(maps.Keys(n.Storage)) {
-		if v := n.Storage[dir]; strings.HasPrefix(v.Source, "claim ") {
-			n.Faults = append(n.Faults, Fault{
-				Rule: NeverReady, Key: "strategy", Place: p.get("spec").Place,
-				Message: "the next change or upgrade never comes through: the new pod needs " + v.Source + ", which the old one keeps until the new one is ready",
-				Fix:     "Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.",
-			})
+	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
+		if v := c.Storage[dir]; strings.HasPrefix(v.Source, "claim ") {
+			c.fault(NeverReady, "strategy", p.at("spec"),
+				"the next change or upgrade never comes through: the new pod needs "+v.Source+", which the old one keeps until the new one is ready",
+				"Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.")
 			return
 		}
 	}
 }
 
-func (f *family) volumeOf(c container, dir string) Volume {
+func (c *container) volumeOf(dir string) Volume {
 	var m mount // the innermost
 	for _, other := range c.mounts {
 		if fsx.Within(dir, other.target) && len(other.target) > len(m.target) {
 			m = other
 		}
 	}
-	if m.source == "" || f.hidden(c, m.target, dir) != "" {
+	if m.source == "" || c.hidden(m.target, dir) != "" {
 		return Volume{Place: m.place}
 	}
 	below := strings.TrimPrefix(path.Clean(dir), m.target)
@@ -178,9 +156,9 @@ func (f *family) volumeOf(c container, dir string) Volume {
 
 // hidden returns the volume of the image that lies between a mount and a directory; empty when there is none. Docker makes a
 // nameless volume for each that the image declares and nothing is mounted at.
-func (f *family) hidden(c container, target, dir string) string {
-	for _, inner := range f.volumes {
-		if c.docker && inner != target && fsx.Within(inner, target) && fsx.Within(dir, inner) {
+func (c *container) hidden(target, dir string) string {
+	for _, inner := range c.family.volumes {
+		if c.pod == nil && inner != target && fsx.Within(inner, target) && fsx.Within(dir, inner) {
 			return inner
 		}
 	}

@@ -103,11 +103,7 @@ func podHost(cluster string, p strimziPool, i int) string {
 
 // strimziNode returns the configuration the operator writes for one pod, as far as our rules look at it.
 func (res resource) strimziNode(name string, p strimziPool, i int, quorum setting) settings {
-	at := p.Place
-	if roles := p.get("spec", "roles"); roles != nil {
-		at = roles.Place
-	}
-	id := p.firstID + i
+	at, id := p.at("spec", "roles"), p.firstID+i
 	props := settings{
 		{name: "process.roles", value: strings.Join(p.Names(), ","), place: at},
 		{name: "node.id", value: strconv.Itoa(id), place: at},

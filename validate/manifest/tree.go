@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -83,6 +84,9 @@ func (n *node) number(otherwise int, keys ...string) int {
 	return otherwise
 }
 
+// at returns the place of what is along keys, or else that of n.
+func (n *node) at(keys ...string) finding.Place { return cmp.Or(n.get(keys...), n).Place }
+
 // list returns the elements of the list along keys, or what is there in its place, alone.
 func (n *node) list(keys ...string) []*node {
 	switch n = n.get(keys...); {
@@ -105,7 +109,7 @@ type document struct {
 	made  map[*yaml.Node]*node // the nodes so far; nil for those that are being made
 	docs  []*node
 	// repeated are the keys that a mapping has twice. Compose and kubectl refuse the whole file.
-	repeated []Fault
+	repeated []finding.Finding
 	holes    bool // there is a {{ … }} that is not quoted: to YAML a mapping whose key is a mapping
 }
 
@@ -172,7 +176,7 @@ func (d *document) mapping(n *node, from *yaml.Node, children []*node) {
 		case key.kind != yaml.ScalarNode:
 			d.holes = d.holes || key.kind == yaml.MappingNode
 		case first != nil:
-			d.repeated = append(d.repeated, Fault{
+			d.repeated = append(d.repeated, finding.Finding{
 				Rule: YAMLKeyRepeated, Key: key.value, Place: key.Place,
 				Message: fmt.Sprintf("%s is there twice, first in line %d: the whole file is refused", key.value, first.Line),
 			})
