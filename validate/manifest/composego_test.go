@@ -21,10 +21,7 @@ func readEnvFile(text string) (map[string]string, error) {
 		if a.inherited {
 			continue
 		}
-		if !a.literal {
-			a.value, _ = interpolate(a.value, func(name string) (string, bool) { value, ok := all[name]; return value, ok })
-		}
-		all[a.name] = a.value
+		all[a.name], _ = interpolate(a.value, func(name string) (string, bool) { value, ok := all[name]; return value, ok })
 	}
 	return all, err
 }

@@ -32,10 +32,7 @@ func (p *project) readEnvironment() {
 	_, lines := p.beside(p.result.File, ".env")
 	assignments, _ := readDotenv(strings.Join(lines, "\n")) // Compose says what is wrong with it
 	for _, a := range assignments {
-		if !a.literal {
-			a.value, _ = interpolate(a.value, p.lookup)
-		}
-		p.dotenv[a.name] = a.value
+		p.dotenv[a.name], _ = interpolate(a.value, p.lookup)
 	}
 }
 
@@ -67,54 +64,45 @@ func (p *project) environment(s *service) {
 
 // envFile adds the variables of an env_file: its path, or a mapping with path and required.
 func (p *project) envFile(f *node, own settings, s *service) {
-	name, required := f.value, true
-	if f.kind == yaml.MappingNode {
-		name, required = f.text("path"), f.text("required") != "false"
-	}
-	name, _ = interpolate(name, p.lookup)
+	name, _ := interpolate(cmp.Or(f.text("path"), f.value), p.lookup)
 	path, lines := p.beside(f.File, name)
-	if lines == nil && required {
+	if lines == nil && f.text("required") != "false" {
 		s.missing = "its env_file " + name + " cannot be read"
 	}
 	assignments, err := readDotenv(strings.Join(lines, "\n"))
 	if err != nil {
 		s.missing = "its env_file " + name + " is broken: " + err.Error()
 	}
-	for _, a := range assignments {
-		v := setting{name: a.name, value: a.value, place: place(path, lines, a.line, 1)}
-		if a.inherited && !p.inherit(&v) {
-			continue
+	lookup := func(name string) (string, bool) {
+		if value, ok := p.lookup(name); ok {
+			return value, true
 		}
-		if !a.inherited && !a.literal {
-			v.interpolate(func(name string) (string, bool) {
-				if value, ok := p.lookup(name); ok {
-					return value, true
-				}
-				for _, among := range []settings{own, s.env} {
-					if other := among.get(name); other.name != "" && other.unknown == "" {
-						return other.value, true
-					}
-				}
-				return "", false
-			})
+		for _, among := range []settings{own, s.env} {
+			if other := among.get(name); other.name != "" && other.unknown == "" {
+				return other.value, true
+			}
 		}
-		s.env.set(v)
+		return "", false
 	}
-}
-
-func (v *setting) interpolate(lookup func(string) (string, bool)) {
-	var missing string
-	if v.value, missing = interpolate(v.value, lookup); missing != "" {
-		v.unknown = "$" + missing + " is set neither in .env nor given a default"
+	for _, a := range assignments {
+		if v := (setting{name: a.name, value: a.value, place: place(path, lines, a.line, 1)}); p.resolve(&v, !a.inherited, lookup) {
+			s.env.set(v)
+		}
 	}
 }
 
 // needed are variables without which no node starts, so that the environment will have them.
 var needed = text.LazyRegexp(`_(PROCESS_ROLES|NODE_ID|QUORUM_VOTERS|BOOTSTRAP_SERVERS|LISTENER_NAMES|LISTENERS)$|CLUSTER_ID$`)
 
-// inherit gives a variable without a value that of the shell Compose runs in. It is false when there is none: Compose leaves the
-// variable out then.
-func (p *project) inherit(v *setting) bool {
+// resolve replaces the variables in a value that is given. A variable without one gets that of the shell Compose runs in; resolve is false when
+// there is none: Compose leaves the variable out then.
+func (p *project) resolve(v *setting, given bool, lookup func(string) (string, bool)) bool {
+	if given {
+		if v.value, v.unknown = interpolate(v.value, lookup); v.unknown != "" {
+			v.unknown = "$" + v.unknown + " is set neither in .env nor given a default"
+		}
+		return true
+	}
 	value, ok := p.lookup(v.name)
 	if v.value = value; !ok && needed().MatchString(v.name) {
 		v.unknown = "it is passed on from the environment of docker compose"
@@ -125,14 +113,11 @@ func (p *project) inherit(v *setting) bool {
 // variables adds those of environment, a mapping or a list of NAME=value.
 func (p *project) variables(from *node, to *settings) {
 	add := func(at finding.Place, name, value string, given bool) {
-		v := setting{name: name, value: value, place: at}
-		if given {
-			v.interpolate(p.lookup)
-		} else if !p.inherit(&v) {
+		if v := (setting{name: name, value: value, place: at}); p.resolve(&v, given, p.lookup) {
+			to.set(v)
+		} else {
 			to.remove(name)
-			return
 		}
-		to.set(v)
 	}
 	for _, item := range from.items {
 		if item.kind == yaml.ScalarNode {
@@ -151,76 +136,50 @@ func (p *project) variables(from *node, to *settings) {
 	}
 }
 
+// assignment is a line of an env file. Variables in its value are still to be replaced, and a dollar that is meant as such is $$.
 type assignment struct {
 	name, value string
 	line        int
-	// literal values stand in single quotes, and nothing in them is replaced.
-	literal   bool
-	inherited bool // the name stands alone: the value is that of the environment
+	inherited   bool // the name stands alone: the value is that of the environment
 }
 
-// assignmentStart is a name and what ends it, perhaps behind an export.
-var assignmentStart = text.LazyRegexp(`^(?:export[ \t]+)?([\pL\pN_.\-\[\]]*)[ \t\r]*([=:]|\n|$)[ \t\r]*`)
+// dotenvEntry is a comment, or a name, perhaps behind an export. Unless the name stands alone, a value in quotes or the rest of the line follows.
+var dotenvEntry = text.LazyRegexp(`^#.*|^(?:export[ \t]+)?([\pL\pN_.\-\[\]]*)[ \t\r]*` +
+	`(?:\n|$|([=:])[ \t\r]*(?:(?s:("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'))|(.*)))`)
 
 // readDotenv reads the assignments of an env file as Compose does: comments, blank lines, an export before the name, values in
 // quotes, which may go over several lines, and a comment behind a value without them.
 //
 // A test compares it with compose-go.
-func readDotenv(text string) ([]assignment, error) {
-	text = strings.TrimPrefix(text, "\uFEFF")
-	rest := text
-	line := func() int { return 1 + strings.Count(text[:len(text)-len(rest)], "\n") }
-	var all []assignment
-	for {
+func readDotenv(text string) (all []assignment, err error) {
+	for rest := strings.TrimPrefix(text, "\uFEFF"); strings.TrimSpace(rest) != ""; {
 		rest = strings.TrimLeftFunc(rest, unicode.IsSpace)
-		if rest == "" {
-			return all, nil
+		line := 1 + strings.Count(text[:len(text)-len(rest)], "\n")
+		m := dotenvEntry().FindStringSubmatch(rest)
+		switch {
+		case m == nil:
+			return nil, fmt.Errorf("line %d is no NAME=value", line)
+		case strings.IndexAny(m[4], `"'`) == 0:
+			return nil, fmt.Errorf("line %d: the value of %s has no closing quote", line, m[1])
+		case m[3] != "":
+			all = append(all, assignment{m[1], unquote(m[3]), line, false})
+		case rest[0] != '#':
+			value, _, _ := strings.Cut(m[4], " #")
+			all = append(all, assignment{m[1], strings.TrimRightFunc(value, unicode.IsSpace), line, m[2] == ""})
 		}
-		if rest[0] == '#' {
-			_, rest, _ = strings.Cut(rest, "\n")
-			continue
-		}
-		m := assignmentStart().FindStringSubmatch(rest)
-		if m == nil {
-			return nil, fmt.Errorf("line %d is no NAME=value", line())
-		}
-		a := assignment{name: m[1], line: line(), inherited: m[2] == "" || m[2] == "\n"}
 		rest = rest[len(m[0]):]
-		if !a.inherited {
-			quoted := rest != "" && (rest[0] == '"' || rest[0] == '\'')
-			if !quoted {
-				a.value, rest, _ = strings.Cut(rest, "\n")
-				a.value, _, _ = strings.Cut(a.value, " #")
-				a.value = strings.TrimRightFunc(a.value, unicode.IsSpace)
-			} else if a.literal = rest[0] == '\''; !a.unquote(&rest) {
-				return nil, fmt.Errorf("line %d: the value of %s has no closing quote", a.line, a.name)
-			}
-		}
-		all = append(all, a)
 	}
+	return all, nil
 }
 
-// unquote takes a value in quotes from the beginning of a text; false when they are not closed.
-func (a *assignment) unquote(rest *string) bool {
-	text, quote := *rest, (*rest)[0]
-	var b strings.Builder
-	for i := 1; i < len(text); i++ {
-		switch {
-		case text[i] == quote:
-			if a.value = b.String(); !a.literal {
-				a.value = escapes().ReplaceAllStringFunc(a.value, unescape)
-			}
-			*rest = text[i+1:]
-			return true
-		case text[i] == '\\' && i+1 < len(text) && text[i+1] == quote:
-			i++
-		case text[i] == '\\' && i+1 < len(text):
-			b.WriteByte('\\')
-			i++
-		}
-		b.WriteByte(text[i])
+// unquote returns the value in a pair of quotes. In single ones nothing is replaced.
+func unquote(text string) string {
+	quote := text[:1]
+	text = strings.NewReplacer(`\\`, `\\`, `\`+quote, quote).Replace(text[1 : len(text)-1])
+	if quote == "'" {
+		return strings.ReplaceAll(text, "$", "$$")
 	}
-	return false
+	return escapes().ReplaceAllStringFunc(text, unescape)
 }
 
 // escapes are the sequences that have a meaning in double quotes.
