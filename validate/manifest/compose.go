@@ -27,11 +27,11 @@ type project struct {
 var composeName = text.LazyRegexp(`^(?:docker-)?compose(\.override)?(?:\.[^.]*)?$`)
 
 // compose reads all documents that are no Kubernetes resources.
-func (t *tree) compose(results []Result, documents map[*Result]*document) {
+func (t *tree) compose(results []Result) {
 	first := map[string]*Result{} // of a directory, and of a directory with .override behind it
 	for i := range results {
 		dir, name := filepath.Split(results[i].File)
-		if m := composeName().FindStringSubmatch(name); m != nil && documents[&results[i]] != nil && first[dir+m[1]] == nil {
+		if m := composeName().FindStringSubmatch(name); m != nil && results[i].parsed != nil && first[dir+m[1]] == nil {
 			first[dir+m[1]] = &results[i]
 		}
 	}
@@ -39,16 +39,16 @@ func (t *tree) compose(results []Result, documents map[*Result]*document) {
 		r := &results[i]
 		dir, _ := filepath.Split(r.File)
 		base, override := first[dir], first[dir+".override"]
-		if documents[r] == nil || base != nil && override == r {
+		if r.parsed == nil || base != nil && override == r {
 			continue
 		}
-		for _, doc := range documents[r].docs {
+		for _, doc := range r.parsed.docs {
 			if doc.kind == yaml.SequenceNode {
 				t.inspected(r, doc)
 			} else if services := doc.get("services"); doc.get("apiVersion") == nil && services != nil {
 				p := &project{tree: t, result: r, layers: []*node{services}, dotenv: map[string]string{}}
-				if base == r && override != nil && len(documents[override].docs) > 0 {
-					p.layers = append(p.layers, documents[override].docs[0].get("services"))
+				if base == r && override != nil && len(override.parsed.docs) > 0 {
+					p.layers = append(p.layers, override.parsed.docs[0].get("services"))
 				}
 				p.read()
 			}
@@ -58,18 +58,13 @@ func (t *tree) compose(results []Result, documents map[*Result]*document) {
 
 func (p *project) read() {
 	p.readEnvironment()
-	var names []string
-	for _, services := range p.layers {
-		for _, f := range services.pairs() {
-			if !slices.Contains(names, f.key.value) {
-				names = append(names, f.key.value)
-			}
-		}
-	}
 	var services []service
-	for _, name := range names {
-		if p.result.Err == nil {
-			services = append(services, p.merged(name))
+	seen := map[string]bool{}
+	for _, layer := range p.layers {
+		for _, f := range layer.pairs() {
+			if !seen[f.key.value] {
+				seen[f.key.value], services = true, append(services, p.merged(f.key.value))
+			}
 		}
 	}
 	clients := clientsOf(services)
@@ -90,9 +85,7 @@ func (p *project) read() {
 			if c.env = slices.Clone(s.env); i > 0 {
 				c.Name = fmt.Sprintf("%s[%d]", c.Name, i)
 			}
-			if p.result.Err == nil {
-				p.add(p.result, c)
-			}
+			p.add(p.result, c)
 		}
 	}
 }
@@ -105,8 +98,9 @@ type service struct {
 	replicas int
 	linked   bool // it has names of others that the others do not have
 	needs    []need
-	// envFiles and environments are those of all files and of the services it extends, the last of them wins.
-	envFiles, environments []*node
+	// envFiles and own, the variables under environment, are those of all files and of the services it extends; the last of them wins.
+	envFiles []*node
+	own      settings
 }
 
 func (p *project) merged(name string) service {
@@ -114,7 +108,12 @@ func (p *project) merged(name string) service {
 	for _, services := range p.layers {
 		p.service(services, name, &s, 0)
 	}
-	p.environment(&s)
+	for _, f := range s.envFiles {
+		p.envFile(f, &s)
+	}
+	for _, v := range s.own { // they win over those of env files
+		s.env.set(v)
+	}
 	return s
 }
 
@@ -164,9 +163,7 @@ func (p *project) service(services *node, name string, s *service, depth int) {
 		s.mount(p.volume(v))
 	}
 	s.envFiles = append(s.envFiles, from.list("env_file")...)
-	if environment := from.get("environment"); environment != nil {
-		s.environments = append(s.environments, environment)
-	}
+	p.variables(from, &s.own)
 }
 
 // deploy reads how Docker runs the service: how often, with how much memory, when it counts as healthy, and after which others.
@@ -185,20 +182,16 @@ func (s *service) deploy(from *node) {
 }
 
 func (p *project) extended(services, e *node, s *service, depth int) {
-	name := e.value
-	if e.kind == yaml.MappingNode {
-		name = e.text("service")
-		if file := e.text("file"); file != "" {
-			path, lines := p.beside(e.File, file)
-			other, err := parse(path, []byte(strings.Join(lines, "\n")))
-			if err != nil || len(other.docs) == 0 {
-				s.missing = "it extends a service of " + file + ", which cannot be read"
-				return
-			}
-			services = other.docs[0].get("services")
+	if file := e.text("file"); file != "" {
+		path, lines := p.beside(e.File, file)
+		other, err := parse(path, []byte(strings.Join(lines, "\n")))
+		if err != nil || len(other.docs) == 0 {
+			s.missing = "it extends a service of " + file + ", which cannot be read"
+			return
 		}
+		services = other.docs[0].get("services")
 	}
-	p.service(services, name, s, depth+1)
+	p.service(services, cmp.Or(e.text("service"), e.value), s, depth+1)
 }
 
 // inactive returns the first profile of a service none of whose profiles is chosen; empty for a service that is started.

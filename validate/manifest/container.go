@@ -44,7 +44,7 @@ type container struct {
 // add checks whether a container is a Kafka node, and puts it, or why it cannot be checked, in the result.
 func (t *tree) add(r *Result, c container) {
 	c.image = parseImage(c.Image)
-	if c.family, c.known = familyOf(c.image, c.env); c.family == nil {
+	if c.family, c.known = familyOf(c.image, c.env); c.family == nil || r.Err != nil {
 		return
 	}
 	tooOld := false

@@ -103,6 +103,8 @@ type Result struct {
 	Notes    []string
 	Template bool  // the file is a template of YAML (Helm, Jinja), which has to be rendered first
 	Err      error // says that the file is no YAML, or too large or too deep to be read
+
+	parsed *document // nil for a file that was not read
 }
 
 // IsYAML says by its name whether a file may be for Read.
@@ -143,7 +145,6 @@ type tree struct {
 func Read(files []File, around Surroundings) []Result {
 	t := &tree{around: around, lines: map[string][]string{}, resolved: map[string]string{}, used: map[*node]bool{}}
 	results := make([]Result, len(files))
-	documents := map[*Result]*document{}
 	for i, f := range files {
 		r := &results[i]
 		r.File, r.Data = f.Name, f.Data
@@ -151,15 +152,15 @@ func Read(files []File, around Surroundings) []Result {
 			continue
 		}
 		d, err := parse(f.Name, f.Data)
-		if r.Template = (err != nil || d.holes) && isTemplate(f.Data); r.Template {
+		if r.Template = (err != nil || d.holes) && (bytes.Contains(f.Data, []byte("{{")) || bytes.Contains(f.Data, []byte("{%"))); r.Template {
 			continue
 		}
 		if r.Err = err; err == nil {
-			documents[r], t.lines[f.Name] = d, d.lines
-			t.collect(r, d)
+			r.parsed, t.lines[f.Name] = d, d.lines
+			t.collect(r)
 		}
 	}
-	t.compose(results, documents)
+	t.compose(results)
 	for _, res := range t.resources {
 		res.read()
 	}
@@ -176,8 +177,8 @@ func Read(files []File, around Surroundings) []Result {
 		for j := range r.Nodes {
 			r.Nodes[j].mask()
 		}
-		if d := documents[r]; len(r.Nodes) > 0 {
-			r.Nodes[0].Faults = append(r.Nodes[0].Faults, d.repeated...)
+		if len(r.Nodes) > 0 {
+			r.Nodes[0].Faults = append(r.Nodes[0].Faults, r.parsed.repeated...)
 		}
 	}
 	return results
@@ -198,7 +199,3 @@ var mark = text.LazyRegexp(`\$\{|\$\(|\{\{|@@|<%|__|\{[A-Za-z_][\w.]*\}`)
 
 // Hole returns the mark in a value of something to be filled in; empty when there is none.
 func Hole(value string) string { return mark().FindString(value) }
-
-func isTemplate(data []byte) bool {
-	return bytes.Contains(data, []byte("{{")) || bytes.Contains(data, []byte("{%"))
-}

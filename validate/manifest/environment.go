@@ -48,22 +48,8 @@ func (p *project) lookup(name string) (string, bool) {
 	return value, ok
 }
 
-// environment puts the variables of a service together: those of its env files, over which those of environment win.
-func (p *project) environment(s *service) {
-	var own settings
-	for _, e := range s.environments {
-		p.variables(e, &own)
-	}
-	for _, f := range s.envFiles {
-		p.envFile(f, own, s)
-	}
-	for _, v := range own {
-		s.env.set(v)
-	}
-}
-
 // envFile adds the variables of an env_file: its path, or a mapping with path and required.
-func (p *project) envFile(f *node, own settings, s *service) {
+func (p *project) envFile(f *node, s *service) {
 	name, _ := interpolate(cmp.Or(f.text("path"), f.value), p.lookup)
 	path, lines := p.beside(f.File, name)
 	if lines == nil && f.text("required") != "false" {
@@ -77,7 +63,7 @@ func (p *project) envFile(f *node, own settings, s *service) {
 		if value, ok := p.lookup(name); ok {
 			return value, true
 		}
-		for _, among := range []settings{own, s.env} {
+		for _, among := range []settings{s.own, s.env} {
 			if other := among.get(name); other.name != "" && other.unknown == "" {
 				return other.value, true
 			}
@@ -110,7 +96,7 @@ func (p *project) resolve(v *setting, given bool, lookup func(string) (string, b
 	return ok || v.unknown != ""
 }
 
-// variables adds those of environment, a mapping or a list of NAME=value.
+// variables adds those of a service's environment, a mapping or a list of NAME=value.
 func (p *project) variables(from *node, to *settings) {
 	add := func(at finding.Place, name, value string, given bool) {
 		if v := (setting{name: name, value: value, place: at}); p.resolve(&v, given, p.lookup) {
@@ -119,13 +105,13 @@ func (p *project) variables(from *node, to *settings) {
 			to.remove(name)
 		}
 	}
-	for _, item := range from.items {
-		if item.kind == yaml.ScalarNode {
+	for _, item := range from.list("environment") {
+		if item.value != "" {
 			name, value, given := strings.Cut(item.value, "=")
 			add(item.Place, name, value, given)
 		}
 	}
-	for _, f := range from.fields {
+	for _, f := range from.pairs("environment") {
 		at := f.value.Place
 		if at.Line != f.key.Line {
 			at = f.key.Place

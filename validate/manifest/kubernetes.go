@@ -20,8 +20,8 @@ type resource struct {
 }
 
 // collect finds the resources of a file before any is read, because those of other files may refer to them.
-func (t *tree) collect(r *Result, d *document) {
-	for _, doc := range d.docs {
+func (t *tree) collect(r *Result) {
+	for _, doc := range r.parsed.docs {
 		all := []*node{doc}
 		if doc.get("apiVersion") == nil {
 			continue
@@ -154,7 +154,7 @@ func (res resource) workload(kind string, spec *node) {
 			} else if i > 0 {
 				title = fmt.Sprintf("%s[%d]", title, i)
 			}
-			if res.result.Err == nil && c.kind == yaml.MappingNode {
+			if c.kind == yaml.MappingNode {
 				p.container(c, title)
 			}
 		}

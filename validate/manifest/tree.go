@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -198,32 +199,40 @@ func (d *document) mapping(n *node, from *yaml.Node, children []*node) {
 // yamlLine finds the line in the errors of the YAML library, which has no type for it.
 var yamlLine = text.LazyRegexp(`line (\d+): (.*)`)
 
-func parse(file string, data []byte) (*document, error) {
-	d := &document{file: file, lines: splitLines(data), made: map[*yaml.Node]*node{}}
-	decoder := yaml.NewDecoder(bytes.NewReader(data))
-	for {
+// decode returns the documents of a file.
+func decode(data []byte) (docs []*yaml.Node, err error) {
+	for decoder := yaml.NewDecoder(bytes.NewReader(data)); err == nil; {
 		var doc yaml.Node
-		err := decoder.Decode(&doc)
-		switch {
-		case errors.Is(err, io.EOF):
-			return d, nil
-		case err != nil:
-			where, reason := "it", strings.TrimPrefix(err.Error(), "yaml: ")
-			if found := yamlLine().FindStringSubmatch(reason); found != nil {
-				where, reason = "line "+found[1], found[2]
-			}
-			if line := brokenLine(data); line > 0 {
-				where = fmt.Sprint("line ", line)
-			}
-			return d, fmt.Errorf("%s is not valid YAML: %s", where, reason)
-		case len(doc.Content) > 0:
-			n, err := d.node(doc.Content[0])
-			if err != nil {
-				return d, err
-			}
-			d.docs = append(d.docs, n)
-		}
+		err = decoder.Decode(&doc)
+		docs = append(docs, doc.Content...)
 	}
+	if errors.Is(err, io.EOF) {
+		return docs, nil
+	}
+	return nil, err
+}
+
+func parse(file string, data []byte) (*document, error) {
+	docs, err := decode(data)
+	if err != nil {
+		where, reason := "it", strings.TrimPrefix(err.Error(), "yaml: ")
+		if found := yamlLine().FindStringSubmatch(reason); found != nil {
+			where, reason = "line "+found[1], found[2]
+		}
+		if line := brokenLine(data); line > 0 {
+			where = fmt.Sprint("line ", line)
+		}
+		return nil, fmt.Errorf("%s is not valid YAML: %s", where, reason)
+	}
+	d := &document{file: file, lines: splitLines(data), made: map[*yaml.Node]*node{}}
+	for _, doc := range docs {
+		n, err := d.node(doc)
+		if err != nil {
+			return nil, err
+		}
+		d.docs = append(d.docs, n)
+	}
+	return d, nil
 }
 
 // brokenLine returns the line behind the longest beginning of a file that is YAML. The library gives the line where the mapping
@@ -233,41 +242,18 @@ func brokenLine(data []byte) int {
 	if len(data) > most {
 		return 0
 	}
-	ends := []int{0}
-	for i, b := range data {
-		if b == '\n' {
-			ends = append(ends, i+1)
-		}
-	}
-	isYAML := func(lines int) bool {
-		decoder := yaml.NewDecoder(bytes.NewReader(data[:ends[lines]]))
-		for {
-			var doc yaml.Node
-			if err := decoder.Decode(&doc); err != nil {
-				return errors.Is(err, io.EOF)
-			}
-		}
-	}
+	lines := bytes.SplitAfter(data, []byte("\n"))
+	isYAML := func(count int) bool { _, err := decode(slices.Concat(lines[:count]...)); return err == nil }
 	good := 0
-	for {
-		good += sort.Search(len(ends)-1-good, func(more int) bool { return !isYAML(good + more + 1) })
-		further := 0
-		for more := 2; more <= ahead && good+more < len(ends) && further == 0; more++ {
-			if isYAML(good + more) { // what failed before was but the middle of something
-				further = more
-			}
+	for next := 0; next < len(lines) && next <= good+ahead; next++ {
+		if isYAML(next) { // what failed before it was but the middle of something
+			good = next + sort.Search(len(lines)-1-next, func(more int) bool { return !isYAML(next + more + 1) })
+			next = good + 1
 		}
-		if further == 0 {
-			return good + 1
-		}
-		good += further
 	}
+	return good + 1
 }
 
 func splitLines(data []byte) []string {
-	lines := strings.Split(string(data), "\n")
-	for i := range lines {
-		lines[i] = strings.TrimSuffix(lines[i], "\r")
-	}
-	return lines
+	return text.Each(strings.Split(string(data), "\n"), func(line string) string { return strings.TrimSuffix(line, "\r") })
 }
