@@ -88,16 +88,24 @@ func groupBy[T any, K comparable](nodes []T, of func(T) K) [][]T {
 	return groups
 }
 
-// agreement sorts nodes by what of reports each; nodes of which it says nothing are left out. The groups are in the order
-// of their first nodes.
-func agreement(nodes []*node, of func(*node) (string, bool)) [][]*node {
-	has := func(n *node) bool { _, ok := of(n); return ok }
-	return groupBy(only(nodes, has), func(n *node) string { value, _ := of(n); return value })
+// A trait is what nodes are compared by. It is empty for a node of which it is not known, and none for one that has nothing of the kind.
+type trait func(*node) string
+
+const none = "(none)"
+
+// asSet returns the trait of a list whose order does not count.
+func asSet(list []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(list))), ";")
+}
+
+// agreement sorts nodes by a trait; those of which it is not known are left out. The groups are in the order of their first nodes.
+func agreement(nodes []*node, of trait) [][]*node {
+	return only(groupBy(nodes, of), func(same []*node) bool { return of(same[0]) != "" })
 }
 
 // reference returns the first of the nodes that most agree with; of several groups the one with most nodes that are preferred, and then the first.
-// It is nil where of says nothing of any node.
-func reference(nodes []*node, of func(*node) (string, bool), preferred func(*node) bool) *node {
+// It is nil where the trait is known of no node.
+func reference(nodes []*node, of trait, preferred func(*node) bool) *node {
 	groups := agreement(nodes, of)
 	if len(groups) == 0 {
 		return nil
@@ -111,29 +119,29 @@ func reference(nodes []*node, of func(*node) (string, bool), preferred func(*nod
 }
 
 // deviating calls say for each node that differs from the reference among some, in the order of paths.
-func deviating(nodes, among []*node, of func(*node) (string, bool), prefer func(*node) bool, say func(n, ref *node)) {
+func deviating(nodes, among []*node, of trait, prefer func(*node) bool, say func(n, ref *node)) {
 	ref := reference(among, of, prefer)
 	if ref == nil {
 		return
 	}
-	most, _ := of(ref)
+	most := of(ref)
 	for _, n := range nodes {
-		if value, ok := of(n); ok && value != most {
+		if value := of(n); value != "" && value != most {
 			say(n, ref)
 		}
 	}
 }
 
 // differ returns a rule that reports the nodes whose value of a key is not what most have.
-func differ(of func(*node) (string, bool), key, message string) func(c *cluster, r *Rule) {
+func differ(of trait, key, message string) func(c *cluster, r *Rule) {
 	return func(c *cluster, r *Rule) {
 		deviating(c.nodes, c.nodes, of, nil, func(n, ref *node) { r.at(n, key, "%s", message).see(ref, key, "most nodes have this") })
 	}
 }
 
 // presenceDiffers returns a rule about what may be there or not, such as "an authorizer".
-func presenceDiffers(of func(*node) (string, bool), what string, keys ...string) func(c *cluster, r *Rule) {
-	has := func(n *node) bool { value, _ := of(n); return value != "" }
+func presenceDiffers(of trait, what string, keys ...string) func(c *cluster, r *Rule) {
+	has := func(n *node) bool { return of(n) != none }
 	_, noun, _ := strings.Cut(what, " ")
 	return func(c *cluster, r *Rule) {
 		nodes := only(c.nodes, func(n *node) bool { return n.kraft || n.zkBroker })

@@ -183,13 +183,7 @@ func completes(a, b []*node) bool {
 }
 
 // quorumOf returns how a node finds the quorum, in a form that can be compared; empty when that is not known.
-func quorumOf(n *node) string {
-	if voters, ok := voterMap(n); ok {
-		return voters
-	}
-	servers, _ := bootstrapSet(n)
-	return servers
-}
+func quorumOf(n *node) string { return cmp.Or(voterMap(n), bootstrapSet(n)) }
 
 // lacksNodes reports whether nodes cannot be a whole cluster: a voter is missing, or there is no broker.
 func lacksNodes(nodes []*node) bool {

@@ -62,10 +62,9 @@ type node struct {
 
 	id    int32
 	hasID bool
-	// voters are those that can be read; votersComplete says that all could.
-	voters         []config.Voter
-	votersComplete bool
-	bootstrap      []config.HostPort
+	// voters are those that can be read.
+	voters    []config.Voter
+	bootstrap []config.HostPort
 
 	controllerNames []string
 	// listeners and advertised are the entries that can be read; advertised are the listeners where the file has no others.
@@ -138,7 +137,6 @@ func (n *node) readQuorum() {
 				n.voters = append(n.voters, config.Voter{ID: v.ID, HostPort: at})
 			}
 		}
-		n.votersComplete = len(n.voters) == len(n.list(votersKey))
 	}
 	if n.Release >= release.V3_9 {
 		for _, entry := range n.list(bootstrapKey) {
@@ -185,24 +183,21 @@ func (n *node) unknown(key string) bool {
 	return config.HasReference(text)
 }
 
-// text returns the value of key as the release or a plugin has it: from the file, or the default. It is false when the value is not
+// text returns the value of key as the release or a plugin has it: from the file, or the default. It is empty when the value is not
 // known, or null, or nobody reads the key.
-func (n *node) text(key string) (string, bool) {
+func (n *node) text(key string) string {
 	text, ok := n.Text(key)
 	if !ok && release.ReadElsewhere(key) {
-		text, ok = n.Given(key)
+		text, _ = n.Given(key)
 	}
-	return text, ok && !config.HasReference(text)
+	if config.HasReference(text) {
+		return ""
+	}
+	return text
 }
 
 // list has all entries, also those that Kafka takes out because they are there twice.
-func (n *node) list(key string) []string {
-	text, ok := n.text(key)
-	if !ok {
-		return nil
-	}
-	return java.List(text, ",")
-}
+func (n *node) list(key string) []string { return java.List(n.text(key), ",") }
 
 // given returns the first of some keys the file has, or else the last.
 func (n *node) given(keys ...string) string {
@@ -279,11 +274,11 @@ func find(all []config.Endpoint, name string) (config.Endpoint, bool) {
 
 // listenerSetting returns the key that decides a setting of a listener, and its value: listener.name.<name>.<key>, else the key.
 func (n *node) listenerSetting(listener, key string) (string, string) {
-	prefixed := "listener.name." + strings.ToLower(listener) + "." + key
-	if text, ok := n.Given(prefixed); ok {
-		return prefixed, text
+	key = n.given(listenerPrefix+strings.ToLower(listener)+"."+key, key)
+	text, given := n.Given(key)
+	if !given {
+		text = n.text(key)
 	}
-	text, _ := n.text(key)
 	return key, text
 }
 

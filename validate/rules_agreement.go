@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,19 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-func controllerProtocol(n *node) (string, bool) {
-	if n.controllerName() == "" {
-		return "", false
-	}
-	protocol := n.protocol(n.controllerName())
-	return protocol, protocol != ""
-}
+func controllerProtocol(n *node) string { return n.protocol(n.controllerName()) }
 
 func securityProtocolDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, controllerProtocol, nil, func(n, ref *node) {
-		own, _ := controllerProtocol(n)
-		theirs, _ := controllerProtocol(ref)
-		r.at(n, n.given(protocolsKey, controllerKey), "this node speaks %s with controllers, and they speak %s", own, theirs).
+		r.at(n, n.given(protocolsKey, controllerKey), "this node speaks %s with controllers, and they speak %s", controllerProtocol(n), controllerProtocol(ref)).
 			see(ref, ref.given(protocolsKey, controllerKey), "the controllers' protocol")
 	})
 	named, internal := map[string][]*node{}, map[string]bool{}
@@ -38,8 +31,7 @@ func securityProtocolDiffers(c *cluster, r *Rule) {
 		}
 	}
 	for _, name := range order {
-		protocol := func(n *node) (string, bool) { p := n.protocol(name); return p, p != "" }
-		deviating(named[name], named[name], protocol, nil, func(n, ref *node) {
+		deviating(named[name], named[name], func(n *node) string { return n.protocol(name) }, nil, func(n, ref *node) {
 			r.at(n, n.given(protocolsKey, listenersKey), "%s is %s here, and %s on most brokers", name, n.protocol(name), ref.protocol(name)).
 				asIf(!internal[name], finding.Warning).see(ref, ref.given(protocolsKey, listenersKey), "most brokers have this")
 		})
@@ -52,54 +44,39 @@ func (n *node) enables(listener, mechanism string) bool {
 	return config.HasReference(enabled) || slices.Contains(java.List(enabled, ","), mechanism)
 }
 
-// firstLacking finds the first server that does not enable a mechanism, and looks for each mechanism once.
-func firstLacking(servers []*node, listener func(*node) string) func(mechanism string) *node {
-	lacking := map[string]*node{}
-	return func(mechanism string) *node {
-		if _, looked := lacking[mechanism]; !looked {
-			found := only(servers, func(s *node) bool {
-				return strings.HasPrefix(s.protocol(listener(s)), "SASL_") && !s.enables(listener(s), mechanism)
-			})
-			lacking[mechanism] = append(found, nil)[0]
-		}
-		return lacking[mechanism]
-	}
-}
+// logsIn reports whether clients log in at a listener of the node.
+func (n *node) logsIn(listener string) bool { return strings.HasPrefix(n.protocol(listener), "SASL_") }
 
 func saslMechanismDiffers(c *cluster, r *Rule) {
-	lacking := firstLacking(c.controllers, (*node).controllerName)
-	for _, n := range c.nodes {
-		mechanism, ok := n.text(ctrlMechanism)
-		if protocol, _ := controllerProtocol(n); !ok || !strings.HasPrefix(protocol, "SASL_") {
-			continue
-		}
-		if server := lacking(mechanism); server != nil {
-			key, enabled := server.listenerSetting(server.controllerName(), mechanismsKey)
-			r.at(n, ctrlMechanism, "this node logs in to controllers with %s, and one enables only %s", mechanism, enabled).see(server, key, "%s is missing here", mechanism)
+	check := func(clients, servers []*node, listener func(server *node) string, key, who string) {
+		for _, alike := range agreement(clients, func(n *node) string { return n.value(key) }) {
+			mechanism := alike[0].value(key)
+			i := slices.IndexFunc(servers, func(s *node) bool { return s.logsIn(listener(s)) && !s.enables(listener(s), mechanism) })
+			if i < 0 {
+				continue
+			}
+			setting, enabled := servers[i].listenerSetting(listener(servers[i]), mechanismsKey)
+			for _, n := range alike {
+				r.at(n, key, "%s with %s, and one enables only %s", who, mechanism, enabled).see(servers[i], setting, "%s is missing here", mechanism)
+			}
 		}
 	}
-	byListener := map[string]func(string) *node{}
-	for _, n := range c.brokers {
-		mechanism, ok := n.text(brokerMechanism)
-		if !ok || !strings.HasPrefix(n.protocol(n.interBroker), "SASL_") || !n.enables(n.interBroker, mechanism) {
-			continue // the last is sasl-mechanism-not-enabled
-		}
-		name := n.interBroker
-		if byListener[name] == nil {
-			servers := only(c.brokers, func(b *node) bool { _, ok := find(b.listeners, name); return ok })
-			byListener[name] = firstLacking(servers, func(*node) string { return name })
-		}
-		if server := byListener[name](mechanism); server != nil {
-			key, enabled := server.listenerSetting(name, mechanismsKey)
-			r.at(n, brokerMechanism, "this broker logs in to others with %s, and one enables only %s", mechanism, enabled).see(server, key, "%s is missing here", mechanism)
-		}
+	clients := only(c.nodes, func(n *node) bool { return n.logsIn(n.controllerName()) })
+	check(clients, c.controllers, (*node).controllerName, ctrlMechanism, "this node logs in to controllers")
+	// A broker that does not enable its own mechanism is sasl-mechanism-not-enabled.
+	clients = only(c.brokers, func(n *node) bool {
+		return n.logsIn(n.interBroker) && n.enables(n.interBroker, n.text(brokerMechanism))
+	})
+	for _, alike := range agreement(clients, func(n *node) string { return n.interBroker }) {
+		name := alike[0].interBroker
+		servers := only(c.brokers, func(n *node) bool { _, ok := find(n.listeners, name); return ok })
+		check(alike, servers, func(*node) string { return name }, brokerMechanism, "this broker logs in to others")
 	}
 }
 
 func scramBetweenControllers(n *node, r *Rule) {
-	mechanism, _ := n.text(ctrlMechanism)
-	protocol, _ := controllerProtocol(n)
-	if n.controller && len(n.Voters)+len(n.BootstrapServers) > 1 && strings.HasPrefix(protocol, "SASL_") && strings.HasPrefix(mechanism, "SCRAM-") {
+	mechanism := n.text(ctrlMechanism)
+	if n.controller && len(n.Voters)+len(n.BootstrapServers) > 1 && n.logsIn(n.controllerName()) && strings.HasPrefix(mechanism, "SCRAM-") {
 		r.at(n, ctrlMechanism, "the controllers log in to each other with %s, so none of them ever leads", mechanism)
 	}
 }
@@ -203,22 +180,19 @@ var uniform = [][]string{
 var inMilliseconds = map[string]int64{"log.retention.ms": 1, "log.retention.minutes": 60_000, "log.retention.hours": 3_600_000}
 
 // comparable returns the value of the first of some keys that is set, or of the default, in a form that can be compared.
-func (n *node) comparable(keys []string) (string, bool) {
+func (n *node) comparable(keys []string) string {
 	key := n.given(keys...)
-	text, ok := n.text(key)
-	if unit := inMilliseconds[key]; unit > 0 {
-		number, err := strconv.ParseInt(text, 10, 64)
-		if number < 0 {
-			return "-1", ok && err == nil
-		}
-		return strconv.FormatInt(number*unit, 10), ok && err == nil
+	text, ok := n.Text(key)
+	number, isNumber := n.Int(key)
+	switch def, _ := release.LookupConfigKey(n.Release, key); {
+	case !ok || n.unknown(key) || inMilliseconds[key] > 0 && !isNumber:
+		return ""
+	case inMilliseconds[key] > 0:
+		return strconv.FormatInt(max(number*inMilliseconds[key], -1), 10)
+	case def.Type == release.TypeList:
+		return cmp.Or(asSet(java.List(text, ",")), none)
 	}
-	if def, known := release.LookupConfigKey(n.Release, key); known && def.Type == release.TypeList {
-		items := java.List(text, ",")
-		slices.Sort(items)
-		return strings.Join(items, ","), ok
-	}
-	return strings.ToLower(text), ok
+	return cmp.Or(strings.ToLower(text), none)
 }
 
 func brokerDefaultsDiffer(c *cluster, r *Rule) { r.settingsDiffer(c.brokers, uniform, "brokers") }
@@ -229,8 +203,7 @@ func (r *Rule) settingsDiffer(nodes []*node, settings [][]string, who string) {
 		if !slices.ContainsFunc(nodes, func(n *node) bool { return slices.ContainsFunc(keys, n.IsSet) }) {
 			continue
 		}
-		value := func(n *node) (string, bool) { return n.comparable(keys) }
-		deviating(nodes, nodes, value, nil, func(n, ref *node) {
+		deviating(nodes, nodes, func(n *node) string { return n.comparable(keys) }, nil, func(n, ref *node) {
 			theirs := ref.given(keys...)
 			key := theirs
 			if own := n.given(keys...); n.IsSet(own) {
@@ -242,29 +215,34 @@ func (r *Rule) settingsDiffer(nodes []*node, settings [][]string, who string) {
 }
 
 func (n *node) shown(key string) string {
-	text, _ := n.text(key)
 	if !n.IsSet(key) {
-		return key + " is not set (" + text + ")"
+		return key + " is not set (" + n.text(key) + ")"
 	}
-	return key + " is " + text
+	return key + " is " + n.text(key)
 }
 
-func authorizer(n *node) (string, bool) {
-	if n.unknown(authorizerKey) || n.zkBroker { // a ZooKeeper broker has one of ZooKeeper's until it has migrated
-		return "", false
+// value returns the value of a key as a trait.
+func (n *node) value(key string) string {
+	if n.unknown(key) {
+		return ""
 	}
-	class, _ := n.text(authorizerKey)
-	return class, true
+	return cmp.Or(n.text(key), none)
+}
+
+func authorizer(n *node) string {
+	if n.zkBroker { // it has one of ZooKeeper's until it has migrated
+		return ""
+	}
+	return n.value(authorizerKey)
 }
 
 var authorizerDiffers = presenceDiffers(authorizer, "an authorizer", authorizerKey)
 
-func superUsers(n *node) (string, bool) {
-	class, ok := authorizer(n)
-	text, _ := n.text(superUsersKey)
-	users := java.List(text, ";")
-	slices.Sort(users)
-	return strings.Join(slices.Compact(users), ";"), ok && class != "" && !n.unknown(superUsersKey)
+func superUsers(n *node) string {
+	if class := authorizer(n); class == "" || class == none {
+		return ""
+	}
+	return asSet(java.List(n.value(superUsersKey), ";"))
 }
 
 var superUsersDiffer = differ(superUsers, superUsersKey, "this node has other super users than most")
@@ -272,13 +250,11 @@ var superUsersDiffer = differ(superUsers, superUsersKey, "this node has other su
 const secretKey, masterKey = "delegation.token.secret.key", "delegation.token.master.key"
 
 // delegationSecret returns the secret of delegation tokens; up to 3.9 its old name does as well.
-func delegationSecret(n *node) (string, bool) {
-	key := secretKey
+func delegationSecret(n *node) string {
 	if n.Release < release.V4_0 {
-		key = n.given(secretKey, masterKey, secretKey)
+		return n.value(n.given(secretKey, masterKey))
 	}
-	text, _ := n.Given(key)
-	return text, !config.HasReference(text)
+	return n.value(secretKey)
 }
 
 var delegationSecretDiffers = presenceDiffers(delegationSecret, "a secret", secretKey, masterKey, secretKey)

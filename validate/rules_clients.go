@@ -127,15 +127,10 @@ func advertisedMissing(c *cluster, r *Rule) {
 	}
 }
 
-// interBrokerName returns the listener a broker uses among brokers, when it has it.
-func interBrokerName(n *node) (string, bool) {
-	_, ok := find(n.advertised, n.interBroker)
-	return n.interBroker, ok
-}
-
 func interBrokerListenerDiffers(c *cluster, r *Rule) {
 	offers := func(n *node, name string) bool { _, ok := find(n.advertised, name); return ok }
-	deviating(c.brokers, c.brokers, interBrokerName, nil, func(n, ref *node) {
+	brokers := only(c.brokers, func(n *node) bool { return offers(n, n.interBroker) })
+	deviating(brokers, brokers, func(n *node) string { return n.interBroker }, nil, func(n, ref *node) {
 		lacking := func(b *node) bool {
 			return b.interBroker == ref.interBroker && offers(b, ref.interBroker) && !offers(b, n.interBroker)
 		}

@@ -110,7 +110,7 @@ func refusedAtStart(n *node, r *Rule) {
 // urlNotAllowed finds the server of a login by OAuth that Kafka 4 asks only when an option of Java allows it. What a properties file is started with is not known.
 func urlNotAllowed(n *node, r *Rule) {
 	const option, handlers = "org.apache.kafka.sasl.oauthbearer.allowed.urls", "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
-	logsIn := func(e config.Endpoint) bool { return strings.HasPrefix(n.protocol(e.Name), "SASL_") }
+	logsIn := func(e config.Endpoint) bool { return n.logsIn(e.Name) }
 	given := n.src.Container.JavaOptions
 	if n.Release < release.V4_0 || strings.Contains(given, option) || config.HasReference(given) || !slices.ContainsFunc(n.listeners, logsIn) ||
 		!slices.ContainsFunc(n.entries, func(e java.Entry) bool {
@@ -156,8 +156,8 @@ func logDirOverlap(n *node, r *Rule) {
 	for _, dir := range dirs {
 		inside(logDirsKey, dir)
 	}
-	if dir, given := n.text(metadataDirKey); given && !n.onlyController() {
-		inside(metadataDirKey, dir)
+	if !n.onlyController() {
+		inside(metadataDirKey, n.text(metadataDirKey))
 	}
 }
 
@@ -170,7 +170,7 @@ func (n *node) dataDirs(say func(key, dir string)) {
 			}
 		}
 	}
-	if dir, _ := n.text(metadataDirKey); dir != "" && !n.unknown(metadataDirKey) {
+	if dir := n.text(metadataDirKey); dir != "" {
 		say(metadataDirKey, dir)
 	}
 }

@@ -325,7 +325,7 @@ func loginUnreadable(n *node, r *Rule) {
 			continue
 		}
 		if _, err := config.ParseLogin(value); err != nil {
-			used := strings.HasPrefix(n.protocol(listener), "SASL_") && key != loginKey
+			used := n.logsIn(listener) && key != loginKey
 			f := r.at(n, e.Key, "%s", quotedText().ReplaceAllString(err.Error(), "…"))
 			if !used {
 				f.warn().because("No listener uses this login now. One that does keeps the node from starting.")

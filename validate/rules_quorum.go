@@ -2,6 +2,7 @@ package validate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,20 +14,15 @@ import (
 )
 
 // voterMap returns what controller.quorum.voters says, in one comparable form.
-func voterMap(n *node) (string, bool) {
-	if len(n.voters) == 0 || !n.votersComplete {
-		return "", false
+func voterMap(n *node) string {
+	if len(n.voters) != len(n.list(votersKey)) { // some cannot be read
+		return ""
 	}
-	last := map[int32]config.HostPort{}
+	last := map[int32]string{}
 	for _, v := range n.voters {
-		last[v.ID] = v.HostPort
+		last[v.ID] = fmt.Sprintf("%d@%s", v.ID, v.HostPort)
 	}
-	entries := make([]string, 0, len(last))
-	for id, at := range last {
-		entries = append(entries, fmt.Sprintf("%d@%s", id, at))
-	}
-	slices.Sort(entries)
-	return strings.Join(entries, ","), true
+	return asSet(slices.Collect(maps.Values(last)))
 }
 
 func isController(n *node) bool { return n.controller }
@@ -124,22 +120,20 @@ func compareVoters(n, ref *node) string {
 }
 
 // scheme is how a node finds the quorum; a node with both keys fits either.
-func scheme(n *node) (string, bool) {
+func scheme(n *node) string {
 	voters, bootstrap := len(n.list(votersKey)) > 0 || n.unknown(votersKey), len(n.list(bootstrapKey)) > 0 || n.unknown(bootstrapKey)
 	switch {
 	case voters && !bootstrap:
-		return "static voters", true
+		return "static voters"
 	case bootstrap && !voters:
-		return "bootstrap servers", true
+		return "bootstrap servers"
 	}
-	return "", false
+	return ""
 }
 
 func mixedQuorumConfig(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, scheme, isController, func(n, ref *node) {
-		own, _ := scheme(n)
-		theirs, _ := scheme(ref)
-		r.at(n, quorumKey(n), "this node has %s, and most have %s", own, theirs).see(ref, quorumKey(ref), "most nodes have this")
+		r.at(n, quorumKey(n), "this node has %s, and most have %s", scheme(n), scheme(ref)).see(ref, quorumKey(ref), "most nodes have this")
 	})
 }
 
@@ -156,15 +150,13 @@ func migrationInconsistent(c *cluster, r *Rule) {
 }
 
 // ensemble is zookeeper.connect as servers in order and a chroot.
-func ensemble(n *node) (string, bool) {
-	text, ok := n.text(zookeeperKey)
-	if !ok || !n.migrating || text == "" {
-		return "", false
+func ensemble(n *node) string {
+	text := n.text(zookeeperKey)
+	if !n.migrating || text == "" {
+		return ""
 	}
 	servers, chroot, _ := strings.Cut(text, "/")
-	all := java.List(strings.ToLower(servers), ",")
-	slices.Sort(all)
-	return strings.Join(all, ",") + "/" + strings.Trim(chroot, "/"), true
+	return asSet(java.List(strings.ToLower(servers), ",")) + "/" + strings.Trim(chroot, "/")
 }
 
 var migrationZookeeperDiffers = differ(ensemble, zookeeperKey, "this node migrates from another ZooKeeper than most")
@@ -181,7 +173,7 @@ func migrationBridge(c *cluster, r *Rule) {
 const standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
 func zookeeperAuthorizer(n *node, r *Rule) {
-	class, _ := n.text(authorizerKey)
+	class := n.text(authorizerKey)
 	name := class[strings.LastIndexByte(class, '.')+1:]
 	if n.kraft && strings.HasPrefix(class, "kafka.security.auth") && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer") {
 		r.at(n, authorizerKey, "%s keeps its ACLs in ZooKeeper, which a KRaft node does not have", name).edit(finding.SetValue, authorizerKey, standardAuthorizer)
@@ -274,13 +266,8 @@ func processRolesMissing(c *cluster, r *Rule) {
 	}
 }
 
-func firstControllerName(n *node) (string, bool) {
-	name := n.controllerName()
-	return name, name != "" && !n.unknown(controllerKey)
-}
-
 func controllerListenerNameDiffers(c *cluster, r *Rule) {
-	deviating(c.nodes, c.controllers, firstControllerName, nil, func(n, ref *node) {
+	deviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
 		r.at(n, controllerKey, "the controllers call their listener %s, and this node calls it %s", ref.controllerName(), n.controllerName()).
 			asIf(len(n.voters) > 0, finding.Info).see(ref, controllerKey, "the controllers' name")
 	})
@@ -328,11 +315,7 @@ func bootstrapEndpointMismatch(c *cluster, r *Rule) {
 	}
 }
 
-func bootstrapSet(n *node) (string, bool) {
-	servers := text.Each(n.bootstrap, config.HostPort.String)
-	slices.Sort(servers)
-	return strings.Join(slices.Compact(servers), ","), len(servers) > 0
-}
+func bootstrapSet(n *node) string { return asSet(text.Strings(n.bootstrap)) }
 
 var bootstrapServersDiffer = differ(bootstrapSet, bootstrapKey, "this node has other bootstrap servers than most")
 

@@ -121,11 +121,6 @@ func minISRFromController(c *cluster, r *Rule) {
 	}
 }
 
-func rack(n *node) (string, bool) {
-	name, _ := n.text(rackKey)
-	return name, name != ""
-}
-
 func rackPartial(c *cluster, r *Rule) {
 	with := only(c.brokers, func(n *node) bool { return n.IsSet(rackKey) })
 	if len(with) == 0 {
@@ -139,7 +134,7 @@ func rackPartial(c *cluster, r *Rule) {
 }
 
 func rackUnbalanced(c *cluster, r *Rule) {
-	racks := agreement(c.brokers, rack)
+	racks := agreement(c.brokers, func(n *node) string { return n.text(rackKey) })
 	if len(racks) == 0 || c.partial || slices.ContainsFunc(c.brokers, func(n *node) bool { return n.unknown(rackKey) }) {
 		return
 	}
@@ -182,7 +177,7 @@ func (r *Rule) exposed(n *node, among []config.Endpoint, protocol, message strin
 }
 
 func authorizerOnPlaintext(n *node, r *Rule) {
-	if class, _ := n.text(authorizerKey); class != "" {
+	if n.value(authorizerKey) != none {
 		r.exposed(n, n.listeners, "PLAINTEXT", "the authorizer sees everybody on %s as User:ANONYMOUS")
 	}
 }
@@ -251,11 +246,10 @@ func metadataDirShared(n *node, r *Rule) {
 	if !n.broker || !n.controller || n.unknown(metadataDirKey) || n.unknown(logDirsKey) {
 		return
 	}
-	metadata, own := n.text(metadataDirKey)
-	if own && !slices.ContainsFunc(n.LogDirs, func(dir string) bool { return path.Clean(dir) == path.Clean(metadata) }) {
-		return
+	shared := func(dir string) bool { return path.Clean(dir) == path.Clean(n.MetadataLogDir) }
+	if !n.IsSet(metadataDirKey) || slices.ContainsFunc(n.LogDirs, shared) {
+		r.at(n, n.given(metadataDirKey, logDirsKey), "the metadata log shares a disk with the data of the broker")
 	}
-	r.at(n, n.given(metadataDirKey, logDirsKey), "the metadata log shares a disk with the data of the broker")
 }
 
 func brokerListenerPlaintext(n *node, r *Rule) {
