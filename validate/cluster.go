@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -20,44 +21,38 @@ type cluster struct {
 	nodes, controllers, brokers []*node
 	metas                       []*metaFile      // the meta.properties of the nodes in the order of their paths
 	neighbours                  map[string]*node // the nodes of other clusters by host, as far as they have properties files
-	hosts                       map[string]bool  // all names of machines that any node mentions
+	named                       bool             // a node mentions the name of a machine
 	development                 bool             // all hosts any node mentions are loopback: all nodes run on one machine
-	migrating                   bool             // a node migrates from ZooKeeper
 	ids                         map[int32]*node  // the nodes by ID, the first of each
+	quorum                      *node            // the first node with the voters most files have, of several those of most controllers; nil without voters
 }
 
-func newCluster(name string, together fellows, opts Options) *cluster {
-	nodes := together.nodes
-	c := &cluster{name: name, why: together.why, nodes: nodes, profile: opts.Profile, clusterID: opts.ClusterID, hosts: map[string]bool{}, ids: map[int32]*node{}}
-	c.release = nodes[0].Release
-	loopback, hidden := false, false
+// survey finds out what rules ask about the nodes.
+func (c *cluster) survey(opts Options) {
+	nodes := c.nodes
+	c.release, c.profile, c.clusterID, c.ids = nodes[0].Release, opts.Profile, opts.ClusterID, map[int32]*node{}
+	c.controllers, c.brokers = only(nodes, isController), only(nodes, (*node).serves)
+	c.quorum = reference(nodes, voterMap, isController)
+	var hosts []string
+	hidden, leftOut := false, false
 	for _, n := range nodes {
 		c.release = min(c.release, n.Release)
-		if n.controller {
-			c.controllers = append(c.controllers, n)
-		}
-		if n.serves() {
-			c.brokers = append(c.brokers, n)
-		}
-		c.migrating = c.migrating || n.migrating
-		if _, taken := c.ids[n.id]; n.hasID && !taken {
-			c.ids[n.id] = n
+		if n.hasID {
+			c.ids[n.id] = cmp.Or(c.ids[n.id], n)
 		}
 		c.metas = append(c.metas, n.metas...)
-		for _, host := range n.mentioned() {
-			if isNamed(host) {
-				c.hosts[host] = true
-			}
-			loopback = loopback || isLoopback(host)
+		for _, e := range slices.Concat(n.listeners, n.advertised) {
+			hosts = append(hosts, e.Host)
 		}
+		n.quorumAddresses(func(_ string, at config.HostPort) { hosts = append(hosts, at.Host) })
 		hidden = hidden || slices.ContainsFunc([]string{listenersKey, advertisedKey, votersKey, bootstrapKey}, n.unknown)
+		leftOut = leftOut || n.src.Deployment != nil && n.src.Deployment.LeftOut
 	}
 	slices.SortFunc(c.metas, func(a, b *metaFile) int { return cmp.Compare(a.Path, b.Path) })
-	c.development = loopback && len(c.hosts) == 0 && !hidden
-	leftOut := slices.ContainsFunc(nodes, func(n *node) bool { return n.src.Deployment != nil && n.src.Deployment.LeftOut })
+	c.named = slices.ContainsFunc(hosts, isNamed)
+	c.development = !c.named && !hidden && slices.ContainsFunc(hosts, isLoopback)
 	single := len(nodes) == 1
 	c.partial = (opts.Partial || leftOut || single && nodes[0].src.Deployment == nil) && !(single && nodes[0].alone(nil))
-	return c
 }
 
 // alone reports whether a node is a whole cluster by itself: it is its own only controller, and none of some others looks for a controller of its ID.
@@ -94,9 +89,9 @@ type trait func(*node) string
 const none = "(none)"
 
 // asSet returns the trait of a list whose order does not count.
-func asSet(list []string) string {
-	return strings.Join(slices.Compact(slices.Sorted(slices.Values(list))), ";")
-}
+func asSet(list []string) string { return strings.Join(sortedSet(list), ";") }
+
+func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 // agreement sorts nodes by a trait; those of which it is not known are left out. The groups are in the order of their first nodes.
 func agreement(nodes []*node, of trait) [][]*node {

@@ -22,6 +22,7 @@ func Check(sources []Source, opts Options) *Report {
 	report := &Report{Release: opts.Release, Profile: opts.Profile, Files: []File{}}
 	clusters := clustersOf(nodes, opts)
 	for _, c := range clusters {
+		c.survey(opts)
 		report.Clusters = append(report.Clusters, c.check(len(clusters) > 1))
 	}
 	for _, n := range nodes {

@@ -10,11 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-type fellows struct {
-	nodes []*node
-	why   string
-}
-
 // clustersOf sorts nodes into clusters. Properties files are of one cluster unless it is certain that there are several, so
 // that a disagreement between nodes does not hide. A Compose file or a manifest is a deployment of its own: two of them are
 // alternatives more often than not, and are joined only when each lacks what the other has.
@@ -24,52 +19,47 @@ func clustersOf(nodes []*node, opts Options) []*cluster {
 		return nil
 	}
 	if opts.ClusterID != "" || opts.OneCluster {
-		return []*cluster{newCluster(commonDir(nodes), fellows{nodes, "you said that they are one cluster"}, opts)}
+		return []*cluster{{name: commonDir(nodes), nodes: nodes, why: "you said that they are one cluster"}}
 	}
 	deployment := func(n *node) *Deployment { return n.src.Deployment }
-	groups, files := shippedConfigs(only(nodes, func(n *node) bool { return deployment(n) == nil }))
-	for _, g := range split(files) {
-		groups = append(groups, fellows{g, "properties files below one directory"})
+	files := only(nodes, func(n *node) bool { return deployment(n) == nil })
+	clusters, rest := shippedConfigs(files)
+	for _, g := range split(rest) {
+		clusters = append(clusters, &cluster{nodes: g, why: "properties files below one directory"})
 	}
 	for _, d := range groupBy(only(nodes, func(n *node) bool { return deployment(n) != nil }), deployment) {
 		for _, g := range split(d) {
-			groups = append(groups, fellows{g, "defined in one file"})
+			clusters = join(clusters, g)
 		}
 	}
-	return named(complete(groups), opts)
-}
-
-// named gives each cluster the name of the directory or the file that distinguishes it from the others.
-func named(groups []fellows, opts Options) []*cluster {
-	dirs := make([]string, len(groups))
-	for i, g := range groups {
-		dirs[i] = commonDir(g.nodes)
-		if d := g.nodes[0].src.Deployment; d != nil && len(only(g.nodes, func(n *node) bool { return n.src.Deployment != d })) == 0 {
-			dirs[i] = d.File
+	neighbours, taken := hostOwners(files), map[string]int{}
+	for _, c := range clusters { // each gets the name of the directory or the file that distinguishes it from the others
+		slices.SortFunc(c.nodes, byPath)
+		c.name, c.neighbours = commonDir(c.nodes), neighbours
+		if d := c.deployment(); d != nil {
+			c.name = d.File
 		}
+		taken[c.name]++
 	}
-	clusters := make([]*cluster, len(groups))
-	var files []*node
-	for _, g := range groups {
-		files = append(files, only(g.nodes, func(n *node) bool { return n.src.Deployment == nil })...)
-	}
-	neighbours := hostOwners(files)
-	for i, g := range groups {
-		slices.SortFunc(g.nodes, byPath)
-		name := dirs[i]
-		if slices.Contains(dirs[:i], name) || slices.Contains(dirs[i+1:], name) {
-			name = g.nodes[0].src.Path
-		}
-		clusters[i] = newCluster(name, g, opts)
-		clusters[i].neighbours = neighbours
+	for _, c := range only(clusters, func(c *cluster) bool { return taken[c.name] > 1 }) {
+		c.name = c.nodes[0].src.Path
 	}
 	slices.SortFunc(clusters, func(a, b *cluster) int { return byPath(a.nodes[0], b.nodes[0]) })
 	return clusters
 }
 
+// deployment returns the one that starts all nodes; nil when there is none.
+func (c *cluster) deployment() *Deployment {
+	d := c.nodes[0].src.Deployment
+	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.src.Deployment != d }) {
+		return nil
+	}
+	return d
+}
+
 // shippedConfigs takes the files apart that Kafka comes with: in one directory it has a controller, a broker that looks for
 // it, and server.properties, which is both in one and has the ID of the first.
-func shippedConfigs(nodes []*node) (apart []fellows, rest []*node) {
+func shippedConfigs(nodes []*node) (apart []*cluster, rest []*node) {
 	at := map[string]*node{}
 	for _, n := range nodes {
 		at[n.src.Path] = n
@@ -86,7 +76,7 @@ func shippedConfigs(nodes []*node) (apart []fellows, rest []*node) {
 			for _, n := range nodes {
 				taken[n] = true
 			}
-			apart = append(apart, fellows{nodes, why})
+			apart = append(apart, &cluster{nodes: nodes, why: why})
 		}
 		take("the controller and the broker of the configurations that Kafka comes with", controller, broker)
 		for _, alone := range []*node{n, at[dir+"reconfig-server.properties"]} {
@@ -155,27 +145,20 @@ func countIDs(nodes []*node) map[int32]int {
 	return count
 }
 
-// complete joins deployments that complete each other: they name the same voters, give no ID twice, and each lacks a voter
-// or has no broker.
-func complete(groups []fellows) []fellows {
-	var joined []fellows
-	for _, g := range groups {
-		i := slices.IndexFunc(joined, func(other fellows) bool { return completes(g.nodes, other.nodes) })
-		if i < 0 {
-			joined = append(joined, g)
-			continue
-		}
-		joined[i] = fellows{append(slices.Clone(joined[i].nodes), g.nodes...), "they name the same voters, and each has nodes the others lack"}
+// join adds nodes of a deployment to the cluster that they complete, or else as one of their own. Two complete each other when they name the
+// same voters, give no ID twice, and each lacks a voter or has no broker.
+func join(clusters []*cluster, nodes []*node) []*cluster {
+	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completes(nodes, c.nodes) })
+	if i < 0 {
+		return append(clusters, &cluster{nodes: nodes, why: "defined in one file"})
 	}
-	return joined
+	clusters[i] = &cluster{nodes: slices.Concat(clusters[i].nodes, nodes), why: "they name the same voters, and each has nodes the others lack"}
+	return clusters
 }
 
 func completes(a, b []*node) bool {
-	if a[0].src.Deployment == nil || b[0].src.Deployment == nil || !lacksNodes(a) || !lacksNodes(b) {
-		return false
-	}
 	ids := countIDs(a)
-	if slices.ContainsFunc(b, func(n *node) bool { return ids[n.id] > 0 || !n.hasID }) {
+	if b[0].src.Deployment == nil || !lacksNodes(a) || !lacksNodes(b) || slices.ContainsFunc(b, func(n *node) bool { return ids[n.id] > 0 || !n.hasID }) {
 		return false
 	}
 	quorum := quorumOf(a[0])
@@ -231,19 +214,13 @@ func byQuorum(nodes []*node) [][]*node {
 // lookedFor returns the addresses of controllers that a node names, or is at itself.
 func (n *node) lookedFor() []string {
 	var all []string
-	add := func(at config.HostPort) {
-		if text := at.String(); !slices.Contains(all, text) {
-			all = append(all, text)
-		}
-	}
-	n.quorumAddresses(func(_ string, at config.HostPort) { add(at) })
+	n.quorumAddresses(func(_ string, at config.HostPort) { all = append(all, at.String()) })
 	if _, e, ok := n.controllerEndpoint(); ok && n.controller && len(n.voters) == 0 {
 		for _, host := range n.hosts() {
-			add(config.HostPort{Host: host, Port: e.Port})
+			all = append(all, config.HostPort{Host: host, Port: e.Port}.String())
 		}
 	}
-	slices.Sort(all)
-	return all
+	return sortedSet(all)
 }
 
 // clusterIDOf returns the ID that most directories of some nodes have; empty when none has one. The ID that a container is given does not count: it

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -70,6 +71,7 @@ type node struct {
 	// listeners and advertised are the entries that can be read; advertised are the listeners where the file has no others.
 	listeners, advertised []config.Endpoint
 	hasAdvertised         bool
+	advertisedBy          string // the key that advertised come from
 	interBroker           string
 	metas                 []*metaFile
 }
@@ -102,9 +104,7 @@ func newNode(src *Source, opts Options) *node {
 	if src.Container.Lines == nil {
 		n.lines = java.Lines(src.Text)
 	}
-	n.readRoles()
-	n.readQuorum()
-	n.readListeners()
+	n.read()
 	return n
 }
 
@@ -119,7 +119,8 @@ func meant(text string) string {
 	return text
 }
 
-func (n *node) readRoles() {
+// read takes roles, quorum and listeners from the configuration.
+func (n *node) read() {
 	roles := n.list(rolesKey)
 	n.broker, n.controller = slices.Contains(roles, "broker"), slices.Contains(roles, "controller")
 	n.otherRole = slices.ContainsFunc(roles, func(role string) bool { return role != "broker" && role != "controller" })
@@ -128,32 +129,21 @@ func (n *node) readRoles() {
 	n.zkBroker = n.migrating && !n.kraft
 	id, ok := n.Int(nodeIDKey)
 	n.id, n.hasID = int32(id), ok && n.IsSet(n.idKey())
-}
 
-func (n *node) readQuorum() {
-	if !n.unknown(votersKey) {
-		for _, v := range n.Voters {
-			if at, ok := parseHostPort(v.Text); ok {
-				n.voters = append(n.voters, config.Voter{ID: v.ID, HostPort: at})
-			}
+	for _, v := range n.Voters {
+		if at, ok := parseHostPort(v.Text); ok && !n.unknown(votersKey) {
+			n.voters = append(n.voters, config.Voter{ID: v.ID, HostPort: at})
 		}
 	}
-	if n.Release >= release.V3_9 {
-		for _, entry := range n.list(bootstrapKey) {
-			if at, ok := parseHostPort(entry); ok {
-				n.bootstrap = append(n.bootstrap, at)
-			}
+	for _, entry := range n.list(bootstrapKey) {
+		if at, ok := parseHostPort(entry); ok && n.Release >= release.V3_9 {
+			n.bootstrap = append(n.bootstrap, at)
 		}
 	}
-}
 
-func (n *node) readListeners() {
 	n.controllerNames = n.list(controllerKey)
-	n.listeners = n.endpoints(listenersKey, n.Listeners)
-	n.advertised, n.hasAdvertised = n.listeners, n.IsSet(advertisedKey)
-	if n.hasAdvertised {
-		n.advertised = n.endpoints(advertisedKey, n.Node.Advertised)
-	}
+	n.hasAdvertised, n.advertisedBy = n.IsSet(advertisedKey), n.given(advertisedKey, listenersKey)
+	n.listeners, n.advertised = n.endpoints(listenersKey, n.Listeners), n.endpoints(n.advertisedBy, n.Advertised)
 	if !n.unknown(interBrokerKey) {
 		n.interBroker = n.InterBrokerListenerName
 	}
@@ -282,10 +272,6 @@ func (n *node) listenerSetting(listener, key string) (string, string) {
 	return key, text
 }
 
-func (n *node) speaksTLS() bool {
-	return slices.ContainsFunc(n.listeners, func(e config.Endpoint) bool { return strings.HasSuffix(n.protocol(e.Name), "SSL") })
-}
-
 // controllerEndpoint returns where other nodes reach this controller, and the key that says so: since 3.9 as advertised, else as listened on.
 func (n *node) controllerEndpoint() (key string, e config.Endpoint, ok bool) {
 	if e, ok := find(n.advertised, n.controllerName()); ok && n.hasAdvertised && n.advertisesControllers() {
@@ -297,13 +283,8 @@ func (n *node) controllerEndpoint() (key string, e config.Endpoint, ok bool) {
 
 // hosts returns the names the node goes by in its own file, loopback and wildcards left out.
 func (n *node) hosts() []string {
-	var hosts []string
-	for _, e := range slices.Concat(n.listeners, n.advertised) {
-		if isNamed(e.Host) && !slices.Contains(hosts, e.Host) {
-			hosts = append(hosts, e.Host)
-		}
-	}
-	return hosts
+	hosts := text.Each(slices.Concat(n.listeners, n.advertised), func(e config.Endpoint) string { return e.Host })
+	return sortedSet(only(hosts, isNamed))
 }
 
 // quorumAddresses calls say for each address of a controller, with the key that gives it.
@@ -314,15 +295,6 @@ func (n *node) quorumAddresses(say func(key string, at config.HostPort)) {
 	for _, b := range n.bootstrap {
 		say(bootstrapKey, b)
 	}
-}
-
-func (n *node) mentioned() []string {
-	var hosts []string
-	for _, e := range slices.Concat(n.listeners, n.advertised) {
-		hosts = append(hosts, e.Host)
-	}
-	n.quorumAddresses(func(_ string, at config.HostPort) { hosts = append(hosts, at.Host) })
-	return hosts
 }
 
 // advertisesControllers reports whether advertised.listeners may name controller listeners (KIP-853, 3.9).

@@ -33,15 +33,15 @@ func advertisedCollision(c *cluster, r *Rule) {
 				continue // on loopback each machine has its own; that is advertised-localhost
 			}
 			if first := seen.take(at, n); first != n {
-				r.at(n, n.given(advertisedKey, listenersKey), "%s advertises %s as well", first.src.Path, at).
-					see(first, first.given(advertisedKey, listenersKey), "the other node that advertises it")
+				r.at(n, n.advertisedBy, "%s advertises %s as well", first.src.Path, at).
+					see(first, first.advertisedBy, "the other node that advertises it")
 			}
 		}
 	}
 }
 
 func advertisedLocalhost(c *cluster, r *Rule) {
-	if len(c.hosts) == 0 || len(c.nodes) < 2 && !c.partial {
+	if !c.named || len(c.nodes) < 2 && !c.partial {
 		return
 	}
 	for _, n := range c.brokers {
@@ -50,9 +50,9 @@ func advertisedLocalhost(c *cluster, r *Rule) {
 				continue
 			}
 			if e.Name == n.interBroker {
-				r.at(n, n.given(advertisedKey, listenersKey), "the other brokers connect to %s for this one, and reach themselves", e.HostPort)
+				r.at(n, n.advertisedBy, "the other brokers connect to %s for this one, and reach themselves", e.HostPort)
 			} else if c.profile == Production {
-				r.at(n, n.given(advertisedKey, listenersKey), "clients connect to %s for this broker, and reach themselves", e.HostPort).warn()
+				r.at(n, n.advertisedBy, "clients connect to %s for this broker, and reach themselves", e.HostPort).warn()
 			}
 		}
 	}
@@ -72,7 +72,7 @@ func clientsSentToLocalhost(n *node, r *Rule) {
 			}
 		}
 		host := clients[0].Host
-		r.at(n, n.given(advertisedKey, listenersKey), "%s:%d sends its clients on to %s, where each finds only itself: %s", host, l.Port, e.HostPort, text.Some(names)).
+		r.at(n, n.advertisedBy, "%s:%d sends its clients on to %s, where each finds only itself: %s", host, l.Port, e.HostPort, text.Some(names)).
 			advise("Advertise %s://%s:%d for containers, and add a listener with a port of its own for the host, such as HOST://localhost:29092.", l.Name, host, l.Port).
 			also(clients[0].Place, "a client")
 		return

@@ -23,7 +23,7 @@ func advertisedUnroutable(n *node, r *Rule) {
 	if !n.hasAdvertised || !n.advertisesControllers() {
 		entries = n.brokerEndpoints(entries)
 	}
-	key := n.given(advertisedKey, listenersKey)
+	key := n.advertisedBy
 	for _, e := range entries {
 		if config.IsWildcard(e.Host) && e.Host != "" {
 			r.at(n, key, "no client can connect to %s", e).asIf(e.Host != "0.0.0.0", finding.Warning)
@@ -232,7 +232,7 @@ func (n *node) route(v config.Voter) (manifest.Route, bool) {
 }
 
 func podsNeverReady(c *cluster, r *Rule) {
-	ref := c.referenceVoters()
+	ref := c.quorum
 	if ref == nil {
 		return
 	}

@@ -291,7 +291,8 @@ func nullValue(n *node, r *Rule) {
 			continue
 		}
 		f := r.at(n, e.Key, "%s is the word %s", e.Key, java.Trim(e.Value)).because("A template had no value, and Kafka takes the word for one.")
-		if _, key := n.settingOf(e.Key); e.Key == authorizerKey || strings.HasPrefix(key, "ssl.") && n.speaksTLS() {
+		tls := slices.ContainsFunc(n.listeners, func(e config.Endpoint) bool { return strings.HasSuffix(e.Protocol, "SSL") })
+		if _, key := n.settingOf(e.Key); e.Key == authorizerKey || strings.HasPrefix(key, "ssl.") && tls {
 			f.Severity = finding.Error
 			f.because("Kafka looks for something of this name, and does not find it: the node exits, or no TLS connection works.")
 		}
@@ -336,37 +337,28 @@ func loginUnreadable(n *node, r *Rule) {
 
 const listenerPrefix = "listener.name."
 
-// listenerOf returns the listener a key with the prefix is for, as the key has it: one of the node's, else up to the next dot.
-func (n *node) listenerOf(key string) (name string, known bool) {
-	rest := strings.TrimPrefix(key, listenerPrefix)
-	var names []string
-	for _, e := range slices.Concat(n.listeners, n.advertised) {
-		names = append(names, e.Name)
-	}
-	for _, candidate := range append(names, n.controllerNames...) {
-		if len(rest) > len(candidate) && rest[len(candidate)] == '.' && strings.EqualFold(rest[:len(candidate)], candidate) {
-			return rest[:len(candidate)], true
-		}
-	}
-	name, _, _ = strings.Cut(rest, ".")
-	return name, false
-}
-
-// settingOf takes a key apart that is for one listener; of any other key the listener is empty.
-func (n *node) settingOf(key string) (listener, rest string) {
-	if !strings.HasPrefix(key, listenerPrefix) {
+// settingOf takes a key apart that is for one listener: one of the node's, else what stands up to the next dot. Of any other key the listener is empty.
+func (n *node) settingOf(key string) (listener, setting string) {
+	rest, found := strings.CutPrefix(key, listenerPrefix)
+	if !found {
 		return "", key
 	}
-	listener, _ = n.listenerOf(key)
-	return listener, strings.TrimPrefix(key, listenerPrefix+listener+".")
+	for _, name := range n.listenerNames() {
+		if len(rest) > len(name) && strings.EqualFold(rest[:len(name)+1], name+".") {
+			return rest[:len(name)], rest[len(name)+1:]
+		}
+	}
+	listener, setting, _ = strings.Cut(rest, ".")
+	return listener, setting
+}
+
+func (n *node) listenerNames() []string {
+	return append(text.Each(slices.Concat(n.listeners, n.advertised), func(e config.Endpoint) string { return e.Name }), n.controllerNames...)
 }
 
 func listenerPrefixCase(n *node, r *Rule) {
 	for _, e := range n.entries {
-		if !strings.HasPrefix(e.Key, listenerPrefix) {
-			continue
-		}
-		if name, _ := n.listenerOf(e.Key); name != strings.ToLower(name) {
+		if name, _ := n.settingOf(e.Key); name != strings.ToLower(name) {
 			fixed := listenerPrefix + strings.ToLower(name) + strings.TrimPrefix(e.Key, listenerPrefix+name)
 			r.at(n, e.Key, "Kafka reads this key only as %s", fixed).edit(finding.RenameKey, e.Key, fixed)
 		}
@@ -378,10 +370,9 @@ func listenerPrefixUnknown(n *node, r *Rule) {
 		return
 	}
 	for _, e := range n.entries {
-		if !strings.HasPrefix(e.Key, listenerPrefix) {
-			continue
-		}
-		if name, known := n.listenerOf(e.Key); !known && name == strings.ToLower(name) && name != "" {
+		name, _ := n.settingOf(e.Key)
+		same := func(own string) bool { return strings.EqualFold(own, name) }
+		if name != "" && name == strings.ToLower(name) && !slices.ContainsFunc(n.listenerNames(), same) {
 			r.at(n, e.Key, "this node has no listener %s", strings.ToUpper(name))
 		}
 	}

@@ -26,11 +26,7 @@ func voterMap(n *node) string {
 }
 
 func isController(n *node) bool { return n.controller }
-
-// referenceVoters returns the first node with the voters most files have: of several those of most controllers.
-func (c *cluster) referenceVoters() *node {
-	return reference(c.nodes, voterMap, isController)
-}
+func isMigrating(n *node) bool  { return n.migrating }
 
 // quorumSize returns the number of voters: as listed, or else the controllers there are, which without all files says nothing.
 func (c *cluster) quorumSize() (int, bool) {
@@ -38,7 +34,7 @@ func (c *cluster) quorumSize() (int, bool) {
 		return 0, false
 	}
 	ids := map[int32]bool{}
-	if ref := c.referenceVoters(); ref != nil {
+	if ref := c.quorum; ref != nil {
 		for _, v := range ref.voters {
 			ids[v.ID] = true
 		}
@@ -77,7 +73,7 @@ func quorumTooLarge(c *cluster, r *Rule) {
 }
 
 func controllersOnOneHost(c *cluster, r *Rule) {
-	ref := c.referenceVoters()
+	ref := c.quorum
 	if ref == nil || len(c.controllers) == 0 {
 		return
 	}
@@ -162,11 +158,8 @@ func ensemble(n *node) string {
 var migrationZookeeperDiffers = differ(ensemble, zookeeperKey, "this node migrates from another ZooKeeper than most")
 
 func migrationBridge(c *cluster, r *Rule) {
-	for _, n := range c.nodes {
-		if n.migrating {
-			r.at(n, migrationKey, "this migration runs on %s", n.Release)
-			return
-		}
+	if i := slices.IndexFunc(c.nodes, isMigrating); i >= 0 {
+		r.at(c.nodes[i], migrationKey, "this migration runs on %s", c.nodes[i].Release)
 	}
 }
 
@@ -206,7 +199,7 @@ func voterEndpointMismatch(c *cluster, r *Rule) {
 		mayBe := func(host string) bool { return !hostsDiffer(host, own.Host) }
 		if other != nil && other != n && len(hosts) > 0 && !slices.ContainsFunc(hosts, mayBe) {
 			r.at(n, votersKey, "the others look for controller %d at %s, which is the host of %s", n.id, own.Host, other.src.Path).
-				see(other, other.given(advertisedKey, listenersKey), "the host of another node")
+				see(other, other.advertisedBy, "the host of another node")
 		}
 	}
 }
@@ -227,7 +220,7 @@ func hostOwners(nodes []*node) map[string]*node {
 }
 
 func voterNotAController(c *cluster, r *Rule) {
-	ref := c.referenceVoters()
+	ref := c.quorum
 	if len(c.controllers) == 0 || ref == nil || c.partial || slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID }) {
 		return
 	}
@@ -252,11 +245,12 @@ func processRolesMissing(c *cluster, r *Rule) {
 	if !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.kraft }) {
 		return
 	}
+	migrating := slices.ContainsFunc(c.nodes, isMigrating)
 	for _, n := range c.nodes {
 		if n.kraft || n.zkBroker || n.unknown(rolesKey) {
 			continue
 		}
-		if c.migrating && n.IsSet(zookeeperKey) {
+		if migrating && n.IsSet(zookeeperKey) {
 			continue // a ZooKeeper broker that does not know of the migration yet
 		}
 		f := r.at(n, rolesKey, "this file has no process.roles, and others have")
@@ -310,7 +304,7 @@ func bootstrapEndpointMismatch(c *cluster, r *Rule) {
 		}
 		if len(wrong) > 0 {
 			r.at(n, bootstrapKey, "no controller is at %s", text.Some(slices.Compact(wrong))).asIf(len(wrong) < len(n.bootstrap), finding.Warning).
-				see(c.controllers[0], c.controllers[0].given(advertisedKey, listenersKey), "a controller is here")
+				see(c.controllers[0], c.controllers[0].advertisedBy, "a controller is here")
 		}
 	}
 }

@@ -56,9 +56,8 @@ func replicationFactorExceedsBrokers(c *cluster, r *Rule) {
 
 // whole reports whether there are certainly no other brokers: one file starts all nodes, and none of its controllers is missing.
 func (c *cluster) whole() bool {
-	d := c.nodes[0].src.Deployment
-	return d != nil && !d.Scattered && !d.LeftOut && !c.partial && lacksNoController(c.nodes) &&
-		!slices.ContainsFunc(c.nodes, func(n *node) bool { return n.src.Deployment != d })
+	d := c.deployment()
+	return d != nil && !d.Scattered && !d.LeftOut && !c.partial && lacksNoController(c.nodes)
 }
 
 func consumerGroupsCannotWork(c *cluster, r *Rule) {
