@@ -181,7 +181,7 @@ type draft struct {
 	node *node
 }
 
-// at reports about a key of a node; an absent key is shown at the anchor.
+// at reports about a key of a node; an absent key is shown at the anchor. A rule may say several things about one key: the first of the worst is shown.
 func (r *Rule) at(n *node, key, format string, args ...any) *draft {
 	return r.add(n, key, n.place(key), fmt.Sprintf(format, args...))
 }
@@ -234,9 +234,9 @@ func (f *draft) advise(format string, args ...any) *draft {
 	return f
 }
 
-// edit reports how the finding can be fixed automatically. Nothing can be in a text that came from another format.
+// edit reports how the finding can be fixed automatically. Nothing can be in a text that came from another format, and no edit shows a secret.
 func (f *draft) edit(kind, key, text string) {
-	if f.node.src.Container.Lines == nil {
+	if f.node.src.Container.Lines == nil && (kind != finding.SetValue || !release.LooksSecret(key)) {
 		f.Edit = &finding.Edit{Kind: kind, Key: key, Text: text}
 	}
 }

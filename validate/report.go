@@ -64,8 +64,7 @@ func (r *Rule) refusal(n *node, p *config.Problem, next bool) {
 // hidden reports whether the value of a key is known where the node runs, and not here.
 func (n *node) hidden(key string) bool {
 	text, _ := n.Given(key)
-	_, unresolvable := n.firstUnresolvable(text)
-	return config.HasReference(text) && !unresolvable
+	return config.HasReference(text) && n.firstUnresolvable(text) == ""
 }
 
 // refusedFor reports whether Kafka refuses the file for the value of a key.

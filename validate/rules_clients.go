@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -11,12 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
+// takers are the nodes that took something first which only one can have.
 type takers map[config.HostPort]*node
 
 func (t takers) take(what config.HostPort, n *node) *node {
-	if t[what] == nil {
-		t[what] = n
-	}
+	t[what] = cmp.Or(t[what], n)
 	return t[what]
 }
 
@@ -75,7 +75,6 @@ func clientsSentToLocalhost(n *node, r *Rule) {
 		r.at(n, n.advertisedBy, "%s:%d sends its clients on to %s, where each finds only itself: %s", host, l.Port, e.HostPort, text.Some(names)).
 			advise("Advertise %s://%s:%d for containers, and add a listener with a port of its own for the host, such as HOST://localhost:29092.", l.Name, host, l.Port).
 			also(clients[0].Place, "a client")
-		return
 	}
 }
 
@@ -111,17 +110,10 @@ func listenerUnreachable(n *node, r *Rule) {
 }
 
 func advertisedMissing(c *cluster, r *Rule) {
-	if len(c.nodes) < 2 {
-		return
-	}
 	for _, n := range c.brokers {
-		if n.hasAdvertised {
-			continue
-		}
 		for _, e := range n.brokerEndpoints(n.listeners) {
-			if e.Host == "" {
+			if len(c.nodes) > 1 && !n.hasAdvertised && e.Host == "" {
 				r.at(n, listenersKey, "%s advertises whatever host name Java finds", e.Name).advise("Set advertised.listeners.")
-				break
 			}
 		}
 	}
@@ -194,14 +186,11 @@ func dataDirShared(c *cluster, r *Rule) {
 				use(place{"volume", source}, logDirsKey, "keeps its data in "+source)
 			}
 		}
-		machines := map[string]bool{}
-		for _, e := range n.listeners {
-			machines[c.machine(n, e)] = true
-		}
-		delete(machines, "")
 		n.dataDirs(func(key, dir string) {
-			for machine := range machines {
-				use(place{machine, path.Clean(dir)}, key, "uses "+dir+" on "+machine)
+			for _, e := range n.listeners {
+				if machine := c.machine(n, e); machine != "" {
+					use(place{machine, path.Clean(dir)}, key, "uses "+dir+" on "+machine)
+				}
 			}
 		})
 	}

@@ -54,16 +54,12 @@ func portOutOfRange(n *node, r *Rule) {
 
 func ipv6Unbracketed(n *node, r *Rule) {
 	for _, key := range []string{listenersKey, advertisedKey, votersKey, bootstrapKey} {
-		if !n.IsSet(key) {
-			continue
-		}
 		for _, entry := range n.list(key) {
 			if _, after, found := strings.Cut(entry, "@"); found && key == votersKey {
 				entry = after
 			}
 			if address := entry[strings.LastIndexByte(entry, '/')+1:]; strings.Count(address, ":") > 1 && address[0] != '[' {
 				r.at(n, key, "%s is an IPv6 address without brackets", entry)
-				break
 			}
 		}
 	}
@@ -76,21 +72,12 @@ func severalControllerListeners(n *node, r *Rule) {
 }
 
 func sslKeystoreMissing(n *node, r *Rule) {
+	keys := []string{"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.certificate.chain", "ssl.engine.factory.class"}
 	for _, e := range n.listeners {
-		protocol := n.protocol(e.Name)
-		if protocol != "SSL" && protocol != "SASL_SSL" || n.onlyBroker() && n.isControllerName(e.Name) {
-			continue
-		}
-		found := false
-		for _, key := range []string{"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.certificate.chain", "ssl.engine.factory.class"} {
-			_, text := n.listenerSetting(e.Name, key)
-			full := n.given(listenerPrefix+strings.ToLower(e.Name)+"."+key, key)
-			found = found || text != "" || n.unknown(full)
-		}
-		if !found {
-			r.at(n, listenersKey, "%s is %s and has no key store", e.Name, protocol).
+		has := func(key string) bool { _, text := n.listenerSetting(e.Name, key); return text != "" }
+		if strings.HasSuffix(e.Protocol, "SSL") && !(n.onlyBroker() && n.isControllerName(e.Name)) && !slices.ContainsFunc(keys, has) {
+			r.at(n, listenersKey, "%s is %s and has no key store", e.Name, e.Protocol).
 				advise("Set ssl.keystore.location, or listener.name.%s.ssl.keystore.location.", strings.ToLower(e.Name))
-			return
 		}
 	}
 }
@@ -182,15 +169,12 @@ func logDirInTmp(n *node, r *Rule) {
 		return // a container keeps /tmp as long as everything else; what counts is its volumes
 	}
 	n.dataDirs(func(key, dir string) {
-		for _, volatile := range volatileDirs {
-			if !fsx.Within(dir, volatile) {
-				continue
-			}
-			if n.IsSet(key) {
-				r.at(n, key, "%s is lost at the next reboot", dir)
-			} else {
-				r.at(n, key, "%s is not set: the data goes to %s, which is lost at the next reboot", key, dir)
-			}
+		switch {
+		case !slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }):
+		case n.IsSet(key):
+			r.at(n, key, "%s is lost at the next reboot", dir)
+		default:
+			r.at(n, key, "%s is not set: the data goes to %s, which is lost at the next reboot", key, dir)
 		}
 	})
 }
@@ -360,7 +344,6 @@ func retentionExceedsDisk(n *node, r *Rule) {
 	for _, dir := range n.LogDirs {
 		if size := int64(n.src.Container.Storage[dir].Size); n.broker && known && kept > 0 && size > 0 && kept+segment >= size {
 			r.at(n, key, "one partition may take %d MiB, and the disk has %d", (kept+segment)>>20, size>>20)
-			return
 		}
 	}
 }

@@ -106,7 +106,6 @@ func deprecatedKey(n *node, r *Rule) {
 		if e.Name != e.Protocol {
 			r.at(n, interProtocolKey, "security.inter.broker.protocol beside the named listener %s is easily misread", e.Name).
 				advise("Name the listener with inter.broker.listener.name instead.")
-			return
 		}
 	}
 }
@@ -124,13 +123,11 @@ func zookeeperLeftover(n *node, r *Rule) {
 }
 
 func duplicateKey(n *node, r *Rule) {
-	seen := map[string]bool{}
 	for _, hidden := range n.props.Hidden() {
 		last, _ := n.props.Lookup(hidden.Key)
-		if seen[hidden.Key] || java.Trim(last.Value) == java.Trim(hidden.Value) || last.KeyPos.IsZero() {
+		if java.Trim(last.Value) == java.Trim(hidden.Value) || last.KeyPos.IsZero() {
 			continue
 		}
-		seen[hidden.Key] = true
 		f := r.at(n, hidden.Key, "%s is set again; the value of line %d is lost", hidden.Key, hidden.KeyPos.Line)
 		f.also(n.at(hidden.KeyPos.Line, hidden.KeyPos.Column), "the value that does not count")
 	}
@@ -232,19 +229,14 @@ func inlineComment(n *node, r *Rule) {
 			f.Column = pos.Column
 		}
 		f.edit(finding.SetValue, e.Key, java.Trim(e.Value[:at]))
-		if release.LooksSecret(e.Key) {
-			f.Edit = nil
-		}
 	}
 }
 
 func quotedValue(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if text := java.Trim(e.Value); isQuoted(text) && !e.KeyPos.IsZero() {
-			f := r.at(n, e.Key, "the quotes are part of the value of %s", e.Key).asIf(n.refusedFor(e.Key), finding.Error)
-			if !release.LooksSecret(e.Key) {
-				f.edit(finding.SetValue, e.Key, text[1:len(text)-1])
-			}
+			r.at(n, e.Key, "the quotes are part of the value of %s", e.Key).asIf(n.refusedFor(e.Key), finding.Error).
+				edit(finding.SetValue, e.Key, text[1:len(text)-1])
 		}
 	}
 }
@@ -258,29 +250,24 @@ var placeholder = text.LazyRegexp(`\$\{([^}:]*)(:?)[^}]*\}|\{\{.*?\}\}`)
 
 func unresolvedPlaceholder(n *node, r *Rule) {
 	for _, e := range n.entries {
-		if slices.Contains(n.src.Container.Unknown, e.Key) {
-			continue
-		}
-		if trimmed := java.Trim(e.Value); config.HasReference(trimmed) {
-			if text, ok := n.firstUnresolvable(trimmed); ok {
-				if release.LooksSecret(e.Key) {
-					text = "a reference"
-				}
-				r.at(n, e.Key, "%s in %s stays as it is: no config provider of this file can resolve it", text, e.Key)
+		if text := n.firstUnresolvable(e.Value); text != "" && !slices.Contains(n.src.Container.Unknown, e.Key) {
+			if release.LooksSecret(e.Key) {
+				text = "a reference"
 			}
+			r.at(n, e.Key, "%s in %s stays as it is: no config provider of this file can resolve it", text, e.Key)
 		}
 	}
 }
 
-// firstUnresolvable returns the first placeholder in a value that no declared config provider is for.
-func (n *node) firstUnresolvable(value string) (string, bool) {
+// firstUnresolvable returns the first placeholder in a value that no declared config provider is for; empty when there is none.
+func (n *node) firstUnresolvable(value string) string {
 	providers, _ := n.props.Get("config.providers")
 	for _, m := range placeholder().FindAllStringSubmatch(value, -1) {
 		if m[2] != ":" || !slices.Contains(java.List(providers, ","), m[1]) || !n.IsSet("config.providers."+m[1]+".class") {
-			return m[0], true
+			return m[0]
 		}
 	}
-	return "", false
+	return ""
 }
 
 var nulls = []string{"null", "<no value>", "<nil>", "None", "undefined"}

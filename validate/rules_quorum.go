@@ -83,7 +83,6 @@ func controllersOnOneHost(c *cluster, r *Rule) {
 		seen[v.Host] = v
 		if taken && isNamed(v.Host) && other.ID != v.ID && other.Port != v.Port {
 			r.at(ref, votersKey, "voters %d and %d are on one host, %s", other.ID, v.ID, v.Host)
-			return
 		}
 	}
 }
@@ -135,11 +134,8 @@ func mixedQuorumConfig(c *cluster, r *Rule) {
 
 func migrationInconsistent(c *cluster, r *Rule) {
 	with := only(c.nodes, func(n *node) bool { return n.migrating && (n.controller || n.zkBroker) })
-	if len(with) == 0 {
-		return
-	}
 	for _, n := range c.nodes {
-		if !n.migrating && (n.controller || !n.kraft) && !n.unknown(migrationKey) && !n.unknown(rolesKey) {
+		if len(with) > 0 && !n.migrating && (n.controller || !n.kraft) && !n.unknown(migrationKey) && !n.unknown(rolesKey) {
 			r.at(n, migrationKey, "the migration is not enabled here, and is elsewhere").see(with[0], migrationKey, "a node where it is enabled")
 		}
 	}

@@ -14,10 +14,8 @@ import (
 
 const (
 	defaultFactorKey = "default.replication.factor"
-	partitionsKey    = "num.partitions"
+	offsetsFactorKey = "offsets.topic.replication.factor"
 )
-
-const offsetsFactorKey = "offsets.topic.replication.factor"
 
 // topicFactors are the replication factors of topics brokers make; unset says that the default counts, too.
 var topicFactors = []struct {
@@ -30,26 +28,32 @@ var topicFactors = []struct {
 	{"share.coordinator.state.topic.replication.factor", false},
 }
 
+// firstWith returns the first node whose number for a key is known and fits; nil when there is none.
+func firstWith(nodes []*node, key string, fits func(int64) bool) (*node, int64) {
+	for _, n := range nodes {
+		if number, ok := n.Int(key); ok && fits(number) {
+			return n, number
+		}
+	}
+	return nil, 0
+}
+
+func (c *cluster) hasFewerBrokers(factor int64) bool { return factor > int64(len(c.brokers)) }
+
 func replicationFactorExceedsBrokers(c *cluster, r *Rule) {
-	if len(c.brokers) == 0 || c.partial || !lacksNoController(c.nodes) {
+	if c.partial || !lacksNoController(c.nodes) {
 		return
 	}
 	for _, topic := range topicFactors {
-		tooMany := func(n *node) bool {
-			factor, ok := n.Int(topic.key)
-			return ok && factor > int64(len(c.brokers)) && (topic.unset || n.IsSet(topic.key))
+		among, set := only(c.brokers, func(n *node) bool { return n.IsSet(topic.key) }), ""
+		n, factor := firstWith(among, topic.key, c.hasFewerBrokers)
+		if n == nil && topic.unset {
+			n, factor = firstWith(c.brokers, topic.key, c.hasFewerBrokers)
+			set = " unless set"
 		}
-		at := only(c.brokers, func(n *node) bool { return n.IsSet(topic.key) && tooMany(n) })
-		if len(at) == 0 {
-			at = only(c.brokers, tooMany)
-		}
-		if len(at) > 0 && !(topic.key == offsetsFactorKey && c.whole()) { // that is consumer-groups-cannot-work
-			factor, _ := at[0].Int(topic.key)
-			set := ""
-			if !at[0].IsSet(topic.key) {
-				set = " unless set"
-			}
-			r.at(at[0], topic.key, "%s is %d%s, and the cluster has %s", topic.key, factor, set, text.Count(len(c.brokers), "broker")).edit(finding.SetValue, topic.key, strconv.Itoa(len(c.brokers)))
+		if n != nil && !(topic.key == offsetsFactorKey && c.whole()) { // that is consumer-groups-cannot-work
+			r.at(n, topic.key, "%s is %d%s, and the cluster has %s", topic.key, factor, set, text.Count(len(c.brokers), "broker")).
+				edit(finding.SetValue, topic.key, strconv.Itoa(len(c.brokers)))
 		}
 	}
 }
@@ -61,15 +65,9 @@ func (c *cluster) whole() bool {
 }
 
 func consumerGroupsCannotWork(c *cluster, r *Rule) {
-	if !c.whole() {
-		return
-	}
-	for _, n := range c.brokers {
-		if factor, ok := n.Int(offsetsFactorKey); ok && factor > int64(len(c.brokers)) {
-			r.at(n, offsetsFactorKey, "no consumer group can work: the offsets topic needs %d replicas, and the cluster has %s", factor, text.Count(len(c.brokers), "broker")).
-				advise("Set offsets.topic.replication.factor to %d.", len(c.brokers))
-			return
-		}
+	if n, factor := firstWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil && c.whole() {
+		r.at(n, offsetsFactorKey, "no consumer group can work: the offsets topic needs %d replicas, and the cluster has %s", factor, text.Count(len(c.brokers), "broker")).
+			advise("Set offsets.topic.replication.factor to %d.", len(c.brokers))
 	}
 }
 
@@ -88,17 +86,11 @@ func topicDefaultsDiffer(c *cluster, r *Rule) {
 		return
 	}
 	first := c.controllers[0]
-	for _, key := range []string{partitionsKey, defaultFactorKey} {
-		value, ok := first.Int(key)
-		if !ok {
-			continue
-		}
-		for _, n := range c.brokers {
-			if other, ok := n.Int(key); ok && other != value {
-				r.at(first, key, "%s is %d on the controller and %d on a broker", key, value, other).
-					asIf(c.release >= release.V4_3, finding.Info).see(n, key, "the broker's value")
-				break
-			}
+	for _, key := range []string{"num.partitions", defaultFactorKey} {
+		own, known := first.Int(key)
+		if n, other := firstWith(c.brokers, key, func(other int64) bool { return other != own }); known && n != nil {
+			r.at(first, key, "%s is %d on the controller and %d on a broker", key, own, other).
+				asIf(c.release >= release.V4_3, finding.Info).see(n, key, "the broker's value")
 		}
 	}
 }
@@ -106,27 +98,18 @@ func topicDefaultsDiffer(c *cluster, r *Rule) {
 func minISRFromController(c *cluster, r *Rule) {
 	const key = "min.insync.replicas"
 	for _, n := range c.controllers {
-		own, ok := n.Int(key)
-		if n.broker || !ok {
-			continue
-		}
-		for _, b := range c.brokers {
-			if theirs, ok := b.Int(key); ok && theirs > own {
-				r.at(n, key, "min.insync.replicas is %d on this controller, which counts for the cluster, and %d on a broker", own, theirs).
-					advise("Set min.insync.replicas=%d on the controllers, too.", theirs).see(b, key, "this does not count")
-				break
-			}
+		own, known := n.Int(key)
+		if b, theirs := firstWith(c.brokers, key, func(theirs int64) bool { return theirs > own }); known && b != nil && !n.broker {
+			r.at(n, key, "min.insync.replicas is %d on this controller, which counts for the cluster, and %d on a broker", own, theirs).
+				advise("Set min.insync.replicas=%d on the controllers, too.", theirs).see(b, key, "this does not count")
 		}
 	}
 }
 
 func rackPartial(c *cluster, r *Rule) {
 	with := only(c.brokers, func(n *node) bool { return n.IsSet(rackKey) })
-	if len(with) == 0 {
-		return
-	}
 	for _, n := range c.brokers {
-		if !n.IsSet(rackKey) {
+		if len(with) > 0 && !n.IsSet(rackKey) {
 			r.at(n, rackKey, "this broker has no rack, and others have").see(with[0], rackKey, "a broker with one")
 		}
 	}
@@ -165,12 +148,11 @@ func superUsersSeparator(n *node, r *Rule) {
 	}
 }
 
-// exposed reports the first listener among some that has a protocol, and that others than this machine reach.
+// exposed reports the listeners among some that have a protocol, and that others than this machine reach.
 func (r *Rule) exposed(n *node, among []config.Endpoint, protocol, message string) {
 	for _, e := range among {
-		if n.protocol(e.Name) == protocol && !isLoopback(e.Host) {
+		if e.Protocol == protocol && !isLoopback(e.Host) {
 			r.at(n, n.given(protocolsKey, listenersKey), message, e.Name)
-			return
 		}
 	}
 }
@@ -228,7 +210,7 @@ func combinedInProduction(n *node, r *Rule) {
 }
 
 func controllerListenerPlaintext(n *node, r *Rule) {
-	if e, ok := find(n.listeners, n.controllerName()); ok && n.controller && n.protocol(e.Name) == "PLAINTEXT" {
+	if e, ok := find(n.listeners, n.controllerName()); ok && n.controller && e.Protocol == "PLAINTEXT" {
 		r.at(n, n.given(protocolsKey, controllerKey), "the controller listener %s is PLAINTEXT", e.Name)
 	}
 }
@@ -290,11 +272,9 @@ func authorizerMissing(n *node, r *Rule) {
 		return
 	}
 	for _, e := range n.listeners {
-		protocol := n.protocol(e.Name)
 		_, clientAuth := n.listenerSetting(e.Name, "ssl.client.auth")
-		if strings.HasPrefix(protocol, "SASL_") || protocol == "SSL" && strings.EqualFold(clientAuth, "required") {
+		if n.logsIn(e.Name) || e.Protocol == "SSL" && strings.EqualFold(clientAuth, "required") {
 			r.at(n, authorizerKey, "%s authenticates, and everyone who can log in may do everything", e.Name)
-			return
 		}
 	}
 }
