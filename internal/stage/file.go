@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -158,14 +157,8 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, temp, name string) error
 		return Failed("create", err)
 	}
 	err = fill(ctx, temp, file, func(out io.Writer) error {
-		in, err := f.Open()
-		if err != nil {
-			return err
-		}
-		defer in.Close()
-		sum := sha256.New()
-		size, err := io.Copy(out, io.TeeReader(in, sum))
-		if err == nil && (size != f.Size || [sha256.Size]byte(sum.Sum(nil)) != f.Sum) {
+		size, sum, err := Copy(out, f.Open)
+		if err == nil && (size != f.Size || sum != f.SHA256) {
 			return fmt.Errorf("%s was not written: what it is made from is no longer what was planned", name)
 		}
 		return err

@@ -34,39 +34,37 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// File is one file of a directory to be made.
+// File is one file of a directory to be made. Its JSON form is that of plans.
 type File struct {
 	// Path is relative to the directory, with slashes. Directories above it are made with the permissions 0777 before the umask.
-	Path string
-	Mode fs.FileMode // the permission, before the umask
-	Size int64
-	// Sum is the SHA-256 of the content. What Open gives is held against Size and Sum.
-	Sum  [sha256.Size]byte
-	Open func() (io.ReadCloser, error) // gives the content
+	Path string `json:"path"`
+	Size int64  `json:"size"`
+	// SHA256 is the checksum of the content, in hexadecimal. What Open gives is held against it and Size.
+	SHA256 string                        `json:"sha256"`
+	Mode   fs.FileMode                   `json:"-"` // the permission, before the umask
+	Open   func() (io.ReadCloser, error) `json:"-"` // gives the content
 	// Replace allows for a file that has the name. The last file of a directory replaces nothing but a link to nothing.
-	Replace bool
+	Replace bool `json:"-"`
 }
 
 // Bytes returns a File whose content is at hand.
 func Bytes(path string, mode fs.FileMode, data []byte) File {
 	return File{
-		Path: path, Mode: mode, Size: int64(len(data)), Sum: sha256.Sum256(data),
+		Path: path, Mode: mode, Size: int64(len(data)), SHA256: fmt.Sprintf("%x", sha256.Sum256(data)),
 		Open: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil },
 	}
 }
 
-// Read returns a File whose content is somewhere else. It is read once, to know its size and its checksum.
-func Read(path string, mode fs.FileMode, open func() (io.ReadCloser, error)) (File, error) {
-	file := File{Path: path, Mode: mode, Open: open}
+// Copy copies what open gives to out, and returns its size and its SHA-256 in hexadecimal.
+func Copy(out io.Writer, open func() (io.ReadCloser, error)) (size int64, sum string, err error) {
 	in, err := open()
 	if err != nil {
-		return file, err
+		return 0, "", err
 	}
 	defer in.Close()
-	sum := sha256.New()
-	file.Size, err = io.Copy(sum, in)
-	file.Sum = [sha256.Size]byte(sum.Sum(nil))
-	return file, err
+	hash := sha256.New()
+	size, err = io.Copy(out, io.TeeReader(in, hash))
+	return size, fmt.Sprintf("%x", hash.Sum(nil)), err
 }
 
 // Work is what is put into one directory.

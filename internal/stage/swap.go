@@ -111,8 +111,8 @@ func (f *File) at(fsys fsx.FS, path string) bool {
 	if info, err := fsys.Lstat(path); err != nil || !info.Mode().IsRegular() || info.Size() != f.Size {
 		return false
 	}
-	there, err := Read(path, f.Mode, func() (io.ReadCloser, error) { return fsys.Open(path) })
-	return err == nil && there.Sum == f.Sum
+	_, sum, err := Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(path) })
+	return err == nil && sum == f.SHA256
 }
 
 // prepare makes the new directory under the name that a node ignores. What an interrupted run left of it is written again; when the disk is

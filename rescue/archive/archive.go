@@ -30,6 +30,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
 // ManifestName is the name of the last entry.
@@ -157,7 +158,7 @@ func Verify(fsys fs.FS, shown string) (*Manifest, error) {
 		if name == ManifestName {
 			return nil
 		}
-		got, err := sumOf(fsys, name)
+		_, got, err := stage.Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(name) })
 		if err == nil && (!ok || got != want) {
 			return changed(shown, "%s is not the file that was packed", name)
 		}
@@ -170,17 +171,6 @@ func Verify(fsys fs.FS, shown string) (*Manifest, error) {
 		return nil, changed(shown, "%s is missing", missing[0])
 	}
 	return m, nil
-}
-
-func sumOf(fsys fs.FS, name string) (string, error) {
-	f, err := fsys.Open(name)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	sum := sha256.New()
-	_, err = io.Copy(sum, f)
-	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
 func changed(shown, format string, args ...any) error {

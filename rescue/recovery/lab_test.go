@@ -166,7 +166,7 @@ func copiesOfLogs(tb testing.TB, logs ...*metalog.Log) []*copies.Copy {
 func made(tb testing.TB, p *Plan) fs.FS {
 	tb.Helper()
 	files := fstest.MapFS{}
-	for _, f := range p.work {
+	for _, f := range p.Files {
 		r, err := f.Open()
 		if err != nil {
 			tb.Fatal(err)

@@ -2,7 +2,7 @@ package recovery
 
 import (
 	"context"
-	"encoding/hex"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -134,10 +134,11 @@ func (p *Plan) Kept(m *Machine) string { return filepath.Join(m.Node.MetadataLog
 func (p *Plan) Place(ctx context.Context, m *Machine, seed string) error {
 	var log, all, properties []stage.File
 	for _, f := range p.Files {
-		file := stage.File{Path: f.Path, Mode: stage.Secret, Size: f.Size, Open: func() (io.ReadCloser, error) { return fsx.OS{}.Open(filepath.Join(seed, filepath.FromSlash(f.Path))) }}
-		if n, err := hex.Decode(file.Sum[:], []byte(f.SHA256)); err != nil || n != len(file.Sum) {
+		if len(f.SHA256) != 2*sha256.Size {
 			return fmt.Errorf("the plan is damaged: %s has the SHA-256 %q", f.Path, f.SHA256)
 		}
+		file := f
+		file.Mode, file.Open = stage.Secret, func() (io.ReadCloser, error) { return fsx.OS{}.Open(filepath.Join(seed, filepath.FromSlash(f.Path))) }
 		all = append(all, file)
 		if name, ok := strings.CutPrefix(f.Path, metadataFolder); ok {
 			file.Path = name

@@ -64,15 +64,13 @@ type Plan struct {
 	Loss      Loss          `json:"loss"`
 	Seed      Seed          `json:"seed"`
 	Replicas  Replicas      `json:"replicaLosses"` // what becomes of the partitions' replicas
-	Files     []File        `json:"files"`         // the files of the seed
+	Files     []stage.File  `json:"files"`         // the files of the seed
 	Brokers   []disks.Check `json:"brokers"`
 	Warnings  []string      `json:"warnings"`
 	Nodes     []Node        `json:"nodes"`
 	// InSync are the in-sync replicas before the recovery, of each topic by the number of the partition.
 	InSync map[string][][]int32 `json:"isrBefore"`
 	Steps  []Step               `json:"steps"`
-
-	work []stage.File
 }
 
 // Quorum is the quorum as the chosen copy has it.
@@ -146,13 +144,6 @@ type Voter struct {
 	ID          int32      `json:"nodeId"`
 	DirectoryID string     `json:"directoryId"`
 	Endpoints   []Endpoint `json:"addresses"`
-}
-
-// File is a file of the seed, its path relative to the directory.
-type File struct {
-	Path   string `json:"path"`
-	Size   int64  `json:"size"`
-	SHA256 string `json:"sha256"`
 }
 
 // refuse is why there is no plan, although the copies can be read.
@@ -234,5 +225,5 @@ func (p *Plan) seal() {
 // open until it is done.
 func (p *Plan) Work(out, prefix string) stage.Work {
 	done := fmt.Sprintf("Done: %s was made for node %d by the plan below. Nothing is recovered before its other steps are carried out.\n\n", out, p.Seed.NodeID)
-	return stage.Work{Dir: out, Alone: true, Files: p.work, Reports: stage.Reports(prefix, done+Text(p), p)}
+	return stage.Work{Dir: out, Alone: true, Files: p.Files, Reports: stage.Reports(prefix, done+Text(p), p)}
 }

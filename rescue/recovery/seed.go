@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -56,10 +55,7 @@ func (p *planner) makeSeed() error {
 	if err := p.bootstrap(); err != nil {
 		return err
 	}
-	p.plan.work = append(p.plan.work, stage.Bytes(metaprops.Name, stage.Secret, properties))
-	for _, f := range p.plan.work {
-		p.plan.Files = append(p.plan.Files, File{Path: f.Path, Size: f.Size, SHA256: hex.EncodeToString(f.Sum[:])})
-	}
+	p.plan.Files = append(p.plan.Files, stage.Bytes(metaprops.Name, stage.Secret, properties))
 	return nil
 }
 
@@ -225,7 +221,7 @@ func (p *planner) stateFiles() {
 }
 
 func (p *planner) add(name string, data []byte) {
-	p.plan.work = append(p.plan.work, stage.Bytes(metadataFolder+name, stage.Secret, data))
+	p.plan.Files = append(p.plan.Files, stage.Bytes(metadataFolder+name, stage.Secret, data))
 }
 
 // bootstrap keeps the bootstrap snapshot of the node, or of the chosen copy's node: it is the same for a whole cluster.
@@ -238,7 +234,7 @@ func (p *planner) bootstrap() error {
 		return nil
 	}
 	data, err := from.Log.LogDir().ReadFile(metalog.BootstrapName)
-	p.plan.work = append(p.plan.work, stage.Bytes(metalog.BootstrapName, stage.Secret, data))
+	p.plan.Files = append(p.plan.Files, stage.Bytes(metalog.BootstrapName, stage.Secret, data))
 	return err
 }
 
@@ -254,8 +250,7 @@ func (p *planner) logFiles(appended []byte) error {
 		if err != nil {
 			return err
 		}
-		file.Path = metadataFolder + n.Base
-		p.plan.work = append(p.plan.work, file)
+		p.plan.Files = append(p.plan.Files, file)
 	}
 	if len(appended) > 0 {
 		p.add(metalog.SegmentName(p.chosen.End), appended)
@@ -264,9 +259,9 @@ func (p *planner) logFiles(appended []byte) error {
 }
 
 // read returns a file of a log, and what is put behind it. It is read to know its checksum.
-func read(log *metalog.Log, n metalog.Name, more []byte) (stage.File, error) {
+func read(log *metalog.Log, n metalog.Name, more []byte) (file stage.File, err error) {
 	size := int64(0)
-	file, err := stage.Read(log.Path(n.Base), stage.Secret, func() (io.ReadCloser, error) {
+	file = stage.File{Path: metadataFolder + n.Base, Mode: stage.Secret, Open: func() (io.ReadCloser, error) {
 		f, err := log.Open(n)
 		if err != nil {
 			return nil, err
@@ -278,9 +273,9 @@ func read(log *metalog.Log, n metalog.Name, more []byte) (stage.File, error) {
 			io.Reader
 			io.Closer
 		}{io.MultiReader(bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 1<<20))), bytes.NewReader(more)), f}, nil
-	})
-	if err == nil && file.Size != size+int64(len(more)) {
-		err = fmt.Errorf("%s: it became shorter while it was read", file.Path)
+	}}
+	if file.Size, file.SHA256, err = stage.Copy(io.Discard, file.Open); err == nil && file.Size != size+int64(len(more)) {
+		err = fmt.Errorf("%s: it became shorter while it was read", log.Path(n.Base))
 	}
 	return file, err
 }

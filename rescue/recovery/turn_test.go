@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -245,6 +246,15 @@ func TestOldAddresses(t *testing.T) {
 		turn, err := p.Turn(m, nil, false)
 		if err != nil || turn.Task != Wait || strings.Contains(strings.Join(turn.Next, " "), "controller.quorum.bootstrap.servers=new:1,new:2,new:3") != want {
 			t.Errorf("%s: %+v, %v", servers, turn, err)
+		}
+	}
+}
+
+func TestPlaceRefusesADamagedChecksum(t *testing.T) {
+	for _, digits := range []int{0, 63, 66} {
+		p := &Plan{Files: []stage.File{{Path: "meta.properties", SHA256: strings.Repeat("a", digits)}}}
+		if err := p.Place(t.Context(), &Machine{}, "seed"); err == nil || !strings.Contains(err.Error(), "the plan is damaged") {
+			t.Errorf("%d digits: %v", digits, err)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package restore
 
 import (
 	"cmp"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -118,15 +117,11 @@ func (p *Plan) add(file stage.File, origin string) {
 	p.Files = append(p.Files, File{Path: file.Path, Size: file.Size, Origin: origin})
 }
 
-const permissions = 0o777
-
 // stagedFile returns a file of the archive, whose checksums were verified when it was opened. Its owner can read it in any case.
 func (p *Plan) stagedFile(entry archive.Entry) stage.File {
-	file := stage.File{Path: entry.Name, Size: entry.Size, Open: func() (io.ReadCloser, error) { return p.archive.FS.Open(entry.Name) }}
-	_, _ = hex.Decode(file.Sum[:], []byte(entry.SHA256))
 	mode, _ := strconv.ParseUint(entry.Mode, 8, 32)
-	file.Mode = fs.FileMode(mode)&permissions | 0o400
-	return file
+	open := func() (io.ReadCloser, error) { return p.archive.FS.Open(entry.Name) }
+	return stage.File{Path: entry.Name, Size: entry.Size, SHA256: entry.SHA256, Mode: fs.FileMode(mode).Perm() | 0o400, Open: open}
 }
 
 func (p *Plan) otherVoters() []int32 {
