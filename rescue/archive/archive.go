@@ -15,7 +15,6 @@ import (
 	"archive/tar"
 	"bytes"
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -70,16 +69,6 @@ type Manifest struct {
 	Digest string `json:"digest"`
 }
 
-// Find returns the file with a name, and whether there is one.
-func (m *Manifest) Find(name string) (Entry, bool) {
-	for _, e := range m.Files {
-		if e.Name == name {
-			return e, true
-		}
-	}
-	return Entry{}, false
-}
-
 // encode returns the one form in which a manifest is written.
 func (m Manifest) encode() []byte {
 	var b bytes.Buffer
@@ -89,8 +78,7 @@ func (m Manifest) encode() []byte {
 
 func (m Manifest) digest() string {
 	m.Digest = ""
-	sum := sha256.Sum256(m.encode())
-	return hex.EncodeToString(sum[:])
+	return fmt.Sprintf("%x", sha256.Sum256(m.encode()))
 }
 
 // readManifest reads the manifest of an archive. Its digest must fit.
@@ -177,51 +165,65 @@ func changed(shown, format string, args ...any) error {
 	return fault.New(fault.Usage, "do not use it; take another copy", shown+": the archive was changed after it was written: "+format, args...)
 }
 
-// Writer writes an archive. The same calls write the same bytes. What it wrote is to be read back: see [Read].
-type Writer struct {
-	zstd     *zstd.Encoder
-	tar      *tar.Writer
-	manifest Manifest
+// File is a file to be packed. Of its mode the permissions are kept, of its time the seconds.
+type File struct {
+	Name string // its path in the archive
+	Mode fs.FileMode
+	source.Content
 }
 
-// NewWriter begins an archive of m's kind; m also names the tool and the time.
-func NewWriter(w io.Writer, m Manifest) *Writer {
-	z, _ := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1)) // so that the same files make the same bytes; the option is a valid one
-	m.Format, m.Files, m.Digest, m.Details = Format, []Entry{}, "", nil
-	return &Writer{zstd: z, tar: tar.NewWriter(z), manifest: m}
+// Files are the files of an archive that is to be written, in order.
+type Files []File
+
+// FS returns them as a file system.
+func (files Files) FS() fs.FS {
+	content := map[string]source.Content{}
+	for _, f := range files {
+		content[f.Name] = f.Content
+	}
+	return source.Files(content)
 }
 
-// Add adds a file with the bytes of r, which must be size many. Of the mode the permissions are kept, of the time the seconds.
-// After an error the archive is of no use.
-func (w *Writer) Add(name string, mode fs.FileMode, modified time.Time, size int64, r io.Reader) error {
-	h := &tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: int64(mode.Perm()), ModTime: modified.UTC().Truncate(time.Second)}
-	sum := sha256.New()
-	err := w.tar.WriteHeader(h)
-	if err == nil {
-		var n int64
-		if n, err = io.Copy(io.MultiWriter(w.tar, sum), r); err == nil && n < size {
-			err = io.ErrUnexpectedEOF
-		}
+// Entries returns their names and sizes.
+func (files Files) Entries() []Entry {
+	entries := []Entry{}
+	for _, f := range files {
+		entries = append(entries, Entry{Name: f.Name, Size: f.Size})
 	}
-	if err != nil {
-		return fmt.Errorf("archive: %s: %w", name, err)
-	}
-	w.manifest.Files = append(w.manifest.Files, Entry{name, size, hex.EncodeToString(sum.Sum(nil)), fmt.Sprintf("%04o", h.Mode), h.ModTime.Format(time.RFC3339)})
-	return nil
+	return entries
 }
 
-// Close ends the archive with its manifest, of which details are a part, and returns it. It does not close what is written to.
-func (w *Writer) Close(details any) (Manifest, error) {
-	m := w.manifest
-	created, err := time.Parse(time.RFC3339, m.Created)
-	if err != nil {
-		return m, fmt.Errorf("archive: created: %w", err)
-	}
+// Write writes an archive, and returns its manifest, of which details are a part. The same files make the same bytes. What it wrote is to be
+// read back: see [Read]. A file that has fewer bytes than its size is a *fs.PathError with io.ErrUnexpectedEOF.
+func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, details any) (m Manifest, err error) {
+	m = Manifest{Format: Format, Kind: kind, Tool: tool, Created: created.UTC().Format(time.RFC3339), Files: make([]Entry, len(files))}
 	if m.Details, err = json.Marshal(details); err != nil {
 		return m, err
 	}
+	z, _ := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1)) // so that the same files make the same bytes; the option is a valid one
+	out := tar.NewWriter(z)
+	for i, f := range files {
+		if m.Files[i], err = f.pack(out); err != nil {
+			return m, err
+		}
+	}
 	m.Digest = m.digest()
-	data := m.encode()
-	err = w.Add(ManifestName, 0o644, created, int64(len(data)), bytes.NewReader(data))
-	return m, errors.Join(err, w.tar.Close(), w.zstd.Close())
+	_, err = File{ManifestName, 0o644, source.Bytes(m.encode(), created)}.pack(out)
+	return m, errors.Join(err, out.Close(), z.Close())
+}
+
+func (f File) pack(out *tar.Writer) (Entry, error) {
+	h := &tar.Header{Typeflag: tar.TypeReg, Name: f.Name, Size: f.Size, Mode: int64(f.Mode.Perm()), ModTime: f.Modified.UTC().Truncate(time.Second)}
+	e := Entry{Name: f.Name, Mode: fmt.Sprintf("%04o", h.Mode), Modified: h.ModTime.Format(time.RFC3339)}
+	err := out.WriteHeader(h)
+	if err == nil {
+		e.Size, e.SHA256, err = stage.Copy(out, func() (io.ReadCloser, error) { return io.NopCloser(f.Reader()), nil })
+	}
+	if err == nil && e.Size < f.Size {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil {
+		return e, &fs.PathError{Op: "pack", Path: f.Name, Err: err}
+	}
+	return e, nil
 }

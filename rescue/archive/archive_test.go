@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -20,7 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
-var head = archive.Manifest{Kind: archive.Backup, Tool: "kraftctl test", Created: "2026-01-02T03:04:05Z"}
+var created = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 type content struct {
 	name string
@@ -31,13 +32,11 @@ type content struct {
 func write(t rapid.TB, files ...content) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	w := archive.NewWriter(&b, head)
+	var list archive.Files
 	for _, f := range files {
-		if err := w.Add(f.name, 0o644, time.Unix(1700000000, 5), int64(len(f.data)), strings.NewReader(f.data)); err != nil {
-			t.Fatal(err)
-		}
+		list = append(list, archive.File{Name: f.name, Mode: 0o644, Content: source.Bytes([]byte(f.data), time.Unix(1700000000, 5))})
 	}
-	m, err := w.Close(map[string]int{"nodeId": 1})
+	m, err := archive.Write(&b, archive.Backup, "kraftctl test", created, list, map[string]int{"nodeId": 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +74,7 @@ func TestRoundTrip(t *testing.T) {
 		if err != nil || string(got) != f.data || r.Close() != nil {
 			t.Errorf("%s: %d bytes, %v", f.name, len(got), err)
 		}
-		if _, ok := a.Manifest.Find(f.name); !ok {
+		if !slices.ContainsFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Name == f.name }) {
 			t.Errorf("the manifest does not have %s", f.name)
 		}
 	}
@@ -286,19 +285,15 @@ func TestUnusable(t *testing.T) {
 	}
 }
 
-func TestWriterRefuses(t *testing.T) {
-	for name, data := range map[string]io.Reader{
-		"short":  strings.NewReader("1234"),
-		"long":   strings.NewReader("123456"),
-		"broken": iotest.ErrReader(errors.New("x")),
-	} {
-		w := archive.NewWriter(io.Discard, head)
-		if err := w.Add("a", 0o600, time.Now(), 5, data); err == nil {
-			t.Errorf("%s: it is accepted", name)
-		}
+func TestWriteRefuses(t *testing.T) {
+	closed, err := source.Temp(t.TempDir())
+	if err != nil || closed.Close() != nil {
+		t.Fatal(err)
 	}
-	w := archive.NewWriter(io.Discard, archive.Manifest{Kind: archive.Bundle, Created: "today"})
-	if _, err := w.Close(nil); err == nil {
-		t.Error("created today")
+	for want, data := range map[error]io.ReaderAt{io.ErrUnexpectedEOF: strings.NewReader("1234"), os.ErrClosed: closed} {
+		files := archive.Files{{Name: "a", Content: source.Content{R: data, Size: 5}}}
+		if _, err := archive.Write(io.Discard, archive.Backup, "", created, files, nil); !errors.Is(err, want) {
+			t.Errorf("%v, want %v", err, want)
+		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"io/fs"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,11 +17,8 @@ import (
 // FuzzVerify verifies arbitrary bytes, and tars that are packed as they should be.
 func FuzzVerify(f *testing.F) {
 	var b bytes.Buffer
-	w := archive.NewWriter(&b, head)
-	if err := w.Add("a/b", 0o600, time.Unix(1, 0), 3, strings.NewReader("abc")); err != nil {
-		f.Fatal(err)
-	}
-	if _, err := w.Close(json.RawMessage(`{}`)); err != nil {
+	files := archive.Files{{Name: "a/b", Mode: 0o600, Content: source.Bytes([]byte("abc"), time.Unix(1, 0))}}
+	if _, err := archive.Write(&b, archive.Backup, "kraftctl test", created, files, json.RawMessage(`{}`)); err != nil {
 		f.Fatal(err)
 	}
 	z, err := zstd.NewReader(bytes.NewReader(b.Bytes()))

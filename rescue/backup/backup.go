@@ -28,10 +28,10 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -42,7 +42,7 @@ import (
 const attempts = 10
 
 // Take plans a backup of the log in the directory dir of fsys, whose root messages call shown, and hands the plan to use, which
-// may call [Plan.Write] and [Plan.Check]. When anything of this fails with a *ChangedError, all of it is done again, use
+// may call [Plan.Write] and [Fits]. When anything of this fails with a *ChangedError, all of it is done again, use
 // included. Damage is believed when it is seen twice in the same place: the first time it may be a log that is being truncated.
 // Errors are *DamageError, *ChangedError, those with a hint, those of the file system, and those of use.
 func Take(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) error {
@@ -78,49 +78,31 @@ func once(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) (err 
 	return use(p)
 }
 
-// Write writes the backup. head names the tool and the time. The error is a *ChangedError when the files are no longer what the
-// plan was made of.
-func (p *Plan) Write(w io.Writer, head archive.Manifest) (archive.Manifest, error) {
-	head.Kind = archive.Backup
-	out := archive.NewWriter(w, head)
-	for _, f := range p.Files {
-		err := out.Add(f.Name, f.Mode, f.Modified, f.Size, io.NewSectionReader(f.r, 0, f.Size))
-		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return archive.Manifest{}, &ChangedError{What: p.log.Path(path.Base(f.Name)) + " became shorter"}
-		}
-		if err != nil {
-			return archive.Manifest{}, err
-		}
+// Write writes the backup, which a tool makes at a time. It fails when the files are no longer what the plan was made of.
+func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest, error) {
+	m, err := archive.Write(w, archive.Backup, tool, now, p.Files, p.Details)
+	if at, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, io.ErrUnexpectedEOF) {
+		err = &ChangedError{What: p.log.Path(path.Base(at.Path)) + " became shorter"}
 	}
-	m, err := out.Close(p.Details)
 	if err != nil {
 		return m, err
 	}
 	// Is the directory still that of the same node?
 	name := p.beside("meta.properties")
-	if f, err := p.small(name, "meta.properties"); err != nil || f == nil || !bytes.Equal(f.data, p.Files[0].data) {
+	if _, data, err := p.small(name, "meta.properties"); err != nil || !bytes.Equal(data, p.properties) {
 		return m, cmp.Or(err, error(&ChangedError{What: p.path(name) + " is another"}))
 	}
 	return m, nil
 }
 
-// Check reads back what [Plan.Write] wrote: the archive, and the log in it. The error is a finding where the log in it is not
-// valid.
-func (p *Plan) Check(r io.Reader, shown, tempDir string) (*archive.Manifest, error) {
-	a, err := archive.Read(r, shown, source.Options{TempDir: tempDir})
-	if err != nil {
-		return nil, err
-	}
-	findings, err := Check(a, shown)
-	err = errors.Join(err, a.Close())
-	switch {
-	case err != nil:
-		return nil, err
-	case len(findings.Problems) > 0:
-		return nil, fault.New(fault.Findings, "kraftctl inspect verify shows what is wrong; another node may have a valid copy",
+// Fits checks the log in what [Plan.Write] wrote. The error is a finding where it is not valid.
+func Fits(a *archive.Archive) error {
+	findings, err := Check(a)
+	if err == nil && len(findings.Problems) > 0 {
+		return fault.New(fault.Findings, "kraftctl inspect verify shows what is wrong; another node may have a valid copy",
 			"what was read does not fit together: %s", findings.Problems[0])
 	}
-	return &a.Manifest, nil
+	return err
 }
 
 // ChangedError reports that the node changed its files in a way that what was read of them does not fit together.
@@ -177,11 +159,10 @@ func (f *Findings) problem(format string, args ...any) {
 }
 
 // Check looks at the logs in an archive that was verified: whether each is valid and without a gap from its snapshot to its end,
-// and, of a backup, whether it is the log that the manifest reports. Messages will call the archive shown. The error is one of
-// reading.
-func Check(a *archive.Archive, shown string) (*Findings, error) {
+// and, of a backup, whether it is the log that the manifest reports. The error is one of reading.
+func Check(a *archive.Archive) (*Findings, error) {
 	f := &Findings{Problems: []string{}, Notes: []string{}}
-	dirs, err := metalog.Find(a.FS, ".", shown)
+	dirs, err := metalog.Find(a.FS, ".", a.Shown)
 	if err != nil {
 		return f, err
 	}

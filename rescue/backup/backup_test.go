@@ -2,11 +2,13 @@ package backup_test
 
 import (
 	"bytes"
+	"io"
 	"io/fs"
 	"path"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -15,7 +17,17 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-var head = archive.Manifest{Tool: "kraftctl test", Created: "2026-01-02T03:04:05Z"}
+var created = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+
+// readBack checks what was written as the command does, and returns its manifest.
+func readBack(t testing.TB, r io.Reader) (archive.Manifest, error) {
+	a, err := archive.Read(r, "x.tar.zst", source.Options{TempDir: t.TempDir()})
+	if err != nil {
+		return archive.Manifest{}, err
+	}
+	defer a.Close()
+	return a.Manifest, backup.Fits(a)
+}
 
 // taken is a backup that was taken, and opened.
 type taken struct {
@@ -31,11 +43,11 @@ func take(t testing.TB, fsys fs.FS, dir string, o backup.Options) (*taken, error
 	var out taken
 	err := backup.Take(fsys, dir, "node", o, func(p *backup.Plan) error {
 		var b bytes.Buffer
-		m, err := p.Write(&b, head)
+		m, err := p.Write(&b, "kraftctl test", created)
 		if err != nil {
 			return err
 		}
-		again, err := p.Check(bytes.NewReader(b.Bytes()), "x.tar.zst", t.TempDir())
+		again, err := readBack(t, bytes.NewReader(b.Bytes()))
 		if err != nil {
 			return err
 		}

@@ -25,8 +25,8 @@ func TestPowerCut(t *testing.T) {
 			var m archive.Manifest
 			return stage.NewFile(context.Background(), disk, stage.Result{
 				Path: out, Mode: stage.Secret,
-				Write:   func(w io.Writer) (err error) { m, err = p.Write(w, head); return err },
-				Check:   func(r io.Reader) error { _, err := p.Check(r, out, t.TempDir()); return err },
+				Write:   func(w io.Writer) (err error) { m, err = p.Write(w, "kraftctl test", created); return err },
+				Check:   func(r io.Reader) error { _, err := readBack(t, r); return err },
 				Reports: func() []stage.File { return stage.Reports("/out/b", strings.Join(p.Details.Lines(), "\n"), m) },
 			})
 		})

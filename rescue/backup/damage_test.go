@@ -425,7 +425,7 @@ func TestCheck(t *testing.T) {
 	for from, to := range map[string]string{`"endOffset":1780`: `"endOffset":1781`, `"nodeId":2`: `"nodeId":3`, `{"nodeId"`: `[{"nodeId"`} {
 		wrong := *got.Archive
 		wrong.Manifest.Details = []byte(strings.Replace(compact(t, got.Manifest.Details), from, to, 1))
-		findings, err := backup.Check(&wrong, "x")
+		findings, err := backup.Check(&wrong)
 		if err != nil || len(findings.Problems) != 1 || findings.Logs != 1 {
 			t.Errorf("%s: %+v, %v", to, findings, err)
 		}

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
 // Options say what to take.
@@ -30,13 +30,14 @@ type Options struct {
 // Plan is a backup that was decided on, of files that are open.
 type Plan struct {
 	Details Details
-	Files   []*File // what it will hold, in order
+	Files   archive.Files // what it will hold, in order
 
 	opts       Options
 	fsys       fs.FS // has the log in the directory dir; messages call its root shown
 	dir, shown string
 	closers    []io.Closer
-	segments   []*File
+	segments   archive.Files
+	properties []byte // meta.properties as it was read
 	log        *metalog.Log
 }
 
@@ -82,15 +83,15 @@ func (p *Plan) identify() error {
 			errors.New("there is no log or snapshot: the node was formatted and did not run, or keeps its metadata elsewhere"))
 	}
 	name := p.beside("meta.properties")
-	f, err := p.small(name, "meta.properties")
+	f, data, err := p.small(name, "meta.properties")
 	if err != nil {
 		return err
 	}
-	if f == nil {
+	if data == nil {
 		return unusable(p.path(p.dir), "give the log directory of a node, as metadata.log.dir or log.dirs name it",
 			errors.New("there is no meta.properties beside it, so nobody knows whose log it is"))
 	}
-	properties, err := metaprops.Parse(f.data)
+	properties, err := metaprops.Parse(data)
 	if err == nil && (properties.NoNodeID || properties.NoClusterID) {
 		err = errors.New("it has no node ID or no cluster ID, so nobody knows whose log it is")
 	}
@@ -101,7 +102,7 @@ func (p *Plan) identify() error {
 	if properties.ClusterID == "" { // a running cluster may not say it
 		p.warn("the ID of the cluster is not known: kraftctl restore needs it as --cluster-id")
 	}
-	p.Files = append(p.Files, f)
+	p.Files, p.properties = append(p.Files, f), data
 	return p.besides()
 }
 
@@ -132,7 +133,7 @@ func (p *Plan) besides() error {
 }
 
 // openSegments opens the segments that are needed after the newest of the snapshots, or all.
-func (p *Plan) openSegments(snapshots []*File) error {
+func (p *Plan) openSegments(snapshots archive.Files) error {
 	all := p.log.Segments
 	if n := len(snapshots); n > 0 && !p.opts.Whole {
 		end := metalog.ParseName(path.Base(snapshots[n-1].Name)).Offset
@@ -150,11 +151,13 @@ func (p *Plan) openSegments(snapshots []*File) error {
 	return nil
 }
 
+const epochsName = metalog.PartitionDir + "/leader-epoch-checkpoint"
+
 // cut shortens the segments to what a node could start from, as package copies finds it, and as recover uses it.
-func (p *Plan) cut(snapshots []*File) (*copies.Copy, error) {
+func (p *Plan) cut(snapshots archive.Files) (*copies.Copy, error) {
 	// A log with this file is one that a node works in, so that its last segment may end within a batch.
-	alive := memory(path.Join(metalog.PartitionDir, "leader-epoch-checkpoint"), 0o644, time.Time{}, nil)
-	log, err := metalog.OpenLog(view(slices.Concat(snapshots, p.segments, []*File{alive})...), metalog.PartitionDir, p.log.Path(""))
+	alive := archive.Files{{Name: epochsName, Content: source.Bytes(nil, time.Time{})}}
+	log, err := metalog.OpenLog(slices.Concat(snapshots, p.segments, alive).FS(), metalog.PartitionDir, p.log.Path(""))
 	if err != nil {
 		return nil, err
 	}
@@ -182,11 +185,11 @@ func (p *Plan) cut(snapshots []*File) (*copies.Copy, error) {
 		return c, nil
 	}
 	for _, piece := range c.Pieces {
-		i := slices.IndexFunc(segments, func(f *File) bool { return path.Base(f.Name) == piece.Segment.Base })
-		one := *segments[i]
+		i := slices.IndexFunc(segments, func(f archive.File) bool { return path.Base(f.Name) == piece.Segment.Base })
+		one := segments[i]
 		one.Name, one.Size = path.Join(metalog.PartitionDir, metalog.SegmentName(piece.Base)), piece.To-piece.From
-		one.r = io.NewSectionReader(segments[i].r, piece.From, one.Size)
-		p.segments = append(p.segments, &one)
+		one.R = io.NewSectionReader(one.R, piece.From, one.Size)
+		p.segments = append(p.segments, one)
 	}
 	if len(p.segments) == 0 && len(segments) > 0 {
 		p.warn("the snapshot alone is taken: the log, %d bytes, does not go on from its end at offset %d", c.Prefix.Cut, c.End)
@@ -199,7 +202,7 @@ func (p *Plan) cut(snapshots []*File) (*copies.Copy, error) {
 	return c, nil
 }
 
-func (p *Plan) list(snapshots []*File, c *copies.Copy, img *image.Image) error {
+func (p *Plan) list(snapshots archive.Files, c *copies.Copy, img *image.Image) error {
 	d, modified, epochs := &p.Details, p.Files[0].Modified, []metalog.EpochStart(nil)
 	d.FirstOffset, d.EndOffset, d.LastEpoch = c.Start, c.End, c.LastEpoch
 	if n := len(snapshots); n > 0 {
@@ -208,16 +211,16 @@ func (p *Plan) list(snapshots []*File, c *copies.Copy, img *image.Image) error {
 	if n := len(p.segments); n > 0 {
 		d.LastTime, modified, epochs = image.Time(c.LastTime), p.segments[n-1].Modified, c.EpochStarts()
 	}
-	p.Files = append(p.Files, memory(path.Join(metalog.PartitionDir, "leader-epoch-checkpoint"), 0o644, modified, metalog.MarshalEpochs(epochs)))
+	p.Files = append(p.Files, archive.File{Name: epochsName, Mode: 0o644, Content: source.Bytes(metalog.MarshalEpochs(epochs), modified)})
 	// It is read after the log, so that it does not know less.
-	f, err := p.small(path.Join(p.dir, "quorum-state"), path.Join(metalog.PartitionDir, "quorum-state"))
+	f, data, err := p.small(path.Join(p.dir, "quorum-state"), path.Join(metalog.PartitionDir, "quorum-state"))
 	if err != nil {
 		return err
 	}
 	var quorum metalog.Quorum
-	if f == nil {
+	if data == nil {
 		p.warn("there is no quorum-state")
-	} else if quorum, err = metalog.ParseQuorum(f.data); err != nil {
+	} else if quorum, err = metalog.ParseQuorum(data); err != nil {
 		p.warn("quorum-state is damaged and left out: %v", err)
 	} else {
 		p.Files = append(p.Files, f)
@@ -253,89 +256,68 @@ func replay(c *copies.Copy) (*image.Image, error) {
 	return nil, &ChangedError{What: first.Error()}
 }
 
-// File is a file of a backup.
-type File struct {
-	Name     string // its path in the backup
-	Mode     fs.FileMode
-	Modified time.Time
-	Size     int64 // how much of it is taken, in bytes
-
-	r    io.ReaderAt
-	data []byte // the content of a small file
-}
-
 func (p *Plan) path(name string) string { return path.Join(p.shown, name) }
 
 // open opens a file under the name it gets in the backup, and keeps it open. Files must be io.ReaderAt, as those of package source
 // are. One that is gone since its directory was read is a *ChangedError.
-func (p *Plan) open(name, as string) (*File, error) {
+func (p *Plan) open(name, as string) (archive.File, error) {
 	info, err := fs.Stat(p.fsys, name)
 	if err == nil && !info.Mode().IsRegular() {
-		return nil, unusable(p.path(name), "", errors.New("it is not a regular file"))
+		return archive.File{}, unusable(p.path(name), "", errors.New("it is not a regular file"))
 	}
 	var f fs.File
 	if err == nil {
 		f, err = p.fsys.Open(name)
 	}
+	if err == nil {
+		p.closers = append(p.closers, f)
+		info, err = f.Stat()
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, &ChangedError{What: p.path(name) + " is gone"}
+		return archive.File{}, &ChangedError{What: p.path(name) + " is gone"}
 	case errors.Is(err, fs.ErrPermission):
-		return nil, unusable(p.path(name), fsx.PermissionHint, fs.ErrPermission)
+		return archive.File{}, unusable(p.path(name), fsx.PermissionHint, fs.ErrPermission)
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", p.path(name), err)
-	}
-	p.closers = append(p.closers, f)
-	if info, err = f.Stat(); err != nil {
-		return nil, err
+		return archive.File{}, fmt.Errorf("%s: %w", p.path(name), err)
 	}
 	mode := cmp.Or(info.Mode().Perm(), 0o644) // an archive may not say it
-	return &File{Name: as, Mode: mode, Modified: info.ModTime(), Size: info.Size(), r: f.(io.ReaderAt)}, nil
+	return archive.File{Name: as, Mode: mode, Content: source.Content{R: f.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}}, nil
+}
+
+// small reads a file into memory. Its data are nil when it is not there.
+func (p *Plan) small(name, as string) (f archive.File, data []byte, err error) {
+	if !fs.ValidPath(name) {
+		return f, nil, nil
+	}
+	f, err = p.open(name, as)
+	if _, gone := errors.AsType[*ChangedError](err); gone {
+		return f, nil, nil
+	}
+	if err != nil {
+		return f, nil, err
+	}
+	data, err = io.ReadAll(io.NewSectionReader(f.R, 0, maxSmall+1))
+	switch {
+	case err != nil:
+		err = fmt.Errorf("%s: %w", p.path(name), err)
+	case len(data) > maxSmall:
+		err = unusable(p.path(name), "", errors.New("the file is larger than such a file can be"))
+	}
+	f.Content = source.Bytes(data, f.Modified)
+	return f, data, err
 }
 
 // maxSmall bounds the small files that are kept in memory, in bytes.
 const maxSmall = 4 << 20
-
-func (p *Plan) small(name, as string) (*File, error) {
-	if !fs.ValidPath(name) {
-		return nil, nil
-	}
-	f, err := p.open(name, as)
-	if _, gone := errors.AsType[*ChangedError](err); gone {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	data, err := io.ReadAll(io.NewSectionReader(f.r, 0, maxSmall+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%s: %w", p.path(name), err)
-	case len(data) > maxSmall:
-		return nil, unusable(p.path(name), "", errors.New("the file is larger than such a file can be"))
-	}
-	return memory(f.Name, f.Mode, f.Modified, data), nil
-}
-
-func memory(name string, mode fs.FileMode, modified time.Time, data []byte) *File {
-	return &File{Name: name, Mode: mode, Modified: modified, Size: int64(len(data)), r: bytes.NewReader(data), data: data}
-}
-
-func view(files ...*File) fs.FS {
-	content := map[string]source.Content{}
-	for _, f := range files {
-		content[f.Name] = source.Content{R: f.r, Size: f.Size, Modified: f.Modified}
-	}
-	return source.Files(content)
-}
 
 // tolerable are problems of a file, as package verify names them, with which it is still worth as much as Kafka made it: records of a
 // later Kafka, names that are no text, and what is odd about elections.
 var tolerable = map[metalog.DamageKind]bool{"unknown-record": true, "invalid-text": true, "no-leader-change": true, "quorum-epoch": true}
 
 // snapshots returns the valid snapshots to take, oldest first: the newest, or all when the whole log is asked for.
-func (p *Plan) snapshots() ([]*File, error) {
-	var taken []*File
+func (p *Plan) snapshots() (archive.Files, error) {
+	var taken archive.Files
 	for _, n := range slices.Backward(p.log.Snapshots) {
 		f, err := p.open(path.Join(p.dir, n.Base), path.Join(metalog.PartitionDir, n.Base))
 		if err != nil {
@@ -358,8 +340,8 @@ func (p *Plan) snapshots() ([]*File, error) {
 	return taken, nil
 }
 
-func (p *Plan) broken(f *File, n metalog.Name) (string, error) {
-	report, err := verify.One(view(f), f.Name, p.log.Path(n.Base))
+func (p *Plan) broken(f archive.File, n metalog.Name) (string, error) {
+	report, err := verify.One(archive.Files{f}.FS(), f.Name, p.log.Path(n.Base))
 	if err != nil {
 		return "", err
 	}

@@ -19,8 +19,8 @@
 //
 // # Two steps
 //
-// First everything is read, cleaned and kept in a temporary file, while every secret is collected. Then it is written, and every
-// byte that is written is searched for every secret in every form it is likely to take. Memory does not grow with the logs: it holds one
+// First everything is read, cleaned and kept in a temporary file, while every secret is collected. Then every
+// byte is searched for every secret in every form it is likely to take, and written. Memory does not grow with the logs: it holds one
 // batch, and the secrets.
 package bundle
 
@@ -31,12 +31,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -57,25 +57,20 @@ type Options struct {
 
 // Bundle is a bundle to be written: everything was read, and the secrets in it replaced.
 type Bundle struct {
+	Files   archive.Files // what is in it so far
+	Summary Summary       // after New without what the scan found, after Write with it
+
 	cleaner
 	opts     Options
-	entries  []entry
 	patterns *patterns
-	summary  Summary
 	names    map[string]bool
 	temp     *source.TempFile // has the files of records, one behind the other
-}
-
-type entry struct {
-	name     string
-	modified time.Time
-	data     *io.SectionReader
 }
 
 // New reads everything that goes into a bundle, and collects the secrets in it. The caller closes the bundle.
 func New(opts Options) (*Bundle, error) {
 	b := &Bundle{opts: opts, names: map[string]bool{"reports": true, "config": true}, cleaner: cleaner{keepUnknown: opts.KeepUnknownConfigs}}
-	b.summary = Summary{
+	b.Summary = Summary{
 		Version: 1, Tool: opts.Tool, Created: opts.Created.UTC().Format(time.RFC3339),
 		Nodes: []NodeReport{}, Files: []*FileReport{}, LeftOut: []LeftOut{},
 	}
@@ -104,23 +99,23 @@ func (b *Bundle) collect() error {
 		}
 	}
 	b.patterns = b.secrets.compile()
-	b.summary.Scan = ScanReport{
+	b.Summary.Scan = ScanReport{
 		Secrets: len(b.secrets.places), Forms: b.patterns.count, MinLength: minScan,
 		TooShort: append([]string{}, b.patterns.short...), TooCommon: append([]string{}, b.patterns.common...), Hits: []*Hit{},
 	}
-	b.add(readmeName, b.opts.Created, b.readme(), nil)
-	last := len(b.entries) - 1 // it comes first
-	b.entries = slices.Insert(b.entries[:last:last], 0, b.entries[last])
+	b.Files = slices.Insert(b.Files, 0, archive.File{Name: readmeName, Mode: 0o644, Content: source.Bytes(b.readme(), b.opts.Created)})
 	return nil
 }
 
-// add adds a small file, with a report on what was replaced in it if it comes from a node.
-func (b *Bundle) add(name string, modified time.Time, data []byte, r *FileReport) {
-	b.entries = append(b.entries, entry{name, modified, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))})
-	if r != nil {
-		r.File, r.CutAt = name, -1
-		b.summary.Files = append(b.summary.Files, r)
-	}
+func (b *Bundle) add(name string, content source.Content) {
+	b.Files = append(b.Files, archive.File{Name: name, Mode: 0o644, Content: content})
+}
+
+// fileReport begins the report on what is replaced in a file that comes from a node. unit is what the file consists of.
+func (b *Bundle) fileReport(name, from, unit string) *FileReport {
+	r := &FileReport{File: name, Source: from, CutAt: -1, unit: unit}
+	b.Summary.Files = append(b.Summary.Files, r)
+	return r
 }
 
 func (b *Bundle) node(log *metalog.Log) error {
@@ -144,7 +139,7 @@ func (b *Bundle) node(log *metalog.Log) error {
 	if err := c.collect(props); err != nil {
 		return err
 	}
-	b.summary.Nodes = append(b.summary.Nodes, report)
+	b.Summary.Nodes = append(b.Summary.Nodes, report)
 	return nil
 }
 
@@ -163,85 +158,40 @@ func folderName(n *NodeReport) string {
 	return cmp.Or(strings.Trim(name, "."), "node")
 }
 
-// FS has the files that are in the bundle so far.
-func (b *Bundle) FS() fs.FS {
-	files := map[string]source.Content{}
-	for _, e := range b.entries {
-		files[e.name] = source.Content{R: e.data, Size: e.data.Size()}
-	}
-	return source.Files(files)
-}
-
 // AddReport adds a report on the files in the bundle, under reports/.
 func (b *Bundle) AddReport(name string, data []byte) {
-	b.add(path.Join("reports", name), b.opts.Created, data, nil)
+	b.add(path.Join("reports", name), source.Bytes(data, b.opts.Created))
 }
-
-// Files returns the names and sizes of the files of the bundle.
-func (b *Bundle) Files() (files []archive.Entry) {
-	for _, e := range b.entries {
-		files = append(files, archive.Entry{Name: e.name, Size: e.data.Size()})
-	}
-	return files
-}
-
-// Summary returns what is known of the bundle: after New without what the scan found, after Write with it.
-func (b *Bundle) Summary() *Summary { return &b.summary }
 
 const maxHits = 100
 
-// Write writes the bundle as an archive. Every byte of every file, its name, and what the manifest has is searched for the secrets; the
+// Write writes the bundle as an archive. First every byte of every file, its name, and what the manifest has is searched for the secrets; the
 // first that is found ends the work with a *[Hit], unless hits are accepted.
-func (b *Bundle) Write(w io.Writer) error {
-	out := archive.NewWriter(w, archive.Manifest{Kind: archive.Bundle, Tool: b.opts.Tool, Created: b.summary.Created})
-	b.summary.Scan.Hits, b.summary.Scan.HitCount, b.summary.Scan.Bytes = []*Hit{}, 0, 0
-	for _, e := range b.entries {
-		s := b.scanner(e.name)
-		data := io.NewSectionReader(e.data, 0, e.data.Size())
-		if err := out.Add(e.name, 0o644, e.modified, data.Size(), io.TeeReader(data, s)); err != nil {
-			return err
-		}
-		s.flush()
-		b.summary.Scan.Bytes += e.data.Size()
-		b.scan("the name of a file", []byte(e.name))
-		if err := b.refusal(); err != nil {
-			return err
+func (b *Bundle) Write(w io.Writer) (none archive.Manifest, err error) {
+	for _, f := range b.Files {
+		if err := cmp.Or(b.scan(f.Name, f.Reader()), b.scan("the name of a file", strings.NewReader(f.Name))); err != nil {
+			return none, err
 		}
 	}
-	b.summary.Scan.Done = true
-	details, err := json.Marshal(&b.summary)
-	if err != nil {
-		return err
+	b.Summary.Scan.Done = true
+	details, _ := json.Marshal(&b.Summary) // texts and numbers can always be encoded
+	if err := b.scan(archive.ManifestName, bytes.NewReader(details)); err != nil {
+		return none, err
 	}
-	b.scan(archive.ManifestName, details)
-	if err := b.refusal(); err != nil {
-		return err
+	return archive.Write(w, archive.Bundle, b.opts.Tool, b.opts.Created, b.Files, &b.Summary)
+}
+
+// scan searches a file for the secrets. The error is the first hit, unless hits are accepted, or one of reading.
+func (b *Bundle) scan(file string, r io.Reader) error {
+	report := &b.Summary.Scan
+	size, err := b.patterns.search(r, func(position int64, where string) {
+		if report.HitCount++; len(report.Hits) < maxHits {
+			report.Hits = append(report.Hits, &Hit{File: file, Position: position, Secret: where})
+		}
+	})
+	report.Bytes += size
+	if len(report.Hits) > 0 && !b.opts.AcceptHits {
+		return fault.New(fault.Failure, "where that value is no secret but the same text as one, --accept-hits writes the bundle, and its report lists all such places", "%w", report.Hits[0])
 	}
-	_, err = out.Close(&b.summary)
 	return err
-}
-
-// refusal returns the first hit, unless hits are accepted.
-func (b *Bundle) refusal() error {
-	if hits := b.summary.Scan.Hits; len(hits) > 0 && !b.opts.AcceptHits {
-		return hits[0]
-	}
-	return nil
-}
-
-func (b *Bundle) scan(file string, data []byte) {
-	s := b.scanner(file)
-	_, _ = s.Write(data) // it cannot fail
-	s.flush()
-	b.summary.Scan.Bytes += int64(len(data))
-}
-
-func (b *Bundle) scanner(file string) *scanner {
-	report := &b.summary.Scan
-	return &scanner{patterns: b.patterns, file: file, hits: func(h *Hit) {
-		report.HitCount++
-		if len(report.Hits) < maxHits {
-			report.Hits = append(report.Hits, h)
-		}
-	}}
 }

@@ -61,7 +61,7 @@ func bundled(t *testing.T, opts Options) *Bundle {
 func write(t *testing.T, b *Bundle) map[string][]byte {
 	t.Helper()
 	var out bytes.Buffer
-	if err := b.Write(&out); err != nil {
+	if _, err := b.Write(&out); err != nil {
 		t.Fatal(err)
 	}
 	if a, err := archive.Read(bytes.NewReader(out.Bytes()), "x", source.Options{}); err != nil || a.Close() != nil {
@@ -75,7 +75,7 @@ func TestReportsReadWhatIsWritten(t *testing.T) {
 	change := &metadata.ConfigRecord{ResourceType: 4, ResourceName: "1", Name: "my.plugin.options", Value: metadata.Str("a \\ \"secret\"")}
 	log := record.AppendBatch(nil, record.NewBatch(0, 1, 1_000), []record.Record{{Value: metadata.AppendFramed(nil, change, 0)}})
 	b := bundled(t, options(nodes(t, fstest.MapFS{"n/" + metalog.PartitionDir + "/00000000000000000000.log": {Data: log}}, "n")))
-	fsys := b.FS()
+	fsys := b.Files.FS()
 	files := write(t, b)
 	delete(files, archive.ManifestName)
 	for name, want := range files {
@@ -218,14 +218,14 @@ func TestASecretThatIsStillThere(t *testing.T) {
 	opts := options(nodes(t, fsys, "n"))
 	b := bundled(t, opts)
 	var hit *Hit
-	if err := b.Write(io.Discard); !errors.As(err, &hit) || strings.Contains(err.Error(), "orders-2026") {
+	if _, err := b.Write(io.Discard); !errors.As(err, &hit) || strings.Contains(err.Error(), "orders-2026") {
 		t.Fatalf("%v", err)
 	}
 	opts.AcceptHits = true
 	b = bundled(t, opts)
 	write(t, b)
-	if s := b.Summary().Scan; s.HitCount != 1 || !strings.Contains(b.Summary().Text(), "accepted: node-7/__cluster_metadata-0/"+segment) {
-		t.Errorf("%+v\n%s", s, b.Summary().Text())
+	if s := b.Summary.Scan; s.HitCount != 1 || !strings.Contains(b.Summary.Text(), "accepted: node-7/__cluster_metadata-0/"+segment) {
+		t.Errorf("%+v\n%s", s, b.Summary.Text())
 	}
 }
 
@@ -234,7 +234,7 @@ func TestSecretsAreSearchedForEverywhere(t *testing.T) {
 	fsys := one(password("Zq7-4711"))
 	b := bundled(t, options(nodes(t, fsys, "n"), Config{Source: "/etc/Zq7-4711.properties", Data: []byte("node.id=7\n")}))
 	var hit *Hit
-	if err := b.Write(io.Discard); !errors.As(err, &hit) || hit.File != "the name of a file" {
+	if _, err := b.Write(io.Discard); !errors.As(err, &hit) || hit.File != "the name of a file" {
 		t.Errorf("%v", err)
 	}
 }
@@ -261,7 +261,7 @@ func TestTheEndOfALog(t *testing.T) {
 	if files := write(t, b); bytes.Contains(files["node-7/__cluster_metadata-0/"+segment], []byte(Marker)) {
 		t.Error("it is not cut")
 	}
-	if text := b.Summary().Text(); !strings.Contains(text, fmt.Sprintf("cut at byte %d: the batch there was not finished", len(whole))) {
+	if text := b.Summary.Text(); !strings.Contains(text, fmt.Sprintf("cut at byte %d: the batch there was not finished", len(whole))) {
 		t.Error(text)
 	}
 	delete(fsys, "n/__cluster_metadata-0/quorum-state")
@@ -270,7 +270,7 @@ func TestTheEndOfALog(t *testing.T) {
 	if !bytes.Contains(got, []byte(Marker)) || bytes.Contains(got, []byte("4711")) {
 		t.Errorf("%q", got)
 	}
-	if text := b.Summary().Text(); !strings.Contains(text, fmt.Sprintf("truncated at byte %d, overwritten", len(whole))) {
+	if text := b.Summary.Text(); !strings.Contains(text, fmt.Sprintf("truncated at byte %d, overwritten", len(whole))) {
 		t.Error(text)
 	}
 }
@@ -291,7 +291,7 @@ func TestFolders(t *testing.T) {
 	fsys["only/meta.properties"] = &fstest.MapFile{Data: []byte("#\n")}
 	b := bundled(t, options(nodes(t, fsys, "a", "b", "formatted", "config", "x y", "only")))
 	var got []string
-	for _, n := range b.Summary().Nodes {
+	for _, n := range b.Summary.Nodes {
 		got = append(got, n.Folder)
 	}
 	if want := "node-7 node-7-2 formatted config-2 x_y only"; strings.Join(got, " ") != want {
@@ -329,8 +329,8 @@ func TestStrangeLinesOfMetaPropertiesAreOverwritten(t *testing.T) {
 	if got := string(files["n/meta.properties"]); got != before+"(redacted)(redact\n(redacted)\n" {
 		t.Errorf("%q", got)
 	}
-	i := slices.IndexFunc(b.Summary().Files, func(f *FileReport) bool { return f.File == "n/meta.properties" })
-	if got := b.Summary().Files[i].Overwritten; len(got) != 2 || got[0].Position != int64(len(before)) || got[0].Length != 17 {
+	i := slices.IndexFunc(b.Summary.Files, func(f *FileReport) bool { return f.File == "n/meta.properties" })
+	if got := b.Summary.Files[i].Overwritten; len(got) != 2 || got[0].Position != int64(len(before)) || got[0].Length != 17 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -345,7 +345,7 @@ func TestWhatIsLeftOutAndOverwritten(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	var why []string
-	for _, l := range b.Summary().LeftOut {
+	for _, l := range b.Summary.LeftOut {
 		why = append(why, l.File)
 	}
 	want := []string{".index", ".checkpoint.part", "unheard.of"}
@@ -380,13 +380,13 @@ func TestConfigurations(t *testing.T) {
 		t.Fatal(err)
 	}
 	var names []string
-	for _, f := range b.Files() {
+	for _, f := range b.Files {
 		names = append(names, f.Name)
 	}
 	if want := "README.txt node-1/config/server.properties node-1/config/server-2.properties config/c.properties"; strings.Join(names, " ") != want {
 		t.Errorf("%v", names)
 	}
-	text := b.Summary().Text()
+	text := b.Summary.Text()
 	for _, want := range []string{"config/c.properties:\n  secrets replaced in 1 line", "shorter than 6 bytes: config/c.properties line 2: ssl.key.password"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%s\nhas no %q", text, want)
@@ -401,7 +401,7 @@ func TestSameInputSameBundle(t *testing.T) {
 	for range 2 {
 		b := bundled(t, options(nodes(t, fsys, "quorum-3c2b/4.3.1")))
 		var out bytes.Buffer
-		if err := b.Write(&out); err != nil {
+		if _, err := b.Write(&out); err != nil {
 			t.Fatal(err)
 		}
 		if first != nil && !bytes.Equal(first, out.Bytes()) {

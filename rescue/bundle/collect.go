@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -62,7 +63,7 @@ func (c *collector) collect(props []byte) error {
 }
 
 func (c *collector) leaveOut(n metalog.Name, why string) {
-	c.summary.LeftOut = append(c.summary.LeftOut, LeftOut{File: c.log.Path(n.Base), Why: why})
+	c.Summary.LeftOut = append(c.Summary.LeftOut, LeftOut{File: c.log.Path(n.Base), Why: why})
 }
 
 // leftOut returns why a file is not taken, "" when it is.
@@ -99,7 +100,7 @@ func readableQuorum(data []byte) error {
 
 // small takes a small file. What of it cannot be read is overwritten.
 func (c *collector) small(name, base string, data []byte, kind metalog.Kind) {
-	report := &FileReport{Source: c.log.Path(base)}
+	report := c.fileReport(name, c.log.Path(base), "line")
 	clean := bytes.Clone(data)
 	hide := func(text []byte, position int) {
 		if fill(text) > 0 {
@@ -117,7 +118,7 @@ func (c *collector) small(name, base string, data []byte, kind metalog.Kind) {
 	} else if readable[kind](data) != nil {
 		hide(clean, 0)
 	}
-	c.add(name, c.modified(base), clean, report)
+	c.add(name, source.Bytes(clean, c.modified(base)))
 }
 
 // identity is a line of meta.properties as Kafka writes it: nothing, a comment with no text or with the time, or what the node is.
@@ -140,7 +141,7 @@ func (c *collector) records(name string, n metalog.Name) error {
 		return err
 	}
 	defer f.Close()
-	s := &stream{cleaner: &c.cleaner, report: &FileReport{File: name, Source: f.Path, CutAt: -1, unit: "record"}}
+	s := &stream{cleaner: &c.cleaner, report: c.fileReport(name, f.Path, "record")}
 	from, err := c.temp.Seek(0, io.SeekCurrent)
 	if err == nil {
 		err = s.copy(f, c.temp)
@@ -163,8 +164,7 @@ func (c *collector) records(name string, n metalog.Name) error {
 	case metalog.Bootstrap:
 		base = c.log.LogDir().FileName(n.Base)
 	}
-	c.summary.Files = append(c.summary.Files, s.report)
-	c.entries = append(c.entries, entry{name, c.modified(base), io.NewSectionReader(c.temp, from, to-from)})
+	c.add(name, source.Content{R: io.NewSectionReader(c.temp, from, to-from), Size: to - from, Modified: c.modified(base)})
 	return nil
 }
 
@@ -185,13 +185,14 @@ func (b *Bundle) config(c Config) error {
 	if err != nil {
 		return refused(c.Source, err)
 	}
-	b.add(name, b.opts.Created, masked, &FileReport{Source: c.Source, Secrets: lines, unit: "line"})
+	b.fileReport(name, c.Source, "line").Secrets = lines
+	b.add(name, source.Bytes(masked, b.opts.Created))
 	return nil
 }
 
 // refused returns the error for a file that is none that can be taken for a configuration.
-func refused(source string, err error) error {
-	return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)", "%s: %w", source, err)
+func refused(file string, err error) error {
+	return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)", "%s: %w", file, err)
 }
 
 // yamlLines are what YAML has and properties do not: a document's beginning, an item of a list, a block below its name.

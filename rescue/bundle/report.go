@@ -219,8 +219,8 @@ What was replaced
 
 func (b *Bundle) readme() []byte {
 	var t bytes.Buffer
-	fmt.Fprintf(&t, "An incident bundle, made by %s at %s.\n\nNodes\n", b.opts.Tool, b.summary.Created)
-	for _, n := range b.summary.Nodes {
+	fmt.Fprintf(&t, "An incident bundle, made by %s at %s.\n\nNodes\n", b.opts.Tool, b.Summary.Created)
+	for _, n := range b.Summary.Nodes {
 		fmt.Fprintf(&t, "  %s/", n.Folder)
 		if n.ClusterID != "" {
 			fmt.Fprintf(&t, "  cluster %s", n.ClusterID)

@@ -1,18 +1,20 @@
 package bundle
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -163,12 +165,6 @@ func (h *Hit) Error() string {
 	return fmt.Sprintf("%s, byte %d: it still has a secret, which was found first as %s", h.File, h.Position, h.Secret)
 }
 
-// As makes it a failure; see [fault.As].
-func (h *Hit) As(target any) bool {
-	return fault.As(target, fault.Failure, h,
-		"where that value is no secret but the same text as one, --accept-hits writes the bundle, and its report lists all such places")
-}
-
 // find returns the first pattern that occurs in data at or after from, and where; -1 when there is none.
 func (p *patterns) find(data []byte, from int) (at int, found *needle) {
 	for i := from; i+minScan <= len(data); i++ {
@@ -185,42 +181,24 @@ func (p *patterns) find(data []byte, from int) (at int, found *needle) {
 	return -1, nil
 }
 
-// scanner searches a stream for patterns. Write collects hits; flush searches what is left.
-type scanner struct {
-	patterns *patterns
-	file     string
-	hits     func(*Hit)
-
-	buf []byte
-	// at is the position of buf in the stream, from where in buf to go on.
-	at   int64
-	from int
-}
-
-// scanWindow is how much is gathered before it is searched, in bytes.
+// scanWindow is how much is searched at once, in bytes.
 const scanWindow = 1 << 20
 
-// Write takes more of the stream.
-func (s *scanner) Write(data []byte) (int, error) {
-	s.buf = append(s.buf, data...)
-	if len(s.buf) >= max(scanWindow, 4*s.patterns.longest) {
-		s.flush()
-		keep := min(len(s.buf), max(0, s.patterns.longest-1))
-		drop := len(s.buf) - keep
-		s.at += int64(drop)
-		s.from = max(0, s.from-drop)
-		s.buf = append(s.buf[:0], s.buf[drop:]...)
-	}
-	return len(data), nil
-}
-
-func (s *scanner) flush() {
+// search calls found for each pattern that occurs in a stream, and returns the size of that.
+func (p *patterns) search(r io.Reader, found func(position int64, where string)) (size int64, err error) {
+	window := max(scanWindow, 4*p.longest)
+	in := bufio.NewReaderSize(r, window+p.longest) // what begins in a window may end behind it
 	for {
-		at, found := s.patterns.find(s.buf, s.from)
-		if found == nil {
-			return
+		data, err := in.Peek(in.Size())
+		if err != nil && !errors.Is(err, io.EOF) {
+			return size, err
 		}
-		s.hits(&Hit{File: s.file, Position: s.at + int64(at), Secret: found.where})
-		s.from = at + 1
+		for at, n := p.find(data, 0); n != nil && at < window; at, n = p.find(data, at+1) {
+			found(size+int64(at), n.where)
+		}
+		searched, _ := in.Discard(min(window, len(data))) // they are in the buffer
+		if size += int64(searched); searched < window {
+			return size, nil
+		}
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding/base64"
 	"fmt"
-	"math/rand/v2"
+	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"pgregory.net/rapid"
 )
@@ -66,22 +68,22 @@ func TestSecretsKeepTheFirstPlace(t *testing.T) {
 	}
 }
 
+// searched returns the positions of the hits in a stream with a size.
+func searched(t rapid.TB, p *patterns, r io.Reader, size int) (hits []int64) {
+	t.Helper()
+	if n, err := p.search(r, func(position int64, _ string) { hits = append(hits, position) }); err != nil || n != int64(size) {
+		t.Fatalf("%d of %d bytes were searched: %v", n, size, err)
+	}
+	return hits
+}
+
 // However the stream is cut, the scanner finds exactly what is there.
 func TestScannerFindsWhatIsThere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		texts := rapid.SliceOfNDistinct(rapid.StringMatching(`[xyz]{6,9}#`), 1, 5, rapid.ID[string]).Draw(t, "secrets")
 		data := []byte(rapid.StringMatching(`[xyz#]{0,300}`).Draw(t, "data"))
 		p := compiled(texts...)
-		var hits []int64
-		s := &scanner{patterns: p, file: "f", hits: func(h *Hit) { hits = append(hits, h.Position) }}
-		for rest := data; len(rest) > 0; {
-			n := rapid.IntRange(1, len(rest)).Draw(t, "n")
-			if _, err := s.Write(rest[:n]); err != nil {
-				t.Fatal(err)
-			}
-			rest = rest[n:]
-		}
-		s.flush()
+		hits := searched(t, p, iotest.OneByteReader(bytes.NewReader(data)), len(data))
 		var want []int64
 		for i := range data {
 			if slices.ContainsFunc(texts, func(s string) bool { return bytes.HasPrefix(data[i:], []byte(s)) }) {
@@ -98,26 +100,20 @@ func TestScannerFindsWhatIsThere(t *testing.T) {
 func TestScannerOverWindows(t *testing.T) {
 	secret := strings.Repeat("S", 3000) + "!"
 	p := compiled(secret)
-	rng := rand.New(rand.NewPCG(1, 2))
-	data := bytes.Repeat([]byte{'.'}, 5<<20)
-	var want []int64
-	for at := 100; at+len(secret) < len(data); at += 700_000 + rng.IntN(5000) {
+	data := bytes.Repeat([]byte{'.'}, 6*scanWindow)
+	want := []int64{100, scanWindow - 3001, 2*scanWindow - 3000, 3*scanWindow - 1, 4 * scanWindow, 5*scanWindow + 1, 6*scanWindow - 3001}
+	for _, at := range want {
 		copy(data[at:], secret)
-		want = append(want, int64(at))
 	}
-	var hits []int64
-	s := &scanner{patterns: p, hits: func(h *Hit) { hits = append(hits, h.Position) }}
-	for len(data) > 0 {
-		n := min(len(data), 1+rng.IntN(40_000))
-		_, _ = s.Write(data[:n])
-		data = data[n:]
-	}
-	s.flush()
-	if !slices.Equal(hits, want) || len(want) < 5 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	hits := searched(t, p, iotest.HalfReader(bytes.NewReader(data)), len(data))
+	runtime.ReadMemStats(&after)
+	if !slices.Equal(hits, want) {
 		t.Errorf("found at %v, are at %v", hits, want)
 	}
-	if cap(s.buf) > 4<<20 {
-		t.Errorf("%d bytes of memory", cap(s.buf))
+	if used := after.TotalAlloc - before.TotalAlloc; used > 4<<20 {
+		t.Errorf("%d bytes of memory", used)
 	}
 }
 

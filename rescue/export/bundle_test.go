@@ -57,7 +57,7 @@ func bundled(t *testing.T, records []metadata.Record) *image.Image {
 		t.Fatal(err)
 	}
 	var packed bytes.Buffer
-	if err := b.Write(&packed); err != nil {
+	if _, err := b.Write(&packed); err != nil {
 		t.Fatal(err)
 	}
 	a, err := archive.Read(&packed, "incident.tar.zst", source.Options{TempDir: t.TempDir()})

@@ -115,7 +115,7 @@ func TestTheStateIsTheSame(t *testing.T) {
 		var packed bytes.Buffer
 		take := backup.Options{Whole: rapid.Bool().Draw(rt, "whole")}
 		err := backup.Take(node, metalog.PartitionDir, "node1", take, func(p *backup.Plan) error {
-			_, err := p.Write(&packed, archive.Manifest{Tool: "kraftctl test", Created: "2026-11-21T06:01:01Z"})
+			_, err := p.Write(&packed, "kraftctl test", created)
 			return err
 		})
 		if err != nil {

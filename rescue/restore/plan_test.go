@@ -55,11 +55,13 @@ func node1(dynamic bool, change func(files map[string]string, d *backup.Details)
 	return files, d
 }
 
+var created = time.Date(2026, 11, 21, 6, 1, 1, 0, time.UTC)
+
 // pack makes an archive of files.
 func pack(t *testing.T, kind archive.Kind, files map[string]string, details any) *archive.Archive {
 	t.Helper()
 	var out bytes.Buffer
-	w := archive.NewWriter(&out, archive.Manifest{Kind: kind, Tool: "kraftctl test", Created: "2026-11-21T06:01:01Z"})
+	var list archive.Files
 	for _, name := range sortedNames(files) {
 		mode := fs.FileMode(0o644)
 		switch name {
@@ -68,11 +70,9 @@ func pack(t *testing.T, kind archive.Kind, files map[string]string, details any)
 		case "bootstrap.checkpoint":
 			mode = 0o044 // which its owner cannot read
 		}
-		if err := w.Add(name, mode, time.Unix(0, 0), int64(len(files[name])), strings.NewReader(files[name])); err != nil {
-			t.Fatal(err)
-		}
+		list = append(list, archive.File{Name: name, Mode: mode, Content: source.Bytes([]byte(files[name]), time.Unix(0, 0))})
 	}
-	if _, err := w.Close(details); err != nil {
+	if _, err := archive.Write(&out, kind, "kraftctl test", created, list, details); err != nil {
 		t.Fatal(err)
 	}
 	a, err := archive.Read(&out, "node1.tar.zst", source.Options{TempDir: t.TempDir()})

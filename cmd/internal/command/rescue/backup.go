@@ -114,14 +114,17 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	err = backup.Take(src.FS, log.Dir, src.Path("."), backup.Options{
 		Whole: flags.whole, UntilDamage: flags.untilDamage, Pause: func(attempt int) { time.Sleep(time.Duration(attempt) * 20 * time.Millisecond) },
 	}, func(plan *backup.Plan) error {
-		out.Details, out.Files = &plan.Details, []archive.Entry{}
-		for _, f := range plan.Files {
-			out.Files = append(out.Files, archive.Entry{Name: f.Name, Size: f.Size})
-		}
+		out.Details, out.Files = &plan.Details, plan.Files.Entries()
 		if flags.dryRun {
 			return nil
 		}
-		return out.write(app, plan, flags)
+		write := func(w io.Writer) (archive.Manifest, error) {
+			return plan.Write(w, "kraftctl "+cli.VersionText(), app.Now())
+		}
+		return flags.writeArchive(stage.Secret, out, write, func(a *archive.Archive) error {
+			out.Created, out.Digest, out.Files = a.Manifest.Created, a.Manifest.Digest, a.Manifest.Files
+			return backup.Fits(a)
+		})
 	})
 	if err != nil {
 		return err
@@ -172,22 +175,6 @@ type backupJSON struct {
 	Details *backup.Details `json:"details"`
 	Files   []archive.Entry `json:"files"`
 	Removed []string        `json:"removed,omitempty"`
-}
-
-func (b *backupJSON) write(app *cli.App, plan *backup.Plan, flags *backupFlags) error {
-	write := func(w io.Writer) error {
-		m, err := plan.Write(w, archive.Manifest{Tool: "kraftctl " + cli.VersionText(), Created: app.Now().UTC().Format(time.RFC3339)})
-		b.Created, b.Digest, b.Files = m.Created, m.Digest, m.Files
-		return err
-	}
-	check := func(in io.Reader) error {
-		m, err := plan.Check(in, flags.out, filepath.Dir(flags.out))
-		if err == nil && m.Digest != b.Digest {
-			err = fmt.Errorf("%s: digest %s was written, and %s is read", flags.out, b.Digest, m.Digest)
-		}
-		return err
-	}
-	return flags.writeArchive(stage.Secret, write, check, func() []stage.File { return stage.Reports(flags.prefix(), b.text(), b) })
 }
 
 func (b *backupJSON) text() string {
@@ -244,10 +231,26 @@ func (r *result) checkArchive(what string, dirs ...string) error {
 	return err
 }
 
-func (r *result) writeArchive(mode fs.FileMode, write func(io.Writer) error, check func(io.Reader) error, reports func() []stage.File) error {
+// writeArchive makes an archive, with a report beside it. Before it gets its name, it is read back, verified, and handed to check.
+func (r *result) writeArchive(mode fs.FileMode, report interface{ text() string }, write func(io.Writer) (archive.Manifest, error), check func(*archive.Archive) error) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
-	return stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: r.out, Mode: mode, Write: write, Check: check, Reports: reports})
+	var written archive.Manifest
+	return stage.NewFile(ctx, fsx.OS{}, stage.Result{
+		Path: r.out, Mode: mode,
+		Write: func(w io.Writer) (err error) { written, err = write(w); return err },
+		Check: func(in io.Reader) error {
+			a, err := archive.Read(in, r.out, source.Options{TempDir: filepath.Dir(r.out)})
+			if err != nil {
+				return err
+			}
+			if err = check(a); err == nil && a.Manifest.Digest != written.Digest {
+				err = fmt.Errorf("%s: digest %s was written, and %s is read", r.out, written.Digest, a.Manifest.Digest)
+			}
+			return errors.Join(err, a.Close())
+		},
+		Reports: func() []stage.File { return stage.Reports(r.prefix(), report.text(), report) },
+	})
 }
 
 // outside refuses a file that is to be made in what a command reads: the log directory of a node, or where its log lies.

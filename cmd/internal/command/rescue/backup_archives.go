@@ -274,7 +274,7 @@ func verifyBackup(app *cli.App, path, digest string) verifiedFile {
 			"find out which file is meant; kraftctl backup ls shows what is in it"))
 	}
 	out.Usable = true
-	findings, err := backup.Check(a, path)
+	findings, err := backup.Check(a)
 	if err != nil {
 		return fail(err)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -96,28 +95,13 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 	if err := addReports(b); err != nil {
 		return err
 	}
-	digest := ""
+	out := &bundleJSON{Archive: flags.out, DryRun: flags.dryRun, Bundled: b.Files.Entries(), Summary: &b.Summary}
 	if !flags.dryRun {
-		if digest, err = writeBundle(b, flags); err != nil {
+		if err := flags.writeArchive(stage.Shared, out, b.Write, func(a *archive.Archive) error { out.Digest = a.Manifest.Digest; return nil }); err != nil {
 			return err
 		}
 	}
-	return app.Print(bundleReport(b, flags, digest), cli.Text(bundleText(b, flags, digest)))
-}
-
-func writeBundle(b *bundle.Bundle, flags *bundleFlags) (digest string, err error) {
-	check := func(in io.Reader) error {
-		a, err := archive.Read(in, flags.out, source.Options{TempDir: filepath.Dir(flags.out)})
-		if err != nil {
-			return err
-		}
-		digest = a.Manifest.Digest
-		return a.Close()
-	}
-	err = flags.writeArchive(stage.Shared, b.Write, check, func() []stage.File {
-		return stage.Reports(flags.prefix(), bundleText(b, flags, digest), bundleReport(b, flags, digest))
-	})
-	return digest, err
+	return app.Print(out, cli.Text(out.text()))
 }
 
 type bundleJSON struct {
@@ -128,26 +112,22 @@ type bundleJSON struct {
 	*bundle.Summary
 }
 
-func bundleReport(b *bundle.Bundle, flags *bundleFlags, digest string) bundleJSON {
-	return bundleJSON{Archive: flags.out, DryRun: flags.dryRun, Digest: digest, Bundled: b.Files(), Summary: b.Summary()}
-}
-
-func bundleText(b *bundle.Bundle, flags *bundleFlags, digest string) string {
-	files, size, verb := b.Files(), int64(0), "wrote"
+func (b *bundleJSON) text() string {
+	files, size, verb := b.Bundled, int64(0), "wrote"
 	for _, f := range files {
 		size += f.Size
 	}
-	if flags.dryRun {
+	if b.DryRun {
 		verb = "would write"
 	}
-	text := fmt.Sprintf("%s %s: %d files, %d bytes before compression\n", verb, flags.out, len(files), size)
-	if digest != "" {
-		text += fmt.Sprintf("digest %s\n", digest)
+	text := fmt.Sprintf("%s %s: %d files, %d bytes before compression\n", verb, b.Archive, len(files), size)
+	if b.Digest != "" {
+		text += fmt.Sprintf("digest %s\n", b.Digest)
 	}
 	for _, f := range files {
 		text += fmt.Sprintf("  %12d  %s\n", f.Size, f.Name)
 	}
-	return text + b.Summary().Text()
+	return text + b.Text()
 }
 
 // maxBundledOffsets is of how many offsets, the last ones, the timeline in a bundle covers. The bundle has the log to make the
@@ -157,7 +137,7 @@ const maxBundledOffsets = 100_000
 // addReports adds what the other inspect commands say of the bundle. They read the files that are in it, so that no secret gets into a
 // report. One that cannot be made leaves its reason instead.
 func addReports(b *bundle.Bundle) error {
-	fsys := b.FS()
+	fsys := b.Files.FS()
 	dirs, err := metalog.Find(fsys, ".", "")
 	if err != nil {
 		return err

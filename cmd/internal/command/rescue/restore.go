@@ -107,7 +107,7 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	if err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
 	}
-	if err := validLog(a, file); err != nil {
+	if err := validLog(a); err != nil {
 		return err
 	}
 	return carryOut(app, plan, flags)
@@ -176,8 +176,8 @@ func outsideLogDirs(dir string) error {
 }
 
 // validLog refuses a backup whose log a node could not start with. None is written with such a log.
-func validLog(a *archive.Archive, file string) error {
-	findings, err := backup.Check(a, file)
+func validLog(a *archive.Archive) error {
+	findings, err := backup.Check(a)
 	switch {
 	case err != nil:
 		return fmt.Errorf("nothing was written: %w", err)
