@@ -42,9 +42,9 @@ import (
 const attempts = 10
 
 // Take plans a backup of the log in the directory dir of fsys, whose root messages call shown, and hands the plan to use, which
-// may call [Plan.Write] and [Fits]. When anything of this fails with a *ChangedError, all of it is done again, use
+// may call [Plan.Write] and [Fits]. When anything of this fails because the node has changed its files, all of it is done again, use
 // included. Damage is believed when it is seen twice in the same place: the first time it may be a log that is being truncated.
-// Errors are *DamageError, *ChangedError, those with a hint, those of the file system, and those of use.
+// Errors are findings around a *metalog.Damage, others with a hint, those of the file system, and those of use.
 func Take(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) error {
 	last := ""
 	for attempt := 1; ; attempt++ {
@@ -52,13 +52,12 @@ func Take(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) error
 			o.Pause(attempt)
 		}
 		err := once(fsys, dir, shown, o, use)
-		found, ok := errors.AsType[*fault.Error](err)
-		changed, moved := errors.AsType[*ChangedError](err)
-		switch {
-		case attempt < attempts && (moved || ok && found.Code == fault.Findings && err.Error() != last):
+		switch what, moved := errors.AsType[changed](err); {
+		case attempt < attempts && (moved || fault.KindOf(err) == fault.Findings && err.Error() != last):
 			last = err.Error()
 		case moved:
-			return &ChangedError{What: changed.What, Attempts: attempts}
+			return fault.New(fault.Failure, "run it again; kraftctl inspect verify shows whether the log is valid",
+				"the node's files changed while they were read, in each of %d attempts: %s", attempts, what)
 		default:
 			return err
 		}
@@ -82,7 +81,7 @@ func once(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) (err 
 func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest, error) {
 	m, err := archive.Write(w, archive.Backup, tool, now, p.Files, p.Details)
 	if at, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, io.ErrUnexpectedEOF) {
-		err = &ChangedError{What: p.log.Path(path.Base(at.Path)) + " became shorter"}
+		err = changed(p.log.Path(path.Base(at.Path)) + " became shorter")
 	}
 	if err != nil {
 		return m, err
@@ -90,7 +89,7 @@ func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest,
 	// Is the directory still that of the same node?
 	name := p.beside("meta.properties")
 	if _, data, err := p.small(name, "meta.properties"); err != nil || !bytes.Equal(data, p.properties) {
-		return m, cmp.Or(err, error(&ChangedError{What: p.path(name) + " is another"}))
+		return m, cmp.Or(err, error(changed(p.path(name)+" is another")))
 	}
 	return m, nil
 }
@@ -105,41 +104,18 @@ func Fits(a *archive.Archive) error {
 	return err
 }
 
-// ChangedError reports that the node changed its files in a way that what was read of them does not fit together.
-type ChangedError struct {
-	What     string
-	Attempts int // how often it was tried; 0 within an attempt
-}
+// changed says what a node has changed in its files, so that what was read of them does not fit together.
+type changed string
 
-// Error reports what changed.
-func (e *ChangedError) Error() string {
-	if e.Attempts > 0 {
-		return fmt.Sprintf("the node's files changed while they were read, in each of %d attempts: %s", e.Attempts, e.What)
-	}
-	return "the node's files changed while they were read: " + e.What
-}
+func (c changed) Error() string { return string(c) }
 
-// As makes it a failure; see [fault.As].
-func (e *ChangedError) As(target any) bool {
-	return fault.As(target, fault.Failure, e, "run it again; kraftctl inspect verify shows whether the log is valid")
-}
-
-// DamageError reports that there is damage before the end of the log, so that not all of it can be taken.
-type DamageError struct {
-	error
-	Damage *metalog.Damage
-	End    int64 // the offset up to which a backup can be taken, -1 when none can
-}
-
-func (e *DamageError) Unwrap() error { return e.error }
-
+// damaged returns the error for damage before the end of the log. end is the offset up to which a backup can be taken, -1 when none can.
 func damaged(d *metalog.Damage, end int64) error {
-	err := fault.New(fault.Findings, "another node may have a valid copy: back that up; --until-damage takes what is valid",
-		"the log is damaged, and a backup can only be taken up to offset %d: %w", end-1, d)
 	if end < 0 {
-		err = fault.New(fault.Findings, "another node may have a valid copy: back that up; kraftctl inspect verify shows what is damaged", "no backup can be taken: %w", d)
+		return fault.New(fault.Findings, "another node may have a valid copy: back that up; kraftctl inspect verify shows what is damaged", "no backup can be taken: %w", d)
 	}
-	return &DamageError{err, d, end}
+	return fault.New(fault.Findings, "another node may have a valid copy: back that up; --until-damage takes what is valid",
+		"the log is damaged, and a backup can only be taken up to offset %d: %w", end-1, d)
 }
 
 // unusable returns the error for what no backup can be taken of. The hint says what to give instead.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"strings"
@@ -88,9 +89,9 @@ func TestNoSnapshot(t *testing.T) {
 	for _, n := range log.Snapshots {
 		spoil(fsys, path.Join(dir, n.Base), 1000)
 	}
-	var damage *backup.DamageError
+	var damage *metalog.Damage
 	for _, until := range []bool{false, true} {
-		if _, err := take(t, fsys, dir, backup.Options{UntilDamage: until}); !errors.As(err, &damage) || damage.End != -1 {
+		if _, err := take(t, fsys, dir, backup.Options{UntilDamage: until}); !errors.As(err, &damage) || !strings.HasPrefix(err.Error(), "no backup can be taken") {
 			t.Errorf("a log that does not begin at 0 without a valid snapshot: %v", err)
 		}
 	}
@@ -104,7 +105,7 @@ func TestNoSnapshot(t *testing.T) {
 	if older.Offset >= log.Segments[len(log.Segments)-1].Offset {
 		t.Skip("the older snapshot is young enough")
 	}
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || damage.End != older.Offset {
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), fmt.Sprintf("can only be taken up to offset %d:", older.Offset-1)) {
 		t.Errorf("a gap after the snapshot: %v", err)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -138,8 +139,8 @@ func TestDamageBeforeSnapshotsEnd(t *testing.T) {
 	fsys, dir := load(t)
 	name := path.Join(dir, lastSegment)
 	spoil(fsys, name, positions(fsys[name].Data)[2]+70)
-	var damage *backup.DamageError
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || damage.End != 1780 {
+	var damage *metalog.Damage
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), "can only be taken up to offset 1779:") {
 		t.Fatalf("%v", err)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -209,16 +210,17 @@ func TestCut(t *testing.T) {
 	fsys[name] = &fstest.MapFile{Data: data, Mode: 0o644}
 	middle := len(at) - 6 // after the snapshot's end
 	spoil(fsys, name, at[middle]+70)
-	var damage *backup.DamageError
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || damage.Damage.Position != int64(at[middle]) || damage.Damage.Kind != metalog.BadCRC {
-		t.Fatalf("damage in the middle: %v", err)
+	var damage *metalog.Damage
+	_, refusal := take(t, fsys, dir, backup.Options{})
+	if !errors.As(refusal, &damage) || damage.Position != int64(at[middle]) || damage.Kind != metalog.BadCRC {
+		t.Fatalf("damage in the middle: %v", refusal)
 	}
 	b, _, err := record.Parse(data[at[middle]:])
 	if err != nil {
 		t.Fatal(err)
 	}
-	if damage.End != b.BaseOffset {
-		t.Errorf("%v: it is said that offset %d can be reached, want %d", err, damage.End, b.BaseOffset)
+	if !strings.Contains(refusal.Error(), fmt.Sprintf("can only be taken up to offset %d:", b.BaseOffset-1)) {
+		t.Errorf("%v: want the end offset %d", refusal, b.BaseOffset)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
 	if err != nil {
@@ -242,8 +244,8 @@ func TestUndecodable(t *testing.T) {
 	// A TopicRecord of version 0 that ends within its name.
 	data := record.AppendBatch(append([]byte{}, fsys[name].Data[:at[middle]]...), head, []record.Record{{Value: []byte{1, 2, 0, 50, 'x'}, OffsetDelta: int64(head.LastOffsetDelta)}})
 	fsys[name] = &fstest.MapFile{Data: append(data, fsys[name].Data[at[middle+1]:]...), Mode: 0o644}
-	var damage *backup.DamageError
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || damage.Damage.Kind != metalog.Undecodable {
+	var damage *metalog.Damage
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || damage.Kind != metalog.Undecodable {
 		t.Fatalf("%v", err)
 	}
 }
@@ -371,8 +373,7 @@ func TestChanges(t *testing.T) {
 	}
 	fsys, _ := load(t)
 	delete(fsys, path.Join(dir, newest))
-	var changed *backup.ChangedError
-	if _, err := take(t, lying{fsys, path.Join(dir, newest)}, dir, backup.Options{}); !errors.As(err, &changed) || changed.Attempts != 10 {
+	if _, err := take(t, lying{fsys, path.Join(dir, newest)}, dir, backup.Options{}); !strings.Contains(fmt.Sprint(err), "changed while they were read, in each of 10 attempts") {
 		t.Errorf("a file that is listed and cannot be opened: %v", err)
 	}
 }

@@ -142,25 +142,11 @@ func (d *Details) Lines() []string {
 
 // String counts them in words.
 func (o Objects) String() string {
-	counts := []struct {
-		n    int
-		noun string
-	}{
-		{o.Topics, "topic"},
-		{o.Partitions, "partition"},
-		{o.Brokers, "broker"},
-		{o.Controllers, "controller"},
-		{o.Configs, "configuration"},
-		{o.Quotas, "quota"},
-		{o.ACLs, "ACL"},
-		{o.Users, "SCRAM credential"},
-		{o.Tokens, "delegation token"},
-	}
-	parts := make([]string, len(counts))
-	for i, c := range counts {
-		parts[i] = text.Count(c.n, c.noun)
-	}
-	return strings.Join(parts, ", ")
+	return strings.Join([]string{
+		text.Count(o.Topics, "topic"), text.Count(o.Partitions, "partition"), text.Count(o.Brokers, "broker"), text.Count(o.Controllers, "controller"),
+		text.Count(o.Configs, "configuration"), text.Count(o.Quotas, "quota"), text.Count(o.ACLs, "ACL"),
+		text.Count(o.Users, "SCRAM credential"), text.Count(o.Tokens, "delegation token"),
+	}, ", ")
 }
 
 func (d *Details) extent() string {

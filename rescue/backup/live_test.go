@@ -1,13 +1,13 @@
 package backup_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -249,8 +249,7 @@ func TestBesideLiveNode(t *testing.T) {
 			Whole: rounds%3 == 0,
 			Pause: func(int) { again++; time.Sleep(time.Duration(rounds%5) * time.Millisecond) },
 		})
-		var changed *backup.ChangedError
-		if errors.As(err, &changed) {
+		if strings.Contains(fmt.Sprint(err), "changed while they were read, in each of") {
 			gaveUp++
 			continue
 		}

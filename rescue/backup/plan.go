@@ -75,7 +75,7 @@ func (p *Plan) identify() error {
 	p.log, err = metalog.OpenLog(p.fsys, p.dir, p.path(p.dir))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return &ChangedError{What: p.path(p.dir) + " is gone"}
+		return changed(p.path(p.dir) + " is gone")
 	case err != nil:
 		return err
 	case len(p.log.Segments)+len(p.log.Snapshots) == 0:
@@ -112,21 +112,12 @@ func (p *Plan) besides() error {
 		{p.beside(metalog.BootstrapName), metalog.BootstrapName},
 		{path.Join(p.dir, "partition.metadata"), path.Join(metalog.PartitionDir, "partition.metadata")},
 	} {
-		f, err := p.open(one[0], one[1])
-		if _, gone := errors.AsType[*ChangedError](err); gone {
-			continue
-		}
-		problem := ""
-		if err == nil {
-			problem, err = p.broken(f, metalog.ParseName(path.Base(f.Name)))
-		}
-		switch {
-		case err != nil:
-			return err
-		case problem != "": // Kafka does not start with it, and does without it
-			p.warn("%s is damaged and left out: %s", path.Base(f.Name), problem)
-		default:
+		// Kafka does not start with a damaged one, and does without it.
+		f, valid, err := p.verified(one[0], one[1], "%s is damaged and left out: %s")
+		if valid {
 			p.Files = append(p.Files, f)
+		} else if _, gone := errors.AsType[changed](err); err != nil && !gone {
+			return err
 		}
 	}
 	return nil
@@ -253,13 +244,13 @@ func replay(c *copies.Copy) (*image.Image, error) {
 	case first.Kind == metalog.Undecodable:
 		return nil, damaged(first, -1)
 	}
-	return nil, &ChangedError{What: first.Error()}
+	return nil, changed(first.Error())
 }
 
 func (p *Plan) path(name string) string { return path.Join(p.shown, name) }
 
 // open opens a file under the name it gets in the backup, and keeps it open. Files must be io.ReaderAt, as those of package source
-// are. One that is gone since its directory was read is a *ChangedError.
+// are. One that is gone since its directory was read has changed.
 func (p *Plan) open(name, as string) (archive.File, error) {
 	info, err := fs.Stat(p.fsys, name)
 	if err == nil && !info.Mode().IsRegular() {
@@ -275,7 +266,7 @@ func (p *Plan) open(name, as string) (archive.File, error) {
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return archive.File{}, &ChangedError{What: p.path(name) + " is gone"}
+		return archive.File{}, changed(p.path(name) + " is gone")
 	case errors.Is(err, fs.ErrPermission):
 		return archive.File{}, unusable(p.path(name), fsx.PermissionHint, fs.ErrPermission)
 	case err != nil:
@@ -291,7 +282,7 @@ func (p *Plan) small(name, as string) (f archive.File, data []byte, err error) {
 		return f, nil, nil
 	}
 	f, err = p.open(name, as)
-	if _, gone := errors.AsType[*ChangedError](err); gone {
+	if _, gone := errors.AsType[changed](err); gone {
 		return f, nil, nil
 	}
 	if err != nil {
@@ -319,16 +310,11 @@ var tolerable = map[metalog.DamageKind]bool{"unknown-record": true, "invalid-tex
 func (p *Plan) snapshots() (archive.Files, error) {
 	var taken archive.Files
 	for _, n := range slices.Backward(p.log.Snapshots) {
-		f, err := p.open(path.Join(p.dir, n.Base), path.Join(metalog.PartitionDir, n.Base))
+		f, valid, err := p.verified(path.Join(p.dir, n.Base), path.Join(metalog.PartitionDir, n.Base), "the snapshot %s is skipped, because it is damaged: %s")
 		if err != nil {
 			return nil, err
 		}
-		problem, err := p.broken(f, n)
-		switch {
-		case err != nil:
-			return nil, err
-		case problem != "":
-			p.warn("the snapshot %s is skipped, because it is damaged: %s", n.Base, problem)
+		if !valid {
 			continue
 		}
 		taken = append(taken, f)
@@ -340,17 +326,22 @@ func (p *Plan) snapshots() (archive.Files, error) {
 	return taken, nil
 }
 
-func (p *Plan) broken(f archive.File, n metalog.Name) (string, error) {
-	report, err := verify.One(archive.Files{f}.FS(), f.Name, p.log.Path(n.Base))
+// verified opens a file, and reports whether it is valid. If not, it gives a warning with its name and its first problem.
+func (p *Plan) verified(name, as, warning string) (f archive.File, valid bool, err error) {
+	if f, err = p.open(name, as); err != nil {
+		return f, false, err
+	}
+	report, err := verify.One(archive.Files{f}.FS(), as, p.log.Path(path.Base(as)))
 	if err != nil {
-		return "", err
+		return f, false, err
 	}
 	for _, file := range report.Files {
 		for _, problem := range file.Problems {
 			if !tolerable[problem.Kind] {
-				return problem.Message, nil
+				p.warn(warning, path.Base(as), problem.Message)
+				return f, false, nil
 			}
 		}
 	}
-	return "", nil
+	return f, true, nil
 }
