@@ -127,6 +127,15 @@ func Of(src *source.Source) (*Archive, error) {
 	return &Archive{*m, src}, nil
 }
 
+// Expect refuses an archive with another digest than the one that somebody has noted, if there is one.
+func (a *Archive) Expect(digest string) error {
+	if digest == "" || digest == a.Manifest.Digest {
+		return nil
+	}
+	return fault.New(fault.Usage, "find out which file is meant; kraftctl backup ls shows the digest of each, and what is in it",
+		"%s: its digest is %s, not %s: it is another archive", a.Shown, a.Manifest.Digest, digest)
+}
+
 // Verify checks the files of an archive against its manifest, and that against its digest.
 func Verify(fsys fs.FS, shown string) (*Manifest, error) {
 	m, err := readManifest(fsys, shown)

@@ -78,6 +78,10 @@ func TestRoundTrip(t *testing.T) {
 			t.Errorf("the manifest does not have %s", f.name)
 		}
 	}
+	if a.Expect("") != nil || a.Expect(a.Manifest.Digest) != nil {
+		t.Error("its own digest is refused")
+	}
+	expect(t, "another digest", a.Expect(strings.Repeat("0", 64)), "it is another archive")
 	if err := fstest.TestFS(a.FS, archive.ManifestName, sample[1].name); err != nil {
 		t.Error(err)
 	}

@@ -16,7 +16,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -29,9 +28,6 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
-
-// Command is the word that marks an unfinished directory as this package's.
-const Command = "restore"
 
 // SameNode is Options.Node for the node the backup is of.
 const SameNode int32 = -1
@@ -51,7 +47,6 @@ type Options struct {
 	DirectoryID string          // Keep, New, or an ID; "" is Keep for the node of the backup and New for another
 	ClusterID   string          // the ID of the cluster, for a backup that does not say of which cluster it is
 	Brokers     []disks.Dir     // log directories of brokers of the cluster, to compare the backup with
-	Digest      string          // what the digest of the archive has to be, in hexadecimal; "" for anything
 	Release     release.Release // the one whose form meta.properties gets
 	Report      string          // the prefix of the reports; "" is Dir
 	Tool        string
@@ -143,9 +138,6 @@ func (p *Plan) readBackup() error {
 	if err != nil {
 		return refuse("give a file that kraftctl backup wrote", "%s: %v", p.opts.File, err)
 	}
-	if want := strings.ToLower(p.opts.Digest); want != "" && want != m.Digest {
-		return refuse("find out which file is meant; kraftctl backup verify prints the digest of each", "%s has the digest %s, not %s", p.opts.File, m.Digest, want)
-	}
 	text, err := fs.ReadFile(p.archive.FS, metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return refuse("take a backup of a node's log directory, not of its "+metalog.PartitionDir+" alone", "%s has no %s", p.opts.File, metaprops.Name)
@@ -170,9 +162,6 @@ func (p *Plan) readBackup() error {
 				"%s does not say of which cluster it is: it was taken over the network, and the cluster did not say its ID", p.opts.File)
 		}
 		p.props.ClusterID = p.opts.ClusterID
-	}
-	if p.opts.Node < SameNode {
-		return refuse("node IDs begin at 0", "%d is not a node ID", p.opts.Node)
 	}
 	if p.NodeID = p.opts.Node; p.NodeID == SameNode {
 		p.NodeID = p.props.NodeID

@@ -23,7 +23,6 @@ func TestRefusals(t *testing.T) {
 		options func(*restore.Options)
 		want    string
 	}{
-		{"another digest", nil, func(o *restore.Options) { o.Digest = strings.Repeat("0", 64) }, "node1.tar.zst has the digest "},
 		{"no meta.properties", func(files map[string]string, _ *backup.Details) { delete(files, metaprops.Name) }, nil, "node1.tar.zst has no meta.properties"},
 		{"a broken meta.properties", meta("version=1\n"), nil, "node1.tar.zst: its meta.properties: Failed to find node.id"},
 		{"ZooKeeper mode", meta("version=0\nbroker.id=1\ncluster.id=" + cluster + "\n"), nil, "node1.tar.zst is of a broker that began in ZooKeeper mode"},
@@ -31,7 +30,6 @@ func TestRefusals(t *testing.T) {
 		{"details of another cluster", func(_ map[string]string, d *backup.Details) { d.ClusterID = "c" }, nil, "node1.tar.zst says it is of node 1 of cluster c, and its meta.properties of node 1 of cluster " + cluster},
 		{"a broken quorum-state", func(files map[string]string, _ *backup.Details) { files[state] = "{}" }, nil, "node1.tar.zst: __cluster_metadata-0/quorum-state: the field data_version is missing"},
 		{"a file of a topic", func(files map[string]string, _ *backup.Details) { files["topic-0/00000000000000000000.log"] = "" }, nil, `node1.tar.zst holds "topic-0/00000000000000000000.log"`},
-		{"a negative node", nil, as(-2, ""), "-2 is not a node ID"},
 		{"twins by keep", nil, as(2, restore.Keep), "the directory ID " + first + " is that of node 1; two nodes must not have one directory ID"},
 		{"twins by ID", nil, as(2, first), "the directory ID " + first + " is that of node 1; two nodes must not have one directory ID"},
 		{"the directory ID of another voter", nil, as(1, second), "the directory ID " + second + " is that of voter 2"},

@@ -269,9 +269,8 @@ func verifyBackup(app *cli.App, path, digest string) verifiedFile {
 	defer a.Close()
 	m := &a.Manifest
 	out.Kind, out.Digest, out.Files = m.Kind, m.Digest, len(m.Files)
-	if digest != "" && digest != m.Digest {
-		return fail(cli.UsageError(fmt.Errorf("%s: its digest is %s, not %s: it is another archive", path, m.Digest, digest),
-			"find out which file is meant; kraftctl backup ls shows what is in it"))
+	if err := a.Expect(digest); err != nil {
+		return fail(err)
 	}
 	out.Usable = true
 	findings, err := backup.Check(a)

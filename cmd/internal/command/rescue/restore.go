@@ -22,9 +22,9 @@ import (
 
 type restoreFlags struct {
 	restore.Options
-	kafkaVersion       string
-	endpoints, brokers []string
-	dryRun             bool
+	kafkaVersion, digest string
+	endpoints, brokers   []string
+	dryRun               bool
 }
 
 const restoreLong = `Create the log directory DIR from a backup. DIR must be missing or empty. - is standard input.
@@ -58,21 +58,19 @@ func NewRestore(app *cli.App) *cobra.Command {
   kraftctl restore node1.tar.zst staging --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !cmd.Flags().Changed("as-node") {
-				flags.Node = restore.SameNode
-			} else if flags.Node < 0 {
+			if cmd.Flags().Changed("as-node") && flags.Node < 0 {
 				return cli.UsageError(fmt.Errorf("--as-node %d: node IDs begin at 0", flags.Node), "")
 			}
 			return runRestore(app, args[0], args[1], &flags)
 		},
 	}
 	f := cmd.Flags()
-	f.Int32Var(&flags.Node, "as-node", 0, "the `ID` of the node the directory is for (default: the node of the backup)")
+	cli.RegisterNodeID(f, &flags.Node, "as-node", "the `ID` of the node the directory is for (default: the node of the backup)")
 	f.StringVar(&flags.DirectoryID, "directory-id", "", "new, keep, or an `ID` (default: keep for the node of the backup, new with --as-node)")
 	f.StringArrayVar(&flags.brokers, "broker-dir", nil, "log `directory` of a broker, to refuse a backup that is older than its metadata, and to show which partitions it would put aside")
 	cli.RegisterClusterID(cmd, &flags.ClusterID)
 	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil, "with --cluster-id, where the node listens for controllers: `ID=LISTENER://host:port`")
-	cli.RegisterDigest(cmd, &flags.Digest)
+	cli.RegisterDigest(cmd, &flags.digest)
 	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup, print the plan and write nothing")
 	f.StringVar(&flags.Report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: DIR)")
 	app.RegisterOutput(cmd)
@@ -95,31 +93,31 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		return fmt.Errorf("nothing was written: %w", err)
 	}
 	defer func() { err = errors.Join(err, a.Close()) }()
+	if err := a.Expect(flags.digest); err != nil {
+		return fmt.Errorf("nothing was written: %w", err)
+	}
 	switch of, err := backup.ParseDetails(&a.Manifest); {
 	case err == nil && flags.ClusterID != "" && of.ClusterID != "":
-		return restoreCopy(app, a, file, dir, flags)
+		return restoreCopy(app, file, dir, flags)
 	case len(flags.endpoints) > 0:
 		return cli.UsageError(errors.New("--set-endpoint goes with --cluster-id"), "kraftctl recover --set-endpoint changes the addresses of a cluster")
 	}
 	flags.File, flags.Dir, flags.Report, flags.Brokers = file, dir, strings.TrimRight(flags.Report, "/"), disks.Open(fsx.OS{}, flags.brokers...)
 	flags.Tool, flags.Now, flags.Rand = "kraftctl "+cli.VersionText(), app.Now(), app.Rand
 	plan, err := restore.NewPlan(a, flags.Options)
+	if err == nil {
+		err = validLog(a)
+	}
 	if err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
-	}
-	if err := validLog(a); err != nil {
-		return err
 	}
 	return carryOut(app, plan, flags)
 }
 
 // restoreCopy makes a copy with an identity of its own, which is the work of recover.
-func restoreCopy(app *cli.App, a *archive.Archive, file, dir string, flags *restoreFlags) error {
+func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
 	if flags.DirectoryID != "" && flags.DirectoryID != restore.New {
 		return cli.UsageError(errors.New("a copy with a cluster ID of its own gets a directory ID of its own too"), "leave --directory-id out")
-	}
-	if flags.Digest != "" && flags.Digest != a.Manifest.Digest {
-		return cli.UsageError(fmt.Errorf("%s has the digest %s, not %s", file, a.Manifest.Digest, flags.Digest), "find out which file is meant")
 	}
 	o := &recoverOptions{
 		result:  result{dir, flags.Report},
@@ -143,10 +141,7 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 		if err := stage.Check(fsx.OS{}, work); err != nil {
 			return err
 		}
-		if err := app.Print(plan, cli.Text(plan.Text())); err != nil || plan.Newer() == nil {
-			return err
-		}
-		return &cli.ExitError{Code: cli.ExitFindings}
+		return cli.Verdict(app.Print(plan, cli.Text(plan.Text())), plan.Newer() == nil)
 	}
 	if err := plan.Newer(); err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
@@ -178,12 +173,8 @@ func outsideLogDirs(dir string) error {
 // validLog refuses a backup whose log a node could not start with. None is written with such a log.
 func validLog(a *archive.Archive) error {
 	findings, err := backup.Check(a)
-	switch {
-	case err != nil:
-		return fmt.Errorf("nothing was written: %w", err)
-	case len(findings.Problems) > 0:
-		return cli.UsageError(fmt.Errorf("nothing was written: the log in the backup is damaged: %s", findings.Problems[0]),
-			"use another backup; kraftctl backup verify lists all problems")
+	if err == nil && len(findings.Problems) > 0 {
+		return cli.UsageError(fmt.Errorf("the log in the backup is damaged: %s", findings.Problems[0]), "use another backup; kraftctl backup verify lists all problems")
 	}
-	return nil
+	return err
 }
