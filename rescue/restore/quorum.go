@@ -163,12 +163,8 @@ func (p *Plan) compareBrokers() error {
 		return err
 	}
 	for _, dir := range p.opts.Brokers {
-		check, err := disks.Compare(dir, state)
+		one, err := p.readBroker(dir, state)
 		if err != nil {
-			return err
-		}
-		one := Broker{Check: check, EndOffset: -1, LastEpoch: -1}
-		if err := p.readBroker(dir, &one); err != nil {
 			return err
 		}
 		p.Brokers = append(p.Brokers, one)
@@ -176,45 +172,41 @@ func (p *Plan) compareBrokers() error {
 	return nil
 }
 
-// readBroker finds out how far the metadata log of a broker goes; it may be in another of its log directories.
-func (p *Plan) readBroker(dir disks.Dir, to *Broker) error {
+// readBroker compares a log directory of a broker with a state, and finds out how far its metadata log goes; that may be in another one.
+func (p *Plan) readBroker(dir disks.Dir, state *image.Image) (to Broker, err error) {
+	to.EndOffset, to.LastEpoch = -1, -1
+	if to.Check, err = disks.Compare(dir, state); err != nil {
+		return to, err
+	}
 	if _, err := fs.Stat(dir.FS, metalog.PartitionDir); errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return to, nil
 	}
 	log, err := metalog.OpenLog(dir.FS, metalog.PartitionDir, path.Join(dir.Name, metalog.PartitionDir))
 	if err != nil {
-		return err
+		return to, err
 	}
 	all, err := copies.Read([]*metalog.Log{log})
 	if err != nil {
-		return err
+		return to, err
 	}
 	c := all[0]
 	if c.ClusterID != "" && c.ClusterID != p.props.ClusterID {
-		return refuse("give brokers of the cluster that the backup is of", "--broker-dir %s: it is of cluster %s, and the backup of cluster %s", dir.Name, c.ClusterID, p.props.ClusterID)
+		return to, refuse("give brokers of the cluster that the backup is of", "--broker-dir %s: it is of cluster %s, and the backup of cluster %s", dir.Name, c.ClusterID, p.props.ClusterID)
 	}
 	to.EndOffset, to.LastEpoch, to.LastTime = c.End, c.LastEpoch, image.Time(c.LastTime)
 	to.Newer = to.tip().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
-	return nil
+	return to, nil
 }
 
 // Newer returns the reason not to restore: a broker has newer metadata. It is nil where none has.
 func (p *Plan) Newer() *fault.Error {
-	var b *Broker
-	for i := range p.Brokers {
-		if one := &p.Brokers[i]; one.Newer && (b == nil || one.tip().Compare(b.tip()) > 0) {
-			b = one
-		}
-	}
-	if b == nil {
+	if !slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Newer }) {
 		return nil
 	}
-	var ids []int32
-	for _, v := range p.details.Voters {
-		ids = append(ids, v.ID)
-	}
+	b := slices.MaxFunc(p.Brokers, func(a, b Broker) int { return a.tip().Compare(b.tip()) })
+	ids := text.Each(p.details.Voters, func(v backup.Voter) string { return fmt.Sprint(v.ID) })
 	// That makes a quorum of one from a copy when all its voters are lost.
-	command := fmt.Sprintf("kraftctl recover %s --dead %s --as-node %d", text.ShellQuote(b.Directory), strings.Join(text.Strings(ids), ","), p.NodeID)
+	command := fmt.Sprintf("kraftctl recover %s --dead %s --as-node %d", text.ShellQuote(b.Directory), strings.Join(ids, ","), p.NodeID)
 	if p.dynamic() {
 		command += " --force-standalone"
 	}

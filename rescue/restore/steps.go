@@ -66,19 +66,15 @@ func (p *Plan) Work() (stage.Work, *Plan, error) {
 	done := *p
 	done.Restored, done.Files = true, slices.Clone(p.Files)
 	props := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: p.NodeID}
-	if p.DirectoryChoice == choiceNew {
-		id, err := clusterid.NewDirectory(p.opts.Rand)
+	if p.DirectoryChoice != choiceNone {
+		id, err := clusterid.Parse(p.DirectoryID)
+		if p.DirectoryChoice == choiceNew {
+			id, err = clusterid.NewDirectory(p.opts.Rand)
+		}
 		if err != nil {
 			return stage.Work{}, nil, fmt.Errorf("no directory ID could be created: %w", err)
 		}
-		done.DirectoryID = id.String()
-	}
-	if done.DirectoryID != "" {
-		id, err := clusterid.Parse(done.DirectoryID)
-		if err != nil {
-			return stage.Work{}, nil, err
-		}
-		props.DirectoryID = &id
+		done.DirectoryID, props.DirectoryID = id.String(), &id
 	}
 	meta := stage.Bytes(metaprops.Name, 0o666, props.Marshal(p.opts.Release, p.opts.Now))
 	done.Files[len(done.Files)-1].Size = meta.Size
