@@ -26,7 +26,8 @@ import (
 
 type backupFlags struct {
 	series
-	whole, untilDamage, dryRun, stopped bool
+	backup.Options
+	dryRun, stopped bool
 }
 
 // NewBackup builds the command backup.
@@ -75,8 +76,8 @@ changed its files in every attempt. Nothing is written unless it is 0.`,
 	f := cmd.Flags()
 	f.StringVar(&flags.out, "out", "", "the `file` to write, such as controller1.tar.zst or 'kafka-{time}.tar.zst'")
 	f.IntVar(&flags.keep, "keep", 0, "how many `backups` with this --out, which has {time} in it, are kept; 0 is all")
-	f.BoolVar(&flags.whole, "all", false, "take the whole log and all valid snapshots the node keeps, not only what makes up the present state")
-	f.BoolVar(&flags.untilDamage, "until-damage", false, "when the log is damaged before its end, take what is valid of it")
+	f.BoolVar(&flags.Whole, "all", false, "take the whole log and all valid snapshots the node keeps, not only what makes up the present state")
+	f.BoolVar(&flags.UntilDamage, "until-damage", false, "when the log is damaged before its end, take what is valid of it")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "read everything, say what would be taken, and write nothing")
 	f.BoolVar(&flags.stopped, "stopped", false, "refuse while a node runs on DIR: the backup is all that the node will ever have written")
 	f.StringVar(&flags.report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
@@ -111,9 +112,8 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	}
 	out := &backupJSON{Version: 1, Source: dir, Archive: flags.out, DryRun: flags.dryRun}
 	src := t.List[0].Src
-	err = backup.Take(src.FS, log.Dir, src.Path("."), backup.Options{
-		Whole: flags.whole, UntilDamage: flags.untilDamage, Pause: func(attempt int) { time.Sleep(time.Duration(attempt) * 20 * time.Millisecond) },
-	}, func(plan *backup.Plan) error {
+	flags.Pause = func(attempt int) { time.Sleep(time.Duration(attempt) * 20 * time.Millisecond) }
+	err = backup.Take(src.FS, log.Dir, src.Path("."), flags.Options, func(plan *backup.Plan) error {
 		out.Details, out.Files = &plan.Details, plan.Files.Entries()
 		if flags.dryRun {
 			return nil
@@ -142,10 +142,7 @@ func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error
 		return t, nil, err
 	}
 	if len(logs) > 1 {
-		var names []string
-		for _, log := range logs {
-			names = append(names, log.LogDir().Path)
-		}
+		names := text.Each(logs, func(log *metalog.Log) string { return log.LogDir().Path })
 		return t, nil, cli.UsageError(fmt.Errorf("%s: there are %d metadata logs below it, and %s is of one: %s", path, len(logs), what, text.Some(names)), "give one of them")
 	}
 	return t, logs[0], nil
@@ -204,12 +201,25 @@ func (r *result) prefix() string {
 	return cmp.Or(r.report, strings.TrimSuffix(strings.TrimRight(r.out, "/"), ".tar.zst"))
 }
 
-// outside refuses a result, or a report, within what a command reads.
+// outside refuses a result, or a report, within what a command reads: the log directory of a node, or where its log lies.
 func (r *result) outside(dirs ...string) error {
+	var places []string
+	for _, dir := range dirs {
+		dir, _ = cli.SplitPoint(dir)
+		places = append(places, dir, filepath.Join(dir, metalog.PartitionDir))
+		if abs, err := filepath.Abs(dir); err == nil && filepath.Base(abs) == metalog.PartitionDir {
+			places = append(places, filepath.Join(dir, ".."))
+		}
+	}
 	for _, file := range append([]string{r.out}, stage.ReportPaths(r.prefix())...) {
-		for _, dir := range dirs {
-			if err := outside(file, dir); err != nil {
-				return err
+		at, err := filepath.Abs(file)
+		if err != nil {
+			return cli.UsageError(err, "")
+		}
+		for at != filepath.Dir(at) {
+			at = filepath.Dir(at)
+			if i := slices.IndexFunc(places, func(place string) bool { return fsx.Same(fsx.OS{}, place, at) }); i >= 0 {
+				return cli.UsageError(fmt.Errorf("%s is inside %s, where kraftctl never writes", file, places[i]), "choose a place outside of it, at best on another disk")
 			}
 		}
 	}
@@ -251,24 +261,4 @@ func (r *result) writeArchive(mode fs.FileMode, report interface{ text() string 
 		},
 		Reports: func() []stage.File { return stage.Reports(r.prefix(), report.text(), report) },
 	})
-}
-
-// outside refuses a file that is to be made in what a command reads: the log directory of a node, or where its log lies.
-func outside(file, dir string) error {
-	at, err := filepath.Abs(file)
-	if err != nil {
-		return cli.UsageError(err, "")
-	}
-	dir, _ = cli.SplitPoint(dir)
-	places := []string{dir, filepath.Join(dir, metalog.PartitionDir)}
-	if abs, err := filepath.Abs(dir); err == nil && filepath.Base(abs) == metalog.PartitionDir {
-		places = append(places, filepath.Join(dir, ".."))
-	}
-	for at != filepath.Dir(at) {
-		at = filepath.Dir(at)
-		if i := slices.IndexFunc(places, func(place string) bool { return fsx.Same(fsx.OS{}, place, at) }); i >= 0 {
-			return cli.UsageError(fmt.Errorf("%s is inside %s, where kraftctl never writes", file, places[i]), "choose a place outside of it, at best on another disk")
-		}
-	}
-	return nil
 }

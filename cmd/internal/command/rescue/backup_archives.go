@@ -1,7 +1,6 @@
 package rescue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -123,37 +122,24 @@ func (s *series) at(stamp string) result {
 	return result{out: strings.ReplaceAll(s.out, timeMark, stamp), report: strings.ReplaceAll(s.report, timeMark, stamp)}
 }
 
-// older returns the times of the backups that are there, the newest first, but for that of now.
-func (s *series) older(now string) ([]string, error) {
-	entries, err := fsx.OS{}.ReadDir(filepath.Dir(s.out))
-	if err != nil {
-		return nil, err
-	}
-	before, after, _ := strings.Cut(filepath.Base(s.out), timeMark)
-	var list []string
-	for _, e := range entries {
-		stamp, ok := strings.CutPrefix(e.Name(), before)
-		stamp, ok2 := strings.CutSuffix(stamp, after)
-		if _, err := time.Parse(timeForm, stamp); ok && ok2 && err == nil && stamp != now && e.Type().IsRegular() {
-			list = append(list, stamp)
-		}
-	}
-	slices.SortFunc(list, func(a, b string) int { return cmp.Compare(b, a) })
-	return list, nil
-}
-
 // prune removes the oldest backups of the cluster, with their reports, until there are as many as shall be kept, and names them. One with
 // records that the present one lacks is left alone, as it is needed after a loss, and so are other files.
 func (s *series) prune(app *cli.App, now string, d *backup.Details) (removed []string, err error) {
 	if s.keep == 0 {
 		return nil, nil
 	}
-	stamps, err := s.older(now)
+	entries, err := fsx.OS{}.ReadDir(filepath.Dir(s.out))
 	if err != nil {
 		return nil, err
 	}
+	before, after, _ := strings.Cut(filepath.Base(s.out), timeMark)
 	count := 1
-	for _, stamp := range stamps {
+	for _, e := range slices.Backward(entries) { // the newest first
+		stamp, ok := strings.CutPrefix(e.Name(), before)
+		stamp, ok2 := strings.CutSuffix(stamp, after)
+		if _, err := time.Parse(timeForm, stamp); !ok || !ok2 || err != nil || stamp == now || !e.Type().IsRegular() {
+			continue
+		}
 		old := s.at(stamp)
 		was, err := detailsOf(app, old.out)
 		switch {

@@ -125,7 +125,7 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		return err
 	}
 	o.configs = append(o.configs, configs...)
-	return o.withPlan(app, args, o.apply != "", func(plan *recovery.Plan) error {
+	return o.withPlan(app, args, func(plan *recovery.Plan) error {
 		if o.apply != "" {
 			return o.carryOut(app, plan)
 		}
@@ -190,8 +190,8 @@ func (o *recoverOptions) parse(app *cli.App) error {
 	return nil
 }
 
-// withPlan makes the plan and hands it to use while the copies are open. With apply, no node can start on them meanwhile.
-func (o *recoverOptions) withPlan(app *cli.App, args []string, apply bool, use func(*recovery.Plan) error) (err error) {
+// withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.
+func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) (err error) {
 	if err := o.parse(app); err != nil {
 		return err
 	}
@@ -209,12 +209,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, apply bool, use f
 	if err != nil {
 		return o.begun(err)
 	}
-	inUse, locks := make([]string, len(logs)), []io.Closer(nil)
-	defer func() {
-		for _, lock := range locks {
-			err = errors.Join(err, lock.Close())
-		}
-	}()
+	inUse := make([]string, len(logs))
 	for i, log := range logs {
 		dir := filepath.FromSlash(log.LogDir().Path)
 		if err := o.outside(dir); err != nil {
@@ -225,8 +220,8 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, apply bool, use f
 			return err
 		}
 		inUse[i] = user
-		if apply {
-			locks = append(locks, lock)
+		if o.apply != "" {
+			defer lock.Close() // a lock that cannot be released goes with the process
 		} else if err := lock.Close(); err != nil {
 			return err
 		}

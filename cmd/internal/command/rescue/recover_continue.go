@@ -80,7 +80,9 @@ func (o *recoverOptions) goOn(app *cli.App) error {
 		}
 	}
 	turn.Done = append(turn.Done, f.done...)
-	f.command(turn)
+	start, stop := "kafka-server-start.sh -daemon "+text.ShellQuote(f.file), "kafka-server-stop.sh"
+	commands := map[recovery.Task][]string{recovery.Stop: {"SIGNAL=KILL " + stop}, recovery.Start: {start}, recovery.Restart: {stop, start}}
+	turn.Commands = append(turn.Commands, commands[turn.Task]...)
 	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.GoOn)
 }
 
@@ -224,19 +226,6 @@ func (f *follower) ensure(led bool) error {
 		f.done = append(f.done, "formatted the log directories that were empty")
 	}
 	return nil
-}
-
-func (f *follower) command(turn *recovery.Turn) {
-	file := text.ShellQuote(f.file)
-	start, stop := "kafka-server-start.sh -daemon "+file, "kafka-server-stop.sh"
-	switch turn.Task {
-	case recovery.Stop:
-		turn.Commands = []string{"SIGNAL=KILL " + stop}
-	case recovery.Start:
-		turn.Commands = []string{start}
-	case recovery.Restart:
-		turn.Commands = []string{stop, start}
-	}
 }
 
 // maxPlan is the size of the largest plan that is read, in bytes: it has a few lines for each partition, of which there can be millions.

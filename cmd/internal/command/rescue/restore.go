@@ -123,7 +123,7 @@ func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
 		result:  result{dir, flags.Report},
 		Options: recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node}, endpoints: flags.endpoints,
 	}
-	return o.withPlan(app, []string{file}, false, func(plan *recovery.Plan) error {
+	return o.withPlan(app, []string{file}, func(plan *recovery.Plan) error {
 		if flags.dryRun {
 			return app.Print(plan, cli.Text(recovery.Text(plan)))
 		}
