@@ -235,7 +235,7 @@ func (p *planner) flaw(voter int32) string {
 
 // deadAnd returns what --dead takes when more voters are dead.
 func (p *planner) deadAnd(ids ...int32) string {
-	return commas(slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(p.plan.Quorum.Dead), ids...)))))
+	return commas(union(p.plan.Quorum.Dead, ids))
 }
 
 // demandSurviving refuses while the copy of a surviving voter is not given: it may go further, and it can be had.

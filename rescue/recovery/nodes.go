@@ -65,11 +65,7 @@ type NodeConfig struct {
 }
 
 func (p *planner) findNodes() error {
-	ids := map[int32]bool{p.plan.Seed.NodeID: true}
-	for _, id := range slices.Concat(p.plan.Quorum.Voters, sortedKeys(p.state.Brokers), sortedKeys(p.opts.Configs)) {
-		ids[id] = true
-	}
-	for _, id := range sortedKeys(ids) {
+	for _, id := range union([]int32{p.plan.Seed.NodeID}, p.plan.Quorum.Voters, sortedKeys(p.state.Brokers), sortedKeys(p.opts.Configs)) {
 		n := Node{ID: id, Roles: p.roles(id), Dead: slices.Contains(p.opts.Dead, id) && !p.keeps(id), Unseen: p.unseen(id), voter: p.voter(id)}
 		for _, c := range p.answer.Ranked {
 			if c.NodeID == id {

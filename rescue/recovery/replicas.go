@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // replayed is the state at the end of a log: what a node that starts from the seed loads.
@@ -129,30 +128,21 @@ func (p *planner) lost(part *image.Partition, broker int32) bool {
 }
 
 // fencing returns the records that an active controller writes when it fences the dead brokers and hears of the lost directories.
-func (p *planner) fencing() []record.Record {
+func (p *planner) fencing() (values [][]byte) {
 	out := &p.plan.Replicas
 	*out = Replicas{DeadBrokers: []int32{}, DeadDirectories: []string{}, Stopped: []string{}, Stale: []StalePartition{}, Lost: []string{}}
-	var values [][]byte
 	p.restarts = map[int32]bool{}
 	for id := range p.state.Brokers {
 		p.restarts[id] = !p.apart() && slices.Contains(p.roles(id), roleController)
 	}
 	for topic, part := range p.state.Topics.All() {
 		if r := p.change(topic, &part); r != nil {
-			version := int16(0) // the oldest that has all the fields
-			if r.EligibleLeaderReplicas != nil || r.LastKnownElr != nil {
-				version = 2
-			}
-			values = append(values, metadata.AppendFramed(nil, r, version))
+			values = append(values, framed(r, r.EligibleLeaderReplicas != nil || r.LastKnownElr != nil))
 		}
 	}
 	for _, id := range sortedKeys(p.state.Brokers) {
 		if r := p.registration(p.state.Brokers[id]); r != nil {
-			version := int16(0)
-			if len(r.LogDirs) > 0 {
-				version = 2
-			}
-			values = append(values, metadata.AppendFramed(nil, r, version))
+			values = append(values, framed(r, len(r.LogDirs) > 0))
 		}
 	}
 	if len(values) > 0 {
@@ -162,11 +152,15 @@ func (p *planner) fencing() []record.Record {
 		// Within the transaction that does not end, these records would have no effect.
 		values = slices.Insert(values, 0, metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0))
 	}
-	records := make([]record.Record, len(values))
-	for i, value := range values {
-		records[i] = record.Record{Value: value, OffsetDelta: int64(i % batchRecords)}
+	return values
+}
+
+// framed returns a record in the oldest version that has all its fields: 0, or 2 for those that came later.
+func framed(r metadata.Record, later bool) []byte {
+	if later {
+		return metadata.AppendFramed(nil, r, 2)
 	}
-	return records
+	return metadata.AppendFramed(nil, r, 0)
 }
 
 // forbidUnclean returns the records that forbid unclean elections where they are allowed. Otherwise a replica on an empty disk leads if its broker is

@@ -102,7 +102,7 @@ func (p *planner) newProperties() ([]byte, error) {
 func (p *planner) decideVoters() error {
 	s, ids := &p.plan.Seed, []int32{p.plan.Seed.NodeID}
 	if p.plan.Mode != Standalone && !p.apart() {
-		ids = slices.Compact(slices.Sorted(slices.Values(append(ids, p.answer.Voters...))))
+		ids = union(ids, p.answer.Voters)
 	}
 	for _, id := range ids {
 		v := Voter{ID: id, Endpoints: p.given(id)}
@@ -162,7 +162,6 @@ const batchRecords = 1000
 // epoch, among the new voters unless they are configured, and takes the dead brokers out of sync.
 func (p *planner) appended() []byte {
 	s := &p.plan.Seed
-	fencing := p.fencing()
 	election := &metadata.LeaderChangeMessage{LeaderId: s.NodeID, GrantingVoters: []metadata.LeaderChangeVoter{{VoterId: s.NodeID}}}
 	set := &metadata.VotersRecord{}
 	for _, v := range s.Voters {
@@ -173,23 +172,17 @@ func (p *planner) appended() []byte {
 	if p.plan.Mode == Static {
 		bodies = bodies[:1]
 	}
-	header := record.NewBatch(s.EndOffset, s.Epoch, max(p.chosen.LastTime, 0))
-	header.Attributes = record.ControlAttributes
-	var controls []record.Record
-	for i, body := range bodies {
-		controls = append(controls, record.Record{Key: record.ControlKey(body.ControlType()), Value: body.Append(nil, metadata.ControlVersion), OffsetDelta: int64(i)})
-		s.EndOffset++
+	out, at := metalog.Batches{Next: s.EndOffset, Epoch: s.Epoch}, max(p.chosen.LastTime, 0)
+	out.Control(at, bodies...)
+	for chunk := range slices.Chunk(p.fencing(), batchRecords) {
+		out.Values(at, chunk...)
 	}
-	data := record.AppendBatch(nil, header, controls)
-	for chunk := range slices.Chunk(fencing, batchRecords) {
-		data = record.AppendBatch(data, record.NewBatch(s.EndOffset, s.Epoch, max(p.chosen.LastTime, 0)), chunk)
-		s.EndOffset += int64(len(chunk))
-	}
-	for rest := data; len(rest) > 0; {
+	s.EndOffset = out.Next
+	for rest := out.Data; len(rest) > 0; {
 		b, whole, _ := record.Parse(rest) // they were just made
 		s.CRC, rest = addCRC(s.CRC, &b), rest[len(whole):]
 	}
-	return data
+	return out.Data
 }
 
 func (p *planner) voterRecord(v Voter) metadata.Voter {

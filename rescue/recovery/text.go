@@ -202,4 +202,9 @@ func offsets(from, end int64) string {
 	return fmt.Sprintf("offsets %d to %d", from, end-1)
 }
 
+// union returns the IDs in any of the lists, sorted.
+func union(lists ...[]int32) []int32 {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
 func sortedKeys[V any](m map[int32]V) []int32 { return slices.Sorted(maps.Keys(m)) }
