@@ -109,6 +109,14 @@ func (p Properties) idKey() string {
 	return nodeIDKey
 }
 
+// Directory returns the directory ID as text; "" when the file has none.
+func (p Properties) Directory() string {
+	if p.DirectoryID == nil {
+		return ""
+	}
+	return p.DirectoryID.String()
+}
+
 // Marshal returns the file as Kafka of the release writes it at a time: the keys in the order of Java's hash table, the date in
 // the zone of now. Only version 1 is ever written.
 func (p Properties) Marshal(rel release.Release, now time.Time) []byte {

@@ -101,9 +101,7 @@ func Compare(dir Dir, state *image.Image, others ...Dir) (Check, error) {
 		return check, fault.New(fault.Usage, "give a log directory of a broker", "%s: %w", dir.Name, err)
 	}
 	check.NodeID = props.NodeID
-	if props.DirectoryID != nil {
-		check.DirectoryID = props.DirectoryID.String()
-	}
+	check.DirectoryID = props.Directory()
 	check.Registered = state.Brokers[props.NodeID] != nil
 	partitions, err := metalog.Partitions(dir.FS)
 	check.Partitions = len(partitions)

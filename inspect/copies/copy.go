@@ -140,9 +140,7 @@ func (c *Copy) readProperties() {
 	if !p.NoNodeID {
 		c.NodeID = p.NodeID
 	}
-	if p.DirectoryID != nil {
-		c.DirectoryID = p.DirectoryID.String()
-	}
+	c.DirectoryID = p.Directory()
 }
 
 func (c *Copy) readQuorum() {

@@ -192,13 +192,10 @@ func (f *Findings) agree(a *archive.Archive, dirs []metalog.LogDir, end int64) {
 		f.problem("there is no log, or not just one, in %s", metalog.PartitionDir)
 		return
 	}
-	properties, err := dirs[0].Properties()
-	var stored Details
-	stored.identity(properties)
-	switch {
+	switch stored, err := dirs[0].Properties(); {
 	case err != nil:
 		f.problem("%v", err)
-	case stored.NodeID != d.NodeID || stored.ClusterID != d.ClusterID || stored.DirectoryID != d.DirectoryID:
+	case stored.NodeID != d.NodeID || stored.ClusterID != d.ClusterID || stored.Directory() != d.DirectoryID:
 		f.problem("meta.properties is that of node %d of cluster %s, and the manifest names node %d of cluster %s",
 			stored.NodeID, stored.ClusterID, d.NodeID, d.ClusterID)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
@@ -86,13 +85,6 @@ func ParseDetails(m *archive.Manifest) (*Details, error) {
 		return nil, fmt.Errorf("its details cannot be read: %w", err)
 	}
 	return d, nil
-}
-
-func (d *Details) identity(p metaprops.Properties) {
-	d.NodeID, d.ClusterID = p.NodeID, p.ClusterID
-	if p.DirectoryID != nil {
-		d.DirectoryID = p.DirectoryID.String()
-	}
 }
 
 // state shows what an image holds. configured are the voters of a quorum that has them in its configuration.

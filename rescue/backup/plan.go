@@ -98,7 +98,7 @@ func (p *Plan) identify() error {
 	if err != nil {
 		return unusable(p.path(name), "kraftctl inspect verify shows more", err)
 	}
-	p.Details.identity(properties)
+	p.Details.NodeID, p.Details.ClusterID, p.Details.DirectoryID = properties.NodeID, properties.ClusterID, properties.Directory()
 	if properties.ClusterID == "" { // a running cluster may not say it
 		p.warn("the ID of the cluster is not known: kraftctl restore needs it as --cluster-id")
 	}

@@ -127,9 +127,7 @@ func (b *Bundle) node(log *metalog.Log) error {
 		if !p.NoNodeID {
 			report.NodeID = &p.NodeID
 		}
-		if p.DirectoryID != nil {
-			report.DirectoryID = p.DirectoryID.String()
-		}
+		report.DirectoryID = p.Directory()
 	}
 	report.Folder = b.unused(folderName(&report), "")
 	c := &collector{Bundle: b, log: log, report: &report, dir: report.Folder}

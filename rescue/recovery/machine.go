@@ -73,9 +73,7 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 		}
 	}
 	own := ensemble[slices.Index(dirs, node.MetadataLogDir)]
-	if id := own.Properties.DirectoryID; id != nil {
-		m.DirectoryID = id.String()
-	}
+	m.DirectoryID = own.Properties.Directory()
 	formatted := own.State == metaprops.Formatted
 	log, err := metalog.OpenLog(fsx.Dir(fsys, node.MetadataLogDir), metalog.PartitionDir, path.Join(filepath.ToSlash(node.MetadataLogDir), metalog.PartitionDir))
 	switch none := errors.Is(err, fs.ErrNotExist); {

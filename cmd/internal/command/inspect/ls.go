@@ -266,9 +266,7 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 		if !p.NoNodeID {
 			r.NodeID = &p.NodeID
 		}
-		if p.DirectoryID != nil {
-			r.DirectoryID = p.DirectoryID.String()
-		}
+		r.DirectoryID = p.Directory()
 	}
 	for _, f := range verify.Log(dir.Log).Files {
 		switch f.Verdict {

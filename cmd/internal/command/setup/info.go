@@ -129,9 +129,7 @@ func infoDirectory(dir metaprops.Directory) infoDirectoryJSON {
 		if !p.NoNodeID {
 			report.NodeID = &p.NodeID
 		}
-		if p.DirectoryID != nil {
-			report.DirectoryID = p.DirectoryID.String()
-		}
+		report.DirectoryID = p.Directory()
 	}
 	return report
 }
