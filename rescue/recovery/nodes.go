@@ -58,12 +58,6 @@ type Node struct {
 	ahead bool // a broker whose metadata log has something that the seed has not: while it runs, it cannot follow it
 }
 
-// NodeConfig is what the steps need of a node's configuration.
-type NodeConfig struct {
-	File  string
-	Roles []string
-}
-
 func (p *planner) findNodes() error {
 	for _, id := range union([]int32{p.plan.Seed.NodeID}, p.plan.Quorum.Voters, sortedKeys(p.state.Brokers), sortedKeys(p.opts.Configs)) {
 		n := Node{ID: id, Roles: p.roles(id), Dead: slices.Contains(p.opts.Dead, id) && !p.keeps(id), Unseen: p.unseen(id), voter: p.voter(id)}
@@ -103,7 +97,7 @@ func (p *planner) keeps(broker int32) bool {
 
 // roles returns those of a node. A recovery that was not finished has taken votes away, so that the configuration counts for more than the metadata.
 func (p *planner) roles(id int32) (roles []string) {
-	if own := p.opts.Configs[id].Roles; len(own) > 0 {
+	if own := p.opts.Configs[id].Roles.Names(); len(own) > 0 {
 		return own
 	}
 	if p.state.Brokers[id] != nil {
@@ -120,7 +114,7 @@ func (p *planner) roles(id int32) (roles []string) {
 func (p *planner) file(n *Node) string {
 	file := cmp.Or(p.opts.Configs[n.ID].File, "server.properties")
 	for id, c := range p.opts.Configs {
-		if len(p.opts.Configs) == 1 && slices.Equal(c.Roles, n.Roles) && !strings.Contains(c.File, fmt.Sprint(id)) {
+		if len(p.opts.Configs) == 1 && slices.Equal(c.Roles.Names(), n.Roles) && !strings.Contains(c.File, fmt.Sprint(id)) {
 			file = c.File
 		}
 	}

@@ -34,6 +34,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -160,16 +161,16 @@ func misused(hint, format string, args ...any) *fault.Error {
 type Options struct {
 	Dead            []int32
 	DeadDirectories []clusterid.ID
-	AcceptLoss      bool                 // makes a surviving replica the leader where only lost ones were in sync
-	Standalone      bool                 // makes the seed's node the only voter
-	ClusterID       string               // the ID of a cluster of its own that the seed is to begin; "" for the cluster of the copies
-	Endpoints       []Endpoint           // new addresses
-	From            string               // the copy to take instead of the best: a name, or a node ID
-	Node            int32                // the node to make the seed for, -1 for the owner of the chosen copy
-	Configs         map[int32]NodeConfig // the configurations of nodes, by ID, for the steps
-	Brokers         []disks.Dir          // directories of brokers to be held against the seed
-	Out             string               // the directory to be made; DefaultOut when it is empty
-	Command         string               // the command line that asks for this plan, for the steps; it may be empty
+	AcceptLoss      bool                  // makes a surviving replica the leader where only lost ones were in sync
+	Standalone      bool                  // makes the seed's node the only voter
+	ClusterID       string                // the ID of a cluster of its own that the seed is to begin; "" for the cluster of the copies
+	Endpoints       []Endpoint            // new addresses
+	From            string                // the copy to take instead of the best: a name, or a node ID
+	Node            int32                 // the node to make the seed for, -1 for the owner of the chosen copy
+	Configs         map[int32]config.Node // the configurations of nodes, by ID, for the steps
+	Brokers         []disks.Dir           // directories of brokers to be held against the seed
+	Out             string                // the directory to be made; DefaultOut when it is empty
+	Command         string                // the command line that asks for this plan, for the steps; it may be empty
 }
 
 // LosesData reports whether anything that was committed, metadata or records of topics, may be missing afterwards.

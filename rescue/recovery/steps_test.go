@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -36,10 +37,10 @@ func has(t *testing.T, p *Plan, want ...string) {
 }
 
 // configs are those of nodes 1 to 3, on one machine.
-func configs() map[int32]NodeConfig {
-	out := map[int32]NodeConfig{}
+func configs() map[int32]config.Node {
+	out := map[int32]config.Node{}
 	for id := int32(1); id <= 3; id++ {
-		out[id] = NodeConfig{File: fmt.Sprintf("/etc/kafka %d.properties", id), Roles: []string{roleController}}
+		out[id] = config.Node{File: fmt.Sprintf("/etc/kafka %d.properties", id), Roles: config.Roles{Controller: true}}
 	}
 	return out
 }
@@ -83,9 +84,9 @@ func TestPathsOfOtherNodes(t *testing.T) {
 	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}
 	const others = "kraftctl recover --continue seed.report.json -c "
 	has(t, planned(t, opts, dynamicOfThree()[0]), others+"server.properties")
-	opts.Configs = map[int32]NodeConfig{1: {File: "/etc/kafka.properties", Roles: []string{roleController}}}
+	opts.Configs = map[int32]config.Node{1: {File: "/etc/kafka.properties", Roles: config.Roles{Controller: true}}}
 	has(t, planned(t, opts, dynamicOfThree()[0]), others+"/etc/kafka.properties")
-	for _, c := range []NodeConfig{{File: "/etc/kafka1.properties", Roles: []string{roleController}}, {File: "/etc/kafka.properties", Roles: []string{roleBroker}}} {
+	for _, c := range []config.Node{{File: "/etc/kafka1.properties", Roles: config.Roles{Controller: true}}, {File: "/etc/kafka.properties", Roles: config.Roles{Broker: true}}} {
 		opts.Configs[1] = c
 		has(t, planned(t, opts, dynamicOfThree()[0]), others+"server.properties")
 	}
@@ -101,7 +102,7 @@ func TestEndpointStepsNameTheAddresses(t *testing.T) {
 // TestUnfinishedRecovery has a broker whose vote an earlier recovery took, and which its configuration still calls a controller.
 func TestUnfinishedRecovery(t *testing.T) {
 	n := newNode(1).elect(1, 1, 1).votes(1, 1).add(1, &metadata.RegisterBrokerRecord{BrokerId: 1}, &metadata.RegisterBrokerRecord{BrokerId: 3})
-	opts := Options{Dead: []int32{1}, Standalone: true, Node: 1, Configs: map[int32]NodeConfig{3: {File: "c3", Roles: []string{roleBroker, roleController}}, 4: {File: "c4", Roles: []string{roleController}}}}
+	opts := Options{Dead: []int32{1}, Standalone: true, Node: 1, Configs: map[int32]config.Node{3: {File: "c3", Roles: config.Roles{Broker: true, Controller: true}}, 4: {File: "c4", Roles: config.Roles{Controller: true}}}}
 	p := planned(t, opts, n)
 	has(t, p, "kraftctl recover --continue seed.report.json -c c3", "kraftctl recover --continue seed.report.json -c c4")
 	if roles := p.Nodes[1].Roles; !slices.Equal(roles, []string{roleBroker, roleController}) {

@@ -175,7 +175,7 @@ func (o *recoverOptions) parse(app *cli.App) error {
 		}
 		o.Endpoints = append(o.Endpoints, e)
 	}
-	o.Configs = map[int32]recovery.NodeConfig{}
+	o.Configs = map[int32]config.Node{}
 	for _, name := range o.configs {
 		verdict, err := readNodeConfig(app, name) // one that Kafka refuses has what the plan needs, too
 		if err == nil && (verdict.Node.NodeID < 0 || len(verdict.Node.Roles.Names()) == 0) {
@@ -184,7 +184,7 @@ func (o *recoverOptions) parse(app *cli.App) error {
 		if err != nil {
 			return cli.UsageError(err, "")
 		}
-		o.Configs[verdict.Node.NodeID] = recovery.NodeConfig{File: name, Roles: verdict.Node.Roles.Names()}
+		o.Configs[verdict.Node.NodeID] = *verdict.Node
 	}
 	o.Brokers, o.Out = disks.Open(fsx.OS{}, o.brokers...), o.out
 	return nil
