@@ -198,44 +198,34 @@ var (
 	_ fs.ReadFileFS = dirFS{}
 )
 
-func (d dirFS) path(name string) string {
-	if name == "." {
-		return d.root
+// below does something with a name in the tree. An error names what was asked for, as those of os.DirFS do.
+func below[T any](root, name string, do func(string) (T, error)) (T, error) {
+	if name != "." {
+		root = Join(root, name)
 	}
-	return Join(d.root, name)
-}
-
-// relative names in an error what was asked for, as os.DirFS does.
-func relative(err error, name string) error {
+	result, err := do(root)
 	if at, ok := errors.AsType[*fs.PathError](err); ok {
-		return &fs.PathError{Op: at.Op, Path: name, Err: at.Err}
+		err = &fs.PathError{Op: at.Op, Path: name, Err: at.Err}
 	}
-	return err
+	return result, err
 }
 
 // Stat implements fs.StatFS.
-func (d dirFS) Stat(name string) (fs.FileInfo, error) {
-	info, err := d.fsys.Stat(d.path(name))
-	return info, relative(err, name)
-}
+func (d dirFS) Stat(name string) (fs.FileInfo, error) { return below(d.root, name, d.fsys.Stat) }
 
 // ReadFile implements fs.ReadFileFS.
-func (d dirFS) ReadFile(name string) ([]byte, error) {
-	data, err := d.fsys.ReadFile(d.path(name))
-	return data, relative(err, name)
-}
+func (d dirFS) ReadFile(name string) ([]byte, error) { return below(d.root, name, d.fsys.ReadFile) }
 
 // ReadDir implements fs.ReadDirFS.
 func (d dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	entries, err := d.fsys.ReadDir(d.path(name))
-	return entries, relative(err, name)
+	return below(d.root, name, d.fsys.ReadDir)
 }
 
 // Open implements fs.FS.
 func (d dirFS) Open(name string) (fs.File, error) {
-	r, err := d.fsys.Open(d.path(name))
+	r, err := below(d.root, name, d.fsys.Open)
 	if err != nil {
-		return nil, relative(err, name)
+		return nil, err
 	}
 	return r.(fs.File), nil // every FS opens files that can be described
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -49,7 +50,7 @@ func (c *cleaner) fields(rec metadata.Record) []string {
 	switch {
 	case !ok:
 		return metadata.Secrets(rec)
-	case !knownResources[r.ResourceType], revealing(r.Value.String), r.Value.Valid && c.hides(r.Name):
+	case image.ConfigTypes[r.ResourceType] == "", revealing(r.Value.String), r.Value.Valid && c.hides(r.Name):
 		return []string{"value"}
 	}
 	return nil
@@ -58,9 +59,6 @@ func (c *cleaner) fields(rec metadata.Record) []string {
 // certain reports whether a configuration that is hidden holds a secret, which must not be anywhere else either. The value of one that no
 // release knows may be a word that stands everywhere.
 func certain(name, value string) bool { return release.LooksSecret(name) || revealing(value) }
-
-// knownResources are the types of resources that have configurations (org.apache.kafka.common.config.ConfigResource.Type).
-var knownResources = map[int8]bool{2: true, 4: true, 8: true, 16: true, 32: true}
 
 // replace puts the marker in place of a field's value, which has the given name in JSON, and returns what it was; "" when there
 // is no value, or it is the marker already.

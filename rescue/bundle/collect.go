@@ -177,22 +177,17 @@ type Config struct {
 func (b *Bundle) config(c Config) error {
 	folder, err := folderOf(c.Data)
 	if err != nil {
-		return refused(c.Source, err)
+		return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)", "%s: %w", c.Source, err)
 	}
 	name := path.Join(folder, path.Base(strings.ReplaceAll(c.Source, `\`, "/")))
 	name = b.unused(strings.TrimSuffix(name, path.Ext(name)), path.Ext(name))
 	masked, lines, err := b.maskProperties(c.Data, name)
 	if err != nil {
-		return refused(c.Source, err)
+		return err
 	}
 	b.fileReport(name, c.Source, "line").Secrets = lines
 	b.add(name, source.Bytes(masked, b.opts.Created))
 	return nil
-}
-
-// refused returns the error for a file that is none that can be taken for a configuration.
-func refused(file string, err error) error {
-	return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)", "%s: %w", file, err)
 }
 
 // yamlLines are what YAML has and properties do not: a document's beginning, an item of a list, a block below its name.
