@@ -34,6 +34,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
@@ -87,9 +88,8 @@ func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest,
 		return m, err
 	}
 	// Is the directory still that of the same node?
-	name := p.beside("meta.properties")
-	if _, data, err := p.small(name, "meta.properties"); err != nil || !bytes.Equal(data, p.properties) {
-		return m, cmp.Or(err, error(changed(p.path(name)+" is another")))
+	if _, data, err := p.small(metaprops.Name); err != nil || !bytes.Equal(data, p.properties) {
+		return m, cmp.Or(err, error(changed(p.path(p.origin(metaprops.Name))+" is another")))
 	}
 	return m, nil
 }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
@@ -35,40 +36,34 @@ type Plan struct {
 	opts       Options
 	fsys       fs.FS // has the log in the directory dir; messages call its root shown
 	dir, shown string
-	closers    []io.Closer
-	segments   archive.Files
-	properties []byte // meta.properties as it was read
 	log        *metalog.Log
+	closers    []io.Closer
+
+	properties          []byte // meta.properties as it was read
+	snapshots, segments archive.Files
+	copy                *copies.Copy // what those two are together
 }
 
 func (p *Plan) decide() error {
-	if err := p.identify(); err != nil {
-		return err
+	for _, step := range []func() error{p.identify, p.besides, p.openSnapshots, p.openSegments, p.cut, p.list} {
+		if err := step(); err != nil {
+			return err
+		}
 	}
-	snapshots, err := p.snapshots()
-	if err != nil {
-		return err
-	}
-	if err := p.openSegments(snapshots); err != nil {
-		return err
-	}
-	c, err := p.cut(snapshots)
-	if err != nil {
-		return err
-	}
-	img, err := replay(c)
-	if err != nil {
-		return err
-	}
-	if what := img.Redacted(); what != "" {
-		return unusable(p.path(p.dir), "take a node's directory, or a backup of it",
-			fmt.Errorf("it is from an incident bundle, from which secrets were removed (%s), and no node could be restored from it", what))
-	}
-	return p.list(snapshots, c, img)
+	return nil
 }
 
-// beside returns the path of a file in the log directory, which is the one around the log's, or the same.
-func (p *Plan) beside(name string) string { return path.Join(p.dir, p.log.LogDir().FileName(name)) }
+// inLog begins the names of the files of a backup that lie in the directory of the log.
+const inLog = metalog.PartitionDir + "/"
+
+// origin returns where the node has a file of the backup. The log directory is the one around the log's, or the same.
+func (p *Plan) origin(as string) string {
+	base, ok := strings.CutPrefix(as, inLog)
+	if !ok {
+		base = p.log.LogDir().FileName(as)
+	}
+	return path.Join(p.dir, base)
+}
 
 func (p *Plan) identify() error {
 	var err error
@@ -82,8 +77,7 @@ func (p *Plan) identify() error {
 		return unusable(p.log.Path(""), "give the directory that metadata.log.dir names, else the first of log.dirs; before the first start there is nothing to back up",
 			errors.New("there is no log or snapshot: the node was formatted and did not run, or keeps its metadata elsewhere"))
 	}
-	name := p.beside("meta.properties")
-	f, data, err := p.small(name, "meta.properties")
+	f, data, err := p.small(metaprops.Name)
 	if err != nil {
 		return err
 	}
@@ -96,24 +90,21 @@ func (p *Plan) identify() error {
 		err = errors.New("it has no node ID or no cluster ID, so nobody knows whose log it is")
 	}
 	if err != nil {
-		return unusable(p.path(name), "kraftctl inspect verify shows more", err)
+		return unusable(p.path(p.origin(metaprops.Name)), "kraftctl inspect verify shows more", err)
 	}
 	p.Details.NodeID, p.Details.ClusterID, p.Details.DirectoryID = properties.NodeID, properties.ClusterID, properties.Directory()
 	if properties.ClusterID == "" { // a running cluster may not say it
 		p.warn("the ID of the cluster is not known: kraftctl restore needs it as --cluster-id")
 	}
 	p.Files, p.properties = append(p.Files, f), data
-	return p.besides()
+	return nil
 }
 
 // besides takes the small files that are not changed while a node runs.
 func (p *Plan) besides() error {
-	for _, one := range [][2]string{
-		{p.beside(metalog.BootstrapName), metalog.BootstrapName},
-		{path.Join(p.dir, "partition.metadata"), path.Join(metalog.PartitionDir, "partition.metadata")},
-	} {
+	for _, name := range []string{metalog.BootstrapName, inLog + "partition.metadata"} {
 		// Kafka does not start with a damaged one, and does without it.
-		f, valid, err := p.verified(one[0], one[1], "%s is damaged and left out: %s")
+		f, valid, err := p.verified(name, "%s is damaged and left out: %s")
 		if valid {
 			p.Files = append(p.Files, f)
 		} else if _, gone := errors.AsType[changed](err); err != nil && !gone {
@@ -124,16 +115,13 @@ func (p *Plan) besides() error {
 }
 
 // openSegments opens the segments that are needed after the newest of the snapshots, or all.
-func (p *Plan) openSegments(snapshots archive.Files) error {
+func (p *Plan) openSegments() error {
 	all := p.log.Segments
-	if n := len(snapshots); n > 0 && !p.opts.Whole {
-		end := metalog.ParseName(path.Base(snapshots[n-1].Name)).Offset
-		for len(all) > 1 && all[1].Offset <= end {
-			all = all[1:]
-		}
+	for len(p.snapshots) > 0 && !p.opts.Whole && len(all) > 1 && all[1].Offset <= metalog.ParseName(p.Details.Snapshot).Offset {
+		all = all[1:]
 	}
 	for _, n := range all {
-		f, err := p.open(path.Join(p.dir, n.Base), path.Join(metalog.PartitionDir, n.Base))
+		f, err := p.open(inLog + n.Base)
 		if err != nil {
 			return err
 		}
@@ -142,21 +130,22 @@ func (p *Plan) openSegments(snapshots archive.Files) error {
 	return nil
 }
 
-const epochsName = metalog.PartitionDir + "/leader-epoch-checkpoint"
+const epochsName = inLog + "leader-epoch-checkpoint"
 
 // cut shortens the segments to what a node could start from, as package copies finds it, and as recover uses it.
-func (p *Plan) cut(snapshots archive.Files) (*copies.Copy, error) {
+func (p *Plan) cut() error {
 	// A log with this file is one that a node works in, so that its last segment may end within a batch.
 	alive := archive.Files{{Name: epochsName, Content: source.Bytes(nil, time.Time{})}}
-	log, err := metalog.OpenLog(slices.Concat(snapshots, p.segments, alive).FS(), metalog.PartitionDir, p.log.Path(""))
+	log, err := metalog.OpenLog(slices.Concat(p.snapshots, p.segments, alive).FS(), metalog.PartitionDir, p.log.Path(""))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	all, err := copies.Read([]*metalog.Log{log})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	c := all[0]
+	p.copy = c
 	damage, end := c.Damage, int64(-1)
 	if c.Prefix != nil {
 		end = c.End
@@ -168,17 +157,17 @@ func (p *Plan) cut(snapshots archive.Files) (*copies.Copy, error) {
 		}
 	}
 	if damage != nil && (end < 0 || !p.opts.UntilDamage) {
-		return nil, damaged(damage, end)
+		return damaged(damage, end)
 	}
 	segments := p.segments
 	p.segments = nil
 	if c.Prefix == nil {
-		return c, nil
+		return nil
 	}
 	for _, piece := range c.Pieces {
 		i := slices.IndexFunc(segments, func(f archive.File) bool { return path.Base(f.Name) == piece.Segment.Base })
 		one := segments[i]
-		one.Name, one.Size = path.Join(metalog.PartitionDir, metalog.SegmentName(piece.Base)), piece.To-piece.From
+		one.Name, one.Size = inLog+metalog.SegmentName(piece.Base), piece.To-piece.From
 		one.R = io.NewSectionReader(one.R, piece.From, one.Size)
 		p.segments = append(p.segments, one)
 	}
@@ -190,21 +179,26 @@ func (p *Plan) cut(snapshots archive.Files) (*copies.Copy, error) {
 			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Prefix.Cut, Message: damage.Error()}
 		}
 	}
-	return c, nil
+	return nil
 }
 
-func (p *Plan) list(snapshots archive.Files, c *copies.Copy, img *image.Image) error {
-	d, modified, epochs := &p.Details, p.Files[0].Modified, []metalog.EpochStart(nil)
-	d.FirstOffset, d.EndOffset, d.LastEpoch = c.Start, c.End, c.LastEpoch
-	if n := len(snapshots); n > 0 {
-		d.Snapshot = path.Base(snapshots[n-1].Name)
+func (p *Plan) list() error {
+	img, err := replay(p.copy)
+	if err != nil {
+		return err
 	}
+	if what := img.Redacted(); what != "" {
+		return unusable(p.path(p.dir), "take a node's directory, or a backup of it",
+			fmt.Errorf("it is from an incident bundle, from which secrets were removed (%s), and no node could be restored from it", what))
+	}
+	c, d, modified, epochs := p.copy, &p.Details, p.Files[0].Modified, []metalog.EpochStart(nil)
+	d.FirstOffset, d.EndOffset, d.LastEpoch = c.Start, c.End, c.LastEpoch
 	if n := len(p.segments); n > 0 {
 		d.LastTime, modified, epochs = image.Time(c.LastTime), p.segments[n-1].Modified, c.EpochStarts()
 	}
 	p.Files = append(p.Files, archive.File{Name: epochsName, Mode: 0o644, Content: source.Bytes(metalog.MarshalEpochs(epochs), modified)})
 	// It is read after the log, so that it does not know less.
-	f, data, err := p.small(path.Join(p.dir, "quorum-state"), path.Join(metalog.PartitionDir, "quorum-state"))
+	f, data, err := p.small(inLog + "quorum-state")
 	if err != nil {
 		return err
 	}
@@ -219,7 +213,7 @@ func (p *Plan) list(snapshots archive.Files, c *copies.Copy, img *image.Image) e
 	if c.End == 0 {
 		p.warn("there is no record in the log, and no snapshot: the backup holds no metadata")
 	}
-	p.Files = append(append(p.Files, snapshots...), p.segments...)
+	p.Files = slices.Concat(p.Files, p.snapshots, p.segments)
 	d.state(img, quorum.Voters)
 	return nil
 }
@@ -251,7 +245,8 @@ func (p *Plan) path(name string) string { return path.Join(p.shown, name) }
 
 // open opens a file under the name it gets in the backup, and keeps it open. Files must be io.ReaderAt, as those of package source
 // are. One that is gone since its directory was read has changed.
-func (p *Plan) open(name, as string) (archive.File, error) {
+func (p *Plan) open(as string) (archive.File, error) {
+	name := p.origin(as)
 	info, err := fs.Stat(p.fsys, name)
 	if err == nil && !info.Mode().IsRegular() {
 		return archive.File{}, unusable(p.path(name), "", errors.New("it is not a regular file"))
@@ -277,11 +272,12 @@ func (p *Plan) open(name, as string) (archive.File, error) {
 }
 
 // small reads a file into memory. Its data are nil when it is not there.
-func (p *Plan) small(name, as string) (f archive.File, data []byte, err error) {
+func (p *Plan) small(as string) (f archive.File, data []byte, err error) {
+	name := p.origin(as)
 	if !fs.ValidPath(name) {
 		return f, nil, nil
 	}
-	f, err = p.open(name, as)
+	f, err = p.open(as)
 	if _, gone := errors.AsType[changed](err); gone {
 		return f, nil, nil
 	}
@@ -306,29 +302,27 @@ const maxSmall = 4 << 20
 // later Kafka, names that are no text, and what is odd about elections.
 var tolerable = map[metalog.DamageKind]bool{"unknown-record": true, "invalid-text": true, "no-leader-change": true, "quorum-epoch": true}
 
-// snapshots returns the valid snapshots to take, oldest first: the newest, or all when the whole log is asked for.
-func (p *Plan) snapshots() (archive.Files, error) {
-	var taken archive.Files
+// openSnapshots opens the valid snapshots to take, oldest first: the newest, or all when the whole log is asked for.
+func (p *Plan) openSnapshots() error {
 	for _, n := range slices.Backward(p.log.Snapshots) {
-		f, valid, err := p.verified(path.Join(p.dir, n.Base), path.Join(metalog.PartitionDir, n.Base), "the snapshot %s is skipped, because it is damaged: %s")
+		f, valid, err := p.verified(inLog+n.Base, "the snapshot %s is skipped, because it is damaged: %s")
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if !valid {
 			continue
 		}
-		taken = append(taken, f)
+		p.snapshots, p.Details.Snapshot = slices.Insert(p.snapshots, 0, f), cmp.Or(p.Details.Snapshot, n.Base)
 		if !p.opts.Whole {
 			break
 		}
 	}
-	slices.Reverse(taken)
-	return taken, nil
+	return nil
 }
 
 // verified opens a file, and reports whether it is valid. If not, it gives a warning with its name and its first problem.
-func (p *Plan) verified(name, as, warning string) (f archive.File, valid bool, err error) {
-	if f, err = p.open(name, as); err != nil {
+func (p *Plan) verified(as, warning string) (f archive.File, valid bool, err error) {
+	if f, err = p.open(as); err != nil {
 		return f, false, err
 	}
 	report, err := verify.One(archive.Files{f}.FS(), as, p.log.Path(path.Base(as)))
