@@ -196,7 +196,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 		return err
 	}
 	paths, nodes := inspect.Owners(slices.Concat(args, brokerCopies(args, o.brokers)))
-	t, err := cli.OpenTargets(app, paths)
+	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
 	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return o.begun(err)
@@ -204,10 +204,6 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if i := slices.IndexFunc(t.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
 		return cli.UsageError(fmt.Errorf("%s: recover needs all that is left of a copy, not an earlier state", paths[i]),
 			"leave the @ and what follows out; 'kraftctl backup DIR@POINT' keeps an earlier state")
-	}
-	logs, err := t.Logs()
-	if err != nil {
-		return o.begun(err)
 	}
 	inUse := make([]string, len(logs))
 	for i, log := range logs {

@@ -235,7 +235,7 @@ const maxPlan = 1 << 30
 func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
 	seed, isReport := strings.CutSuffix(name, stage.JSONReport)
 	if !isReport {
-		name = stage.ReportPaths((&result{out: name}).prefix())[1]
+		name = (&result{out: name}).prefix() + stage.JSONReport
 	}
 	file, err := fsx.OS{}.Open(name)
 	if err != nil {
