@@ -110,7 +110,7 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 	if err := still(draft, r.Path); err != nil {
 		return err
 	}
-	return Failed("sync the directory", fsys.SyncDir(fsx.Parent(r.Path)))
+	return syncDirs(fsys, fsx.Parent(r.Path))
 }
 
 func newDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
@@ -141,11 +141,8 @@ func (r *Result) content(ctx context.Context, fsys fsx.FS, part string, draft fs
 	if err := fill(ctx, part, draft, buffered); err != nil {
 		return err
 	}
-	if err := fsys.SyncDir(fsx.Parent(part)); err != nil {
-		return Failed("sync the directory", err)
-	}
-	if r.Check == nil {
-		return nil
+	if err := syncDirs(fsys, fsx.Parent(part)); err != nil || r.Check == nil {
+		return err
 	}
 	return r.Check(io.NewSectionReader(draft, 0, math.MaxInt64))
 }
@@ -197,6 +194,16 @@ func interrupted(ctx context.Context, path string) error {
 	return fault.New(fault.Failure, "run the same command again", "interrupted before %s was written: %w", path, context.Cause(ctx))
 }
 
+// syncDirs makes the entries of directories durable, one after the other.
+func syncDirs(fsys fsx.FS, dirs ...string) error {
+	for _, dir := range dirs {
+		if err := fsys.SyncDir(dir); err != nil {
+			return Failed("sync the directory", err)
+		}
+	}
+	return nil
+}
+
 func rename(how func(from, to string) error, from, to string) error {
 	err := how(from, to)
 	if errors.Is(err, fs.ErrExist) {
@@ -227,5 +234,5 @@ func putReport(ctx context.Context, fsys fsx.FS, report File, ours bool) (placed
 	if err := rename(how, part, report.Path); err != nil {
 		return false, err
 	}
-	return true, Failed("sync the directory", fsys.SyncDir(fsx.Parent(report.Path)))
+	return true, syncDirs(fsys, fsx.Parent(report.Path))
 }

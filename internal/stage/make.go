@@ -171,8 +171,8 @@ func (d *directory) makeDir(name string) error {
 // syncParents makes new directories durable in theirs. A parent one may write to but not read cannot be synced.
 func syncParents(fsys fsx.FS, created []string) error {
 	for _, dir := range created {
-		if err := fsys.SyncDir(fsx.Parent(dir)); err != nil && !errors.Is(err, fs.ErrPermission) {
-			return Failed("sync the directory", err)
+		if err := syncDirs(fsys, fsx.Parent(dir)); err != nil && !errors.Is(err, fs.ErrPermission) {
+			return err
 		}
 	}
 	return nil
@@ -228,7 +228,7 @@ func (d *directory) begin() error {
 			return d.fsys.Remove(d.mark)
 		})
 	}
-	return Failed("sync the directory", d.fsys.SyncDir(d.Dir))
+	return syncDirs(d.fsys, d.Dir)
 }
 
 func (d *directory) write(temp string, file File) error {
@@ -249,18 +249,17 @@ func (d *directory) commit() error {
 		dirs = append(dirs, d.path(path.Dir(file.Path)))
 	}
 	slices.Sort(dirs)
-	for _, dir := range slices.Backward(slices.Compact(dirs)) {
-		if err := d.fsys.SyncDir(dir); err != nil {
-			return Failed("sync the directory", err)
-		}
+	slices.Reverse(dirs)
+	if err := syncDirs(d.fsys, slices.Compact(dirs)...); err != nil {
+		return err
 	}
 	// Until it is certain that the last file is gone again, the others must stay: a power cut may bring it back.
 	d.undos = append(d.undos, func() error { return d.fsys.SyncDir(d.Dir) })
 	if err := d.place(d.last, d.leadsNowhere(d.last)); err != nil {
 		return err
 	}
-	if err := d.fsys.SyncDir(d.Dir); err != nil {
-		return Failed("sync the directory", err)
+	if err := syncDirs(d.fsys, d.Dir); err != nil {
+		return err
 	}
 	d.done = true
 	for _, file := range d.Files {

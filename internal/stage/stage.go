@@ -128,7 +128,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	if err := rename(fsys.Rename, part, path); err != nil {
 		return err
 	}
-	return errors.Join(still(draft, path), Failed("sync the directory", fsys.SyncDir(fsx.Parent(path))))
+	return errors.Join(still(draft, path), syncDirs(fsys, fsx.Parent(path)))
 }
 
 // ErrExists reports that a result or a report has the name of something that is there.

@@ -92,7 +92,7 @@ func (s *Swap) move(fsys fsx.FS, from, to string) error {
 	if err := rename(fsys.RenameNew, from, to); err != nil {
 		return err
 	}
-	return Failed("sync the directory", fsys.SyncDir(s.Dir))
+	return syncDirs(fsys, s.Dir)
 }
 
 func there(fsys fsx.FS, name string) bool {
@@ -142,12 +142,7 @@ func (s *Swap) prepare(ctx context.Context, fsys fsx.FS, next string) (err error
 			return err
 		}
 	}
-	for _, dir := range []string{next, s.Dir} {
-		if err := fsys.SyncDir(dir); err != nil {
-			return Failed("sync the directory", err)
-		}
-	}
-	return nil
+	return syncDirs(fsys, next, s.Dir)
 }
 
 // old returns the directory to be replaced, under either name; nil when there is none.
