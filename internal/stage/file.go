@@ -11,6 +11,7 @@ import (
 	"math"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -37,6 +38,32 @@ func canPlace(fsys fsx.FS, name string, ours bool) error {
 		return err
 	}
 	return Failed("write to", fsys.Writable(fsx.Parent(name)))
+}
+
+// isFree returns why a file cannot have the name: something has it, and is not ours.
+func isFree(fsys fsx.FS, name string, ours bool) error {
+	_, err := fsys.Lstat(name)
+	switch {
+	case err == nil && !ours:
+		return exists(name)
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return Failed("look at", err)
+	}
+	return nil
+}
+
+// canEnter returns why nothing can be made in dir, or in its nearest parent that exists.
+func canEnter(fsys fsx.FS, dir string) error {
+	for {
+		err := fsys.Writable(dir)
+		if !errors.Is(err, fs.ErrNotExist) || dir == fsx.Parent(dir) || strings.HasSuffix(dir, "..") { // x/.. is no directory while x is missing
+			return Failed("write to", err)
+		}
+		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			return cannot("write to", dir, errors.New("it is a link to nothing"))
+		}
+		dir = fsx.Parent(dir)
+	}
 }
 
 // Result is a file to be made, and what is printed about it.

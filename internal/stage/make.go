@@ -292,21 +292,6 @@ func (d *directory) move(from, to string) error {
 	return nil
 }
 
-// RemoveIfThere removes a file; that it is not there is no error.
-func RemoveIfThere(fsys fsx.FS, path string) error {
-	if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Failed("remove", err)
-	}
-	return nil
-}
-
-// What the names of files end in that are ours for as long as the work takes. Kafka ignores them.
-const (
-	ownSuffix      = ".kraftctl-"
-	partSuffix     = ownSuffix + "part"     // the end of temporary names
-	replacedSuffix = ownSuffix + "replaced" // the end of what a replaced file is called until the directory is done
-)
-
 // lostAndFound is the directory that mkfs puts into the root of a file system.
 const lostAndFound = "lost+found"
 
@@ -429,30 +414,4 @@ func (d *directory) strangers(dir string) ([]string, error) {
 		}
 	}
 	return strange, nil
-}
-
-// isFree returns why a file cannot have the name: something has it, and is not ours.
-func isFree(fsys fsx.FS, name string, ours bool) error {
-	_, err := fsys.Lstat(name)
-	switch {
-	case err == nil && !ours:
-		return exists(name)
-	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return Failed("look at", err)
-	}
-	return nil
-}
-
-// canEnter returns why nothing can be made in dir, or in its nearest parent that exists.
-func canEnter(fsys fsx.FS, dir string) error {
-	for {
-		err := fsys.Writable(dir)
-		if !errors.Is(err, fs.ErrNotExist) || dir == fsx.Parent(dir) || strings.HasSuffix(dir, "..") { // x/.. is no directory while x is missing
-			return Failed("write to", err)
-		}
-		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			return cannot("write to", dir, errors.New("it is a link to nothing"))
-		}
-		dir = fsx.Parent(dir)
-	}
 }

@@ -91,6 +91,21 @@ func Reports(prefix, text string, value any) []File {
 	return []File{Bytes(prefix+textReport, Shared, []byte(text)), Bytes(prefix+JSONReport, Shared, out.Bytes())}
 }
 
+// RemoveIfThere removes a file; that it is not there is no error.
+func RemoveIfThere(fsys fsx.FS, path string) error {
+	if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Failed("remove", err)
+	}
+	return nil
+}
+
+// What the names of files end in that are ours for as long as the work takes. Kafka ignores them.
+const (
+	ownSuffix      = ".kraftctl-"
+	partSuffix     = ownSuffix + "part"     // the end of temporary names
+	replacedSuffix = ownSuffix + "replaced" // the end of what a replaced file is called until the directory is done
+)
+
 // Replace changes the content of a file from before to after: a power cut leaves one or the other. Owner, group and permissions stay. A
 // file that no longer holds before is left alone, as everything is when an error occurs. path must be the file itself, not a link to it.
 func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
