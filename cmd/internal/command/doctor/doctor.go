@@ -18,7 +18,10 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var checks = []string{"log directories", "configurations", "certificates", "running nodes", "controllers", "partitions", "logs"}
@@ -33,7 +36,7 @@ type report struct {
 
 // NewDoctor builds the command doctor.
 func NewDoctor(app *cli.App) *cobra.Command {
-	var t targets
+	e := &examination{app: app, found: report{Version: 1, NotChecked: []finding.Skipped{}}, reading: map[string]config.Options{}}
 	cmd := &cobra.Command{
 		Use:   "doctor [FILE | PATH | kafka://HOST:PORT]...",
 		Short: "Find out what is wrong with a node or a cluster, the cause first",
@@ -54,8 +57,7 @@ Exit codes: 0 nothing found; 1 findings; 2 wrong arguments.`,
   kraftctl doctor configs/ kafka://broker1:9092
   kraftctl doctor server.properties /var/log/kafka/server.log`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			e, err := t.examination(app, args)
-			if err != nil {
+			if err := e.gather(args); err != nil {
 				return err
 			}
 			app.EndInTime()
@@ -63,26 +65,35 @@ Exit codes: 0 nothing found; 1 findings; 2 wrong arguments.`,
 			if len(r.Checked)+len(r.Findings) == 0 {
 				return r.nothing()
 			}
-			err = app.Print(r, func(io.Writer) error { return r.text(app) })
+			err := app.Print(r, func(io.Writer) error { return r.text(app) })
 			return cli.Verdict(err, len(r.Findings) == 0)
 		},
 	}
-	cmd.Flags().StringArrayVarP(&t.configs, "config", "c", nil, "the server.properties `file` of a node of this machine; also taken as an argument (repeatable)")
-	cli.RegisterKafkaVersion(cmd, &t.kafkaVersion)
+	cmd.Flags().StringArrayVarP(&e.configs, "config", "c", nil, "the server.properties `file` of a node of this machine; also taken as an argument (repeatable)")
+	cli.RegisterKafkaVersion(cmd, &e.kafkaVersion)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
 }
 
+// An examination has what a person named, or what was found on this machine, and what is wrong with it.
 type examination struct {
-	app *cli.App
-	targets
+	app          *cli.App
+	configs      []string
+	kafkaVersion string
+
+	release         release.Release
+	sources         *validate.Found
+	nodes           []*node
+	dirs, addresses []string
+	logs            []*log
+	reading         map[string]config.Options // says how the configurations of nodes are read, by their paths
+
 	mu    sync.Mutex
 	found report
 }
 
 func (e *examination) run() *report {
-	e.found = report{Version: 1, Findings: []finding.Finding{}, Checked: []string{}, NotChecked: append([]finding.Skipped{}, e.unread...)}
 	var group sync.WaitGroup
 	configurations := e.configurations()
 	all := e.clusters(configurations)
@@ -105,7 +116,7 @@ func (e *examination) run() *report {
 	}
 	group.Wait()
 	e.found.Findings = e.grouped(e.found.Findings)
-	slices.SortFunc(e.found.Checked, func(a, b string) int { return slices.Index(checks, a) - slices.Index(checks, b) })
+	e.found.Checked = slices.DeleteFunc(slices.Clone(checks), func(check string) bool { return !slices.Contains(e.found.Checked, check) })
 	slices.SortFunc(e.found.NotChecked, func(a, b finding.Skipped) int {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
 	})
@@ -116,15 +127,7 @@ func (e *examination) run() *report {
 func (e *examination) checked(check string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !slices.Contains(e.found.Checked, check) {
-		e.found.Checked = append(e.found.Checked, check)
-	}
-}
-
-func (e *examination) find(rule *finding.Rule, severity finding.Severity, place finding.Place, fix, format string, args ...any) {
-	f := rule.At(place, format, args...)
-	f.Severity, f.Fix = severity, fix
-	e.add(f)
+	e.found.Checked = append(e.found.Checked, check)
 }
 
 // add adds a finding, unless it is there already: several nodes may see the same.
@@ -141,17 +144,13 @@ func (e *examination) add(found ...finding.Finding) {
 }
 
 func (e *examination) skip(what string, err error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.found.NotChecked = append(e.found.NotChecked, notChecked(what, err))
-}
-
-func notChecked(what string, err error) finding.Skipped {
 	because := strings.ReplaceAll(err.Error(), "\n", "; ")
 	if known, ok := errors.AsType[*cli.ExitError](err); ok && known.Hint != "" {
 		because += "; " + known.Hint
 	}
-	return finding.Skipped{What: what, Because: because}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.found.NotChecked = append(e.found.NotChecked, finding.Skipped{What: what, Because: because})
 }
 
 func (r *report) nothing() error {

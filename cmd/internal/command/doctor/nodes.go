@@ -25,20 +25,6 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// targets are what a person named, or what was found on this machine.
-type targets struct {
-	configs      []string
-	kafkaVersion string
-
-	release         release.Release
-	sources         *validate.Found
-	nodes           []*node
-	dirs, addresses []string
-	logs            []*log
-	reading         map[string]config.Options // says how the configurations of nodes are read, by their paths
-	unread          []finding.Skipped         // configurations that were found, and could not be read
-}
-
 type node struct {
 	*config.Node
 	asked
@@ -52,70 +38,70 @@ var usual = []string{
 	"/opt/kafka/config/server.properties", "/opt/kafka/config/kraft/server.properties",
 }
 
-func (t *targets) examination(app *cli.App, args []string) (*examination, error) {
+// gather finds out what there is to examine.
+func (e *examination) gather(args []string) error {
 	running := processes("/proc")
-	named := len(args)+len(t.configs) > 0
+	named := len(args)+len(e.configs) > 0
 	if !named {
 		for _, p := range running {
-			t.configs = append(t.configs, p.config)
+			e.configs = append(e.configs, p.config)
 		}
 		if at := slices.IndexFunc(usual, isRegular); at >= 0 && len(running) == 0 {
-			t.configs = []string{usual[at]}
+			e.configs = []string{usual[at]}
 		}
-		if len(t.configs) == 0 {
-			return nil, cli.UsageError(errors.New("no Kafka node was found on this machine"),
+		if len(e.configs) == 0 {
+			return cli.UsageError(errors.New("no Kafka node was found on this machine"),
 				"name its configuration: kraftctl doctor -c server.properties")
 		}
 	}
 	var paths []string
 	for _, arg := range args {
-		configs, err := t.sort(app, arg)
+		configs, err := e.sort(arg)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		paths = append(paths, configs...)
 	}
-	slices.Sort(t.configs)
-	t.configs = slices.Compact(t.configs)
+	slices.Sort(e.configs)
+	e.configs = slices.Compact(e.configs)
 	var err error
-	if t.sources, err = validate.Find(fsx.OS{}, app.LookupEnv, app.In, paths); err != nil {
-		return nil, cli.UsageError(err, "")
+	if e.sources, err = validate.Find(fsx.OS{}, e.app.LookupEnv, e.app.In, paths); err != nil {
+		return cli.UsageError(err, "")
 	}
-	t.sources.Partial = len(paths) == 0 || t.sources.Partial && len(t.configs) == 0
-	jars := slices.Concat(t.configs, paths)
+	e.sources.Partial = len(paths) == 0 || e.sources.Partial && len(e.configs) == 0
+	jars := slices.Concat(e.configs, paths)
 	for _, p := range running {
-		if slices.Contains(t.configs, p.config) && p.jar != "" {
+		if slices.Contains(e.configs, p.config) && p.jar != "" {
 			jars = append(jars, p.jar)
 		}
 	}
-	if t.release, err = app.ReleaseOr(t.kafkaVersion, release.Newest(), jars...); err != nil {
-		return nil, err
+	if e.release, err = e.app.ReleaseOr(e.kafkaVersion, release.Newest(), jars...); err != nil {
+		return err
 	}
-	t.reading = map[string]config.Options{}
-	for _, file := range t.configs {
-		if err := t.addNode(app, file, running, named); err != nil && named {
-			return nil, err
+	for _, file := range e.configs {
+		if err := e.addNode(file, running, named); err != nil && named {
+			return err
 		} else if err != nil {
-			t.unread = append(t.unread, notChecked(file, err))
+			e.skip(file, err)
 		}
 	}
-	if len(t.nodes) == 1 && len(t.logs) == 1 {
-		t.nodes[0].log, t.logs = t.logs[0], nil
+	if len(e.nodes) == 1 && len(e.logs) == 1 {
+		e.nodes[0].log, e.logs = e.logs[0], nil
 	}
-	if len(t.sources.Sources)+len(t.dirs)+len(t.addresses)+len(t.logs)+len(t.unread) == 0 {
-		return nil, cli.UsageError(fmt.Errorf("%s: neither a configuration nor a log directory is there", strings.Join(args, ", ")), "")
+	if len(e.sources.Sources)+len(e.dirs)+len(e.addresses)+len(e.logs)+len(e.found.NotChecked) == 0 {
+		return cli.UsageError(fmt.Errorf("%s: neither a configuration nor a log directory is there", strings.Join(args, ", ")), "")
 	}
-	return &examination{app: app, targets: *t}, nil
+	return nil
 }
 
 // sort finds out what an argument is; configs are the paths that may hold configurations.
-func (t *targets) sort(app *cli.App, arg string) (configs []string, err error) {
+func (e *examination) sort(arg string) (configs []string, err error) {
 	if cli.IsCluster(arg) {
-		t.addresses = append(t.addresses, arg)
+		e.addresses = append(e.addresses, arg)
 		return nil, nil
 	}
 	if arg == validate.Stdin {
-		return t.stdin(app)
+		return e.stdin()
 	}
 	info, err := os.Stat(arg)
 	switch {
@@ -123,16 +109,16 @@ func (t *targets) sort(app *cli.App, arg string) (configs []string, err error) {
 		return nil, cli.UsageError(err, "give a configuration, a log directory, the log of a node, or kafka://HOST:PORT")
 	case info.IsDir():
 		if dirs, err := metalog.Find(fsx.Dir(fsx.OS{}, arg), ".", arg); err == nil && len(dirs) > 0 {
-			t.dirs = append(t.dirs, arg)
+			e.dirs = append(e.dirs, arg)
 		}
 		return []string{arg}, nil
 	case !info.Mode().IsRegular():
 		return nil, cli.UsageError(&fs.PathError{Op: "open", Path: arg, Err: fsx.ErrNotRegular}, "save what it gives in a file")
-	case t.isLog(arg):
+	case e.isLog(arg):
 	case !cli.IsConfig(arg):
-		t.dirs = append(t.dirs, arg)
+		e.dirs = append(e.dirs, arg)
 	case strings.HasSuffix(arg, ".properties"):
-		t.configs = append(t.configs, arg)
+		e.configs = append(e.configs, arg)
 	default:
 		return []string{arg}, nil
 	}
@@ -140,9 +126,9 @@ func (t *targets) sort(app *cli.App, arg string) (configs []string, err error) {
 }
 
 // addNode reads the configuration of a node of this machine as the node would. Even a refused one says where the directories are.
-func (t *targets) addNode(app *cli.App, file string, running []process, named bool) error {
+func (e *examination) addNode(file string, running []process, named bool) error {
 	n, logged := &node{}, logBeside(file)
-	read, by, err := readConfig(app, file, running, named)
+	read, by, err := readConfig(e.app, file, running, named)
 	if err != nil {
 		return err
 	}
@@ -150,20 +136,20 @@ func (t *targets) addNode(app *cli.App, file string, running []process, named bo
 	if by != nil {
 		logged, n.runs, overrides = by.log, true, by.overrides
 	}
-	t.reading[file] = read.Options(t.release, overrides...)
-	verdict := read.Check(t.release, overrides...)
+	e.reading[file] = read.Options(e.release, overrides...)
+	verdict := read.Check(e.release, overrides...)
 	source := validate.Source{Path: file, Text: read.Text}
-	if at := slices.IndexFunc(t.sources.Sources, func(s validate.Source) bool { return s.Path == file }); at >= 0 {
-		t.sources.Sources[at] = source
+	if at := slices.IndexFunc(e.sources.Sources, func(s validate.Source) bool { return s.Path == file }); at >= 0 {
+		e.sources.Sources[at] = source
 	} else {
-		t.sources.Sources = append(t.sources.Sources, source)
+		e.sources.Sources = append(e.sources.Sources, source)
 	}
 	n.Node, n.refused = verdict.Node, verdict.Refusal != nil
 	if l := (&log{disk: read.Disk, name: logged}); logged != "" && (by != nil || l.mayBeOf(n.NodeID)) {
 		n.log = l
 	}
 	if !n.refused || n.IsSet("log.dirs") || n.IsSet("log.dir") {
-		t.nodes = append(t.nodes, n)
+		e.nodes = append(e.nodes, n)
 	}
 	return nil
 }
@@ -200,24 +186,24 @@ func readConfig(app *cli.App, file string, running []process, named bool) (*cli.
 	return read, nil, err
 }
 
-func (t *targets) readAs(path string) config.Options { return t.reading[path] }
+func (e *examination) readAs(path string) config.Options { return e.reading[path] }
 
-func (t *targets) withID(id int32) *node {
-	return t.node(func(n *node) bool { return n.NodeID == id })
+func (e *examination) withID(id int32) *node {
+	return e.node(func(n *node) bool { return n.NodeID == id })
 }
 
 // owner returns the node of this machine that a file or directory belongs to; nil when there is none.
-func (t *targets) owner(file string) *node {
-	return t.node(func(n *node) bool {
+func (e *examination) owner(file string) *node {
+	return e.node(func(n *node) bool {
 		return file == n.File || n.log != nil && file == n.log.name || slices.ContainsFunc(n.Directories(), func(dir string) bool {
 			return file == dir || strings.HasPrefix(file, strings.TrimSuffix(dir, "/")+"/")
 		})
 	})
 }
 
-func (t *targets) node(is func(*node) bool) *node {
-	if i := slices.IndexFunc(t.nodes, is); i >= 0 {
-		return t.nodes[i]
+func (e *examination) node(is func(*node) bool) *node {
+	if i := slices.IndexFunc(e.nodes, is); i >= 0 {
+		return e.nodes[i]
 	}
 	return nil
 }

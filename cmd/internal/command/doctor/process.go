@@ -155,14 +155,14 @@ type log struct {
 const lastPart = 1 << 20
 
 // isLog takes a file for a log if it is one, whatever it is called.
-func (t *targets) isLog(file string) bool {
+func (e *examination) isLog(file string) bool {
 	l := &log{disk: fsx.OS{}, name: file}
 	if l.read() != nil || strings.Contains(l.text[:min(512, len(l.text))], "\x00") {
 		return false
 	}
 	_, is := explain.ReadLog(l.text)
 	if is {
-		t.logs = append(t.logs, l)
+		e.logs = append(e.logs, l)
 	}
 	return is
 }
@@ -197,16 +197,16 @@ func (l *log) mayBeOf(id int32) bool {
 }
 
 // stdin takes standard input for a log, or else for a configuration.
-func (t *targets) stdin(app *cli.App) (configs []string, err error) {
-	text, err := io.ReadAll(io.LimitReader(app.In, fsx.MaxRead))
+func (e *examination) stdin() (configs []string, err error) {
+	text, err := io.ReadAll(io.LimitReader(e.app.In, fsx.MaxRead))
 	if err != nil {
 		return nil, &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("standard input: %w", err)}
 	}
 	if _, is := explain.ReadLog(string(text)); is {
-		t.logs = append(t.logs, &log{name: "standard input", text: string(text)})
+		e.logs = append(e.logs, &log{name: "standard input", text: string(text)})
 		return nil, nil
 	}
-	app.In = bytes.NewReader(text)
+	e.app.In = bytes.NewReader(text)
 	return []string{validate.Stdin}, nil
 }
 

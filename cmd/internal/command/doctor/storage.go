@@ -134,8 +134,9 @@ func (e *examination) differentClusters(clusters map[string][]*metalog.Log) {
 		return
 	}
 	slices.Sort(parts)
-	e.find(otherCluster, finding.Error, finding.Place{File: alone}, "if they are of one node or one cluster, find the disk that does not belong there, and mount the right one. Do not format it",
-		"%s", strings.Join(parts, "; "))
+	f := otherCluster.At(finding.Place{File: alone}, "%s", strings.Join(parts, "; "))
+	f.Fix = "if they are of one node or one cluster, find the disk that does not belong there, and mount the right one. Do not format it"
+	e.add(f)
 }
 
 func (e *examination) copies(logs []*metalog.Log) {
