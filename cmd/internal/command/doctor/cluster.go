@@ -114,7 +114,7 @@ func (c *cluster) ask(app *cli.App) {
 		}
 	}
 	for _, n := range c.nodes { // that one does not vote is a finding about the controllers
-		n.ready = n.ready || c.observes(n) && !slices.ContainsFunc(n.checks, func(check quorum.Check) bool { return check.Role == "broker" && check.State == quorum.NotReady })
+		n.ready = n.ready || c.observes(n) && !slices.ContainsFunc(n.unready, func(check quorum.Check) bool { return check.Role == "broker" })
 	}
 }
 

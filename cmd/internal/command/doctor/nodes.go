@@ -27,10 +27,16 @@ import (
 
 type node struct {
 	*config.Node
-	asked
 	log *log // what it has logged; nil when that is not known
 	// runs means that its process was found, refused that Kafka refuses the file, and does not come to the disks.
 	runs, refused bool
+
+	self      quorum.Member
+	listeners []quorum.Listener
+	unready   []quorum.Check // the roles that it does not serve
+	// up means that something listens at one of its ports, ready that it serves all its roles.
+	up, ready bool
+	err       error
 }
 
 var usual = []string{
@@ -208,15 +214,6 @@ func (e *examination) node(is func(*node) bool) *node {
 	return nil
 }
 
-type asked struct {
-	self      quorum.Member
-	listeners []quorum.Listener
-	checks    []quorum.Check
-	// up means that something listens at one of its ports, ready that it serves all its roles.
-	up, ready bool
-	err       error
-}
-
 // askNode asks a node whether it is ready. One that has just started gets some time.
 func (c *cluster) askNode(app *cli.App, n *node) {
 	n.self, _ = quorum.MemberOf(n.Node, "") // without meta.properties the node's ID must do
@@ -224,11 +221,12 @@ func (c *cluster) askNode(app *cli.App, n *node) {
 		return
 	}
 	for end := c.app.Now().Add(patience); ; time.Sleep(patience / 4) {
-		if n.checks, n.err = asks.Check(app, n.listeners); n.err != nil {
+		if n.unready, n.err = asks.Check(app, n.listeners); n.err != nil {
 			n.up = remote.Connected(n.err)
 			return
 		}
-		n.ready = len(n.checks) > 0 && !slices.ContainsFunc(n.checks, func(check quorum.Check) bool { return check.State == quorum.NotReady })
+		n.unready = slices.DeleteFunc(n.unready, func(check quorum.Check) bool { return check.State != quorum.NotReady })
+		n.ready = len(n.listeners) > 0 && len(n.unready) == 0
 		if n.up = n.ready || listens(app, n); n.ready || !n.up || c.app.Now().After(end) {
 			return
 		}
@@ -302,33 +300,26 @@ func (c *cluster) whole() bool {
 func (c *cluster) examineNode(n *node) {
 	c.checked("running nodes")
 	switch {
-	case len(n.checks) == 0 && n.err == nil: // a file without roles
-		return
 	case n.ready && n.IsBroker():
 		c.runsWithFile(n)
 		return
-	case n.ready:
+	case n.ready, len(n.listeners) == 0 && n.err == nil: // the latter is a file without roles
 		return
 	}
-	var reasons []string
-	for _, check := range n.checks {
-		if check.State == quorum.NotReady {
-			reasons = append(reasons, check.Role+": "+check.Reason)
-		}
-	}
+	reasons := strings.Join(text.Each(n.unready, func(check quorum.Check) string { return check.Role + ": " + check.Reason }), "; ")
 	switch {
 	case remote.RefusesLogin(n.err):
 		c.find(notReady, finding.Error, n.Place("sasl.jaas.config", "listeners"), "give the listener and the node the same credentials", "%s refuses its own login: %v", n.Title(), n.err)
 	case n.err != nil:
 		c.skip("whether "+n.Title()+" is ready", n.err)
 	case !n.up && !n.runs:
-		c.find(notReady, finding.Error, n.Place(), "start it", "%s does not run: %s", n.Title(), strings.Join(reasons, "; "))
+		c.find(notReady, finding.Error, n.Place(), "start it", "%s does not run: %s", n.Title(), reasons)
 	default:
 		fix := "if it has just started, wait. Otherwise look into its log; if it hangs, restart it"
 		if !n.runs {
 			fix += "; if it does not run, see who has its port: ss -ltnp"
 		}
-		c.find(notReady, finding.Error, n.Place(), fix+". Then check it again: kraftctl ready -c "+text.ShellQuote(n.File), "%s is not ready: %s", n.Title(), strings.Join(reasons, "; "))
+		c.find(notReady, finding.Error, n.Place(), fix+". Then check it again: kraftctl ready -c "+text.ShellQuote(n.File), "%s is not ready: %s", n.Title(), reasons)
 	}
 	if n.log == nil {
 		c.skip("the log of "+n.Title(), errors.New("it was not found; give it as an argument, such as /var/log/kafka/server.log"))
@@ -355,19 +346,12 @@ func (c *cluster) runsWithFile(n *node) {
 			"the file of %s has changed since the node started: %s", n.Title(), text.Some(text.Strings(since)))
 	}
 	if len(over) > 0 {
-		c.find(overridden, finding.Warning, n.Place(over[0].Key),
-			"put them into the file, or take them out of the cluster"+c.takeOut(n, over),
+		fix := "put them into the file, or take them out of the cluster"
+		if c.state != nil {
+			own := func(name string) bool { return name == "" || name == strconv.Itoa(int(n.NodeID)) }
+			fix += ": " + unset(c.state, own, text.Each(over, func(d remote.Difference) string { return d.Key })...)
+		}
+		c.find(overridden, finding.Warning, n.Place(over[0].Key), fix,
 			"%s uses values that are set in the cluster, not those in its file: %s", n.Title(), text.Some(text.Strings(over)))
 	}
-}
-
-func (c *cluster) takeOut(n *node, values []remote.Difference) string {
-	if c.state == nil {
-		return ""
-	}
-	var keys []string
-	for _, one := range values {
-		keys = append(keys, one.Key)
-	}
-	return ": " + unset(c.state, func(name string) bool { return name == "" || name == strconv.Itoa(int(n.NodeID)) }, keys...)
 }
