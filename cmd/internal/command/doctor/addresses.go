@@ -109,7 +109,7 @@ func (c *cluster) sameAddress(a, b *advertiser) {
 // refused reports brokers that refuse the login of another one, or that of a person. Where the configurations of both are here, they say who is to
 // blame; otherwise it is the one that is alone.
 func (c *cluster) refused(by *node, refusing []*advertiser, state *image.Image) {
-	if known := forecast.Strangers(c.allStart(), state); len(known) > 0 {
+	if known := forecast.Strangers(starts(c.nodes...), state); len(known) > 0 {
 		c.add(known...)
 		return
 	}
@@ -159,7 +159,7 @@ func (c *cluster) anyBroker() (by *node, asked, direct *remote.Cluster) {
 
 // certificates looks at those of all nodes, whether they run or not.
 func (c *cluster) certificates() {
-	r := forecast.Certificates(c.allStart(), c.app.Now())
+	r := forecast.Certificates(starts(c.nodes...), c.app.Now())
 	c.add(r.Findings...)
 	for _, one := range r.NotChecked {
 		c.skip(one.What, errors.New(one.Because))

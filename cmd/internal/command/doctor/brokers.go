@@ -65,7 +65,7 @@ func (c *cluster) brokers(state *image.Image, name string, live bool) {
 			c.brokerDown(state, name, id, lost[id])
 		}
 	}
-	c.add(forecast.Untiered(c.allStart(), state)...)
+	c.add(forecast.Untiered(starts(c.nodes...), state)...)
 	if f := disks.TakenBack(state); f != nil {
 		f.File = name
 		c.add(*f)
@@ -140,7 +140,7 @@ func (c *cluster) behind(state *image.Image, name string, behind map[int32][]str
 			state, behind = later, notInSync(later, gone)
 		}
 	}
-	refused := forecast.Strangers(c.allStart(), state)
+	refused := forecast.Strangers(starts(c.nodes...), state)
 	throttle := throttled(state)
 	for _, id := range slices.Sorted(maps.Keys(behind)) {
 		f := replicasBehind.At(c.placeOf(id, name), "broker %d runs, and its replicas of %s are not in sync: %s", id, text.Count(len(behind[id]), "partition"), text.Some(behind[id]))
@@ -257,7 +257,7 @@ func (c *cluster) failedDisks(n *node, state *image.Image) {
 		return
 	}
 	seen := false
-	r, err := forecast.Of(forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: state, Nodes: []forecast.Start{n.starts()}})
+	r, err := forecast.Of(forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: state, Nodes: starts(n)})
 	if err == nil {
 		for _, f := range r.Findings {
 			if slices.ContainsFunc(n.LogDirs, func(dir string) bool { return strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") }) {
@@ -280,20 +280,19 @@ func (e *examination) compareDisk(dir disks.Dir, state *image.Image) (wrong []st
 		e.skip("the replicas in "+dir.Name, err)
 		return nil
 	}
-	for _, d := range r.Directories {
-		var strays []string
-		for _, one := range d.LeftOvers {
-			if one.Kind == "stray" {
-				strays = append(strays, one.Name)
-			}
+	d := r.Directories[0]
+	var strays []string
+	for _, one := range d.LeftOvers {
+		if one.Kind == "stray" {
+			strays = append(strays, one.Name)
 		}
-		wrong = append(wrong, d.Warnings()...)
-		if len(d.Missing) > 0 {
-			wrong = append(wrong, text.Count(len(d.Missing), "replica")+" that belong here are missing: "+text.Some(d.Missing))
-		}
-		if len(strays) > 0 {
-			wrong = append(wrong, "the broker has put aside "+text.Some(strays)+", which may be the only copies")
-		}
+	}
+	wrong = d.Warnings()
+	if len(d.Missing) > 0 {
+		wrong = append(wrong, text.Count(len(d.Missing), "replica")+" that belong here are missing: "+text.Some(d.Missing))
+	}
+	if len(strays) > 0 {
+		wrong = append(wrong, "the broker has put aside "+text.Some(strays)+", which may be the only copies")
 	}
 	return wrong
 }

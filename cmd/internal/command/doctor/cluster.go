@@ -95,6 +95,8 @@ func (c *cluster) ask(app *cli.App) {
 		group.Go(func() {
 			if w.conn, w.err = app.Connect(w.Options); w.err == nil {
 				w.status, w.err = quorum.Describe(context.Background(), w.conn, w.conn.Servers()...)
+				_ = w.conn.Close()                   // it ends with the first half of the time
+				w.conn, _ = c.app.Connect(w.Options) // it worked before
 			}
 		})
 	}
@@ -166,12 +168,6 @@ func (c *cluster) close() {
 }
 
 func (c *cluster) examine() {
-	c.close() // these connections end with the first half of the time
-	for _, w := range c.ways {
-		if w.conn != nil {
-			w.conn, _ = c.app.Connect(w.Options) // it worked before
-		}
-	}
 	c.certificates()
 	c.start()
 	c.controllers()

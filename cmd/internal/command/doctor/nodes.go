@@ -253,7 +253,7 @@ func (c *cluster) start() {
 	facts := forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: c.state, Partial: c.state == nil && !c.whole()}
 	for _, n := range c.nodes {
 		if !n.ready && n.NodeID >= 0 { // whose disks are right for a node without an ID?
-			facts.Nodes = append(facts.Nodes, n.starts())
+			facts.Nodes = append(facts.Nodes, starts(n)...)
 		}
 	}
 	if len(facts.Nodes) == 0 {
@@ -268,15 +268,10 @@ func (c *cluster) start() {
 	c.add(r.Findings...)
 }
 
-// starts returns the start of a node whose configuration Kafka accepts. That it refuses one is found by validate, and that is not all.
-func (n *node) starts() forecast.Start {
-	return forecast.Start{Verdict: &config.Verdict{Node: n.Node}}
-}
-
-func (c *cluster) allStart() []forecast.Start {
-	var all []forecast.Start
-	for _, n := range c.nodes {
-		all = append(all, n.starts())
+// starts returns the starts of nodes whose configurations Kafka accepts. That it refuses one is found by validate, and that is not all.
+func starts(nodes ...*node) (all []forecast.Start) {
+	for _, n := range nodes {
+		all = append(all, forecast.Start{Verdict: &config.Verdict{Node: n.Node}})
 	}
 	return all
 }
