@@ -85,17 +85,6 @@ func (p *planner) loadDirectories() error {
 	return nil
 }
 
-// oneSpelling spells the metadata directory as log.dirs does when both are one.
-func (p *planner) oneSpelling() {
-	node := *p.Node
-	for _, dir := range node.LogDirs {
-		if metaprops.JavaPath(dir) == metaprops.JavaPath(node.MetadataLogDir) {
-			node.MetadataLogDir = dir
-		}
-	}
-	p.Node = &node
-}
-
 // requirePlaces refuses directories that Kafka's tool formats, and that no node starts on.
 func (p *planner) requirePlaces() error {
 	if slices.Contains(sortedDirectories(p.Node), "") {

@@ -62,37 +62,34 @@ func (a *Assessment) Conflicts() []Directory {
 // node holds while work is due, is a conflict, and then nothing is planned. Errors are those of NewPlan, and a *fsx.LockedError while
 // another kraftctl is at work.
 func Ensure(req Request) (*Assessment, error) {
-	node, disk := *req.Node, req.Node.Disk
-	node.Disk = withoutBlank{disk}
-	req.Node, req.IgnoreFormatted = &node, true
-	check := &planner{Plan: Plan{Request: req}}
-	if err := check.readClusterID(); err != nil {
+	p := newPlanner(req)
+	p.IgnoreFormatted, p.Node.Disk = true, withoutBlank{req.Node.Disk}
+	if err := p.readClusterID(); err != nil {
 		return nil, err
 	}
-	check.oneSpelling()
-	if err := check.requirePlaces(); err != nil {
+	if err := p.requirePlaces(); err != nil {
 		return nil, err
 	}
 	a := &Assessment{}
-	ensemble := metaprops.Load(node.Disk, sortedDirectories(check.Node))
-	conflicts := ensemble.Conflicts(check.ClusterID, node.NodeID)
+	ensemble := metaprops.Load(p.Node.Disk, sortedDirectories(p.Node))
+	conflicts := ensemble.Conflicts(p.ClusterID, p.Node.NodeID)
 	for _, dir := range ensemble {
-		f := check.assess(dir, conflicts[dir.Path])
-		if dir.Path == check.Node.MetadataLogDir {
-			check.assessLog(&f, a, len(ensemble.In(metaprops.Formatted)) > 0)
+		f := p.assess(dir, conflicts[dir.Path])
+		if dir.Path == p.Node.MetadataLogDir {
+			p.assessLog(&f, a, len(ensemble.In(metaprops.Formatted)) > 0)
 		}
 		a.Directories = append(a.Directories, f)
 	}
-	a.withoutFailed(&node)
+	a.withoutFailed(p.Node)
 	isMissing := func(f Directory) bool { return f.State == StateUnformatted }
 	if len(a.Conflicts()) > 0 || !slices.ContainsFunc(a.Directories, isMissing) {
 		return a, nil
 	}
-	if err := a.assessLocks(node.Disk); err != nil || len(a.Conflicts()) > 0 {
+	if err := a.assessLocks(req.Node.Disk); err != nil || len(a.Conflicts()) > 0 {
 		return a, err
 	}
-	plan, err := NewPlan(req)
-	a.Plan, plan.Node.Disk = plan, disk // it is applied to the disk as it is
+	plan, err := p.plan()
+	a.Plan, p.Node.Disk = plan, req.Node.Disk // it is applied to the disk as it is
 	return a, err
 }
 

@@ -82,26 +82,29 @@ func (p *planner) readFeatures() error {
 	return nil
 }
 
-// chooseLevels settles the level of every feature (3.9 and later). kraft.version follows from the kind of quorum, not from metadata.version.
+// chooseLevels settles the level of every feature (3.9 and later). kraft.version follows from the kind of quorum: 1 where the voters are kept in
+// the log, 0 where they are configured.
 func (p *planner) chooseLevels() error {
 	if !p.in(release.ChoosesLevels) {
 		return nil
 	}
 	r, version := p.Release, p.MetadataVersion.Level
-	kraft, err := p.kraftVersion()
-	if err != nil {
-		return err
+	var kraft int16
+	if len(p.Node.Voters) == 0 {
+		kraft = 1
 	}
-	p.Levels = map[string]int16{release.KRaftVersionFeature: kraft}
+	if level, asked := p.features[release.KRaftVersionFeature]; asked && level != kraft {
+		return refuse("leave --feature kraft.version out: it follows from controller.quorum.voters", "kraft.version cannot be %d in this kind of quorum", level)
+	}
+	p.Levels = map[string]int16{}
 	for _, f := range r.Features() {
 		level, given := p.features[f.Name]
 		if !given {
 			level = f.Default(r, version)
 		}
-		if f.Name != release.KRaftVersionFeature {
-			p.Levels[f.Name] = level
-		}
+		p.Levels[f.Name] = level
 	}
+	p.Levels[release.KRaftVersionFeature] = kraft
 	for _, name := range slices.Sorted(maps.Keys(p.features)) {
 		if _, known := r.Feature(name); !known && name != release.MetadataVersionFeature {
 			return unknownFeature(r, name)
@@ -249,7 +252,7 @@ func Dependencies(r release.Release, text string) (*Dependency, error) {
 		return nil, checkLevel(r, name, number, 0, true)
 	}
 	if needed, found := r.MetadataVersionAt(level.Needs); found {
-		d.Requires = append(d.Requires, NamedLevel{release.MetadataVersionFeature, needed.Level, needed.Name})
+		d.Requires = append(d.Requires, MetadataVersion(needed))
 	}
 	return d, nil
 }

@@ -68,11 +68,20 @@ func (p *planner) in(r release.Range) bool { return r.Contains(p.Release) }
 
 // NewPlan decides what the request means. An error of the kind [fault.Usage] or [fault.Conflict] says that it cannot be carried
 // out. Nothing is written.
-func NewPlan(req Request) (*Plan, error) {
-	p := &planner{Plan: Plan{Request: req}, taken: map[clusterid.ID]bool{}}
-	if !req.Exact {
-		p.oneSpelling()
+func NewPlan(req Request) (*Plan, error) { return newPlanner(req).plan() }
+
+// newPlanner begins with a copy of the node, in which the metadata directory is spelled as log.dirs does when both are one.
+func newPlanner(req Request) *planner {
+	req.Node = new(*req.Node)
+	for _, dir := range req.Node.LogDirs {
+		if !req.Exact && metaprops.JavaPath(dir) == metaprops.JavaPath(req.Node.MetadataLogDir) {
+			req.Node.MetadataLogDir = dir
+		}
 	}
+	return &planner{Plan: Plan{Request: req}, taken: map[clusterid.ID]bool{}}
+}
+
+func (p *planner) plan() (*Plan, error) {
 	for _, step := range []func() error{
 		p.requireRoles, p.readClusterID, p.readFeatures, p.chooseVersion, p.requireOneDirectory, p.chooseQuorum, p.chooseLevels,
 		p.collectRecords, p.readScram, p.findDirectories, p.layOut,

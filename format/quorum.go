@@ -67,18 +67,6 @@ func (p *planner) standalone() error {
 	return err
 }
 
-// kraftVersion settles the level of kraft.version: 1 where the voters are kept in the log, 0 where they are configured.
-func (p *planner) kraftVersion() (int16, error) {
-	var own int16
-	if len(p.Node.Voters) == 0 {
-		own = 1
-	}
-	if level, asked := p.features[release.KRaftVersionFeature]; asked && level != own {
-		return 0, refuse("leave --feature kraft.version out: it follows from controller.quorum.voters", "kraft.version cannot be %d in this kind of quorum", level)
-	}
-	return own, nil
-}
-
 // parseVoters reads the argument of --initial-controllers and returns the voters in order of their IDs.
 //
 // Source: org.apache.kafka.raft.DynamicVoters.parse.
