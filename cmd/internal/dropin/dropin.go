@@ -70,9 +70,6 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 	return s.run(), true
 }
 
-// errReported is a failure that was printed already.
-var errReported = errors.New("failed")
-
 // foreignError is what only Kafka's own tool can do.
 type foreignError struct{ error }
 
@@ -94,7 +91,7 @@ func (s *standIn) run() int {
 	if err == nil {
 		return cli.ExitOK
 	}
-	if !errors.Is(err, errReported) {
+	if exit, ok := errors.AsType[*cli.ExitError](err); !ok || exit.Err != nil { // else it was printed already
 		fmt.Fprintln(s.Err, err)
 	}
 	return failed

@@ -61,11 +61,20 @@ func (s *standIn) withConfig(cmd *cobra.Command, run func(node *config.Node) err
 	file := cmd.Flags().StringP("config", "c", "", "the node's server.properties `file`")
 	_ = cmd.MarkFlagRequired("config") // the flag is there
 	cmd.RunE = func(*cobra.Command, []string) error {
-		node, err := s.node(*file)
+		read, err := s.ReadConfig(*file)
 		if err != nil {
 			return err
 		}
-		return run(node)
+		verdict := read.Check(s.release)
+		for _, u := range verdict.Unresolved {
+			if u.Class != "" && format.Reads(u.Key) { // a config provider that is none of Kafka's own
+				return foreignError{fmt.Errorf("%s: %s needs %s, which only Kafka can run", u.Key, u.Reference, u.Class)}
+			}
+		}
+		if verdict.Refusal != nil {
+			return errors.New(verdict.Refusal.Message)
+		}
+		return run(verdict.Node)
 	}
 	return cmd
 }
@@ -78,10 +87,7 @@ func (s *standIn) info() *cobra.Command {
 			return err
 		}
 		fmt.Fprint(s.Out, info.Text())
-		if len(info.Problems) > 0 {
-			return errReported
-		}
-		return nil
+		return cli.Verdict(nil, len(info.Problems) == 0)
 	})
 }
 
@@ -104,23 +110,6 @@ func (s *standIn) format() *cobra.Command {
 		}
 		return cli.Lines(compat.FormatLines(plan))(s.Out)
 	})
-}
-
-func (s *standIn) node(file string) (*config.Node, error) {
-	read, err := s.ReadConfig(file)
-	if err != nil {
-		return nil, err
-	}
-	verdict := read.Check(s.release)
-	for _, u := range verdict.Unresolved {
-		if u.Class != "" && format.Reads(u.Key) { // a config provider that is none of Kafka's own
-			return nil, foreignError{fmt.Errorf("%s: %s needs %s, which only Kafka can run", u.Key, u.Reference, u.Class)}
-		}
-	}
-	if verdict.Refusal != nil {
-		return nil, errors.New(verdict.Refusal.Message)
-	}
-	return verdict.Node, nil
 }
 
 // topicDecoders are the flags that choose a topic whose records to read; the first that is given counts.
@@ -210,10 +199,7 @@ func dump(opts *compat.DumpLog, files string) (err error) {
 		return err
 	}
 	damaged, err := opts.Run(java.Split(files, ","))
-	if err == nil && damaged {
-		return errReported
-	}
-	return err
+	return cli.Verdict(err, !damaged)
 }
 
 func osFile(path string) (fs.FS, string) {
