@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -52,6 +53,13 @@ type Request struct {
 	Local  []int
 	TLSDir string   // where each node has its node.pem and ca.pem
 	Racks  []string // given to the brokers in turn; empty for none
+
+	// Next needs to know more: where the files are, the ID of the cluster, and those of the controllers' directories, for a dynamic quorum.
+	Dir          string
+	ClusterID    clusterid.ID
+	DirectoryIDs []clusterid.ID
+	Program      string // how a shell on this machine calls kraftctl
+	Start        string // Kafka's kafka-server-start.sh, for nodes on this machine; empty for the one on the PATH
 }
 
 // PortsPerNode is on how many ports a node listens at most.
@@ -66,8 +74,8 @@ type File struct {
 
 // Node is one node of the cluster.
 type Node struct {
-	ID                 int
-	Broker, Controller bool
+	ID int
+	config.Roles
 	// Name distinguishes it from the others, such as broker-1.
 	Name string
 	Host string
@@ -92,14 +100,6 @@ func (n Node) Role() string {
 		return "controller"
 	}
 	return "broker"
-}
-
-// Roles returns the value of process.roles.
-func (n Node) Roles() string {
-	if n.Broker && n.Controller {
-		return "broker,controller"
-	}
-	return n.Role()
 }
 
 // firstBroker is the ID of the first node that is only a broker, which leaves room for controllers to come.
@@ -136,16 +136,20 @@ func Plan(r Request) ([]File, error) {
 	return files, nil
 }
 
-func (r *Request) check() error {
-	brokersOfCombined := 0
+// combined returns how many nodes have both roles.
+func (r *Request) combined() int {
 	if r.Combined {
-		brokersOfCombined = r.Controllers
+		return r.Controllers
 	}
+	return 0
+}
+
+func (r *Request) check() error {
 	switch {
 	case r.Controllers < 1:
 		return errors.New("a cluster has at least 1 controller")
-	case r.Brokers < max(1, brokersOfCombined):
-		return fmt.Errorf("%d brokers: at least %d, combined nodes included", r.Brokers, max(1, brokersOfCombined))
+	case r.Brokers < max(1, r.combined()):
+		return fmt.Errorf("%d brokers: at least %d, combined nodes included", r.Brokers, max(1, r.combined()))
 	case r.Brokers > 10_000:
 		return fmt.Errorf("%d brokers: at most 10000", r.Brokers)
 	case r.Dynamic && r.Release < release.V3_9:
@@ -170,14 +174,10 @@ var hostName = text.LazyRegexp(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[
 func (r *Request) nodes() ([]Node, error) {
 	var nodes []Node
 	for i := range r.Controllers {
-		nodes = append(nodes, Node{ID: i + 1, Controller: true, Broker: r.Combined})
+		nodes = append(nodes, Node{ID: i + 1, Roles: config.Roles{Controller: true, Broker: r.Combined}})
 	}
-	dedicated := r.Brokers
-	if r.Combined {
-		dedicated -= r.Controllers
-	}
-	for i := range dedicated {
-		nodes = append(nodes, Node{ID: firstBroker + i, Broker: true})
+	for i := range r.Brokers - r.combined() {
+		nodes = append(nodes, Node{ID: firstBroker + i, Roles: config.Roles{Broker: true}})
 	}
 	counts, hosts, brokers := map[string]int{}, map[string]string{}, 0
 	for i := range nodes {
@@ -201,8 +201,6 @@ func (r *Request) nodes() ([]Node, error) {
 		hosts[strings.ToLower(n.Host)] = n.Name
 		if n.Broker && len(r.Racks) > 0 {
 			n.Rack = r.Racks[brokers%len(r.Racks)]
-		}
-		if n.Broker {
 			brokers++
 		}
 	}
@@ -213,33 +211,21 @@ func (r *Request) nodes() ([]Node, error) {
 var sources embed.FS
 
 var templates = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("").Funcs(template.FuncMap{"quote": text.ShellQuote}).ParseFS(sources, "*.tmpl"))
+	return template.Must(template.New("").Funcs(template.FuncMap{"quote": text.ShellQuote, "join": strings.Join}).ParseFS(sources, "*.tmpl"))
 })
 
-// Steps are what Next needs to know besides the files.
-type Steps struct {
-	Dir string // where the files are
-	// ClusterID is the ID of the cluster, and DirectoryIDs those of the controllers' directories, for a dynamic quorum.
-	ClusterID    clusterid.ID
-	DirectoryIDs []clusterid.ID
-	Program      string // how a shell on this machine calls kraftctl
-	Start        string // Kafka's kafka-server-start.sh, for nodes on this machine; empty for the one on the PATH
-}
-
 // Next shows how to go on from the files, once they are in a directory, to a running cluster: commands to paste into a shell.
-func Next(r Request, s Steps, files []File) string {
+func Next(r Request, files []File) string {
 	steps := struct {
 		page
-		Steps
 		Controller, Broker, Names string
-	}{page: page{Request: r}, Steps: s}
+	}{page: page{Request: r}}
 	for _, f := range files {
 		steps.nodes, steps.Names = append(steps.nodes, f.Node), steps.Names+" "+f.Node.Name
-		switch {
-		case f.Node.Controller:
-			steps.Controller = cmp.Or(steps.Controller, path.Join(s.Dir, f.Name))
-		default:
-			steps.Broker = cmp.Or(steps.Broker, path.Join(s.Dir, f.Name))
+		if f.Node.Controller {
+			steps.Controller = cmp.Or(steps.Controller, path.Join(r.Dir, f.Name))
+		} else {
+			steps.Broker = cmp.Or(steps.Broker, path.Join(r.Dir, f.Name))
 		}
 	}
 	name := "next.tmpl"

@@ -93,6 +93,7 @@ func TestNext(t *testing.T) {
 		r := scaffold.Request{
 			Release: release.V4_3, Controllers: 3, Brokers: 3, Combined: true, Dynamic: true, SASL: scaffold.NoSASL,
 			HostPattern: "k{n}", LogDir: "/d/{n}/data", MetadataDir: "/d/{n}/meta", TLSDir: "/d/tls",
+			Dir: "my cluster", ClusterID: ids[0], DirectoryIDs: ids, Program: "kraftctl",
 		}
 		want := fmt.Sprintf(" --initial-controllers 1@k1:9093:%s,2@k2:9093:%s,3@k3:9093:%s", ids[0], ids[1], ids[2])
 		if local {
@@ -103,7 +104,7 @@ func TestNext(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := scaffold.Next(r, scaffold.Steps{Dir: "my cluster", ClusterID: ids[0], DirectoryIDs: ids, Program: "kraftctl"}, files)
+		text := scaffold.Next(r, files)
 		if !strings.Contains(text, want) || !strings.Contains(text, "'my cluster") {
 			t.Errorf("local %t: no %q in\n%s", local, want, text)
 		}

@@ -48,14 +48,13 @@ Existing files are never overwritten (exit code 3).`,
   kraftctl init --controllers 1 --brokers 1 --combined --tls=false --dry-run test/`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.local {
-				for _, name := range []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"} {
-					if cmd.Flags().Changed(name) {
-						return cli.UsageError(fmt.Errorf("--local and --%s do not go together", name), "--local chooses hosts, ports and directories itself")
-					}
+			for _, name := range []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"} {
+				if o.local && cmd.Flags().Changed(name) {
+					return cli.UsageError(fmt.Errorf("--local and --%s do not go together", name), "--local chooses hosts, ports and directories itself")
 				}
 			}
-			return initCluster(app, &o, args[0])
+			o.Dir = args[0]
+			return initCluster(app, &o)
 		},
 	}
 	flags := cmd.Flags()
@@ -77,96 +76,78 @@ Existing files are never overwritten (exit code 3).`,
 	return cmd
 }
 
-func initCluster(app *cli.App, o *initOptions, dir string) error {
-	next, err := o.prepare(app, dir)
-	if err != nil {
+func initCluster(app *cli.App, o *initOptions) error {
+	if err := o.prepare(app); err != nil {
 		return err
-	}
-	if o.SASL == "scram" {
-		o.SASL = scaffold.Scram512
 	}
 	files, err := scaffold.Plan(o.Request)
 	if err != nil {
 		return cli.UsageError(err, "run 'kraftctl init --help' for the flags")
 	}
-	var text strings.Builder
-	if o.dryRun {
-		for _, f := range files {
-			fmt.Fprintf(&text, "-- %s --\n%s", fsx.Join(dir, f.Name), f.Text)
-		}
-	} else {
-		if err := writeConfigurations(dir, files); err != nil {
-			return err
-		}
-		for _, f := range files {
-			fmt.Fprintf(&text, "wrote %s\n", fsx.Join(dir, f.Name))
-		}
-		text.WriteString(scaffold.Next(o.Request, next, files))
+	var shown, wrote strings.Builder
+	work := stage.Work{Dir: o.Dir}
+	for _, f := range files {
+		fmt.Fprintf(&shown, "-- %s --\n%s", fsx.Join(o.Dir, f.Name), f.Text)
+		fmt.Fprintf(&wrote, "wrote %s\n", fsx.Join(o.Dir, f.Name))
+		work.Files = append(work.Files, stage.Bytes(f.Name, 0o644, []byte(f.Text)))
 	}
-	return cli.Text(text.String())(app.Out)
-}
-
-func writeConfigurations(dir string, files []scaffold.File) error {
+	if o.dryRun {
+		return cli.Text(shown.String())(app.Out)
+	}
 	ctx, stop := cli.Interruptible()
 	defer stop()
-	list := make([]stage.File, len(files))
-	for i, f := range files {
-		list[i] = stage.Bytes(f.Name, 0o644, []byte(f.Text))
+	if err := stage.Make(ctx, fsx.OS{}, work); err != nil {
+		return err
 	}
-	return stage.Make(ctx, fsx.OS{}, stage.Work{Dir: dir, Files: list})
+	return cli.Text(wrote.String() + scaffold.Next(o.Request, files))(app.Out)
 }
 
 // prepare finds out what the files need to know, and the commands after them.
-func (o *initOptions) prepare(app *cli.App, dir string) (scaffold.Steps, error) {
-	next := scaffold.Steps{Dir: dir}
-	if o.kafkaHome != "" && !o.local {
-		return next, cli.UsageError(errors.New("--kafka-home is for --local"), "")
+func (o *initOptions) prepare(app *cli.App) (err error) {
+	if o.SASL == "scram" {
+		o.SASL = scaffold.Scram512
+	}
+	if o.local {
+		if err := o.onThisMachine(app); err != nil {
+			return err
+		}
+	} else if o.kafkaHome != "" {
+		return cli.UsageError(errors.New("--kafka-home is for --local"), "")
 	}
 	var programs []string
-	if o.local {
-		if err := o.onThisMachine(dir); err != nil {
-			return next, err
-		}
-		var err error
-		if next.Start, err = startScript(app, o.kafkaHome); err != nil {
-			return next, err
-		}
-		if next.Program, err = exec.LookPath("kraftctl"); err == nil {
-			next.Program = "kraftctl"
-		} else if next.Program, err = os.Executable(); err != nil {
-			return next, err
-		}
-		if next.Start != "" {
-			programs = []string{next.Start}
-		}
+	if o.Start != "" {
+		programs = []string{o.Start}
 	}
-	var err error
 	if o.Release, err = app.KafkaRelease(o.kafkaVersion, programs...); err != nil {
-		return next, err
+		return err
 	}
-	if next.ClusterID, err = clusterid.New(app.Rand); err != nil {
-		return next, err
+	o.ClusterID, err = clusterid.New(app.Rand)
+	for err == nil && len(o.DirectoryIDs) < o.Controllers {
+		var id clusterid.ID
+		id, err = clusterid.NewDirectory(app.Rand)
+		o.DirectoryIDs = append(o.DirectoryIDs, id)
 	}
-	for range o.Controllers {
-		id, err := clusterid.NewDirectory(app.Rand)
-		if err != nil {
-			return next, err
-		}
-		next.DirectoryIDs = append(next.DirectoryIDs, id)
-	}
-	return next, nil
+	return err
 }
 
-func (o *initOptions) onThisMachine(dir string) error {
-	dir, err := filepath.Abs(dir)
+// onThisMachine chooses directories and ports, and finds the programs.
+func (o *initOptions) onThisMachine(app *cli.App) error {
+	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return err
 	}
-	dir = filepath.ToSlash(dir)
-	o.Combined, o.TLS = true, false
-	o.LogDir = dir + "/{role}-{n}/data"
+	o.Combined, o.TLS, o.Program = true, false, "kraftctl"
+	o.LogDir = filepath.ToSlash(dir) + "/{role}-{n}/data"
 	o.MetadataDir = o.LogDir
-	o.Local, err = freePorts(scaffold.PortsPerNode * (o.Controllers + o.Brokers))
+	if o.Local, err = freePorts(scaffold.PortsPerNode * (o.Controllers + o.Brokers)); err != nil {
+		return err
+	}
+	if o.Start, err = startScript(app, o.kafkaHome); err != nil {
+		return err
+	}
+	if _, err = exec.LookPath(o.Program); err != nil {
+		o.Program, err = os.Executable()
+	}
 	return err
 }
 
@@ -177,14 +158,9 @@ func freePorts(count int) ([]int, error) {
 		if port > 65535 {
 			return nil, fmt.Errorf("there are no %d free ports from 9092 on", count)
 		}
-		l, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port))
-		if err != nil {
-			continue
+		if l, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port)); err == nil && l.Close() == nil {
+			ports = append(ports, port)
 		}
-		if err := l.Close(); err != nil {
-			return nil, err
-		}
-		ports = append(ports, port)
 	}
 	return ports, nil
 }
