@@ -206,15 +206,6 @@ func (n *node) waits() bool {
 	})
 }
 
-// route returns what Kubernetes makes of the address of a voter.
-func (n *node) route(v config.Voter) (manifest.Route, bool) {
-	if n.src.Container.Pod == nil {
-		return manifest.Route{}, false
-	}
-	route, known := n.src.Container.Pod.Routes[v.Host]
-	return route, known
-}
-
 func podsNeverReady(c *cluster, r *Rule) {
 	ref := c.quorum
 	if ref == nil {
@@ -234,23 +225,23 @@ func podsNeverReady(c *cluster, r *Rule) {
 			return
 		}
 	}
-	waiting = only(waiting, func(n *node) bool { return n.src.Container.Pod != nil })
-	for _, set := range groupBy(waiting, func(n *node) finding.Place { return n.src.Container.Pod.Ordered }) {
-		if at := set[0].src.Container.Pod.Ordered; at.Line > 0 && tooFew(len(set)-1) {
+	waiting = only(waiting, func(n *node) bool { return n.src.Container.InPod })
+	for _, set := range groupBy(waiting, func(n *node) finding.Place { return n.src.Container.Ordered }) {
+		if at := set[0].src.Container.Ordered; at.Line > 0 && tooFew(len(set)-1) {
 			r.add(set[0], "podManagementPolicy", at, "Kubernetes never makes the second pod: it waits until the first is ready, which takes a majority of the "+
 				text.Count(size, "controller")).advise("Set podManagementPolicy: Parallel. Kubernetes takes that only for a new StatefulSet.")
 		}
 	}
 	hidden := only(waiting, func(n *node) bool {
 		v, _ := ref.voter(n.id)
-		route, known := n.route(v)
-		return known && route.Nowhere == "" && !route.Service.Early && !(size == 1 && route.Own)
+		route := n.src.Container.Routes[v.Host]
+		return route.Service != nil && !route.Service.Early && !(size == 1 && route.Own)
 	})
 	if len(hidden) == 0 || size > 1 && !tooFew(len(hidden)-1) {
 		return
 	}
 	v, _ := ref.voter(hidden[0].id)
-	route, _ := hidden[0].route(v)
+	route := hidden[0].src.Container.Routes[v.Host]
 	settings := "publishNotReadyAddresses: true"
 	if route.Pod != "" && !route.Service.Headless {
 		settings = "clusterIP: None and " + settings
@@ -273,9 +264,9 @@ func voterUnreachable(c *cluster, r *Rule) {
 					advise("Name controller %d by its service, and put both on one network.", v.ID)
 				break
 			}
-			route, known := n.route(v)
+			route := n.src.Container.Routes[v.Host]
 			service := route.Service
-			if !known || said[v.String()] {
+			if service == nil && route.Nowhere == "" || said[v.String()] {
 				continue
 			}
 			said[v.String()] = true
@@ -311,7 +302,7 @@ func dataInPod(c *cluster, r *Rule) {
 		}
 		n.dataDirs(func(key, dir string) {
 			metadata := forgotten && n.controller && dir == n.MetadataLogDir
-			if !gone(n, dir) || n.src.Container.Pod == nil && !metadata {
+			if !gone(n, dir) || !n.src.Container.InPod && !metadata {
 				return
 			}
 			at, message := n.src.Container.Storage[dir].Place, dir+" is on an emptyDir, which goes with the pod"

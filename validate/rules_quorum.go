@@ -225,7 +225,7 @@ func voterNotAController(c *cluster, r *Rule) {
 		if ref.src.Deployment != nil && isIP(v.Host) {
 			continue // on another machine, where another file starts it
 		}
-		if route, _ := ref.route(v); route.Nowhere != "" {
+		if ref.src.Container.Routes[v.Host].Nowhere != "" {
 			continue // that is voter-unreachable
 		}
 		if text := fmt.Sprint(v.ID); c.ids[v.ID] == nil && !slices.Contains(missing, text) {

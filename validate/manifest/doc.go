@@ -50,10 +50,13 @@ type Node struct {
 	Storage    map[string]Volume // says where each of the node's data directories is kept
 	Probed     []int             // the ports that have to answer before it counts as ready or healthy
 	// After are the nodes and other services that have to be healthy before it starts, each with where that is said.
-	After map[string]finding.Place
-	// Network is how others reach it, and Pod how Kubernetes runs it; nil elsewhere.
-	Network Network
-	Pod     *Pod
+	After   map[string]finding.Place
+	Network Network // how others reach it
+	InPod   bool    // Kubernetes runs it
+	// Ordered is where a StatefulSet says that it makes each pod only when the one before is ready; the zero Place when it makes all at once.
+	Ordered finding.Place
+	// Routes say what the hosts of the voters lead to in Kubernetes, as far as the files have it. The hosts are in lower case and have no dot at the end.
+	Routes map[string]Route
 
 	secrets []string // values that no excerpt may show, besides those of secret keys
 }

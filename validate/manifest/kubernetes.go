@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -163,11 +164,12 @@ func (res resource) workload(kind string, spec *node) {
 
 func (p pod) container(from *node, title string) {
 	c := container{
-		Node: Node{Name: title, Image: from.text("image")}, place: from.Place, imagePlace: from.at("image"), pod: &p, spec: from,
+		Node: Node{Name: title, Image: from.text("image"), InPod: true}, place: from.Place, imagePlace: from.at("image"), pod: &p, spec: from,
 		entrypoint: from.texts("command"), command: from.texts("args"), memory: from.get("resources", "limits", "memory"),
 	}
-	for _, kind := range []string{"startupProbe", "readinessProbe", "livenessProbe"} {
-		c.probe = append(c.probe, from.texts(kind, "exec", "command")...)
+	c.probes()
+	if p.ordinal >= 0 && p.text("spec", "podManagementPolicy") != "Parallel" {
+		c.Ordered = cmp.Or(p.get("spec", "podManagementPolicy"), p.get("spec", "replicas"), p.get("spec")).Place
 	}
 	c.Network.Host = p.spec.text("hostNetwork") == "true"
 	if !p.random {

@@ -11,23 +11,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// Pod is how Kubernetes runs a node, as far as that decides whether the node starts.
-type Pod struct {
-	// Ordered is where a StatefulSet says that it makes each pod only when the one before is ready; the zero Place when it makes all at once.
-	Ordered finding.Place
-	// Routes say what the hosts of the voters lead to, as far as the files have it. The hosts are in lower case and have no dot at the end.
-	Routes map[string]Route
-}
-
-// Route is what a host name leads to in Kubernetes.
+// Route is what a host name leads to in Kubernetes. Where the files do not say, it has neither a Service nor a reason for Nowhere.
 type Route struct {
-	Service Service // the one that gives the name
-	Pod     string  // the pod that the name is of; empty for the name of the Service itself
-	Own     bool    // it is a name that the pod finds in its own hosts file
-	Nowhere string  // says why there is no such name; empty when there is
+	Service *Service // the one that gives the name
+	Pod     string   // the pod that the name is of; empty for the name of the Service itself
+	Own     bool     // it is a name that the pod finds in its own hosts file
+	Nowhere string   // says why there is no such name; empty when there is
 }
 
 // Service is a Kubernetes Service.
@@ -39,40 +30,22 @@ type Service struct {
 	Ports    []int
 }
 
-// facts returns what Kubernetes does with the pod for a container of it.
-func (p pod) facts(voters []config.Voter) *Pod {
-	facts := &Pod{Routes: map[string]Route{}}
-	if p.ordinal >= 0 && p.text("spec", "podManagementPolicy") != "Parallel" {
-		facts.Ordered = cmp.Or(p.get("spec", "podManagementPolicy"), p.get("spec", "replicas"), p.get("spec")).Place
-	}
-	for _, v := range voters {
-		host := strings.ToLower(strings.TrimSuffix(v.Host, "."))
-		if route, ok := p.route(host); ok {
-			facts.Routes[host] = route
-		}
-	}
-	return facts
-}
-
 var portNumber = text.LazyRegexp(`\b\d{2,5}\b`)
 
-// probed returns the ports that have to answer before a container is ready: those of its startup probe, too.
-func probed(from *node) (ports []int) {
+// probes reads the commands of a container's probes, and the ports that have to answer before it is ready: those of its startup probe, too.
+func (c *container) probes() {
 	named := map[string]string{}
-	for _, port := range from.list("ports") {
+	for _, port := range c.spec.list("ports") {
 		if name := port.text("name"); name != "" {
 			named[name] = port.text("containerPort")
 		}
 	}
 	for _, kind := range []string{"startupProbe", "readinessProbe"} {
-		probe := from.get(kind)
-		port := probe.text("tcpSocket", "port")
-		if number, ok := named[port]; ok {
-			port = number
-		}
-		ports = append(ports, portsIn(append(probe.texts("exec", "command"), port))...)
+		command, port := c.spec.texts(kind, "exec", "command"), c.spec.text(kind, "tcpSocket", "port")
+		c.probe = append(c.probe, command...)
+		c.Probed = append(c.Probed, portsIn(append(command, cmp.Or(named[port], port)))...)
 	}
-	return ports
+	c.probe = append(c.probe, c.spec.texts("livenessProbe", "exec", "command")...)
 }
 
 // portsIn returns the numbers in a command that may be ports.
@@ -84,49 +57,46 @@ func portsIn(words []string) (ports []int) {
 	return ports
 }
 
-// route finds what a host leads to from this pod: SERVICE or POD.SERVICE, alone or with the namespace, svc and the cluster's domain. It is
-// false when the files do not say.
-func (p pod) route(host string) (Route, bool) {
+// route finds what a host leads to from this pod: SERVICE or POD.SERVICE, alone or with the namespace, svc and the cluster's domain.
+func (p pod) route(host string) Route {
 	name, domain, qualified := strings.Cut(host+".", ".svc.")
 	labels := strings.Split(strings.TrimSuffix(name, "."), ".")
 	own := !p.random && labels[0] == p.name
 	if len(labels) == 1 || len(labels) == 2 && (qualified || labels[1] == p.namespace()) {
-		service, ok := p.service(labels[0], labels[1:])
-		return Route{Service: service, Own: own && len(labels) == 1}, ok
+		return Route{Service: p.service(labels[0], labels[1:]), Own: own && len(labels) == 1}
 	}
 	end := strings.LastIndexByte(labels[0], '-')
 	set, _ := p.one("StatefulSet", labels[0][:max(end, 0)])
 	ordinal, err := strconv.Atoi(labels[0][end+1:])
 	below := set.text("spec", "serviceName")
 	if below == "" || err != nil || len(labels) > 3 {
-		return Route{}, false
+		return Route{}
 	}
 	if below != labels[1] {
-		return Route{Nowhere: fmt.Sprintf("the pods of StatefulSet %s have their names below %s", set.name(), below)}, true
+		return Route{Nowhere: fmt.Sprintf("the pods of StatefulSet %s have their names below %s", set.name(), below)}
 	}
 	if replicas := set.number(maxReplica, "spec", "replicas"); ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
-		return Route{Nowhere: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica"))}, true
+		return Route{Nowhere: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica"))}
 	}
-	service, ok := p.service(labels[1], labels[2:])
-	return Route{Service: service, Pod: labels[0], Own: own && domain != ""}, ok // the kubelet writes the whole name into the hosts file
+	return Route{Service: p.service(labels[1], labels[2:]), Pod: labels[0], Own: own && domain != ""} // the kubelet writes the whole name into the hosts file
 }
 
-// service returns the Service of a name, in the pod's own namespace unless another is given.
-func (p pod) service(name string, namespace []string) (Service, bool) {
+// service returns the Service of a name, in the pod's own namespace unless another is given; nil when the files do not have it.
+func (p pod) service(name string, namespace []string) *Service {
 	own := p.namespace()
 	from, _ := p.one("Service", name)
 	if from.node == nil || from.text("spec", "type") == "ExternalName" || from.get("spec", "selector") == nil ||
 		len(namespace) > 0 && own != "" && namespace[0] != own {
-		return Service{}, false
+		return nil
 	}
-	s := Service{
+	s := &Service{
 		Name: name, Place: from.get("spec").Place,
 		Headless: from.text("spec", "clusterIP") == "None", Early: from.text("spec", "publishNotReadyAddresses") == "true",
 	}
 	for _, port := range from.list("spec", "ports") {
 		s.Ports = append(s.Ports, port.number(0, "port"))
 	}
-	return s, true
+	return s
 }
 
 // mounted makes a node of a container whose image reads a server.properties that a ConfigMap of the files has, and reports whether

@@ -51,12 +51,12 @@ func (c *container) deploy() {
 				"Ask a port in its listeners; of a controller without the broker role, only whether it is open: nc -z localhost 9093.")
 		}
 	}
-	if c.pod != nil {
-		c.Pod, c.Probed = c.pod.facts(node.Voters), probed(c.spec)
-	} else if c.find != nil {
-		c.Network.Nowhere = map[string]string{}
-		for _, voter := range node.Voters {
+	c.Routes, c.Network.Nowhere = map[string]Route{}, map[string]string{}
+	for _, voter := range node.Voters {
+		if c.find != nil {
 			c.Network.Nowhere[voter.Host] = c.find(voter)
+		} else if host := strings.ToLower(strings.TrimSuffix(voter.Host, ".")); c.InPod {
+			c.Routes[host] = c.pod.route(host)
 		}
 	}
 	if !c.known && !node.IsSet("log.dirs") {

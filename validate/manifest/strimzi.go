@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,76 +18,63 @@ const (
 	replication  = "REPLICATION-9091"
 )
 
-type strimziPool struct {
-	resource
+// strimziPod is a pod of a node pool. The operator hands out node IDs when it creates pods; those here only show the nodes apart.
+type strimziPod struct {
+	resource // the pool
 	config.Roles
-	replicas, firstID int
+	index, id int // its number in the pool, and in the cluster
+	host      string
 }
 
+// strimzi makes nodes of the node pools of a Kafka resource.
 func (res resource) strimzi() {
 	name := res.name()
-	pools := res.pools(name)
-	controllers := slices.IndexFunc(pools, func(p strimziPool) bool { return p.Controller })
+	pools := res.nearest(func(pool resource) bool {
+		return pool.is("KafkaNodePool", "", res.namespace()) && pool.text("metadata", "labels", "strimzi.io/cluster") == name
+	})
+	var pods []strimziPod
+	for _, pool := range pools {
+		res.result.Scattered = res.result.Scattered || pool.File != res.File
+		names := pool.texts("spec", "roles")
+		roles := config.Roles{Broker: slices.Contains(names, "broker"), Controller: slices.Contains(names, "controller")}
+		for i := range min(pool.number(1, "spec", "replicas"), maxReplica) {
+			pods = append(pods, strimziPod{pool, roles, i, len(pods), fmt.Sprintf("%s-%s-%d.%[1]s-kafka-brokers", name, pool.name(), len(pods))})
+		}
+	}
 	switch {
 	case len(pools) == 0:
 		res.result.leaveOut("Kafka/"+name, "none of the files has its node pools")
-	case controllers < 0:
+	case !slices.ContainsFunc(pools, func(pool resource) bool { return slices.Contains(pool.texts("spec", "roles"), "controller") }):
 		res.result.leaveOut("Kafka/"+name, "none of its node pools has the controller role")
 	default:
-		res.strimziNodes(name, pools)
+		res.strimziNodes(pods)
 	}
 }
 
-// pools returns the node pools of a cluster. The operator hands out node IDs when it creates pods; those here only show the
-// nodes apart.
-func (res resource) pools(name string) []strimziPool {
-	var pools []strimziPool
-	next := 0
-	for _, pool := range res.nearest(func(pool resource) bool {
-		return pool.is("KafkaNodePool", "", res.namespace()) && pool.text("metadata", "labels", "strimzi.io/cluster") == name
-	}) {
-		res.result.Scattered = res.result.Scattered || pool.File != res.File
-		roles, replicas := pool.texts("spec", "roles"), min(max(pool.number(1, "spec", "replicas"), 0), maxReplica)
-		pools = append(pools, strimziPool{
-			pool, config.Roles{Broker: slices.Contains(roles, "broker"), Controller: slices.Contains(roles, "controller")}, replicas, next,
-		})
-		next += replicas
-	}
-	return pools
-}
-
-func (res resource) strimziNodes(name string, pools []strimziPool) {
+func (res resource) strimziNodes(pods []strimziPod) {
 	version := res.text("spec", "kafka", "version")
 	known, _ := (&family{}).releaseOf(version)
 	var voters []string
-	at := res.Place
-	for _, p := range pools {
-		for i := range p.replicas {
-			if p.Controller {
-				voters = append(voters, fmt.Sprintf("%d@%s:9090", p.firstID+i, podHost(name, p, i)))
-				if replicas := p.get("spec", "replicas"); replicas != nil {
-					at = replicas.Place
-				}
-			}
+	at := res.node
+	for _, p := range pods {
+		if p.Controller {
+			voters, at = append(voters, fmt.Sprintf("%d@%s:9090", p.id, p.host)), cmp.Or(p.get("spec", "replicas"), at)
 		}
 	}
-	quorum := setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at}
-	for _, p := range pools {
-		for i := range p.replicas {
-			n := Node{Name: fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), i), Release: known}
-			if version != "" {
-				n.Image = "Kafka " + version
-			}
-			props := res.strimziNode(name, p, i, quorum)
-			n.Storage = p.storage(props.value("log.dirs"))
-			n.write(n.Name+" of Kafka/"+name, p.Place, props, res.result)
-			res.result.Nodes = append(res.result.Nodes, n)
+	quorum := setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at.Place}
+	for _, p := range pods {
+		props := res.strimziNode(p, quorum)
+		n := Node{Name: fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index), Release: known, Storage: p.storage(props.value("log.dirs"))}
+		if version != "" {
+			n.Image = "Kafka " + version
 		}
+		n.write(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
+		res.result.Nodes = append(res.result.Nodes, n)
 	}
 }
 
 // storage returns where a node of the pool keeps its data. With several volumes it is known only when they are alike.
-func (p strimziPool) storage(dir string) map[string]Volume {
+func (p strimziPod) storage(dir string) map[string]Volume {
 	volumes := append(p.list("spec", "storage", "volumes"), p.get("spec", "storage"))
 	switch volumes[0].text("type") {
 	case "ephemeral":
@@ -97,25 +85,19 @@ func (p strimziPool) storage(dir string) map[string]Volume {
 	return nil
 }
 
-func podHost(cluster string, p strimziPool, i int) string {
-	return fmt.Sprintf("%s-%s-%d.%s-kafka-brokers", cluster, p.name(), p.firstID+i, cluster)
-}
-
 // strimziNode returns the configuration the operator writes for one pod, as far as our rules look at it.
-func (res resource) strimziNode(name string, p strimziPool, i int, quorum setting) settings {
-	at, id := p.at("spec", "roles"), p.firstID+i
+func (res resource) strimziNode(p strimziPod, quorum setting) settings {
+	at := p.at("spec", "roles")
 	props := settings{
 		{name: "process.roles", value: strings.Join(p.Names(), ","), place: at},
-		{name: "node.id", value: strconv.Itoa(id), place: at},
+		{name: "node.id", value: strconv.Itoa(p.id), place: at},
 		quorum,
 		{name: "controller.listener.names", value: controlPlane, place: at},
-		{name: "log.dirs", value: fmt.Sprintf("/var/lib/kafka/data-0/kafka-log%d", id), place: at},
+		{name: "log.dirs", value: fmt.Sprintf("/var/lib/kafka/data-0/kafka-log%d", p.id), place: at},
 		{name: "ssl.keystore.location", value: "/tmp/kafka/cluster.keystore.p12", place: at},
 		{name: "ssl.keystore.password", value: "(of the operator)", place: at},
 	}
-	for _, l := range res.strimziListeners(podHost(name, p, i), p) {
-		props.set(l)
-	}
+	props = append(props, res.strimziListeners(p)...)
 	for _, f := range res.pairs("spec", "kafka", "config") {
 		if f.value.kind == yaml.ScalarNode && !f.value.null && !strimziOwns(f.key.value) {
 			props.set(setting{name: f.key.value, value: f.value.value, place: f.key.Place})
@@ -126,7 +108,7 @@ func (res resource) strimziNode(name string, p strimziPool, i int, quorum settin
 
 // strimziListeners returns the listener properties: those the operator adds for the control plane and replication, with TLS,
 // and those of spec.kafka.listeners.
-func (res resource) strimziListeners(host string, p strimziPool) settings {
+func (res resource) strimziListeners(p strimziPod) settings {
 	at := p.Place
 	var listeners, advertised []string
 	protocols := []string{controlPlane + ":SSL", replication + ":SSL"}
@@ -135,7 +117,7 @@ func (res resource) strimziListeners(host string, p strimziPool) settings {
 	}
 	if p.Broker {
 		listeners = append(listeners, replication+"://:9091")
-		advertised = append(advertised, replication+"://"+host+":9091")
+		advertised = append(advertised, replication+"://"+p.host+":9091")
 	}
 	for _, l := range res.list("spec", "kafka", "listeners") {
 		port := l.text("port")
@@ -145,7 +127,7 @@ func (res resource) strimziListeners(host string, p strimziPool) settings {
 		at = l.Place
 		name := strings.ToUpper(l.text("name")) + "-" + port
 		listeners = append(listeners, name+"://:"+port)
-		advertised = append(advertised, name+"://"+host+":"+port)
+		advertised = append(advertised, name+"://"+p.host+":"+port)
 		protocols = append(protocols, name+":"+strimziProtocol(l))
 	}
 	props := settings{
@@ -174,8 +156,5 @@ func strimziProtocol(l *node) string {
 
 // strimziOwns reports whether the operator sets a key itself and drops what a user writes.
 func strimziOwns(key string) bool {
-	if slices.Contains(strimziAllowed, key) {
-		return false
-	}
-	return slices.ContainsFunc(strimziOwn, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	return !slices.Contains(strimziAllowed, key) && slices.ContainsFunc(strimziOwn, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
