@@ -48,6 +48,8 @@ var families = []struct {
 
 // Main runs the command line argv (program name first) and returns the process's exit code.
 func Main(argv []string, app *cli.App) int {
+	app, end := app.Scope()
+	defer end()
 	if code, ok := dropin.Run(app, argv[0], argv[1:]); ok {
 		return code
 	}

@@ -124,7 +124,9 @@ func TestUnknown(t *testing.T) {
 		t.Error(err)
 	}
 	dir := install(t, "bin/kafka-storage", "libs/kafka-clients-9.0.0.jar")
-	env := func(key string) (string, bool) { return map[string]string{whichkafka.Home: dir}[key], key == whichkafka.Home }
+	env := func(key string) (string, bool) {
+		return map[string]string{whichkafka.Home: dir}[key], key == whichkafka.Home
+	}
 	got, err := whichkafka.Question{LookupEnv: env, Paths: []string{filepath.Join(dir, "bin", "kafka-storage")}}.Find()
 	if err != nil || got.Guess == "" || !strings.HasSuffix(got.From, "kafka-clients-9.0.0.jar") {
 		t.Error(got, err)

@@ -15,6 +15,7 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -46,7 +47,21 @@ type App struct {
 	Output   string // the form that --output names
 	Progress *progress
 	remote   remoteFlags
+	opened   *[]io.Closer // the sources and files that are read; see Scope
 }
+
+// Scope returns the App for a command, or for a step that it repeats. The targets that are opened through it stay open until end is called.
+func (app *App) Scope() (scope *App, end func()) {
+	scope = new(*app)
+	scope.opened = new([]io.Closer)
+	return scope, func() {
+		for _, c := range slices.Backward(*scope.opened) {
+			_ = c.Close() // it was only read
+		}
+	}
+}
+
+func (app *App) keep(c io.Closer) { *app.opened = append(*app.opened, c) }
 
 // PrintSafely keeps control characters away from the terminal, whatever a command prints to Out and Err. The caller calls flush at the
 // end.

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"iter"
 	"path/filepath"
@@ -36,13 +35,13 @@ type Target struct {
 	Earlier bool           // the logs are as they were at an earlier point, that of DIR@POINT
 }
 
-// Targets are the PATH arguments of an inspect command.
+// Targets are the PATH arguments of an inspect command. They are open until the end of the [App.Scope].
 type Targets struct {
 	List []Target
-	open []io.Closer
+	app  *App
 }
 
-// OpenTargets opens what the paths mean: metadata logs, one of each node, or single files. The caller closes it, also after an error.
+// OpenTargets opens what the paths mean: metadata logs, one of each node, or single files.
 func OpenTargets(app *App, paths []string) (*Targets, error) {
 	t, err := OpenMetadata(app, paths)
 	for i := range t.List {
@@ -74,68 +73,64 @@ func OpenNodeDirs(app *App, paths []string) (*Targets, error) {
 
 // openTargets opens paths that must have a single file, or a log that is wanted.
 func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missing, hint string) (*Targets, error) {
-	t := &Targets{}
+	t := &Targets{app: app}
 	for _, path := range paths {
-		if err := t.Add(app, path, whatPath); err != nil {
+		one, err := OpenTarget(app, path, whatPath)
+		if err != nil {
 			return t, err
 		}
-		one := &t.List[len(t.List)-1]
 		one.Logs = slices.DeleteFunc(one.Logs, func(log *metalog.Log) bool { return !wanted(log) })
 		if one.File == "" && len(one.Logs) == 0 {
 			return t, UsageError(fmt.Errorf("%s: %s", one.Src.Shown, missing), hint)
 		}
+		t.List = append(t.List, one)
 	}
 	return t, nil
 }
 
-// OpenCluster opens the log that the leader of a running cluster has of the metadata. The caller closes it, also after an error.
-func OpenCluster(app *App, o remote.Options) (*Targets, *metalog.Log, error) {
+// OpenCluster opens the log that the leader of a running cluster has of the metadata.
+func OpenCluster(app *App, o remote.Options) (*metalog.Log, error) {
 	src, err := openCluster(app, o)
 	if err != nil {
-		return &Targets{}, nil, err
+		return nil, err
 	}
-	t := &Targets{List: []Target{{Src: src}}}
-	if err := t.find(app, &t.List[0], ""); err != nil || len(t.List[0].Logs) == 0 {
-		return t, nil, cmp.Or(err, errors.New("the cluster has no metadata log"))
+	one, err := find(app, src, "")
+	if err != nil || len(one.Logs) == 0 {
+		return nil, cmp.Or(err, errors.New("the cluster has no metadata log"))
 	}
-	return t, t.List[0].Logs[0], nil
+	return one.Logs[0], nil
 }
 
-// Add opens what a path means: all log directories in or below it, also those without a metadata log, or a single file; with @POINT behind
+// OpenTarget opens what a path means: all log directories in or below it, also those without a metadata log, or a single file; with @POINT behind
 // it, as they were then. what says what the path can be.
-func (t *Targets) Add(app *App, path, what string) error {
+func OpenTarget(app *App, path, what string) (Target, error) {
 	path, point := SplitPoint(path)
-	src, err := openSource(app, path, what)
-	if err != nil {
-		return err
+	switch src, err := openSource(app, path, what); {
+	case err != nil:
+		return Target{}, err
+	case src.Name == ".":
+		return find(app, src, point)
+	case point != "":
+		return Target{}, UsageError(fmt.Errorf("%s is a single file, and @%s is for logs", path, point), "give the directory the file is in")
+	default:
+		return Target{Src: src, File: src.Name}, nil
 	}
-	t.List = append(t.List, Target{Src: src})
-	one := &t.List[len(t.List)-1]
-	if src.Name != "." {
-		one.File = src.Name
-		if point != "" {
-			return UsageError(fmt.Errorf("%s is a single file, and @%s is for logs", path, point), "give the directory the file is in")
-		}
-		return nil
-	}
-	return t.find(app, one, point)
 }
 
-// find lists the log directories of a target, as they were at a point if there is one.
-func (t *Targets) find(app *App, one *Target, point string) error {
-	src := one.Src
+// find lists the log directories of a source, as they were at a point if there is one.
+func find(app *App, src *source.Source, point string) (Target, error) {
+	one := Target{Src: src, Earlier: point != ""}
 	dirs, err := metalog.Find(src.FS, src.Dir, src.Shown)
-	if point != "" && err == nil {
-		one.Earlier = true
-		dirs, err = t.goBack(app, src, dirs, point)
+	if one.Earlier && err == nil {
+		dirs, err = goBack(app, src, dirs, point)
 	}
 	for _, dir := range dirs {
 		one.Logs = append(one.Logs, dir.Log)
 	}
-	return UsageError(err, "")
+	return one, UsageError(err, "")
 }
 
-func (t *Targets) goBack(app *App, src *source.Source, dirs []metalog.LogDir, point string) ([]metalog.LogDir, error) {
+func goBack(app *App, src *source.Source, dirs []metalog.LogDir, point string) ([]metalog.LogDir, error) {
 	for _, dir := range dirs {
 		if !dir.HasMetadata() {
 			continue
@@ -148,7 +143,8 @@ func (t *Targets) goBack(app *App, src *source.Source, dirs []metalog.LogDir, po
 		if err != nil {
 			return nil, UsageError(err, "'kraftctl inspect ls' shows what the log covers")
 		}
-		src.FS, t.open = earlier, append(t.open, earlier)
+		app.keep(earlier)
+		src.FS = earlier
 	}
 	src.Shown += "@" + point
 	return metalog.Find(src.FS, src.Dir, src.Shown)
@@ -176,12 +172,12 @@ func notOpened(path string, err error, what string) error {
 	return UsageError(err, hint)
 }
 
-// Open opens a file of records of a target and keeps it until close.
+// Open opens a file of records of a target and keeps it open.
 func (t *Targets) Open(f *metalog.File, err error) (*metalog.File, error) {
 	if err != nil {
 		return nil, UsageError(err, "")
 	}
-	t.open = append(t.open, f)
+	t.app.keep(f)
 	return f, nil
 }
 
@@ -242,18 +238,6 @@ func (t *Targets) later(open func() (*metalog.File, error)) iter.Seq2[*metalog.F
 	}
 }
 
-// Close closes all that was opened.
-func (t *Targets) Close() error {
-	var err error
-	for _, f := range t.open {
-		err = errors.Join(err, f.Close())
-	}
-	for _, one := range t.List {
-		err = errors.Join(err, one.Src.Close())
-	}
-	return err
-}
-
 // Logs returns the metadata logs of all targets; a single file is none.
 func (t *Targets) Logs() ([]*metalog.Log, error) {
 	var logs []*metalog.Log
@@ -277,8 +261,9 @@ func Logs(t *Targets, err error) (*Targets, []*metalog.Log, error) {
 
 // StateOf returns the state of a running cluster.
 func StateOf(app *App, controllers remote.Options) (*image.Image, error) {
-	t, log, err := OpenCluster(app, controllers)
-	defer t.Close() //nolint:errcheck,staticcheck // it was only read, and what was opened before an error is closed, too
+	app, end := app.Scope()
+	defer end()
+	log, err := OpenCluster(app, controllers)
 	if err != nil {
 		return nil, err
 	}
@@ -298,6 +283,7 @@ func openSource(app *App, path, what string) (*source.Source, error) {
 	if err != nil {
 		return nil, notOpened(path, err, what)
 	}
+	app.keep(src)
 	if app.GivesWay {
 		debug.SetGCPercent(40) // the state of a million partitions fits twice in 256 MiB then
 		time.AfterFunc(longWork, lowerPriority)
@@ -306,7 +292,7 @@ func openSource(app *App, path, what string) (*source.Source, error) {
 	if src.Root != nil {
 		if _, err := fs.Stat(src.Root, archive.ManifestName); err == nil {
 			if _, err := archive.Verify(src.Root, src.Shown); err != nil {
-				return nil, errors.Join(err, src.Close())
+				return nil, err
 			}
 		}
 	}
@@ -326,6 +312,7 @@ func openCluster(app *App, o remote.Options) (*source.Source, error) {
 	if err != nil {
 		return nil, errors.Join(err, view.Close())
 	}
+	app.keep(view)
 	return source.Of(view, view.Name, view), nil
 }
 

@@ -68,8 +68,7 @@ func (e *examination) directories() {
 	for _, dir := range e.dirs {
 		e.add(forecast.Usable(fsx.OS{}, dir)...)
 	}
-	t, logs, err := cli.Logs(cli.OpenNodeDirs(e.app, e.dirs))
-	defer func() { _ = t.Close() }()
+	_, logs, err := cli.Logs(cli.OpenNodeDirs(e.app, e.dirs))
 	if err != nil {
 		e.skip(strings.Join(e.dirs, ", "), err)
 		return

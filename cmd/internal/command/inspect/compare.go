@@ -94,10 +94,9 @@ func isBackup(src *source.Source) bool {
 	return err == nil && json.Unmarshal(data, &m) == nil && m.Kind == archive.Backup
 }
 
-func runCompare(app *cli.App, args []string, opts compare.Options) (err error) {
+func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	paths, nodes := Owners(args)
 	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return err
 	}
@@ -186,7 +185,6 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) (err error) {
 		h := logs[path]
 		if h == nil {
 			h, err = OpenChronicle(app, path, flags.kafka)
-			defer func() { err = errors.Join(err, h.Close()) }()
 			if err != nil {
 				return err
 			}

@@ -104,7 +104,6 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 		}
 	}
 	t, err := cli.OpenPartitions(app, paths)
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return err
 	}
@@ -224,10 +223,9 @@ func learnBeside(app *cli.App, paths []string, opts *dump.Options) error {
 		seen[dir] = true
 		t, err := cli.OpenTargets(app, []string{dir})
 		if err != nil { // there is none: a broker may keep it elsewhere
-			_ = t.Close()
 			continue
 		}
-		if err := errors.Join(learnTopic(t, &only), t.Close()); err != nil {
+		if err := learnTopic(t, &only); err != nil {
 			return err
 		}
 	}

@@ -47,13 +47,12 @@ Secrets are masked unless you pass --show-secrets. The exit code is 1 if there i
 	return cmd
 }
 
-func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets bool) (err error) {
+func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets bool) error {
 	paths, err := cli.UpTo(app, within, []string{dir})
 	if err != nil {
 		return err
 	}
 	h, err := OpenChronicle(app, paths[0], "")
-	defer func() { err = errors.Join(err, h.Close()) }()
 	if err != nil {
 		return err
 	}
@@ -152,14 +151,13 @@ func (f *timelineFlags) options() (timeline.Options, error) {
 	return opts, nil
 }
 
-func runTimeline(app *cli.App, paths []string, flags *timelineFlags, opts timeline.Options) (err error) {
+func runTimeline(app *cli.App, paths []string, flags *timelineFlags, opts timeline.Options) error {
 	if flags.html != "" && flags.html != source.Stdin {
 		if err := stage.CheckFile(fsx.OS{}, flags.html); err != nil {
 			return err
 		}
 	}
-	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
-	defer func() { err = errors.Join(err, t.Close()) }()
+	_, logs, err := cli.Logs(cli.OpenTargets(app, paths))
 	if err != nil {
 		return err
 	}

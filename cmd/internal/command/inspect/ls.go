@@ -46,9 +46,8 @@ func newInspectLs(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func runLs(app *cli.App, paths []string, types bool) (err error) {
+func runLs(app *cli.App, paths []string, types bool) error {
 	t, err := cli.OpenPartitions(app, paths)
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return err
 	}
@@ -237,9 +236,8 @@ type fileCounts struct {
 }
 
 // LogDirs says whose log directories are in or below the paths.
-func LogDirs(app *cli.App, paths []string) (err error) {
-	t, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
-	defer func() { err = errors.Join(err, t.Close()) }()
+func LogDirs(app *cli.App, paths []string) error {
+	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 	if err != nil {
 		return err
 	}

@@ -44,9 +44,8 @@ Without a COMMAND, it reads commands from standard input. On a terminal, Tab com
 	return cmd
 }
 
-func runInspectShell(app *cli.App, path string, words []string, flags *stateFlags) (err error) {
+func runInspectShell(app *cli.App, path string, words []string, flags *stateFlags) error {
 	h, err := OpenChronicle(app, path, flags.kafka)
-	defer func() { err = errors.Join(err, h.Close()) }()
 	if err != nil {
 		return err
 	}

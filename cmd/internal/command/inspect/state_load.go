@@ -43,7 +43,7 @@ func (f *stateFlags) registerRest(cmd *cobra.Command) {
 // Chronicle is a log, or a file of records, whose states can be looked at.
 type Chronicle struct {
 	app     *cli.App
-	targets *cli.Targets
+	target  cli.Target
 	MetaLog *metalog.Log // nil when path means a single file
 	Path    string
 	point   string // that of DIR@POINT; "" for the end
@@ -54,25 +54,25 @@ type Chronicle struct {
 }
 
 // OpenChronicle opens what path means: one log, the one of several copies that goes furthest, or one file; with @POINT behind it, up to
-// there. The caller closes it, also after an error.
+// there.
 func OpenChronicle(app *cli.App, path string, kafka string) (*Chronicle, error) {
-	h := &Chronicle{app: app, targets: &cli.Targets{}}
+	h := &Chronicle{app: app}
 	h.Path, h.point = cli.SplitPoint(path)
 	rel, err := cli.ParseKafkaVersion(cmp.Or(kafka, release.Newest().String()))
 	if err != nil {
 		return h, err
 	}
 	h.states.Options = image.Options{Release: rel, OnProblem: h.problem, Damaged: h.damage}
-	if h.targets, err = cli.OpenTargets(app, []string{h.Path}); err != nil {
+	t, err := cli.OpenTargets(app, []string{h.Path})
+	if err != nil {
 		return h, err
 	}
-	one := h.targets.List[0]
-	if one.File != "" {
+	if h.target = t.List[0]; h.target.File != "" {
 		return h, nil
 	}
-	h.MetaLog = one.Logs[0]
-	if len(one.Logs) > 1 {
-		return h, h.choose(one.Logs)
+	h.MetaLog = h.target.Logs[0]
+	if len(h.target.Logs) > 1 {
+		return h, h.choose(h.target.Logs)
 	}
 	return h, nil
 }
@@ -93,9 +93,6 @@ func (h *Chronicle) choose(logs []*metalog.Log) error {
 	}
 	return nil
 }
-
-// Close closes the files.
-func (h *Chronicle) Close() error { return h.targets.Close() }
 
 // End returns the offset up to which to load for a point; "" is that of DIR@POINT, else the end.
 func (h *Chronicle) End(at string) (int64, error) {
@@ -179,8 +176,7 @@ func (h *Chronicle) quorum() metalog.Quorum {
 }
 
 func (h *Chronicle) loadFile(end int64) (*image.Image, error) {
-	one := h.targets.List[0]
-	f, err := metalog.OpenFile(one.Src.FS, one.File, one.Src.Path(one.File))
+	f, err := metalog.OpenFile(h.target.Src.FS, h.target.File, h.target.Src.Path(h.target.File))
 	if err != nil {
 		return nil, err
 	}
@@ -223,9 +219,10 @@ func (h *Chronicle) verdict() error {
 }
 
 // withState opens a path, loads the state at a point, and lets do print it.
-func withState(app *cli.App, path string, f *stateFlags, do func(*Chronicle, *image.Image) error) (err error) {
+func withState(app *cli.App, path string, f *stateFlags, do func(*Chronicle, *image.Image) error) error {
+	app, end := app.Scope()
+	defer end()
 	h, err := OpenChronicle(app, path, f.kafka)
-	defer func() { err = errors.Join(err, h.Close()) }()
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -33,9 +32,8 @@ Exit codes: 0 no file is damaged; 1 a file is damaged.`,
 	return cmd
 }
 
-func runVerify(app *cli.App, paths []string, quiet, replay bool) (err error) {
+func runVerify(app *cli.App, paths []string, quiet, replay bool) error {
 	t, err := cli.OpenPartitions(app, paths)
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return err
 	}

@@ -99,7 +99,6 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 		}
 	}
 	t, log, err := openLog(app, dir, "a backup")
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return err
 	}
@@ -135,7 +134,7 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	return errors.Join(app.Print(out, cli.Text(out.text())), err)
 }
 
-// openLog opens the one log that a path means, for what is made of one. The caller closes the targets, also after an error.
+// openLog opens the one log that a path means, for what is made of one.
 func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error) {
 	t, logs, err := cli.Logs(cli.OpenTargets(app, []string{path}))
 	if err != nil {

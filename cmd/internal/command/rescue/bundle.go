@@ -81,9 +81,8 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 	if err := flags.checkArchive("bundle", paths...); err != nil {
 		return err
 	}
-	t, logs, err := cli.Logs(cli.OpenMetadata(app, paths))
+	_, logs, err := cli.Logs(cli.OpenMetadata(app, paths))
 	flags.Logs, flags.Tool, flags.Created, flags.TempDir = logs, "kraftctl "+cli.VersionText(), app.Now(), filepath.Dir(flags.out)
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return err
 	}

@@ -129,7 +129,6 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 		}
 	}
 	h, err := inspect.OpenChronicle(app, path, release.Newest().String())
-	defer func() { err = errors.Join(err, h.Close()) }()
 	if err != nil {
 		return err
 	}

@@ -56,20 +56,17 @@ wrong arguments; 4 reading failed.`,
 	return cmd
 }
 
-func runMigrate(app *cli.App, args []string, o *migrateOptions) (err error) {
+func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 	rel, err := app.ReleaseOr(o.kafkaVersion, release.V3_9)
 	if err != nil {
 		return err
 	}
-	m := &migrateInput{app: app, targets: &cli.Targets{}, Input: migration.Input{Release: rel}}
-	defer func() { err = errors.Join(err, m.targets.Close()) }()
+	m := &migrateInput{app: app, Input: migration.Input{Release: rel}}
 	if err := m.open(args, o.configs); err != nil {
 		return err
 	}
 	if o.backup != "" {
-		var backup *cli.Targets
-		backup, m.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup}))
-		if m.targets.List = append(m.targets.List, backup.List...); err != nil {
+		if _, m.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup})); err != nil {
 			return err
 		}
 	}
@@ -87,8 +84,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) (err error) {
 
 type migrateInput struct {
 	migration.Input
-	app     *cli.App
-	targets *cli.Targets
+	app *cli.App
 }
 
 func (m *migrateInput) open(args, configs []string) error {
@@ -143,10 +139,10 @@ func (m *migrateInput) checkConfigs() error {
 // directory opens a directory or archive: logs, log directories without one, or else configurations.
 func (m *migrateInput) directory(name string) error {
 	const what = "give a node's log directory, an archive of it, or its server.properties"
-	if err := m.targets.Add(m.app, name, what); err != nil {
+	at, err := cli.OpenTarget(m.app, name, what)
+	if err != nil {
 		return err
 	}
-	at := &m.targets.List[len(m.targets.List)-1]
 	if at.File != "" {
 		return cli.UsageError(fmt.Errorf("%s is neither a directory nor an archive nor a configuration", at.Src.Shown), what)
 	}

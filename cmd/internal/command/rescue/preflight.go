@@ -89,7 +89,7 @@ Exit codes: 0 all nodes start and nothing is lost, or the release loads every di
 	return cmd
 }
 
-func runPreflight(app *cli.App, paths []string, opts *preflightOptions) (err error) {
+func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
 	releases := release.All()
 	if opts.kafkaVersion != "" && opts.kafkaVersion != allReleases {
 		r, err := cli.ParseKafkaVersion(opts.kafkaVersion)
@@ -98,8 +98,7 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) (err err
 		}
 		releases = []release.Release{r}
 	}
-	t, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
-	defer func() { err = errors.Join(err, t.Close()) }()
+	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 	if err != nil {
 		return err
 	}

@@ -191,13 +191,12 @@ func (o *recoverOptions) parse(app *cli.App) error {
 }
 
 // withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.
-func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) (err error) {
+func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) error {
 	if err := o.parse(app); err != nil {
 		return err
 	}
 	paths, nodes := inspect.Owners(slices.Concat(args, brokerCopies(args, o.brokers)))
 	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
-	defer func() { err = errors.Join(err, t.Close()) }()
 	if err != nil {
 		return o.begun(err)
 	}

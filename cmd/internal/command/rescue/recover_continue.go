@@ -140,8 +140,9 @@ func (f *follower) ask() error {
 		})
 		return nil
 	}
-	t, log, err := cli.OpenCluster(f.app, controllers)
-	defer t.Close() //nolint:errcheck,staticcheck // it was only read, and what was opened before an error is closed, too
+	app, end := f.app.Scope()
+	defer end()
+	log, err := cli.OpenCluster(app, controllers)
 	if err != nil {
 		return err
 	}
