@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -26,9 +27,11 @@ type node struct {
 	*config.Node
 	Start
 	situation *situation
-	// ensemble is what the meta.properties files say, clusterID what they agree on.
-	ensemble  metaprops.Ensemble
-	clusterID string
+	// ensemble is what the meta.properties files say, clusterID what they agree on, and directories whose each ID is.
+	ensemble    metaprops.Ensemble
+	clusterID   string
+	directories map[clusterid.ID]string
+	directoryID *clusterid.ID // that of the disk with the metadata log; nil when it has none yet
 	// log is the metadata log; nil when the node has none. tip is where it goes on after the start, and state what the node knows then.
 	log    *metalog.Log
 	tip    metalog.OffsetAndEpoch
@@ -181,10 +184,10 @@ func (n *node) logDirectories() {
 			}
 		}
 	}
-	seen := map[string]string{}
+	n.directories = map[clusterid.ID]string{}
 	for _, dir := range n.ensemble {
 		if dir.State == metaprops.Formatted {
-			n.identity(dir, seen)
+			n.identity(dir)
 		}
 	}
 	for _, dir := range n.ensemble {
@@ -203,7 +206,7 @@ func (n *node) logDirectories() {
 
 // identity compares what a meta.properties says with the configuration and the other directories
 // (org.apache.kafka.metadata.properties.MetaPropertiesEnsemble.verify).
-func (n *node) identity(dir metaprops.Directory, seen map[string]string) {
+func (n *node) identity(dir metaprops.Directory) {
 	file, p := metaprops.FileIn(dir.Path), dir.Properties
 	place := finding.Place{File: file}
 	if !p.NoClusterID {
@@ -218,15 +221,17 @@ func (n *node) identity(dir metaprops.Directory, seen map[string]string) {
 		n.ends(finding.Of("meta-node-id-differs", place, "this directory belongs to node %d, and %s has node.id=%d", p.NodeID, n.File, n.NodeID),
 			fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.", p.NodeID, n.NodeID, file))
 	}
-	if p.DirectoryID == nil || !release.Since(release.V3_7).Contains(n.situation.Release) {
+	if p.DirectoryID == nil {
 		return
 	}
-	id := p.DirectoryID.String()
-	if other := seen[id]; other != "" {
+	id := *p.DirectoryID
+	if other := n.directories[id]; other != "" && release.Since(release.V3_7).Contains(n.situation.Release) {
 		n.ends(finding.Of("directory-id-duplicate", place, "directory.id=%s is also that of %s", id, other),
 			fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s", id, dir.Path, other))
 	}
-	seen[id] = dir.Path
+	if n.directories[id] = dir.Path; dir.Path == n.MetadataLogDir {
+		n.directoryID = &id
+	}
 }
 
 // formatted checks that a directory can be used. One whose file cannot be read counts as a failed disk, which a broker does without.

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -31,21 +32,12 @@ func (n *node) voters() (ids []int32, inLog bool) {
 // votes reports whether a node is a voter for another one: by its ID and, where records name the voters, by its disk.
 func (n *node) votes(by *node) bool {
 	ids, inLog := by.voters()
-	if !n.IsController() || !n.runs() || !slices.Contains(ids, n.NodeID) {
-		return false
-	}
-	directory := n.directoryID()
-	return !inLog || directory == "" || by.state.Voters[n.NodeID].Directory.String() == directory
+	return n.IsController() && n.runs() && slices.Contains(ids, n.NodeID) && (!inLog || n.hasDiskOf(by.state.Voters[n.NodeID]))
 }
 
-// directoryID names the disk with the metadata log; "" when it has no ID yet.
-func (n *node) directoryID() string {
-	for _, dir := range n.ensemble {
-		if dir.Path == n.MetadataLogDir && dir.Properties.DirectoryID != nil {
-			return dir.Properties.DirectoryID.String()
-		}
-	}
-	return ""
+// hasDiskOf reports whether the node's disk is that of a voter, or has no ID yet.
+func (n *node) hasDiskOf(voter *image.Voter) bool {
+	return n.directoryID == nil || *n.directoryID == voter.Directory
 }
 
 // reaches is nil when a node finds a controller where its configuration, or the metadata log, says that it is, and is let in.
@@ -243,7 +235,7 @@ func (s *situation) votersLost() bool {
 	var lost []int32
 	var f finding.Finding
 	for _, n := range s.nodes {
-		if voter, ok := knows.state.Voters[n.NodeID]; ok && n.IsController() && n.directoryID() != "" && voter.Directory.String() != n.directoryID() {
+		if voter, ok := knows.state.Voters[n.NodeID]; ok && n.IsController() && !n.hasDiskOf(voter) {
 			lost, f.Place = append(lost, n.NodeID), finding.Place{File: n.MetadataLogDir}
 		}
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 func (n *node) metadataLog() (err error) {
@@ -237,11 +236,7 @@ func (n *node) keepsDisks() bool {
 	if b != nil && len(b.Directories) == 0 { // up to 3.6 they have no IDs
 		return len(n.replicas) > 0
 	}
-	return b != nil && !slices.ContainsFunc(b.Directories, func(id metadata.UUID) bool {
-		return !slices.ContainsFunc(n.ensemble, func(dir metaprops.Directory) bool {
-			return dir.Properties.DirectoryID != nil && *dir.Properties.DirectoryID == id
-		})
-	})
+	return b != nil && !slices.ContainsFunc(b.Directories, func(id metadata.UUID) bool { return n.directories[id] == "" })
 }
 
 var (
