@@ -55,9 +55,7 @@ func (n *node) keystoreOf(listener string) finding.Place {
 }
 
 func (n *node) badCertificate(listener string, err error) finding.Finding {
-	f := Certificate.At(n.keystoreOf(listener), "listener %s: %v", listener, err)
-	f.Fix = cureOf(err, f.Fix)
-	return f
+	return because(Certificate, n.keystoreOf(listener), "listener "+listener+": ", err)
 }
 
 // Certificates finds certificates of a cluster's nodes that others refuse, or will soon.

@@ -135,7 +135,7 @@ func (s *situation) elect() {
 	s.contradictions()
 	s.changedVoters()
 	s.renamedListeners()
-	var lost []error
+	var refusal error // the first
 	for _, n := range s.nodes {
 		ids, _ := n.voters()
 		if !n.votes(n) || n.fate == Waits {
@@ -147,7 +147,7 @@ func (s *situation) elect() {
 				continue
 			}
 			if err := n.reaches(voter, true); err != nil {
-				lost = append(lost, fmt.Errorf("%s: %w", n.Title(), err))
+				refusal = cmp.Or(refusal, fmt.Errorf("%s: %w", n.Title(), err))
 				continue
 			}
 			c.grants = append(c.grants, voter.NodeID)
@@ -161,17 +161,15 @@ func (s *situation) elect() {
 	}
 	switch {
 	case len(s.candidates) > 0:
+		s.severalClusters()
+		s.renamedHosts()
+		best := slices.MaxFunc(s.candidates, func(a, b candidate) int { return a.tip.Compare(b.tip) })
+		s.leader, s.state = best.node, best.state
 	case s.Partial:
 		s.alone()
-		return
 	default:
-		s.leaderless(lost)
-		return
+		s.leaderless(refusal)
 	}
-	s.severalClusters()
-	s.renamedHosts()
-	best := slices.MaxFunc(s.candidates, func(a, b candidate) int { return a.tip.Compare(b.tip) })
-	s.leader, s.state = best.node, best.state
 }
 
 // alone is what can be said when others may lead: what the nodes know themselves of the cluster.
@@ -188,16 +186,17 @@ func (s *situation) alone() {
 	s.leader = nil
 }
 
-// cureOf returns what to do about an error, if it says so, and else something that may help.
-func cureOf(err error, otherwise string) string {
+// because returns a finding whose message ends with an error, and that says what the error says to do, if anything.
+func because(rule *finding.Rule, place finding.Place, prefix string, err error) finding.Finding {
+	f := rule.At(place, "%s%v", prefix, err)
 	if known, ok := errors.AsType[*fault.Error](err); ok {
-		return cmp.Or(known.Hint, otherwise)
+		f.Fix = cmp.Or(known.Hint, f.Fix)
 	}
-	return otherwise
+	return f
 }
 
 // leaderless reports why nobody leads. All nodes that run wait for it.
-func (s *situation) leaderless(because []error) {
+func (s *situation) leaderless(refusal error) {
 	if s.votersLost() || s.disksLost() {
 		return
 	}
@@ -211,10 +210,8 @@ func (s *situation) leaderless(because []error) {
 			f := noVoters.At(place, "nobody can lead: neither the configuration nor the metadata log names a voter")
 			f.Key, f.Fix = "controller.quorum.voters", s.votersLine()
 			n.waits(f)
-		case len(because) > 0:
-			f := noLeader.At(place, "%v", because[0])
-			f.Fix = cureOf(because[0], f.Fix)
-			n.waits(f)
+		case refusal != nil:
+			n.waits(because(noLeader, place, "", refusal))
 		default:
 			n.waits(noLeader.At(place, "%s", s.missing(ids)))
 		}
@@ -306,9 +303,7 @@ func (s *situation) join() {
 		}
 		place := n.Place("controller.quorum.voters", "controller.quorum.bootstrap.servers")
 		if err != nil {
-			f := apart.At(place, "%s never joins the cluster: %v", n.Title(), err)
-			f.Fix = cureOf(err, f.Fix)
-			n.waits(f)
+			n.waits(because(apart, place, n.Title()+" never joins the cluster: ", err))
 			continue
 		}
 		if !n.IsBroker() {
