@@ -77,7 +77,7 @@ func Of(facts Facts) (*Forecast, error) {
 	s.samePorts()
 	s.listen()
 	s.authorize()
-	if s.state = facts.Running; s.state == nil {
+	if s.state == nil {
 		s.elect()
 	}
 	s.join()
@@ -104,7 +104,7 @@ type situation struct {
 }
 
 func newSituation(facts Facts) *situation {
-	s := &situation{Facts: facts}
+	s := &situation{Facts: facts, state: facts.Running}
 	for _, one := range facts.Nodes {
 		s.nodes = append(s.nodes, &node{
 			Node: one.Verdict.Node, Start: one, situation: s, fate: Starts, tip: metalog.OffsetAndEpoch{Epoch: -1},

@@ -84,8 +84,7 @@ func matches(c *image.Credential, m scram.Mechanism, password string) bool {
 // Strangers finds brokers whose logins other brokers refuse, by their configurations and the users in the state of the cluster. They serve their
 // clients, and copy nothing.
 func Strangers(brokers []Start, state *image.Image) []finding.Finding {
-	s := newSituation(Facts{Nodes: brokers})
-	s.state = state
+	s := newSituation(Facts{Nodes: brokers, Running: state})
 	s.strangers()
 	return s.findings
 }

@@ -86,8 +86,7 @@ func (s *situation) erased() {
 
 // Untiered finds brokers that serve topics with tiered storage without it.
 func Untiered(brokers []Start, state *image.Image) []finding.Finding {
-	s := newSituation(Facts{Nodes: brokers})
-	s.state = state
+	s := newSituation(Facts{Nodes: brokers, Running: state})
 	s.untiered()
 	return s.findings
 }
