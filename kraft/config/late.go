@@ -24,16 +24,7 @@ type Late struct {
 //
 // Source: SslChannelBuilder, SslPrincipalMapper, DefaultSslEngineFactory, and SslFactory for the listener of the brokers.
 func (n *Node) RefusedLater() []Late {
-	var found []Late
-	for _, check := range lateChecks {
-		value, ok := n.Given(check.key)
-		if !ok || HasReference(value) {
-			continue
-		}
-		if message, hint := check.says(n, value); message != "" {
-			found = append(found, Late{Problem: n.at(thrown(message, hint), check.key), Stops: true})
-		}
-	}
+	found := n.refusedSettings()
 	names := endpointNames(n.Listeners)
 	if len(n.ControllerListenerNames) > 0 { // brokers connect to it, and do not open it
 		names = append(names, strings.ToUpper(n.ControllerListenerNames[0]))
@@ -68,74 +59,47 @@ func (n *Node) at(p *Problem, keys ...string) *Problem {
 	return p
 }
 
-// lateChecks are the settings that a part of the node reads when it starts. says returns the message of the exception that then ends the process.
-var lateChecks = []struct {
-	key  string
-	says func(n *Node, value string) (message, hint string)
-}{
-	{"authorizer.class.name", oneOf("org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
-	{"replica.selector.class", oneOf("org.apache.kafka.common.replica.RackAwareReplicaSelector")},
-	{"metric.reporters", oneOf("org.apache.kafka.common.metrics.JmxReporter")},
-	{"super.users", func(n *Node, value string) (string, string) {
-		authorizer := n.value("authorizer.class.name")
-		for user := range strings.SplitSeq(value, ";") { // StandardAuthorizer.getConfiguredSuperUsers
-			if user = java.Trim(user); user != "" && !strings.Contains(user, ":") && strings.HasSuffix(authorizer, ".StandardAuthorizer") {
-				return "expected a string in format principalType:principalName but got " + user, "write User:" + user
-			}
-		}
-		return "", ""
-	}},
-	{"metrics.recording.level", func(_ *Node, value string) (string, string) {
-		if level := strings.ToUpper(value); level != "INFO" && level != "DEBUG" && level != "TRACE" {
-			return "No enum constant org.apache.kafka.common.metrics.Sensor.RecordingLevel." + level, "write INFO, DEBUG or TRACE"
-		}
-		return "", ""
-	}},
-	{"remote.log.storage.system.enable", func(n *Node, value string) (string, string) {
-		if strings.EqualFold(value, "true") && n.IsBroker() && n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name") {
-			return "java.lang.NullPointerException", "name the class of the tiered storage in remote.log.storage.manager.class.name, and its jars in remote.log.storage.manager.class.path"
-		}
-		return "", ""
-	}},
-	{"remote.log.metadata.manager.listener.name", func(n *Node, value string) (string, string) {
-		ofBrokers := func(l Endpoint) bool {
-			return strings.EqualFold(l.Name, value) && !slices.Contains(n.ControllerListenerNames, l.Name)
-		}
-		if n.Bool("remote.log.storage.system.enable") && n.IsBroker() && !slices.ContainsFunc(n.Listeners, ofBrokers) {
-			return "Should be set as a listener name within valid broker listener name list", "name a listener of the broker, such as " + n.InterBrokerListenerName
-		}
-		return "", ""
-	}},
-	{"log.flush.interval.ms", negativeFlush},
-	{"log.flush.scheduler.interval.ms", negativeFlush},
-	{"socket.send.buffer.bytes", func(_ *Node, value string) (string, string) { return ifZero(value, "Invalid send size") }},
-	{"socket.receive.buffer.bytes", func(_ *Node, value string) (string, string) { return ifZero(value, "size cannot be 0 or negative") }},
+// ownClasses are the one class that Kafka has for a key. KafkaConfig takes the names for texts.
+var ownClasses = []struct{ key, class string }{
+	{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+	{"replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector"},
+	{"metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"},
 }
 
-// oneOf refuses classes that look like Kafka's own and are not there. KafkaConfig takes the names for texts.
-func oneOf(class string) func(*Node, string) (string, string) {
-	return func(_ *Node, value string) (string, string) {
-		for _, name := range texts(splitOnCommas(value)) {
-			if strings.HasPrefix(name, "org.apache.kafka.") && name != class {
-				return "ClassNotFoundException: " + name, "Kafka has " + class
-			}
+// refusedSettings returns the settings that a part of the node reads when it starts, each with the message of the exception that ends the process.
+func (n *Node) refusedSettings() (found []Late) {
+	const usersKey, levelKey, listenerKey = "super.users", "metrics.recording.level", "remote.log.metadata.manager.listener.name"
+	given := func(key string) string { return java.Trim(n.set[key]) }
+	refuse := func(wrong bool, key, message, hint string) {
+		if wrong && n.IsSet(key) && !HasReference(given(key)) {
+			found = append(found, Late{Problem: n.at(thrown(message, hint), key), Stops: true})
 		}
-		return "", ""
 	}
-}
-
-func negativeFlush(_ *Node, value string) (string, string) {
-	if strings.HasPrefix(value, "-") {
-		return "Invalid value " + value + " for configuration flush.ms: Value must be at least 0", "remove the line: without it, the system decides when to write to the disk"
+	for _, own := range ownClasses {
+		name, ok := find(java.List(given(own.key), ","), func(name string) bool { return strings.HasPrefix(name, "org.apache.kafka.") && name != own.class })
+		refuse(ok, own.key, "ClassNotFoundException: "+name, "Kafka has "+own.class)
 	}
-	return "", ""
-}
-
-func ifZero(value, message string) (string, string) {
-	if value == "0" {
-		return message, "write -1 for the size that the system chooses"
+	// Source: StandardAuthorizer.getConfiguredSuperUsers.
+	user, ok := find(java.List(given(usersKey), ";"), func(user string) bool { return !strings.Contains(user, ":") })
+	refuse(ok && strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer"), usersKey,
+		"expected a string in format principalType:principalName but got "+user, "write User:"+user)
+	level := strings.ToUpper(given(levelKey))
+	refuse(level != "INFO" && level != "DEBUG" && level != "TRACE", levelKey,
+		"No enum constant org.apache.kafka.common.metrics.Sensor.RecordingLevel."+level, "write INFO, DEBUG or TRACE")
+	tiered := n.Bool(tieredKey) && n.IsBroker()
+	refuse(tiered && n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name"), tieredKey, "java.lang.NullPointerException",
+		"name the class of the tiered storage in remote.log.storage.manager.class.name, and its jars in remote.log.storage.manager.class.path")
+	named := func(l Endpoint) bool { return strings.EqualFold(l.Name, given(listenerKey)) && !n.isController(l.Name) }
+	refuse(tiered && !slices.ContainsFunc(n.Listeners, named), listenerKey,
+		"Should be set as a listener name within valid broker listener name list", "name a listener of the broker, such as "+n.InterBrokerListenerName)
+	for _, key := range []string{"log.flush.interval.ms", "log.flush.scheduler.interval.ms"} {
+		refuse(strings.HasPrefix(given(key), "-"), key, "Invalid value "+given(key)+" for configuration flush.ms: Value must be at least 0",
+			"remove the line: without it, the system decides when to write to the disk")
 	}
-	return "", ""
+	const sendKey, receiveKey, bySystem = "socket.send.buffer.bytes", "socket.receive.buffer.bytes", "write -1 for the size that the system chooses"
+	refuse(given(sendKey) == "0", sendKey, "Invalid send size", bySystem)
+	refuse(given(receiveKey) == "0", receiveKey, "size cannot be 0 or negative", bySystem)
+	return found
 }
 
 // missingClass returns the problem with a login below a prefix, of which a class looks like one of Kafka's and is not there.
@@ -200,13 +164,13 @@ var mappingRule = text.LazyRegexp(`^\s*((?:DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[
 // refusedConnection returns the first setting with which every connection to a listener fails.
 func refusedConnection(settings map[string]string) *Problem {
 	const enabledKey, suitesKey = "ssl.enabled.protocols", "ssl.cipher.suites"
-	for _, name := range texts(splitOnCommas(settings[enabledKey])) {
-		if name != "" && !HasReference(name) && !slices.Contains(protocols, name) {
+	for _, name := range java.List(settings[enabledKey], ",") {
+		if !HasReference(name) && !slices.Contains(protocols, name) {
 			return &Problem{Key: enabledKey, Message: "Unsupported protocol" + name, Hint: "Java calls them TLSv1.3 and TLSv1.2"} // it says so without a blank
 		}
 	}
-	for _, name := range texts(splitOnCommas(settings[suitesKey])) {
-		if name != "" && !HasReference(name) && !strings.HasPrefix(name, "TLS_") && !strings.HasPrefix(name, "SSL_") {
+	for _, name := range java.List(settings[suitesKey], ",") {
+		if !HasReference(name) && !strings.HasPrefix(name, "TLS_") && !strings.HasPrefix(name, "SSL_") {
 			return &Problem{Key: suitesKey, Message: "Unsupported CipherSuite: " + name, Hint: "use Java's names, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"}
 		}
 	}

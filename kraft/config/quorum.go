@@ -277,9 +277,11 @@ var (
 	servesBrokers  = func(c *config) bool { return c.Roles.Broker || c.Roles == Roles{} && c.until(release.V3_9) }
 )
 
-func (c *config) isController(name string) bool {
-	return slices.Contains(c.ControllerListenerNames, name)
+func (n *Node) isController(name string) bool {
+	return slices.Contains(n.ControllerListenerNames, name)
 }
+
+func (n *Node) forControllers(e Endpoint) bool { return n.isController(e.Name) }
 
 func (c *config) isVoter() bool {
 	id := c.integer("node.id")

@@ -221,6 +221,14 @@ const (
 
 var hostPattern = text.LazyRegexp(`^` + hostText + `$`)
 
+// find returns the first item of a list that fits.
+func find[T any](list []T, fits func(T) bool) (item T, ok bool) {
+	if i := slices.IndexFunc(list, fits); i >= 0 {
+		return list[i], true
+	}
+	return item, false
+}
+
 func javaList(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
 
 func texts(pieces []piece) []string {
