@@ -339,11 +339,7 @@ func (c *config) checkList(def *release.ConfigKey, text string) bool {
 			"Configuration '"+def.Name+"' must not be empty. Valid values include: "+valid,
 			"give a value or remove the line")
 	}
-	items := splitOnCommas(text)
-	if isDistinct {
-		items = distinct(items)
-	}
-	for _, item := range items {
+	for _, item := range splitOnCommas(text) {
 		problem, hint := c.complaint(def, item.text, 0)
 		switch {
 		case item.text == "" && isDistinct:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -56,12 +57,9 @@ var brokerSteps = []step{
 	}},
 	{in: always, who: servesBrokers, needs: []string{derivedAdvertised, controllerKey}, run: func(c *config) {
 		served, names := endpointNames(c.Listeners), endpointNames(c.advertisedToClients())
-		for _, e := range c.advertisedToClients() {
-			if !slices.Contains(served, e.Name) {
-				c.fail(advertisedKey, fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found %s. The valid options based on the current configuration are %s",
-					strings.Join(names, ","), strings.Join(served, ",")), fmt.Sprintf("add a listener %s to listeners, or stop advertising it", e.Name)).Pos = e.Pos
-				return
-			}
+		if e, ok := find(c.advertisedToClients(), func(e Endpoint) bool { return !c.listens(e.Name) }); ok {
+			c.fail(advertisedKey, fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found %s. The valid options based on the current configuration are %s",
+				strings.Join(names, ","), strings.Join(served, ",")), fmt.Sprintf("add a listener %s to listeners, or stop advertising it", e.Name)).Pos = e.Pos
 		}
 	}},
 	{in: release.Since(release.V4_3), who: asBroker, needs: []string{cordonedKey, logDirsKey, logDirKey}, run: func(c *config) { // * alone means all
@@ -84,12 +82,9 @@ var brokerSteps = []step{
 			}
 			endpoints = slices.Concat(endpoints, controllers)
 		}
-		for _, e := range endpoints {
-			if e.Host == nonRoutable {
-				c.fail(c.given(advertisedKey, listenersKey), "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.",
-					"advertise a name or address other nodes can connect to; 0.0.0.0 belongs in listeners only").Pos = e.Pos
-				return
-			}
+		if e, ok := find(endpoints, func(e Endpoint) bool { return e.Host == nonRoutable }); ok {
+			c.fail(c.given(advertisedKey, listenersKey), "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.",
+				"advertise a name or address other nodes can connect to; 0.0.0.0 belongs in listeners only").Pos = e.Pos
 		}
 	}},
 	{in: always, code: SASLMechanismDisabled, needs: []string{
@@ -121,13 +116,8 @@ var brokerSteps = []step{
 			"name the hosts that may connect in max.connections.per.ip.overrides, or use 1 or more")
 	}},
 	{in: always, needs: []string{overridesKey}, run: func(c *config) {
-		var invalid []string
 		overrides, _ := c.readMap(overridesKey)
-		for _, p := range overrides {
-			if !hostPattern().MatchString(p.key) && !slices.Contains(invalid, p.key) {
-				invalid = append(invalid, p.key)
-			}
-		}
+		invalid := slices.DeleteFunc(pairKeys(overrides), func(host string) bool { return hostPattern().MatchString(host) })
 		c.require(len(invalid) == 0, overridesKey,
 			"max.connections.per.ip.overrides contains invalid addresses : "+strings.Join(invalid, ","), "write an IPv6 address without brackets")
 	}},
@@ -148,7 +138,7 @@ func (c *config) advertisedToClients() []Endpoint {
 	if c.hasAdvert && c.until(release.V3_8) {
 		return c.Advertised
 	}
-	return slices.DeleteFunc(slices.Clone(c.Advertised), func(e Endpoint) bool { return c.isController(e.Name) })
+	return slices.DeleteFunc(slices.Clone(c.Advertised), c.forControllers)
 }
 
 // parseInterBroker computes the inter-broker listener and its protocol.
@@ -181,13 +171,7 @@ func (c *config) parseInterBroker() bool {
 }
 
 func endpointNames(endpoints []Endpoint) []string {
-	var names []string
-	for _, e := range endpoints {
-		if !slices.Contains(names, e.Name) {
-			names = append(names, e.Name)
-		}
-	}
-	return names
+	return unique(text.Each(endpoints, func(e Endpoint) string { return e.Name }))
 }
 
 // noControllerListener returns the code of problems that come from controller.listener.names naming no listener of a controller.
@@ -206,7 +190,7 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 	if c.hasAdvert {
 		advertised = c.Advertised
 	}
-	if !slices.ContainsFunc(slices.Concat(c.Listeners, advertised), func(e Endpoint) bool { return c.isController(e.Name) }) {
+	if !slices.ContainsFunc(slices.Concat(c.Listeners, advertised), c.forControllers) {
 		return nil, true
 	}
 	for _, written := range c.ControllerListenerNames {
@@ -215,10 +199,9 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 			return nil, false
 		}
 		named := func(e Endpoint) bool { return e.Name == name && c.isController(name) }
-		if i := slices.IndexFunc(advertised, named); i >= 0 {
-			found = append(found, advertised[i])
-		} else if i := slices.IndexFunc(c.Listeners, named); i >= 0 {
-			l := c.Listeners[i]
+		if e, ok := find(advertised, named); ok {
+			found = append(found, e)
+		} else if l, ok := find(c.Listeners, named); ok {
 			if l.Host == "" || l.Host == nonRoutable {
 				if l.Host = ""; written == c.ControllerListenerNames[0] && c.since(release.V4_2) && !c.votersRoutable() {
 					return nil, false
@@ -233,8 +216,8 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 // votersRoutable wants no voter to have the host 0.0.0.0. Since 4.2 the first controller listener, bound to all addresses, is advertised with the
 // address that the voters give this node.
 func (c *config) votersRoutable() bool {
-	if i := slices.IndexFunc(c.Voters, func(v Voter) bool { return v.Host == nonRoutable }); i >= 0 && !c.failed[votersKey] {
-		c.fail(votersKey, "Host string (0.0.0.0) is not routeable", "name the address other nodes reach this voter at").as(VoterUnroutable).Pos = c.Voters[i].Pos
+	if v, ok := find(c.Voters, func(v Voter) bool { return v.Host == nonRoutable }); ok && !c.failed[votersKey] {
+		c.fail(votersKey, "Host string (0.0.0.0) is not routeable", "name the address other nodes reach this voter at").as(VoterUnroutable).Pos = v.Pos
 	}
 	return !c.failed[votersKey]
 }

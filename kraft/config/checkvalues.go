@@ -274,8 +274,8 @@ func groupSteps() []step {
 			relation(since44, "group.streams.task.offset.interval.ms", ">=", "group.streams.min.task.offset.interval.ms"),
 			relation(since44, "group.streams.num.warmup.replicas", "<=", "group.streams.max.warmup.replicas"),
 			{in: since44, needs: []string{tagsKey}, run: func(c *config) { // as written, duplicates included
-				tags := splitOnCommas(c.value(tagsKey))
-				c.require(len(distinct(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.", "name each tag once")
+				tags := texts(splitOnCommas(c.value(tagsKey)))
+				c.require(len(unique(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.", "name each tag once")
 			}},
 			relation(since43, "group.share.max.delivery.count.limit", ">=", "group.share.delivery.count.limit"),
 			relation(since43, "group.share.delivery.count.limit", ">=", "group.share.min.delivery.count.limit"),

@@ -53,13 +53,10 @@ func (c *config) readProtocolMap() *Problem {
 	entries, first := c.readMap(protocolMapKey)
 	c.ProtocolMap = make(map[string]string, len(entries))
 	written := make(map[string]piece, len(entries))
-	keys := make([]string, 0, len(entries))
 	for _, e := range entries {
-		if _, twice := written[e.key]; !twice {
-			keys = append(keys, e.key)
-		}
 		written[e.key] = piece{e.value, e.at}
 	}
+	keys := pairKeys(entries)
 	if c.since(release.V3_8) { // a Scala map before, which keeps the order of a few entries
 		keys = java.HashOrder(keys, java.StringHash, java.DefaultBuckets)
 	}
@@ -256,7 +253,7 @@ func (c *config) checkSharedPort(key string, group []Endpoint) *Problem {
 	}
 	p := thrown(message, "give each listener its own port; two may share one only as one IPv4 and one IPv6 address")
 	p.Pos = last.Pos
-	if slices.ContainsFunc(group, func(e Endpoint) bool { return c.isController(e.Name) }) {
+	if slices.ContainsFunc(group, c.forControllers) {
 		p.Code = ControllerPortShared
 	}
 	return p

@@ -130,13 +130,8 @@ func (n *Node) Title() string {
 }
 
 // Directories returns the log directories and that of the metadata log, each once.
-func (n *Node) Directories() (dirs []string) {
-	for _, dir := range append(slices.Clone(n.LogDirs), n.MetadataLogDir) {
-		if dir != "" && !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
-		}
-	}
-	return dirs
+func (n *Node) Directories() []string {
+	return slices.DeleteFunc(unique(append(slices.Clone(n.LogDirs), n.MetadataLogDir)), func(dir string) bool { return dir == "" })
 }
 
 // Given returns the value that the file, or an override, gives for key, whether Kafka knows the key or not: trimmed, its providers resolved.
@@ -236,8 +231,8 @@ func (c *config) advertisedToControllers() []Endpoint {
 	var found []Endpoint
 	endpoints := slices.Concat(c.Advertised, c.Listeners)
 	for _, name := range c.ControllerListenerNames {
-		if at := slices.IndexFunc(endpoints, func(e Endpoint) bool { return strings.EqualFold(e.Name, name) }); at >= 0 {
-			found = append(found, endpoints[at])
+		if e, ok := find(endpoints, func(e Endpoint) bool { return strings.EqualFold(e.Name, name) }); ok {
+			found = append(found, e)
 		}
 	}
 	return found

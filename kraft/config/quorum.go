@@ -138,18 +138,15 @@ var quorumSteps = []step{
 		c.report(controlPlaneKey, t)
 	}},
 	{in: release.Until(release.V3_8), who: asBroker, needs: []string{derivedAdvertised, controllerKey}, run: func(c *config) {
-		for _, e := range c.Advertised {
-			if c.hasAdvert && c.isController(e.Name) {
-				c.fail(advertisedKey, "The advertised.listeners config must not contain KRaft controller listeners from controller.listener.names when process.roles contains the broker role because "+
-					"Kafka clients that send requests via advertised listeners do not send requests to KRaft controllers -- they only send requests to KRaft brokers.",
-					"take "+e.Name+" out of advertised.listeners").Pos = e.Pos
-				return
-			}
+		if e, ok := find(c.Advertised, c.forControllers); ok && c.hasAdvert {
+			c.fail(advertisedKey, "The advertised.listeners config must not contain KRaft controller listeners from controller.listener.names when process.roles contains the broker role because "+
+				"Kafka clients that send requests via advertised listeners do not send requests to KRaft controllers -- they only send requests to KRaft brokers.",
+				"take "+e.Name+" out of advertised.listeners").Pos = e.Pos
 		}
 	}},
 	{in: always, who: brokerOnly, needs: []string{votersKey, "node.id"}, code: BrokerIsVoter, run: func(c *config) {
 		id := c.integer("node.id")
-		c.require(!c.isVoter(), "node.id", fmt.Sprintf("If process.roles contains just the 'broker' role, the node id %d must not be included in the set of voters %s=%s", id, votersKey, c.voterSet()),
+		c.require(!slices.Contains(c.VoterIDs(), int32(id)), "node.id", fmt.Sprintf("If process.roles contains just the 'broker' role, the node id %d must not be included in the set of voters %s=%s", id, votersKey, c.voterSet()),
 			fmt.Sprintf("give the broker an id no controller has, or add controller to process.roles if node %d is one", id))
 	}},
 	{in: always, who: brokerOnly, needs: []string{controllerKey}, code: ControllerNamesMissing, run: func(c *config) {
@@ -157,13 +154,10 @@ var quorumSteps = []step{
 			"add controller.listener.names=CONTROLLER, the name of the controllers' listener")
 	}},
 	{in: always, who: brokerOnly, needs: []string{controllerKey, derivedListeners}, code: ControllerListenerOnBroker, run: func(c *config) {
-		for _, l := range c.Listeners {
-			if c.isController(l.Name) {
-				c.fail(listenersKey, "controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role",
-					"take "+l.Name+" out of listeners: a broker does not serve it").Pos = l.Pos
-				c.failed[derivedAdvertised] = true
-				return
-			}
+		if l, ok := find(c.Listeners, c.forControllers); ok {
+			c.fail(listenersKey, "controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role",
+				"take "+l.Name+" out of listeners: a broker does not serve it").Pos = l.Pos
+			c.failed[derivedAdvertised] = true
 		}
 	}},
 	{in: always, who: brokerOnly, needs: []string{controllerKey, derivedListeners}, code: ListenerUnmapped, run: func(c *config) {
@@ -187,7 +181,7 @@ var quorumSteps = []step{
 			"remove the line: up to 3.8 the address of a controller is its entry in controller.quorum.voters")
 	}},
 	{in: always, who: controllerOnly, needs: []string{controllerKey, derivedListeners, derivedAdvertised}, run: func(c *config) {
-		others := slices.DeleteFunc(slices.Clone(c.Listeners), func(l Endpoint) bool { return c.isController(l.Name) })
+		others := slices.DeleteFunc(slices.Clone(c.Listeners), c.forControllers)
 		holds := len(others) == 0
 		if c.since(release.V3_9) { // it compares counts: a name listed twice counts twice
 			names, ok := c.advertisedControllers()
@@ -212,13 +206,13 @@ var quorumSteps = []step{
 	}},
 	{in: always, who: asController, needs: []string{votersKey, "node.id"}, code: ControllerIsNoVoter, run: func(c *config) {
 		id := c.integer("node.id")
-		c.require(c.isVoter() || c.since(release.V3_9) && len(c.Voters) == 0, "node.id",
+		c.require(slices.Contains(c.VoterIDs(), int32(id)) || c.since(release.V3_9) && len(c.Voters) == 0, "node.id",
 			fmt.Sprintf("If process.roles contains the 'controller' role, the node id %d must be included in the set of voters %s=%s",
 				id, votersKey, c.voterSet()),
 			fmt.Sprintf("add %d@host:port to controller.quorum.voters on all nodes, or correct node.id", id))
 	}},
 	{in: always, who: asController, needs: []string{controllerKey, derivedListeners, derivedAdvertised}, run: func(c *config) {
-		holds := slices.ContainsFunc(c.Listeners, func(l Endpoint) bool { return c.isController(l.Name) })
+		holds := slices.ContainsFunc(c.Listeners, c.forControllers)
 		if c.since(release.V3_9) {
 			found, ok := c.advertisedControllers()
 			if !ok {
@@ -232,12 +226,9 @@ var quorumSteps = []step{
 		}
 	}},
 	{in: always, who: asController, needs: []string{controllerKey, derivedListeners}, code: ControllerListenerMissing, run: func(c *config) {
-		for _, p := range c.ControllerListenerNames {
-			if !slices.ContainsFunc(c.Listeners, func(l Endpoint) bool { return l.Name == p }) {
-				c.fail(controllerKey, "controller.listener.names must only contain values appearing in the 'listeners' configuration when running the KRaft controller role",
-					fmt.Sprintf("%q is not a listener of this node; names are compared with upper case, and up to 4.0 with the blanks around a comma", p))
-				return
-			}
+		if p, ok := find(c.ControllerListenerNames, func(name string) bool { return !c.listens(name) }); ok {
+			c.fail(controllerKey, "controller.listener.names must only contain values appearing in the 'listeners' configuration when running the KRaft controller role",
+				fmt.Sprintf("%q is not a listener of this node; names are compared with upper case, and up to 4.0 with the blanks around a comma", p))
 		}
 	}},
 	{in: release.Until(release.V3_9), who: inZooKeeper, needs: []string{
@@ -283,18 +274,12 @@ func (n *Node) isController(name string) bool {
 
 func (n *Node) forControllers(e Endpoint) bool { return n.isController(e.Name) }
 
-func (c *config) isVoter() bool {
-	id := c.integer("node.id")
-	return slices.ContainsFunc(c.Voters, func(v Voter) bool { return int64(v.ID) == id })
+func (n *Node) listens(name string) bool {
+	return slices.ContainsFunc(n.Listeners, func(l Endpoint) bool { return l.Name == name })
 }
 
 // voterSet prints the IDs as a set of Scala's; their order is not Kafka's, which goes by hashes.
 func (c *config) voterSet() string {
-	var ids []string
-	for _, v := range c.Voters {
-		if id := fmt.Sprint(v.ID); !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
-	}
+	ids := unique(text.Each(c.Voters, func(v Voter) string { return fmt.Sprint(v.ID) }))
 	return "Set(" + strings.Join(ids, ", ") + ")"
 }

@@ -78,16 +78,20 @@ func (n *Node) pieces(key string) []piece {
 	}
 	items := splitOnCommas(text)
 	if def.Check == release.CheckDistinctList {
-		return distinct(items)
+		return distinct(items, func(p piece) string { return p.text })
 	}
 	return items
 }
 
-func distinct(items []piece) []piece {
+// unique returns a list without the repetitions.
+func unique(list []string) []string { return distinct(list, func(s string) string { return s }) }
+
+// distinct returns a list without the items whose text was there before.
+func distinct[T any](items []T, text func(T) string) []T {
 	seen := make(map[string]bool, len(items))
-	return slices.DeleteFunc(slices.Clone(items), func(p piece) bool {
-		twice := seen[p.text]
-		seen[p.text] = true
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool {
+		twice := seen[text(item)]
+		seen[text(item)] = true
 		return twice
 	})
 }
@@ -115,7 +119,7 @@ var fieldSteps = []step{
 	{in: always, needs: []string{earlyKey, derivedListeners}, run: func(c *config) { // names are compared as written
 		for _, p := range c.pieces(earlyKey) {
 			name := java.Trim(p.text)
-			if name == "" || slices.ContainsFunc(c.Listeners, func(e Endpoint) bool { return e.Name == name }) {
+			if name == "" || c.listens(name) {
 				continue
 			}
 			c.fail(earlyKey, fmt.Sprintf("early.start.listeners contains listener %s, but this is not contained in listeners or controller.listener.names", name),
@@ -149,13 +153,18 @@ func (c *config) checkRoles() {
 	if c.until(release.V3_3) {
 		shown = strings.NewReplacer("broker", "BrokerRole", "controller", "ControllerRole").Replace(shown)
 	}
-	c.require(len(distinct(c.pieces(rolesKey))) == len(roles), rolesKey,
+	c.require(len(unique(roles)) == len(roles), rolesKey,
 		"Duplicate role names found in `process.roles`: ArrayBuffer("+shown+")", "name each role once")
 }
 
 type pair struct {
 	key, value string
 	at         int
+}
+
+// pairKeys returns the keys of pairs, each once.
+func pairKeys(pairs []pair) []string {
+	return unique(text.Each(pairs, func(p pair) string { return p.key }))
 }
 
 // readMap splits the key:value pairs of a key at the last colon of each, and returns the first problem.
