@@ -26,12 +26,12 @@ func Check(text []byte, opts Options) *Verdict {
 			Hint: fmt.Sprintf("%q is not \\u and four hexadecimal digits; write two backslashes for one that belongs to the value", malformed.Sequence),
 		})
 	}
+	c.resolveProviders()
 	for key, other := range synonymOf { // Source: KafkaConfig.populateSynonyms
 		if value, ok := c.set[key]; ok && !c.isSet(other) {
 			c.set[other] = value
 		}
 	}
-	c.resolveProviders()
 	c.parseKeys()
 	for _, p := range c.problems {
 		p.Single = true

@@ -44,22 +44,11 @@ func (c *config) resolveProviders() {
 		}
 		classes[name] = class
 	}
-	for _, key := range c.keys() {
-		if !strings.HasPrefix(key, providersKey+".") {
-			c.set[key] = c.replace(key, c.set[key], classes)
+	for _, e := range c.Props.Deciding() {
+		if !strings.HasPrefix(e.Key, providersKey+".") {
+			c.set[e.Key] = c.replace(e, classes)
 		}
 	}
-}
-
-// keys returns those set, in the order of the file.
-func (c *config) keys() []string {
-	keys := textual.Each(c.Props.Deciding(), func(e java.Entry) string { return e.Key })
-	for _, synonym := range []string{"broker.id", "node.id"} {
-		if c.isSet(synonym) && !slices.Contains(keys, synonym) {
-			keys = append(keys, synonym)
-		}
-	}
-	return keys
 }
 
 // provide returns what a provider has for a reference; a problem is what it throws. Nobody knows what classes of somebody else's have.
@@ -123,7 +112,8 @@ func latin1(data []byte) []byte {
 var referencePattern = textual.LazyRegexp(`\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}`)
 
 // replace puts what the providers have in the place of each reference of a value, and notes those that stay.
-func (c *config) replace(key, value string, classes map[string]string) string {
+func (c *config) replace(e java.Entry, classes map[string]string) string {
+	key, value := e.Key, e.Value
 	if !strings.Contains(value, "${") {
 		return value
 	}
@@ -140,7 +130,7 @@ func (c *config) replace(key, value string, classes map[string]string) string {
 			return value
 		}
 		if !ok {
-			c.noteUnresolved(key, m[0], r, class)
+			c.noteUnresolved(e, m[0], r, class)
 			continue
 		}
 		c.resolved[text] = r.text
@@ -150,12 +140,8 @@ func (c *config) replace(key, value string, classes map[string]string) string {
 	return out.String() + value[done:]
 }
 
-func (c *config) noteUnresolved(key string, at int, r reference, class string) {
-	if c.written(key) != key {
-		return
-	}
-	e, _ := c.Props.Lookup(key)
-	u := Unresolved{Key: key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the provider has no such value"}
+func (c *config) noteUnresolved(e java.Entry, at int, r reference, class string) {
+	u := Unresolved{Key: e.Key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the provider has no such value"}
 	switch class {
 	case fromEnvironment, fromFile, fromDirectory:
 		if c.opts.User != "" {
@@ -239,7 +225,8 @@ func Client(text []byte, opts Options) (map[string]string, error) {
 		return nil, fault.New(fault.Usage, p.Hint, "%s: %s: %w", opts.File, p.Key, p)
 	}
 	found := map[string]string{}
-	for _, key := range c.keys() {
+	for _, e := range props.Deciding() {
+		key := e.Key
 		group, _, _ := strings.Cut(key, ".")
 		if reference := c.missing[key]; reference != "" && slices.Contains([]string{"security", "ssl", "sasl"}, group) {
 			return nil, fault.New(fault.Usage, "correct it, or see config.providers", "%s: %s: nothing is found for %s", opts.File, key, reference)
