@@ -30,28 +30,28 @@ func (t ConfigType) String() string {
 }
 
 // ConfigCheck is the validator a key has besides its type.
-type ConfigCheck int8
+type ConfigCheck string
 
 // The validators, named as ConfigDef names them or by what they look at.
 const (
 	// CheckNone accepts every value of the type.
-	CheckNone  ConfigCheck = iota
-	CheckRange             // ConfigDef.Range over Min and Max
+	CheckNone  ConfigCheck = ""
+	CheckRange ConfigCheck = "Range" // ConfigDef.Range over Min and Max
 	// CheckValidString wants one of Values, CheckValidStringFold in any case.
-	CheckValidString
-	CheckValidStringFold
-	CheckValidList // wants every item to be one of Values
+	CheckValidString     ConfigCheck = "ValidString"
+	CheckValidStringFold ConfigCheck = "ValidStringFold"
+	CheckValidList       ConfigCheck = "ValidList" // wants every item to be one of Values
 	// CheckDistinctList is ValidList since KIP-1161 (4.2): no empty item, duplicates removed with a warning,
 	// and an empty list only with EmptyAllowed. Without Values any item will do.
-	CheckDistinctList
-	CheckNonEmpty // wants a text of at least one character
-	CheckNonNull  // wants any text
+	CheckDistinctList ConfigCheck = "DistinctList"
+	CheckNonEmpty     ConfigCheck = "NonEmpty" // wants a text of at least one character
+	CheckNonNull      ConfigCheck = "NonNull"  // wants any text
 	// CheckVoters is the syntax of controller.quorum.voters, CheckBootstrap of controller.quorum.bootstrap.servers.
-	CheckVoters
-	CheckBootstrap
-	CheckMetadataVersion // wants one of Values, or the short form of one
-	CheckGzipLevel       // wants 1 to 9, or -1
-	CheckPoolSize        // wants at least 1, or -1 for "as another key says"
+	CheckVoters          ConfigCheck = "Voters"
+	CheckBootstrap       ConfigCheck = "Bootstrap"
+	CheckMetadataVersion ConfigCheck = "MetadataVersion" // wants one of Values, or the short form of one
+	CheckGzipLevel       ConfigCheck = "GzipLevel"       // wants 1 to 9, or -1
+	CheckPoolSize        ConfigCheck = "PoolSize"        // wants at least 1, or -1 for "as another key says"
 )
 
 // ConfigDefault reports what a key is when the file does not give it.

@@ -349,7 +349,9 @@ var features = []Feature{
 
 // Features lists the features release r knows besides metadata.version, in Kafka's order.
 func (r Release) Features() []Feature {
-	return slices.DeleteFunc(slices.Clone(features), func(f Feature) bool { return !f.KnownTo(r) })
+	return slices.DeleteFunc(slices.Clone(features), func(f Feature) bool {
+		return !slices.ContainsFunc(f.levels, func(l FeatureLevel) bool { return l.known.Contains(r) })
+	})
 }
 
 // Feature finds a feature by name among those release r knows.
@@ -360,11 +362,6 @@ func (r Release) Feature(name string) (Feature, bool) {
 		}
 	}
 	return Feature{}, false
-}
-
-// KnownTo reports whether release r knows the feature.
-func (f Feature) KnownTo(r Release) bool {
-	return slices.ContainsFunc(f.levels, func(l FeatureLevel) bool { return l.known.Contains(r) })
 }
 
 // Level finds a level above zero as release r knows it; unstable includes those not ready for production.

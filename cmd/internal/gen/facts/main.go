@@ -270,14 +270,6 @@ func (f *facts) table() ([]byte, error) {
 	return format.Source(out.Bytes())
 }
 
-var checks = [...]string{
-	release.CheckNone: "CheckNone", release.CheckRange: "CheckRange", release.CheckValidString: "CheckValidString",
-	release.CheckValidStringFold: "CheckValidStringFold", release.CheckValidList: "CheckValidList", release.CheckDistinctList: "CheckDistinctList",
-	release.CheckNonEmpty: "CheckNonEmpty", release.CheckNonNull: "CheckNonNull", release.CheckVoters: "CheckVoters",
-	release.CheckBootstrap: "CheckBootstrap", release.CheckMetadataVersion: "CheckMetadataVersion", release.CheckGzipLevel: "CheckGzipLevel",
-	release.CheckPoolSize: "CheckPoolSize",
-}
-
 // fields returns those of a row in Go, without name, releases and number.
 func fields(k *release.ConfigKey) string {
 	kind := k.Type.String()
@@ -290,7 +282,7 @@ func fields(k *release.ConfigKey) string {
 	add(k.Kind == release.DefaultRequired, "Kind: DefaultRequired")
 	add(k.Kind == release.DefaultNull, "Kind: DefaultNull")
 	add(k.Default != "", "Default: %q", k.Default)
-	add(k.Check != release.CheckNone, "Check: %s", checks[k.Check])
+	add(k.Check != release.CheckNone, "Check: Check%s", k.Check)
 	add(k.Min != "", "Min: %q", k.Min)
 	add(k.Max != "", "Max: %q", k.Max)
 	add(k.Values != "", "Values: %q", k.Values)
