@@ -109,6 +109,14 @@ func TestProviderFailures(t *testing.T) {
 	}
 }
 
+// TestProviderFailsForID reports a failure once, although broker.id gets the value of node.id.
+func TestProviderFailsForID(t *testing.T) {
+	verdict := Check([]byte(combined+providerLines+"node.id=${file:/no:id}"), surroundings(release.V4_4))
+	if len(verdict.Problems) != 1 || verdict.Refusal.Key != "node.id" {
+		t.Errorf("problems %v", verdict.Problems)
+	}
+}
+
 func TestProviderParameters(t *testing.T) {
 	text := combined + providerLines + "config.providers.env.param.allowlist.pattern=NODE_.*\nconfig.providers.file.param.allowed.paths=/other\n" +
 		"broker.rack=${env:NODE_ID}${env:SECRET}${file:/etc/ids.properties:id}\n"
