@@ -246,7 +246,17 @@ func compareState(c *copies.Copy, reference func() (*image.Image, error), at int
 	}
 	d := &StateDifference{Copy: c.Name, SameOffset: at != image.End, Offset: min(at, c.End), Changes: []image.Change{}}
 	for change := range image.Changes(state, own) {
-		d.count(change, secrets)
+		switch change.Operation {
+		case image.Added:
+			d.Added++
+		case image.Removed:
+			d.Removed++
+		default:
+			d.Changed++
+		}
+		if len(d.Changes) < maxChanges {
+			d.Changes = append(d.Changes, image.Masked([]image.Change{change}, secrets)...)
+		}
 	}
 	return d, nil
 }
@@ -258,18 +268,4 @@ func stateOf(c *copies.Copy, at int64) (*image.Image, error) {
 		return nil, nil
 	}
 	return img, err
-}
-
-func (d *StateDifference) count(c image.Change, secrets bool) {
-	switch c.Operation {
-	case image.Added:
-		d.Added++
-	case image.Removed:
-		d.Removed++
-	default:
-		d.Changed++
-	}
-	if len(d.Changes) < maxChanges {
-		d.Changes = append(d.Changes, image.Masked([]image.Change{c}, secrets)...)
-	}
 }

@@ -150,18 +150,10 @@ func line(c image.Change) string {
 	if sign != "" {
 		return sign + " " + c.Path
 	}
-	parts := make([]string, 0, len(c.Fields))
-	for _, f := range c.Fields {
-		parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s %s → %s", f.Name, valueText(f.Old), valueText(f.New))))
-	}
+	parts := text.Each(c.Fields, func(f image.FieldChange) string {
+		return strings.TrimSpace(fmt.Sprintf("%s %v → %v", f.Name, cmp.Or[any](f.Old, "none"), cmp.Or[any](f.New, "none")))
+	})
 	return "~ " + c.Path + ": " + strings.Join(parts, ", ")
-}
-
-func valueText(v any) string {
-	if v == nil {
-		return "none"
-	}
-	return fmt.Sprint(v)
 }
 
 func (r *Report) writeElection(out io.Writer) {

@@ -60,9 +60,8 @@ func Owners(args []string) (paths []string, nodes []int32) {
 	for _, arg := range args {
 		node := int32(-1)
 		if m := ownedDir().FindStringSubmatch(arg); m != nil {
-			if id, err := strconv.ParseInt(m[1], 10, 32); err == nil {
-				arg, node = m[2], int32(id)
-			}
+			id, _ := strconv.ParseInt(m[1], 10, 32) // nine digits always fit
+			arg, node = m[2], int32(id)
 		}
 		paths, nodes = append(paths, arg), append(nodes, node)
 	}
