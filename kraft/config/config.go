@@ -41,7 +41,7 @@ type Options struct {
 	Unknown   []string        // keys whose values nobody knows here: Check leaves out what depends on them
 	// Env looks up an environment variable for EnvVarConfigProvider; nil finds none.
 	Env  func(name string) (string, bool)
-	Disk fsx.FS // what FileConfigProvider and DirectoryConfigProvider read, and the Disk of the Node; without one they find no file
+	Disk FS     // what FileConfigProvider and DirectoryConfigProvider read, and the Disk of the Node; without one they find no file
 	User string // the node's user, with whose rights root reads the file; empty where everybody reads for himself
 }
 
@@ -69,8 +69,14 @@ func (v *Verdict) ProblemOf(key string) *Problem {
 	return nil
 }
 
+// FS is the file system of a machine.
+type FS = fsx.FS
+
 // Position is a line and a column of a file, both from 1 on; the zero value is no place.
 type Position = java.Position
+
+// Properties are the entries of a properties file, as java.util.Properties would have them, each with its Position.
+type Properties = java.Properties
 
 // Problem is an error Kafka reports for a file, and what helps to fix it.
 type Problem struct {
@@ -107,7 +113,7 @@ func OfNode(text []byte) bool {
 
 // Anchor returns the place to show for a key that the file does not give: that of process.roles, else of node.id, else
 // of broker.id, else the first line.
-func Anchor(props *java.Properties) Position {
+func Anchor(props *Properties) Position {
 	for _, key := range []string{rolesKey, "node.id", "broker.id"} {
 		if e, ok := props.Lookup(key); ok && !e.KeyPos.IsZero() {
 			return e.KeyPos

@@ -52,7 +52,7 @@ type Node struct {
 	File    string
 	Release release.Release
 	// Disk is the file system of the node's machine, with the rights of its user. Whoever acts for the node uses no other.
-	Disk fsx.FS
+	Disk FS
 
 	Roles  Roles
 	NodeID int32 // node.id, or broker.id; -1 when the file gives none
@@ -77,8 +77,8 @@ type Node struct {
 	InterBrokerListenerName string
 	ProtocolMap             map[string]string
 
-	UnstableFeatureVersions bool             // unstable.feature.versions.enable, or by release unstable.metadata.versions.enable
-	Props                   *java.Properties // the properties of the file with their places; overrides stand at the end, without one
+	UnstableFeatureVersions bool        // unstable.feature.versions.enable, or by release unstable.metadata.versions.enable
+	Props                   *Properties // the properties of the file with their places; overrides stand at the end, without one
 
 	set     map[string]string // the originals, after synonyms and config providers; texts are converted when they are asked for
 	broken  map[string]bool   // keys that failed to parse: their defaults count instead
@@ -115,10 +115,13 @@ func (n *Node) Pos(keys ...string) (at Position) {
 	return at
 }
 
+// Place is a position with its file.
+type Place = finding.Place
+
 // Place is Pos with the file.
-func (n *Node) Place(keys ...string) finding.Place {
+func (n *Node) Place(keys ...string) Place {
 	at := n.Pos(keys...)
-	return finding.Place{File: n.File, Line: at.Line, Column: at.Column}
+	return Place{File: n.File, Line: at.Line, Column: at.Column}
 }
 
 // Title returns how sentences call the node.
