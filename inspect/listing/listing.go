@@ -26,16 +26,10 @@ const (
 	Broken  State = "damaged" // something in it is damaged
 )
 
-// File is a line of the list.
-type File struct {
-	*Summary
-	State State
-}
-
 // List lists the segments and snapshots of a log, also those that wait for their removal: the bootstrap snapshot, snapshots by
 // offset, segments by offset. The error is one of reading.
-func List(log *metalog.Log, o Options) ([]File, error) {
-	var list []File
+func List(log *metalog.Log, o Options) ([]*Summary, error) {
+	var list []*Summary
 	for _, n := range names(log) {
 		f, err := log.Open(n)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -48,7 +42,10 @@ func List(log *metalog.Log, o Options) ([]File, error) {
 		if err = errors.Join(err, f.Close()); err != nil {
 			return list, err
 		}
-		list = append(list, File{Summary: s, State: StateOf(log, n, s)})
+		if s.State == Sealed && n.Kind == metalog.Segment && n == log.Segments[len(log.Segments)-1] {
+			s.State = Active
+		}
+		list = append(list, s)
 	}
 	return list, nil
 }
@@ -66,21 +63,6 @@ func names(log *metalog.Log) []metalog.Name {
 		}
 	}
 	return names
-}
-
-// StateOf returns the state of a file of a log.
-func StateOf(log *metalog.Log, n metalog.Name, s *Summary) State {
-	switch {
-	case n.Deleted:
-		return Deleted
-	case n.Partial:
-		return Partial
-	case s.DamageCount > 0:
-		return Broken
-	case len(log.Segments) > 0 && n == log.Segments[len(log.Segments)-1]:
-		return Active
-	}
-	return Sealed
 }
 
 // decode notes what is wrong with a record, and counts it if a later release may have written it.
@@ -129,9 +111,10 @@ func nameOf(rec metadata.Record) string {
 // Summary is what a file of records holds.
 type Summary struct {
 	// Name is what the file's name says, Path how messages call it.
-	Name metalog.Name
-	Path string
-	Size int64
+	Name  metalog.Name
+	Path  string
+	Size  int64
+	State State // only [List] knows which segment is active
 	// Batches and Records count what checks out.
 	Batches, Records int64
 	// FirstOffset is that of the first record, NextOffset that after the last one; both -1 when there is none.
@@ -180,7 +163,7 @@ func Summarize(f *metalog.File, o Options) (*Summary, error) {
 		return nil, err
 	}
 	s := &Summary{
-		Name: f.Name, Path: f.Path, Size: size, FirstOffset: -1, NextOffset: -1, FirstTime: -1, LastTime: -1, Types: map[string]int64{},
+		Name: f.Name, Path: f.Path, Size: size, State: Sealed, FirstOffset: -1, NextOffset: -1, FirstTime: -1, LastTime: -1, Types: map[string]int64{},
 	}
 	chunks := f.ChunksBetween(0, size, chunkSize)
 	workers := make([]*counter, max(1, o.Workers))
@@ -195,6 +178,14 @@ func Summarize(f *metalog.File, o Options) (*Summary, error) {
 		for name, n := range w.counts {
 			s.Types[name] += *n
 		}
+	}
+	switch {
+	case f.Name.Deleted:
+		s.State = Deleted
+	case f.Name.Partial:
+		s.State = Partial
+	case s.DamageCount > 0:
+		s.State = Broken
 	}
 	return s, err
 }
@@ -216,20 +207,17 @@ type counter struct {
 // Work summarizes a chunk.
 func (w *counter) Work(c *metalog.Chunk) error {
 	w.part = Summary{FirstOffset: -1, FirstTime: math.MaxInt64, LastTime: -1, Epochs: w.part.Epochs[:0], Damage: w.part.Damage[:0]}
-	return c.Entries(func(e *metalog.Entry) bool {
-		w.entry(e)
-		return true
-	})
+	return c.Entries(w.entry)
 }
 
-func (w *counter) entry(e *metalog.Entry) {
+func (w *counter) entry(e *metalog.Entry) bool {
 	p := &w.part
 	if e.Damage != nil {
 		p.Damage = append(p.Damage, e.Damage)
 	}
 	b := &e.Batch
 	if b.Data == nil || e.Damage != nil && e.Damage.Kind == metalog.BadCRC {
-		return
+		return true
 	}
 	p.Batches++
 	if p.FirstOffset < 0 {
@@ -239,7 +227,7 @@ func (w *counter) entry(e *metalog.Entry) {
 	p.FirstTime, p.LastTime = min(p.FirstTime, b.MaxTimestamp), max(p.LastTime, b.MaxTimestamp)
 	if n := len(p.Epochs); n == 0 || p.Epochs[n-1].Epoch != b.LeaderEpoch {
 		start := metalog.EpochStart{Epoch: b.LeaderEpoch, Offset: b.BaseOffset}
-		p.Epochs = append(p.Epochs, Epoch{EpochStart: start, Elected: elects(b)})
+		p.Epochs = append(p.Epochs, Epoch{EpochStart: start, Elected: w.elects(b)})
 	}
 	if w.check != nil {
 		if d := w.check(b); d != nil {
@@ -247,15 +235,12 @@ func (w *counter) entry(e *metalog.Entry) {
 		}
 	}
 	w.walk(b)
+	return true
 }
 
-func elects(b *metalog.Batch) bool {
-	if !b.Control() {
-		return false
-	}
-	var it record.Iterator
-	it.Start(&b.Batch, b.Data)
-	return it.Next() && b.TypeOf(it.Record()).String() == "LEADER_CHANGE"
+func (w *counter) elects(b *metalog.Batch) bool {
+	w.it.Start(&b.Batch, b.Data)
+	return b.Control() && w.it.Next() && b.TypeOf(w.it.Record()).String() == "LEADER_CHANGE"
 }
 
 func (w *counter) walk(b *metalog.Batch) {
@@ -305,20 +290,13 @@ func (w *counter) Deliver() (bool, error) {
 		}
 	}
 	for _, d := range p.Damage {
-		s.addDamage(d)
+		if d.Tail {
+			s.Tail = d
+		} else if s.DamageCount++; len(s.Damage) < MaxDamage {
+			s.Damage = append(s.Damage, d)
+		}
 	}
 	s.Unknown = cmp.Or(s.Unknown, p.Unknown)
 	s.UnknownCount += p.UnknownCount
 	return true, nil
-}
-
-func (s *Summary) addDamage(d *metalog.Damage) {
-	if d.Tail {
-		s.Tail = d
-		return
-	}
-	s.DamageCount++
-	if len(s.Damage) < MaxDamage {
-		s.Damage = append(s.Damage, d)
-	}
 }

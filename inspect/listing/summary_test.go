@@ -17,7 +17,7 @@ const (
 	node      = "snapshots/4.3.1/node1/" + metalog.PartitionDir
 )
 
-func list(t *testing.T, files fstest.MapFS, dir string, o listing.Options) []listing.File {
+func list(t *testing.T, files fstest.MapFS, dir string, o listing.Options) []*listing.Summary {
 	t.Helper()
 	log, err := metalog.OpenLog(files, dir, dir)
 	if err != nil {
@@ -48,7 +48,7 @@ func TestList(t *testing.T) {
 	}
 	last := files[len(files)-1]
 	if path.Base(last.Path) != "00000000000000001781.log" || last.FirstOffset != 1781 || last.NextOffset != 2114 || last.Batches != 5 {
-		t.Errorf("%+v", last.Summary)
+		t.Errorf("%+v", last)
 	}
 }
 

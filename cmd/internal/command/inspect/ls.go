@@ -52,7 +52,7 @@ func runLs(app *cli.App, paths []string, types bool) error {
 		return err
 	}
 	opts := listing.Options{Workers: runtime.GOMAXPROCS(0)}
-	var files []listing.File
+	var files []*listing.Summary
 	for _, one := range t.List {
 		listed, err := listTarget(t, one, opts)
 		if err != nil {
@@ -61,22 +61,19 @@ func runLs(app *cli.App, paths []string, types bool) error {
 		files = append(files, listed...)
 	}
 	err = app.Print(lsJSON(files), func(out io.Writer) error { return writeList(out, files, types) })
-	return cli.Verdict(err, !slices.ContainsFunc(files, func(f listing.File) bool { return f.DamageCount > 0 }))
+	return cli.Verdict(err, !slices.ContainsFunc(files, func(f *listing.Summary) bool { return f.DamageCount > 0 }))
 }
 
-func listTarget(t *cli.Targets, one cli.Target, opts listing.Options) ([]listing.File, error) {
-	var files []listing.File
+func listTarget(t *cli.Targets, one cli.Target, opts listing.Options) ([]*listing.Summary, error) {
 	if one.File != "" {
 		f, err := t.Open(metalog.OpenFile(one.Src.FS, one.File, one.Src.Path(one.File)))
 		if err != nil {
 			return nil, err
 		}
 		s, err := listing.Summarize(f, opts)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, listing.File{Summary: s, State: listing.StateOf(&metalog.Log{}, f.Name, s)})
+		return []*listing.Summary{s}, err
 	}
+	var files []*listing.Summary
 	for _, log := range one.Logs {
 		listed, err := listing.List(log, opts)
 		if err != nil {
@@ -87,7 +84,7 @@ func listTarget(t *cli.Targets, one cli.Target, opts listing.Options) ([]listing
 	return files, nil
 }
 
-func writeList(w io.Writer, files []listing.File, types bool) error {
+func writeList(w io.Writer, files []*listing.Summary, types bool) error {
 	files = text.Escaped(files)
 	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	dir := ""
@@ -184,7 +181,7 @@ type listedJSON struct {
 	Damage      int64            `json:"damageCount"`
 }
 
-func lsJSON(files []listing.File) listJSON {
+func lsJSON(files []*listing.Summary) listJSON {
 	out := listJSON{Version: 1, Files: []listedJSON{}}
 	for _, f := range files {
 		one := listedJSON{
