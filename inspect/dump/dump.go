@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -37,7 +36,7 @@ type run struct {
 	Sink
 	opts Options
 
-	printed atomic.Int64
+	printed int64 // how many records; only counted where there is a limit, and so one worker
 	current *metalog.File
 	topic   *coordinator.Topic // of the current file, nil for a metadata log
 	workers []*printer         // for files of this topic, with the memory that they have taken
@@ -55,23 +54,15 @@ func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, dam
 		if err == nil {
 			err = r.file(f)
 		}
-		if err != nil {
+		if err != nil || r.done() {
 			return err
-		}
-		if r.left() == 0 {
-			break
 		}
 	}
 	return nil
 }
 
-// left returns how many records may still be printed; -1 is any number.
-func (r *run) left() int64 {
-	if r.opts.Limit <= 0 {
-		return -1
-	}
-	return max(0, r.opts.Limit-r.printed.Load())
-}
+// done reports whether the limit is reached.
+func (r *run) done() bool { return r.opts.Limit > 0 && r.printed >= r.opts.Limit }
 
 func (r *run) file(f *metalog.File) error {
 	switch kind := f.Name.Kind; {
@@ -115,7 +106,7 @@ func (r *run) file(f *metalog.File) error {
 
 // unfinished reports that a snapshot lacks its end, unless what is there was enough.
 func (r *run) unfinished(f *metalog.File) error {
-	if r.left() == 0 {
+	if r.done() {
 		return nil
 	}
 	d, err := f.Unfinished()
@@ -141,7 +132,7 @@ func (r *run) gap(d *metalog.Damage) error {
 func (r *run) missing(d *metalog.Damage) error {
 	p := &printer{run: r}
 	p.broken(d)
-	_, err := r.deliver(p)
+	_, err := p.Deliver()
 	return err
 }
 
@@ -181,41 +172,18 @@ func (r *run) printers() []*printer {
 	return r.workers
 }
 
-func (r *run) deliver(p *printer) (bool, error) {
-	if len(p.out) > 0 {
-		if err := r.heading(); err != nil {
-			return false, err
-		}
-	}
-	if _, err := r.Out.Write(p.out); err != nil {
-		return false, err
-	}
-	if r.Damaged != nil {
-		for _, d := range p.damage {
-			r.Damaged(d)
-		}
-	}
-	r.printed.Add(p.count)
-	return r.left() != 0, nil
-}
-
 // heading prints the lines that stand before the first line of a file.
 func (r *run) heading() error {
 	if r.began || r.opts.JSON {
 		return nil
 	}
 	r.began = true
-	_, err := r.Out.Write(appendHeading(nil, r.current))
-	return err
-}
-
-func appendHeading(dst []byte, f *metalog.File) []byte {
-	dst = append(append(dst, "Dumping "...), text.Escape(f.Path)...)
-	if f.Uncommitted {
-		dst = append(dst, " (not committed)"...)
+	line := "Dumping " + text.Escape(r.current.Path)
+	if r.current.Uncommitted {
+		line += " (not committed)"
 	}
-	dst = append(dst, '\n')
-	return AppendTitle(dst, f.Name)
+	_, err := r.Out.Write(AppendTitle([]byte(line+"\n"), r.current.Name))
+	return err
 }
 
 // stretch is how much of a file is read at a time when it is printed from its end, in bytes.
@@ -223,7 +191,7 @@ const stretch = 16 * chunkSize
 
 // backward prints a file of size bytes from the position end back to begin, a stretch at a time.
 func (r *run) backward(f *metalog.File, begin, end, size int64) error {
-	for last := true; begin < end && r.left() != 0; last = false {
+	for last := true; begin < end && !r.done(); last = false {
 		start, err := f.SeekBack(end, stretch)
 		if err != nil {
 			return err

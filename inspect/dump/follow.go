@@ -54,7 +54,7 @@ func Follow(ctx context.Context, log *metalog.Log, opts Options, every time.Dura
 		}
 	}
 	var err error
-	for log != nil && r.left() != 0 {
+	for log != nil && !r.done() {
 		log, err = r.follow(ctx, log, every)
 	}
 	return err
@@ -95,7 +95,7 @@ func (r *run) follow(ctx context.Context, log *metalog.Log, every time.Duration)
 		if err := metalog.Work(r.printers(), chunks.Next); err != nil {
 			return nil, err
 		}
-		if err := r.Flush(); err != nil || r.left() == 0 {
+		if err := r.Flush(); err != nil || r.done() {
 			return nil, err
 		}
 		next, err := after(log, active.Offset)

@@ -17,8 +17,7 @@ type printer struct {
 
 	out     []byte
 	damage  []*metalog.Damage
-	count   int64
-	limit   int64 // how many may still be printed; -1 is any number
+	count   int64 // of what it has printed
 	err     error
 	it      record.Iterator
 	row     row
@@ -29,21 +28,37 @@ type printer struct {
 
 // Work prints a chunk into memory.
 func (p *printer) Work(c *metalog.Chunk) error {
-	p.out, p.damage, p.count, p.err = p.out[:0], p.damage[:0], 0, nil
-	p.limit = p.run.left()
+	p.out, p.damage, p.err = p.out[:0], p.damage[:0], nil
 	each := c.Entries
 	if p.run.opts.Reverse {
 		each = c.Backward
 	}
 	err := each(func(e *metalog.Entry) bool {
 		p.entry(e)
-		return p.err == nil && p.limit != 0
+		return p.err == nil && !p.run.done()
 	})
 	return errors.Join(err, p.err)
 }
 
-// Deliver writes what Work printed.
-func (p *printer) Deliver() (bool, error) { return p.run.deliver(p) }
+// Deliver writes what was printed.
+func (p *printer) Deliver() (bool, error) {
+	r := p.run
+	if len(p.out) > 0 {
+		if err := r.heading(); err != nil {
+			return false, err
+		}
+	}
+	if _, err := r.Out.Write(p.out); err != nil {
+		return false, err
+	}
+	if r.Damaged != nil {
+		for _, d := range p.damage {
+			r.Damaged(d)
+		}
+	}
+	p.out, p.damage = p.out[:0], p.damage[:0]
+	return !r.done(), nil
+}
 
 func (p *printer) entry(e *metalog.Entry) {
 	if e.Batch.Data != nil && !p.run.opts.Filter.batch(&e.Batch) {
@@ -86,7 +101,7 @@ func (p *printer) records(e *metalog.Entry) {
 	r.batch, r.bad = &e.Batch, e.Damage != nil
 	p.it.Start(&e.Batch.Batch, e.Batch.Data)
 	done := 0
-	for p.limit != 0 && p.it.Next() {
+	for !p.run.done() && p.it.Next() {
 		done++
 		r.rec = p.it.Record()
 		if p.run.opts.Reverse {
@@ -97,7 +112,7 @@ func (p *printer) records(e *metalog.Entry) {
 		p.record()
 	}
 	for _, kept := range slices.Backward(p.kept) {
-		if p.limit == 0 {
+		if p.run.done() {
 			break
 		}
 		r.rec = &kept
@@ -154,12 +169,7 @@ func (p *printer) query() bool {
 	if o.JSON {
 		return len(p.results) > 0
 	}
-	for _, result := range p.results {
-		if string(result) != "false" && string(result) != "null" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.results, func(result []byte) bool { return string(result) != "false" && string(result) != "null" })
 }
 
 // printed counts what was printed from start on, or takes it back if it does not match.
@@ -169,8 +179,8 @@ func (p *printer) printed(start int) {
 		return
 	}
 	p.count++
-	if p.limit > 0 {
-		p.limit--
+	if p.run.opts.Limit > 0 {
+		p.run.printed++
 	}
 }
 
@@ -194,12 +204,12 @@ func (r *run) index(f *metalog.File) error {
 	if err := r.heading(); err != nil {
 		return err
 	}
-	p := &printer{run: r, limit: r.left()}
+	p := &printer{run: r}
 	for e, err := range metalog.ReadIndex(f, f.Name.Kind, f.Name.Offset) {
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}
-		if p.limit == 0 {
+		if p.run.done() {
 			break
 		}
 		timed := f.Name.Kind == metalog.TimeIndex
@@ -208,13 +218,12 @@ func (r *run) index(f *metalog.File) error {
 		}
 		p.indexEntry(e, timed)
 		if len(p.out) > chunkSize {
-			if _, err := r.deliver(p); err != nil {
+			if _, err := p.Deliver(); err != nil {
 				return err
 			}
-			p.out, p.count = p.out[:0], 0
 		}
 	}
-	_, err := r.deliver(p)
+	_, err := p.Deliver()
 	return err
 }
 
