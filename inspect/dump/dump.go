@@ -6,6 +6,7 @@ import (
 	"io"
 	"iter"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -64,14 +65,17 @@ func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, dam
 // done reports whether the limit is reached.
 func (r *run) done() bool { return r.opts.Limit > 0 && r.printed >= r.opts.Limit }
 
+// otherTools is the hint for a file that has no records to print.
+const otherTools = "'kraftctl inspect verify' can check it, and kafka-dump-log prints the records of any topic"
+
 func (r *run) file(f *metalog.File) error {
 	switch kind := f.Name.Kind; {
 	case kind == metalog.OffsetIndex || kind == metalog.TimeIndex:
 		return r.index(f)
 	case kind != metalog.Other && !kind.Records():
-		return &WrongFileError{Path: f.Path, Kind: kind}
+		return fault.New(fault.Usage, otherTools, "%s: this is a %s file, which has no records", f.Path, kind)
 	case f.OfTopic && topicOf(f) == nil:
-		return &WrongFileError{Path: f.Path, Kind: kind, OfTopic: true}
+		return fault.New(fault.Usage, otherTools, "%s: this is the log of an ordinary topic, which has no metadata", f.Path)
 	}
 	pos, err := r.begin(f)
 	if err != nil {

@@ -2,11 +2,11 @@ package dump_test
 
 import (
 	"bytes"
-	"errors"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -48,8 +48,7 @@ func TestWrongFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	var wrong *dump.WrongFileError
-	if err := dump.Run(each(f), dump.Options{}, &bytes.Buffer{}, nil); !errors.As(err, &wrong) || !strings.Contains(err.Error(), "quorum state") {
+	if err := dump.Run(each(f), dump.Options{}, &bytes.Buffer{}, nil); err == nil || fault.KindOf(err) != fault.Usage || !strings.Contains(err.Error(), "quorum state") {
 		t.Error(err)
 	}
 }

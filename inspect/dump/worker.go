@@ -184,20 +184,6 @@ func (p *printer) printed(start int) {
 	}
 }
 
-// WrongFileError is a file that has no records to print.
-type WrongFileError struct {
-	Path    string
-	Kind    metalog.Kind
-	OfTopic bool // it is a log, but of a topic whose records only its users can read
-}
-
-func (e *WrongFileError) Error() string {
-	if e.OfTopic {
-		return e.Path + ": this is the log of an ordinary topic, which has no metadata"
-	}
-	return fmt.Sprintf("%s: this is a %s file, which has no records", e.Path, e.Kind)
-}
-
 // index prints the entries of an index, as kafka-dump-log does. Of the filters, those by offset, time and text apply, and the limit.
 func (r *run) index(f *metalog.File) error {
 	r.current, r.began = f, false

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -108,11 +109,10 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 		return err
 	}
 	opts.Workers = runtime.GOMAXPROCS(0)
-	if err := learnTopic(t, &opts); err != nil {
-		return err
-	}
-	if err := learnBeside(app, paths, &opts); err != nil {
-		return err
+	if opts.Filter.Topic != nil {
+		if err := cmp.Or(learnTopic(t, &opts), learnBeside(app, paths, &opts)); err != nil {
+			return err
+		}
 	}
 	out := cli.NewStream(app)
 	found := 0
@@ -132,14 +132,8 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 		err = dump.Run(files, opts, sink.Out, sink.Damaged)
 	}
 	err = errors.Join(err, out.Close())
-	var exit *cli.ExitError
-	var wrong *dump.WrongFileError
 	switch {
-	case errors.As(err, &exit):
-		return err
-	case errors.As(err, &wrong):
-		return cli.UsageError(err, "'kraftctl inspect verify' can check it, and kafka-dump-log prints the records of any topic")
-	case errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, syscall.EPIPE) && !errors.As(err, new(*cli.ExitError)):
 		return nil
 	case err != nil:
 		return err
@@ -209,9 +203,6 @@ func partitionOf(path string) string {
 
 // learnBeside looks up the IDs of the topic in the metadata logs beside partitions: records of coordinators may have nothing else.
 func learnBeside(app *cli.App, paths []string, opts *dump.Options) error {
-	if opts.Filter.Topic == nil {
-		return nil
-	}
 	only := dump.Options{Filter: dump.Filter{Topic: opts.Filter.Topic}, Workers: opts.Workers}
 	seen := map[string]bool{}
 	for _, p := range paths {
@@ -234,10 +225,6 @@ func learnBeside(app *cli.App, paths []string, opts *dump.Options) error {
 
 // learnTopic looks up the IDs of the topic that is asked for, in all files of the logs.
 func learnTopic(t *cli.Targets, opts *dump.Options) error {
-	topic := opts.Filter.Topic
-	if topic == nil {
-		return nil
-	}
 	naming := func(log *metalog.Log) []metalog.Name { return dump.Naming(log, &opts.Filter) }
 	files, err := t.OpenAll(naming)
 	if err != nil {
