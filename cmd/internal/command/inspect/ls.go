@@ -213,8 +213,9 @@ type logDirReport struct {
 	Releases    string              `json:"releases,omitempty"`
 	Features    []format.NamedLevel `json:"features,omitempty"`
 	Log         *logExtent          `json:"log,omitempty"`
-	fileCounts
-	Notes []string `json:"notes"`
+	Valid       int                 `json:"validFileCount"`
+	Damaged     int                 `json:"damagedFileCount"`
+	Notes       []string            `json:"notes"`
 }
 
 type logExtent struct {
@@ -225,11 +226,6 @@ type logExtent struct {
 	Segments    int    `json:"segmentCount"`
 	Snapshots   int    `json:"snapshotCount"`
 	Newest      int64  `json:"newestSnapshotEndOffset"` // the offset at which the newest snapshot ends, -1 without one
-}
-
-type fileCounts struct {
-	Valid   int `json:"validFileCount"`
-	Damaged int `json:"damagedFileCount"`
 }
 
 // LogDirs says whose log directories are in or below the paths.
@@ -274,13 +270,9 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	}
 	if !dir.HasMetadata() {
 		r.Notes = append(r.Notes, "there is no metadata log: the node keeps it in another log directory, or has not run")
-		return r
-	}
-	if dir.Log.OfTopic {
+	} else if dir.Log.OfTopic {
 		r.Notes = append(r.Notes, "this is a partition of a topic, not the metadata log")
-		return r
-	}
-	if err := errors.Join(r.extent(dir.Log), r.state(dir.Log)); err != nil {
+	} else if err := errors.Join(r.extent(dir.Log), r.state(dir.Log)); err != nil {
 		r.Notes = append(r.Notes, err.Error())
 	}
 	return r
@@ -289,9 +281,7 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 func (r *logDirReport) extent(log *metalog.Log) error {
 	tip, err := log.End()
 	r.Log = &logExtent{EndOffset: tip.Offset, LastEpoch: tip.Epoch, Segments: len(log.Segments), Snapshots: len(log.Snapshots), Newest: -1}
-	if tip.Time >= 0 {
-		r.Log.LastTime = image.Time(tip.Time)
-	}
+	r.Log.LastTime = image.Time(max(tip.Time, -1))
 	if len(log.Segments) > 0 {
 		r.Log.FirstOffset = log.Segments[0].Offset
 	}
@@ -322,11 +312,8 @@ func (r *logDirReport) state(log *metalog.Log) error {
 	if img.Brokers[id] != nil {
 		r.Roles = append(r.Roles, "broker")
 	}
-	voter := img.Voters[id] != nil || img.Controllers[id] != nil
-	if q, err := log.Quorum(); err == nil && !voter {
-		voter = slices.Contains(q.Voters, id)
-	}
-	if voter {
+	q, _ := log.Quorum() // it has no voters when it cannot be read
+	if img.Voters[id] != nil || img.Controllers[id] != nil || slices.Contains(q.Voters, id) {
 		r.Roles = append(r.Roles, "controller")
 	}
 	return nil
