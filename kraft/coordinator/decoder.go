@@ -51,9 +51,6 @@ func (e *UnknownError) Error() string {
 	return fmt.Sprintf("unknown version %d of record type %d", e.Version, e.Type)
 }
 
-// errNoKey is a record that cannot be one of the topic.
-var errNoKey = errors.New("the record has no key")
-
 // Decode decodes a record. The error is an [*UnknownError], or says what cannot be read.
 func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 	r := &d.rec
@@ -66,7 +63,7 @@ func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 		return r, d.framed(value)
 	}
 	if key == nil {
-		return r, errNoKey
+		return r, errors.New("the record has no key")
 	}
 	d.rd.Reset(key)
 	if err := d.identify(d.rd.Int16()); err != nil {
@@ -110,12 +107,13 @@ func (d *Decoder) identify(number int16) error {
 	if err := d.rd.Err(); err != nil {
 		return fmt.Errorf("type of the record: %w", err)
 	}
-	t := d.topic.typeOf(number)
-	if t == nil {
-		return &UnknownError{Type: number, Version: -1}
+	for _, t := range d.topic.Records {
+		if t.Number == number {
+			d.rec.Type = t
+			return nil
+		}
 	}
-	d.rec.Type = t
-	return nil
+	return &UnknownError{Type: number, Version: -1}
 }
 
 func (d *Decoder) value(version int16) error {
@@ -171,11 +169,7 @@ func (d *Decoder) tagged(dst []byte, fields []field, places *[maxFields]int, ver
 		}
 		from := len(dst)
 		dst = append(dst, f.key...)
-		if f.kind == "struct" && !f.array && f.Nullable && d.rd.Uvarint() == 0 {
-			dst = append(dst, "null"...)
-		} else {
-			dst = d.whole(dst, f, version)
-		}
+		dst = d.field(dst, f, version)
 		if string(dst[from+len(f.key):]) == f.unset {
 			return dst[:from]
 		}
@@ -190,13 +184,9 @@ func (d *Decoder) tagged(dst []byte, fields []field, places *[maxFields]int, ver
 }
 
 func (d *Decoder) field(dst []byte, f *field, version int16) []byte {
-	if f.kind == "struct" && !f.array && f.Nullable && d.rd.Int8() < 0 {
+	if f.kind == "struct" && !f.array && f.Nullable && (f.Tag == nil && d.rd.Int8() < 0 || f.Tag != nil && d.rd.Uvarint() == 0) {
 		return append(dst, "null"...)
 	}
-	return d.whole(dst, f, version)
-}
-
-func (d *Decoder) whole(dst []byte, f *field, version int16) []byte {
 	if !f.array {
 		return d.scalar(dst, f, version)
 	}

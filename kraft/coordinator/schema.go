@@ -19,9 +19,9 @@ import (
 	"encoding/json"
 	"math"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
-	"unicode"
 )
 
 //go:embed schema/*.json
@@ -73,6 +73,7 @@ var Topics = sync.OnceValue(func() []*Topic {
 	if err != nil {
 		panic(err)
 	}
+	capital := regexp.MustCompile(`\B[A-Z]`)
 	topics := make([]*Topic, len(files))
 	for i, f := range files {
 		text, err := schemas.ReadFile(path.Join("schema", f.Name()))
@@ -83,7 +84,7 @@ var Topics = sync.OnceValue(func() []*Topic {
 			panic("coordinator: " + f.Name() + ": " + err.Error())
 		}
 		for _, t := range topics[i].Records {
-			t.DumpName = dumpName(t.Name)
+			t.DumpName = strings.ToUpper(capital.ReplaceAllString(t.Name, "_$0"))
 			prepare(t.Key)
 			prepare(t.Value.Fields)
 		}
@@ -118,26 +119,6 @@ func TypeNamed(name string) *Type {
 			if strings.EqualFold(t.Name, name) {
 				return t
 			}
-		}
-	}
-	return nil
-}
-
-func dumpName(name string) string {
-	var b strings.Builder
-	for i, r := range name {
-		if i > 0 && unicode.IsUpper(r) {
-			b.WriteByte('_')
-		}
-		b.WriteRune(unicode.ToUpper(r))
-	}
-	return b.String()
-}
-
-func (t *Topic) typeOf(number int16) *Type {
-	for _, r := range t.Records {
-		if r.Number == number {
-			return r
 		}
 	}
 	return nil
