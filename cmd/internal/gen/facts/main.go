@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"go/format"
 	"io"
+	"log"
 	"maps"
 	"os"
 	"slices"
@@ -23,8 +24,7 @@ import (
 
 func main() {
 	if err := run(os.Args[1:], os.Stdin, os.Stdout); err != nil {
-		fmt.Fprintln(os.Stderr, "facts:", err)
-		os.Exit(1)
+		log.Fatal("facts: ", err)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"go/format"
 	"io/fs"
+	"log"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,8 +29,7 @@ func main() {
 	dir := flag.String("dir", "metadata", "folder of the package to generate, with its schema folder inside")
 	flag.Parse()
 	if err := run(*dir); err != nil {
-		fmt.Fprintln(os.Stderr, "gen/metadata:", err)
-		os.Exit(1)
+		log.Fatal("gen/metadata: ", err)
 	}
 }
 
@@ -47,10 +47,8 @@ func run(dir string) error {
 		return err
 	}
 	for _, path := range old {
-		if files[filepath.Base(path)] == nil {
-			if err := os.Remove(path); err != nil {
-				return err
-			}
+		if err := os.Remove(path); err != nil {
+			return err
 		}
 	}
 	for name, text := range files {
@@ -85,14 +83,7 @@ func generate(schemas []*schema) (map[string][]byte, error) {
 			return nil, err
 		}
 	}
-	numbered := func(number func(*schema) *int16) []*schema {
-		all := slices.DeleteFunc(slices.Clone(schemas), func(s *schema) bool { return number(s) == nil })
-		slices.SortFunc(all, func(a, b *schema) int { return cmp.Compare(*number(a), *number(b)) })
-		return all
-	}
-	return files, write("types", "types", map[string][]*schema{
-		"Metadata": numbered(func(s *schema) *int16 { return s.APIKey }), "Control": numbered(func(s *schema) *int16 { return s.ControlType }),
-	})
+	return files, write("types", "types", slices.SortedFunc(slices.Values(schemas), func(a, b *schema) int { return cmp.Compare(a.Number(), b.Number()) }))
 }
 
 var templates = template.Must(template.New("").Funcs(template.FuncMap{"dumpName": dumpName, "constant": constant}).Parse(code))
@@ -301,14 +292,6 @@ func (f *field) Remark() string {
 
 // Zero returns the field's default as a Go expression.
 func (f *field) Zero() string { return cmp.Or(f.Default, f.kind().zero) }
-
-// Reset returns what a field holds before a version that has it is read; the memory of structures is kept for reuse.
-func (f *field) Reset() string {
-	if f.Fields != nil && f.IsArray() {
-		return "x." + f.Name + "[:0]"
-	}
-	return f.Zero()
-}
 
 // JSONName returns the name Kafka's JSON converters give a field: the schema's, with a small first letter.
 func (f *field) JSONName() string { return strings.ToLower(f.Name[:1]) + f.Name[1:] }
