@@ -28,7 +28,6 @@ type printer struct {
 
 // Work prints a chunk into memory.
 func (p *printer) Work(c *metalog.Chunk) error {
-	p.out, p.damage, p.err = p.out[:0], p.damage[:0], nil
 	each := c.Entries
 	if p.run.opts.Reverse {
 		each = c.Backward
