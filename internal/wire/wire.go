@@ -137,8 +137,8 @@ func AliasString(b []byte) string { return unsafe.String(unsafe.SliceData(b), le
 // Fail records a failure of a field that only the caller can see, unless there was one before.
 func (r *Reader) Fail(field, format string, args ...any) { r.fail(r.pos, field, format, args...) }
 
-// Tag is a tagged field that the schema does not know, kept as it was read.
-type Tag struct {
+// Tag is a tagged field that the schema does not know, kept as it was read. It is an alias, so that a public package can spell the same type.
+type Tag = struct {
 	Number uint32 // identifies the field within its structure
 	Data   []byte // its encoded value
 }

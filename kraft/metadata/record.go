@@ -50,7 +50,10 @@ func Str(s string) NullString { return NullString{String: s, Valid: true} }
 func nullString(s string, valid bool) NullString { return NullString{String: s, Valid: valid} }
 
 // Tag is a tagged field that the schema does not know, kept as it was read.
-type Tag = wire.Tag
+type Tag = struct {
+	Number uint32 // identifies the field within its structure
+	Data   []byte // its encoded value
+}
 
 // Record is a metadata record: one of the generated types, or [*Unknown].
 type Record interface {
