@@ -211,7 +211,7 @@ func (app *App) RegisterForms(cmd *cobra.Command, forms ...string) {
 func (app *App) Print(value any, text func(io.Writer) error) error {
 	switch app.Output {
 	case OutputJSON:
-		return WriteJSON(app.Out, value)
+		return encode.Indented(app.Out, value)
 	case OutputYAML:
 		return encode.YAML(app.Out, value)
 	}
@@ -274,6 +274,3 @@ func Text(text string) func(io.Writer) error {
 func Lines(lines []string) func(io.Writer) error {
 	return Text(strings.Join(append(text.Escaped(lines), ""), "\n"))
 }
-
-// WriteJSON prints a report as indented JSON.
-func WriteJSON(out io.Writer, report any) error { return encode.Indented(out, report) }

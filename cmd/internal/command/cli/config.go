@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -159,12 +160,7 @@ func refusedConfig(file string, r release.Release, verdict *config.Verdict) erro
 }
 
 // Located returns a place in a file as an editor understands it; line 0 is the file as a whole.
-func Located(file string, line int) string {
-	if line == 0 {
-		return file
-	}
-	return fmt.Sprintf("%s:%d", file, line)
-}
+func Located(file string, line int) string { return finding.Place{File: file, Line: line}.String() }
 
 // Configuration is the configuration of a node as it was read, and what its references can lead to: for root, only what the node's user may
 // read, and no variable of root's environment.

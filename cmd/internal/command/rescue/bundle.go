@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -161,7 +162,7 @@ func addReports(b *bundle.Bundle) error {
 		for _, log := range logs {
 			r.Add(verify.Log(log))
 		}
-		return errors.Join(cli.Text(r.Text(false))(text), cli.WriteJSON(asJSON, r))
+		return errors.Join(cli.Text(r.Text(false))(text), encode.Indented(asJSON, r))
 	})
 	logs = metalog.OnePerNode(logs)
 	add("timeline", ".jsonl", func(text, asJSON io.Writer) error { return writeTimeline(logs, text, asJSON) })
@@ -175,7 +176,7 @@ func addReports(b *bundle.Bundle) error {
 			if err != nil {
 				return err
 			}
-			return errors.Join(cli.Text(r.Text())(text), cli.WriteJSON(asJSON, r))
+			return errors.Join(cli.Text(r.Text())(text), encode.Indented(asJSON, r))
 		})
 	}
 	return nil

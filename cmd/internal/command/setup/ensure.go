@@ -35,7 +35,7 @@ type Start struct {
 	DryRun    bool
 }
 
-// NewEnsure builds the command ensure. It first calls takePart, unless nil, which takes the steps of a recovery that is under way. Its error says
+// NewEnsure builds the command ensure. It first calls takePart, which takes the steps of a recovery that is under way. Its error says
 // what comes before this node; unled, that the node starts before a controller leads.
 func NewEnsure(app *cli.App, takePart func(*Start) (unled bool, err error)) *cobra.Command {
 	o := &ensureOptions{takePart: takePart}
@@ -101,16 +101,12 @@ func runEnsure(app *cli.App, cmd *cobra.Command, o *ensureOptions) error {
 	return err
 }
 
-func (o *ensureOptions) recover(req format.Request) error {
-	if o.takePart == nil {
-		return nil
-	}
+func (o *ensureOptions) recover(req format.Request) (err error) {
 	start := &Start{Node: req.Node, ClusterID: req.ClusterID, Wait: o.wait, DryRun: o.dryRun}
 	if start.ClusterID == auto {
 		start.ClusterID = ""
 	}
-	unled, err := o.takePart(start)
-	o.unled = unled
+	o.unled, err = o.takePart(start)
 	return err
 }
 
