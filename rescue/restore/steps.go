@@ -87,6 +87,7 @@ func (p *Plan) Work() (stage.Work, *Plan, error) {
 // Text returns the plan, or the report once it was carried out, for people.
 func (p *Plan) Text() string {
 	p = text.Escaped(p)
+	p.details = p.Backup.Details // the copy that is escaped
 	var b strings.Builder
 	out := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	verb := "restore into"

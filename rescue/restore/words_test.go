@@ -212,3 +212,16 @@ func TestNoRandomness(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestTheManifestCannotAddLinesToTheText(t *testing.T) {
+	files, details := node1(true, func(_ map[string]string, d *backup.Details) {
+		d.MetadataVersion, d.Voters[1].DirectoryID = "x\nforged", "y\nforged"
+	})
+	p, err := restore.NewPlan(pack(t, archive.Backup, files, details), options(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := p.Text(); strings.Contains(text, "\nforged") {
+		t.Error(text)
+	}
+}
