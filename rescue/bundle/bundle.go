@@ -189,7 +189,8 @@ func (b *Bundle) scan(file string, r io.Reader) error {
 	})
 	report.Bytes += size
 	if len(report.Hits) > 0 && !b.opts.AcceptHits {
-		return fault.New(fault.Failure, "where that value is no secret but the same text as one, --accept-hits writes the bundle, and its report lists all such places", "%w", report.Hits[0])
+		return fault.New(fault.Failure,
+			"where that value is no secret but the same text as one, --accept-hits writes the bundle, and its report lists all such places", "%w", report.Hits[0])
 	}
 	return err
 }

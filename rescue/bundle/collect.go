@@ -177,7 +177,8 @@ type Config struct {
 func (b *Bundle) config(c Config) error {
 	folder, err := folderOf(c.Data)
 	if err != nil {
-		return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)", "%s: %w", c.Source, err)
+		return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)",
+			"%s: %w", c.Source, err)
 	}
 	name := path.Join(folder, path.Base(strings.ReplaceAll(c.Source, `\`, "/")))
 	name = b.unused(strings.TrimSuffix(name, path.Ext(name)), path.Ext(name))

@@ -240,8 +240,13 @@ func (r *result) checkArchive(what string, dirs ...string) error {
 	return err
 }
 
+// archiveReport is what is said of an archive: as text, and as the JSON of the value.
+type archiveReport interface{ text() string }
+
 // writeArchive makes an archive, with a report beside it. Before it gets its name, it is read back, verified, and handed to check.
-func (r *result) writeArchive(mode fs.FileMode, report interface{ text() string }, write func(io.Writer) (archive.Manifest, error), check func(*archive.Archive) error) error {
+func (r *result) writeArchive(mode fs.FileMode, report archiveReport,
+	write func(io.Writer) (archive.Manifest, error), check func(*archive.Archive) error,
+) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	var written archive.Manifest

@@ -174,7 +174,8 @@ func outsideLogDirs(dir string) error {
 func validLog(a *archive.Archive) error {
 	findings, err := backup.Check(a)
 	if err == nil && len(findings.Problems) > 0 {
-		return cli.UsageError(fmt.Errorf("the log in the backup is damaged: %s", findings.Problems[0]), "use another backup; kraftctl backup verify lists all problems")
+		return cli.UsageError(fmt.Errorf("the log in the backup is damaged: %s", findings.Problems[0]),
+			"use another backup; kraftctl backup verify lists all problems")
 	}
 	return err
 }
