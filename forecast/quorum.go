@@ -289,7 +289,8 @@ func (s *situation) votersLine() string {
 			}
 		}
 	}
-	return "Set controller.quorum.voters=" + strings.Join(voters, ",") + " in every configuration: a static quorum does not take its voters from controller.quorum.bootstrap.servers."
+	return "Set controller.quorum.voters=" + strings.Join(voters, ",") +
+		" in every configuration: a static quorum does not take its voters from controller.quorum.bootstrap.servers."
 }
 
 func (s *situation) join() {

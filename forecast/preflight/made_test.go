@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // versioned is a record to be written at a version.
@@ -306,6 +307,20 @@ func TestVoters(t *testing.T) {
 		r := check(t, fsys, ".", c.release, withVoters(c.voters...))
 		if f := first(r, preflight.Stops); (f == nil) != c.loads || f != nil && f.Rule != "voters-changed" {
 			t.Errorf("%v: %s", c, said(t, r))
+		}
+	}
+}
+
+// Kafka 3.7 has another name for the key that allows levels which are not stable yet.
+func TestUnstableByItsOldName(t *testing.T) {
+	const node = "process.roles=controller\nnode.id=1\nlisteners=C://:9093\ncontroller.listener.names=C\ncontroller.quorum.voters=1@c1:9093\n"
+	fsys := made(nil, batch(1, mv(release.V3_7.LatestMetadataVersion().Level)))
+	for value, want := range map[string]preflight.Verdict{"true": preflight.Loads, "false": preflight.Fails} {
+		r := check(t, fsys, ".", "3.7", func(o *preflight.Options) {
+			o.Config = config.Check([]byte(node+"unstable.metadata.versions.enable="+value), config.Options{Release: o.Release})
+		})
+		if r.Verdict != want {
+			t.Errorf("%s: %s", value, said(t, r))
 		}
 	}
 }

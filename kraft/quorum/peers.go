@@ -50,7 +50,8 @@ func Controllers(node *config.Node) remote.Options {
 		}
 	}
 	if len(o.Servers) == 0 || len(node.ControllerListenerNames) == 0 {
-		return remote.Options{Unusable: fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names", "%s names no controllers", node.File)}
+		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names", "%s names no controllers", node.File)
+		return remote.Options{Unusable: err}
 	}
 	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerNames[0])
 	o.ReadFile = node.Disk.ReadFile
