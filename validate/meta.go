@@ -23,7 +23,8 @@ func (f *Found) own() {
 		paths[s.Path] = s.Path
 	}
 	for i := range f.Metas {
-		for m, dir := &f.Metas[i], f.Metas[i].Path; m.Owner == "" && dir != path.Dir(dir); {
+		m := &f.Metas[i]
+		for dir := m.Path; m.Owner == "" && dir != path.Dir(dir); {
 			dir = path.Dir(dir)
 			m.Owner = cmp.Or(paths[path.Join(dir, "server.properties")], paths[dir+".properties"])
 		}

@@ -16,7 +16,8 @@ func controllerProtocol(n *node) string { return n.protocol(n.controllerName()) 
 
 func securityProtocolDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, controllerProtocol, nil, func(n, ref *node) {
-		r.at(n, n.given(protocolsKey, controllerKey), "this node speaks %s with controllers, and they speak %s", controllerProtocol(n), controllerProtocol(ref)).
+		own, theirs := controllerProtocol(n), controllerProtocol(ref)
+		r.at(n, n.given(protocolsKey, controllerKey), "this node speaks %s with controllers, and they speak %s", own, theirs).
 			see(ref, ref.given(protocolsKey, controllerKey), "the controllers' protocol")
 	})
 	named, internal := map[string][]*node{}, map[string]bool{}

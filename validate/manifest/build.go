@@ -169,7 +169,8 @@ func (c *container) check(props settings) {
 		c.refusedByScript()
 	}
 	if _, err := clusterid.Parse(c.ClusterID); err != nil && c.ClusterID != "" && c.certain && release.FormatsByName.Contains(c.rules()) {
-		c.fault(ClusterIDRefused, "cluster.id", c.ClusterIDPlace, fmt.Sprintf("Kafka %s takes only a UUID for a cluster ID, and %s is none", c.rules(), c.ClusterID),
+		c.fault(ClusterIDRefused, "cluster.id", c.ClusterIDPlace,
+			fmt.Sprintf("Kafka %s takes only a UUID for a cluster ID, and %s is none", c.rules(), c.ClusterID),
 			"Make one with kraftctl random-uuid.")
 	}
 }
@@ -215,7 +216,8 @@ func (c *container) tooLarge() {
 	options := cmp.Or(c.env.get("KAFKA_HEAP_OPTS"), setting{value: "-Xmx1G"})
 	heap, limit := heapSize().FindStringSubmatch(options.value), bytesOf(c.memory.text())
 	if heap != nil && limit != 0 && limit <= bytesOf(heap[1]) {
-		c.fault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place, fmt.Sprintf("Java may take %s for its heap alone, and the container gets %s", heap[1], c.memory.value),
+		c.fault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
+			fmt.Sprintf("Java may take %s for its heap alone, and the container gets %s", heap[1], c.memory.value),
 			"Set KAFKA_HEAP_OPTS to half of the limit, as in -Xmx512m -Xms512m for 1Gi, or raise the limit.")
 	}
 }
@@ -301,7 +303,8 @@ func (c *container) refusedByScript() {
 		case q.forbidden && c.env.isSet(name):
 			c.fault(ContainerExits, name, c.env.get(name).place, exits+"the start script of "+c.image.name+" refuses "+name, q.fix)
 		case q.forbidden && c.injected.has(name) && !c.env.has(name):
-			c.fault(ContainerExits, name, c.place, fmt.Sprintf(exits+"Kubernetes sets %s for the Service %s, and %s refuses it", name, c.injected.value(name), c.image.name),
+			c.fault(ContainerExits, name, c.place,
+				fmt.Sprintf(exits+"Kubernetes sets %s for the Service %s, and %s refuses it", name, c.injected.value(name), c.image.name),
 				"Set enableServiceLinks: false in the pod's spec, or rename the Service.")
 		}
 	}

@@ -63,7 +63,8 @@ func (p *project) read() {
 	for _, layer := range p.layers {
 		for _, f := range layer.pairs() {
 			if !seen[f.key.value] {
-				seen[f.key.value], services = true, append(services, p.merged(f.key.value))
+				seen[f.key.value] = true
+				services = append(services, p.merged(f.key.value))
 			}
 		}
 	}

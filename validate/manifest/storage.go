@@ -47,7 +47,8 @@ func (c *container) deploy() {
 	c.JavaOptions = c.javaOptions()
 	if asked := askedPort().FindStringSubmatch(strings.Join(c.probe, " ")); asked != nil {
 		if port, _ := strconv.Atoi(asked[1]); !slices.ContainsFunc(node.Listeners, func(e config.Endpoint) bool { return e.Port == port }) {
-			c.fault(NeverReady, "listeners", c.place, fmt.Sprintf("%s never gets healthy: its health check asks port %d, where it does not listen", c.Name, port),
+			c.fault(NeverReady, "listeners", c.place,
+				fmt.Sprintf("%s never gets healthy: its health check asks port %d, where it does not listen", c.Name, port),
 				"Ask a port in its listeners; of a controller without the broker role, only whether it is open: nc -z localhost 9093.")
 		}
 	}

@@ -58,7 +58,8 @@ func (res resource) strimziNodes(pods []strimziPod) {
 	at := res.node
 	for _, p := range pods {
 		if p.Controller {
-			voters, at = append(voters, fmt.Sprintf("%d@%s:9090", p.id, p.host)), cmp.Or(p.get("spec", "replicas"), at)
+			voters = append(voters, fmt.Sprintf("%d@%s:9090", p.id, p.host))
+			at = cmp.Or(p.get("spec", "replicas"), at)
 		}
 	}
 	quorum := setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at.Place}
