@@ -204,8 +204,8 @@ func fold(text string) string {
 	return strings.Join(strings.Fields(text), " ")
 }
 
-// index has the words of each message and of its rules, true for those of its text, and how much a word says: rare ones more.
-var index = sync.OnceValues(func() (all []map[string]bool, weight map[string]float64) {
+// index returns the words of each message and of its rules, true for those of its text, and how much a word says: rare ones more.
+func index() (all []map[string]bool, weight map[string]float64) {
 	weight = map[string]float64{}
 	for _, m := range Messages() {
 		both := words(strings.Join(m.Rules, " "))
@@ -222,7 +222,7 @@ var index = sync.OnceValues(func() (all []map[string]bool, weight map[string]flo
 		weight[word] = math.Log(1 + float64(len(all))/count)
 	}
 	return all, weight
-})
+}
 
 // Closest lists the messages that share most words with a text, the closest first; at most n, and none that shares less than a fifth.
 // Rare words count most.
@@ -251,9 +251,7 @@ func Closest(text string, n int) []*Message {
 // words returns the words of a text that can distinguish messages: of three letters or more, keys of configurations whole.
 func words(text string) map[string]bool {
 	found := map[string]bool{}
-	for _, word := range strings.FieldsFunc(fold(text), func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '.' && r != '_'
-	}) {
+	for _, word := range strings.FieldsFunc(fold(text), func(r rune) bool { return noWord(r) && r != '.' && r != '_' }) {
 		if word = strings.Trim(word, "._"); len(word) >= 3 && strings.IndexFunc(word, unicode.IsLetter) >= 0 {
 			found[word] = true
 		}

@@ -18,7 +18,7 @@ type container struct {
 	Node
 	place, imagePlace finding.Place // where it is defined, and where its image is
 	env               settings
-	injected          settings // variables that Kubernetes adds for each Service, with the place of the Service
+	injected          settings // variables that Kubernetes adds for each Service, with the name of the Service
 	// entrypoint and command are the words that replace the image's own; nil when nothing does.
 	entrypoint, command []string
 	user                string // who runs it instead of the image's user; empty when nobody does

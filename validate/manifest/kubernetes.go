@@ -188,7 +188,7 @@ func (p pod) container(from *node, title string) {
 	p.add(p.result, c)
 }
 
-// links adds the variables that Kubernetes sets for the Services of the pod's namespace.
+// links adds the variables that Kubernetes sets for the Services of the pod's namespace, as far as an image minds them.
 func (p pod) links(c *container) {
 	if p.spec.text("enableServiceLinks") == "false" {
 		return
@@ -199,9 +199,7 @@ func (p pod) links(c *container) {
 			service.text("spec", "clusterIP") == "None" || service.text("spec", "type") == "ExternalName" {
 			continue
 		}
-		for _, suffix := range []string{"_PORT", "_SERVICE_HOST", "_SERVICE_PORT"} {
-			c.injected.set(setting{name: strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + suffix, value: name, place: service.Place})
-		}
+		c.injected.set(setting{name: strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + "_PORT", value: name})
 	}
 }
 

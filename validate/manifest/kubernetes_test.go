@@ -180,11 +180,11 @@ func TestConfigMapText(t *testing.T) {
 		"process.roles=broker\nnode.id=@@ID@@\n":             "it is a template with @@",
 		"process.roles=broker\nnode.id=1\nlog.dirs=$(D)/x\n": "it is a template with $(",
 	} {
-		if have := incomplete(text); !strings.HasPrefix(have, why) || why == "" && have != "" {
+		if have := (&Node{Text: []byte(text)}).incomplete(); !strings.HasPrefix(have, why) || why == "" && have != "" {
 			t.Errorf("%q: %q, want %q", text, have, why)
 		}
 	}
-	if hasKey("xprocess.roles=\nprocess.rolesx=\n", "process.roles") || !hasKey(" process.roles", "process.roles") {
+	if (&node{value: "xprocess.roles=\nprocess.rolesx=\n"}).isServerProperties() || !(&node{value: " process.roles"}).isServerProperties() {
 		t.Error("the key is found where it is not, or not where it is")
 	}
 }

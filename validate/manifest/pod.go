@@ -3,10 +3,9 @@ package manifest
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
@@ -123,7 +122,7 @@ func (c *container) mounted() bool {
 			c.append(q)
 		}
 	}
-	if why := incomplete(string(c.Text)); why != "" {
+	if why := c.incomplete(); why != "" {
 		p.result.leaveOut(c.Name, "the server.properties of ConfigMap %s is mounted, and %s", from.name(), why)
 		return true
 	}
@@ -153,8 +152,7 @@ func (p pod) propertiesOf(volume string, any bool) (from resource, value *node) 
 		}
 		for _, source := range append([]*node{v}, v.list("projected", "sources")...) {
 			configMap, _ := p.one("ConfigMap", source.text("configMap", "name"))
-			found := configMap.get("data", "server.properties")
-			if found != nil && found.kind == yaml.ScalarNode && hasKey(found.value, "process.roles") {
+			if found := configMap.get("data", "server.properties"); found.isServerProperties() {
 				return configMap, found
 			}
 		}
@@ -167,11 +165,11 @@ func (p pod) propertiesOf(volume string, any bool) (from resource, value *node) 
 func (res resource) configMap() {
 	for _, f := range res.pairs("data") {
 		key, value := f.key.value, f.value
-		if res.used[value] || value.kind != yaml.ScalarNode || !strings.HasSuffix(key, ".properties") || !hasKey(value.value, "process.roles") {
+		if res.used[value] || !strings.HasSuffix(key, ".properties") || !value.isServerProperties() {
 			continue
 		}
 		n := Node{Name: "ConfigMap/" + res.name() + " " + key, Text: []byte(value.value), Lines: res.textLines(value)}
-		if why := incomplete(value.value); why != "" {
+		if why := n.incomplete(); why != "" {
 			res.result.leaveOut(n.Name, "%s", why)
 			continue
 		}
@@ -179,18 +177,19 @@ func (res resource) configMap() {
 	}
 }
 
-func hasKey(text, key string) bool {
-	props, _ := java.ParseProperties([]byte(text)) // what can be read of a broken one says enough
-	_, found := props.Get(key)
+// isServerProperties reports whether a value of a ConfigMap is the configuration of a node.
+func (n *node) isServerProperties() bool {
+	props, _ := java.ParseProperties([]byte(n.text())) // what can be read of a broken one says enough
+	_, found := props.Get("process.roles")
 	return found
 }
 
 // incomplete returns why a properties text is none that a node reads; empty when it may be.
-func incomplete(text string) string {
-	if !hasKey(text, "node.id") && !hasKey(text, "broker.id") {
+func (n *Node) incomplete() string {
+	props, _ := java.ParseProperties(n.Text)
+	if !slices.ContainsFunc(props.Entries(), func(e java.Entry) bool { return e.Key == "node.id" || e.Key == "broker.id" }) {
 		return "it has no node.id, so a script completes it"
 	}
-	props, _ := java.ParseProperties([]byte(text))
 	for _, e := range props.Deciding() {
 		if hole := Hole(e.Value); hole != "" {
 			return "it is a template with " + hole + " in it"
