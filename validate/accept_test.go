@@ -106,3 +106,19 @@ func TestBaseline(t *testing.T) {
 		}
 	}
 }
+
+// A comment accepts the findings of its own file, also when the node is defined in another one.
+func TestCommentInAnotherFile(t *testing.T) {
+	files := memory{
+		"compose.yaml": "services: {k: {image: 'apache/kafka:4.1.0', env_file: k.env}}\n",
+		"k.env":        "# kraftctl:ignore unknown-key for our plugin\nKAFKA_NUM_NETWROK_THREADS=3\n",
+	}
+	found, err := validate.Find(files.fs(), nil, nil, []string{"."})
+	if err != nil {
+		t.Fatal(err)
+	}
+	report := validate.Check(found.Sources, validate.Options{Release: release.V4_3})
+	if has(report, "unknown-key") || len(report.Suppressed) != 1 || report.Suppressed[0].File != "k.env" {
+		t.Errorf("found %+v, accepted %+v", report.Findings, report.Suppressed)
+	}
+}

@@ -298,9 +298,7 @@ func (f *Found) addNodes(result manifest.Result) {
 		if deployments[n.Profile] == nil { // which profiles are chosen together nobody knows
 			deployments[n.Profile] = &Deployment{File: result.File, LeftOut: leftOut, Scattered: result.Scattered}
 		}
-		f.Sources = append(f.Sources, Source{
-			Path: name, Text: n.Text, Origin: result.Data, Container: n, Release: n.Release, Deployment: deployments[n.Profile],
-		})
+		f.Sources = append(f.Sources, Source{Path: name, Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[n.Profile]})
 		if n.ClusterID != "" { // version 0 may lack the node ID
 			text := "version=0\ncluster.id=" + n.ClusterID + "\n"
 			f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte(text), Given: &n.ClusterIDPlace})

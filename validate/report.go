@@ -158,9 +158,9 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 	for file, text := range texts {
 		comments[file] = ignoresIn(text, false)
 	}
-	for _, src := range sources {
-		if src.Origin != nil {
-			comments[src.Container.Lines[0].File] = ignoresIn(src.Origin, true)
+	if i := slices.IndexFunc(sources, func(s Source) bool { return s.Container.Origins != nil }); i >= 0 { // all nodes have the same
+		for file, lines := range sources[i].Container.Origins {
+			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), true)
 		}
 	}
 	return comments

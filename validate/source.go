@@ -42,7 +42,6 @@ type Source struct {
 	Container  manifest.Node
 	Release    *release.Release // the release of this node where the source names it, as an image tag does; nil for that of the Options
 	Deployment *Deployment      // what the node is started by; nil for a properties file, which says nothing of it
-	Origin     []byte           // the file that Text was put together from, for the comments in it; nil when Text is the file itself
 	Err        error            // says why the source could not be read; everything else but Path is empty then
 }
 

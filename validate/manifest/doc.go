@@ -27,10 +27,11 @@ import (
 type Node struct {
 	// Name distinguishes it from the others of its file, such as "kafka-1" or "StatefulSet/kafka[2]".
 	Name    string
-	Text    []byte           // what its server.properties would hold, one property to a line, under a comment that names the node
-	Lines   []finding.Place  // has a Place for each line of Text
-	Image   string           // the container image, or the version of a Strimzi resource; empty when the file does not say
-	Release *release.Release // the Kafka release of the image; nil when its tag does not say one we know
+	Text    []byte              // what its server.properties would hold, one property to a line, under a comment that names the node
+	Lines   []finding.Place     // has a Place for each line of Text
+	Origins map[string][]string // the lines of all files that were read with its own, for the comments in them
+	Image   string              // the container image, or the version of a Strimzi resource; empty when the file does not say
+	Release *release.Release    // the Kafka release of the image; nil when its tag does not say one we know
 	// ClusterID is the ID its storage is formatted with, and ClusterIDPlace where that is said; empty when the file does
 	// not say.
 	ClusterID      string
@@ -179,6 +180,7 @@ func Read(files []File, around Surroundings) []Result {
 		}
 		for j := range r.Nodes {
 			r.Nodes[j].mask()
+			r.Nodes[j].Origins = t.lines
 		}
 		if len(r.Nodes) > 0 {
 			r.Nodes[0].Faults = append(r.Nodes[0].Faults, r.parsed.repeated...)
