@@ -105,6 +105,8 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	var failLevel finding.Severity
 	_ = failLevel.UnmarshalText([]byte(o.failLevel)) // it is one
 	switch {
+	case o.writeBaseline && o.baseline == "":
+		return cli.UsageError(errors.New("--write-baseline goes with --baseline FILE"), "")
 	case o.write && !o.fix:
 		return cli.UsageError(errors.New("--write goes with --fix"), "")
 	case o.fix && app.Output != cli.OutputText:
@@ -125,10 +127,10 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	report := validate.Check(found.Sources, o.Options)
 	report.ReleaseFrom = from
 	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), found.NotChecked
+	if o.writeBaseline {
+		return writeBaseline(app, o.baseline, report)
+	}
 	if o.baseline != "" {
-		if o.writeBaseline {
-			return writeBaseline(app, o.baseline, report)
-		}
 		if err := applyBaseline(app, o.baseline, report); err != nil {
 			return err
 		}
