@@ -109,7 +109,7 @@ func (f *framer) peek(pos int64) []byte {
 	return f.read(f.head[:max(0, min(record.HeaderSize, f.end-pos))], pos)
 }
 
-// chunk is how much is read at a time, in bytes. Larger reads are not faster: see docs/performance.md.
+// chunk is how much is read at a time, in bytes. Larger reads are not faster.
 const chunk = 1 << 20
 
 // window is a reused piece of memory that shows parts of a file. The first error sticks: nothing is read after it, so that who asks for bytes

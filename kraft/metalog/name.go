@@ -1,9 +1,7 @@
 package metalog
 
 import (
-	"bufio"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -157,24 +155,30 @@ func (k Kind) Entry(b []byte, base int64) IndexEntry {
 // which is preallocated, has after its last entry. The error is one of reading, or that the file ends within an entry.
 func ReadIndex(r io.ReaderAt, kind Kind, base int64) iter.Seq2[IndexEntry, error] {
 	return func(yield func(IndexEntry, error) bool) {
-		size, in := kind.EntrySize(), bufio.NewReaderSize(io.NewSectionReader(r, 0, largest), probe)
-		for {
-			entry, err := in.Peek(size)
-			ended := errors.Is(err, io.EOF)
-			if (err == nil || ended) && leadingZeros(entry) == len(entry) {
-				return
+		size := kind.EntrySize()
+		buf := make([]byte, 4096*size)
+		for pos := int64(0); ; {
+			n, err := r.ReadAt(buf, pos)
+			for i := 0; i+size <= n; i += size {
+				entry := buf[i : i+size]
+				if leadingZeros(entry) == size || !yield(kind.Entry(entry, base), nil) {
+					return
+				}
 			}
-			if ended {
-				err = fmt.Errorf("the file ends within an entry: %d of %d bytes are there", len(entry), size)
+			if err == nil {
+				pos += int64(n)
+				continue
+			}
+			if err == io.EOF { //nolint:errorlint // ReadAt returns it bare
+				err = nil
+				if odd := n % size; odd != 0 && leadingZeros(buf[n-odd:n]) < odd {
+					err = fmt.Errorf("the file ends within an entry: %d of %d bytes are there", odd, size)
+				}
 			}
 			if err != nil {
 				yield(IndexEntry{}, err)
-				return
 			}
-			if !yield(kind.Entry(entry, base), nil) {
-				return
-			}
-			_, _ = in.Discard(size) // they are in its buffer
+			return
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // A search reads probe bytes at a time, and comes nearby before batch headers are read one by one.
-const probe, nearby = 64 << 10, 4 << 10
+const probe, nearby = 16 << 10, 4 << 10
 
 // SeekOffset returns the position of a batch at or before the one with the given offset, and not far from it.
 func (f *File) SeekOffset(offset int64) (int64, error) {
