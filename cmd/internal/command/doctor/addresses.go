@@ -73,10 +73,11 @@ func (c *cluster) reach(state *image.Image) (silent map[int32]bool) {
 				fmt.Errorf("%v. The broker runs: this is right behind a port-forward, and otherwise clients on this machine do not reach it", a.err)) //nolint:errorlint // without its hint
 		case c.withID(a.id) == nil && !remote.IsUnknownHost(a.err):
 			silent[a.id] = true
-			c.find(brokerDown, finding.Error, c.advertisedAt(a), "start it; if it runs, correct its advertised.listeners, or look for a firewall",
-				"broker %d does not answer: is it running? %v", a.id, a.err)
+			f := brokerDown.At(c.advertisedAt(a), "broker %d does not answer: is it running? %v", a.id, a.err)
+			f.Severity, f.Fix = finding.Error, "start it; if it runs, correct its advertised.listeners, or look for a firewall"
+			c.add(f)
 		default:
-			c.find(advertised, finding.Error, c.advertisedAt(a), "correct advertised.listeners of the broker, or the name resolution here",
+			c.find(advertised, c.advertisedAt(a), "correct advertised.listeners of the broker, or the name resolution here",
 				"broker %d is advertised at an address that cannot be reached from here: %v", a.id, a.err)
 		}
 	}
@@ -88,9 +89,6 @@ func (c *cluster) reach(state *image.Image) (silent map[int32]bool) {
 
 func (c *cluster) hears(id int32) bool {
 	w := c.leads()
-	if w == nil {
-		return false
-	}
 	time.Sleep(patience)
 	status, err := quorum.Describe(context.Background(), w.conn, w.conn.Servers()...)
 	return err == nil && !status.Silent(id)
@@ -120,13 +118,13 @@ func (c *cluster) refused(by *node, refusing []*advertiser, state *image.Image) 
 	first := refusing[0]
 	switch {
 	case by == nil:
-		c.find(forecast.LoginRefused, finding.Error, c.advertisedAt(first), "give all brokers the same users, and restart those that change",
+		c.find(forecast.LoginRefused, c.advertisedAt(first), "give all brokers the same users, and restart those that change",
 			"%s refuses a login that another broker accepts: %v", text.Nodes("broker", ids), first.err)
 	case len(ids) > 1:
-		c.find(forecast.LoginRefused, finding.Error, by.Place("inter.broker.listener.name"), "correct the user and password in its sasl.jaas.config, and restart it",
+		c.find(forecast.LoginRefused, by.Place("inter.broker.listener.name"), "correct the user and password in its sasl.jaas.config, and restart it",
 			"%s copies nothing from %s, which refuse its login: %v", by.Title(), text.Nodes("broker", ids), first.err)
 	default:
-		c.find(forecast.LoginRefused, finding.Error, c.advertisedAt(first), fmt.Sprintf("give both the same users and passwords in sasl.jaas.config, and restart broker %d", first.id),
+		c.find(forecast.LoginRefused, c.advertisedAt(first), fmt.Sprintf("give both the same users and passwords in sasl.jaas.config, and restart broker %d", first.id),
 			"broker %d refuses the login of %s: %v", first.id, by.Title(), first.err)
 	}
 }

@@ -245,7 +245,7 @@ func (c *cluster) disks(state *image.Image) {
 			continue
 		}
 		for _, message := range found[i] {
-			c.find(replicas, finding.Warning, finding.Place{File: dir.Name}, "see all: kraftctl inspect disks "+text.ShellQuote(dir.Name), "%s", message)
+			c.find(replicas, finding.Place{File: dir.Name}, "see all: kraftctl inspect disks "+text.ShellQuote(dir.Name), "%s", message)
 		}
 	}
 }

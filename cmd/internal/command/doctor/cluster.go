@@ -63,9 +63,9 @@ func (e *examination) clusters(report *validate.Report) []*cluster {
 	return all
 }
 
-func (c *cluster) find(rule *finding.Rule, severity finding.Severity, place finding.Place, fix, format string, args ...any) {
+func (c *cluster) find(rule *finding.Rule, place finding.Place, fix, format string, args ...any) {
 	f := rule.At(place, format, args...)
-	f.Severity, f.Fix = severity, fix
+	f.Fix = fix
 	c.add(f)
 }
 
@@ -184,14 +184,11 @@ func (c *cluster) examine() {
 }
 
 func (c *cluster) controllers() {
-	if len(c.ways) == 0 {
-		return
-	}
 	ctx, leads := context.Background(), c.leads()
 	for _, w := range c.ways {
 		for _, n := range w.nodes {
 			if leads != nil && n.self.ClusterID != "" && leads.status.ClusterID != "" && n.self.ClusterID != leads.status.ClusterID {
-				c.find(otherCluster, finding.Error, finding.Place{File: n.MetadataLogDir}, "give it its own disk, or correct the addresses of the controllers",
+				c.find(otherCluster, finding.Place{File: n.MetadataLogDir}, "give it its own disk, or correct the addresses of the controllers",
 					"%s is formatted for cluster %s, and its controllers are those of %s", n.Title(), n.self.ClusterID, leads.status.ClusterID)
 			}
 		}
@@ -236,7 +233,7 @@ func (c *cluster) brokersForControllers(ctx context.Context, w *way) {
 	}
 	for _, server := range w.Servers {
 		if broker, err := w.conn.IsBroker(ctx, server); err == nil && broker {
-			c.find(controllersAddress, finding.Error, w.place, "give the addresses of the controllers: "+where,
+			c.find(controllersAddress, w.place, "give the addresses of the controllers: "+where,
 				"a broker listens at %s, and %s looks for a controller there", server, w.nodes[0].Title())
 		}
 	}
@@ -246,7 +243,7 @@ func (c *cluster) noLeader(w *way) {
 	known, ok := errors.AsType[*cli.ExitError](w.err)
 	if len(w.nodes) > 0 && remote.RefusesLogin(w.err) {
 		c.checked("controllers")
-		c.find(controllers, finding.Error, w.place, known.Hint, "the controllers refuse the login of %s: %v", w.nodes[0].Title(), w.err)
+		c.find(controllers, w.place, known.Hint, "the controllers refuse the login of %s: %v", w.nodes[0].Title(), w.err)
 		return
 	}
 	if !ok || known.Code == cli.ExitUsage || len(w.nodes) == 0 && remote.Closed(w.err) {
@@ -266,5 +263,5 @@ func (c *cluster) noLeader(w *way) {
 		start = text.Nodes("node", down)
 	}
 	fix := fmt.Sprintf("start %s; %s. If half of the controllers or more have lost their disks: kraftctl recover --help", start, known.Hint)
-	c.find(controllers, finding.Error, w.place, fix, "%v: %s", known, strings.Join(known.Details, "; "))
+	c.find(controllers, w.place, fix, "%v: %s", known, strings.Join(known.Details, "; "))
 }

@@ -304,17 +304,17 @@ func (c *cluster) examineNode(n *node) {
 	reasons := strings.Join(text.Each(n.unready, func(check quorum.Check) string { return check.Role + ": " + check.Reason }), "; ")
 	switch {
 	case remote.RefusesLogin(n.err):
-		c.find(notReady, finding.Error, n.Place("sasl.jaas.config", "listeners"), "give the listener and the node the same credentials", "%s refuses its own login: %v", n.Title(), n.err)
+		c.find(notReady, n.Place("sasl.jaas.config", "listeners"), "give the listener and the node the same credentials", "%s refuses its own login: %v", n.Title(), n.err)
 	case n.err != nil:
 		c.skip("whether "+n.Title()+" is ready", n.err)
 	case !n.up && !n.runs:
-		c.find(notReady, finding.Error, n.Place(), "start it", "%s does not run: %s", n.Title(), reasons)
+		c.find(notReady, n.Place(), "start it", "%s does not run: %s", n.Title(), reasons)
 	default:
 		fix := "if it has just started, wait. Otherwise look into its log; if it hangs, restart it"
 		if !n.runs {
 			fix += "; if it does not run, see who has its port: ss -ltnp"
 		}
-		c.find(notReady, finding.Error, n.Place(), fix+". Then check it again: kraftctl ready -c "+text.ShellQuote(n.File), "%s is not ready: %s", n.Title(), reasons)
+		c.find(notReady, n.Place(), fix+". Then check it again: kraftctl ready -c "+text.ShellQuote(n.File), "%s is not ready: %s", n.Title(), reasons)
 	}
 	if n.log == nil {
 		c.skip("the log of "+n.Title(), errors.New("it was not found; give it as an argument, such as /var/log/kafka/server.log"))
@@ -337,7 +337,7 @@ func (c *cluster) runsWithFile(n *node) {
 	}
 	since, over := remote.Edited(n.Node, running)
 	if len(since) > 0 {
-		c.find(edited, finding.Warning, n.Place(since[0].Key), "restart the node, or undo the change",
+		c.find(edited, n.Place(since[0].Key), "restart the node, or undo the change",
 			"the file of %s has changed since the node started: %s", n.Title(), text.Some(text.Strings(since)))
 	}
 	if len(over) > 0 {
@@ -346,7 +346,7 @@ func (c *cluster) runsWithFile(n *node) {
 			own := func(name string) bool { return name == "" || name == strconv.Itoa(int(n.NodeID)) }
 			fix += ": " + unset(c.state, own, text.Each(over, func(d remote.Difference) string { return d.Key })...)
 		}
-		c.find(overridden, finding.Warning, n.Place(over[0].Key), fix,
+		c.find(overridden, n.Place(over[0].Key), fix,
 			"%s uses values that are set in the cluster, not those in its file: %s", n.Title(), text.Some(text.Strings(over)))
 	}
 }
