@@ -156,6 +156,20 @@ type Facts struct {
 	Running *image.Image
 }
 
+// AllControllers reports whether all controllers that the configurations of some nodes name are among these nodes.
+func AllControllers(nodes []Start) bool {
+	here := map[int32]bool{}
+	for _, n := range nodes {
+		if n.Verdict.Node.IsController() {
+			here[n.Verdict.Node.NodeID] = true
+		}
+	}
+	return !slices.ContainsFunc(nodes, func(s Start) bool {
+		n := s.Verdict.Node
+		return slices.ContainsFunc(n.Voters, func(v config.Voter) bool { return !here[v.ID] }) || len(n.Voters) == 0 && len(n.BootstrapServers) > len(here)
+	})
+}
+
 // Start is a node that starts.
 type Start struct {
 	Verdict *config.Verdict // what Kafka makes of its configuration

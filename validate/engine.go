@@ -35,9 +35,9 @@ func Check(sources []Source, opts Options) *Report {
 	}
 	slices.SortFunc(report.Files, func(a, b File) int { return cmp.Compare(a.Path, b.Path) })
 	report.Findings = findingsOf(nodes)
-	for _, f := range opts.Found {
-		if !slices.ContainsFunc(report.Findings, func(own finding.Finding) bool { return accepted(&own) == accepted(&f) }) {
-			report.Findings = append(report.Findings, f)
+	for _, c := range clusters {
+		if opts.Forecast != nil {
+			report.forecast(c, opts)
 		}
 	}
 	texts := textsOf(sources, opts.Metas)
@@ -47,6 +47,25 @@ func Check(sources []Source, opts Options) *Report {
 		report.Upgrade = &Upgrade{*opts.UpgradeTo, report.upgraded(sources, opts), changedDefaults(nodes, opts.Release, *opts.UpgradeTo)}
 	}
 	return report
+}
+
+// forecast adds what happens when the nodes of a cluster start, unless a rule has said it.
+func (r *Report) forecast(c *cluster, opts Options) {
+	var sources []*Source
+	for _, n := range c.nodes {
+		sources = append(sources, n.src)
+	}
+	findings, skipped := opts.Forecast(sources, c.release, c.partial)
+	for _, f := range findings {
+		if !slices.ContainsFunc(r.Findings, func(own finding.Finding) bool { return accepted(&own) == accepted(&f) }) {
+			f.Cluster = c.nodes[0].cluster
+			r.Findings = append(r.Findings, f)
+		}
+	}
+	for _, s := range skipped {
+		s.File = cmp.Or(s.File, sources[0].Path)
+		r.NotChecked, r.Notes = append(r.NotChecked, s), append(r.Notes, "not checked: "+s.What+": "+s.Because)
+	}
 }
 
 // readNodes returns the nodes of the sources that could be read, in the order of their paths.

@@ -82,8 +82,9 @@ type Options struct {
 	// Partial says that the sources are not a whole cluster, so that a node that is not among them is no finding.
 	Partial bool
 	Metas   []Meta // the meta.properties files beside the sources
-	// Found is what others have found in the sources. It is accepted, sorted and shown as if a rule had found it.
-	Found    []finding.Finding
+	// Forecast says what happens when the nodes of one cluster start, which may have others if it is partial; nil when nobody asks. What it
+	// finds is accepted and shown as if a rule had found it.
+	Forecast func(sources []*Source, r release.Release, partial bool) ([]finding.Finding, []finding.Skipped)
 	Settings *Settings // severities and ignores; nil for none
 	Ignored  []string  // the rules whose findings the caller accepts
 	// UpgradeTo asks what a newer release would add; nil for nothing.

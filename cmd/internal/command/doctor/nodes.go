@@ -250,7 +250,7 @@ func listens(app *cli.App, n *node) bool {
 
 // start asks what becomes of the nodes that are not ready, when they start now.
 func (c *cluster) start() {
-	facts := forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: c.state, Partial: c.state == nil && !c.whole()}
+	facts := forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: c.state, Partial: c.state == nil && !forecast.AllControllers(starts(c.nodes...))}
 	for _, n := range c.nodes {
 		if !n.ready && n.NodeID >= 0 { // whose disks are right for a node without an ID?
 			facts.Nodes = append(facts.Nodes, starts(n)...)
@@ -274,21 +274,6 @@ func starts(nodes ...*node) (all []forecast.Start) {
 		all = append(all, forecast.Start{Verdict: &config.Verdict{Node: n.Node}})
 	}
 	return all
-}
-
-func (c *cluster) whole() bool {
-	here := map[int32]bool{}
-	for _, n := range c.nodes {
-		if n.IsController() {
-			here[n.NodeID] = true
-		}
-	}
-	for _, n := range c.nodes {
-		if slices.ContainsFunc(n.Voters, func(v config.Voter) bool { return !here[v.ID] }) || len(n.Voters) == 0 && len(n.BootstrapServers) > len(here) {
-			return false
-		}
-	}
-	return true
 }
 
 // examineNode reports a node that is not ready, with what its log says; and of a broker that is, whether it runs with what is in its file.

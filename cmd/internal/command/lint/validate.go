@@ -126,7 +126,7 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	}
 	report := validate.Check(found.Sources, o.Options)
 	report.ReleaseFrom = from
-	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), found.NotChecked
+	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), append(report.NotChecked, found.NotChecked...)
 	if o.writeBaseline {
 		return writeBaseline(app, o.baseline, report)
 	}
@@ -196,9 +196,9 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 	}
 	if o.disk {
 		o.Metas = append(o.Metas, validate.OnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
-		o.Found, err = o.withDisks(app, found)
+		o.Forecast = withDisks(app)
 	}
-	return from, cli.UsageError(err, "")
+	return from, nil
 }
 
 // findRelease finds the release whose rules apply, and says where it was read; "" for the flag, or when nothing names one.
@@ -231,34 +231,34 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	return answer.From, nil
 }
 
-// withDisks returns what the log directories of this machine add to what the configurations say: what happens when their nodes start. Directories that
-// are not formatted here are no mistake of a configuration: they may be on another machine.
-func (o *validateOptions) withDisks(app *cli.App, found *validate.Found) ([]finding.Finding, error) {
-	facts := forecast.Facts{Release: o.Release, Now: app.Now(), Partial: true, JavaLogin: true}
-	for _, s := range found.Sources {
-		if s.Err != nil || s.Container.Lines != nil {
-			continue
+// withDisks returns the forecast by the log directories of this machine. Directories that are not formatted here are no mistake of a
+// configuration: they may be on another machine.
+func withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]finding.Finding, []finding.Skipped) {
+	return func(sources []*validate.Source, r release.Release, partial bool) (_ []finding.Finding, skipped []finding.Skipped) {
+		facts := forecast.Facts{Release: r, Now: app.Now(), JavaLogin: true}
+		for _, s := range sources {
+			if s.Container.Lines != nil {
+				continue
+			}
+			read, err := app.ReadConfig(s.Path)
+			if err != nil {
+				continue // it came from standard input
+			}
+			switch v := read.Check(r); {
+			case v.Refusal != nil: // which is a finding
+			case len(metaprops.Load(v.Node.Disk, v.Node.Directories()).In(metaprops.Formatted)) == 0:
+				skipped = append(skipped, finding.Skipped{File: s.Path, What: "the disks of " + s.Path, Because: "none of its log directories is formatted on this machine"})
+			default:
+				facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: v})
+			}
 		}
-		read, err := app.ReadConfig(s.Path)
+		facts.Partial = partial || len(facts.Nodes) < len(sources) || !forecast.AllControllers(facts.Nodes)
+		f, err := forecast.Of(facts)
 		if err != nil {
-			continue // it came from standard input
+			return nil, append(skipped, finding.Skipped{What: "what happens when the nodes start", Because: err.Error()})
 		}
-		v := read.Check(o.Release)
-		formatted := func(dir string) bool {
-			return len(metaprops.Load(v.Node.Disk, []string{dir}).In(metaprops.Formatted)) > 0
-		}
-		if v.Refusal == nil && slices.ContainsFunc(v.Node.Directories(), formatted) {
-			facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: v})
-		}
+		return f.Findings, append(skipped, f.NotChecked...)
 	}
-	if len(facts.Nodes) == 0 {
-		return nil, nil
-	}
-	r, err := forecast.Of(facts)
-	if err != nil {
-		return nil, err
-	}
-	return r.Findings, nil
 }
 
 // fixFiles shows what can be fixed, and writes it when asked. The result is the report of what is left.
