@@ -30,7 +30,10 @@ func (n *node) refusals() {
 	broken := slices.ContainsFunc(findings, func(f *draft) bool { return f.Severity == finding.Error })
 	for i, p := range n.verdict.Problems {
 		if !saidBetter(p, findings) && (i == 0 || !broken || p.Single) {
-			rule, _ := Lookup(cmp.Or(string(p.Code), "kafka-rejects"))
+			rule, own := Lookup(string(p.Code))
+			if !own {
+				rule, _ = Lookup("kafka-rejects")
+			}
 			rule.refusal(n, p, i > 0)
 		}
 	}
