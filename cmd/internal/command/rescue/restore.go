@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -116,8 +117,13 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 
 // restoreCopy makes a copy with an identity of its own, which is the work of recover.
 func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
-	if flags.DirectoryID != "" && flags.DirectoryID != restore.New {
+	switch {
+	case flags.DirectoryID != "" && flags.DirectoryID != restore.New:
 		return cli.UsageError(errors.New("a copy with a cluster ID of its own gets a directory ID of its own too"), "leave --directory-id out")
+	case len(flags.brokers) > 0:
+		return cli.UsageError(errors.New("no broker of the old cluster can join a copy with a cluster ID of its own"), "leave --broker-dir out")
+	case file == source.Stdin:
+		return cli.UsageError(errors.New("with --cluster-id the backup is read twice, and standard input cannot be"), "write it to a file, and name that")
 	}
 	o := &recoverOptions{
 		result:  result{dir, flags.Report},
