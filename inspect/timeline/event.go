@@ -14,46 +14,61 @@ import (
 // Kind names what happened.
 type Kind string
 
-const (
-	ControllerElected     Kind = "controller-elected"
-	ControllerRegistered  Kind = "controller-registered"
-	BrokerRegistered      Kind = "broker-registered"
-	BrokerFenced          Kind = "broker-fenced"
-	BrokerUnfenced        Kind = "broker-unfenced"
-	BrokerShutdown        Kind = "broker-shutdown"
-	BrokerUnregistered    Kind = "broker-unregistered"
-	DirectoryFailed       Kind = "directory-failed"
-	DirectoryAdded        Kind = "directory-added"
-	DirectoryCordoned     Kind = "directory-cordoned"
-	ISRShrunk             Kind = "isr-shrunk"
-	ISRExpanded           Kind = "isr-expanded"
-	LeaderMoved           Kind = "leader-moved"
-	LeaderUnclean         Kind = "leader-unclean"
-	PartitionOffline      Kind = "partition-offline"
-	ReplicaMoved          Kind = "replica-moved"
-	TopicCreated          Kind = "topic-created"
-	TopicDeleted          Kind = "topic-deleted"
-	PartitionsAdded       Kind = "partitions-added"
-	ReassignmentBegun     Kind = "reassignment-begun"
-	ReassignmentEnded     Kind = "reassignment-ended"
-	ReassignmentCancelled Kind = "reassignment-cancelled"
-	ConfigChanged         Kind = "config-changed"
-	ACLAdded              Kind = "acl-added"
-	ACLRemoved            Kind = "acl-removed"
-	QuotaChanged          Kind = "quota-changed"
-	UserChanged           Kind = "user-changed"
-	TokenChanged          Kind = "token-changed"
-	FeatureChanged        Kind = "feature-changed"
-	VoterAdded            Kind = "voter-added"
-	VoterRemoved          Kind = "voter-removed"
-	VoterUpdated          Kind = "voter-updated"
-	Migration             Kind = "migration"
-	SnapshotTaken         Kind = "snapshot-taken"
-	TransactionAborted    Kind = "transaction-aborted"
-	HistoryDiverged       Kind = "history-diverged"
-	TwoLeaders            Kind = "two-leaders"
-	Damage                Kind = "damage"
+// The kinds of events, each with its level.
+var (
+	ControllerElected     = newKind("controller-elected", Warn)
+	ControllerRegistered  = newKind("controller-registered", Info)
+	BrokerRegistered      = newKind("broker-registered", Info)
+	BrokerFenced          = newKind("broker-fenced", Warn)
+	BrokerUnfenced        = newKind("broker-unfenced", Good)
+	BrokerShutdown        = newKind("broker-shutdown", Warn)
+	BrokerUnregistered    = newKind("broker-unregistered", Warn)
+	DirectoryFailed       = newKind("directory-failed", Bad)
+	DirectoryAdded        = newKind("directory-added", Info)
+	DirectoryCordoned     = newKind("directory-cordoned", Warn)
+	ISRShrunk             = newKind("isr-shrunk", Warn)
+	ISRExpanded           = newKind("isr-expanded", Good)
+	LeaderMoved           = newKind("leader-moved", Info)
+	LeaderUnclean         = newKind("leader-unclean", Bad)
+	PartitionOffline      = newKind("partition-offline", Bad)
+	ReplicaMoved          = newKind("replica-moved", Info)
+	TopicCreated          = newKind("topic-created", Info)
+	TopicDeleted          = newKind("topic-deleted", Warn)
+	PartitionsAdded       = newKind("partitions-added", Info)
+	ReassignmentBegun     = newKind("reassignment-begun", Info)
+	ReassignmentEnded     = newKind("reassignment-ended", Good)
+	ReassignmentCancelled = newKind("reassignment-cancelled", Warn)
+	ConfigChanged         = newKind("config-changed", Info)
+	ACLAdded              = newKind("acl-added", Info)
+	ACLRemoved            = newKind("acl-removed", Info)
+	QuotaChanged          = newKind("quota-changed", Info)
+	UserChanged           = newKind("user-changed", Info)
+	TokenChanged          = newKind("token-changed", Info)
+	FeatureChanged        = newKind("feature-changed", Info)
+	VoterAdded            = newKind("voter-added", Info)
+	VoterRemoved          = newKind("voter-removed", Warn)
+	VoterUpdated          = newKind("voter-updated", Info)
+	Migration             = newKind("migration", Info)
+	SnapshotTaken         = newKind("snapshot-taken", Info)
+	TransactionAborted    = newKind("transaction-aborted", Warn)
+	HistoryDiverged       = newKind("history-diverged", Bad)
+	TwoLeaders            = newKind("two-leaders", Bad)
+	Damage                = newKind("damage", Bad)
 )
+
+// kinds and levels have what [newKind] made.
+var (
+	kinds  []Kind
+	levels = map[Kind]Level{}
+)
+
+func newKind(name Kind, level Level) Kind {
+	kinds, levels[name] = append(kinds, name), level
+	return name
+}
+
+// Kinds returns all kinds of events.
+func Kinds() []Kind { return kinds }
 
 // ofPartitions are the kinds of events for which records of partitions have to be read.
 var ofPartitions = []Kind{
@@ -70,31 +85,6 @@ const (
 	Warn Level = "warn"
 	Bad  Level = "bad"
 )
-
-// levels are the levels of kinds that are not Info.
-var levels = map[Kind]Level{
-	ControllerElected: Warn, BrokerFenced: Warn, BrokerUnfenced: Good, BrokerShutdown: Warn, BrokerUnregistered: Warn,
-	DirectoryFailed: Bad, DirectoryCordoned: Warn, ISRShrunk: Warn, ISRExpanded: Good, LeaderUnclean: Bad, PartitionOffline: Bad,
-	TopicDeleted: Warn, ReassignmentEnded: Good, ReassignmentCancelled: Warn, VoterRemoved: Warn, TransactionAborted: Warn, HistoryDiverged: Bad, TwoLeaders: Bad, Damage: Bad,
-}
-
-func levelOf(k Kind) Level {
-	if level, ok := levels[k]; ok {
-		return level
-	}
-	return Info
-}
-
-// Kinds returns all kinds of events.
-func Kinds() []Kind {
-	return []Kind{
-		ControllerElected, ControllerRegistered, BrokerRegistered, BrokerFenced, BrokerUnfenced, BrokerShutdown, BrokerUnregistered,
-		DirectoryFailed, DirectoryAdded, DirectoryCordoned, ISRShrunk, ISRExpanded, LeaderMoved, LeaderUnclean, PartitionOffline, ReplicaMoved,
-		TopicCreated, TopicDeleted, PartitionsAdded, ReassignmentBegun, ReassignmentEnded, ReassignmentCancelled, ConfigChanged,
-		ACLAdded, ACLRemoved, QuotaChanged, UserChanged, TokenChanged, FeatureChanged, VoterAdded, VoterRemoved, VoterUpdated,
-		Migration, SnapshotTaken, TransactionAborted, HistoryDiverged, TwoLeaders, Damage,
-	}
-}
 
 // Event is something that happened. Its JSON form is stable; docs/inspect-timeline.md describes it.
 type Event struct {
@@ -192,7 +182,7 @@ func (o *observer) begin(e *Event, kind Kind, level Level) *Event {
 
 func (o *observer) emit(kind Kind, nodes []int32, topics []string, format string, args ...any) {
 	if o.wants(kind) {
-		e := o.begin(new(Event), kind, levelOf(kind))
+		e := o.begin(new(Event), kind, levels[kind])
 		e.Nodes, e.Topics, e.Text = nodes, topics, fmt.Sprintf(format, args...)
 	}
 }

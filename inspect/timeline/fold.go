@@ -63,7 +63,7 @@ func (q *queue) subject(a about) *subject {
 	if len(q.subjects) > 2*maxWaiting {
 		maps.DeleteFunc(q.subjects, func(_ about, s *subject) bool { return s.event == nil })
 	}
-	s = &subject{level: levelOf(a.kind)}
+	s = &subject{level: levels[a.kind]}
 	var rest string
 	s.before, rest, _ = strings.Cut(a.words, "%s")
 	s.between, s.after, _ = strings.Cut(rest, "%s")

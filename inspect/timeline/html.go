@@ -27,24 +27,17 @@ var pageScript string
 //go:embed page_lanes.js
 var lanesScript string
 
-var page = template.Must(template.New("page").Parse(pageHTML))
-
 // pageData is what the page's script reads. Events come after it, as arrays, which take a third of the room of objects.
 type pageData struct {
-	Kinds       []pageKind `json:"kinds"`
-	Controllers []int32    `json:"controllers"`
-	Brokers     []int32    `json:"brokers"`
-	Copies      []string   `json:"copies"`
-	Histories   []History  `json:"histories"`
-	Terms       []Term     `json:"terms"`
-	Health      []Health   `json:"health"`
-	Fenced      []Fence    `json:"fenced"`
-	Topics      []string   `json:"topics"` // the names of topics; events have their indexes
-}
-
-type pageKind struct {
-	Name  Kind  `json:"name"`
-	Level Level `json:"level"`
+	Kinds       []Kind    `json:"kinds"`
+	Controllers []int32   `json:"controllers"`
+	Brokers     []int32   `json:"brokers"`
+	Copies      []string  `json:"copies"`
+	Histories   []History `json:"histories"`
+	Terms       []Term    `json:"terms"`
+	Health      []Health  `json:"health"`
+	Fenced      []Fence   `json:"fenced"`
+	Topics      []string  `json:"topics"` // the names of topics; events have their indexes
 }
 
 // WriteHTML writes a page that shows the timeline in a browser and needs nothing beside it: no network, no other files.
@@ -56,18 +49,18 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 		}
 		thin.add(e)
 	}
-	notes := slices.Clone(t.Notes)
+	shown := *t
 	if thin.minutes > 0 {
 		thin.fold()
-		notes = append(notes, thin.note())
+		shown.Notes = append(slices.Clip(t.Notes), thin.note())
 	}
 	out := bufio.NewWriterSize(w, 64<<10)
-	err := page.Execute(out, struct {
-		Title, ClusterID string
-		Copies, Notes    []string
-		Histories        []pageHistory
-	}{Title: strings.Join(t.Copies, ", "), ClusterID: t.ClusterID, Copies: t.Copies, Notes: notes, Histories: t.pageHistories()})
-	if err != nil {
+	page := template.New("page").Funcs(template.FuncMap{
+		"list":   func(copies []string) string { return strings.Join(copies, ", ") },
+		"short":  func(copies []string) []string { return text.Each(copies, path.Base) },
+		"number": func(index int) int { return index + 1 },
+	})
+	if err := template.Must(page.Parse(pageHTML)).Execute(out, shown); err != nil {
 		return err
 	}
 	if err := t.writeScript(out, thin.events); err != nil {
@@ -79,20 +72,13 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 // writeScript writes the data and the script of the page. JSON as Go writes it is safe within a script.
 func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 	d := pageData{
-		Copies: append([]string{}, t.Copies...), Histories: append([]History{}, t.Histories...), Terms: append([]Term{}, t.terms...),
+		Kinds: kinds, Copies: t.Copies, Histories: append([]History{}, t.Histories...), Terms: append([]Term{}, t.terms...),
 		Health: append([]Health{}, t.health.samples...), Fenced: append([]Fence{}, t.health.fences.list...), Topics: []string{},
 	}
 	d.nodes(events)
 	enc := json.NewEncoder(out)
 	out.WriteString("<script>\n\"use strict\";\nconst EVENTS = [\n") //nolint:errcheck // Flush reports it
-	kind, copies, topics := map[Kind]int{}, map[string]int{}, map[string]int{}
-	for i, k := range Kinds() {
-		kind[k] = i
-		d.Kinds = append(d.Kinds, pageKind{Name: k, Level: levelOf(k)})
-	}
-	for i, c := range d.Copies {
-		copies[c] = i
-	}
+	topics := map[string]int{}
 	for i := range events {
 		e := &events[i]
 		about, parts, have := make([]int, len(e.Topics)), []string{}, make([]int, len(e.Copies))
@@ -111,10 +97,10 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 			}
 		}
 		for j, name := range e.Copies {
-			have[j] = copies[name]
+			have[j] = slices.Index(t.Copies, name)
 		}
 		err := enc.Encode([]any{
-			e.Offset, e.LastOffset, e.Time, e.LastTime, e.Epoch, e.Controller, kind[e.Kind], e.pageText(), append([]int32{}, e.Nodes...), about, e.Count, have, e.History, parts,
+			e.Offset, e.LastOffset, e.Time, e.LastTime, e.Epoch, e.Controller, slices.Index(kinds, e.Kind), e.pageText(), append([]int32{}, e.Nodes...), about, e.Count, have, e.History, parts,
 			e.Level, 1 + e.more,
 		})
 		if err != nil {
@@ -156,25 +142,6 @@ func (d *pageData) nodes(events []Event) {
 		}
 	}
 	d.Brokers, d.Controllers = append([]int32{}, sorted(brokers)...), append([]int32{}, sorted(controllers)...)
-}
-
-type pageHistory struct {
-	// Index is its place in [Timeline.Histories], Number that as people count.
-	Index, Number int
-	Copies        string
-	Offset        int64
-}
-
-func (t *Timeline) pageHistories() []pageHistory {
-	var list []pageHistory
-	for i, h := range t.Histories {
-		var names []string
-		for _, c := range h.Copies {
-			names = append(names, path.Base(c))
-		}
-		list = append(list, pageHistory{Index: i, Number: i + 1, Copies: strings.Join(names, ", "), Offset: h.Offset})
-	}
-	return list
 }
 
 // Fence is a time in which a broker was fenced.

@@ -1,5 +1,5 @@
 // What a search looks at: the words of an event, its kind, epoch, controller, copies and all of its topics.
-const hay = events.map((e) => [e[TEXT], kinds[e[KIND]].name, "e" + e[EPOCH], "c" + e[CONTROLLER], ...e[TOPICS].map((t) => DATA.topics[t]), ...e[COPIES].map((c) => DATA.copies[c])].join(" ").toLowerCase());
+const hay = events.map((e) => [e[TEXT], kinds[e[KIND]], "e" + e[EPOCH], "c" + e[CONTROLLER], ...e[TOPICS].map((t) => DATA.topics[t]), ...e[COPIES].map((c) => DATA.copies[c])].join(" ").toLowerCase());
 const narrow = matchMedia("(max-width: 720px)");
 const rowHeight = () => narrow.matches ? 44 : 22;
 
@@ -23,7 +23,7 @@ function row(i) {
   div.className = "row " + e[LEVEL] + (i === picked ? " picked" : "") + (e[HISTORY] ? " other" : "");
   div.setAttribute("role", "row");
   const term = (e[EPOCH] >= 0 ? "e" + e[EPOCH] : "") + (e[CONTROLLER] >= 0 ? " c" + e[CONTROLLER] : "");
-  const cells = [["time soft", time(e[TIME])], ["offset", e[LAST] > e[OFFSET] ? e[OFFSET] + "-" + e[LAST] : e[OFFSET]], ["term soft", term], ["kind", kind.name], ["text", e[TEXT] + only(e)]];
+  const cells = [["time soft", time(e[TIME])], ["offset", e[LAST] > e[OFFSET] ? e[OFFSET] + "-" + e[LAST] : e[OFFSET]], ["term soft", term], ["kind", kind], ["text", e[TEXT] + only(e)]];
   for (const [name, text] of cells) {
     const cell = document.createElement("span");
     cell.className = name;
@@ -108,7 +108,7 @@ function build() {
     box.checked = true;
     box.value = i;
     box.onchange = filter;
-    label.append(box, " " + k.name + " (" + have.get(i) + ")");
+    label.append(box, " " + k + " (" + have.get(i) + ")");
     $("kinds").append(label);
   });
   for (const l of lanes) if (l.role !== "history") $("node").append(new Option(l.role + " " + l.name, l.id));

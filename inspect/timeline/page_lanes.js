@@ -74,7 +74,7 @@ function lasting(ms) {
 }
 
 const fenced = DATA.fenced.map((f) => ({ ...f, to: f.to || last })).filter((f) => f.to >= first);
-const twoLeaders = timed.filter((e) => kinds[e[KIND]].name === "two-leaders");
+const twoLeaders = timed.filter((e) => kinds[e[KIND]] === "two-leaders");
 
 const canvas = $("lanes"), height = lanes.length * LANE + 4 * PLOT + 22 + (quiet.length ? 16 : 0);
 canvas.style.height = height + "px"; // what does not fit on the page is scrolled to

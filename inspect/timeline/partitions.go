@@ -25,7 +25,7 @@ func (o *observer) topic(r *metadata.TopicRecord) {
 			return
 		}
 	}
-	e := o.begin(new(Event), TopicCreated, levelOf(TopicCreated))
+	e := o.begin(new(Event), TopicCreated, levels[TopicCreated])
 	e.Topics, e.Count, e.open, e.window = []string{strings.Clone(r.Name)}, 0, true, max(o.opts.Fold, time.Second).Milliseconds()
 	o.created, e.row = e, row
 }
@@ -81,7 +81,7 @@ func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
 	}
 	o.apply()
 	if o.wants(TopicDeleted) {
-		e := o.begin(new(Event), TopicDeleted, levelOf(TopicDeleted))
+		e := o.begin(new(Event), TopicDeleted, levels[TopicDeleted])
 		e.Topics, e.Count, e.Text = []string{name}, n, fmt.Sprintf("topic %s is deleted, with %s", name, text.Count(n, "partition"))
 	}
 }
