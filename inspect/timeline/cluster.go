@@ -16,29 +16,26 @@ import (
 func sorted[V any](m map[int32]V) []int32 { return slices.Sorted(maps.Keys(m)) }
 
 func (o *observer) config(r *metadata.ConfigRecord) {
-	resource := image.Resource{Type: r.ResourceType, Name: r.ResourceName}
-	old, had := o.image().Configs[resource][r.Name]
-	o.apply()
 	if !o.wants(ConfigChanged) {
 		return
 	}
+	old, had := o.image().Configs[image.Resource{Type: r.ResourceType, Name: r.ResourceName}][r.Name]
 	hidden := !o.opts.ShowSecrets && release.Sensitive(r.Name)
 	was, is := configured(old, had, hidden), configured(r.Value.String, r.Value.Valid, hidden)
 	if !had && !r.Value.Valid {
 		is = "default (it was not set)"
 	}
 	name := strings.Clone(r.ResourceName)
-	var nodes []int32
-	var topics []string
+	e := o.begin(new(Event), ConfigChanged, levels[ConfigChanged])
 	switch id, err := strconv.ParseInt(name, 10, 32); {
 	case name == "":
 		name = "(default)"
 	case r.ResourceType == image.TopicConfig:
-		topics = []string{name}
+		e.Topics = []string{name}
 	case err == nil:
-		nodes = []int32{int32(id)}
+		e.Nodes = []int32{int32(id)}
 	}
-	o.emit(ConfigChanged, nodes, topics, "%s %s: %s %s → %s", image.NameOr(image.ConfigTypes, r.ResourceType), name, r.Name, was, is)
+	e.Text = fmt.Sprintf("%s %s: %s %s → %s", image.NameOr(image.ConfigTypes, r.ResourceType), name, r.Name, was, is)
 }
 
 func configured(value string, set, hidden bool) string {
@@ -59,25 +56,23 @@ func (o *observer) quota(r *metadata.ClientQuotaRecord) {
 			was = number(v)
 		}
 	}
-	o.apply()
 	if !r.Remove {
 		is = number(r.Value)
 	}
-	o.emit(QuotaChanged, nil, nil, "quota of %s: %s %s → %s", name, r.Key, was, is)
+	o.emit(QuotaChanged, nil, "quota of %s: %s %s → %s", name, r.Key, was, is)
 }
 
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 func (o *observer) feature(r *metadata.FeatureLevelRecord) {
 	old, had := o.image().Features[r.Name]
-	o.apply()
 	switch {
 	case !had:
-		o.emit(FeatureChanged, nil, nil, "%s is set to %s", r.Name, level(r.Name, r.FeatureLevel))
+		o.emit(FeatureChanged, nil, "%s is set to %s", r.Name, level(r.Name, r.FeatureLevel))
 	case old > r.FeatureLevel:
-		o.emit(FeatureChanged, nil, nil, "%s is downgraded %s → %s", r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
+		o.emit(FeatureChanged, nil, "%s is downgraded %s → %s", r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
 	case old < r.FeatureLevel:
-		o.emit(FeatureChanged, nil, nil, "%s is upgraded %s → %s", r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
+		o.emit(FeatureChanged, nil, "%s is upgraded %s → %s", r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
 	}
 }
 
@@ -89,54 +84,13 @@ func level(feature string, n int16) string {
 	return strconv.Itoa(int(n))
 }
 
-func (o *observer) acl(r *metadata.AccessControlEntryRecord) {
-	o.apply()
-	if a := o.image().ACLs[r.Id]; a != nil {
-		o.emit(ACLAdded, nil, nil, "ACL added: %s", rule(a))
+// rule returns an access control entry in words, "User:alice ALLOW READ on TOPIC orders (PREFIXED) from *", or its ID if there is no such one.
+func (o *observer) rule(id metadata.UUID) string {
+	a := o.image().ACLs[id]
+	if a == nil {
+		return id.String()
 	}
-}
-
-func (o *observer) removeACL(r *metadata.RemoveAccessControlEntryRecord) {
-	what := r.Id.String()
-	if a := o.image().ACLs[r.Id]; a != nil {
-		what = rule(a)
-	}
-	o.apply()
-	o.emit(ACLRemoved, nil, nil, "ACL removed: %s", what)
-}
-
-// rule returns an access control entry in words: "User:alice ALLOW READ on TOPIC orders (PREFIXED) from *".
-func rule(a *image.ACL) string {
 	return fmt.Sprintf("%s %s %s on %s %s (%s) from %s", a.Principal, a.Permission, a.Operation, a.ResourceType, a.ResourceName, a.PatternType, a.Host)
-}
-
-func (o *observer) user(name string, mechanism int8) {
-	key := image.User{Name: name, Mechanism: mechanism}
-	old := o.image().Users[key]
-	o.apply()
-	now := o.image().Users[key]
-	what := "changed"
-	switch {
-	case now == nil:
-		what = "removed"
-	case old == nil:
-		what = "set"
-	}
-	o.emit(UserChanged, nil, nil, "user %s: %s credential is %s", name, image.NameOr(image.Mechanisms, mechanism), what)
-}
-
-func (o *observer) token(r *metadata.DelegationTokenRecord) {
-	old := o.image().Tokens[r.TokenId]
-	o.apply()
-	now := o.image().Tokens[r.TokenId]
-	if now == nil {
-		return
-	}
-	verb := "is issued"
-	if old != nil {
-		verb = "is renewed"
-	}
-	o.emit(TokenChanged, nil, nil, "delegation token %s of %s %s until %s", now.ID, now.Owner, verb, now.Expires)
 }
 
 func (o *observer) migration() {
@@ -150,16 +104,13 @@ func (o *observer) migration() {
 	if old != nil {
 		was = image.Name(image.MigrationStates, *old)
 	}
-	o.emit(Migration, nil, nil, "migration from ZooKeeper: %s → %s", was, image.Name(image.MigrationStates, *now))
+	o.emit(Migration, nil, "migration from ZooKeeper: %s → %s", was, image.Name(image.MigrationStates, *now))
 }
 
 func (o *observer) registerBroker(r *metadata.RegisterBrokerRecord) {
 	old := o.image().Brokers[r.BrokerId]
 	o.apply()
 	b := o.image().Brokers[r.BrokerId]
-	if b == nil {
-		return
-	}
 	o.fenced(b.ID, b.Fenced)
 	how := "registers"
 	switch {
@@ -182,7 +133,7 @@ func (o *observer) registerBroker(r *metadata.RegisterBrokerRecord) {
 	if len(notes) > 0 {
 		text += " (" + strings.Join(notes, ", ") + ")"
 	}
-	o.emit(BrokerRegistered, []int32{r.BrokerId}, nil, "%s", text)
+	o.emit(BrokerRegistered, []int32{r.BrokerId}, "%s", text)
 	if old != nil {
 		o.directories(old.Directories, b)
 	}
@@ -201,43 +152,41 @@ func (o *observer) brokerFlags(id int32) {
 	node := []int32{id}
 	switch {
 	case b.Fenced && !old.Fenced && old.InControlledShutdown:
-		o.emit(BrokerFenced, node, nil, "broker %d is fenced: its controlled shutdown is done", id)
+		o.emit(BrokerFenced, node, "broker %d is fenced: its controlled shutdown is done", id)
 	case b.Fenced && !old.Fenced:
-		o.emit(BrokerFenced, node, nil, "broker %d is fenced: it no longer leads or is in sync", id)
+		o.emit(BrokerFenced, node, "broker %d is fenced: it no longer leads or is in sync", id)
 	case old.Fenced && !b.Fenced:
-		o.emit(BrokerUnfenced, node, nil, "broker %d is unfenced", id)
+		o.emit(BrokerUnfenced, node, "broker %d is unfenced", id)
 	}
 	if b.InControlledShutdown && !old.InControlledShutdown {
-		o.emit(BrokerShutdown, node, nil, "broker %d begins a controlled shutdown", id)
+		o.emit(BrokerShutdown, node, "broker %d begins a controlled shutdown", id)
 	}
 	o.directories(old.Directories, b)
 	if cordoned := text.Strings(without(b.Cordoned, old.Cordoned)); len(cordoned) > 0 {
-		o.emit(DirectoryCordoned, node, nil, "broker %d cordons log directories: %s get no new replicas", id, strings.Join(cordoned, ", "))
+		o.emit(DirectoryCordoned, node, "broker %d cordons log directories: %s get no new replicas", id, strings.Join(cordoned, ", "))
 	}
 }
 
 // directories shows log directories that failed or came; directories that are not there any more after a change failed.
 func (o *observer) directories(old []metadata.UUID, b *image.Broker) {
 	if gone := text.Strings(without(old, b.Directories)); len(gone) > 0 && len(b.Directories) > 0 {
-		o.emit(DirectoryFailed, []int32{b.ID}, nil, "broker %d loses log directory %s; %s left", b.ID, strings.Join(gone, ", "), text.Count(len(b.Directories), "directory"))
+		o.emit(DirectoryFailed, []int32{b.ID}, "broker %d loses log directory %s; %s left", b.ID, strings.Join(gone, ", "), text.Count(len(b.Directories), "directory"))
 	}
 	if come := text.Strings(without(b.Directories, old)); len(come) > 0 && len(old) > 0 {
-		o.emit(DirectoryAdded, []int32{b.ID}, nil, "broker %d has the log directory %s", b.ID, strings.Join(come, ", "))
+		o.emit(DirectoryAdded, []int32{b.ID}, "broker %d has the log directory %s", b.ID, strings.Join(come, ", "))
 	}
 }
 
 func (o *observer) registerController(r *metadata.RegisterControllerRecord) {
-	old := o.image().Controllers[r.ControllerId]
-	o.apply()
 	how := "registers"
-	if old != nil && old.Incarnation != r.IncarnationId {
+	if old := o.image().Controllers[r.ControllerId]; old != nil && old.Incarnation != r.IncarnationId {
 		how = "registers again after a restart"
 	}
 	ready := ""
 	if r.ZkMigrationReady {
 		ready = ", ready for the migration from ZooKeeper"
 	}
-	o.emit(ControllerRegistered, []int32{r.ControllerId}, nil, "controller %d %s%s", r.ControllerId, how, ready)
+	o.emit(ControllerRegistered, []int32{r.ControllerId}, "controller %d %s%s", r.ControllerId, how, ready)
 }
 
 func (o *observer) voters(old map[int32]*image.Voter) {
@@ -246,17 +195,17 @@ func (o *observer) voters(old map[int32]*image.Voter) {
 		v, was := now[id], old[id]
 		switch {
 		case was == nil:
-			o.emit(VoterAdded, []int32{id}, nil, "voter %d is added (directory %s); voters are %s", id, v.Directory, numbers(sorted(now)))
+			o.emit(VoterAdded, []int32{id}, "voter %d is added (directory %s); voters are %s", id, v.Directory, numbers(sorted(now)))
 		case was.Directory != v.Directory:
-			o.emit(VoterUpdated, []int32{id}, nil, "voter %d has another directory: %s → %s", id, was.Directory, v.Directory)
+			o.emit(VoterUpdated, []int32{id}, "voter %d has another directory: %s → %s", id, was.Directory, v.Directory)
 		case !slices.Equal(was.Endpoints, v.Endpoints) || was.MinVersion != v.MinVersion || was.MaxVersion != v.MaxVersion:
-			o.emit(VoterUpdated, []int32{id}, nil, "voter %d is updated: %s, kraft.version %s", id,
+			o.emit(VoterUpdated, []int32{id}, "voter %d is updated: %s, kraft.version %s", id,
 				strings.Join(text.Strings(v.Endpoints), ", "), image.Range{Min: v.MinVersion, Max: v.MaxVersion})
 		}
 	}
 	for _, id := range sorted(old) {
 		if now[id] == nil {
-			o.emit(VoterRemoved, []int32{id}, nil, "voter %d is removed; voters are %s", id, numbers(sorted(now)))
+			o.emit(VoterRemoved, []int32{id}, "voter %d is removed; voters are %s", id, numbers(sorted(now)))
 		}
 	}
 }

@@ -180,30 +180,25 @@ func (o *observer) begin(e *Event, kind Kind, level Level) *Event {
 	return e
 }
 
-func (o *observer) emit(kind Kind, nodes []int32, topics []string, format string, args ...any) {
+// emit shows an event that is complete, if it is wanted.
+func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 	if o.wants(kind) {
 		e := o.begin(new(Event), kind, levels[kind])
-		e.Nodes, e.Topics, e.Text = nodes, topics, fmt.Sprintf(format, args...)
+		e.Nodes, e.Text = nodes, fmt.Sprintf(format, args...)
 	}
 }
 
-// look makes the events of a record and applies it.
+// look makes the events of a record and applies it. Some need the state after it, too.
 func (o *observer) look(s *metalog.Step, wanted bool) {
 	o.release(s.Timestamp, s.Epoch)
 	o.at, o.wanted = s, wanted
-	if s.Control != nil {
-		o.control()
-		return
-	}
 	switch r := s.Record.Record.(type) {
-	case *metadata.TopicRecord:
-		o.topic(r)
+	case nil:
+		o.control()
 	case *metadata.PartitionRecord:
 		o.partition(r)
 	case *metadata.PartitionChangeRecord:
 		o.partitionChange(r)
-	case *metadata.RemoveTopicRecord:
-		o.removeTopic(r)
 	case *metadata.RegisterBrokerRecord:
 		o.registerBroker(r)
 	case *metadata.FenceBrokerRecord:
@@ -212,19 +207,29 @@ func (o *observer) look(s *metalog.Step, wanted bool) {
 		o.brokerFlags(r.Id)
 	case *metadata.BrokerRegistrationChangeRecord:
 		o.brokerFlags(r.BrokerId)
-	case *metadata.UnregisterBrokerRecord:
+	case *metadata.AccessControlEntryRecord:
 		o.apply()
-		o.fenced(r.BrokerId, false)
-		o.emit(BrokerUnregistered, []int32{r.BrokerId}, nil, "broker %d is unregistered", r.BrokerId)
-	case *metadata.AbortTransactionRecord:
-		o.emit(TransactionAborted, nil, nil, "a transaction is aborted, and its %s with it: %s", text.Count(s.Dropped, "record"), cmp.Or(r.Reason.String, "no reason given"))
+		o.emit(ACLAdded, nil, "ACL added: %s", o.rule(r.Id))
+	case *metadata.ZkMigrationStateRecord:
+		o.migration()
 	default:
-		o.lookRest(s)
+		o.announce(r)
+		o.apply()
 	}
 }
 
-func (o *observer) lookRest(s *metalog.Step) {
-	switch r := s.Record.Record.(type) {
+// announce makes the events that follow from a record and the state before it.
+func (o *observer) announce(rec metadata.Record) {
+	switch r := rec.(type) {
+	case *metadata.TopicRecord:
+		o.topic(r)
+	case *metadata.RemoveTopicRecord:
+		o.removeTopic(r)
+	case *metadata.UnregisterBrokerRecord:
+		o.fenced(r.BrokerId, false)
+		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d is unregistered", r.BrokerId)
+	case *metadata.AbortTransactionRecord:
+		o.emit(TransactionAborted, nil, "a transaction is aborted, and its %s with it: %s", text.Count(o.at.Dropped, "record"), cmp.Or(r.Reason.String, "no reason given"))
 	case *metadata.RegisterControllerRecord:
 		o.registerController(r)
 	case *metadata.ConfigRecord:
@@ -233,23 +238,24 @@ func (o *observer) lookRest(s *metalog.Step) {
 		o.quota(r)
 	case *metadata.FeatureLevelRecord:
 		o.feature(r)
-	case *metadata.AccessControlEntryRecord:
-		o.acl(r)
 	case *metadata.RemoveAccessControlEntryRecord:
-		o.removeACL(r)
+		o.emit(ACLRemoved, nil, "ACL removed: %s", o.rule(r.Id))
 	case *metadata.UserScramCredentialRecord:
-		o.user(r.Name, r.Mechanism)
+		what := "set"
+		if o.image().Users[image.User{Name: r.Name, Mechanism: r.Mechanism}] != nil {
+			what = "changed"
+		}
+		o.emit(UserChanged, nil, "user %s: %s credential is %s", r.Name, image.NameOr(image.Mechanisms, r.Mechanism), what)
 	case *metadata.RemoveUserScramCredentialRecord:
-		o.user(r.Name, r.Mechanism)
+		o.emit(UserChanged, nil, "user %s: %s credential is removed", r.Name, image.NameOr(image.Mechanisms, r.Mechanism))
 	case *metadata.DelegationTokenRecord:
-		o.token(r)
+		what := "issued"
+		if o.image().Tokens[r.TokenId] != nil {
+			what = "renewed"
+		}
+		o.emit(TokenChanged, nil, "delegation token %s of %s is %s until %s", r.TokenId, r.Owner, what, image.Time(r.ExpirationTimestamp))
 	case *metadata.RemoveDelegationTokenRecord:
-		o.apply()
-		o.emit(TokenChanged, nil, nil, "delegation token %s is removed", r.TokenId)
-	case *metadata.ZkMigrationStateRecord:
-		o.migration()
-	default:
-		o.apply()
+		o.emit(TokenChanged, nil, "delegation token %s is removed", r.TokenId)
 	}
 }
 
@@ -262,7 +268,7 @@ func (o *observer) control() {
 		o.elected(c, leader)
 	case *metadata.KRaftVersionRecord:
 		if c.KRaftVersion != level {
-			o.emit(FeatureChanged, nil, nil, "kraft.version %d → %d", level, c.KRaftVersion)
+			o.emit(FeatureChanged, nil, "kraft.version %d → %d", level, c.KRaftVersion)
 		}
 	case *metadata.VotersRecord:
 		o.voters(voters)
@@ -290,7 +296,7 @@ func (o *observer) elected(c *metadata.LeaderChangeMessage, before image.Leader)
 	if lost := o.at.Epoch - before.Epoch - 1; before.Epoch >= 0 && lost > 0 {
 		words += fmt.Sprintf(" (%s in between without a leader)", text.Count(int(lost), "epoch"))
 	}
-	o.emit(ControllerElected, []int32{c.LeaderId}, nil, "%s", words)
+	o.emit(ControllerElected, []int32{c.LeaderId}, "%s", words)
 }
 
 func numbers(ids []int32) string { return cmp.Or(image.Numbers(ids), "nobody") }

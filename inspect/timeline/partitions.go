@@ -17,7 +17,6 @@ import (
 const fewTopics = 10
 
 func (o *observer) topic(r *metadata.TopicRecord) {
-	o.apply()
 	row := 1
 	if c := o.created; c != nil && c.goesOn(o.at.Timestamp, o.at.Epoch) {
 		if row = c.row + 1; c.row > fewTopics && o.opts.Fold > 0 {
@@ -33,9 +32,6 @@ func (o *observer) topic(r *metadata.TopicRecord) {
 func (o *observer) partition(r *metadata.PartitionRecord) {
 	topic := o.image().Topics.ByID(r.TopicId)
 	o.apply()
-	if topic == nil {
-		return
-	}
 	p, ok := topic.Partition(r.PartitionId)
 	if !ok {
 		return
@@ -69,29 +65,20 @@ func (o *observer) affects(topic *image.Topic, partition int32, a about, detail 
 func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
 	topic := o.image().Topics.ByID(r.TopicId)
 	if topic == nil {
-		o.apply()
 		return
 	}
-	name, n := topic.Name, topic.Len()
 	if o.onPage {
 		for p := range topic.Partitions() {
 			o.health.count(&p, -1)
 		}
 		o.sample()
 	}
-	o.apply()
-	if o.wants(TopicDeleted) {
-		e := o.begin(new(Event), TopicDeleted, levels[TopicDeleted])
-		e.Topics, e.Count, e.Text = []string{name}, n, fmt.Sprintf("topic %s is deleted, with %s", name, text.Count(n, "partition"))
-	}
+	e := o.begin(new(Event), TopicDeleted, levels[TopicDeleted])
+	e.Topics, e.Count, e.Text = []string{topic.Name}, topic.Len(), fmt.Sprintf("topic %s is deleted, with %s", topic.Name, text.Count(topic.Len(), "partition"))
 }
 
 func (o *observer) partitionChange(r *metadata.PartitionChangeRecord) {
 	topic := o.image().Topics.ByID(r.TopicId)
-	if topic == nil {
-		o.apply()
-		return
-	}
 	old, ok := topic.Partition(r.PartitionId)
 	o.apply()
 	if !ok {

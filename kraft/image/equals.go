@@ -48,9 +48,7 @@ func (m *matching) same(value []byte) bool {
 	var p *partition
 	if id, number, ok := metadata.PartitionOf(value); ok {
 		m.partitionCount++
-		if topic := m.topics.of(id); topic != nil {
-			p = topic.find(number)
-		}
+		p = m.topics.of(id).find(number)
 	}
 	if state, ok := m.alike.Of(value); ok && p != nil && *p == state {
 		return true

@@ -121,7 +121,7 @@ func (t *Topic) IDs() []int32 {
 	return append(ids, slices.Sorted(maps.Keys(t.sparse))...)
 }
 
-// Partition is one partition; false when there is none with that number.
+// Partition returns one partition; false when there is none with that number, or the topic is nil.
 func (t *Topic) Partition(id int32) (Partition, bool) {
 	if p := t.find(id); p != nil {
 		return t.lists.view(id, p), true
@@ -141,7 +141,10 @@ func (t *Topic) Partitions() iter.Seq[Partition] {
 }
 
 func (t *Topic) find(id int32) *partition {
-	if id >= 0 && int(id) < len(t.dense) {
+	switch {
+	case t == nil:
+		return nil
+	case id >= 0 && int(id) < len(t.dense):
 		return &t.dense[id]
 	}
 	return t.sparse[id]
