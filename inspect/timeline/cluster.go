@@ -26,7 +26,7 @@ func (o *observer) config(r *metadata.ConfigRecord) {
 		is = "default (it was not set)"
 	}
 	name := strings.Clone(r.ResourceName)
-	e := o.begin(new(Event), ConfigChanged, levels[ConfigChanged])
+	e := o.begin(new(Event), ConfigChanged)
 	switch id, err := strconv.ParseInt(name, 10, 32); {
 	case name == "":
 		name = "(default)"

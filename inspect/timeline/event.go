@@ -168,11 +168,11 @@ func (o *observer) apply() { o.build.Step(o.at) }
 func (o *observer) wants(k Kind) bool { return o.wanted && o.opts.wants(k) }
 
 // begin makes e an event of the record that is being looked at, which is shown if it is wanted.
-func (o *observer) begin(e *Event, kind Kind, level Level) *Event {
+func (o *observer) begin(e *Event, kind Kind) *Event {
 	r := o.at.Record
 	*e = Event{
 		Offset: r.Offset, LastOffset: r.Offset, Time: r.Timestamp, LastTime: r.Timestamp, Epoch: r.Epoch, Controller: o.image().Leader.ID,
-		Kind: kind, Level: level, Count: 1, Nodes: e.Nodes[:0], Topics: e.Topics[:0], parts: e.parts[:0],
+		Kind: kind, Level: levels[kind], Count: 1, Nodes: e.Nodes[:0], Topics: e.Topics[:0], parts: e.parts[:0],
 	}
 	if o.wants(kind) {
 		o.waiting = append(o.waiting, e)
@@ -183,7 +183,7 @@ func (o *observer) begin(e *Event, kind Kind, level Level) *Event {
 // emit shows an event that is complete, if it is wanted.
 func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 	if o.wants(kind) {
-		e := o.begin(new(Event), kind, levels[kind])
+		e := o.begin(new(Event), kind)
 		e.Nodes, e.Text = nodes, fmt.Sprintf(format, args...)
 	}
 }

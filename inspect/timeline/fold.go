@@ -33,11 +33,8 @@ type affected struct {
 
 // subject is what events have in common that are about the same.
 type subject struct {
-	level Level
-	// before, between and after are the words around the partitions and the detail.
-	before, between, after string
-	// event is the last one. It may still go on.
-	event *Event
+	words []string // those before, between and after the partitions and the detail
+	event *Event   // the last one; it may still go on
 }
 
 // goesOn reports whether a record of a time and an epoch may still become part of an event.
@@ -52,22 +49,19 @@ type queue struct {
 	spares   []*Event           // events about a few partitions that were handed on: there are millions, and their memory is used again
 	out      func(*Event) bool  // takes complete events, and is false when it wants no more; then done is set
 	done     bool
+	line     []byte // that of the last event
 }
 
 // subject returns what events have in common that are about the same as a.
 func (q *queue) subject(a about) *subject {
 	s := q.subjects[a]
-	if s != nil {
-		return s
+	if s == nil {
+		if len(q.subjects) > 2*maxWaiting {
+			maps.DeleteFunc(q.subjects, func(_ about, s *subject) bool { return s.event == nil })
+		}
+		s = &subject{words: strings.Split(a.words, "%s")}
+		q.subjects[a] = s
 	}
-	if len(q.subjects) > 2*maxWaiting {
-		maps.DeleteFunc(q.subjects, func(_ about, s *subject) bool { return s.event == nil })
-	}
-	s = &subject{level: levels[a.kind]}
-	var rest string
-	s.before, rest, _ = strings.Cut(a.words, "%s")
-	s.between, s.after, _ = strings.Cut(rest, "%s")
-	q.subjects[a] = s
 	return s
 }
 
@@ -97,6 +91,7 @@ func (q *queue) first() {
 	if e.subject != nil && e.subject.event == e {
 		e.subject.event = nil
 	}
+	q.finish(e)
 	q.done = q.done || !q.out(e)
 	if e.subject != nil && cap(e.parts) <= fewParts {
 		q.spares = append(q.spares, e)
@@ -120,14 +115,8 @@ func (e *Event) join(s *metalog.Step, p affected, nodes []int32) {
 	}
 }
 
-// words makes the words of events that are complete, in memory that it uses again.
-type words struct {
-	line  []byte
-	ids   map[string][]int32
-	brief bool // makes only the line of an event about partitions, not its Text and Partitions
-}
-
-func (w *words) finish(e *Event) {
+// finish makes the words of an event that is complete.
+func (q *queue) finish(e *Event) {
 	if e.Kind == TopicCreated {
 		e.Text = "topic " + e.Topics[0] + " is created with " + text.Count(e.Count, "partition")
 		if n := len(e.Topics); n > 1 {
@@ -137,66 +126,60 @@ func (w *words) finish(e *Event) {
 	if len(e.parts) == 0 {
 		return
 	}
-	detail := e.parts[0].detail
-	w.line = append(w.line[:0], e.subject.before...)
-	line := w.line
-	if e.Count = len(e.parts); e.Count == 1 {
-		e.Topics = append(e.Topics, e.parts[0].topic)
-		line = e.parts[0].append(line)
-	} else {
-		w.where(e)
-		line = append(strconv.AppendInt(line, int64(e.Count), 10), " partitions"...)
-		if n := len(e.Topics); n > 1 {
-			line = append(strconv.AppendInt(append(line, " of "...), int64(n), 10), " topics"...)
-		}
-		for i := range e.parts[:min(e.Count, 3)] {
-			line = e.parts[i].append(append(line, [...]string{" (", ", ", ", "}[i]...))
-		}
-		if e.Count > 3 {
-			line = append(line, ", …"...)
-		}
-		line = append(line, ')')
-		if slices.ContainsFunc(e.parts, func(p affected) bool { return p.detail != detail }) {
-			detail = differing(e.parts)
+	e.Count = len(e.parts)
+	e.Topics = append(e.Topics, e.parts[0].topic)
+	seen, detail := map[string]bool{}, e.parts[0].detail
+	for _, p := range e.parts {
+		if p.topic != e.Topics[0] && !seen[p.topic] { // most events have one topic, and need no map
+			seen[p.topic], e.Topics = true, append(e.Topics, p.topic)
 		}
 	}
-	w.line = append(append(append(line, e.subject.between...), detail...), e.subject.after...)
-	if e.line = w.line; !w.brief {
-		e.Text = string(w.line)
+	if slices.ContainsFunc(e.parts, func(p affected) bool { return p.detail != detail }) {
+		detail = differing(e.parts)
 	}
+	words := e.subject.words
+	line := e.appendParts(append(q.line[:0], words[0]...))
+	q.line = append(append(append(line, words[1]...), detail...), words[2]...)
+	e.line = q.line
 }
 
-// where takes the topics and partitions of an event about several.
-func (w *words) where(e *Event) {
-	if w.brief && len(e.parts) <= fewParts { // a map would take longer
-		for _, p := range e.parts {
-			if !slices.Contains(e.Topics, p.topic) {
-				e.Topics = append(e.Topics, p.topic)
-			}
-		}
-		return
+// appendParts names the partitions of an event: "13 partitions of 4 topics (a-0, a-1, a-2, …)".
+func (e *Event) appendParts(line []byte) []byte {
+	if e.Count == 1 {
+		return e.parts[0].append(line)
 	}
-	for _, p := range e.parts {
-		list, known := w.ids[p.topic]
-		if !known {
-			e.Topics = append(e.Topics, p.topic)
-		}
-		if !w.brief {
-			list = append(list, p.partition)
-		}
-		w.ids[p.topic] = list
+	line = append(strconv.AppendInt(line, int64(e.Count), 10), " partitions"...)
+	if n := len(e.Topics); n > 1 {
+		line = append(strconv.AppendInt(append(line, " of "...), int64(n), 10), " topics"...)
 	}
-	if !w.brief {
-		e.Partitions = make(map[string]string, len(w.ids))
-		for topic, list := range w.ids {
-			e.Partitions[topic] = ranges(list)
-		}
+	for i := range e.parts[:min(e.Count, 3)] {
+		line = e.parts[i].append(append(line, [...]string{" (", ", ", ", "}[i]...))
 	}
-	clear(w.ids)
+	if e.Count > 3 {
+		line = append(line, ", …"...)
+	}
+	return append(line, ')')
 }
 
 func (p *affected) append(line []byte) []byte {
 	return strconv.AppendInt(append(append(line, p.topic...), '-'), int64(p.partition), 10)
+}
+
+// fill makes the Text and the Partitions of an event about partitions, which [WriteText] does not need.
+func (e *Event) fill() {
+	if len(e.line) > 0 {
+		e.Text = string(e.line)
+	}
+	if len(e.parts) > 1 {
+		ids := map[string][]int32{}
+		for _, p := range e.parts {
+			ids[p.topic] = append(ids[p.topic], p.partition)
+		}
+		e.Partitions = make(map[string]string, len(ids))
+		for topic, list := range ids {
+			e.Partitions[topic] = ranges(list)
+		}
+	}
 }
 
 // differing returns what differs from partition to partition, with numbers.

@@ -193,7 +193,7 @@ func (h *head) step() {
 func (t *Timeline) merged(yield func(*Event, error) bool) {
 	heads := make([]head, len(t.Histories))
 	for i := range heads {
-		next, stop := iter.Pull2(t.eventsOf(i))
+		next, stop := iter.Pull2(t.read(i))
 		defer stop()
 		heads[i] = head{next: next, latest: math.MinInt64}
 		heads[i].step()
@@ -257,9 +257,6 @@ func whom(id int32) string {
 
 // twoLeaders adds an event for each time in which two controllers wrote different histories.
 func (t *Timeline) twoLeaders() {
-	if len(t.Histories) < 2 {
-		return
-	}
 	for _, one := range t.terms {
 		for _, other := range t.terms {
 			from, to := max(one.From, other.From), min(one.To, other.To)

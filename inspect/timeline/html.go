@@ -43,7 +43,8 @@ type pageData struct {
 // WriteHTML writes a page that shows the timeline in a browser and needs nothing beside it: no network, no other files.
 func WriteHTML(w io.Writer, t *Timeline) error {
 	thin := thinned{count: map[Kind]int{}}
-	for e, err := range t.events(onPage) {
+	t.onPage = true
+	for e, err := range t.Events() {
 		if err != nil {
 			return err
 		}

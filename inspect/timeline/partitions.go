@@ -24,7 +24,7 @@ func (o *observer) topic(r *metadata.TopicRecord) {
 			return
 		}
 	}
-	e := o.begin(new(Event), TopicCreated, levels[TopicCreated])
+	e := o.begin(new(Event), TopicCreated)
 	e.Topics, e.Count, e.open, e.window = []string{strings.Clone(r.Name)}, 0, true, max(o.opts.Fold, time.Second).Milliseconds()
 	o.created, e.row = e, row
 }
@@ -56,7 +56,7 @@ func (o *observer) affects(topic *image.Topic, partition int32, a about, detail 
 	}
 	s := o.subject(a)
 	if s.event == nil || !s.event.goesOn(o.at.Timestamp, o.at.Epoch) {
-		s.event = o.begin(o.spare(), a.kind, s.level)
+		s.event = o.begin(o.spare(), a.kind)
 		s.event.subject, s.event.open, s.event.window = s, true, o.opts.Fold.Milliseconds()
 	}
 	s.event.join(o.at, affected{topic.Name, partition, detail}, nodes)
@@ -73,7 +73,7 @@ func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
 		}
 		o.sample()
 	}
-	e := o.begin(new(Event), TopicDeleted, levels[TopicDeleted])
+	e := o.begin(new(Event), TopicDeleted)
 	e.Topics, e.Count, e.Text = []string{topic.Name}, topic.Len(), fmt.Sprintf("topic %s is deleted, with %s", topic.Name, text.Count(topic.Len(), "partition"))
 }
 

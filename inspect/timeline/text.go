@@ -29,7 +29,7 @@ func WriteText(w io.Writer, t *Timeline, colour bool, wrap func(line string) str
 	var line []byte
 	var at int64
 	stamp := image.Time(at)
-	for e, err := range t.events(asText) {
+	for e, err := range t.events() {
 		if err != nil {
 			return errors.Join(err, out.Flush())
 		}
@@ -55,12 +55,7 @@ func WriteText(w io.Writer, t *Timeline, colour bool, wrap func(line string) str
 		}
 		line = append(line, c...)
 		line = padded(append(line, e.Kind...), len(line), 22)
-		if e.line != nil {
-			line = text.AppendEscaped(line, e.line)
-		} else {
-			line = append(line, text.Escape(e.Text)...)
-		}
-		line = append(line, text.Escape(t.only(e))...)
+		line = append(text.AppendEscaped(line, e.line), text.Escape(e.Text+t.only(e))...)
 		if c != "" {
 			line = append(line, plain...)
 		}

@@ -56,7 +56,7 @@ func TestThinHealth(t *testing.T) {
 func TestQueueKeepsLittleMemory(t *testing.T) {
 	q := queue{out: func(*Event) bool { return true }}
 	for _, n := range []int{1, 100_000, 2} {
-		q.waiting = append(q.waiting, &Event{subject: new(subject), parts: make([]affected, n)})
+		q.waiting = append(q.waiting, &Event{subject: &subject{words: make([]string, 3)}, parts: make([]affected, n)})
 	}
 	q.end()
 	if len(q.spares) != 2 {

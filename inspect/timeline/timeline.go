@@ -49,7 +49,7 @@ type Timeline struct {
 	// terms are the times in which controllers led, and health is how well partitions were, as far as events were made.
 	terms  []Term
 	health health
-	form   form
+	onPage bool     // the health is needed, whatever the events
 	others []*Event // the events that are not made of records, in order
 }
 
@@ -108,42 +108,25 @@ func (t *Timeline) findRanges() error {
 }
 
 // Events goes through the log and yields what happened, in order of time. An event is valid until the next one. An error ends it.
-func (t *Timeline) Events() iter.Seq2[*Event, error] { return t.events(inFull) }
+func (t *Timeline) Events() iter.Seq2[*Event, error] {
+	return func(yield func(*Event, error) bool) {
+		t.events()(func(e *Event, err error) bool {
+			if err == nil {
+				e.fill()
+			}
+			return yield(e, err)
+		})
+	}
+}
 
-// form is for what events are made.
-type form int
-
-const (
-	inFull form = iota
-	// asText needs no more than the words of events.
-	asText
-	// onPage needs the health of partitions, whatever the events.
-	onPage
-)
-
-func (t *Timeline) events(f form) iter.Seq2[*Event, error] {
-	t.form = f
+func (t *Timeline) events() iter.Seq2[*Event, error] {
 	if len(t.Histories) > 1 {
 		return t.merged
 	}
-	return t.eventsOf(0)
+	return t.read(0)
 }
 
-func (t *Timeline) eventsOf(history int) iter.Seq2[*Event, error] {
-	return func(yield func(*Event, error) bool) {
-		w := words{ids: map[string][]int32{}, brief: t.form == asText}
-		for e, err := range t.read(history) {
-			if err == nil {
-				w.finish(e)
-			}
-			if !yield(e, err) {
-				return
-			}
-		}
-	}
-}
-
-// read makes the events of a history, whose words are not made yet.
+// read makes the events of a history.
 func (t *Timeline) read(history int) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
 		t.terms = slices.DeleteFunc(t.terms, func(term Term) bool { return term.History == history })
@@ -184,12 +167,12 @@ func (t *Timeline) read(history int) iter.Seq2[*Event, error] {
 // readPart makes the events of one part; false when no more are wanted.
 func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
 	o := newObserver(&t.opts, p.history, yield)
-	o.onPage, o.first = t.form == onPage, p.from == 0
+	o.onPage, o.first = t.onPage, p.from == 0
 	if p.history == 0 && !o.first { // it goes on from the part before
 		o.health.samples, o.health.step, o.health.fences = t.health.samples, t.health.step, t.health.fences
 	}
 	span := p.span
-	if t.form != onPage && !slices.ContainsFunc(ofPartitions, t.opts.wants) {
+	if !t.onPage && !slices.ContainsFunc(ofPartitions, t.opts.wants) {
 		span.Skip = metadata.OfPartition
 	}
 	for s, err := range p.log.Replay(span) {
