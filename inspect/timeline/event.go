@@ -136,14 +136,8 @@ type observer struct {
 	// at is the record that is being looked at, wanted whether it makes events: not in a snapshot, nor outside the range.
 	at     *metalog.Step
 	wanted bool
-	terms  terms
+	terms  []Term
 	ids    []int32
-}
-
-func newObserver(opts *Options, history int, out func(*Event) bool) *observer {
-	return &observer{
-		build: image.NewBuilder(image.Options{}), opts: opts, terms: terms{history: history}, queue: queue{subjects: map[about]*subject{}, out: out},
-	}
 }
 
 func (o *observer) image() *image.Image { return o.build.Image() }
@@ -152,13 +146,6 @@ func (o *observer) image() *image.Image { return o.build.Image() }
 func (o *observer) sample() {
 	if o.first || o.wanted {
 		o.health.sample(o.at.Timestamp)
-	}
-}
-
-// fenced keeps whether a broker is fenced after the record that is being looked at.
-func (o *observer) fenced(broker int32, is bool) {
-	if o.onPage && (o.first || o.wanted) {
-		o.health.fences.note(broker, is, o.at.Timestamp)
 	}
 }
 

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"math"
@@ -51,7 +52,6 @@ type part struct {
 type holder struct {
 	name  string
 	until int64
-	ends  bool // set when all that the copy has is of that history
 }
 
 // compare finds the histories, and which copy each is read from.
@@ -73,16 +73,20 @@ func (t *Timeline) compare(logs []*metalog.Log) error {
 	}
 	t.ClusterID = a.ClusterID
 	for i, c := range a.Histories() {
-		p := part{log: c.Log, to: math.MaxInt64, history: i, holders: holders(c, all)}
-		h := History{Copies: []string{}, Trusted: a.Conflict == nil}
+		p := part{log: c.Log, to: math.MaxInt64, history: i}
 		if i > 0 {
 			p.from = copies.Agree(a.Best(), c).Until
-			h.Offset = p.from
 		}
-		for _, one := range p.holders {
-			if one.ends && one.until > p.from {
-				h.Copies = append(h.Copies, one.name)
+		h := History{Copies: []string{}, Offset: p.from, Trusted: a.Conflict == nil}
+		for _, other := range all {
+			until := copies.Agree(c, other).Until
+			if until >= other.End && until > p.from {
+				h.Copies = append(h.Copies, other.Name)
 			}
+			if other == c { // what is read after its damage, it has
+				until = math.MaxInt64
+			}
+			p.holders = append(p.holders, holder{other.Name, until})
 		}
 		t.Histories = append(t.Histories, h)
 		t.parts = append(t.parts, p)
@@ -99,58 +103,33 @@ func (t *Timeline) spoiled(all []*copies.Copy) {
 			continue
 		}
 		t.Damaged = true
-		e := &Event{
-			Offset: c.End, LastOffset: c.End, Time: c.LastTime, LastTime: c.LastTime, Epoch: c.LastEpoch, Controller: -1,
-			Kind: Damage, Level: Bad, Count: 1, Copies: []string{c.Name}, Text: fmt.Sprintf("records that cannot be read: %v", d),
-		}
-		if d.FirstOffset >= 0 {
-			e.Offset, e.LastOffset = d.FirstOffset, max(d.FirstOffset, d.LastOffset)
-		}
+		e := damage(d, c.End, c.LastTime, c.LastEpoch, -1)
+		e.Copies = []string{c.Name}
 		if b := c.Tail; b != nil {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s is damaged at offset %d: what it has after that, up to offset %d, counts as missing "+
 				"('kraftctl inspect timeline %s' shows it)", c.Name, c.End, b.Until-1, text.ShellQuote(c.Name)))
 		}
-		for _, p := range t.parts {
-			if slices.ContainsFunc(p.holders, func(h holder) bool { return h.name == c.Name && h.ends }) {
-				e.History = p.history
-				break
-			}
-		}
+		whole := func(h holder) bool { return h.name == c.Name && h.until >= c.End }
+		e.History = max(0, slices.IndexFunc(t.parts, func(p part) bool { return slices.ContainsFunc(p.holders, whole) }))
 		if t.opts.Contains(e.Offset, e.Time) {
 			t.others = append(t.others, e)
 		}
 	}
 }
 
-// holders returns the copies that have a part of the history that a copy stands for.
-func holders(of *copies.Copy, all []*copies.Copy) []holder {
-	var list []holder
-	for _, c := range all {
-		until := copies.Agree(of, c).Until
-		h := holder{name: c.Name, until: until, ends: until >= c.End}
-		if c == of { // what is read after its damage, it has
-			h.until = math.MaxInt64
-		}
-		list = append(list, h)
-	}
-	return list
-}
-
 // reachBack reads the time before the log of the best copy begins from one that reaches back further.
 func (t *Timeline) reachBack(a *copies.Assessment) error {
-	first, err := t.parts[0].log.Start(metalog.Since(0))
-	if err != nil {
-		return err
-	}
-	base, earliest := first.Offset, first.Offset
-	before := part{to: base, holders: t.parts[0].holders}
-	for _, c := range a.Ranked[1:] {
+	var base, earliest int64
+	before := part{holders: t.parts[0].holders}
+	for i, c := range a.Ranked {
 		first, err := c.Log.Start(metalog.Since(0))
-		if err != nil {
+		switch {
+		case err != nil:
 			return err
-		}
-		if first.Offset < earliest && len(c.Log.Segments) > 0 && copies.Agree(a.Best(), c).Until >= base {
-			earliest, before.log = first.Offset, c.Log
+		case i == 0:
+			base, earliest = first.Offset, first.Offset
+		case first.Offset < earliest && len(c.Log.Segments) > 0 && copies.Agree(a.Best(), c).Until >= base:
+			earliest, before.log, before.to = first.Offset, c.Log, base
 		}
 	}
 	if before.log != nil {
@@ -222,27 +201,20 @@ func (e *Event) before(other *Event) bool {
 func (t *Timeline) diverged() {
 	for i := range t.Histories {
 		h := &t.Histories[i]
-		var epochs []string
-		for _, term := range t.terms {
-			if term.History != i {
-				continue
-			}
-			if h.Time == 0 {
-				h.Time = term.From
-			}
-			h.End = max(h.End, term.To)
-			epochs = append(epochs, fmt.Sprintf("%d (led by %s)", term.Epoch, whom(term.Leader)))
+		own := slices.DeleteFunc(slices.Clone(t.terms), func(term Term) bool { return term.History != i })
+		for _, term := range own {
+			h.Time, h.End = cmp.Or(h.Time, term.From), max(h.End, term.To)
 		}
-		if i == 0 || len(epochs) == 0 {
+		if i == 0 || len(own) == 0 {
 			continue
 		}
+		epochs := text.Each(own, func(term Term) string { return fmt.Sprintf("%d (led by %s)", term.Epoch, whom(term.Leader)) })
 		level, why := Warn, "what follows was never committed, and is removed when these nodes follow a leader"
 		if !h.Trusted {
 			level, why = Bad, "more than one history may have been committed ('kraftctl inspect compare' says why)"
 		}
-		begins := t.terms[slices.IndexFunc(t.terms, func(term Term) bool { return term.History == i })]
 		t.others = append(t.others, &Event{
-			Offset: h.Offset, LastOffset: h.Offset, Time: h.Time, LastTime: h.End, Epoch: begins.Epoch, Controller: begins.Leader, Kind: HistoryDiverged, Level: level, Count: 1,
+			Offset: h.Offset, LastOffset: h.Offset, Time: h.Time, LastTime: h.End, Epoch: own[0].Epoch, Controller: own[0].Leader, Kind: HistoryDiverged, Level: level, Count: 1,
 			Copies: h.Copies, History: i, Text: fmt.Sprintf("from here on %s have another history than %s, with epoch %s: %s", text.And(h.Copies), text.And(t.Histories[0].Copies), strings.Join(epochs, ", "), why),
 		})
 	}
@@ -281,17 +253,12 @@ func (t *Timeline) leave(s *metalog.Step) {
 	}
 }
 
-type terms struct {
-	list    []Term
-	history int
-}
-
-// note adds a record to the term it was written in.
-func (t *terms) note(s *metalog.Step, leader int32) {
-	if n := len(t.list); n > 0 && t.list[n-1].Epoch == s.Epoch {
-		last := &t.list[n-1]
-		last.To, last.end = max(last.To, s.Timestamp), max(last.end, s.Offset)
-		return
+// term adds the record that was looked at to the term it was written in.
+func (o *observer) term(history int) {
+	s := o.at
+	if n := len(o.terms); n == 0 || o.terms[n-1].Epoch != s.Epoch {
+		o.terms = append(o.terms, Term{Epoch: s.Epoch, Leader: o.image().Leader.ID, From: s.Timestamp, To: s.Timestamp, History: history, start: s.Offset})
 	}
-	t.list = append(t.list, Term{Epoch: s.Epoch, Leader: leader, From: s.Timestamp, To: s.Timestamp, History: t.history, start: s.Offset, end: s.Offset})
+	last := &o.terms[len(o.terms)-1]
+	last.To, last.end = max(last.To, s.Timestamp), max(last.end, s.Offset)
 }

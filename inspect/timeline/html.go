@@ -36,7 +36,7 @@ type pageData struct {
 	Histories   []History `json:"histories"`
 	Terms       []Term    `json:"terms"`
 	Health      []Health  `json:"health"`
-	Fenced      []Fence   `json:"fenced"`
+	Fenced      []*Fence  `json:"fenced"`
 	Topics      []string  `json:"topics"` // the names of topics; events have their indexes
 }
 
@@ -74,7 +74,7 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 	d := pageData{
 		Kinds: kinds, Copies: t.Copies, Histories: append([]History{}, t.Histories...), Terms: append([]Term{}, t.terms...),
-		Health: append([]Health{}, t.health.samples...), Fenced: append([]Fence{}, t.health.fences.list...), Topics: []string{},
+		Health: append([]Health{}, t.health.samples...), Fenced: append([]*Fence{}, t.health.fences...), Topics: []string{},
 	}
 	d.nodes(events)
 	enc := json.NewEncoder(out)
@@ -153,24 +153,18 @@ type Fence struct {
 	To   int64 `json:"to"`
 }
 
-type fences struct {
-	list []Fence
-	open map[int32]int // the indexes of those that last, by broker
-}
-
-// note keeps whether a broker is fenced after a record.
-func (f *fences) note(broker int32, fenced bool, at int64) {
-	i, was := f.open[broker]
-	switch {
-	case fenced && !was:
-		if f.open == nil {
-			f.open = map[int32]int{}
-		}
-		f.open[broker] = len(f.list)
-		f.list = append(f.list, Fence{Broker: broker, From: at})
-	case was && !fenced:
-		f.list[i].To = at
-		delete(f.open, broker)
+// fenced keeps whether a broker is fenced after the record that is being looked at.
+func (o *observer) fenced(broker int32, is bool) {
+	if !o.onPage || !o.first && !o.wanted {
+		return
+	}
+	switch h, open := &o.health, o.health.open[broker]; {
+	case is && open == nil:
+		h.open[broker] = &Fence{Broker: broker, From: o.at.Timestamp}
+		h.fences = append(h.fences, h.open[broker])
+	case !is && open != nil:
+		open.To = o.at.Timestamp
+		delete(h.open, broker)
 	}
 }
 
@@ -189,8 +183,10 @@ const maxHealth = 20_000
 type health struct {
 	now     Health
 	samples []Health
-	step    int64  // the time in ms of which only the highest and the last numbers are kept
-	fences  fences // kept beside them
+	step    int64 // the time in ms of which only the highest and the last numbers are kept
+	// fences are kept beside them; open has those that last, by broker.
+	fences []*Fence
+	open   map[int32]*Fence
 }
 
 // count adds a partition, or takes it away with -1.

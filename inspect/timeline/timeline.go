@@ -16,6 +16,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -61,10 +62,7 @@ func Read(logs []*metalog.Log, opts Options) (*Timeline, error) {
 	if err := t.compare(logs); err != nil {
 		return nil, err
 	}
-	if err := t.findRanges(); err != nil {
-		return nil, err
-	}
-	if err := t.snapshots(logs); err != nil {
+	if err := cmp.Or(t.findRanges(), t.snapshots(logs)); err != nil {
 		return nil, err
 	}
 	if len(t.Histories) > 1 { // who led when has to be known before the first event
@@ -166,54 +164,56 @@ func (t *Timeline) read(history int) iter.Seq2[*Event, error] {
 
 // readPart makes the events of one part; false when no more are wanted.
 func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
-	o := newObserver(&t.opts, p.history, yield)
-	o.onPage, o.first = t.onPage, p.from == 0
+	o := &observer{build: image.NewBuilder(image.Options{}), opts: &t.opts, onPage: t.onPage, first: p.from == 0}
+	o.subjects, o.health.open, o.out = map[about]*subject{}, map[int32]*Fence{}, yield
 	if p.history == 0 && !o.first { // it goes on from the part before
-		o.health.samples, o.health.step, o.health.fences = t.health.samples, t.health.step, t.health.fences
+		o.health = t.health
+		o.health.now = Health{}
 	}
 	span := p.span
 	if !t.onPage && !slices.ContainsFunc(ofPartitions, t.opts.wants) {
 		span.Skip = metadata.OfPartition
 	}
 	for s, err := range p.log.Replay(span) {
-		if err != nil {
-			damage, ok := errors.AsType[*metalog.Damage](err)
-			if !ok {
-				return false, err
+		if d, ok := errors.AsType[*metalog.Damage](err); ok {
+			if at := o.image().Provenance; !d.Tail && d.FirstOffset >= 0 && t.opts.HasOffset(d.FirstOffset) && t.opts.wants(Damage) {
+				o.waiting = append(o.waiting, damage(d, d.FirstOffset, at.Timestamp, at.Epoch, o.image().Leader.ID))
 			}
-			o.damaged(damage)
-			t.Damaged = t.Damaged || !damage.Tail
+			t.Damaged = t.Damaged || !d.Tail
 			continue
+		}
+		if err != nil {
+			return false, err
 		}
 		wanted := !s.InSnapshot() && t.opts.Contains(s.Offset, s.Timestamp) && s.Offset >= p.from
 		if o.look(s, wanted); o.done {
 			return false, nil
 		}
 		if wanted {
-			o.terms.note(s, o.image().Leader.ID)
+			o.term(p.history)
 		}
 		if p.history == 0 && !s.InSnapshot() {
 			t.leave(s)
 		}
 	}
 	o.end()
-	t.terms = append(t.terms, o.terms.list...)
+	t.terms = append(t.terms, o.terms...)
 	if p.history == 0 {
 		t.health = o.health
 	}
 	return !o.done, nil
 }
 
-// damaged shows damage within the range, where its offset is known.
-func (o *observer) damaged(d *metalog.Damage) {
-	if d.FirstOffset < 0 || d.Tail || d.FirstOffset < o.opts.From || d.FirstOffset > o.opts.To || !o.opts.wants(Damage) {
-		return
+// damage returns the event for damage. It is at the given offset where its own are not known.
+func damage(d *metalog.Damage, offset, at int64, epoch, controller int32) *Event {
+	last := offset
+	if d.FirstOffset >= 0 {
+		offset, last = d.FirstOffset, max(d.FirstOffset, d.LastOffset)
 	}
-	at := o.image().Provenance
-	o.waiting = append(o.waiting, &Event{
-		Offset: d.FirstOffset, LastOffset: max(d.FirstOffset, d.LastOffset), Time: at.Timestamp, LastTime: at.Timestamp, Epoch: at.Epoch,
-		Controller: o.image().Leader.ID, Kind: Damage, Level: Bad, Count: 1, Text: fmt.Sprintf("records that cannot be read: %v", d),
-	})
+	return &Event{
+		Offset: offset, LastOffset: last, Time: at, LastTime: at, Epoch: epoch, Controller: controller,
+		Kind: Damage, Level: Bad, Count: 1, Text: fmt.Sprintf("records that cannot be read: %v", d),
+	}
 }
 
 func copyName(log *metalog.Log) string { return log.LogDir().Path }
@@ -227,7 +227,7 @@ func (t *Timeline) snapshots(logs []*metalog.Log) error {
 			node = p.NodeID
 		}
 		for _, n := range log.Snapshots {
-			if n.Offset-1 < t.opts.From || n.Offset-1 > t.opts.To {
+			if !t.opts.HasOffset(n.Offset - 1) {
 				continue
 			}
 			e := taken[n]
@@ -238,7 +238,7 @@ func (t *Timeline) snapshots(logs []*metalog.Log) error {
 				}
 				e = &Event{
 					Offset: n.Offset - 1, LastOffset: n.Offset - 1, Time: at, LastTime: at, Epoch: n.Epoch, Controller: -1,
-					Kind: SnapshotTaken, Level: Info, Text: "",
+					Kind: SnapshotTaken, Level: Info,
 				}
 				taken[n] = e
 			}
@@ -249,7 +249,7 @@ func (t *Timeline) snapshots(logs []*metalog.Log) error {
 		}
 	}
 	for n, e := range taken {
-		if e.Time < t.opts.FromTime || e.Time > t.opts.ToTime {
+		if !t.opts.Contains(e.Offset, e.Time) {
 			continue
 		}
 		who := "a node"
