@@ -98,7 +98,7 @@ func TestAMaskIsNoValue(t *testing.T) {
 
 		var result export.Result
 		script := text(t, func(b *strings.Builder) (err error) {
-			result, err = export.WriteCommands(b, img, export.CommandOptions{Options: o, Tools: export.Tools{Release: release.Newest()}})
+			result, err = export.WriteCommands(b, img, of(o, release.Newest()))
 			return err
 		})
 		if !strings.Contains(script, "--entity-name 10 --add-config background.threads=11\n") {

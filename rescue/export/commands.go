@@ -15,27 +15,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// CommandOptions say which commands are wanted.
-type CommandOptions struct {
-	Options
-	Tools         Tools  // those the commands are for
-	Bootstrap     string // the argument of --bootstrap-server; when empty, it is the shell's variable BOOTSTRAP_SERVER
-	CommandConfig string // the argument of --command-config; none when empty
-	Internal      bool
-	FactorOnly    bool // leaves the placement of replicas to the cluster
-}
-
 // WriteCommands writes a POSIX shell script that creates the objects of an image. Commands can be repeated without harm, and the
 // script stops at the first that fails. What cannot be created is reported in comments and counted. The error is that of out.
-func WriteCommands(out io.Writer, img *image.Image, o CommandOptions) (Result, error) {
+func WriteCommands(out io.Writer, img *image.Image, o Options) (Result, error) {
 	s := &script{out: bufio.NewWriterSize(out, 1<<16), options: o, brokers: img.Brokers, lost: map[*Reason]int{}}
 	s.head(img)
 	for _, part := range parts {
 		if slices.Contains(o.Kinds, part.kind) {
 			s.title = part.title
-			for one := range part.all(img, &o.Options) {
-				one.create(s)
-			}
+			part.all(img, &o, func(one object) { one.create(s) })
 			s.finish()
 		}
 	}
@@ -51,7 +39,7 @@ func WriteCommands(out io.Writer, img *image.Image, o CommandOptions) (Result, e
 // script is a script being written. Its writer keeps the first error until it is flushed.
 type script struct {
 	out      *bufio.Writer
-	options  CommandOptions
+	options  Options
 	brokers  map[int32]*image.Broker
 	commands int
 	lost     map[*Reason]int
@@ -80,7 +68,7 @@ func (s *script) head(img *image.Image) {
 	p := img.Provenance
 	s.text("#!/bin/sh\n")
 	s.comment(o.Tool + ": " + o.Origin + " at offset " + strconv.FormatInt(p.Offset, 10) + ", " + image.Time(p.Timestamp))
-	s.comment("For the tools of Kafka " + o.Tools.Release.String() + ", which must be on the PATH. It can be run again after a failure.")
+	s.comment("For the tools of Kafka " + o.Release.String() + ", which must be on the PATH. It can be run again after a failure.")
 	features := "Features of the cluster, set when it is formatted or with kafka-features.sh:"
 	for _, name := range slices.Sorted(maps.Keys(img.Features)) {
 		features += " " + name + "=" + strconv.Itoa(int(img.Features[name]))
@@ -182,24 +170,21 @@ const (
 
 // grant is what one command of kafka-acls.sh makes: an ACL for every combination of the members of its lists.
 type grant struct {
-	permission, resourceType, patternType string
-	lists                                 [dimensions][]string
-	length                                int // about that of the command
+	*image.ACL // the first of them, which has the permission and the types of all
+	lists      [dimensions][]string
+	length     int // about that of the command
 }
 
 // create adds an ACL to the grants. Few commands make them: ACLs that differ in one thing only are put together, first by operation, then by
 // host, by resource, by principal.
 func (a *acl) create(s *script) {
-	if why := s.options.Tools.refuses(a); why != "" {
+	if why := a.refused(s.options.Release); why != "" {
 		s.lose(lostACL, a.String(), why)
 		return
 	}
-	s.grants = append(s.grants, &grant{
-		permission: a.Spec.Permission, resourceType: a.Spec.ResourceType, patternType: a.Spec.PatternType,
-		lists: [dimensions][]string{
-			operations: {a.Spec.Operation}, hosts: {a.Spec.Host}, resourceNames: {a.Spec.ResourceName}, principals: {a.Spec.Principal},
-		},
-	})
+	x := a.Spec
+	lists := [dimensions][]string{operations: {x.Operation}, hosts: {x.Host}, resourceNames: {x.ResourceName}, principals: {x.Principal}}
+	s.grants = append(s.grants, &grant{ACL: x, lists: lists})
 }
 
 func (a *acl) String() string {
@@ -211,14 +196,13 @@ func (a *acl) String() string {
 
 // key returns all of a grant but one list.
 func (g *grant) key(without int) string {
-	var b strings.Builder
-	b.WriteString(g.permission + " " + g.resourceType + " " + g.patternType)
+	key := g.Permission + " " + g.ResourceType + " " + g.PatternType
 	for i, list := range g.lists {
 		if i != without {
-			b.WriteString("\x01" + strings.Join(list, "\x00"))
+			key += "\x01" + strings.Join(list, "\x00")
 		}
 	}
-	return b.String()
+	return key
 }
 
 // gather puts grants together that differ in one list only, in the order of the first of each.
@@ -243,7 +227,7 @@ func gather(grants []*grant, dimension int) []*grant {
 }
 
 func (g *grant) args() []string {
-	side := "--" + strings.ToLower(g.permission)
+	side := "--" + strings.ToLower(g.Permission)
 	args := []string{"--add"}
 	for _, p := range g.lists[principals] {
 		args = append(args, side+"-principal", p)
@@ -257,28 +241,24 @@ func (g *grant) args() []string {
 		args = append(args, "--operation", operationName(o))
 	}
 	for _, r := range g.lists[resourceNames] {
-		args = append(args, resourceFlags[g.resourceType])
-		if g.resourceType != "CLUSTER" {
+		args = append(args, resourceFlags[g.ResourceType])
+		if g.ResourceType != "CLUSTER" {
 			args = append(args, r)
 		}
 	}
-	if g.patternType != "LITERAL" {
-		args = append(args, "--resource-pattern-type", strings.ToLower(g.patternType))
+	if g.PatternType != "LITERAL" {
+		args = append(args, "--resource-pattern-type", strings.ToLower(g.PatternType))
 	}
 	return args
 }
 
 // operationName returns an operation as the tool's help has it: DescribeConfigs.
 func operationName(operation string) string {
-	var b strings.Builder
-	for word := range strings.SplitSeq(operation, "_") {
-		b.WriteString(word[:1] + strings.ToLower(word[1:]))
-	}
-	return b.String()
+	return strings.Join(text.Each(strings.Split(operation, "_"), func(word string) string { return word[:1] + strings.ToLower(word[1:]) }), "")
 }
 
-// refuses returns why kafka-acls.sh cannot make an ACL; empty when it can.
-func (t Tools) refuses(a *acl) string {
+// refused returns why kafka-acls.sh of a release cannot make an ACL; empty when it can.
+func (a *acl) refused(rel release.Release) string {
 	x := a.Spec
 	known, ok := release.ACLOperations[x.ResourceType]
 	switch {
@@ -290,8 +270,8 @@ func (t Tools) refuses(a *acl) string {
 		return "kafka-acls.sh does not add patterns of this type"
 	case x.ResourceType == "CLUSTER" && (x.ResourceName != clusterName || x.PatternType != "LITERAL"):
 		return "kafka-acls.sh knows the cluster by the literal name " + clusterName + " only"
-	case x.Operation != "ALL" && !known.Knows(t.Release, x.Operation):
-		return "kafka-acls.sh of Kafka " + t.Release.String() + " does not take this operation for a resource of the type " + x.ResourceType
+	case x.Operation != "ALL" && !known.Knows(rel, x.Operation):
+		return "kafka-acls.sh of Kafka " + rel.String() + " does not take this operation for a resource of the type " + x.ResourceType
 	case !strings.Contains(x.Principal, ":"):
 		return "kafka-acls.sh takes a principal as type:name only"
 	}

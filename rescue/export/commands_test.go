@@ -15,15 +15,15 @@ import (
 
 func TestCommands(t *testing.T) {
 	s := rich()
-	script, result := commands(t, s, export.CommandOptions{Options: export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"}})
+	script, result := commands(t, s, export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
 	golden.Check(t, "rich.sh", script)
 	var named []string
 	for _, loss := range result.Losses {
 		named = append(named, loss.String())
 	}
 	golden.Check(t, "rich.losses", strings.Join(named, "\n")+"\n")
-	script, _ = commands(t, s, export.CommandOptions{
-		Options:   export.Options{Kinds: []export.Kind{export.KindTopic, export.KindConfig}, ShowSecrets: true},
+	script, _ = commands(t, s, export.Options{
+		Kinds: []export.Kind{export.KindTopic, export.KindConfig}, ShowSecrets: true,
 		Bootstrap: "a:1,b:2", CommandConfig: "my client.properties", Internal: true, FactorOnly: true,
 	})
 	golden.Check(t, "rich-options.sh", script)
@@ -67,7 +67,7 @@ func TestReleases(t *testing.T) {
 			t.Fatal(err)
 		}
 		script := text(t, func(b *strings.Builder) error {
-			_, err := export.WriteCommands(b, s.Image, export.CommandOptions{Options: export.Options{Kinds: everything, ShowSecrets: true}, Tools: export.Tools{Release: rel}})
+			_, err := export.WriteCommands(b, s.Image, export.Options{Kinds: everything, ShowSecrets: true, Release: rel})
 			return err
 		})
 		has(t, script, want...)
@@ -88,7 +88,7 @@ func TestOddTopics(t *testing.T) {
 		s.partition(wide, i, []int32{1 + i%2}, nil, nil)
 	}
 	s.topic("mixed", [][]int32{{1, 2}, {3}, {4, 5, 6}})
-	script, result := commands(t, s, export.CommandOptions{})
+	script, result := commands(t, s, export.Options{})
 	has(t, script,
 		`topic "hole": partition numbers have holes`, `topic "none": a partition has no replicas`, `topic "empty": partition numbers`,
 		"--topic wide --partitions 10000 --replication-factor 1\n", "--alter --if-exists --topic wide --partitions 10500\n",
@@ -111,7 +111,7 @@ func TestLongAssignment(t *testing.T) {
 		replicas[i] = []int32{100_001, 100_002}
 	}
 	s.topic("t", replicas)
-	script, _ := commands(t, s, export.CommandOptions{})
+	script, _ := commands(t, s, export.Options{})
 	has(t, script, "--partitions 9000 --replication-factor 2\n", `"partition":8999,"replicas":[100001,100002]}]}`, "!--replica-assignment")
 	for line := range strings.Lines(script) {
 		if len(line) > 128<<10 {
@@ -142,7 +142,7 @@ func TestOddObjects(t *testing.T) {
 	s.acl(4, 4, "kafka-", "User:a", "*", 3, 3)
 	s.acl(2, 3, "t", "User:a", "*", 9, 3)
 	s.acl(5, 3, " tx ", "User:a", "*", 4, 3)
-	script, result := commands(t, s, export.CommandOptions{Options: export.Options{ShowSecrets: true}})
+	script, result := commands(t, s, export.Options{ShowSecrets: true})
 	has(t, script,
 		`topic "gone": there is no such topic`, "group default: kafka-configs.sh has no default for groups", `group "a\x00b": no command can be given such a name`,
 		`configuration "bad name": kafka-configs.sh takes letters`, `64 "x": kafka-configs.sh of Kafka `+release.Newest().String()+" does not know the type",
@@ -168,7 +168,7 @@ func TestManyACLs(t *testing.T) {
 	for i := range 3000 {
 		s.acl(2, 3, "topic-"+strconv.Itoa(i), "User:a", "*", 3, 3)
 	}
-	script, result := commands(t, s, export.CommandOptions{})
+	script, result := commands(t, s, export.Options{})
 	if result.Commands > 8 {
 		t.Errorf("%d commands", result.Commands)
 	}
@@ -194,10 +194,10 @@ func million() *state {
 
 func BenchmarkMillionPartitions(b *testing.B) {
 	s := million()
-	o := export.CommandOptions{Options: export.Options{Kinds: everything}, Tools: export.Tools{Release: release.Newest()}}
+	o := export.Options{Kinds: everything, Release: release.Newest()}
 	for name, write := range map[string]func(*counter) error{
-		"yaml":     func(out *counter) error { return export.WriteYAML(out, s.Image, o.Options) },
-		"json":     func(out *counter) error { return export.WriteJSON(out, s.Image, o.Options) },
+		"yaml":     func(out *counter) error { return export.WriteYAML(out, s.Image, o) },
+		"json":     func(out *counter) error { return export.WriteJSON(out, s.Image, o) },
 		"commands": func(out *counter) error { _, err := export.WriteCommands(out, s.Image, o); return err },
 	} {
 		b.Run(name, func(b *testing.B) {

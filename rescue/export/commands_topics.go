@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // maxPartitions is how many partitions a controller makes in one request (ReplicationControlManager.MAX_PARTITIONS_PER_BATCH).
@@ -68,23 +69,15 @@ func (t *topic) place() (assignment string, factor int) {
 	var b []byte
 	factor = len(t.Spec.Assignment[0].target())
 	whole := len(t.Spec.Assignment) <= maxPartitions
-	for i, p := range t.Spec.Assignment {
+	for _, p := range t.Spec.Assignment {
 		replicas := p.target()
 		whole, factor = whole && len(replicas) == factor, min(factor, len(replicas))
-		for j, id := range replicas {
-			switch {
-			case j > 0:
-				b = append(b, ':')
-			case i > 0:
-				b = append(b, ',')
-			}
-			b = strconv.AppendInt(b, int64(id), 10)
-		}
+		b = image.AppendNumbers(append(b, ','), replicas, ":")
 	}
-	if !whole || len(b) > maxArgument {
+	if !whole || len(b[1:]) > maxArgument {
 		return "", factor
 	}
-	return string(b), factor
+	return string(b[1:]), factor
 }
 
 // createPartitions writes the commands that make a topic whose replicas the cluster places.
@@ -133,8 +126,8 @@ func (r *resource) create(s *script) {
 		what = r.Metadata.Type + " default"
 	}
 	switch {
-	case !ok || !e.Contains(s.options.Tools.Release):
-		s.lose(lostResource, what, "kafka-configs.sh of Kafka "+s.options.Tools.Release.String()+" does not know the type")
+	case !ok || !e.Contains(s.options.Release):
+		s.lose(lostResource, what, "kafka-configs.sh of Kafka "+s.options.Release.String()+" does not know the type")
 	case name == "" && !e.byDefault:
 		s.lose(lostResource, what, "kafka-configs.sh has no default for "+e.name)
 	case e.name == "topics":
@@ -164,7 +157,7 @@ func (s *script) accepted(what string, e entityType, c *configs) []setting {
 	}
 	var list []setting
 	for _, key := range slices.Sorted(maps.Keys(c.Configs)) {
-		if why := s.options.Tools.takes(e, key); why != "" {
+		if why := e.refuses(s.options.Release, key); why != "" {
 			s.lose(lostConfig, what+", "+named("configuration", key), why)
 		} else {
 			list = append(list, setting{key, c.Configs[key]})
@@ -186,34 +179,26 @@ func (s *script) alter(e entityType, name string, list []setting) {
 		s.run("kafka-configs.sh", append(args, "--add-config", configs)...)
 		return
 	}
-	var lines strings.Builder
-	for i, one := range list {
-		if i > 0 {
-			lines.WriteByte('\n')
-		}
-		lines.WriteString(java.EscapeKey(one.key, java.ToStream) + "=" + java.EscapeValue(one.value, java.ToStream))
-	}
-	s.pipe(lines.String(), "kafka-configs.sh", append(args, "--add-config-file", "/dev/stdin")...)
+	lines := text.Each(list, func(one setting) string {
+		return java.EscapeKey(one.key, java.ToStream) + "=" + java.EscapeValue(one.value, java.ToStream)
+	})
+	s.pipe(strings.Join(lines, "\n"), "kafka-configs.sh", append(args, "--add-config-file", "/dev/stdin")...)
 }
 
 // addConfig returns the argument of --add-config for configurations; false when a value cannot be known in that way.
 func addConfig(list []setting) (string, bool) {
-	var b strings.Builder
-	for i, one := range list {
+	var pairs []string
+	for _, one := range list {
 		if text.Plain(one.value) < len(one.value) || trimmed(one.value) || strings.ContainsAny(one.value, "[]") {
 			return "", false
 		}
-		if i > 0 {
-			b.WriteByte(',')
-		}
-		b.WriteString(one.key)
 		if strings.ContainsAny(one.value, ",=") {
-			b.WriteString("=[" + one.value + "]")
-		} else {
-			b.WriteString("=" + one.value)
+			one.value = "[" + one.value + "]"
 		}
+		pairs = append(pairs, one.key+"="+one.value)
 	}
-	return b.String(), b.Len() <= maxArgument
+	all := strings.Join(pairs, ",")
+	return all, len(all) <= maxArgument
 }
 
 func (q *quota) create(s *script) {

@@ -48,7 +48,7 @@ func TestRealClusters(t *testing.T) {
 			o := export.Options{Kinds: everything, Origin: d.dir, Tool: "kraftctl"}
 			var result export.Result
 			script := text(t, func(b *strings.Builder) (err error) {
-				result, err = export.WriteCommands(b, img, export.CommandOptions{Options: o, Tools: export.Tools{Release: d.release}})
+				result, err = export.WriteCommands(b, img, of(o, d.release))
 				return err
 			})
 			for _, loss := range result.Losses {
@@ -74,7 +74,7 @@ func TestSameBytes(t *testing.T) {
 		"yaml": func(b *strings.Builder, o export.Options) error { return export.WriteYAML(b, img, o) },
 		"json": func(b *strings.Builder, o export.Options) error { return export.WriteJSON(b, img, o) },
 		"commands": func(b *strings.Builder, o export.Options) error {
-			_, err := export.WriteCommands(b, img, export.CommandOptions{Options: o, Tools: export.Tools{Release: release.V4_3}})
+			_, err := export.WriteCommands(b, img, of(o, release.V4_3))
 			return err
 		},
 	} {
@@ -118,7 +118,7 @@ func TestIncomplete(t *testing.T) {
 		3: "# INCOMPLETE: 3 places of the log cannot be read, or do not fit the rest; objects may be missing, or older than they were.\n",
 	} {
 		o := export.Options{Kinds: everything, Damaged: damaged}
-		script, _ := commands(t, s, export.CommandOptions{Options: o})
+		script, _ := commands(t, s, o)
 		document := text(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, o) })
 		if want == "" && (strings.Contains(script, "INCOMPLETE") || strings.Contains(document, "INCOMPLETE")) {
 			t.Error("a whole export is called incomplete")
@@ -143,7 +143,7 @@ func TestEmpty(t *testing.T) {
 	}
 	var result export.Result
 	script := text(t, func(b *strings.Builder) (err error) {
-		result, err = export.WriteCommands(b, img, export.CommandOptions{Options: export.Options{Kinds: everything}})
+		result, err = export.WriteCommands(b, img, export.Options{Kinds: everything})
 		return err
 	})
 	if result.Commands != 0 || len(result.Losses) != 0 || strings.Contains(script, "kafka-") && !strings.Contains(script, "kafka-features.sh") || strings.Contains(script, "\n# Topics") {

@@ -32,7 +32,7 @@ func TestQuotaEntities(t *testing.T) {
 		s.quota("consumer_byte_rate", 0.1, entity...)
 		s.quota("controller_mutation_rate", 3, entity...)
 		s.quota("connection_creation_rate", 3, entity...)
-		script, result := commands(t, s, export.CommandOptions{})
+		script, result := commands(t, s, export.Options{})
 		has(t, script, "--alter "+want+" --add-config consumer_byte_rate=0.1,controller_mutation_rate=3,producer_byte_rate=1000000,request_percentage=12.5\n",
 			`cannot be recreated: quota "connection_creation_rate" of `)
 		if result.Commands != 1 || len(result.Losses) != 1 || result.Losses[0].Count != 1 {
@@ -44,7 +44,7 @@ func TestQuotaEntities(t *testing.T) {
 	} {
 		s := newState()
 		s.quota("connection_creation_rate", 20, entity...)
-		script, _ := commands(t, s, export.CommandOptions{})
+		script, _ := commands(t, s, export.Options{})
 		has(t, script, "--alter "+want+" --add-config connection_creation_rate=20\n", "!cannot be recreated")
 	}
 }
@@ -149,7 +149,7 @@ func TestRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newState()
 			test.make(s)
-			script, result := commands(t, s, export.CommandOptions{Options: export.Options{ShowSecrets: name != "a secret"}})
+			script, result := commands(t, s, export.Options{ShowSecrets: name != "a secret"})
 			has(t, script, "# cannot be recreated: ", test.why)
 			if len(result.Losses) == 0 || !strings.HasPrefix(result.Losses[0].String(), test.loss) {
 				t.Errorf("%v", result.Losses)
@@ -164,7 +164,7 @@ func TestRefused(t *testing.T) {
 			}
 			s = newState()
 			test.near(s)
-			script, result = commands(t, s, export.CommandOptions{Options: export.Options{ShowSecrets: true}})
+			script, result = commands(t, s, export.Options{ShowSecrets: true})
 			if has(t, script, "!"+test.why); result.Commands == 0 {
 				t.Errorf("what is nearly the same is not created:\n%s", script)
 			}
@@ -184,7 +184,7 @@ func (s *state) partitions(name string, ids ...int32) {
 // TestOrder: what is created first is what the rest needs, and numbers go by size.
 func TestOrder(t *testing.T) {
 	s := rich()
-	script, _ := commands(t, s, export.CommandOptions{})
+	script, _ := commands(t, s, export.Options{})
 	last := -1
 	for _, heading := range []string{"# Topics", "# Configurations", "# Quotas", "# SCRAM users", "# Delegation tokens", "# ACLs"} {
 		at := strings.Index(script, "\n"+heading+"\n")
@@ -214,9 +214,9 @@ func TestFactor(t *testing.T) {
 	if got := asYAML(t, s.Image, export.Options{Kinds: everything})[1].(map[string]any)["spec"].(map[string]any)["replicationFactor"]; got != 2 {
 		t.Errorf("%v", got)
 	}
-	script, _ := commands(t, s, export.CommandOptions{FactorOnly: true})
+	script, _ := commands(t, s, export.Options{FactorOnly: true})
 	has(t, script, "--partitions 4 --replication-factor 2\n", "!kafka-reassign-partitions.sh")
-	script, _ = commands(t, s, export.CommandOptions{})
+	script, _ = commands(t, s, export.Options{})
 	has(t, script, "--partitions 4 --replication-factor 1\n", "kafka-reassign-partitions.sh")
 }
 
@@ -224,12 +224,12 @@ func TestFactor(t *testing.T) {
 func TestLocale(t *testing.T) {
 	s := newState()
 	s.config(image.GroupConfig, "plain", "consumer.session.timeout.ms", "50000")
-	script, _ := commands(t, s, export.CommandOptions{})
+	script, _ := commands(t, s, export.Options{})
 	has(t, script, "!LC_ALL")
 	for _, name := range []string{"é", "日本"} {
 		s.config(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
 	}
-	script, _ = commands(t, s, export.CommandOptions{})
+	script, _ = commands(t, s, export.Options{})
 	if n := strings.Count(script, "\nexport LC_ALL=C.UTF-8\n"); n != 1 || strings.Index(script, "LC_ALL") > strings.Index(script, "é") {
 		t.Errorf("%d times:\n%s", n, script)
 	}

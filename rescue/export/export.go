@@ -25,13 +25,17 @@
 //     (AclEntry.supportedOperations). Several operations, hosts and resources of one command mean all combinations.
 //   - A JVM in the POSIX locale turns what is not ASCII in an argument into other characters without a word.
 //
-// What differs between releases is in tables: see [Tools].
+// What differs between releases is in tables. Every row was read from the released jars: the help texts of the tools, LogConfig.configNames,
+// GroupConfig.configNames, ClientMetricsConfigs, QuotaConfig and AclEntry.supportedOperations.
 package export
 
 import (
 	"bufio"
 	"bytes"
+	"cmp"
+	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -67,45 +71,49 @@ type Options struct {
 	Tool        string // who exports: "kraftctl 1.2"
 	// Damaged counts the places of the log that cannot be read, or do not fit the rest: no export of it is known to be complete.
 	Damaged int
+
+	// The rest is for commands.
+	Release       release.Release // the one whose tools they are for
+	Bootstrap     string          // the argument of --bootstrap-server; when empty, it is the shell's variable BOOTSTRAP_SERVER
+	CommandConfig string          // the argument of --command-config; none when empty
+	Internal      bool
+	FactorOnly    bool // leaves the placement of replicas to the cluster
 }
 
 // WriteYAML writes the objects of an image as YAML documents. The error is that of out.
 func WriteYAML(out io.Writer, img *image.Image, o Options) error {
-	w := bufio.NewWriterSize(out, 1<<16)
+	head := ""
 	if o.Damaged > 0 {
-		_, _ = w.WriteString(incomplete(o.Damaged)) // Flush returns the error
+		head = incomplete(o.Damaged)
 	}
-	between := ""
-	for one := range objects(img, &o) {
-		_, _ = w.WriteString(between)
-		if err := encode.YAML(w, one); err != nil {
-			return err
-		}
-		between = "---\n"
-	}
-	return w.Flush()
+	return o.write(out, img, encode.YAML, head, "\n---\n", "\n")
 }
 
 // WriteJSON writes the objects of an image as one JSON object of the kind List, whose items, one on a line, have the shape of the
 // documents of WriteYAML. The error is that of out.
 func WriteJSON(out io.Writer, img *image.Image, o Options) error {
+	line := func(out io.Writer, one any) error { return encode.JSON(out, "").Encode(one) }
+	return o.write(out, img, line, `{"apiVersion":"`+APIVersion+`","kind":"List","items":[`+"\n", ",\n", "\n]}\n")
+}
+
+// write writes all objects that were asked for, behind what says where they are from. Each goes without its last line break.
+func (o *Options) write(out io.Writer, img *image.Image, form func(io.Writer, any) error, before, between, end string) (err error) {
 	w := bufio.NewWriterSize(out, 1<<16)
-	_, _ = w.WriteString(`{"apiVersion":` + strconv.Quote(APIVersion) + `,"kind":"List","items":[`) // Flush returns the error
 	var buf bytes.Buffer
-	encoder, between := encode.JSON(&buf, ""), "\n"
-	for one := range objects(img, &o) {
-		buf.WriteString(between)
-		if err := encoder.Encode(one); err != nil {
-			return err
-		}
-		buf.Truncate(buf.Len() - 1) // the line break, before which a comma may come
-		if _, err := buf.WriteTo(w); err != nil {
-			return err
-		}
-		between = ",\n"
+	add := func(one any) {
+		buf.Reset()
+		err = cmp.Or(err, form(&buf, one))
+		fmt.Fprintf(w, "%s%s", before, bytes.TrimSuffix(buf.Bytes(), []byte("\n")))
+		before = between
 	}
-	_, _ = w.WriteString("\n]}\n")
-	return w.Flush()
+	add(originOf(img, o))
+	for _, part := range parts {
+		if slices.Contains(o.Kinds, part.kind) {
+			part.all(img, o, func(one object) { add(one) })
+		}
+	}
+	fmt.Fprint(w, end)
+	return cmp.Or(err, w.Flush())
 }
 
 // incomplete returns the comment at the head of an export of a log that is damaged or begins too late.
@@ -153,11 +161,6 @@ type Result struct {
 	Losses   []Loss // what they do not create, each with a comment beginning "# cannot be recreated:" in the output
 }
 
-// Tools are the command line tools of a release, and what a cluster of that release takes. Every row was read from the released
-// jars: the help texts of the tools, LogConfig.configNames, GroupConfig.configNames, ClientMetricsConfigs, QuotaConfig and
-// AclEntry.supportedOperations.
-type Tools struct{ Release release.Release }
-
 // internalTopics are topics that the cluster makes itself (org.apache.kafka.common.internals.Topic, TopicBasedRemoteLogMetadataManager).
 var internalTopics = map[string]bool{
 	"__consumer_offsets": true, "__transaction_state": true, "__share_group_state": true, "__remote_log_metadata": true,
@@ -194,19 +197,19 @@ var resourceFlags = map[string]string{
 // clusterName is the only resource of the type CLUSTER (org.apache.kafka.common.resource.Resource.CLUSTER_NAME).
 const clusterName = "kafka-cluster"
 
-// takes returns why kafka-configs.sh does not take a configuration of a type of resource; empty when it does. A name of a broker's that no
+// refuses returns why kafka-configs.sh does not take a configuration of a type of resource; empty when it does. A name of a broker's that no
 // release knows may belong to a plugin.
-func (t Tools) takes(e entityType, key string) string {
-	known, ok := release.LookupConfigKey(t.Release, key)
+func (e entityType) refuses(rel release.Release, key string) string {
+	known, ok := release.LookupConfigKey(rel, key)
 	_, ever := release.ConfigKeyReleases(key)
 	broker := e.name == "brokers"
 	switch {
 	case !configName().MatchString(key):
 		return "kafka-configs.sh takes letters, digits and ._- in a name only"
 	case broker && ok && known.Mode == release.ReadOnly:
-		return "in Kafka " + t.Release.String() + " it is set in server.properties only"
-	case broker && !ok && ever, e.known != nil && !e.known.Knows(t.Release, key):
-		return "Kafka " + t.Release.String() + " does not know it"
+		return "in Kafka " + rel.String() + " it is set in server.properties only"
+	case broker && !ok && ever, e.known != nil && !e.known.Knows(rel, key):
+		return "Kafka " + rel.String() + " does not know it"
 	}
 	return ""
 }

@@ -204,7 +204,7 @@ func TestReassigning(t *testing.T) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}
 	}
-	script, _ := commands(t, s, export.CommandOptions{})
+	script, _ := commands(t, s, export.Options{})
 	if !strings.Contains(script, "--replica-assignment 3:4\n") || !strings.Contains(script, `# topic "t" was being reassigned`) {
 		t.Error(script)
 	}
@@ -219,7 +219,7 @@ func (failing) Write([]byte) (int, error) { return 0, errFull }
 
 func TestWriteErrors(t *testing.T) {
 	img, o := rich().Image, export.Options{Kinds: everything}
-	_, err := export.WriteCommands(failing{}, img, export.CommandOptions{Options: o})
+	_, err := export.WriteCommands(failing{}, img, o)
 	for form, err := range map[string]error{
 		"yaml": export.WriteYAML(failing{}, img, o), "json": export.WriteJSON(failing{}, img, o), "commands": err,
 	} {

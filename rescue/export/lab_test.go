@@ -117,13 +117,13 @@ func text(t testing.TB, write func(*strings.Builder) error) string {
 }
 
 // commands writes the commands for a state, and gives the lines that are no comments of the head.
-func commands(t testing.TB, s *state, o export.CommandOptions) (string, export.Result) {
+func commands(t testing.TB, s *state, o export.Options) (string, export.Result) {
 	t.Helper()
 	if o.Kinds == nil {
 		o.Kinds = everything
 	}
-	if o.Tools.Release == 0 {
-		o.Tools.Release = release.Newest()
+	if o.Release == 0 {
+		o.Release = release.Newest()
 	}
 	var result export.Result
 	script := text(t, func(b *strings.Builder) (err error) {
@@ -148,4 +148,10 @@ func names() *rapid.Generator[string] {
 		return rapid.SampledFrom(hardNames).Draw(t, "a") + rapid.SampledFrom(hardNames).Draw(t, "b")
 	})
 	return rapid.OneOf(rapid.SampledFrom(hardNames), glued, random, rapid.StringMatching(`[a-z0-9._-]{1,8}`)).Filter(utf8.ValidString)
+}
+
+// of returns options for the tools of a release.
+func of(o export.Options, rel release.Release) export.Options {
+	o.Release = rel
+	return o
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
-	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -26,7 +25,7 @@ type object interface {
 var parts = []struct {
 	kind  Kind
 	title string
-	all   func(*image.Image, *Options) iter.Seq[object] // the objects in an order that depends on the image alone
+	all   func(img *image.Image, o *Options, add func(object)) // makes one after the other, in an order that depends on the image alone
 }{
 	{KindTopic, "Topics", topics},
 	{KindConfig, "Configurations", resources},
@@ -34,36 +33,6 @@ var parts = []struct {
 	{KindUser, "SCRAM users", users},
 	{KindToken, "Delegation tokens", tokens},
 	{KindACL, "ACLs", acls},
-}
-
-// objects returns all that was asked for, behind what says where they are from.
-func objects(img *image.Image, o *Options) iter.Seq[any] {
-	return func(yield func(any) bool) {
-		if !yield(originOf(img, o)) {
-			return
-		}
-		for _, part := range parts {
-			if !slices.Contains(o.Kinds, part.kind) {
-				continue
-			}
-			for one := range part.all(img, o) {
-				if !yield(one) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// each makes an object of each element of a list when it is its turn: a topic may have many partitions.
-func each[T any](list []T, makeOne func(T) object) iter.Seq[object] {
-	return func(yield func(object) bool) {
-		for _, one := range list {
-			if !yield(makeOne(one)) {
-				return
-			}
-		}
-	}
 }
 
 type header struct {
@@ -124,12 +93,12 @@ func (p *placement) target() []int32 {
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Removing, id) })
 }
 
-func topics(img *image.Image, o *Options) iter.Seq[object] {
+func topics(img *image.Image, o *Options, add func(object)) {
 	names := o.Topics
 	if names == nil {
 		names = img.Topics.Names()
 	}
-	return each(names, func(name string) object {
+	for _, name := range names {
 		t, x := img.Topics.ByName(name), &topic{header: header{APIVersion, KindTopic}}
 		x.Metadata.Name, x.Metadata.ID = name, t.ID.String()
 		x.Spec.Partitions, x.Spec.Internal = t.Len(), internalTopics[name]
@@ -147,8 +116,8 @@ func topics(img *image.Image, o *Options) iter.Seq[object] {
 				x.Spec.ReplicationFactor = n
 			}
 		}
-		return x
-	})
+		add(x)
+	}
 }
 
 type configs struct {
@@ -183,16 +152,18 @@ type resource struct {
 	Spec configs `json:"spec"`
 }
 
-func resources(img *image.Image, o *Options) iter.Seq[object] {
+func resources(img *image.Image, o *Options, add func(object)) {
 	list := slices.SortedFunc(maps.Keys(img.Configs), func(a, b image.Resource) int { // the default of a type comes first
 		return cmp.Or(cmp.Compare(a.Type, b.Type), min(len(a.Name), 1)-min(len(b.Name), 1), image.Natural(a.Name, b.Name))
 	})
-	list = slices.DeleteFunc(list, func(r image.Resource) bool { return r.Type == image.TopicConfig && img.Topics.ByName(r.Name) != nil })
-	return each(list, func(r image.Resource) object {
+	for _, r := range list {
+		if r.Type == image.TopicConfig && img.Topics.ByName(r.Name) != nil {
+			continue
+		}
 		x := &resource{header: header{APIVersion, KindConfig}, Spec: configsOf(img, r, o)}
 		x.Metadata.Type, x.Metadata.Name, x.Metadata.Default = image.NameOr(image.ConfigTypes, r.Type), r.Name, r.Name == ""
-		return x
-	})
+		add(x)
+	}
 }
 
 type quota struct {
@@ -206,15 +177,15 @@ type quota struct {
 	name string // that of the entity in paths
 }
 
-func quotas(img *image.Image, _ *Options) iter.Seq[object] {
-	return each(slices.Sorted(maps.Keys(img.Quotas)), func(name string) object {
+func quotas(img *image.Image, _ *Options, add func(object)) {
+	for _, name := range slices.Sorted(maps.Keys(img.Quotas)) {
 		x := &quota{header: header{APIVersion, KindQuota}, name: name}
 		x.Metadata.Entity, x.Spec.Quotas = img.Quotas[name].Entity, map[string]number{}
 		for key, value := range img.Quotas[name].Values {
 			x.Spec.Quotas[key] = number(value)
 		}
-		return x
-	})
+		add(x)
+	}
 }
 
 // number is a number that is written without an exponent, which YAML 1.1 takes for a text where it has no point ("1e+06").
@@ -252,7 +223,7 @@ type credential struct {
 	ServerKey  string `json:"serverKey,omitempty"`
 }
 
-func users(img *image.Image, o *Options) iter.Seq[object] {
+func users(img *image.Image, o *Options, add func(object)) {
 	byName := map[string]*user{}
 	for _, u := range slices.SortedFunc(maps.Keys(img.Users), func(a, b image.User) int { return cmp.Compare(a.Mechanism, b.Mechanism) }) {
 		x := byName[u.Name]
@@ -268,7 +239,9 @@ func users(img *image.Image, o *Options) iter.Seq[object] {
 		}
 		x.Spec.Credentials = append(x.Spec.Credentials, one)
 	}
-	return each(slices.Sorted(maps.Keys(byName)), func(name string) object { return byName[name] })
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		add(byName[name])
+	}
 }
 
 type objectID struct {
@@ -281,8 +254,10 @@ type token struct {
 	Spec     *image.Token `json:"spec"`
 }
 
-func tokens(img *image.Image, _ *Options) iter.Seq[object] {
-	return each(slices.Sorted(maps.Keys(img.Tokens)), func(id string) object { return &token{header{APIVersion, KindToken}, objectID{id}, img.Tokens[id]} })
+func tokens(img *image.Image, _ *Options, add func(object)) {
+	for _, id := range slices.Sorted(maps.Keys(img.Tokens)) {
+		add(&token{header{APIVersion, KindToken}, objectID{id}, img.Tokens[id]})
+	}
 }
 
 type acl struct {
@@ -292,7 +267,7 @@ type acl struct {
 }
 
 // acls are in an order that does not depend on their IDs, but for equal ones.
-func acls(img *image.Image, _ *Options) iter.Seq[object] {
+func acls(img *image.Image, _ *Options, add func(object)) {
 	list := slices.SortedFunc(maps.Values(img.ACLs), func(a, b *image.ACL) int {
 		return cmp.Or(
 			image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType), image.ByPlace(image.PatternTypes, a.PatternType, b.PatternType),
@@ -301,5 +276,7 @@ func acls(img *image.Image, _ *Options) iter.Seq[object] {
 			image.ByPlace(image.Operations, a.Operation, b.Operation), slices.Compare(a.ID[:], b.ID[:]),
 		)
 	})
-	return each(list, func(a *image.ACL) object { return &acl{header{APIVersion, KindACL}, objectID{a.ID.String()}, a} })
+	for _, a := range list {
+		add(&acl{header{APIVersion, KindACL}, objectID{a.ID.String()}, a})
+	}
 }

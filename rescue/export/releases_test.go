@@ -75,7 +75,7 @@ func TestSinceAndUntil(t *testing.T) {
 func at(t testing.TB, s *state, rel release.Release) (script string, result export.Result) {
 	t.Helper()
 	script = text(t, func(b *strings.Builder) (err error) {
-		result, err = export.WriteCommands(b, s.Image, export.CommandOptions{Options: export.Options{Kinds: everything, ShowSecrets: true}, Tools: export.Tools{Release: rel}})
+		result, err = export.WriteCommands(b, s.Image, export.Options{Kinds: everything, ShowSecrets: true, Release: rel})
 		return err
 	})
 	return script, result

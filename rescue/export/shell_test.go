@@ -105,7 +105,7 @@ func TestNamesReachTools(t *testing.T) {
 			s.quota("request_percentage", 0.5, "user", user, "client-id", client)
 		}
 		s.user(user, image.ScramSHA256) // a comment, whatever the name
-		script, result := commands(t, s, export.CommandOptions{Bootstrap: bootstrap, CommandConfig: bootstrap})
+		script, result := commands(t, s, export.Options{Bootstrap: bootstrap, CommandConfig: bootstrap})
 		calls := run(t, dir, script)
 		if len(calls) != result.Commands {
 			rt.Fatalf("%d commands were counted, and %d ran:\n%s", result.Commands, len(calls), script)
@@ -134,7 +134,7 @@ func TestValuesReachTools(t *testing.T) {
 			want[key] = value.Draw(rt, key)
 			s.config(image.ClientMetricsConfig, "m", key, want[key])
 		}
-		script, _ := commands(t, s, export.CommandOptions{})
+		script, _ := commands(t, s, export.Options{})
 		calls := run(t, dir, script)
 		if len(calls) != 1 {
 			rt.Fatalf("%d commands\n%s", len(calls), script)
@@ -160,7 +160,7 @@ func TestTopicValuesReachTools(t *testing.T) {
 		want := value.Draw(rt, "value")
 		s := newState()
 		s.topic("t", [][]int32{{1}}, "cleanup.policy", want)
-		script, _ := commands(t, s, export.CommandOptions{})
+		script, _ := commands(t, s, export.Options{})
 		calls := run(t, dir, script)
 		var got string
 		if config, ok := calls[0].value("--config"); ok {
@@ -241,7 +241,7 @@ func TestACLsReachTools(t *testing.T) {
 				map[int8]string{2: "deny", 3: "allow"}[permission], principal, host, map[int8]string{2: "All", 3: "Read", 8: "Describe"}[operation],
 			}, "|")] = true
 		}
-		script, _ := commands(t, s, export.CommandOptions{})
+		script, _ := commands(t, s, export.Options{})
 		got := map[string]bool{}
 		for _, c := range run(t, dir, script) {
 			for _, words := range grants(c) {

@@ -25,6 +25,8 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -131,6 +133,17 @@ func ExitCode(err error) int { return int(fault.KindOf(err)) }
 // Until stop is called, neither ends the process.
 func Interruptible() (ctx context.Context, stop context.CancelFunc) {
 	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+}
+
+// NewFile writes a file that must not exist, whole or not at all. One with secrets is for its owner alone.
+func NewFile(path string, secrets bool, write func(io.Writer) error) error {
+	ctx, stop := Interruptible()
+	defer stop()
+	file := stage.Result{Path: path, Mode: stage.Shared, Write: write}
+	if secrets {
+		file.Mode = stage.Secret
+	}
+	return stage.NewFile(ctx, fsx.OS{}, file)
 }
 
 // What the linker stamps into a release build (-X github.com/kraftctl/kraftctl/cmd/internal/command/cli.version=…).

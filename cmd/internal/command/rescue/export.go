@@ -35,7 +35,7 @@ var exportKinds = map[string][]export.Kind{
 var exportWords = []string{"topics", "configs", "acls", "quotas", "users", "all"}
 
 type exportFlags struct {
-	export.CommandOptions
+	export.Options
 	form, at, out, kafka string
 	topics               []string // names, IDs and globs of those to export
 }
@@ -120,7 +120,7 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 	if !cli.IsCluster(path) { // else it is for reading
 		f.CommandConfig = app.CommandConfig()
 	}
-	if f.Tools.Release, err = f.check(app, word); err != nil {
+	if f.Release, err = f.check(app, word); err != nil {
 		return err
 	}
 	if f.out != "" {
@@ -128,7 +128,7 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 			return err
 		}
 	}
-	h, err := inspect.OpenChronicle(app, path, release.Newest().String())
+	h, err := inspect.OpenChronicle(app, path, "")
 	if err != nil {
 		return err
 	}
@@ -191,30 +191,20 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 		case cli.OutputJSON:
 			return export.WriteJSON(out, img, f.Options)
 		}
-		result, err = export.WriteCommands(out, img, f.CommandOptions)
+		result, err = export.WriteCommands(out, img, f.Options)
 		return err
 	}
-	if f.out == "" {
-		out := app.Out
-		if f.form == formCommands { // the shell does not undo an escape
-			out = app.Data()
-		}
-		if err := write(out); err != nil {
-			return err
-		}
-	} else {
-		ctx, stop := cli.Interruptible()
-		defer stop()
-		file := stage.Result{Path: f.out, Mode: stage.Shared, Write: write}
-		if f.ShowSecrets {
-			file.Mode = stage.Secret
-		}
-		if err := stage.NewFile(ctx, fsx.OS{}, file); err != nil {
-			return err
-		}
+	var err error
+	switch {
+	case f.out != "":
+		err = cli.NewFile(f.out, f.ShowSecrets, write)
+	case f.form == formCommands: // the shell does not undo an escape
+		err = write(app.Data())
+	default:
+		err = write(app.Out)
 	}
-	if f.form != formCommands {
-		return nil
+	if err != nil || f.form != formCommands {
+		return err
 	}
 	fmt.Fprintf(app.Err, "kraftctl: %s\n", text.Count(result.Commands, "command"))
 	for _, loss := range result.Losses {
