@@ -93,11 +93,9 @@ func (h *Chronicle) history(path string, within metalog.Range, found func(*chang
 }
 
 type timelineFlags struct {
-	html        string
-	within      metalog.Range
-	kinds       []string
-	fold        time.Duration
-	showSecrets bool
+	timeline.Options
+	html  string
+	kinds []string
 }
 
 func newInspectTimeline(app *cli.App) *cobra.Command {
@@ -116,11 +114,7 @@ Similar changes within a second become one line; --fold changes that. With sever
   kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline --output jsonl`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			opts, err := flags.options()
-			if err != nil {
-				return err
-			}
-			return runTimeline(app, args, &flags, opts)
+			return runTimeline(app, args, &flags)
 		},
 	}
 	flags.register(app, cmd)
@@ -129,46 +123,54 @@ Similar changes within a second become one line; --fold changes that. With sever
 
 func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	app.RegisterForms(cmd, streamForms...)
-	cli.RegisterRange(app, cmd, &f.within)
+	cli.RegisterRange(app, cmd, &f.Range)
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.kinds, "kind", nil, "only events of these kinds, such as leader-unclean,broker-fenced")
-	flags.DurationVar(&f.fold, "fold", time.Second, "how close changes of partitions must be to be one event; 0 keeps each apart")
+	flags.DurationVar(&f.Fold, "fold", time.Second, "how close changes of partitions must be to be one event; 0 keeps each apart")
 	flags.StringVar(&f.html, "html", "", "write a page to look at in a browser to this new `FILE`, - for standard output")
-	flags.BoolVar(&f.showSecrets, "show-secrets", false, "print secrets instead of masking them")
+	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
 }
 
-func (f *timelineFlags) options() (timeline.Options, error) {
-	opts := timeline.Options{Range: f.within, Fold: f.fold, ShowSecrets: f.showSecrets}
-	if f.fold < 0 {
-		return opts, cli.UsageError(fmt.Errorf("--fold %s is negative", f.fold), "")
+func (f *timelineFlags) check() error {
+	if f.Fold < 0 {
+		return cli.UsageError(fmt.Errorf("--fold %s is negative", f.Fold), "")
 	}
 	for _, k := range f.kinds {
 		if !slices.Contains(timeline.Kinds(), timeline.Kind(k)) {
-			return opts, cli.UsageError(fmt.Errorf("unknown kind of event %q", k), fmt.Sprintf("kinds are %v", timeline.Kinds()))
+			return cli.UsageError(fmt.Errorf("unknown kind of event %q", k), fmt.Sprintf("kinds are %v", timeline.Kinds()))
 		}
-		opts.Kinds = append(opts.Kinds, timeline.Kind(k))
+		f.Kinds = append(f.Kinds, timeline.Kind(k))
 	}
-	return opts, nil
+	if f.html == "" || f.html == source.Stdin {
+		return nil
+	}
+	return stage.CheckFile(fsx.OS{}, f.html)
 }
 
-func runTimeline(app *cli.App, paths []string, flags *timelineFlags, opts timeline.Options) error {
-	if flags.html != "" && flags.html != source.Stdin {
-		if err := stage.CheckFile(fsx.OS{}, flags.html); err != nil {
-			return err
-		}
+func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
+	if err := flags.check(); err != nil {
+		return err
 	}
 	_, logs, err := cli.Logs(cli.OpenTargets(app, paths))
 	if err != nil {
 		return err
 	}
-	line, err := timeline.Read(logs, opts)
+	line, err := timeline.Read(logs, flags.Options)
 	if err != nil {
 		return err
 	}
-	if flags.html != "" {
-		err = flags.page(app, line)
-		return cli.Verdict(err, !line.Damaged)
+	switch flags.html {
+	case "":
+		err = printEvents(app, line, logs)
+	case source.Stdin:
+		err = timeline.WriteHTML(app.Out, line)
+	default:
+		err = cli.NewFile(flags.html, flags.ShowSecrets, func(w io.Writer) error { return timeline.WriteHTML(w, line) })
 	}
+	return cli.Verdict(err, !line.Damaged)
+}
+
+func printEvents(app *cli.App, line *timeline.Timeline, logs []*metalog.Log) (err error) {
 	out := cli.NewStream(app)
 	if app.Output == cli.OutputText {
 		err = timeline.WriteText(out, line, output.Colored(app.Out, app.LookupEnv), output.LineWrapper(app.Out))
@@ -178,20 +180,5 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags, opts timeli
 	if err = errors.Join(err, out.Close()); err == nil && out.Empty() {
 		noteEmpty(app, "events", logs...)
 	}
-	return cli.Verdict(err, !line.Damaged)
-}
-
-// page writes the page to a new file, or to standard output for "-".
-func (f *timelineFlags) page(app *cli.App, line *timeline.Timeline) error {
-	write := func(w io.Writer) error { return timeline.WriteHTML(w, line) }
-	if f.html == source.Stdin {
-		return write(app.Out)
-	}
-	ctx, stop := cli.Interruptible()
-	defer stop()
-	mode := stage.Shared
-	if f.showSecrets {
-		mode = stage.Secret
-	}
-	return stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: f.html, Mode: mode, Write: write})
+	return err
 }
