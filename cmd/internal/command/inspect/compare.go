@@ -189,7 +189,7 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) (err error) {
 			}
 			logs[path] = h
 		}
-		img, err := h.at(point)
+		img, err := h.At(point)
 		if err != nil {
 			return err
 		}

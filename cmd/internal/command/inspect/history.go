@@ -77,19 +77,19 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 		if *within != metalog.Whole() {
 			hint = "only a part of the log was read: try without --from, --to and --at"
 		}
-		err := fmt.Errorf("%s: the log has nothing about %s", h.MetaLog.LogDir().Path, path)
+		err := fmt.Errorf("%s: the log has nothing about %s", h.Log.LogDir().Path, path)
 		return &cli.ExitError{Code: cli.ExitFindings, Err: err, Hint: hint}
 	case out.Empty():
-		noteEmpty(app, "changes", h.MetaLog)
+		noteEmpty(app, "changes", h.Log)
 	}
 	return h.verdict()
 }
 
 func (h *Chronicle) history(path string, within metalog.Range, found func(*changes.Change) error) error {
-	if h.MetaLog == nil {
+	if h.Log == nil {
 		return cli.UsageError(fmt.Errorf("%s is a single file: its history is in the directory it belongs to", h.Path), "")
 	}
-	return changes.Of(h.MetaLog, path, within, h.damage, found)
+	return changes.Of(h.Log, path, within, h.damage, found)
 }
 
 type timelineFlags struct {

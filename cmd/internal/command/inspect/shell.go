@@ -50,7 +50,7 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 		return err
 	}
 	session := &shell.Session{
-		Dir: "/", Secrets: flags.secrets, Colored: output.Colored(app.Out, app.LookupEnv), State: h.at,
+		Dir: "/", Secrets: flags.secrets, Colored: output.Colored(app.Out, app.LookupEnv), State: h.At,
 		History: func(path string, found func(*changes.Change) error) error {
 			return h.history(path, metalog.Whole(), found)
 		},

@@ -42,14 +42,13 @@ func (f *stateFlags) registerRest(cmd *cobra.Command) {
 
 // Chronicle is a log, or a file of records, whose states can be looked at.
 type Chronicle struct {
-	app     *cli.App
-	target  cli.Target
-	MetaLog *metalog.Log // nil when path means a single file
-	Path    string
-	point   string // that of DIR@POINT; "" for the end
+	image.States // its Log is nil when the path means a single file
+	app          *cli.App
+	target       cli.Target
+	Path         string
+	point        string // that of DIR@POINT; "" for the end
 	// Damages and problems count what was found while loading.
 	Damages, Problems int
-	states            image.States
 	quiet             bool // they were reported before
 }
 
@@ -62,7 +61,7 @@ func OpenChronicle(app *cli.App, path string, kafka string) (*Chronicle, error) 
 	if err != nil {
 		return h, err
 	}
-	h.states.Options = image.Options{Release: rel, OnProblem: h.problem, Damaged: h.damage}
+	h.Options = image.Options{Release: rel, OnProblem: h.problem, Damaged: h.damage}
 	t, err := cli.OpenTargets(app, []string{h.Path})
 	if err != nil {
 		return h, err
@@ -70,7 +69,7 @@ func OpenChronicle(app *cli.App, path string, kafka string) (*Chronicle, error) 
 	if h.target = t.List[0]; h.target.File != "" {
 		return h, nil
 	}
-	h.MetaLog = h.target.Logs[0]
+	h.Log = h.target.Logs[0]
 	if len(h.target.Logs) > 1 {
 		return h, h.choose(h.target.Logs)
 	}
@@ -84,7 +83,7 @@ func (h *Chronicle) choose(logs []*metalog.Log) error {
 		return fmt.Errorf("%s: %w", h.Path, err)
 	}
 	best := answer.Best()
-	h.MetaLog = best.Log
+	h.Log = best.Log
 	fmt.Fprintf(h.app.Err, "kraftctl: note: %s has %d copies of the log; this is the one that goes furthest: %s (epoch %d, end offset %d)\n",
 		h.Path, len(logs), best.Name, best.LastEpoch, best.End)
 	if answer.Conflict != nil {
@@ -94,36 +93,20 @@ func (h *Chronicle) choose(logs []*metalog.Log) error {
 	return nil
 }
 
-// End returns the offset up to which to load for a point; "" is that of DIR@POINT, else the end.
-func (h *Chronicle) End(at string) (int64, error) {
-	if at == "" {
-		at = h.point
+// At returns the state at a point; "" is that of DIR@POINT, else the end.
+func (h *Chronicle) At(point string) (img *image.Image, err error) {
+	end := int64(image.End)
+	if point = cmp.Or(point, h.point); point != "" {
+		if end, err = cli.EndAt(h.app, h.Log, point); err != nil {
+			return nil, err
+		}
 	}
-	if at == "" {
-		return image.End, nil
+	if h.Log == nil {
+		img, err = h.loadFile(end)
+	} else {
+		img, err = h.Before(end)
 	}
-	return cli.EndAt(h.app, h.MetaLog, at)
-}
-
-// at returns the state at a point; see [Chronicle.End].
-func (h *Chronicle) at(point string) (*image.Image, error) {
-	end, err := h.End(point)
-	if err != nil {
-		return nil, err
-	}
-	return h.Load(end)
-}
-
-// Load returns the state before an offset.
-func (h *Chronicle) Load(end int64) (*image.Image, error) {
-	h.states.Log = h.MetaLog
-	load := h.states.Before
-	if h.MetaLog == nil {
-		load = h.loadFile
-	}
-	img, err := load(end)
-	var unknown *metalog.UnknownError
-	if errors.As(err, &unknown) {
+	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("give an offset from %d on, or a copy of the log that goes back further", unknown.Before-1))
 	}
 	if err != nil {
@@ -138,17 +121,12 @@ func (h *Chronicle) Load(end int64) (*image.Image, error) {
 	case nothing:
 		return nil, cli.UsageError(fmt.Errorf("%s: it holds no records before that point", h.Path), "'kraftctl inspect ls' shows what offsets the log covers")
 	}
-	if end == image.End && img.Leader.Offset < 0 {
-		h.leader(img)
+	if end == image.End && img.Leader.Offset < 0 { // the part of the log that was read does not name the active controller
+		if q := h.quorum(); q.LeaderID >= 0 && q.LeaderEpoch >= img.Provenance.Epoch {
+			img.Leader = image.Leader{ID: q.LeaderID, Epoch: q.LeaderEpoch, Offset: -1}
+		}
 	}
 	return img, nil
-}
-
-// leader takes the active controller from quorum-state when the part of the log that was read does not say it.
-func (h *Chronicle) leader(img *image.Image) {
-	if q := h.quorum(); q.LeaderID >= 0 && q.LeaderEpoch >= img.Provenance.Epoch {
-		img.Leader = image.Leader{ID: q.LeaderID, Epoch: q.LeaderEpoch, Offset: -1}
-	}
 }
 
 // staticVoters adds the voters of a static quorum, which no record has: the node's quorum-state names them, their addresses are those that
@@ -167,8 +145,8 @@ func (h *Chronicle) staticVoters(img *image.Image) {
 
 // quorum returns what the node knows of the quorum; without a leader and voters when it has no quorum-state that can be read.
 func (h *Chronicle) quorum() metalog.Quorum {
-	if h.MetaLog != nil {
-		if q, err := h.MetaLog.Quorum(); err == nil {
+	if h.Log != nil {
+		if q, err := h.Log.Quorum(); err == nil {
 			return q
 		}
 	}
@@ -181,7 +159,7 @@ func (h *Chronicle) loadFile(end int64) (*image.Image, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return image.LoadFile(f, end, h.states.Options)
+	return image.LoadFile(f, end, h.Options)
 }
 
 // most is how many problems are reported; the rest is counted.
@@ -211,12 +189,7 @@ func (h *Chronicle) Report(format string, args ...any) {
 	}
 }
 
-func (h *Chronicle) verdict() error {
-	if h.Damages > 0 {
-		return &cli.ExitError{Code: cli.ExitFindings}
-	}
-	return nil
-}
+func (h *Chronicle) verdict() error { return cli.Verdict(nil, h.Damages == 0) }
 
 // withState opens a path, loads the state at a point, and lets do print it.
 func withState(app *cli.App, path string, f *stateFlags, do func(*Chronicle, *image.Image) error) error {
@@ -227,9 +200,9 @@ func withState(app *cli.App, path string, f *stateFlags, do func(*Chronicle, *im
 		return err
 	}
 	if f.noPartitions {
-		h.states.Skip = metadata.OfPartition
+		h.Skip = metadata.OfPartition
 	}
-	img, err := h.at(f.at)
+	img, err := h.At(f.at)
 	if err != nil {
 		return err
 	}

@@ -132,15 +132,11 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	end, err := h.End(f.at)
-	if err != nil {
-		return err
-	}
-	if n := metalog.ParseName(h.Path); h.MetaLog == nil && n.Kind == metalog.Segment && n.Offset > 0 {
+	if n := metalog.ParseName(h.Path); h.Log == nil && n.Kind == metalog.Segment && n.Offset > 0 {
 		h.Damages++
 		h.Report("%s: it begins at offset %d, and what was before is missing; give the directory it lies in", h.Path, n.Offset)
 	}
-	img, err := h.Load(end)
+	img, err := h.At(f.at)
 	if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
 		exit.Code = cli.ExitUsage // there is no result that damage could be reported for
 	}
