@@ -48,7 +48,7 @@ func (m *matching) same(value []byte) bool {
 	var p *partition
 	if id, number, ok := metadata.PartitionOf(value); ok {
 		m.partitionCount++
-		p = m.topics.of(id).find(number)
+		p = m.topics.ByID(id).find(number)
 	}
 	if state, ok := m.alike.Of(value); ok && p != nil && *p == state {
 		return true
@@ -57,7 +57,7 @@ func (m *matching) same(value []byte) bool {
 	rec, _, _ := m.dec.Decode(value) //nolint:errcheck // then there is no record
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
-		topic := m.topics.of(r.TopicId)
+		topic := m.topics.ByID(r.TopicId)
 		same = topic != nil && topic.Name == r.Name
 		m.topicCount++
 	case *metadata.PartitionRecord:

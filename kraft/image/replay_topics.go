@@ -30,7 +30,7 @@ func (b *Builder) topic(r *metadata.TopicRecord) {
 }
 
 func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
-	topic := b.img.Topics.of(r.TopicId)
+	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, "/topics/byId/"+r.TopicId.String(), true, "removal of topic %s, which does not exist", r.TopicId.String())
 		return
@@ -40,7 +40,7 @@ func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 }
 
 func (b *Builder) partition(r *metadata.PartitionRecord) {
-	topic := b.img.Topics.of(r.TopicId)
+	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, partitionPath(r.TopicId, r.PartitionId), true,
 			"partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
@@ -76,7 +76,7 @@ func (b *Builder) Repeated(value []byte) bool {
 		return false
 	}
 	id, number, _ := metadata.PartitionOf(value)
-	topic := b.img.Topics.of(id)
+	topic := b.img.Topics.ByID(id)
 	if topic == nil || topic.find(number) != nil {
 		return false
 	}
@@ -85,7 +85,7 @@ func (b *Builder) Repeated(value []byte) bool {
 }
 
 func (b *Builder) partitionChange(r *metadata.PartitionChangeRecord) {
-	topic := b.img.Topics.of(r.TopicId)
+	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, partitionPath(r.TopicId, r.PartitionId), true,
 			"change of partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())

@@ -1,7 +1,6 @@
 package image
 
 import (
-	"encoding/binary"
 	"iter"
 	"maps"
 	"slices"
@@ -17,8 +16,6 @@ type Topics struct {
 	byName map[string]*Topic
 	made   int // counts the topics that were created
 	lists  *lists
-	// recent has topics that records were about, each at a place that its ID gives, as a map takes longer to look at. Its length is a power of 2.
-	recent []*Topic
 	// free is the memory of partitions whose topics were removed. Where topics come and go, it is still in the processor's cache.
 	free [][]partition
 }
@@ -39,18 +36,6 @@ func (t *Topics) Len() int { return len(t.byID) }
 
 // ByID returns the topic with an ID, or nil.
 func (t *Topics) ByID(id metadata.UUID) *Topic { return t.byID[id] }
-
-func (t *Topics) of(id metadata.UUID) *Topic {
-	place := t.place(id)
-	if *place == nil || (*place).ID != id {
-		*place = t.byID[id]
-	}
-	return *place
-}
-
-func (t *Topics) place(id metadata.UUID) **Topic {
-	return &t.recent[int(binary.LittleEndian.Uint32(id[:]))&(len(t.recent)-1)]
-}
 
 // ByName returns the topic with a name, or nil.
 func (t *Topics) ByName(name string) *Topic { return t.byName[name] }
@@ -86,9 +71,6 @@ func (t *Topics) Partitions() int {
 
 func (t *Topics) add(id metadata.UUID, name string) {
 	t.made++
-	if len(t.byID) == len(t.recent) {
-		t.recent = make([]*Topic, 4*len(t.recent))
-	}
 	topic := &Topic{ID: id, Name: name, lists: t.lists}
 	if n := len(t.free) - 1; n >= 0 {
 		topic.dense, t.free = t.free[n], t.free[:n]
@@ -98,7 +80,6 @@ func (t *Topics) add(id metadata.UUID, name string) {
 
 // remove takes a topic away. The name stays when another topic has taken it over.
 func (t *Topics) remove(topic *Topic) {
-	*t.place(topic.ID) = nil
 	if topic.dense != nil {
 		t.free = append(t.free, topic.dense[:0])
 		topic.dense = nil
