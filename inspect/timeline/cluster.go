@@ -198,9 +198,9 @@ func (o *observer) voters(old map[int32]*image.Voter) {
 			o.emit(VoterAdded, []int32{id}, "voter %d is added (directory %s); voters are %s", id, v.Directory, numbers(sorted(now)))
 		case was.Directory != v.Directory:
 			o.emit(VoterUpdated, []int32{id}, "voter %d has another directory: %s → %s", id, was.Directory, v.Directory)
-		case !slices.Equal(was.Endpoints, v.Endpoints) || was.MinVersion != v.MinVersion || was.MaxVersion != v.MaxVersion:
+		case !slices.Equal(was.Endpoints, v.Endpoints) || was.Versions != v.Versions:
 			o.emit(VoterUpdated, []int32{id}, "voter %d is updated: %s, kraft.version %s", id,
-				strings.Join(text.Strings(v.Endpoints), ", "), image.Range{Min: v.MinVersion, Max: v.MaxVersion})
+				strings.Join(text.Strings(v.Endpoints), ", "), v.Versions)
 		}
 	}
 	for _, id := range sorted(old) {

@@ -43,7 +43,7 @@ func (v *Voter) fields() []Field {
 		{Name: "id", Value: int64(v.ID)},
 		{Name: "directory", Value: v.Directory.String()},
 		{Name: "endpoints", Value: text.Strings(v.Endpoints)},
-		{Name: "kraftVersions", Value: Range{Min: v.MinVersion, Max: v.MaxVersion}.String()},
+		{Name: "kraftVersions", Value: v.Versions.String()},
 	}
 }
 

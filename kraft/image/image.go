@@ -119,8 +119,7 @@ type Voter struct {
 	ID        int32
 	Directory metadata.UUID
 	Endpoints []Endpoint
-	// MinVersion and MaxVersion are the levels of kraft.version it knows.
-	MinVersion, MaxVersion int16
+	Versions  Range // the levels of kraft.version it knows
 }
 
 // Endpoint is an address of a node.

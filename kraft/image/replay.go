@@ -302,10 +302,8 @@ func (b *Builder) control(body metadata.Control) {
 func (b *Builder) voters(c *metadata.VotersRecord) {
 	b.img.Voters = make(map[int32]*Voter, len(c.Voters))
 	for _, v := range c.Voters {
-		voter := &Voter{
-			ID: v.VoterId, Directory: v.VoterDirectoryId,
-			MinVersion: v.KRaftVersionFeature.MinSupportedVersion, MaxVersion: v.KRaftVersionFeature.MaxSupportedVersion,
-		}
+		versions := Range{Min: v.KRaftVersionFeature.MinSupportedVersion, Max: v.KRaftVersionFeature.MaxSupportedVersion}
+		voter := &Voter{ID: v.VoterId, Directory: v.VoterDirectoryId, Versions: versions}
 		for _, e := range v.Endpoints {
 			voter.Endpoints = append(voter.Endpoints, Endpoint{Name: b.intern(e.Name), Host: b.intern(e.Host), Port: e.Port, Protocol: -1})
 		}

@@ -191,7 +191,7 @@ func (p *planner) voterRecord(v Voter) metadata.Voter {
 		out.VoterDirectoryId = id
 	}
 	if old := p.state.Voters[v.ID]; old != nil {
-		out.KRaftVersionFeature = metadata.KRaftVersionFeature{MinSupportedVersion: old.MinVersion, MaxSupportedVersion: old.MaxVersion}
+		out.KRaftVersionFeature = metadata.KRaftVersionFeature{MinSupportedVersion: old.Versions.Min, MaxSupportedVersion: old.Versions.Max}
 	}
 	for _, e := range v.Endpoints {
 		out.Endpoints = append(out.Endpoints, metadata.VoterEndpoint{Name: e.Listener, Host: e.Host, Port: e.Port})

@@ -229,10 +229,11 @@ func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 		fmt.Fprintf(tab, "migration\t%s\n", o.Migration)
 	}
 	if len(o.Voters) > 0 {
-		fmt.Fprintf(tab, "voters\t%s (kraft.version %d)\n", strings.Join(text.Strings(o.Voters), ", "), o.KRaft)
+		fmt.Fprintf(tab, "voters\t%s (kraft.version %d)\n", image.Numbers(o.Voters), o.KRaft)
 	}
-	fmt.Fprintf(tab, "controllers\t%s\n", cmp.Or(strings.Join(text.Strings(o.Controller), ", "), "none"))
-	fmt.Fprintf(tab, "brokers\t%s\n", brokerCounts(o.Brokers))
+	fmt.Fprintf(tab, "controllers\t%s\n", cmp.Or(image.Numbers(o.Controller), "none"))
+	states := text.Each(slices.Sorted(maps.Keys(o.Brokers)), func(state string) string { return fmt.Sprintf("%d %s", o.Brokers[state], state) })
+	fmt.Fprintf(tab, "brokers\t%s\n", cmp.Or(strings.Join(states, ", "), "none"))
 	fmt.Fprintf(tab, "topics\t%d\n", o.Topics)
 	p := o.partitionCounts
 	fmt.Fprintf(tab, "partitions\t%d: %d offline, %d under-replicated, %d reassigning, %d recovering\n",
@@ -258,14 +259,6 @@ func featureTexts(features []format.NamedLevel) []string {
 		}
 	}
 	return texts
-}
-
-func brokerCounts(states map[string]int) string {
-	var texts []string
-	for _, state := range slices.Sorted(maps.Keys(states)) {
-		texts = append(texts, fmt.Sprintf("%d %s", states[state], state))
-	}
-	return cmp.Or(strings.Join(texts, ", "), "none")
 }
 
 // leaderText returns the active controller, its epoch, and since which offset, as far as that is known.

@@ -7,6 +7,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -14,57 +15,48 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-func eachTopic(img *image.Image, f *viewFlags, do func(*image.Topic)) {
-	for _, name := range TopicsNamed(img, f.topic) {
-		do(img.Topics.ByName(name))
-	}
-}
-
 func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 	var p image.Partition // once, and not for each
-	eachTopic(img, f, func(t *image.Topic) {
+	for _, t := range TopicsNamed(img, f.topic) {
 		var counts partitionCounts
-		least, most, wanted := 0, 0, false
+		least, most, wanted := math.MaxInt, 0, false
 		for p = range t.Partitions() {
 			counts.count(&p)
-			n := len(p.Replicas)
-			if counts.All == 1 {
-				least = n
-			}
-			least, most = min(least, n), max(most, n)
+			least, most = min(least, len(p.Replicas)), max(most, len(p.Replicas))
 			wanted = wanted || f.wants(&p)
 		}
 		if f.narrow() && !wanted {
-			return
+			continue
 		}
-		replication := fmt.Sprint(most)
-		if least != most {
+		replication := strconv.Itoa(most)
+		if least < most {
 			replication = fmt.Sprintf("%d-%d", least, most)
 		}
 		configs := len(img.Configs[image.Resource{Type: image.TopicConfig, Name: t.Name}])
 		add(t.Name, t.ID.String(), counts.All, replication, counts.Offline, counts.UnderReplicated, counts.Reassigning, configs)
-	})
+	}
 }
 
 func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
 	var p image.Partition // once, as the row, and not for each
 	row := make([]any, 10)
-	eachTopic(img, f, func(t *image.Topic) {
+	for _, t := range TopicsNamed(img, f.topic) {
 		row[0] = t.Name
 		for p = range t.Partitions() {
 			if f.wants(&p) {
-				copy(row[1:], []any{p.ID, leaderCell(p.Leader), p.LeaderEpoch, &p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, partitionState(&p)})
+				copy(row[1:], []any{p.ID, cell(p.Leader, !p.Offline()), p.LeaderEpoch, &p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, partitionState(&p)})
 				add(row...)
 			}
 		}
-	})
+	}
 }
 
-func leaderCell(id int32) any {
-	if id < 0 {
+// cell returns a value, or an empty cell where there is none.
+func cell[T any](value T, there bool) any {
+	if !there {
 		return nil
 	}
-	return id
+	return value
 }
 
 func partitionState(p *image.Partition) any {
@@ -81,14 +73,13 @@ func partitionState(p *image.Partition) any {
 }
 
 func reassignmentRows(img *image.Image, f *viewFlags, add func(...any)) {
-	eachTopic(img, f, func(t *image.Topic) {
+	for _, t := range TopicsNamed(img, f.topic) {
 		for p := range t.Partitions() {
-			if !p.Reassigning() {
-				continue
+			if p.Reassigning() {
+				add(t.Name, p.ID, without(p.Replicas, p.Adding), without(p.Replicas, p.Removing), p.Adding, p.Removing, p.ISR, without(p.Adding, p.ISR))
 			}
-			add(t.Name, p.ID, without(p.Replicas, p.Adding), without(p.Replicas, p.Removing), p.Adding, p.Removing, p.ISR, without(p.Adding, p.ISR))
 		}
-	})
+	}
 }
 
 func without(list, other []int32) []int32 {
@@ -107,11 +98,7 @@ func brokerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(img.Brokers)) {
 		b := img.Brokers[id]
-		var rack any
-		if b.Rack.Valid {
-			rack = b.Rack.String
-		}
-		add(b.ID, b.Epoch, b.State(), rack, text.Strings(b.Endpoints), len(b.Directories), leads[id], replicas[id],
+		add(b.ID, b.Epoch, b.State(), cell(b.Rack.String, b.Rack.Valid), text.Strings(b.Endpoints), len(b.Directories), leads[id], replicas[id],
 			b.Features[image.MetadataVersionFeature].String(), b.Incarnation.String())
 	}
 }
@@ -130,11 +117,8 @@ func controllerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	for _, id := range slices.Sorted(maps.Keys(img.Voters)) {
 		v := img.Voters[id]
-		var directory any // one that static voters do not have
-		if v.Directory != clusterid.Zero {
-			directory = v.Directory.String()
-		}
-		add(v.ID, directory, text.Strings(v.Endpoints), image.Range{Min: v.MinVersion, Max: v.MaxVersion}.String(), id == img.Leader.ID)
+		directory := cell(v.Directory.String(), v.Directory != clusterid.Zero) // static voters have none
+		add(v.ID, directory, text.Strings(v.Endpoints), v.Versions.String(), id == img.Leader.ID)
 	}
 }
 
@@ -148,9 +132,7 @@ func configRows(img *image.Image, f *viewFlags, add func(...any)) {
 			}
 			keys := resources.Child(name)
 			for _, key := range keys.Sorted() {
-				for _, value := range keys.Child(key).Fields() {
-					add(kind, name, key, value.Text(f.secrets))
-				}
+				add(kind, name, key, keys.Child(key).Fields()[0].Text(f.secrets))
 			}
 		}
 	}
@@ -213,11 +195,7 @@ func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
 		if name == "kraft.version" {
 			level = img.KRaftVersion
 		}
-		var version any
-		if name == image.MetadataVersionFeature {
-			version = metadataVersionName(img)
-		}
-		add(name, level, version, common(brokers, name), common(controllers, name))
+		add(name, level, cell(metadataVersionName(img), name == image.MetadataVersionFeature), common(brokers, name), common(controllers, name))
 	}
 }
 
@@ -231,10 +209,7 @@ func common(nodes []map[string]image.Range, name string) any {
 		}
 		all = image.Range{Min: max(all.Min, r.Min), Max: min(all.Max, r.Max)}
 	}
-	if len(nodes) == 0 {
-		return nil
-	}
-	return all.String()
+	return cell(all.String(), len(nodes) > 0)
 }
 
 func tokenRows(img *image.Image, _ *viewFlags, add func(...any)) {

@@ -165,14 +165,14 @@ func (f *exportFlags) selected(img *image.Image, word string) (kinds []export.Ki
 	if len(f.topics) == 0 {
 		return exportKinds[word], nil, nil
 	}
-	for _, text := range f.topics {
-		found := inspect.TopicsNamed(img, text)
+	for _, name := range f.topics {
+		found := inspect.TopicsNamed(img, name)
 		if len(found) == 0 {
 			return nil, nil, &cli.ExitError{
-				Code: cli.ExitFindings, Err: fmt.Errorf("there is no topic %s at offset %d", text, img.Provenance.Offset), Hint: "'kraftctl inspect topics DIR' lists them",
+				Code: cli.ExitFindings, Err: fmt.Errorf("there is no topic %s at offset %d", name, img.Provenance.Offset), Hint: "'kraftctl inspect topics DIR' lists them",
 			}
 		}
-		topics = append(topics, found...)
+		topics = append(topics, text.Each(found, func(t *image.Topic) string { return t.Name })...)
 	}
 	slices.Sort(topics)
 	return exportKinds["topics"], slices.Compact(topics), nil
