@@ -24,12 +24,12 @@ func JSON(out io.Writer, indent string) *json.Encoder {
 	return encoder
 }
 
-// Members is an object, and Items a list, whose parts are made while [Indented], [Lines] or [YAML] writes them: there may be millions. They can
-// only be parts of one another.
-type (
-	Members func(add func(key string, value any))
-	Items   func(add func(item any))
-)
+// Members is an object whose parts are made while [Indented], [Lines] or [YAML] writes them: there may be millions. It is a report itself, or a
+// part of other Members or Items.
+type Members func(add func(key string, value any))
+
+// Items is a list that is made in the same way. It is a part of Members.
+type Items func(add func(item any))
 
 // Sorted returns the members of a map by their keys, as JSON has them.
 func Sorted(object map[string]any) Members {
