@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -196,14 +197,14 @@ func TestEnsureDoesNotFoundTwice(t *testing.T) {
 func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	r := release.Newest()
 	req := format.Request{Release: r, Node: node(t, r, dynamicConfig+"metadata.log.dir=/m\n", "/d", "/e"), ClusterID: testCluster, Standalone: true}
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	req.Node.Disk = disk
 	plan, err := format.NewPlan(seeded(req))
 	if err != nil {
 		t.Fatal(err)
 	}
 	checked := 0
-	disk.After = func(fsx.Operation) {
+	disk.After = func(crash.Operation) {
 		for state := range disk.States(8, uint64(checked)) {
 			checked++
 			finish(t, req, state)
@@ -218,7 +219,7 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 }
 
 // finish runs ensure on what a power cut left, twice.
-func finish(t *testing.T, req format.Request, state *fsx.Crash) {
+func finish(t *testing.T, req format.Request, state *crash.Disk) {
 	t.Helper()
 	req.Node.Disk = state
 	a, err := format.Ensure(seeded(req))

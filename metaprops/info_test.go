@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -25,7 +25,7 @@ func TestInspectAsKafka(t *testing.T) {
 		Files                      map[string]string
 	}
 	for _, row := range rows[row](t, "info.jsonl.gz") {
-		disk := fsx.NewCrash()
+		disk := crash.New()
 		mustMkdir(t, disk, "/case")
 		for _, dir := range row.Predirs {
 			mustMkdir(t, disk, "/case/"+dir)
@@ -55,12 +55,12 @@ func TestInspectAsKafka(t *testing.T) {
 }
 
 func TestInspectStopsAtAFileItMayNotRead(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	mustMkdir(t, disk, "/d")
 	mustWrite(t, disk, "/d/meta.properties", "version=1\n")
 	for _, rel := range []release.Release{release.V3_6, release.V4_4} {
 		// The third operation is the reading, after the two looks at the directory and at the file.
-		disk.Fault = &fsx.Fault{Errno: syscall.EACCES, At: 3}
+		disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 3}
 		if info, err := metaprops.Inspect(disk, rel, true, []string{"/d"}); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%s: got %v, %v", rel, info, err)
 		}
@@ -68,11 +68,11 @@ func TestInspectStopsAtAFileItMayNotRead(t *testing.T) {
 }
 
 func TestInspectTakesWhatItCannotSeeForAbsent(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	mustMkdir(t, disk, "/d")
 	mustWrite(t, disk, "/d/meta.properties", "version=1\n")
 	for at, want := range map[int]string{1: "/d does not exist", 2: "/d is not formatted."} {
-		disk.Fault = &fsx.Fault{Errno: syscall.EACCES, At: at}
+		disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: at}
 		info, err := metaprops.Inspect(disk, release.Newest(), true, []string{"/d"})
 		if err != nil || len(info.Problems) != 1 || info.Problems[0] != want {
 			t.Errorf("operation %d fails: got %+v, %v, want %q", at, info, err, want)

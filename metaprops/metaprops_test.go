@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -100,7 +100,7 @@ func TestParseErrors(t *testing.T) {
 }
 
 func TestLoadStates(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	mustMkdir(t, disk, "/formatted")
 	mustWrite(t, disk, "/formatted/meta.properties", "version=1\nnode.id=1\ncluster.id=c\n")
 	mustMkdir(t, disk, "/empty")
@@ -118,7 +118,7 @@ func TestLoadStates(t *testing.T) {
 			t.Errorf("%s is %s (%v); want %s", path, dir.State, dir.Err, state)
 		}
 	}
-	disk.Fault = &fsx.Fault{Errno: syscall.EACCES, At: 1}
+	disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 1}
 	if dir := metaprops.Load(disk, []string{"/formatted"})[0]; dir.State != metaprops.Unreadable || !errors.Is(dir.Err, syscall.EACCES) {
 		t.Errorf("a file that may not be read is %s (%v); want unreadable", dir.State, dir.Err)
 	}
@@ -127,7 +127,7 @@ func TestLoadStates(t *testing.T) {
 // TestRaw: 3.3 … 3.6 show all that a file says, and check nothing but its version.
 func TestRaw(t *testing.T) {
 	inspect := func(text string) (string, error) {
-		disk := fsx.NewCrash()
+		disk := crash.New()
 		mustMkdir(t, disk, "/d")
 		mustWrite(t, disk, "/d/meta.properties", text)
 		info, err := metaprops.Inspect(disk, release.V3_3, true, []string{"/d"})

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -67,7 +68,7 @@ func TestVerifyAsKafka(t *testing.T) {
 		Files                        map[string]string
 	}
 	for _, row := range rows[row](t, "verify.jsonl.gz") {
-		disk := fsx.NewCrash()
+		disk := crash.New()
 		dirs := make([]string, len(row.Dirs))
 		for i, dir := range row.Dirs {
 			dirs[i] = strings.ReplaceAll(dir, "@DIR@", "/case")

@@ -1,10 +1,7 @@
 // Package fsx is the seam through which kraftctl writes: the few operations that make a file appear whole and stay
-// after a power cut. Two file systems implement it:
+// after a power cut. OS is the real file system; tests have one that loses power, in internal/testkit/crash.
 //
-//   - OS is the real one.
-//   - Crash lives in memory, knows what has been synced, and enumerates what a power cut may leave behind. Its operations can be made to fail.
-//
-// A file that must be whole or absent is written like this; anything less loses under Crash:
+// A file that must be whole or absent is written like this; anything less loses it there:
 //
 //	create D/x.tmp → write → Sync → Rename to D/x → SyncDir(D)
 package fsx

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 func TestMkdirAllReportsWhatItCreated(t *testing.T) {
@@ -75,8 +76,8 @@ func TestMkdirAllOfARelativePath(t *testing.T) {
 
 func TestMkdirAllStopsAtAFault(t *testing.T) {
 	for at := 1; ; at++ {
-		disk := fsx.NewCrash()
-		fault := &fsx.Fault{Errno: syscall.ENOSPC, At: at, Stuck: true}
+		disk := crash.New()
+		fault := &crash.Fault{Errno: syscall.ENOSPC, At: at, Stuck: true}
 		disk.Fault = fault
 		created, err := fsx.MkdirAll(disk, "/a/b/c", 0o777)
 		disk.Fault = nil

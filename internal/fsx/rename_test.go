@@ -10,19 +10,20 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 // both runs a test on the real file system and on the one in memory.
 func both(t *testing.T, test func(t *testing.T, fsys fsx.FS, dir string)) {
 	t.Helper()
 	t.Run("OS", func(t *testing.T) { test(t, fsx.OS{}, t.TempDir()) })
-	t.Run("Crash", func(t *testing.T) { test(t, fsx.NewCrash(), "") })
+	t.Run("Crash", func(t *testing.T) { test(t, crash.New(), "") })
 }
 
 func TestRenameNewReplacesNothing(t *testing.T) {
 	both(t, func(t *testing.T, fsys fsx.FS, dir string) {
-		put(t, fsys, dir+"/a", "ours", false)
-		put(t, fsys, dir+"/b", "theirs", false)
+		put(t, fsys, dir+"/a", "ours")
+		put(t, fsys, dir+"/b", "theirs")
 		err := fsys.RenameNew(dir+"/a", dir+"/b")
 		var link *os.LinkError
 		if !errors.Is(err, fs.ErrExist) || !errors.As(err, &link) || link.Old != dir+"/a" || link.New != dir+"/b" {
@@ -50,7 +51,7 @@ func TestRenameNewIsDecidedOnce(t *testing.T) {
 	var guard sync.Mutex
 	winner := ""
 	for _, name := range strings.Split("abcdefgh", "") {
-		put(t, fsx.OS{}, dir+"/"+name, name, false)
+		put(t, fsx.OS{}, dir+"/"+name, name)
 		group.Go(func() {
 			err := fsx.OS{}.RenameNew(dir+"/"+name, dir+"/one")
 			guard.Lock()
@@ -73,7 +74,7 @@ func TestRenameNewIsDecidedOnce(t *testing.T) {
 
 func TestOpenReadsAFile(t *testing.T) {
 	both(t, func(t *testing.T, fsys fsx.FS, dir string) {
-		put(t, fsys, dir+"/a", "text", false)
+		put(t, fsys, dir+"/a", "text")
 		in, err := fsys.Open(dir + "/a")
 		if err != nil {
 			t.Fatal(err)
@@ -121,4 +122,15 @@ func TestLockFileExcludesAndGoesWithARename(t *testing.T) {
 			t.Errorf("LockFile in a missing directory: %v", err)
 		}
 	})
+}
+
+func put(t *testing.T, fsys fsx.FS, name, text string) {
+	t.Helper()
+	f, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.WriteString(f, text); errors.Join(err, f.Close()) != nil {
+		t.Fatal(name, "was not written")
+	}
 }

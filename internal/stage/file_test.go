@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 const content = "an archive of some length"
@@ -38,10 +39,10 @@ func newFile(ctx context.Context, fsys fsx.FS) error {
 
 var wholeFile = map[string]string{"/b/": "", "/b/x.tar.zst": content, "/b/x.report.txt": "text", "/b/x.report.json": "1\n"}
 
-func emptyDir(t *testing.T) *fsx.Crash { return shape{files: map[string]string{"/b/": ""}}.disk(t) }
+func emptyDir(t *testing.T) *crash.Disk { return shape{files: map[string]string{"/b/": ""}}.disk(t) }
 
 // validFile checks that the file is absent or whole with its reports, and that the same command finishes it.
-func validFile(t *testing.T, disk *fsx.Crash, when string) (whole bool) {
+func validFile(t *testing.T, disk *crash.Disk, when string) (whole bool) {
 	t.Helper()
 	got := tree(t, disk, "/")
 	text, there := got["/b/x.tar.zst"]
@@ -64,7 +65,7 @@ func TestAPowerCutLeavesTheFileAbsentOrWhole(t *testing.T) {
 	disk := emptyDir(t)
 	outcomes := map[bool]int{}
 	moment := 0
-	disk.After = func(done fsx.Operation) {
+	disk.After = func(done crash.Operation) {
 		moment++
 		for state := range disk.States(statesPerMoment, uint64(moment)) {
 			outcomes[validFile(t, state, fmt.Sprintf("power cut after %s %s", done.Name, done.Path))]++
@@ -87,7 +88,7 @@ func TestAFaultLeavesNothingOfTheFile(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		for at := 1; ; at++ {
 			disk := emptyDir(t)
-			fault := &fsx.Fault{Errno: syscall.ENOSPC, At: at, Stuck: stuck}
+			fault := &crash.Fault{Errno: syscall.ENOSPC, At: at, Stuck: stuck}
 			disk.Fault = fault
 			err := newFile(t.Context(), disk)
 			disk.Fault = nil
@@ -113,7 +114,7 @@ func TestAnInterruptLeavesNothingOfTheFile(t *testing.T) {
 		disk := emptyDir(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		count := 0
-		disk.After = func(fsx.Operation) {
+		disk.After = func(crash.Operation) {
 			if count++; count == at {
 				cancel()
 			}

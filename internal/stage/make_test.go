@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 const snapshotName = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
@@ -81,9 +82,9 @@ var shapes = []shape{
 }
 
 // disk makes the shape, settled.
-func (s shape) disk(t *testing.T) *fsx.Crash {
+func (s shape) disk(t *testing.T) *crash.Disk {
 	t.Helper()
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		dir := path.Dir(name)
 		if strings.HasSuffix(name, "/") {
@@ -224,7 +225,7 @@ func TestAPowerCutLeavesEachDirectoryUnformattedOrWhole(t *testing.T) {
 			t.Parallel()
 			disk := shape.disk(t)
 			moment, cuts := 0, 0
-			disk.After = func(done fsx.Operation) {
+			disk.After = func(done crash.Operation) {
 				moment++
 				for state := range disk.States(statesPerMoment, uint64(moment)) {
 					cuts++
@@ -248,7 +249,7 @@ func TestAPowerCutLeavesEachDirectoryUnformattedOrWhole(t *testing.T) {
 }
 
 // finish checks what a power cut left, and runs the work again as a person does, or ensure; with power cuts of its own when cuts is set.
-func finish(t *testing.T, disk *fsx.Crash, shape shape, cuts bool, when string) {
+func finish(t *testing.T, disk *crash.Disk, shape shape, cuts bool, when string) {
 	t.Helper()
 	var rest []stage.Work
 	for _, work := range shape.work {
@@ -261,7 +262,7 @@ func finish(t *testing.T, disk *fsx.Crash, shape shape, cuts bool, when string) 
 		}
 	}
 	if cuts {
-		disk.After = func(done fsx.Operation) {
+		disk.After = func(done crash.Operation) {
 			requireNothingTorn(t, disk, shape, fmt.Sprintf("%s, and again after %s %s", when, done.Name, done.Path))
 		}
 	}
@@ -278,7 +279,7 @@ func finish(t *testing.T, disk *fsx.Crash, shape shape, cuts bool, when string) 
 	}
 }
 
-func requireNothingTorn(t *testing.T, disk *fsx.Crash, shape shape, when string) {
+func requireNothingTorn(t *testing.T, disk *crash.Disk, shape shape, when string) {
 	t.Helper()
 	for state := range disk.States(8, 1) {
 		for _, work := range shape.work {
@@ -298,7 +299,7 @@ func TestAFaultLeavesWhatWasThere(t *testing.T) {
 				before := tree(t, shape.disk(t), "/")
 				for at := 1; ; at++ {
 					disk := shape.disk(t)
-					fault := &fsx.Fault{Errno: errno, At: at}
+					fault := &crash.Fault{Errno: errno, At: at}
 					disk.Fault = fault
 					err := stage.Make(t.Context(), disk, shape.work...)
 					disk.Fault = nil
@@ -351,7 +352,7 @@ func compare(t *testing.T, disk fsx.FS, shape shape, before map[string]string, e
 
 // A disk goes bad, and then the power fails too, at any moment until the run has given up. Once the disk is well again, the same command finishes.
 func TestABadDiskAndAPowerCutTearNothing(t *testing.T) {
-	kinds := map[string]fsx.Fault{
+	kinds := map[string]crash.Fault{
 		"one operation fails": {},
 		"all fail from then":  {Stuck: true},
 		"all of a kind fail":  {Stuck: true, Alike: true},
@@ -365,7 +366,7 @@ func TestABadDiskAndAPowerCutTearNothing(t *testing.T) {
 					fault := what
 					fault.Errno, fault.At = syscall.EIO, at
 					disk.Fault = &fault
-					disk.After = func(done fsx.Operation) {
+					disk.After = func(done crash.Operation) {
 						if _, hit := fault.Failed(); hit {
 							requireNothingTorn(t, disk, shape, fmt.Sprintf("fault %d, power cut after %s %s", at, done.Name, done.Path))
 						}
@@ -393,7 +394,7 @@ func TestAnInterruptStopsBetweenOperations(t *testing.T) {
 				disk := shape.disk(t)
 				ctx, cancel := context.WithCancel(t.Context())
 				count := 0
-				disk.After = func(fsx.Operation) {
+				disk.After = func(crash.Operation) {
 					if count++; count == at {
 						cancel()
 					}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 func TestMakeRefusesBeforeItWrites(t *testing.T) {
@@ -37,7 +38,7 @@ func TestMakeRefusesBeforeItWrites(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			disk := shape{files: test.files}.disk(t)
 			before := tree(t, disk, "/")
-			disk.After = func(done fsx.Operation) { t.Errorf("%s %s was done all the same", done.Name, done.Path) }
+			disk.After = func(done crash.Operation) { t.Errorf("%s %s was done all the same", done.Name, done.Path) }
 			for _, err := range []error{stage.Make(t.Context(), disk, test.work...), stage.Check(disk, test.work[len(test.work)-1])} {
 				if err == nil || err.Error() != test.want {
 					t.Errorf("error %v; want %s", err, test.want)
@@ -94,7 +95,7 @@ func TestContentIsComparedWithThePlan(t *testing.T) {
 		work := restoring("/data")
 		work.Files[0] = stage.Bytes("f", 0o666, []byte("abc"))
 		work.Files[0].Open = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(content)), nil }
-		disk := fsx.NewCrash()
+		disk := crash.New()
 		if err := stage.Make(t.Context(), disk, work); err == nil || !strings.HasPrefix(err.Error(), "/data/f was not written") {
 			t.Errorf("%s: error %v", content, err)
 		}

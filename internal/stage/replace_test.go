@@ -10,12 +10,13 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 // A file that is replaced holds the old content or the new one, whatever fails, and nothing lies about.
 func TestReplaceIsAllOrNothing(t *testing.T) {
 	for at := 1; ; at++ {
-		disk, path := fsx.NewCrash(), "/server.properties"
+		disk, path := crash.New(), "/server.properties"
 		file, err := disk.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o640)
 		if err != nil {
 			t.Fatal(err)
@@ -23,7 +24,7 @@ func TestReplaceIsAllOrNothing(t *testing.T) {
 		if _, err := file.Write([]byte("a=1\n")); err != nil {
 			t.Fatal(err)
 		}
-		fault := &fsx.Fault{Errno: syscall.EIO, At: at}
+		fault := &crash.Fault{Errno: syscall.EIO, At: at}
 		disk.Fault = fault
 		err = stage.Replace(disk, path, []byte("a=1\n"), []byte("a=2\n"))
 		disk.Fault = nil

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 var (
@@ -31,7 +32,7 @@ func swapping() *stage.Swap {
 	return s
 }
 
-func swapDisk(t *testing.T, hadLog bool) *fsx.Crash {
+func swapDisk(t *testing.T, hadLog bool) *crash.Disk {
 	t.Helper()
 	files := map[string]string{"/data/meta.properties": "node.id=1", "/data/topic-0/0.log": "records"}
 	for name, text := range oldLog {
@@ -68,9 +69,9 @@ func mayStart(t *testing.T, disk fsx.FS, hadLog bool, when any) (done bool) {
 func TestSwapSurvivesPowerCuts(t *testing.T) {
 	for _, hadLog := range []bool{true, false} {
 		cuts := 0
-		var run func(disk *fsx.Crash, left int)
-		run = func(disk *fsx.Crash, left int) {
-			disk.After = func(op fsx.Operation) {
+		var run func(disk *crash.Disk, left int)
+		run = func(disk *crash.Disk, left int) {
+			disk.After = func(op crash.Operation) {
 				for state := range disk.States(1+8*left, uint64(cuts)) {
 					cuts++
 					mayStart(t, state, hadLog, op)
@@ -95,7 +96,7 @@ func TestSwapSurvivesFaults(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		for at := 1; ; at++ {
 			disk := swapDisk(t, true)
-			disk.Fault = &fsx.Fault{Errno: syscall.ENOSPC, At: at, Stuck: stuck, Alike: true}
+			disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: at, Stuck: stuck, Alike: true}
 			err := swapping().Run(context.Background(), disk)
 			failed, hit := disk.Fault.Failed()
 			disk.Fault = nil
@@ -118,19 +119,19 @@ func TestSwapSurvivesFaults(t *testing.T) {
 }
 
 func TestSwapRefuses(t *testing.T) {
-	run := func(change func(disk *fsx.Crash)) error {
+	run := func(change func(disk *crash.Disk)) error {
 		disk := swapDisk(t, true)
 		change(disk)
 		return swapping().Run(context.Background(), disk)
 	}
-	if err := run(func(disk *fsx.Crash) { _ = disk.Mkdir("/data/log.before", 0o777) }); !errors.Is(err, stage.ErrExists) {
+	if err := run(func(disk *crash.Disk) { _ = disk.Mkdir("/data/log.before", 0o777) }); !errors.Is(err, stage.ErrExists) {
 		t.Errorf("over another old log: %v", err)
 	}
-	if err := run(func(disk *fsx.Crash) { _ = disk.Remove("/data/meta.properties") }); !errors.Is(err, fs.ErrNotExist) {
+	if err := run(func(disk *crash.Disk) { _ = disk.Remove("/data/meta.properties") }); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("not formatted: %v", err)
 	}
 	var known *fault.Error
-	if err := run(func(disk *fsx.Crash) { put(t, disk, "/data/meta.properties.held", "") }); !errors.As(err, &known) || known.Code != fault.Conflict {
+	if err := run(func(disk *crash.Disk) { put(t, disk, "/data/meta.properties.held", "") }); !errors.As(err, &known) || known.Code != fault.Conflict {
 		t.Errorf("formatted meanwhile: %v", err)
 	}
 }

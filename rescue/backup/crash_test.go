@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
@@ -31,7 +32,7 @@ func TestPowerCut(t *testing.T) {
 			})
 		})
 	}
-	whole := func(disk *fsx.Crash) bool {
+	whole := func(disk *crash.Disk) bool {
 		data, err := disk.ReadFile(out)
 		if errors.Is(err, fs.ErrNotExist) {
 			return false
@@ -44,13 +45,13 @@ func TestPowerCut(t *testing.T) {
 		}
 		return true
 	}
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	if err := disk.Mkdir("/out", 0o755); err != nil {
 		t.Fatal(err)
 	}
 	disk.Settle()
 	states, finished := 0, 0
-	disk.After = func(fsx.Operation) {
+	disk.After = func(crash.Operation) {
 		for state := range disk.States(6, uint64(states)) {
 			states++
 			if whole(state) {

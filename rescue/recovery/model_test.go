@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -41,7 +42,7 @@ type model struct {
 type machine struct {
 	model *model
 	id    int32
-	disk  *fsx.Crash
+	disk  *crash.Disk
 	conf  *config.Node
 	runs  bool
 	epoch int32
@@ -85,7 +86,7 @@ func newModel(t *testing.T, random *rand.Rand, static bool, voters, survivors in
 		quorumKey = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 	}
 	for i, n := range nodes {
-		one := &machine{model: m, id: n.id, disk: fsx.NewCrash(), directory: directoryOf(n.id)}
+		one := &machine{model: m, id: n.id, disk: crash.New(), directory: directoryOf(n.id)}
 		text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlog.dirs=/data\ncontroller.listener.names=C\nlisteners=C://c%d:9093\nlistener.security.protocol.map=C:PLAINTEXT\n%s\n", n.id, n.id, quorumKey)
 		verdict := config.Check([]byte(text), config.Options{File: fmt.Sprintf("c%d", n.id), Release: release.V4_0, Disk: one.disk})
 		if verdict.Refusal != nil {
@@ -176,7 +177,7 @@ func (c *machine) die() {
 	if c.runs = false; c.model.leader == c {
 		c.model.leader = nil
 	}
-	var states []*fsx.Crash
+	var states []*crash.Disk
 	for state := range c.disk.States(8, c.model.random.Uint64()) {
 		states = append(states, state)
 	}
@@ -313,11 +314,11 @@ func (m *model) typeOn(c *machine) Task {
 		}
 		m.did("node %d: %s: %v", c.id, turn.Task, turn.Next)
 		if m.chance(10) {
-			c.disk.Fault = &fsx.Fault{Errno: syscall.ENOSPC, At: 1 + m.random.IntN(40), Stuck: m.chance(50)}
+			c.disk.Fault = &crash.Fault{Errno: syscall.ENOSPC, At: 1 + m.random.IntN(40), Stuck: m.chance(50)}
 		}
 		if m.chance(10) {
 			left := m.random.IntN(40)
-			c.disk.After = func(fsx.Operation) { // somebody starts Kafka in the middle
+			c.disk.After = func(crash.Operation) { // somebody starts Kafka in the middle
 				if left--; left == 0 {
 					c.disk.After = nil
 					c.start()

@@ -12,9 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -286,8 +286,8 @@ func TestHashOfAnotherPlan(t *testing.T) {
 func TestSeedSurvivesPowerCuts(t *testing.T) {
 	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, dynamicOfThree()...)
 	work := p.Work("/seed", "/seed")
-	disk, states := fsx.NewCrash(), 0
-	disk.After = func(fsx.Operation) {
+	disk, states := crash.New(), 0
+	disk.After = func(crash.Operation) {
 		for state := range disk.States(6, 1) {
 			states++
 			if _, err := state.Stat("/seed/meta.properties"); err != nil {
@@ -306,7 +306,7 @@ func TestSeedSurvivesPowerCuts(t *testing.T) {
 	}
 }
 
-func wholeSeed(t *testing.T, disk *fsx.Crash, p *Plan) {
+func wholeSeed(t *testing.T, disk *crash.Disk, p *Plan) {
 	t.Helper()
 	for _, f := range p.Files {
 		data, err := disk.ReadFile("/seed/" + f.Path)

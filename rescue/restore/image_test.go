@@ -10,9 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -131,7 +131,7 @@ func TestTheStateIsTheSame(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		disk := fsx.NewCrash()
+		disk := crash.New()
 		work, _, err := p.Work()
 		if err != nil {
 			rt.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -111,7 +112,7 @@ func options(change func(*restore.Options)) restore.Options {
 // made restores on an empty disk and returns the files.
 func made(t *testing.T, p *restore.Plan) map[string]string {
 	t.Helper()
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	work, _, err := p.Work()
 	if err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -151,7 +151,7 @@ func TestNoDirectoryIDIsNoIdentity(t *testing.T) {
 // The report in JSON is a contract; in a dry run nothing is created, and it is not said to be restored.
 func TestJSON(t *testing.T) {
 	p := planOf(t, true, nil, as(2, restore.New))
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	work, done, err := p.Work()
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package fsx_test
+package crash_test
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 const manyStates = 10_000
@@ -34,7 +35,7 @@ func put(t *testing.T, fsys fsx.FS, name, text string, syncFile bool) {
 }
 
 // contents lists what the states hold under name, sorted and without repeats; "-" is its absence.
-func contents(disk *fsx.Crash, name string) []string {
+func contents(disk *crash.Disk, name string) []string {
 	var found []string
 	for state := range disk.States(manyStates, 1) {
 		text := "-"
@@ -60,7 +61,7 @@ func TestStatesOfAFile(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			disk := fsx.NewCrash()
+			disk := crash.New()
 			put(t, disk, "/f", "abcd", test.syncFile)
 			if test.syncDir {
 				if err := disk.SyncDir("/"); err != nil {
@@ -75,7 +76,7 @@ func TestStatesOfAFile(t *testing.T) {
 }
 
 func TestStatesOfARename(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	put(t, disk, "/f", "old", true)
 	disk.Settle()
 	put(t, disk, "/f.tmp", "new", true)
@@ -94,7 +95,7 @@ func TestStatesOfARename(t *testing.T) {
 }
 
 func TestStatesOfARenameWithoutFsync(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	put(t, disk, "/f", "old", true)
 	disk.Settle()
 	put(t, disk, "/f.tmp", "text", false)
@@ -107,7 +108,7 @@ func TestStatesOfARenameWithoutFsync(t *testing.T) {
 }
 
 func TestStatesOfADirectory(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	if _, err := fsx.MkdirAll(disk, "/a/b", 0o777); err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +130,7 @@ func TestStatesOfADirectory(t *testing.T) {
 }
 
 func TestStatesAreSampledAboveTheLimit(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	for _, name := range strings.Split("abcdefghij", "") {
 		put(t, disk, "/"+name, "text", false)
 	}
@@ -143,7 +144,7 @@ func TestStatesAreSampledAboveTheLimit(t *testing.T) {
 }
 
 func TestCrashErrors(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	put(t, disk, "/f", "text", true)
 	if err := disk.Mkdir("/d", 0o777); err != nil {
 		t.Fatal(err)
@@ -183,7 +184,7 @@ func TestCrashErrors(t *testing.T) {
 }
 
 func TestCrashLocksOnce(t *testing.T) {
-	disk := fsx.NewCrash()
+	disk := crash.New()
 	lock, err := disk.LockDir("/")
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,5 @@
-package fsx
+// Package crash is a file system in memory, for tests: its operations fail on demand, and it knows what a power cut may leave behind.
+package crash
 
 import (
 	"bytes"
@@ -12,15 +13,17 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// Crash is a file system in memory that distinguishes what is there from what is durable. It is a double for tests:
+// Disk is a file system in memory that distinguishes what is there from what is durable. It is a double for tests:
 // after each operation States gives every state in which a power cut at that moment may leave the disk.
 //
 // What it assumes of a disk: an fsynced file keeps its content, an fsynced directory keeps its entries. Everything else is
 // kept or lost one by one and in any combination, except that a rename is kept or lost as a whole. Modes are not modelled
 // as lost, there are no links, and paths are cleaned.
-type Crash struct {
+type Disk struct {
 	// After, if set, is called after each operation that changes something.
 	After func(Operation)
 	// Fault, if set, makes operations fail.
@@ -30,7 +33,7 @@ type Crash struct {
 	locked map[string]bool
 }
 
-var _ FS = (*Crash)(nil)
+var _ fsx.FS = (*Disk)(nil)
 
 // node is a file or a directory.
 type node struct {
@@ -48,8 +51,8 @@ type node struct {
 // change is one change of a directory's entries, which is kept or lost as a whole; a nil node is a removed name.
 type change map[string]*node
 
-// NewCrash returns an empty file system.
-func NewCrash() *Crash { return &Crash{root: newDir(0o755), locked: map[string]bool{}} }
+// New returns an empty file system.
+func New() *Disk { return &Disk{root: newDir(0o755), locked: map[string]bool{}} }
 
 func newDir(perm fs.FileMode) *node {
 	return &node{dir: true, perm: perm, entries: map[string]*node{}, settled: map[string]*node{}}
@@ -71,7 +74,7 @@ func applyChange(entries map[string]*node, c change) {
 }
 
 // Settle makes everything durable, as a disk left alone does in time.
-func (c *Crash) Settle() { c.root.settle() }
+func (c *Disk) Settle() { c.root.settle() }
 
 func (n *node) settle() {
 	n.durable = slices.Clone(n.data)
@@ -84,7 +87,7 @@ func (n *node) settle() {
 }
 
 // find walks to name. The error is an errno.
-func (c *Crash) find(name string) (*node, error) {
+func (c *Disk) find(name string) (*node, error) {
 	at := c.root
 	for step := range strings.SplitSeq(strings.Trim(cleaned(name), "/"), "/") {
 		if step == "" {
@@ -103,7 +106,7 @@ func (c *Crash) find(name string) (*node, error) {
 }
 
 // parent returns the directory name stands in, and its last element.
-func (c *Crash) parent(name string) (*node, string, error) {
+func (c *Disk) parent(name string) (*node, string, error) {
 	dir, base := path.Split(cleaned(name))
 	parent, err := c.find(dir)
 	if err == nil && !parent.dir {
@@ -120,7 +123,7 @@ func cleaned(name string) string {
 }
 
 // look finds what name leads to, for an operation that changes nothing.
-func (c *Crash) look(op, name string, dir bool) (*node, error) {
+func (c *Disk) look(op, name string, dir bool) (*node, error) {
 	if err := c.Fault.fail(op, name); err != nil {
 		return nil, err
 	}
@@ -132,7 +135,7 @@ func (c *Crash) look(op, name string, dir bool) (*node, error) {
 }
 
 // change runs an operation that changes something, and informs After.
-func (c *Crash) change(op, name string, do func(parent *node, base string) error) error {
+func (c *Disk) change(op, name string, do func(parent *node, base string) error) error {
 	if err := c.Fault.fail(op, name); err != nil {
 		return err
 	}
@@ -146,7 +149,7 @@ func (c *Crash) change(op, name string, do func(parent *node, base string) error
 	return named(op, name, err)
 }
 
-func (c *Crash) done(op, name string) {
+func (c *Disk) done(op, name string) {
 	if c.After != nil {
 		c.After(Operation{op, name})
 	}
@@ -161,7 +164,7 @@ func named(op, name string, err error) error {
 }
 
 // Stat implements FS.
-func (c *Crash) Stat(name string) (fs.FileInfo, error) {
+func (c *Disk) Stat(name string) (fs.FileInfo, error) {
 	if err := c.Fault.fail("stat", name); err != nil {
 		return nil, err
 	}
@@ -173,10 +176,10 @@ func (c *Crash) Stat(name string) (fs.FileInfo, error) {
 }
 
 // Lstat implements FS.
-func (c *Crash) Lstat(name string) (fs.FileInfo, error) { return c.Stat(name) }
+func (c *Disk) Lstat(name string) (fs.FileInfo, error) { return c.Stat(name) }
 
 // ReadFile implements FS.
-func (c *Crash) ReadFile(name string) ([]byte, error) {
+func (c *Disk) ReadFile(name string) ([]byte, error) {
 	found, err := c.look("read", name, false)
 	if err != nil {
 		return nil, err
@@ -185,16 +188,16 @@ func (c *Crash) ReadFile(name string) ([]byte, error) {
 }
 
 // Open implements FS. What is read is the content at this moment. Each reading can fail.
-func (c *Crash) Open(name string) (io.ReadCloser, error) {
+func (c *Disk) Open(name string) (io.ReadCloser, error) {
 	data, err := c.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	return &crashReader{io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), c, name}, nil
+	return &reader{io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), c, name}, nil
 }
 
 // ReadDir implements FS.
-func (c *Crash) ReadDir(name string) ([]fs.DirEntry, error) {
+func (c *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
 	found, err := c.look("readdir", name, true)
 	if err != nil {
 		return nil, err
@@ -207,13 +210,13 @@ func (c *Crash) ReadDir(name string) ([]fs.DirEntry, error) {
 }
 
 // Writable implements FS.
-func (c *Crash) Writable(name string) error {
+func (c *Disk) Writable(name string) error {
 	_, err := c.ReadDir(name)
 	return err
 }
 
 // Mkdir implements FS.
-func (c *Crash) Mkdir(name string, perm fs.FileMode) error {
+func (c *Disk) Mkdir(name string, perm fs.FileMode) error {
 	return c.change("mkdir", name, func(parent *node, base string) error {
 		if base == "" || parent.entries[base] != nil {
 			return syscall.EEXIST
@@ -224,8 +227,8 @@ func (c *Crash) Mkdir(name string, perm fs.FileMode) error {
 }
 
 // OpenFile implements FS.
-func (c *Crash) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	file := &crashFile{fsys: c, name: name}
+func (c *Disk) OpenFile(name string, flag int, perm fs.FileMode) (fsx.File, error) {
+	file := &file{fsys: c, name: name}
 	err := c.change("open", name, func(parent *node, base string) error {
 		file.node = parent.entries[base]
 		switch {
@@ -251,12 +254,12 @@ func (c *Crash) OpenFile(name string, flag int, perm fs.FileMode) (File, error) 
 }
 
 // Rename implements FS. Old and new name must be in one directory.
-func (c *Crash) Rename(from, to string) error { return c.rename(from, to, false) }
+func (c *Disk) Rename(from, to string) error { return c.rename(from, to, false) }
 
 // RenameNew implements FS. Old and new name must be in one directory.
-func (c *Crash) RenameNew(from, to string) error { return c.rename(from, to, true) }
+func (c *Disk) RenameNew(from, to string) error { return c.rename(from, to, true) }
 
-func (c *Crash) rename(from, to string, free bool) error {
+func (c *Disk) rename(from, to string, free bool) error {
 	return c.change("rename", from, func(parent *node, base string) error {
 		target, targetBase, err := c.parent(to)
 		moved := parent.entries[base]
@@ -280,7 +283,7 @@ func (c *Crash) rename(from, to string, free bool) error {
 }
 
 // Remove implements FS.
-func (c *Crash) Remove(name string) error {
+func (c *Disk) Remove(name string) error {
 	return c.change("remove", name, func(parent *node, base string) error {
 		switch target := parent.entries[base]; {
 		case target == nil:
@@ -294,7 +297,7 @@ func (c *Crash) Remove(name string) error {
 }
 
 // SyncDir implements FS.
-func (c *Crash) SyncDir(name string) error {
+func (c *Disk) SyncDir(name string) error {
 	found, err := c.look("sync", name, true)
 	if err != nil {
 		return err
@@ -308,14 +311,14 @@ func (c *Crash) SyncDir(name string) error {
 }
 
 // LockDir implements FS.
-func (c *Crash) LockDir(name string) (io.Closer, error) {
+func (c *Disk) LockDir(name string) (io.Closer, error) {
 	_, err := c.look("lock", name, true)
 	return c.lock(name, err)
 }
 
 // LockFile implements FS.
-func (c *Crash) LockFile(name string, perm fs.FileMode) (Draft, error) {
-	d := &crashDraft{crashFile: crashFile{fsys: c, name: name, node: &node{perm: perm}}}
+func (c *Disk) LockFile(name string, perm fs.FileMode) (fsx.Draft, error) {
+	d := &draft{file: file{fsys: c, name: name, node: &node{perm: perm}}}
 	err := c.change("lock", name, func(parent *node, base string) (err error) {
 		if d.lock, err = c.lock(name, nil); err != nil {
 			return err
@@ -333,9 +336,9 @@ func (c *Crash) LockFile(name string, perm fs.FileMode) (Draft, error) {
 }
 
 // lock notes that a path is locked, unless there was an error.
-func (c *Crash) lock(name string, err error) (io.Closer, error) {
+func (c *Disk) lock(name string, err error) (io.Closer, error) {
 	if err == nil && c.locked[cleaned(name)] {
-		err = &LockedError{Path: name}
+		err = &fsx.LockedError{Path: name}
 	}
 	if err != nil {
 		return nil, err
@@ -348,11 +351,11 @@ func (c *Crash) lock(name string, err error) (io.Closer, error) {
 }
 
 // LockNode implements FS. Whoever has the lock is a node to all others.
-func (c *Crash) LockNode(name string) (io.Closer, error) {
-	path := Join(name, NodeLockName)
+func (c *Disk) LockNode(name string) (io.Closer, error) {
+	path := fsx.Join(name, fsx.NodeLockName)
 	lock, err := c.lock(path, c.Fault.fail("lock", path))
-	if _, held := errors.AsType[*LockedError](err); held {
-		return nil, &HeldError{Path: name}
+	if _, held := errors.AsType[*fsx.LockedError](err); held {
+		return nil, &fsx.HeldError{Path: name}
 	}
 	return lock, err
 }

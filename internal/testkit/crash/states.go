@@ -1,4 +1,4 @@
-package fsx
+package crash
 
 import (
 	"bytes"
@@ -12,21 +12,21 @@ import (
 // States gives the states a power cut now may leave, each a file system of its own that has settled. Where there are more
 // than limit of them, the one that loses everything, the one that keeps everything, and a sample of the others drawn with
 // seed are given.
-func (c *Crash) States(limit int, seed uint64) iter.Seq[*Crash] {
+func (c *Disk) States(limit int, seed uint64) iter.Seq[*Disk] {
 	total := 1
 	kept := c.after(func(ways int) int {
 		total = min(total*ways, limit+1)
 		return ways - 1
 	})
 	if total <= limit {
-		var all []*Crash
+		var all []*Disk
 		for o := (odometer{}); len(all) == 0 || o.turn(); {
 			all = append(all, c.after(o.choose))
 		}
 		return slices.Values(all)
 	}
 	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same sample in every run
-	states := []*Crash{c.after(func(int) int { return 0 }), kept}
+	states := []*Disk{c.after(func(int) int { return 0 }), kept}
 	for len(states) < limit {
 		states = append(states, c.after(random.IntN))
 	}
@@ -62,8 +62,8 @@ func (o *odometer) turn() bool {
 
 // after returns the state that a power cut leaves. Of everything that is not durable, choose decides what becomes of it: its last way keeps
 // all of it, and 0 loses all.
-func (c *Crash) after(choose func(ways int) int) *Crash {
-	state := NewCrash()
+func (c *Disk) after(choose func(ways int) int) *Disk {
+	state := New()
 	state.root = c.root.after(choose, map[*node]*node{})
 	return state
 }
@@ -102,7 +102,7 @@ type Operation struct {
 	Path string // what it was asked of; of a rename, the old path
 }
 
-// Fault makes one operation of a [Crash] fail, or several.
+// Fault makes one operation of a [Disk] fail, or several.
 type Fault struct {
 	Errno error // the error
 	At    int   // the number of the operation that fails, from 1; 0 fails none

@@ -1,4 +1,4 @@
-package fsx_test
+package crash_test
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
 // everything runs each operation once and stops at the first error.
@@ -57,21 +58,21 @@ func everything(fsys fsx.FS) error {
 }
 
 // faulty is an empty file system with a fault.
-func faulty(fault *fsx.Fault) *fsx.Crash {
-	disk := fsx.NewCrash()
+func faulty(fault *crash.Fault) *crash.Disk {
+	disk := crash.New()
 	disk.Fault = fault
 	return disk
 }
 
 func TestEveryOperationCanFail(t *testing.T) {
 	const operations = 23 // releasing a lock is none
-	clean := &fsx.Fault{Errno: syscall.EIO}
+	clean := &crash.Fault{Errno: syscall.EIO}
 	if err := everything(faulty(clean)); err != nil || len(clean.Trace) != operations {
 		t.Fatalf("%d operations, error %v; want %d and none", len(clean.Trace), err, operations)
 	}
 	for at := 1; at <= operations; at++ {
 		for _, errno := range []syscall.Errno{syscall.ENOSPC, syscall.EIO, syscall.EACCES, syscall.EROFS} {
-			fault := &fsx.Fault{Errno: errno, At: at}
+			fault := &crash.Fault{Errno: errno, At: at}
 			err := everything(faulty(fault))
 			failed, hit := fault.Failed()
 			if !hit || !errors.Is(err, errno) || !strings.Contains(err.Error(), failed.Path) {
@@ -82,7 +83,7 @@ func TestEveryOperationCanFail(t *testing.T) {
 }
 
 func TestAFailedWriteIsTorn(t *testing.T) {
-	disk := faulty(&fsx.Fault{Errno: syscall.ENOSPC, At: 2})
+	disk := faulty(&crash.Fault{Errno: syscall.ENOSPC, At: 2})
 	file, err := disk.OpenFile("/f", os.O_WRONLY|os.O_CREATE, 0o666)
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +98,7 @@ func TestAFailedWriteIsTorn(t *testing.T) {
 
 func TestAFaultPassesOrStays(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
-		disk := faulty(&fsx.Fault{Errno: syscall.EIO, At: 1, Stuck: stuck})
+		disk := faulty(&crash.Fault{Errno: syscall.EIO, At: 1, Stuck: stuck})
 		first, second := disk.Mkdir("/a", 0o777), disk.Mkdir("/b", 0o777)
 		if first == nil || (second != nil) != stuck {
 			t.Errorf("stuck %v: %v, then %v", stuck, first, second)
@@ -106,7 +107,7 @@ func TestAFaultPassesOrStays(t *testing.T) {
 }
 
 func TestAStuckFaultMayBeOfOneKind(t *testing.T) {
-	disk := faulty(&fsx.Fault{Errno: syscall.EIO, At: 1, Stuck: true, Alike: true})
+	disk := faulty(&crash.Fault{Errno: syscall.EIO, At: 1, Stuck: true, Alike: true})
 	if disk.SyncDir("/") == nil || disk.Mkdir("/a", 0o777) != nil || disk.SyncDir("/") == nil {
 		t.Errorf("not syncs alone failed: %v", disk.Fault.Trace)
 	}

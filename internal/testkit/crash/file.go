@@ -1,4 +1,4 @@
-package fsx
+package crash
 
 import (
 	"bytes"
@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// crashFile is an open file of a Crash.
-type crashFile struct {
-	fsys *Crash
+// file is an open file of a Disk.
+type file struct {
+	fsys *Disk
 	node *node
 	name string
 }
 
 // Write appends. When it fails, half is written, as on a full disk.
-func (f *crashFile) Write(data []byte) (int, error) {
+func (f *file) Write(data []byte) (int, error) {
 	fault := f.fsys.Fault.fail("write", f.name)
 	if fault != nil {
 		data = data[:len(data)/2]
@@ -27,7 +27,7 @@ func (f *crashFile) Write(data []byte) (int, error) {
 }
 
 // Sync implements File.
-func (f *crashFile) Sync() error {
+func (f *file) Sync() error {
 	if err := f.fsys.Fault.fail("sync", f.name); err != nil {
 		return err
 	}
@@ -37,16 +37,16 @@ func (f *crashFile) Sync() error {
 }
 
 // Close implements File.
-func (f *crashFile) Close() error { return f.fsys.Fault.fail("close", f.name) }
+func (f *file) Close() error { return f.fsys.Fault.fail("close", f.name) }
 
-// crashDraft is a file of LockFile.
-type crashDraft struct {
-	crashFile
+// draft is a file of LockFile.
+type draft struct {
+	file
 	lock io.Closer
 }
 
 // ReadAt reads what was written. Each reading can fail.
-func (d *crashDraft) ReadAt(into []byte, at int64) (int, error) {
+func (d *draft) ReadAt(into []byte, at int64) (int, error) {
 	if err := d.fsys.Fault.fail("read", d.name); err != nil {
 		return 0, err
 	}
@@ -54,7 +54,7 @@ func (d *crashDraft) ReadAt(into []byte, at int64) (int, error) {
 }
 
 // Own has no owners to change.
-func (d *crashDraft) Own(like fs.FileInfo) error {
+func (d *draft) Own(like fs.FileInfo) error {
 	if err := d.fsys.Fault.fail("chmod", d.name); err != nil {
 		return err
 	}
@@ -63,26 +63,26 @@ func (d *crashDraft) Own(like fs.FileInfo) error {
 	return nil
 }
 
-func (d *crashDraft) Has(name string) (bool, error) {
+func (d *draft) Has(name string) (bool, error) {
 	found, err := d.fsys.find(name)
 	return found == d.node, err
 }
 
 // Close lets go of the file. What was synced is safe, so that closing it never fails.
-func (d *crashDraft) Close() error { return d.lock.Close() }
+func (d *draft) Close() error { return d.lock.Close() }
 
-// crashReader is a file that is open for reading. What was read is not in doubt, so that closing it never fails.
-type crashReader struct {
+// reader is a file that is open for reading. What was read is not in doubt, so that closing it never fails.
+type reader struct {
 	*io.SectionReader
-	fsys *Crash
+	fsys *Disk
 	name string
 }
 
-func (r *crashReader) Stat() (fs.FileInfo, error) { return r.fsys.Stat(r.name) }
-func (*crashReader) Close() error                 { return nil }
+func (r *reader) Stat() (fs.FileInfo, error) { return r.fsys.Stat(r.name) }
+func (*reader) Close() error                 { return nil }
 
 // Read reads nothing when it fails.
-func (r *crashReader) Read(into []byte) (int, error) {
+func (r *reader) Read(into []byte) (int, error) {
 	if err := r.fsys.Fault.fail("read", r.name); err != nil {
 		return 0, err
 	}
