@@ -111,7 +111,7 @@ func TestBaseline(t *testing.T) {
 func TestCommentInAnotherFile(t *testing.T) {
 	files := memory{
 		"compose.yaml": "services: {k: {image: 'apache/kafka:4.1.0', env_file: k.env}}\n",
-		"k.env":        "# kraftctl:ignore unknown-key for our plugin\nKAFKA_NUM_NETWROK_THREADS=3\n",
+		"k.env":        "# kraftctl:ignore unknown-key for our plugin\nKAFKA_NUM_NETWERK_THREADS=3\n",
 	}
 	found, err := validate.Find(files.fs(), nil, nil, []string{"."})
 	if err != nil {

@@ -240,7 +240,7 @@ func (l *Log) End() (OffsetAndEpoch, error) {
 // End returns where a segment ends; false when it has no batch.
 func (f *File) End() (t OffsetAndEpoch, ok bool, err error) {
 	s := f.sought(f.SeekOffset(End))
-	for b := range s.each {
+	for b := range s.each { //nolint:errcheck // damage is passed over, and s keeps an error of reading
 		if b.Data != nil {
 			t, ok = OffsetAndEpoch{Offset: b.NextOffset(), Epoch: b.LeaderEpoch, Time: b.MaxTimestamp}, true
 		}

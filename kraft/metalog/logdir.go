@@ -294,7 +294,7 @@ func (e *Earlier) cut() (err error) {
 		return err
 	}
 	s, size := e.file.sought(e.file.SeekOffset(e.end)), info.Size()
-	for b := range s.each {
+	for b := range s.each { //nolint:errcheck // damage is passed over, and s keeps an error of reading
 		if b.Data != nil && b.NextOffset() > e.end {
 			size = b.Position
 			break

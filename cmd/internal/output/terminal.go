@@ -56,8 +56,8 @@ func (w *SafeWriter) Write(b []byte) (int, error) {
 	}
 	w.rest, b = bytes.Clone(b[i:]), b[done:i]
 	if done > 0 { // else there is nothing to copy
-		w.buf = append(out, b...)
-		b = w.buf
+		out = append(out, b...)
+		w.buf, b = out, out
 	}
 	_, err := w.Out.Write(b)
 	return given, err
