@@ -70,7 +70,7 @@ func (r *rescue) carryOut(t *testing.T, plan recoveryPlan) {
 	}
 	deadline := time.Now().Add(3 * patience)
 	for i, back := 0, 0; time.Now().Before(deadline); i++ {
-		switch r.goOn(t, last[i%len(last)]) {
+		switch r.runContinue(t, last[i%len(last)]) {
 		case "finished":
 			return
 		case "continue":
@@ -158,8 +158,8 @@ func (r *rescue) startPods(t *testing.T, plan recoveryPlan) {
 	})
 }
 
-// goOn types the line that goes on with a recovery, and does what it asks for.
-func (r *rescue) goOn(t *testing.T, command nodeCommand) (task string) {
+// runContinue types the line that goes on with a recovery, and does what it asks for.
+func (r *rescue) runContinue(t *testing.T, command nodeCommand) (task string) {
 	t.Helper()
 	if os.Getenv(everyDisaster) != "" { // it is killed at any moment, or finds no room for a file, and typed again
 		way := fmt.Sprintf("timeout -s KILL 0.%03d ", rand.IntN(500))

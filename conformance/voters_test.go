@@ -15,14 +15,14 @@ import (
 
 // asked runs kraftctl on a node's configuration and returns its JSON. It fails unless the exit code is the wanted one.
 func (n *node) asked(t *testing.T, code int, args ...string) (report struct {
-	Changed  bool
-	Steps    []string `json:"actions"`
-	LeaderID int
-	Next     []string
-	MayFail  int                        `json:"faultTolerance"`
-	Problems []struct{ Message string } `json:"findings"`
-	Voters   []struct{ NodeID int }
-	Checks   []struct{ Role, State, Reason string }
+	Changed        bool
+	Steps          []string `json:"actions"`
+	LeaderID       int
+	Next           []string
+	FaultTolerance int                        `json:"faultTolerance"`
+	Problems       []struct{ Message string } `json:"findings"`
+	Voters         []struct{ NodeID int }
+	Checks         []struct{ Role, State, Reason string }
 },
 ) {
 	t.Helper()
@@ -70,7 +70,7 @@ func votersComeAndGo(t *testing.T, version string) {
 	}
 	second.asked(t, 0, "ready", "--wait", "60s")
 	third.asked(t, 0, "quorum", "join")
-	if status := broker.asked(t, 0, "quorum", "status"); len(status.Voters) != 3 || status.MayFail != 1 {
+	if status := broker.asked(t, 0, "quorum", "status"); len(status.Voters) != 3 || status.FaultTolerance != 1 {
 		t.Errorf("%+v", status)
 	}
 

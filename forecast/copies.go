@@ -20,7 +20,7 @@ func (s *situation) copies() {
 	used := false
 	for _, n := range s.nodes {
 		if n.log != nil {
-			logs, used = append(logs, n.log), used || n.tip.Offset > 0
+			logs, used = append(logs, n.log), used || n.logEnd.Offset > 0
 		}
 	}
 	if !used || len(logs) < 2 {
@@ -46,8 +46,8 @@ func (s *situation) forgotten() {
 				continue
 			}
 			lacks := slices.DeleteFunc(slices.Collect(other.state.Topics.IDs()), func(id metadata.UUID) bool { return c.state.Topics.ByID(id) != nil })
-			if len(lacks) > 0 && c.tip.Offset > other.tip.Offset && c.tip.Epoch >= other.tip.Epoch {
-				then, err := image.Load(c.log, other.tip.Offset, nil)
+			if len(lacks) > 0 && c.logEnd.Offset > other.logEnd.Offset && c.logEnd.Epoch >= other.logEnd.Epoch {
+				then, err := image.Load(c.log, other.logEnd.Offset, nil)
 				lacks = slices.DeleteFunc(lacks, func(id metadata.UUID) bool { return err != nil || then.Topics.ByID(id) != nil })
 			}
 			var topics []string
@@ -56,7 +56,7 @@ func (s *situation) forgotten() {
 			}
 			if slices.Sort(topics); len(topics) > 0 {
 				s.find(OldLeader.At(finding.Place{File: c.MetadataLogDir}, "%s can lead with a metadata log that ends at offset %d and lacks %s, which %s has: %s",
-					c.Title(), c.tip.Offset, text.Count(len(topics), "topic"), other.Title(), text.Some(topics)))
+					c.Title(), c.logEnd.Offset, text.Count(len(topics), "topic"), other.Title(), text.Some(topics)))
 				break
 			}
 		}
@@ -98,7 +98,7 @@ func (s *situation) disksLost() bool {
 	var voters, lost []int32
 	names, inLog := "", false
 	for _, n := range s.nodes {
-		if n.log != nil && n.tip.Offset > 0 {
+		if n.log != nil && n.logEnd.Offset > 0 {
 			names += " " + text.ShellQuote(n.MetadataLogDir)
 			voters, inLog = n.voters()
 		}

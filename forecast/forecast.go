@@ -107,7 +107,7 @@ func newSituation(facts Facts) *situation {
 	s := &situation{Facts: facts, state: facts.Running}
 	for _, one := range facts.Nodes {
 		s.nodes = append(s.nodes, &node{
-			Node: one.Verdict.Node, Start: one, situation: s, fate: Starts, tip: metalog.OffsetAndEpoch{Epoch: -1},
+			Node: one.Verdict.Node, Start: one, situation: s, fate: Starts, logEnd: metalog.OffsetAndEpoch{Epoch: -1},
 			replicas: map[string]replica{}, offline: map[string]finding.Finding{}, opened: map[string]func() (*remote.Stores, error){},
 		})
 	}
@@ -132,10 +132,10 @@ func (s *situation) forecast() *Forecast {
 	f := &Forecast{Version: 1, Release: s.Release, Nodes: []Node{}, Findings: append([]finding.Finding{}, s.findings...), NotChecked: append([]finding.Skipped{}, s.unknown...)}
 	slices.SortStableFunc(f.Findings, func(a, b finding.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	for _, n := range s.nodes {
-		f.Nodes = append(f.Nodes, Node{File: n.File, NodeID: n.NodeID, Roles: n.Roles.Names(), Fate: n.fate, Empty: n.tip.Offset == 0 && len(n.replicas) == 0, Kafka: n.says})
+		f.Nodes = append(f.Nodes, Node{File: n.File, NodeID: n.NodeID, Roles: n.Roles.Names(), Fate: n.fate, Empty: n.logEnd.Offset == 0 && len(n.replicas) == 0, Kafka: n.says})
 	}
 	if s.leader != nil {
-		f.Leader = &Leader{NodeID: s.leader.NodeID, EndOffset: s.leader.tip.Offset}
+		f.Leader = &Leader{NodeID: s.leader.NodeID, EndOffset: s.leader.logEnd.Offset}
 	}
 	return f
 }

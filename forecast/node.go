@@ -32,9 +32,9 @@ type node struct {
 	clusterID   string
 	directories map[clusterid.ID]string
 	directoryID *clusterid.ID // that of the disk with the metadata log; nil when it has none yet
-	// log is the metadata log; nil when the node has none. tip is where it goes on after the start, and state what the node knows then.
+	// log is the metadata log; nil when the node has none. logEnd is where it goes on after the start, and state what the node knows then.
 	log    *metalog.Log
-	tip    metalog.OffsetAndEpoch
+	logEnd metalog.OffsetAndEpoch
 	state  *image.Image
 	quorum *metalog.Quorum
 

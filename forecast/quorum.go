@@ -87,8 +87,8 @@ func (s *situation) contradictions() {
 // contradicts reports whether a node does not get over the leader that another one remembers: itself, in an epoch of which it knows nothing, or
 // another one than it remembers for the same epoch.
 func (n *node) contradicts(other metalog.Quorum) bool {
-	known := metalog.Quorum{LeaderID: -1, LeaderEpoch: n.tip.Epoch}
-	if n.quorum != nil && n.quorum.LeaderEpoch >= n.tip.Epoch {
+	known := metalog.Quorum{LeaderID: -1, LeaderEpoch: n.logEnd.Epoch}
+	if n.quorum != nil && n.quorum.LeaderEpoch >= n.logEnd.Epoch {
 		known = *n.quorum
 	}
 	switch {
@@ -143,7 +143,7 @@ func (s *situation) elect() {
 		}
 		c := candidate{node: n}
 		for _, voter := range s.nodes {
-			if !voter.votes(n) || voter.tip.Compare(n.tip) > 0 {
+			if !voter.votes(n) || voter.logEnd.Compare(n.logEnd) > 0 {
 				continue
 			}
 			if err := n.reaches(voter, true); err != nil {
@@ -163,7 +163,7 @@ func (s *situation) elect() {
 	case len(s.candidates) > 0:
 		s.severalClusters()
 		s.renamedHosts()
-		best := slices.MaxFunc(s.candidates, func(a, b candidate) int { return a.tip.Compare(b.tip) })
+		best := slices.MaxFunc(s.candidates, func(a, b candidate) int { return a.logEnd.Compare(b.logEnd) })
 		s.leader, s.state = best.node, best.state
 	case s.Partial:
 		s.alone()
@@ -179,7 +179,7 @@ func (s *situation) alone() {
 		if n.IsController() && n.runs() && len(ids) == 0 && n.quorum != nil && slices.Equal(n.quorum.Voters, []int32{n.NodeID}) {
 			s.leaderless(nil)
 		}
-		if n.state != nil && n.tip.Offset > 0 && (s.state == nil || n.tip.Compare(s.leader.tip) > 0) { // an empty log knows nothing of the others
+		if n.state != nil && n.logEnd.Offset > 0 && (s.state == nil || n.logEnd.Compare(s.leader.logEnd) > 0) { // an empty log knows nothing of the others
 			s.leader, s.state = n, n.state
 		}
 	}
@@ -222,7 +222,7 @@ func (s *situation) leaderless(refusal error) {
 func (s *situation) votersLost() bool {
 	var knows *node // by the log that goes furthest
 	for _, n := range s.nodes {
-		if _, inLog := n.voters(); inLog && (knows == nil || n.tip.Compare(knows.tip) > 0) {
+		if _, inLog := n.voters(); inLog && (knows == nil || n.logEnd.Compare(knows.logEnd) > 0) {
 			knows = n
 		}
 	}
@@ -239,7 +239,7 @@ func (s *situation) votersLost() bool {
 	if all := len(knows.state.Voters); all-len(lost) > all/2 {
 		return false
 	}
-	if f = noLeader.At(f.Place, "%s voted with another disk than this one, which is lost, and nobody can lead any more", text.Nodes("controller", lost)); knows.tip.Offset > 0 {
+	if f = noLeader.At(f.Place, "%s voted with another disk than this one, which is lost, and nobody can lead any more", text.Nodes("controller", lost)); knows.logEnd.Offset > 0 {
 		f.Fix = s.recovery(lost)
 	} else {
 		f.Message = "nobody can lead: " + text.Nodes("controller", lost) + " has another directory ID than --initial-controllers gave it on " + knows.Title()
@@ -255,7 +255,7 @@ func (s *situation) votersLost() bool {
 func (s *situation) recovery(lost []int32) string {
 	copies, leader := "", lost[0] // a new machine may have its ID
 	for _, n := range s.nodes {
-		if n.log == nil || n.tip.Offset == 0 || slices.Contains(lost, n.NodeID) {
+		if n.log == nil || n.logEnd.Offset == 0 || slices.Contains(lost, n.NodeID) {
 			continue
 		}
 		copies += " " + text.ShellQuote(n.MetadataLogDir)

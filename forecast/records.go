@@ -32,7 +32,7 @@ func (n *node) metadataLog() (err error) {
 	if n.log, err = metalog.OpenLog(fsys, inner, path.Join(filepath.ToSlash(n.MetadataLogDir), inner)); err != nil {
 		return err
 	}
-	if n.tip, err = n.log.End(); err != nil {
+	if n.logEnd, err = n.log.End(); err != nil {
 		return err
 	}
 	whole := true
@@ -55,7 +55,7 @@ func (n *node) verify() error {
 	if err != nil {
 		return err
 	}
-	n.state, n.tip.Offset = started.State, started.End
+	n.state, n.logEnd.Offset = started.State, started.End
 	report, err := preflight.Check(n.log, preflight.Options{Release: n.situation.Release, Config: n.Verdict, Verified: verified})
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (s *situation) strays() {
 			}
 		}
 		if slices.Sort(aside); len(aside) > 0 {
-			f := putAside.At(finding.Place{File: n.File}, "%s puts %s aside, which the metadata does not place there: %s", n.Title(), text.Count(len(aside), "replica"), text.Some(aside))
+			f := strayReplica.At(finding.Place{File: n.File}, "%s puts %s aside, which the metadata does not place there: %s", n.Title(), text.Count(len(aside), "replica"), text.Some(aside))
 			if slices.Sort(unnamed); len(unnamed) == len(aside) {
 				f.Fix = "Their partition.metadata is gone: " + unnamed[0]
 				if len(unnamed) > 1 {
@@ -148,8 +148,8 @@ func (n *node) without(r replica) bool {
 	if err != nil {
 		return false
 	}
-	tip, err := log.End()
-	return err == nil && tip.Epoch < 0 && len(log.Segments) <= 1
+	logEnd, err := log.End()
+	return err == nil && logEnd.Epoch < 0 && len(log.Segments) <= 1
 }
 
 // records finds the partitions whose leader will lack committed records: the other replicas delete them.
@@ -220,9 +220,9 @@ func (s *situation) lacks(n *node, partition string, replicas []int32) bool {
 	}
 	log, err := metalog.OpenLog(fsx.Dir(n.Disk, own.dir), partition, path.Join(own.dir, partition))
 	if err == nil {
-		var tip metalog.OffsetAndEpoch
-		if tip, err = log.End(); err == nil {
-			return tip.Offset < committed
+		var logEnd metalog.OffsetAndEpoch
+		if logEnd, err = log.End(); err == nil {
+			return logEnd.Offset < committed
 		}
 	}
 	s.skip(path.Join(own.dir, partition), err.Error())
@@ -245,7 +245,7 @@ var (
 		Why:  "The broker starts. Where it leads, a topic begins with the oldest record on its disk, and the other brokers then delete all that is older from the remote storage.",
 		Fix:  "If the broker runs, stop it. Set remote.log.storage.system.enable=true and the other remote.log settings as on the other brokers.",
 	})
-	putAside = finding.Register(finding.Rule{
+	strayReplica = finding.Register(finding.Rule{
 		Slug: "replica-put-aside", Severity: finding.Error,
 		What: "A broker has a replica of a topic that the metadata does not know, or does not place there.",
 		Why:  "The broker renames its directory to …-stray, and the partition begins empty if no other replica has the records.",

@@ -153,7 +153,7 @@ type Reach struct {
 	EndOffset   int64 `json:"endOffset"`
 }
 
-func (r Reach) tip() metalog.OffsetAndEpoch {
+func (r Reach) logEnd() metalog.OffsetAndEpoch {
 	return metalog.OffsetAndEpoch{Offset: r.EndOffset, Epoch: r.LeaderEpoch}
 }
 
@@ -176,11 +176,11 @@ func Reaches(dirs []Dir, partition string, replicas []int32) []Reach {
 		if err != nil {
 			continue // this broker has no replica in this directory
 		}
-		if tip, err := log.End(); err == nil {
-			out = append(out, Reach{Broker: props.NodeID, LeaderEpoch: tip.Epoch, EndOffset: tip.Offset})
+		if logEnd, err := log.End(); err == nil {
+			out = append(out, Reach{Broker: props.NodeID, LeaderEpoch: logEnd.Epoch, EndOffset: logEnd.Offset})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Reach) int { return b.tip().Compare(a.tip()) })
+	slices.SortStableFunc(out, func(a, b Reach) int { return b.logEnd().Compare(a.logEnd()) })
 	return out
 }
 
@@ -195,13 +195,13 @@ type Report struct {
 // Directory is one of the log directories.
 type Directory struct {
 	Check
-	Missing   []string   `json:"missing"`  // the partitions that the metadata places here, and that are not here
-	LeftOvers []LeftOver `json:"orphaned"` // directories of replicas that are out of use
+	Missing []string `json:"missing"`  // the partitions that the metadata places here, and that are not here
+	Orphans []Orphan `json:"orphaned"` // directories of replicas that are out of use
 }
 
-// LeftOver is the directory of a replica that was put aside (stray), waits for its removal (delete), or is on its way to another log
+// Orphan is the directory of a replica that was put aside (stray), waits for its removal (delete), or is on its way to another log
 // directory (future).
-type LeftOver struct {
+type Orphan struct {
 	Name  string `json:"name"`
 	Kind  string `json:"kind"`
 	Bytes int64  `json:"size"`
@@ -230,7 +230,7 @@ func Examine(dirs []Dir, state *image.Image) (*Report, error) {
 			return nil, err
 		}
 		d := Directory{Check: check, Missing: check.missing(all, state)}
-		if d.LeftOvers, err = leftOvers(dir.FS); err != nil {
+		if d.Orphans, err = orphans(dir.FS); err != nil {
 			return nil, err
 		}
 		r.Directories = append(r.Directories, d)
@@ -270,19 +270,19 @@ func (c *Check) missing(all []Dir, state *image.Image) []string {
 	return list
 }
 
-// leftOvers finds TOPIC-PARTITION.ID-stray and the like.
-func leftOvers(fsys fs.FS) ([]LeftOver, error) {
-	list := []LeftOver{}
+// orphans finds TOPIC-PARTITION.ID-stray and the like.
+func orphans(fsys fs.FS) ([]Orphan, error) {
+	list := []Orphan{}
 	entries, err := fs.ReadDir(fsys, ".")
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range entries {
 		kind := e.Name()[strings.LastIndexByte(e.Name(), '-')+1:]
-		if !e.IsDir() || leftOverWords[kind] == "" || strings.HasPrefix(e.Name(), metalog.PartitionDir) { // recover keeps the old metadata log
+		if !e.IsDir() || orphanWords[kind] == "" || strings.HasPrefix(e.Name(), metalog.PartitionDir) { // recover keeps the old metadata log
 			continue
 		}
-		one := LeftOver{Name: e.Name(), Kind: kind}
+		one := Orphan{Name: e.Name(), Kind: kind}
 		files, err := fs.ReadDir(fsys, e.Name())
 		if err != nil {
 			return nil, err
@@ -297,10 +297,10 @@ func leftOvers(fsys fs.FS) ([]LeftOver, error) {
 	return list, nil
 }
 
-// Trouble reports whether something is not as the metadata has it.
-func (r *Report) Trouble() bool {
+// HasFindings reports whether something is not as the metadata has it.
+func (r *Report) HasFindings() bool {
 	return len(r.Offline)+len(r.Erasures) > 0 || slices.ContainsFunc(r.Directories, func(d Directory) bool {
-		return len(d.Endangered)+len(d.Missing)+len(d.Unreadable)+len(d.LeftOvers) > 0 || !d.Registered
+		return len(d.Endangered)+len(d.Missing)+len(d.Unreadable)+len(d.Orphans) > 0 || !d.Registered
 	})
 }
 
@@ -319,8 +319,8 @@ func (r *Report) Text() string {
 		if len(d.Missing) > 0 {
 			fmt.Fprintf(&b, "  Missing here, and copied from the leader when the broker starts, if there is one: %s.\n", text.Some(d.Missing))
 		}
-		for _, one := range d.LeftOvers {
-			fmt.Fprintf(&b, "  %s: %s, %.1f MiB\n", one.Name, leftOverWords[one.Kind], float64(one.Bytes)/(1<<20))
+		for _, one := range d.Orphans {
+			fmt.Fprintf(&b, "  %s: %s, %.1f MiB\n", one.Name, orphanWords[one.Kind], float64(one.Bytes)/(1<<20))
 		}
 	}
 	for i, p := range r.Offline {
@@ -331,13 +331,13 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "%s is offline, and waits for broker %s. Replicas here, the furthest first: broker %s.\n",
 			p.Partition, text.IDs(p.InSync), strings.Join(text.Strings(p.Replicas), ", "))
 	}
-	if !r.Trouble() {
+	if !r.HasFindings() {
 		b.WriteString("Everything is as the metadata has it.\n")
 	}
 	return b.String()
 }
 
-var leftOverWords = map[string]string{
+var orphanWords = map[string]string{
 	"stray":  "put aside by the broker, which does not remove it. It may be the only copy: know why before you delete it",
 	"delete": "being removed",
 	"future": "on its way to another log directory",

@@ -76,7 +76,7 @@ func TestMetadataLogOfBefore(t *testing.T) {
 		"__cluster_metadata-0.b60ebbf9-stray/log": {}, "orders-0.b60ebbf9-stray/log": {},
 	}}
 	r, err := disks.Examine([]disks.Dir{dir}, image.NewBuilder(image.Options{}).Image())
-	if err != nil || len(r.Directories[0].LeftOvers) != 1 {
+	if err != nil || len(r.Directories[0].Orphans) != 1 {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -146,7 +146,7 @@ func order(a, b bool) int {
 
 // Further is positive when the valid part of a goes further than that of b.
 func Further(a, b *Copy) int {
-	return cmp.Or(order(b.Prefix == nil, a.Prefix == nil), a.tip().Compare(b.tip()))
+	return cmp.Or(order(b.Prefix == nil, a.Prefix == nil), a.logEnd().Compare(b.logEnd()))
 }
 
 // rank puts the copy first that goes furthest; of equal ones an undamaged one, then that of a surviving voter, then of a voter.
@@ -327,18 +327,18 @@ func (a *Assessment) votersEnd() int64 {
 	return 0
 }
 
-// HeardEpoch returns the latest epoch that any copy has heard of.
-func (a *Assessment) HeardEpoch() int32 {
+// CurrentEpoch returns the latest epoch that any copy has heard of.
+func (a *Assessment) CurrentEpoch() int32 {
 	epoch := int32(-1)
 	for _, c := range a.Ranked {
-		epoch = max(epoch, c.HeardEpoch())
+		epoch = max(epoch, c.CurrentEpoch())
 	}
 	return epoch
 }
 
 // sayUnseen reports an epoch that was heard of and of which no copy has a record; empty when there is none.
 func (a *Assessment) sayUnseen() string {
-	epoch := a.HeardEpoch()
+	epoch := a.CurrentEpoch()
 	if epoch <= a.Best().LastEpoch {
 		return ""
 	}

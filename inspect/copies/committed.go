@@ -59,7 +59,7 @@ func (a *Assessment) certain(ref *Copy, before int32) Committed {
 	voters := a.voterCopies()
 	for _, one := range a.Ranked {
 		until := a.agree(ref, one).Until
-		if end := one.snapshotEnd(); end > c.Certain && until >= end && (before == math.MaxInt32 || one.Quorum != nil && one.HeardEpoch() < before) {
+		if end := one.snapshotEnd(); end > c.Certain && until >= end && (before == math.MaxInt32 || one.Quorum != nil && one.CurrentEpoch() < before) {
 			c.Certain = end
 			c.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots are made of committed records only", one.Title(), one.Prefix.Snapshots[0].Base)
 		}
@@ -110,7 +110,7 @@ func ends(holds map[int32]int64) []int64 {
 // tookIn reports whether the voter certainly had the batch before offset end, of the given epoch, while that epoch lasted: it has
 // heard of none since, or it won the very next election itself, so that nobody could give it the batch later.
 func (c *Copy) tookIn(end int64, epoch int32) bool {
-	if c.Quorum != nil && c.HeardEpoch() == epoch {
+	if c.Quorum != nil && c.CurrentEpoch() == epoch {
 		return true
 	}
 	return slices.ContainsFunc(c.Epochs, func(e Epoch) bool { return e.Epoch == epoch+1 && e.Leader == c.NodeID && e.Start >= end })
@@ -211,7 +211,7 @@ func (a *Assessment) findStart() {
 	copies := a.voterCopies()
 	for _, id := range a.Surviving {
 		// Kafka removes a part of the valid log at start-up when there is damage before it.
-		if c := copies[id]; a.Has(id) && (c == nil || !c.Whole() || c.tip().Compare(c.keeps) > 0) {
+		if c := copies[id]; a.Has(id) && (c == nil || !c.Whole() || c.logEnd().Compare(c.keeps) > 0) {
 			a.Hold = append(a.Hold, id)
 		} else {
 			a.Start = append(a.Start, id)

@@ -68,8 +68,8 @@ func Read(logs []*metalog.Log) ([]*Copy, error) {
 			c.Quorum = &q
 		}
 		c.reached = c.End
-		if tip, err := c.Log.End(); err == nil {
-			c.reached = max(c.End, tip.Offset)
+		if logEnd, err := c.Log.End(); err == nil {
+			c.reached = max(c.End, logEnd.Offset)
 		}
 	}
 	return copies, nil
@@ -153,8 +153,8 @@ func (c *Copy) readQuorum() {
 	}
 }
 
-// HeardEpoch returns the latest epoch the node is known to have heard of.
-func (c *Copy) HeardEpoch() int32 {
+// CurrentEpoch returns the latest epoch the node is known to have heard of.
+func (c *Copy) CurrentEpoch() int32 {
 	if c.Quorum != nil {
 		return max(c.Quorum.LeaderEpoch, c.LastEpoch)
 	}

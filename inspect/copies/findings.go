@@ -74,9 +74,9 @@ func (a *Assessment) findShorter(c *Copy) {
 		for _, proof := range other.reads {
 			switch {
 			case proof.node != c.NodeID || c.has(Outdated):
-			case c.Quorum != nil && c.HeardEpoch() < proof.epoch && other.Quorum != nil && other.Quorum.LeaderEpoch >= proof.epoch:
+			case c.Quorum != nil && c.CurrentEpoch() < proof.epoch && other.Quorum != nil && other.Quorum.LeaderEpoch >= proof.epoch:
 				c.report(Outdated, "node %d had heard of epoch %d when it registered, as offset %d in the log of %s proves, and this copy knows of epoch %d only: the directory was put back to an older state",
-					c.NodeID, proof.epoch, proof.offset, other.Title(), c.HeardEpoch())
+					c.NodeID, proof.epoch, proof.offset, other.Title(), c.CurrentEpoch())
 			case proof.upTo >= c.reached:
 				c.report(Outdated, "node %d had read up to offset %d, as offset %d in the log of %s proves, and this copy ends before offset %d: the directory was put back to an older state",
 					c.NodeID, proof.upTo, proof.offset, other.Title(), c.reached)
@@ -182,18 +182,18 @@ func (c *Copy) findForgotten(votes []vote) {
 	for i := range votes {
 		switch v := &votes[i]; {
 		case !slices.Contains(v.nodes, c.NodeID):
-		case c.HeardEpoch() < v.epoch && (last == nil || last.epoch < v.epoch):
+		case c.CurrentEpoch() < v.epoch && (last == nil || last.epoch < v.epoch):
 			last = v
-		case c.HeardEpoch() < v.possible:
+		case c.CurrentEpoch() < v.possible:
 			possible = v
 		}
 	}
 	switch {
 	case last != nil:
 		c.report(Outdated, "node %d has forgotten a vote: it voted in epoch %d, as offset %d in the log of %s proves, and this copy knows of epoch %d only. The copy was made earlier, or the directory was put back to an older state",
-			c.NodeID, last.epoch, last.offset, last.in.Title(), c.HeardEpoch())
+			c.NodeID, last.epoch, last.offset, last.in.Title(), c.CurrentEpoch())
 	case possible != nil:
 		c.report(Outdated, "node %d may have forgotten a vote: offset %d in the log of %s proves one, in an epoch that is damaged or later than that of its quorum-state, and this copy knows of epoch %d only",
-			c.NodeID, possible.offset, possible.in.Title(), c.HeardEpoch())
+			c.NodeID, possible.offset, possible.in.Title(), c.CurrentEpoch())
 	}
 }

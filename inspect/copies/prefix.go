@@ -69,7 +69,7 @@ func (s *scan) start(valid []metalog.Name) (*Run, *Prefix) {
 	for i := range runs {
 		r := &runs[i]
 		snapshots, ok := r.continues(valid)
-		if ok && (prefix == nil || r.tip().Compare(best.tip()) > 0) {
+		if ok && (prefix == nil || r.logEnd().Compare(best.logEnd()) > 0) {
 			best, prefix = r, &Prefix{Snapshots: snapshots}
 		}
 	}
@@ -81,7 +81,7 @@ func (s *scan) start(valid []metalog.Name) (*Run, *Prefix) {
 		for _, p := range best.Pieces {
 			prefix.Cut -= p.To - p.From
 		}
-		prefix.Truncated = s.torn || s.more(best)
+		prefix.Truncated = s.partialTail || s.more(best)
 	}
 	return best, prefix
 }

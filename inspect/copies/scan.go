@@ -48,7 +48,7 @@ type begin struct {
 	position, lastTime int64
 }
 
-func (r *Run) tip() metalog.OffsetAndEpoch {
+func (r *Run) logEnd() metalog.OffsetAndEpoch {
 	return metalog.OffsetAndEpoch{Offset: r.End, Epoch: r.LastEpoch, Time: r.LastTime}
 }
 
@@ -74,9 +74,9 @@ type voterSet struct {
 }
 
 type scan struct {
-	runs  []Run
-	total int64 // the size of the segments in bytes, without the zeros of a preallocated end
-	torn  bool
+	runs        []Run
+	total       int64 // the size of the segments in bytes, without the zeros of a preallocated end
+	partialTail bool
 
 	// kept is where the log ends once Kafka has recovered it, and truncated says that this is before its end.
 	kept      metalog.OffsetAndEpoch
@@ -102,7 +102,7 @@ func (s *scan) read(c *Copy) error {
 			}
 			joined = d.Kind == metalog.Gap || d.Kind == metalog.Overlap || d.Kind == metalog.EpochBack
 			if d.Kind != metalog.ZeroTail {
-				s.torn = true
+				s.partialTail = true
 				if b.Data == nil {
 					s.total += d.Length
 				}
@@ -117,7 +117,7 @@ func (s *scan) read(c *Copy) error {
 		}
 		if joined {
 			s.add(&b)
-			s.torn = false
+			s.partialTail = false
 		}
 	}
 	s.close()

@@ -114,14 +114,14 @@ func TestStatesGoOn(t *testing.T) {
 	files := corpus.Load(t, archives)
 	for _, node := range nodes(files) {
 		log := openLog(t, files, node)
-		tip, err := log.End()
+		logEnd, err := log.End()
 		if err != nil {
 			t.Fatal(err)
 		}
 		states := image.States{Log: log}
 		var ends []int64
 		var images []*image.Image
-		for end := tip.Offset % 7; end <= tip.Offset; end += 1 + tip.Offset/7 {
+		for end := logEnd.Offset % 7; end <= logEnd.Offset; end += 1 + logEnd.Offset/7 {
 			img, err := states.Before(end)
 			if errors.As(err, new(*metalog.UnknownError)) {
 				continue

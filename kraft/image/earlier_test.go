@@ -41,9 +41,9 @@ func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end,
 	}
 	defer view.Close()
 	then := openLog(t, view, node)
-	tip, err := then.End()
-	if err != nil || tip.Offset != whole {
-		t.Errorf("%s before %d: it ends at %d, not %d (%v)", node, end, tip.Offset, whole, err)
+	logEnd, err := then.End()
+	if err != nil || logEnd.Offset != whole {
+		t.Errorf("%s before %d: it ends at %d, not %d (%v)", node, end, logEnd.Offset, whole, err)
 	}
 	if changes := image.Diff(load(t, log, whole), load(t, then, image.End)); len(changes) > 0 {
 		t.Errorf("%s before %d: %d changes, %s first", node, end, len(changes), changes[0].Path)

@@ -68,11 +68,11 @@ func (s *States) quickly(b *Builder, span metalog.Span) (bool, error) {
 	shares := make([]share, 1)
 	if s.Skip == nil && r.Long() {
 		shares = make([]share, min(runtime.GOMAXPROCS(0), mostShares))
-		tip, err := s.Log.End() // a running node may go on writing, and all shares have to end at the same offset
+		logEnd, err := s.Log.End() // a running node may go on writing, and all shares have to end at the same offset
 		if err != nil {
 			return false, err
 		}
-		r.Until(tip.Offset)
+		r.Until(logEnd.Offset)
 	}
 	return b.inShares(r, shares, s.Skip), nil
 }

@@ -240,8 +240,8 @@ func (l *leader) retry(ask func(ctx context.Context, server string) error) error
 	}
 }
 
-// HeardEpoch returns the latest epoch that a controller has heard of, whether or not anybody leads.
-func (c *Cluster) HeardEpoch(ctx context.Context, server string) (int32, error) {
+// CurrentEpoch returns the latest epoch that a controller has heard of, whether or not anybody leads.
+func (c *Cluster) CurrentEpoch(ctx context.Context, server string) (int32, error) {
 	p, _, err := c.askLog(ctx, server, 0, point{offset: beyond}, little)
 	if err != nil {
 		return -1, err

@@ -170,8 +170,8 @@ func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	at(end)
-	if tip, err := log.End(); err != nil || tip.Offset != end {
-		t.Errorf("%+v, %v", tip, err)
+	if logEnd, err := log.End(); err != nil || logEnd.Offset != end {
+		t.Errorf("%+v, %v", logEnd, err)
 	}
 }
 

@@ -128,7 +128,7 @@ func (p *planner) load() (err error) {
 	}
 	for _, c := range a.Ranked {
 		r := RankedCopy{
-			Name: c.Name, Voter: p.voter(c.NodeID), Dead: slices.Contains(a.Dead, c.NodeID), HeardEpoch: c.HeardEpoch(), InUse: c.InUse,
+			Name: c.Name, Voter: p.voter(c.NodeID), Dead: slices.Contains(a.Dead, c.NodeID), CurrentEpoch: c.CurrentEpoch(), InUse: c.InUse,
 			StartOffset: -1, EndOffset: -1, LastEpoch: -1, LastTime: -1, Troubles: append([]string{}, c.Notes...),
 		}
 		if c.NodeID >= 0 {
@@ -203,7 +203,7 @@ func (p *planner) nothingToRecover() error {
 		return refuse(compare, "%s. %s", survive, a.SayStart())
 	case len(a.Start) == 0:
 		return refuse(fmt.Sprintf("count them as dead, and give every copy there is, those of brokers too: --dead %s. What their logs hold is used all the same", p.deadAnd(a.Hold...)),
-			"%s, and do not start them: the log of node %d is not whole: %s. The leader they elect may lack committed records, and the others would remove theirs", survive, a.Hold[0], p.flaw(a.Hold[0]))
+			"%s, and do not start them: the log of node %d is not whole: %s. The leader they elect may lack committed records, and the others would remove theirs", survive, a.Hold[0], p.whyNotWhole(a.Hold[0]))
 	}
 	r := refuse("name the voters that are gone for good with --dead; if none is, start them all. Where only addresses changed: --set-endpoint (voters in the log), or controller.quorum.voters in every node's configuration (static voters)",
 		"no voter of %s is said to be dead: nothing to recover, and a second quorum beside theirs would split the cluster", text.IDs(q.Voters))
@@ -219,12 +219,12 @@ func (p *planner) nothingToRecover() error {
 		r.Hint += ". " + strings.TrimSuffix(words, ".")
 	}
 	if len(a.Hold) > 0 {
-		r.Hint += fmt.Sprintf(". Start %s only after that: %s", text.IDs(a.Hold), p.flaw(a.Hold[0]))
+		r.Hint += fmt.Sprintf(". Start %s only after that: %s", text.IDs(a.Hold), p.whyNotWhole(a.Hold[0]))
 	}
 	return r
 }
 
-func (p *planner) flaw(voter int32) string {
+func (p *planner) whyNotWhole(voter int32) string {
 	for _, c := range p.answer.Ranked {
 		if c.NodeID == voter && !c.Whole() {
 			return c.Findings[0].Message

@@ -94,23 +94,23 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 }
 
 func (p *Plan) reached(node *config.Node, log *metalog.Log) (Disk, error) {
-	tip, err := log.End()
-	if err != nil || tip.Offset == 0 {
+	logEnd, err := log.End()
+	if err != nil || logEnd.Offset == 0 {
 		return Empty, err
 	}
 	if node.NodeID != p.Seed.NodeID {
 		if q, err := log.Quorum(); err == nil {
-			tip.Epoch = max(tip.Epoch, q.LeaderEpoch) // a node that has begun to follow copies the old records first
+			logEnd.Epoch = max(logEnd.Epoch, q.LeaderEpoch) // a node that has begun to follow copies the old records first
 		}
 	}
-	if tip.Epoch < p.Seed.Epoch {
+	if logEnd.Epoch < p.Seed.Epoch {
 		return Before, nil
 	}
 	if node.NodeID == p.Seed.NodeID {
 		switch own, err := p.goesOn(log); {
 		case err != nil:
 			return "", err
-		case !own && tip.Epoch > p.Seed.Epoch:
+		case !own && logEnd.Epoch > p.Seed.Epoch:
 			return "", refuse("make the plan again, with this directory as a copy", "node %d has led with another seed, and %s goes on from that one", node.NodeID, node.MetadataLogDir)
 		case !own:
 			return Before, nil

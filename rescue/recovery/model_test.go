@@ -139,15 +139,15 @@ func (c *machine) metalog() *metalog.Log {
 	return log
 }
 
-func (c *machine) tip() metalog.OffsetAndEpoch {
+func (c *machine) logEnd() metalog.OffsetAndEpoch {
 	if c.log() == nil {
 		return metalog.OffsetAndEpoch{Epoch: -1}
 	}
-	tip, err := c.metalog().End()
+	logEnd, err := c.metalog().End()
 	if err != nil {
 		c.model.fatalf("%v", err)
 	}
-	return tip
+	return logEnd
 }
 
 // start starts Kafka, which needs a meta.properties, and a log directory that nobody else holds.
@@ -163,13 +163,13 @@ func (c *machine) start() {
 		return
 	}
 	c.mkdir("/data/" + metalog.PartitionDir)
-	c.runs, c.epoch = true, max(c.tip().Epoch, 0)
+	c.runs, c.epoch = true, max(c.logEnd().Epoch, 0)
 	if data, err := c.disk.ReadFile("/data/" + metadataFolder + "quorum-state"); err == nil {
 		if q, err := metalog.ParseQuorum(data); err == nil {
 			c.epoch = max(c.epoch, q.LeaderEpoch)
 		}
 	}
-	c.model.did("node %d starts with epoch %d, %v", c.id, c.epoch, c.tip())
+	c.model.did("node %d starts with epoch %d, %v", c.id, c.epoch, c.logEnd())
 }
 
 // die kills the node and cuts the power of its machine.
@@ -210,7 +210,7 @@ func (m *model) elect() {
 	for _, c := range m.machines {
 		votes, voters := 0, c.voters()
 		for _, v := range m.machines {
-			if v.runs && slices.Contains(voters, v.id) && c.tip().Compare(v.tip()) >= 0 {
+			if v.runs && slices.Contains(voters, v.id) && c.logEnd().Compare(v.logEnd()) >= 0 {
 				votes++
 			}
 		}
@@ -225,7 +225,7 @@ func (m *model) elect() {
 		return
 	}
 	m.leader, m.epoch = winners[m.random.IntN(len(winners))], epoch+1
-	m.did("node %d leads epoch %d with %v", m.leader.id, m.epoch, m.leader.tip())
+	m.did("node %d leads epoch %d with %v", m.leader.id, m.epoch, m.leader.logEnd())
 	if !bytes.HasPrefix(m.leader.log(), m.committed) {
 		m.fatalf("COMMITTED RECORDS ARE LOST: node %d leads", m.leader.id)
 	}
@@ -234,7 +234,7 @@ func (m *model) elect() {
 
 // append lets the leader write a control record.
 func (m *model) append(bodies ...metadata.Control) {
-	n := &node{log: m.leader.log(), next: m.leader.tip().Offset}
+	n := &node{log: m.leader.log(), next: m.leader.logEnd().Offset}
 	m.leader.write(modelLog, n.control(m.epoch, bodies...).log)
 }
 

@@ -93,14 +93,14 @@ type RankedCopy struct {
 	Dead   bool   `json:"dead"`
 	// StartOffset to EndOffset (exclusive) is what of it can be used, LastEpoch the epoch it ends in, LastTime the time of its
 	// last batch in ms since 1970, -1 when there is none. All are -1 when nothing can.
-	StartOffset int64           `json:"firstOffset"`
-	EndOffset   int64           `json:"endOffset"`
-	LastEpoch   int32           `json:"lastEpoch"`
-	LastTime    image.Timestamp `json:"lastTime,omitzero"`
-	HeardEpoch  int32           `json:"currentLeaderEpoch"` // the latest epoch the node has heard of
-	Cut         int64           `json:"cutBytes"`           // how many bytes of its segments cannot be used
-	InUse       string          `json:"inUse"`              // says which process holds the directory; empty when none is known to
-	Troubles    []string        `json:"notes"`
+	StartOffset  int64           `json:"firstOffset"`
+	EndOffset    int64           `json:"endOffset"`
+	LastEpoch    int32           `json:"lastEpoch"`
+	LastTime     image.Timestamp `json:"lastTime,omitzero"`
+	CurrentEpoch int32           `json:"currentLeaderEpoch"` // the latest epoch the node has heard of
+	Cut          int64           `json:"cutBytes"`           // how many bytes of its segments cannot be used
+	InUse        string          `json:"inUse"`              // says which process holds the directory; empty when none is known to
+	Troubles     []string        `json:"notes"`
 }
 
 // Chosen is the copy that the seed is made of.

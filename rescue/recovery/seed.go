@@ -35,7 +35,7 @@ func (p *planner) makeSeed() error {
 		p.plan.CopyOf, p.plan.ClusterID = p.plan.ClusterID, p.opts.ClusterID
 	}
 	c, s := p.chosen, &p.plan.Seed
-	last := max(p.answer.HeardEpoch(), c.LastEpoch, 0)
+	last := max(p.answer.CurrentEpoch(), c.LastEpoch, 0)
 	if last > 1<<31-1-2*epochStep {
 		return refuse("leave that copy out: its epoch was damaged, or changed by hand", "epoch %d is so large that none is left above it", last)
 	}

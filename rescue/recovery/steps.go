@@ -65,7 +65,7 @@ func (p *planner) sayWhatToDo() {
 		p.step("Change every configuration", fmt.Sprintf("Set %s=%s on every node, and on the voters whose address changed listeners and advertised.listeners, too. The other voters keep their directories: they vote for the seed, whose log goes furthest, and take the new addresses from it.",
 			serversKey, strings.Join(p.plan.servers(), ",")))
 	}
-	p.goOn()
+	p.continueSteps()
 }
 
 // keepDown is the first step: who must be stopped, and who must stay down.
@@ -84,8 +84,8 @@ func (p *planner) keepDown() {
 	p.step("Keep the controllers down", detail, stopThem(ahead)...)
 }
 
-// goOn are the steps that every node takes with one command.
-func (p *planner) goOn() {
+// continueSteps are the steps that every node takes with one command.
+func (p *planner) continueSteps() {
 	var first, rest []Command
 	var ids []int32
 	for i := range p.plan.Nodes {
@@ -209,13 +209,13 @@ func (p *planner) describeLoss() {
 		return
 	}
 	c := p.chosen // what makes a loss less likely
-	heard, certain := p.answer.HeardEpoch(), c.Tail == nil && p.answer.Conflict == nil
+	heard, certain := p.answer.CurrentEpoch(), c.Tail == nil && p.answer.Conflict == nil
 	if n := len(c.Epochs); certain && n > 0 && c.Epochs[n-1].Leader == c.NodeID && c.Epochs[n-1].Epoch == heard {
 		p.sayf("%s led epoch %d, the latest that any copy knows of, and a leader has everything that is committed in its epoch. So records are missing only if the others elected a new leader after %s was gone.",
 			c.Title(), c.Epochs[n-1].Epoch, c.Title())
 	}
 	for _, one := range p.answer.Ranked {
-		if one == c || p.voter(one.NodeID) || one.Prefix == nil || one.HeardEpoch() > one.LastEpoch {
+		if one == c || p.voter(one.NodeID) || one.Prefix == nil || one.CurrentEpoch() > one.LastEpoch {
 			continue
 		}
 		if copies.Further(c, one) >= 0 {

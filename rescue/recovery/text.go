@@ -85,7 +85,7 @@ func (w *writer) copies(p *Plan) {
 		if c.EndOffset >= 0 {
 			usable, last = copies.Span(c.StartOffset, c.EndOffset), fmt.Sprint(c.LastEpoch)
 		}
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, last, cmp.Or(image.Time(int64(c.LastTime)), "-"), c.HeardEpoch, c.Name)
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, last, cmp.Or(image.Time(int64(c.LastTime)), "-"), c.CurrentEpoch, c.Name)
 	}
 	for _, c := range p.Copies {
 		for _, trouble := range c.Troubles {

@@ -29,7 +29,7 @@ const (
 	// Restart starts a controller again that leads alone, because a person gave it no other voters for the time being.
 	Restart  Task = "restart"
 	Wait     Task = "wait"     // it is not the node's turn yet, or it has something to do that takes time
-	GoOn     Task = "continue" // this node is done, and others are not
+	Continue Task = "continue" // this node is done, and others are not
 	Finished Task = "finished" // everything is as it was before the disaster
 )
 
@@ -38,7 +38,7 @@ type Turn struct {
 	Version  int      `json:"version"`
 	NodeID   int32    `json:"nodeId"`
 	Task     Task     `json:"task"`
-	GoOn     bool     `json:"continue"` // Next can be done now; otherwise it says what to wait for
+	Continue bool     `json:"continue"` // Next can be done now; otherwise it says what to wait for
 	Done     []string `json:"actions"`  // what was done for the node by this run
 	Next     []string `json:"next"`
 	Commands []string `json:"commands"` // what a person runs for it on this machine
@@ -54,7 +54,7 @@ type Turn struct {
 }
 
 func (t *Turn) next(task Task, format string, args ...any) {
-	t.Task, t.GoOn = task, task != Wait && task != Stop
+	t.Task, t.Continue = task, task != Wait && task != Stop
 	t.Next = append(t.Next, fmt.Sprintf(format, args...))
 }
 
@@ -96,7 +96,7 @@ func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 	case m.Runs && controller:
 		t.next(Stop, "Stop Kafka on this node: it is not its turn, and it runs with its old metadata log.")
 	case m.Runs:
-		t.next(GoOn, "Broker %d can keep running.", n.ID)
+		t.next(Continue, "Broker %d can keep running.", n.ID)
 		t.Others = append(t.Others, p.Seed.NodeID)
 	case seed && c == nil || p.mayStart(t, m, c, waiting):
 		p.start(t, m)
@@ -154,7 +154,7 @@ func (p *Plan) waitForOthers(t *Turn, m *Machine) {
 		t.next(Wait, "Node %d starts, and will lead. If that takes more than a minute, look into its log.", t.NodeID)
 		return
 	}
-	t.next(GoOn, "Node %d runs, and needs the votes of %s to lead.", t.NodeID, text.Nodes("node", others))
+	t.next(Continue, "Node %d runs, and needs the votes of %s to lead.", t.NodeID, text.Nodes("node", others))
 	t.Others = others
 }
 
@@ -239,7 +239,7 @@ func (p *Plan) follow(t *Turn, m *Machine, c *Cluster, n *Node) {
 		if t.Others = first; len(first) == 0 {
 			t.Others = []int32{c.LeaderID}
 		}
-		t.next(GoOn, "Node %d leads alone. Next: %s.", c.LeaderID, text.Nodes("node", t.Others))
+		t.next(Continue, "Node %d leads alone. Next: %s.", c.LeaderID, text.Nodes("node", t.Others))
 		return
 	case !static && m.Node.IsController() && p.voted(n) && !c.votes(n.ID):
 		t.next(Join, "Make node %d a voter.", n.ID)
@@ -269,7 +269,7 @@ func (p *Plan) others(t *Turn, m *Machine, c *Cluster, self *Node) {
 	young := c.young(session(m.Node))
 	switch {
 	case len(t.Others) > 0:
-		t.next(GoOn, "Node %d runs. Next: %s.", t.NodeID, text.Nodes("node", t.Others))
+		t.next(Continue, "Node %d runs. Next: %s.", t.NodeID, text.Nodes("node", t.Others))
 	case !p.back(c, self):
 		t.next(Wait, "Broker %d has registered, and reads its logs.", self.ID)
 	case len(reasons) > 0:

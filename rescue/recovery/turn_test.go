@@ -76,7 +76,7 @@ func TestTurnsOfBrokers(t *testing.T) {
 	}
 	// Who waited on the machine of node 1 would wait without end.
 	turn, err = p.Turn(machineOf(t, "1", roleController, Recovered, true), c, false)
-	if err != nil || turn.Task != GoOn || !slices.Equal(turn.Others, []int32{4, 6}) {
+	if err != nil || turn.Task != Continue || !slices.Equal(turn.Others, []int32{4, 6}) {
 		t.Errorf("node 1: %+v, %v", turn, err)
 	}
 }
@@ -203,7 +203,7 @@ func TestLeaderAlone(t *testing.T) {
 		observers []int32
 		task      Task
 		next      []int32
-	}{{one, nil, GoOn, []int32{2}}, {two, []int32{2}, GoOn, []int32{1}}, {one, []int32{2}, Restart, []int32{}}} {
+	}{{one, nil, Continue, []int32{2}}, {two, []int32{2}, Continue, []int32{1}}, {one, []int32{2}, Restart, []int32{}}} {
 		turn, err := p.Turn(step.m, ledBy(t, p, 1, []int32{1}, step.observers), false)
 		if err != nil || turn.Task != step.task || !slices.Equal(turn.Others, step.next) {
 			t.Errorf("node %d: %+v, %v", step.m.Node.NodeID, turn, err)
@@ -213,7 +213,7 @@ func TestLeaderAlone(t *testing.T) {
 
 // TestRemovedVoter has a controller that was removed from the voters before the disaster. It gets its vote back only if that was another recovery.
 func TestRemovedVoter(t *testing.T) {
-	for epoch, want := range map[int32]Task{1: GoOn, epochStep: Join} {
+	for epoch, want := range map[int32]Task{1: Continue, epochStep: Join} {
 		log := newNode(1).elect(epoch, 1, 1, 2).votes(epoch, 1, 2)
 		p := planned(t, Options{Dead: []int32{2}, Standalone: true, Node: -1, Configs: configs()}, log)
 		turn, err := p.Turn(machineOf(t, "3", roleController, Recovered, true), ledBy(t, p, 1, []int32{1}, []int32{3}), false)

@@ -146,7 +146,7 @@ type Broker struct {
 	Newer     bool   `json:"newer"` // its log goes further than the backup
 }
 
-func (b *Broker) tip() metalog.OffsetAndEpoch {
+func (b *Broker) logEnd() metalog.OffsetAndEpoch {
 	return metalog.OffsetAndEpoch{Offset: b.EndOffset, Epoch: b.LastEpoch}
 }
 
@@ -194,7 +194,7 @@ func (p *Plan) readBroker(dir disks.Dir, state *image.Image) (to Broker, err err
 		return to, refuse("give brokers of the cluster that the backup is of", "--broker-dir %s: it is of cluster %s, and the backup of cluster %s", dir.Name, c.ClusterID, p.props.ClusterID)
 	}
 	to.EndOffset, to.LastEpoch, to.LastTime = c.End, c.LastEpoch, image.Time(c.LastTime)
-	to.Newer = to.tip().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
+	to.Newer = to.logEnd().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
 	return to, nil
 }
 
@@ -203,7 +203,7 @@ func (p *Plan) Newer() *fault.Error {
 	if !slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Newer }) {
 		return nil
 	}
-	b := slices.MaxFunc(p.Brokers, func(a, b Broker) int { return a.tip().Compare(b.tip()) })
+	b := slices.MaxFunc(p.Brokers, func(a, b Broker) int { return a.logEnd().Compare(b.logEnd()) })
 	ids := text.Each(p.details.Voters, func(v backup.Voter) string { return fmt.Sprint(v.ID) })
 	// That makes a quorum of one from a copy when all its voters are lost.
 	command := fmt.Sprintf("kraftctl recover %s --dead %s --as-node %d", text.ShellQuote(b.Directory), strings.Join(ids, ","), p.NodeID)

@@ -282,7 +282,7 @@ func (e *examination) compareDisk(dir disks.Dir, state *image.Image) (wrong []st
 	}
 	d := r.Directories[0]
 	var strays []string
-	for _, one := range d.LeftOvers {
+	for _, one := range d.Orphans {
 		if one.Kind == "stray" {
 			strays = append(strays, one.Name)
 		}

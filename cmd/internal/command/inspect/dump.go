@@ -163,12 +163,12 @@ func noteNone(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter) {
 // noteEmpty reports that nothing was selected, and how far the logs go.
 func noteEmpty(app *cli.App, what string, logs ...*metalog.Log) {
 	for _, log := range logs {
-		switch tip, err := log.End(); {
+		switch logEnd, err := log.End(); {
 		case err != nil:
-		case tip.Offset == 0:
+		case logEnd.Offset == 0:
 			fmt.Fprintf(app.Err, "kraftctl: note: no %s in %s: the node has not run\n", what, log.LogDir().Path)
 		default:
-			fmt.Fprintf(app.Err, "kraftctl: note: no such %s in %s, which ends at offset %d, %s\n", what, log.LogDir().Path, tip.Offset-1, image.Time(tip.Time))
+			fmt.Fprintf(app.Err, "kraftctl: note: no such %s in %s, which ends at offset %d, %s\n", what, log.LogDir().Path, logEnd.Offset-1, image.Time(logEnd.Time))
 		}
 	}
 }

@@ -86,7 +86,7 @@ It only reads, and the brokers may run. The exit code is 1 when something differ
 				if err != nil {
 					return err
 				}
-				return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.Trouble())
+				return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.HasFindings())
 			})
 		},
 	}

@@ -279,9 +279,9 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 }
 
 func (r *logDirReport) extent(log *metalog.Log) error {
-	tip, err := log.End()
-	r.Log = &logExtent{EndOffset: tip.Offset, LastEpoch: tip.Epoch, Segments: len(log.Segments), Snapshots: len(log.Snapshots), Newest: -1}
-	r.Log.LastTime = image.Time(max(tip.Time, -1))
+	logEnd, err := log.End()
+	r.Log = &logExtent{EndOffset: logEnd.Offset, LastEpoch: logEnd.Epoch, Segments: len(log.Segments), Snapshots: len(log.Snapshots), Newest: -1}
+	r.Log.LastTime = image.Time(max(logEnd.Time, -1))
 	if len(log.Segments) > 0 {
 		r.Log.FirstOffset = log.Segments[0].Offset
 	}

@@ -115,9 +115,9 @@ const openMetrics = "openmetrics"
 type statusJSON struct {
 	Version int `json:"version"`
 	*quorum.Status
-	MayFail    int               `json:"faultTolerance"` // how many more voters may fail before the cluster stops
-	Findings   []finding.Finding `json:"findings"`
-	NotChecked []finding.Skipped `json:"notChecked"` // controllers that follow the leader, and cannot be asked from here
+	FaultTolerance int               `json:"faultTolerance"` // how many more voters may fail before the cluster stops
+	Findings       []finding.Finding `json:"findings"`
+	NotChecked     []finding.Skipped `json:"notChecked"` // controllers that follow the leader, and cannot be asked from here
 }
 
 func newStatus(app *cli.App) *cobra.Command {
@@ -158,7 +158,7 @@ func runStatus(app *cli.App, t *target) error {
 		}
 		return err
 	}
-	report := statusJSON{Version: 1, Status: status, MayFail: max(0, status.Spare())}
+	report := statusJSON{Version: 1, Status: status, FaultTolerance: max(0, status.Spare())}
 	report.Findings, report.NotChecked = quorum.Findings(ctx, c, status, node != nil)
 	if app.Output == openMetrics {
 		err = metrics(app.Out, report)
@@ -170,7 +170,7 @@ func runStatus(app *cli.App, t *target) error {
 
 func printStatus(out io.Writer, r statusJSON) error {
 	fmt.Fprintf(out, "Cluster  %s\nLeader   node %d, epoch %d, high watermark %d\nVoters   %d, of which %d may fail\n\n",
-		cmp.Or(r.ClusterID, "(ID unknown)"), r.LeaderID, r.LeaderEpoch, r.HighWatermark, len(r.Voters), r.MayFail)
+		cmp.Or(r.ClusterID, "(ID unknown)"), r.LeaderID, r.LeaderEpoch, r.HighWatermark, len(r.Voters), r.FaultTolerance)
 	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(tab, "NODE\tROLE\tBEHIND\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
 	for i, row := range slices.Concat(r.Voters, r.Observers) {

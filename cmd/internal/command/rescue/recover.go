@@ -85,7 +85,7 @@ or was interrupted (run it again to finish). With --continue: 0 done, go on; 1 n
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.next != "" {
 				o.configs = append(o.configs, args...)
-				return o.goOn(app)
+				return o.runContinue(app)
 			}
 			o.Command = cli.Retyped(cmd, args, "apply", "out", "output", "report")
 			return runRecover(app, args, o)

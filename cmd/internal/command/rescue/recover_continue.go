@@ -46,8 +46,8 @@ type follower struct {
 	cluster        *recovery.Cluster
 }
 
-// goOn does what comes next for a node, and says what a person has to do then.
-func (o *recoverOptions) goOn(app *cli.App) error {
+// runContinue does what comes next for a node, and says what a person has to do then.
+func (o *recoverOptions) runContinue(app *cli.App) error {
 	if len(o.configs) != 1 {
 		return cli.UsageError(errors.New("--continue is for one node"), "name its configuration: -c server.properties")
 	}
@@ -83,7 +83,7 @@ func (o *recoverOptions) goOn(app *cli.App) error {
 	start, stop := "kafka-server-start.sh -daemon "+text.ShellQuote(f.file), "kafka-server-stop.sh"
 	commands := map[recovery.Task][]string{recovery.Stop: {"SIGNAL=KILL " + stop}, recovery.Start: {start}, recovery.Restart: {stop, start}}
 	turn.Commands = append(turn.Commands, commands[turn.Task]...)
-	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.GoOn)
+	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.Continue)
 }
 
 // untilDone takes step after step, until there is something that a person has to do. As long as --wait lasts, it waits for what takes time.
@@ -135,7 +135,7 @@ func (f *follower) ask() error {
 	}
 	if err != nil {
 		f.waiting = slices.ContainsFunc(c.Connected(), func(server string) bool {
-			epoch, err := c.HeardEpoch(ctx, server)
+			epoch, err := c.CurrentEpoch(ctx, server)
 			return err == nil && epoch >= f.plan.Seed.Epoch
 		})
 		return nil
