@@ -2,6 +2,7 @@ package impact_test
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -183,5 +184,51 @@ func TestRestarted(t *testing.T) {
 	now.Controllers[1] = &image.Controller{ID: 1}
 	if got := impact.Restarted(then, now); got[11] || !got[12] || !got[1] {
 		t.Errorf("%v", got)
+	}
+}
+
+// large has partitions with two replicas that both are needed, on brokers in three racks: every broker's restart stops some.
+func large(brokers, partitions int32) *impact.Cluster {
+	b, topic := image.NewBuilder(image.Options{}), metadata.UUID{15: 9}
+	b.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: topic}})
+	for id := range brokers {
+		b.Apply(&metalog.Record{Record: &metadata.RegisterBrokerRecord{BrokerId: id, Rack: metadata.Str(fmt.Sprint(id % 3))}})
+	}
+	for id := range partitions {
+		replicas := []int32{id % brokers, (id + 1) % brokers}
+		p := partition(replicas, replicas, nil)
+		p.TopicId, p.PartitionId, p.Leader = topic, id, replicas[0]
+		b.Apply(&metalog.Record{Record: p})
+	}
+	return &impact.Cluster{State: b.Image(), Defaults: map[string]string{impact.MinISR: "2"}}
+}
+
+// Where every step loses something, the plan is that of asking for each next step, for a small part of the work.
+func TestParallelPredictsOnce(t *testing.T) {
+	c := large(60, 1000)
+	var steps []*impact.Next
+	planning := testing.AllocsPerRun(1, func() { steps = c.Parallel() })
+	asking := testing.AllocsPerRun(1, func() {
+		restarted := map[int32]bool{}
+		for i, step := range steps {
+			want := c.Next(restarted, true)
+			if one := c.Next(restarted, false); len(one.Report.Partitions) < len(want.Report.Partitions) {
+				want = one
+			}
+			if !reflect.DeepEqual(step, want) {
+				t.Fatalf("step %d is %s, want %s", i, step.Reason, want.Reason)
+			}
+			restarted[step.Nodes[0]] = true
+		}
+	})
+	if len(steps) != 60 || planning > asking/3 {
+		t.Errorf("%d steps with %.0f allocations; asking for each takes %.0f", len(steps), planning, asking)
+	}
+}
+
+func BenchmarkParallel(b *testing.B) {
+	c := large(60, 100_000)
+	for b.Loop() {
+		c.Parallel()
 	}
 }

@@ -56,25 +56,23 @@ func (c *Cluster) Rolling() []Step {
 // Parallel returns an order in which all nodes can be restarted, those of a step together: the brokers of a rack where that stops nothing, else one
 // node. If a node or replica is missing now, it ends with what to wait for.
 func (c *Cluster) Parallel() []*Next {
+	left := c.needed()
+	if missing := c.missing(left); len(missing) > 0 {
+		return []*Next{Wait(text.Some(missing))}
+	}
 	var steps []*Next
-	restarted := map[int32]bool{}
-	for {
-		next := c.Next(restarted, true)
-		if next.Report != nil && next.Report.Loss() {
-			if one := c.Next(restarted, false); one.Report.worse(next.Report) < 0 {
+	known := map[string]*Report{} // each step begins with the same state, so that a prediction holds for all
+	for len(left) > 0 {
+		next := c.least(left, true, known)
+		if next.Report.Loss() {
+			if one := c.least(left, false, known); one.Report.worse(next.Report) < 0 {
 				next = one
 			}
 		}
-		if next.Done {
-			return steps
-		}
-		if steps = append(steps, next); len(next.Nodes) == 0 {
-			return steps
-		}
-		for _, id := range next.Nodes {
-			restarted[id] = true
-		}
+		steps = append(steps, next)
+		left = slices.DeleteFunc(left, func(s Step) bool { return slices.Contains(next.Nodes, s.Node) })
 	}
+	return steps
 }
 
 // Nodes returns all nodes, in the order in which they should be restarted if nothing else matters.
@@ -125,7 +123,11 @@ func (c *Cluster) Next(restarted map[int32]bool, racks bool) *Next {
 	if missing := c.missing(left); len(missing) > 0 {
 		return Wait(text.Some(missing))
 	}
-	left = slices.DeleteFunc(left, func(s Step) bool { return restarted[s.Node] })
+	return c.least(slices.DeleteFunc(left, func(s Step) bool { return restarted[s.Node] }), racks, map[string]*Report{})
+}
+
+// least returns the step among the nodes that are left that loses least. known has the last prediction for each node and rack, and gets the new ones.
+func (c *Cluster) least(left []Step, racks bool, known map[string]*Report) *Next {
 	n := &Next{Version: 1, Nodes: []int32{}, Done: len(left) == 0, Reason: "all nodes have restarted"}
 	tried := map[string]bool{}
 	for _, step := range left {
@@ -137,7 +139,10 @@ func (c *Cluster) Next(restarted map[int32]bool, racks bool) *Next {
 			continue
 		}
 		tried[name] = true
-		if r := c.Of(nodes); n.Report == nil || r.worse(n.Report) < 0 {
+		if r := known[name]; r == nil || !slices.Equal(r.Down, nodes) {
+			known[name] = c.Of(nodes)
+		}
+		if r := known[name]; n.Report == nil || r.worse(n.Report) < 0 {
 			n.Nodes, n.Report, n.Reason = nodes, r, name+" next"
 		}
 		if !n.Report.Loss() {
