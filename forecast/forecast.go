@@ -156,7 +156,8 @@ type Facts struct {
 	Running *image.Image
 }
 
-// AllControllers reports whether all controllers that the configurations of some nodes name are among these nodes.
+// AllControllers reports whether all controllers that the configurations of some nodes name are among these nodes, and there is one:
+// brokers with ZooKeeper name none.
 func AllControllers(nodes []Start) bool {
 	here := map[int32]bool{}
 	for _, n := range nodes {
@@ -164,7 +165,7 @@ func AllControllers(nodes []Start) bool {
 			here[n.Verdict.Node.NodeID] = true
 		}
 	}
-	return !slices.ContainsFunc(nodes, func(s Start) bool {
+	return len(here) > 0 && !slices.ContainsFunc(nodes, func(s Start) bool {
 		n := s.Verdict.Node
 		return slices.ContainsFunc(n.Voters, func(v config.Voter) bool { return !here[v.ID] }) || len(n.Voters) == 0 && len(n.BootstrapServers) > len(here)
 	})
