@@ -35,6 +35,8 @@ type validateOptions struct {
 	configs                   []string
 	writeBaseline, fix, write bool
 	disk, listRules, resolve  bool
+
+	unread error // why the disks of a cluster could not be read
 }
 
 // NewValidate builds the command validate.
@@ -125,6 +127,9 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 		return err
 	}
 	report := validate.Check(found.Sources, o.Options)
+	if o.unread != nil {
+		return cli.UsageError(o.unread, "")
+	}
 	report.ReleaseFrom = from
 	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), append(report.NotChecked, found.NotChecked...)
 	if o.writeBaseline {
@@ -196,7 +201,7 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 	}
 	if o.disk {
 		o.Metas = append(o.Metas, validate.OnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
-		o.Forecast = withDisks(app)
+		o.Forecast = o.withDisks(app)
 	}
 	return from, nil
 }
@@ -233,7 +238,7 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 
 // withDisks returns the forecast by the log directories of this machine. Directories that are not formatted here are no mistake of a
 // configuration: they may be on another machine.
-func withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]finding.Finding, []finding.Skipped) {
+func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]finding.Finding, []finding.Skipped) {
 	return func(sources []*validate.Source, r release.Release, partial bool) (_ []finding.Finding, skipped []finding.Skipped) {
 		facts := forecast.Facts{Release: r, Now: app.Now(), JavaLogin: true}
 		for _, s := range sources {
@@ -255,7 +260,8 @@ func withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]
 		facts.Partial = partial || len(facts.Nodes) < len(sources) || !forecast.AllControllers(facts.Nodes)
 		f, err := forecast.Of(facts)
 		if err != nil {
-			return nil, append(skipped, finding.Skipped{What: "what happens when the nodes start", Because: err.Error()})
+			o.unread = err
+			return nil, nil
 		}
 		return f.Findings, append(skipped, f.NotChecked...)
 	}
