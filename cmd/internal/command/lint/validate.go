@@ -241,18 +241,30 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]finding.Finding, []finding.Skipped) {
 	return func(sources []*validate.Source, r release.Release, partial bool) (_ []finding.Finding, skipped []finding.Skipped) {
 		facts := forecast.Facts{Release: r, Now: app.Now(), JavaLogin: true}
+		skip := func(s *validate.Source, because string) {
+			skipped = append(skipped, finding.Skipped{File: s.Path, What: "the storage of " + s.Path, Because: because})
+		}
 		for _, s := range sources {
 			if s.Container.Lines != nil {
 				continue
 			}
+			if s.Path == validate.Stdin { // it cannot be read again
+				skip(s, "--disk needs its configuration in a file")
+				continue
+			}
 			read, err := app.ReadConfig(s.Path)
 			if err != nil {
-				continue // it came from standard input
+				skip(s, err.Error())
+				continue
 			}
 			switch v := read.Check(r); {
 			case v.Refusal != nil: // which is a finding
 			case len(metaprops.Load(v.Node.Disk, v.Node.Directories()).In(metaprops.Formatted)) == 0:
-				skipped = append(skipped, finding.Skipped{File: s.Path, What: "the disks of " + s.Path, Because: "none of its log directories is formatted on this machine"})
+				skip(s, "none of its log directories is formatted and readable on this machine")
+			case slices.ContainsFunc(o.Metas, func(m validate.Meta) bool {
+				return m.Path == metaprops.FileIn(v.Node.MetadataLogDir) && m.Owner != "" && m.Owner != s.Path
+			}):
+				skip(s, "on this machine, its log directory is that of another node")
 			default:
 				facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: v})
 			}
