@@ -122,3 +122,12 @@ func TestCommentInAnotherFile(t *testing.T) {
 		t.Errorf("found %+v, accepted %+v", report.Findings, report.Suppressed)
 	}
 }
+
+// A template that joins an empty list leaves only the separator.
+func TestSuperUsersOfSeparators(t *testing.T) {
+	const node = "process.roles=broker\nauthorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users="
+	sources := []validate.Source{{Path: "a", Text: []byte(node + "User:admin")}, {Path: "b", Text: []byte(node + ";")}}
+	if report := validate.Check(sources, validate.Options{Release: release.V4_3, OneCluster: true}); !has(report, "super-users-differ") {
+		t.Errorf("%+v", report.Findings)
+	}
+}

@@ -240,10 +240,10 @@ func authorizer(n *node) string {
 var authorizerDiffers = presenceDiffers(authorizer, "an authorizer", authorizerKey)
 
 func superUsers(n *node) string {
-	if class := authorizer(n); class == "" || class == none {
+	if class := authorizer(n); class == "" || class == none || n.unknown(superUsersKey) {
 		return ""
 	}
-	return asSet(java.List(n.value(superUsersKey), ";"))
+	return cmp.Or(asSet(java.List(n.text(superUsersKey), ";")), none)
 }
 
 var superUsersDiffer = differ(superUsers, superUsersKey, "this node has other super users than most")
