@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/loader"
@@ -145,4 +146,14 @@ func FuzzEnvFile(f *testing.F) {
 		}
 		sameEnvFile(t, text)
 	})
+}
+
+// Counting the lines from the beginning for each entry took quadratic time.
+func TestLongDotenv(t *testing.T) {
+	const comments = 200_000
+	start := time.Now()
+	all, err := readDotenv("A='1\n'\n" + strings.Repeat("#\n"+strings.Repeat(" ", 70), comments) + "B=2\n")
+	if err != nil || len(all) != 2 || all[1].line != comments+3 || time.Since(start) > 20*time.Second {
+		t.Errorf("%+v, %v after %s", all, err, time.Since(start))
+	}
 }

@@ -138,9 +138,10 @@ var dotenvEntry = text.LazyRegexp(`^#.*|^(?:export[ \t]+)?([\pL\pN_.\-\[\]]*)[ \
 //
 // A test compares it with compose-go.
 func readDotenv(text string) (all []assignment, err error) {
-	for rest := strings.TrimPrefix(text, "\uFEFF"); strings.TrimSpace(rest) != ""; {
+	text, line := strings.TrimRightFunc(text, unicode.IsSpace), 1 // line is that at which text begins
+	for rest := strings.TrimPrefix(text, "\uFEFF"); rest != ""; {
 		rest = strings.TrimLeftFunc(rest, unicode.IsSpace)
-		line := 1 + strings.Count(text[:len(text)-len(rest)], "\n")
+		text, line = rest, line+strings.Count(text[:len(text)-len(rest)], "\n")
 		m := dotenvEntry().FindStringSubmatch(rest)
 		switch {
 		case m == nil:
