@@ -68,3 +68,31 @@ func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
 		}
 	}
 }
+
+// counted counts how often files are looked up.
+type counted struct {
+	fsx.OS
+	stats int
+}
+
+func (c *counted) Stat(name string) (os.FileInfo, error) {
+	c.stats++
+	return c.OS.Stat(name)
+}
+
+// A meta.properties that was found beside its configuration is not read again, and not looked up for each other one.
+func TestOnDiskLooksOnce(t *testing.T) {
+	const nodes = "abcdefghij"
+	dir, disk := t.TempDir(), &counted{}
+	for _, name := range strings.Split(nodes, "") {
+		place(t, filepath.Join(dir, name, "server.properties"), "process.roles=broker\nnode.id=1\nlog.dirs="+filepath.Join(dir, name))
+		place(t, filepath.Join(dir, name, "meta.properties"), "version=0")
+	}
+	found, err := validate.Find(fsx.OS{}, nil, nil, []string{dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if metas := validate.OnDisk(disk, found, release.Newest(), nil); len(metas) > 0 || len(found.Metas) != len(nodes) || disk.stats > 2*len(nodes) {
+		t.Errorf("%d more, after looking %d times", len(metas), disk.stats)
+	}
+}

@@ -2,7 +2,9 @@ package validate
 
 import (
 	"cmp"
+	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -42,11 +44,16 @@ func OnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path st
 			}
 		})
 	}
+	known := make([]fs.FileInfo, len(found.Metas))
+	for i, m := range found.Metas {
+		known[i], _ = fsys.Stat(m.Path) // nil equals no file
+	}
 	var metas []Meta
 	for _, dir := range slices.Sorted(maps.Keys(users)) {
 		name := metaprops.FileIn(dir)
+		info, _ := fsys.Stat(name)
 		text, err := readFile(fsys, nil, name)
-		if err != nil || slices.ContainsFunc(found.Metas, func(m Meta) bool { return fsx.Same(fsys, m.Path, name) }) {
+		if err != nil || slices.ContainsFunc(known, func(other fs.FileInfo) bool { return os.SameFile(other, info) }) {
 			continue // not formatted here, which is no mistake of the configuration; or found by another path
 		}
 		m, err := metaprops.Parse(text)
