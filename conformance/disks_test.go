@@ -5,9 +5,11 @@ package conformance
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -75,6 +77,62 @@ func TestDisks(t *testing.T) {
 		return nil
 	})
 	if got := consume(t, n.address(), "kept"); got != "kept" {
+		t.Errorf("kept has %q", got)
+	}
+}
+
+// Stray replicas are put back as docs/stray-replicas.md says, but with their indexes. preflight names the files; where they stay, retention
+// deletes the records.
+func TestStrayPutBack(t *testing.T) {
+	begin(t)
+	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	n.set("log.initial.task.delay.ms", "1000")
+	staticQuorum(t, n)
+	n.format(t)
+	shell := func(line string) {
+		if said := runCommand(t, n.logDir, "sh", "-ec", line); said.code != 0 {
+			t.Fatalf("%s: %s", line, said.stderr)
+		}
+	}
+	for _, value := range []string{"old", ""} { // the second time the metadata is gone, and the topics are new
+		shell("rm -rf __cluster_metadata-0")
+		startAll(t, n)
+		client := connect(t, n.address())
+		for _, topic := range []string{"kept", "lost"} {
+			if createTopic(t, client, topic, 1); value != "" {
+				produce(t, client, topic, value)
+			}
+		}
+		client.Close()
+		eventually(t, "the broker has both replicas", func() error { _, err := os.Stat(filepath.Join(n.logDir, "lost-0", "partition.metadata")); return err })
+		n.stop(t)
+	}
+	putBack := func(p string) {
+		shell(fmt.Sprintf("cp %[1]s/partition.metadata %[1]s.*-stray/; rm -r %[1]s; mv %[1]s.*-stray %[1]s", p))
+	}
+	preflight := func(code int) string {
+		said := runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", "-c", n.conf)
+		if said.code != code || code != 0 && !strings.Contains(said.stdout, "[time-index-untrimmed]") {
+			t.Fatalf("exit %d: %s%s", said.code, said.stdout, said.stderr)
+		}
+		return said.stdout
+	}
+	putBack("kept-0")
+	_, files, _ := strings.Cut(preflight(1), "rm -f ")
+	files, _, _ = strings.Cut(files, "\n")
+	shell("rm " + files)
+	preflight(0)
+	putBack("lost-0")
+	preflight(1)
+
+	startAll(t, n)
+	eventually(t, "retention deletes the records of lost", func() error {
+		if _, err := os.Stat(filepath.Join(n.logDir, "lost-0", "00000000000000000000.log")); err == nil {
+			return errors.New("they are still there")
+		}
+		return nil
+	})
+	if got := consume(t, n.address(), "kept"); got != "old" {
 		t.Errorf("kept has %q", got)
 	}
 }

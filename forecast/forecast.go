@@ -87,6 +87,7 @@ func Of(facts Facts) (*Forecast, error) {
 		s.untiered()
 		s.forgotten()
 		s.strays()
+		s.foreign()
 		s.records()
 	}
 	return s.forecast(), nil

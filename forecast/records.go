@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -142,6 +143,36 @@ func (s *situation) strays() {
 	}
 }
 
+// foreign finds what brokers do with the replicas that they keep, if these come from another time or place.
+func (s *situation) foreign() {
+	for _, n := range s.nodes {
+		for _, dir := range disks.Open(n.Disk, n.LogDirs...) {
+			var here []metalog.Partition
+			var ahead []string
+			for _, name := range slices.Sorted(maps.Keys(n.replicas)) {
+				r := n.replicas[name]
+				if filepath.ToSlash(r.dir) != dir.Name {
+					continue
+				}
+				here = append(here, r.Partition)
+				if s.Partial && s.Running == nil {
+					continue // the node's own copy of the metadata may be behind
+				}
+				p, _ := s.state.Topics.ByID(r.TopicID).Partition(r.Number) // strays has left no others
+				if epoch := disks.LastEpoch(dir.FS, name); epoch > p.LeaderEpoch {
+					ahead = append(ahead, fmt.Sprintf("%s (%d, in the metadata %d)", name, epoch, p.LeaderEpoch))
+				}
+			}
+			if f := disks.Expiring(dir, here, s.state); f != nil {
+				s.find(*f)
+			}
+			if len(ahead) > 0 {
+				s.find(disks.EpochAhead.At(finding.Place{File: dir.Name}, "%s has records of later leader epochs than the metadata: %s", n.Title(), text.Some(ahead)))
+			}
+		}
+	}
+}
+
 // without reports whether a replica has no record, as one whose broker was killed just after it had been made: nothing is lost with it.
 func (n *node) without(r replica) bool {
 	log, err := metalog.OpenLog(fsx.Dir(n.Disk, r.dir), r.Name, path.Join(r.dir, r.Name))
@@ -249,6 +280,6 @@ var (
 		Slug: "replica-put-aside", Severity: finding.Error,
 		What: "A broker has a replica of a topic that the metadata does not know, or does not place there.",
 		Why:  "The broker renames its directory to …-stray, and the partition begins empty if no other replica has the records.",
-		Fix:  "Do not start it before you know why. kraftctl inspect disks shows the topic IDs.",
+		Fix:  "Do not start it before you know why. kraftctl inspect disks shows the topic IDs. Do not just rename a …-stray directory back: docs/stray-replicas.md has the steps.",
 	})
 )

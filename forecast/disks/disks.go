@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -58,6 +58,8 @@ type Check struct {
 	Partitions  int          `json:"partitionCount"` // how many partition directories there are
 	Endangered  []Endangered `json:"endangered"`     // those that the broker will not keep as they are
 	Unreadable  []string     `json:"unreadable"`     // partition directories whose topic ID cannot be known, which are not checked
+	// Expiring is the finding of [Expiring]; nil for none.
+	Expiring *finding.Finding `json:"expiring,omitempty"`
 }
 
 // Danger is what becomes of a partition's directory.
@@ -117,7 +119,7 @@ func Compare(dir Dir, state *image.Image, others ...Dir) (Check, error) {
 			check.Endangered = append(check.Endangered, found)
 		}
 	}
-	check.Endangered = append(check.Endangered, twice...)
+	check.Endangered, check.Expiring = append(check.Endangered, twice...), Expiring(dir, partitions, state)
 	return check, err
 }
 
@@ -137,9 +139,8 @@ func (e *Endangered) compare(fsys fs.FS, p metalog.Partition, broker int32, stat
 	if e.Replicas = append(e.Replicas, part.Replicas...); !slices.Contains(part.Replicas, broker) {
 		return NotReplica
 	}
-	data, _ := fs.ReadFile(fsys, path.Join(p.Name, "leader-epoch-checkpoint")) // nothing is no such file either
-	if epochs, err := metalog.ParseEpochs(data); err == nil && len(epochs) > 0 && epochs[len(epochs)-1].Epoch > part.LeaderEpoch {
-		e.LeaderEpoch, e.Known = epochs[len(epochs)-1].Epoch, part.LeaderEpoch
+	if epoch := LastEpoch(fsys, p.Name); epoch > part.LeaderEpoch {
+		e.LeaderEpoch, e.Known = epoch, part.LeaderEpoch
 		return LaterLeaderEpoch
 	}
 	return ""
@@ -300,7 +301,7 @@ func orphans(fsys fs.FS) ([]Orphan, error) {
 // HasFindings reports whether something is not as the metadata has it.
 func (r *Report) HasFindings() bool {
 	return len(r.Offline)+len(r.Erasures) > 0 || slices.ContainsFunc(r.Directories, func(d Directory) bool {
-		return len(d.Endangered)+len(d.Missing)+len(d.Unreadable)+len(d.Orphans) > 0 || !d.Registered
+		return len(d.Endangered)+len(d.Missing)+len(d.Unreadable)+len(d.Orphans) > 0 || !d.Registered || d.Expiring != nil
 	})
 }
 
@@ -338,7 +339,7 @@ func (r *Report) Text() string {
 }
 
 var orphanWords = map[string]string{
-	"stray":  "put aside by the broker, which does not remove it. It may be the only copy: know why before you delete it",
+	"stray":  "put aside by the broker, which does not remove it. It may be the only copy: read docs/stray-replicas.md before you delete it or rename it back",
 	"delete": "being removed",
 	"future": "on its way to another log directory",
 }
@@ -352,6 +353,9 @@ func (c *Check) Warnings() []string {
 	}
 	if n := len(c.Unreadable); n > 0 {
 		warnf("%s: the topic IDs of %s are not known: %s.", c.Directory, text.Count(n, "partition directory"), text.Some(c.Unreadable))
+	}
+	if f := c.Expiring; f != nil {
+		warnf("Broker %d, %s: %s. To keep them, %s", c.NodeID, c.Directory, f.Message, f.Fix)
 	}
 	byDanger := map[Danger][]string{}
 	for _, e := range c.Endangered {
@@ -372,5 +376,5 @@ var dangerWords = map[Danger]string{
 	NotReplica:       "of which it is no replica in the metadata: " + strayWords,
 	OtherTopicID:     "with another topic ID than in the metadata, because the topic was deleted and created again: an empty one takes their place, releases that cannot distinguish them may take the whole log directory offline (not seen with 3.6.2, 3.9.2 and 4.3.1), and they are " + strayWords,
 	Twice:            "that another of its log directories has, too, so that it does not start: compare both, and move the one with fewer records away",
-	LaterLeaderEpoch: "with records of later leader epochs than the metadata knows, which proves that committed metadata is missing",
+	LaterLeaderEpoch: "with records of later leader epochs than the metadata knows, which proves that committed metadata is missing. Followers do not copy these records (kraftctl explain leader-epoch-ahead)",
 }

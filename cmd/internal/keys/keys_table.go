@@ -133,6 +133,7 @@ var Table = []Key{
 	{"errorCount", Number, "how many findings are errors"},
 	{"expectedTopicId", Text, "the ID that the metadata has for a topic"},
 	{"expires", Time, "when a delegation token expires"},
+	{"expiring", Object, "the finding about replicas whose newest records retention would delete at the next start"},
 	{"explanation", Texts, "what it means, in sentences"},
 	{"extraBatchCount", Number, "how many batches only this copy has"},
 	{"faultTolerance", Number, "how many more voters may fail before the cluster stops"},

@@ -1,0 +1,97 @@
+package disks
+
+import (
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// Expiring finds replicas in a log directory whose newest records retention deletes after the broker's next start; nil for none.
+//
+// While a segment is active, its time index has its full size and ends in zeros. Kafka trims it when it closes the log, which it never does for a
+// stray replica, and which has not happened in a copy of a running broker. After a clean shutdown it trusts the index, and takes the last entry for
+// the time of the newest record: 1970 (LogSegment.largestTimestamp; seen on 3.7.2, 3.9.2, 4.3.1 and 4.4.0).
+func Expiring(dir Dir, replicas []metalog.Partition, state *image.Image) *finding.Finding {
+	if _, err := fs.Stat(dir.FS, ".kafka_cleanshutdown"); err != nil {
+		return nil // the broker writes the indexes of the last segments again
+	}
+	var names []string
+	command := "rm -f"
+	for _, p := range replicas {
+		own := state.Configs[image.Resource{Type: image.TopicConfig, Name: p.Topic}]
+		if own["retention.ms"] == "-1" || own["cleanup.policy"] == "compact" {
+			continue
+		}
+		if stem := untrimmed(dir.FS, p.Name); stem != "" {
+			stem = path.Join(dir.Name, stem)
+			names, command = append(names, p.Name), command+" "+text.ShellQuote(stem+".index")+" "+text.ShellQuote(stem+".timeindex")
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention deletes the newest records of %s, whose time index dates them to 1970: %s", text.Count(len(names), "partition"), text.Some(names))
+	f.Fix = "before the broker starts, remove the indexes, which Kafka writes again: " + command
+	return &f
+}
+
+// untrimmed returns the path of a replica's last segment, without its extension, if it has records and its time index ends in zeros; else "".
+func untrimmed(fsys fs.FS, partition string) string {
+	const entry = 12 // bytes: a time and an offset
+	log, err := metalog.OpenLog(fsys, partition, partition)
+	if err != nil || len(log.Segments) == 0 {
+		return ""
+	}
+	segment := path.Join(partition, log.Segments[len(log.Segments)-1].Base)
+	stem := strings.TrimSuffix(segment, ".log")
+	index, err := fs.Stat(fsys, stem+".timeindex")
+	if err != nil || index.Size() < 2*entry { // a single entry may be that of a record with the time 0
+		return ""
+	}
+	if records, err := fs.Stat(fsys, segment); err != nil || records.Size() == 0 {
+		return ""
+	}
+	f, err := fsys.Open(stem + ".timeindex")
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	var last [entry]byte
+	if at, ok := f.(io.ReaderAt); ok {
+		if n, _ := at.ReadAt(last[:], index.Size()-entry); n == entry && last == [entry]byte{} {
+			return stem
+		}
+	}
+	return ""
+}
+
+// LastEpoch returns the latest leader epoch that a replica in a log directory knows of; -1 for none.
+func LastEpoch(fsys fs.FS, partition string) int32 {
+	data, _ := fs.ReadFile(fsys, path.Join(partition, "leader-epoch-checkpoint")) // nothing is no such file either
+	if epochs, err := metalog.ParseEpochs(data); err == nil && len(epochs) > 0 {
+		return epochs[len(epochs)-1].Epoch
+	}
+	return -1
+}
+
+var untrimmedIndex = finding.Register(finding.Rule{
+	Slug: "time-index-untrimmed", Severity: finding.Error,
+	What: "The directory of a replica was renamed back from …-stray, or copied from a running broker, and its broker was stopped cleanly.",
+	Why:  "The broker trusts the unfinished time index, and takes the records of the last segment for those of 1970. Retention deletes them on all replicas as soon as no older segment is left, which can be half a minute after the start.",
+	Fix:  "Before the broker starts, remove the .index and .timeindex files of the last segment. Kafka writes them again.",
+})
+
+// EpochAhead is the rule for replicas with records of a later leader epoch than the metadata has (KAFKA-18723; seen on 3.9.2, 4.3.1 and
+// 4.4.0. On 3.7.2 the follower copied them, and stayed out of sync all the same).
+var EpochAhead = finding.Register(finding.Rule{
+	Slug: "leader-epoch-ahead", Severity: finding.Warning,
+	What: "A replica has records of a later leader epoch than the metadata has for its partition: metadata was lost, or the topic was created again for an old directory.",
+	Why:  "Followers do not copy such records. A replica that lacks them never gets in sync, and its broker logs \"Skipping batch\" without pause.",
+	Fix:  "Let the partition change its leader until its leader epoch is that of the records: a restart of its only in-sync replica adds 2. kraftctl inspect partitions shows the epoch.",
+})
