@@ -31,13 +31,19 @@ func (f *File) seek(before func(place) bool) (int64, error) {
 	for high := s.end; high-low > nearby; {
 		middle := low + (high-low)/2
 		pos := s.resync(middle, high)
-		if at := s.right(pos); pos < high && at != nil && before(*at) && at.base >= least {
+		if at := s.right(pos); pos < high && at != nil && before(*at) && at.base >= least && s.confirms(pos, at, before) {
 			low, least = pos, at.base
 		} else {
 			high = middle
 		}
 	}
 	return low, s.err
+}
+
+// confirms reports whether the batch after the one at pos goes on from it, and is before what is wanted, too: no CRC covers offsets and epochs.
+func (s *scanner) confirms(pos int64, at *place, before func(place) bool) bool {
+	head := s.peek(pos + possible(s.peek(pos)))
+	return possible(head) > 0 && before(placeOf(head)) && (placeOf(head).base == at.last+1 || s.file.OfTopic)
 }
 
 // SeekBack returns the position of a batch about size bytes before the one at end, or 0.

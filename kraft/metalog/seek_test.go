@@ -74,6 +74,23 @@ func TestSeekDamaged(t *testing.T) {
 	}
 }
 
+// TestSeekSpoiled is not led past what is wanted by a batch whose offset and epoch are zeroed.
+func TestSeekSpoiled(t *testing.T) {
+	valid := batches(400, 3)
+	size := len(valid) / 400
+	for at := size; at < len(valid); at += size {
+		data := slices.Clone(valid)
+		clear(data[at : at+8])
+		clear(data[at+12 : at+16])
+		f := segment(t, data)
+		byOffset, err := f.SeekOffset(4)
+		byEpoch, failed := f.SeekEpoch(1)
+		if err != nil || failed != nil || byOffset > int64(size) || byEpoch > 0 {
+			t.Errorf("spoiled at %d: sought %d and %d, %v, %v", at, byOffset, byEpoch, err, failed)
+		}
+	}
+}
+
 // TestSeekTime begins at or before the first batch that is young enough.
 func TestSeekTime(t *testing.T) {
 	data, positions := many(20000)
