@@ -173,7 +173,9 @@ func (w *writer) other(value any, depth int) {
 		encoder.SetIndent(strings.Repeat(" ", depth), "  ")
 	}
 	if err := encoder.Encode(value); err != nil {
-		w.err = err
+		if _, number := value.(float64); !number { // a quota can be infinite, which JSON has no number for
+			w.err = err
+		}
 		buf.WriteString("null")
 	}
 	w.buf = bytes.TrimSuffix(buf.Bytes(), []byte("\n"))

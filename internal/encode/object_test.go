@@ -3,6 +3,7 @@ package encode_test
 import (
 	"bytes"
 	"errors"
+	"math"
 	"slices"
 	"testing"
 
@@ -35,4 +36,13 @@ func TestLongReports(t *testing.T) {
 			t.Fatalf("%v: %q, want %q", err, got.String(), want.String())
 		}
 	})
+}
+
+func TestAnInfiniteNumberIsNull(t *testing.T) {
+	var got bytes.Buffer
+	report := encode.Sorted(map[string]any{"a": math.Inf(1), "b": 1})
+	err := errors.Join(encode.Indented(&got, report), encode.YAML(&got, report))
+	if want := "{\n  \"a\": null,\n  \"b\": 1\n}\na: null\nb: 1\n"; err != nil || got.String() != want {
+		t.Errorf("%v: %q, want %q", err, got.String(), want)
+	}
 }
