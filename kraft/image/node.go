@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -201,7 +202,12 @@ func Masked(changes []Change, secrets bool) []Change {
 	for i, c := range changes {
 		list[i] = Change{Path: c.Path, Operation: c.Operation, Fields: make([]FieldChange, len(c.Fields))}
 		for j, f := range c.Fields {
-			f.Old, f.New = Field{Value: f.Old, Secret: f.Secret}.Shown(secrets), Field{Value: f.New, Secret: f.Secret}.Shown(secrets)
+			for _, value := range []*any{&f.Old, &f.New} {
+				*value = Field{Value: *value, Secret: f.Secret}.Shown(secrets)
+				if n, ok := (*value).(float64); ok && (math.IsInf(n, 0) || math.IsNaN(n)) { // JSON has no such numbers
+					*value = fmt.Sprint(n)
+				}
+			}
 			list[i].Fields[j] = f
 		}
 	}
