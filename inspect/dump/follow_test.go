@@ -91,6 +91,8 @@ func TestFollow(t *testing.T) {
 	if !strings.Contains(out.String(), "Dumping "+filepath.ToSlash(second)) || !strings.Contains(out.String(), "| offset: 2 ") {
 		t.Error(out.String())
 	}
+	write(second, oneBatch(4)[:30]) // the node dies at it, which must not keep Follow from ending
+	time.Sleep(20 * time.Millisecond)
 	stop()
 	if err := <-ended; err != nil {
 		t.Error(err)

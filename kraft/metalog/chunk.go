@@ -45,6 +45,7 @@ type ChunkReader struct {
 	Follow bool
 
 	scan *scanner
+	seen int64 // the size of the file when More last looked
 }
 
 // ChunksBetween returns a reader of the chunks of about size bytes between two positions at which batches begin.
@@ -94,8 +95,9 @@ func (r *ChunkReader) More() (bool, error) {
 	}
 	// What was read up to the old end may have been half of a write.
 	s.buf, s.at = s.buf[:0], 0
-	s.end = size
-	return size > s.pos, nil
+	more := size > s.pos && size != r.seen // a batch may stay unfinished
+	s.end, r.seen = size, size
+	return more, nil
 }
 
 // NextOffset returns the offset after the last batch that was read; false before the first.
