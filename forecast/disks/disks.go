@@ -376,5 +376,5 @@ var dangerWords = map[Danger]string{
 	NotReplica:       "of which it is no replica in the metadata: " + strayWords,
 	OtherTopicID:     "with another topic ID than in the metadata, because the topic was deleted and created again: an empty one takes their place, releases that cannot distinguish them may take the whole log directory offline (not seen with 3.6.2, 3.9.2 and 4.3.1), and they are " + strayWords,
 	Twice:            "that another of its log directories has, too, so that it does not start: compare both, and move the one with fewer records away",
-	LaterLeaderEpoch: "with records of later leader epochs than the metadata knows, which proves that committed metadata is missing. Followers do not copy these records (kraftctl explain leader-epoch-ahead)",
+	LaterLeaderEpoch: "that followers cannot copy (kraftctl explain leader-epoch-ahead), with records of later leader epochs than the metadata knows, which proves that committed metadata is missing",
 }
