@@ -243,7 +243,7 @@ func TestPageSearchesAllPartitions(t *testing.T) {
 	for _, e := range line.Events {
 		for topic, ranges := range e.Partitions {
 			last := ranges[strings.LastIndexAny(ranges, "-,")+1:]
-			script := fmt.Sprintf(`$("search").value = "%s-%s"; filter(); shown.some((i) => events[i][OFFSET] === %d && kinds[events[i][KIND]].name === "%s")`, topic, last, e.Offset, e.Kind)
+			script := fmt.Sprintf(`$("search").value = "%s-%s"; filter(); shown.some((i) => events[i][OFFSET] === %d && kinds[events[i][KIND]] === "%s")`, topic, last, e.Offset, e.Kind)
 			if !eval[bool](page, script) {
 				t.Errorf("a search for %s-%s misses offset %d: %s", topic, last, e.Offset, e.Text)
 			}
