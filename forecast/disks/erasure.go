@@ -39,6 +39,19 @@ func Erases(broker int32, dirs []Dir, all bool, state *image.Image) *Erasure {
 	return Without(broker, !fenced, state, func(p *image.Partition, name string) bool { return has(dirs, name) })
 }
 
+// WithFailedDisk returns the brokers that have a replica on a disk which they no longer have, in one pass over all partitions.
+func WithFailedDisk(state *image.Image) map[int32]bool {
+	found := map[int32]bool{}
+	for _, p := range state.Topics.All() {
+		for _, id := range p.Replicas {
+			if b := state.Brokers[id]; b != nil && !b.Keeps(&p) {
+				found[id] = true
+			}
+		}
+	}
+	return found
+}
+
 // Failed finds partitions whose last replica in sync lies on a disk that has failed while its broker runs; nil for none. With a new disk in its place,
 // the broker erases them.
 func Failed(b *image.Broker, state *image.Image) *finding.Finding {
@@ -97,8 +110,11 @@ func Without(broker int32, unsettled bool, state *image.Image, has func(p *image
 	var last, electable []place
 	replicas := map[int32]bool{}
 	for topic, p := range state.Topics.All() {
+		if len(p.Replicas) < 2 || !slices.Contains(p.Replicas, broker) {
+			continue
+		}
 		at, candidates := place{Topic: topic.Name, Partition: p.ID}, p.Candidates()
-		if len(p.Replicas) < 2 || !slices.Contains(candidates, broker) || slices.ContainsFunc(candidates, other) && !unsettled || has(&p, at.String()) {
+		if !slices.Contains(candidates, broker) || slices.ContainsFunc(candidates, other) && !unsettled || has(&p, at.String()) {
 			continue
 		}
 		last = append(last, at)

@@ -33,6 +33,9 @@ func TestFailedDisk(t *testing.T) {
 		b.Apply(&metalog.Record{Offset: int64(i), Record: r})
 	}
 	state := b.Image()
+	if found := disks.WithFailedDisk(state); len(found) != 1 || !found[11] {
+		t.Errorf("disks have failed on %v", found)
+	}
 	f := disks.Failed(state.Brokers[11], state)
 	if f == nil || !strings.Contains(f.Message, "replica of orders-0, on a disk") || !strings.Contains(f.Fix, `[{"topic":"orders","partition":0}]`) {
 		t.Errorf("broker 11: %+v", f)

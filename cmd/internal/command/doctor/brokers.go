@@ -42,10 +42,13 @@ func (c *cluster) brokers(state *image.Image, name string, live bool) {
 	}
 	gone := func(id int32) bool { return state.Brokers[id] == nil || state.Brokers[id].Fenced || silent[id] }
 	lost, stuck := map[int32][]impact.Partition{}, map[int32][]impact.Partition{}
-	for id, b := range state.Brokers {
+	for id := range state.Brokers {
 		if gone(id) {
 			lost[id] = nil
-		} else if f := disks.Failed(b, state); f != nil {
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(disks.WithFailedDisk(state))) {
+		if f := disks.Failed(state.Brokers[id], state); f != nil && !gone(id) {
 			f.Place = c.placeOf(id, name)
 			c.add(*f)
 		}
