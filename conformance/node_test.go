@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -139,12 +140,18 @@ func configureQuorum(t *testing.T, key string, nodes []*node, entry func(*node) 
 // address is where the broker is reached without authentication.
 func (n *node) address() string { return fmt.Sprintf("127.0.0.1:%d", n.broker) }
 
+// given has the ports that freePort has returned. A server that is stopped, or has not started yet, still needs its own.
+var given sync.Map
+
 // freePort is a port of the loopback that nothing listens on. It is below those that the kernel gives to clients: one of them might take it
 // before the server does.
 func freePort(t *testing.T) int {
 	t.Helper()
 	for range 100 {
 		port := 10000 + rand.IntN(20000)
+		if _, taken := given.LoadOrStore(port, true); taken {
+			continue
+		}
 		if listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
 			_ = listener.Close()
 			return port
