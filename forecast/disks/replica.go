@@ -4,6 +4,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -21,8 +22,7 @@ func Expiring(dir Dir, replicas []metalog.Partition, state *image.Image) *findin
 	if _, err := fs.Stat(dir.FS, ".kafka_cleanshutdown"); err != nil {
 		return nil // the broker writes the indexes of the last segments again
 	}
-	var names []string
-	command := "rm -f"
+	var names, files []string
 	for _, p := range replicas {
 		own := state.Configs[image.Resource{Type: image.TopicConfig, Name: p.Topic}]
 		if own["retention.ms"] == "-1" || own["cleanup.policy"] == "compact" {
@@ -30,20 +30,20 @@ func Expiring(dir Dir, replicas []metalog.Partition, state *image.Image) *findin
 		}
 		if stem := untrimmed(dir.FS, p.Name); stem != "" {
 			stem = path.Join(dir.Name, stem)
-			names, command = append(names, p.Name), command+" "+text.ShellQuote(stem+".index")+" "+text.ShellQuote(stem+".timeindex")
+			names, files = append(names, p.Name), append(files, stem+".index", stem+".timeindex")
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
 	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention deletes the newest records of %s, whose time index dates them to 1970: %s", text.Count(len(names), "partition"), text.Some(names))
-	f.Fix = "before the broker starts, remove the indexes, which Kafka writes again: " + command
+	f.Fix = "before the broker starts, remove the indexes, which Kafka writes again: rm -f " + strings.Join(text.Each(files, text.ShellQuote), " ")
 	return &f
 }
 
 // untrimmed returns the path of a replica's last segment, without its extension, if it has records and its time index ends in zeros; else "".
 func untrimmed(fsys fs.FS, partition string) string {
-	const entry = 12 // bytes: a time and an offset
+	entry := int64(metalog.TimeIndex.EntrySize())
 	log, err := metalog.OpenLog(fsys, partition, partition)
 	if err != nil || len(log.Segments) == 0 {
 		return ""
@@ -62,9 +62,9 @@ func untrimmed(fsys fs.FS, partition string) string {
 		return ""
 	}
 	defer f.Close()
-	var last [entry]byte
+	last := make([]byte, entry)
 	if at, ok := f.(io.ReaderAt); ok {
-		if n, _ := at.ReadAt(last[:], index.Size()-entry); n == entry && last == [entry]byte{} {
+		if n, _ := at.ReadAt(last, index.Size()-entry); n == len(last) && slices.Max(last) == 0 {
 			return stem
 		}
 	}
