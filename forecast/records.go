@@ -146,10 +146,11 @@ func (s *situation) strays() {
 // foreign finds what brokers do with the replicas that they keep, if these come from another time or place.
 func (s *situation) foreign() {
 	for _, n := range s.nodes {
+		names := slices.Sorted(maps.Keys(n.replicas))
 		for _, dir := range disks.Open(n.Disk, n.LogDirs...) {
 			var here []metalog.Partition
 			var ahead []string
-			for _, name := range slices.Sorted(maps.Keys(n.replicas)) {
+			for _, name := range names {
 				r := n.replicas[name]
 				if filepath.ToSlash(r.dir) != dir.Name {
 					continue

@@ -48,7 +48,10 @@ func (c *cluster) brokers(state *image.Image, name string, live bool) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(disks.WithFailedDisk(state))) {
-		if f := disks.Failed(state.Brokers[id], state); f != nil && !gone(id) {
+		if gone(id) {
+			continue
+		}
+		if f := disks.Failed(state.Brokers[id], state); f != nil {
 			f.Place = c.placeOf(id, name)
 			c.add(*f)
 		}
