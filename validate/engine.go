@@ -35,8 +35,8 @@ func Check(sources []Source, opts Options) *Report {
 	}
 	slices.SortFunc(report.Files, func(a, b File) int { return cmp.Compare(a.Path, b.Path) })
 	report.Findings = findingsOf(nodes)
-	for _, c := range clusters {
-		if opts.Forecast != nil {
+	if opts.Forecast != nil {
+		for _, c := range clusters {
 			report.forecast(c, opts)
 		}
 	}

@@ -169,11 +169,9 @@ func gather(in Input) (*facts, error) {
 // configurations, which are what Kafka goes by.
 func (f *facts) elect() {
 	f.voters = slices.AppendSeq(f.voters, maps.Keys(f.img.Voters))
-	for _, c := range f.in.Configs {
-		for _, v := range c.node().Voters {
-			if len(f.img.Voters) == 0 {
-				f.voters = append(f.voters, v.ID)
-			}
+	if len(f.img.Voters) == 0 {
+		for _, c := range f.in.Configs {
+			f.voters = append(f.voters, c.node().VoterIDs()...)
 		}
 	}
 	slices.Sort(f.voters)
