@@ -61,7 +61,7 @@ type seat struct {
 
 // Server returns host:port.
 func Server[Port int | int32 | uint16](host string, port Port) string {
-	return net.JoinHostPort(host, strconv.Itoa(int(port)))
+	return config.HostPort{Host: host, Port: int(port)}.String()
 }
 
 // ParseAddress reads kafka://host:port[,host:port…].
@@ -130,7 +130,7 @@ func (c *Cluster) Split(ctx context.Context) []*Cluster {
 	return all
 }
 
-// An Answer is what came of asking a server.
+// An Answer holds a server's reply, or the error of asking it.
 type Answer[T any] struct {
 	Value T
 	Err   error

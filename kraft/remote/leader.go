@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
-	"net"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -93,7 +91,7 @@ func (c *Cluster) leaderByBroker(ctx context.Context, server string) (claim, err
 	p := answer.Topics[0].Partitions[0]
 	for _, node := range answer.Nodes {
 		for _, at := range node.Listeners {
-			found := claim{net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), p.LeaderID, p.LeaderEpoch}
+			found := claim{Server(at.Host, at.Port), p.LeaderID, p.LeaderEpoch}
 			if node.NodeID == p.LeaderID {
 				if failed = c.leads(ctx, found); failed == nil {
 					return found, nil
@@ -274,7 +272,7 @@ func (c *Cluster) askLog(ctx context.Context, server string, epoch int32, from p
 	p := &answer.Topics[0].Partitions[0]
 	for _, b := range answer.Brokers {
 		if b.NodeID == p.CurrentLeader.LeaderID {
-			return p, net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))), nil
+			return p, Server(b.Host, b.Port), nil
 		}
 	}
 	return p, "", nil
