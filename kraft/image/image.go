@@ -34,10 +34,11 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // MetadataVersionFeature is the feature that says at which version records are written.
-const MetadataVersionFeature = "metadata.version"
+const MetadataVersionFeature = release.MetadataVersionFeature
 
 // Image is the state of a cluster after a record. It must not be changed by those who read it.
 type Image struct {
