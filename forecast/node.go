@@ -27,7 +27,7 @@ type node struct {
 	*config.Node
 	Start
 	situation *situation
-	// ensemble is what the meta.properties files say, clusterID what they agree on, and directories whose each ID is.
+	// ensemble holds the meta.properties files, clusterID the cluster ID that they agree on, and directories the path for each directory ID.
 	ensemble    metaprops.Ensemble
 	clusterID   string
 	directories map[clusterid.ID]string

@@ -186,7 +186,7 @@ func (s *situation) alone() {
 	s.leader = nil
 }
 
-// because returns a finding whose message ends with an error, and that says what the error says to do, if anything.
+// because returns a finding whose message ends with err. The error's hint, if it has one, becomes the fix.
 func because(rule *finding.Rule, place finding.Place, prefix string, err error) finding.Finding {
 	f := rule.At(place, "%s%v", prefix, err)
 	if known, ok := errors.AsType[*fault.Error](err); ok {

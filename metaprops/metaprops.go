@@ -181,7 +181,7 @@ type Directory struct {
 	Path       string     // the directory as configured
 	State      State      // what Properties and Err follow from
 	Properties Properties // what the file of a formatted directory says
-	Err        error      // says why an unreadable directory is that: that of [Parse], or an error of the file system
+	Err        error      // why the directory is unreadable: an error of [Parse] or of the file system
 }
 
 // Ensemble is what the log directories of a node say, in the order they were given in

@@ -83,7 +83,7 @@ func groupBy[T any, K comparable](nodes []T, of func(T) K) [][]T {
 	return groups
 }
 
-// A trait is what nodes are compared by. It is empty for a node of which it is not known, and none for one that has nothing of the kind.
+// A trait returns the value by which nodes are compared. It is empty for a node of which it is not known, and none for one that has nothing of the kind.
 type trait func(*node) string
 
 const none = "(none)"

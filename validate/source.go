@@ -82,8 +82,8 @@ type Options struct {
 	// Partial says that the sources are not a whole cluster, so that a node that is not among them is no finding.
 	Partial bool
 	Metas   []Meta // the meta.properties files beside the sources
-	// Forecast says what happens when the nodes of one cluster start, which may have others if it is partial; nil when nobody asks. What it
-	// finds is accepted and shown as if a rule had found it.
+	// Forecast predicts the start of one cluster; partial means that it may have more nodes. It may be nil. Its findings
+	// are accepted and shown like those of rules.
 	Forecast func(sources []*Source, r release.Release, partial bool) ([]finding.Finding, []finding.Skipped)
 	Settings *Settings // severities and ignores; nil for none
 	Ignored  []string  // the rules whose findings the caller accepts

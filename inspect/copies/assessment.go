@@ -39,7 +39,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Assessment is what several copies of one log prove together.
+// An Assessment holds the conclusions from several copies of one log.
 type Assessment struct {
 	ClusterID string // the cluster they belong to, empty when no copy says it
 	// Ranked are the copies, the one that goes furthest first. Their order does not depend on that of the arguments.

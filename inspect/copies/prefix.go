@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Prefix is what makes a run of batches something that a node can start from: it begins with the log, or continues a snapshot.
+// A Prefix describes a run of batches that a node can start from: it begins with the log, or continues a snapshot.
 type Prefix struct {
 	Snapshots []metalog.Name // the valid snapshots that belong to it: the newest at or before its end, and the one at offset 0
 	Cut       int64          // how many bytes of the segments are left out because they are damaged, unfinished, or not joined to the rest
@@ -150,7 +150,7 @@ func (c *Copy) readSnapshot(n metalog.Name) (set []voterSet, whole bool, err err
 	return set, unfinished == nil, err
 }
 
-// Tail is what can still be read behind the valid part of a copy. It proves that the node had more than a node that starts
+// A Tail describes the records that are still legible after the valid part of a copy. It proves that the node had more than a node that starts
 // from the valid part.
 type Tail struct {
 	Until   int64 // the offset after the last record that can be read

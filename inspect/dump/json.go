@@ -59,7 +59,7 @@ var truthValues = strings.NewReplacer(
 	`"inControlledShutdown":1`, `"inControlledShutdown":true`, `"inControlledShutdown":-1`, `"inControlledShutdown":false`,
 )
 
-// repeated is what the objects of neighbouring records have in common: what stands before and after their offset.
+// repeated caches the JSON that neighbouring records share, before and after their offset.
 type repeated struct {
 	file                *metalog.File
 	position, timestamp int64

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Report is what was found out about all files. Its JSON form is stable at Version 1; docs/inspect-verify.md describes it.
+// A Report holds the results for all files. Its JSON form is stable at Version 1; docs/inspect-verify.md describes it.
 type Report struct {
 	Version  int        `json:"version"`
 	Valid    bool       `json:"valid"` // nothing is wrong with any file
@@ -99,7 +99,7 @@ func offsets(first, last int64) string {
 	return fmt.Sprintf("offsets %d to %d", first, last)
 }
 
-// A Replay is what replaying a log found: which records do not fit, and which snapshots differ from their log.
+// A Replay holds the result of replaying a log: which records do not fit, and which snapshots differ from their log.
 type Replay struct {
 	Log       string                  `json:"directory"`
 	Partition int                     `json:"partitionCount"`

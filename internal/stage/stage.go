@@ -155,7 +155,7 @@ func exists(path string) error {
 
 const tryAgain = "fix the cause and run the same command again"
 
-// cannot returns the error for an operation on a path. It is what its reason says it is; a path that cannot be is a matter of usage, and the rest a failure.
+// cannot returns the error for an operation on a path. It keeps the kind of its reason; an impossible path is a usage error, all else a failure.
 func cannot(op, path string, reason error) error {
 	err := fault.New(fault.Failure, tryAgain, "cannot %s %s: %w", op, path, reason)
 	switch known, says := errors.AsType[*fault.Error](reason); {

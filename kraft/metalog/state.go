@@ -151,7 +151,7 @@ func MarshalEpochs(epochs []EpochStart) []byte {
 	return out
 }
 
-// ProducerStateEntry is what is known of one producer, its fields in their order in the file.
+// A ProducerStateEntry holds the state of one producer. Its fields are in the order of the file.
 type ProducerStateEntry struct {
 	ProducerID            int64
 	ProducerEpoch         int16

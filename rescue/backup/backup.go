@@ -104,7 +104,7 @@ func Fits(a *archive.Archive) error {
 	return err
 }
 
-// changed says what a node has changed in its files, so that what was read of them does not fit together.
+// changed is the error for a file that the node changed while it was read.
 type changed string
 
 func (c changed) Error() string { return string(c) }

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Route is what a host name leads to in Kubernetes. Where the files do not say, it has neither a Service nor a reason for Nowhere.
+// A Route describes where a host name leads in Kubernetes. Where the files do not say, it has neither a Service nor a reason for Nowhere.
 type Route struct {
 	Service *Service // the one that gives the name
 	Pod     string   // the pod that the name is of; empty for the name of the Service itself

@@ -28,7 +28,7 @@ const (
 	Home     = "KAFKA_HOME"
 )
 
-// Question is what a command knows about the Kafka it works for. Of the sources, what is empty is not asked.
+// A Question holds the places that may name the Kafka release of a command. Empty ones are skipped.
 type Question struct {
 	Flag      string
 	LookupEnv func(key string) (string, bool)
@@ -44,7 +44,7 @@ type Question struct {
 type Answer struct {
 	Release release.Release
 	From    string // a flag, a variable, a file, or "image tags"; it fits after "from"
-	// Guess says why the release is not known, and is the newest. From is then the jar of a release that kraftctl does not know, or empty.
+	// Guess is the reason why the release is unknown. Release is then the newest, and From the jar of a release that kraftctl does not know, or empty.
 	Guess string
 }
 

@@ -240,7 +240,7 @@ func (r *result) checkArchive(what string, dirs ...string) error {
 	return err
 }
 
-// archiveReport is what is said of an archive: as text, and as the JSON of the value.
+// An archiveReport describes an archive as text; the value itself is its JSON form.
 type archiveReport interface{ text() string }
 
 // writeArchive makes an archive, with a report beside it. Before it gets its name, it is read back, verified, and handed to check.
