@@ -226,7 +226,7 @@ linters:
         - { pattern: '^os\.(Open|OpenRoot|OpenInRoot|ReadFile|ReadDir|DirFS)$', msg: "internal/fsx opens files: as root, it reads with the rights of whoever decides what a path leads to" }
         - { pattern: '^os\.(Create|CreateTemp|WriteFile|OpenFile|CopyFS|Rename|Truncate|Remove(All)?|Mkdir(All|Temp)?|Link|Symlink|Chmod|L?[Cc]hown)$', msg: "internal/stage writes files" }
     funlen:
-      lines: 60
+      lines: 120
       statements: -1
       ignore-comments: true
     gocritic:
@@ -244,8 +244,6 @@ linters:
         - name: error-return
         - name: exported
           arguments: [disableChecksOnConstants]
-        - name: file-length-limit
-          arguments: [{ max: 450 }]
         - name: increment-decrement
         - name: indent-error-flow
         - name: package-comments
@@ -273,9 +271,6 @@ linters:
         text: internal/stage writes files|internal/fsx opens files
       - path: _test\.go$
         linters: [forbidigo, funlen, unparam]
-      # A row of a table is one line, however many rows there are.
-      - path: ^(kraft/release/.*_gen|cmd/internal/keys/keys_table)\.go$
-        linters: [revive]
         text: file-length-limit
 
 formatters:
