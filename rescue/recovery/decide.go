@@ -38,7 +38,7 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	p := &planner{opts: opts, answer: answer, plan: &Plan{
-		Version: planVersion, Out: opts.Out, ClusterID: answer.ClusterID,
+		Version: planVersion, HashVersion: currentHashVersion, Out: opts.Out, ClusterID: answer.ClusterID,
 		Warnings: []string{}, Brokers: []disks.Check{}, Nodes: []Node{}, Steps: []Step{},
 	}}
 	for _, step := range []func() error{
@@ -50,7 +50,17 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 		}
 	}
 	p.warn()
-	p.plan.seal()
+	if p.apart() {
+		// No other node of the original cluster belongs to the new one.
+		p.plan.Nodes = slices.DeleteFunc(p.plan.Nodes, func(n Node) bool { return n.ID != p.plan.Seed.NodeID })
+	} else {
+		p.keepInSync()
+	}
+
+	// The steps quote the hash, so they are the only part that is added after it.
+	if p.plan.Hash, err = p.plan.computeHash(); err != nil {
+		return nil, err
+	}
 	p.sayWhatToDo()
 	return p.plan, nil
 }

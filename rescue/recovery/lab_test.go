@@ -201,6 +201,11 @@ func planned(tb testing.TB, opts Options, nodes ...*node) *Plan {
 	if err != nil {
 		tb.Fatal(err)
 	}
+
+	// A field that does not survive the round trip through JSON would make the plan unusable.
+	if _, err := ParsePlan(encodePlan(tb, p)); err != nil {
+		tb.Fatalf("a new plan cannot be read back: %v", err)
+	}
 	return p
 }
 

@@ -21,13 +21,7 @@
 package recovery
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"fmt"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/forecast/disks"
@@ -47,14 +41,18 @@ const (
 	Endpoints  Mode = "endpoints"  // the voters are in the log, stay the same, and get new addresses
 )
 
-const planVersion = 3
-
-// Plan is everything about a recovery, decided. Its JSON form is stable at Version 3; docs/recovery.md describes it.
+// Plan holds every decision of a recovery. Its JSON form is the plan file, which
+// [ParsePlan] reads and verifies.
+//
+// The hash covers a new field of Plan, or of any type in it, automatically. Tag the field
+// omitzero, so that plans that were written before the field existed keep their hash.
 type Plan struct {
 	Version int `json:"version"`
-	// Hash is the SHA-256, in hex, over the plan's canonical JSON: this JSON without indentation, in which hash, out, warnings,
-	// steps, nodes, isrBefore and brokers are empty and no copy is in use.
-	Hash      string        `json:"hash"`
+	// Hash is the SHA-256 of the plan in hexadecimal. See computeHash for what it covers.
+	Hash string `json:"hash"`
+	// HashVersion selects the fields that Hash covers. It is absent from the oldest plans.
+	HashVersion int `json:"hashVersion,omitzero"`
+
 	Mode      Mode          `json:"quorumKind"`
 	Out       string        `json:"out"` // the directory to be made, as given; empty when none was
 	ClusterID string        `json:"clusterId"`
@@ -192,34 +190,6 @@ func (p *Plan) Agree(hash string) error {
 			"more than one history may have been committed, and --copy names none: nothing was written")
 	}
 	return nil
-}
-
-// ParsePlan reads the JSON of a plan, as --output json prints it and as it lies beside the seed.
-func ParsePlan(data []byte) (*Plan, error) {
-	var p Plan
-	if err := json.Unmarshal(data, &p); err != nil {
-		return nil, fmt.Errorf("not the JSON of a plan: %w", err)
-	}
-	if p.Version != planVersion || len(p.Hash) != 2*sha256.Size {
-		return nil, fmt.Errorf("not a plan of this 'kraftctl recover': version %d, hash %q", p.Version, p.Hash)
-	}
-	for _, f := range p.Files {
-		if name := strings.TrimPrefix(f.Path, metadataFolder); !filepath.IsLocal(name) || strings.ContainsAny(name, `/\`) {
-			return nil, fmt.Errorf("the plan is damaged: a seed has no file %q", f.Path)
-		}
-	}
-	return &p, nil
-}
-
-func (p *Plan) seal() {
-	c := *p
-	c.Out, c.Warnings, c.Nodes, c.Brokers, c.Copies = "", nil, nil, nil, slices.Clone(p.Copies)
-	for i := range c.Copies {
-		c.Copies[i].InUse = ""
-	}
-	data, _ := json.Marshal(c) //nolint:errcheck // texts and numbers can always be encoded
-	sum := sha256.Sum256(data)
-	p.Hash = hex.EncodeToString(sum[:])
 }
 
 // Work returns what makes the seed in the directory out, with reports beside it whose paths begin with prefix. The copies must stay

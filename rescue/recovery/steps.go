@@ -52,7 +52,6 @@ func (p *planner) sayWhatToDo() {
 		p.apartSteps()
 		return
 	}
-	p.keepInSync()
 	if running, ids := p.those(func(n *Node) bool { return n.Running && (n.voter || n.ID == home) }); len(running) > 0 {
 		// The plan rests on what they write.
 		p.step("Stop "+text.Nodes("node", ids), "What a running controller writes would be missing in the seed. The other brokers can keep running. "+whyKill, stopThem(running)...)
@@ -154,7 +153,6 @@ func (p *planner) apart() bool { return p.opts.ClusterID != "" }
 func (p *planner) apartSteps() {
 	const file = "/path/to/copy.properties"
 	node, address := p.plan.Seed.NodeID, "HOST:PORT"
-	p.plan.Nodes = slices.DeleteFunc(p.plan.Nodes, func(n Node) bool { return n.ID != node })
 	if voter := p.plan.Seed.Voters[0]; len(voter.Endpoints) > 0 {
 		address = voter.Endpoints[0].Address()
 	}

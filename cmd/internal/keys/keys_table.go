@@ -159,6 +159,7 @@ var Table = []Key{
 	{"grantedBy", Numbers, "the IDs of the voters that would vote for a candidate"},
 	{"hasMajority", Bool, "whether enough voters are left"},
 	{"hash", Text, "the SHA-256 of a plan"},
+	{"hashVersion", Number, "the version of the rules that select the fields covered by the hash of a plan"},
 	{"hidden", Texts, "what a release does not see"},
 	{"highWatermark", Number, "the offset below which everything is committed"},
 	{"highest", Number, "the highest level that a release supports"},

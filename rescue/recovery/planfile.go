@@ -1,0 +1,168 @@
+package recovery
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// planVersion is the version of the plan file. Increase it only if an older kraftctl
+// would misinterpret a new plan: early builds of ensure ignore a plan of any other
+// version, and then start the controllers that the plan declares dead.
+const planVersion = 3
+
+// The values of Plan.HashVersion.
+const (
+	// legacyHashVersion does not cover the node list or the in-sync replicas.
+	legacyHashVersion = 0
+	// currentHashVersion covers both. It also covers HashVersion itself, so removing that
+	// field does not turn a modified plan into a valid legacy plan.
+	currentHashVersion = 1
+)
+
+var (
+	// ErrNotPlan is returned for valid JSON that is not a recovery plan, such as the
+	// report of a backup or a restore.
+	ErrNotPlan = errors.New("the file is not a recovery plan")
+	// ErrUnsupportedPlan is returned for a plan in a format that this build cannot verify.
+	ErrUnsupportedPlan = errors.New("the recovery plan was written by another version of kraftctl")
+	// ErrModifiedPlan is returned for a plan whose content does not match its hash.
+	ErrModifiedPlan = errors.New("the recovery plan does not match its hash")
+)
+
+// ParsePlan decodes a plan file and verifies the plan against its hash. It is the only way
+// to read a plan. The file is either the JSON report next to the seed or the output of
+// --output json; whitespace and the order of keys do not matter.
+//
+// The hash detects corruption and manual edits. It is not a signature: anyone who can
+// write the file can also compute a new hash.
+func ParsePlan(data []byte) (*Plan, error) {
+	if err := checkPlanFormat(data); err != nil {
+		return nil, err
+	}
+
+	var plan Plan
+	if err := json.Unmarshal(data, &plan); err != nil {
+		return nil, fmt.Errorf("invalid recovery plan: %w", err)
+	}
+
+	hash, err := plan.computeHash()
+	if err != nil {
+		return nil, err
+	}
+	if hash != plan.Hash {
+		return nil, ErrModifiedPlan
+	}
+
+	if err := plan.validate(); err != nil {
+		return nil, fmt.Errorf("invalid recovery plan: %w", err)
+	}
+	return &plan, nil
+}
+
+// checkPlanFormat returns an error unless data is a plan in a supported format. It decodes
+// as little as possible, because the other fields may have changed in a later format.
+func checkPlanFormat(data []byte) error {
+	var header struct {
+		Version     int `json:"version"`
+		HashVersion int `json:"hashVersion"`
+
+		// No other report of kraftctl has any of these keys.
+		Hash json.RawMessage `json:"hash"`
+		Mode json.RawMessage `json:"quorumKind"`
+		Seed json.RawMessage `json:"seed"`
+	}
+	err := json.Unmarshal(data, &header)
+	if _, malformed := errors.AsType[*json.SyntaxError](err); malformed {
+		return fmt.Errorf("invalid JSON: %w", err)
+	}
+
+	// Unmarshal decodes the remaining fields after a value of the wrong type, so the keys
+	// identify a plan even if err is set.
+	switch {
+	case header.Hash == nil && header.Mode == nil && header.Seed == nil:
+		return ErrNotPlan
+	case err != nil:
+		return fmt.Errorf("invalid recovery plan: %w", err)
+	case header.Version != planVersion:
+		return fmt.Errorf("%w (plan version %d, expected %d)", ErrUnsupportedPlan, header.Version, planVersion)
+	case header.HashVersion != legacyHashVersion && header.HashVersion != currentHashVersion:
+		return fmt.Errorf("%w (hash version %d, expected %d)", ErrUnsupportedPlan, header.HashVersion, currentHashVersion)
+	}
+	return nil
+}
+
+// validate checks what a matching hash does not prove.
+func (p *Plan) validate() error {
+	for _, file := range p.Files {
+		name := strings.TrimPrefix(file.Path, metadataFolder)
+		if !filepath.IsLocal(name) || strings.ContainsAny(name, `/\`) {
+			return fmt.Errorf("%q is not a valid path for a file of the seed", file.Path)
+		}
+	}
+
+	// The legacy hash does not cover the node list, and a voter that is missing from the
+	// list would start with its old metadata log. A plan for a new cluster (--cluster-id),
+	// the only kind without in-sync replicas, does not list the original voters.
+	controllers := []int32{p.Seed.NodeID}
+	if p.InSync != nil {
+		controllers = union(controllers, p.Quorum.Voters)
+	}
+	for _, id := range controllers {
+		if !p.HasNode(id) {
+			return fmt.Errorf("controller %d is missing from the node list", id)
+		}
+	}
+	return nil
+}
+
+// HasNode reports whether the plan lists the node with the given ID.
+func (p *Plan) HasNode(id int32) bool {
+	return slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.ID == id })
+}
+
+// computeHash returns the SHA-256 of the plan's compact JSON form, in hexadecimal. It
+// covers every field that is not cleared here.
+func (p *Plan) computeHash() (string, error) {
+	covered := *p
+
+	// The steps quote the hash, and --out may differ between the review and --apply.
+	covered.Hash = ""
+	covered.Steps = []Step{}
+	covered.Out = ""
+
+	// These fields are only displayed, and they change while brokers keep running.
+	covered.Warnings = nil
+	covered.Brokers = nil
+	covered.Copies = slices.Clone(p.Copies)
+	for i := range covered.Copies {
+		covered.Copies[i].InUse = ""
+	}
+	covered.Nodes = slices.Clone(p.Nodes)
+	for i := range covered.Nodes {
+		covered.Nodes[i].Running = false
+	}
+
+	if p.HashVersion == legacyHashVersion {
+		covered.Nodes = nil
+		covered.InSync = nil
+	}
+
+	data, err := json.Marshal(covered)
+	if err != nil {
+		return "", fmt.Errorf("cannot encode the recovery plan: %w", err)
+	}
+
+	// Marshal writes a byte that is not valid UTF-8, as a path may contain, as an escaped
+	// replacement character. Once decoded, the same character is written unescaped.
+	data = bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`))
+
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:]), nil
+}
