@@ -2,6 +2,9 @@ package command_test
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -21,7 +24,8 @@ var guides = []string{"incident-guide.md", "inspect-compare.md", "inspect-timeli
 // session is a fenced block of one command and its output.
 var session = regexp.MustCompile("(?m)^```console\n\\$ (.*)\n((?:.*\n)*?)```$")
 
-// TestGuides runs the sessions of the guides and compares what they show; -update writes what the commands print now.
+// TestGuides runs the sessions of the guides and compares their output with the pages.
+// With -update it rewrites the output, but never an exit code.
 func TestGuides(t *testing.T) {
 	docs := practice(t, "static")
 	for _, name := range guides {
@@ -29,34 +33,69 @@ func TestGuides(t *testing.T) {
 	}
 }
 
-// compareGuide runs the sessions of a page, one after the other, in the working directory.
+// compareGuide runs the sessions of a page in order, in the working directory.
 func compareGuide(t *testing.T, path string) {
 	t.Helper()
 	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sessions := 0
-	now := session.ReplaceAllStringFunc(string(page), func(block string) string {
-		sessions++
-		parts := session.FindStringSubmatch(block)
-		got := runLine(t, parts[1])
-		if shortened(parts[2], got) {
-			return block
-		}
-		return "```console\n$ " + parts[1] + "\n" + shorten(got, parts[2]) + "```"
-	})
+
+	current, err := refreshSessions(string(page), runLine)
 	switch {
-	case sessions == 0:
-		t.Errorf("%s has no session", path)
-	case now == string(page):
+	case err != nil:
+		t.Errorf("%s: %v", path, err)
+	case current == string(page):
 	case *update:
-		if err := os.WriteFile(path, []byte(now), 0o600); err != nil {
+		if err := os.WriteFile(path, []byte(current), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	default:
 		t.Errorf("%s shows what commands no longer print; run this test with -update and read what changed", path)
 	}
+}
+
+// refreshSessions runs the sessions of a page and returns the page with their current
+// output. It fails if a command does not exit with the code that the page shows.
+func refreshSessions(page string, run func(line string) string) (string, error) {
+	if !session.MatchString(page) {
+		return "", errors.New("the page has no session")
+	}
+
+	var failures []error
+	current := session.ReplaceAllStringFunc(page, func(block string) string {
+		parts := session.FindStringSubmatch(block)
+		line := withCurrentPlanHash(parts[1], run)
+		shown, printed := parts[2], run(line)
+		if err := checkExitCodes(shown, printed); err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", line, err))
+			return block
+		}
+
+		// The exit code is set aside so that shortening cannot hide it.
+		exit := exitCodeLine.FindString(printed)
+		shown = strings.TrimSuffix(shown, exit)
+		printed = strings.TrimSuffix(printed, exit)
+		if !shortened(shown, printed) {
+			shown = shorten(printed, shown)
+		}
+		return "```console\n$ " + line + "\n" + shown + exit + "```"
+	})
+	return current, errors.Join(failures...)
+}
+
+// applyFlag matches the flag with which recover carries out a plan.
+var applyFlag = regexp.MustCompile(` --apply [0-9a-f]{64}\b`)
+
+// withCurrentPlanHash replaces the value of --apply in a command line with the hash that the
+// same command prints without the flag. A reader copies the hash in the same way.
+func withCurrentPlanHash(line string, run func(line string) string) string {
+	stale := applyFlag.FindString(line)
+	if stale == "" {
+		return line
+	}
+	current := applyFlag.FindString(run(strings.Replace(line, stale, "", 1)))
+	return strings.Replace(line, stale, cmp.Or(current, stale), 1)
 }
 
 // shortened reports whether a text is the output with some of its lines left out, each time with "…" on a line in their place.
@@ -104,8 +143,7 @@ func shorten(output, old string) string {
 }
 
 // runLine runs a command line, words apart by blanks, and is its output, errors last; a code other than 0 has a line of its own.
-func runLine(t *testing.T, line string) string {
-	t.Helper()
+func runLine(line string) string {
 	var out, errs bytes.Buffer
 	app := cli.System()
 	app.In, app.Out, app.Err = strings.NewReader(""), &out, &errs
@@ -114,7 +152,7 @@ func runLine(t *testing.T, line string) string {
 	app.Rand = rand.NewChaCha8([32]byte{})
 	app.Now = func() time.Time { return time.Date(2026, 11, 21, 6, 30, 0, 0, time.UTC) }
 	if code := command.Main(strings.Fields(line), app); code != 0 {
-		errs.WriteString("(exit code " + string(rune('0'+code)) + ")\n")
+		fmt.Fprintf(&errs, "(exit code %d)\n", code)
 	}
 	return out.String() + errs.String()
 }

@@ -35,12 +35,14 @@ func runSession(ts *testscript.TestScript, neg bool, args []string) {
 	for line := range strings.Lines(want) {
 		if command, ok := strings.CutPrefix(line, "$ "); ok {
 			script.WriteString("cat <<'END'\n" + line + "END\n" + command)
+			script.WriteString(`code=$?; [ $code = 0 ] || echo "(exit code $code)"` + "\n")
 		}
 	}
-	ts.Check(os.WriteFile(ts.MkAbs("session.sh"), []byte("exec 2>&1\n"+script.String()+"true\n"), 0o600))
+	ts.Check(os.WriteFile(ts.MkAbs("session.sh"), []byte("exec 2>&1\n"+script.String()), 0o600))
 	ts.Check(ts.Exec("sh", "session.sh"))
 	// A reader does not work in /tmp, which some commands warn of.
 	got := temporary.ReplaceAllString(strings.ReplaceAll(ts.ReadFile("stdout"), ts.Getenv("WORK"), "/home/me"), "")
+	ts.Check(checkExitCodes(want, got))
 	switch {
 	case port.ReplaceAllString(mask(ts, got), "") == port.ReplaceAllString(mask(ts, want), ""):
 	case *update:
