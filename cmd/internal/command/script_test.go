@@ -39,6 +39,9 @@ func TestMain(m *testing.M) {
 	for _, name := range programs {
 		entries[name] = run
 	}
+	if needsZstdFallback() {
+		entries["zstd"] = zstdFallback
+	}
 	testscript.Main(m, entries)
 }
 
