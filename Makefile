@@ -23,7 +23,7 @@ BUILD   := $(GO) build -trimpath -buildvcs=$(VCS) -ldflags '-s -w $(STAMPS)'
 export CGO_ENABLED := 0
 
 .DEFAULT_GOAL := build
-.PHONY: help build demo test race lint vuln fmt bench bench-large fuzz conformance conformance-all facts docs generate cross image package clean
+.PHONY: help build demo test test-root race lint vuln fmt bench bench-large fuzz conformance conformance-all facts docs generate cross image package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 18
@@ -36,6 +36,17 @@ demo: build ## format three nodes for Kafka 4.0 (KAFKA=…) below ./demo; safe t
 
 test: ## run every test that needs nothing but Go; "make lint" vets
 	$(GO) test -vet=off -ldflags=-w -timeout 30m ./...
+
+# Go tests that depend on the user call os.Getuid or os.Geteuid, and scripts use the condition [root].
+test-root: ## run the tests that require root; "make test" skips them for other users
+	@if [ "$$(id -u)" = 0 ]; then \
+	  packages=$$(grep -rlE --include='*_test.go' --exclude=script_test.go --exclude-dir=conformance 'os\.Gete?uid\(' . | xargs -n1 dirname | sort -u) && \
+	  scripts=$$(grep -lE '\[!?root\]' testdata/scripts/*.txtar | sed 's|.*/||; s|\.txtar$$||' | paste -sd '|' -) && \
+	  $(GO) test -vet=off -ldflags=-w $$packages && \
+	  $(GO) test -vet=off -ldflags=-w ./cmd/internal/command -run "^TestScripts$$/^($$scripts)$$"; \
+	else \
+	  echo '!!! ROOT TESTS SKIPPED: this user is not root, so privilege dropping and file ownership were not tested' >&2; \
+	fi
 
 race: ## run the tests of the packages that start goroutines under the race detector; needs a C compiler
 	@if command -v $${CC:-cc} >/dev/null; then \
