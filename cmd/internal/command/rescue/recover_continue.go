@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/doctor"
 	voters "github.com/kraftctl/kraftctl/cmd/internal/command/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -54,7 +53,7 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 	f := &follower{recoverOptions: o, app: app, file: o.configs[0]}
 	var err error
 	if f.plan, f.seed, err = reportedPlan(o.next); err != nil {
-		return cli.UsageError(err, "name the directory that 'kraftctl recover --apply' made, with its "+stage.JSONReport+" beside it, or that report alone")
+		return cli.UsageError(err, planHint(err))
 	}
 	verdict, err := readNodeConfig(app, f.file)
 	if err == nil && verdict.Refusal != nil {
@@ -88,6 +87,7 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 
 // untilDone takes step after step, until there is something that a person has to do. As long as --wait lasts, it waits for what takes time.
 func (f *follower) untilDone() (*recovery.Turn, error) {
+	taken := recovery.TakenSteps{}
 	for end := f.app.Now().Add(f.wait); ; {
 		begun := f.app.Now()
 		m, err := f.plan.Look(f.node, f.disk)
@@ -102,11 +102,16 @@ func (f *follower) untilDone() (*recovery.Turn, error) {
 		if err != nil {
 			return nil, err
 		}
+		if turn, err = taken.PreventRepeat(turn, m); err != nil {
+			return nil, err
+		}
+
 		switch {
 		case turn.Ours() && !f.dryRun:
 			if err := f.act(turn.Task, m); err != nil {
 				return nil, err
 			}
+			taken.Add(turn.Task, m)
 			f.asked = turn.Task != recovery.Join
 			continue
 		case turn.Task == recovery.Wait && f.app.Now().Before(end):
@@ -229,30 +234,6 @@ func (f *follower) ensure(led bool) error {
 	return nil
 }
 
-// maxPlan is the size of the largest plan that is read, in bytes: it has a few lines for each partition, of which there can be millions.
-const maxPlan = 1 << 30
-
-// reportedPlan reads the plan of a seed: from its JSON report, or from the one beside its directory.
-func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
-	seed, isReport := strings.CutSuffix(name, stage.JSONReport)
-	if !isReport {
-		name = (&result{out: name}).prefix() + stage.JSONReport
-	}
-	file, err := fsx.OS{}.Open(name)
-	if err != nil {
-		return nil, "", err
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, maxPlan))
-	if err != nil {
-		return nil, "", err
-	}
-	if plan, err = recovery.ParsePlan(data); err != nil {
-		return nil, "", fmt.Errorf("%s: %w", name, err)
-	}
-	return plan, seed, nil
-}
-
 // findOwner finds out whom the files of the node belong to where root makes them: the owner of its log directory. Where root has that, as on a
 // volume of Kubernetes, it is the owner of what is in it.
 func (f *follower) findOwner() (err error) {
@@ -289,15 +270,27 @@ func (f *follower) findOwner() (err error) {
 func NewEnsure(app *cli.App) *cobra.Command {
 	return setup.NewEnsure(app, func(s *setup.Start) (unled bool, err error) {
 		f := &follower{recoverOptions: &recoverOptions{wait: s.Wait, dryRun: s.DryRun}, app: app, file: s.Node.File, node: s.Node}
-		if err := f.findPlan(s.ClusterID); f.plan == nil || err != nil {
+		f.plan, f.seed, err = findPlan(app, s.Node, s.ClusterID)
+		if err != nil || f.plan == nil {
 			return false, err
 		}
 		if err := f.findOwner(); err != nil {
 			return false, err
 		}
-		if m, err := f.plan.Look(f.node, f.disk); err != nil || m.Runs || m.Disk == recovery.Recovered {
-			return false, nil //nolint:nilerr // ensure itself says what is wrong with the disk
+
+		machine, err := f.plan.Look(f.node, f.disk)
+		switch {
+		case fault.KindOf(err) == fault.Conflict:
+			// The plan does not apply to these directories. For example, they belong to
+			// another cluster. The checks of ensure decide whether the node can start.
+			return false, nil
+		case err != nil:
+			return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
+				f.node.NodeID, f.seed+stage.JSONReport, err)
+		case machine.Runs || machine.Disk == recovery.Recovered:
+			return false, nil
 		}
+
 		turn, err := f.untilDone()
 		for _, done := range f.done {
 			fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(done))
@@ -310,34 +303,4 @@ func NewEnsure(app *cli.App) *cobra.Command {
 			Hint: "run this again until it is; if that recovery is long over, remove " + text.ShellQuote(f.seed+stage.JSONReport),
 		}
 	})
-}
-
-// findPlan looks for the latest plan beside the log directory that is for the node. Anybody may write to /tmp, so it counts only when it belongs to
-// root or to the user of the node.
-func (f *follower) findPlan(clusterID string) error {
-	beside := filepath.Dir(filepath.Clean(f.node.MetadataLogDir))
-	entries, _ := f.node.Disk.ReadDir(beside) // what cannot be read has no plan
-	trusted := []int{0, os.Geteuid()}
-	if info, err := os.Stat(f.node.MetadataLogDir); err == nil {
-		uid, _ := fsx.OwnerOf(info)
-		trusted = append(trusted, uid)
-	}
-	for _, e := range entries {
-		info, err := e.Info()
-		if err != nil || !strings.HasSuffix(e.Name(), stage.JSONReport) {
-			continue
-		}
-		if uid, _ := fsx.OwnerOf(info); !slices.Contains(trusted, uid) {
-			continue
-		}
-		plan, seed, err := reportedPlan(filepath.Join(beside, e.Name()))
-		if _, damaged := errors.AsType[*json.SyntaxError](err); damaged {
-			return cli.UsageError(err, "copy it again: it may be the plan of a recovery that is under way")
-		}
-		if err == nil && (clusterID == "" || clusterID == plan.ClusterID) && (f.plan == nil || plan.Seed.Epoch > f.plan.Seed.Epoch) &&
-			slices.ContainsFunc(plan.Nodes, func(n recovery.Node) bool { return n.ID == f.node.NodeID }) {
-			f.plan, f.seed = plan, seed
-		}
-	}
-	return nil
 }

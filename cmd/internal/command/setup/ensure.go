@@ -58,7 +58,8 @@ and the others would delete their records. ensure asks the controllers. When non
 unless --first-deployment-until has passed. To give the records up, use kraftctl format.
 
 While a recovery is under way whose seed and plan, or only the plan (seed.report.json), lie beside the log directory, ensure takes the steps of
-'kraftctl recover --continue': the node waits for its turn, and starts with the right log.
+'kraftctl recover --continue': the node waits for its turn, and starts with the right log. If a *.report.json file in that
+directory may be a plan but cannot be read, verified or trusted, ensure stops and names the file.
 
 With --quorum auto, the controllers of a dynamic quorum all run the same command, in any order. One node, the first voter, founds the
 cluster: only with empty disks, only while no controller shows a cluster, and only before the end of the first deployment. All others

@@ -1,0 +1,159 @@
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+// maxPlanSize is the size in bytes of the largest plan that is read. A plan has a few
+// lines for each partition, and a cluster can have millions of partitions.
+const maxPlanSize = 1 << 30
+
+// defaultPlanName is the name of the plan file unless --out or --report changed it.
+const defaultPlanName = recovery.DefaultOut + stage.JSONReport
+
+// reportedPlan reads and verifies a plan. name is either the plan file or the seed
+// directory next to it. The result seed is the path of that directory, which need not exist.
+func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
+	seed, isReport := strings.CutSuffix(name, stage.JSONReport)
+	if !isReport {
+		name = (&result{out: name}).prefix() + stage.JSONReport
+	}
+
+	file, err := fsx.OS{}.Open(name)
+	if err != nil {
+		return nil, "", err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, maxPlanSize))
+	if err != nil {
+		return nil, "", err
+	}
+
+	if plan, err = recovery.ParsePlan(data); err != nil {
+		return nil, "", fmt.Errorf("%s: %w", name, err)
+	}
+	return plan, seed, nil
+}
+
+// planHint returns the fix for an error from reportedPlan.
+func planHint(err error) string {
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return "give the user who runs kraftctl permission to read the file"
+	case errors.Is(err, recovery.ErrUnsupportedPlan):
+		return "use the version of kraftctl that wrote the plan"
+	default:
+		return "use an unmodified copy of the " + stage.JSONReport + " file that 'kraftctl recover --apply' wrote next to the seed"
+	}
+}
+
+// findPlan returns the latest plan for node among the reports next to its metadata log
+// directory, and the path of that plan's seed. The plan is nil if there is none. An empty
+// clusterID matches every cluster.
+//
+// A file that may be a plan but cannot be used is an error. The plan may declare the node
+// dead, and dead controllers that start with their old logs can form a second quorum.
+func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recovery.Plan, latestSeed string, err error) {
+	files, err := listReports(app, node.Disk, filepath.Dir(filepath.Clean(node.MetadataLogDir)))
+	if err != nil {
+		return nil, "", err
+	}
+
+	for _, file := range files {
+		plan, seed, err := reportedPlan(file)
+		if errors.Is(err, recovery.ErrNotPlan) && filepath.Base(file) != defaultPlanName {
+			continue
+		}
+		if err != nil {
+			hint := planHint(err) + "; if no recovery is in progress, move " + text.ShellQuote(file) + " to another directory"
+			return nil, "", fault.New(fault.Usage, hint, "cannot check whether node %d is part of a recovery: %w", node.NodeID, err)
+		}
+
+		isSameCluster := clusterID == "" || clusterID == plan.ClusterID
+		if !isSameCluster || !plan.HasNode(node.NodeID) {
+			continue
+		}
+		if err := checkPlanOwner(file, node.MetadataLogDir); err != nil {
+			return nil, "", err
+		}
+		if latest == nil || plan.Seed.Epoch > latest.Seed.Epoch {
+			latest = plan
+			latestSeed = seed
+		}
+	}
+	return latest, latestSeed, nil
+}
+
+// listReports returns the paths of the JSON reports in dir.
+func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
+	entries, err := disk.ReadDir(dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+		return nil, nil
+	case errors.Is(err, fs.ErrPermission):
+		// A parent directory with mode 0711 is a valid setup and must not keep the node
+		// down. A file in such a directory can still be opened by name.
+		fmt.Fprintf(app.Err, "kraftctl: warning: no permission to list %s; a recovery plan there is found only if it is named %s\n",
+			text.Escape(dir), defaultPlanName)
+		file := filepath.Join(dir, defaultPlanName)
+		if _, err := disk.Lstat(file); errors.Is(err, fs.ErrNotExist) {
+			return nil, nil
+		}
+		return []string{file}, nil
+	case err != nil:
+		return nil, fmt.Errorf("cannot search for a recovery plan: %w", err)
+	}
+
+	var files []string
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), stage.JSONReport) {
+			files = append(files, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return files, nil
+}
+
+// checkPlanOwner returns an error unless file belongs to root, the current user or the
+// owner of logDir. A plan replaces the node's metadata log, and the directory that holds the
+// plan may be writable by everyone, as /tmp is.
+func checkPlanOwner(file, logDir string) error {
+	trusted := []int{0, os.Geteuid()}
+	if info, err := os.Stat(logDir); err == nil {
+		uid, _ := fsx.OwnerOf(info)
+		trusted = append(trusted, uid)
+	}
+
+	// If the file is a symbolic link, the owners of the target and of the link both
+	// control the content.
+	for _, check := range []struct {
+		stat  func(string) (fs.FileInfo, error)
+		chown string
+	}{{os.Stat, "chown"}, {os.Lstat, "chown -h"}} {
+		info, err := check.stat(file)
+		if err != nil {
+			return fmt.Errorf("cannot check the owner of the recovery plan: %w", err)
+		}
+		if uid, _ := fsx.OwnerOf(info); !slices.Contains(trusted, uid) {
+			hint := fmt.Sprintf("move the file to another directory if the plan is not yours; otherwise run as root: %s %d %s",
+				check.chown, os.Geteuid(), text.ShellQuote(file))
+			return fault.New(fault.Conflict, hint, "the recovery plan %s is owned by untrusted user %d", file, uid)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package rescue
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
+	testdata := filepath.Join("..", "..", "..", "..", "testdata")
+	dir := t.TempDir()
+	for _, archive := range []string{"examples/incident/controller3.tar.gz", "plans/legacy-static-seed.tar.gz"} {
+		if out, err := exec.Command("tar", "-xzf", filepath.Join(testdata, archive), "-C", dir).CombinedOutput(); err != nil {
+			t.Fatalf("cannot unpack %s: %v\n%s", archive, err, out)
+		}
+	}
+	plan, _, err := reportedPlan(filepath.Join(testdata, "plans", "legacy-static.report.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// With an epoch above the seed's real epoch, the seed never counts as installed.
+	plan.Seed.Epoch++
+
+	logDir := filepath.Join(dir, "controller3")
+	f := &follower{
+		recoverOptions: &recoverOptions{},
+		app:            cli.System(),
+		plan:           plan,
+		seed:           filepath.Join(dir, "seed"),
+		file:           filepath.Join(dir, "server.properties"),
+		node:           &config.Node{NodeID: 3, LogDirs: []string{logDir}, MetadataLogDir: logDir},
+		disk:           fsx.OS{},
+		asked:          true,
+	}
+	_, err = f.untilDone()
+
+	const want = "still does not match the plan"
+	if err == nil || !strings.Contains(err.Error(), want) || len(f.done) != 1 {
+		t.Errorf("untilDone() = %v after the steps %q, want %q after one step", err, f.done, want)
+	}
+}
