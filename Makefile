@@ -101,7 +101,10 @@ facts: ## compare our tables with a released Kafka, and update its configuration
 	java -cp "$$(cat .bin/classpath)" cmd/internal/gen/facts/KafkaFacts.java > .bin/facts.json
 	$(GO) run ./cmd/internal/gen/facts kraft/release/configkeys_table.go < .bin/facts.json
 	java $(foreach p,asm asm.tree,--add-exports java.base/jdk.internal.org.objectweb.$(p)=ALL-UNNAMED) -cp "$$(cat .bin/classpath)" \
-	  cmd/internal/gen/facts/KafkaMessages.java > validate/explain/testdata/kafka.txt
+	  cmd/internal/gen/facts/KafkaMessages.java > .bin/messages.txt
+	@# The catalog of messages follows the newest release line, so a patch of an older line must not replace it.
+	newest=$$($(GO) run ./cmd/internal/gen/facts -is-newest $(KAFKA)) && \
+	  if [ "$$newest" = true ]; then cp .bin/messages.txt validate/explain/testdata/kafka.txt; fi
 
 docs: ## regenerate the pages about commands, rules, errors and JSON keys
 	$(GO) test ./cmd/internal/gen/docs -run TestPages -update

@@ -200,7 +200,7 @@ var metadataVersions = slices.Concat(
 		{"4.4-IV0", 31, Since(V4_3), Since(V4_4)},
 		{"4.4-IV1", 32, Since(V4_4), Since(V4_4)},
 		{"4.4-IV2", 33, Since(V4_4), Since(V4_4)},
-		{"4.5-IV0", 34, Since(V4_4), Range{V4_4 + 1, V4_4}},
+		{"4.5-IV0", 34, Since(V4_4), never},
 	},
 )
 

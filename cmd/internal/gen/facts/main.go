@@ -1,6 +1,7 @@
 // Facts keeps the tables of kraft/release equal to what released Kafka jars know. "make facts KAFKA=4.5.0" runs it:
 //
-//	facts TABLE < FACTS     replace the server.properties keys of one release in TABLE; print what the other tables lack
+//	facts TABLE < FACTS         replace the server.properties keys of one release in TABLE; print what the other tables lack
+//	facts -is-newest VERSION    print whether VERSION belongs to the newest release line
 //
 // FACTS is what KafkaFacts.java prints.
 package main
@@ -29,8 +30,16 @@ func main() {
 }
 
 func run(args []string, in io.Reader, out io.Writer) error {
+	if len(args) == 2 && args[0] == "-is-newest" {
+		r, err := release.Parse(args[1])
+		if err != nil {
+			return err
+		}
+		_, err = fmt.Fprintln(out, r == release.Newest())
+		return err
+	}
 	if len(args) != 1 {
-		return errors.New("usage: facts TABLE < FACTS")
+		return errors.New("usage: facts TABLE < FACTS, or facts -is-newest VERSION")
 	}
 	f, err := readFacts(in)
 	if err != nil {

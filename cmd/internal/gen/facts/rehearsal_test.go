@@ -1,0 +1,151 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// rehearsal is a view of the repository in which some files are replaced. It uses the
+// -overlay flag of the go command, so the working tree is never modified.
+type rehearsal struct {
+	t        *testing.T
+	replaced map[string]string // absolute path in the repository -> file with the new content
+}
+
+func (r *rehearsal) replace(path, content string) {
+	r.t.Helper()
+	original, err := filepath.Abs(path)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.replaced[original] = writeTemp(r.t, []byte(content))
+}
+
+// runGo runs a go command on the modified repository and returns its combined output.
+func (r *rehearsal) runGo(stdin, command string, args ...string) (string, error) {
+	r.t.Helper()
+	overlay, err := json.Marshal(map[string]any{"Replace": r.replaced})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	cmd := exec.Command("go", append([]string{command, "-overlay", writeTemp(r.t, overlay)}, args...)...)
+	cmd.Stdin = strings.NewReader(stdin)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// generate runs the generator as "make facts" does, and returns its report and the new table.
+func (r *rehearsal) generate(facts string) (report, table string) {
+	r.t.Helper()
+	path := writeTemp(r.t, nil)
+	report, err := r.runGo(facts, "run", ".", path)
+	if err != nil {
+		r.t.Fatalf("the generator failed: %v\n%s", err, report)
+	}
+	return report, readFile(r.t, path)
+}
+
+func writeTemp(t *testing.T, data []byte) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+// insertAfter inserts a line after the only line of source that matches pattern.
+func insertAfter(t *testing.T, source, pattern, line string) string {
+	t.Helper()
+	matches := regexp.MustCompile(`(?m)^`+pattern+`\n`).FindAllStringIndex(source, -1)
+	if len(matches) != 1 {
+		t.Fatalf("%d lines of release.go match %q, want 1; update this test and docs/new-release.md", len(matches), pattern)
+	}
+	end := matches[0][1]
+	return source[:end] + line + "\n" + source[end:]
+}
+
+func mustContain(t *testing.T, what, got string, wants ...string) {
+	t.Helper()
+	for _, want := range wants {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s does not contain %q:\n%.2000s", what, want, got)
+		}
+	}
+}
+
+// TestAddRelease follows steps 1 to 3 of docs/new-release.md for the release after the newest.
+func TestAddRelease(t *testing.T) {
+	const releaseFile = "../../../../kraft/release/release.go"
+	var major, minor int
+	if _, err := fmt.Sscanf(release.Newest().String(), "%d.%d", &major, &minor); err != nil {
+		t.Fatal(err)
+	}
+	next := fmt.Sprintf("%d.%d", major, minor+1)
+	nextConstant := fmt.Sprintf("V%d_%d", major, minor+1)
+	newest := constant(release.Newest())
+	repo := &rehearsal{t: t, replaced: map[string]string{}}
+
+	// Step 1: add the constant and its row. The commit is not known yet.
+	source := readFile(t, releaseFile)
+	source = insertAfter(t, source, `\t`+newest, "\t"+nextConstant)
+	source = insertAfter(t, source, `\t`+newest+`: +\{.*`, fmt.Sprintf(`%s: {"%s", "%[2]s.0", ""},`, nextConstant, next))
+	repo.replace(releaseFile, source)
+
+	// Step 2: the generator adds the keys and reports what the other tables lack.
+	facts := fmt.Sprintf(`{"version": "%s.0", "commit": "0123456789abcdef", "facts": ["feature new.version 1"],
+		"keys": {"new.key": {"type": "INT", "default": "5", "dynamic_update_mode": "read-only"}}}`, next)
+	report, table := repo.generate(facts)
+	mustContain(t, "the report", report, "missing: commit 0123456789abcdef\n", "missing: feature new.version 1\n")
+	mustContain(t, "the table", table, fmt.Sprintf(`{Name: "new.key", Range: Range{%s, %[1]s}, Type: TypeInt`, nextConstant))
+	for line := range strings.Lines(readFile(t, tableFile)) {
+		if strings.HasPrefix(line, "\t{Name: ") && !strings.Contains(table, line) {
+			t.Errorf("the row of an older release was lost: %s", line)
+		}
+	}
+
+	// Step 2 is repeated, so the generated table must compile and reproduce itself.
+	repo.replace(tableFile, table)
+	if _, again := repo.generate(facts); again != table {
+		t.Error("the second run of the generator changed the table")
+	}
+
+	// Step 3: the tests name the remaining places, and no longer ask for the keys.
+	out, err := repo.runGo("", "test", "-vet=off", "-run", "^TestNewestRelease$", ".")
+	if err == nil || strings.Contains(out, "has no configuration keys") {
+		t.Errorf("TestNewestRelease must fail, but not because of the keys (error: %v):\n%s", err, out)
+	}
+	mustContain(t, "the output of TestNewestRelease", out,
+		"has no commit of "+next+".0", "has no stable metadata.version of "+next, "README.md does not say")
+}
+
+// TestIsNewest checks the query that keeps "make facts" for a patch of an older release
+// from replacing the messages of the newest release.
+func TestIsNewest(t *testing.T) {
+	for version, want := range map[string]string{
+		release.Newest().String() + ".7":  "true\n",
+		(release.Newest() - 1).Observed(): "false\n",
+	} {
+		var out strings.Builder
+		if err := run([]string{"-is-newest", version}, nil, &out); err != nil || out.String() != want {
+			t.Errorf("facts -is-newest %s = %q, %v; want %q", version, out.String(), err, want)
+		}
+	}
+}
