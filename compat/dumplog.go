@@ -47,11 +47,14 @@ type DumpLog struct {
 	gaps    strings.Builder // the report of jumps in the offsets of all files
 }
 
-// What kafka-dump-log does in some releases and not in others, as seen with 3.3.2 … 4.3.1; 4.4 counts as 4.3.
+// What kafka-dump-log does in some releases and not in others, as seen with 3.3.2 … 4.4.0.
 var (
 	barsPayload        = release.Since(release.V4_3) // with --skip-record-metadata a payload without a key begins with the bar of the record's line
 	printsLeaderChange = release.Since(release.V4_1) // the body of a LeaderChange record, not only its type
 	printsVoters       = release.Since(release.V3_8) // KRaftVersion and KRaftVoters records are known, and printed
+
+	// namesTransactionStatus: transactionStatus is printed as a string instead of a number.
+	namesTransactionStatus = release.Since(release.V4_4)
 )
 
 // Run dumps files one after the other, and then reports jumps of offsets on the error stream. What cannot be read is reported there

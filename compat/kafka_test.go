@@ -137,8 +137,8 @@ func difference(got, want string) string {
 	return "its end"
 }
 
-// TestFormats replays every codec, kind of file and option; TestCoordinators the topics of the coordinators, which older releases get as the
-// newest prints them. See testdata/ORIGIN.md.
+// TestFormats replays every codec, kind of file and option; TestCoordinators the topics of the coordinators, which older releases get as
+// 4.3 prints them. See testdata/ORIGIN.md.
 func TestFormats(t *testing.T) {
 	files := corpus.Load(t, "testdata", "formats")
 	replay(t, files, parseCases(t, bytes.NewReader(files["cases.jsonl"].Data)), 20)
@@ -147,7 +147,11 @@ func TestFormats(t *testing.T) {
 func TestCoordinators(t *testing.T) {
 	files := corpus.Load(t, "testdata", "coordinators")
 	cases := parseCases(t, bytes.NewReader(files["cases.jsonl"].Data))
-	replay(t, files, slices.DeleteFunc(cases, func(c kafkaCase) bool { return c.Version != release.V4_3.Observed() }), 20)
+	before43 := func(c kafkaCase) bool {
+		r, err := release.Parse(c.Version)
+		return err == nil && r < release.V4_3
+	}
+	replay(t, files, slices.DeleteFunc(cases, before43), 20)
 }
 
 // TestMetadata replays the files of real clusters, valid and damaged; see testdata/corpus/ORIGIN.md.

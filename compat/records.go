@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
@@ -254,6 +256,10 @@ func (p *printer) payload(afterKey bool) {
 	p.text = append(p.text, " payload: "...)
 }
 
+// frameVersionZero is Kafka's message for the record framing of Kafka 2.8 (AbstractApiMessageSerde).
+const frameVersionZero = "Could not deserialize metadata record with frame version 0. " +
+	"Note that upgrades from the preview release of KRaft in 2.8 to newer versions are not supported."
+
 // metadataRecord prints a metadata record as JSON, or why it cannot be read: in Kafka's words where it may be no damage, but a record of a later
 // release or of another topic.
 func (p *printer) metadataRecord(offset int64, value []byte) {
@@ -265,6 +271,8 @@ func (p *printer) metadataRecord(offset int64, value []byte) {
 		err = fmt.Errorf("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id %d", rec.APIKey())
 	case problem != nil && problem.Field != "":
 		err = errors.New("Error while reading " + problem.Field)
+	case problem != nil && problem.Frame == 0:
+		err = errors.New(frameVersionZero)
 	case problem != nil:
 		err = fmt.Errorf("Could not deserialize metadata record due to unknown frame version %d(only frame version 1 is supported)", problem.Frame) //nolint:staticcheck // Kafka's text
 	case err == nil:
@@ -292,13 +300,42 @@ func (p *printer) coordinatorRecord(offset int64, key, value []byte) {
 		p.text = append(p.text, "<DELETE>"...)
 		return
 	}
-	p.text = fmt.Appendf(p.text, `{"version":"%d","data":%s}`, rec.Version, rec.Value)
+
+	data := rec.Value
+	if p.Topic == transactionTopic && namesTransactionStatus.Contains(p.Release) {
+		data = nameTransactionStatus(data)
+	}
+	p.text = fmt.Appendf(p.text, `{"version":"%d","data":%s}`, rec.Version, data)
+}
+
+// transactionStates lists the names of Kafka's TransactionState by ID.
+var transactionStates = []string{
+	"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence",
+}
+
+// nameTransactionStatus returns the JSON of a TransactionLogValue with the name of the state
+// in place of its ID. Like Kafka, it prints an unknown ID as a quoted number.
+func nameTransactionStatus(value []byte) []byte {
+	// Only numeric fields precede the status, so the first match cannot be inside a string.
+	const field = `"transactionStatus":`
+	before, rest, found := bytes.Cut(value, []byte(field))
+	if !found {
+		return value
+	}
+	number, after, _ := bytes.Cut(rest, []byte(","))
+
+	name := string(number)
+	if id, err := strconv.Atoi(name); err == nil && id >= 0 && id < len(transactionStates) {
+		name = transactionStates[id]
+	}
+	return fmt.Appendf(nil, "%s%s%q,%s", before, field, name, after)
 }
 
 // The topics that are not decoded like those of the other coordinators.
 const (
-	metadataTopic = "__cluster_metadata"
-	remoteTopic   = "__remote_log_metadata"
+	metadataTopic    = "__cluster_metadata"
+	remoteTopic      = "__remote_log_metadata"
+	transactionTopic = "__transaction_state"
 )
 
 // remoteMetadata has the fields of all records of __remote_log_metadata, which Kafka prints with toString instead of as JSON.

@@ -3,6 +3,7 @@ package compat
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +33,19 @@ var (
 		release.V3_7: "WARNING: using pre-production metadata version %s.", release.V3_8: "WARNING: using pre-production metadata.version %s.",
 	}
 )
+
+// avoidsDashes: Uuid.randomUuid rejects an ID with a dash anywhere, not only at the start.
+var avoidsDashes = release.Since(release.V4_4)
+
+// RandomUUID returns an ID that kafka-storage random-uuid of the given release could print.
+func RandomUUID(as release.Release, random io.Reader) (clusterid.ID, error) {
+	for {
+		id, err := clusterid.New(random)
+		if err != nil || !avoidsDashes.Contains(as) || !strings.Contains(id.String(), "-") {
+			return id, err
+		}
+	}
+}
 
 // FormatLines returns what kafka-storage format of the plan's release prints when it has carried out the plan.
 func FormatLines(p *format.Plan) []string {
@@ -101,6 +115,48 @@ func signedBytes(raw []byte) string {
 		signed[i] = int8(b)
 	}
 	return strings.ReplaceAll(fmt.Sprint(signed), " ", ", ")
+}
+
+// What kafka-metadata-quorum remove-controller does in some releases, as seen with 3.9.2 … 4.4.0.
+var (
+	// UnregistersControllers are the releases that have the --unregister flag.
+	UnregistersControllers = release.Since(release.V4_4)
+	// doublesSpace: two spaces precede "KRaft controller".
+	doublesSpace = release.Until(release.V4_3)
+)
+
+// RemovedController returns the line that remove-controller prints after it has removed a voter.
+func RemovedController(as release.Release, dryRun bool, id int32, directory clusterid.ID) string {
+	verb := "Removed"
+	if dryRun {
+		verb = "DRY RUN of removing"
+	}
+	if doublesSpace.Contains(as) {
+		verb += " "
+	}
+	return fmt.Sprintf("%s KRaft controller %d with directory id %s", verb, id, directory)
+}
+
+// UnregisteredController returns the second line that remove-controller --unregister prints.
+func UnregisteredController(dryRun bool, id int32) string {
+	if dryRun {
+		return fmt.Sprintf("DRY RUN of unregistering KRaft controller %d", id)
+	}
+	return fmt.Sprintf("Unregistered KRaft controller %d", id)
+}
+
+// AddedController returns the line that add-controller prints after it has added a voter.
+func AddedController(dryRun bool, m quorum.Member) string {
+	verb := "Added"
+	if dryRun {
+		verb = "DRY RUN of adding"
+	}
+	endpoints := make([]string, len(m.Endpoints))
+	for i, e := range m.Endpoints {
+		endpoints[i] = quorum.EndpointText(e.Name, e.Host, e.Port)
+	}
+	return fmt.Sprintf("%s controller %d with directory id %s and endpoints: %s",
+		verb, m.ID, m.DirectoryID, strings.Join(endpoints, ", "))
 }
 
 // QuorumStatus returns what kafka-metadata-quorum describe --status prints.

@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +25,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -39,7 +41,14 @@ func (s *standIn) storage() *cobra.Command {
 	root := &cobra.Command{Use: "kafka-storage", Short: "Format the log directories of a node, and show what they are."}
 	root.AddCommand(s.info(), s.format(), &cobra.Command{
 		Use: "random-uuid", Short: "Print a random UUID.",
-		RunE: func(*cobra.Command, []string) error { return setup.PrintIDs(s.App, 1) },
+		RunE: func(*cobra.Command, []string) error {
+			id, err := compat.RandomUUID(s.release, s.Rand)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprintln(s.Out, id)
+			return err
+		},
 	})
 	if s.release >= release.V4_0 {
 		root.AddCommand(s.lookUp(setup.VersionMapping()), s.lookUp(setup.FeatureDependencies()))
@@ -316,11 +325,11 @@ func (q *quorumTool) describe() *cobra.Command {
 			return err
 		}
 		defer c.Close()
-		text := compat.QuorumStatus(seen, q.release)
+		report := compat.QuorumStatus(seen, q.release)
 		if *replication {
-			text = compat.QuorumReplication(seen, *human, q.Now())
+			report = compat.QuorumReplication(seen, *human, q.Now())
 		}
-		_, err = fmt.Fprint(q.Out, text)
+		_, err = fmt.Fprint(q.Out, report)
 		return err
 	}
 	return cmd
@@ -344,15 +353,19 @@ func (q *quorumTool) addController() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		endpoints := make([]string, len(m.Endpoints))
-		for i, e := range m.Endpoints {
-			endpoints[i] = quorum.EndpointText(e.Name, e.Host, e.Port)
+
+		if !*dryRun {
+			c, status, err := q.ask()
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			if err := quorum.AddVoter(context.Background(), c, status.Answered, m); err != nil {
+				return err
+			}
 		}
-		what := fmt.Sprintf(" controller %d with directory id %s and endpoints: %s", m.ID, m.DirectoryID, strings.Join(endpoints, ", "))
-		return q.change(*dryRun, "adding", "Added", what,
-			func(c *remote.Cluster, server string) error {
-				return quorum.AddVoter(context.Background(), c, server, m)
-			})
+		_, err = fmt.Fprintln(q.Out, compat.AddedController(*dryRun, m))
+		return err
 	}
 	return cmd
 }
@@ -362,34 +375,75 @@ func (q *quorumTool) removeController() *cobra.Command {
 	id := cmd.Flags().Int32P("controller-id", "i", 0, "the `ID` of the controller")
 	directory := cmd.Flags().StringP("controller-directory-id", "d", "", "the `ID` of the disk with which it votes")
 	dryRun := cmd.Flags().Bool("dry-run", false, "say what would be done, and ask no server")
+	var unregister bool
+	if compat.UnregistersControllers.Contains(q.release) {
+		cmd.Flags().BoolVar(&unregister, "unregister", false, "also unregister the controller; stop the controller first")
+	}
 	_, _ = cmd.MarkFlagRequired("controller-id"), cmd.MarkFlagRequired("controller-directory-id") // the flags are there
 	cmd.RunE = func(*cobra.Command, []string) error {
 		disk, err := clusterid.Parse(*directory)
 		if err != nil || *id < 0 {
 			return cmp.Or(err, fmt.Errorf("--controller-id %d is not the ID of a node", *id))
 		}
-		return q.change(*dryRun, "removing", "Removed", fmt.Sprintf("  KRaft controller %d with directory id %s", *id, disk),
-			func(c *remote.Cluster, server string) error {
-				return quorum.RemoveVoter(context.Background(), c, server, *id, disk.String())
-			})
+		if !*dryRun {
+			return q.remove(*id, disk, unregister)
+		}
+
+		lines := []string{compat.RemovedController(q.release, true, *id, disk)}
+		if unregister {
+			lines = append(lines, compat.UnregisteredController(true, *id))
+		}
+		return cli.Lines(lines)(q.Out)
 	}
 	return cmd
 }
 
-// change changes the voters, unless it is a dry run, and says so.
-func (q *quorumTool) change(dryRun bool, doing, done, what string, do func(c *remote.Cluster, server string) error) error {
-	if dryRun {
-		_, err := fmt.Fprintln(q.Out, "DRY RUN of "+doing+what)
-		return err
-	}
+// unregisterTimeout leaves time for the election that follows the removal of the leader.
+// It is the default of default.api.timeout.ms, which bounds the same wait in Kafka's tool.
+const unregisterTimeout = time.Minute
+
+// remove removes a voter and optionally unregisters it. Each step is printed when it
+// completes, so the output of a failed run shows whether the voter was removed.
+func (q *quorumTool) remove(id int32, disk clusterid.ID, unregister bool) error {
 	c, status, err := q.ask()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := do(c, status.Answered); err != nil {
+
+	err = quorum.RemoveVoter(context.Background(), c, status.Answered, id, disk.String())
+	if err != nil && unregister && (status.Voter(id) == nil || !status.Dynamic()) {
+		return fmt.Errorf("cannot remove voter %d: %w\nTo unregister the controller without removing a voter, run: %s",
+			id, err, q.unregisterCommand(id))
+	}
+	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(q.Out, done+what)
+	if _, err := fmt.Fprintln(q.Out, compat.RemovedController(q.release, false, id, disk)); err != nil || !unregister {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), unregisterTimeout)
+	defer cancel()
+	if err := quorum.UnregisterController(ctx, c, id); err != nil {
+		return fmt.Errorf("controller %d was removed from the voters but could not be unregistered: %w\nTo retry, run: %s",
+			id, err, q.unregisterCommand(id))
+	}
+	_, err = fmt.Fprintln(q.Out, compat.UnregisteredController(false, id))
 	return err
+}
+
+// unregisterCommand returns the command of Kafka that only unregisters a controller,
+// with the connection flags of this run.
+func (q *quorumTool) unregisterCommand(id int32) string {
+	flag, servers := "--bootstrap-controller", q.controllers
+	if q.brokers != nil {
+		flag, servers = "--bootstrap-server", q.brokers
+	}
+	command := fmt.Sprintf("kafka-cluster.sh unregister-controller %s %s --id %d",
+		flag, text.ShellQuote(strings.Join(servers, ",")), id)
+	if q.config != "" {
+		command += " --command-config " + text.ShellQuote(q.config)
+	}
+	return command
 }

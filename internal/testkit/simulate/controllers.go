@@ -36,6 +36,9 @@ type Controllers struct {
 	Silent, Denied bool
 	// Loading is a leader that is elected and still replays its log.
 	Loading bool
+	// Registered are the IDs of the registered controllers. If it is nil, the server predates
+	// Kafka 4.4 and does not support UnregisterController.
+	Registered []int32
 }
 
 // Serve answers at a new port until the test ends.
@@ -55,6 +58,9 @@ func (q *Controllers) ServeAs(t testing.TB, broker bool) (server string) {
 	answers := Server{
 		int16(kmsg.DescribeQuorum): q.describe, int16(kmsg.DescribeCluster): q.nodes,
 		int16(kmsg.AddRaftVoter): q.add, int16(kmsg.RemoveRaftVoter): q.remove, int16(kmsg.UpdateFeatures): q.upgrade,
+	}
+	if q.Registered != nil {
+		answers[int16(kmsg.UnregisterController)] = q.unregister
 	}
 	if broker {
 		answers[int16(kmsg.Metadata)] = func(kmsg.Request) kmsg.Response { return nil }
@@ -182,6 +188,23 @@ func (q *Controllers) remove(req kmsg.Request) kmsg.Response {
 		resp.ErrorCode = kerr.VoterNotFound.Code
 	default:
 		q.Observers, q.Voters = append(slices.Clone(q.Observers), q.Voters[voter]), slices.Delete(slices.Clone(q.Voters), voter, voter+1)
+	}
+	return resp
+}
+
+// unregister deletes a registration. A loading leader refuses one request and is then active.
+func (q *Controllers) unregister(req kmsg.Request) kmsg.Response {
+	id := req.(*kmsg.UnregisterControllerRequest).ControllerID
+	resp := kmsg.NewPtrUnregisterControllerResponse()
+	registration := slices.Index(q.Registered, id)
+	switch {
+	case q.Loading:
+		q.Loading = false
+		resp.ErrorCode = kerr.NotController.Code
+	case registration < 0:
+		resp.ErrorCode = kerr.ControllerIDNotRegistered.Code
+	default:
+		q.Registered = slices.Delete(slices.Clone(q.Registered), registration, registration+1)
 	}
 	return resp
 }

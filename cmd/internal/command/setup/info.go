@@ -239,15 +239,15 @@ Use one as the cluster ID for all nodes (format --cluster-id). You can also choo
 			if count < 1 {
 				return cli.UsageError(fmt.Errorf("--count %d: at least 1", count), "")
 			}
-			return PrintIDs(app, count)
+			return printIDs(app, count)
 		},
 	}
 	cmd.Flags().IntVarP(&count, "count", "n", 1, "how many to print, one a line")
 	return cmd
 }
 
-// PrintIDs prints random IDs, one a line.
-func PrintIDs(app *cli.App, count int) error {
+// printIDs prints random IDs, one a line.
+func printIDs(app *cli.App, count int) error {
 	for range count {
 		id, err := clusterid.New(app.Rand)
 		if err != nil {

@@ -1,0 +1,68 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// UnregisterController deletes the registration of a controller that is no longer a voter.
+// It requires Kafka 4.4. A controller that is still running registers again immediately.
+//
+// Removing the leader from the voters causes an election, so UnregisterController retries
+// until another controller is active or ctx is done.
+func UnregisterController(ctx context.Context, c *remote.Cluster, id int32) error {
+	for {
+		retry, err := tryUnregister(ctx, c, id)
+		if !retry {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("timed out waiting for an active controller: %w", err)
+		case <-time.After(pause):
+		}
+	}
+}
+
+// tryUnregister sends one request to the current leader. retry reports whether the request
+// failed only because the leadership is changing.
+func tryUnregister(ctx context.Context, c *remote.Cluster, id int32) (retry bool, err error) {
+	status, err := Describe(ctx, c, c.Servers()...)
+	if err != nil {
+		return fault.KindOf(err) != fault.Usage, err
+	}
+	// Kafka refuses to unregister the active controller. A removed leader resigns shortly.
+	if status.LeaderID == id {
+		return true, fmt.Errorf("controller %d is still the leader", id)
+	}
+
+	req := kmsg.NewPtrUnregisterControllerRequest()
+	req.ControllerID = id
+	versions, err := c.Versions(ctx, status.Answered)
+	if err != nil {
+		return true, err
+	}
+	supported := slices.ContainsFunc(versions.ApiKeys, func(key kmsg.ApiVersionsResponseApiKey) bool {
+		return key.ApiKey == req.Key()
+	})
+	if !supported {
+		return false, fmt.Errorf("%s does not support unregistering controllers; upgrade the cluster to Kafka 4.4 or later",
+			status.Answered)
+	}
+
+	resp, err := req.RequestWith(ctx, c.At(status.Answered))
+	if err != nil {
+		return false, err
+	}
+	err = c.Refused(status.Answered, "Alter", resp.ErrorCode, resp.ErrorMessage)
+	return errors.Is(err, kerr.NotController) || errors.Is(err, kerr.RequestTimedOut), err
+}
