@@ -20,9 +20,6 @@ type kafka struct {
 	classpath string
 }
 
-// noTools are the releases whose kafka-tools jar is not on Maven Central; their server and StorageTool are.
-var noTools = map[string]bool{"4.4.0": true}
-
 // resolving serialises Maven: two of them writing one local repository get in each other's way.
 var resolving sync.Mutex
 
@@ -86,10 +83,7 @@ func cacheDir() (string, error) {
 
 // resolve lets Maven write a release's class path to file.
 func resolve(version, file string) error {
-	var profiles []string
-	if !noTools[version] {
-		profiles = append(profiles, "tools")
-	}
+	profiles := []string{"tools"}
 	if !strings.HasPrefix(version, "3.") {
 		profiles = append(profiles, "simplelogger")
 	}

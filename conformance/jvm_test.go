@@ -49,12 +49,9 @@ func (k *kafka) storageTool(t *testing.T, args ...string) result {
 	return k.tool(t, "kafka.tools.StorageTool", args...)
 }
 
-// dumpTool is Kafka's kafka-dump-log. 4.4.0's is not published, and 4.3.1's reads everything 4.4.0 writes.
+// dumpTool is Kafka's kafka-dump-log.
 func dumpTool(t *testing.T, k *kafka, args ...string) result {
 	t.Helper()
-	if noTools[k.version] {
-		k = theKafka(t, "4.3.1")
-	}
 	class := "kafka.tools.DumpLogSegments"
 	if k.atLeast("4.3") {
 		class = "org.apache.kafka.tools.DumpLogSegments"

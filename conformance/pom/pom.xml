@@ -12,7 +12,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
-    <!-- kafka-tools, kafka-tools-api, kafka-shell and the Connect jars of 4.4.0 are not on Maven Central; the server does not need them. -->
+    <!-- The tools of a new release can reach Maven Central later than its server, which does not need them. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
