@@ -31,6 +31,11 @@ func (o *observer) topic(r *metadata.TopicRecord) {
 
 func (o *observer) partition(r *metadata.PartitionRecord) {
 	topic := o.image().Topics.ByID(r.TopicId)
+	if _, exists := topic.Partition(r.PartitionId); exists {
+		// The record replaces the state of the partition, as after recover and restore.
+		o.partitionChange(&metadata.PartitionChangeRecord{TopicId: r.TopicId, PartitionId: r.PartitionId})
+		return
+	}
 	o.apply()
 	p, ok := topic.Partition(r.PartitionId)
 	if !ok {

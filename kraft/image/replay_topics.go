@@ -39,6 +39,15 @@ func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 	delete(b.img.Configs, Resource{Type: TopicConfig, Name: topic.Name})
 }
 
+// advancesEpochs reports whether r is a later state of the existing partition old. Kafka
+// replaces the partition in that case, and recover and restore use such records to raise epochs.
+func advancesEpochs(r *metadata.PartitionRecord, old *partition) bool {
+	if r.LeaderEpoch < old.leaderEpoch || r.PartitionEpoch < old.epoch {
+		return false
+	}
+	return r.LeaderEpoch > old.leaderEpoch || r.PartitionEpoch > old.epoch
+}
+
 func (b *Builder) partition(r *metadata.PartitionRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
@@ -53,7 +62,7 @@ func (b *Builder) partition(r *metadata.PartitionRecord) {
 	if !b.recoveryKnown(topic, r.PartitionId, r.LeaderRecoveryState) {
 		return
 	}
-	if old := topic.find(r.PartitionId); old != nil && !b.inSnapshot() {
+	if old := topic.find(r.PartitionId); old != nil && !b.inSnapshot() && !advancesEpochs(r, old) {
 		b.problem(DuplicatePartition, topic.path(r.PartitionId), false,
 			"partition %s-%d is created again (leader epoch %d, was %d)", topic.Name, r.PartitionId, r.LeaderEpoch, old.leaderEpoch)
 	}
