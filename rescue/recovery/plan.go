@@ -62,8 +62,9 @@ type Plan struct {
 	Chosen    Chosen        `json:"chosen"`
 	Loss      Loss          `json:"loss"`
 	Seed      Seed          `json:"seed"`
-	Replicas  Replicas      `json:"replicaLosses"` // what becomes of the partitions' replicas
-	Files     []stage.File  `json:"files"`         // the files of the seed
+	Advance   Advance       `json:"advance,omitzero"` // omitted when zero, so that plans without it keep their hash
+	Replicas  Replicas      `json:"replicaLosses"`    // what becomes of the partitions' replicas
+	Files     []stage.File  `json:"files"`            // the files of the seed
 	Brokers   []disks.Check `json:"brokers"`
 	Warnings  []string      `json:"warnings"`
 	Nodes     []Node        `json:"nodes"`

@@ -52,7 +52,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 	for _, one := range []struct {
 		scenario, below string
 		mode            Mode
-		only            []string // the paths that may differ
+		only            []string // the paths that may differ, in addition to producer IDs and epochs
 	}{
 		{"quorum-3c2b", "3.9.2", Static, []string{"/quorum"}},
 		{"quorum-3c2b", "4.3.1", Static, []string{"/quorum"}},
@@ -80,7 +80,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 				t.Errorf("the seed does not verify: %+v", report)
 			}
 			for _, c := range image.Diff(load(t, logs[0]), load(t, seed)) {
-				if !slices.Contains(one.only, c.Path) {
+				if !slices.Contains(one.only, c.Path) && !isAdvance(c) {
 					t.Errorf("the seed's state differs at %s", c.Path)
 				}
 			}

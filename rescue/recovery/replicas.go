@@ -148,10 +148,6 @@ func (p *planner) fencing() (values [][]byte) {
 	if len(values) > 0 {
 		values = append(values, p.forbidUnclean()...)
 	}
-	if p.open >= 0 && len(values) > 0 {
-		// Within the transaction that does not end, these records would have no effect.
-		values = slices.Insert(values, 0, metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0))
-	}
 	return values
 }
 

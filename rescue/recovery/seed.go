@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -19,7 +18,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -35,11 +33,12 @@ func (p *planner) makeSeed() error {
 		p.plan.CopyOf, p.plan.ClusterID = p.plan.ClusterID, p.opts.ClusterID
 	}
 	c, s := p.chosen, &p.plan.Seed
-	last := max(p.answer.CurrentEpoch(), c.LastEpoch, 0)
-	if last > 1<<31-1-2*epochStep {
-		return refuse("leave that copy out: its epoch was damaged, or changed by hand", "epoch %d is so large that none is left above it", last)
+	epoch, err := nextSeedEpoch(max(p.answer.CurrentEpoch(), c.LastEpoch))
+	if err != nil {
+		return err
 	}
-	s.Epoch, s.StartOffset, s.EndOffset = (last+epochStep/10)/epochStep*epochStep+epochStep, c.Start, c.End
+	s.Epoch = epoch
+	s.StartOffset = c.Start
 	properties, err := p.properties()
 	if err != nil {
 		return err
@@ -47,8 +46,15 @@ func (p *planner) makeSeed() error {
 	if err := p.decideVoters(); err != nil {
 		return err
 	}
-	appended := p.appended()
-	if err := p.logFiles(appended); err != nil {
+
+	// A copy with its own cluster ID has no brokers whose data could be ahead of it.
+	if !p.apart() {
+		p.plan.Advance = planAdvance(p.state, c.LastEpoch, s.Epoch)
+	}
+	tail := p.seedTail()
+	var tailSize int64
+	s.EndOffset, tailSize, s.CRC = tail.measure()
+	if err := p.logFiles(tail, tailSize); err != nil {
 		return err
 	}
 	p.stateFiles()
@@ -155,34 +161,29 @@ func (p *planner) stored(id int32) []Endpoint {
 	return list
 }
 
-// batchRecords is how many records a batch of the seed has at most: Kafka takes batches of up to 8 MiB.
-const batchRecords = 1000
-
-// appended returns the batches that follow the chosen copy's log, as an active controller writes them: the seed's node is elected in the new
-// epoch, among the new voters unless they are configured, and takes the dead brokers out of sync.
-func (p *planner) appended() []byte {
+// seedTail returns the batches that follow the chosen copy's log. They elect the seed's node in
+// the new epoch, replace the voters of a dynamic quorum, advance producer IDs and epochs, and
+// remove the dead brokers from the ISRs.
+func (p *planner) seedTail() *Tail {
 	s := &p.plan.Seed
-	election := &metadata.LeaderChangeMessage{LeaderId: s.NodeID, GrantingVoters: []metadata.LeaderChangeVoter{{VoterId: s.NodeID}}}
-	set := &metadata.VotersRecord{}
-	for _, v := range s.Voters {
-		election.Voters = append(election.Voters, metadata.LeaderChangeVoter{VoterId: v.ID})
-		set.Voters = append(set.Voters, p.voterRecord(v))
+	control := []metadata.Control{leaderChange(s.NodeID, idsOf(s.Voters, func(v Voter) int32 { return v.ID }))}
+	if p.plan.Mode != Static {
+		set := &metadata.VotersRecord{}
+		for _, v := range s.Voters {
+			set.Voters = append(set.Voters, p.voterRecord(v))
+		}
+		control = append(control, set)
 	}
-	bodies := []metadata.Control{election, set}
-	if p.plan.Mode == Static {
-		bodies = bodies[:1]
+
+	return &Tail{
+		Offset:  p.chosen.End,
+		Epoch:   s.Epoch,
+		Advance: p.plan.Advance,
+		time:    max(p.chosen.LastTime, 0),
+		control: control,
+		base:    p.replayed,
+		changes: p.fencing(),
 	}
-	out, at := metalog.Batches{Next: s.EndOffset, Epoch: s.Epoch}, max(p.chosen.LastTime, 0)
-	out.Control(at, bodies...)
-	for chunk := range slices.Chunk(p.fencing(), batchRecords) {
-		out.Values(at, chunk...)
-	}
-	s.EndOffset = out.Next
-	for rest := out.Data; len(rest) > 0; {
-		b, whole, _ := record.Parse(rest) // they were just made
-		s.CRC, rest = addCRC(s.CRC, &b), rest[len(whole):]
-	}
-	return out.Data
 }
 
 func (p *planner) voterRecord(v Voter) metadata.Voter {
@@ -231,44 +232,77 @@ func (p *planner) bootstrap() error {
 	return err
 }
 
-// logFiles adds the segments and snapshots of the seed: those of the valid part of the chosen copy, and the batches after it.
-func (p *planner) logFiles(appended []byte) error {
-	all := slices.Concat(p.valid.Snapshots, p.valid.Segments)
-	for i, n := range all {
-		var more []byte
-		if i == len(all)-1 && n.Kind == metalog.Segment {
-			more, appended = appended, nil
-		}
-		file, err := read(p.valid, n, more)
+// logFiles adds the segments and snapshots of the seed: those of the valid part of the chosen
+// copy, followed by the tail.
+func (p *planner) logFiles(tail *Tail, tailSize int64) error {
+	for _, n := range slices.Concat(p.valid.Snapshots, p.valid.Segments) {
+		info, err := p.valid.Stat(n.Base)
 		if err != nil {
 			return err
 		}
-		p.plan.Files = append(p.plan.Files, file)
+
+		size := info.Size()
+		open := logFileOpener(p.valid, n, size)
+		if n.Kind == metalog.Segment && n == p.valid.Segments[len(p.valid.Segments)-1] {
+			open = withTail(open, tail)
+			size += tailSize
+		}
+		if err := p.addLogFile(n.Base, size, open); err != nil {
+			return err
+		}
 	}
-	if len(appended) > 0 {
-		p.add(metalog.SegmentName(p.chosen.End), appended)
+	if len(p.valid.Segments) > 0 {
+		return nil
 	}
+
+	// The copy has only a snapshot, so the tail is the first segment.
+	return p.addLogFile(metalog.SegmentName(tail.Offset), tailSize, func() (io.ReadCloser, error) { return tail.Open(), nil })
+}
+
+// An opener opens the content of a file of the seed.
+type opener = func() (io.ReadCloser, error)
+
+// addLogFile reads a file once to compute its checksum, and adds it to the seed.
+func (p *planner) addLogFile(name string, size int64, open opener) error {
+	read, sum, err := stage.Copy(io.Discard, open)
+	if err != nil {
+		return err
+	}
+	if read != size {
+		return fmt.Errorf("%s: it became shorter while it was read", p.valid.Path(name))
+	}
+	p.plan.Files = append(p.plan.Files, stage.File{Path: metadataFolder + name, Size: size, SHA256: sum, Mode: stage.Secret, Open: open})
 	return nil
 }
 
-// read returns a file of a log, and what is put behind it. It is read to know its checksum.
-func read(log *metalog.Log, n metalog.Name, more []byte) (file stage.File, err error) {
-	size := int64(0)
-	file = stage.File{Path: metadataFolder + n.Base, Mode: stage.Secret, Open: func() (io.ReadCloser, error) {
+type readCloser struct {
+	io.Reader
+	close func() error
+}
+
+func (r readCloser) Close() error { return r.close() }
+
+// logFileOpener returns an opener of the first size bytes of a file of log.
+func logFileOpener(log *metalog.Log, n metalog.Name, size int64) opener {
+	return func() (io.ReadCloser, error) {
 		f, err := log.Open(n)
 		if err != nil {
 			return nil, err
 		}
-		if size, err = f.Size(); err != nil {
-			return nil, errors.Join(err, f.Close())
-		}
-		return struct {
-			io.Reader
-			io.Closer
-		}{io.MultiReader(bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 1<<20))), bytes.NewReader(more)), f}, nil
-	}}
-	if file.Size, file.SHA256, err = stage.Copy(io.Discard, file.Open); err == nil && file.Size != size+int64(len(more)) {
-		err = fmt.Errorf("%s: it became shorter while it was read", log.Path(n.Base))
+		buffered := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 1<<20)))
+		return readCloser{Reader: buffered, close: f.Close}, nil
 	}
-	return file, err
+}
+
+// withTail returns an opener of a segment followed by tail.
+func withTail(open opener, tail *Tail) opener {
+	return func() (io.ReadCloser, error) {
+		segment, err := open()
+		if err != nil {
+			return nil, err
+		}
+		batches := tail.Open()
+		closeBoth := func() error { return errors.Join(segment.Close(), batches.Close()) }
+		return readCloser{Reader: io.MultiReader(segment, batches), close: closeBoth}, nil
+	}
 }

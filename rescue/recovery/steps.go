@@ -239,11 +239,12 @@ func (p *planner) warn() {
 		}
 	}
 	p.warnOfVoters()
+	p.plan.Warnings = append(p.plan.Warnings, p.plan.Advance.Warnings()...)
 	if allowed := p.plan.Replicas.Unclean; len(allowed) > 0 {
 		p.warnf("The seed forbids unclean elections, because a replica on an empty disk could lead. Allow them again when all nodes are back: %s", allowUnclean(allowed))
 	}
 	if !p.plan.Loss.Safe && len(p.plan.Brokers) == 0 {
-		p.warnf("If committed records are missing, partitions may get replicas and leaders of an earlier time, and producer IDs may be used twice. Brokers set replicas aside that the recovered metadata does not know: Kafka 3.7 and later keep them as -stray, earlier releases delete them within a minute. Pass the brokers' log directories with --broker-dir to see which.")
+		p.warnf("If committed records are missing, partitions may get replicas and leaders of an earlier time. Brokers set replicas aside that the recovered metadata does not know: Kafka 3.7 and later keep them as -stray, earlier releases delete them within a minute. Pass the brokers' log directories with --broker-dir to see which.")
 	}
 	for _, n := range p.plan.Nodes {
 		if len(n.Unseen) > 0 {
@@ -254,7 +255,7 @@ func (p *planner) warn() {
 		p.plan.Warnings = append(p.plan.Warnings, p.plan.Brokers[i].Warnings()...)
 	}
 	if p.open >= 0 {
-		p.warnf("A metadata transaction begins at offset %d and does not end. The new active controller aborts it. What was in it, such as a new topic with many partitions, does not exist: create it again.", p.open)
+		p.warnf("A metadata transaction begins at offset %d and does not end. The recovery aborts it. What was in it, such as a new topic with many partitions, does not exist: create it again.", p.open)
 	}
 }
 

@@ -141,7 +141,7 @@ func TestWarningsAboutThisCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	words := strings.Join(p.Warnings, "\n")
-	for _, text := range []string{"If 2 and 3 ever start with their old", "--broker-dir", "producer IDs"} {
+	for _, text := range []string{"If 2 and 3 ever start with their old", "--broker-dir"} {
 		if !strings.Contains(words, text) {
 			t.Errorf("%q is not said: %s", text, words)
 		}

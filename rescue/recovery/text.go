@@ -65,6 +65,9 @@ func (w *writer) head(p *Plan) {
 		}
 	}
 	fmt.Fprintf(w, "Loss     %s\n", safe)
+	if p.Advance != (Advance{}) {
+		fmt.Fprintf(w, "Advance  %s\n", p.Advance)
+	}
 }
 
 func (w *writer) copies(p *Plan) {

@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/internal/source"
-	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -107,48 +107,94 @@ func loaded(t *rapid.T, dir fs.FS) *image.Image {
 	return img
 }
 
-// Whatever the log, and whoever it is restored for: the state of the restored directory is that of the node that was backed up.
-func TestTheStateIsTheSame(t *testing.T) {
+// backUp returns a backup of a node's log directory.
+func backUp(t *rapid.T, node fs.FS, tempDir string) *archive.Archive {
+	var packed bytes.Buffer
+	take := backup.Options{Whole: rapid.Bool().Draw(t, "whole")}
+	err := backup.Take(node, metalog.PartitionDir, "node1", take, func(p *backup.Plan) error {
+		_, err := p.Write(&packed, "kraftctl test", created)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, err := archive.Read(&packed, "node1.tar.zst", source.Options{TempDir: tempDir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = a.Close() })
+	return a
+}
+
+// restoredDir returns the log directory that a restore creates.
+func restoredDir(t *testing.T, rt *rapid.T, a *archive.Archive, change func(*restore.Options)) fstest.MapFS {
+	p, err := restore.NewPlan(a, options(change))
+	if err != nil {
+		rt.Fatal(err)
+	}
+	dir := fstest.MapFS{}
+	for name, text := range made(t, p) {
+		if name, ok := strings.CutPrefix(name, "/data/"); ok {
+			dir[name] = &fstest.MapFile{Data: []byte(text)}
+		}
+	}
+	return dir
+}
+
+// A node that does not vote gets exactly the state of the backup.
+func TestObserverIsRestoredUnchanged(t *testing.T) {
 	temp := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		node := drawNode(rt)
-		var packed bytes.Buffer
-		take := backup.Options{Whole: rapid.Bool().Draw(rt, "whole")}
-		err := backup.Take(node, metalog.PartitionDir, "node1", take, func(p *backup.Plan) error {
-			_, err := p.Write(&packed, "kraftctl test", created)
-			return err
-		})
-		if err != nil {
-			rt.Fatal(err)
-		}
-		a, err := archive.Read(&packed, "node1.tar.zst", source.Options{TempDir: temp})
-		if err != nil {
-			rt.Fatal(err)
-		}
-		defer a.Close()
-		who := rapid.SampledFrom([]func(*restore.Options){nil, as(1, restore.New), as(2, ""), as(9, third)}).Draw(rt, "for")
-		p, err := restore.NewPlan(a, options(who))
-		if err != nil {
-			rt.Fatal(err)
-		}
-		disk := crash.New()
-		work, _, err := p.Work()
-		if err != nil {
-			rt.Fatal(err)
-		}
-		if err := stage.Make(t.Context(), disk, work); err != nil {
-			rt.Fatal(err)
-		}
-		restored := fstest.MapFS{}
-		for name, text := range tree(t, disk, "/data") {
-			restored[strings.TrimPrefix(name, "/data/")] = &fstest.MapFile{Data: []byte(text)}
-		}
-		before, after := loaded(rt, node), loaded(rt, restored)
+		before := loaded(rt, node)
+		after := loaded(rt, restoredDir(t, rt, backUp(rt, node, temp), as(9, third)))
 		if changes := image.Diff(before, after); len(changes) > 0 || before.Provenance.Offset != after.Provenance.Offset {
 			rt.Fatalf("offset %d, then %d; %v", before.Provenance.Offset, after.Provenance.Offset, changes)
 		}
-		if p.Backup.Details.EndOffset != before.Provenance.Offset+1 {
-			rt.Fatalf("the backup ends before offset %d, the log after %d", p.Backup.Details.EndOffset, before.Provenance.Offset)
+	})
+}
+
+// All voters get the same log, which differs from the backup only in producer IDs and epochs.
+func TestVotersGetTheSameAdvancedLog(t *testing.T) {
+	temp := t.TempDir()
+	rapid.Check(t, func(rt *rapid.T) {
+		node := drawNode(rt)
+		a := backUp(rt, node, temp)
+		dir := restoredDir(t, rt, a, nil)
+
+		other := restoredDir(t, rt, a, func(o *restore.Options) {
+			o.Node = 2
+			o.Now = o.Now.Add(time.Hour)
+		})
+		for name, file := range dir {
+			if name != metaprops.Name && (other[name] == nil || !bytes.Equal(file.Data, other[name].Data)) {
+				rt.Fatalf("%s differs between voters 1 and 2", name)
+			}
+		}
+
+		before, after := loaded(rt, node), loaded(rt, dir)
+		if after.ProducerIDs == nil || *after.ProducerIDs != 1e12 {
+			rt.Fatalf("next producer ID = %v, want 1e12", after.ProducerIDs)
+		}
+		for topic, old := range before.Topics.All() {
+			got, _ := after.Topics.ByID(topic.ID).Partition(old.ID)
+			want := old
+			want.LeaderEpoch += 1e6
+			want.Epoch += 1e6
+			if !reflect.DeepEqual(got, want) {
+				rt.Fatalf("topic %s: partition = %+v, want %+v", topic.Name, got, want)
+			}
+		}
+		for _, change := range image.Diff(before, after) {
+			isPartition := strings.HasPrefix(change.Path, "/topics/") && change.Operation == "changed"
+			if !isPartition && change.Path != "/producerIds" && change.Path != "/quorum" {
+				rt.Fatalf("unexpected change: %+v", change)
+			}
+		}
+
+		q, err := metalog.ParseQuorum(dir[state].Data)
+		if err != nil || q.LeaderEpoch != after.Provenance.Epoch || q.LeaderEpoch <= 1e6 || q.LeaderID != -1 || q.VotedID != -1 {
+			rt.Fatalf("quorum-state = %+v, %v; want the new epoch %d without a leader or vote", q, err, after.Provenance.Epoch)
 		}
 	})
 }

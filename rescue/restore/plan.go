@@ -1,10 +1,15 @@
 // Package restore makes a log directory out of a backup: for the node it is of, or as another node.
 //
-// The files of the backup are taken as they are, but for two:
+// The segments and snapshots of the backup are restored unchanged, and meta.properties is
+// written with the requested IDs.
 //
-//	meta.properties                        made again, with the IDs that were asked for
-//	__cluster_metadata-0/quorum-state      as it is for the same node with the same directory ID; otherwise the next
-//	                                       epoch, without leader and vote
+// The brokers' data is usually newer than the backup. A voter therefore gets one more segment,
+// which starts a new Raft epoch and advances producer IDs, leader epochs and partition epochs
+// (see [recovery.RestoreTail]). That segment is identical for every voter that is restored from
+// the same backup. The voter's quorum-state is in the new epoch, without a leader or a vote.
+//
+// Any other node keeps the quorum-state of the backup if it keeps its identity. Otherwise its
+// quorum-state is in the next epoch, without a leader or a vote.
 //
 // A node is a voter of a dynamic quorum by its ID and its directory ID together (KIP-853), of a static one by its ID alone. The
 // plan says which it will be, and what follows from that.
@@ -27,6 +32,7 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // SameNode is Options.Node for the node the backup is of.
@@ -72,7 +78,9 @@ type Plan struct {
 	DirectoryID     string `json:"directoryId,omitempty"`
 	DirectoryChoice string `json:"directoryChoice"` // where it comes from: "kept", "new", "given", or "none"
 	Role            Role   `json:"role"`            // what the node will be in the quorum
-	// QuorumState says what becomes of the file: "kept", "next epoch", or "none" where the backup has none.
+	// Advance is how the restored log advances producer IDs and epochs; zero for a node that does not vote.
+	Advance recovery.Advance `json:"advance,omitzero"`
+	// QuorumState says what becomes of the file: "kept", "next epoch", "new epoch", or "none" where the backup has none.
 	QuorumState string   `json:"quorumStateOrigin"`
 	Files       []File   `json:"files"`   // what the directory will hold
 	Brokers     []Broker `json:"brokers"` // the log directories of brokers that the backup was compared with
@@ -82,9 +90,11 @@ type Plan struct {
 	opts    Options
 	archive *archive.Archive
 	details *backup.Details
-	quorum  []byte // the quorum-state of another identity
+	quorum  []byte // the new quorum-state; nil if the backup's is kept
 	props   metaprops.Properties
 	staged  []stage.File
+
+	continuation continuation
 }
 
 // Backup is the archive that is restored.
@@ -117,7 +127,7 @@ func NewPlan(a *archive.Archive, o Options) (*Plan, error) {
 		Brokers: []Broker{}, Warnings: []string{}, Steps: []Step{}, opts: o, archive: a,
 	}
 	for _, step := range []func() error{
-		p.readBackup, p.decideDirectoryID, p.decideQuorumState, p.listFiles, p.compareBrokers,
+		p.readBackup, p.decideDirectoryID, p.decideRole, p.planAdvance, p.decideQuorumState, p.listFiles, p.compareBrokers,
 	} {
 		if err := step(); err != nil {
 			return nil, err

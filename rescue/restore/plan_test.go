@@ -37,6 +37,7 @@ const (
 )
 
 // node1 are the files and the details of a backup of node 1; change may change both.
+// Its log has no metadata, so nothing is advanced; image_test.go restores real logs.
 func node1(dynamic bool, change func(files map[string]string, d *backup.Details)) (map[string]string, *backup.Details) {
 	files := map[string]string{
 		"meta.properties":      "#\n#Sat Nov 21 06:01:01 UTC 2026\nnode.id=1\ndirectory.id=" + first + "\nversion=1\ncluster.id=" + cluster + "\n",
@@ -188,7 +189,7 @@ type choice struct {
 	warnings    []string // the beginnings
 }
 
-const forgets = "node %d votes together with nodes "
+const forgets = "DO NOT START NODE %d IF ANOTHER VOTER (nodes "
 
 func as(node int32, directory string) func(*restore.Options) {
 	return func(o *restore.Options) { o.Node, o.DirectoryID = node, directory }

@@ -48,6 +48,11 @@ func (p *Plan) voter() (backup.Voter, bool) {
 
 func (p *Plan) votes() bool { return p.Role == StaticVoter || p.Role == DynamicVoter }
 
+func (p *Plan) decideRole() error {
+	p.Role = p.role()
+	return nil
+}
+
 func (p *Plan) role() Role {
 	v, found := p.voter()
 	switch {
@@ -66,14 +71,16 @@ func (p *Plan) role() Role {
 const (
 	stateKept = "kept"
 	stateNext = "next epoch"
+	stateNew  = "new epoch"
 	stateNone = "none"
 )
 
 // decideQuorumState keeps the vote of the node that cast it: it must not vote again in that epoch. Any other identity begins in the
 // next epoch, of which nobody has heard. It may have led the epoch of the backup, and a voter that does not know so dies when another
 // says it: "Cannot transition to Follower with leader 3 and epoch 2 since it matches the local node.id" (seen on 4.3.1).
+// A log that advances producer IDs and epochs ends in a new epoch, in which no node has voted.
 func (p *Plan) decideQuorumState() error {
-	p.Role, p.QuorumState = p.role(), stateNone
+	p.QuorumState = stateNone
 	text, err := fs.ReadFile(p.archive.FS, quorumStateName)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -85,13 +92,19 @@ func (p *Plan) decideQuorumState() error {
 	if err != nil {
 		return refuse("use another backup", "%s: %s: %v", p.opts.File, quorumStateName, err)
 	}
-	if p.sameNode() && p.Role != FormerVoter {
+	if p.sameNode() && p.Role != FormerVoter && !p.advances() {
 		p.QuorumState = stateKept
 		return nil
 	}
 	next.LeaderID, next.VotedID, next.VotedDirectoryID = -1, -1, clusterid.ID{}
-	next.LeaderEpoch = max(next.LeaderEpoch, p.details.LastEpoch) + 1
-	p.QuorumState, p.quorum = stateNext, next.Marshal()
+	if p.advances() {
+		p.QuorumState = stateNew
+		next.LeaderEpoch = p.continuation.epoch
+	} else {
+		p.QuorumState = stateNext
+		next.LeaderEpoch = max(next.LeaderEpoch, p.details.LastEpoch) + 1
+	}
+	p.quorum = next.Marshal()
 	return nil
 }
 
@@ -100,13 +113,18 @@ func (p *Plan) listFiles() error {
 		switch {
 		case entry.Name == metaprops.Name:
 			continue
+		case slices.ContainsFunc(p.continuation.files, func(f stage.File) bool { return f.Path == entry.Name }):
+			continue
 		case entry.Name != metalog.BootstrapName && path.Dir(entry.Name) != metalog.PartitionDir:
 			return refuse("give a file that kraftctl backup wrote", "%s holds %q, which is no file of a node's metadata", p.opts.File, entry.Name)
-		case entry.Name == quorumStateName && p.QuorumState == stateNext:
+		case entry.Name == quorumStateName && p.quorum != nil:
 			p.add(stage.Bytes(entry.Name, 0o666, p.quorum), writtenNew)
 			continue
 		}
 		p.add(p.stagedFile(entry), fromBackup)
+	}
+	for _, file := range p.continuation.files {
+		p.add(file, writtenNew)
 	}
 	p.Files = append(p.Files, File{Path: metaprops.Name, Origin: writtenNew})
 	return nil
@@ -154,7 +172,7 @@ func (p *Plan) compareBrokers() error {
 	if len(p.opts.Brokers) == 0 {
 		return nil
 	}
-	log, err := metalog.OpenLog(p.archive.FS, metalog.PartitionDir, path.Join(p.opts.File, metalog.PartitionDir))
+	log, err := p.openLog()
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func (p *Plan) next() {
 	case p.Role == DynamicVoter && len(p.details.Voters) == 1, p.Role == StaticVoter && len(p.otherVoters()) == 0:
 		add(fmt.Sprintf("Start node %d. It is the only voter, and leads.", p.NodeID))
 	case p.votes():
-		add(fmt.Sprintf("If all voters are lost, restore the others from this backup, too. Then start them: a majority of the %d voters elects a leader.",
+		add(fmt.Sprintf("Restore the other voters from this same backup. Then start them: a majority of the %d voters elects a leader.",
 			len(p.details.Voters)), p.siblings()...)
 	case p.Role == FormerVoter && len(p.details.Voters) == 1:
 		add("Make it a quorum of its own:", "kraftctl recover "+text.ShellQuote(p.Directory)+" --force-standalone")
@@ -107,7 +107,11 @@ func (p *Plan) Text() string {
 		state += ": the node's own vote still counts"
 	}
 	fmt.Fprintf(out, "\tholds %s\ncluster ID\t%s\nnode ID\t%s\n", d.Objects, p.ClusterID, node)
-	fmt.Fprintf(out, "directory ID\t%s\nin the quorum\t%s%s\nquorum-state\t%s\n\nfiles\n", p.directoryText(), p.Role, p.votersText(), state)
+	fmt.Fprintf(out, "directory ID\t%s\nin the quorum\t%s%s\nquorum-state\t%s\n", p.directoryText(), p.Role, p.votersText(), state)
+	if p.advances() {
+		fmt.Fprintf(out, "advance\t%s\n", p.Advance)
+	}
+	fmt.Fprint(out, "\nfiles\n")
 	for _, file := range p.Files {
 		fmt.Fprintf(out, "  %s\t%s", file.Path, originTexts[file.Origin])
 		if file.Path != metaprops.Name {
@@ -137,6 +141,7 @@ var originTexts = map[string]string{fromBackup: "from the backup", writtenNew: "
 var quorumStateTexts = map[string]string{
 	stateKept: "as in the backup",
 	stateNext: "the epoch after that of the backup, without leader and vote, which belong to another node",
+	stateNew:  "the new epoch of the restored log, without a leader or a vote",
 	stateNone: "none in the backup; Kafka takes the epoch from the log",
 }
 
@@ -186,6 +191,10 @@ func (p *Plan) warn() {
 			cmp.Or(d.LastTime, "unknown"), text.ShellQuote(p.opts.File), text.ShellQuote(p.Directory))
 	}
 	p.warnOfQuorum()
+	if p.advances() {
+		p.warnf("take a new backup as soon as the cluster is running. Restoring this backup again after clients have written would reuse producer IDs and leader epochs")
+	}
+	p.Warnings = append(p.Warnings, p.Advance.Warnings()...)
 	if d.DirectoryID != "" && p.DirectoryChoice == choiceNone {
 		p.warnf("the directory ID %s is left out, because Kafka %s writes none. A later release creates a new one", d.DirectoryID, p.opts.Release)
 	}
@@ -205,13 +214,13 @@ func (p *Plan) warn() {
 func (p *Plan) warnOfQuorum() {
 	others := p.otherVoters()
 	if p.votes() && len(others) > 0 {
-		then := "then start it only while the others have a leader, and do not stop any of them before it has caught up (kraftctl ready)"
+		instead := "format an empty directory for this node and start it while the other voters have a leader"
 		if p.dynamic() {
-			then = "then do not restore. Format its directory with --no-initial-controllers, start it, and run kraftctl quorum join on it"
+			instead = "format this node with --no-initial-controllers, start it, and run kraftctl quorum join on it"
 		}
-		p.warnf("node %d votes together with %s, but lacks every record from offset %d on and every vote since the backup. "+
-			"That is fine if all voters are lost, or if the backup is of the only survivor. If a majority of the voters still has its disks, this node can help to elect a leader "+
-			"that lacks committed records, or vote twice in an epoch: %s", p.NodeID, text.Nodes("node", others), p.details.EndOffset, then)
+		p.warnf("DO NOT START NODE %d IF ANOTHER VOTER (%s) HAS NEWER METADATA. The restored log wins the election, "+
+			"and the other voters then delete every metadata record from offset %d on. If a majority of the voters survives, do not restore: %s",
+			p.NodeID, text.Nodes("node", others), p.details.EndOffset, instead)
 	}
 	if v, _ := p.voter(); p.Role == FormerVoter && len(p.details.Voters) == 1 {
 		p.warnf("the only voter is node %d with the directory ID %s. With another ID it waits forever for a leader: "+
@@ -223,9 +232,11 @@ func (p *Plan) warnOfQuorum() {
 	p.warnf("never run two nodes with ID %d in cluster %s: they corrupt each other's state. "+
 		"To run a copy beside the original cluster, such as for staging, use --cluster-id ID", p.NodeID, p.ClusterID)
 	if !p.dynamic() && p.Role == Observer {
-		p.warnf("node %d does not vote: controller.quorum.voters has %s. A controller votes once it is in that list on every node", p.NodeID, text.Nodes("node", others))
+		p.warnf("node %d does not vote: controller.quorum.voters has %s. A controller votes once it is in that list on every node. "+
+			"Do not start a new quorum from this directory, because its producer IDs and epochs are not advanced; use kraftctl recover --as-node %[1]d for that",
+			p.NodeID, text.Nodes("node", others))
 	}
 	if p.Role == Unknown {
-		p.warnf("the backup does not name the voters of the quorum. Find out whether others still run before you start this node")
+		p.warnf("the backup does not name the voters of the quorum. Do not start this node if another voter has newer metadata, because the restored log would replace it")
 	}
 }

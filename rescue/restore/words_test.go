@@ -33,10 +33,10 @@ func planOf(t *testing.T, dynamic bool, change func(map[string]string, *backup.D
 
 // What a voter that forgets is advised to do instead: a static one and a dynamic one have different ways.
 func TestAForgetfulVoterGetsTheOtherSteps(t *testing.T) {
-	const common = "node 1 votes together with nodes 2 and 3, but lacks every record from offset 42 on and every vote since the backup. "
+	const common = "DO NOT START NODE 1 IF ANOTHER VOTER (nodes 2 and 3) HAS NEWER METADATA. "
 	for dynamic, end := range map[bool]string{
-		true:  "then do not restore. Format its directory with --no-initial-controllers, start it, and run kraftctl quorum join on it",
-		false: "then start it only while the others have a leader, and do not stop any of them before it has caught up (kraftctl ready)",
+		true:  "do not restore: format this node with --no-initial-controllers, start it, and run kraftctl quorum join on it",
+		false: "do not restore: format an empty directory for this node and start it while the other voters have a leader",
 	} {
 		p := planOf(t, dynamic, nil, nil)
 		if list := ownWarnings(t, p); len(list) != 1 || !strings.HasPrefix(list[0], common) || !strings.HasSuffix(list[0], end) {
@@ -73,7 +73,7 @@ func TestTheLastStep(t *testing.T) {
 			"kraftctl quorum join -c server.properties"},
 		{"a broker of a static quorum", false, nil, as(8, ""), "Start node 8."},
 		{"nobody knows", false, nobody, nil, "Start node 1."},
-		{"one of three", false, nil, nil, "If all voters are lost, restore the others from this backup, too. Then start them: a majority of the 3 voters elects a leader.\n" +
+		{"one of three", false, nil, nil, "Restore the other voters from this same backup. Then start them: a majority of the 3 voters elects a leader.\n" +
 			"kraftctl restore node1.tar.zst DIR --as-node 2\nkraftctl restore node1.tar.zst DIR --as-node 3"},
 	} {
 		p := planOf(t, c.dynamic, c.change, c.options)

@@ -33,7 +33,10 @@ const restoreLong = `Create the log directory DIR from a backup. DIR must be mis
 First look at what else is left: every broker has a copy of the metadata log, usually newer than the backup. Pass the brokers' log directories
 with --broker-dir. If one is newer, restore writes nothing and prints the command that uses it.
 
-Restore a voter only if the whole quorum is lost. While a majority of the voters survives, let the node catch up from them instead.
+Restore a voter only if the whole quorum is lost, and restore every voter from the same backup. A restored voter starts a new Raft epoch, so its log
+replaces the logs of surviving voters. While a majority of the voters survives, format the node and let it catch up from them instead.
+
+The restored log of a voter advances producer IDs, leader epochs and partition epochs, so that values on the brokers' disks are not used again.
 
 The directory is for the node of the backup, or for --as-node ID. By default the same node keeps its directory ID, and another node gets a new one.
 A dynamic quorum knows its voters by both IDs: with a new directory ID, the node has to be added again.

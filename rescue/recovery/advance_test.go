@@ -1,0 +1,234 @@
+package recovery
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+var ordersID = metadata.UUID{0: 1, 15: 1}
+
+// voterWithTopic returns voter 1 of a static quorum of three, with the topic "orders".
+func voterWithTopic(records ...metadata.Record) *node {
+	n := newNode(1).elect(1, 1, 1, 2, 3).add(1, &metadata.TopicRecord{Name: "orders", TopicId: ordersID})
+	for _, r := range records {
+		n.newest(1, r)
+	}
+	return n.heard(1, 1, -1, 1, 2, 3)
+}
+
+func ordersPartition(id, leaderEpoch, partitionEpoch int32) *metadata.PartitionRecord {
+	return &metadata.PartitionRecord{
+		TopicId: ordersID, PartitionId: id, Replicas: []int32{4, 5, 6}, Isr: []int32{4, 5}, Leader: 4,
+		LeaderEpoch: leaderEpoch, PartitionEpoch: partitionEpoch,
+	}
+}
+
+var withoutVoters2And3 = Options{Dead: []int32{2, 3}, Node: -1}
+
+// loadStrictly returns the state of a log, and fails the test on any record that does not fit.
+func loadStrictly(t *testing.T, log *metalog.Log) *image.Image {
+	t.Helper()
+	states := image.States{Log: log, Options: image.Options{
+		Release:   release.Newest(),
+		OnProblem: func(p image.Problem) { t.Errorf("replay problem: %+v", p) },
+		Damaged:   func(d *metalog.Damage) { t.Errorf("damage: %v", d) },
+	}}
+	state, err := states.Before(image.End)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return state
+}
+
+// counters are the next producer ID and the epochs of orders-0.
+type counters struct {
+	producerID                  int64
+	leaderEpoch, partitionEpoch int32
+}
+
+func countersOf(t *testing.T, log *metalog.Log) counters {
+	t.Helper()
+	state := loadStrictly(t, log)
+	part, _ := state.Topics.ByID(ordersID).Partition(0)
+	return counters{nextProducerID(state), part.LeaderEpoch, part.Epoch}
+}
+
+func TestSeedAdvancesCounters(t *testing.T) {
+	producerIDs := func(next int64) metadata.Record { return &metadata.ProducerIdsRecord{NextProducerId: next} }
+	tests := []struct {
+		name    string
+		records []metadata.Record
+		want    counters
+		limited int
+		added   int64 // the number of records after the LeaderChange
+	}{
+		{"usual", []metadata.Record{producerIDs(3000), ordersPartition(0, 3, 5)}, counters{1e12 + 3000, 1e6 + 3, 1e6 + 5}, 0, 2},
+		{"no ProducerIdsRecord", []metadata.Record{ordersPartition(0, 0, 0)}, counters{1e12, 1e6, 1e6}, 0, 2},
+		{
+			"open transaction",
+			[]metadata.Record{ordersPartition(0, 3, 5), &metadata.BeginTransactionRecord{}, ordersPartition(1, 0, 0)},
+			counters{1e12, 1e6 + 3, 1e6 + 5}, 0, 3,
+		},
+		{
+			"near the limit",
+			[]metadata.Record{producerIDs(math.MaxInt64 - 10_000), ordersPartition(0, math.MaxInt32-100, 5)},
+			counters{math.MaxInt64 - 5000, math.MaxInt32 - 50, 1e6 + 5}, 2, 2,
+		},
+		{
+			"at the limit",
+			[]metadata.Record{producerIDs(math.MaxInt64), ordersPartition(0, math.MaxInt32, math.MaxInt32)},
+			counters{math.MaxInt64, math.MaxInt32, math.MaxInt32}, 3, 0,
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			p := planned(t, withoutVoters2And3, voterWithTopic(test.records...))
+			if got := countersOf(t, madeLog(t, p)); got != test.want {
+				t.Errorf("counters = %+v, want %+v", got, test.want)
+			}
+			if added := p.Seed.EndOffset - p.Loss.Kept - 1; added != test.added {
+				t.Errorf("the seed adds %d metadata records, want %d", added, test.added)
+			}
+			warned := strings.Contains(Text(p), "would overflow")
+			if p.Advance.Limited != test.limited || warned != (test.limited > 0) {
+				t.Errorf("limited = %d, warned = %t; want %d limited counters", p.Advance.Limited, warned, test.limited)
+			}
+		})
+	}
+}
+
+func TestRepeatedRecoveriesAdvanceFurther(t *testing.T) {
+	old := voterWithTopic(ordersPartition(0, 3, 5))
+	first := madeLog(t, planned(t, withoutVoters2And3, old))
+	want := counters{2e12, 2e6 + 3, 2e6 + 5}
+
+	second, err := NewPlan(copiesOfLogs(t, first), withoutVoters2And3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := countersOf(t, madeLog(t, second)); got != want {
+		t.Errorf("recovery from the first seed: counters = %+v, want %+v", got, want)
+	}
+
+	// The old log is recovered again, by a node that has voted since the first recovery.
+	again := planned(t, withoutVoters2And3, old.heard(epochStep+4, -1, 1, 1, 2, 3))
+	if got := countersOf(t, madeLog(t, again)); got != want {
+		t.Errorf("second recovery from the old log: counters = %+v, want %+v", got, want)
+	}
+}
+
+func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
+	reassigning := ordersPartition(0, 3, 5)
+	reassigning.AddingReplicas = []int32{6}
+	reassigning.RemovingReplicas = []int32{5}
+	reassigning.LeaderRecoveryState = image.Recovering
+	jbod := ordersPartition(1, 3, 5)
+	jbod.Directories = []metadata.UUID{diskOf(4, 0), diskOf(5, 1), {}}
+	elr := ordersPartition(2, 3, 5)
+	elr.EligibleLeaderReplicas = []int32{6}
+	offline := ordersPartition(3, 3, 5)
+	offline.Leader = image.NoLeader
+	offline.Isr = nil
+	offline.LastKnownElr = []int32{4}
+
+	source := voterWithTopic(reassigning, jbod, elr, offline)
+	p := planned(t, withoutVoters2And3, source)
+	seed := madeLog(t, p)
+	for _, change := range image.Diff(loadStrictly(t, source.open(t)), loadStrictly(t, seed)) {
+		if change.Path != "/quorum" && !isAdvance(change) {
+			t.Errorf("unexpected change: %+v", change)
+		}
+	}
+
+	var versions []int16
+	for r, err := range seed.Records(metalog.Since(0)) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, ok := r.Record.(*metadata.PartitionRecord); ok && r.Epoch == p.Seed.Epoch {
+			versions = append(versions, r.Version)
+		}
+	}
+	if want := []int16{0, 1, 2, 2}; !slices.Equal(versions, want) {
+		t.Errorf("PartitionRecord versions = %v, want %v", versions, want)
+	}
+}
+
+// isAdvance reports whether a change affects only producer IDs or the epochs of a partition.
+func isAdvance(change image.Change) bool {
+	isOther := func(f image.FieldChange) bool { return f.Name != "leaderEpoch" && f.Name != "partitionEpoch" }
+	return change.Path == "/producerIds" || !slices.ContainsFunc(change.Fields, isOther)
+}
+
+func TestTailBatchesAreBounded(t *testing.T) {
+	wide := make([]int32, 150)
+	for i := range wide {
+		wide[i] = 4 + int32(i)
+	}
+	for name, replicas := range map[string][]int32{"many records": {4}, "large records": wide} {
+		t.Run(name, func(t *testing.T) {
+			const partitions = batchRecords + 200
+			source := voterWithTopic()
+			for id := range int32(partitions) {
+				r := ordersPartition(id, 0, 0)
+				r.Replicas = replicas
+				r.Isr = replicas
+				source.add(1, r)
+			}
+
+			p := planned(t, withoutVoters2And3, source)
+			seed := madeLog(t, p)
+			for b, err := range seed.Batches(p.Loss.Kept) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				if b.Count > batchRecords || b.Size() > 1<<20 {
+					t.Errorf("the batch at offset %d has %d records and %d bytes", b.BaseOffset, b.Count, b.Size())
+				}
+			}
+			if same, err := p.goesOn(seed); !same || err != nil {
+				t.Errorf("goesOn(seed) = %t, %v; want true", same, err)
+			}
+			for _, part := range loadStrictly(t, seed).Topics.All() {
+				if part.LeaderEpoch != epochMargin {
+					t.Fatalf("partition %d has leader epoch %d, want %d", part.ID, part.LeaderEpoch, epochMargin)
+				}
+			}
+		})
+	}
+}
+
+func TestLogWithoutMetadataStaysEmpty(t *testing.T) {
+	p := planned(t, withoutVoters2And3, newNode(1).elect(1, 1, 1, 2, 3))
+	if added := p.Seed.EndOffset - p.Loss.Kept; added != 1 {
+		t.Errorf("the seed adds %d records, want only a LeaderChange", added)
+	}
+}
+
+func TestRestoreTailsOfDifferentBackupsHaveDifferentEpochs(t *testing.T) {
+	epochOf := func(n *node) int32 {
+		tail, err := RestoreTail(copiesOf(t, n)[0], []int32{1, 2, 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return tail.Epoch
+	}
+	one := voterWithTopic(ordersPartition(0, 3, 5))
+	epoch := epochOf(one)
+	if same := epochOf(one.clone(2)); same != epoch {
+		t.Errorf("the same log on another node has epoch %d, want %d", same, epoch)
+	}
+	if longer := epochOf(one.clone(2).noop(1, 1)); longer == epoch {
+		t.Errorf("a longer log also has epoch %d", epoch)
+	}
+	if recovered := planned(t, withoutVoters2And3, one).Seed.Epoch; recovered == epoch {
+		t.Errorf("recover and restore both use epoch %d", epoch)
+	}
+}

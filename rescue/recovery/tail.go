@@ -1,0 +1,194 @@
+package recovery
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// A batch ends at whichever of these limits it reaches first. Kafka accepts metadata
+// batches of up to 8 MiB.
+const (
+	batchRecords = 1000
+	batchBytes   = 512 << 10
+)
+
+// A Tail is the batches that a recovery appends to a metadata log, in a new Raft epoch.
+// It has a record for every partition, so the batches are generated each time they are
+// read instead of being kept in memory.
+type Tail struct {
+	Offset  int64 // the offset of the first record
+	Epoch   int32 // the Raft epoch of every batch
+	Advance Advance
+
+	time    int64              // the timestamp of every record, in ms since 1970
+	control []metadata.Control // the first batch, which starts the epoch
+	base    *replayed          // the state before Offset
+	changes [][]byte           // framed metadata records that follow the advance
+}
+
+// nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
+func nextSeedEpoch(last int32) (int32, error) {
+	if last > math.MaxInt32-2*epochStep {
+		return 0, refuse("leave that copy out: its epoch was damaged, or changed by hand", "epoch %d is so large that none is left above it", last)
+	}
+	return (max(last, 0)+epochStep/10)/epochStep*epochStep + epochStep, nil
+}
+
+// RestoreTail returns the tail that advances producer IDs and epochs in a restored backup
+// of a quorum with the given voters. It returns nil if the backup has no metadata.
+//
+// Every voter is restored separately, and Raft assumes that two logs with the same epoch
+// at the same offset are identical up to there. The tail therefore depends only on the
+// backup, never on the node or the time of the restore.
+func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
+	if backup.Prefix == nil {
+		return nil, nil
+	}
+	valid, err := backup.Valid()
+	if err != nil {
+		return nil, err
+	}
+	base, err := replay(valid)
+	if err != nil {
+		return nil, err
+	}
+	epoch, err := nextSeedEpoch(backup.CurrentEpoch())
+	if err != nil {
+		return nil, err
+	}
+
+	if voters = union(voters); len(voters) == 0 {
+		voters = []int32{backup.NodeID}
+	}
+
+	// Voters that are restored from different backups by mistake get different tails.
+	// Separate epochs let Raft detect that, so that one log replaces the others.
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %v", backup.End, backup.LastEpoch, backup.LastTime, voters))
+	epoch += 1 + int32(binary.BigEndian.Uint32(sum[:])%(epochStep/2))
+
+	advance := planAdvance(base.state, backup.LastEpoch, epoch)
+	if advance == (Advance{}) {
+		return nil, nil
+	}
+	return &Tail{
+		Offset:  backup.End,
+		Epoch:   epoch,
+		Advance: advance,
+		time:    max(backup.LastTime, 0),
+		control: []metadata.Control{leaderChange(voters[0], voters)},
+		base:    base,
+	}, nil
+}
+
+// leaderChange returns the control record with which leader starts an epoch.
+func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
+	message := &metadata.LeaderChangeMessage{LeaderId: leader, GrantingVoters: []metadata.LeaderChangeVoter{{VoterId: leader}}}
+	for _, id := range voters {
+		message.Voters = append(message.Voters, metadata.LeaderChangeVoter{VoterId: id})
+	}
+	return message
+}
+
+// advanceRecords yields the framed metadata records that precede the changes.
+func (t *Tail) advanceRecords(yield func([]byte) bool) {
+	// Inside a transaction that never ends, the records would have no effect.
+	hasRecords := t.Advance != Advance{} || len(t.changes) > 0
+	if t.base.open >= 0 && hasRecords && !yield(metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0)) {
+		return
+	}
+	t.Advance.records(t.base.state)(yield)
+}
+
+// batches yields the encoded batches. Each is valid until the next one is yielded.
+func (t *Tail) batches(yield func([]byte) bool) {
+	out := metalog.Batches{Next: t.Offset, Epoch: t.Epoch}
+	out.Control(t.time, t.control...)
+	if !yield(out.Data) {
+		return
+	}
+
+	// The advance restates each partition as it was, so the changes must follow it. They
+	// start a new batch, so that a seed without changes is a prefix of a seed with them.
+	for _, records := range []iter.Seq[[]byte]{t.advanceRecords, slices.Values(t.changes)} {
+		for values := range groupIntoBatches(records) {
+			out.Data = out.Data[:0]
+			out.Values(t.time, values...)
+			if !yield(out.Data) {
+				return
+			}
+		}
+	}
+}
+
+// groupIntoBatches yields the records of one batch at a time.
+func groupIntoBatches(records iter.Seq[[]byte]) iter.Seq[[][]byte] {
+	return func(yield func([][]byte) bool) {
+		var values [][]byte
+		size := 0
+		for value := range records {
+			values = append(values, value)
+			size += len(value)
+			if len(values) < batchRecords && size < batchBytes {
+				continue
+			}
+			if !yield(values) {
+				return
+			}
+			values = values[:0]
+			size = 0
+		}
+		if len(values) > 0 {
+			yield(values)
+		}
+	}
+}
+
+// measure returns the offset after the tail, its size in bytes, and its Seed.CRC.
+func (t *Tail) measure() (endOffset, size int64, crc uint32) {
+	for data := range t.batches {
+		b, _ := record.ParseHeader(data) // cannot fail: the batch was just encoded
+		endOffset = b.NextOffset()
+		size += int64(len(data))
+		crc = addCRC(crc, &b)
+	}
+	return endOffset, size, crc
+}
+
+// Open returns a reader of the batches, as they appear in a log segment.
+func (t *Tail) Open() io.ReadCloser {
+	next, stop := iter.Pull(t.batches)
+	return &tailReader{next: next, stop: stop}
+}
+
+type tailReader struct {
+	next   func() ([]byte, bool)
+	stop   func()
+	unread []byte
+}
+
+func (r *tailReader) Read(p []byte) (int, error) {
+	if len(r.unread) == 0 {
+		var ok bool
+		if r.unread, ok = r.next(); !ok {
+			return 0, io.EOF
+		}
+	}
+	n := copy(p, r.unread)
+	r.unread = r.unread[n:]
+	return n, nil
+}
+
+func (r *tailReader) Close() error {
+	r.stop()
+	return nil
+}
