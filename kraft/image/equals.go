@@ -36,9 +36,12 @@ type matching struct {
 	alike                      metadata.Alike[partition]
 }
 
-// ofOthers reports whether the value of a record is of none of the types that change topics and their partitions.
+// ofOthers reports whether the value of a record is of none of the types that change
+// topics and their partitions. BeginTransaction counts as such a type: records are compared
+// as they are read, but those of a transaction may never take effect.
 var ofOthers = metadata.Except((*metadata.TopicRecord)(nil), (*metadata.RemoveTopicRecord)(nil),
-	(*metadata.PartitionRecord)(nil), (*metadata.PartitionChangeRecord)(nil), (*metadata.ClearElrRecord)(nil))
+	(*metadata.PartitionRecord)(nil), (*metadata.PartitionChangeRecord)(nil), (*metadata.ClearElrRecord)(nil),
+	(*metadata.BeginTransactionRecord)(nil))
 
 // same reports whether the value of a record makes a topic or partition as it is.
 func (m *matching) same(value []byte) bool {

@@ -39,6 +39,9 @@ func (s *States) Before(end int64) (*Image, error) {
 			return nil, err
 		}
 		if fine {
+			// If the log ended before the requested offset, a running node may still append
+			// the records in between. The next state must not skip them.
+			s.end = min(end, b.img.Provenance.Offset+1)
 			s.last = b
 			return b.img, nil
 		}
@@ -49,7 +52,7 @@ func (s *States) Before(end int64) (*Image, error) {
 	}
 	defer r.Close()
 	b.img = b.img.clone(func(metadata.UUID) bool { return true })
-	img, err := b.load(r.Records(s.Skip), end)
+	img, err := b.load(r.Records(s.Skip, nil), end)
 	if err == nil {
 		s.last = b
 	}

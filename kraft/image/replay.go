@@ -31,9 +31,8 @@ type Builder struct {
 	covered *int64 // the time of the last record a snapshot covers
 	failed  bool   // something is wrong with the records, or they cannot be read, so that a share does not go on
 	names   map[string]string
-	// alike has the states of partitions by the records that made them; value is that of the record that is applied next, if [Builder.Repeated] saw it.
+	// alike caches the partition state that an encoded PartitionRecord produces.
 	alike metadata.Alike[partition]
-	value []byte
 }
 
 // NewBuilder begins with the empty image.
@@ -60,6 +59,10 @@ func (b *Builder) Step(s *metalog.Step) {
 	b.at = s.Record
 	switch r := s.Record.Record.(type) {
 	case nil:
+		if s.Encoded {
+			b.repeatedPartition(s.Value)
+			break
+		}
 		b.control(s.Control)
 		if b.inSnapshot() {
 			return

@@ -69,28 +69,38 @@ func (b *Builder) partition(r *metadata.PartitionRecord) {
 	p := topic.put(r.PartitionId)
 	*p = topic.lists.made(r)
 	b.checkLeader(topic, r.PartitionId, p)
-	b.alike.Keep(b.value, func() partition { return *p })
+	b.alike.Keep(b.at.Value, func() partition { return *p })
 }
 
-// Repeated applies a record by its value, before it is decoded, when it makes a partition with a state that another one had, as nearly all records of a
-// snapshot do. It can be the Skip of a span whose other records are applied one after the other.
+// Repeated reports whether value is a PartitionRecord that differs from an earlier one
+// only in its topic ID and partition number, as nearly all records of a snapshot do.
+// The builder can apply such a record without decoding it, so Repeated is meant to be
+// the [metalog.Span.LeaveEncoded] function of the records that the builder is given.
+// It does not change the builder.
 func (b *Builder) Repeated(value []byte) bool {
-	b.value = nil
-	if b.inside {
-		return false
+	_, ok := b.alike.Of(value)
+	return ok
+}
+
+// repeatedPartition applies an encoded record that [Builder.Repeated] selected.
+func (b *Builder) repeatedPartition(value []byte) {
+	topicID, number, _ := metadata.PartitionOf(value)
+	topic := b.img.Topics.ByID(topicID)
+	state, cached := b.alike.Of(value)
+	if cached && topic != nil && topic.find(number) == nil {
+		p := topic.put(number)
+		*p = state
+		b.checkLeader(topic, number, p)
+		return
 	}
-	b.value = value
-	state, ok := b.alike.Of(value)
-	if !ok {
-		return false
+
+	// The record contradicts the state. The ordinary path reports how.
+	rec, _, err := metadata.Decode(value)
+	if err != nil {
+		b.problem(UnknownRecord, "", true, "%v", err)
+		return
 	}
-	id, number, _ := metadata.PartitionOf(value)
-	topic := b.img.Topics.ByID(id)
-	if topic == nil || topic.find(number) != nil {
-		return false
-	}
-	*topic.put(number) = state
-	return true
+	b.effect(rec)
 }
 
 func (b *Builder) partitionChange(r *metadata.PartitionChangeRecord) {

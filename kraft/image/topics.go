@@ -224,8 +224,7 @@ func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) 
 		}
 		wg.Go(func() {
 			s.begin(b)
-			records := r.Records(func(value []byte) bool { return skip != nil && skip(value) || s.Repeated(value) })
-			if _, err := s.load(records, End); err != nil {
+			if _, err := s.load(r.Records(skip, s.Repeated), End); err != nil {
 				s.failed = true
 			}
 		})

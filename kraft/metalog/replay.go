@@ -29,6 +29,10 @@ type Span struct {
 	// Skip passes over records of metadata by their value, before it is decoded; nil passes over none. Of the last one in a batch offset and
 	// time are still there, so that it is known how far a state goes.
 	Skip func(value []byte) bool
+	// LeaveEncoded selects metadata records that are yielded without being decoded; see
+	// [Record.Encoded]. It must select only values that are known to be valid, and it must
+	// not have side effects. If it is nil, all records are decoded.
+	LeaveEncoded func(value []byte) bool
 }
 
 // Until returns what leads to the state before an offset, and no more.
@@ -154,7 +158,7 @@ func (l *Log) Records(s Span) iter.Seq2[*Record, error] {
 			return
 		}
 		defer r.Close()
-		r.Records(s.Skip)(yield)
+		r.Records(s.Skip, s.LeaveEncoded)(yield)
 	}
 }
 
@@ -268,8 +272,9 @@ func (r *Reader) Long() bool {
 // long is how many bytes take some hundredths of a second.
 const long = 16 << 20
 
-// Records iterates over the records as [Log.Records] does, but for those whose value skip passes over; see [Span].
-func (r *Reader) Records(skip func(value []byte) bool) iter.Seq2[*Record, error] {
+// Records iterates over the records as [Log.Records] does. The arguments replace
+// [Span.Skip] and [Span.LeaveEncoded], so that concurrent iterations can each have their own.
+func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for _, d := range r.base.Passed {
 			passed := *d
@@ -278,7 +283,8 @@ func (r *Reader) Records(skip func(value []byte) bool) iter.Seq2[*Record, error]
 				return
 			}
 		}
-		p := &pass{Reader: r, recordDecoder: recordDecoder{skip: skip, yield: yield}, next: r.base.Offset}
+		decoder := recordDecoder{skip: skip, leaveEncoded: leaveEncoded, yield: yield}
+		p := &pass{Reader: r, recordDecoder: decoder, next: r.base.Offset}
 		if r.base.Unknown {
 			p.next = 0
 		}

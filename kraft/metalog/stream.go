@@ -65,6 +65,12 @@ type Record struct {
 	Record    metadata.Record // the metadata record, at version Version; nil for a control record
 	Version   int16
 	Control   metadata.Control // the body of a control record; nil for a metadata record
+
+	// Value is the encoded metadata record. It is set only if the span has a
+	// [Span.LeaveEncoded] function.
+	Value []byte
+	// Encoded reports that [Span.LeaveEncoded] selected the record. Record is then nil.
+	Encoded bool
 }
 
 // InSnapshot reports whether the record was read from a snapshot.
@@ -91,9 +97,10 @@ type recordDecoder struct {
 	dec metadata.Decoder
 	rec Record
 	// from and end bound the offsets, unless end is 0.
-	from, end int64
-	skip      func(value []byte) bool // that of [Span], or nil
-	yield     func(*Record, error) bool
+	from, end    int64
+	skip         func(value []byte) bool // that of [Span], or nil
+	leaveEncoded func(value []byte) bool // that of [Span], or nil
+	yield        func(*Record, error) bool
 }
 
 // file yields the records of a file from a position on; false when no more are wanted.
@@ -143,8 +150,14 @@ func (d *recordDecoder) batch(b *Batch, err error) bool {
 		if inSnapshot {
 			r.Offset, r.Epoch = b.File.Name.Offset-1, b.File.Name.Epoch
 		}
+		r.Value, r.Encoded = nil, false
+		if d.leaveEncoded != nil && !skipped && !b.Control() {
+			r.Value = rec.Value
+			r.Encoded = d.leaveEncoded(rec.Value)
+		}
+
 		var err error
-		if skipped {
+		if skipped || r.Encoded {
 			r.Record, r.Control = nil, nil
 		} else if err = r.Decode(&d.dec, b, rec); err != nil {
 			err = b.Undecodable(offset, offset, err)
@@ -255,14 +268,28 @@ func (t *Transactions) Take(r *Record, do func(*Step) bool) bool {
 		s.Dropped = len(t.held)
 		t.open, t.held = false, nil
 	default:
-		if t.open && r.Record != nil {
-			own := *r
-			own.Record, _, _ = metadata.Decode(metadata.AppendFramed(nil, r.Record, r.Version)) //nolint:errcheck // it was decoded before
-			t.held = append(t.held, own)
+		if t.open && (r.Record != nil || r.Encoded) {
+			t.held = append(t.held, r.detach())
 			return true
 		}
 	}
 	return do(s)
+}
+
+// detach returns a decoded copy of a metadata record that does not alias the reader's memory.
+func (r *Record) detach() Record {
+	var value []byte
+	if r.Encoded {
+		value = slices.Clone(r.Value)
+	} else {
+		value = metadata.AppendFramed(nil, r.Record, r.Version)
+	}
+
+	own := *r
+	own.Value = nil
+	own.Encoded = false
+	own.Record, own.Version, _ = metadata.Decode(value) //nolint:errcheck // the value is known to be valid
+	return own
 }
 
 // commit hands on the records of a transaction that ends at an offset.

@@ -36,7 +36,7 @@ type partitionKey struct {
 func replay(log *metalog.Log) (*replayed, error) {
 	out := &replayed{open: -1, left: map[partitionKey]int32{}}
 	b := image.NewBuilder(image.Options{})
-	for s, err := range log.Replay(metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, Skip: b.Repeated}) {
+	for s, err := range log.Replay(metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.Repeated}) {
 		if err != nil {
 			d, ok := errors.AsType[*metalog.Damage](err)
 			if !ok {
