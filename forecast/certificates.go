@@ -107,7 +107,7 @@ func (n *node) certificates() {
 	if n.IsController() || len(n.ControllerListenerNames) == 0 {
 		return
 	}
-	listener := n.ControllerListenerNames[0]
+	listener := n.ControllerListenerName()
 	switch found, err := n.stores(listener); {
 	case err != nil:
 		n.ends(n.badCertificate(listener, err), "Failed to load SSL keystore")
@@ -214,7 +214,7 @@ func (n *node) refusesController(client *node) error {
 	if !n.IsController() || len(n.ControllerListenerNames) == 0 || len(client.ControllerListenerNames) == 0 {
 		return nil
 	}
-	listener, own := n.ControllerListenerNames[0], client.ControllerListenerNames[0]
+	listener, own := n.ControllerListenerName(), client.ControllerListenerName()
 	if err := n.refusedCertificate(client, listener, own); err != nil {
 		return err
 	}
@@ -234,10 +234,10 @@ func (n *node) refusesController(client *node) error {
 
 // certified returns the user that another node is to a controller by its certificate; "" when that is not known.
 func (n *node) certified(client *node) string {
-	if n.clientAuth(n.ControllerListenerNames[0]) == "none" {
+	if n.clientAuth(n.ControllerListenerName()) == "none" {
 		return "User:ANONYMOUS"
 	}
-	mine, err := client.stores(client.ControllerListenerNames[0])
+	mine, err := client.stores(client.ControllerListenerName())
 	if err != nil || mine == nil || n.IsSet("ssl.principal.mapping.rules") {
 		return ""
 	}

@@ -22,7 +22,7 @@ func (n *node) refusal(client *node, state *image.Image) string {
 	if len(client.ControllerListenerNames) == 0 || len(n.ControllerListenerNames) == 0 {
 		return "it has no controller.listener.names"
 	}
-	return n.refusedLogin(client, n.ControllerListenerNames[0], client.ControllerListenerNames[0], state)
+	return n.refusedLogin(client, n.ControllerListenerName(), client.ControllerListenerName(), state)
 }
 
 // refusedLogin returns why a listener of a node does not let another node in, which has settings for it under its own name; "" when it does.
@@ -198,7 +198,7 @@ func (n *node) denies(client *node) (user string) {
 		return ""
 	}
 	user = "User:ANONYMOUS"
-	switch asks, err := client.ClientProperties(client.ControllerListenerNames[0]); {
+	switch asks, err := client.ClientProperties(client.ControllerListenerName()); {
 	case err != nil:
 		return ""
 	case asks["security.protocol"] == "SSL":

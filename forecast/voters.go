@@ -22,7 +22,7 @@ func (n *node) recorded(id int32) (config.Voter, bool) {
 		return config.Voter{}, false
 	}
 	for _, e := range n.state.Voters[id].Endpoints {
-		if strings.EqualFold(e.Name, n.ControllerListenerNames[0]) {
+		if strings.EqualFold(e.Name, n.ControllerListenerName()) {
 			return config.Voter{ID: id, HostPort: config.HostPort{Host: e.Host, Port: int(e.Port)}}, true
 		}
 	}
@@ -61,7 +61,7 @@ func (s *situation) renamedListeners() {
 		if i < 0 || !n.IsController() || !n.runs() {
 			continue
 		}
-		own, theirs := n.ControllerListenerNames[0], n.state.Voters[ids[i]].Endpoints[0].Name
+		own, theirs := n.ControllerListenerName(), n.state.Voters[ids[i]].Endpoints[0].Name
 		f := finding.Of("controller-listener-name-differs", n.Place("controller.listener.names"), "%s calls the listener of the controllers %s, and the metadata log %s", n.Title(), own, theirs)
 		f.Why, f.Fix = "The process ends as soon as it looks for another controller.", "Call the listener "+theirs+" again."
 		n.ends(f, fmt.Sprintf("Unknown endpoint for voter id %d for listener name ListenerName(%s)", ids[i], own))

@@ -237,7 +237,7 @@ func (p *planner) warnScram() {
 	case !node.IsController():
 		p.warning("the SCRAM users are never created: this node is only a broker. Give them with --add-scram where a first controller is formatted, " +
 			"or create them in the running cluster with kafka-configs.sh")
-	case len(node.Voters)+len(node.BootstrapServers) > 1 && strings.HasPrefix(mechanism, "SCRAM-") && strings.HasPrefix(node.ProtocolMap[node.ControllerListenerNames[0]], "SASL_"):
+	case len(node.Voters)+len(node.BootstrapServers) > 1 && strings.HasPrefix(mechanism, "SCRAM-") && strings.HasPrefix(node.ProtocolMap[node.ControllerListenerName()], "SASL_"):
 		p.warning("the controllers log in to each other with %s, so none of them ever leads: set sasl.mechanism.controller.protocol to another mechanism", mechanism)
 	}
 }

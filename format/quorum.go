@@ -175,7 +175,7 @@ func (p *planner) quorumRecords() (control []metadata.Control) {
 	for i, v := range p.Voters {
 		ids[i] = v.ID
 	}
-	listener, voters := strings.ToUpper(p.Node.ControllerListenerNames[0]), &metadata.VotersRecord{}
+	listener, voters := strings.ToUpper(p.Node.ControllerListenerName()), &metadata.VotersRecord{}
 	ordered := java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
 	for _, id := range java.HashOrder(ordered, java.IntHash, java.CopyBuckets(len(ids))) { // of a copy of the map
 		v := p.Voters[slices.Index(ids, id)]

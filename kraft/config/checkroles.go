@@ -203,7 +203,7 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 			found = append(found, e)
 		} else if l, ok := find(c.Listeners, named); ok {
 			if l.Host == "" || l.Host == nonRoutable {
-				if l.Host = ""; written == c.ControllerListenerNames[0] && c.since(release.V4_2) && !c.votersRoutable() {
+				if l.Host = ""; written == c.ControllerListenerName() && c.since(release.V4_2) && !c.votersRoutable() {
 					return nil, false
 				}
 			}

@@ -27,7 +27,7 @@ func (n *Node) RefusedLater() []Late {
 	found := n.refusedSettings()
 	names := endpointNames(n.Listeners)
 	if len(n.ControllerListenerNames) > 0 { // brokers connect to it, and do not open it
-		names = append(names, strings.ToUpper(n.ControllerListenerNames[0]))
+		names = append(names, strings.ToUpper(n.ControllerListenerName()))
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {

@@ -91,6 +91,16 @@ func (n *Node) IsBroker() bool { return n.Roles.Broker }
 // IsController reports whether the node has the controller role.
 func (n *Node) IsController() bool { return n.Roles.Controller }
 
+// ControllerListenerName returns the first entry of controller.listener.names, which is
+// the listener that the node uses to connect to controllers. It returns "" if there is no
+// entry, as in ZooKeeper mode or in a configuration that Kafka rejects.
+func (n *Node) ControllerListenerName() string {
+	if len(n.ControllerListenerNames) == 0 {
+		return ""
+	}
+	return n.ControllerListenerNames[0]
+}
+
 // VoterIDs returns the IDs of controller.quorum.voters, sorted, each once.
 func (n *Node) VoterIDs() (ids []int32) {
 	for _, v := range n.Voters {

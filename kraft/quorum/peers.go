@@ -53,7 +53,7 @@ func Controllers(node *config.Node) remote.Options {
 		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names", "%s names no controllers", node.File)
 		return remote.Options{Unusable: err}
 	}
-	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerNames[0])
+	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerName())
 	o.ReadFile = node.Disk.ReadFile
 	return o
 }
@@ -82,7 +82,7 @@ func Listeners(node *config.Node) ([]Listener, error) {
 		if len(others.Servers) == 0 {
 			return nil, others.Unusable
 		}
-		o, err := own(node, node.ControllerListenerNames[0], node.AdvertisedControllerListeners, others)
+		o, err := own(node, node.ControllerListenerName(), node.AdvertisedControllerListeners, others)
 		if err != nil {
 			return nil, err
 		}
