@@ -116,7 +116,9 @@ func (s *scan) read(c *Copy) error {
 			s.kept = metalog.OffsetAndEpoch{Epoch: max(s.kept.Epoch, b.LeaderEpoch), Offset: b.NextOffset()}
 		}
 		if joined {
-			s.add(&b)
+			if err := s.add(c.Log, &b); err != nil {
+				return err
+			}
 			s.partialTail = false
 		}
 	}
@@ -183,7 +185,24 @@ func (r Run) upTo(epoch int32) *Run {
 	return &r
 }
 
-func (s *scan) add(b *metalog.Batch) {
+// hasLaterElection reports whether a LeaderChange record follows a batch in the same epoch.
+// Kafka 3.3 and 3.5 can write a new controller's first metadata records before that record.
+func hasLaterElection(log *metalog.Log, first *metalog.Batch) (bool, error) {
+	var reader controls
+	for b, err := range log.Batches(first.NextOffset()) {
+		if err != nil || b.LeaderEpoch != first.LeaderEpoch {
+			return false, notDamage(err)
+		}
+		if elections, _ := reader.read(&b); len(elections) > 0 {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// add appends a batch of log to the current run, or starts a new run with the batch.
+// It returns an error only if the log cannot be read.
+func (s *scan) add(log *metalog.Log, b *metalog.Batch) error {
 	elections, sets := s.controls.read(b)
 	s.restore(b, len(elections) > 0)
 	if s.now != nil {
@@ -191,8 +210,15 @@ func (s *scan) add(b *metalog.Batch) {
 		case b.LeaderEpoch < last:
 			s.before, s.now = s.now, s.now.upTo(b.LeaderEpoch)
 			s.close()
-		case b.LeaderEpoch > last && (len(elections) == 0 || elections[0].offset != b.BaseOffset):
-			s.close() // the first record of a leader is LeaderChange
+		case b.LeaderEpoch > last && len(elections) == 0:
+			// No checksum covers the epoch, so only an election shows that it is genuine.
+			elected, err := hasLaterElection(log, b)
+			if err != nil {
+				return err
+			}
+			if !elected {
+				s.close()
+			}
 		}
 	}
 	if s.now == nil {
@@ -216,6 +242,7 @@ func (s *scan) add(b *metalog.Batch) {
 	n.End, n.LastEpoch, n.LastTime = b.NextOffset(), b.LeaderEpoch, b.MaxTimestamp
 	n.elections, n.sets = append(n.elections, elections...), append(n.sets, sets...)
 	n.reads = s.controls.appendReads(n.reads, b)
+	return nil
 }
 
 // is reports whether two runs begin at the same batch.

@@ -137,7 +137,7 @@ type Summary struct {
 // Epoch is where a leader epoch begins in a file.
 type Epoch struct {
 	metalog.EpochStart
-	Elected bool `json:"-"` // it begins with a LeaderChange record, as it does in a log
+	Elected bool `json:"-"` // the file has a LeaderChange record of this epoch
 }
 
 // MaxDamage bounds how many damaged regions of a file are kept.
@@ -227,7 +227,10 @@ func (w *counter) entry(e *metalog.Entry) bool {
 	p.FirstTime, p.LastTime = min(p.FirstTime, b.MaxTimestamp), max(p.LastTime, b.MaxTimestamp)
 	if n := len(p.Epochs); n == 0 || p.Epochs[n-1].Epoch != b.LeaderEpoch {
 		start := metalog.EpochStart{Epoch: b.LeaderEpoch, Offset: b.BaseOffset}
-		p.Epochs = append(p.Epochs, Epoch{EpochStart: start, Elected: w.elects(b)})
+		p.Epochs = append(p.Epochs, Epoch{EpochStart: start})
+	}
+	if w.hasLeaderChange(b) {
+		p.Epochs[len(p.Epochs)-1].Elected = true
 	}
 	if w.check != nil {
 		if d := w.check(b); d != nil {
@@ -238,9 +241,12 @@ func (w *counter) entry(e *metalog.Entry) bool {
 	return true
 }
 
-func (w *counter) elects(b *metalog.Batch) bool {
+func (w *counter) hasLeaderChange(b *metalog.Batch) bool {
+	if !b.Control() {
+		return false
+	}
 	w.it.Start(&b.Batch, b.Data)
-	return b.Control() && w.it.Next() && b.TypeOf(w.it.Record()).String() == "LEADER_CHANGE"
+	return w.it.Next() && b.TypeOf(w.it.Record()).String() == "LEADER_CHANGE"
 }
 
 func (w *counter) walk(b *metalog.Batch) {
@@ -287,6 +293,8 @@ func (w *counter) Deliver() (bool, error) {
 	for _, e := range p.Epochs {
 		if n := len(s.Epochs); n == 0 || s.Epochs[n-1].Epoch != e.Epoch {
 			s.Epochs = append(s.Epochs, e)
+		} else if e.Elected {
+			s.Epochs[n-1].Elected = true
 		}
 	}
 	for _, d := range p.Damage {

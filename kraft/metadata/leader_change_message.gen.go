@@ -4,7 +4,7 @@ package metadata
 
 import "github.com/kraftctl/kraftctl/internal/wire"
 
-// LeaderChangeMessage is the first record of every epoch: who won the election, among which voters, and who voted for it.
+// LeaderChangeMessage is the record of the election that began an epoch: who won the election, among which voters, and who voted for it.
 //
 // Control record type 2, versions 0 to 1.
 type LeaderChangeMessage struct {
