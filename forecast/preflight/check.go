@@ -213,6 +213,10 @@ func (c *checker) damage(report *verify.Report) error {
 		if then, ok := without[f.Kind]; ok {
 			found.Fix = "move it away: " + text.Aside(f.Path) + ". " + then
 		}
+		if p.Kind == verify.MissingSegment {
+			found.Fix = "If the active controller has the complete metadata log, start this node to fetch the missing records. " +
+				"Otherwise do not start it: restore the segments, or a backup with kraftctl restore."
+		}
 		if p.Lost != "" {
 			found.Details = append(found.Details, "lost: "+p.Lost)
 		}

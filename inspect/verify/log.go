@@ -21,6 +21,8 @@ func Log(log *metalog.Log) *Report {
 		v.small(log.LogDir().FileName(metaprops.Name), metalog.MetaProperties)
 	}
 	v.segments()
+	v.checkElections()
+	v.checkMissingSegments()
 	v.snapshots()
 	for _, n := range log.Files {
 		if smallChecks[n.Kind] != nil && !n.Deleted && !n.Partial {
@@ -46,10 +48,13 @@ type verifier struct {
 	epochs      []listing.Epoch
 	start, next int64
 	done        map[string]bool
+
+	newEpochs []newEpoch
+	elected   map[int32]bool // the epochs that have a LeaderChange record
 }
 
 func newVerifier(log *metalog.Log) *verifier {
-	return &verifier{log: log, start: -1, next: -1, done: map[string]bool{}}
+	return &verifier{log: log, start: -1, next: -1, done: map[string]bool{}, elected: map[int32]bool{}}
 }
 
 func (v *verifier) add(f *File) *File {
@@ -78,7 +83,7 @@ func (v *verifier) segments() {
 		}
 		v.follows(out, n, i == 0)
 		if !v.ofTopic {
-			v.elections(out, i == 0)
+			v.addEpochs(out, i == 0)
 		}
 		if out.Summary.NextOffset >= 0 {
 			v.next = out.Summary.NextOffset
@@ -129,12 +134,16 @@ func (v *verifier) follows(out *File, n metalog.Name, first bool) {
 	}
 }
 
-// elections checks that epochs rise from segment to segment, and that each begins with its leader's LeaderChange record.
-func (v *verifier) elections(out *File, first bool) {
+// addEpochs records the leader epochs of a segment, and checks that they do not fall
+// below those of the previous segment.
+func (v *verifier) addEpochs(out *File, firstSegment bool) {
 	for i, e := range out.Summary.Epochs {
 		last := int32(-1)
 		if n := len(v.epochs); n > 0 {
 			last = v.epochs[n-1].Epoch
+		}
+		if e.Elected {
+			v.elected[e.Epoch] = true
 		}
 		if e.Epoch == last {
 			continue
@@ -142,10 +151,31 @@ func (v *verifier) elections(out *File, first bool) {
 		if i == 0 && e.Epoch < last {
 			out.wrongAt(metalog.EpochBack, e.Offset, e.Offset, "leader epoch %d follows epoch %d of the segment before", e.Epoch, last).Position = 0
 		}
-		if !e.Elected && e.Epoch > last && !(first && i == 0 && e.Offset > 0) {
-			out.wrongAt(kindElection, e.Offset, e.Offset, "epoch %d begins at offset %d without the LeaderChange record of its leader", e.Epoch, e.Offset)
+
+		// The beginning of the oldest epoch may have been deleted after a snapshot.
+		beganEarlier := firstSegment && i == 0 && e.Offset > 0
+		if e.Epoch > last && !beganEarlier {
+			v.newEpochs = append(v.newEpochs, newEpoch{EpochStart: e.EpochStart, segment: out})
 		}
 		v.epochs = append(v.epochs, e)
+	}
+}
+
+// A newEpoch is a leader epoch whose first record is in the log.
+type newEpoch struct {
+	metalog.EpochStart
+	segment *File // the segment that contains the first record
+}
+
+// checkElections reports the epochs that have no LeaderChange record. The record is usually
+// the first of its epoch, but Kafka 3.3 and 3.5 can write the new controller's first
+// metadata records before it. It may therefore even be in a later segment.
+func (v *verifier) checkElections() {
+	for _, e := range v.newEpochs {
+		if !v.elected[e.Epoch] {
+			e.segment.wrongAt(kindElection, e.Offset, e.Offset,
+				"epoch %d, which begins at offset %d, has no LeaderChange record", e.Epoch, e.Offset)
+		}
 	}
 }
 
@@ -202,6 +232,8 @@ func (v *verifier) rest() {
 			continue
 		case v.log.OfTopic:
 			f.note("not checked")
+		case n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex:
+			f.note("not checked, because the segment of this index is missing")
 		default:
 			f.note("not a file of a metadata log that is known here")
 		}

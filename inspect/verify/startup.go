@@ -37,12 +37,16 @@ type StartUp struct {
 	// the log, which goes on after it.
 	cut       int64
 	restarted bool
+	// missingSegments means that the log may have had records after last.
+	missingSegments bool
 }
 
 func (s *StartUp) String() string {
 	switch {
 	case s.Stops != "":
 		return "does not start: " + s.Stops
+	case s.last < s.End && s.missingSegments:
+		return fmt.Sprintf("starts, and the log continues at offset %d without the records of the missing segments", s.End)
 	case s.last < s.End:
 		return fmt.Sprintf("starts, and the log continues at offset %d", s.End)
 	}
@@ -182,6 +186,8 @@ func (s *StartUp) explain(f *File, p *Problem) {
 	switch {
 	case p.stage == opens:
 		p.Effect = Stops
+	case p.Kind == MissingSegment:
+		s.explainMissingSegment(p)
 	case p.stage == passes || !records:
 	case f.Kind == metalog.Segment && p.stage == recovers && int64(p.FirstOffset) == s.cut:
 		s.truncated(p)
@@ -193,6 +199,24 @@ func (s *StartUp) explain(f *File, p *Problem) {
 		p.Kafka, p.Effect = "does not start: "+s.Stops, Stops
 	default:
 		p.Kafka, p.Effect = "does not notice, and its state may be wrong", Loses
+	}
+}
+
+// explainMissingSegment describes how Kafka starts without the newest segments. This was
+// observed on 4.1.2 without a snapshot, and on 4.3.1 with one.
+func (s *StartUp) explainMissingSegment(p *Problem) {
+	s.missingSegments = true
+	s.last = max(s.last, int64(p.LastOffset))
+
+	p.Effect = Loses
+	switch {
+	case s.Stops != "":
+		p.Kafka = "does not start: " + s.Stops
+	case s.End == 0:
+		p.Kafka = "starts with an empty metadata log; unless another controller has the records, " +
+			"all topics are lost and brokers mark their partitions as stray"
+	default:
+		p.Kafka = fmt.Sprintf("continues at offset %d; later metadata changes are lost unless another controller has them", s.End)
 	}
 }
 

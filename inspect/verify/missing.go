@@ -1,0 +1,134 @@
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// MissingSegment is the kind of problem in which the newest segments of a metadata log,
+// or all of them, were deleted or emptied.
+const MissingSegment metalog.DamageKind = "missing-segment"
+
+// checkMissingSegments reports segments that are missing at the end of the log. Unlike a
+// gap, they leave no trace in the remaining segments, and Kafka starts without an error.
+// The evidence is in the other files that Kafka writes while it runs. A directory that was
+// only formatted or restored has no such evidence.
+func (v *verifier) checkMissingSegments() {
+	if v.ofTopic {
+		return
+	}
+
+	end := max(v.next, 0)
+	if snapshot, ok := v.log.SnapshotBefore(metalog.End); ok {
+		end = max(end, snapshot.Offset)
+	}
+
+	// Kafka names a producer snapshot after the log end offset at which it was written, and
+	// deletes it when it truncates the log below that offset.
+	var producerState metalog.Name
+	for _, n := range v.log.Files {
+		if n.Kind == metalog.ProducerState && !n.Deleted && n.Offset > max(end, producerState.Offset) {
+			producerState = n
+		}
+	}
+
+	var p *Problem
+	if index, ok := v.orphanedIndex(); ok {
+		p = v.reportMissing(index.Offset, fmt.Sprintf("its index %s still exists", index.Base))
+	} else if producerState.Offset > end && !v.hasDamagedSegment() {
+		p = v.reportMissing(end, fmt.Sprintf("%s shows that the log reached offset %d", producerState.Base, producerState.Offset-1))
+	} else if evidence := v.evidenceOfEarlierLog(end); evidence != "" {
+		p = v.reportMissing(end, evidence)
+	} else {
+		return
+	}
+
+	p.Lost = fmt.Sprintf("any metadata records from offset %d on", end)
+	if producerState.Offset > end {
+		p.FirstOffset = Known(end)
+		p.LastOffset = Known(producerState.Offset - 1)
+		p.Lost = "at least " + offsets(end, producerState.Offset-1)
+	}
+}
+
+// reportMissing reports that the records of the segment with a base offset are missing.
+func (v *verifier) reportMissing(baseOffset int64, evidence string) *Problem {
+	path := v.log.Path(metalog.SegmentName(baseOffset))
+	if i := slices.IndexFunc(v.files, func(f *File) bool { return f.Path == path }); i >= 0 {
+		return v.files[i].wrong(MissingSegment, "the records of this metadata log segment are missing (%s)", evidence)
+	}
+	f := v.add(newFile(path, metalog.Segment, -1))
+	return f.wrong(MissingSegment, "this metadata log segment is missing (%s)", evidence)
+}
+
+// hasDamagedSegment reports whether damage already explains why the log ends early.
+func (v *verifier) hasDamagedSegment() bool {
+	return slices.ContainsFunc(v.files, func(f *File) bool { return f.Kind == metalog.Segment && f.Verdict != Valid })
+}
+
+// orphanedIndex returns the first index that is newer than all segments. An older index
+// without a segment proves nothing, because Kafka deletes old segments file by file.
+func (v *verifier) orphanedIndex() (metalog.Name, bool) {
+	newest := int64(-1)
+	if n := len(v.log.Segments); n > 0 {
+		newest = v.log.Segments[n-1].Offset
+	}
+
+	for _, n := range v.log.Files {
+		isIndex := n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex
+		if !isIndex || n.Deleted || n.Offset <= newest {
+			continue
+		}
+		// A running node may have created the segment after the directory was listed,
+		// or may be deleting it.
+		segment := metalog.SegmentName(n.Offset)
+		if v.isAbsent(segment) && v.isAbsent(segment+".deleted") {
+			return n, true
+		}
+	}
+	return metalog.Name{}, false
+}
+
+func (v *verifier) isAbsent(base string) bool {
+	_, err := v.log.Stat(base)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// evidenceOfEarlierLog describes what shows that a directory without segments once had
+// some: Kafka creates a segment when it first starts, and always keeps at least one.
+// It returns "" if there is no such evidence. The newest snapshot ends at snapshotEnd,
+// which is 0 if there is none. Unreadable files are reported by their own checks.
+func (v *verifier) evidenceOfEarlierLog(snapshotEnd int64) string {
+	if len(v.log.Segments) > 0 {
+		return ""
+	}
+
+	if data, err := v.log.ReadFile("leader-epoch-checkpoint"); err == nil {
+		if epochs, err := metalog.ParseEpochs(data); err == nil && len(epochs) > 0 {
+			last := epochs[len(epochs)-1]
+			return fmt.Sprintf("leader-epoch-checkpoint shows that epoch %d began at offset %d", last.Epoch, last.Offset)
+		}
+	}
+
+	// A backup or a restored directory may have a quorum-state file and no segments, so the
+	// remaining evidence counts only if a broker has used the log directory. Without a
+	// metadata log directory, the node may keep its metadata log in another log directory.
+	dir := v.log.LogDir()
+	_, err := v.log.Stat(dir.FileName("recovery-point-offset-checkpoint"))
+	usedByBroker := err == nil
+	if snapshotEnd > 0 || !dir.Nested || !usedByBroker {
+		return ""
+	}
+
+	if q, err := v.log.Quorum(); err == nil && q.LeaderEpoch > 0 {
+		return fmt.Sprintf("quorum-state shows that the node reached epoch %d", q.LeaderEpoch)
+	}
+	if len(v.log.Files) == 0 {
+		return metalog.PartitionDir + " is empty, although a broker has used this log directory"
+	}
+	return ""
+}

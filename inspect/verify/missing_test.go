@@ -1,0 +1,60 @@
+package verify_test
+
+import (
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+func TestMissingSegments(t *testing.T) {
+	const dir = "node/" + metalog.PartitionDir
+	original := corpus.Load(t, "testdata", "startup-damage")
+	original[dir] = &fstest.MapFile{Mode: fs.ModeDir}
+	original["node/recovery-point-offset-checkpoint"] = &fstest.MapFile{}
+
+	for _, test := range []struct {
+		name    string
+		deleted string // matches the names of the files to delete
+		emptied string // matches the names of the files to truncate
+		missing bool
+	}{
+		{name: "all segments", deleted: `\.log$`, missing: true},
+		{name: "active segment", deleted: `11277\.log$`, missing: true},
+		{name: "all segments and snapshots", deleted: `\.(log|checkpoint)$`, missing: true},
+		{name: "all segments and indexes", deleted: `(log|index)$`, missing: true},
+		{name: "all numbered files", deleted: `^0`, missing: true},
+		{name: "all but quorum-state", deleted: `^[^q]`, missing: true},
+		{name: "all files", deleted: `.`, missing: true},
+		{name: "contents of the only segment", deleted: `([1-9]\d*\.log|index|checkpoint)$`, emptied: `\.log$`, missing: true},
+		{name: "oldest segment, which a snapshot covers", deleted: `^0+\.log$`},
+		{name: "indexes", deleted: `index$`},
+		{name: "all but snapshots and quorum-state", deleted: `(log|index|snapshot|-checkpoint)$`},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			files := maps.Clone(original)
+			for name := range files {
+				switch base := path.Base(name); {
+				case path.Dir(name) != dir:
+				case regexp.MustCompile(test.deleted).MatchString(base):
+					delete(files, name)
+				case test.emptied != "" && regexp.MustCompile(test.emptied).MatchString(base):
+					files[name] = &fstest.MapFile{}
+				}
+			}
+
+			report := verifyDir(t, files, dir)
+			kinds := problemKinds(report)
+			if slices.Contains(kinds, verify.MissingSegment) != test.missing || report.Valid == test.missing {
+				t.Errorf("got problems %v, want a missing segment: %t", kinds, test.missing)
+			}
+		})
+	}
+}
