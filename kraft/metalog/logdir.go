@@ -160,6 +160,11 @@ func (f *finder) look(dir string, depth int) error {
 		return err
 	}
 	for _, name := range below {
+		// A recovery keeps the previous log next to the active one, in a directory such
+		// as __cluster_metadata-0.1a2b3c4d-stray. It does not represent another node.
+		if partition && strings.HasPrefix(path.Base(name), PartitionDir+".") {
+			continue
+		}
 		if err := f.look(name, depth+1); err != nil {
 			return err
 		}
