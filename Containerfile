@@ -4,9 +4,11 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN make build
+RUN make build && mkdir -p /rootfs/tmp && chmod 1777 /rootfs/tmp
 
 FROM scratch
+# Large metadata logs and archives need /tmp. Copying its parent preserves its mode.
+COPY --from=build /rootfs/ /
 COPY --from=build /src/kraftctl /kraftctl
 COPY --from=build /src/LICENSE /LICENSE
 # Kafka's images run as this user; what we format it must be able to write.

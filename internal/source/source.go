@@ -2,8 +2,8 @@
 // gzip or zstd), something in an archive, or a stream. All of them become an [fs.FS] whose files are read at any position
 // ([io.ReaderAt]).
 //
-// What cannot be read at a position where it lies is first unpacked into a temporary file that no longer has a name, so
-// that memory stays flat and nothing is left behind.
+// Compressed data and streams do not allow random access, so they are first unpacked
+// into a [Spool], which bounds memory use and leaves no files behind.
 package source
 
 import (
@@ -20,7 +20,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"syscall"
+	"sync"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -136,7 +136,7 @@ func (s *Source) open(name string) error {
 	return s.read(Content{R: f.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}, info.Name(), false) // files of every FS are read at any position
 }
 
-// stream reads a regular file where it lies, and keeps any other stream in a temporary file.
+// stream reads a regular file where it lies, and keeps any other stream in a spool.
 func (s *Source) stream(r io.Reader) error {
 	if r == nil {
 		return errors.New("there is no standard input")
@@ -164,35 +164,29 @@ func split(name string) (outer, inner string) {
 	return "", ""
 }
 
-// spill copies a stream into a temporary file that is gone when the source is closed. Blocks of zeros take no room.
+// spill copies a stream into a spool that is released when the source is closed.
 func (s *Source) spill(r io.Reader) (Content, error) {
-	f, err := Temp(s.opts.TempDir)
+	spool := NewSpool(s.opts.TempDir)
+	s.closers = append(s.closers, spool)
+
+	n, err := io.Copy(spool, io.LimitReader(r, s.left+1))
 	if err != nil {
-		return Content{}, s.noRoom(err)
-	}
-	s.closers = append(s.closers, f)
-	n, err := io.Copy(holes{f}, io.LimitReader(r, s.left+1))
-	if err = errors.Join(err, f.file.Truncate(n)); err != nil {
 		return Content{}, s.broken(err)
 	}
 	if s.left -= n; s.left < 0 {
 		return Content{}, fmt.Errorf("%s: it unpacks to more than %d bytes", s.Shown, s.opts.MaxUnpacked)
 	}
-	return Content{R: f, Size: n}, nil
+	return Content{R: spool, Size: n}, nil
 }
 
 func (s *Source) broken(err error) error {
-	switch {
-	case errors.Is(err, syscall.ENOSPC):
-		return s.noRoom(err)
-	case errors.Is(err, io.ErrUnexpectedEOF):
+	if storage, ok := errors.AsType[*SpoolError](err); ok {
+		return fault.New(fault.Failure, storage.Hint(), "cannot unpack %s: %w", s.Shown, err)
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return fault.New(fault.Usage, "copy it again from where it was made; an interrupted copy leaves such a file", "%s: it ends too early to be unpacked", s.Shown)
 	}
 	return fault.New(fault.Usage, "copy it again from where it was made", "%s: it is damaged, and cannot be unpacked: %w", s.Shown, err)
-}
-
-func (s *Source) noRoom(err error) error {
-	return fault.New(fault.Failure, "TMPDIR names the directory to unpack in; it needs as much room as the log has", "%s cannot be unpacked: %w", s.Shown, err)
 }
 
 // maxWindow bounds how far back zstd data refers, in bytes: what the command line tool reads by default.
@@ -268,7 +262,7 @@ func (s *Source) untar(b Content) error {
 		at, err := section.Seek(0, io.SeekCurrent)
 		var open func() (Content, error)
 		if sparse(h) {
-			open = func() (Content, error) { return s.unpack(b, number) }
+			open = sync.OnceValues(func() (Content, error) { return s.unpack(b, number) })
 		}
 		if err == nil {
 			err = t.add(h.Name, Content{R: io.NewSectionReader(b.R, at, h.Size), Size: h.Size, Modified: h.ModTime}, open)
@@ -310,7 +304,7 @@ func sparse(h *tar.Header) bool {
 	return h.Typeflag == tar.TypeGNUSparse
 }
 
-// unzip lists a zip archive. Stored files are read where they lie, compressed ones are unpacked when they are opened.
+// unzip lists a zip archive. Stored files are read where they lie, compressed ones are unpacked when they are first opened.
 func (s *Source) unzip(b Content) error {
 	z, err := zip.NewReader(b.R, b.Size)
 	if err != nil {
@@ -334,7 +328,7 @@ func (s *Source) unzip(b Content) error {
 			unpacked, err := s.spill(r)
 			return unpacked, errors.Join(err, r.Close())
 		}
-		if err := t.add(f.Name, Content{Size: size, Modified: f.Modified}, open); err != nil {
+		if err := t.add(f.Name, Content{Size: size, Modified: f.Modified}, sync.OnceValues(open)); err != nil {
 			return fmt.Errorf("%s: %w", s.Shown, err)
 		}
 	}

@@ -3,15 +3,12 @@ package source
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -181,65 +178,4 @@ func Files(files map[string]Content) fs.FS {
 		}
 	}
 	return t
-}
-
-// TempFile is a temporary file that is gone once it is closed.
-type TempFile struct {
-	file      *os.File
-	named     bool
-	unchecked int // how much was written since the room was looked at
-}
-
-// Temp returns a new temporary file in dir, or in the system's default for "". Where the system allows it, it loses its name at
-// once, and nobody else can open it. It leaves a twentieth of the file system to others.
-func Temp(dir string) (*TempFile, error) {
-	f, err := os.CreateTemp(dir, "kraftctl-")
-	if err != nil {
-		return nil, err
-	}
-	return &TempFile{file: f, named: os.Remove(f.Name()) != nil}, nil
-}
-
-// roomEvery is how often the room is looked at, in bytes: less can always be written.
-const roomEvery = 64 << 20
-
-// Write implements io.Writer.
-func (t *TempFile) Write(data []byte) (int, error) {
-	if t.unchecked += len(data); t.unchecked >= roomEvery {
-		t.unchecked = 0
-		dir := fsx.Parent(t.file.Name())
-		if free, all, err := fsx.Space(dir); err == nil && free < all/20 {
-			return 0, fmt.Errorf("%s is nearly full: %w", dir, syscall.ENOSPC)
-		}
-	}
-	return t.file.Write(data)
-}
-
-// ReadAt implements io.ReaderAt.
-func (t *TempFile) ReadAt(into []byte, at int64) (int, error) { return t.file.ReadAt(into, at) }
-
-// Seek implements io.Seeker.
-func (t *TempFile) Seek(offset int64, whence int) (int64, error) { return t.file.Seek(offset, whence) }
-
-// Close closes and removes the file.
-func (t *TempFile) Close() error {
-	err := t.file.Close()
-	if t.named {
-		err = errors.Join(err, os.Remove(t.file.Name()))
-	}
-	return err
-}
-
-// holes writes a file without its blocks of zeros.
-type holes struct{ *TempFile }
-
-// zeros is as long as what io.Copy writes at once.
-var zeros [32 << 10]byte
-
-func (h holes) Write(data []byte) (int, error) {
-	if len(data) <= len(zeros) && bytes.Equal(data, zeros[:len(data)]) {
-		_, err := h.file.Seek(int64(len(data)), io.SeekCurrent)
-		return len(data), err
-	}
-	return h.TempFile.Write(data)
 }

@@ -3,13 +3,11 @@ package remote
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"iter"
 	"math"
 	"path"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,8 +20,7 @@ import (
 
 // fetched is a file of a view: as much of it as was fetched so far.
 type fetched struct {
-	*source.TempFile
-	size int64
+	*source.Spool
 
 	view *View
 	// more appends what there is by now; done means that nothing will follow.
@@ -35,25 +32,19 @@ type fetched struct {
 // grow fetches what there is by now, and returns the size.
 func (f *fetched) grow() (_ int64, err error) {
 	if f.done || f.listed == f.view.listed {
-		return f.size, nil
+		return f.Size(), nil
 	}
 	if f.done, err = f.more(f); err == nil {
 		f.listed = f.view.listed
 	}
-	return f.size, err
+	return f.Size(), err
 }
 
-// append adds bytes to the temporary file, which begins with the first.
-func (f *fetched) append(data []byte) (err error) {
-	if f.TempFile == nil {
-		if f.TempFile, err = source.Temp(""); err != nil {
-			return err
-		}
-		f.view.temps = append(f.view.temps, f.TempFile)
-	}
-	n, err := f.Write(data)
-	if f.size += int64(n); errors.Is(err, syscall.ENOSPC) {
-		return fault.New(fault.Failure, "TMPDIR names the directory to use; it needs as much room as the log has", "%s cannot be read: %w", f.view.Name, err)
+// append adds data to the end of the file.
+func (f *fetched) append(data []byte) error {
+	_, err := f.Write(data)
+	if storage, ok := errors.AsType[*source.SpoolError](err); ok {
+		return fault.New(fault.Failure, storage.Hint(), "cannot fetch the metadata log from %s: %w", f.view.Name, err)
 	}
 	return err
 }
@@ -102,13 +93,11 @@ const attempts = 3
 func (at point) copy(f *fetched) error {
 	l, first := &f.view.leader, int32(0)
 	var rest []byte // the beginning of a batch
-	if f.size = 0; f.TempFile != nil {
-		if _, err := f.Seek(0, io.SeekStart); err != nil {
-			return err
-		}
+	if err := f.Reset(); err != nil {
+		return err
 	}
-	for next, whole := int64(0), int64(-1); f.size != whole; {
-		piece, err := l.snapshot(at, f.size)
+	for next, whole := int64(0), int64(-1); f.Size() != whole; {
+		piece, err := l.snapshot(at, f.Size())
 		if err != nil {
 			return err
 		}
@@ -118,8 +107,8 @@ func (at point) copy(f *fetched) error {
 		if l.epoch != first {
 			return errNotServed
 		}
-		end := f.size + int64(len(piece.Bytes))
-		if piece.Size != whole || whole > math.MaxInt32 || piece.Position != f.size || end == f.size || end > whole {
+		end := f.Size() + int64(len(piece.Bytes))
+		if piece.Size != whole || whole > math.MaxInt32 || piece.Position != f.Size() || end == f.Size() || end > whole {
 			return fault.New(fault.Failure, "", "%s, the leader, sends a snapshot as Kafka does not: bytes %d to %d of %d", l.server, piece.Position, end, piece.Size)
 		}
 		rest = append(rest, piece.Bytes...)

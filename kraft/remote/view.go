@@ -20,7 +20,7 @@ import (
 )
 
 // View is what the leader of a running cluster has of the metadata, as the log directory of a node: a file system that package metalog reads
-// like one on disk. Files are fetched when they are opened, and kept in temporary files until the view is closed. Only what is committed is
+// like one on disk. Files are fetched when they are opened, and kept in spools until the view is closed. Only what is committed is
 // there. The log grows whenever its directory is listed again.
 //
 //	meta.properties                     of the leader; the cluster ID is empty where the cluster does not say it
@@ -41,7 +41,7 @@ type View struct {
 	// expired means that something is gone since the files were listed.
 	listed, lost int
 	expired      bool
-	temps        []*source.TempFile
+	spools       []*source.Spool
 }
 
 // OpenView looks at the metadata of a running cluster. Its files get the time now. Closing the view closes the cluster.
@@ -56,7 +56,7 @@ func (v *View) Follow() { v.leader.followed = true }
 // Close closes the connections and removes what was fetched.
 func (v *View) Close() error {
 	err := v.leader.cluster.Close()
-	for _, f := range v.temps {
+	for _, f := range v.spools {
 		err = errors.Join(err, f.Close())
 	}
 	return err
@@ -116,7 +116,8 @@ func (v *View) list() error {
 
 // add lists a file that more fetches when it is opened.
 func (v *View) add(name string, more func(*fetched) (bool, error)) *fetched {
-	f := &fetched{view: v, more: more}
+	f := &fetched{Spool: source.NewSpool(""), view: v, more: more}
+	v.spools = append(v.spools, f.Spool)
 	v.files[path.Join(metalog.PartitionDir, name)] = source.Content{R: f, Grow: f.grow, Modified: v.now}
 	return f
 }

@@ -290,8 +290,8 @@ func TestUnusable(t *testing.T) {
 }
 
 func TestWriteRefuses(t *testing.T) {
-	closed, err := source.Temp(t.TempDir())
-	if err != nil || closed.Close() != nil {
+	closed := source.NewSpool(t.TempDir())
+	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
 	for want, data := range map[error]io.ReaderAt{io.ErrUnexpectedEOF: strings.NewReader("1234"), os.ErrClosed: closed} {

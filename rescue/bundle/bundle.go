@@ -64,7 +64,7 @@ type Bundle struct {
 	opts     Options
 	patterns *patterns
 	names    map[string]bool
-	temp     *source.TempFile // has the files of records, one behind the other
+	temp     *source.Spool // has the files of records, one behind the other
 }
 
 // New reads everything that goes into a bundle, and collects the secrets in it. The caller closes the bundle.
@@ -74,10 +74,7 @@ func New(opts Options) (*Bundle, error) {
 		Version: 1, Tool: opts.Tool, Created: opts.Created.UTC().Format(time.RFC3339),
 		Nodes: []NodeReport{}, Files: []*FileReport{}, LeftOut: []LeftOut{},
 	}
-	var err error
-	if b.temp, err = source.Temp(opts.TempDir); err != nil {
-		return nil, err
-	}
+	b.temp = source.NewSpool(opts.TempDir)
 	if err := b.collect(); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}

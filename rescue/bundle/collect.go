@@ -142,14 +142,11 @@ func (c *collector) records(name string, n metalog.Name) error {
 	}
 	defer f.Close()
 	s := &stream{cleaner: &c.cleaner, report: c.fileReport(name, f.Path, "record")}
-	from, err := c.temp.Seek(0, io.SeekCurrent)
-	if err == nil {
-		err = s.copy(f, c.temp)
-	}
-	to, seekErr := c.temp.Seek(0, io.SeekCurrent)
-	if err = errors.Join(err, seekErr); err != nil {
+	from := c.temp.Size()
+	if err := s.copy(f, c.temp); err != nil {
 		return err
 	}
+	to := c.temp.Size()
 	base := n.Base
 	switch n.Kind {
 	case metalog.Segment:

@@ -1,0 +1,257 @@
+package source
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+const (
+	// pageSize is the unit in which a spool allocates memory, in bytes.
+	pageSize = 4 << 10
+
+	// softMemoryLimit is the number of bytes that all spools together keep in memory
+	// before they move to temporary files. hardMemoryLimit applies when that fails.
+	softMemoryLimit = 4 << 20
+	hardMemoryLimit = 64 << 20
+
+	// spaceCheckInterval is the number of bytes written between checks of the free space.
+	spaceCheckInterval = 64 << 20
+)
+
+// spooledMemory is the number of bytes that all spools hold in memory. The limits apply
+// to the process because one command can open any number of archives and segments.
+var spooledMemory atomic.Int64
+
+// zeros is as long as the buffer of io.Copy.
+var zeros [32 << 10]byte
+
+// Spool is append-only temporary storage that can be read at any position.
+//
+// Small amounts of data stay in memory, so that commands work in a container with a
+// read-only root file system. Larger amounts move to a temporary file, which is unlinked
+// immediately where the system allows it. Blocks of zeros, such as those of preallocated
+// index files, use neither memory nor disk space.
+//
+// A Spool is safe for concurrent use.
+type Spool struct {
+	dir string
+
+	mu     sync.RWMutex
+	size   int64
+	closed bool
+	pages  map[int64]*[pageSize]byte // by page number; a missing page contains zeros
+
+	file      *os.File // nil while the data is in memory
+	fileErr   error    // why the data could not be moved to a file
+	linked    bool     // the file still has a name, which Close must remove
+	unchecked int      // bytes written since the last check of the free space
+}
+
+// NewSpool returns an empty spool that creates its temporary file in dir, or in the
+// system's temporary directory if dir is empty. The caller must close the spool.
+func NewSpool(dir string) *Spool {
+	return &Spool{dir: dir, pages: map[int64]*[pageSize]byte{}}
+}
+
+// SpoolError reports that data neither fits in memory nor can be written to a temporary file.
+type SpoolError struct {
+	dir string // empty for the system's temporary directory
+	err error
+}
+
+func (e *SpoolError) Error() string {
+	// The random name of the file would only distract from the directory.
+	cause := e.err
+	if pathErr, ok := errors.AsType[*fs.PathError](cause); ok {
+		cause = pathErr.Err
+	}
+	where := cmp.Or(e.dir, "TMPDIR ("+os.TempDir()+")")
+	return fmt.Sprintf("the data is too large for memory, and writing a temporary file in %s failed: %v", where, cause)
+}
+
+func (e *SpoolError) Unwrap() error { return e.err }
+
+// Hint returns what the user can do about the error.
+func (e *SpoolError) Hint() string {
+	if e.dir != "" {
+		return "make sure that " + e.dir + " is writable and has enough free space for the uncompressed metadata log"
+	}
+	return "set TMPDIR to a writable directory with enough free space for the uncompressed metadata log"
+}
+
+// As converts the error to a [fault.Error].
+func (e *SpoolError) As(target any) bool { return fault.As(target, fault.Failure, e, e.Hint()) }
+
+// Size returns the number of bytes in the spool.
+func (s *Spool) Size() int64 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.size
+}
+
+// Write appends all of data, or nothing. If the data cannot be stored, the error is a [*SpoolError].
+func (s *Spool) Write(data []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return 0, fs.ErrClosed
+	}
+
+	if err := s.store(data); err != nil {
+		return 0, &SpoolError{dir: s.dir, err: err}
+	}
+	s.size += int64(len(data))
+	return len(data), nil
+}
+
+// store writes data at the end of the spool, in memory or in the file.
+func (s *Spool) store(data []byte) error {
+	if len(data) <= len(zeros) && bytes.Equal(data, zeros[:len(data)]) {
+		return nil // ReadAt returns zeros for any range that was not written.
+	}
+
+	memoryNeeded := spooledMemory.Load() + int64(len(data))
+	if s.file == nil && s.fileErr == nil && memoryNeeded > softMemoryLimit {
+		s.fileErr = s.moveToFile()
+	}
+
+	switch {
+	case s.file != nil:
+		return s.writeFile(data)
+	case memoryNeeded > hardMemoryLimit:
+		return s.fileErr
+	}
+	s.writeMemory(data)
+	return nil
+}
+
+func (s *Spool) writeMemory(data []byte) {
+	for position := s.size; len(data) > 0; {
+		number := position / pageSize
+		if s.pages[number] == nil {
+			s.pages[number] = new([pageSize]byte)
+			spooledMemory.Add(pageSize)
+		}
+		n := copy(s.pages[number][position%pageSize:], data)
+		data = data[n:]
+		position += int64(n)
+	}
+}
+
+// writeFile leaves 5% of the file system free, because Kafka may be using the same disk.
+func (s *Spool) writeFile(data []byte) error {
+	s.unchecked += len(data)
+	if s.unchecked >= spaceCheckInterval {
+		s.unchecked = 0
+		free, total, err := fsx.Space(fsx.Parent(s.file.Name()))
+		if err == nil && free < total/20 {
+			return fmt.Errorf("the file system is nearly full: %w", syscall.ENOSPC)
+		}
+	}
+	_, err := s.file.WriteAt(data, s.size)
+	return err
+}
+
+// moveToFile moves the data to a new temporary file. On failure, the data stays in memory.
+func (s *Spool) moveToFile() error {
+	file, err := os.CreateTemp(s.dir, "kraftctl-")
+	if err != nil {
+		return err
+	}
+	s.file = file
+	s.linked = os.Remove(file.Name()) != nil
+
+	for number, page := range s.pages {
+		if _, err := file.WriteAt(page[:], number*pageSize); err != nil {
+			return errors.Join(err, s.releaseFile())
+		}
+	}
+	s.releaseMemory()
+	return nil
+}
+
+// ReadAt implements [io.ReaderAt].
+func (s *Spool) ReadAt(into []byte, position int64) (int, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	switch {
+	case s.closed:
+		return 0, fs.ErrClosed
+	case position < 0:
+		return 0, fs.ErrInvalid
+	}
+
+	available := into[:max(0, min(int64(len(into)), s.size-position))]
+	if s.file == nil {
+		s.readMemory(available, position)
+	} else {
+		n, err := s.file.ReadAt(available, position)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return n, err
+		}
+		clear(available[n:]) // Trailing zeros were never written to the file.
+	}
+
+	if len(available) < len(into) {
+		return len(available), io.EOF
+	}
+	return len(available), nil
+}
+
+func (s *Spool) readMemory(into []byte, position int64) {
+	for len(into) > 0 {
+		content := zeros[:pageSize]
+		if page := s.pages[position/pageSize]; page != nil {
+			content = page[:]
+		}
+		n := copy(into, content[position%pageSize:])
+		into = into[n:]
+		position += int64(n)
+	}
+}
+
+// Reset discards the data, so that the next write starts at position 0.
+func (s *Spool) Reset() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.size = 0
+	s.releaseMemory()
+	return s.releaseFile()
+}
+
+// Close discards the data. Closing a spool again has no effect.
+func (s *Spool) Close() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+	s.releaseMemory()
+	return s.releaseFile()
+}
+
+func (s *Spool) releaseMemory() {
+	spooledMemory.Add(-int64(len(s.pages)) * pageSize)
+	clear(s.pages)
+}
+
+func (s *Spool) releaseFile() error {
+	if s.file == nil {
+		return nil
+	}
+	err := s.file.Close()
+	if s.linked {
+		err = errors.Join(err, os.Remove(s.file.Name()))
+	}
+	s.file = nil
+	return err
+}
