@@ -45,7 +45,13 @@ func (n *node) open(listener string) (*remote.Stores, error) {
 		n.situation.skip(fmt.Sprintf("the certificate of %s at listener %s", n.Title(), listener), err.Error())
 		return nil, nil //nolint:nilnil // it is not known
 	}
-	return remote.OpenStores(properties, n.Disk.ReadFile)
+
+	stores, err := remote.OpenStores(properties, n.Disk.ReadFile)
+	if errors.Is(err, remote.ErrEncryptedPEMKey) && properties["ssl.key.password"] != "" {
+		n.situation.skip(fmt.Sprintf("the certificate of %s at listener %s", n.Title(), listener), err.Error())
+		return nil, nil //nolint:nilnil // Kafka may be able to read the key
+	}
+	return stores, err
 }
 
 const keystore = "ssl.keystore.location"

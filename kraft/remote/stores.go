@@ -157,6 +157,11 @@ func entriesOf(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
 	return found, nil
 }
 
+// ErrEncryptedPEMKey reports a limitation of kraftctl. Kafka can read such a key if
+// ssl.key.password is set.
+var ErrEncryptedPEMKey = errors.New("its key is encrypted, which kraftctl reads in PKCS12 and JKS files only; " +
+	"'openssl pkcs12 -export -in FILE -out FILE.p12' makes a PKCS12 file of it")
+
 func pemPair(pem []byte, password string) (found tls.Certificate, err error) {
 	keys, err := entriesOf(pem, keyPattern())
 	if err != nil {
@@ -166,8 +171,7 @@ func pemPair(pem []byte, password string) (found tls.Certificate, err error) {
 	case len(keys) != 1:
 		return found, fmt.Errorf("it has %s in place of one", text.Count(len(keys), "private key"))
 	case bytes.Contains(pem, []byte("ENCRYPTED")):
-		return found, errors.New("its key is encrypted, which kraftctl reads in PKCS12 and JKS files only; " +
-			"'openssl pkcs12 -export -in FILE -out FILE.p12' makes a PKCS12 file of it")
+		return found, ErrEncryptedPEMKey
 	case password != "":
 		return found, errors.New("remove ssl.key.password: its key is not encrypted")
 	}
