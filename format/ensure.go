@@ -126,11 +126,15 @@ func (p *planner) assess(dir metaprops.Directory, mismatch string) Directory {
 	return f
 }
 
-// diskFailed reports whether an error is one of the disk, and not of names and permissions, which a person has to put right.
+// diskFailed reports whether err was caused by the disk, rather than by a wrong path, missing
+// permissions or the resource limits of this process.
 func diskFailed(err error) bool {
-	names := []syscall.Errno{syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG}
+	otherCauses := []syscall.Errno{
+		syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG,
+		syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM,
+	}
 	errno, ok := errors.AsType[syscall.Errno](err)
-	return ok && !errors.Is(err, fs.ErrPermission) && !slices.Contains(names, errno)
+	return ok && !errors.Is(err, fs.ErrPermission) && !slices.Contains(otherCauses, errno)
 }
 
 // withoutFailed takes the directories on failed disks out of log.dirs, and says so.

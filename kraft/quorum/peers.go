@@ -3,11 +3,15 @@ package quorum
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -120,7 +124,7 @@ type Peer struct {
 	// cluster that was restarted shows no more than a new controller, until a majority is back.
 	Member    bool
 	ClusterID string // "" when the controller does not say
-	Err       error  // why a controller that runs cannot be asked; nil where nothing listens
+	Err       error  // why the controller could not be queried; nil if it answered or is unreachable
 }
 
 // Peers asks all controllers at once, also those that share a name.
@@ -131,22 +135,69 @@ func Peers(ctx context.Context, c *remote.Cluster) []Peer {
 	for i, one := range controllers {
 		all.Go(func() {
 			defer one.Close()
-			server := one.Servers()[0]
-			versions, err := one.Versions(ctx, server)
-			peers[i].Server = server
-			if fault.KindOf(err) == fault.Usage {
-				peers[i].Err = err
-			} else if err != nil && remote.Connected(err) {
-				peers[i].Err = fault.New(fault.Findings, "wait until it answers: --wait 5m does", "there may be a cluster: %w", err)
-			}
-			if err == nil {
-				peers[i].ClusterID = clusterOf(ctx, one, server)
-				peers[i].Member = versions.FinalizedFeaturesEpoch >= 0 || peers[i].ClusterID != ""
-			}
+			peers[i] = askPeer(ctx, one, one.Servers()[0])
 		})
 	}
 	all.Wait()
 	return peers
+}
+
+func askPeer(ctx context.Context, c *remote.Cluster, server string) Peer {
+	peer := Peer{Server: server}
+	versions, err := c.Versions(ctx, server)
+	if remote.IsUnreachable(err) {
+		return peer
+	}
+	if err == nil {
+		peer.ClusterID, err = askClusterID(ctx, c, server)
+		peer.Member = versions.FinalizedFeaturesEpoch >= 0 || peer.ClusterID != ""
+	}
+
+	switch {
+	case err == nil || peer.Member:
+	case remote.IsClientError(err):
+		peer.Err = err
+	default:
+		peer.Err = fault.New(fault.Findings, "wait until it answers: --wait 5m does", "there may be a cluster: %w", err)
+	}
+	return peer
+}
+
+// askClusterID returns the cluster ID that a controller reports. The ID is empty if the
+// controller is older than Kafka 3.7, or has not loaded any metadata since it started.
+func askClusterID(ctx context.Context, c *remote.Cluster, server string) (string, error) {
+	if supported, err := c.Takes(ctx, server, kmsg.DescribeCluster); err != nil || !supported {
+		return "", err
+	}
+	cluster, err := c.DescribeCluster(ctx, server)
+	// Kafka answers with an error code, usually UNSUPPORTED_VERSION, until it knows the
+	// metadata.version. An authorization failure is not returned as a kerr.Error.
+	if _, answered := errors.AsType[*kerr.Error](err); answered {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return cluster.ClusterID, nil
+}
+
+// CheckClusterMayBeNew returns nil if a failure to read the metadata log, readErr, is
+// consistent with a cluster that does not exist yet: every controller is unreachable, or
+// has answered that it has never followed a leader. Otherwise it returns the reason why
+// a cluster exists or may exist.
+func CheckClusterMayBeNew(readErr error, peers []Peer) error {
+	if !remote.IsLeaderless(readErr) {
+		return readErr
+	}
+	for _, peer := range peers {
+		if peer.Err != nil {
+			return peer.Err
+		}
+		if peer.Member {
+			return fmt.Errorf("%s belongs to an existing cluster, but %w", peer.Server, readErr)
+		}
+	}
+	return nil
 }
 
 // Newcomer is a node that is about to be formatted, with all that it knows without the network.

@@ -55,7 +55,7 @@ func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Mem
 	case "controller":
 		check, err = checkController(ctx, c, server, self)
 	}
-	if known, ok := errors.AsType[*fault.Error](err); ok && known.Code != fault.Usage {
+	if known, ok := errors.AsType[*fault.Error](err); ok && !remote.IsClientError(err) {
 		check, err = Check{State: NotReady, Reason: err.Error(), Hint: known.Hint}, nil
 	}
 	check.Role = cmp.Or(role, "node")
@@ -77,7 +77,7 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 		live = live || broker.NodeID == self.ID
 	}
 	status, err := ask(ctx, c, server)
-	if fault.KindOf(err) == fault.Usage {
+	if remote.IsClientError(err) {
 		return Check{State: Unclear, Reason: "it answers; whether it follows the controllers cannot be seen: " + err.Error()}, nil
 	}
 	if err != nil {
@@ -330,7 +330,7 @@ func (s *Status) probe(ctx context.Context, c *remote.Cluster) []probed {
 		all.Go(func() {
 			p := &found[i]
 			p.server = server
-			if _, err := c.Versions(ctx, server); remote.IsLate(err) {
+			if _, err := c.Versions(ctx, server); remote.IsLate(err) || remote.IsLocal(err) {
 				p.problem = strings.TrimPrefix(err.Error(), server)
 			} else if err != nil {
 				p.rule, p.problem, p.certain = unreachable, err.Error(), late[server]

@@ -217,7 +217,7 @@ func noLeader(errs []error) error {
 		"give the address of another controller, or of a broker", "no leader of the controllers answers")
 	for _, err := range errs {
 		if known, ok := errors.AsType[*fault.Error](err); ok {
-			if _, elsewhere := errors.AsType[*elsewhereError](err); elsewhere || known.Code == fault.Usage {
+			if _, elsewhere := errors.AsType[*elsewhereError](err); elsewhere || remote.IsClientError(err) {
 				return known
 			}
 			out.Hint = cmp.Or(known.Hint, out.Hint)

@@ -49,11 +49,41 @@ type conn struct {
 	heard    func() // called whenever a part of a long answer is there
 }
 
-// open connects, asks which requests the server takes, and logs in.
-func (c *Cluster) open(ctx context.Context, server string) (*conn, error) {
+// dial opens a TCP connection to a server.
+func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", cmp.Or(c.options.Resolve[server], server))
 	if err != nil {
-		return nil, &stageError{dialing, err}
+		return nil, &stageError{dialing, cancellationCause(ctx, err)}
+	}
+	return raw, nil
+}
+
+// cancellationCause returns why ctx was canceled if that caused err, and otherwise err.
+// The timeout of a request cancels its context, and must not look like an interrupt.
+func cancellationCause(ctx context.Context, err error) error {
+	if errors.Is(err, context.Canceled) {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	return err
+}
+
+// Probe opens a TCP connection to a server and closes it again. It sends nothing, so it
+// does not depend on the security settings.
+func (c *Cluster) Probe(ctx context.Context, server string) error {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	raw, err := c.dial(ctx, server)
+	if err != nil {
+		return c.explain(ctx, server, err)
+	}
+	return raw.Close()
+}
+
+// open connects, asks which requests the server takes, and logs in.
+func (c *Cluster) open(ctx context.Context, server string) (*conn, error) {
+	raw, err := c.dial(ctx, server)
+	if err != nil {
+		return nil, err
 	}
 	one := &conn{Conn: raw, server: server, format: kmsg.NewRequestFormatter(kmsg.FormatterClientID(ClientID)), heard: func() {}}
 	stop := context.AfterFunc(ctx, one.interrupt)
@@ -74,7 +104,7 @@ func (c *conn) greet(ctx context.Context, s *security) error {
 		config.VerifyConnection = func(state tls.ConnectionState) error { return s.trust.verify(state.PeerCertificates, host) }
 		secure := tls.Client(c.Conn, config)
 		if err := secure.HandshakeContext(ctx); err != nil {
-			return &stageError{securing, err}
+			return &stageError{securing, cancellationCause(ctx, err)}
 		}
 		c.Conn = secure
 	}
@@ -239,12 +269,6 @@ type plainError struct {
 func (e *plainError) Error() string { return e.words }
 func (e *plainError) Unwrap() error { return e.cause }
 
-// Connected reports whether a server that could not be asked took the connection: something listens there.
-func Connected(err error) bool {
-	failed, ok := errors.AsType[*stageError](err)
-	return !ok || failed.stage != dialing
-}
-
 // IsUnknownHost reports whether a server could not be asked because its name means nothing here.
 func IsUnknownHost(err error) bool {
 	name, ok := errors.AsType[*net.DNSError](err)
@@ -281,6 +305,7 @@ func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error 
 	failed := func(hint, format string, args ...any) *fault.Error {
 		return fault.New(fault.Failure, hint, server+" "+format, args...)
 	}
+	local := IsLocal(err)
 	var at stage
 	if reached, ok := errors.AsType[*stageError](err); ok {
 		at, err = reached.stage, reached.error
@@ -290,6 +315,9 @@ func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error 
 	foreign, isForeign := errors.AsType[*foreignError](err)
 	part, begun := errors.AsType[*partError](err)
 	switch {
+	case local:
+		return failed("check the resource limits (ulimit -n), the firewall and the security policy of this machine",
+			"was not contacted because of an error on this machine: %w", err)
 	case IsUnknownHost(err):
 		return failed("check the name; --resolve NAME:PORT=ADDRESS:PORT gives an address for it", "is unknown: there is no such host")
 	case errors.Is(err, syscall.ECONNREFUSED):

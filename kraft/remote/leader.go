@@ -1,8 +1,10 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -31,24 +33,58 @@ func (l *leader) find(ctx context.Context) (again bool, err error) {
 	answers := First(ctx, l.cluster.Servers(), func(ctx context.Context, server string) (claim, error) {
 		return l.cluster.leaderBy(ctx, server, newest)
 	})
-	says := func(a Answer[claim]) int { // what can be changed here says more than who leads, and that more than silence
-		switch {
-		case fault.KindOf(a.Err) == fault.Usage:
-			return 3
-		case a.Value.server != "":
-			return 2
-		}
-		return 1
-	}
-	most := slices.MaxFunc(answers, func(a, b Answer[claim]) int { return says(a) - says(b) })
-	switch {
-	case most.Err == nil:
-		l.claim = most.Value
+	best := slices.MaxFunc(answers, func(a, b Answer[claim]) int { return cmp.Compare(outcomeOf(a), outcomeOf(b)) })
+	outcome := outcomeOf(best)
+	if outcome == leaderFound {
+		l.claim = best.Value
 		return false, nil
-	case l.epoch > 0: // it was there a moment ago
-		return says(most) < 3, most.Err
 	}
-	return says(most) == 2 && !IsUnknownHost(most.Err), most.Err
+	if l.epoch > 0 { // There was a leader a moment ago.
+		return outcome != clientError, best.Err
+	}
+
+	again = outcome == noLeaderKnown || outcome == leaderUnavailable && !IsUnknownHost(best.Err)
+	if outcome != unreachable && outcome != noLeaderKnown {
+		return again, best.Err
+	}
+
+	// A server that accepted the connection and then failed may be the leader.
+	for _, answer := range answers {
+		if outcomeOf(answer) == requestFailed {
+			return again, fmt.Errorf("%w; %w", best.Err, answer.Err)
+		}
+	}
+	return again, &leaderlessError{best.Err}
+}
+
+// outcome is the result of asking one server for the leader. If the servers give
+// different results, the greatest one is reported.
+type outcome int
+
+const (
+	unreachable       outcome = iota
+	requestFailed             // the server may be running, but gave no usable answer
+	noLeaderKnown             // the server is a controller that knows no leader
+	leaderUnavailable         // the server named a leader, which did not confirm that
+	clientError               // see IsClientError
+	leaderFound
+)
+
+func outcomeOf(answer Answer[claim]) outcome {
+	answered := answer.Value.server != ""
+	switch {
+	case answer.Err == nil:
+		return leaderFound
+	case IsClientError(answer.Err):
+		return clientError
+	case answered && answer.Value.id >= 0:
+		return leaderUnavailable
+	case answered:
+		return noLeaderKnown
+	case IsUnreachable(answer.Err):
+		return unreachable
+	}
+	return requestFailed
 }
 
 // leaderBy returns the leader by what a server says, which it may say beside an error. That is the server itself if it answers as the leader,
@@ -216,7 +252,7 @@ func (l *leader) retry(ask func(ctx context.Context, server string) error) error
 				return nil
 			}
 			l.server = "" // another may lead by now
-			again = fault.KindOf(err) != fault.Usage && !errors.Is(err, errNotServed)
+			again = !IsClientError(err) && !errors.Is(err, errNotServed)
 		}
 		if !again {
 			return err

@@ -68,10 +68,11 @@ func TestScripts(t *testing.T) {
 			return os.Geteuid() == 0, nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exitcode": exitCodeIs,
-			"mask":     maskFile,
-			"cmpnorm":  compareMasked,
-			"cluster":  serveCluster,
+			"exitcode":         exitCodeIs,
+			"mask":             maskFile,
+			"cmpnorm":          compareMasked,
+			"cluster":          serveCluster,
+			"faultycontroller": serveFaultyController,
 		},
 	})
 }

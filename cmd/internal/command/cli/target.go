@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -399,6 +400,25 @@ func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 		o.Properties, o.ReadFile, o.Unusable = app.ClientProperties(app.remote.config)
 	}
 	return remote.Connect(o)
+}
+
+// AllUnreachable reports whether every one of the servers is unreachable, as defined by
+// [remote.IsUnreachable]. It needs no security settings, so it also works if they are unusable.
+func (app *App) AllUnreachable(servers []string) bool {
+	plain := *app
+	plain.remote.config = ""
+	cluster, err := plain.Connect(remote.Options{Servers: servers})
+	if err != nil {
+		return false
+	}
+	defer cluster.Close()
+
+	answers := remote.First(context.Background(), servers, func(ctx context.Context, server string) (struct{}, error) {
+		return struct{}{}, cluster.Probe(ctx, server)
+	})
+	return !slices.ContainsFunc(answers, func(answer remote.Answer[struct{}]) bool {
+		return !remote.IsUnreachable(answer.Err)
+	})
 }
 
 // ConnectTo returns the cluster at an address such as kafka://controller1:9093; see Connect.

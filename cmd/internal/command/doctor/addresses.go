@@ -64,7 +64,7 @@ func (c *cluster) reach(state *image.Image) (silent map[int32]bool) {
 	for _, a := range brokers {
 		switch {
 		case a.err == nil:
-		case remote.IsLate(a.err):
+		case remote.IsLate(a.err), remote.IsLocal(a.err):
 			c.skip(fmt.Sprintf("the address of broker %d", a.id), a.err)
 		case remote.RefusesLogin(a.err):
 			refusing = append(refusing, a)

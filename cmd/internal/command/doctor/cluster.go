@@ -246,7 +246,7 @@ func (c *cluster) noLeader(w *way) {
 		c.find(controllers, w.place, known.Hint, "the controllers refuse the login of %s: %v", w.nodes[0].Title(), w.err)
 		return
 	}
-	if !ok || known.Code == cli.ExitUsage || len(w.nodes) == 0 && remote.Closed(w.err) {
+	if !ok || remote.IsClientError(w.err) || len(w.nodes) == 0 && remote.Closed(w.err) {
 		c.skip("the controllers", w.err)
 		return
 	}

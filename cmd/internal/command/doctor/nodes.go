@@ -222,7 +222,7 @@ func (c *cluster) askNode(app *cli.App, n *node) {
 	}
 	for end := c.app.Now().Add(patience); ; time.Sleep(patience / 4) {
 		if n.unready, n.err = asks.Check(app, n.listeners); n.err != nil {
-			n.up = remote.Connected(n.err)
+			n.up = !remote.IsUnreachable(n.err)
 			return
 		}
 		n.unready = slices.DeleteFunc(n.unready, func(check quorum.Check) bool { return check.State != quorum.NotReady })
@@ -244,7 +244,7 @@ func listens(app *cli.App, n *node) bool {
 		}
 		defer conn.Close() //nolint:errcheck // it was only asked
 		_, err = conn.Versions(context.Background(), conn.Servers()[0])
-		return remote.Connected(err)
+		return !remote.IsUnreachable(err)
 	})
 }
 

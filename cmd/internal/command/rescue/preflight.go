@@ -192,6 +192,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 	}
 	var silent error
 	facts.Running, silent = running(app, facts.Nodes)
+	facts.Partial = remote.IsClientError(silent) // The other controllers may well be running.
 	report, err := forecast.Of(facts)
 	if err != nil {
 		return err
@@ -275,7 +276,7 @@ func running(app *cli.App, nodes []forecast.Start) (*image.Image, error) {
 		if len(node.Voters) > 0 || !node.IsController() {
 			return state, err
 		}
-		if err != nil && len(node.BootstrapServers) <= controllers {
+		if remote.IsLeaderless(err) && len(node.BootstrapServers) <= controllers {
 			return nil, nil // these addresses may all be those of the nodes
 		}
 		if err == nil && !slices.ContainsFunc(slices.Collect(maps.Keys(state.Voters)), func(id int32) bool { return !here[id] }) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,6 +24,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
@@ -135,14 +135,20 @@ func (f *follower) ask() error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	status, err := quorum.Describe(ctx, c, c.Servers()...)
-	if cli.ExitCode(err) == int(cli.ExitUsage) {
+	if remote.IsClientError(err) || errors.Is(err, context.Canceled) {
 		return err
 	}
 	if err != nil {
-		f.waiting = slices.ContainsFunc(c.Connected(), func(server string) bool {
+		for _, server := range c.Connected() {
 			epoch, err := c.CurrentEpoch(ctx, server)
-			return err == nil && epoch >= f.plan.Seed.Epoch
-		})
+			if remote.IsClientError(err) {
+				return err
+			}
+			if err == nil && epoch >= f.plan.Seed.Epoch {
+				f.waiting = true
+				break
+			}
+		}
 		return nil
 	}
 	app, end := f.app.Scope()

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -54,8 +56,9 @@ Anything else is a conflict, and ensure writes nothing: a directory of another c
 metadata.version that this Kafka does not know, or a running node on a directory that needs formatting.
 
 An empty disk is a conflict, too, while the broker has the last in-sync replica of a partition: Kafka would make the empty replica the leader,
-and the others would delete their records. ensure asks the controllers. When none answers, it takes the cluster for new and formats the disk,
-unless --first-deployment-until has passed. To give the records up, use kraftctl format.
+and the others would delete their records. ensure queries the controllers to find out. If every controller is unreachable or has never had a
+leader, ensure assumes that the cluster is new and formats the disk, unless --first-deployment-until has passed. Any other failure, such as a
+TLS or authentication error, stops ensure from formatting an empty disk. To format without this check, use kraftctl format.
 
 While a recovery is under way whose seed and plan, or only the plan (seed.report.json), lie beside the log directory, ensure takes the steps of
 'kraftctl recover --continue': the node waits for its turn, and starts with the right log. If a *.report.json file in that
@@ -65,8 +68,8 @@ With --quorum auto, the controllers of a dynamic quorum all run the same command
 cluster: only with empty disks, only while no controller shows a cluster, and only before the end of the first deployment. All others
 join, and so does a first voter that lost its disk. docs/quorum.md explains it.
 
-Exit codes: 0 done, or nothing to do; 1 other nodes have to come first, run it again; 2 wrong arguments; 3 conflict; 4 writing
-failed or was interrupted (run it again to finish).`,
+Exit codes: 0 done, or nothing to do; 1 other nodes have to come first, run it again; 2 wrong arguments or security settings;
+3 conflict; 4 an error on this machine, or writing was interrupted (run it again to finish).`,
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"
@@ -331,65 +334,74 @@ func (o *ensureOptions) erases(app *cli.App, node *config.Node, a *format.Assess
 	if node.IsController() && len(controllers.Servers) == 1 {
 		return nil, nil // it is alone
 	}
-	for end := app.Now().Add(cmp.Or(o.wait, noticed)); ; time.Sleep(time.Second) {
-		state, err := cli.StateOf(app, controllers)
-		if err != nil {
-			return erasesAlone(node), o.silent(app, controllers, err)
+
+	start := app.Now()
+	emptyDisk := formatsEmptyDisk(node, a)
+	for attempt := 0; ; attempt++ {
+		if attempt > 0 {
+			time.Sleep(time.Second)
 		}
-		e := disks.Erases(node.NodeID, disks.Open(node.Disk, node.LogDirs...), true, state)
-		if e == nil || !e.Unsettled || !app.Now().Before(end) {
-			return e, nil
+
+		state, err := cli.StateOf(app, controllers)
+		if err == nil {
+			e := disks.Erases(node.NodeID, disks.Open(node.Disk, node.LogDirs...), true, state)
+			if e == nil || !e.Unsettled || app.Now().Sub(start) >= cmp.Or(o.wait, noticed) {
+				return e, nil
+			}
+			continue
+		}
+
+		found := surveyControllers(app, controllers, err)
+		refusal := found.refusal(emptyDisk, !o.until.IsZero(), o.deployed(app))
+		if refusal == nil {
+			if note := found.note(!o.until.IsZero()); note != "" {
+				fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(note))
+			}
+			return lossFromLocalMetadata(node, emptyDisk)
+		}
+
+		// A new cluster may have elected its first leader between the two queries.
+		justElected := attempt == 0 && remote.IsLeaderless(err) && found.hasMember()
+		mayWait := refusal.Code == cli.ExitFindings && app.Now().Sub(start) < o.wait
+		if !emptyDisk || !justElected && !mayWait {
+			return nil, refusal
 		}
 	}
 }
 
-// erasesAlone returns what a node would erase by its own copy of the metadata, when nobody else answers; nil when it has none.
-func erasesAlone(node *config.Node) *disks.Erasure {
+// formatsEmptyDisk reports whether a directory that is about to be formatted contains no
+// partitions. A directory that only lost its meta.properties is not an empty disk.
+func formatsEmptyDisk(node *config.Node, a *format.Assessment) bool {
+	return slices.ContainsFunc(a.Directories, func(dir format.Directory) bool {
+		if dir.State != format.StateUnformatted {
+			return false
+		}
+		partitions, err := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
+		return err != nil || len(partitions) == 0
+	})
+}
+
+// lossFromLocalMetadata returns the partitions that node would erase, based only on its own
+// copy of the metadata log. It returns nil if there is no usable copy. If an empty disk is
+// about to be formatted, an I/O error is returned instead of being mistaken for a missing copy.
+func lossFromLocalMetadata(node *config.Node, emptyDisk bool) (*disks.Erasure, error) {
+	var state *image.Image
 	log, err := metalog.OpenLog(fsx.Dir(node.Disk, node.MetadataLogDir), metalog.PartitionDir, metalog.PartitionDir)
-	if err != nil {
-		return nil
+	if err == nil {
+		state, err = image.Load(log, image.End, nil)
 	}
-	state, err := image.Load(log, image.End, nil)
-	if err != nil {
-		return nil
+	if err == nil {
+		return disks.Erases(node.NodeID, disks.Open(node.Disk, node.LogDirs...), true, state), nil
 	}
-	return disks.Erases(node.NodeID, disks.Open(node.Disk, node.LogDirs...), true, state)
+
+	_, isSystemError := errors.AsType[syscall.Errno](err)
+	if emptyDisk && isSystemError && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s: cannot read the metadata log in %s: %w", cannotCheck, node.MetadataLogDir, err)
+	}
+	return nil, nil
 }
 
 // deployed reports whether the first deployment is over: from then on there is a cluster, and silence means that it does not run.
 func (o *ensureOptions) deployed(app *cli.App) bool {
 	return !o.until.IsZero() && !app.Now().Before(o.until)
-}
-
-// silent decides what follows when no controller answers. A cluster that does not run must come back without this node: its empty disk could erase
-// partitions, and as a static voter help to elect a leader that lacks committed records. A single controller that has followed a leader, or takes
-// connections and is silent, shows that there is one.
-func (o *ensureOptions) silent(app *cli.App, controllers remote.Options, err error) error {
-	if o.deployed(app) || o.until.IsZero() && shown(app, controllers) {
-		refusal := &cli.ExitError{
-			Code: cli.ExitFindings, Err: fmt.Errorf("the cluster has to run before this node gets an empty disk: %w", err),
-			Hint: "start the nodes that still have their disks, then run this again. For a new cluster, set --first-deployment-until to a time soon from now",
-		}
-		if known, ok := errors.AsType[*cli.ExitError](err); ok && known.Code == cli.ExitUsage { // waiting does not help against wrong settings
-			refusal.Code, refusal.Hint = known.Code, known.Hint
-		}
-		return refusal
-	}
-	if !o.until.IsZero() {
-		return nil // the cluster is new
-	}
-	fmt.Fprintf(app.Err, "kraftctl: note: no controller answers (%s). If this cluster is not new, first start the nodes that still have their disks: an empty one could erase partitions\n", text.Escape(err.Error()))
-	return nil
-}
-
-// shown reports whether one of the controllers shows that there is a cluster, although none leads.
-func shown(app *cli.App, controllers remote.Options) bool {
-	c, err := app.Connect(controllers)
-	if err != nil {
-		return false
-	}
-	defer c.Close()
-	return slices.ContainsFunc(quorum.Peers(context.Background(), c), func(p quorum.Peer) bool {
-		return p.Member || p.Err != nil && cli.ExitCode(p.Err) == int(cli.ExitFindings)
-	})
 }

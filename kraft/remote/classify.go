@@ -1,0 +1,99 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/source"
+)
+
+// This file decides what the error of a request proves about the server. Callers must not
+// conclude that a server is down from any error for which IsUnreachable is false.
+
+// IsUnreachable reports whether err shows that no server is available at an address: the
+// connection was refused, there is no route to the host, the name lookup failed, or the
+// attempt to connect timed out. The error must be that of a request to a single server;
+// see [IsLeaderless] for a whole cluster.
+func IsUnreachable(err error) bool {
+	cause := dialError(err)
+	if cause == nil {
+		return false
+	}
+
+	if lookup, ok := errors.AsType[*net.DNSError](cause); ok {
+		// The resolver keeps only the text of the system call's error.
+		return !slices.ContainsFunc(resourceErrors, func(errno syscall.Errno) bool {
+			return strings.Contains(lookup.Err, errno.Error())
+		})
+	}
+
+	if errno, ok := errors.AsType[syscall.Errno](cause); ok {
+		return slices.Contains(unreachableErrors, errno) || isIPv6Disabled(cause, errno)
+	}
+
+	timeout, ok := errors.AsType[net.Error](cause)
+	return ok && timeout.Timeout()
+}
+
+var (
+	unreachableErrors = []syscall.Errno{
+		syscall.ECONNREFUSED, syscall.EHOSTUNREACH, syscall.ENETUNREACH, syscall.EHOSTDOWN, syscall.ETIMEDOUT,
+		10061, 10065, 10051, 10064, 10060, // The same errors as Windows Sockets numbers them.
+	}
+	resourceErrors = []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM}
+)
+
+// isIPv6Disabled reports whether a connection failed because this machine has no IPv6
+// address. That is common in containers, where localhost still resolves to ::1, and is
+// equivalent to a missing route. For IPv4, EADDRNOTAVAIL means that no local port is free.
+func isIPv6Disabled(err error, errno syscall.Errno) bool {
+	operation, ok := errors.AsType[*net.OpError](err)
+	if !ok || errno != syscall.EADDRNOTAVAIL && errno != syscall.EAFNOSUPPORT {
+		return false
+	}
+	address, ok := operation.Addr.(*net.TCPAddr)
+	return ok && address.IP.To4() == nil
+}
+
+// IsLocal reports whether err was caused by this machine, for example because the process
+// has no free file descriptors or no temporary storage.
+func IsLocal(err error) bool {
+	if _, ok := errors.AsType[*source.SpoolError](err); ok {
+		return true
+	}
+	cause := dialError(err)
+	return cause != nil && !IsUnreachable(err) && !isClosed(cause) && !errors.Is(cause, context.Canceled)
+}
+
+// IsClientError reports whether err must be fixed on this side of the connection. That
+// covers local errors, unusable settings, and TLS, authentication and authorization
+// failures. The server may be healthy, and waiting does not help.
+func IsClientError(err error) bool {
+	return fault.KindOf(err) == fault.Usage || IsLocal(err)
+}
+
+// IsLeaderless reports whether [OpenView] failed only because every server is either
+// unreachable or a controller that knows no leader. A new cluster looks like this, but so
+// does a cluster that is down.
+func IsLeaderless(err error) bool {
+	_, ok := errors.AsType[*leaderlessError](err)
+	return ok
+}
+
+type leaderlessError struct{ error }
+
+func (e *leaderlessError) Unwrap() error { return e.error }
+
+// dialError returns the cause of err if no TCP connection was established, and otherwise nil.
+func dialError(err error) error {
+	failed, ok := errors.AsType[*stageError](err)
+	if !ok || failed.stage != dialing {
+		return nil
+	}
+	return failed.error
+}
