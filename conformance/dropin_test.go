@@ -230,8 +230,11 @@ func TestDropInMetadataQuorum(t *testing.T) {
 		return nil
 	})
 
+	// The log now has records that only Kafka 4.4 writes. A clean stop leaves its indexes preallocated.
 	h.ask(t, "stop 2")
-	mustDumpAlike(t, k, filepath.Join(second.logDir, "__cluster_metadata-0", "00000000000000000000.log"))
+	segment := filepath.Join(second.logDir, "__cluster_metadata-0", "00000000000000000000")
+	args = []string{"--cluster-metadata-decoder", "--files", segment + ".log," + segment + ".index," + segment + ".timeindex"}
+	compareRuns(t, args, dropIn(t, k, "", "kafka-dump-log")(args...), dumpTool(t, k, args...))
 }
 
 // formattedDirectoryID returns the directory.id in the node's meta.properties.
