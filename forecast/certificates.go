@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -46,10 +47,11 @@ func (n *node) open(listener string) (*remote.Stores, error) {
 		return nil, nil //nolint:nilnil // it is not known
 	}
 
-	stores, err := remote.OpenStores(properties, n.Disk.ReadFile)
-	if errors.Is(err, remote.ErrEncryptedPEMKey) && properties["ssl.key.password"] != "" {
+	stores, err := remote.OpenStores(properties, n.ReadFile)
+	hasEncryptedKey := errors.Is(err, remote.ErrEncryptedPEMKey) && properties["ssl.key.password"] != ""
+	if hasEncryptedKey || errors.Is(err, fsx.ErrSharedConfig) {
 		n.situation.skip(fmt.Sprintf("the certificate of %s at listener %s", n.Title(), listener), err.Error())
-		return nil, nil //nolint:nilnil // Kafka may be able to read the key
+		return nil, nil //nolint:nilnil // Kafka may be able to read the store
 	}
 	return stores, err
 }

@@ -64,6 +64,10 @@ type finder struct {
 	env   func(string) (string, bool)
 	files map[string]*foundFile
 	roots []string // the directories that were named, and those of files that were
+	// restrictions are the authorities of the YAML files, and of the files that they include,
+	// which a user other than root can write.
+	restrictions []fsx.Authority
+	envWithheld  bool // a variable was not looked up because of the restrictions
 	// The files of directories that are not checked, by the reason.
 	unreadable, brokenYAML, templates, others []finding.Skipped
 }
@@ -72,6 +76,8 @@ type foundFile struct {
 	sure bool // somebody named the file, so that it is a node's whatever it looks like
 	text []byte
 	err  error
+
+	authority fsx.Authority
 }
 
 func (f *finder) add(name string, sure bool, err error) {
@@ -162,7 +168,7 @@ func (f *finder) read(in io.Reader) {
 	names := slices.Sorted(maps.Keys(f.files))
 	each(len(names), func(i int) {
 		if file := f.files[names[i]]; file.err == nil {
-			file.text, file.err = readFile(f.fsys, in, names[i])
+			file.text, file.authority, file.err = readFile(f.fsys, in, names[i])
 		}
 	})
 	var manifests []manifest.File
@@ -176,15 +182,43 @@ func (f *finder) read(in io.Reader) {
 			f.unreadable = append(f.unreadable, finding.Skipped{File: name, What: name, Because: plain(file.err).Error()})
 		case manifest.IsYAML(name) || name == Stdin && manifest.LooksLikeYAML(file.text):
 			manifests = append(manifests, manifest.File{Name: name, Data: file.text})
+			if manifest.Mentions(file.text) {
+				f.restrict(file.authority)
+			}
 		case !file.sure && !config.OfNode(file.text):
 			f.others = append(f.others, finding.Skipped{File: name})
 		case !file.sure && isTemplate(file.text):
 			f.templates = append(f.templates, finding.Skipped{File: name})
 		default:
-			f.Sources = append(f.Sources, Source{Path: name, Text: file.text})
+			f.Sources = append(f.Sources, Source{Path: name, Text: file.text, Authority: file.authority})
 		}
 	}
-	f.manifests(manifest.Read(manifests, manifest.Surroundings{Env: f.env, ReadFile: f.beside, Owner: f.owner}))
+
+	around := manifest.Surroundings{ReadFile: f.beside, Owner: f.owner}
+	if f.env != nil {
+		around.Env = f.lookupEnv
+	}
+	f.manifests(manifest.Read(manifests, around))
+	if f.envWithheld {
+		f.Notes = append(f.Notes, "root's environment variables were not used because other users can write the YAML files")
+	}
+}
+
+// restrict records the authority of a file that can refer to variables and other files.
+// Compose files include and override each other, so a restriction applies to all of them.
+func (f *finder) restrict(authority fsx.Authority) {
+	if authority.Restricted() && !slices.Contains(f.restrictions, authority) {
+		f.restrictions = append(f.restrictions, authority)
+	}
+}
+
+// lookupEnv looks up a variable that a Compose file refers to.
+func (f *finder) lookupEnv(name string) (string, bool) {
+	if len(f.restrictions) > 0 {
+		f.envWithheld = true
+		return "", false
+	}
+	return f.env(name)
 }
 
 // beside reads a file that a Compose file names.
@@ -192,7 +226,26 @@ func (f *finder) beside(name string) ([]byte, error) {
 	if f.env == nil && !f.within(name) {
 		return nil, errors.New("it is outside of the given paths: --resolve reads it")
 	}
-	return readFile(f.fsys, nil, name)
+	text, own, err := readFile(f.fsys, nil, name)
+	if err != nil {
+		return nil, err
+	}
+
+	// Every user who could have written the reference must own the file or be able to read it.
+	for _, authority := range f.restrictions {
+		if authority == own && !own.Shared() {
+			continue
+		}
+		permitted, err := authority.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(permitted, text) {
+			return nil, errors.New("the file changed while it was being read")
+		}
+	}
+	f.restrict(own)
+	return text, nil
 }
 
 // owner is whose a directory is that a Compose file mounts.
@@ -241,16 +294,25 @@ func plain(err error) error {
 }
 
 // readFile reads one configuration. Where there is no standard input, in is nil.
-func readFile(fsys fsx.FS, in io.Reader, name string) (text []byte, err error) {
-	if name == Stdin && in != nil {
-		text, err = fsx.ReadAll(in, name)
-	} else {
+func readFile(fsys fsx.FS, in io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
+	disk, hasOwners := fsys.(configReader)
+	switch {
+	case name == Stdin && in != nil:
+		text, authority, err = fsx.ReadConfigInput(in, name)
+	case hasOwners:
+		text, authority, err = disk.ReadConfig(name)
+	default:
 		text, err = fsys.ReadFile(name)
 	}
 	if err == nil && isBinary(text) {
-		return nil, errors.New("it is not a text file")
+		return nil, authority, errors.New("it is not a text file")
 	}
-	return text, err
+	return text, authority, err
+}
+
+// configReader is a file system whose files have owners, such as fsx.OS.
+type configReader interface {
+	ReadConfig(name string) ([]byte, fsx.Authority, error)
 }
 
 // isBinary reports whether a tenth of the bytes are control characters no text has. A few of them Kafka reads as part

@@ -52,7 +52,7 @@ func OnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path st
 	for _, dir := range slices.Sorted(maps.Keys(users)) {
 		name := metaprops.FileIn(dir)
 		info, _ := fsys.Stat(name)
-		text, err := readFile(fsys, nil, name)
+		text, _, err := readFile(fsys, nil, name)
 		if err != nil || slices.ContainsFunc(known, func(other fs.FileInfo) bool { return os.SameFile(other, info) }) {
 			continue // not formatted here, which is no mistake of the configuration; or found by another path
 		}

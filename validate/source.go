@@ -25,6 +25,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	textual "github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -37,6 +38,8 @@ type Source struct {
 	// Text is the properties text a node would read. For another format, such as the environment of a container, it is put
 	// together from that, one property to a line.
 	Text []byte
+	// Authority limits what the references in a properties file can be resolved to.
+	Authority fsx.Authority
 	// Container is what else a manifest says of the node. When Text is a properties file it has no Lines; rules marked Textual are for
 	// such a file only.
 	Container  manifest.Node

@@ -129,7 +129,7 @@ type User struct {
 	Groups   []int // the groups besides GID
 }
 
-// nobody is the group of users of whom no group is known.
+// nobody is the ID of the user and the group that have no permissions of their own.
 const nobody = 65534
 
 // UserWithID returns the user with an ID, with the groups that the machine has for it.
@@ -200,42 +200,6 @@ func As(u User) (OS, error) {
 		return OS{}, fmt.Errorf("root cannot act for %s here (%w); run this as that user", u, err)
 	}
 	return OS{as}, nil
-}
-
-// OpenOwned opens a file. owner is the file system with the rights of whoever decides what is in it: the user to whom the file belongs, or a
-// link on the way to it. For anybody but root that is OS{}.
-func OpenOwned(name string) (file *os.File, owner OS, err error) {
-	file, owner, err = OS{}.openRegular(name)
-	if err != nil || owner != (OS{}) {
-		return file, owner, err
-	}
-	info, err := file.Stat()
-	if uid, ok := OwnerOf(info); err == nil && ok {
-		owner, err = As(UserWithID(uid))
-	}
-	if err != nil {
-		_ = file.Close() // nothing was read
-		return nil, owner, err
-	}
-	return file, owner, nil
-}
-
-// OpenStream opens a pipe or a device that a person has named, such as <(command) of a shell. Root takes none from others, who could keep it
-// waiting.
-func OpenStream(name string) (*os.File, error) {
-	file, err := OS{}.open(name, os.O_RDONLY|noWait, 0)
-	if err != nil {
-		return nil, err
-	}
-	info, err := file.Stat()
-	_ = file.Close() // it is opened again, to wait for who writes to it
-	if uid, ok := OwnerOf(info); err == nil && ok && uid != 0 && os.Geteuid() == 0 {
-		err = notRegular(name, info)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return OS{}.open(name, os.O_RDONLY, 0)
 }
 
 // User returns the name of the user whose rights are used; empty for those of whoever runs kraftctl.

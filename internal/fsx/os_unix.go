@@ -275,3 +275,24 @@ func Space(dir string) (free, all uint64, err error) {
 	size := uint64(stat.Bsize) //nolint:unconvert // its type differs between systems
 	return stat.Bavail * size, stat.Blocks * size, nil
 }
+
+// hasACL reports whether an open file has a POSIX access control list.
+func hasACL(file *os.File) bool {
+	_, err := unix.Fgetxattr(int(file.Fd()), "system.posix_acl_access", nil)
+	return err == nil
+}
+
+// awaitInput waits until a stream that was opened with noWait has data or has ended. A
+// named pipe would otherwise appear empty until its writer has opened it.
+func awaitInput(file *os.File) error {
+	fd := int(file.Fd())
+	for {
+		_, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
+		if err == nil {
+			return unix.SetNonblock(fd, false)
+		}
+		if !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
+}

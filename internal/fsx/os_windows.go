@@ -112,3 +112,9 @@ func GroupOf(fs.FileInfo) int { return -1 }
 
 // Space is not known here.
 func Space(string) (free, all uint64, err error) { return 0, 0, errors.ErrUnsupported }
+
+// hasACL reports false: Windows has no POSIX access control lists.
+func hasACL(*os.File) bool { return false }
+
+// awaitInput returns immediately: reads always block on Windows.
+func awaitInput(*os.File) error { return nil }

@@ -43,6 +43,13 @@ type Options struct {
 	Env  func(name string) (string, bool)
 	Disk FS     // what FileConfigProvider and DirectoryConfigProvider read, and the Disk of the Node; without one they find no file
 	User string // the node's user, with whose rights root reads the file; empty where everybody reads for himself
+
+	// ReadFile, if set, replaces Disk for the files that the configuration refers to: those
+	// of config providers, keystores and token files.
+	ReadFile func(name string) ([]byte, error)
+	// Shared is true if root owns the configuration but other users can write it, so that
+	// Env and ReadFile do not have root's permissions.
+	Shared bool
 }
 
 // Verdict is everything found in one file.

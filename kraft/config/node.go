@@ -83,6 +83,17 @@ type Node struct {
 	set     map[string]string // the originals, after synonyms and config providers; texts are converted when they are asked for
 	broken  map[string]bool   // keys that failed to parse: their defaults count instead
 	missing map[string]string // has for a key the reference in its value that a provider would have to resolve, and did not
+
+	readFile func(name string) ([]byte, error) // see Options.ReadFile
+}
+
+// ReadFile reads a file that the configuration refers to, such as a keystore, with the
+// permissions of the users who can write the configuration.
+func (n *Node) ReadFile(name string) ([]byte, error) {
+	if n.readFile != nil {
+		return n.readFile(name)
+	}
+	return n.Disk.ReadFile(name)
 }
 
 // IsBroker reports whether the node has the broker role.
@@ -223,6 +234,7 @@ func (c *config) node() *Node {
 	if n.Disk = c.opts.Disk; n.Disk == nil {
 		n.Disk = fsx.OS{}
 	}
+	n.readFile = c.opts.ReadFile
 	n.NodeID = -1
 	if id, ok := c.Int("node.id"); ok {
 		n.NodeID = int32(id)

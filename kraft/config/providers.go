@@ -66,16 +66,24 @@ func (c *config) provide(class string, r reference) (value string, found bool, p
 		}
 		return value, found, nil
 	}
-	if r.path == "" || c.opts.Disk == nil || !c.pathAllowed(r.path, c.set[param+"allowed.paths"]) {
+
+	readFile := c.opts.ReadFile
+	if readFile == nil && c.opts.Disk != nil {
+		readFile = c.opts.Disk.ReadFile
+	}
+	if r.path == "" || readFile == nil || !c.pathAllowed(r.path, c.set[param+"allowed.paths"]) {
 		return "", false, nil
 	}
 	switch {
 	case class == fromDirectory && !strings.Contains(r.key, "/"):
-		data, err := c.opts.Disk.ReadFile(path.Join(r.path, r.key))
+		data, err := readFile(path.Join(r.path, r.key))
 		return string(data), err == nil, nil
 	case class == fromFile:
-		data, err := c.opts.Disk.ReadFile(r.path)
+		data, err := readFile(r.path)
 		switch {
+		case errors.Is(err, fsx.ErrSharedConfig):
+			// Kafka's user may be able to read the file, so the value is unknown, not invalid.
+			return "", false, nil
 		case errors.Is(err, fs.ErrPermission) && c.opts.User != "":
 			return "", false, thrown("Could not read properties from file "+r.path, "root reads it as "+c.opts.User+", the node's user, who may not")
 		case err != nil:
@@ -144,7 +152,9 @@ func (c *config) noteUnresolved(e java.Entry, at int, r reference, class string)
 	u := Unresolved{Key: e.Key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the provider has no such value"}
 	switch class {
 	case fromEnvironment, fromFile, fromDirectory:
-		if c.opts.User != "" {
+		if c.opts.Shared {
+			u.Reason = fsx.ErrSharedConfig.Error()
+		} else if c.opts.User != "" {
 			u.Reason = "root looks for it as " + c.opts.User + ", the node's user, and finds nothing"
 		}
 	case "":
@@ -229,6 +239,10 @@ func Client(text []byte, opts Options) (map[string]string, error) {
 		key := e.Key
 		group, _, _ := strings.Cut(key, ".")
 		if reference := c.missing[key]; reference != "" && slices.Contains([]string{"security", "ssl", "sasl"}, group) {
+			if opts.Shared {
+				return nil, fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
+					opts.File, key, reference, fsx.ErrSharedConfig)
+			}
 			return nil, fault.New(fault.Usage, "correct it, or see config.providers", "%s: %s: nothing is found for %s", opts.File, key, reference)
 		}
 		found[key] = java.Trim(c.set[key])

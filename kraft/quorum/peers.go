@@ -58,7 +58,7 @@ func Controllers(node *config.Node) remote.Options {
 		return remote.Options{Unusable: err}
 	}
 	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerName())
-	o.ReadFile = node.Disk.ReadFile
+	o.ReadFile = node.ReadFile
 	return o
 }
 
@@ -113,7 +113,7 @@ func own(node *config.Node, name string, advertised []config.Endpoint, o remote.
 		o.Resolve = map[string]string{server: reach}
 	}
 	o.Properties, o.Unusable = node.ClientProperties(name)
-	o.ReadFile = node.Disk.ReadFile
+	o.ReadFile = node.ReadFile
 	return o, nil
 }
 

@@ -162,14 +162,13 @@ func refusedConfig(file string, r release.Release, verdict *config.Verdict) erro
 // Located returns a place in a file as an editor understands it; line 0 is the file as a whole.
 func Located(file string, line int) string { return finding.Place{File: file, Line: line}.String() }
 
-// Configuration is the configuration of a node as it was read, and what its references can lead to: for root, only what the node's user may
-// read, and no variable of root's environment.
+// Configuration is the content of a configuration file, together with the permissions
+// and the environment that its references are resolved with.
 type Configuration struct {
 	Text []byte
-	Disk fsx.OS // the file system with the rights of the node's user
+	Disk fsx.OS // the file system with the permissions of the node's user
 
-	file string
-	env  func(key string) (string, bool)
+	options config.Options
 }
 
 // ReadFile reads a file that a person has named, which may be a pipe, or "-" for standard input.
@@ -178,35 +177,38 @@ func (app *App) ReadFile(name string) ([]byte, error) {
 	return text, err
 }
 
-// read also gives the file system with the rights of the file's owner.
-func (app *App) read(name string) (text []byte, owner fsx.OS, err error) {
+func (app *App) read(name string) ([]byte, fsx.Authority, error) {
 	if name == "-" {
-		text, err = fsx.ReadAll(app.In, "standard input")
-		return text, owner, err
+		return fsx.ReadConfigInput(app.In, "standard input")
 	}
-	file, owner, err := fsx.OpenOwned(name)
-	if errors.Is(err, fsx.ErrNotRegular) {
-		file, err = fsx.OpenStream(name)
-	}
-	if err != nil {
-		return nil, owner, err
-	}
-	defer file.Close()
-	text, err = fsx.ReadAll(file, name)
-	return text, owner, err
+	return fsx.ReadConfigOrStream(name)
 }
 
 // ReadConfig reads a configuration that a person has named, as ReadFile does. The node's user is whoever owns it.
 func (app *App) ReadConfig(name string) (*Configuration, error) {
-	text, owner, err := app.read(name)
+	text, authority, err := app.read(name)
 	if err != nil {
 		return nil, UnreadableConfig(err)
 	}
-	c := &Configuration{Text: text, Disk: owner, file: name, env: app.LookupEnv}
-	if owner.User() != "" {
-		c.env = nil
+	disk, err := authority.Disk()
+	if err != nil {
+		return nil, UnreadableConfig(err)
 	}
-	return c, nil
+
+	options := app.ReferenceOptions(authority)
+	options.File = name
+	options.Disk = disk
+	return &Configuration{Text: text, Disk: disk, options: options}, nil
+}
+
+// ReferenceOptions returns the options that resolve the references of a configuration
+// within the limits of its authority.
+func (app *App) ReferenceOptions(authority fsx.Authority) config.Options {
+	options := config.Options{ReadFile: authority.ReadFile, User: authority.User(), Shared: authority.Shared()}
+	if !authority.Restricted() {
+		options.Env = app.LookupEnv
+	}
+	return options
 }
 
 // ReadConfigAs reads the configuration that a running node has named, as the node's user could, and with the environment of the node.
@@ -216,12 +218,16 @@ func ReadConfigAs(user fsx.OS, env map[string]string, name string) (*Configurati
 		return nil, UnreadableConfig(err)
 	}
 	lookup := func(key string) (string, bool) { value, ok := env[key]; return value, ok }
-	return &Configuration{Text: text, Disk: user, file: name, env: lookup}, nil
+	options := config.Options{File: name, Env: lookup, Disk: user, User: user.User()}
+	return &Configuration{Text: text, Disk: user, options: options}, nil
 }
 
 // Options returns the surroundings in which a release reads the configuration.
 func (c *Configuration) Options(r release.Release, overrides ...config.Property) config.Options {
-	return config.Options{File: c.file, Release: r, Overrides: overrides, Env: c.env, Disk: c.Disk, User: c.Disk.User()}
+	options := c.options
+	options.Release = r
+	options.Overrides = overrides
+	return options
 }
 
 // Check reads the configuration as a release does.

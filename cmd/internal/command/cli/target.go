@@ -445,5 +445,5 @@ func (app *App) ClientProperties(file string) (properties map[string]string, rea
 		return nil, nil, UsageError(fmt.Errorf("--command-config: %w", err), "")
 	}
 	properties, err = config.Client(settings.Text, settings.Options(release.Newest()))
-	return properties, settings.Disk.ReadFile, err
+	return properties, settings.options.ReadFile, err
 }

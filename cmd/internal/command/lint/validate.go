@@ -176,7 +176,11 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 		}
 	}
 	if o.resolve {
-		o.Reading = func(string) config.Options { return config.Options{Env: app.LookupEnv, Disk: fsx.OS{}} }
+		options := map[string]config.Options{}
+		for _, source := range found.Sources {
+			options[source.Path] = app.ReferenceOptions(source.Authority)
+		}
+		o.Reading = func(path string) config.Options { return options[path] }
 	}
 	o.Partial, o.Metas = o.Partial || found.Partial, found.Metas
 	if !given("profile") && o.Settings != nil {

@@ -1,0 +1,186 @@
+package fsx
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// An Authority determines whose permissions apply to the files and environment
+// variables that a configuration file refers to. Whoever can write the configuration
+// chooses those references, so root must not follow them with more permissions than
+// that user has.
+//
+// The zero value stands for the permissions of the current process. It applies when
+// kraftctl does not run as root, and to a file that only root can write.
+type Authority struct {
+	owner  int  // the user who owns the file, or a symbolic link in its path
+	shared bool // root owns the file, but other users can write it
+	group  int  // for a shared file, a group that all of those users belong to
+}
+
+// ErrSharedConfig reports that root did not read a file because other users can write
+// the configuration that refers to the file.
+var ErrSharedConfig = errors.New("root's permissions were not used because other users can write the configuration file")
+
+// SharedConfigHint is the advice for ErrSharedConfig.
+const SharedConfigHint = "remove the configuration file's group and other write permissions (chmod go-w), " +
+	"or run the command as the Kafka user"
+
+// Restricted reports whether a user other than root can write the configuration. Root's
+// environment variables must not be used for such a configuration.
+func (a Authority) Restricted() bool { return a != Authority{} }
+
+// Shared reports whether root owns the configuration but other users can write it.
+func (a Authority) Shared() bool { return a.shared }
+
+// User returns the name of the configuration's owner if root acts for that user, and ""
+// otherwise.
+func (a Authority) User() string {
+	if a.owner == 0 {
+		return ""
+	}
+	return User{UID: a.owner}.String()
+}
+
+// Disk returns the file system with the permissions of the configuration's owner. It is
+// for the node's log directories; see ReadFile for other files.
+func (a Authority) Disk() (OS, error) {
+	if a.owner == 0 {
+		return OS{}, nil
+	}
+	return As(UserWithID(a.owner))
+}
+
+// ReadFile reads a file that the configuration refers to. For a shared configuration, it
+// reads only what all of the configuration's writers can read, and otherwise returns an
+// error that wraps ErrSharedConfig.
+func (a Authority) ReadFile(name string) ([]byte, error) {
+	if !a.shared {
+		disk, err := a.Disk()
+		if err != nil {
+			return nil, err
+		}
+		return disk.ReadFile(name)
+	}
+
+	if disk, err := As(User{UID: nobody, GID: a.group}); err == nil {
+		data, err := disk.ReadFile(name)
+		if !errors.Is(err, fs.ErrPermission) {
+			return data, err
+		}
+	}
+	return nil, fault.New(fault.Usage, SharedConfigHint, "cannot read %s: %w", name, ErrSharedConfig)
+}
+
+// ReadConfig reads a regular file and returns the authority for its references. The
+// content and the authority come from the same descriptor, so replacing the file cannot
+// combine one user's content with another user's permissions.
+func (o OS) ReadConfig(name string) ([]byte, Authority, error) {
+	file, opener, err := o.openRegular(name)
+	if err != nil {
+		return nil, Authority{}, err
+	}
+	defer file.Close()
+	return readConfig(file, opener, name)
+}
+
+// ReadConfigOrStream is like [OS.ReadConfig], but also accepts what [OpenStream] accepts.
+func ReadConfigOrStream(name string) ([]byte, Authority, error) {
+	file, opener, err := openFileOrStream(name)
+	if err != nil {
+		return nil, Authority{}, err
+	}
+	defer file.Close()
+	return readConfig(file, opener, name)
+}
+
+// ReadConfigInput reads a configuration from standard input. Input that is redirected from
+// a file has the authority of that file. The caller is responsible for what a pipe carries.
+func ReadConfigInput(in io.Reader, name string) ([]byte, Authority, error) {
+	if file, ok := in.(*os.File); ok {
+		info, err := file.Stat()
+		if err != nil {
+			return nil, Authority{}, err
+		}
+		if info.Mode().IsRegular() {
+			return readConfig(file, OS{}, name)
+		}
+	}
+	data, err := ReadAll(in, name)
+	return data, Authority{}, err
+}
+
+func readConfig(file *os.File, opener OS, name string) ([]byte, Authority, error) {
+	info, err := file.Stat()
+	if err != nil {
+		return nil, Authority{}, err
+	}
+	authority := authorityOf(file, info, opener)
+	data, err := ReadAll(file, name)
+	return data, authority, err
+}
+
+// authorityOf returns the authority of an open file. The opener has another user's
+// permissions if the path led through a symbolic link of that user.
+func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
+	const groupWrite, otherWrite = 0o020, 0o002
+
+	owner, hasOwner := OwnerOf(info)
+	mode := info.Mode()
+	switch {
+	case os.Geteuid() != 0 || !hasOwner:
+		return Authority{}
+	case opener.as != nil:
+		return Authority{owner: opener.as.user.UID}
+	case owner != 0:
+		return Authority{owner: owner}
+	case mode&(groupWrite|otherWrite) == 0:
+		return Authority{}
+	case mode&otherWrite != 0 || hasACL(file):
+		// With an access control list, the group bits are the mask for the named users
+		// and groups, which need not belong to the file's group.
+		return Authority{shared: true, group: nobody}
+	}
+	return Authority{shared: true, group: GroupOf(info)}
+}
+
+// OpenStream opens a pipe or a device that the user specified, such as the shell's
+// <(command), and waits for a pipe's writer. Root does not accept a stream of another
+// user, who could block it indefinitely.
+func OpenStream(name string) (*os.File, error) {
+	file, _, err := openFileOrStream(name)
+	return file, err
+}
+
+func openFileOrStream(name string) (*os.File, OS, error) {
+	file, opener, err := OS{}.openAs(name, os.O_RDONLY|noWait, 0)
+	if err != nil {
+		return nil, opener, err
+	}
+	if err := prepareStream(file, name); err != nil {
+		_ = file.Close() // nothing was read
+		return nil, opener, err
+	}
+	return file, opener, nil
+}
+
+// prepareStream checks the owner of a pipe or device and waits until it can be read. It
+// does nothing for other files.
+func prepareStream(file *os.File, name string) error {
+	info, err := file.Stat()
+	if err != nil || info.Mode().IsRegular() || info.IsDir() {
+		return err
+	}
+	if owner, ok := OwnerOf(info); ok && owner != 0 && os.Geteuid() == 0 {
+		return notRegular(name, info)
+	}
+	if err := awaitInput(file); err != nil {
+		return fmt.Errorf("cannot wait for input from %s: %w", name, err)
+	}
+	return nil
+}
