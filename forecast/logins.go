@@ -40,15 +40,16 @@ func (n *node) refusedLogin(client *node, listener, own string, state *image.Ima
 		return "" // the login is in a file of Java's, or logins has said what is wrong
 	}
 	user, password, method := login.Options["username"], login.Options["password"], asks["sasl.mechanism"]
+	shown := login.PrintableUsername()
 	if m, ok := scram.Mechanisms[method]; ok {
 		if state == nil {
 			return fmt.Sprintf("it logs in with %s, whose users are in the metadata log, and that can be read only when a controller leads", method)
 		}
 		switch credential := state.Users[image.User{Name: user, Mechanism: m.Code}]; {
 		case credential == nil:
-			return fmt.Sprintf("it logs in as the user %s of %s, and there is none in the metadata", user, method)
+			return fmt.Sprintf("it logs in as the user %s of %s, and there is none in the metadata", shown, method)
 		case !matches(credential, m, password):
-			return fmt.Sprintf("it logs in as the user %s of %s with another password than the cluster has", user, method)
+			return fmt.Sprintf("it logs in as the user %s of %s with another password than the cluster has", shown, method)
 		}
 		return ""
 	}
@@ -58,9 +59,9 @@ func (n *node) refusedLogin(client *node, listener, own string, state *image.Ima
 	}
 	switch right, ok := known.Options["user_"+user]; {
 	case !ok:
-		return fmt.Sprintf("it logs in as the user %s, whom %s does not know", user, n.Title())
+		return fmt.Sprintf("it logs in as the user %s, whom %s does not know", shown, n.Title())
 	case right != password:
-		return fmt.Sprintf("it logs in as the user %s with another password than %s has", user, n.Title())
+		return fmt.Sprintf("it logs in as the user %s with another password than %s has", shown, n.Title())
 	}
 	return ""
 }
@@ -208,7 +209,7 @@ func (n *node) denies(client *node) (user string) {
 		if err != nil || login.Options["username"] == "" {
 			return ""
 		}
-		user = "User:" + login.Options["username"]
+		user = "User:" + login.PrintableUsername()
 	}
 	if user == "" {
 		return ""

@@ -302,9 +302,6 @@ func hostCheckUnknown(n *node, r *Rule) {
 
 const loginKey = "sasl.jaas.config"
 
-// quotedText may be a part of a password.
-var quotedText = text.LazyRegexp(`'.*'`)
-
 func loginUnreadable(n *node, r *Rule) {
 	for _, e := range n.entries {
 		listener, key := n.settingOf(e.Key)
@@ -314,7 +311,7 @@ func loginUnreadable(n *node, r *Rule) {
 		}
 		if _, err := config.ParseLogin(value); err != nil {
 			used := n.logsIn(listener) && key != loginKey
-			f := r.at(n, e.Key, "%s", quotedText().ReplaceAllString(err.Error(), "…"))
+			f := r.at(n, e.Key, "%s", err)
 			if !used {
 				f.warn().because("No listener uses this login now. One that does keeps the node from starting.")
 			}

@@ -7,12 +7,16 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
+
+// quotedToken is the part of Kafka's errors that ParseLogin masks.
+var quotedToken = regexp.MustCompile(`(?s)'.*'`)
 
 // TestParseLogin compares with what org.apache.kafka.common.security.JaasConfig of Kafka 4.3.1 made of random texts (on Java 17): each line
 // of the file has the text, and the module with its options or the message. Of 40,000 such texts none was read differently.
@@ -36,8 +40,12 @@ func TestParseLogin(t *testing.T) {
 			}
 			got = fmt.Sprintf("%s {%s}", login.Module, strings.Join(options, ", "))
 		}
-		if got != row[1] {
-			t.Errorf("%q\n got  %q\n want %q", row[0], got, row[1])
+		want := row[1]
+		if strings.HasPrefix(want, "error: ") {
+			want = quotedToken.ReplaceAllString(want, "…")
+		}
+		if got != want {
+			t.Errorf("%q\n got  %q\n want %q", row[0], got, want)
 		}
 	}
 }
@@ -49,4 +57,31 @@ func FuzzParseLogin(f *testing.F) {
 			t.Errorf("%q has no module", text)
 		}
 	})
+}
+
+func TestTypoNeverRevealsPassword(t *testing.T) {
+	const valid = `a.Module required username="admin" password="Zq7hunter" user_bob="Zq7hunter";`
+	for start := range len(valid) {
+		for end := start + 1; end <= len(valid); end++ {
+			if strings.Contains(valid[start:end], "=") && end-start > 1 {
+				continue // this would assign the password to another option, which is not a syntax error
+			}
+			text := valid[:start] + valid[end:]
+			login, err := config.ParseLogin(text)
+			if err != nil && strings.Contains(err.Error(), "Zq7") {
+				t.Errorf("ParseLogin(%q) reveals the password: %v", text, err)
+			}
+			if err == nil && strings.Contains(login.PrintableUsername(), "Zq7") {
+				t.Errorf("the username of %q reveals the password: %s", text, login.PrintableUsername())
+			}
+		}
+	}
+
+	login, err := config.ParseLogin(`a.Module required username="admin password=Zq7hunter";`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := login.PrintableUsername(); !strings.HasPrefix(got, "admin") || strings.Contains(got, "Zq7") {
+		t.Errorf("PrintableUsername() = %q, want admin without the password", got)
+	}
 }

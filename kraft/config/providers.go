@@ -171,8 +171,21 @@ type Login struct {
 	Options map[string]string
 }
 
+// swallowedOption matches a password option that a missing quotation mark has made part
+// of the preceding value.
+var swallowedOption = textual.LazyRegexp(`(?is)(password|\suser_\S*)\s*=.*`)
+
+// PrintableUsername returns the username option for use in messages. If the value has
+// swallowed a password option, as in username="admin password=secret", that part is masked.
+func (l *Login) PrintableUsername() string {
+	return swallowedOption().ReplaceAllString(l.Options["username"], "${1}="+release.Redacted)
+}
+
 // ParseLogin reads the value of a sasl.jaas.config. The error is Kafka's own, as an unescaped quotation mark or a missing semicolon makes a
 // node or client refuse it (org.apache.kafka.common.security.JaasConfig, JaasContext.load).
+//
+// Unlike Kafka, ParseLogin never quotes the text in an error: after a misplaced quotation
+// mark, any token can be part of a password.
 func ParseLogin(text string) (*Login, error) {
 	t := java.NewTokenizer(text)
 	var all []*Login
@@ -201,7 +214,7 @@ func parseLogin(t *java.Tokenizer) (*Login, error) {
 		return nil, errors.New("Login module control flag is not available in the JAAS config") //nolint:staticcheck // Kafka's words
 	}
 	if !slices.Contains([]string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}, strings.ToUpper(t.Text)) {
-		return nil, fmt.Errorf("Invalid login module control flag '%s' in JAAS config", t.Text) //nolint:staticcheck // Kafka's words
+		return nil, errors.New("Invalid login module control flag … in JAAS config") //nolint:staticcheck // Kafka's words
 	}
 	for t.Next() != java.EOF && t.Type != ';' {
 		key := "null"
@@ -209,7 +222,7 @@ func parseLogin(t *java.Tokenizer) (*Login, error) {
 			key = t.Text
 		}
 		if t.Next() != '=' || t.Next() == java.EOF || !t.HasText() {
-			return nil, fmt.Errorf("Value not specified for key '%s' in JAAS config", key) //nolint:staticcheck // Kafka's words
+			return nil, errors.New("Value not specified for key … in JAAS config") //nolint:staticcheck // Kafka's words
 		}
 		login.Options[key] = t.Text
 	}

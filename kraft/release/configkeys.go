@@ -265,9 +265,16 @@ var spelledWords = []string{"password", "passwd", "secret", "token", "credential
 var spelledSecret = text.LazyRegexp(`(?i)([a-z0-9._-]*(?:` + strings.ReplaceAll(strings.Join(spelledWords, "|"), ".", `\.`) +
 	`)[a-z0-9._-]*)(["']?\s*[=:]\s*)(?:"[^"]*"|'[^']*'|[^\s"']\S*)`)
 
+// jaasToken matches the token that an error of Kafka's JAAS parser quotes. After a misplaced
+// quotation mark, that token is often the password.
+var jaasToken = text.LazyRegexp(`(Value not specified for key|Invalid login module control flag) '(?:.*'|.*)`)
+
 // HideSecrets hides the values of secrets that a text spells out, such as a message or a line of a log. Most texts have no such word,
 // which is quickly seen.
 func HideSecrets(text string) string {
+	if strings.Contains(text, " '") {
+		text = jaasToken().ReplaceAllString(text, "${1} '"+Redacted+"'")
+	}
 	if !strings.ContainsAny(text, "=:") {
 		return text
 	}

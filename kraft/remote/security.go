@@ -97,7 +97,7 @@ func (s *security) useTLS(properties map[string]string) error {
 const exampleLogin = `write org.apache.kafka.common.security.scram.ScramLoginModule required username="…" password="…";`
 
 func (s *security) useSASL(properties map[string]string) error {
-	options := map[string]string{}
+	jaas := &config.Login{}
 	if text := properties["sasl.jaas.config"]; text != "" {
 		parsed, err := config.ParseLogin(text)
 		if err == nil && !strings.HasPrefix(parsed.Module, "org.apache.kafka.common.security.") {
@@ -106,10 +106,11 @@ func (s *security) useSASL(properties map[string]string) error {
 		if err != nil {
 			return unusable("sasl.jaas.config", exampleLogin, err)
 		}
-		options = parsed.Options
+		jaas = parsed
 	}
+	options := jaas.Options
 	user, password := options["username"], options["password"]
-	s.principal = "User:" + user
+	s.principal = "User:" + jaas.PrintableUsername()
 	login := scram.Auth{User: user, Pass: password, IsToken: options["tokenauth"] == "true"}
 	switch mechanism := cmp.Or(properties["sasl.mechanism"], "GSSAPI"); mechanism {
 	case "PLAIN":

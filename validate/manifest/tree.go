@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Bounds that no manifest of a cluster reaches; they stop files that unfold without end.
@@ -199,6 +200,9 @@ func (d *document) mapping(n *node, from *yaml.Node, children []*node) {
 // yamlLine finds the line in the errors of the YAML library, which has no type for it.
 var yamlLine = text.LazyRegexp(`line (\d+): (.*)`)
 
+// yamlAnchor finds the name of an anchor in the errors of the YAML library.
+var yamlAnchor = text.LazyRegexp(`anchor '.*'`)
+
 // decode returns the documents of a file.
 func decode(data []byte) (docs []*yaml.Node, err error) {
 	for decoder := yaml.NewDecoder(bytes.NewReader(data)); err == nil; {
@@ -219,6 +223,8 @@ func parse(file string, data []byte) (*document, error) {
 		if found := yamlLine().FindStringSubmatch(reason); found != nil {
 			where, reason = "line "+found[1], found[2]
 		}
+		// An unquoted password that starts with * is parsed as an alias, which the error quotes.
+		reason = yamlAnchor().ReplaceAllString(reason, "anchor "+release.Redacted)
 		if line := brokenLine(data); line > 0 {
 			where = fmt.Sprint("line ", line)
 		}

@@ -103,10 +103,11 @@ func GivenTwice(configs []string) error {
 
 func (o *ConfigOptions) overrides() ([]config.Property, error) {
 	var all []config.Property
-	for _, text := range o.set {
+	for i, text := range o.set {
 		key, value, found := strings.Cut(text, "=")
 		if !found || key == "" {
-			return nil, UsageError(fmt.Errorf("--set %q is not key=value", text), "for example --set node.id=2")
+			// The argument is not quoted, because it may be or contain a password.
+			return nil, UsageError(fmt.Errorf("--set argument %d is not key=value", i+1), "for example --set node.id=2")
 		}
 		all = append(all, config.Property{Key: key, Value: value})
 	}
