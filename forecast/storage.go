@@ -262,12 +262,18 @@ func Usable(disk fsx.FS, dir string) []finding.Finding {
 				return found
 			}
 			info, err := file.Info()
-			if err != nil || file.Name() == "lost+found" {
+			if err != nil || file.Name() == "lost+found" || in == dir && isForeignDirectory(file) {
 				continue
 			}
 			if owner, _ := fsx.OwnerOf(info); owner != user.UID && !user.May(info, rewritten(info)) {
 				f := fileOwner.At(finding.Place{File: filepath.Join(in, file.Name())}, "%s, to whom the other files belong, may not use %s", user, file.Name())
-				f.Fix = fmt.Sprintf("give all files to the user that Kafka runs as: chown -R %s %s", text.ShellQuote(strings.TrimPrefix(user.String(), "user ")), text.ShellQuote(dir))
+				target := dir
+				if slices.ContainsFunc(entries, isForeignDirectory) {
+					// Other programs use the log directory too, so only Kafka's file changes its owner.
+					target = filepath.Join(in, file.Name())
+				}
+				f.Fix = fmt.Sprintf("give all files to the user that Kafka runs as: chown -R %s %s",
+					text.ShellQuote(strings.TrimPrefix(user.String(), "user ")), text.ShellQuote(target))
 				return append(found, f)
 			}
 		}
@@ -303,6 +309,15 @@ func runsAs(disk fsx.FS, dir string, entries []fs.DirEntry) fsx.User {
 func ofKafka(entry fs.DirEntry) bool {
 	_, isPartition := partitionOf(entry.Name())
 	return isPartition && entry.IsDir() || entry.Name() == metalog.PartitionDir || entry.Name() == metaprops.Name
+}
+
+// isForeignDirectory reports whether an entry of a log directory is a subdirectory that
+// neither Kafka nor mkfs created.
+func isForeignDirectory(entry fs.DirEntry) bool {
+	name := entry.Name()
+	isKafkas := ofKafka(entry) || name == "remote-log-index-cache" ||
+		slices.Contains([]string{"-delete", "-future", "-stray"}, name[max(strings.LastIndexByte(name, '-'), 0):])
+	return entry.IsDir() && !isKafkas && name != "lost+found"
 }
 
 // rewritten reports whether Kafka writes into a file that is there, or a directory. It replaces all others (seen on 4.3.1).

@@ -185,7 +185,25 @@ func (u User) denied(err error) error {
 	if at, ok := errors.AsType[*fs.PathError](err); ok {
 		return &fs.PathError{Op: at.Op, Path: at.Path, Err: u.denied(at.Err)}
 	}
-	return fault.New(fault.Failure, "give that place to the node's user (chown), or the configuration to root", "%w for %s, as whom root acts here", err, u)
+	return &DeniedError{User: u, Err: err}
+}
+
+// DeniedError reports that root acted with the permissions of another user, and that those
+// were not sufficient.
+type DeniedError struct {
+	User User
+	Err  error
+}
+
+func (e *DeniedError) Error() string {
+	return fmt.Sprintf("%v for %s, as whom root acts here", e.Err, e.User)
+}
+
+func (e *DeniedError) Unwrap() error { return e.Err }
+
+// As makes the error a failure with a hint; see [fault.As].
+func (e *DeniedError) As(target any) bool {
+	return fault.As(target, fault.Failure, e, fmt.Sprintf("use a path that %s can access", e.User))
 }
 
 // As returns the file system of the machine with the rights of a user. Only root can act for others; for anybody else it is OS{}, as for root

@@ -317,6 +317,7 @@ func (d *directory) look() error {
 			err = nil // another run that gave up has just removed the directory it created; prepare creates it again
 		}
 	}
+	err = withOwnerHint(err, d.Dir)
 	for _, report := range d.Reports {
 		if err == nil {
 			err = isFree(d.fsys, report.Path, d.begun)

@@ -31,7 +31,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // File is one file of a directory to be made. Its JSON form is that of plans.
@@ -164,26 +163,9 @@ func cannot(op, path string, reason error) error {
 	case errors.Is(reason, fs.ErrNotExist), errors.Is(reason, syscall.ENOTDIR), errors.Is(reason, syscall.ENAMETOOLONG):
 		err.Code, err.Hint = fault.Usage, "choose another place"
 	case errors.Is(reason, fs.ErrPermission):
-		err.Hint = permissionHint(path)
+		err.Hint = fsx.PermissionHint
 	}
 	return err
-}
-
-// permissionHint returns what to do where something may not be written. What belongs to root was often made by Docker, for a volume that was not there.
-func permissionHint(path string) string {
-	info, err := os.Stat(path)
-	for errors.Is(err, fs.ErrNotExist) && path != fsx.Parent(path) {
-		path = fsx.Parent(path)
-		info, err = os.Stat(path)
-	}
-	if err != nil {
-		return fsx.PermissionHint
-	}
-	if owner, known := fsx.OwnerOf(info); !known || owner != 0 || os.Geteuid() == 0 {
-		return fsx.PermissionHint
-	}
-	return fmt.Sprintf("%s belongs to root, and this runs as user %d. As root, run: chown %[2]d %s (or set fsGroup in Kubernetes, :U behind the volume in podman)",
-		path, os.Geteuid(), text.ShellQuote(path))
 }
 
 // Failed gives an error of the file system the context it lacks. The path is the one the error names. What says by itself what it is

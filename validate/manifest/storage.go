@@ -105,8 +105,12 @@ func (t *tree) owned(c *container) {
 			whose = "is not there yet, so Docker makes it for root"
 		}
 		if user := c.family.user; known && owner != user {
-			c.fault(BindMountOwner, "log.dirs", m.place, fmt.Sprintf("%s %s, and the image runs as user %d", m.source, whose, user),
-				fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.", text.ShellQuote(m.source), user))
+			fix := fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.", text.ShellQuote(m.source), user)
+			if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
+				// The mount is the project directory or a parent, whose owner must not change.
+				fix = fmt.Sprintf("Mount a dedicated directory that belongs to user %d, or use a named volume.", user)
+			}
+			c.fault(BindMountOwner, "log.dirs", m.place, fmt.Sprintf("%s %s, and the image runs as user %d", m.source, whose, user), fix)
 		}
 	}
 }
