@@ -6,7 +6,8 @@
 //  4. the tags of the images that the configurations are for
 //  5. the kafka-clients jar of the installation that the program or the configuration belongs to
 //  6. the kafka-clients jar in $KAFKA_HOME
-//  7. the metadata.version of the log directory itself
+//  7. the kafka-clients jar of the installation whose kafka-server-start is on the PATH
+//  8. the metadata.version of the log directory itself
 //
 // An answer always says where it came from. Where there is none, it is a guess, and the caller decides: what writes must not guess.
 package whichkafka
@@ -14,6 +15,7 @@ package whichkafka
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -70,15 +72,18 @@ func (q Question) Find() (Answer, error) {
 		return Answer{Release: *q.Images, From: "image tags"}, nil
 	}
 	for _, path := range q.Paths {
-		for _, path := range Links(path) {
-			if answer := around(path); answer.From != "" {
-				return answer, nil
-			}
+		if answer := installationOf(path); answer.From != "" {
+			return answer, nil
 		}
 	}
 	var answer Answer
 	if home := env(Home); home != "" {
 		answer = jarIn(home, places[:archivePlaces])
+	}
+	if answer.From == "" {
+		if script := StartScriptOnPath(env("PATH")); script != "" {
+			answer = installationOf(script)
+		}
 	}
 	if answer.From == "" && q.Directory != nil {
 		answer = q.Directory()
@@ -87,6 +92,37 @@ func (q Question) Find() (Answer, error) {
 		answer = Answer{Release: release.Newest(), Guess: "nothing here says which Kafka release this is for"}
 	}
 	return answer, nil
+}
+
+// StartScripts are the names of the script that starts a node, in Apache Kafka and in the
+// Confluent and Homebrew packages.
+var StartScripts = []string{"kafka-server-start.sh", "kafka-server-start"}
+
+// StartScriptOnPath returns the first start script in searchPath, which is a value of PATH,
+// or "" if there is none. Relative entries are skipped.
+func StartScriptOnPath(searchPath string) string {
+	for _, dir := range filepath.SplitList(searchPath) {
+		if !filepath.IsAbs(dir) {
+			continue
+		}
+		for _, name := range StartScripts {
+			if script, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
+				return script
+			}
+		}
+	}
+	return ""
+}
+
+// installationOf returns the version of the installation that contains path or a target of
+// its symbolic links.
+func installationOf(path string) Answer {
+	for _, link := range Links(path) {
+		if answer := around(link); answer.From != "" {
+			return answer
+		}
+	}
+	return Answer{}
 }
 
 // places are where installations keep their jars, seen from the directory they are installed in: archives of Apache and of Confluent, the

@@ -252,15 +252,6 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 			release.Oldest(), release.Newest()))
 }
 
-// ParseKafkaVersion reads the value of a flag.
-func ParseKafkaVersion(text string) (release.Release, error) {
-	r, err := release.Parse(text)
-	if err != nil {
-		return 0, UsageError(fmt.Errorf("--kafka-version: %w", err), "")
-	}
-	return r, nil
-}
-
 // Which answers which Kafka release a command acts as, with the environment and the settings of the working directory as sources, too.
 func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
 	settings, err := LoadSettings("")
@@ -302,6 +293,10 @@ func LoadSettings(name string) (*validate.Settings, error) {
 	optional := name == ""
 	if optional {
 		name = validate.SettingsName
+	}
+	// After sudo -u kafka, the working directory is often one that the user cannot search.
+	if _, err := os.Lstat(name); optional && errors.Is(err, fs.ErrPermission) {
+		return nil, nil
 	}
 	text, err := fsx.OS{}.ReadFile(name)
 	if optional && errors.Is(err, fs.ErrNotExist) {

@@ -183,7 +183,7 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) (err error) {
 		path, point := cli.SplitPoint(arg)
 		h := logs[path]
 		if h == nil {
-			h, err = OpenChronicle(app, path, flags.kafka)
+			h, err = flags.open(app, path)
 			if err != nil {
 				return err
 			}

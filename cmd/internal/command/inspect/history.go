@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 func newInspectHistory(app *cli.App) *cobra.Command {
@@ -52,7 +53,7 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 	if err != nil {
 		return err
 	}
-	h, err := OpenChronicle(app, paths[0], "")
+	h, err := OpenChronicle(app, paths[0], release.Newest())
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ Without a COMMAND, it reads commands from standard input. On a terminal, Tab com
 }
 
 func runInspectShell(app *cli.App, path string, words []string, flags *stateFlags) error {
-	h, err := OpenChronicle(app, path, flags.kafka)
+	h, err := flags.open(app, path)
 	if err != nil {
 		return err
 	}

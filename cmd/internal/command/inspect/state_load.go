@@ -36,8 +36,17 @@ func (f *stateFlags) registerAt(cmd *cobra.Command) {
 }
 
 func (f *stateFlags) registerRest(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.kafka, "kafka-version", release.Newest().String(), "Kafka release whose features count as known")
+	cmd.Flags().StringVar(&f.kafka, "kafka-version", "", "the Kafka `version` whose features count as known (default: the detected version, else the newest)")
 	cmd.Flags().BoolVar(&f.secrets, "show-secrets", false, "print secrets instead of masking them")
+}
+
+// open opens path for the Kafka version that is specified or detected.
+func (f *stateFlags) open(app *cli.App, path string) (*Chronicle, error) {
+	rel, err := app.ReleaseOr(f.kafka, release.Newest())
+	if err != nil {
+		return nil, err
+	}
+	return OpenChronicle(app, path, rel)
 }
 
 // Chronicle is a log, or a file of records, whose states can be looked at.
@@ -54,13 +63,9 @@ type Chronicle struct {
 
 // OpenChronicle opens what path means: one log, the one of several copies that goes furthest, or one file; with @POINT behind it, up to
 // there.
-func OpenChronicle(app *cli.App, path string, kafka string) (*Chronicle, error) {
+func OpenChronicle(app *cli.App, path string, rel release.Release) (*Chronicle, error) {
 	h := &Chronicle{app: app}
 	h.Path, h.point = cli.SplitPoint(path)
-	rel, err := cli.ParseKafkaVersion(cmp.Or(kafka, release.Newest().String()))
-	if err != nil {
-		return h, err
-	}
 	h.Options = image.Options{Release: rel, OnProblem: h.problem, Damaged: h.damage}
 	t, err := cli.OpenTargets(app, []string{h.Path})
 	if err != nil {
@@ -195,7 +200,7 @@ func (h *Chronicle) verdict() error { return cli.Verdict(nil, h.Damages == 0) }
 func withState(app *cli.App, path string, f *stateFlags, do func(*Chronicle, *image.Image) error) error {
 	app, end := app.Scope()
 	defer end()
-	h, err := OpenChronicle(app, path, f.kafka)
+	h, err := f.open(app, path)
 	if err != nil {
 		return err
 	}

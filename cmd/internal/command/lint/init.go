@@ -167,7 +167,7 @@ func freePorts(count int) ([]int, error) {
 
 // startScript returns the program of a Kafka that starts a node; empty when there is no Kafka here, which is an error for a home that was named.
 func startScript(app *cli.App, home string) (string, error) {
-	names := []string{"kafka-server-start.sh", "kafka-server-start"}
+	names := whichkafka.StartScripts
 	named := home != ""
 	if !named {
 		home, _ = app.LookupEnv(whichkafka.Home)
@@ -182,10 +182,6 @@ func startScript(app *cli.App, home string) (string, error) {
 	if named {
 		return "", cli.UsageError(fmt.Errorf("--kafka-home %s: there is no bin/%s", home, names[0]), "name the directory that a Kafka archive was unpacked to")
 	}
-	for _, name := range names {
-		if file, err := exec.LookPath(name); err == nil {
-			return filepath.Abs(file)
-		}
-	}
-	return "", nil
+	searchPath, _ := app.LookupEnv("PATH")
+	return whichkafka.StartScriptOnPath(searchPath), nil
 }

@@ -128,7 +128,7 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 			return err
 		}
 	}
-	h, err := inspect.OpenChronicle(app, path, "")
+	h, err := inspect.OpenChronicle(app, path, release.Newest())
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -57,7 +58,13 @@ wrong arguments; 4 reading failed.`,
 }
 
 func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
-	rel, err := app.ReleaseOr(o.kafkaVersion, release.V3_9)
+	configs := slices.Clone(o.configs)
+	for _, arg := range args {
+		if cli.IsConfig(arg) {
+			configs = append(configs, arg)
+		}
+	}
+	rel, err := app.ReleaseOr(o.kafkaVersion, release.V3_9, configs...)
 	if err != nil {
 		return err
 	}

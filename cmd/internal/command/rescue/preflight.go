@@ -18,6 +18,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/forecast/preflight"
 	"github.com/kraftctl/kraftctl/inspect/verify"
@@ -53,7 +54,7 @@ records would be lost. Controllers that are not among them are asked over the ne
 With a log directory DIR, check whether a release can load it, before an upgrade or a downgrade: which records and feature levels stop it, the message
 you would find in the node's log, and what to do. For an upgrade, it also shows which levels you can raise afterwards, and which of them you can lower
 again. DIR can also be a directory with several, an archive, a backup or a running cluster. The node can be running. With --config, the configuration
-is checked, too. Without --kafka-version, you get one line for each release.
+is checked, too. With --kafka-version all, or if no Kafka version is specified or detected, you get one line for each version.
 
 Exit codes: 0 all nodes start and nothing is lost, or the release loads every directory; 1 not so, or a file is damaged; 2 wrong arguments or input.`,
 		Example: `  kraftctl preflight -c server.properties
@@ -82,21 +83,37 @@ Exit codes: 0 all nodes start and nothing is lost, or the release loads every di
 		},
 	}
 	cmd.Flags().StringVar(&opts.kafkaVersion, "kafka-version", "",
-		fmt.Sprintf("the `release` that is started, %s … %s, or all (default: all for a directory, the Kafka found here for configurations)", release.Oldest(), release.Newest()))
+		fmt.Sprintf("the `release` that is started, %s … %s, or all (default: the detected version; for a directory, all if none is detected)", release.Oldest(), release.Newest()))
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "the server.properties `file` of a node; also taken as an argument (repeatable)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
 }
 
+// preflightReleases returns the Kafka versions to check a directory against: the one that
+// is specified or detected, or else all of them.
+func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release, error) {
+	if opts.kafkaVersion == allReleases {
+		return release.All(), nil
+	}
+	answer, err := app.Which(whichkafka.Question{Flag: opts.kafkaVersion, Paths: opts.configs})
+	if err != nil {
+		return nil, err
+	}
+	if answer.Guess != "" {
+		return release.All(), nil
+	}
+	if answer.From != whichkafka.Flag {
+		fmt.Fprintf(app.Err, "kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
+			answer.Release, answer.From)
+	}
+	return []release.Release{answer.Release}, nil
+}
+
 func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
-	releases := release.All()
-	if opts.kafkaVersion != "" && opts.kafkaVersion != allReleases {
-		r, err := cli.ParseKafkaVersion(opts.kafkaVersion)
-		if err != nil {
-			return err
-		}
-		releases = []release.Release{r}
+	releases, err := preflightReleases(app, opts)
+	if err != nil {
+		return err
 	}
 	_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 	if err != nil {

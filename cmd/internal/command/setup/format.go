@@ -79,6 +79,8 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	switch req.Release = answer.Release; {
 	case err != nil:
 		return req, err
+	case answer.From == "" && isPortableToAnyVersion(req):
+		fmt.Fprintf(app.Err, "kraftctl: note: no Kafka version was detected; checking the configuration against Kafka %s\n", answer.Release)
 	case answer.Guess != "": // a node does not start on files made for a newer release
 		return req, cli.UsageError(errors.New(answer.Guess),
 			"name the release that the node runs (kafka-topics.sh --version prints it): "+cli.Retyped(cmd, nil)+" --kafka-version RELEASE")
@@ -90,6 +92,17 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	}
 	err = o.readScramFiles(app, &req)
 	return req, err
+}
+
+// isPortableToAnyVersion reports whether a request can be carried out without knowing the
+// Kafka version. The version decides the file layout and the default metadata.version, so
+// the request must determine both.
+func isPortableToAnyVersion(req format.Request) bool {
+	setsMetadataVersion := func(feature string) bool {
+		name, _, _ := strings.Cut(feature, "=")
+		return strings.TrimSpace(name) == release.MetadataVersionFeature
+	}
+	return req.Portable && (req.ReleaseVersion != nil || slices.ContainsFunc(req.Features, setsMetadataVersion))
 }
 
 // which answers for which Kafka release a node's directories are. They answer it themselves when nothing else does: the oldest
