@@ -179,6 +179,10 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 		options := map[string]config.Options{}
 		for _, source := range found.Sources {
 			options[source.Path] = app.ReferenceOptions(source.Authority)
+			if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
+				found.Notes = append(found.Notes, source.Path+
+					": root's permissions and environment were not used for references because other users can write the file")
+			}
 		}
 		o.Reading = func(path string) config.Options { return options[path] }
 	}
