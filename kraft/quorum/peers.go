@@ -62,6 +62,31 @@ func Controllers(node *config.Node) remote.Options {
 	return o
 }
 
+// IsOnlyController reports whether node is a controller whose configuration refers to no
+// other controller. A single bootstrap address does not prove that, because it can belong
+// to another node or to a service in front of several controllers.
+func IsOnlyController(node *config.Node) bool {
+	if !node.IsController() {
+		return false
+	}
+	if len(node.Voters) > 0 {
+		return len(node.Voters) == 1
+	}
+	if len(node.BootstrapServers) != 1 {
+		return false
+	}
+
+	for _, listener := range node.AdvertisedControllerListeners {
+		for _, host := range []string{listener.Host, "localhost", "127.0.0.1", "::1"} {
+			ownAddress := config.HostPort{Host: host, Port: listener.Port}
+			if strings.EqualFold(node.BootstrapServers[0], ownAddress.String()) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Listener is one of a node's own listeners, for one of its roles.
 type Listener struct {
 	Role string // broker or controller; "" when only its address is known

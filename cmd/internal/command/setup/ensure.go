@@ -330,10 +330,10 @@ func (o *ensureOptions) erases(app *cli.App, node *config.Node, a *format.Assess
 	if o.unled || !node.IsBroker() && !o.deployed(app) || slices.ContainsFunc(a.Directories, failed) { // with a failed disk, the broker creates no replicas that it had there
 		return nil, nil
 	}
-	controllers := quorum.Controllers(node)
-	if node.IsController() && len(controllers.Servers) == 1 {
-		return nil, nil // it is alone
+	if quorum.IsOnlyController(node) {
+		return nil, nil
 	}
+	controllers := quorum.Controllers(node)
 
 	start := app.Now()
 	emptyDisk := formatsEmptyDisk(node, a)
