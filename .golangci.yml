@@ -271,7 +271,6 @@ linters:
         text: internal/stage writes files|internal/fsx opens files
       - path: _test\.go$
         linters: [forbidigo, funlen, unparam]
-        text: file-length-limit
 
 formatters:
   enable: [gofumpt]

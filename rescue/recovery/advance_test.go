@@ -74,17 +74,20 @@ func TestSeedAdvancesCounters(t *testing.T) {
 		{
 			"open transaction",
 			[]metadata.Record{ordersPartition(0, 3, 5), &metadata.BeginTransactionRecord{}, ordersPartition(1, 0, 0)},
-			counters{1e12, 1e6 + 3, 1e6 + 5}, 0, 3,
+			counters{1e12, 1e6 + 3, 1e6 + 5},
+			0, 3,
 		},
 		{
 			"near the limit",
 			[]metadata.Record{producerIDs(math.MaxInt64 - 10_000), ordersPartition(0, math.MaxInt32-100, 5)},
-			counters{math.MaxInt64 - 5000, math.MaxInt32 - 50, 1e6 + 5}, 2, 2,
+			counters{math.MaxInt64 - 5000, math.MaxInt32 - 50, 1e6 + 5},
+			2, 2,
 		},
 		{
 			"at the limit",
 			[]metadata.Record{producerIDs(math.MaxInt64), ordersPartition(0, math.MaxInt32, math.MaxInt32)},
-			counters{math.MaxInt64, math.MaxInt32, math.MaxInt32}, 3, 0,
+			counters{math.MaxInt64, math.MaxInt32, math.MaxInt32},
+			3, 0,
 		},
 	}
 	for _, test := range tests {

@@ -74,8 +74,10 @@ func TestIncompleteConfigurations(t *testing.T) {
 
 	for _, sample := range []struct{ name, text, formatFlags string }{
 		{"combined", string(combined), ""},
-		{"dynamic controller", dynamicControllerSample,
-			"--initial-controllers 1@127.0.0.1:1:AAAAAAAAQACAAAAAAAAAAQ,2@127.0.0.1:3:AAAAAAAAQACAAAAAAAAAAw"},
+		{
+			"dynamic controller", dynamicControllerSample,
+			"--initial-controllers 1@127.0.0.1:1:AAAAAAAAQACAAAAAAAAAAQ,2@127.0.0.1:3:AAAAAAAAQACAAAAAAAAAAw",
+		},
 		{"SASL broker", saslBrokerSample, ""},
 	} {
 		t.Run(sample.name, func(t *testing.T) {
