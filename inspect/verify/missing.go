@@ -27,6 +27,52 @@ func (v *verifier) checkMissingSegments() {
 		end = max(end, snapshot.Offset)
 	}
 
+	missing, ok := v.findMissingSegment(end)
+	if !ok {
+		return
+	}
+
+	p := v.reportMissing(missing)
+	p.Lost = fmt.Sprintf("any metadata records from offset %d on", end)
+	if missing.reached > end {
+		p.FirstOffset = Known(end)
+		p.LastOffset = Known(missing.reached - 1)
+		p.Lost = "at least " + offsets(end, missing.reached-1)
+	}
+}
+
+// FindMissingSegments returns the damage of a metadata log whose newest segments were deleted
+// or emptied, or nil if nothing shows that. It does not read any segment: end is the offset
+// after the last record of the log and its snapshots. Other damage can also make a log end
+// early, so the caller must rule that out first.
+func FindMissingSegments(log *metalog.Log, end int64) *metalog.Damage {
+	missing, ok := newVerifier(log).findMissingSegment(end)
+	if !ok {
+		return nil
+	}
+
+	damage := &metalog.Damage{
+		File:        log.Path(metalog.SegmentName(missing.baseOffset)),
+		Kind:        MissingSegment,
+		FirstOffset: end,
+		LastOffset:  -1,
+		Err:         fmt.Errorf("this metadata log segment is missing or empty (%s)", missing.evidence),
+	}
+	if missing.reached > end {
+		damage.LastOffset = missing.reached - 1
+	}
+	return damage
+}
+
+// A missingSegment is the first segment that is missing at the end of a log.
+type missingSegment struct {
+	baseOffset int64
+	evidence   string
+	reached    int64 // the highest end offset that the log is known to have had, or 0
+}
+
+// findMissingSegment looks for evidence that the log once continued after end.
+func (v *verifier) findMissingSegment(end int64) (missingSegment, bool) {
 	// Kafka names a producer snapshot after the log end offset at which it was written, and
 	// deletes it when it truncates the log below that offset.
 	var producerState metalog.Name
@@ -36,33 +82,26 @@ func (v *verifier) checkMissingSegments() {
 		}
 	}
 
-	var p *Problem
+	missing := missingSegment{baseOffset: end, reached: producerState.Offset}
 	if index, ok := v.orphanedIndex(); ok {
-		p = v.reportMissing(index.Offset, fmt.Sprintf("its index %s still exists", index.Base))
+		missing.baseOffset = index.Offset
+		missing.evidence = fmt.Sprintf("its index %s still exists", index.Base)
 	} else if producerState.Offset > end && !v.hasDamagedSegment() {
-		p = v.reportMissing(end, fmt.Sprintf("%s shows that the log reached offset %d", producerState.Base, producerState.Offset-1))
-	} else if evidence := v.evidenceOfEarlierLog(end); evidence != "" {
-		p = v.reportMissing(end, evidence)
+		missing.evidence = fmt.Sprintf("%s shows that the log reached offset %d", producerState.Base, producerState.Offset-1)
 	} else {
-		return
+		missing.evidence = v.evidenceOfEarlierLog(end)
 	}
-
-	p.Lost = fmt.Sprintf("any metadata records from offset %d on", end)
-	if producerState.Offset > end {
-		p.FirstOffset = Known(end)
-		p.LastOffset = Known(producerState.Offset - 1)
-		p.Lost = "at least " + offsets(end, producerState.Offset-1)
-	}
+	return missing, missing.evidence != ""
 }
 
-// reportMissing reports that the records of the segment with a base offset are missing.
-func (v *verifier) reportMissing(baseOffset int64, evidence string) *Problem {
-	path := v.log.Path(metalog.SegmentName(baseOffset))
+// reportMissing reports that the records of a segment are missing.
+func (v *verifier) reportMissing(missing missingSegment) *Problem {
+	path := v.log.Path(metalog.SegmentName(missing.baseOffset))
 	if i := slices.IndexFunc(v.files, func(f *File) bool { return f.Path == path }); i >= 0 {
-		return v.files[i].wrong(MissingSegment, "the records of this metadata log segment are missing (%s)", evidence)
+		return v.files[i].wrong(MissingSegment, "the records of this metadata log segment are missing (%s)", missing.evidence)
 	}
 	f := v.add(newFile(path, metalog.Segment, -1))
-	return f.wrong(MissingSegment, "this metadata log segment is missing (%s)", evidence)
+	return f.wrong(MissingSegment, "this metadata log segment is missing (%s)", missing.evidence)
 }
 
 // hasDamagedSegment reports whether damage already explains why the log ends early.

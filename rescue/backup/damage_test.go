@@ -120,8 +120,9 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, n := range log.Segments {
-		if n.Offset > 1500 {
+	// A log that never got this far has no indexes or producer snapshots there either.
+	for _, n := range log.Files {
+		if n.Offset > 1500 && n.Kind != metalog.Snapshot {
 			delete(fsys, path.Join(dir, n.Base))
 		}
 	}
@@ -171,7 +172,7 @@ func TestDamageBeforeSnapshotsEnd(t *testing.T) {
 func TestNoRecord(t *testing.T) {
 	fsys, dir := load(t)
 	for base := range fsys {
-		if n := metalog.ParseName(path.Base(base)); n.Kind == metalog.Segment || n.Kind == metalog.Snapshot {
+		if strings.HasPrefix(base, dir+"/0") {
 			delete(fsys, base)
 		}
 	}
@@ -288,11 +289,19 @@ func TestNothingToTake(t *testing.T) {
 		"a pipe": {func(f fstest.MapFS) { f[dir+"/quorum-state"] = &fstest.MapFile{Mode: fs.ModeNamedPipe} }, "not a regular file"},
 		"only formatted": {func(f fstest.MapFS) {
 			for name := range f {
+				if strings.HasPrefix(name, dir+"/") || strings.HasSuffix(name, "-offset-checkpoint") {
+					delete(f, name)
+				}
+			}
+			f[dir] = &fstest.MapFile{Mode: fs.ModeDir}
+		}, "did not run"},
+		"segments deleted": {func(f fstest.MapFS) {
+			for name := range f {
 				if n := metalog.ParseName(path.Base(name)); strings.HasPrefix(name, dir+"/") && (n.Kind == metalog.Segment || n.Kind == metalog.Snapshot) {
 					delete(f, name)
 				}
 			}
-		}, "did not run"},
+		}, "segment is missing"},
 	} {
 		changed := fstest.MapFS{}
 		for name, file := range fsys {

@@ -74,6 +74,9 @@ func (p *Plan) identify() error {
 	case err != nil:
 		return err
 	case len(p.log.Segments)+len(p.log.Snapshots) == 0:
+		if missing := verify.FindMissingSegments(p.log, 0); missing != nil {
+			return damaged(missing, -1)
+		}
 		return unusable(p.log.Path(""), "give the directory that metadata.log.dir names, else the first of log.dirs; before the first start there is nothing to back up",
 			errors.New("there is no log or snapshot: the node was formatted and did not run, or keeps its metadata elsewhere"))
 	}
@@ -159,6 +162,12 @@ func (p *Plan) cut() error {
 	if damage != nil && (end < 0 || !p.opts.UntilDamage) {
 		return damaged(damage, end)
 	}
+	if damage == nil && (c.Prefix == nil || !c.Prefix.Truncated) {
+		if err := p.checkMissingSegments(c.End); err != nil {
+			return err
+		}
+	}
+
 	segments := p.segments
 	p.segments = nil
 	if c.Prefix == nil {
@@ -179,6 +188,22 @@ func (p *Plan) cut() error {
 			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Prefix.Cut, Message: damage.Error()}
 		}
 	}
+	return nil
+}
+
+// checkMissingSegments rejects a log that ends at end only because its newest segments were
+// deleted. The remaining files are valid, so their backup would pass for a current one.
+func (p *Plan) checkMissingSegments(end int64) error {
+	missing := verify.FindMissingSegments(p.log, end)
+	switch {
+	case missing == nil:
+		return nil
+	case end == 0:
+		return damaged(missing, -1)
+	case !p.opts.UntilDamage:
+		return damaged(missing, end)
+	}
+	p.warn("the backup ends at offset %d because the log is damaged: %v", end-1, missing)
 	return nil
 }
 
