@@ -9,6 +9,7 @@ import (
 	"sort"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -42,6 +43,7 @@ type Copy struct {
 	Damages int
 
 	broken  metalog.Name           // the newest snapshot when that is damaged: a node reads it when it starts
+	missing *metalog.Damage        // evidence that the newest segments were deleted; nil if there is none
 	reached int64                  // where the log ended when all copies had been read, damaged or not
 	keeps   metalog.OffsetAndEpoch // where the log ends once Kafka has started on it
 }
@@ -70,6 +72,9 @@ func Read(logs []*metalog.Log) ([]*Copy, error) {
 		c.reached = c.End
 		if logEnd, err := c.Log.End(); err == nil {
 			c.reached = max(c.End, logEnd.Offset)
+		}
+		if c.Damage == nil && c.Prefix != nil && !c.Prefix.Truncated {
+			c.missing = verify.FindMissingSegments(c.Log, c.reached)
 		}
 	}
 	return copies, nil

@@ -91,6 +91,8 @@ func (a *Assessment) checkLog(c *Copy) {
 		c.report(Damaged, "%s", c.sayTail())
 	case c.Prefix.Truncated:
 		c.report(Truncated, "what follows offset %d cannot be read: a batch that was being written when the node died, or a damaged one. It may have been committed", c.End-1)
+	case c.missing != nil:
+		c.report(Damaged, "metadata records after offset %d may be lost: %v", c.End-1, c.missing)
 	}
 	if d := c.Damage; d != nil && d.Kind == metalog.Overlap && !c.has(Damaged) {
 		c.report(Damaged, "two batches claim the same offset (%v): one of the offsets is damaged, and where the log ends is not known", d)
