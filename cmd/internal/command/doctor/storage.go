@@ -156,6 +156,16 @@ func (e *examination) copies(logs []*metalog.Log) {
 			e.add(*f)
 		}
 	}
+
+	// Either the metadata log was deleted, or it is in another log directory of the node.
+	// The directory alone does not show which, and its bootstrap snapshot has no partitions.
+	_, err := best.Stat(best.LogDir().FileName("recovery-point-offset-checkpoint"))
+	if usedByBroker := err == nil; usedByBroker && len(best.Segments)+len(best.Snapshots) == 0 {
+		e.skip("partitions", fmt.Errorf("a broker has used %s, but the directory has no metadata log; "+
+			"to check whether the log was deleted, pass the node's configuration with -c", best.LogDir().Path))
+		return
+	}
+
 	state, err := image.Load(best, image.End, nil)
 	if err != nil {
 		e.skip("partitions", err)
