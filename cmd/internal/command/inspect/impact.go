@@ -110,7 +110,11 @@ func (h *Chronicle) cluster(img *image.Image, file string) (*impact.Cluster, err
 	if err != nil {
 		return nil, err
 	}
-	verdict := read.Check(release.Newest()) // of a file that Kafka refuses these may still be right
+	rel, err := h.app.ReleaseOr("", release.Newest(), file)
+	if err != nil {
+		return nil, err
+	}
+	verdict := read.Check(rel) // of a file that Kafka refuses these may still be right
 	if p := verdict.Refusal; p != nil && p.Code == config.BadEscape {
 		return nil, cli.UsageError(fmt.Errorf("%s: %w", file, p), p.Hint)
 	}

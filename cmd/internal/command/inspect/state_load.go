@@ -21,7 +21,7 @@ const AtUsage = "the state at this `point`: after an offset, at a time (RFC 3339
 
 // stateFlags say which state of which cluster to look at, and as whom.
 type stateFlags struct {
-	at, kafka    string // without kafka, the newest release counts
+	at, kafka    string // without kafka, the version is detected
 	secrets      bool
 	noPartitions bool // set for what can be shown without the partitions of topics
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -140,6 +141,14 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
+	answer, err := app.Which(whichkafka.Question{Paths: []string{name}})
+	if err != nil {
+		return nil, err
+	}
+	if answer.Guess == "" {
+		return file.Check(answer.Release), nil
+	}
+
 	// Releases before 4.0 take some configurations that later ones refuse, and the other way round.
 	verdict := file.Check(release.Newest())
 	if verdict.Refusal != nil {
