@@ -227,9 +227,13 @@ func (r *Report) excerpts(texts map[string][]byte) {
 // those it goes on in.
 func maskedLines(text []byte) []string {
 	var shown []string
-	for _, l := range java.Lines(text) {
+	lines := java.Lines(text)
+	fragments := config.SecretFragments(lines)
+	for i, l := range lines {
 		head := l.Text[:len(l.Text)-len(l.Value())]
 		switch {
+		case fragments[i+1]:
+			shown = append(shown, release.Redacted)
 		case l.Comment || !release.Sensitive(l.Key):
 			shown = append(shown, release.HideSecrets(strings.ToValidUTF8(string(l.Text), "\uFFFD")))
 		case l.Continued:

@@ -54,6 +54,10 @@ type node struct {
 	props   *java.Properties
 	entries []java.Entry
 	lines   []java.Line
+	// fragments are the numbers of the lines that may be part of a secret, and fragmentKeys
+	// are the keys that Java finds on those lines. Neither entries nor lines include them.
+	fragments    map[int]bool
+	fragmentKeys []string
 
 	// kraft says that process.roles names a role, broker and controller which.
 	kraft, broker, controller bool
@@ -89,7 +93,15 @@ func newNode(src *Source, opts Options) *node {
 		n.Node = config.Check(text, reading).Node
 		n.props = n.Props
 	}
-	n.entries = n.props.Deciding()
+	lines := java.Lines(src.Text)
+	n.fragments = config.SecretFragments(lines)
+	for _, e := range n.props.Deciding() {
+		if n.fragments[e.KeyPos.Line] {
+			n.fragmentKeys = append(n.fragmentKeys, e.Key)
+		} else {
+			n.entries = append(n.entries, e)
+		}
+	}
 	var corrected []config.Property
 	for _, e := range n.entries {
 		value := java.Trim(e.Value)
@@ -102,7 +114,10 @@ func newNode(src *Source, opts Options) *node {
 		n.Node = config.Check(text, reading).Node
 	}
 	if src.Container.Lines == nil {
-		n.lines = java.Lines(src.Text)
+		for number := range n.fragments {
+			lines[number-1] = java.Line{First: number, Comment: true}
+		}
+		n.lines = lines
 	}
 	n.read()
 	return n

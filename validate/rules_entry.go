@@ -46,12 +46,15 @@ func foreignKey(n *node, r *Rule) {
 			keys = append(keys, key)
 		}
 	})
+	names := slices.Concat(keys, slices.Repeat([]string{release.Redacted}, len(n.fragmentKeys)))
+	keys = append(keys, n.fragmentKeys...)
+
 	switch len(keys) {
 	case 0:
 	case 1:
-		r.at(n, keys[0], "no Kafka release has the key %s", keys[0])
+		r.at(n, keys[0], "no Kafka release has the key %s", names[0]).Key = names[0]
 	default:
-		r.at(n, keys[0], "no Kafka release has these %d keys: %s", len(keys), text.Some(keys))
+		r.at(n, keys[0], "no Kafka release has these %d keys: %s", len(keys), text.Some(names)).Key = names[0]
 	}
 }
 
@@ -125,7 +128,7 @@ func zookeeperLeftover(n *node, r *Rule) {
 func duplicateKey(n *node, r *Rule) {
 	for _, hidden := range n.props.Hidden() {
 		last, _ := n.props.Lookup(hidden.Key)
-		if java.Trim(last.Value) == java.Trim(hidden.Value) || last.KeyPos.IsZero() {
+		if java.Trim(last.Value) == java.Trim(hidden.Value) || last.KeyPos.IsZero() || n.fragments[last.KeyPos.Line] {
 			continue
 		}
 		f := r.at(n, hidden.Key, "%s is set again; the value of line %d is lost", hidden.Key, hidden.KeyPos.Line)

@@ -21,9 +21,13 @@ func Check(text []byte, opts Options) *Verdict {
 	c := newConfig(props, opts)
 	var malformed *java.MalformedEscapeError
 	if errors.As(err, &malformed) {
+		sequence := malformed.Sequence
+		if release.Sensitive(malformed.Key) {
+			sequence = `\u…`
+		}
 		c.problems = append(c.problems, &Problem{
 			Key: malformed.Key, Message: malformed.Error(), Pos: malformed.Pos, Code: BadEscape,
-			Hint: fmt.Sprintf("%q is not \\u and four hexadecimal digits; write two backslashes for one that belongs to the value", malformed.Sequence),
+			Hint: fmt.Sprintf("%q is not \\u and four hexadecimal digits; write two backslashes for one that belongs to the value", sequence),
 		})
 	}
 	c.resolveProviders()
@@ -176,6 +180,13 @@ func (c *config) verdict() *Verdict {
 	v := &Verdict{Problems: c.problems, Unresolved: c.unresolved, Resolved: c.resolved}
 	for _, p := range c.problems {
 		v.Refusal = cmp.Or(v.Refusal, p)
+
+		// Kafka quotes an invalid value, and a stray backslash can make the password on the
+		// next line part of that value.
+		if value, _ := c.Props.Get(p.Key); release.HideSecrets(value) != value {
+			p.Message = release.HideSecrets(p.Message)
+			p.Hint = release.HideSecrets(p.Hint)
+		}
 		if keys := keysOf[p.Code]; keys != nil {
 			if key := c.written(c.given(keys...)); key != p.Key {
 				p.Key, p.Pos = key, c.place(key)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -172,18 +173,37 @@ func (c *cleaner) maskProperties(data []byte, where string) (masked []byte, chan
 		return nil, 0, fmt.Errorf("%s: %w", where, err)
 	}
 	lines := java.Lines(data)
+	fragments := config.SecretFragments(lines)
 	for _, e := range entries {
 		if c.hides(settingOf(e.Key)) || revealing(e.Value) {
-			changed += c.maskEntry(lines, e, where)
+			count := c.maskEntry(lines, e, where) // also records the value for the search in other files
+			if !fragments[e.KeyPos.Line] {
+				changed += count
+			}
 		}
 	}
-	for _, l := range lines {
+	for i, l := range lines {
+		if fragments[i+1] {
+			l.Text = maskFragment(l)
+			changed++
+		}
 		if text := bytes.TrimLeft(l.Text, " \t\f"); l.Comment && len(text) > 0 {
 			l.Text = text[:1]
 		}
 		masked = append(append(masked, l.Text...), l.End...)
 	}
 	return masked, changed, nil
+}
+
+// maskFragment returns the replacement for a line whose key may be part of a secret. The
+// indentation and the continuation are kept, so that the file has the same entries.
+func maskFragment(line java.Line) []byte {
+	indent := len(line.Text) - len(bytes.TrimLeft(line.Text, " \t\f"))
+	masked := slices.Concat(line.Text[:indent], []byte(Marker))
+	if line.Continues {
+		masked = append(masked, '\\')
+	}
+	return masked
 }
 
 // maskEntry masks the value of an entry, and returns how many lines it had.

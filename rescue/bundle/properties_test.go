@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 func masked(t fataler, text string) (string, int, []string) {
@@ -113,7 +114,14 @@ func TestMaskKeepsEverythingElse(t *testing.T) {
 		if err != nil || len(after) != len(before) || len(java.Lines([]byte(got))) != len(java.Lines([]byte(text))) {
 			t.Fatalf("%q became %q", text, got)
 		}
+		fragments := config.SecretFragments(java.Lines([]byte(text)))
 		for i, e := range after {
+			if fragments[before[i].KeyPos.Line] {
+				if strings.Contains(e.Key+e.Value, "S3cret~") {
+					t.Fatalf("%q still has a fragment of a secret: %q", text, got)
+				}
+				continue
+			}
 			if e.Key != before[i].Key || e.KeyPos != before[i].KeyPos {
 				t.Fatalf("%q became %q", text, got)
 			}
@@ -132,7 +140,8 @@ func FuzzMaskProperties(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if entries, _ := java.ScanProperties(data); sameBut(entries, masked) != nil {
+		hasFragments := len(config.SecretFragments(java.Lines(data))) > 0 // their keys are masked too
+		if entries, _ := java.ScanProperties(data); !hasFragments && sameBut(entries, masked) != nil {
 			t.Fatalf("%q became %q: %v", data, masked, sameBut(entries, masked))
 		}
 		if bytes.Count(masked, []byte("\n")) != bytes.Count(data, []byte("\n")) {
@@ -161,4 +170,12 @@ func sameBut(before []java.Entry, masked []byte) error {
 		}
 	}
 	return nil
+}
+
+func TestMaskSecretWithoutBackslash(t *testing.T) {
+	const text = "ssl.key.password=\n  example\nnode.id=1\n"
+	const want = "ssl.key.password=\n  " + Marker + "\nnode.id=1\n"
+	if got, _, _ := masked(t, text); got != want {
+		t.Errorf("masked(%q) = %q, want %q", text, got, want)
+	}
 }

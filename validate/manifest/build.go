@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -99,7 +100,12 @@ func (n *Node) append(p setting) {
 // mask hides secrets in all excerpts of a node: several variables may stand on one line of the file.
 func (n *Node) mask() {
 	secrets := n.secrets
-	for i, l := range java.Lines(n.Text) {
+	lines := java.Lines(n.Text)
+	fragments := config.SecretFragments(lines)
+	for i, l := range lines {
+		if fragments[i+1] && i < len(n.Lines) {
+			n.Lines[i].Excerpt = ""
+		}
 		value := string(l.Value())
 		if l.Comment || value == "" || i >= len(n.Lines) {
 			continue
