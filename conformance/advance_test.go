@@ -1,0 +1,152 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/rescue/restore"
+)
+
+// TestOldBackupOverNewerData loses every controller and rebuilds the quorum from a backup
+// that predates the latest producers and leader changes. Unless producer IDs and epochs are
+// advanced, Kafka acknowledges records without writing them, and followers stall.
+func TestOldBackupOverNewerData(t *testing.T) {
+	commands := map[string]func(*rescue, *testing.T, string){
+		"recover": (*rescue).recoverFromBackup,
+		"restore": (*rescue).restoreEveryVoter,
+	}
+	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
+		for name, rebuild := range commands {
+			t.Run(version+" "+name, func(t *testing.T) {
+				begin(t)
+				const topic = "precious"
+				disaster := &disasterCase{roles: apart, lost: []int{1, 2, 3}, outage: true}
+				r := newRescue(t, theKafka(t, version), disaster)
+				r.write(t, topic, 600)
+				archive := backUp(t, r.nodes[1])
+
+				// A restarted broker takes a new block of producer IDs, which the backup lacks.
+				r.restartBrokers(t)
+				usedIDs := r.writeWithNewProducers(t, topic, "before")
+				r.strike(t, disaster)
+
+				rebuild(r, t, archive)
+				r.mustBeInSync(t)
+				for id := range r.writeWithNewProducers(t, topic, "after") {
+					if usedIDs[id] {
+						t.Errorf("producer ID %d was assigned both before and after the %s", id, name)
+					}
+				}
+
+				// A broker rejoins the ISRs only if it can replicate from the new leaders.
+				r.restartBrokers(t)
+				r.mustBeWhole(t)
+			})
+		}
+	}
+}
+
+// restartBrokers restarts one broker after the other, which changes every partition's leader.
+func (r *rescue) restartBrokers(t *testing.T) {
+	t.Helper()
+	for _, id := range sortedIDs(r.nodes) {
+		n := r.nodes[id]
+		if !n.isBroker() {
+			continue
+		}
+		r.hosts[id].ask(t, fmt.Sprintf("stop %d", id))
+		r.hosts[id].start(t, n)
+		eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return answers(n.address()) })
+		r.mustBeInSync(t)
+	}
+}
+
+// writeWithNewProducers has 12 new idempotent producers each write one record to every
+// partition of topic, and returns their producer IDs.
+func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[int64]bool {
+	t.Helper()
+	ids := map[int64]bool{}
+	for producer := range 12 {
+		client := connect(t, "", r.brokers(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		value := fmt.Sprintf("producer %d %s the disaster", producer, label)
+		var records []*kgo.Record
+		for partition := range r.written[topic] {
+			records = append(records, &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)})
+		}
+		if err := client.ProduceSync(limited(t), records...).FirstErr(); err != nil {
+			t.Fatalf("%s: %v", value, err)
+		}
+
+		for _, record := range records {
+			r.written[topic][record.Partition] = append(r.written[topic][record.Partition], value)
+			ids[record.ProducerID] = true
+		}
+	}
+	return ids
+}
+
+// recoverFromBackup follows the plan of a recovery whose only copy is the backup.
+func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
+	t.Helper()
+	args := []string{archive, "--dead", "1,2,3", "--as-node", "1", "--out", filepath.Join(r.nodes[1].dir, "seed")}
+	for _, id := range sortedIDs(r.nodes) {
+		args = append(args, "--config", r.nodes[id].conf)
+	}
+	if r.kafka.major() != "3" {
+		args = append(args, "--force-standalone")
+	}
+	r.carryOut(t, r.planned(t, args))
+}
+
+// restoreEveryVoter restores controllers 1, 2 and 3 from the backup of controller 1 and starts
+// the cluster. Controllers 2 and 3 elect a leader first, to show that any majority will do.
+func (r *rescue) restoreEveryVoter(t *testing.T, archive string) {
+	t.Helper()
+	restored(t, archive, r.nodes[1])
+	directoryIDs := voterDirectoryIDs(t, r.nodes[1])
+	for _, id := range []int{2, 3} {
+		args := []string{"--as-node", fmt.Sprint(id)}
+		if directoryIDs[id] != "" {
+			args = append(args, "--directory-id", directoryIDs[id])
+		}
+		restored(t, archive, r.nodes[id], args...)
+	}
+
+	h := newHost(t, r.kafka)
+	h.start(t, r.nodes[2], r.nodes[3])
+	eventually(t, "a controller leads", func() error { return leads(h) })
+	h.start(t, r.nodes[1], r.nodes[4], r.nodes[5], r.nodes[6])
+	for id, n := range r.nodes {
+		r.hosts[id] = h
+		if n.isBroker() {
+			eventually(t, fmt.Sprintf("broker %d answers", id), func() error { return answers(n.address()) })
+		}
+	}
+}
+
+// voterDirectoryIDs returns the directory ID of each voter from the report of a restored node.
+// The IDs are empty for a static quorum.
+func voterDirectoryIDs(t *testing.T, n *node) map[int]string {
+	t.Helper()
+	data, err := os.ReadFile(n.logDir + ".report.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var report restore.Plan
+	if err := json.Unmarshal(data, &report); err != nil {
+		t.Fatal(err)
+	}
+
+	ids := map[int]string{}
+	for _, v := range report.Backup.Details.Voters {
+		ids[int(v.ID)] = v.DirectoryID
+	}
+	return ids
+}
