@@ -15,7 +15,7 @@ import (
 )
 
 // client is a client.properties, and the listener that it is for. differs says why kraftctl may connect where Kafka does not, or the other way
-// around: docs/live.md lists these reasons.
+// around: docs/guides/live.md lists these reasons.
 type client struct{ name, listener, properties, differs string }
 
 const (

@@ -19,16 +19,16 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// deployment reads a fenced block of docs/deploy.md: the first of a language below a heading.
+// deployment reads a fenced block of docs/guides/deploy.md: the first of a language below a heading.
 func deployment(t *testing.T, heading, language string) string {
 	t.Helper()
 	return deployments(t, heading, language)[0]
 }
 
-// deployments reads all fenced blocks of a language below a heading of docs/deploy.md.
+// deployments reads all fenced blocks of a language below a heading of docs/guides/deploy.md.
 func deployments(t *testing.T, heading, language string) []string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/deploy.md")
+	page, err := os.ReadFile("../docs/guides/deploy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func deployments(t *testing.T, heading, language string) []string {
 		blocks = append(blocks, block+"\n")
 	}
 	if len(blocks) == 0 {
-		t.Fatalf("docs/deploy.md has no %s below %q", language, heading)
+		t.Fatalf("docs/guides/deploy.md has no %s below %q", language, heading)
 	}
 	return blocks
 }

@@ -81,7 +81,7 @@ func TestDisks(t *testing.T) {
 	}
 }
 
-// Stray replicas are put back as docs/stray-replicas.md says, but with their indexes. preflight names the files; where they stay, retention
+// Stray replicas are put back as docs/runbooks/stray-replicas.md says, but with their indexes. preflight names the files; where they stay, retention
 // deletes the records.
 func TestStrayPutBack(t *testing.T) {
 	begin(t)

@@ -5,7 +5,7 @@
 //
 //	go test -tags conformance ./conformance -count=1 -timeout 40m -v
 //
-// With KRAFTCTL_CONFORMANCE_ALL=1, as make conformance-all sets it, every row of docs/recovery-proof.md runs, not only the most important ones, and
+// With KRAFTCTL_CONFORMANCE_ALL=1, as make conformance-all sets it, every row of docs/contributing/recovery-proof.md runs, not only the most important ones, and
 // TestStarts makes 300 situations instead of 15.
 //
 // TestStarts compares what preflight foresees with what servers do in random situations. To look for new differences, give it other seeds:

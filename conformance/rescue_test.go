@@ -40,7 +40,7 @@ type rescue struct {
 	written map[string]map[int32][]string
 }
 
-// disasterCase is a row of the table in docs/recovery-proof.md.
+// disasterCase is a row of the table in docs/contributing/recovery-proof.md.
 type disasterCase struct {
 	name string
 	// roles are the roles of the nodes by ID; lost are the nodes that lose all disks, survivors the controllers that are left.

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRestartNext restarts all nodes in the loop of docs/upgrade.md, while a producer writes with acks=all: each write is taken, and read again.
+// TestRestartNext restarts all nodes in the loop of docs/guides/upgrade.md, while a producer writes with acks=all: each write is taken, and read again.
 func TestRestartNext(t *testing.T) {
 	for _, c := range []struct {
 		name, by string // by is the program that restarts a node
@@ -113,7 +113,7 @@ func TestRestartNext(t *testing.T) {
 	}
 }
 
-// session is what docs/upgrade.md has to type, for a cluster of the test.
+// session is what docs/guides/upgrade.md has to type, for a cluster of the test.
 type session struct {
 	dir, text string
 	blocks    []string
@@ -122,7 +122,7 @@ type session struct {
 
 func newSession(t *testing.T, nodes []*node, k *kafka) *session {
 	t.Helper()
-	text, err := os.ReadFile("../docs/upgrade.md")
+	text, err := os.ReadFile("../docs/guides/upgrade.md")
 	if err != nil {
 		t.Fatal(err)
 	}

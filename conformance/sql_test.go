@@ -10,11 +10,11 @@ import (
 	"testing"
 )
 
-// The questions of docs/sql.md get answers, from DuckDB and from Spark.
+// The questions of docs/guides/sql.md get answers, from DuckDB and from Spark.
 func TestSQL(t *testing.T) {
 	onlyInFull(t)
 	begin(t)
-	page, err := os.ReadFile("../docs/sql.md")
+	page, err := os.ReadFile("../docs/guides/sql.md")
 	if err != nil {
 		t.Fatal(err)
 	}

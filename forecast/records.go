@@ -281,6 +281,6 @@ var (
 		Slug: "replica-put-aside", Severity: finding.Error,
 		What: "A broker has a replica of a topic that the metadata does not know, or does not place there.",
 		Why:  "The broker renames its directory to …-stray, and the partition begins empty if no other replica has the records.",
-		Fix:  "Do not start it before you know why. kraftctl inspect disks shows the topic IDs. Do not just rename a …-stray directory back: docs/stray-replicas.md has the steps.",
+		Fix:  "Do not start it before you know why. kraftctl inspect disks shows the topic IDs. Do not just rename a …-stray directory back: docs/runbooks/stray-replicas.md has the steps.",
 	})
 )

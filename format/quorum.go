@@ -124,7 +124,7 @@ func hostText(host string) string {
 
 // bootstrapInSnapshot reports whether the bootstrap records go into the 0-0 snapshot. Only 4.4 reads them there in every
 // kind of cluster, while all of 3.7 … 4.4 load bootstrap.checkpoint alike, which is why a portable directory has that
-// (docs/portable.md).
+// (docs/guides/portable.md).
 func (p *planner) bootstrapInSnapshot() bool {
 	return p.in(release.BootstrapInSnapshot) && !p.Portable
 }

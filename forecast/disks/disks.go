@@ -339,7 +339,7 @@ func (r *Report) Text() string {
 }
 
 var orphanWords = map[string]string{
-	"stray":  "put aside by the broker, which does not remove it. It may be the only copy: read docs/stray-replicas.md before you delete it or rename it back",
+	"stray":  "put aside by the broker, which does not remove it. It may be the only copy: read docs/runbooks/stray-replicas.md before you delete it or rename it back",
 	"delete": "being removed",
 	"future": "on its way to another log directory",
 }

@@ -24,7 +24,7 @@ type Options struct {
 	NoStates    bool    // leaves out the comparison of states
 }
 
-// Report is the result of a comparison. Its JSON form is stable at Version 1; docs/inspect-compare.md describes it.
+// Report is the result of a comparison. Its JSON form is stable at Version 1; docs/guides/inspect-compare.md describes it.
 type Report struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"clusterId,omitempty"`

@@ -15,7 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// appendJSON appends a record as one JSON object. docs/inspect-dump.md describes its fields.
+// appendJSON appends a record as one JSON object. docs/guides/inspect-dump.md describes its fields.
 func (r *row) appendJSON(dst []byte, o *Options) []byte {
 	r.same.update(r)
 	dst = appendInt(append(dst, r.same.before...), r.batch.Offset(r.rec))

@@ -20,7 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Change is a record that changed something below the path. Its JSON form is stable; docs/inspect-history.md describes it.
+// Change is a record that changed something below the path. Its JSON form is stable; docs/guides/inspect-history.md describes it.
 type Change struct {
 	// Offset, Epoch and Timestamp (ms since 1970) are the record's; Committed is where it took effect, which is later for a
 	// record of a transaction.

@@ -86,7 +86,7 @@ const (
 	Bad  Level = "bad"
 )
 
-// Event is something that happened. Its JSON form is stable; docs/inspect-timeline.md describes it.
+// Event is something that happened. Its JSON form is stable; docs/guides/inspect-timeline.md describes it.
 type Event struct {
 	// Offset and Time (ms since 1970) are those of its first record, LastOffset and LastTime those of its last.
 	Offset     int64 `json:"offset"`

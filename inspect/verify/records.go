@@ -156,7 +156,7 @@ type Problem struct {
 	consequence
 }
 
-// A File holds the result of verifying one file. Its JSON form is stable; docs/inspect-verify.md describes it.
+// A File holds the result of verifying one file. Its JSON form is stable; docs/guides/inspect-verify.md describes it.
 type File struct {
 	Path      string       `json:"file"` // how messages call it
 	Kind      metalog.Kind `json:"kind"`

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// A Report holds the results for all files. Its JSON form is stable at Version 1; docs/inspect-verify.md describes it.
+// A Report holds the results for all files. Its JSON form is stable at Version 1; docs/guides/inspect-verify.md describes it.
 type Report struct {
 	Version  int        `json:"version"`
 	Valid    bool       `json:"valid"` // nothing is wrong with any file

@@ -253,7 +253,7 @@ const (
 // When Kafka finds a problem while it starts. It recovers the whole metadata log at every start, as it never trusts a clean shutdown
 // there (org.apache.kafka.raft.internals.KafkaRaftLog, before 4.1 kafka.raft.KafkaMetadataLog): it checks sizes and CRCs of all segments
 // (LogSegment.recover), and then reads the newest snapshot and the records after it. All of it was seen on nodes of 4.3.1 whose files had been
-// damaged: see docs/inspect-verify.md.
+// damaged: see docs/guides/inspect-verify.md.
 type stage uint8
 
 const (

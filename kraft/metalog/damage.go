@@ -45,7 +45,7 @@ type Damage struct {
 }
 
 // Truncates reports whether Kafka truncates the log here when it starts, and removes all later segments. It checks the sizes and CRCs of all
-// batches (LogSegment.recover), and notices the rest when it reads them, if at all: seen on 4.3.1, see docs/inspect-verify.md.
+// batches (LogSegment.recover), and notices the rest when it reads them, if at all: seen on 4.3.1, see docs/guides/inspect-verify.md.
 func (d *Damage) Truncates() bool {
 	switch d.Kind {
 	case BadCRC, BadLength, ZeroTail, Truncated:

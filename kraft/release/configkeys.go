@@ -152,7 +152,7 @@ func rows(name string) []ConfigKey {
 
 // ConfigKeys lists the keys r knows in the order in which its KafkaConfig defines, and so reads, them.
 // It returns nil for a release that has been added to the list of releases but whose keys
-// have not been generated yet. The generator itself runs in that state (docs/new-release.md).
+// have not been generated yet. The generator itself runs in that state (docs/contributing/new-release.md).
 func ConfigKeys(r Release) []*ConfigKey {
 	if int(r) >= len(configKeyOrder) {
 		return nil

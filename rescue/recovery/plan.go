@@ -6,7 +6,7 @@
 //	machine ──► Plan.Look ──► Machine ─┐
 //	leader  ──► Plan.See  ──► Cluster ─┴► Plan.Turn ──► Turn (what comes next) ──► Plan.Place, Plan.PutAside, or a person
 //
-// No progress is written down: what is there decides what comes next. docs/recovery-design.md says how, and why in this order.
+// No progress is written down: what is there decides what comes next. docs/contributing/recovery-design.md says how, and why in this order.
 //
 // # Why the seed is safe for those that come back
 //

@@ -19,7 +19,7 @@ import (
 )
 
 // guides are the pages whose sessions run in the folder static.
-var guides = []string{"incident-guide.md", "inspect-compare.md", "inspect-timeline.md", "inspect-history.md", "inspect-state.md"}
+var guides = []string{"runbooks/incident-guide.md", "guides/inspect-compare.md", "guides/inspect-timeline.md", "guides/inspect-history.md", "guides/inspect-state.md"}
 
 // session is a fenced block of one command and its output.
 var session = regexp.MustCompile("(?m)^```console\n\\$ (.*)\n((?:.*\n)*?)```$")

@@ -271,7 +271,7 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	add(cmd)
 	hint := SeeHelp(cmd)
 	if word == "upgrade" {
-		hint = "'kraftctl preflight DIR --kafka-version RELEASE' shows whether a node starts with a newer Kafka; docs/upgrade.md has all steps"
+		hint = "'kraftctl preflight DIR --kafka-version RELEASE' shows whether a node starts with a newer Kafka; docs/guides/upgrade.md has all steps"
 	} else if near := Nearest(word, names); near != "" {
 		hint = fmt.Sprintf("did you mean '%s'?", paths[near])
 	}

@@ -188,7 +188,7 @@ is next, and is named.
 
 --since is when the round began. Nodes that have registered later have restarted. Controllers register from metadata.version 3.7 on.
 
-It reads the metadata from the controllers: docs/live.md says which permissions that takes.
+It reads the metadata from the controllers: docs/guides/live.md says which permissions that takes.
 
 Exit codes: 0 a node can restart, or all have (then standard output is empty); 1 not yet; 2 the arguments or the security settings cannot be used.`,
 		Example: `  since=$(date -u +%FT%TZ)

@@ -50,7 +50,7 @@ func NewValidate(app *cli.App) *cobra.Command {
 shows the line, the reason and the fix. "kraftctl explain RULE" explains a rule.
 
 PATH is a file, a directory, a pattern, or - for standard input. kraftctl reads *.properties, Compose files, Kubernetes manifests,
-Strimzi resources, and the output of docker inspect and kubectl get -o yaml. See docs/inputs.md for what it takes as one cluster;
+Strimzi resources, and the output of docker inspect and kubectl get -o yaml. See docs/reference/inputs.md for what it takes as one cluster;
 --cluster makes all files one cluster.
 
 Only files below PATH are read. With --resolve, kraftctl also looks up environment variables, config providers and other files on

@@ -44,7 +44,7 @@ address it is the node there; more addresses after it, separated by commas, help
 Where a permission is missing, ready says what it could not see, and does not call the node unready for it.
 
 Use it as a startup or readiness probe, never as a liveness probe: a controller that waits for the others is not ready, and
-restarting it makes things worse. docs/ready.md has examples for Compose and Kubernetes.
+restarting it makes things worse. docs/guides/ready.md has examples for Compose and Kubernetes.
 
 Exit codes: 0 ready; 1 not ready; 2 the arguments, the configuration or the security settings cannot be used.`,
 		Example: `  kraftctl ready -c /etc/kafka/server.properties

@@ -66,7 +66,7 @@ directory may be a plan but cannot be read, verified or trusted, ensure stops an
 
 With --quorum auto, the controllers of a dynamic quorum all run the same command, in any order. One node, the first voter, founds the
 cluster: only with empty disks, only while no controller shows a cluster, and only before the end of the first deployment. All others
-join, and so does a first voter that lost its disk. docs/quorum.md explains it.
+join, and so does a first voter that lost its disk. docs/guides/quorum.md explains it.
 
 Exit codes: 0 done, or nothing to do; 1 other nodes have to come first, run it again; 2 wrong arguments or security settings;
 3 conflict; 4 an error on this machine, or writing was interrupted (run it again to finish).`,

@@ -18,7 +18,11 @@ var (
 func TestLinks(t *testing.T) {
 	root := filepath.Dir(docs)
 	var pages []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/rules/README.md", "docs/errors/README.md", "testdata/*/*/*.md"} {
+	patterns := []string{
+		"*.md", "docs/*.md", "docs/guides/*.md", "docs/runbooks/*.md", "docs/reference/*.md", "docs/contributing/*.md",
+		"docs/rules/README.md", "docs/errors/README.md", "testdata/*/*/*.md",
+	}
+	for _, pattern := range patterns {
 		found, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// TestNewestRelease names every table that lacks a row for the newest release; docs/new-release.md explains what to do.
+// TestNewestRelease names every table that lacks a row for the newest release; docs/contributing/new-release.md explains what to do.
 func TestNewestRelease(t *testing.T) {
 	r := release.Newest()
 	if len(release.ConfigKeys(r)) == 0 {

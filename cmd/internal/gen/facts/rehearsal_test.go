@@ -76,7 +76,7 @@ func insertAfter(t *testing.T, source, pattern, line string) string {
 	t.Helper()
 	matches := regexp.MustCompile(`(?m)^`+pattern+`\n`).FindAllStringIndex(source, -1)
 	if len(matches) != 1 {
-		t.Fatalf("%d lines of release.go match %q, want 1; update this test and docs/new-release.md", len(matches), pattern)
+		t.Fatalf("%d lines of release.go match %q, want 1; update this test and docs/contributing/new-release.md", len(matches), pattern)
 	}
 	end := matches[0][1]
 	return source[:end] + line + "\n" + source[end:]
@@ -91,7 +91,7 @@ func mustContain(t *testing.T, what, got string, wants ...string) {
 	}
 }
 
-// TestAddRelease follows steps 1 to 3 of docs/new-release.md for the release after the newest.
+// TestAddRelease follows steps 1 to 3 of docs/contributing/new-release.md for the release after the newest.
 func TestAddRelease(t *testing.T) {
 	const releaseFile = "../../../../kraft/release/release.go"
 	var major, minor int
