@@ -116,9 +116,7 @@ func newSituation(facts Facts) *situation {
 }
 
 func (s *situation) find(f finding.Finding) {
-	if !slices.ContainsFunc(s.findings, func(other finding.Finding) bool {
-		return other.Rule == f.Rule && other.Message == f.Message && other.Place == f.Place
-	}) {
+	if !slices.ContainsFunc(s.findings, f.Duplicates) {
 		s.findings = append(s.findings, f)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Severity reports how bad a finding is; a greater one is worse.
@@ -80,7 +81,11 @@ const (
 type Finding struct {
 	Rule     string   `json:"rule"` // the slug of the rule; "kraftctl explain" knows it
 	Severity Severity `json:"severity"`
-	Message  string   `json:"message"` // says what is wrong here; it never holds the value of a secret key
+	// Message is the headline: one claim of at most 100 characters. It never contains the value of a secret key.
+	Message string `json:"message"`
+	// Evidence supports the headline, for example with a list of partitions or an underlying
+	// error. Each element is printed on its own line.
+	Evidence []string `json:"evidence,omitempty"`
 	Place
 	NodeID  *int32    `json:"nodeId,omitempty"` // the node it is about, where it is about one of several
 	Key     string    `json:"key,omitempty"`
@@ -95,7 +100,27 @@ type Finding struct {
 
 // String is the finding on a line.
 func (f Finding) String() string {
-	return fmt.Sprintf("%s: %s: %s [%s]", f.Place, f.Severity, f.Message, f.Rule)
+	return fmt.Sprintf("%s: %s: %s [%s]", f.Place, f.Severity, f.MessageWithEvidence(), f.Rule)
+}
+
+// MessageWithEvidence returns the headline and its evidence on one line. It is for output
+// formats that have a single message field, and for comparing findings.
+func (f Finding) MessageWithEvidence() string {
+	if len(f.Evidence) == 0 {
+		return f.Message
+	}
+	return f.Message + " (" + strings.Join(f.Evidence, "; ") + ")"
+}
+
+// WithEvidence returns a copy of the finding with more lines of evidence.
+func (f Finding) WithEvidence(lines ...string) Finding {
+	f.Evidence = slices.Concat(f.Evidence, lines)
+	return f
+}
+
+// Duplicates reports whether two findings describe the same fault at the same place.
+func (f Finding) Duplicates(other Finding) bool {
+	return f.Rule == other.Rule && f.Place == other.Place && f.MessageWithEvidence() == other.MessageWithEvidence()
 }
 
 // Skipped is something that could not be checked.

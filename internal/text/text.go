@@ -65,6 +65,10 @@ func Are(noun string, n int) string {
 // IDs lists node IDs as And does.
 func IDs(list []int32) string { return And(Strings(list)) }
 
+// IDList formats node IDs as a bracketed list, such as "[1,2,3]", so that readers cannot
+// mistake an ID for a count.
+func IDList(ids []int32) string { return "[" + strings.Join(Strings(ids), ",") + "]" }
+
 // Strings are values as they are printed.
 func Strings[T any](list []T) []string {
 	return Each(list, func(v T) string { return fmt.Sprint(v) })

@@ -55,6 +55,7 @@ func TestScripts(t *testing.T) {
 		Dir:                filepath.Join("..", "..", "..", "testdata", "scripts"),
 		UpdateScripts:      *update,
 		RequireUniqueNames: true,
+		ContinueOnError:    os.Getenv("CONTINUE") != "",
 		Setup: func(env *testscript.Env) error {
 			env.Setenv(keysLog, noted)
 			env.Setenv("GORACE", os.Getenv("GORACE")) // else each command sleeps a second before it ends

@@ -133,6 +133,7 @@ var Table = []Key{
 	{"erasures", Objects, "partitions that would be erased on all brokers"},
 	{"error", Text, "why something could not be read, or Kafka's own message"},
 	{"errorCount", Number, "how many findings are errors"},
+	{"evidence", Texts, "details that support the message of a finding, one line each"},
 	{"expectedTopicId", Text, "the ID that the metadata has for a topic"},
 	{"expires", Time, "when a delegation token expires"},
 	{"expiring", Object, "the finding about replicas whose newest records retention would delete at the next start"},

@@ -52,7 +52,7 @@ func GitLab(out io.Writer, report *validate.Report, _ Options) error {
 	issues := []object{}
 	for _, f := range everything(report) {
 		issues = append(issues, object{
-			"description": f.Message, "check_name": f.Rule, "fingerprint": fingerprint(f), "severity": gitlabSeverities[f.Severity],
+			"description": f.MessageWithEvidence(), "check_name": f.Rule, "fingerprint": fingerprint(f), "severity": gitlabSeverities[f.Severity],
 			"location": object{"path": filepath.ToSlash(f.File), "lines": object{"begin": max(1, f.Line)}},
 		})
 	}
@@ -61,7 +61,7 @@ func GitLab(out io.Writer, report *validate.Report, _ Options) error {
 
 // fingerprint stays the same while lines move: it is made of the rule, the file, the key and the message.
 func fingerprint(f finding.Finding) string {
-	sum := sha256.Sum256([]byte(strings.Join([]string{f.Rule, filepath.ToSlash(f.File), f.Key, f.Message}, "\x00")))
+	sum := sha256.Sum256([]byte(strings.Join([]string{f.Rule, filepath.ToSlash(f.File), f.Key, f.MessageWithEvidence()}, "\x00")))
 	return hex.EncodeToString(sum[:16])
 }
 
@@ -125,10 +125,10 @@ func JUnit(out io.Writer, report *validate.Report, o Options) error {
 func (s *junitSuite) add(f finding.Finding, failLevel finding.Severity) {
 	c := junitCase{Name: fmt.Sprintf("%s line %d", f.Rule, f.Line), ClassName: f.File, File: f.File, Line: f.Line}
 	if f.Severity >= failLevel && f.Rule != notChecked {
-		c.Failure = &junitDetail{f.Message, f.Severity.String(), position(f.Place) + ": " + advice(f)}
+		c.Failure = &junitDetail{f.MessageWithEvidence(), f.Severity.String(), position(f.Place) + ": " + advice(f)}
 		s.Failures++
 	} else {
-		c.Skipped = &junitDetail{Message: f.Message}
+		c.Skipped = &junitDetail{Message: f.MessageWithEvidence()}
 		s.Skipped++
 	}
 	s.Cases = append(s.Cases, c)
@@ -196,7 +196,7 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 		results = append(results, result)
 	}
 	for _, f := range everything(&validate.Report{Files: report.Files, NotChecked: report.NotChecked}) {
-		notes = append(notes, object{"level": sarifLevels[f.Severity], "message": sarifText(f.Message), "locations": []object{locate(finding.Place{File: f.File})}})
+		notes = append(notes, object{"level": sarifLevels[f.Severity], "message": sarifText(f.MessageWithEvidence()), "locations": []object{locate(finding.Place{File: f.File})}})
 	}
 	return encode.JSON(out, "  ").Encode(object{
 		"$schema": "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
@@ -242,7 +242,7 @@ func (s *sarifRules) result(f finding.Finding) object {
 		related = append(related, l)
 	}
 	return object{
-		"ruleId": f.Rule, "ruleIndex": s.find(f.Rule), "level": sarifLevels[f.Severity], "message": sarifText(f.Message + "\n" + f.Why + "\nFix: " + f.Fix),
+		"ruleId": f.Rule, "ruleIndex": s.find(f.Rule), "level": sarifLevels[f.Severity], "message": sarifText(f.MessageWithEvidence() + "\n" + f.Why + "\nFix: " + f.Fix),
 		"locations": []object{locate(f.Place)}, "relatedLocations": related, "partialFingerprints": object{"kraftctl/v1": fingerprint(f)},
 	}
 }

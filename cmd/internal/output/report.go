@@ -89,7 +89,7 @@ func everything(report *validate.Report) []finding.Finding {
 
 // advice returns the message with why and how to fix it, one to a line.
 func advice(f finding.Finding) string {
-	lines := []string{f.Message}
+	lines := append([]string{f.Message}, f.Evidence...)
 	for _, r := range f.Related {
 		lines = append(lines, position(r.Place)+": "+r.Message)
 	}

@@ -177,7 +177,7 @@ const few = 3
 // person looks first.
 func (t *textReport) findings(list []finding.Finding) {
 	type said struct{ rule, key, message string }
-	what := func(f finding.Finding) said { return said{f.Rule, f.Key, f.Message} }
+	what := func(f finding.Finding) said { return said{f.Rule, f.Key, f.MessageWithEvidence()} }
 	places, many := map[said][]string{}, false
 	for _, f := range list {
 		places[what(f)] = append(places[what(f)], position(f.Place))
@@ -201,6 +201,9 @@ func (t *textReport) findings(list []finding.Finding) {
 func (t *textReport) finding(f finding.Finding, others ...string) {
 	fmt.Fprintf(&t.b, "%s %s %s %s\n", t.place(position(f.Place)+":"), t.severity[f.Severity](f.Severity.String()+":"), plain(f.Message), t.rule("["+f.Rule+"]"))
 	t.excerpt(f.Place, f.Key)
+	for _, line := range f.Evidence {
+		fmt.Fprintf(&t.b, "  %s\n", plain(line))
+	}
 	for _, r := range f.Related {
 		fmt.Fprintf(&t.b, "  %s %s\n", t.place(position(r.Place)+":"), plain(r.Message))
 		t.excerpt(r.Place, f.Key)

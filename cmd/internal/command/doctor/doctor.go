@@ -135,9 +135,7 @@ func (e *examination) add(found ...finding.Finding) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, f := range found {
-		if !slices.ContainsFunc(e.found.Findings, func(other finding.Finding) bool {
-			return other.Rule == f.Rule && other.Message == f.Message && other.Place == f.Place
-		}) {
+		if !slices.ContainsFunc(e.found.Findings, f.Duplicates) {
 			e.found.Findings = append(e.found.Findings, f)
 		}
 	}
