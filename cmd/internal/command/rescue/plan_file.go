@@ -70,9 +70,13 @@ func planHint(err error) string {
 // A file that may be a plan but cannot be used is an error. The plan may declare the node
 // dead, and dead controllers that start with their old logs can form a second quorum.
 func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recovery.Plan, latestSeed string, err error) {
-	files, err := listReports(app, node.Disk, filepath.Dir(filepath.Clean(node.MetadataLogDir)))
-	if err != nil {
-		return nil, "", err
+	var files []string
+	for _, dir := range planDirectories(node) {
+		reports, err := listReports(app, node.Disk, dir)
+		if err != nil {
+			return nil, "", err
+		}
+		files = append(files, reports...)
 	}
 
 	for _, file := range files {
@@ -98,6 +102,23 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 		}
 	}
 	return latest, latestSeed, nil
+}
+
+// planDirectories returns the directories that count as next to the metadata log directory.
+// If that directory is a symbolic link, the plan can be next to the link or its target.
+func planDirectories(node *config.Node) []string {
+	logDir := filepath.Clean(node.MetadataLogDir)
+	dirs := []string{filepath.Dir(logDir)}
+
+	info, err := node.Disk.Lstat(logDir)
+	if err != nil || info.Mode()&fs.ModeSymlink == 0 {
+		return dirs
+	}
+	// Kafka cannot start on a link that cannot be resolved, and ensure reports that later.
+	if target, err := filepath.EvalSymlinks(logDir); err == nil {
+		dirs = append(dirs, filepath.Dir(target))
+	}
+	return dirs
 }
 
 // listReports returns the paths of the JSON reports in dir.
