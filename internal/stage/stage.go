@@ -85,9 +85,15 @@ func ReportPaths(prefix string) []string { return []string{prefix + textReport, 
 
 // Reports returns the two forms of a report: PREFIX.report.txt holds text, PREFIX.report.json value, indented.
 func Reports(prefix, text string, value any) []File {
-	var out bytes.Buffer
-	_ = encode.JSON(&out, "  ").Encode(value) // reports are of texts, numbers and lists of them
-	return []File{Bytes(prefix+textReport, Shared, []byte(text)), Bytes(prefix+JSONReport, Shared, out.Bytes())}
+	var compact bytes.Buffer
+	_ = encode.JSON(&compact, "").Encode(value) // reports are of texts, numbers and lists of them
+
+	// The indented report of a million partitions has 50 MB, so it is not kept in memory.
+	report := File{Path: prefix + JSONReport, Mode: Shared, Open: func() (io.ReadCloser, error) {
+		return io.NopCloser(encode.IndentReader(compact.Bytes())), nil
+	}}
+	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // reading from memory cannot fail
+	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
 }
 
 // RemoveIfThere removes a file; that it is not there is no error.
