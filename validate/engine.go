@@ -228,7 +228,7 @@ func (r *Report) excerpts(texts map[string][]byte) {
 func maskedLines(text []byte) []string {
 	var shown []string
 	lines := java.Lines(text)
-	fragments := config.SecretFragments(lines)
+	fragments := config.SecretFragments(text)
 	for i, l := range lines {
 		head := l.Text[:len(l.Text)-len(l.Value())]
 		switch {

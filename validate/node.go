@@ -94,7 +94,7 @@ func newNode(src *Source, opts Options) *node {
 		n.props = n.Props
 	}
 	lines := java.Lines(src.Text)
-	n.fragments = config.SecretFragments(lines)
+	n.fragments = config.SecretFragments(src.Text)
 	for _, e := range n.props.Deciding() {
 		if n.fragments[e.KeyPos.Line] {
 			n.fragmentKeys = append(n.fragmentKeys, e.Key)

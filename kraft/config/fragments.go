@@ -16,10 +16,10 @@ import (
 // A fragment results when a multi-line secret, such as a JAAS configuration or a PEM key,
 // lacks a trailing backslash. It extends to the next blank line or plausible property.
 // A key that includes its quoted secret because the separator is missing is a fragment too.
-func SecretFragments(lines []java.Line) map[int]bool {
+func SecretFragments(file []byte) map[int]bool {
 	fragments := map[int]bool{}
 	afterSecret := false
-	for i, line := range lines {
+	for i, line := range java.Lines(file) {
 		switch {
 		case line.Continued:
 			if fragments[line.First] {

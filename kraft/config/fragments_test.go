@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -30,7 +29,7 @@ func TestSecretFragments(t *testing.T) {
 		{"node.id=1\nword\n", nil},
 	}
 	for _, test := range tests {
-		got := slices.Sorted(maps.Keys(config.SecretFragments(java.Lines([]byte(test.text)))))
+		got := slices.Sorted(maps.Keys(config.SecretFragments([]byte(test.text))))
 		if !slices.Equal(got, test.want) {
 			t.Errorf("SecretFragments(%q) = %v, want %v", test.text, got, test.want)
 		}

@@ -173,7 +173,7 @@ func (c *cleaner) maskProperties(data []byte, where string) (masked []byte, chan
 		return nil, 0, fmt.Errorf("%s: %w", where, err)
 	}
 	lines := java.Lines(data)
-	fragments := config.SecretFragments(lines)
+	fragments := config.SecretFragments(data)
 	for _, e := range entries {
 		if c.hides(settingOf(e.Key)) || revealing(e.Value) {
 			count := c.maskEntry(lines, e, where) // also records the value for the search in other files

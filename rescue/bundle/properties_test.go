@@ -114,7 +114,7 @@ func TestMaskKeepsEverythingElse(t *testing.T) {
 		if err != nil || len(after) != len(before) || len(java.Lines([]byte(got))) != len(java.Lines([]byte(text))) {
 			t.Fatalf("%q became %q", text, got)
 		}
-		fragments := config.SecretFragments(java.Lines([]byte(text)))
+		fragments := config.SecretFragments([]byte(text))
 		for i, e := range after {
 			if fragments[before[i].KeyPos.Line] {
 				if strings.Contains(e.Key+e.Value, "S3cret~") {
@@ -140,7 +140,7 @@ func FuzzMaskProperties(f *testing.F) {
 		if err != nil {
 			return
 		}
-		hasFragments := len(config.SecretFragments(java.Lines(data))) > 0 // their keys are masked too
+		hasFragments := len(config.SecretFragments(data)) > 0 // their keys are masked too
 		if entries, _ := java.ScanProperties(data); !hasFragments && sameBut(entries, masked) != nil {
 			t.Fatalf("%q became %q: %v", data, masked, sameBut(entries, masked))
 		}

@@ -101,7 +101,7 @@ func (n *Node) append(p setting) {
 func (n *Node) mask() {
 	secrets := n.secrets
 	lines := java.Lines(n.Text)
-	fragments := config.SecretFragments(lines)
+	fragments := config.SecretFragments(n.Text)
 	for i, l := range lines {
 		if fragments[i+1] && i < len(n.Lines) {
 			n.Lines[i].Excerpt = ""
