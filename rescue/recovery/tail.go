@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -191,4 +192,20 @@ func (r *tailReader) Read(p []byte) (int, error) {
 func (r *tailReader) Close() error {
 	r.stop()
 	return nil
+}
+
+// ControllerAddresses returns the sorted HOST:PORT addresses of the controllers that are
+// registered in the log before the tail. Controllers register since metadata.version 3.7 (KIP-919).
+func (t *Tail) ControllerAddresses() []string {
+	var addresses []string
+	for _, controller := range t.base.state.Controllers {
+		for _, endpoint := range controller.Endpoints {
+			// A listener without a host binds every interface and has no address to connect to.
+			if endpoint.Host != "" && endpoint.Port != 0 {
+				addresses = append(addresses, config.HostPort{Host: endpoint.Host, Port: int(endpoint.Port)}.String())
+			}
+		}
+	}
+	slices.Sort(addresses)
+	return slices.Compact(addresses)
 }

@@ -17,6 +17,8 @@ type continuation struct {
 	epoch int32 // the new Raft epoch
 	// files are the new segment and the leader-epoch-checkpoint that includes its epoch.
 	files []stage.File
+	// controllers are the HOST:PORT addresses of the controllers in the backup.
+	controllers []string
 }
 
 func (p *Plan) openLog() (*metalog.Log, error) {
@@ -60,7 +62,11 @@ func (p *Plan) planAdvance() error {
 	checkpoint := stage.Bytes(epochCheckpointName, stage.Shared, metalog.MarshalEpochs(epochs))
 
 	p.Advance = tail.Advance
-	p.continuation = continuation{epoch: tail.Epoch, files: []stage.File{checkpoint, segment}}
+	p.continuation = continuation{
+		epoch:       tail.Epoch,
+		files:       []stage.File{checkpoint, segment},
+		controllers: tail.ControllerAddresses(),
+	}
 	return nil
 }
 

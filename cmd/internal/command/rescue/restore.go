@@ -78,6 +78,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup, print the plan and write nothing")
 	f.StringVar(&flags.Report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: DIR)")
 	app.RegisterOutput(cmd)
+	app.RegisterRemote(f)
 	f.StringVar(&flags.kafkaVersion, "kafka-version", "", "write meta.properties as this Kafka `release` does (default: that of the Kafka found here, else the newest)")
 	return cmd
 }
@@ -111,6 +112,9 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	plan, err := restore.NewPlan(a, flags.Options)
 	if err == nil {
 		err = validLog(a)
+	}
+	if err == nil {
+		err = checkQuorumIsDown(app, plan)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was written: %w", err)

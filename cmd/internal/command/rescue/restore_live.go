@@ -1,0 +1,37 @@
+package rescue
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/rescue/restore"
+)
+
+// checkQuorumIsDown queries the controllers in the backup and returns a conflict if the
+// original quorum still has a leader. If controllers are reachable but no leader can be
+// confirmed, it prints a warning: restored voters that wait for a majority look the same.
+func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
+	addresses := plan.ControllerAddresses()
+	if len(addresses) == 0 || app.AllUnreachable(addresses) {
+		return nil
+	}
+
+	cluster, err := app.Connect(remote.Options{Servers: addresses})
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+
+	running, err := quorum.Describe(context.Background(), cluster, addresses...)
+	if err != nil {
+		fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n", text.Escape(err.Error()))
+		fmt.Fprintln(app.Err, "  hint: do not start this node while a controller with newer metadata is running; "+
+			"pass --command-config if the controllers require TLS or SASL")
+		return nil
+	}
+	return plan.CheckRunningQuorum(running)
+}
