@@ -113,9 +113,6 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	if err == nil {
 		err = validLog(a)
 	}
-	if err == nil {
-		err = checkQuorumIsDown(app, plan)
-	}
 	if err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
 	}
@@ -150,10 +147,13 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 	if err != nil {
 		return err
 	}
+	if err := stage.Check(fsx.OS{}, work); err != nil {
+		return err
+	}
+	if err := checkQuorumIsDown(app, plan); err != nil {
+		return err
+	}
 	if flags.dryRun {
-		if err := stage.Check(fsx.OS{}, work); err != nil {
-			return err
-		}
 		return cli.Verdict(app.Print(plan, cli.Text(plan.Text())), plan.Newer() == nil)
 	}
 	if err := plan.Newer(); err != nil {
