@@ -31,8 +31,8 @@ help: ## list the targets
 build: ## build ./kraftctl, one static binary
 	$(BUILD) -o kraftctl ./cmd/kraftctl
 
-demo: build ## format three nodes for Kafka 4.0 (KAFKA=…) below ./demo; safe to repeat
-	sh testdata/examples/three-nodes/format.sh ./kraftctl demo $(KAFKA)
+demo: build ## generate a cluster ID, format three nodes in ./demo, lint their configurations, inspect a metadata log
+	sh testdata/examples/demo.sh ./kraftctl demo $(KAFKA)
 
 test: ## run every test that needs nothing but Go; "make lint" vets
 	$(GO) test -vet=off -ldflags=-w -timeout 30m ./...

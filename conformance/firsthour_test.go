@@ -15,7 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// TestFirstHour does what a reader of the README does: paste what "init --local" prints, then the block after it.
+// TestFirstHour follows docs/getting-started.md: it pastes what "init --local" prints, then the shell block.
 func TestFirstHour(t *testing.T) {
 	begin(t)
 	home, work := kafkaHome(t, theKafka(t, "4.3.1")), durableDir(t)
@@ -31,7 +31,7 @@ func TestFirstHour(t *testing.T) {
 		t.Fatalf("%s\nexit %d\n%s%s", printed, r.code, r.stdout, r.stderr)
 	}
 
-	page, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile("../docs/getting-started.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,61 +10,82 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// readme is the page a newcomer pastes from.
-var readme = filepath.Join("..", "..", "..", "README.md")
-
-// Where this machine uses port 9092 or is in /tmp, a reader's does not.
 var (
+	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```$")
+
+	// The free ports and the warning about /tmp depend on the machine that runs the test.
 	port      = regexp.MustCompile(`localhost:\d+`)
-	temporary = regexp.MustCompile(`(?m)^kraftctl: warning: .* is below /tmp, .*\n`)
+	temporary = regexp.MustCompile(`(?m)^kraftctl: warning: .*/tmp\b.*\n`)
 )
 
-// runSession runs "session": the commands of the README's first console block, in one shell, and compares what they print.
-func runSession(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 0 {
-		ts.Fatalf("usage: session")
+// TestReadme pastes the console blocks of the pages for newcomers into a shell and compares
+// the output with the page. With -update it rewrites the output, but never an exit code.
+func TestReadme(t *testing.T) {
+	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
+	if err != nil {
+		t.Fatal(err)
 	}
-	page, err := os.ReadFile(ts.Getenv("README"))
-	ts.Check(err)
-	before, rest, _ := strings.Cut(string(page), "```console\n")
-	want, after, found := strings.Cut(rest, "```")
-	if !found {
-		ts.Fatalf("README.md has no console block")
+
+	for _, page := range []string{"README.md", "docs/getting-started.md"} {
+		script := filepath.Join(t.TempDir(), filepath.Base(page)+".txt")
+		if err := os.WriteFile(script, []byte("symlink testdata -> $TESTDATA\nsessions $PAGE\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		testscript.Run(t, testscript.Params{
+			Files: []string{script},
+			Setup: func(env *testscript.Env) error {
+				env.Setenv("PAGE", filepath.Join(root, page))
+				env.Setenv("TESTDATA", filepath.Join(root, "testdata"))
+				return nil
+			},
+			Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){"sessions": checkSessions},
+		})
 	}
+}
+
+// checkSessions implements the script command "sessions PAGE".
+func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: sessions PAGE")
+	}
+	page := ts.ReadFile(args[0])
+	if !consoleBlock.MatchString(page) {
+		ts.Fatalf("%s has no console block", args[0])
+	}
+
+	normalize := func(output string) string { return port.ReplaceAllString(mask(ts, output), "") }
+	current := consoleBlock.ReplaceAllStringFunc(page, func(block string) string {
+		want := consoleBlock.FindStringSubmatch(block)[1]
+		got := runSession(ts, want)
+		ts.Check(checkExitCodes(want, got))
+		if normalize(got) == normalize(want) {
+			return block
+		}
+		return "```console\n" + got + "```"
+	})
+
+	switch {
+	case current == page:
+	case *update:
+		ts.Check(os.WriteFile(args[0], []byte(current), 0o600))
+	default:
+		ts.Fatalf("%s is out of date; run TestReadme with -update and read the diff. Current output:\n%s", args[0], current)
+	}
+}
+
+// runSession runs the commands of a console block in one shell and returns the transcript.
+func runSession(ts *testscript.TestScript, block string) string {
 	var script strings.Builder
-	for line := range strings.Lines(want) {
+	script.WriteString("exec 2>&1\n")
+	for line := range strings.Lines(block) {
 		if command, ok := strings.CutPrefix(line, "$ "); ok {
 			script.WriteString("cat <<'END'\n" + line + "END\n" + command)
 			script.WriteString(`code=$?; [ $code = 0 ] || echo "(exit code $code)"` + "\n")
 		}
 	}
-	ts.Check(os.WriteFile(ts.MkAbs("session.sh"), []byte("exec 2>&1\n"+script.String()), 0o600))
+	ts.Check(os.WriteFile(ts.MkAbs("session.sh"), []byte(script.String()), 0o600))
 	ts.Check(ts.Exec("sh", "session.sh"))
-	// A reader does not work in /tmp, which some commands warn of.
-	got := temporary.ReplaceAllString(strings.ReplaceAll(ts.ReadFile("stdout"), ts.Getenv("WORK"), "/home/me"), "")
-	ts.Check(checkExitCodes(want, got))
-	switch {
-	case port.ReplaceAllString(mask(ts, got), "") == port.ReplaceAllString(mask(ts, want), ""):
-	case *update:
-		ts.Check(os.WriteFile(ts.Getenv("README"), []byte(before+"```console\n"+got+"```"+after), 0o600))
-	default:
-		ts.Fatalf("README.md shows what the commands no longer print; run TestReadme with -update and read what changed. Now:\n%s", got)
-	}
-}
 
-// TestReadme pastes the README's first session into a shell.
-func TestReadme(t *testing.T) {
-	path, err := filepath.Abs(readme)
-	if err != nil {
-		t.Fatal(err)
-	}
-	script := filepath.Join(t.TempDir(), "readme.txt")
-	if err := os.WriteFile(script, []byte("session\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	testscript.Run(t, testscript.Params{
-		Files: []string{script},
-		Setup: func(env *testscript.Env) error { env.Setenv("README", path); return nil },
-		Cmds:  map[string]func(ts *testscript.TestScript, neg bool, args []string){"session": runSession},
-	})
+	transcript := strings.ReplaceAll(ts.ReadFile("stdout"), ts.Getenv("WORK"), "/home/me")
+	return temporary.ReplaceAllString(transcript, "")
 }
