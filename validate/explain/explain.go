@@ -27,7 +27,7 @@ import (
 // Message is one message of Kafka's and what it means.
 type Message struct {
 	Text string `json:"message"` // the message; … stands for what varies
-	When string `json:"when"`    // says in which part of a node's life it is seen, such as "while the node starts"
+	When string `json:"when"`    // says in which part of a node's life it is seen, such as "during node startup"
 	// Cause says what happened, Fix what to do.
 	Cause string   `json:"cause"`
 	Fix   string   `json:"fix"`
@@ -131,7 +131,7 @@ func (m *Message) quoting(text string) *Message {
 	with := *m
 	for line := range strings.Lines(text) {
 		if said := strings.TrimSpace(line); exception().MatchString(said) {
-			with.Cause = m.Cause + " It is: " + release.HideSecrets(shortened(strings.TrimPrefix(said, "Caused by: ")))
+			with.Cause = m.Cause + " The exception is: " + release.HideSecrets(shortened(strings.TrimPrefix(said, "Caused by: ")))
 		}
 	}
 	return &with
@@ -169,7 +169,7 @@ func (m *Message) translated(text string) *Message {
 		return m
 	}
 	with := *m
-	with.Cause += fmt.Sprintf(" Level %d is %s: that of Kafka %s.", level, v.Name, v.Line())
+	with.Cause += fmt.Sprintf(" Feature level %d is metadata.version %s, introduced in Kafka %s.", level, v.Name, v.Line())
 	return &with
 }
 

@@ -68,7 +68,7 @@ const (
 	refused    = "because the controller returned error"
 	registered = "Successfully registered broker" // in the entry after which they have taken it
 	// passing begins the advice for what happens now and then in every cluster, as when the controllers elect another leader.
-	passing = "Nothing if it stops by itself"
+	passing = "No action is needed if the message stops on its own"
 	// chain is how many seconds after an error the next one may come that follows from it.
 	chain, day = 60, 24 * 60 * 60
 )

@@ -205,13 +205,30 @@ func addPages(files map[string][]byte) error {
 	}
 	var parts []part
 	for _, m := range runs(explain.Messages(), func(m explain.Message) string { return m.When }) {
-		p := part{m[0].When, strings.ReplaceAll(m[0].When, " ", "-") + ".md", runs(m, func(m explain.Message) string { return m.Cause })}
+		file, ok := errorPages[m[0].When]
+		if !ok {
+			errs = append(errs, fmt.Errorf("section %q of messages.txt is missing from errorPages", m[0].When))
+			continue
+		}
+		p := part{m[0].When, file, runs(m, func(m explain.Message) string { return m.Cause })}
 		parts = append(parts, p)
 		add("errors/"+p.File, "part", p)
 	}
 	add("errors/README.md", "errors", parts)
 	add("json/README.md", "keys", keys.Table)
 	return errors.Join(errs...)
+}
+
+// errorPages maps each section of the message catalog to its page in docs/errors.
+// The file names are fixed so that links keep working when a title is reworded.
+var errorPages = map[string]string{
+	"before Kafka starts":                         "before-Kafka-runs.md",
+	"while loading the configuration":             "while-the-configuration-is-read.md",
+	"during node startup":                         "while-the-node-starts.md",
+	"while the node is running":                   "while-the-node-runs.md",
+	"during administrative operations":            "when-somebody-changes-the-cluster.md",
+	"in clients and in connections between nodes": "in-clients-and-in-nodes-that-connect-to-others.md",
+	"while formatting storage":                    "when-storage-is-formatted.md",
 }
 
 // part is a part of a node's life, with the messages that it may bring, those of one cause together.
