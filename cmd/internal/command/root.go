@@ -121,6 +121,7 @@ func newRoot(app *cli.App) *cobra.Command {
 	root.SetGlobalNormalizationFunc(known)
 	helpBriefly(root)
 	distinguish(root)
+	acceptKafkaAddresses(root)
 	return root
 }
 
