@@ -23,7 +23,7 @@ func (n *node) refusedLater() {
 		if f.Key, f.Fix = late.Key, late.Hint; late.Stops {
 			n.ends(f, late.Message)
 		} else {
-			f.Why = "Nobody can connect to listener " + late.Listener + "."
+			f.Why = "Clients and other nodes will be unable to connect to listener " + late.Listener + "."
 			n.situation.find(f)
 		}
 	}
@@ -43,14 +43,14 @@ func (n *node) open(listener string) (*remote.Stores, error) {
 		return nil, nil //nolint:nilnil // there is nothing to open
 	}
 	if err != nil {
-		n.situation.skip(fmt.Sprintf("the certificate of %s at listener %s", n.Title(), listener), err.Error())
+		n.situation.skip(fmt.Sprintf("the certificate for listener %s on %s", listener, n.Title()), err.Error())
 		return nil, nil //nolint:nilnil // it is not known
 	}
 
 	stores, err := remote.OpenStores(properties, n.ReadFile)
 	hasEncryptedKey := errors.Is(err, remote.ErrEncryptedPEMKey) && properties["ssl.key.password"] != ""
 	if hasEncryptedKey || errors.Is(err, fsx.ErrSharedConfig) {
-		n.situation.skip(fmt.Sprintf("the certificate of %s at listener %s", n.Title(), listener), err.Error())
+		n.situation.skip(fmt.Sprintf("the certificate for listener %s on %s", listener, n.Title()), err.Error())
 		return nil, nil //nolint:nilnil // Kafka may be able to read the store
 	}
 	return stores, err
@@ -63,7 +63,26 @@ func (n *node) keystoreOf(listener string) finding.Place {
 }
 
 func (n *node) badCertificate(listener string, err error) finding.Finding {
-	return because(Certificate, n.keystoreOf(listener), "listener "+listener+": ", err)
+	if _, ok := errors.AsType[*distrustedError](err); ok {
+		f := because(Certificate, n.keystoreOf(listener), "the certificate of listener "+listener+" is not accepted", err)
+		f.Why = handshakeFails
+		return f
+	}
+	f := because(Certificate, n.keystoreOf(listener), "cannot load the keystore or truststore of listener "+listener, err)
+	f.Why = failsToStart
+	return f
+}
+
+const (
+	handshakeFails = "Connections that verify the certificate will fail with \"SSL handshake failed\"."
+	failsToStart   = "The node will fail to start."
+)
+
+func missingCertificate(place finding.Place, listener string) finding.Finding {
+	f := Certificate.At(place, "listener %s has no certificate because %s is not set", listener, keystore)
+	f.Why = failsToStart
+	f.Fix = fmt.Sprintf("Set %s to a keystore that contains the certificate for listener %s.", keystore, listener)
+	return f
 }
 
 // Certificates finds certificates of a cluster's nodes that others refuse, or will soon.
@@ -105,9 +124,10 @@ func (n *node) certificates() {
 			n.dates(found, place, l.Name)
 			n.names(found, place, l.Name)
 		case between:
-			n.ends(Certificate.At(place, "listener %s has no certificate: %s is not set", l.Name, keystore), "No available authentication scheme")
+			n.ends(missingCertificate(place, l.Name), "No available authentication scheme")
 		default:
-			f := Certificate.At(place, "listener %s has no certificate, and nobody can connect to it: %s is not set", l.Name, keystore)
+			f := missingCertificate(place, l.Name)
+			f.Why = "Clients will be unable to connect to listener " + l.Name + "."
 			f.Severity = finding.Warning
 			n.situation.find(f)
 		}
@@ -130,19 +150,22 @@ const soon = 30 * 24 * time.Hour
 func (n *node) dates(s *remote.Stores, place finding.Place, listener string) {
 	now := n.situation.Now
 	for _, cert := range s.Own {
-		f := Certificate.At(place, "listener %s: the certificate of %s expired on %s", listener, cert.Subject, cert.NotAfter.UTC().Format(time.DateOnly))
-		f.Fix = "renew it, and restart the node"
+		f := Certificate.At(place, "the certificate of listener %s expired on %s", listener, cert.NotAfter.UTC().Format(time.DateOnly))
+		f = f.WithEvidence("subject: " + cert.Subject.String())
+		f.Why = handshakeFails
+		f.Fix = "Renew the certificate and restart " + n.Title() + "."
 		switch {
 		case now.After(cert.NotAfter) && s.Holds(cert):
 			f.Severity = finding.Warning
-			f.Message += "; Kafka accepts it because it is in the truststore"
+			f.Why = "Kafka still accepts the certificate, but only because the certificate itself is in the truststore."
 		case now.After(cert.NotAfter):
 		case now.Before(cert.NotBefore) && !now.IsZero():
-			f.Message = fmt.Sprintf("listener %s: the certificate of %s is not valid before %s", listener, cert.Subject, cert.NotBefore.UTC().Format(time.DateOnly))
-			f.Fix = "check the clock of this machine"
+			f.Message = fmt.Sprintf("the certificate of listener %s is not valid until %s", listener, cert.NotBefore.UTC().Format(time.DateOnly))
+			f.Fix = "Check the system clock on this machine."
 		case now.Add(soon).After(cert.NotAfter):
 			f.Severity = finding.Warning
 			f.Message = strings.Replace(f.Message, " expired on ", " expires on ", 1)
+			f.Why = "After that date, connections that verify the certificate will fail."
 		default:
 			continue
 		}
@@ -153,8 +176,9 @@ func (n *node) dates(s *remote.Stores, place finding.Place, listener string) {
 func (n *node) names(s *remote.Stores, place finding.Place, listener string) {
 	for _, at := range slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners) {
 		if at.Host != "" && strings.EqualFold(at.Name, listener) && !s.AnyName && !s.Names(at.Host) {
-			f := Certificate.At(place, "listener %s: the certificate is not for %s, by which others reach the node", listener, at.Host)
-			f.Fix = "issue it with this name as a subject alternative name, or advertise a name that it has"
+			f := Certificate.At(place, "the certificate of listener %s does not match the advertised host %s", listener, at.Host)
+			f.Why = handshakeFails
+			f.Fix = fmt.Sprintf("Reissue the certificate with %s as a subject alternative name, or advertise a host that the certificate covers.", at.Host)
 			n.situation.find(f)
 		}
 	}
@@ -180,9 +204,10 @@ func (n *node) refusedCertificate(client *node, listener, own string) error {
 	wanted := n.clientAuth(listener)
 	switch {
 	case len(theirs.Own) == 0:
-		return fault.New(fault.Usage, "set ssl.keystore.location", "%s has no certificate", n.Title())
+		return fault.New(fault.Usage, "Set ssl.keystore.location on "+n.Title()+".", "%s has no certificate", n.Title())
 	case wanted == "required" && len(mine.Own) == 0:
-		return fault.New(fault.Usage, "set ssl.keystore.location", "%s has no certificate, and %s requires one (ssl.client.auth)", client.Title(), n.Title())
+		return fault.New(fault.Usage, "Set ssl.keystore.location on "+client.Title()+".",
+			"%s has no certificate, but %s has ssl.client.auth=required", client.Title(), n.Title())
 	}
 	if err := mine.Trust(theirs, x509.ExtKeyUsageServerAuth); err != nil {
 		return distrust(err, client, n, listener, "server")
@@ -205,11 +230,13 @@ type distrustedError struct {
 func (e *distrustedError) Unwrap() error { return e.error }
 
 func distrust(err error, by, of *node, listener, as string) error {
-	hint := "add the authority that signed it to ssl.truststore.location"
+	hint := "Add the CA that signed the certificate to the truststore (ssl.truststore.location) of " + by.Title() + "."
 	if bad, ok := errors.AsType[x509.CertificateInvalidError](err); ok && bad.Reason == x509.IncompatibleUsage {
-		hint = "nodes are servers and clients: issue it with extendedKeyUsage=serverAuth,clientAuth, or without extendedKeyUsage"
+		hint = "Reissue the certificate with extendedKeyUsage=serverAuth,clientAuth, or without extendedKeyUsage. " +
+			"Kafka nodes act as both TLS servers and TLS clients."
 	}
-	return &distrustedError{of: of, listener: listener, error: fault.New(fault.Usage, hint, "%s does not trust the certificate of %s as that of a %s: %w", by.Title(), of.Title(), as, err)}
+	err = fault.New(fault.Usage, hint, "%s does not trust the %s certificate of %s: %w", by.Title(), as, of.Title(), err)
+	return &distrustedError{of: of, listener: listener, error: err}
 }
 
 func isOld(err error) bool {
@@ -233,8 +260,9 @@ func (n *node) refusesController(client *node) error {
 	}
 	for _, at := range client.addresses() {
 		if at.ID == n.NodeID && !theirs.Names(at.Host) {
-			return &distrustedError{of: n, listener: listener, error: fault.New(fault.Usage, "issue it with this name as a subject alternative name",
-				"the certificate of %s is not for %s, where %s looks for it", n.Title(), at.Host, client.Title())}
+			hint := fmt.Sprintf("Reissue the certificate of %s with %s as a subject alternative name.", n.Title(), at.Host)
+			return &distrustedError{of: n, listener: listener, error: fault.New(fault.Usage, hint,
+				"the certificate of %s does not match the host %s, which %s connects to", n.Title(), at.Host, client.Title())}
 		}
 	}
 	return nil
@@ -255,7 +283,9 @@ func (n *node) certified(client *node) string {
 // Certificate is the rule for certificates with which a node cannot start, or that others refuse.
 var Certificate = finding.Register(finding.Rule{
 	Slug: "certificate", Severity: finding.Error,
-	What: "The certificate of a listener cannot be read, has expired or will soon, has the wrong name, or is not trusted by other nodes.",
-	Why:  "A node without a certificate does not start. Nodes that refuse one do not connect: SSL handshake failed.",
-	Fix:  "Correct the file or the setting, renew the certificate, or add the authority that signed it to the truststore.",
+	What: "A listener's TLS certificate is missing, unreadable, expired or about to expire, does not match the " +
+		"host name, or is not trusted by other nodes.",
+	Why: "A node that cannot load its certificate fails to start. Connections that reject a certificate fail " +
+		"with \"SSL handshake failed\".",
+	Fix: "Correct the keystore or its settings, renew the certificate, or add the signing CA to the truststore.",
 })

@@ -28,7 +28,7 @@ func (s *situation) copies() {
 	}
 	answer, err := copies.AssessLogs(logs)
 	if err != nil {
-		s.skip("whether the controllers have all of the metadata", err.Error())
+		s.skip("whether the controllers have all committed metadata records", err.Error())
 	} else if f := Unsafe(answer); f != nil {
 		s.find(*f)
 	}
@@ -55,8 +55,11 @@ func (s *situation) forgotten() {
 				topics = append(topics, other.state.Topics.ByID(id).Name)
 			}
 			if slices.Sort(topics); len(topics) > 0 {
-				s.find(OldLeader.At(finding.Place{File: c.MetadataLogDir}, "%s can lead with a metadata log that ends at offset %d and lacks %s, which %s has: %s",
-					c.Title(), c.logEnd.Offset, text.Count(len(topics), "topic"), other.Title(), text.Some(topics)))
+				f := OldLeader.At(finding.Place{File: c.MetadataLogDir}, "%s could be elected leader with a metadata log that is missing %s",
+					c.Title(), text.Count(len(topics), "topic"))
+				s.find(f.WithEvidence(
+					fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.logEnd.Offset),
+					fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.Some(topics))))
 				break
 			}
 		}
@@ -73,21 +76,22 @@ func Unsafe(a *copies.Assessment) *finding.Finding {
 	if a.Conflict == nil && (!held || a.Even()) {
 		return nil
 	}
-	names, message := "", a.SayStart()
+	names := ""
 	for _, c := range a.Ranked {
 		names += " " + text.ShellQuote(c.Name)
 	}
+	f := OldLeader.At(finding.Place{File: a.Best().Name}, "a controller could be elected leader without all committed metadata records")
+	f = f.WithEvidence(a.SayStart())
 	if a.Conflict != nil {
-		message += " " + strings.Join(a.Conflict.Proofs, " ")
+		f = f.WithEvidence(a.Conflict.Proofs...)
 	}
-	f := OldLeader.At(finding.Place{File: a.Best().Name}, "%s", strings.ToLower(message[:1])+strings.TrimSuffix(message[1:], "."))
-	f.Fix = "before a node starts, see what each copy has: kraftctl inspect compare" + names
+	f.Fix = "Before you start any node, compare the metadata logs: kraftctl inspect compare" + names
 	switch {
 	case a.Conflict != nil:
 	case len(a.Start) > 0:
 		f.Severity = finding.Warning
 	case len(a.Surviving)-len(a.Hold) < a.Majority:
-		f.Fix = recoverWith(names, a.Hold, a.Hold[0], len(a.Hold) == len(a.Voters), a.InLog)
+		f.Fix = "Recover the quorum. " + recoverWith(names, a.Hold, a.Hold[0], len(a.Hold) == len(a.Voters), a.InLog)
 	}
 	return &f
 }
@@ -115,8 +119,9 @@ func (s *situation) disksLost() bool {
 	if len(lost) == 0 || len(voters)-len(lost) > len(voters)/2 {
 		return false
 	}
-	f := noLeader.At(finding.Place{}, "the disks of %s are not here, and nobody can lead", text.Nodes("controller", lost))
-	f.Fix = "mount them, and do not format new ones: that would found an empty cluster. If they are lost, " + recoverWith(names, lost, lost[0], len(lost) == len(voters), inLog)
+	f := noLeader.At(finding.Place{}, "no leader can be elected: the metadata log is missing on %s", text.Nodes("controller", lost))
+	f.Fix = "Mount the original disks. Do not format new disks, because that would bootstrap an empty cluster. " +
+		"If the disks are permanently lost, recover the quorum. " + recoverWith(names, lost, lost[0], len(lost) == len(voters), inLog)
 	for _, n := range s.nodes {
 		if f.File = n.MetadataLogDir; !gone(n) {
 			n.waits(f)
@@ -133,7 +138,7 @@ func (s *situation) disksLost() bool {
 
 // recoverWith returns the command that shows the way on when voters are lost. node gets the seed when no voter is left.
 func recoverWith(copies string, dead []int32, node int32, all, inLog bool) string {
-	command := fmt.Sprintf("follow the steps of: kraftctl recover%s --dead %s", copies, strings.Join(text.Strings(dead), ","))
+	command := fmt.Sprintf("Follow the plan printed by: kraftctl recover%s --dead %s", copies, strings.Join(text.Strings(dead), ","))
 	if all {
 		command += fmt.Sprintf(" --as-node %d", node)
 	}
@@ -146,7 +151,10 @@ func recoverWith(copies string, dead []int32, node int32, all, inLog bool) strin
 // OldLeader is the rule for controllers that can lead without all of the metadata.
 var OldLeader = finding.Register(finding.Rule{
 	Slug: "leader-lacks-metadata", Severity: finding.Error,
-	What: "A controller can lead whose metadata log is empty, damaged or older than what the node had, as after a restored snapshot of its machine.",
-	Why:  "The cluster forgets all that is missing. Brokers put the replicas of forgotten topics aside.",
-	Fix:  "Do not start it. kraftctl inspect compare shows what each copy has, and which nodes can start; kraftctl recover how to go on when they are too few.",
+	What: "A controller with an empty, corrupt or stale metadata log could be elected leader. This can happen " +
+		"after you restore a VM snapshot.",
+	Why: "The cluster would lose the missing metadata records, and brokers would mark the replicas of the " +
+		"missing topics as stray.",
+	Fix: "Do not start the controller. Run 'kraftctl inspect compare' to see which nodes are safe to start. " +
+		"If they are not a majority, use 'kraftctl recover'.",
 })

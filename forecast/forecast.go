@@ -181,26 +181,30 @@ type Start struct {
 var (
 	notFormatted = finding.Register(finding.Rule{
 		Slug: "directory-not-formatted", Severity: finding.Error,
-		What: "A log directory has no meta.properties.",
-		Why:  "A node does not start before all of its log directories are formatted.",
-		Fix:  "Mount the disk. If the node or the disk is new, run kraftctl ensure.",
+		What: "A configured log directory has no meta.properties file.",
+		Why:  "A node fails to start unless all of its log directories are formatted.",
+		Fix:  "Mount the disk. If the node or the disk is new, format it with 'kraftctl ensure'.",
 	})
 	metaDamaged = finding.Register(finding.Rule{
 		Slug: "meta-properties-damaged", Severity: finding.Error,
-		What: "A meta.properties cannot be read, or is empty. A power failure leaves such files.",
-		Why:  "The node does not start, although its data is still there.",
-		Fix:  "Run kraftctl ensure, which writes the file again when the metadata log and the configuration agree.",
+		What: "A meta.properties file is empty, incomplete or unreadable. This can happen after a power failure.",
+		Why:  "The node will fail to start, although its data is still on disk.",
+		Fix: "Run 'kraftctl ensure', which recreates meta.properties if the metadata log and the configuration " +
+			"file agree.",
 	})
 	cannotListen = finding.Register(finding.Rule{
 		Slug: "cannot-listen", Severity: finding.Error,
-		What: "A node cannot listen at an address in listeners: another program has the port, or the address is none of this machine, or nobody else reaches it.",
-		Why:  "The node stops when it opens the port.",
-		Fix:  "Write NAME://:PORT in listeners to listen at all addresses of this machine. The address that others use belongs in advertised.listeners.",
+		What: "A node cannot use an address in listeners. The port is in use, the address does not belong to this " +
+			"machine, or the host name resolves to a loopback address.",
+		Why: "The node will exit when it tries to bind the port.",
+		Fix: "Use NAME://:PORT in listeners to bind to all interfaces, and put the address that clients use in " +
+			"advertised.listeners.",
 	})
 	metadataElsewhere = finding.Register(finding.Rule{
 		Slug: "metadata-log-elsewhere", Severity: finding.Error,
-		What: "The metadata log lies in another log directory than the one where the configuration says it is: the order of log.dirs changed, or metadata.log.dir.",
-		Why:  "The node does not start.",
-		Fix:  "Set metadata.log.dir to the directory with __cluster_metadata-0.",
+		What: "The metadata log is not in the configured directory. This happens when you reorder log.dirs or " +
+			"change metadata.log.dir.",
+		Why: "The node will fail to start.",
+		Fix: "Set metadata.log.dir to the directory that contains __cluster_metadata-0.",
 	})
 )

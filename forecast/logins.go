@@ -13,57 +13,92 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// refusal returns why a controller does not let another node in; "" when it does. The users of SCRAM are those in the given state; nil while no
-// controller leads, when nobody knows them.
-func (n *node) refusal(client *node, state *image.Image) string {
+// connectionError explains why one node cannot connect to another. Each cause has its own advice.
+type connectionError struct {
+	cause  string // a few words for the headline of a finding
+	detail string // the nodes and values involved
+	why    string // the consequence; empty if the rule's text applies
+	fix    string
+}
+
+func (e *connectionError) Error() string { return e.detail }
+
+func authenticationError(fix, format string, args ...any) error {
+	return &connectionError{cause: "authentication will fail", detail: fmt.Sprintf(format, args...), fix: fix}
+}
+
+// refusal returns why a controller rejects another node, or nil if it accepts the node. SCRAM users
+// are looked up in state, which is nil while there is no leader.
+func (n *node) refusal(client *node, state *image.Image) error {
 	if n.clusterID != client.clusterID {
-		return fmt.Sprintf("it belongs to cluster %s, and %s to %s", client.clusterID, n.Title(), n.clusterID)
+		return &connectionError{
+			cause:  "cluster ID mismatch",
+			detail: fmt.Sprintf("%s has cluster ID %s, but %s has %s", client.Title(), client.clusterID, n.Title(), n.clusterID),
+			why:    "Controllers reject requests from another cluster with INCONSISTENT_CLUSTER_ID.",
+			fix: fmt.Sprintf("Check that the correct disks are mounted on %s and %s. If a new node was formatted with the wrong "+
+				"cluster ID, format an empty directory for it with the cluster ID of the other nodes.", client.Title(), n.Title()),
+		}
 	}
 	if len(client.ControllerListenerNames) == 0 || len(n.ControllerListenerNames) == 0 {
-		return "it has no controller.listener.names"
+		return &connectionError{
+			cause:  "controller.listener.names is not set",
+			detail: fmt.Sprintf("%s cannot connect to %s without a controller listener", client.Title(), n.Title()),
+			fix:    "Set controller.listener.names on every node.",
+		}
 	}
 	return n.refusedLogin(client, n.ControllerListenerName(), client.ControllerListenerName(), state)
 }
 
-// refusedLogin returns why a listener of a node does not let another node in, which has settings for it under its own name; "" when it does.
-func (n *node) refusedLogin(client *node, listener, own string, state *image.Image) string {
+// refusedLogin returns why a listener rejects a client node, or nil if it accepts the client.
+// own is the name of that listener in the client's configuration.
+func (n *node) refusedLogin(client *node, listener, own string, state *image.Image) error {
 	asks, unknown := client.ClientProperties(own)
 	answers, unknownToo := n.ClientProperties(listener)
 	if speaks, expected := asks["security.protocol"], answers["security.protocol"]; speaks != expected {
-		return fmt.Sprintf("it connects with %s, and %s expects %s", speaks, n.Title(), expected)
+		return &connectionError{
+			cause:  "security protocol mismatch",
+			detail: fmt.Sprintf("%s connects with %s, but %s expects %s", client.Title(), speaks, n.Title(), expected),
+			fix:    fmt.Sprintf("Map listener %s to the same protocol in listener.security.protocol.map on %s and %s.", own, client.Title(), n.Title()),
+		}
 	}
 	if !strings.HasPrefix(asks["security.protocol"], "SASL") || unknown != nil || unknownToo != nil {
-		return ""
+		return nil
 	}
 	login, err := config.ParseLogin(asks["sasl.jaas.config"])
 	if err != nil {
-		return "" // the login is in a file of Java's, or logins has said what is wrong
+		return nil //nolint:nilerr // the login is in a JAAS file, or logins has reported the error
 	}
 	user, password, method := login.Options["username"], login.Options["password"], asks["sasl.mechanism"]
 	shown := login.PrintableUsername()
 	if m, ok := scram.Mechanisms[method]; ok {
 		if state == nil {
-			return fmt.Sprintf("it logs in with %s, whose users are in the metadata log, and that can be read only when a controller leads", method)
+			return authenticationError("Use a mechanism other than SCRAM for sasl.mechanism.controller.protocol.",
+				"%s authenticates with %s, but SCRAM credentials are stored in the metadata log and are unavailable "+
+					"until a leader is elected",
+				client.Title(), method)
 		}
 		switch credential := state.Users[image.User{Name: user, Mechanism: m.Code}]; {
 		case credential == nil:
-			return fmt.Sprintf("it logs in as the user %s of %s, and there is none in the metadata", shown, method)
+			return authenticationError(fmt.Sprintf("Create the %s user %s, or correct the username in sasl.jaas.config on %s.", method, shown, client.Title()),
+				"%s authenticates as %s user %s, which does not exist in the cluster metadata", client.Title(), method, shown)
 		case !matches(credential, m, password):
-			return fmt.Sprintf("it logs in as the user %s of %s with another password than the cluster has", shown, method)
+			return authenticationError(fmt.Sprintf("Correct the password in sasl.jaas.config on %s.", client.Title()),
+				"%s has a password for %s user %s that does not match the cluster metadata", client.Title(), method, shown)
 		}
-		return ""
+		return nil
 	}
 	known, err := config.ParseLogin(answers["sasl.jaas.config"])
 	if err != nil || method != "PLAIN" || known.Module != login.Module || !strings.HasSuffix(known.Module, ".PlainLoginModule") {
-		return ""
+		return nil //nolint:nilerr // only PLAIN credentials in the configuration can be compared
 	}
+	fix := fmt.Sprintf("Set the same user and password in sasl.jaas.config on %s and %s.", client.Title(), n.Title())
 	switch right, ok := known.Options["user_"+user]; {
 	case !ok:
-		return fmt.Sprintf("it logs in as the user %s, whom %s does not know", shown, n.Title())
+		return authenticationError(fix, "%s authenticates as user %s, which is not defined on %s", client.Title(), shown, n.Title())
 	case right != password:
-		return fmt.Sprintf("it logs in as the user %s with another password than %s has", shown, n.Title())
+		return authenticationError(fix, "%s and %s have different passwords for user %s", client.Title(), n.Title(), shown)
 	}
-	return ""
+	return nil
 }
 
 // mostIterations is far above the 16384 that Kafka allows, and keeps a log that was made up from taking minutes.
@@ -92,19 +127,20 @@ func Strangers(brokers []Start, state *image.Image) []finding.Finding {
 
 // strangers blames the broker whom most others refuse: with a password that was changed in one file only, it refuses all of them, too.
 func (s *situation) strangers() {
-	refused, why := map[*node][]string{}, map[*node]string{}
+	refused, why := map[*node][]int32{}, map[*node]error{}
 	most := 0
 	for _, client := range s.nodes {
 		for _, n := range s.nodes {
 			if n == client || !n.IsBroker() || !client.IsBroker() || n.fate != Starts || client.fate != Starts {
 				continue
 			}
-			because := n.refusedLogin(client, n.InterBrokerListenerName, client.InterBrokerListenerName, s.state)
-			if err := n.refusedCertificate(client, n.InterBrokerListenerName, client.InterBrokerListenerName); because == "" && err != nil {
-				because = err.Error()
+			err := n.refusedLogin(client, n.InterBrokerListenerName, client.InterBrokerListenerName, s.state)
+			if err == nil {
+				err = n.refusedCertificate(client, n.InterBrokerListenerName, client.InterBrokerListenerName)
 			}
-			if because != "" {
-				refused[client], why[client] = append(refused[client], n.Title()), because
+			if err != nil {
+				refused[client] = append(refused[client], n.NodeID)
+				why[client] = err
 				most = max(most, len(refused[client]))
 			}
 		}
@@ -114,7 +150,7 @@ func (s *situation) strangers() {
 			listener := "listener.name." + strings.ToLower(n.InterBrokerListenerName) + "."
 			method, _ := n.Text("sasl.mechanism.inter.broker.protocol")
 			place := n.Place(listener+strings.ToLower(method)+".sasl.jaas.config", listener+"sasl.jaas.config", "sasl.jaas.config", "inter.broker.listener.name")
-			s.find(LoginRefused.At(place, "%s copies nothing from %s, which refuse its login: %s", n.Title(), text.And(others), why[n]))
+			s.find(because(LoginRefused, place, n.Title()+" cannot replicate from "+text.Nodes("broker", others), why[n]))
 		}
 	}
 }
@@ -141,16 +177,18 @@ func (n *node) login(listener, method, prefix string) {
 	text, given := n.Given(key)
 	switch _, err := config.ParseLogin(text); {
 	case !given && n.situation.JavaLogin:
-		n.situation.skip("the logins of "+n.Title(), "they are in a login file of Java's, which KAFKA_OPTS names")
+		n.situation.skip("the SASL credentials of "+n.Title(), "they are in the JAAS file that KAFKA_OPTS points to")
 	case !given:
-		f := noLogin.At(n.Place("listener.security.protocol.map", "listeners"), "listener %s asks for a login by %s, and %s is not set", listener, method, key)
+		f := noLogin.At(n.Place("listener.security.protocol.map", "listeners"), "listener %s has no JAAS configuration for SASL mechanism %s", listener, method)
 		f.Key = key
+		f.Fix = "Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, run kraftctl with the same KAFKA_OPTS."
 		n.ends(f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. System property 'java.security.auth.login.config' is not set",
 			strings.ToLower(listener)))
 	case err != nil:
-		f := noLogin.At(n.Place(key), "Kafka cannot read this login: %v", err)
-		f.Key, f.Why = key, "The node does not start."
-		f.Fix = `Write it as MODULE required username="…" password="…"; with the semicolon, and \" for a quotation mark in a value.`
+		f := noLogin.At(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
+		f.Key = key
+		f.Fix = `Write the JAAS entry as MODULE required username="..." password="..."; including the semicolon. ` +
+			`Escape quotation marks in a value as \".`
 		n.ends(f, err.Error())
 	}
 }
@@ -158,16 +196,19 @@ func (n *node) login(listener, method, prefix string) {
 var (
 	noLogin = finding.Register(finding.Rule{
 		Slug: "login-missing", Severity: finding.Error,
-		What: "A listener with SASL has no login module: neither the configuration nor a file of Java's (java.security.auth.login.config) names one.",
-		Why:  "The node does not start.",
-		Fix:  "Set listener.name.NAME.MECHANISM.sasl.jaas.config. If KAFKA_OPTS names a login file, run this with the same KAFKA_OPTS.",
+		What: "A SASL listener has no valid JAAS configuration, either in the configuration file or in the file " +
+			"named by java.security.auth.login.config.",
+		Why: "The node will fail to start.",
+		Fix: "Set listener.name.NAME.MECHANISM.sasl.jaas.config. If KAFKA_OPTS points Kafka to a JAAS file, run " +
+			"kraftctl with the same KAFKA_OPTS.",
 	})
 	// LoginRefused is the rule for brokers that do not let each other in.
 	LoginRefused = finding.Register(finding.Rule{
 		Slug: "broker-login-refused", Severity: finding.Error,
-		What: "Brokers refuse the login of another broker: its user or password is not the one that they know.",
-		Why:  "The broker answers, and its replicas fall behind: the partitions have fewer copies than they should.",
-		Fix:  "Give all brokers the same credentials for inter.broker.listener.name, and restart those that change.",
+		What: "A broker cannot authenticate to other brokers on the inter-broker listener.",
+		Why:  "The broker serves clients, but its replicas fall behind and the partitions become under-replicated.",
+		Fix: "Configure the same credentials for the inter-broker listener on all brokers, then restart the " +
+			"brokers that you changed.",
 	})
 )
 
@@ -182,7 +223,8 @@ func (s *situation) authorize() {
 			if user == "" || server == client && !client.IsBroker() {
 				continue
 			}
-			f := notAuthorized.At(server.Place("super.users", "authorizer.class.name"), "the authorizer of %s denies %s, the user of %s", server.Title(), user, client.Title())
+			f := notAuthorized.At(server.Place("super.users", "authorizer.class.name"), "the authorizer on %s will deny requests from %s (principal %s)",
+				server.Title(), client.Title(), user)
 			if f.Key = "super.users"; server == client || client.votes(server) {
 				client.waits(f)
 			} else {
@@ -238,8 +280,10 @@ func (n *node) denies(client *node) (user string) {
 
 var notAuthorized = finding.Register(finding.Rule{
 	Slug: "not-authorized", Severity: finding.Error,
-	What: "The authorizer of a controller does not let other nodes in: their user is not in super.users, and no ACL allows it ClusterAction.",
-	Why:  "Controllers elect no leader, and brokers stop or never get ready.",
-	Fix: "Add the user of the nodes to super.users in every configuration. Nodes that do not log in are User:ANONYMOUS, and so is everybody else: " +
-		"give the nodes a login first, or take out authorizer.class.name. With SSL, a node has a user only where ssl.client.auth is required.",
+	What: "A controller's authorizer denies requests from other nodes, because their principal is not in " +
+		"super.users and no ACL grants it ClusterAction.",
+	Why: "The controllers cannot elect a leader, and brokers exit or never become ready.",
+	Fix: "Add the nodes' principal to super.users on every node. If the principal is User:ANONYMOUS, which " +
+		"includes every unauthenticated client, enable authentication first or remove authorizer.class.name. " +
+		"With SSL, set ssl.client.auth=required so that nodes have a principal.",
 })

@@ -72,7 +72,8 @@ func (n *node) startAlone() error {
 		n.ends(finding.Finding{
 			Rule: cmp.Or(string(p.Code), "kafka-rejects"), Severity: finding.Error, Key: p.Key,
 			Place: finding.Place{File: n.File, Line: p.Pos.Line, Column: p.Pos.Column}, Message: p.Message,
-			Why: "The process ends before it has looked at a disk.", Fix: cmp.Or(p.Hint, "correct what it finds: kraftctl validate "+text.ShellQuote(n.File)),
+			Why: "Kafka will reject the configuration and exit before it reads any log directory.",
+			Fix: cmp.Or(p.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
 		}, p.Message)
 	}
 	n.logDirectories()
@@ -95,7 +96,7 @@ func (s *situation) samePorts() {
 				continue
 			}
 			e := n.Listeners[at]
-			n.ends(finding.Of("port-conflict", n.Place("listeners"), "%s listens at port %d, too", first.Title(), e.Port), failedToBind(e, portTaken))
+			n.ends(finding.Of("port-conflict", n.Place("listeners"), "%s and %s both listen on port %d", first.Title(), n.Title(), e.Port), failedToBind(e, portTaken))
 		}
 	}
 }
@@ -105,8 +106,10 @@ func (s *situation) listen() {
 	for _, n := range s.nodes {
 		for _, e := range slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners) {
 			if e.Host == "" && n.OwnName != nil {
-				f := cannotListen.At(n.Place("advertised.listeners", "listeners"), "%s advertises the name of this machine, which is not known: %v", n.Title(), n.OwnName)
-				f.Fix = "add the name to /etc/hosts, or write one that others know into advertised.listeners"
+				f := cannotListen.At(n.Place("advertised.listeners", "listeners"), "%s advertises this machine's host name, which cannot be resolved", n.Title())
+				f = f.WithEvidence(n.OwnName.Error())
+				f.Why = "The node will exit with an UnknownHostException."
+				f.Fix = "Add the host name to /etc/hosts, or set a resolvable host in advertised.listeners."
 				n.ends(f, "java.net.UnknownHostException")
 			}
 		}
@@ -122,24 +125,25 @@ func (s *situation) listen() {
 			case err == nil:
 				continue
 			case isLocal:
-				f.Message = fmt.Sprintf("%s listens at %s, which is %s on this machine: nobody else can connect to %s", n.Title(), e.Host, string(local), e.Name)
-				if f.Why = "The node starts, and all connections from elsewhere are refused."; len(n.Voters)+len(n.BootstrapServers) < 2 {
+				f.Message = fmt.Sprintf("listener %s on %s binds to %s, which resolves to loopback address %s", e.Name, n.Title(), e.Host, string(local))
+				f.Why = "The node will start, but connections from other machines will be refused."
+				if len(n.Voters)+len(n.BootstrapServers) < 2 {
 					f.Severity = finding.Warning
 				}
 				s.find(f)
 				continue
 			case errors.Is(err, syscall.EADDRINUSE):
-				why, f.Fix = portTaken, fmt.Sprintf("see who has the port: ss -ltnp 'sport = :%d'", e.Port)
+				why, f.Fix = portTaken, fmt.Sprintf("Find the process that is using the port: ss -ltnp 'sport = :%d'", e.Port)
 			case errors.Is(err, syscall.EADDRNOTAVAIL):
 				why = "Cannot assign requested address"
 			case isDNS && unknown.IsNotFound:
 				why = "Unresolved address"
 			}
 			if why == "" || len(s.nodes) > 1 && why != portTaken {
-				s.skip(fmt.Sprintf("whether %s can listen at %s:%d", n.Title(), e.Host, e.Port), err.Error())
+				s.skip(fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), e.Host, e.Port), err.Error())
 				continue
 			}
-			f.Message = fmt.Sprintf("%s cannot listen at %s:%d: %s", n.Title(), e.Host, e.Port, strings.ToLower(why))
+			f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s", n.Title(), e.Host, e.Port, strings.ToLower(why))
 			n.ends(f, failedToBind(e, why))
 		}
 	}
@@ -148,7 +152,7 @@ func (s *situation) listen() {
 // OnlyHereError is the loopback address that the name of a listener leads to, as Debian has it in /etc/hosts.
 type OnlyHereError string
 
-func (e OnlyHereError) Error() string { return string(e) + " is reached from this machine alone" }
+func (e OnlyHereError) Error() string { return string(e) + " is reachable only from this machine" }
 
 const portTaken = "Address already in use"
 
@@ -165,7 +169,7 @@ func (n *node) binds(e config.Endpoint) bool {
 // logDirectories checks the meta.properties of all log directories, in the order of kafka.server.KafkaRaftServer.initializeLogDirs.
 func (n *node) logDirectories() {
 	if dirs := slices.Sorted(slices.Values(n.LogDirs)); release.Until(release.V4_1).Contains(n.situation.Release) && len(slices.Compact(slices.Clone(dirs))) < len(dirs) {
-		n.ends(finding.Of("log-dir-overlap", n.Place("log.dirs"), "log.dirs names a directory twice"), "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
+		n.ends(finding.Of("log-dir-overlap", n.Place("log.dirs"), "log.dirs lists the same directory twice"), "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
 	}
 	n.ensemble = metaprops.Load(n.Disk, slices.Sorted(slices.Values(n.Directories()))) // in Kafka's order (java.util.TreeSet)
 	if len(n.ensemble.In(metaprops.Formatted)) == 0 && len(n.ensemble.In(metaprops.Unreadable)) == 0 {
@@ -193,9 +197,9 @@ func (n *node) logDirectories() {
 	for _, dir := range n.ensemble {
 		stray := filepath.Join(dir.Path, metalog.PartitionDir)
 		if _, err := n.Disk.Stat(stray); err == nil && dir.Path != n.MetadataLogDir && dir.State == metaprops.Formatted {
-			f := metadataElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"), "the metadata log of %s is in %s, and its configuration names %s",
+			f := metadataElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"), "the metadata log of %s is in %s, but Kafka expects it in %s",
 				n.Title(), dir.Path, n.MetadataLogDir)
-			f.Fix = fmt.Sprintf("set metadata.log.dir=%s", dir.Path)
+			f.Fix = fmt.Sprintf("Set metadata.log.dir=%s", dir.Path)
 			n.ends(f, fmt.Sprintf("Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).", stray, n.MetadataLogDir))
 		}
 	}
@@ -213,12 +217,13 @@ func (n *node) identity(dir metaprops.Directory) {
 		if n.clusterID == "" {
 			n.clusterID = p.ClusterID
 		} else if n.clusterID != p.ClusterID {
-			n.ends(finding.Of("cluster-id-differs", place, "this directory belongs to cluster %s, and the other ones of %s to %s", p.ClusterID, n.Title(), n.clusterID),
+			f := finding.Of("cluster-id-differs", place, "the log directories of %s have different cluster IDs", n.Title())
+			n.ends(f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another directory has %s", dir.Path, p.ClusterID, n.clusterID)),
 				fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s", file, n.clusterID, p.ClusterID))
 		}
 	}
 	if !p.NoNodeID && p.NodeID != n.NodeID {
-		n.ends(finding.Of("meta-node-id-differs", place, "this directory belongs to node %d, and %s has node.id=%d", p.NodeID, n.File, n.NodeID),
+		n.ends(finding.Of("meta-node-id-differs", place, "the log directory belongs to node %d, but %s has node.id=%d", p.NodeID, n.File, n.NodeID),
 			fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.", p.NodeID, n.NodeID, file))
 	}
 	if p.DirectoryID == nil {
@@ -226,7 +231,7 @@ func (n *node) identity(dir metaprops.Directory) {
 	}
 	id := *p.DirectoryID
 	if other := n.directories[id]; other != "" && release.Since(release.V3_7).Contains(n.situation.Release) {
-		n.ends(finding.Of("directory-id-duplicate", place, "directory.id=%s is also that of %s", id, other),
+		n.ends(finding.Of("directory-id-duplicate", place, "directory.id=%s is also used by %s", id, other),
 			fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s", id, dir.Path, other))
 	}
 	if n.directories[id] = dir.Path; dir.Path == n.MetadataLogDir {
@@ -241,40 +246,41 @@ func (n *node) formatted(dir metaprops.Directory) {
 	case dir.State == metaprops.Empty:
 		n.lacksFormat(dir.Path, fmt.Sprintf("No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)", dir.Path))
 	case dir.State == metaprops.Unreadable && dir.Path == n.MetadataLogDir:
-		n.ends(n.damagedMeta(place, "%v", dir.Err), fmt.Sprintf("Error while reading meta.properties file %s", place.File))
+		n.ends(n.damagedMeta(place, "cannot read meta.properties").WithEvidence(dir.Err.Error()), fmt.Sprintf("Error while reading meta.properties file %s", place.File))
 	case dir.State == metaprops.Unreadable:
-		f := n.damagedMeta(place, "%v", dir.Err)
-		f.Severity, f.Why = finding.Warning, "Kafka takes the directory for a failed disk, and starts without the replicas in it."
+		f := n.damagedMeta(place, "cannot read meta.properties").WithEvidence(dir.Err.Error())
+		f.Severity, f.Why = finding.Warning, "Kafka will treat the log directory as failed and start without its replicas."
 		n.situation.find(f)
 	case dir.Properties.NoNodeID:
-		n.ends(n.damagedMeta(place, "it does not say which node the directory belongs to"), "Error: node ID not found in "+dir.Path)
+		n.ends(n.damagedMeta(place, "meta.properties has no node ID"), "Error: node ID not found in "+dir.Path)
 	case dir.Properties.NoClusterID:
-		n.ends(n.damagedMeta(place, "it does not say which cluster the directory belongs to"), "Error: cluster ID not found in "+dir.Path)
+		n.ends(n.damagedMeta(place, "meta.properties has no cluster ID"), "Error: cluster ID not found in "+dir.Path)
 	}
 }
 
-func (n *node) damagedMeta(place finding.Place, format string, args ...any) finding.Finding {
-	f := metaDamaged.At(place, format, args...)
+func (n *node) damagedMeta(place finding.Place, message string) finding.Finding {
+	f := metaDamaged.At(place, "%s", message)
 	f.Fix = n.rewrite(place.File)
 	return f
 }
 
 // rewrite returns how to go on with a meta.properties that cannot be used.
 func (n *node) rewrite(file string) string {
-	return "move it away, and write it again, which leaves the data alone: " + text.Aside(file) + " && " + n.ensure()
+	return "Rename meta.properties and recreate it (existing data is kept): " + text.Aside(file) + " && " + n.ensure()
 }
 
 // lacksFormat reports that the node ends because of a directory without meta.properties, with the message in its log.
 func (n *node) lacksFormat(dir, kafka string) {
-	what, fix := "it is empty: a disk that is not mounted, or one that is not formatted yet", "mount the disk; if the node or the disk is new: "+n.ensure()
+	what := "the log directory is empty; the disk is not mounted or not formatted yet"
+	fix := "Mount the disk. If the node or the disk is new, format it: " + n.ensure()
 	entries, err := n.Disk.ReadDir(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		what = "there is no such directory: a disk that is not mounted, or a new name"
+		what = "the log directory does not exist; the disk is not mounted or the path has changed"
 	case err != nil:
 		what, fix = err.Error(), fsx.PermissionHint
 	case slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.IsDir() && e.Name() != "lost+found" }):
-		what, fix = "its meta.properties is gone, and its data is still there", "write it again, which leaves the data alone: "+n.ensure()
+		what, fix = "the log directory contains data but no meta.properties", "Recreate meta.properties (existing data is kept): "+n.ensure()
 	}
 	f := notFormatted.At(finding.Place{File: dir}, "%s", what)
 	f.Fix, n.unformatted = fix, n.unformatted || n.fate == Starts

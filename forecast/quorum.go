@@ -52,14 +52,22 @@ func (n *node) reaches(server *node, electing bool) error {
 	_, inLog := n.voters()
 	switch {
 	case !inLog && !slices.ContainsFunc(n.addresses(), server.listensAt):
-		return fmt.Errorf("%s does not listen where %s looks for it", server.Title(), n.File)
+		return &connectionError{
+			cause:  "wrong controller address",
+			detail: fmt.Sprintf("%s does not listen on any controller address in %s", server.Title(), n.File),
+			fix:    fmt.Sprintf("Correct the address of %s in controller.quorum.voters or controller.quorum.bootstrap.servers in %s.", server.Title(), n.File),
+		}
 	case inLog && electing:
 		if at, ok := n.recorded(server.NodeID); ok && !server.listensAt(at) {
-			return fault.New(fault.Usage, oldAddresses, "%s does not listen at %s, where the metadata log has it", server.Title(), at.HostPort)
+			return &connectionError{
+				cause:  "a controller's address has changed",
+				detail: fmt.Sprintf("%s does not listen on %s, its address in the metadata log", server.Title(), at.HostPort),
+				fix:    oldAddresses,
+			}
 		}
 	}
-	if why := server.refusal(n, state); why != "" {
-		return fmt.Errorf("%s refuses it: %s", server.Title(), why)
+	if err := server.refusal(n, state); err != nil {
+		return err
 	}
 	return server.refusesController(n)
 }
@@ -76,7 +84,7 @@ func (s *situation) contradictions() {
 	for _, n := range s.nodes {
 		for _, other := range s.nodes {
 			if n != other && n.votes(other) && other.votes(other) && other.quorum != nil && other.quorum.LeaderID >= 0 && n.contradicts(*other.quorum) {
-				n.ends(otherLeader.At(finding.Place{File: n.log.Path("quorum-state")}, "%s does not know what %s remembers: that node %d led epoch %d",
+				n.ends(otherLeader.At(finding.Place{File: n.log.Path("quorum-state")}, "the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
 					n.Title(), other.Title(), other.quorum.LeaderID, other.quorum.LeaderEpoch),
 					fmt.Sprintf("Received request or response with leader OptionalInt[%d] and epoch %d which is inconsistent with current leader", other.quorum.LeaderID, other.quorum.LeaderEpoch))
 			}
@@ -111,7 +119,8 @@ func (s *situation) changedVoters() {
 		if slices.Equal(ids, known) {
 			continue
 		}
-		f := preflight.VotersChanged.At(n.Place("controller.quorum.voters"), "the voters are %s, and by the quorum-state of %s they were %s", text.IDs(ids), n.Title(), text.IDs(known))
+		f := preflight.VotersChanged.At(n.Place("controller.quorum.voters"), "controller.quorum.voters lists voters %s, but the quorum-state of %s has %s",
+			text.IDList(ids), n.Title(), text.IDList(known))
 		if release.Until(release.V3_7).Contains(s.Release) {
 			n.ends(f, fmt.Sprintf("Configured voter set: %v is different from the voter set read from the state file: %v.", ids, known))
 			continue
@@ -122,8 +131,9 @@ func (s *situation) changedVoters() {
 		alone := len(ids) == 1 && ids[0] == n.NodeID // it elects itself at once
 		if f.Key = "controller.quorum.voters"; !alone && n.quorum.LeaderID >= 0 && !slices.Contains(ids, n.quorum.LeaderID) {
 			f.Severity = finding.Error
-			f.Why = fmt.Sprintf("%s still says to the others that node %d leads. Where they do not know that node they stop: Unknown leader endpoints.", n.Title(), n.quorum.LeaderID)
-			f.Fix = "Start the controllers first, and the other nodes when kraftctl ready says that a controller leads."
+			f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the leader. "+
+				"Nodes that have no address for it will exit with \"Unknown leader endpoints\".", n.quorum.LeaderID, n.Title())
+			f.Fix = "Start the controllers first. Start the other nodes after 'kraftctl ready' reports a quorum leader."
 		}
 		s.find(f)
 	}
@@ -147,7 +157,7 @@ func (s *situation) elect() {
 				continue
 			}
 			if err := n.reaches(voter, true); err != nil {
-				refusal = cmp.Or(refusal, fmt.Errorf("%s: %w", n.Title(), err))
+				refusal = cmp.Or(refusal, err)
 				continue
 			}
 			c.grants = append(c.grants, voter.NodeID)
@@ -186,9 +196,14 @@ func (s *situation) alone() {
 	s.leader = nil
 }
 
-// because returns a finding whose message ends with err. The error's hint, if it has one, becomes the fix.
-func because(rule *finding.Rule, place finding.Place, prefix string, err error) finding.Finding {
-	f := rule.At(place, "%s%v", prefix, err)
+// because returns a finding with err as its evidence. The error's advice, if it has any, replaces the rule's.
+func because(rule *finding.Rule, place finding.Place, headline string, err error) finding.Finding {
+	f := rule.At(place, "%s", headline).WithEvidence(err.Error())
+	if known, ok := errors.AsType[*connectionError](err); ok {
+		f.Message += ": " + known.cause
+		f.Why = cmp.Or(known.why, f.Why)
+		f.Fix = known.fix
+	}
 	if known, ok := errors.AsType[*fault.Error](err); ok {
 		f.Fix = cmp.Or(known.Hint, f.Fix)
 	}
@@ -207,13 +222,13 @@ func (s *situation) leaderless(refusal error) {
 		place := n.Place("controller.quorum.voters", "controller.quorum.bootstrap.servers")
 		switch ids, _ := n.voters(); {
 		case len(ids) == 0:
-			f := noVoters.At(place, "nobody can lead: neither the configuration nor the metadata log names a voter")
+			f := noVoters.At(place, "no leader can be elected: neither the configuration file nor the metadata log lists any voters")
 			f.Key, f.Fix = "controller.quorum.voters", s.votersLine()
 			n.waits(f)
 		case refusal != nil:
-			n.waits(because(noLeader, place, "", refusal))
+			n.waits(because(noLeader, place, "no leader can be elected", refusal))
 		default:
-			n.waits(noLeader.At(place, "%s", s.missing(ids)))
+			n.waits(noLeader.At(place, "no leader can be elected: a majority of the voters is not available").WithEvidence(s.missing(ids)))
 		}
 	}
 }
@@ -239,11 +254,15 @@ func (s *situation) votersLost() bool {
 	if all := len(knows.state.Voters); all-len(lost) > all/2 {
 		return false
 	}
-	if f = noLeader.At(f.Place, "%s voted with another disk than this one, which is lost, and nobody can lead any more", text.Nodes("controller", lost)); knows.logEnd.Offset > 0 {
-		f.Fix = s.recovery(lost)
+	f = noLeader.At(f.Place, "no leader can be elected: the disk was replaced on %s", text.Nodes("controller", lost))
+	if knows.logEnd.Offset > 0 {
+		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
+		f.Fix = "If the original disks are permanently lost, recover the quorum. " + s.recovery(lost)
 	} else {
-		f.Message = "nobody can lead: " + text.Nodes("controller", lost) + " has another directory ID than --initial-controllers gave it on " + knows.Title()
-		f.Fix = "No controller has run yet: empty their log directories, and format all with the same --initial-controllers, directory IDs included."
+		f.Message = "no leader can be elected: directory ID mismatch on " + text.Nodes("controller", lost)
+		f = f.WithEvidence(knows.Title() + " was formatted with different directory IDs in --initial-controllers")
+		f.Fix = "No controller has run yet, so empty the controllers' log directories and format them all with the " +
+			"same --initial-controllers list, including the directory IDs."
 	}
 	for _, n := range s.nodes {
 		n.waits(f)
@@ -274,9 +293,10 @@ func (s *situation) missing(ids []int32) string {
 		}
 	}
 	if len(up) == 0 {
-		return fmt.Sprintf("none of the voters %s starts here or answers", text.IDs(ids))
+		return fmt.Sprintf("none of the voters %s will start here or is reachable", text.IDList(ids))
 	}
-	return fmt.Sprintf("of the voters %s only %s starts here, none of the others answers, and a leader needs %d", text.IDs(ids), text.IDs(up), len(ids)/2+1)
+	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start here and no other voter is reachable",
+		len(ids)/2+1, text.IDList(ids), text.Nodes("node", up))
 }
 
 // votersLine returns the setting that names the controllers among the nodes.
@@ -290,7 +310,7 @@ func (s *situation) votersLine() string {
 		}
 	}
 	return "Set controller.quorum.voters=" + strings.Join(voters, ",") +
-		" in every configuration: a static quorum does not take its voters from controller.quorum.bootstrap.servers."
+		" on every node. A static quorum does not get its voters from controller.quorum.bootstrap.servers."
 }
 
 func (s *situation) join() {
@@ -304,7 +324,7 @@ func (s *situation) join() {
 		}
 		place := n.Place("controller.quorum.voters", "controller.quorum.bootstrap.servers")
 		if err != nil {
-			n.waits(because(apart, place, n.Title()+" never joins the cluster: ", err))
+			n.waits(because(apart, place, n.Title()+" will not join the cluster", err))
 			continue
 		}
 		if !n.IsBroker() {
@@ -312,7 +332,7 @@ func (s *situation) join() {
 		}
 		for _, other := range s.nodes { // each can lead one day, also one whose log ends too early now
 			if err := n.reaches(other, false); err != nil && other != s.leader && other.votes(other) {
-				s.find(apart.At(place, "%s cannot join the cluster when %s leads, which is a matter of chance: %v", n.Title(), other.Title(), err))
+				s.find(because(apart, place, n.Title()+" will not join the cluster if "+other.Title()+" is elected leader", err))
 			}
 		}
 		n.load()
@@ -325,27 +345,31 @@ var Leaderless = []*finding.Rule{noVoters, noLeader}
 var (
 	otherLeader = finding.Register(finding.Rule{
 		Slug: "quorum-state-contradicts", Severity: finding.Error,
-		What: "The quorum-state of a controller does not agree with those of the others about who led an epoch: it is lost, or was edited or put back.",
-		Why:  "The controller stops when it hears from the others.",
-		Fix:  "Start it again when the other controllers have a leader: their next epoch settles it.",
+		What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
+			"The file was deleted, edited or restored from an older copy.",
+		Why: "The controller will exit as soon as it contacts the other controllers.",
+		Fix: "Start this controller after the other controllers have elected a leader. The new epoch resolves the " +
+			"conflict.",
 	})
 	noVoters = finding.Register(finding.Rule{
 		Slug: "quorum-without-voters", Severity: finding.Error,
-		What: "A static quorum has no voters: the configuration names only controller.quorum.bootstrap.servers, which say where to ask, not who votes.",
-		Why:  "No controller ever leads, no broker opens its port, and no log has an error.",
-		Fix:  "Set controller.quorum.voters again, in every configuration.",
+		What: "A static quorum has no voters, because controller.quorum.voters is not set. " +
+			"controller.quorum.bootstrap.servers only lists addresses to contact; it does not define voters.",
+		Why: "No leader will be elected and brokers will not open their ports, but Kafka will not log an error.",
+		Fix: "Set controller.quorum.voters on every node.",
 	})
 	noLeader = finding.Register(finding.Rule{
 		Slug: "no-leader", Severity: finding.Error,
-		What: "The controllers that start cannot elect a leader.",
-		Why:  "No broker can start, and nothing in the cluster can change.",
-		Fix:  "Start more than half of the voters, and let them reach each other.",
+		What: "The controllers that are being started cannot elect a leader.",
+		Why:  "Without an active controller, brokers cannot start and cluster metadata cannot change.",
+		Fix:  "Start a majority of the voters and make sure that they can connect to each other.",
 	})
 	apart = finding.Register(finding.Rule{
 		Slug: "never-joins", Severity: finding.Error,
-		What: "A node cannot reach the leader of the controllers, or is not let in.",
-		Why:  "It runs, and never gets ready.",
-		Fix:  "Correct the address or the login.",
+		What: "A node cannot connect to the active controller, or the controller rejects it because of its cluster " +
+			"ID, security protocol, credentials or certificate.",
+		Why: "The node will keep running but will never become ready.",
+		Fix: "Make the node's cluster ID, controller addresses and security settings match those of the controllers.",
 	})
 )
 

@@ -78,8 +78,9 @@ func (s *situation) erased() {
 			continue
 		}
 		if e := disks.Erases(n.NodeID, disks.Open(n.Disk, n.LogDirs...), true, s.state); e != nil {
-			f := disks.LastReplica.At(finding.Place{File: n.LogDirs[0]}, "%v", e)
-			f.Fix = "Do not format the disk and start the broker. To keep the records, " + e.Fix
+			f := disks.LastReplica.At(finding.Place{File: n.LogDirs[0]}, "starting broker %d on an empty disk can permanently delete topic records", n.NodeID)
+			f = f.WithEvidence(e.String())
+			f.Fix = fmt.Sprintf("Do not format the disk or start broker %d yet. To keep the records, %s", n.NodeID, e.Fix)
 			s.find(f)
 		}
 	}
@@ -103,7 +104,8 @@ func (s *situation) untiered() {
 	slices.Sort(topics)
 	for _, n := range s.nodes {
 		if len(topics) > 0 && n.IsBroker() && n.runs() && !n.Bool(key) {
-			f := tieringOff.At(n.Place(key, "process.roles"), "%s is configured without tiered storage, where records of %s are: %s", n.Title(), text.Count(len(topics), "topic"), text.Some(topics))
+			f := tieringOff.At(n.Place(key, "process.roles"), "%s is not true on %s, but tiered storage is enabled for %s", key, n.Title(), text.Count(len(topics), "topic"))
+			f = f.WithEvidence("topics: " + text.Some(topics))
 			f.Key = key
 			s.find(f)
 		}
@@ -131,11 +133,12 @@ func (s *situation) strays() {
 			}
 		}
 		if slices.Sort(aside); len(aside) > 0 {
-			f := strayReplica.At(finding.Place{File: n.File}, "%s puts %s aside, which the metadata does not place there: %s", n.Title(), text.Count(len(aside), "replica"), text.Some(aside))
+			f := strayReplica.At(finding.Place{File: n.File}, "%s will mark %s as stray", n.Title(), text.Count(len(aside), "replica"))
+			f = f.WithEvidence("not assigned to this broker in the cluster metadata: " + text.Some(aside))
 			if slices.Sort(unnamed); len(unnamed) == len(aside) {
-				f.Fix = "Their partition.metadata is gone: " + unnamed[0]
+				f.Fix = "The replica's partition.metadata file is missing. " + unnamed[0]
 				if len(unnamed) > 1 {
-					f.Fix = "Their partition.metadata files are gone. For each partition, " + unnamed[0]
+					f.Fix = "The partition.metadata files are missing, so repeat this step for each partition. " + unnamed[0]
 				}
 			}
 			s.find(f)
@@ -161,14 +164,15 @@ func (s *situation) foreign() {
 				}
 				p, _ := s.state.Topics.ByID(r.TopicID).Partition(r.Number) // strays has left no others
 				if epoch := disks.LastEpoch(dir.FS, name); epoch > p.LeaderEpoch {
-					ahead = append(ahead, fmt.Sprintf("%s (%d, in the metadata %d)", name, epoch, p.LeaderEpoch))
+					ahead = append(ahead, fmt.Sprintf("%s (epoch %d on disk, epoch %d in the metadata)", name, epoch, p.LeaderEpoch))
 				}
 			}
 			if f := disks.Expiring(dir, here, s.state); f != nil {
 				s.find(*f)
 			}
 			if len(ahead) > 0 {
-				s.find(disks.EpochAhead.At(finding.Place{File: dir.Name}, "%s has records of later leader epochs than the metadata: %s", n.Title(), text.Some(ahead)))
+				f := disks.EpochAhead.At(finding.Place{File: dir.Name}, "%s has topic records with a newer leader epoch than the cluster metadata", n.Title())
+				s.find(f.WithEvidence(text.Some(ahead)))
 			}
 		}
 	}
@@ -216,20 +220,23 @@ func (s *situation) records() {
 	}
 	for _, n := range s.nodes {
 		if names := lost[n.NodeID]; starting[n.NodeID] == n && len(names) > 0 {
-			f := disks.LastReplica.At(finding.Place{File: n.File}, "%s can lead %s without the records that were committed: %s", n.Title(), text.Count(len(names), "partition"), text.Some(names))
+			f := disks.LastReplica.At(finding.Place{File: n.File}, "%s is missing committed records but could be elected leader of %s", n.Title(), text.Count(len(names), "partition"))
+			f = f.WithEvidence("partitions: " + text.Some(names))
 			e := disks.Without(n.NodeID, s.Running == nil, s.state, func(_ *image.Partition, name string) bool { return !slices.Contains(names, name) })
 			if e != nil {
-				f.Fix = "Do not start the broker yet: " + e.Fix
+				f.Fix = fmt.Sprintf("Do not start %s yet. To keep the records, %s", n.Title(), e.Fix)
 			} else {
-				f.Why = "No other broker has a replica, and Kafka goes on without what is missing."
-				f.Fix = "Look for the records before the broker starts: on another disk, in a directory …-stray, or in a backup. Nothing gets worse when it starts without them."
+				f.Why = "No other broker has a replica, so Kafka will continue without the missing records."
+				f.Fix = "Before you start the broker, look for the records on another disk, in a *-stray directory or in a " +
+					"backup. Starting without them causes no further loss."
 			}
 			s.find(f)
 		}
 		if names := atRisk[n.NodeID]; starting[n.NodeID] == n && len(names) > 0 {
-			f := disks.LastReplica.At(finding.Place{File: n.File}, "%s does not have the records of %s, and leads without them if it starts before the other brokers: %s",
-				n.Title(), text.Count(len(names), "partition"), text.Some(names))
-			f.Severity, f.Fix = finding.Warning, "Start the other brokers first."
+			f := disks.LastReplica.At(finding.Place{File: n.File}, "%s is missing the records of %s and will become leader if it starts first",
+				n.Title(), text.Count(len(names), "partition"))
+			f = f.WithEvidence("partitions: " + text.Some(names))
+			f.Severity, f.Fix = finding.Warning, "Start the other brokers before "+n.Title()+"."
 			s.find(f)
 		}
 	}
@@ -273,14 +280,19 @@ func (n *node) keepsDisks() bool {
 var (
 	tieringOff = finding.Register(finding.Rule{
 		Slug: "tiered-storage-off", Severity: finding.Error,
-		What: "A broker is configured without tiered storage, and topics have records there.",
-		Why:  "The broker starts. Where it leads, a topic begins with the oldest record on its disk, and the other brokers then delete all that is older from the remote storage.",
-		Fix:  "If the broker runs, stop it. Set remote.log.storage.system.enable=true and the other remote.log settings as on the other brokers.",
+		What: "Tiered storage is disabled on a broker, but some topics have remote.storage.enable=true.",
+		Why: "If this broker becomes a partition's leader, the log start offset moves to its oldest local record. " +
+			"Other brokers then delete the older data from remote storage.",
+		Fix: "Stop the broker if it is running. Set remote.log.storage.system.enable=true and copy the other " +
+			"remote.log.* settings from the other brokers.",
 	})
 	strayReplica = finding.Register(finding.Rule{
 		Slug: "replica-put-aside", Severity: finding.Error,
-		What: "A broker has a replica of a topic that the metadata does not know, or does not place there.",
-		Why:  "The broker renames its directory to …-stray, and the partition begins empty if no other replica has the records.",
-		Fix:  "Do not start it before you know why. kraftctl inspect disks shows the topic IDs. Do not just rename a …-stray directory back: docs/runbooks/stray-replicas.md has the steps.",
+		What: "A broker's log directory contains a replica that the cluster metadata does not assign to the " +
+			"broker, or whose topic does not exist.",
+		Why: "At startup, the broker renames the replica's directory to *-stray. If no other replica has the " +
+			"records, the partition starts empty.",
+		Fix: "Do not start the broker until you know the cause. Run 'kraftctl inspect disks' to compare the topic " +
+			"IDs. Before you rename a *-stray directory back, read docs/runbooks/stray-replicas.md.",
 	})
 )

@@ -34,7 +34,7 @@ func (n *node) load() {
 		switch file := metaprops.FileIn(dir.Path); {
 		case !slices.Contains(n.LogDirs, dir.Path), n.isOffline(dir.Path):
 		case dir.State == metaprops.Unreadable:
-			n.offline[dir.Path] = offline(file, "it cannot be read", n.rewrite(file))
+			n.offline[dir.Path] = offline(file, "cannot read meta.properties", n.rewrite(file))
 		default:
 			n.loadDirectory(dir.Path)
 		}
@@ -50,7 +50,7 @@ func (n *node) load() {
 	case n.isOffline(n.MetadataLogDir):
 		n.ends(n.offline[n.MetadataLogDir], fmt.Sprintf("Shutdown broker because the metadata log dir %s has failed", n.MetadataLogDir))
 	case f.File != metaprops.FileIn(failed[len(failed)-1]): // of that, formatted has said so
-		f.Severity, f.Why = finding.Warning, "The broker starts without this directory: the replicas in it are offline."
+		f.Severity, f.Why = finding.Warning, "The broker will start without this log directory, and its replicas will be offline."
 		n.situation.find(f)
 	}
 }
@@ -65,7 +65,7 @@ func offline(file, why, fix string) finding.Finding {
 
 // without returns how to go on without a damaged file that Kafka writes again.
 func without(file string) string {
-	return "move it away, Kafka writes it again: " + text.Aside(file)
+	return "Rename the corrupt file so that Kafka recreates it: " + text.Aside(file)
 }
 
 func (n *node) loadDirectory(dir string) {
@@ -89,7 +89,7 @@ func (n *node) loadDirectory(dir string) {
 		p, ok := partitionOf(e.Name())
 		if !ok {
 			full := filepath.Join(dir, e.Name())
-			n.ends(foreignEntry.At(finding.Place{File: full}, "%s is no directory of a partition", e.Name()),
+			n.ends(foreignEntry.At(finding.Place{File: full}, "%s is not a partition directory", e.Name()),
 				fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or topic-partition.uniqueId-delete (if marked for deletion).", full, e.Name()))
 			continue
 		}
@@ -97,7 +97,7 @@ func (n *node) loadDirectory(dir string) {
 			continue // it is out of use: deleted, stray, or on its way to another directory
 		}
 		if other, twice := n.replicas[p.Name]; twice {
-			f := partitionTwice.At(finding.Place{File: filepath.Join(dir, p.Name)}, "%s lies in %s, too", p.Name, other.dir)
+			f := partitionTwice.At(finding.Place{File: filepath.Join(dir, p.Name)}, "partition %s also exists in log directory %s", p.Name, other.dir)
 			n.ends(f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.", p.Name, filepath.Join(other.dir, p.Name), filepath.Join(dir, p.Name)))
 		}
 		n.replicas[p.Name] = replica{p, dir, offsets[recovered][p.Name], offsets[highWatermarks][p.Name]}
@@ -131,7 +131,7 @@ func (n *node) partitionFiles(dir string, fsys fs.FS, p *metalog.Partition) {
 	case err != nil:
 		n.offline[dir] = offline(file, err.Error(), fsx.PermissionHint)
 	case len(data) == 0:
-		f := smallFile.At(finding.Place{File: file}, "it is empty")
+		f := smallFile.At(finding.Place{File: file}, "partition.metadata is empty")
 		f.Fix = n.topicIDAgain(file, p.Topic)
 		n.ends(f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
 	default:
@@ -157,7 +157,7 @@ func (n *node) topicIDAgain(file, topic string) string {
 	if known := n.situation.state.Topics.ByName(topic); known != nil {
 		id = known.ID.String()
 	}
-	return fmt.Sprintf(`write the topic's ID into it again: printf 'version: 0\ntopic_id: %s\n' > %s`, id, text.ShellQuote(file))
+	return fmt.Sprintf(`Write the topic ID to partition.metadata: printf 'version: 0\ntopic_id: %s\n' > %s`, id, text.ShellQuote(file))
 }
 
 const (
@@ -168,7 +168,7 @@ const (
 var checkpoints = []string{recovered, highWatermarks, "log-start-offset-checkpoint", "cleaner-offset-checkpoint"}
 
 // errNumber is a line with something else in the place of a number, which Kafka does not expect.
-var errNumber = errors.New("a number is expected")
+var errNumber = errors.New("expected a number")
 
 // readCheckpoint returns the offsets in a checkpoint file, by the fields before them: TOPIC-NUMBER for a partition. It has version 0, the number of rows,
 // and then each row with its fields, of which all but a topic's name are numbers. A file that is empty, or not there, has no rows
@@ -180,7 +180,7 @@ func readCheckpoint(fsys fs.FS, name string, fields int) (map[string]int64, erro
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	case len(data) > 0 && lines[0] != "0":
-		return nil, fmt.Errorf("its first line is %.40q, and not the version 0", lines[0])
+		return nil, fmt.Errorf("invalid checkpoint version %.40q on the first line: expected 0", lines[0])
 	case len(lines) == 1:
 		return nil, nil
 	}
@@ -188,17 +188,17 @@ func readCheckpoint(fsys fs.FS, name string, fields int) (map[string]int64, erro
 	for _, line := range lines[2:] {
 		row := strings.Fields(line)
 		if len(row) != fields {
-			return nil, fmt.Errorf("malformed line %.40q", line)
+			return nil, fmt.Errorf("malformed checkpoint line %.40q", line)
 		}
 		_, before := strconv.ParseInt(row[fields-2], 10, 64)
 		offset, err := strconv.ParseInt(row[fields-1], 10, 64)
 		if before != nil || err != nil {
-			return nil, fmt.Errorf("line %.40q: %w", line, errNumber)
+			return nil, fmt.Errorf("malformed checkpoint line %.40q: %w", line, errNumber)
 		}
 		offsets[strings.Join(row[:fields-1], "-")] = offset
 	}
 	if want, err := strconv.Atoi(lines[1]); err != nil || want != len(lines)-2 {
-		return nil, fmt.Errorf("it says that it has %.40q rows, and has %d", lines[1], len(lines)-2)
+		return nil, fmt.Errorf("the checkpoint declares an entry count of %.40q but contains %d", lines[1], len(lines)-2)
 	}
 	return offsets, nil
 }
@@ -206,27 +206,34 @@ func readCheckpoint(fsys fs.FS, name string, fields int) (map[string]int64, erro
 var (
 	diskOffline = finding.Register(finding.Rule{
 		Slug: "log-directory-offline", Severity: finding.Error,
-		What: "A broker cannot read a file that it needs in a log directory, and takes the whole directory for a failed disk.",
-		Why:  "The broker stops when it was the only directory, or that of the metadata log.",
-		Fix:  "Move the damaged file away: Kafka writes checkpoint files again.",
+		What: "A broker cannot read a required file in a log directory, so it takes the whole directory offline.",
+		Why:  "The broker shuts down if the failed log directory is its only one or contains the metadata log.",
+		Fix:  "Rename the corrupt file. Kafka recreates missing checkpoint files.",
 	})
 	foreignEntry = finding.Register(finding.Rule{
 		Slug: "foreign-directory", Severity: finding.Error,
-		What: "A log directory of a broker holds a directory that is no partition, such as lost+found, .snapshot or a copy made by hand.",
-		Why:  "The broker stops. A controller without the broker role does not look.",
-		Fix:  "Move it out of the log directory. On the root of a disk, use a directory below it for log.dirs.",
+		What: "A broker's log directory contains a subdirectory that is not a partition, such as lost+found, " +
+			".snapshot or a manual copy.",
+		Why: "A broker exits when it finds an unexpected subdirectory. Controller-only nodes are not affected.",
+		Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
+			"subdirectory of the disk instead.",
 	})
 	partitionTwice = finding.Register(finding.Rule{
 		Slug: "partition-twice", Severity: finding.Error,
-		What: "A partition lies in two log directories of a broker, because a disk came back.",
-		Why:  "The broker stops. Its message recommends to delete one, which may be the one with the records.",
-		Fix:  "Compare the sizes of the two, and move the smaller one out of the log directory. Keep it until the partition is whole.",
+		What: "The same partition exists in two log directories of a broker. This can happen when a failed disk " +
+			"comes back.",
+		Why: "The broker will fail to start. Kafka's error suggests deleting one copy, but that copy may be the " +
+			"one with the records.",
+		Fix: "Compare the sizes of the two partition directories and move the smaller one out of the log " +
+			"directory. Keep it until you have confirmed that the partition is complete.",
 	})
 	smallFile = finding.Register(finding.Rule{
 		Slug: "partition-file-damaged", Severity: finding.Error,
-		What: "A small file of a partition is empty or damaged, as after a power failure.",
-		Why:  "The broker stops.",
-		Fix:  "Write the topic's ID into partition.metadata again. Move other files away: Kafka writes them again.",
+		What: "A partition's partition.metadata or leader-epoch-checkpoint file is empty or corrupt. This can " +
+			"happen after a power failure.",
+		Why: "The broker will exit when it loads the partition.",
+		Fix: "Write the topic ID to partition.metadata again. Rename a corrupt leader-epoch-checkpoint so that " +
+			"Kafka recreates it.",
 	})
 )
 
@@ -238,10 +245,11 @@ const mostFiles = 50_000
 func Usable(disk fsx.FS, dir string) []finding.Finding {
 	var found []finding.Finding
 	if free, all, err := fsx.Space(dir); err == nil && free < all/100 && free < 1<<30 {
-		found = append(found, diskFull.At(finding.Place{File: dir}, "the disk is full: %d MiB of %d are free", free>>20, all>>20))
+		found = append(found, diskFull.At(finding.Place{File: dir}, "the disk is full (%d MiB free of %d MiB)", free>>20, all>>20))
 	}
 	if err := disk.Writable(dir); errors.Is(err, syscall.EROFS) {
-		return append(found, offline(dir, "the file system is read-only, as Linux makes it after errors of the disk", "see what happened with dmesg, repair the file system, and mount it for writing"))
+		return append(found, offline(dir, "the file system is read-only, possibly because of disk errors",
+			"Check dmesg for disk errors, repair the file system, and remount it read-write."))
 	}
 	entries, _ := disk.ReadDir(dir) // what is wrong with the directory itself is found elsewhere
 	user := runsAs(disk, dir, entries)
@@ -266,13 +274,13 @@ func Usable(disk fsx.FS, dir string) []finding.Finding {
 				continue
 			}
 			if owner, _ := fsx.OwnerOf(info); owner != user.UID && !user.May(info, rewritten(info)) {
-				f := fileOwner.At(finding.Place{File: filepath.Join(in, file.Name())}, "%s, to whom the other files belong, may not use %s", user, file.Name())
+				f := fileOwner.At(finding.Place{File: filepath.Join(in, file.Name())}, "%s is not accessible to %s, who owns the other Kafka files", file.Name(), user)
 				target := dir
 				if slices.ContainsFunc(entries, isForeignDirectory) {
 					// Other programs use the log directory too, so only Kafka's file changes its owner.
 					target = filepath.Join(in, file.Name())
 				}
-				f.Fix = fmt.Sprintf("give all files to the user that Kafka runs as: chown -R %s %s",
+				f.Fix = fmt.Sprintf("Change the owner to the user that runs Kafka: chown -R %s %s",
 					text.ShellQuote(strings.TrimPrefix(user.String(), "user ")), text.ShellQuote(target))
 				return append(found, f)
 			}
@@ -328,15 +336,16 @@ func rewritten(info fs.FileInfo) bool {
 var (
 	diskFull = finding.Register(finding.Rule{
 		Slug: "disk-full", Severity: finding.Error,
-		What: "Less than 1 % and less than 1 GiB of the disk is free.",
-		Why:  "Kafka takes a log directory offline when it cannot write, and stops when it was the last one.",
-		Fix:  "Free disk space, or lower the retention; then restart the node.",
+		What: "The disk that holds a log directory has less than 1% and less than 1 GiB of free space.",
+		Why:  "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
+		Fix:  "Free up disk space or reduce retention, then restart the node.",
 	})
 	fileOwner = finding.Register(finding.Rule{
 		Slug: "file-owner", Severity: finding.Error,
-		What: "Kafka may not read or write a file in a log directory that belongs to another user than the rest.",
-		Why:  "The node stops when it comes to the file. Usually a command was run as root.",
-		Fix:  "Give all files to the user that Kafka runs as.",
+		What: "A file in a log directory has a different owner than the other files, and Kafka cannot read or " +
+			"write it.",
+		Why: "The node will exit when it accesses the file. This usually happens after a command was run as root.",
+		Fix: "Change the owner of the files to the user that runs Kafka.",
 	})
 )
 

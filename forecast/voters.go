@@ -29,8 +29,8 @@ func (n *node) recorded(id int32) (config.Voter, bool) {
 	return config.Voter{}, false
 }
 
-const oldAddresses = "Voters in the metadata log look for each other at the addresses that it has until one of them leads: give them these again, and change one controller after " +
-	"the other."
+const oldAddresses = "Restore the previous controller addresses, then change them one controller at a time. " +
+	"Until a leader is elected, voters connect to the addresses recorded in the metadata log."
 
 // severalClusters finds controllers of which each leads a cluster of its own, because it was formatted as the only voter (seen on 4.3.1).
 func (s *situation) severalClusters() {
@@ -39,9 +39,12 @@ func (s *situation) severalClusters() {
 			if c.votes(first.node) || first.votes(c.node) {
 				continue
 			}
-			f := finding.Of("second-cluster", finding.Place{File: c.MetadataLogDir}, "%s and %s both lead, each a cluster of its own", first.Title(), c.Title())
-			f.Severity, f.Why = finding.Error, "Brokers join the one that they reach first, and put the replicas aside that it does not know."
-			f.Fix = fmt.Sprintf("keep the one that has your topics. For %s to join the other: mv %s /var/tmp/; then start both, and run kraftctl quorum join -c %s", c.Title(),
+			f := finding.Of("second-cluster", finding.Place{File: c.MetadataLogDir}, "%s and %s will each lead a separate quorum (split brain)", first.Title(), c.Title())
+			f.Severity = finding.Error
+			f.Why = "Each broker joins the quorum that it reaches first and marks replicas that are unknown to that " +
+				"quorum as stray."
+			f.Fix = fmt.Sprintf("Keep the controller that has your topics. To make %s join the other quorum, run: "+
+				"mv %s /var/tmp/; then start both controllers and run: kraftctl quorum join -c %s", c.Title(),
 				text.ShellQuote(filepath.Join(c.MetadataLogDir, metalog.PartitionDir)), text.ShellQuote(c.File))
 			s.find(f)
 			break
@@ -62,8 +65,10 @@ func (s *situation) renamedListeners() {
 			continue
 		}
 		own, theirs := n.ControllerListenerName(), n.state.Voters[ids[i]].Endpoints[0].Name
-		f := finding.Of("controller-listener-name-differs", n.Place("controller.listener.names"), "%s calls the listener of the controllers %s, and the metadata log %s", n.Title(), own, theirs)
-		f.Why, f.Fix = "The process ends as soon as it looks for another controller.", "Call the listener "+theirs+" again."
+		f := finding.Of("controller-listener-name-differs", n.Place("controller.listener.names"),
+			"controller.listener.names is %s on %s, but the metadata log has %s", own, n.Title(), theirs)
+		f.Why = "The node will exit as soon as it tries to contact another controller."
+		f.Fix = "Rename the controller listener back to " + theirs + "."
 		n.ends(f, fmt.Sprintf("Unknown endpoint for voter id %d for listener name ListenerName(%s)", ids[i], own))
 	}
 }
@@ -77,7 +82,7 @@ func (s *situation) renamedHosts() {
 	}
 	c := s.candidates[0]
 	at, _ := c.recorded(c.renamed[0])
-	f := noLeader.At(finding.Place{File: c.MetadataLogDir}, "nobody leads unless %s is still an address of node %d: the metadata log has it there", at.HostPort, at.ID)
+	f := noLeader.At(finding.Place{File: c.MetadataLogDir}, "no leader can be elected unless node %d is still reachable at its old address %s", at.ID, at.HostPort)
 	f.Severity, f.Fix = finding.Warning, oldAddresses
 	s.find(f)
 }

@@ -100,7 +100,7 @@ func Compare(dir Dir, state *image.Image, others ...Dir) (Check, error) {
 	check := Check{Directory: dir.Name, NodeID: -1, Endangered: []Endangered{}, Unreadable: []string{}}
 	props, err := dir.properties()
 	if err != nil {
-		return check, fault.New(fault.Usage, "give a log directory of a broker", "%s: %w", dir.Name, err)
+		return check, fault.New(fault.Usage, "pass a broker's log directory", "%s: %w", dir.Name, err)
 	}
 	check.NodeID = props.NodeID
 	check.DirectoryID = props.Directory()
@@ -160,9 +160,9 @@ func (r Reach) logEnd() metalog.OffsetAndEpoch {
 
 func (r Reach) String() string {
 	if r.EndOffset == 0 {
-		return fmt.Sprintf("%d without a record", r.Broker)
+		return fmt.Sprintf("broker %d (empty)", r.Broker)
 	}
-	return fmt.Sprintf("%d up to offset %d, leader epoch %d", r.Broker, r.EndOffset-1, r.LeaderEpoch)
+	return fmt.Sprintf("broker %d (last offset %d, leader epoch %d)", r.Broker, r.EndOffset-1, r.LeaderEpoch)
 }
 
 // Reaches returns the given replicas of a partition whose logs are in one of the directories, the one that goes furthest first.
@@ -310,7 +310,7 @@ func (r *Report) Text() string {
 	r = text.Escaped(r)
 	var b strings.Builder
 	for _, e := range r.Erasures {
-		fmt.Fprintf(&b, "DO NOT START IT: %v.\nTo keep the records, %s\n\n", e, e.Fix)
+		fmt.Fprintf(&b, "DO NOT START BROKER %d: %v.\nTo keep the records, %s\n\n", e.Broker, e, e.Fix)
 	}
 	for _, d := range r.Directories {
 		fmt.Fprintf(&b, "%s: broker %d, %s\n", d.Directory, d.NodeID, text.Count(d.Partitions, "partition"))
@@ -318,30 +318,31 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&b, "  %s\n", warning)
 		}
 		if len(d.Missing) > 0 {
-			fmt.Fprintf(&b, "  Missing here, and copied from the leader when the broker starts, if there is one: %s.\n", text.Some(d.Missing))
+			fmt.Fprintf(&b, "  Missing replicas: %s. At startup, the broker will fetch each one from its leader, if it has a leader.\n", text.Some(d.Missing))
 		}
 		for _, one := range d.Orphans {
-			fmt.Fprintf(&b, "  %s: %s, %.1f MiB\n", one.Name, orphanWords[one.Kind], float64(one.Bytes)/(1<<20))
+			fmt.Fprintf(&b, "  %s (%.1f MiB): %s\n", one.Name, float64(one.Bytes)/(1<<20), orphanWords[one.Kind])
 		}
 	}
 	for i, p := range r.Offline {
 		if i == 20 {
-			fmt.Fprintf(&b, "… and %d more offline partitions; --output json lists all\n", len(r.Offline)-i)
+			fmt.Fprintf(&b, "... and %d more offline partitions; use --output json to list all\n", len(r.Offline)-i)
 			break
 		}
-		fmt.Fprintf(&b, "%s is offline, and waits for broker %s. Replicas here, the furthest first: broker %s.\n",
-			p.Partition, text.IDs(p.InSync), strings.Join(text.Strings(p.Replicas), ", "))
+		fmt.Fprintf(&b, "%s is offline and is waiting for %s. Replicas found, most up to date first: %s.\n",
+			p.Partition, text.Nodes("broker", p.InSync), strings.Join(text.Strings(p.Replicas), ", "))
 	}
 	if !r.HasFindings() {
-		b.WriteString("Everything is as the metadata has it.\n")
+		b.WriteString("All log directories match the cluster metadata.\n")
 	}
 	return b.String()
 }
 
 var orphanWords = map[string]string{
-	"stray":  "put aside by the broker, which does not remove it. It may be the only copy: read docs/runbooks/stray-replicas.md before you delete it or rename it back",
-	"delete": "being removed",
-	"future": "on its way to another log directory",
+	"stray": "marked as stray and kept by the broker. It may be the only copy, so read " +
+		"docs/runbooks/stray-replicas.md before you delete it or rename it back",
+	"delete": "scheduled for deletion",
+	"future": "being moved between log directories",
 }
 
 // Warnings say in words what becomes of the directory when the broker starts.
@@ -349,13 +350,14 @@ func (c *Check) Warnings() []string {
 	var list []string
 	warnf := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if !c.Registered {
-		warnf("%s belongs to broker %d, which the metadata does not know: it registers again, and every replica on it becomes stray unless it is among the partition's replicas.", c.Directory, c.NodeID)
+		warnf("Broker %d (%s) is not registered in the metadata. It will register at startup "+
+			"and mark every replica that is not assigned to it as stray.", c.NodeID, c.Directory)
 	}
 	if n := len(c.Unreadable); n > 0 {
-		warnf("%s: the topic IDs of %s are not known: %s.", c.Directory, text.Count(n, "partition directory"), text.Some(c.Unreadable))
+		warnf("Cannot read the topic ID of %s in %s. Not checked: %s.", text.Count(n, "partition directory"), c.Directory, text.Some(c.Unreadable))
 	}
 	if f := c.Expiring; f != nil {
-		warnf("Broker %d, %s: %s. To keep them, %s", c.NodeID, c.Directory, f.Message, f.Fix)
+		warnf("Broker %d (%s): %s. %s", c.NodeID, c.Directory, f.MessageWithEvidence(), f.Fix)
 	}
 	byDanger := map[Danger][]string{}
 	for _, e := range c.Endangered {
@@ -363,18 +365,34 @@ func (c *Check) Warnings() []string {
 	}
 	for _, d := range []Danger{UnknownTopic, NotReplica, OtherTopicID, Twice, LaterLeaderEpoch} {
 		if partitions := byDanger[d]; len(partitions) > 0 {
-			warnf("Broker %d, %s: %s %s: %s.", c.NodeID, c.Directory, text.Count(len(partitions), "partition"), dangerWords[d], text.Some(partitions))
+			words := dangerWords[d]
+			warnf("Broker %d (%s) has %s %s. Affected: %s. %s", c.NodeID, c.Directory,
+				text.Count(len(partitions), "partition"), words.problem, text.Some(partitions), words.advice)
 		}
 	}
 	return list
 }
 
-const strayWords = "renamed to -stray at the broker's next start and left there (from 3.7 on), or removed within a minute (before). Copy them away first, or keep the broker down"
+const strayWords = "At its next start, the broker will rename each directory to *-stray (Kafka 3.7 and later) " +
+	"or delete it within a minute (earlier versions). Back up the directories first, or keep the broker stopped."
 
-var dangerWords = map[Danger]string{
-	UnknownTopic:     "of topics that the metadata does not know: " + strayWords,
-	NotReplica:       "of which it is no replica in the metadata: " + strayWords,
-	OtherTopicID:     "with another topic ID than in the metadata, because the topic was deleted and created again: an empty one takes their place, releases that cannot distinguish them may take the whole log directory offline (not seen with 3.6.2, 3.9.2 and 4.3.1), and they are " + strayWords,
-	Twice:            "that another of its log directories has, too, so that it does not start: compare both, and move the one with fewer records away",
-	LaterLeaderEpoch: "that followers cannot copy (kraftctl explain leader-epoch-ahead), with records of later leader epochs than the metadata knows, which proves that committed metadata is missing",
+var dangerWords = map[Danger]struct{ problem, advice string }{
+	UnknownTopic: {"whose topic is not in the metadata", strayWords},
+	NotReplica:   {"that the metadata does not assign to it", strayWords},
+	OtherTopicID: {
+		"whose topic ID differs from the metadata",
+		"The topic was deleted and recreated, so an empty replica will replace each one. " + strayWords +
+			" Some Kafka versions may take the whole log directory offline instead (not observed with 3.6.2, " +
+			"3.9.2 or 4.3.1).",
+	},
+	Twice: {
+		"duplicated in another log directory",
+		"The broker will fail to start. Compare both copies and move the one with fewer records out of its " +
+			"log directory.",
+	},
+	LaterLeaderEpoch: {
+		"with a newer leader epoch than the metadata",
+		"This proves that committed metadata records are missing. Followers cannot replicate the newer topic records; " +
+			"see 'kraftctl explain leader-epoch-ahead'.",
+	},
 }

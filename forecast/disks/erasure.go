@@ -59,9 +59,11 @@ func Failed(b *image.Broker, state *image.Image) *finding.Finding {
 	if e == nil {
 		return nil
 	}
-	f := LastReplica.At(finding.Place{}, "broker %d has the last in-sync replica of %s, on a disk that has failed. With a new, empty disk it leads with an empty log, and the other replicas delete their records",
-		b.ID, text.Some(e.Partitions))
-	f.Fix = "If the disk can be used again, restart the broker, and nothing is lost. Otherwise, before the broker gets a new disk, " + e.Fix
+	f := LastReplica.At(finding.Place{}, "broker %d has the last in-sync replica of %s on a failed disk", b.ID, text.Count(len(e.Partitions), "partition"))
+	f = f.WithEvidence("partitions: " + text.Some(e.Partitions))
+	f.Why = "With a new, empty disk, the broker would become leader with an empty log, and the other replicas " +
+		"would delete their records."
+	f.Fix = fmt.Sprintf("If the disk is usable again, restart broker %d; no records are lost. Otherwise, before you replace the disk, %s", b.ID, e.Fix)
 	return &f
 }
 
@@ -69,7 +71,7 @@ func Failed(b *image.Broker, state *image.Image) *finding.Finding {
 // Kafka 4.3.1 accepts that it is moved, and never moves it. It also never ends a move to a dead broker, unless that is cancelled.
 func Gone(broker int32, state *image.Image) string {
 	if moves, command := cancel(state, func(p *image.Partition) bool { return slices.Contains(p.Adding, broker) }); len(moves) > 0 {
-		return fmt.Sprintf("cancel the moves of %s to it first: %s", text.Count(len(moves), "partition"), command)
+		return fmt.Sprintf("first cancel the reassignment of %s to broker %d: %s", text.Count(len(moves), "partition"), broker, command)
 	}
 	if e := Without(broker, false, state, func(*image.Partition, string) bool { return false }); e != nil {
 		return e.Fix
@@ -86,8 +88,9 @@ func TakenBack(state *image.Image) *finding.Finding {
 	if len(moves) == 0 {
 		return nil
 	}
-	f := endlessMove.At(finding.Place{}, "the move of %s never ends: %s", text.Count(len(moves), "partition"), text.Some(text.Strings(moves)))
-	f.Fix = "cancel the move: " + command
+	f := endlessMove.At(finding.Place{}, "the reassignment of %s will never complete", text.Count(len(moves), "partition"))
+	f = f.WithEvidence("partitions: " + text.Some(text.Strings(moves)))
+	f.Fix = "Cancel the reassignment: " + command
 	return &f
 }
 
@@ -133,22 +136,31 @@ func Without(broker int32, unsettled bool, state *image.Image, has func(p *image
 	e := &Erasure{Broker: broker, Unsettled: unsettled, Partitions: text.Strings(last)}
 	switch {
 	case e.Unsettled:
-		e.Fix = fmt.Sprintf("start %s first if they do not run, and run this again", others)
+		e.Fix = fmt.Sprintf("make sure that %s %s running, then run this command again", others, isOrAre(len(replicas)))
 	case len(electable) > 0:
-		e.Fix = "make another replica the leader first (it may lack the last records): " + onPartitions(map[string][]place{"partitions": electable},
+		e.Fix = "first elect another replica as leader (it may be missing the latest records): " + onPartitions(map[string][]place{"partitions": electable},
 			"kafka-leader-election.sh --election-type unclean", "--path-to-json-file", BootstrapServer(state, "--admin.config"))
 	default:
-		e.Fix = fmt.Sprintf("start %s first, which may have the records, and run this again", others)
+		e.Fix = fmt.Sprintf("first start %s, which may have the records, then run this command again", others)
 	}
 	return e
 }
 
+func isOrAre(count int) string {
+	if count == 1 {
+		return "is"
+	}
+	return "are"
+}
+
 func (e *Erasure) String() string {
 	if e.Unsettled {
-		return fmt.Sprintf("the controllers have not noticed yet that broker %d stopped: it is in sync for %s, which is not in these log directories. If it starts on them before other brokers run, it can lead with an empty log, and the other replicas delete their records",
-			e.Broker, text.Some(e.Partitions))
+		return fmt.Sprintf("broker %d has not been fenced yet and is still in the ISR of %s, but its log directories do not contain "+
+			"that data. If it starts before the other brokers, it could become leader with an empty log, "+
+			"and the other replicas would delete their records", e.Broker, text.Some(e.Partitions))
 	}
-	return fmt.Sprintf("broker %d has the last in-sync replica of %s, which is not in these log directories. If it starts on them, it leads with an empty log, and the other replicas delete their records",
+	return fmt.Sprintf("broker %d is the last in-sync replica of %s, but its log directories do not contain that data. "+
+		"If it starts, it will become leader with an empty log, and the other replicas will delete their records",
 		e.Broker, text.Some(e.Partitions))
 }
 
@@ -209,15 +221,17 @@ const plaintext = 0
 
 var endlessMove = finding.Register(finding.Rule{
 	Slug: "endless-move", Severity: finding.Warning,
-	What: "A partition was sent back to the brokers that it came from, while it moved (kafka-reassign-partitions.sh --additional).",
-	Why:  "The move never ends: the controller waits for a replica that it is to remove.",
-	Fix:  "Cancel it with kafka-reassign-partitions.sh --cancel, which leaves the partition where it was.",
+	What: "A partition was reassigned back to its original brokers while a reassignment was still in progress " +
+		"(kafka-reassign-partitions.sh --additional).",
+	Why: "The controller waits indefinitely for a replica that it is also supposed to remove.",
+	Fix: "Run 'kafka-reassign-partitions.sh --cancel', which leaves the partition on its original brokers.",
 })
 
 // LastReplica is the rule for brokers that can lead partitions without their records.
 var LastReplica = finding.Register(finding.Rule{
 	Slug: "last-replica", Severity: finding.Error,
-	What: "A broker with an empty disk has the only replica of a partition that was in sync.",
-	Why:  "Kafka makes the only replica that was in sync the leader, also when it is empty. The other replicas then delete their records, too.",
-	Fix:  "Do not start the broker. Let another replica lead first.",
+	What: "A broker is the last in-sync replica of a partition, but the records are missing from its disk.",
+	Why: "Kafka elects the last in-sync replica as leader even when its log is empty. The other replicas then " +
+		"truncate their logs to match, and the records are permanently lost.",
+	Fix: "Do not start the broker until another replica has been elected leader.",
 })

@@ -36,8 +36,9 @@ func Expiring(dir Dir, replicas []metalog.Partition, state *image.Image) *findin
 	if len(names) == 0 {
 		return nil
 	}
-	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention deletes the newest records of %s, whose time index dates them to 1970: %s", text.Count(len(names), "partition"), text.Some(names))
-	f.Fix = "before the broker starts, remove the indexes, which Kafka writes again: rm -f " + strings.Join(text.Each(files, text.ShellQuote), " ")
+	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention will delete the newest records of %s because of an untrimmed time index", text.Count(len(names), "partition"))
+	f = f.WithEvidence("partitions: " + text.Some(names))
+	f.Fix = "Before you start the broker, delete the index files so that Kafka rebuilds them: rm -f " + strings.Join(text.Each(files, text.ShellQuote), " ")
 	return &f
 }
 
@@ -82,16 +83,23 @@ func LastEpoch(fsys fs.FS, partition string) int32 {
 
 var untrimmedIndex = finding.Register(finding.Rule{
 	Slug: "time-index-untrimmed", Severity: finding.Error,
-	What: "The directory of a replica was renamed back from …-stray, or copied from a running broker, and its broker was stopped cleanly.",
-	Why:  "The broker trusts the unfinished time index, and takes the records of the last segment for those of 1970. Retention deletes them on all replicas as soon as no older segment is left, which can be half a minute after the start.",
-	Fix:  "Before the broker starts, remove the .index and .timeindex files of the last segment. Kafka writes them again.",
+	What: "A replica's time index ends in zeros, but the broker was shut down cleanly. This happens when a " +
+		"directory is renamed back from *-stray or copied from a running broker.",
+	Why: "The broker trusts the time index and dates the last segment to 1970. Retention deletes that segment " +
+		"on all replicas once no older segment is left, which can be 30 seconds after startup.",
+	Fix: "Before you start the broker, delete the .index and .timeindex files of the last segment. Kafka " +
+		"rebuilds them.",
 })
 
 // EpochAhead is the rule for replicas with records of a later leader epoch than the metadata has (KAFKA-18723; seen on 3.9.2, 4.3.1 and
 // 4.4.0. On 3.7.2 the follower copied them, and stayed out of sync all the same).
 var EpochAhead = finding.Register(finding.Rule{
 	Slug: "leader-epoch-ahead", Severity: finding.Warning,
-	What: "A replica has records of a later leader epoch than the metadata has for its partition: metadata was lost, or the topic was created again for an old directory.",
-	Why:  "Followers do not copy such records. A replica that lacks them never gets in sync, and its broker logs \"Skipping batch\" without pause.",
-	Fix:  "Let the partition change its leader until its leader epoch is that of the records: a restart of its only in-sync replica adds 2. kraftctl inspect partitions shows the epoch.",
+	What: "A replica contains records with a newer leader epoch than the cluster metadata has for the " +
+		"partition. Either metadata was lost, or the topic was recreated for an old directory.",
+	Why: "Followers do not replicate these records. A follower that lacks them never joins the ISR, and its " +
+		"broker logs \"Skipping batch\" continuously.",
+	Fix: "Trigger leader changes until the partition's leader epoch reaches the epoch of the records. " +
+		"Restarting the only in-sync replica increases the epoch by 2. Check the epoch with 'kraftctl " +
+		"inspect partitions'.",
 })

@@ -143,14 +143,14 @@ func (c *Cluster) least(left []Step, racks bool, known map[string]*Report) *Next
 			known[name] = c.Of(nodes)
 		}
 		if r := known[name]; n.Report == nil || r.worse(n.Report) < 0 {
-			n.Nodes, n.Report, n.Reason = nodes, r, name+" next"
+			n.Nodes, n.Report, n.Reason = nodes, r, "restart "+name+" next"
 		}
 		if !n.Report.Loss() {
 			return n
 		}
 	}
 	if !n.Done {
-		n.Reason += ", although something stops meanwhile: " + strings.Join(n.Report.lines(), "; ")
+		n.Reason += ", although this will affect availability: " + strings.Join(n.Report.lines(), "; ")
 	}
 	return n
 }
@@ -185,11 +185,11 @@ func (c *Cluster) missing(needed []Step) (reasons []string) {
 	}
 	for _, id := range c.Silent {
 		if partitions[id] == 0 && slices.ContainsFunc(needed, func(s Step) bool { return s.Node == id }) {
-			reasons = append(reasons, fmt.Sprintf("node %d is down or does not follow the controllers", id))
+			reasons = append(reasons, fmt.Sprintf("node %d is down or is not fetching metadata from the active controller", id))
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(partitions)) {
-		reasons = append(reasons, fmt.Sprintf("node %d is missing in %s", id, text.Count(partitions[id], "partition")))
+		reasons = append(reasons, fmt.Sprintf("broker %d is not in the ISR of %s", id, text.Count(partitions[id], "partition")))
 	}
 	return reasons
 }
@@ -236,14 +236,14 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	if r.Already > 0 {
-		fmt.Fprintf(&b, "%s more lost as much before: see 'kraftctl inspect partitions --under-replicated'.\n", text.Count(r.Already, "partition"))
+		fmt.Fprintf(&b, "%s already affected; see 'kraftctl inspect partitions --under-replicated'.\n", text.Are("other partition", r.Already))
 	}
 	if r.Pausing > 0 {
-		fmt.Fprintf(&b, "After a crash instead of a clean stop, %s more stand still until the broker's session ends (broker.session.timeout.ms, 9 s).\n",
+		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session expires (broker.session.timeout.ms, 9 s by default).\n",
 			text.Count(r.Pausing, "partition"))
 	}
 	if len(r.Assumed) > 0 {
-		fmt.Fprintf(&b, "Assumed: %s, Kafka's default. The brokers' server.properties may say otherwise; give one with --config.\n",
+		fmt.Fprintf(&b, "Assuming Kafka's defaults (%s). If the brokers override them, pass a broker's server.properties with --config.\n",
 			strings.Join(r.Assumed, ", "))
 	}
 	return b.String()
@@ -256,38 +256,36 @@ func (r *Report) lines() []string {
 		if n < 0 {
 			n = len(rest)
 		}
-		lines = append(lines, text.Count(n, "partition")+" "+effectWords[rest[0].Effect][min(n, 2)-1])
+		lines = append(lines, text.Count(n, "partition")+" "+effectWords[rest[0].Effect])
 		for _, p := range rest[:min(n, shown)] {
 			lines = append(lines, "  "+p.line())
 		}
 		if n > shown {
-			lines = append(lines, fmt.Sprintf("  … and %d more; --output json lists all", n-shown))
+			lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", n-shown))
 		}
 		rest = rest[n:]
 	}
 	if len(lines) == 0 {
-		lines = append(lines, "every partition that works now keeps working")
+		lines = append(lines, "all available partitions will remain available")
 	}
 	switch q := r.Quorum; {
 	case q == nil:
-		lines = append(lines, "the voters of the quorum are not known: give the log directory of a controller")
+		lines = append(lines, "the quorum was not checked because its voters are unknown; pass a controller's log directory")
 	case !q.Majority:
-		lines = append(lines, fmt.Sprintf("the controllers have no majority (%d of %d voters): no leader is elected, and no topic, configuration or in-sync replica changes",
+		lines = append(lines, fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so leaders, ISRs, topics and configs cannot change",
 			len(q.Left), len(q.Voters)))
 	case len(q.Left) < len(q.Voters):
-		lines = append(lines, fmt.Sprintf("the controllers keep their majority, if %s up", nodesAre(q.Left)))
+		lines = append(lines, fmt.Sprintf("the quorum will keep its majority as long as %s up", nodesAre(q.Left)))
 	}
 	return lines
 }
 
-var effectWords = [...][2]string{
-	LastCopy:      {"has a single copy left", "have a single copy left"},
-	RefusesWrites: {"refuses writes with acks=all", "refuse writes with acks=all"},
-	LosesRecords:  {unclean, unclean},
-	Offline:       {"goes offline", "go offline"},
+var effectWords = [...]string{
+	LastCopy:      "will have only 1 in-sync replica",
+	RefusesWrites: "will reject writes with acks=all",
+	LosesRecords:  "may lose records because an out-of-sync replica will become leader (" + Unclean + ")",
+	Offline:       "will go offline",
 }
-
-const unclean = "may lose records: a replica that was not in sync leads (" + Unclean + ")"
 
 func (p *Partition) line() string {
 	name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
@@ -295,9 +293,9 @@ func (p *Partition) line() string {
 	case Offline:
 		return fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
 	case RefusesWrites:
-		return fmt.Sprintf("%s: in sync %s, %s=%d", name, text.IDs(p.InSync), MinISR, p.MinISR)
+		return fmt.Sprintf("%s: only %s (%s); %s is %d", name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), MinISR, p.MinISR)
 	}
-	return fmt.Sprintf("%s: on %d", name, p.Leader)
+	return fmt.Sprintf("%s: broker %d will be the leader", name, p.Leader)
 }
 
 // nodesAre is "node 3 is" or "nodes 1 and 3 are".
@@ -315,7 +313,7 @@ func RollingText(steps []Step, dir string) string {
 			b.WriteString(", the active controller")
 		}
 		if s.Down {
-			b.WriteString(", which is down: start it, and wait for it")
+			b.WriteString(", currently down; start it and wait until it is ready")
 		}
 		b.WriteByte('\n')
 		if s.Report.Loss() {
@@ -331,7 +329,7 @@ func RollingText(steps []Step, dir string) string {
 // ParallelText returns an order of restarts for people, in which several nodes may restart together.
 func ParallelText(steps []*Next, dir string) string {
 	var b strings.Builder
-	b.WriteString("Restart the nodes of each step together:\n")
+	b.WriteString("Restart the nodes in this order. Nodes in the same step can restart together:\n")
 	for i, s := range steps {
 		fmt.Fprintf(&b, "%3d. %s\n", i+1, strings.Replace(text.Escape(s.Reason), " next", "", 1))
 		if len(s.Nodes) > 1 {
@@ -347,9 +345,9 @@ func between(dir string) string {
 	if strings.HasPrefix(dir, remote.Scheme) {
 		cluster = dir
 	}
-	return fmt.Sprintf(`Before the next node stops, all must be back: until then, the first of these says what is missing, and the second which partitions are.
+	return fmt.Sprintf(`Before you stop the next node, check that all nodes are back and no partitions are under-replicated:
   kraftctl quorum status %[2]s
   kraftctl inspect partitions %[1]s --under-replicated
-This order is out of date after its first step. 'kraftctl restart --next %[2]s' looks before each.
+The order can change after each restart. To get the next step from the live cluster, run 'kraftctl restart --next %[2]s'.
 `, dir, cluster)
 }

@@ -44,7 +44,7 @@ func (c *cluster) reach(state *image.Image) (silent map[int32]bool) {
 	defer direct.Close() //nolint:errcheck // it was only asked
 	cluster, err := asked.DescribeCluster(context.Background(), asked.Servers()[0])
 	if err != nil {
-		c.skip("the addresses of the brokers", err)
+		c.skip("advertised broker addresses", err)
 		return silent
 	}
 	var brokers []*advertiser
@@ -65,20 +65,24 @@ func (c *cluster) reach(state *image.Image) (silent map[int32]bool) {
 		switch {
 		case a.err == nil:
 		case remote.IsLate(a.err), remote.IsLocal(a.err):
-			c.skip(fmt.Sprintf("the address of broker %d", a.id), a.err)
+			c.skip(fmt.Sprintf("the advertised address of broker %d", a.id), a.err)
 		case remote.RefusesLogin(a.err):
 			refusing = append(refusing, a)
 		case len(c.nodes) == 0 && c.hears(a.id): // this is another machine, and the way to the cluster may be a port-forward
-			c.skip(fmt.Sprintf("the address of broker %d", a.id),
-				fmt.Errorf("%v. The broker runs: this is right behind a port-forward, and otherwise clients on this machine do not reach it", a.err)) //nolint:errorlint // without its hint
+			//nolint:errorlint // The error's hint does not apply here.
+			err := fmt.Errorf("%v. The broker is running. This is expected if you connect through a port-forward; "+
+				"otherwise, clients on this machine cannot reach the broker", a.err)
+			c.skip(fmt.Sprintf("the advertised address of broker %d", a.id), err)
 		case c.withID(a.id) == nil && !remote.IsUnknownHost(a.err):
 			silent[a.id] = true
-			f := brokerDown.At(c.advertisedAt(a), "broker %d does not answer: is it running? %v", a.id, a.err)
-			f.Severity, f.Fix = finding.Error, "start it; if it runs, correct its advertised.listeners, or look for a firewall"
+			f := brokerDown.At(c.advertisedAt(a), "broker %d is unreachable", a.id).WithEvidence(a.err.Error())
+			f.Severity = finding.Error
+			f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners and any firewall.", a.id)
 			c.add(f)
 		default:
-			c.find(advertised, c.advertisedAt(a), "correct advertised.listeners of the broker, or the name resolution here",
-				"broker %d is advertised at an address that cannot be reached from here: %v", a.id, a.err)
+			f := advertised.At(c.advertisedAt(a), "the advertised address of broker %d is unreachable from this machine", a.id)
+			f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, or fix name resolution on this machine.", a.id)
+			c.add(f.WithEvidence(a.err.Error()))
 		}
 	}
 	if len(refusing) > 0 {
@@ -99,8 +103,8 @@ func (c *cluster) sameAddress(a, b *advertiser) {
 	if n := c.withID(a.id); n != nil && n.IsSet("advertised.listeners") { // the others advertise where they listen
 		a, b = b, a
 	}
-	f := finding.Of("advertised-collision", c.advertisedAt(b), "brokers %d and %d both advertise %s: clients reach only one of them", a.id, b.id, b.address)
-	f.Fix = fmt.Sprintf("correct advertised.listeners of broker %d, and restart it", b.id)
+	f := finding.Of("advertised-collision", c.advertisedAt(b), "brokers %d and %d both advertise %s", a.id, b.id, b.address)
+	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d and restart the broker.", b.id)
 	c.add(f)
 }
 
@@ -116,17 +120,21 @@ func (c *cluster) refused(by *node, refusing []*advertiser, state *image.Image) 
 		ids = append(ids, a.id)
 	}
 	first := refusing[0]
+	var f finding.Finding
 	switch {
 	case by == nil:
-		c.find(forecast.LoginRefused, c.advertisedAt(first), "give all brokers the same users, and restart those that change",
-			"%s refuses a login that another broker accepts: %v", text.Nodes("broker", ids), first.err)
+		f = forecast.LoginRefused.At(c.advertisedAt(first), "authentication failed on %s with credentials that another broker accepts",
+			text.Nodes("broker", ids))
+		f.Fix = "Configure the same users on all brokers, then restart the brokers that you changed."
 	case len(ids) > 1:
-		c.find(forecast.LoginRefused, by.Place("inter.broker.listener.name"), "correct the user and password in its sasl.jaas.config, and restart it",
-			"%s copies nothing from %s, which refuse its login: %v", by.Title(), text.Nodes("broker", ids), first.err)
+		f = forecast.LoginRefused.At(by.Place("inter.broker.listener.name"), "%s cannot authenticate to %s", by.Title(), text.Nodes("broker", ids))
+		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s and restart the node.", by.Title())
 	default:
-		c.find(forecast.LoginRefused, c.advertisedAt(first), fmt.Sprintf("give both the same users and passwords in sasl.jaas.config, and restart broker %d", first.id),
-			"broker %d refuses the login of %s: %v", first.id, by.Title(), first.err)
+		f = forecast.LoginRefused.At(c.advertisedAt(first), "%s cannot authenticate to broker %d", by.Title(), first.id)
+		f.Fix = fmt.Sprintf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, then restart broker %[2]d.",
+			by.Title(), first.id)
 	}
+	c.add(f.WithEvidence(first.err.Error()))
 }
 
 // anyBroker returns a connection to a broker, and one that knows no other way to brokers than the addresses that they advertise; nil when none runs here

@@ -24,9 +24,9 @@ var effects = []struct {
 	words string
 }{
 	{impact.Offline, "without a leader"},
-	{impact.LosesRecords, "that may lose records"},
-	{impact.RefusesWrites, "that can refuse writes with acks=all"},
-	{impact.LastCopy, "with a single replica in sync"},
+	{impact.LosesRecords, "at risk of losing records"},
+	{impact.RefusesWrites, "below min.insync.replicas"},
+	{impact.LastCopy, "with only 1 in-sync replica"},
 }
 
 // brokers reports the brokers that are down, with what does not work because of them, and those that run and whose replicas do not catch up.
@@ -92,15 +92,18 @@ func (c *cluster) placeOf(id int32, name string) finding.Place {
 
 func (c *cluster) brokerDown(state *image.Image, name string, id int32, lost []impact.Partition) {
 	f := brokerDown.At(c.placeOf(id, name), "")
-	f.Why = fmt.Sprintf("The metadata says so at offset %d, of %s.", state.Provenance.Offset, image.Time(state.Provenance.Timestamp))
-	gone := "move its partitions to other brokers"
-	if f.Message = fmt.Sprintf("broker %d is not registered", id); state.Brokers[id] != nil {
+	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
+		id, state.Provenance.Offset, image.Time(state.Provenance.Timestamp))
+	f.Message = fmt.Sprintf("broker %d is not registered", id)
+	gone := "reassign its partitions to other brokers"
+	if state.Brokers[id] != nil {
 		f.Message = fmt.Sprintf("broker %d is down", id)
-		gone = fmt.Sprintf("move its partitions, then: kafka-cluster.sh unregister --bootstrap-server %s --id %d", disks.BootstrapServer(state, "--config"), id)
+		gone = fmt.Sprintf("reassign its partitions, then run: kafka-cluster.sh unregister --bootstrap-server %s --id %d",
+			disks.BootstrapServer(state, "--config"), id)
 	}
-	f.Fix = "start it; if it is gone for good, " + cmp.Or(disks.Gone(id, state), gone)
+	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, cmp.Or(disks.Gone(id, state), gone))
 	if hurt := losses(lost); len(hurt) > 0 {
-		f.Message += ": " + strings.Join(hurt, ", ")
+		f = f.WithEvidence(hurt...)
 		if lost[0].Effect > impact.LastCopy {
 			f.Severity = finding.Error
 		}
@@ -149,17 +152,20 @@ func (c *cluster) behind(state *image.Image, name string, behind map[int32][]str
 	refused := forecast.Strangers(starts(c.nodes...), state)
 	throttle := throttled(state)
 	for _, id := range slices.Sorted(maps.Keys(behind)) {
-		f := replicasBehind.At(c.placeOf(id, name), "broker %d runs, and its replicas of %s are not in sync: %s", id, text.Count(len(behind[id]), "partition"), text.Some(behind[id]))
+		f := replicasBehind.At(c.placeOf(id, name), "broker %d is running but is out of sync for %s", id, text.Count(len(behind[id]), "partition"))
+		f = f.WithEvidence("partitions: " + text.Some(behind[id]))
+		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its log for disk and authentication errors.", id)
 		if offline := losses(stuck[id]); len(offline) > 0 {
 			f.Severity, f.Why = finding.Error, brokerDown.Why
-			f.Message = fmt.Sprintf("broker %d runs, and its replicas are not in sync: %s", id, offline[0])
+			f = f.WithEvidence(offline[0])
 		}
 		n := c.withID(id)
 		switch {
 		case throttle != "":
-			f.Why, f.Fix = "A replication throttle was left behind, and no partition is being moved.", "take it away: "+throttle
+			f.Why = "A replication throttle is still set, although no reassignment is in progress."
+			f.Fix = "Remove the replication throttle: " + throttle
 		case len(refused) > 0:
-			f.Why, f.Fix = refused[0].Message, refused[0].Fix
+			f.Why, f.Fix = refused[0].MessageWithEvidence(), refused[0].Fix
 			f.Place = refused[0].Place
 		case n != nil && n.log != nil:
 			c.explainLog(nodeLog, n.log, n.Title())
@@ -207,16 +213,18 @@ func unset(state *image.Image, broker func(name string) bool, keys ...string) st
 // internalTopics reports that consumer groups or transactions cannot work, because their topic needs more brokers than there are.
 func (c *cluster) internalTopics(state *image.Image) {
 	for _, one := range []struct{ topic, key, what string }{
-		{"__consumer_offsets", "offsets.topic.replication.factor", "consumer group"},
-		{"__transaction_state", "transaction.state.log.replication.factor", "transaction"},
+		{"__consumer_offsets", "offsets.topic.replication.factor", "Consumer groups"},
+		{"__transaction_state", "transaction.state.log.replication.factor", "Transactions"},
 	} {
 		for _, n := range c.nodes {
 			factor, ok := n.Int(one.key)
 			if !ok || !n.IsBroker() || state.Topics.ByName(one.topic) != nil || len(state.Brokers) == 0 || int(factor) <= len(state.Brokers) {
 				continue
 			}
-			f := tooFewBrokers.At(n.Place(one.key), "no %s can work: %s needs %d brokers, and the cluster has %d", one.what, one.topic, factor, len(state.Brokers))
-			f.Key, f.Fix = one.key, fmt.Sprintf("set %s=%d on all brokers and restart them, or start more brokers", one.key, len(state.Brokers))
+			f := tooFewBrokers.At(n.Place(one.key), "%s is %d, but the cluster has only %s", one.key, factor, text.Count(len(state.Brokers), "broker"))
+			f.Key = one.key
+			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", one.what, one.topic)
+			f.Fix = fmt.Sprintf("Set %s=%d on all brokers and restart them, or add more brokers.", one.key, len(state.Brokers))
 			c.add(f)
 			break
 		}
@@ -251,7 +259,13 @@ func (c *cluster) disks(state *image.Image) {
 			continue
 		}
 		for _, message := range found[i] {
-			c.find(replicas, finding.Place{File: dir.Name}, "see all: kraftctl inspect disks "+text.ShellQuote(dir.Name), "%s", message)
+			headline, details, hasDetails := strings.Cut(message, ". ")
+			f := replicas.At(finding.Place{File: dir.Name}, "%s", headline)
+			if hasDetails {
+				f = f.WithEvidence(details)
+			}
+			f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.Name)
+			c.add(f)
 		}
 	}
 }
@@ -267,15 +281,18 @@ func (c *cluster) failedDisks(n *node, state *image.Image) {
 	if err == nil {
 		for _, f := range r.Findings {
 			if slices.ContainsFunc(n.LogDirs, func(dir string) bool { return strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") }) {
-				f.Fix = fmt.Sprintf("stop %s, and start it again in the end; %s", n.Title(), f.Fix)
+				f.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), f.Fix)
 				c.add(f)
 				seen = true
 			}
 		}
 	}
 	if rule, ok := finding.Lookup("log-directory-offline"); ok && !seen {
-		f := rule.At(n.Place("log.dirs", "log.dir"), "%s runs with %d of its %d log directories: the replicas in the others are offline", n.Title(), len(b.Directories), len(n.LogDirs))
-		f.Severity, f.Fix = finding.Warning, "look for the error of the disk in its log and with dmesg, and restart the broker when the disk can be used again. A new disk begins empty"
+		f := rule.At(n.Place("log.dirs", "log.dir"), "%s is running with only %d of its %d log directories", n.Title(), len(b.Directories), len(n.LogDirs))
+		f.Severity = finding.Warning
+		f.Why = "Replicas in a failed log directory are offline."
+		f.Fix = "Look for disk errors in the broker's log and in dmesg, then restart the broker once the disk is " +
+			"usable. A replacement disk starts empty."
 		c.add(f)
 	}
 }
@@ -295,10 +312,10 @@ func (e *examination) compareDisk(dir disks.Dir, state *image.Image) (wrong []st
 	}
 	wrong = d.Warnings()
 	if len(d.Missing) > 0 {
-		wrong = append(wrong, text.Count(len(d.Missing), "replica")+" that belong here are missing: "+text.Some(d.Missing))
+		wrong = append(wrong, text.Are("assigned replica", len(d.Missing))+" missing from this log directory. Missing: "+text.Some(d.Missing))
 	}
 	if len(strays) > 0 {
-		wrong = append(wrong, "the broker has put aside "+text.Some(strays)+", which may be the only copies")
+		wrong = append(wrong, text.Are("replica", len(strays))+" marked as stray. There may be no other copy of: "+text.Some(strays))
 	}
 	return wrong
 }

@@ -108,8 +108,8 @@ func (c *cluster) ask(app *cli.App) {
 		state, err := cli.StateOf(c.app, w.Options)
 		if errors.Is(err, remote.ErrDamaged) {
 			server, what, _ := strings.Cut(err.Error(), ": ")
-			c.add(damagedLeader.At(finding.Place{File: server}, "%s", what))
-			err = errors.New("there is no other copy to read")
+			c.add(damagedLeader.At(finding.Place{File: server}, "the active controller's metadata log is corrupt").WithEvidence(what))
+			err = errors.New("no other copy of the metadata log is available")
 		}
 		if c.state = state; err != nil {
 			c.skip("partitions", err)
@@ -188,8 +188,10 @@ func (c *cluster) controllers() {
 	for _, w := range c.ways {
 		for _, n := range w.nodes {
 			if leads != nil && n.self.ClusterID != "" && leads.status.ClusterID != "" && n.self.ClusterID != leads.status.ClusterID {
-				c.find(otherCluster, finding.Place{File: n.MetadataLogDir}, "give it its own disk, or correct the addresses of the controllers",
-					"%s is formatted for cluster %s, and its controllers are those of %s", n.Title(), n.self.ClusterID, leads.status.ClusterID)
+				f := otherCluster.At(finding.Place{File: n.MetadataLogDir}, "%s has cluster ID %s, but its controllers have %s",
+					n.Title(), n.self.ClusterID, leads.status.ClusterID)
+				f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.", n.Title())
+				c.add(f)
 			}
 		}
 		if w.status == nil {
@@ -227,14 +229,13 @@ func (c *cluster) observes(n *node) bool {
 
 // brokersForControllers finds nodes that look for the controllers at the port of a broker, which answers what it is asked about them.
 func (c *cluster) brokersForControllers(ctx context.Context, w *way) {
-	where := "they usually listen on port 9093"
+	fix := "Configure the addresses of the controllers instead. Controllers usually listen on port 9093."
 	if servers := c.leads().status.BootstrapServers(); servers != "" {
-		where = "controller.quorum.bootstrap.servers=" + servers
+		fix = "Configure the addresses of the controllers instead: controller.quorum.bootstrap.servers=" + servers
 	}
 	for _, server := range w.Servers {
 		if broker, err := w.conn.IsBroker(ctx, server); err == nil && broker {
-			c.find(controllersAddress, w.place, "give the addresses of the controllers: "+where,
-				"a broker listens at %s, and %s looks for a controller there", server, w.nodes[0].Title())
+			c.find(controllersAddress, w.place, fix, "%s expects a controller at %s, but that address is a broker listener", w.nodes[0].Title(), server)
 		}
 	}
 }
@@ -243,7 +244,10 @@ func (c *cluster) noLeader(w *way) {
 	known, ok := errors.AsType[*cli.ExitError](w.err)
 	if len(w.nodes) > 0 && remote.RefusesLogin(w.err) {
 		c.checked("controllers")
-		c.find(controllers, w.place, known.Hint, "the controllers refuse the login of %s: %v", w.nodes[0].Title(), w.err)
+		f := controllers.At(w.place, "%s cannot authenticate to the controllers", w.nodes[0].Title())
+		f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
+		f.Fix = known.Hint
+		c.add(f.WithEvidence(w.err.Error()))
 		return
 	}
 	if !ok || remote.IsClientError(w.err) || len(w.nodes) == 0 && remote.Closed(w.err) {
@@ -262,6 +266,7 @@ func (c *cluster) noLeader(w *way) {
 	if len(down) > 0 {
 		start = text.Nodes("node", down)
 	}
-	fix := fmt.Sprintf("start %s; %s. If half of the controllers or more have lost their disks: kraftctl recover --help", start, known.Hint)
-	c.find(controllers, w.place, fix, "%v: %s", known, strings.Join(known.Details, "; "))
+	f := controllers.At(w.place, "%v", known).WithEvidence(known.Details...)
+	f.Fix = fmt.Sprintf("Start %s; %s. If at least half of the controllers have lost their disks, see: kraftctl recover --help", start, known.Hint)
+	c.add(f)
 }

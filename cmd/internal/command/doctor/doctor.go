@@ -39,19 +39,24 @@ func NewDoctor(app *cli.App) *cobra.Command {
 	e := &examination{app: app, found: report{Version: 1, NotChecked: []finding.Skipped{}}, reading: map[string]config.Options{}}
 	cmd := &cobra.Command{
 		Use:   "doctor [FILE | PATH | kafka://HOST:PORT]...",
-		Short: "Find out what is wrong with a node or a cluster, the cause first",
-		Long: `Find out what is wrong. The cause comes first, and each finding shows its evidence and the next step. doctor only reads.
+		Short: "Diagnose problems with a node or cluster, root cause first",
+		Long: `Diagnose a node or cluster that is not working. Findings are listed root cause first, each with its
+evidence and a suggested fix. doctor does not change anything.
 
-FILE is the server.properties of a node of this machine: doctor checks its directories, certificates, log and running process, and the
-cluster it belongs to. Without arguments, doctor finds the Kafka process of this machine, or the usual configuration files.
+Pass any combination of these arguments. The more you pass, the more doctor can cross-check.
+  FILE               the server.properties of a node on this machine
+  PATH               a directory of configuration files, a log directory or an archive of one,
+                     or a server log such as server.log
+  kafka://HOST:PORT  a running cluster
 
-PATH is a directory of configurations, a log directory or an archive of one, or a log of a node, such as server.log.
-The more you give of a cluster, the more can be compared. kafka://HOST:PORT is a running cluster.
+For each FILE, doctor checks the node's log directories, certificates, server log, process and
+cluster. Without arguments, it looks for a running Kafka process on this machine, and then for a
+configuration file in the standard locations.
 
-It runs the checks of validate, preflight, inspect disks, inspect impact, ready, quorum status and explain, and checks certificates and
-whether a node runs with the configuration that is in its file.
+doctor includes the checks of validate, preflight, inspect disks, inspect impact, ready, quorum
+status and explain. It also detects configuration files that were edited after the broker started.
 
-Exit codes: 0 nothing found; 1 findings; 2 wrong arguments.`,
+Exit codes: 0 no problems found; 1 problems found; 2 invalid arguments.`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
@@ -69,7 +74,7 @@ Exit codes: 0 nothing found; 1 findings; 2 wrong arguments.`,
 			return cli.Verdict(err, len(r.Findings) == 0)
 		},
 	}
-	cmd.Flags().StringArrayVarP(&e.configs, "config", "c", nil, "the server.properties `file` of a node of this machine; also taken as an argument (repeatable)")
+	cmd.Flags().StringArrayVarP(&e.configs, "config", "c", nil, "server.properties `file` of a node on this machine, same as the FILE argument (repeatable)")
 	cli.RegisterKafkaVersion(cmd, &e.kafkaVersion)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
@@ -151,8 +156,10 @@ func (e *examination) skip(what string, err error) {
 	e.found.NotChecked = append(e.found.NotChecked, finding.Skipped{What: what, Because: because})
 }
 
+const argumentsHint = "pass a configuration file, a log directory, a server log, or kafka://HOST:PORT"
+
 func (r *report) nothing() error {
-	err := &cli.ExitError{Code: cli.ExitUsage, Err: errors.New("nothing could be checked"), Hint: "give a configuration, a log directory, the log of a node, or kafka://HOST:PORT"}
+	err := &cli.ExitError{Code: cli.ExitUsage, Err: errors.New("none of the checks could run"), Hint: argumentsHint}
 	for _, one := range r.NotChecked {
 		err.Details = append(err.Details, one.What+": "+one.Because)
 	}
@@ -166,17 +173,23 @@ func (r *report) text(app *cli.App) error {
 	b.WriteString(output.Findings(r.Findings[:min(most, len(r.Findings))], output.Colored(app.Out, app.LookupEnv)))
 	for i, f := range r.Findings[min(most, len(r.Findings)):] {
 		if i == 2*most {
-			fmt.Fprintf(&b, "… and %d more: --output json has all\n", len(r.Findings)-3*most)
+			fmt.Fprintf(&b, "... and %d more; use --output json to list all findings\n", len(r.Findings)-3*most)
 			break
 		}
 		fmt.Fprintf(&b, "%s: %s: %s [%s]\n", text.Escape(f.File), f.Severity, text.Escape(f.Message), f.Rule)
+		for _, line := range f.Evidence {
+			fmt.Fprintf(&b, "  %s\n", text.Escape(line))
+		}
 	}
 	for _, one := range text.Escaped(r.NotChecked) {
 		fmt.Fprintf(&b, "not checked: %s: %s\n", one.What, one.Because)
 	}
-	sum := "nothing found"
+	sum := "No problems found"
 	if n := len(r.Findings); n > 0 {
-		sum = text.Count(n, "finding") + ", the cause first"
+		sum = "Found " + text.Count(n, "problem")
+	}
+	if len(r.Findings) > 1 {
+		sum += ", listed root cause first"
 	}
 	fmt.Fprintf(&b, "%s (checked: %s)\n", sum, strings.Join(r.Checked, ", "))
 	return cli.Text(b.String())(app.Out)
@@ -235,7 +248,7 @@ func (e *examination) grouped(findings []finding.Finding) []finding.Finding {
 		if causes[at].Place == f.Place {
 			f.Excerpt = ""
 		}
-		causes[at].Related = append(append(causes[at].Related, finding.Related{Place: f.Place, Message: f.Message}), f.Related...)
+		causes[at].Related = append(append(causes[at].Related, finding.Related{Place: f.Place, Message: f.MessageWithEvidence()}), f.Related...)
 	}
 	return causes
 }
@@ -244,7 +257,7 @@ func (e *examination) explains(cause, f *finding.Finding) bool {
 	failed := e.owner(cause.File)
 	same := failed != nil && failed == e.owner(f.File)
 	switch {
-	case cause.Rule == f.Rule && (cause.Message == f.Message || cause.Place == f.Place && f.Line > 0):
+	case cause.Rule == f.Rule && (cause.MessageWithEvidence() == f.MessageWithEvidence() || cause.Place == f.Place && f.Line > 0):
 		return true
 	case cause.Why == f.Why && (same || cause.File == f.File) && (cause.Rule != f.Rule || cause.Fix == f.Fix):
 		return true

@@ -56,8 +56,8 @@ func (e *examination) gather(args []string) error {
 			e.configs = []string{usual[at]}
 		}
 		if len(e.configs) == 0 {
-			return cli.UsageError(errors.New("no Kafka node was found on this machine"),
-				"name its configuration: kraftctl doctor -c server.properties")
+			return cli.UsageError(errors.New("cannot find a Kafka node on this machine"),
+				"pass the node's configuration file: kraftctl doctor -c server.properties")
 		}
 	}
 	var paths []string
@@ -95,7 +95,7 @@ func (e *examination) gather(args []string) error {
 		e.nodes[0].log, e.logs = e.logs[0], nil
 	}
 	if len(e.sources.Sources)+len(e.dirs)+len(e.addresses)+len(e.logs)+len(e.found.NotChecked) == 0 {
-		return cli.UsageError(fmt.Errorf("%s: neither a configuration nor a log directory is there", strings.Join(args, ", ")), "")
+		return cli.UsageError(fmt.Errorf("no configuration files or log directories found in %s", strings.Join(args, ", ")), "")
 	}
 	return nil
 }
@@ -112,14 +112,14 @@ func (e *examination) sort(arg string) (configs []string, err error) {
 	info, err := os.Stat(arg)
 	switch {
 	case err != nil:
-		return nil, cli.UsageError(err, "give a configuration, a log directory, the log of a node, or kafka://HOST:PORT")
+		return nil, cli.UsageError(err, argumentsHint)
 	case info.IsDir():
 		if dirs, err := metalog.Find(fsx.Dir(fsx.OS{}, arg), ".", arg); err == nil && len(dirs) > 0 {
 			e.dirs = append(e.dirs, arg)
 		}
 		return []string{arg}, nil
 	case !info.Mode().IsRegular():
-		return nil, cli.UsageError(&fs.PathError{Op: "open", Path: arg, Err: fsx.ErrNotRegular}, "save what it gives in a file")
+		return nil, cli.UsageError(&fs.PathError{Op: "open", Path: arg, Err: fsx.ErrNotRegular}, "save the input to a regular file and pass that file")
 	case e.isLog(arg):
 	case !cli.IsConfig(arg):
 		e.dirs = append(e.dirs, arg)
@@ -261,7 +261,7 @@ func (c *cluster) start() {
 	}
 	r, err := forecast.Of(facts)
 	if err != nil {
-		c.skip("what becomes of "+c.nodes[0].Title()+" when it starts", err)
+		c.skip("whether "+c.nodes[0].Title()+" can start", err)
 		return
 	}
 	c.checked("log directories")
@@ -286,23 +286,30 @@ func (c *cluster) examineNode(n *node) {
 	case n.ready, len(n.listeners) == 0 && n.err == nil: // the latter is a file without roles
 		return
 	}
-	reasons := strings.Join(text.Each(n.unready, func(check quorum.Check) string { return check.Role + ": " + check.Reason }), "; ")
+	reasons := text.Each(n.unready, func(check quorum.Check) string { return check.Role + ": " + check.Reason })
 	switch {
 	case remote.RefusesLogin(n.err):
-		c.find(notReady, n.Place("sasl.jaas.config", "listeners"), "give the listener and the node the same credentials", "%s refuses its own login: %v", n.Title(), n.err)
+		f := notReady.At(n.Place("sasl.jaas.config", "listeners"), "%s rejects the credentials in its own configuration file", n.Title())
+		f.Fix = fmt.Sprintf("Make the username and password in sasl.jaas.config match a user that the listener of %s accepts.", n.Title())
+		c.add(f.WithEvidence(n.err.Error()))
 	case n.err != nil:
 		c.skip("whether "+n.Title()+" is ready", n.err)
 	case !n.up && !n.runs:
-		c.find(notReady, n.Place(), "start it", "%s does not run: %s", n.Title(), reasons)
+		f := notReady.At(n.Place(), "%s is not running", n.Title())
+		f.Why = "A stopped node cannot serve clients or other nodes."
+		f.Fix = "Start " + n.Title() + "."
+		c.add(f.WithEvidence(reasons...))
 	default:
-		fix := "if it has just started, wait. Otherwise look into its log; if it hangs, restart it"
+		f := notReady.At(n.Place(), "%s is not ready", n.Title())
+		f.Fix = fmt.Sprintf("If %s has just started, wait. Otherwise, check its server log and restart the node if it hangs.", n.Title())
 		if !n.runs {
-			fix += "; if it does not run, see who has its port: ss -ltnp"
+			f.Fix += " If the node is not running, use 'ss -ltnp' to find the process that holds its port."
 		}
-		c.find(notReady, n.Place(), fix+". Then check it again: kraftctl ready -c "+text.ShellQuote(n.File), "%s is not ready: %s", n.Title(), reasons)
+		f.Fix += " Then check again: kraftctl ready -c " + text.ShellQuote(n.File)
+		c.add(f.WithEvidence(reasons...))
 	}
 	if n.log == nil {
-		c.skip("the log of "+n.Title(), errors.New("it was not found; give it as an argument, such as /var/log/kafka/server.log"))
+		c.skip("the server log of "+n.Title(), errors.New("file not found; pass it as an argument, for example /var/log/kafka/server.log"))
 		return
 	}
 	c.explainLog(map[bool]*finding.Rule{true: nodeLog, false: nodeStopped}[n.runs], n.log, n.Title())
@@ -317,21 +324,23 @@ func (c *cluster) runsWithFile(n *node) {
 	defer conn.Close() //nolint:errcheck // it was only asked
 	running, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], []int32{n.NodeID})
 	if err != nil {
-		c.skip("whether "+n.Title()+" runs with what is in its file", err)
+		c.skip("whether the running configuration of "+n.Title()+" matches its file", err)
 		return
 	}
 	since, over := remote.Edited(n.Node, running)
 	if len(since) > 0 {
-		c.find(edited, n.Place(since[0].Key), "restart the node, or undo the change",
-			"the file of %s has changed since the node started: %s", n.Title(), text.Some(text.Strings(since)))
+		f := edited.At(n.Place(since[0].Key), "the configuration file of %s was changed after the node started", n.Title())
+		f.Fix = fmt.Sprintf("Restart %s to apply the change, or revert the file.", n.Title())
+		c.add(f.WithEvidence(text.Some(text.Strings(since))))
 	}
 	if len(over) > 0 {
-		fix := "put them into the file, or take them out of the cluster"
+		fix := "Copy the dynamic values into the configuration file, or delete the dynamic configs"
 		if c.state != nil {
 			own := func(name string) bool { return name == "" || name == strconv.Itoa(int(n.NodeID)) }
 			fix += ": " + unset(c.state, own, text.Each(over, func(d remote.Difference) string { return d.Key })...)
 		}
-		c.find(overridden, n.Place(over[0].Key), fix,
-			"%s uses values that are set in the cluster, not those in its file: %s", n.Title(), text.Some(text.Strings(over)))
+		f := overridden.At(n.Place(over[0].Key), "dynamic broker configs override the configuration file of %s", n.Title())
+		f.Fix = fix
+		c.add(f.WithEvidence(text.Some(text.Strings(over))))
 	}
 }

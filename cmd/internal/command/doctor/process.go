@@ -200,7 +200,7 @@ func (l *log) mayBeOf(id int32) bool {
 func (e *examination) stdin() (configs []string, err error) {
 	text, err := io.ReadAll(io.LimitReader(e.app.In, fsx.MaxRead))
 	if err != nil {
-		return nil, &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("standard input: %w", err)}
+		return nil, &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
 	}
 	if _, is := explain.ReadLog(string(text)); is {
 		e.logs = append(e.logs, &log{name: "standard input", text: string(text)})
@@ -222,8 +222,9 @@ func (e *examination) explainLog(rule *finding.Rule, l *log, name string) {
 		if whose := cmp.Or(b.Source, name); whose != "" {
 			of = " of " + whose
 		}
-		f := rule.At(finding.Place{File: l.name}, "the log%s says: %s", of, e.withoutSecrets(b.Said))
-		f.Why, f.Fix = "kraftctl does not know this message.", "read what comes before it in the log"
+		f := rule.At(finding.Place{File: l.name}, "the server log%s reports a problem", of).WithEvidence(e.withoutSecrets(b.Said))
+		f.Why = "kraftctl does not recognize this message."
+		f.Fix = "Read the lines that precede this message in the server log."
 		if b.Known != nil {
 			f.Why, f.Fix = b.Known.Cause, b.Known.Fix
 		} else if b.Harmless {

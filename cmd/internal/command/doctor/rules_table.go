@@ -5,86 +5,95 @@ import "github.com/kraftctl/kraftctl/internal/finding"
 var (
 	otherCluster = finding.Register(finding.Rule{
 		Slug: "other-cluster", Severity: finding.Error,
-		What: "Log directories belong to different clusters, or a node belongs to another cluster than its controllers.",
-		Why:  "INCONSISTENT_CLUSTER_ID: the node never joins.",
-		Fix:  "Find the node that got the disk of another cluster, or correct the addresses of the controllers.",
+		What: "Log directories have different cluster IDs, or a node's cluster ID differs from the cluster ID of " +
+			"its controllers.",
+		Why: "The controllers reject the node with INCONSISTENT_CLUSTER_ID, so it cannot join the cluster.",
+		Fix: "Find the node that has a disk from another cluster and mount the correct disk, or correct the " +
+			"controller addresses in the node's configuration file.",
 	})
 	damagedLeader = finding.Register(finding.Rule{
 		Slug: "damaged-leader", Severity: finding.Error,
-		What: "The leader of the controllers sends records of the metadata log that cannot be read.",
-		Why:  "Its disk is damaged. The controller may not start again, and one with a new disk may not catch up.",
-		Fix:  "Find a whole copy: kraftctl inspect verify on the directory of each controller. Only then give this one a new disk.",
+		What: "The active controller returns metadata records that cannot be decoded.",
+		Why:  "The controller may fail to restart, and a controller with a new disk may be unable to catch up.",
+		Fix: "Run 'kraftctl inspect verify' on the log directory of each controller. Replace the corrupt disk " +
+			"only after you have found an intact copy of the metadata log.",
 	})
 	nodeStopped = finding.Register(finding.Rule{
 		Slug: "node-stopped", Severity: finding.Error,
-		What: "A node does not run, and its log ends with an error.",
-		Why:  "Errors in the log usually say why a node stopped.",
-		Fix:  "kraftctl explain says what the message means.",
+		What: "A node is not running, and its server log ends with an error.",
+		Why:  "The last errors in the server log usually show why the node stopped.",
+		Fix:  "Pass the error message to 'kraftctl explain' to see its cause and fix.",
 	})
 	controllers = finding.Register(finding.Rule{
 		Slug: "controllers", Severity: finding.Error,
-		What: "The controllers have no leader, or some of them are missing or far behind.",
-		Why:  "Without a leader of the controllers nothing in the cluster can change, and no broker can start.",
-		Fix:  "Start the controllers that are down. kraftctl quorum status shows all of them.",
+		What: "The controller quorum has no leader, or some controllers are unreachable or lagging.",
+		Why:  "Without an active controller, cluster metadata cannot change and brokers cannot start.",
+		Fix:  "Start the controllers that are down. Run 'kraftctl quorum status' to see the state of each controller.",
 	})
 	nodeLog = finding.Register(finding.Rule{
 		Slug: "node-log", Severity: finding.Error,
-		What: "A node runs, but is not ready, and has logged an error.",
-		Why:  "The error usually says what the node is waiting for.",
-		Fix:  "kraftctl explain says what the message means.",
+		What: "A node is running but is not ready, and its server log contains an error.",
+		Why:  "The error usually shows what the node is waiting for.",
+		Fix:  "Pass the error message to 'kraftctl explain' to see its cause and fix.",
 	})
 	notReady = finding.Register(finding.Rule{
 		Slug: "not-ready", Severity: finding.Error,
-		What: "A node does not answer, or is not ready.",
-		Why:  "A node that is not ready serves nobody.",
-		Fix:  "Start the node, or read its log. kraftctl ready checks it again.",
+		What: "A node is unreachable, or is running but not ready to serve requests.",
+		Why:  "The node cannot serve clients or other nodes until it is ready.",
+		Fix:  "Start the node or check its server log, then run 'kraftctl ready' to check again.",
 	})
 	advertised = finding.Register(finding.Rule{
 		Slug: "advertised-address", Severity: finding.Error,
-		What: "A broker cannot be reached at the address it advertises.",
-		Why:  "Whatever address a client begins with, it then connects to the one in advertised.listeners.",
-		Fix:  "Correct advertised.listeners of the broker, or the name resolution here.",
+		What: "A broker is unreachable at the address in its advertised.listeners.",
+		Why: "After bootstrapping, clients connect to the address in advertised.listeners, so they cannot use " +
+			"this broker.",
+		Fix: "Correct advertised.listeners on the broker, or fix name resolution on the machine that cannot reach it.",
 	})
 	brokerDown = finding.Register(finding.Rule{
 		Slug: "broker-down", Severity: finding.Warning,
-		What: "A broker is down or not registered, or partitions have lost replicas although their brokers run.",
-		Why:  "Partitions without a leader serve nobody, and those with too few replicas in sync refuse writes.",
-		Fix:  "Start the broker, or move its partitions to others.",
+		What: "A broker is unreachable, fenced or not registered, so its replicas are unavailable.",
+		Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
+			"with acks=all.",
+		Fix: "Start the broker, or reassign its partitions to other brokers.",
 	})
 	edited = finding.Register(finding.Rule{
 		Slug: "edited-configuration", Severity: finding.Warning,
-		What: "The configuration file of a broker has changed since the broker started.",
-		Why:  "A node reads its file when it starts. The change takes effect at the next restart.",
-		Fix:  "Restart the node, or undo the change.",
+		What: "A broker's configuration file was changed after the broker started.",
+		Why:  "Kafka reads the file only at startup, so the change will not take effect until the next restart.",
+		Fix:  "Restart the broker to apply the change, or revert the file.",
 	})
 	overridden = finding.Register(finding.Rule{
 		Slug: "overridden-configuration", Severity: finding.Warning,
-		What: "A broker uses a value that is set in the cluster, not the one in its file.",
-		Why:  "A value that is set in the cluster overrides the file.",
-		Fix:  "kafka-configs.sh --describe --all shows both. Remove one.",
+		What: "A dynamic broker config overrides a value in the broker's configuration file.",
+		Why:  "Dynamic configs take precedence, so the value in the file has no effect.",
+		Fix: "Run 'kafka-configs.sh --describe --all' to see both values, then delete the dynamic config or " +
+			"update the file.",
 	})
 	controllersAddress = finding.Register(finding.Rule{
 		Slug: "broker-for-controller", Severity: finding.Error,
-		What: "A node looks for the controllers at an address where a broker listens.",
-		Why:  "Brokers answer some questions about the controllers, and let no node join: it never gets ready.",
-		Fix:  "Put the addresses of the controllers into controller.quorum.bootstrap.servers. They usually listen on port 9093.",
+		What: "A controller address in a node's configuration file points to a broker listener.",
+		Why:  "A node cannot join the cluster through a broker listener, so it will never become ready.",
+		Fix: "Set controller.quorum.bootstrap.servers to the addresses of the controllers. They usually listen on " +
+			"port 9093.",
 	})
 	replicasBehind = finding.Register(finding.Rule{
 		Slug: "replicas-not-in-sync", Severity: finding.Warning,
-		What: "A broker runs, and some of its replicas do not catch up with their leaders.",
-		Why:  "The partitions have fewer copies than they should. The next broker that stops can make them refuse writes.",
-		Fix:  "Look into the log of the broker for failed disks, full disks and refused logins. If it has just started, wait.",
+		What: "A broker is running, but some of its replicas are not catching up with their leaders.",
+		Why:  "The partitions are under-replicated. If another broker stops, they may reject writes.",
+		Fix:  "If the broker has just started, wait. Otherwise, check its log for disk and authentication errors.",
 	})
 	tooFewBrokers = finding.Register(finding.Rule{
 		Slug: "internal-topic-needs-brokers", Severity: finding.Error,
-		What: "Kafka cannot create the topic for consumer groups or transactions, because it needs more replicas than there are brokers.",
-		Why:  "No consumer group can work, or no transaction: their clients wait forever.",
-		Fix:  "Lower offsets.topic.replication.factor and transaction.state.log.replication.factor, or start more brokers.",
+		What: "The replication factor for __consumer_offsets or __transaction_state is higher than the number of " +
+			"brokers, so Kafka cannot create the topic.",
+		Why: "Clients that use consumer groups or transactions wait indefinitely.",
+		Fix: "Lower offsets.topic.replication.factor and transaction.state.log.replication.factor, or add more " +
+			"brokers.",
 	})
 	replicas = finding.Register(finding.Rule{
 		Slug: "replicas", Severity: finding.Warning,
-		What: "The log directories of a broker do not hold the replicas that the metadata places there.",
-		Why:  "The broker keeps only the replicas that the metadata places here.",
-		Fix:  "kraftctl inspect disks shows all.",
+		What: "The replicas in a broker's log directories do not match the assignments in the cluster metadata.",
+		Why:  "A broker serves only the replicas that the cluster metadata assigns to it.",
+		Fix:  "Run 'kraftctl inspect disks' on the log directory to list the affected replicas.",
 	})
 )

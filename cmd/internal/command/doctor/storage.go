@@ -124,7 +124,7 @@ func (e *examination) differentClusters(clusters map[string][]*metalog.Log) {
 			dirs, nodes[p.NodeID] = append(dirs, log.LogDir().Path), true
 		}
 		slices.Sort(dirs)
-		parts = append(parts, fmt.Sprintf("cluster %s has %s", id, text.And(dirs)))
+		parts = append(parts, fmt.Sprintf("cluster ID %s: %s", id, text.And(dirs)))
 		if len(nodes) == 1 && (alone == "" || dirs[0] < alone) {
 			alone = dirs[0]
 		}
@@ -133,15 +133,16 @@ func (e *examination) differentClusters(clusters map[string][]*metalog.Log) {
 		return
 	}
 	slices.Sort(parts)
-	f := otherCluster.At(finding.Place{File: alone}, "%s", strings.Join(parts, "; "))
-	f.Fix = "if they are of one node or one cluster, find the disk that does not belong there, and mount the right one. Do not format it"
+	f := otherCluster.At(finding.Place{File: alone}, "the log directories have different cluster IDs").WithEvidence(parts...)
+	f.Fix = "If these directories should belong to one cluster, find the wrong disk and mount the correct one. " +
+		"Do not format the disk."
 	e.add(f)
 }
 
 func (e *examination) copies(logs []*metalog.Log) {
 	logs = slices.DeleteFunc(slices.Clone(logs), func(log *metalog.Log) bool { return !log.LogDir().HasMetadata() })
 	if len(logs) == 0 {
-		e.skip("partitions", errors.New("there is no metadata to read"))
+		e.skip("partitions", errors.New("no metadata log was found"))
 		return
 	}
 	best := logs[0]
