@@ -35,7 +35,7 @@ func (c *checker) bootstrap() error {
 	case file == c.log.Bootstrap:
 		c.use(name, read, c.beginsLog())
 	default:
-		c.use(name, ignored, "the 0-0 snapshot has metadata records")
+		c.use(name, ignored, "the bootstrap snapshot contains the initial metadata records")
 	}
 	b := c.newScan()
 	b.bootstrap, b.first = true, begins
@@ -56,17 +56,17 @@ func (c *checker) bootstrap() error {
 // that is there (org.apache.kafka.metadata.bootstrap.BootstrapMetadata.fromRecords).
 func (c *checker) unusableBootstrap() {
 	name := c.Directory + "/" + metalog.BootstrapName
-	f := bootstrapDamaged.at(name, "it is damaged: no record in it sets metadata.version")
+	f := bootstrapDamaged.at(name, "the file is corrupt; it has no metadata.version record")
 	f.Log = []string{"No FeatureLevelRecord for metadata.version was found in the bootstrap metadata from the binary bootstrap metadata file: " + name}
-	f.Fix = "the node has never run: remove the files that formatting wrote, and format it again"
+	f.Fix = "The node has never run, so delete the files that formatting created and format it again."
 	if !c.empty() || c.fetches() {
-		f.Fix = "move the file away: " + text.Aside(name) + ". The log has its own records"
+		f.Fix = "Rename bootstrap.checkpoint, which the metadata log no longer needs: " + text.Aside(name)
 	}
 	c.find(f)
 }
 
 // waitForOwnSnapshot is what to do about records that only the release that ran the node last has loaded.
-const waitForOwnSnapshot = "run the node with its previous release until it has written a snapshot, which then has everything"
+const waitForOwnSnapshot = "Run the node on its previous Kafka version until it writes a snapshot, which will contain all metadata records."
 
 // hidden finds what the release passes over although no other file has it: the metadata records of a 0-0 snapshot.
 func (c *checker) hidden(v *metalog.Log) error {
@@ -87,14 +87,14 @@ func (c *checker) hidden(v *metalog.Log) error {
 	if err != nil || len(changes) == 0 {
 		return err
 	}
-	f := recordsIgnored.at(c.log.Path(c.zero.Base), "%s ignores the metadata records of the 0-0 snapshot, and no other file has them", c.rel)
+	f := recordsIgnored.at(c.log.Path(c.zero.Base), "Kafka %s ignores the metadata records in this bootstrap snapshot, which is their only copy", c.rel)
 	f.Count, f.Details, f.place = c.zeroRecords, details(changes), inSnapshot
 	switch {
 	case c.Reads.Bootstrap == metalog.BootstrapName:
-		f.Message += "; it starts the log with " + metalog.BootstrapName + " instead"
+		f.Evidence = []string{"Kafka will initialize the metadata log from " + metalog.BootstrapName + " instead"}
 	case c.empty():
-		f.Message += fmt.Sprintf("; it starts the log with its own default, metadata.version %s and no other feature instead",
-			levelText(release.MetadataVersionFeature, defaultLevel(c.rel)))
+		f.Evidence = []string{fmt.Sprintf("Kafka will initialize the metadata log with its default metadata.version %s and no other features",
+			levelText(release.MetadataVersionFeature, defaultLevel(c.rel)))}
 	case !lacking:
 		f.Fix = waitForOwnSnapshot
 	}
@@ -103,17 +103,17 @@ func (c *checker) hidden(v *metalog.Log) error {
 }
 
 func (c *checker) withoutVersion() {
-	f := noVersionSet.at(c.Directory, "no record that %s loads sets metadata.version", c.rel)
+	f := noVersionSet.at(c.Directory, "Kafka %s will not find a metadata.version record", c.rel)
 	f.place = c.Reads.EndOffset
 	if wantsVersion.Contains(c.rel) {
 		f.Log = []string{noVersion}
-		f.Fix = "the log began before 3.3, at 1 (3.0-IV1): raise the level while 3.3 … 3.9 runs, with " + featuresTool +
-			"upgrade --feature metadata.version=7, and wait for a snapshot"
+		f.Fix = "The metadata log was created before Kafka 3.3, at metadata.version 1 (3.0-IV1). While the cluster runs Kafka 3.3 to 3.9, " +
+			"run '" + featuresTool + "upgrade --feature metadata.version=7', then wait for a snapshot."
 	} else {
-		f.Effect, f.Message = Note, f.Message+"; it takes it for 1 (3.0-IV1)"
+		f.Effect, f.Message = Note, f.Message+" and will assume level 1 (3.0-IV1)"
 	}
 	if c.zeroRecords > 0 && !zeroState.Contains(c.rel) {
-		f.Message += "; the 0-0 snapshot does, but only 3.6 … 4.2 load that"
+		f.Evidence = []string{"the bootstrap snapshot sets metadata.version, but only Kafka 3.6 to 4.2 loads it from there"}
 		f.Fix = waitForOwnSnapshot
 	}
 	c.find(f)
@@ -128,10 +128,13 @@ func (c *checker) neverLogged() error {
 	if _, ok := own.levels[release.MetadataVersionFeature]; ok || err != nil {
 		return err
 	}
-	f := recordsNotInLog.at(c.log.Path(c.zero.Base), "%s loads the records of the 0-0 snapshot, but never writes them to the log: "+
-		"other nodes do not get them, separate brokers never start, and 4.3 and later cannot load the log before there is a newer snapshot", c.rel)
+	f := recordsNotInLog.at(c.log.Path(c.zero.Base), "Kafka %s loads the records in this bootstrap snapshot but never writes them to the metadata log", c.rel)
+	f.Evidence = []string{
+		"other nodes will not receive the records, and broker-only nodes will never start",
+		"Kafka 4.3 and later cannot load the metadata log until a newer snapshot exists",
+	}
 	f.Count, f.place = c.zeroRecords, inSnapshot
-	f.Fix = "for a cluster of several nodes format with kraftctl format --portable"
+	f.Fix = "If the cluster has more than one node, format with 'kraftctl format --portable'."
 	several := len(c.loaded.voters) > 1 || len(c.node.Voters) > 1 || c.quorum != nil && len(c.quorum.Voters) > 1
 	if !several && c.node.IsBroker() == c.node.IsController() {
 		f.Effect = Note // the node may be the only one of its cluster
@@ -163,7 +166,7 @@ func details(changes []image.Change) []string {
 		lines = append(lines, line)
 	}
 	if more := len(changes) - shownChanges; more > 0 {
-		lines = append(lines, fmt.Sprintf("… and %d more", more))
+		lines = append(lines, fmt.Sprintf("... and %d more", more))
 	}
 	return lines
 }

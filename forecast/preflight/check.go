@@ -75,7 +75,7 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 		f := &c.Findings[i]
 		f.Severity = severities[f.Effect]
 		if f.Effect == Hides && f.Why == loadingStops {
-			f.Why = "The node starts, and does not see what these records say."
+			f.Why = "The node will start but will ignore these records."
 		}
 	}
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
@@ -93,8 +93,8 @@ func (c *checker) configuration(v *config.Verdict) {
 	case v.Refusal == nil:
 		c.node = v.Node
 	default:
-		f := configRefused.at(v.Node.File, "%s refuses the configuration: %v", c.rel, v.Refusal)
-		f.Fix = fmt.Sprintf("kraftctl validate %s --kafka-version %s says what to change", text.ShellQuote(f.File), c.rel)
+		f := configRefused.at(v.Node.File, "Kafka %s rejects the configuration: %v", c.rel, v.Refusal)
+		f.Fix = fmt.Sprintf("Fix the errors reported by: kraftctl validate %s --kafka-version %s", text.ShellQuote(f.File), c.rel)
 		f.Log = []string{v.Refusal.Message}
 		c.find(f)
 	}
@@ -104,7 +104,7 @@ func (c *checker) records() error {
 	if c.data() {
 		c.Reads.Bootstrap = elsewhere
 		if c.log.Bootstrap.Kind == metalog.Bootstrap {
-			c.use(c.Directory+"/"+metalog.BootstrapName, ignored, "only the one in the metadata directory counts")
+			c.use(c.Directory+"/"+metalog.BootstrapName, ignored, "Kafka reads this file only from the metadata log directory")
 		}
 		return nil
 	}
@@ -211,16 +211,16 @@ func (c *checker) damage(report *verify.Report) error {
 			found.Effect = Note
 		}
 		if then, ok := without[f.Kind]; ok {
-			found.Fix = "move it away: " + text.Aside(f.Path) + ". " + then
+			found.Fix = then + ": " + text.Aside(f.Path)
 		}
 		if p.Kind == verify.MissingSegment {
 			found.Fix = "If the active controller has the complete metadata log, start this node to fetch the missing records. " +
-				"Otherwise do not start it: restore the segments, or a backup with kraftctl restore."
+				"Otherwise, do not start the node. Restore the segments, or restore a backup with 'kraftctl restore'."
 		}
 		if p.Lost != "" {
 			found.Details = append(found.Details, "lost: "+p.Lost)
 		}
-		found.Details = append(found.Details, "Kafka at start-up: "+p.Kafka)
+		found.Details = append(found.Details, "Kafka at startup: "+p.Kafka)
 		if p.FirstOffset >= 0 {
 			found.Offset = new(int64(p.FirstOffset))
 		}
@@ -231,8 +231,8 @@ func (c *checker) damage(report *verify.Report) error {
 
 // without says what becomes of a node without a small file of its metadata log (seen on 4.3.1).
 var without = map[metalog.Kind]string{
-	metalog.QuorumState:     "The node starts without it, and has only forgotten for whom it voted: start the other controllers first",
-	metalog.EpochCheckpoint: "Kafka writes it again from the log",
+	metalog.QuorumState:     "Start the other controllers first, because this node will forget its last vote. Then rename the corrupt file",
+	metalog.EpochCheckpoint: "Rename the corrupt file so that Kafka rebuilds it from the metadata log",
 }
 
 func (c *checker) features() {
@@ -254,7 +254,7 @@ const (
 )
 
 // fromLeader says of a node where the first records come from that it does not write itself.
-const fromLeader = "the first records come from the active controller"
+const fromLeader = "the node fetches its initial records from the active controller"
 
 // fetches reports whether the node is known to have the first records of the log from others: it is no controller, or one that was
 // formatted with --no-initial-controllers and knows no voters, so that it never begins a log.
@@ -288,39 +288,94 @@ func (r *rule) at(file, format string, args ...any) Finding {
 }
 
 const (
-	loadingStops  = "The node stops when it loads the log, or never becomes ready."
-	startingStops = "The node stops when it starts."
+	loadingStops  = "The node will exit while loading the metadata log, or will never become ready."
+	startingStops = "The node will exit during startup."
 )
 
 // VotersChanged is about the voters of static quorums.
 var VotersChanged = finding.Register(finding.Rule{
 	Slug: "voters-changed", Severity: finding.Warning,
-	What: "controller.quorum.voters of a static quorum has other voters than the disk. Up to Kafka 3.7 the node refuses to start; later nothing compares them.",
-	Why:  "New voters with empty disks can elect one of them, and the cluster forgets everything.",
-	Fix: "Add voters while the old ones run with their old configuration: start the new ones, wait until kraftctl quorum status shows no lag, " +
-		"then restart the old ones with the new configuration.",
+	What: "In a static quorum, controller.quorum.voters differs from the voters recorded on disk. Kafka 3.7 " +
+		"and earlier fails to start; later versions do not check.",
+	Why: "New voters with empty disks can elect a leader among themselves, and the cluster then loses all of " +
+		"its metadata.",
+	Fix: "Keep the existing voters running with their old configuration. Start the new voters, wait until " +
+		"'kraftctl quorum status' shows no lag, then restart the existing voters with the new configuration.",
 })
 
 // The rules of findings. Only some have advice that always holds.
 var (
-	configRefused  = newRule(Stops, AnyRole, atDirectory, "configuration-refused", "The Kafka release refuses the configuration of the node.", startingStops, "kraftctl validate says what to change.")
+	configRefused = newRule(Stops, AnyRole, atDirectory, "configuration-refused",
+		"The target Kafka version rejects the node's configuration file.",
+		startingStops,
+		"Run 'kraftctl validate' on the configuration file and fix the errors that it reports.")
 	votersRefused  = &rule{VotersChanged, Stops, AnyRole, atQuorum}
-	metaProperties = newRule(Stops, AnyRole, atDirectory, "meta-properties", "meta.properties is not there, or the release cannot use it.", startingStops, "If this is a copy, copy meta.properties, too; otherwise format the directory: kraftctl format.")
-	quorumState    = newRule(Stops, AnyRole, atQuorum, "quorum-state", "The release does not know the version of the file quorum-state.", startingStops, "Use Kafka 3.8 or later.")
-	damage         = newRule(Breaks, AnyRole, atEnd, "damage", "A file of the metadata log is damaged.", "Records may be lost, or the node may not start.", "kraftctl inspect verify shows what is lost, and what Kafka does about it.")
+	metaProperties = newRule(Stops, AnyRole, atDirectory, "meta-properties",
+		"A log directory has no meta.properties, or has one that the target Kafka version cannot use.",
+		startingStops,
+		"If the directory is a copy, copy meta.properties too. Otherwise, format the directory with 'kraftctl format'.")
+	quorumState = newRule(Stops, AnyRole, atQuorum, "quorum-state",
+		"The quorum-state file has a data_version that the target Kafka version does not support.",
+		startingStops,
+		"Use Kafka 3.8 or later.")
+	damage = newRule(Breaks, AnyRole, atEnd, "damage",
+		"A file in the metadata log directory is corrupt, truncated or missing.",
+		"Metadata records may be lost, or the node may fail to start.",
+		"Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.")
 
-	recordType         = newRule(Stops, AnyRole, atReplay, "record-type", "The log has records of a type that the release does not know.", loadingStops, "Wait for a snapshot without them, or use a later release.")
-	recordVersion      = newRule(Stops, AnyRole, atReplay, "record-version", "The log has records of a version that the release does not know.", loadingStops, "Wait for a snapshot without them, or use a later release.")
-	recordLayout       = newRule(Stops, AnyRole, atReplay, "record-layout", "The log has SCRAM credentials in a layout that Kafka 3.4 and earlier cannot read.", loadingStops, "Use Kafka 3.5 or later.")
-	featureLevel       = newRule(Stops, ControllerRole, atReplay, "feature-level", "The log sets a feature to a level that the release does not support.", loadingStops, "Lower the level while the present release runs, and wait for a snapshot.")
-	bootstrapLevel     = newRule(Stops, ControllerRole, atReplay, "bootstrap-level", "The file that begins an empty log sets a feature to a level that the release does not support.", "A controller that founds a cluster stops.", "Format the node again for the release: kraftctl format --portable.")
-	bootstrapDamaged   = newRule(Stops, AnyRole, atBootstrap, "bootstrap-damaged", "bootstrap.checkpoint does not set metadata.version, as after a power failure.", startingStops, "If the log has records, move the file away. Otherwise format the node again.")
-	kraftVersionRecord = newRule(Note, ControllerRole, atReplay, "kraft-version-record", "Somebody asked Kafka 3.9 or 4.0 to raise kraft.version of a static quorum.", "These releases write a record and change nothing: the quorum stays static.", "kraftctl quorum make-dynamic makes the quorum dynamic.")
-	noVersionSet       = newRule(Stops, AnyRole, atReplay, "no-metadata-version", "No record that the release loads sets metadata.version.", "Kafka 4.0 and later stop. Earlier ones take it for 3.0-IV1.", "Raise metadata.version while Kafka 3.3 … 3.9 runs, and wait for a snapshot.")
-	dynamicQuorum      = newRule(Stops, AnyRole, atReplay, "dynamic-quorum", "The voters are in the log, and the release knows only controller.quorum.voters.", startingStops, "kraft.version cannot be lowered: this quorum needs Kafka 3.9 or later.")
+	recordType = newRule(Stops, AnyRole, atReplay, "record-type",
+		"The metadata log contains a record type that the target Kafka version does not support.",
+		loadingStops,
+		"Wait for a snapshot that no longer contains these records, or use a later Kafka version.")
+	recordVersion = newRule(Stops, AnyRole, atReplay, "record-version",
+		"The metadata log contains a record version that the target Kafka version does not support.",
+		loadingStops,
+		"Wait for a snapshot that no longer contains these records, or use a later Kafka version.")
+	recordLayout = newRule(Stops, AnyRole, atReplay, "record-layout",
+		"The metadata log contains SCRAM credentials in a format that Kafka 3.4 and earlier cannot read.",
+		loadingStops,
+		"Use Kafka 3.5 or later.")
+	featureLevel = newRule(Stops, ControllerRole, atReplay, "feature-level",
+		"The metadata log sets a feature level that the target Kafka version does not support.",
+		loadingStops,
+		"Downgrade the feature level while the current Kafka version is still running, then wait for a snapshot.")
+	bootstrapLevel = newRule(Stops, ControllerRole, atReplay, "bootstrap-level",
+		"A new node was formatted with a feature level that the target Kafka version does not support.",
+		"The controller will exit when it tries to bootstrap the cluster.",
+		"Format the node again for the target Kafka version with 'kraftctl format --portable'.")
+	bootstrapDamaged = newRule(Stops, AnyRole, atBootstrap, "bootstrap-damaged",
+		"bootstrap.checkpoint has no metadata.version record. This can happen after a power failure.",
+		startingStops,
+		"If the metadata log contains records, rename bootstrap.checkpoint. Otherwise, format the node again.")
+	kraftVersionRecord = newRule(Note, ControllerRole, atReplay, "kraft-version-record",
+		"The metadata log shows an attempt to upgrade kraft.version of a static quorum on Kafka 3.9 or 4.0.",
+		"Kafka 3.9 and 4.0 record the upgrade but do not apply it, so the quorum is still static.",
+		"Run 'kraftctl quorum make-dynamic' to convert the quorum to a dynamic quorum.")
+	noVersionSet = newRule(Stops, AnyRole, atReplay, "no-metadata-version",
+		"None of the metadata records that the target Kafka version loads sets metadata.version.",
+		"Kafka 4.0 and later fails to start. Earlier versions assume 3.0-IV1.",
+		"Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9, then wait for a snapshot.")
+	dynamicQuorum = newRule(Stops, AnyRole, atReplay, "dynamic-quorum",
+		"The cluster uses a dynamic quorum, but the target Kafka version supports only static quorums.",
+		startingStops,
+		"Use Kafka 3.9 or later. kraft.version cannot be downgraded.")
 
-	recordsIgnored  = newRule(Hides, ControllerRole, atReplay, "records-ignored", "The release ignores the metadata records of the 0-0 snapshot, and no other file has them.", "The node starts without them.", "The steps that kraftctl preflight shows keep them.")
-	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, "records-not-in-log", "The first metadata records are only in the 0-0 snapshot, and never get into the log.", "Other nodes do not get them, and separate brokers never start.", "For a cluster of several nodes, format with kraftctl format --portable.")
-	zkMigration     = newRule(Hides, ControllerRole, atReplay, "migration-unfinished", "The migration from ZooKeeper is not finished, and the release cannot migrate.", "The cluster loses the brokers that still run on ZooKeeper, and cannot go back.", "Finish the migration on Kafka 3.9 first. kraftctl migrate shows what is missing.")
-	zkBroker        = newRule(Note, ControllerRole, atReplay, "zookeeper-broker", "A broker registered in ZooKeeper mode, and the release does not support that.", "The record does no harm. The broker cannot register again.", "Restart the broker in KRaft mode.")
+	recordsIgnored = newRule(Hides, ControllerRole, atReplay, "records-ignored",
+		"Some metadata records exist only in the bootstrap snapshot (00000000000000000000-0000000000.checkpoint), "+
+			"and the target Kafka version ignores them.",
+		"The node will start without these metadata records.",
+		"Run 'kraftctl preflight' on the log directory and follow the steps that it prints.")
+	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, "records-not-in-log",
+		"The initial metadata records exist only in the bootstrap snapshot (00000000000000000000-0000000000.checkpoint), "+
+			"and the target Kafka version never writes them to the metadata log.",
+		"Other nodes will not receive the records, and broker-only nodes will never start.",
+		"If the cluster has more than one node, format the nodes with 'kraftctl format --portable'.")
+	zkMigration = newRule(Hides, ControllerRole, atReplay, "migration-unfinished",
+		"A ZooKeeper migration is still in progress, but the target Kafka version does not support migration.",
+		"The cluster will lose the brokers that are still in ZooKeeper mode, and the migration cannot be rolled back.",
+		"Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate' to see the remaining steps.")
+	zkBroker = newRule(Note, ControllerRole, atReplay, "zookeeper-broker",
+		"A broker registered in ZooKeeper mode, which the target Kafka version does not support.",
+		"The old registration is harmless, but the broker cannot register in ZooKeeper mode again.",
+		"Restart the broker in KRaft mode.")
 )

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -44,7 +45,7 @@ func (c *checker) metaProperties() error {
 	data, err := c.log.LogDir().ReadFile(metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) && c.inner() {
 		bad.Effect, bad.File = Note, ""
-		bad.Message = "this is only the " + metalog.PartitionDir + ": meta.properties and bootstrap.checkpoint beside it were not checked"
+		bad.Message = "meta.properties and bootstrap.checkpoint were not checked; they are outside " + metalog.PartitionDir
 		c.find(bad)
 		return nil
 	}
@@ -55,27 +56,27 @@ func (c *checker) metaProperties() error {
 			c.NodeID = &p.NodeID
 		}
 	}
-	use, why := read, "and refused"
+	use, why := read, "rejected as invalid"
 	switch version := fmt.Sprintf("version %d", p.Version); {
 	case errors.Is(err, fs.ErrNotExist):
-		use, why = missing, "without it the directory is not formatted"
-		bad.Message, bad.Log = "there is no meta.properties: for Kafka the directory is not formatted", []string{noMeta.of(c.rel)}
-		bad.Fix = "if this is a copy, copy meta.properties, too; otherwise format the directory (kraftctl format)"
+		use, why = missing, "the directory is not formatted"
+		bad.Message, bad.Log = "the file is missing, so Kafka treats the directory as unformatted", []string{noMeta.of(c.rel)}
+		bad.Fix = "If the directory is a copy, copy meta.properties too. Otherwise, run 'kraftctl format' to format it."
 	case err != nil:
 		return err
 	case refused != nil:
-		bad.Message, bad.Fix = "it cannot be read: "+refused.Error(), "kraftctl info says what is wrong with it"
+		bad.Message, bad.Fix = "cannot parse the file: "+refused.Error(), "Run 'kraftctl info' on the directory to see what is wrong with meta.properties."
 	case p.NoNodeID:
-		bad.Message, bad.Log = "it is damaged: it does not say which node the directory belongs to", []string{"Error: node ID not found in " + c.Directory}
-		bad.Fix = "write these lines into it: version=1, cluster.id=… and node.id=…; kraftctl ensure does that for an empty file. The data is still there"
+		bad.Message, bad.Log = "the file is corrupt; it has no node ID", []string{"Error: node ID not found in " + c.Directory}
+		bad.Fix = "Add version=1, cluster.id and node.id to meta.properties. If the file is empty, 'kraftctl ensure' can do this for you. The node's data is not affected."
 	case p.Version == 0 && refusesOldMeta.Contains(c.rel):
-		use, why = misread, version+": that of ZooKeeper mode"
-		bad.Message = fmt.Sprintf("it is of version 0, as in ZooKeeper mode; %s wants version 1 in KRaft mode", c.rel)
+		use, why = misread, version+" (ZooKeeper mode)"
+		bad.Message = fmt.Sprintf("the file has version 0 (ZooKeeper mode), but Kafka %s requires version 1 in KRaft mode", c.rel)
 		bad.Log = []string{"Expected version 1, but got version 0"}
 	case p.DirectoryID != nil && !directoryIDs.Contains(c.rel):
-		why = fmt.Sprintf("%s; %s ignores directory.id and leaves it in place", version, c.rel)
+		why = fmt.Sprintf("%s; Kafka %s ignores directory.id and leaves it in place", version, c.rel)
 	case p.DirectoryID == nil && directoryIDs.Contains(c.rel):
-		why = fmt.Sprintf("%s; %s adds a directory.id when it starts", version, c.rel)
+		why = fmt.Sprintf("%s; Kafka %s adds a directory.id at startup", version, c.rel)
 	default:
 		why = version
 	}
@@ -104,7 +105,8 @@ func (c *checker) quorumState() error {
 	if json.Unmarshal(data, &version) == nil && version.Data > highest {
 		c.quorum, c.newerQuorum = &q, err != nil
 		c.use(shown, misread, fmt.Sprintf("data_version %d", version.Data))
-		bad := quorumState.at(shown, "data_version %d; %s knows it up to %d (3.8 and later write 1 for voters in the log)", version.Data, c.rel, highest)
+		bad := quorumState.at(shown, "the file has data_version %d, but Kafka %s supports at most data_version %d", version.Data, c.rel, highest)
+		bad.Evidence = []string{"Kafka 3.8 and later writes data_version 1 for a dynamic quorum"}
 		bad.Log = []string{fmt.Sprintf(quorumText.of(c.rel), version.Data), noVoters}
 		c.find(bad)
 		return nil
@@ -117,7 +119,8 @@ func (c *checker) quorumState() error {
 	// org.apache.kafka.raft.QuorumState.initialize
 	configured, known := c.node.VoterIDs(), slices.Sorted(slices.Values(q.Voters))
 	if comparesVoters.Contains(c.rel) && len(configured) > 0 && len(known) > 0 && !slices.Equal(configured, known) {
-		bad := votersRefused.at(shown, "its voters are %v, and those of controller.quorum.voters are %v: up to Kafka 3.7 they have to be the same", known, configured)
+		bad := votersRefused.at(shown, "the file lists voters %s, but controller.quorum.voters has %s", text.IDList(known), text.IDList(configured))
+		bad.Evidence = []string{"Kafka 3.7 and earlier requires the two lists to match"}
 		bad.Log = []string{"is different from the voter set read from the state file"}
 		c.find(bad)
 	}
@@ -143,22 +146,22 @@ func isZero(n metalog.Name) bool { return n.Offset == 0 && n.Epoch == 0 }
 func (c *checker) fileUses(v *metalog.Log) {
 	begin, some := v.SnapshotBefore(math.MaxInt64)
 	for _, n := range c.log.Snapshots {
-		use, why := ignored, "there is a newer one"
+		use, why := ignored, "a newer snapshot exists"
 		switch {
 		case some && n == begin:
-			use, why = read, "loading begins with it"
+			use, why = read, "loading starts from this snapshot"
 		case isZero(n):
 			use, why = c.zeroUse()
 		case logFirst.Contains(c.rel) && len(v.Snapshots) == 0:
-			why = fmt.Sprintf("the log begins at offset 0, and %s reads it from there", c.rel)
+			why = fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel)
 		}
 		c.use(c.log.Path(n.Base), use, why)
 	}
 	for i, n := range c.log.Segments {
 		if some && i+1 < len(c.log.Segments) && c.log.Segments[i+1].Offset <= begin.Offset {
-			c.use(c.log.Path(n.Base), ignored, "the snapshot covers it")
+			c.use(c.log.Path(n.Base), ignored, "covered by the snapshot")
 		} else {
-			c.use(c.log.Path(n.Base), read, fmt.Sprintf("from offset %d on", max(n.Offset, begin.Offset)))
+			c.use(c.log.Path(n.Base), read, fmt.Sprintf("starting at offset %d", max(n.Offset, begin.Offset)))
 		}
 	}
 }
@@ -167,28 +170,28 @@ func (c *checker) fileUses(v *metalog.Log) {
 func (c *checker) zeroUse() (use, why string) {
 	switch begins := zeroBegins.Contains(c.rel); {
 	case c.zeroRecords == 0:
-		return read, "for the voters; it has no metadata records"
+		return read, "provides the voters; contains no metadata records"
 	case begins && c.empty():
 		return read, c.beginsLog()
 	case begins:
-		return ignored, "except for the voters: the log has its own records"
+		return ignored, "only the voters are used; the log already has metadata records"
 	case zeroSkipped.Contains(c.rel):
-		return ignored, fmt.Sprintf("except for the voters: %s takes no metadata records from a 0-0 snapshot", c.rel)
+		return ignored, fmt.Sprintf("only the voters are used; Kafka %s skips metadata records in a bootstrap snapshot", c.rel)
 	case logFirst.Contains(c.rel):
-		return ignored, fmt.Sprintf("%s reads the log from offset 0", c.rel)
+		return ignored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel)
 	}
-	return ignored, "there is a newer one"
+	return ignored, "a newer snapshot exists"
 }
 
 // beginsLog returns what becomes of the records that are there to begin the log.
 func (c *checker) beginsLog() string {
 	switch {
 	case !c.empty():
-		return "but not used: the log has its own records"
+		return "not applied; the log already has metadata records"
 	case c.fetches():
-		return "but not used: " + fromLeader
+		return "not applied; " + fromLeader
 	}
-	return "its records begin the log"
+	return "provides the initial metadata records"
 }
 
 func (c *checker) use(file, use, why string) {

@@ -98,7 +98,7 @@ func (s *scan) record(r *metalog.Record) {
 			}
 		}
 		if rec.IsMigratingZkBroker && !release.Migrating.Contains(s.rel) {
-			s.add(r, "RegisterBrokerRecord", zkBroker.at("", "a broker registered in ZooKeeper mode; %s loads the record, but does not support such brokers", s.rel))
+			s.add(r, "RegisterBrokerRecord", zkBroker.at("", "a broker registered in ZooKeeper mode; Kafka %s loads the record but does not support that mode", s.rel))
 		}
 	}
 }
@@ -118,10 +118,10 @@ func (s *scan) decodable(r *metalog.Record) bool {
 	var f Finding
 	switch {
 	case !ok:
-		f = recordType.at("", "%s is a record type that %s does not know", name, s.rel)
+		f = recordType.at("", "Kafka %s does not support %s records", s.rel, name)
 		f.RecordVersion, f.Log = new(version), []string{fmt.Sprintf("Unknown metadata id %d", key)}
 	case name == "UserScramCredentialRecord" && s.rel <= release.V3_4: // its layout changed without a new version
-		f = recordLayout.at("", "%s had another layout up to %s, which cannot read this one", name, release.V3_4)
+		f = recordLayout.at("", "Kafka %s and earlier cannot read the current format of %s", release.V3_4, name)
 		f.Log = []string{"Failed to deserialize record with type 11"}
 	case version > highest:
 		return s.laterVersion(r, name, highest)
@@ -129,7 +129,7 @@ func (s *scan) decodable(r *metalog.Record) bool {
 		return true
 	}
 	if passesOver.Contains(s.rel) && !s.bootstrap {
-		f.Effect, f.Message = Hides, f.Message+"; it logs a fault and skips the whole batch"
+		f.Effect, f.Evidence = Hides, []string{"Kafka will log a fault and skip the whole batch"}
 		s.passed = true // no level in the batch is applied either
 		s.findings = slices.DeleteFunc(s.findings, func(f Finding) bool { return f.applied() > 0 && f.batch == s.batch })
 	}
@@ -138,12 +138,12 @@ func (s *scan) decodable(r *metalog.Record) bool {
 }
 
 func (s *scan) laterVersion(r *metalog.Record, name string, highest int16) bool {
-	f := recordVersion.at("", "version %d of %s; %s knows versions up to %d", r.Version, name, s.rel, highest)
+	f := recordVersion.at("", "%s has version %d, but Kafka %s supports at most version %d", name, r.Version, s.rel, highest)
 	f.RecordVersion = new(r.Version)
 	if refusal, ok := refusals[name]; ok {
 		f.Log = []string{strings.Replace(refusal, "VERSION", fmt.Sprint(r.Version), 1)}
 	} else if fields, ok := unseen[name]; ok {
-		f.Effect, f.Message = Hides, f.Message+" and reads it without "+fields
+		f.Effect, f.Evidence = Hides, []string{"Kafka will read the record but ignore " + fields}
 	}
 	s.add(r, name, f)
 	return f.Effect == Hides
@@ -167,8 +167,7 @@ func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 	}
 	if name == release.KRaftVersionFeature && can.Has(level) {
 		// 3.9 and 4.0 answer that kraft.version was raised, and later releases take it for 0 (seen on 3.9.2 and 4.0.2, then 4.1.2 and 4.4.0).
-		add(kraftVersionRecord.at("", "somebody asked Kafka 3.9 or 4.0 to raise kraft.version to %d: this record is all that they write, "+
-			"and the quorum stays static", level))
+		add(kraftVersionRecord.at("", "an upgrade to kraft.version %d on Kafka 3.9 or 4.0 had no effect; the quorum is still static", level))
 		return
 	}
 	if s.levels[name] = level; level == 0 {
@@ -185,7 +184,7 @@ func (s *scan) level(r *metalog.Record, rec *metadata.FeatureLevelRecord) {
 	if s.first {
 		rule = bootstrapLevel
 	}
-	f := rule.at("", "%s is set to %s; %s supports %s", name, levelText(name, level), s.rel, can)
+	f := rule.at("", "%s is set to %s, but Kafka %s supports %s", name, levelText(name, level), s.rel, levelsText(can))
 	unknown := fmt.Sprintf(unknownLevel.of(s.rel), level, s.rel.LatestMetadataVersion().Level)
 	refusal := fmt.Sprintf("Tried to apply FeatureLevelRecord FeatureLevelRecord(name='%s', featureLevel=%d), but this controller only supports versions %s", name, level, can)
 	switch {
@@ -209,13 +208,22 @@ func levelText(feature string, level int16) string {
 	return fmt.Sprint(level)
 }
 
+// levelsText describes the feature levels that a Kafka version supports.
+func levelsText(levels image.Range) string {
+	if levels.Min == levels.Max {
+		return fmt.Sprintf("only level %d", levels.Min)
+	}
+	return fmt.Sprintf("levels %d to %d", levels.Min, levels.Max)
+}
+
 // inSnapshot is the place of what a snapshot has: it comes first.
 const inSnapshot = -1
 
 // add files a finding about a record of a type with those that say the same.
 func (s *scan) add(r *metalog.Record, recordType string, f Finding) {
 	i := slices.IndexFunc(s.findings, func(known Finding) bool {
-		return known.Message == f.Message && (known.place == inSnapshot) == r.InSnapshot() && (known.RecordVersion == nil || *known.RecordVersion == r.Version)
+		return known.MessageWithEvidence() == f.MessageWithEvidence() && (known.place == inSnapshot) == r.InSnapshot() &&
+			(known.RecordVersion == nil || *known.RecordVersion == r.Version)
 	})
 	if i < 0 {
 		f.Type, f.File, f.batch, f.place, f.phase = recordType, r.File.Path, s.batch, s.base, s.phase(&f)
@@ -265,12 +273,12 @@ func (s *scan) control(r *metalog.Record) {
 	if dynamic.Contains(s.rel) {
 		return
 	}
-	f := dynamicQuorum.at("", "the voters are in the log (kraft.version 1); %s knows only controller.quorum.voters", s.rel)
+	f := dynamicQuorum.at("", "the quorum is dynamic (kraft.version 1), but Kafka %s supports only static quorums", s.rel)
 	f.Feature, f.Level, f.Log = release.KRaftVersionFeature, new(int16(1)), []string{noVoters}
 	if scansFirst.Contains(s.rel) {
 		f.Log = []string{"Next offset -1 must be greater than or equal to 0", noVoters}
 	}
-	f.Fix = "kraft.version cannot be lowered: this quorum needs Kafka 3.9 or later"
+	f.Fix = "Use Kafka 3.9 or later for this quorum, because kraft.version cannot be downgraded."
 	s.add(r, name, f)
 }
 
@@ -284,9 +292,12 @@ const (
 func (s *scan) migration(r *metalog.Record, state int8) {
 	s.findings = slices.DeleteFunc(s.findings, func(f Finding) bool { return f.rule == zkMigration })
 	if (state == migrationRuns || state == migrationWaits) && !release.Migrating.Contains(s.rel) {
-		f := zkMigration.at("", "the migration from ZooKeeper is not finished (%s); %s ignores that and continues in KRaft mode: the cluster loses the brokers that still run on ZooKeeper, and cannot go back",
-			image.Name(image.MigrationStates, state), s.rel)
-		f.Fix = "finish the migration on 3.9 first: kraftctl migrate DIR shows what is missing"
+		f := zkMigration.at("", "the ZooKeeper migration is not finished (state %s)", image.Name(image.MigrationStates, state))
+		f.Evidence = []string{
+			fmt.Sprintf("Kafka %s will ignore the migration and continue in KRaft mode", s.rel),
+			"the cluster will lose the brokers that are still in ZooKeeper mode and cannot be rolled back",
+		}
+		f.Fix = "Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps."
 		s.add(r, "ZkMigrationStateRecord", f)
 	}
 }

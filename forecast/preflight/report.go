@@ -183,14 +183,14 @@ func (r *Report) Add(findings []finding.Finding) {
 }
 
 var verdictWords = map[Verdict]string{
-	Loads: "loads", LoadsIgnoring: "LOADS, BUT IGNORES SOMETHING", Damaged: "IS DAMAGED", Fails: "DOES NOT LOAD", MustNot: "MUST NOT START",
+	Loads: "loads", LoadsIgnoring: "LOADS, BUT IGNORES METADATA", Damaged: "IS DAMAGED", Fails: "DOES NOT LOAD", MustNot: "MUST NOT START",
 }
 
 // Text returns the report for people.
 func (r *Report) Text() string {
 	r = text.Escaped(r)
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s on Kafka %s: %s\n  it would load %s\n", r.name(), r.Release, verdictWords[r.Verdict], r.Reads.text())
+	fmt.Fprintf(&b, "%s on Kafka %s: %s\n  Kafka would load %s\n", r.name(), r.Release, verdictWords[r.Verdict], r.Reads.text())
 	r.findings(&b)
 	text.Table(&b, "\nFeature levels\n", "", r.Features, func(f Feature) string {
 		verdict, can := "", image.Range{Min: f.Lowest, Max: f.Highest}
@@ -200,7 +200,7 @@ func (r *Report) Text() string {
 		case f.Level < can.Min:
 			verdict = "too low"
 		}
-		return fmt.Sprintf("  %s\t%s\t%s supports %s\t%s", f.Name, levelText(f.Name, f.Level), r.Release, can, verdict)
+		return fmt.Sprintf("  %s\t%s\tKafka %s supports %s\t%s", f.Name, levelText(f.Name, f.Level), r.Release, levelsText(can), verdict)
 	})
 	text.Table(&b, "\nFiles\n", "", r.shownFiles(), func(f FileUse) string { return fmt.Sprintf("  %s\t%s\t%s", f.Use, f.File, f.Why) })
 	for i, s := range r.Steps {
@@ -210,21 +210,23 @@ func (r *Report) Text() string {
 		if s.Command != "" {
 			s.Command += "\n     "
 		}
-		mark := map[string]string{Loses: "loses something: ", Impossible: "impossible: "}[s.Risk]
+		mark := map[string]string{Loses: "Loses data or features: ", Impossible: "Not possible: "}[s.Risk]
 		fmt.Fprintf(&b, "  %d. %s%s%s\n", i+1, s.Command, mark, s.Text)
 	}
-	title := fmt.Sprintf("\nWhen all nodes run %s, you can raise these levels (you do not have to)\n", r.Release)
+	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
 	text.Table(&b, title, "", r.Raises, func(x Raise) string {
-		back := "can be lowered again"
+		back := "can be downgraded later"
 		if !x.Back {
-			back = "cannot be lowered again"
+			back = "cannot be downgraded later"
 		}
 		return fmt.Sprintf("  %s\t%s → %s\t%s", x.Name, levelText(x.Name, x.From), levelText(x.Name, x.To), back)
 	})
 	if len(r.Raises) > 0 && len(r.Raises[0].BlockedBy) > 0 {
 		gone := r.Raises[0].BlockedBy
-		fmt.Fprintf(&b, "  Kafka refuses that as long as the registration of %s stays, which no longer votes. If it is gone for good: start an empty controller\n"+
-			"  with that node ID and Kafka %s once, formatted with kraftctl format --no-initial-controllers, and stop it again\n", text.Nodes("controller", gone), r.Release)
+		fmt.Fprintf(&b, "  Kafka will reject the upgrade because of the old registration of %s (no longer in the quorum).\n"+
+			"  If a controller is permanently gone, format an empty controller with its node ID\n"+
+			"  (kraftctl format --no-initial-controllers), start it once on Kafka %s, then stop it.\n",
+			text.Nodes("controller", gone), r.Release)
 	}
 	if len(r.Raises) > 0 && r.Raises[0].Name == release.MetadataVersionFeature {
 		fmt.Fprintf(&b, "  %supgrade --feature metadata.version=%d\n", featuresTool, r.Raises[0].To)
@@ -241,9 +243,9 @@ var blanksAtEnd = text.LazyRegexp(` +\n`)
 
 // sideEffects are what else Kafka changes when a level rises.
 var sideEffects = map[string]string{
-	release.KRaftVersionFeature: "makes a static quorum dynamic. kafka-features.sh upgrade --release-version raises it, too",
-	"eligible.leader.replicas.version": "min.insync.replicas of the cluster becomes what the active controller's server.properties says, 1 without it,\n" +
-		"    and stays so when the level is lowered again",
+	release.KRaftVersionFeature: "converts a static quorum to a dynamic quorum. kafka-features.sh upgrade --release-version also upgrades it",
+	"eligible.leader.replicas.version": "sets the cluster-wide min.insync.replicas to the value in the active controller's\n" +
+		"    server.properties (1 if unset). A later downgrade does not revert that value",
 }
 
 // Line returns the verdict of one release of several, and the first finding that it rests on.
@@ -251,7 +253,7 @@ func (r *Report) Line() string {
 	r = text.Escaped(r)
 	line := fmt.Sprintf("  %-4s  %-28s", r.Release, verdictWords[r.Verdict])
 	if f, _ := r.decisive(); f != nil {
-		line += "  " + f.String()
+		line += "  " + f.where() + f.MessageWithEvidence()
 	}
 	return strings.TrimRight(line, " ") + "\n"
 }
@@ -281,13 +283,13 @@ func (r Reads) text() string {
 	switch r.Bootstrap {
 	case "":
 	case byDefault:
-		parts = append(parts, "no metadata records, and start the log with its own defaults")
+		parts = append(parts, "no metadata records and would initialize the log with its defaults")
 	case byLeader:
-		parts = append(parts, "no metadata records: "+fromLeader)
+		parts = append(parts, "no metadata records; "+fromLeader)
 	case elsewhere:
-		parts = append(parts, "no metadata from here: this is not the node's metadata directory")
+		parts = append(parts, "no metadata records; this is not the node's metadata log directory")
 	default:
-		parts = append(parts, "no metadata records, and start the log with "+r.Bootstrap)
+		parts = append(parts, "no metadata records and would initialize the log from "+r.Bootstrap)
 	}
 	all := strings.Join(parts, ", ")
 	if r.Records > 0 {
@@ -298,23 +300,24 @@ func (r Reads) text() string {
 
 // endsWhom says for which roles a finding is the end.
 var endsWhom = map[string]string{
-	"feature-level":   "a controller stops, also one that is a broker, too; a separate broker logs a fault and never becomes ready",
-	"bootstrap-level": "a controller that founds a cluster stops; a separate broker, and a controller that joins a cluster, do not use the file. --config shows which this node is",
+	"feature-level": "A controller or combined node will exit. A broker-only node will log a fault and never become ready.",
+	"bootstrap-level": "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that join " +
+		"an existing cluster do not use this file. Pass --config to check which applies.",
 }
 
 func (r *Report) findings(b *strings.Builder) {
 	if len(r.Findings) > 0 {
-		b.WriteString("\nFindings, in the order in which the node finds them\n")
+		b.WriteString("\nFindings, in the order that Kafka encounters them\n")
 	}
 	seen := map[string]bool{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		fmt.Fprintf(b, "  %-8s %s%s\n", f.Effect, f.where(), f.Message)
-		for _, line := range f.Details {
+		for _, line := range slices.Concat(f.Evidence, f.Details) {
 			fmt.Fprintf(b, "             %s\n", line)
 		}
 		if len(f.Log) > 0 {
-			fmt.Fprintf(b, "           its log says: %s\n", strings.Join(f.Log, "\n                     or: "))
+			fmt.Fprintf(b, "           Kafka will log: %s\n", strings.Join(f.Log, "\n                       or: "))
 		}
 		if who := endsWhom[f.Rule]; who != "" && f.Role == ControllerRole && !seen[who] {
 			seen[who] = true
@@ -333,7 +336,7 @@ func (f *Finding) where() string {
 	}
 	switch {
 	case f.Offset != nil && f.LastOffset != nil && *f.LastOffset > *f.Offset:
-		parts = append(parts, fmt.Sprintf("offset %d and %d more up to %d", *f.Offset, f.Count-1, *f.LastOffset))
+		parts = append(parts, fmt.Sprintf("%s at offsets %d to %d", text.Count(f.Count, "record"), *f.Offset, *f.LastOffset))
 	case f.Offset != nil:
 		parts = append(parts, fmt.Sprintf("offset %d", *f.Offset))
 	case f.Count > 1:
@@ -357,7 +360,7 @@ func (r *Report) shownFiles() []FileUse {
 			}
 		}
 		if same > most {
-			shown = append(shown, FileUse{fmt.Sprintf("… and %d more", same-most), f.Use, f.Why})
+			shown = append(shown, FileUse{fmt.Sprintf("... and %d more", same-most), f.Use, f.Why})
 		}
 	}
 	return shown

@@ -25,14 +25,14 @@ func (c *checker) steps() {
 	if !c.empty() && slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.phase == atBootstrap && f.Effect == Stops }) {
 		file := c.Directory + "/" + metalog.BootstrapName
 		c.step(fmt.Sprintf("mv %s %s.old", text.ShellQuote(file), text.ShellQuote(file)), Safe,
-			"on every node, while it is stopped: the log has these records by now, but %s still reads the file at every start", c.rel)
+			"Run this on every node while it is stopped. The metadata log no longer needs the file, but Kafka %s reads it at every start.", c.rel)
 	}
 	if c.empty() && slices.ContainsFunc(c.Findings, func(f Finding) bool {
 		return f.applied() > 0 || f.rule == recordLayout || f.rule == recordType || f.rule == recordsIgnored
 	}) {
 		c.step(fmt.Sprintf("kraftctl format --portable --release-version %s -c server.properties -t %s", c.rel, text.ShellQuote(cmp.Or(c.ClusterID, "CLUSTER_ID"))), Safe,
-			"the node has never run: remove the files that formatting wrote, and format it again in a way that %s can read; "+
-				"keep the other flags (--standalone, --initial-controllers, --no-initial-controllers, --add-scram)", c.rel)
+			"The node has never run, so delete the files that formatting created and format it again for Kafka %s. "+
+				"Keep your other flags (--standalone, --initial-controllers, --no-initial-controllers, --add-scram).", c.rel)
 	}
 	for _, f := range c.Findings { // what its rule advises in general is no step
 		if f.Fix != f.rule.Fix && f.Effect != Note && !slices.Contains(c.Steps, Step{Risk: Safe, Text: f.Fix}) {
@@ -40,9 +40,9 @@ func (c *checker) steps() {
 		}
 	}
 	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Effect == Breaks }) {
-		c.step("kraftctl inspect verify "+text.ShellQuote(c.Directory), Safe, "shows what is lost in each damaged file, and what Kafka does about it when it starts")
+		c.step("kraftctl inspect verify "+text.ShellQuote(c.Directory), Safe, "See what is lost in each corrupt file and how Kafka will handle it at startup.")
 	}
-	c.again("check the directory of every node again before you start the new release")
+	c.again("Check the log directory of every node again before you start the target Kafka version.")
 }
 
 func (c *checker) step(command, risk, format string, args ...any) {
@@ -60,34 +60,37 @@ func (c *checker) possible() bool {
 	can, back := supported(c.rel, feature, c.node.UnstableFeatureVersions), lowestFrom(version)
 	if versioned && version < can.Min {
 		c.step(featuresTool+fmt.Sprintf("upgrade --feature metadata.version=%d", can.Min), Safe,
-			"while 3.3 … 3.9 still runs: %s needs at least %s, and the cluster is at %s", c.rel, levelText(feature, can.Min), levelText(feature, version))
-		c.waitForSnapshot("ends after the upgrade of the level")
-		c.again("check again")
+			"Run this while the cluster is still on Kafka 3.3 to 3.9. Kafka %s requires metadata.version %s or "+
+				"later, but the cluster is at %s.",
+			c.rel, levelText(feature, can.Min), levelText(feature, version))
+		c.waitForSnapshot("includes the metadata.version upgrade")
+		c.again("Check the log directory again.")
 		return false
 	}
 	if versioned && back > can.Max {
-		howFar := "cannot be lowered at all"
+		howFar := "cannot be downgraded"
 		if back < version {
-			howFar = fmt.Sprintf("can be lowered to %s and no further", levelText(feature, back))
+			howFar = fmt.Sprintf("cannot be downgraded below %s", levelText(feature, back))
 		}
 		c.step(featuresTool+fmt.Sprintf("downgrade --feature metadata.version=%d", can.Max), Impossible,
-			"metadata.version %s %s, because the format of the records changed there. Kafka answers: %s With --unsafe: %s",
+			"metadata.version %s %s, because that level changed the record format. Kafka responds with %q, or "+
+				"with %q if you pass --unsafe.",
 			levelText(feature, version), howFar, refusedSafe, refusedUnsafe)
 	}
 	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.rule == dynamicQuorum }) {
-		c.step(featuresTool+"downgrade --feature kraft.version=0", Impossible, "Kafka answers: "+refusedKRaft)
+		c.step(featuresTool+"downgrade --feature kraft.version=0", Impossible, "Kafka responds with %q", refusedKRaft)
 	}
 	if len(c.Steps) == 0 {
 		return true
 	}
-	stay := "stay on the present release"
+	stay := "Stay on the current Kafka version."
 	if i := slices.IndexFunc(release.All(), c.supportsAll); i >= 0 {
-		stay = fmt.Sprintf("stay on %s or later", release.All()[i])
+		stay = fmt.Sprintf("Stay on Kafka %s or later.", release.All()[i])
 	}
 	c.step("", Safe, "%s", stay)
-	c.step("kraftctl restore BACKUP.tar.zst DIR", Loses, "restore a backup from before the upgrade on all controllers: all later changes are lost")
+	c.step("kraftctl restore BACKUP.tar.zst DIR", Loses, "Alternatively, restore a pre-upgrade backup on all controllers. All later changes are permanently lost.")
 	c.step("kraftctl export topics "+text.ShellQuote(c.Directory)+" --output commands", Loses,
-		"or create a new cluster with %s, recreate topics, configs, ACLs, quotas and users there, and copy the data", c.rel)
+		"Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, quotas and users, and copy the data.", c.rel)
 	return false
 }
 
@@ -102,7 +105,7 @@ func (c *checker) supportsAll(r release.Release) bool {
 
 func (c *checker) lower() bool {
 	var features, texts []string
-	risk, accepted := Safe, "; Kafka accepts it, no record is lost"
+	risk, accepted := Safe, " Kafka allows this downgrade, and no records are lost."
 	for _, f := range c.Features {
 		if f.Name == release.KRaftVersionFeature || f.Level <= f.Highest {
 			continue
@@ -110,18 +113,19 @@ func (c *checker) lower() bool {
 		features = append(features, "--feature "+text.ShellQuote(fmt.Sprintf("%s=%d", f.Name, f.Highest)))
 		for _, l := range losses {
 			if l.feature == f.Name && f.Highest < l.below && l.below <= f.Level {
-				texts = append(texts, "; "+f.Name+": "+l.text)
+				texts = append(texts, " Downgrading "+f.Name+" means that "+l.text+".")
 				risk = Loses
 			}
 		}
 		if !slices.ContainsFunc(release.All(), func(r release.Release) bool { return supported(r, f.Name, true).Has(f.Level) }) {
-			texts = append(texts, fmt.Sprintf("; %s: level %d belongs to a release that this kraftctl does not know, so whether it can be lowered, and what is lost, is not known either", f.Name, f.Level))
+			texts = append(texts, fmt.Sprintf(" %s level %d is newer than this kraftctl build, "+
+				"so it is unknown whether it can be downgraded and what would be lost.", f.Name, f.Level))
 			risk, accepted = Loses, ""
 		}
 	}
 	if len(features) > 0 {
 		c.step(featuresTool+"downgrade "+strings.Join(features, " "), risk,
-			"while the present release still runs on all nodes (the older one cannot do it)%s%s", accepted, strings.Join(texts, ""))
+			"Run this while all nodes are still on the current Kafka version; the older version cannot do it.%s%s", accepted, strings.Join(texts, ""))
 	}
 	return len(features) > 0
 }
@@ -139,21 +143,23 @@ func (c *checker) snapshot(lowered bool) {
 	}
 	switch {
 	case lowered:
-		c.waitForSnapshot("ends after the downgrade of the levels")
+		c.waitForSnapshot("includes the feature level downgrade")
 	case last >= 0:
 		c.waitForSnapshot(fmt.Sprintf("ends after offset %d", last))
 	case ofSnapshot:
-		c.waitForSnapshot("is newer than the one that is read")
+		c.waitForSnapshot("is newer than the current one")
 	}
 }
 
 func (c *checker) waitForSnapshot(when string) {
 	more := ""
 	if logFirst.Contains(c.rel) {
-		more = fmt.Sprintf("; then wait until the segments before it are deleted (metadata.max.retention.ms, 7 days), because %s reads a log from offset 0 as long as it begins there", c.rel)
+		more = fmt.Sprintf(" Then wait until the older segments are deleted (metadata.max.retention.ms, 7 days by default), "+
+			"because Kafka %s replays the log from offset 0 as long as that offset exists.", c.rel)
 	}
-	c.step("", Safe, "wait until every node has written a snapshot that %s, because the log before it still has records that %s refuses. "+
-		"Kafka writes one every hour (metadata.log.max.snapshot.interval.ms) or 20 MiB (metadata.log.max.record.bytes.between.snapshots)%s", when, c.rel, more)
+	c.step("", Safe, "Wait until every node has written a snapshot that %s, because Kafka %s rejects some of the earlier records. "+
+		"By default, Kafka writes a snapshot every hour (metadata.log.max.snapshot.interval.ms) "+
+		"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots).%s", when, c.rel, more)
 }
 
 func (c *checker) raises() {
@@ -224,12 +230,12 @@ var losses = []struct {
 	below   int16
 	text    string
 }{
-	{"transaction.version", 2, "producers no longer use transactions of the second version (KIP-890), which fence stray writes of an earlier transaction"},
+	{"transaction.version", 2, "producers no longer use transaction protocol version 2 (KIP-890), which fences late writes from an earlier transaction"},
 	{"transaction.version", 1, "transaction state is written in the old format"},
-	{"group.version", 1, "consumers with group.protocol=consumer (KIP-848) can no longer join; their groups have to use the classic protocol"},
-	{"eligible.leader.replicas.version", 1, "eligible leader replicas (KIP-966) are no longer kept: after the loss of all in-sync replicas only an unclean election is left"},
-	{"share.version", 2, "dead-letter queues of share groups end"},
-	{"share.version", 1, "share groups (KIP-932) end"},
+	{"group.version", 1, "consumers with group.protocol=consumer (KIP-848) can no longer join and must use the classic protocol"},
+	{"eligible.leader.replicas.version", 1, "eligible leader replicas (KIP-966) are no longer tracked, so losing all in-sync replicas requires an unclean election"},
+	{"share.version", 2, "dead-letter queues for share groups are disabled"},
+	{"share.version", 1, "share groups (KIP-932) are disabled"},
 	{"streams.version", 1, "Kafka Streams applications with group.protocol=streams (KIP-1071) can no longer join"},
 }
 
@@ -243,8 +249,9 @@ func (c *checker) believe() {
 		f := &c.Findings[i]
 		if f.Feature == release.MetadataVersionFeature && f.Level != nil && *f.Level > defaultLevel(c.rel) && *f.Level <= highest {
 			f.Effect, f.Log = Note, nil
-			f.Message = fmt.Sprintf("metadata.version %s is newer than Kafka %s, the newest that this kraftctl knows; the node has registered that it supports it",
+			f.Message = fmt.Sprintf("metadata.version %s is newer than Kafka %s, the latest version that kraftctl supports",
 				levelText(f.Feature, *f.Level), release.Newest())
+			f.Evidence = []string{"the node's registration shows that it supports this level"}
 		}
 	}
 }

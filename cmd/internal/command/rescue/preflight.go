@@ -46,17 +46,25 @@ func NewPreflight(app *cli.App) *cobra.Command {
 	var opts preflightOptions
 	cmd := &cobra.Command{
 		Use:   "preflight [DIR]... [-c FILE]... [--kafka-version RELEASE]",
-		Short: "Predict whether nodes start, and whether a Kafka release can load a metadata directory",
-		Long: `Predict what Kafka does when nodes start. Give the configurations of one node, or of all nodes that start together, on the machine with their disks:
-preflight says which nodes start, which refuse and with which message, which wait forever, who can lead the controllers, and which topics and
-records would be lost. Controllers that are not among them are asked over the network.
+		Short: "Predict whether nodes will start, or whether a Kafka version can load their data",
+		Long: `Predict what will happen when nodes start. Run preflight before a start, an upgrade or a downgrade.
 
-With a log directory DIR, check whether a release can load it, before an upgrade or a downgrade: which records and feature levels stop it, the message
-you would find in the node's log, and what to do. For an upgrade, it also shows which levels you can raise afterwards, and which of them you can lower
-again. DIR can also be a directory with several, an archive, a backup or a running cluster. The node can be running. With --config, the configuration
-is checked, too. With --kafka-version all, or if no Kafka version is specified or detected, you get one line for each version.
+With configuration files, preflight simulates starting those nodes together. Run it on the machine
+that has their disks. Controllers that you do not list are queried over the network. It reports:
+  - which nodes will start, which will exit (with Kafka's error), and which will wait indefinitely
+  - which controller can be elected leader
+  - which topics and records would be lost
 
-Exit codes: 0 all nodes start and nothing is lost, or the release loads every directory; 1 not so, or a file is damaged; 2 wrong arguments or input.`,
+With a log directory (DIR), preflight checks whether a Kafka version can load it. It reports:
+  - the records and feature levels that prevent loading, Kafka's error, and the steps to fix it
+  - which feature levels you can upgrade afterward, and whether you can downgrade them again
+
+DIR can also be a parent of several log directories, an archive, a backup archive or a running
+cluster. The node can be running. Add --config to check its configuration file too. With
+--kafka-version all, or if no version is specified or detected, it prints one line per version.
+
+Exit codes: 0 all nodes will start without data loss, or every directory loads; 1 a problem or a
+corrupt file was found; 2 invalid arguments or input.`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
   kraftctl preflight /var/lib/kafka --kafka-version 4.4
@@ -83,8 +91,8 @@ Exit codes: 0 all nodes start and nothing is lost, or the release loads every di
 		},
 	}
 	cmd.Flags().StringVar(&opts.kafkaVersion, "kafka-version", "",
-		fmt.Sprintf("the `release` that is started, %s … %s, or all (default: the detected version; for a directory, all if none is detected)", release.Oldest(), release.Newest()))
-	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "the server.properties `file` of a node; also taken as an argument (repeatable)")
+		fmt.Sprintf("Kafka `version` to check: %s to %s, or all (default: the detected version; for a directory, all if none is detected)", release.Oldest(), release.Newest()))
+	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "server.properties `file` of a node; can also be passed as an argument (repeatable)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
@@ -177,10 +185,12 @@ func preflightText(reports []*preflight.Report, releases int) string {
 
 func runForecast(app *cli.App, opts *preflightOptions) error {
 	if len(opts.configs) == 0 {
-		return cli.UsageError(errors.New("nothing is given to check"), "name the configurations of the nodes that start, or a log directory: kraftctl preflight -c server.properties")
+		return cli.UsageError(errors.New("missing configuration file or log directory"),
+			"pass the configuration file of each node to start, or a log directory: kraftctl preflight -c server.properties")
 	}
 	if opts.kafkaVersion == allReleases {
-		return cli.UsageError(errors.New("whether nodes start is asked for one release"), "name it with --kafka-version; a log directory alone can be checked for all")
+		return cli.UsageError(errors.New("--kafka-version all requires a log directory"),
+			"pass a single version with --kafka-version, or pass a log directory to check against all versions")
 	}
 	r, err := app.KafkaRelease(opts.kafkaVersion, opts.configs...)
 	if err != nil {
@@ -198,7 +208,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 			return err
 		}
 		if filepath.Base(file) == metaprops.Name || !config.OfNode(read.Text) {
-			return cli.UsageError(fmt.Errorf("%s is no configuration of a node", file), "give the server.properties of a node, or its log directory")
+			return cli.UsageError(fmt.Errorf("%s is not a Kafka server configuration file", file), "pass the node's server.properties or its log directory")
 		}
 		start := forecast.Start{Verdict: read.Check(r)}
 		if lock, user, err := lockNode(start.Verdict.Node.MetadataLogDir); err == nil && user == "" {
@@ -234,7 +244,7 @@ func unknownHosts(nodes []forecast.Start) (unknown []finding.Skipped) {
 			}
 			asked[v.Host] = true
 			if _, err := net.DefaultResolver.LookupHost(ctx, v.Host); err != nil {
-				unknown = append(unknown, finding.Skipped{What: fmt.Sprintf("whether controller %d is found", v.ID), Because: err.Error()})
+				unknown = append(unknown, finding.Skipped{What: fmt.Sprintf("the host name of controller %d", v.ID), Because: err.Error()})
 			}
 		}
 	}
@@ -313,11 +323,11 @@ func forecastText(app *cli.App, r *forecast.Forecast) string {
 	})
 	for _, n := range r.Nodes {
 		if n.Kafka != "" {
-			fmt.Fprintf(&b, "the log of node %d says: %s\n", n.NodeID, n.Kafka)
+			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.Kafka)
 		}
 	}
 	if r.Leader != nil {
-		fmt.Fprintf(&b, "node %d can lead the controllers, and goes on at offset %d\n", r.Leader.NodeID, r.Leader.EndOffset)
+		fmt.Fprintf(&b, "Node %d can be elected quorum leader; its metadata log will continue at offset %d.\n", r.Leader.NodeID, r.Leader.EndOffset)
 	}
 	for _, one := range r.NotChecked {
 		fmt.Fprintf(&b, "not checked: %s: %s\n", one.What, one.Because)
