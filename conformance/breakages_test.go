@@ -63,7 +63,7 @@ func restart(id int, change func(p *patients, n *node)) func(*testing.T, *patien
 
 var breakages = []breakage{
 	{
-		name: "fewer brokers than consumer groups need", breaks: nothing, first: "internal-topic-needs-brokers: no consumer group can work: __consumer_offsets needs 3 brokers, and the cluster has 2",
+		name: "fewer brokers than consumer groups need", breaks: nothing, first: "internal-topic-needs-brokers: offsets.topic.replication.factor is 3, but the cluster has only 2 brokers",
 		cure: func(t *testing.T, p *patients) {
 			p.start(t, p.late)
 			p.nodes = append(p.nodes, p.late)
@@ -75,7 +75,7 @@ var breakages = []breakage{
 		name: "a password that was changed in one file", breaks: restart(13, func(_ *patients, n *node) {
 			const key = "listener.name.internal.plain.sasl.jaas.config"
 			n.set(key, strings.ReplaceAll(n.property(key), storePassword, "rotated-"+storePassword))
-		}), first: "broker-login-refused: node 13 copies nothing from node 11 and node 12", cure: restart(13, nil), always: true, secured: true,
+		}), first: "broker-login-refused: node 13 cannot replicate from brokers 11 and 12", cure: restart(13, nil), always: true, secured: true,
 	},
 	{
 		name: "the advertised address of another broker", breaks: restart(13, func(p *patients, n *node) {
@@ -84,7 +84,7 @@ var breakages = []breakage{
 	},
 	{
 		name: "a broker that was stopped", breaks: func(t *testing.T, p *patients) { p.ask(t, "stop 13") },
-		first: "not-ready: node 13 does not run", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+		first: "not-ready: node 13 is not running", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
 	},
 	{
 		name: "a disk that is gone", breaks: func(t *testing.T, p *patients) {
@@ -92,7 +92,7 @@ var breakages = []breakage{
 			if err := os.RemoveAll(p.node(13).logDir); err != nil {
 				t.Fatal(err)
 			}
-		}, first: "directory-not-formatted: there is no such directory", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+		}, first: "directory-not-formatted: the log directory does not exist", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
 	},
 	{
 		name: "a spoiled file of a partition", breaks: func(t *testing.T, p *patients) {
@@ -108,13 +108,13 @@ var breakages = []breakage{
 	},
 	{
 		name: "a value that was set in the cluster", breaks: func(t *testing.T, p *patients) { p.set(t, "num.io.threads", "4", 13) },
-		first: "overridden-configuration: node 13 uses values that are set in the cluster",
+		first: "overridden-configuration: dynamic broker configs override the configuration file of node 13",
 	},
 	{
 		name: "brokers in place of controllers", breaks: restart(13, func(p *patients, n *node) {
 			n.set("controller.quorum.bootstrap.servers", p.node(11).address()+","+p.node(12).address())
 			n.set("initial.broker.registration.timeout.ms", "5000")
-		}), first: "broker-for-controller: a broker listens at", cure: func(t *testing.T, p *patients) {
+		}), first: "broker-for-controller: node 13 expects a controller at", cure: func(t *testing.T, p *patients) {
 			eventually(t, "the broker gives up", func() error {
 				if text, err := os.ReadFile(p.node(13).conf + ".log"); err != nil || !strings.Contains(string(text), "failed to start") {
 					return errors.New("it does not")
@@ -155,7 +155,7 @@ var breakages = []breakage{
 				produce(t, client, "slow", strings.Repeat("slow", 100_000))
 			}
 			p.start(t, p.node(13))
-		}, first: "replicas-not-in-sync: broker 13 runs, and its replicas of 1 partition",
+		}, first: "replicas-not-in-sync: broker 13 is running but is out of sync for 1 partition",
 	},
 	{
 		name: "one of two disks that failed", breaks: restart(13, func(_ *patients, n *node) {
@@ -163,7 +163,7 @@ var breakages = []breakage{
 			if err := errors.Join(os.Mkdir(n.logDir+"2", 0o755), os.WriteFile(filepath.Join(n.logDir+"2", "meta.properties"), []byte("version=1\nnode.id=x\n"), 0o644)); err != nil {
 				panic(err)
 			}
-		}), first: "meta-properties-damaged: Unable to read node.id", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
+		}), first: "meta-properties-damaged: cannot read meta.properties: Unable to read node.id", cure: func(t *testing.T, p *patients) { p.start(t, p.node(13)) },
 	},
 }
 
@@ -261,7 +261,7 @@ func (p *patients) suffer(t *testing.T, b *breakage) {
 		return nil
 	})
 	ill := d.Findings[0]
-	if strings.HasPrefix(ill.Fix, "stop node 13") {
+	if strings.HasPrefix(ill.Fix, "Stop node 13") {
 		p.ask(t, "stop 13")
 	}
 	if command := printedFix.FindStringSubmatch(ill.Fix); command != nil {

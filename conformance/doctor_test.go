@@ -17,7 +17,10 @@ import (
 )
 
 // symptom is a finding of doctor.
-type symptom struct{ Rule, Severity, Message, File, Fix string }
+type symptom struct {
+	Rule, Severity, Message, File, Fix string
+	Evidence                           []string
+}
 
 // diagnosis is what 'kraftctl doctor --output json' says.
 type diagnosis struct {
@@ -25,12 +28,13 @@ type diagnosis struct {
 	NotChecked []struct{ What, Because string }
 }
 
-// first is the first finding in short.
+// first returns the rule, headline and evidence of the first finding, separated by colons.
 func (d *diagnosis) first() string {
 	if len(d.Findings) == 0 {
 		return "nothing found"
 	}
-	return d.Findings[0].Rule + ": " + d.Findings[0].Message
+	f := d.Findings[0]
+	return strings.Join(append([]string{f.Rule, f.Message}, f.Evidence...), ": ")
 }
 
 // doctor examines the nodes of some configurations, which are all on this machine.
@@ -87,22 +91,22 @@ func rewrite(name, old, with string) func(*testing.T, *node) {
 var illnesses = []illness{
 	{
 		"the disk of another cluster", rewrite("data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ"),
-		"INCONSISTENT_CLUSTER_ID", "other-cluster: node 12 is formatted for cluster XcZ",
-		"other-cluster: node 12 is formatted for cluster XcZ", true,
+		"INCONSISTENT_CLUSTER_ID", "other-cluster: node 12 has cluster ID XcZ",
+		"other-cluster: node 12 has cluster ID XcZ", true,
 	},
 	{
 		"a lost meta.properties", func(t *testing.T, n *node) {
 			if err := os.Remove(filepath.Join(n.logDir, "meta.properties")); err != nil {
 				t.Fatal(err)
 			}
-		}, "No readable meta.properties", "directory-not-formatted: its meta.properties is gone", "directory-not-formatted: its meta.properties is gone", true,
+		}, "No readable meta.properties", "directory-not-formatted: the log directory contains data but no meta.properties", "directory-not-formatted: the log directory contains data but no meta.properties", true,
 	},
 	{
 		"a disk that is not mounted", func(t *testing.T, n *node) {
 			if err := errors.Join(os.RemoveAll(n.logDir), os.Mkdir(n.logDir, 0o750)); err != nil {
 				t.Fatal(err)
 			}
-		}, "No readable meta.properties", "directory-not-formatted: it is empty", "directory-not-formatted: it is empty", false,
+		}, "No readable meta.properties", "directory-not-formatted: the log directory is empty", "directory-not-formatted: the log directory is empty", false,
 	},
 	{
 		"a configuration that Kafka refuses",
@@ -210,7 +214,7 @@ func TestDoctor(t *testing.T) {
 	})
 
 	rewrite("server.properties", "num.io.threads=2", "num.io.threads=3")(t, patient)
-	const changed = "edited-configuration: the file of node 12 has changed since the node started: num.io.threads (2, in the file 3)"
+	const changed = "edited-configuration: the configuration file of node 12 was changed after the node started: num.io.threads (2, in the file 3)"
 	if got := doctor(t, nodes).first(); got != changed {
 		t.Error(got)
 	}
@@ -224,7 +228,7 @@ func TestDoctor(t *testing.T) {
 		}
 	}
 	alter(kadm.SetConfig)
-	const set = "overridden-configuration: node 12 uses values that are set in the cluster, not those in its file: num.io.threads (4, "
+	const set = "overridden-configuration: dynamic broker configs override the configuration file of node 12: num.io.threads (4, "
 	eventually(t, "doctor sees that", func() error {
 		if got := doctor(t, nodes).first(); !strings.HasPrefix(got, set) {
 			return errors.New(got)
@@ -324,7 +328,7 @@ func TestDoctorCertificates(t *testing.T) {
 	})
 	for name, c := range map[string]struct{ args, want string }{
 		"expired":   {"-startdate -20d -validity 10", "expired on"},
-		"untrusted": {"", "node 1 does not trust the certificate of node 11"},
+		"untrusted": {"", "node 1 does not trust the client certificate of node 11"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodes[1].stop(t)

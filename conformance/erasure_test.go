@@ -165,7 +165,9 @@ func TestEmptyDiskAfterOutage(t *testing.T) {
 		return nil
 	})
 	t.Logf("ensure: exit %d\n%s", said.code, said.stderr)
-	if said.code != 3 || !strings.Contains(said.stderr, "start brokers 11 and 12 first") {
+	asksForOthers := strings.Contains(said.stderr, "make sure that brokers 11 and 12 are running") ||
+		strings.Contains(said.stderr, "first start brokers 11 and 12")
+	if said.code != 3 || !asksForOthers {
 		t.Fatal("ensure does not ask for the other brokers first")
 	}
 	e.startOthers(t, again)

@@ -139,7 +139,7 @@ func (c *trial) compare(t *testing.T) {
 	chance := false
 	for _, f := range c.said.Findings {
 		fmt.Fprintf(&found, "\n  %s %s: %s", f.Severity, f.Rule, f.Message)
-		chance = chance || slices.Contains(byChance, f.Rule) || strings.Contains(f.Message, "a matter of chance")
+		chance = chance || slices.Contains(byChance, f.Rule) || f.Rule == "never-joins" && strings.Contains(f.Message, "will not join the cluster if ")
 	}
 	t.Logf("seed %s: %v of %s: %s\n Kafka: %s: %s\n kraftctl: fine %t%s", c.ID, c.Nodes, c.Base, strings.Join(c.Changes, "; "), c.Outcome, c.Message, c.fine, found.String())
 	if c.fine != (c.Outcome == "starts") && c.Free == "" && (c.fine || !chance) {

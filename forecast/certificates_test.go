@@ -41,11 +41,11 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 		{"certificates for both", "kafka", 1, []x509.ExtKeyUsage{serverOnly, x509.ExtKeyUsageClientAuth}, required, ""},
 		{"certificates of servers where clients may show one", "kafka", 1, []x509.ExtKeyUsage{serverOnly}, "ssl.client.auth=requested\n", "incompatible key usage"},
 		{"old certificates", "kafka", -1, nil, "", "has expired"},
-		{"another name", "kafka.example.com", 1, nil, "", "is not for kafka, where node 1 looks for it"},
+		{"another name", "kafka.example.com", 1, nil, "", "does not match the host kafka, which node 1 connects to"},
 		{"another name that nobody checks", "kafka.example.com", 1, nil, "ssl.endpoint.identification.algorithm=\n", ""},
 		{"the right super user", "kafka", 1, nil, required + authorizer + "User:CN=kafka,OU=Ops,O=Acme\n", ""},
-		{"a super user with blanks", "kafka", 1, nil, required + authorizer + "User:CN=kafka, OU=Ops, O=Acme\n", "denies User:CN=kafka,OU=Ops,O=Acme"},
-		{"a super user whom nobody asks for a certificate", "kafka", 1, nil, authorizer + "User:CN=kafka,OU=Ops,O=Acme\n", "denies User:ANONYMOUS"},
+		{"a super user with blanks", "kafka", 1, nil, required + authorizer + "User:CN=kafka, OU=Ops, O=Acme\n", "will deny requests from node 2 (principal User:CN=kafka,OU=Ops,O=Acme)"},
+		{"a super user whom nobody asks for a certificate", "kafka", 1, nil, authorizer + "User:CN=kafka,OU=Ops,O=Acme\n", "will deny requests from node 2 (principal User:ANONYMOUS)"},
 		{"rules for the names of users", "kafka", 1, nil, required + "ssl.principal.mapping.rules=RULE:^CN=(.*?),.*$/$1/\n" + authorizer + "User:kafka\n", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 				t.Fatal(err)
 			}
 			says := func(r *forecast.Forecast, what string) bool {
-				return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return strings.Contains(f.Message, what) })
+				return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return strings.Contains(f.MessageWithEvidence(), what) })
 			}
 			if r.Fine() != (test.want == "") || test.want != "" && !says(r, test.want) {
 				t.Errorf("want %q, got %+v", test.want, r.Findings)
@@ -74,7 +74,7 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 			if test.hours < 0 {
 				want = "expired on"
 			}
-			if strings.Contains(want, "denies") {
+			if strings.Contains(want, "will deny") {
 				return // that is no fault of the certificates
 			}
 			if of := forecast.Certificates(facts.Nodes, time.Now()); !says(of, want) {

@@ -37,7 +37,7 @@ func TestFailedDisk(t *testing.T) {
 		t.Errorf("disks have failed on %v", found)
 	}
 	f := disks.Failed(state.Brokers[11], state)
-	if f == nil || !strings.Contains(f.Message, "replica of orders-0, on a disk") || !strings.Contains(f.Fix, `[{"topic":"orders","partition":0}]`) {
+	if f == nil || !strings.Contains(f.MessageWithEvidence(), "on a failed disk (partitions: orders-0)") || !strings.Contains(f.Fix, `[{"topic":"orders","partition":0}]`) {
 		t.Errorf("broker 11: %+v", f)
 	}
 	if f := disks.Failed(state.Brokers[12], state); f != nil {

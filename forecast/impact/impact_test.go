@@ -144,12 +144,12 @@ func TestNext(t *testing.T) {
 	}{
 		"a controller first":   {whole(), nil, []int32{1}, "node 1 (controller) next"},
 		"the next":             {whole(), []int32{1, 2}, []int32{3}, "node 3"},
-		"a replica is missing": {behind, nil, nil, "node 12 is missing in 1 partition"},
+		"a replica is missing": {behind, nil, nil, "broker 12 is not in the ISR of 1 partition"},
 		"a voter is silent":    {silent, nil, nil, "node 3 is down"},
 		"a former controller":  {removed, []int32{1, 2, 3, 11, 12, 13}, nil, "all nodes have restarted"},
 		"a broker left behind": {gone, []int32{1, 2, 3, 11, 12}, nil, "all nodes have restarted"},
 		"the only replica":     {alone, []int32{1, 2, 3}, []int32{12}, "node 12"},
-		"the least loss":       {alone, []int32{1, 2, 3, 12, 13}, []int32{11}, "something stops meanwhile: 1 partition goes offline"},
+		"the least loss":       {alone, []int32{1, 2, 3, 12, 13}, []int32{11}, "will affect availability: 1 partition will go offline"},
 	} {
 		restarted := map[int32]bool{}
 		for _, id := range c.done {

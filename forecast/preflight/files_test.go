@@ -20,67 +20,67 @@ var fileCases = []struct {
 	files          []string
 }{
 	{"a log", "4.4", made(nil, batch(1, mv(7))), []string{
-		"read meta.properties: version 1; 4.4 adds a directory.id when it starts", "read 00000000000000000000.log: from offset 0 on",
+		"read meta.properties: version 1; Kafka 4.4 adds a directory.id at startup", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"directory.id", "3.7 4.4", made(map[string]string{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}), []string{"read meta.properties: version 1"}},
 	{"directory.id for an old release", "3.3 3.6", made(map[string]string{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}), []string{
-		"read meta.properties: version 1; % ignores directory.id and leaves it in place",
+		"read meta.properties: version 1; Kafka % ignores directory.id and leaves it in place",
 	}},
 	{"no meta.properties", "3.3 4.4", made(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
-		"missing meta.properties: without it the directory is not formatted", "read 00000000000000000000.log: from offset 0 on",
+		"missing meta.properties: the directory is not formatted", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"a broken meta.properties", "4.4", made(map[string]string{"meta.properties": "version=1\n"}, batch(1, mv(7))), []string{
-		"read meta.properties: and refused", "read 00000000000000000000.log: from offset 0 on",
+		"read meta.properties: rejected as invalid", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"meta.properties of ZooKeeper mode", "3.3", made(map[string]string{"meta.properties": "version=0\nbroker.id=1\n"}, batch(1, mv(7))), []string{
-		"misread meta.properties: version 0: that of ZooKeeper mode", "read 00000000000000000000.log: from offset 0 on",
+		"misread meta.properties: version 0 (ZooKeeper mode)", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"quorum-state", "3.3 3.7", made(map[string]string{quorumState: staticState}), []string{"read quorum-state: data_version 0"}},
 	{"quorum-state of 3.8", "3.3 3.7", made(map[string]string{quorumState: dynamicState}), []string{"misread quorum-state: data_version 1"}},
 	{"quorum-state of 3.8 for 3.8", "3.8 4.4", made(map[string]string{quorumState: dynamicState}), []string{"read quorum-state: data_version 1"}},
-	{"bootstrap.checkpoint without a log", "3.3 4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}), []string{"read bootstrap.checkpoint: its records begin the log"}},
+	{"bootstrap.checkpoint without a log", "3.3 4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}), []string{"read bootstrap.checkpoint: provides the initial metadata records"}},
 	{"bootstrap.checkpoint with a log", "3.3 4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}, batch(1, mv(7))), []string{
-		"read bootstrap.checkpoint: but not used: the log has its own records", "read 00000000000000000000.log: from offset 0 on",
+		"read bootstrap.checkpoint: not applied; the log already has metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"bootstrap.checkpoint with a 0-0 snapshot", "4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
-		"ignored bootstrap.checkpoint: the 0-0 snapshot has metadata records", "read 00000000000000000000-0000000000.checkpoint: its records begin the log",
+		"ignored bootstrap.checkpoint: the bootstrap snapshot contains the initial metadata records", "read 00000000000000000000-0000000000.checkpoint: provides the initial metadata records",
 	}},
 	{"the same on 4.3", "4.3", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
-		"read bootstrap.checkpoint: its records begin the log", "ignored 00000000000000000000-0000000000.checkpoint: except for the voters: 4.3 takes no metadata records from a 0-0 snapshot",
+		"read bootstrap.checkpoint: provides the initial metadata records", "ignored 00000000000000000000-0000000000.checkpoint: only the voters are used; Kafka 4.3 skips metadata records in a bootstrap snapshot",
 	}},
 	{"the same on 4.2", "3.6 4.2", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
-		"read bootstrap.checkpoint: but not used: the log has its own records", "read 00000000000000000000-0000000000.checkpoint: loading begins with it",
+		"read bootstrap.checkpoint: not applied; the log already has metadata records", "read 00000000000000000000-0000000000.checkpoint: loading starts from this snapshot",
 	}},
 	{"the same on 3.5", "3.3 3.5", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
-		"read bootstrap.checkpoint: its records begin the log", "ignored 00000000000000000000-0000000000.checkpoint: % reads the log from offset 0",
+		"read bootstrap.checkpoint: provides the initial metadata records", "ignored 00000000000000000000-0000000000.checkpoint: Kafka % replays the log from offset 0 instead",
 	}},
 	{"a 0-0 snapshot with a log", "4.4", made(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, mv(7))), []string{
-		"ignored 00000000000000000000-0000000000.checkpoint: except for the voters: the log has its own records", "read 00000000000000000000.log: from offset 0 on",
+		"ignored 00000000000000000000-0000000000.checkpoint: only the voters are used; the log already has metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"a 0-0 snapshot of voters", "4.3 4.4", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(7))), []string{
-		"read 00000000000000000000-0000000000.checkpoint: for the voters; it has no metadata records", "read 00000000000000000000.log: from offset 0 on",
+		"read 00000000000000000000-0000000000.checkpoint: provides the voters; contains no metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"a 0-0 snapshot and a newer one", "3.6 4.2", made(map[string]string{zeroSnapshot: snapshotOf(mv(7)), snapshot(3): snapshotOf(mv(7))}), []string{
-		"ignored 00000000000000000000-0000000000.checkpoint: there is a newer one", "read 00000000000000000003-0000000001.checkpoint: loading begins with it",
+		"ignored 00000000000000000000-0000000000.checkpoint: a newer snapshot exists", "read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot",
 	}},
 	{"two snapshots and three segments", "3.3 3.5", rolled(0), []string{
-		"ignored 00000000000000000002-0000000001.checkpoint: the log begins at offset 0, and % reads it from there",
-		"ignored 00000000000000000004-0000000001.checkpoint: the log begins at offset 0, and % reads it from there",
-		"read 00000000000000000000.log: from offset 0 on", "read 00000000000000000003.log: from offset 3 on", "read 00000000000000000005.log: from offset 5 on",
+		"ignored 00000000000000000002-0000000001.checkpoint: Kafka % replays the log from offset 0 instead",
+		"ignored 00000000000000000004-0000000001.checkpoint: Kafka % replays the log from offset 0 instead",
+		"read 00000000000000000000.log: starting at offset 0", "read 00000000000000000003.log: starting at offset 3", "read 00000000000000000005.log: starting at offset 5",
 	}},
 	{"the same from 3.6 on", "3.6 4.4", rolled(0), []string{
-		"ignored 00000000000000000002-0000000001.checkpoint: there is a newer one", "read 00000000000000000004-0000000001.checkpoint: loading begins with it",
-		"ignored 00000000000000000000.log: the snapshot covers it", "read 00000000000000000003.log: from offset 4 on", "read 00000000000000000005.log: from offset 5 on",
+		"ignored 00000000000000000002-0000000001.checkpoint: a newer snapshot exists", "read 00000000000000000004-0000000001.checkpoint: loading starts from this snapshot",
+		"ignored 00000000000000000000.log: covered by the snapshot", "read 00000000000000000003.log: starting at offset 4", "read 00000000000000000005.log: starting at offset 5",
 	}},
 	{"a snapshot that ends where a segment begins", "3.6 4.4", made(map[string]string{
 		snapshot(3): snapshotOf(mv(7)), metalog.PartitionDir + "/00000000000000000003.log": string(batch(3, noOp())),
 	}, batch(1, mv(7), noOp())), []string{
-		"read 00000000000000000003-0000000001.checkpoint: loading begins with it", "ignored 00000000000000000000.log: the snapshot covers it",
-		"read 00000000000000000003.log: from offset 3 on",
+		"read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot", "ignored 00000000000000000000.log: covered by the snapshot",
+		"read 00000000000000000003.log: starting at offset 3",
 	}},
 	{"segments without the first", "3.3 3.5 3.6 4.4", rolled(1), []string{
-		"ignored 00000000000000000002-0000000001.checkpoint: there is a newer one", "read 00000000000000000004-0000000001.checkpoint: loading begins with it",
-		"read 00000000000000000003.log: from offset 4 on", "read 00000000000000000005.log: from offset 5 on",
+		"ignored 00000000000000000002-0000000001.checkpoint: a newer snapshot exists", "read 00000000000000000004-0000000001.checkpoint: loading starts from this snapshot",
+		"read 00000000000000000003.log: starting at offset 4", "read 00000000000000000005.log: starting at offset 5",
 	}},
 }
 

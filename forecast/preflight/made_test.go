@@ -120,7 +120,7 @@ func TestLoweredLevelStops(t *testing.T) {
 	if r.Verdict != preflight.Fails || f == nil || *f.Offset != 1 || *f.Level != 29 {
 		t.Fatalf("%s", said(t, r))
 	}
-	mustSay(t, r, "metadata.version is set to 29 (4.2-IV1); 4.0 supports 7-25", "a snapshot that ends after offset 1")
+	mustSay(t, r, "metadata.version is set to 29 (4.2-IV1), but Kafka 4.0 supports levels 7 to 25", "a snapshot that ends after offset 1")
 	covered := made(map[string]string{snapshot(3): snapshotOf(mv(25))}, log...)
 	if r := check(t, covered, ".", "4.0"); r.Verdict != preflight.Loads {
 		t.Errorf("with a snapshot behind it: %s", said(t, r))
@@ -135,7 +135,7 @@ func TestSnapshotOfOldReleases(t *testing.T) {
 	if r.Verdict != preflight.Fails {
 		t.Errorf("3.5: %s", said(t, r))
 	}
-	mustSay(t, r, "Unknown metadata id 77", "the log begins at offset 0, and 3.5 reads it from there", "the segments before it are deleted")
+	mustSay(t, r, "Unknown metadata id 77", "Kafka 3.5 replays the log from offset 0 instead", "the older segments are deleted")
 	for _, version := range []string{"3.6", "3.9", "4.4"} {
 		if r := check(t, fsys, ".", version); r.Verdict != preflight.Loads {
 			t.Errorf("%s: %s", version, said(t, r))
@@ -207,14 +207,14 @@ func TestFormattedOnly(t *testing.T) {
 		verdict preflight.Verdict
 		say     string
 	}{
-		{by43, "4.4", preflight.Loads, "start the log with bootstrap.checkpoint"},
+		{by43, "4.4", preflight.Loads, "initialize the log from bootstrap.checkpoint"},
 		{by43, "4.2", preflight.Fails, "kraftctl format --portable --release-version 4.2"},
 		{by43, "3.9", preflight.Fails, "No MetadataVersion with feature level 30"},
-		{by43, "3.4", preflight.Fails, "had another layout up to 3.4"},
-		{by44, "4.4", preflight.Loads, "start the log with 00000000000000000000-0000000000.checkpoint"},
+		{by43, "3.4", preflight.Fails, "Kafka 3.4 and earlier cannot read the current format"},
+		{by44, "4.4", preflight.Loads, "initialize the log from 00000000000000000000-0000000000.checkpoint"},
 		{by44, "4.3", preflight.LoadsIgnoring, "/users/alice/SCRAM-SHA-256"},
-		{by44, "4.2", preflight.Loads, "never writes them to the log"},
-		{by44, "4.1", preflight.Fails, "4.1 supports 7-27"},
+		{by44, "4.2", preflight.Loads, "never writes them to the metadata log"},
+		{by44, "4.1", preflight.Fails, "4.1 supports levels 7 to 27"},
 		{by44, "3.5", preflight.LoadsIgnoring, "metadata.version 11 (3.5-IV2) and no other feature"},
 	} {
 		r := check(t, c.fsys, ".", c.release)
@@ -235,7 +235,7 @@ func TestPartitionAlone(t *testing.T) {
 	if r.Verdict != preflight.Loads {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "meta.properties and bootstrap.checkpoint beside it were not checked")
+	mustSay(t, r, "meta.properties and bootstrap.checkpoint were not checked")
 }
 
 // Formatted by 4.4 and run on 4.2, whose controller never wrote the records into the log: 4.3 and 4.4 die on it (seen on both).
@@ -247,7 +247,7 @@ func TestRecordsNeverLogged(t *testing.T) {
 		if r.Verdict != preflight.Fails || f.Log[0] != "Unknown metadata version for FeaturesImage: metadataVersion(Optional.empty)" {
 			t.Errorf("%s: %s", version, said(t, r))
 		}
-		mustSay(t, r, "/features/group.version = 1", "run the node with its previous release until it has written a snapshot")
+		mustSay(t, r, "/features/group.version = 1", "Run the node on its previous Kafka version until it writes a snapshot")
 	}
 	if r := check(t, fsys, ".", "4.2"); r.Verdict != preflight.Loads || finding(t, r, "records-not-in-log").Effect != preflight.Note {
 		t.Errorf("4.2: %s", said(t, r))
@@ -290,7 +290,7 @@ func TestDynamicQuorum(t *testing.T) {
 			t.Errorf("%s: %s", version, said(t, r))
 		}
 		if log != "" {
-			mustSay(t, r, "Can't downgrade the version of this feature", "stay on 3.9 or later")
+			mustSay(t, r, "Can't downgrade the version of this feature", "Stay on Kafka 3.9 or later")
 		}
 	}
 }
@@ -357,12 +357,12 @@ func TestLevels(t *testing.T) {
 	}{
 		{mv(3), "4.0", false, preflight.Fails, "upgrade --feature metadata.version=7"},
 		{mv(3), "3.9", false, preflight.Loads, ""},
-		{mv(31), "4.3", false, preflight.Fails, "4.3 supports 7-30"},
+		{mv(31), "4.3", false, preflight.Fails, "4.3 supports levels 7 to 30"},
 		{mv(31), "4.3", true, preflight.Loads, ""},
 		{mv(34), "4.4", false, preflight.Fails, "downgrade --feature metadata.version=33"},
 		{mv(99), "4.4", false, preflight.Fails, "No MetadataVersion with feature level 99. Valid feature levels are from 7 to 34."},
-		{level("share.version", 2), "4.3", false, preflight.Fails, "--feature share.version=1 loses something: while"},
-		{level("share.version", 1), "4.0", false, preflight.Fails, "share groups (KIP-932) end"},
+		{level("share.version", 2), "4.3", false, preflight.Fails, "--feature share.version=1 Loses data or features: Run this while"},
+		{level("share.version", 1), "4.0", false, preflight.Fails, "share groups (KIP-932) are disabled"},
 		{level("foo.version", 1), "4.4", false, preflight.Fails, "but this controller only supports versions 0"},
 		{level("foo.version", 0), "4.4", false, preflight.Loads, ""},
 	} {
@@ -399,7 +399,7 @@ func TestRaises(t *testing.T) {
 		"{eligible.leader.replicas.version 0 1 true []} {share.version 0 1 true []} {streams.version 0 1 true []}]"; got != want {
 		t.Errorf("%s", got)
 	}
-	mustSay(t, r, "metadata.version 25 (4.0-IV3) → 29 (4.2-IV1) can be lowered again", "kraft.version 0 → 1 cannot be lowered again")
+	mustSay(t, r, "metadata.version 25 (4.0-IV3) → 29 (4.2-IV1) can be downgraded later", "kraft.version 0 → 1 cannot be downgraded later")
 }
 
 // kraft.version is raised from 4.1 on; 4.0.2 says that it was and leaves it.

@@ -59,19 +59,20 @@ func TestNearMisses(t *testing.T) {
 func TestWhatIsLost(t *testing.T) {
 	r := check(t, made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29)), zeroSnapshot: snapshotOf(mv(29), user("alice"))}), ".", "4.3")
 	f := finding(t, r, "records-ignored")
-	if !strings.HasSuffix(f.Message, "no other file has them; it starts the log with bootstrap.checkpoint instead") || !slices.Equal(f.Details, []string{"/users/alice/SCRAM-SHA-256"}) || strings.HasPrefix(f.Fix, "run the node") {
+	if !strings.HasSuffix(f.MessageWithEvidence(), "their only copy (Kafka will initialize the metadata log from bootstrap.checkpoint instead)") ||
+		!slices.Equal(f.Details, []string{"/users/alice/SCRAM-SHA-256"}) || strings.HasPrefix(f.Fix, "Run the node") {
 		t.Errorf("%s", said(t, r))
 	}
 	withLevel := made(map[string]string{zeroSnapshot: snapshotOf(mv(7), user("alice"))}, batch(1, mv(7)))
-	if f := finding(t, check(t, withLevel, ".", "4.3"), "records-ignored"); !strings.HasPrefix(f.Fix, "run the node with its previous release") || !strings.HasSuffix(f.Message, "no other file has them") {
+	if f := finding(t, check(t, withLevel, ".", "4.3"), "records-ignored"); !strings.HasPrefix(f.Fix, "Run the node on its previous Kafka version") || !strings.HasSuffix(f.MessageWithEvidence(), "their only copy") {
 		t.Errorf("%+v", f)
 	}
 	withoutLevel := check(t, made(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, noOp())), ".", "3.5")
-	if f := finding(t, withoutLevel, "records-ignored"); strings.HasPrefix(f.Fix, "run the node") {
+	if f := finding(t, withoutLevel, "records-ignored"); strings.HasPrefix(f.Fix, "Run the node") {
 		t.Errorf("%+v", f)
 	}
 	noLevelAnywhere := check(t, made(map[string]string{zeroSnapshot: snapshotOf(level("group.version", 1))}, batch(1, noOp())), ".", "4.2")
-	if f := finding(t, noLevelAnywhere, "no-metadata-version"); strings.Contains(f.Message, "0-0") || !strings.HasPrefix(f.Fix, "the log began before 3.3") {
+	if f := finding(t, noLevelAnywhere, "no-metadata-version"); strings.Contains(f.MessageWithEvidence(), "bootstrap snapshot") || !strings.HasPrefix(f.Fix, "The metadata log was created before Kafka 3.3") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -105,7 +106,7 @@ func TestLowestLevel(t *testing.T) {
 		t.Error(got)
 	}
 	r := check(t, made(nil, batch(1, mv(6))), ".", "4.0")
-	mustSay(t, r, "4.0 supports 7-25 too low", "or: No MetadataVersion with feature level 6. Valid feature levels are from 7 to 26.")
+	mustSay(t, r, "4.0 supports levels 7 to 25 too low", "or: No MetadataVersion with feature level 6. Valid feature levels are from 7 to 26.")
 	if len(r.Raises) > 0 {
 		t.Errorf("%v", r.Raises)
 	}
@@ -130,9 +131,9 @@ func TestThreeFiles(t *testing.T) {
 	for end := int64(2); end < 6; end++ {
 		others[snapshot(end)] = snapshotOf(mv(7))
 	}
-	if got := said(t, check(t, made(others), ".", "4.4")); strings.Contains(got, "… and") {
+	if got := said(t, check(t, made(others), ".", "4.4")); strings.Contains(got, "... and") {
 		t.Error(got)
 	}
 	others[snapshot(6)] = snapshotOf(mv(7))
-	mustSay(t, check(t, made(others), ".", "4.4"), "ignored … and 1 more there is a newer one")
+	mustSay(t, check(t, made(others), ".", "4.4"), "ignored ... and 1 more a newer snapshot exists")
 }

@@ -86,7 +86,7 @@ func TestPassedOverBatch(t *testing.T) {
 			t.Errorf("%s: %s; want %s\n%s", c.name, got, c.want, said(t, r))
 		}
 		if first(r, preflight.Hides) != nil {
-			mustSay(t, r, "it logs a fault and skips the whole batch")
+			mustSay(t, r, "Kafka will log a fault and skip the whole batch")
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestMigrationStates(t *testing.T) {
 	if f := finding(t, inSnapshot, "migration-unfinished"); f.Offset != nil || !strings.HasSuffix(f.File, "0003-0000000001.checkpoint") {
 		t.Errorf("%s", said(t, inSnapshot))
 	}
-	mustSay(t, inSnapshot, "the migration from ZooKeeper is not finished (PRE_MIGRATION); 4.0 ignores that")
+	mustSay(t, inSnapshot, "the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
 }
 
 // A kraft.version of 0 in the log is no dynamic quorum, nor is a control record of another kind.

@@ -16,17 +16,17 @@ func TestNotTheMetadataOfAController(t *testing.T) {
 	if r.Verdict != preflight.Loads {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "the first records come from the active controller")
+	mustSay(t, r, "the node fetches its initial records from the active controller")
 	if r := check(t, fsys, ".", "3.9", broker); r.Verdict != preflight.Fails {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, check(t, fsys, ".", "4.2"), "a separate broker, and a controller that joins a cluster, do not use the file")
+	mustSay(t, check(t, fsys, ".", "4.2"), "Broker-only nodes and controllers that join an existing cluster do not use this file")
 	fsys["recovery-point-offset-checkpoint"] = &fstest.MapFile{Data: []byte("0\n0\n")}
 	r = check(t, fsys, ".", "3.9")
 	if r.Verdict != preflight.Loads {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "this is not the node's metadata directory", "ignored bootstrap.checkpoint")
+	mustSay(t, r, "this is not the node's metadata log directory", "ignored bootstrap.checkpoint")
 }
 
 // A controller that joins a quorum never begins the log, so what would begin it does not count (seen with leaders of 4.1.2 and 4.3.1);
@@ -58,7 +58,7 @@ func TestControllerThatJoins(t *testing.T) {
 	if r := check(t, by44, ".", "4.3"); r.Verdict != preflight.Loads {
 		t.Errorf("the snapshot alone shows it:\n%s", said(t, r))
 	}
-	mustSay(t, check(t, by44, ".", "4.4"), "but not used: the first records come from the active controller")
+	mustSay(t, check(t, by44, ".", "4.4"), "not applied; the node fetches its initial records from the active controller")
 }
 
 // One of several voters keeps what it loads from the 0-0 snapshot to itself: the others never come up.

@@ -12,19 +12,19 @@ import (
 
 // Parts of steps. A step is written "risk command: text" here, without the command where there is none, and cut off at "…".
 const (
-	lookAgain  = "safe kraftctl preflight . --kafka-version %s: check the directory of every node again before you start the new release"
-	wayDown    = ": while the present release still runs on all nodes (the older one cannot do it)"
-	waitFor    = "safe wait until every node has written a snapshot that "
-	waitLower  = waitFor + "ends after the downgrade of the levels, because the log before it still has records that %s refuses. Kafka writes one every …"
+	lookAgain  = "safe kraftctl preflight . --kafka-version %s: Check the log directory of every node again before you start the target Kafka version."
+	wayDown    = ": Run this while all nodes are still on the current Kafka version; the older version cannot do it."
+	waitFor    = "safe Wait until every node has written a snapshot that "
+	waitLower  = waitFor + "includes the feature level downgrade, because Kafka %s rejects some of the earlier records. By default, …"
 	features   = "kafka-features.sh --bootstrap-server HOST:PORT "
-	fromBackup = "loses kraftctl restore BACKUP.tar.zst DIR: restore a backup from before the upgrade on all controllers: all later changes are lost"
-	newCluster = "loses kraftctl export topics . --output commands: or create a new cluster with %s, recreate topics, configs, ACLs, quotas and users there, and copy the data"
-	refused    = ", because the format of the records changed there. Kafka answers: Refusing to perform the requested downgrade because it might delete metadata information. " +
-		"With --unsafe: Unsafe metadata downgrade is not supported in this version."
-	keptDynamic = "impossible " + features + "downgrade --feature kraft.version=0: Kafka answers: Invalid update version 0 for feature kraft.version. " +
-		"Can't downgrade the version of this feature."
-	formatAnew = "safe kraftctl format --portable --release-version %s -c server.properties -t XcZZOzUqS4yHOjhMQB6JLQ: the node has never run: " +
-		"remove the files that formatting wrote, and format it again in a way that %s can read; …"
+	fromBackup = "loses kraftctl restore BACKUP.tar.zst DIR: Alternatively, restore a pre-upgrade backup on all controllers. All later changes are permanently lost."
+	newCluster = "loses kraftctl export topics . --output commands: Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, quotas and users, and copy the data."
+	refused    = ", because that level changed the record format. Kafka responds with \"Refusing to perform the requested downgrade because it might delete metadata information.\", " +
+		"or with \"Unsafe metadata downgrade is not supported in this version.\" if you pass --unsafe."
+	keptDynamic = "impossible " + features + "downgrade --feature kraft.version=0: Kafka responds with \"Invalid update version 0 for feature kraft.version. " +
+		"Can't downgrade the version of this feature.\""
+	formatAnew = "safe kraftctl format --portable --release-version %s -c server.properties -t XcZZOzUqS4yHOjhMQB6JLQ: The node has never run, so " +
+		"delete the files that formatting created and format it again for Kafka %s. …"
 )
 
 var stepCases = []struct {
@@ -34,98 +34,99 @@ var stepCases = []struct {
 }{
 	{"all is well", "4.1", made(nil, batch(1, mv(27))), nil},
 	{"a level that Kafka lowers", "4.1", made(nil, batch(1, mv(29))), []string{
-		"safe " + features + "downgrade --feature metadata.version=27" + wayDown + "; Kafka accepts it, no record is lost", waitLower, lookAgain,
+		"safe " + features + "downgrade --feature metadata.version=27" + wayDown + " Kafka allows this downgrade, and no records are lost.", waitLower, lookAgain,
 	}},
 	{"a level that can be lowered, and not as far", "3.9", made(nil, batch(1, mv(29))), []string{
-		"impossible " + features + "downgrade --feature metadata.version=21: metadata.version 29 (4.2-IV1) can be lowered to 23 (4.0-IV1) and no further" + refused,
-		"safe stay on 4.2 or later", fromBackup, newCluster,
+		"impossible " + features + "downgrade --feature metadata.version=21: metadata.version 29 (4.2-IV1) cannot be downgraded below 23 (4.0-IV1)" + refused,
+		"safe Stay on Kafka 4.2 or later.", fromBackup, newCluster,
 	}},
 	{"a level that cannot be lowered", "4.2", made(nil, batch(1, mv(30))), []string{
-		"impossible " + features + "downgrade --feature metadata.version=29: metadata.version 30 (4.3-IV0) cannot be lowered at all" + refused,
-		"safe stay on 4.3 or later", fromBackup, newCluster,
+		"impossible " + features + "downgrade --feature metadata.version=29: metadata.version 30 (4.3-IV0) cannot be downgraded" + refused,
+		"safe Stay on Kafka 4.3 or later.", fromBackup, newCluster,
 	}},
 	{"a level of a release that is not known", "4.4", made(nil, batch(1, mv(99))), []string{
 		"loses " + features + "downgrade --feature metadata.version=33" + wayDown +
-			"; metadata.version: level 99 belongs to a release that this kraftctl does not know, so whether it can be lowered, and what is lost, is not known either", waitLower, lookAgain,
+			" metadata.version level 99 is newer than this kraftctl build, so it is unknown whether it can be downgraded and what would be lost.", waitLower, lookAgain,
 	}},
 	{"the same on a release that is too far back", "4.2", made(nil, batch(1, mv(99))), []string{
-		"impossible " + features + "downgrade --feature metadata.version=29: metadata.version 99 can be lowered to 33 (4.4-IV2) and no further" + refused,
-		"safe stay on the present release", fromBackup, newCluster,
+		"impossible " + features + "downgrade --feature metadata.version=29: metadata.version 99 cannot be downgraded below 33 (4.4-IV2)" + refused,
+		"safe Stay on the current Kafka version.", fromBackup, newCluster,
 	}},
 	{"an unstable level", "4.4", made(nil, batch(1, mv(34))), []string{
-		"safe " + features + "downgrade --feature metadata.version=33" + wayDown + "; Kafka accepts it, no record is lost", waitLower, lookAgain,
+		"safe " + features + "downgrade --feature metadata.version=33" + wayDown + " Kafka allows this downgrade, and no records are lost.", waitLower, lookAgain,
 	}},
 	{"other features", "3.9", made(nil, batch(1, mv(21), level("transaction.version", 2), level("group.version", 1))), []string{
-		"loses " + features + "downgrade --feature group.version=0 --feature transaction.version=0" + wayDown + "; Kafka accepts it, no record is lost" +
-			"; group.version: consumers with group.protocol=consumer (KIP-848) can no longer join; their groups have to use the classic protocol" +
-			"; transaction.version: producers no longer use transactions of the second version (KIP-890), which fence stray writes of an earlier transaction" +
-			"; transaction.version: transaction state is written in the old format", waitLower, lookAgain,
+		"loses " + features + "downgrade --feature group.version=0 --feature transaction.version=0" + wayDown + " Kafka allows this downgrade, and no records are lost." +
+			" Downgrading group.version means that consumers with group.protocol=consumer (KIP-848) can no longer join and must use the classic protocol." +
+			" Downgrading transaction.version means that producers no longer use transaction protocol version 2 (KIP-890), which fences late writes from an earlier transaction." +
+			" Downgrading transaction.version means that transaction state is written in the old format.", waitLower, lookAgain,
 	}},
 	{"one level of a feature less", "4.3", made(nil, batch(1, mv(30), level("share.version", 2))), []string{
-		"loses " + features + "downgrade --feature share.version=1" + wayDown + "; Kafka accepts it, no record is lost; share.version: dead-letter queues of share groups end",
+		"loses " + features + "downgrade --feature share.version=1" + wayDown + " Kafka allows this downgrade, and no records are lost. Downgrading share.version means that dead-letter queues for share groups are disabled.",
 		waitLower, lookAgain,
 	}},
 	{"a feature that no release has", "4.4", made(nil, batch(1, mv(33), level("foo.version", 2))), []string{
-		"loses " + features + "downgrade --feature foo.version=0" + wayDown + "; foo.version: level 2 belongs to a release that this kraftctl does not know, …", waitLower, lookAgain,
+		"loses " + features + "downgrade --feature foo.version=0" + wayDown + " foo.version level 2 is newer than this kraftctl build, …", waitLower, lookAgain,
 	}},
 	{"levels lowered already", "4.0", made(nil, batch(1, mv(29)), batch(2, mv(25)), batch(3, noOp())), []string{waitFor + "ends after offset 1, …", lookAgain}},
 	{"several records, of which the last counts", "4.0", made(nil, batch(1, mv(7)), batch(2, unknownRecord), batch(3, mv(29)), batch(4, mv(25)), batch(5, unknownRecord)), []string{
 		waitFor + "ends after offset 5, …", lookAgain,
 	}},
 	{"a snapshot", "4.0", made(map[string]string{snapshot(3): snapshotOf(mv(7), unknownRecord)}), []string{
-		waitFor + "is newer than the one that is read, …", lookAgain,
+		waitFor + "is newer than the current one, …", lookAgain,
 	}},
 	{"a release that reads the log from its beginning", "3.5", made(nil, batch(1, mv(7)), batch(2, unknownRecord)), []string{
-		waitFor + "ends after offset 2, because the log before it still has records that 3.5 refuses. Kafka writes one every hour (metadata.log.max.snapshot.interval.ms) " +
-			"or 20 MiB (metadata.log.max.record.bytes.between.snapshots); then wait until the segments before it are deleted (metadata.max.retention.ms, 7 days), " +
-			"because 3.5 reads a log from offset 0 as long as it begins there", lookAgain,
+		waitFor + "ends after offset 2, because Kafka 3.5 rejects some of the earlier records. By default, Kafka writes a snapshot every hour (metadata.log.max.snapshot.interval.ms) " +
+			"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots). Then wait until the older segments are deleted (metadata.max.retention.ms, 7 days by default), " +
+			"because Kafka 3.5 replays the log from offset 0 as long as that offset exists.", lookAgain,
 	}},
 	{"one that does not", "3.6", made(nil, batch(1, mv(7)), batch(2, unknownRecord)), []string{
-		waitFor + "ends after offset 2, because the log before it still has records that 3.6 refuses. Kafka writes one every hour (metadata.log.max.snapshot.interval.ms) " +
-			"or 20 MiB (metadata.log.max.record.bytes.between.snapshots)", lookAgain,
+		waitFor + "ends after offset 2, because Kafka 3.6 rejects some of the earlier records. By default, Kafka writes a snapshot every hour (metadata.log.max.snapshot.interval.ms) " +
+			"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots).", lookAgain,
 	}},
 	{"a level that is no longer known", "4.0", made(nil, batch(1, mv(3))), []string{
-		"safe " + features + "upgrade --feature metadata.version=7: while 3.3 … 3.9 still runs: 4.0 needs at least 7 (3.3-IV3), and the cluster is at 3 (3.2-IV0)",
-		waitFor + "ends after the upgrade of the level, …", "safe kraftctl preflight . --kafka-version 4.0: check again",
+		"safe " + features + "upgrade --feature metadata.version=7: Run this while the cluster is still on Kafka 3.3 to 3.9. Kafka 4.0 requires metadata.version 7 (3.3-IV3) or later, but the cluster is at 3 (3.2-IV0).",
+		waitFor + "includes the metadata.version upgrade, …", "safe kraftctl preflight . --kafka-version 4.0: Check the log directory again.",
 	}},
 	{"voters in the log", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(19))), []string{
-		keptDynamic, "safe stay on 3.9 or later", fromBackup, newCluster,
+		keptDynamic, "safe Stay on Kafka 3.9 or later.", fromBackup, newCluster,
 	}},
 	{"voters in the log, and a level of 4.2", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(29))), []string{
-		"impossible " + features + "downgrade --feature metadata.version=20: metadata.version 29 (4.2-IV1) can be lowered to 23 (4.0-IV1) and no further" + refused,
-		keptDynamic, "safe stay on 4.2 or later", fromBackup, newCluster,
+		"impossible " + features + "downgrade --feature metadata.version=20: metadata.version 29 (4.2-IV1) cannot be downgraded below 23 (4.0-IV1)" + refused,
+		keptDynamic, "safe Stay on Kafka 4.2 or later.", fromBackup, newCluster,
 	}},
 	{"voters in the log, and another feature of 4.4", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(19), level("share.version", 2))), []string{
-		keptDynamic, "safe stay on 4.4 or later", fromBackup, newCluster,
+		keptDynamic, "safe Stay on Kafka 4.4 or later.", fromBackup, newCluster,
 	}},
 	{"bootstrap.checkpoint", "3.7", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}, batch(1, mv(19))), []string{
-		"safe mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old: on every node, while it is stopped: the log has these records by now, " +
-			"but 3.7 still reads the file at every start", lookAgain,
+		"safe mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old: Run this on every node while it is stopped. The metadata log no longer needs the file, " +
+			"but Kafka 3.7 reads it at every start.", lookAgain,
 	}},
 	{"formatted by a newer release", "3.7", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}), []string{formatAnew, lookAgain}},
 	{"formatted by 4.4", "4.3", made(map[string]string{zeroSnapshot: snapshotOf(mv(29), level("group.version", 1))}), []string{formatAnew, lookAgain}},
 	{"formatted with a newer record", "4.3", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)}), []string{formatAnew, lookAgain}},
 	{"formatted with a record of another layout", "3.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), user("alice"))}), []string{formatAnew, lookAgain}},
 	{"one level of a feature, which is its first", "4.0", made(nil, batch(1, mv(25), level("share.version", 1))), []string{
-		"loses " + features + "downgrade --feature share.version=0" + wayDown + "; Kafka accepts it, no record is lost; share.version: share groups (KIP-932) end", waitLower, lookAgain,
+		"loses " + features + "downgrade --feature share.version=0" + wayDown + " Kafka allows this downgrade, and no records are lost. Downgrading share.version means that share groups (KIP-932) are disabled.", waitLower, lookAgain,
 	}},
 	{"run on 4.2 after it was formatted by 4.4", "4.3", made(map[string]string{zeroSnapshot: snapshotOf(mv(29))}, batch(1, noOp())), []string{
-		"safe run the node with its previous release until it has written a snapshot, which then has everything", lookAgain,
+		"safe Run the node on its previous Kafka version until it writes a snapshot, which will contain all metadata records.", lookAgain,
 	}},
 	{"formatted for several nodes", "4.1", made(map[string]string{zeroSnapshot: zeroOf(3, mv(21))}), []string{
-		"safe for a cluster of several nodes format with kraftctl format --portable", lookAgain,
+		"safe If the cluster has more than one node, format with 'kraftctl format --portable'.", lookAgain,
 	}},
 	{"a migration that runs", "4.0", made(nil, batch(1, mv(8), migration(1))), []string{
-		"safe finish the migration on 3.9 first: kraftctl migrate DIR shows what is missing", lookAgain,
+		"safe Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps.", lookAgain,
 	}},
 	{"no meta.properties", "4.0", made(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
-		"safe if this is a copy, copy meta.properties, too; otherwise format the directory (kraftctl format)", lookAgain,
+		"safe If the directory is a copy, copy meta.properties too. Otherwise, run 'kraftctl format' to format it.", lookAgain,
 	}},
 	{"a level from before 3.3", "4.0", made(nil, batch(1, noOp())), []string{
-		"safe the log began before 3.3, at 1 (3.0-IV1): raise the level while 3.3 … 3.9 runs, with " + features + "upgrade --feature metadata.version=7, and wait for a snapshot", lookAgain,
+		"safe The metadata log was created before Kafka 3.3, at metadata.version 1 (3.0-IV1). While the cluster runs Kafka 3.3 to 3.9, run '" +
+			features + "upgrade --feature metadata.version=7', then wait for a snapshot.", lookAgain,
 	}},
 	{"damage", "4.0", made(nil, batch(1, mv(7)), torn(batch(2, noOp())), batch(3, noOp())), []string{
-		"safe kraftctl inspect verify .: shows what is lost in each damaged file, and what Kafka does about it when it starts", lookAgain,
+		"safe kraftctl inspect verify .: See what is lost in each corrupt file and how Kafka will handle it at startup.", lookAgain,
 	}},
 }
 

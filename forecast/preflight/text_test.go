@@ -89,14 +89,14 @@ func TestLines(t *testing.T) {
 // Findings that are one in kind are one line, with their number and the last of them; those of a snapshot and of the log are two.
 func TestWhereFindingsAre(t *testing.T) {
 	for say, fsys := range map[string]map[string]string{
-		"00000000000000000000.log, offset 2: type 77":                              {segment: log(batch(2, unknownRecord))},
-		"00000000000000000000.log, offset 2 and 2 more up to 5: type 77":           {segment: log(batch(2, unknownRecord, unknownRecord), batch(5, unknownRecord))},
-		"00000000000000000003-0000000001.checkpoint: type 77":                      {snapshot(3): snapshotOf(mv(7), unknownRecord)},
-		"00000000000000000003-0000000001.checkpoint, 2 records: type 77":           {snapshot(3): snapshotOf(mv(7), unknownRecord, unknownRecord)},
-		"bootstrap.checkpoint, offset 2: type 77":                                  {"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)},
-		"bootstrap.checkpoint, offset 1 and 1 more up to 3: type 77":               {"bootstrap.checkpoint": snapshotOf(unknownRecord, mv(7), unknownRecord)},
-		"meta.properties: there is no meta.properties":                             {"meta.properties": ""},
-		"stops quorum-state: data_version 7; 4.1 knows it up to 1 (3.8 and later ": {quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
+		"00000000000000000000.log, offset 2: Kafka 4.1 does not support type 77":                         {segment: log(batch(2, unknownRecord))},
+		"00000000000000000000.log, 3 records at offsets 2 to 5: Kafka 4.1 does not support type 77":      {segment: log(batch(2, unknownRecord, unknownRecord), batch(5, unknownRecord))},
+		"00000000000000000003-0000000001.checkpoint: Kafka 4.1 does not support type 77":                 {snapshot(3): snapshotOf(mv(7), unknownRecord)},
+		"00000000000000000003-0000000001.checkpoint, 2 records: Kafka 4.1 does not support type 77":      {snapshot(3): snapshotOf(mv(7), unknownRecord, unknownRecord)},
+		"bootstrap.checkpoint, offset 2: Kafka 4.1 does not support type 77":                             {"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)},
+		"bootstrap.checkpoint, 2 records at offsets 1 to 3: Kafka 4.1 does not support type 77":          {"bootstrap.checkpoint": snapshotOf(unknownRecord, mv(7), unknownRecord)},
+		"meta.properties: the file is missing":                                                           {"meta.properties": ""},
+		"stops quorum-state: the file has data_version 7, but Kafka 4.1 supports at most data_version 1": {quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
 	} {
 		r := check(t, made(fsys), ".", "4.1")
 		mustSay(t, r, say)
@@ -122,8 +122,8 @@ func TestLongListsAreCut(t *testing.T) {
 	if len(r.Files) != 9 {
 		t.Errorf("%d files", len(r.Files))
 	}
-	mustSay(t, r, "ignored __cluster_metadata-0/00000000000000000002-0000000001.checkpoint there is a newer one",
-		"ignored __cluster_metadata-0/00000000000000000004-0000000001.checkpoint there is a newer one ignored … and 3 more there is a newer one read __cluster_metadata-0/00000000000000000008")
+	mustSay(t, r, "ignored __cluster_metadata-0/00000000000000000002-0000000001.checkpoint a newer snapshot exists",
+		"ignored __cluster_metadata-0/00000000000000000004-0000000001.checkpoint a newer snapshot exists ignored ... and 3 more a newer snapshot exists read __cluster_metadata-0/00000000000000000008")
 	var users []versioned
 	for i := range 14 {
 		u := metadata.NewUserScramCredentialRecord()
@@ -132,14 +132,14 @@ func TestLongListsAreCut(t *testing.T) {
 	}
 	r = check(t, made(map[string]string{zeroSnapshot: snapshotOf(append(users, mv(30))...)}), ".", "4.3")
 	d := finding(t, r, "records-ignored").Details
-	if len(d) != 13 || d[0] != "/users/user00/SCRAM-SHA-256" || d[11] != "/users/user11/SCRAM-SHA-256" || d[12] != "… and 2 more" {
+	if len(d) != 13 || d[0] != "/users/user00/SCRAM-SHA-256" || d[11] != "/users/user11/SCRAM-SHA-256" || d[12] != "... and 2 more" {
 		t.Errorf("details %q", d)
 	}
 }
 
 // Who ends is said of the kinds of finding that only some nodes end of, once for each.
 func TestWhoEnds(t *testing.T) {
-	const controller, begins = "a controller stops, also one that is a broker, too", "a controller that founds a cluster stops"
+	const controller, begins = "A controller or combined node will exit", "A controller that bootstraps a cluster will exit"
 	for _, c := range []struct {
 		name, release      string
 		others             map[string]string
