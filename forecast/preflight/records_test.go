@@ -41,12 +41,12 @@ func TestEveryVersionOfEveryType(t *testing.T) {
 			}
 			r := check(t, made(nil, batch(1, mv(7), versioned{kind.New(), highest + 1})), ".", rel.String())
 			f := finding(t, r, "record-version")
-			want := fmt.Sprintf("version %d of %s; %s knows versions up to %d", highest+1, kind.Name, rel, highest)
+			want := fmt.Sprintf("%s has version %d, but Kafka %s supports at most version %d", kind.Name, highest+1, rel, highest)
 			unseen, passed := hides[kind.Name]
 			if passed {
-				want += " and reads it without " + unseen
+				want += " (Kafka will read the record but ignore " + unseen + ")"
 			}
-			if f.Message != want || *f.Offset != 2 || *f.RecordVersion != highest+1 || f.Type != kind.Name || passed != (f.Effect == preflight.Hides) || passed == (len(f.Log) > 0) {
+			if f.MessageWithEvidence() != want || *f.Offset != 2 || *f.RecordVersion != highest+1 || f.Type != kind.Name || passed != (f.Effect == preflight.Hides) || passed == (len(f.Log) > 0) {
 				t.Errorf("%s", said(t, r))
 			}
 		}

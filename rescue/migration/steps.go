@@ -187,7 +187,7 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 		}
 		for _, one := range report.Findings {
 			if one.Effect != preflight.Note && one.Rule != "meta-properties" {
-				add(one.Rule, -1, finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset}, one.Message, cmp.Or(one.Fix, "kraftctl preflight --kafka-version 4.0 says what to do"))
+				add(one.Rule, -1, finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset}, one.MessageWithEvidence(), cmp.Or(one.Fix, "kraftctl preflight --kafka-version 4.0 says what to do"))
 			}
 		}
 	}
