@@ -66,7 +66,7 @@ func (id ID) ReservedDirectory() bool {
 func Parse(text string) (ID, error) {
 	raw, err := java.DecodeBase64(text, base64.URLEncoding)
 	if err != nil || len(raw) != len(ID{}) {
-		return ID{}, fmt.Errorf("%q is not a UUID of 22 characters in base64", text)
+		return ID{}, fmt.Errorf("%q is not a 22-character base64 UUID", text)
 	}
 	return ID(raw), nil
 }

@@ -293,7 +293,7 @@ func restored(t *testing.T, archive string, n *node, args ...string) {
 func mustBeHeld(t *testing.T, archive string, n *node) {
 	t.Helper()
 	said := runCommand(t, n.dir, kraftctl(t), "restore", archive, n.logDir)
-	if said.code != 3 || !strings.Contains(said.stderr, fmt.Sprintf("process %d, a running Kafka node, holds %s", n.proc.cmd.Process.Pid, n.logDir)) {
+	if said.code != 3 || !strings.Contains(said.stderr, fmt.Sprintf("%s is locked by a running Kafka node (process %d)", n.logDir, n.proc.cmd.Process.Pid)) {
 		t.Errorf("restore into the directory of a running node: exit %d\n%s", said.code, said.stderr)
 	}
 }

@@ -55,7 +55,8 @@ func (p *planner) findByName() error {
 }
 
 func alreadyFormatted(dir string) error {
-	return conflict("kraftctl info shows what it is formatted for; kraftctl ensure formats only what is missing",
+	return conflict("run 'kraftctl info' to see the directory's cluster ID and node ID, or 'kraftctl ensure' to "+
+		"format only unformatted directories",
 		"Log directory %s is already formatted. Use --ignore-formatted to ignore this directory and format the others.", dir)
 }
 
@@ -64,7 +65,7 @@ func alreadyFormatted(dir string) error {
 func (p *planner) loadDirectories() error {
 	ensemble := metaprops.Load(p.Node.Disk, sortedDirectories(p.Node))
 	if err := ensemble.Verify(p.ClusterID, p.Node.NodeID); err != nil {
-		return conflict("kraftctl info shows what is on disk; nothing was changed", "%s", err)
+		return conflict("nothing was changed; run 'kraftctl info' to see the IDs in each log directory", "%s", err)
 	}
 	p.empty, p.Formatted = ensemble.In(metaprops.Empty), ensemble.In(metaprops.Formatted)
 	if len(p.Formatted) > 0 && !p.IgnoreFormatted {
@@ -79,7 +80,8 @@ func (p *planner) loadDirectories() error {
 		}
 		p.Skipped = append(p.Skipped, dir)
 		if !p.in(release.SkipsBrokenDirectories) || len(p.empty)+len(p.Formatted) == 0 { // 3.7 skips none
-			return conflict("repair its disk or its meta.properties", "log directory %s cannot be read: %s", dir.Path, dir.Err)
+			return conflict("check the disk, and repair or restore the directory's meta.properties",
+				"cannot read log directory %s: %s", dir.Path, dir.Err)
 		}
 	}
 	return nil
@@ -88,7 +90,8 @@ func (p *planner) loadDirectories() error {
 // requirePlaces refuses directories that Kafka's tool formats, and that no node starts on.
 func (p *planner) requirePlaces() error {
 	if slices.Contains(sortedDirectories(p.Node), "") {
-		return p.refuseKey("metadata.log.dir", "name the directory, or leave the key out: it then is the first of log.dirs",
+		return p.refuseKey("metadata.log.dir",
+			"set metadata.log.dir to a directory, or remove the key to use the first entry of log.dirs",
 			"metadata.log.dir is empty; Kafka would write to its working directory and to the root directory")
 	}
 	if p.Exact {
@@ -99,7 +102,8 @@ func (p *planner) requirePlaces() error {
 		for _, other := range node.LogDirs[:i] {
 			dropped := dir == other && node.Release >= release.V4_2 // with a warning
 			if !dropped && p.same(dir, other) {
-				return p.refuseKey("log.dirs", "name it once", "log.dirs names one directory twice: %s and %s", other, dir)
+				return p.refuseKey("log.dirs", "remove the duplicate entry from log.dirs",
+					"log.dirs lists the same directory twice: %s and %s", other, dir)
 			}
 		}
 	}
@@ -109,8 +113,8 @@ func (p *planner) requirePlaces() error {
 	for _, dir := range sortedDirectories(p.Node) {
 		for outer := fsx.Parent(dir); outer != "." && outer != fsx.Parent(outer); outer = fsx.Parent(outer) {
 			if i := slices.IndexFunc(node.LogDirs, func(other string) bool { return p.same(outer, other) }); i >= 0 {
-				return p.refuseKey("log.dirs", "put them side by side",
-					"log directory %s is inside log directory %s, and a broker does not start on that", dir, node.LogDirs[i])
+				return p.refuseKey("log.dirs", "change the paths so that no log directory is inside another",
+					"log directory %s is inside log directory %s, so the broker would fail to start", dir, node.LogDirs[i])
 			}
 		}
 	}
@@ -123,8 +127,8 @@ func (p *planner) requireNoHost(dir string) error {
 	if !found || !breaks || p.Exact || slices.ContainsFunc(sortedDirectories(p.Node), func(own string) bool { return p.same(own, host) }) {
 		return nil
 	}
-	return conflict("choose a directory beside it",
-		"%s is inside %s, the log directory of another node (it has a meta.properties), whose broker would not start any more", dir, host)
+	return conflict("choose a directory outside the other node's log directory",
+		"%s is inside %s, which is another node's log directory; that broker would fail to start", dir, host)
 }
 
 func (p *planner) same(a, b string) bool {
@@ -152,8 +156,10 @@ func (p *planner) identify(dir string) (identity, error) {
 	}
 	m, err := recall(p.Node.Disk, metadataDir, len(partitions) > 0)
 	if err != nil {
-		return identity{}, conflict(fmt.Sprintf("kraftctl inspect verify %s shows what is wrong with it", text.ShellQuote(metadataDir)),
-			"log directory %s has no meta.properties, and the metadata log cannot say whose it is: %s", dir, err)
+		return identity{}, conflict(fmt.Sprintf("run 'kraftctl inspect verify %s' to check the metadata log",
+			text.ShellQuote(metadataDir)),
+			"log directory %s has no meta.properties, and the metadata log that identifies its node is unreadable: %s",
+			dir, err)
 	}
 	if voter := m.Voters[p.Node.NodeID]; dir == metadataDir && m.begun && voter != nil {
 		return identity{held: true, id: &voter.Directory}, nil
@@ -183,15 +189,19 @@ func (m *memory) identify(dir string, node int32, partitions []metalog.Partition
 			continue
 		}
 		if found.id != nil && *found.id != id {
-			return found, conflict("move the partitions of the other directory away", "log directory %s has no meta.properties, and holds partitions of two directories of node %d: %s and %s",
+			return found, conflict("move the partitions that belong to the other log directory out of this directory",
+				"log directory %s has no meta.properties and contains partitions from two log directories of "+
+					"node %d (directory IDs %s and %s)",
 				dir, node, found.id, id)
 		}
 		found.id = &id
 	}
 	if !found.held {
-		return found, conflict("put back its meta.properties, or empty the directory if you do not need its data",
-			"log directory %s has no meta.properties, but holds partitions (such as %s) that the metadata log of node %d does not know as its own: formatting it would give them to node %d",
-			dir, partitions[0].Name, node, node)
+		return found, conflict(
+			"restore the directory's meta.properties, or empty the directory if you do not need its data",
+			"log directory %s has no meta.properties and contains partitions (such as %s) that the metadata "+
+				"log does not assign to node %d",
+			dir, partitions[0].Name, node)
 	}
 	return found, nil
 }

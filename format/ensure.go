@@ -113,15 +113,15 @@ func (p *planner) assess(dir metaprops.Directory, mismatch string) Directory {
 	case dir.State == metaprops.Unreadable && dir.Path != p.Node.MetadataLogDir && p.in(release.DirectoryIDs) && diskFailed(dir.Err):
 		f.State, f.Reason = StateFailed, dir.Err.Error()
 	case dir.State == metaprops.Unreadable:
-		f.Reason = fmt.Sprintf("meta.properties cannot be read: %v", dir.Err)
+		f.Reason = fmt.Sprintf("cannot read meta.properties: %v", dir.Err)
 	case dir.State == metaprops.Empty:
 		return p.assessEmpty(f)
 	case properties.Version == 0:
-		f.Reason = "it is formatted for a ZooKeeper cluster (meta.properties version 0)"
+		f.Reason = "the directory is formatted for a ZooKeeper cluster (meta.properties version 0)"
 	case mismatch != "":
-		f.Reason = "it " + mismatch
+		f.Reason = "the directory " + mismatch
 	default:
-		f.State, f.Reason = StateFormatted, "it belongs to this cluster and node"
+		f.State, f.Reason = StateFormatted, "the directory belongs to this cluster and node"
 	}
 	return f
 }
@@ -142,7 +142,8 @@ func (a *Assessment) withoutFailed(node *config.Node) {
 	for _, f := range a.Directories {
 		if f.State == StateFailed {
 			node.LogDirs = slices.DeleteFunc(slices.Clone(node.LogDirs), func(dir string) bool { return dir == f.Path })
-			a.Warnings = append(a.Warnings, fmt.Sprintf("the disk of log directory %s has failed (%s); the node starts without it", f.Path, f.Reason))
+			a.Warnings = append(a.Warnings, fmt.Sprintf(
+				"the disk of log directory %s has failed (%s); the node will start without this directory", f.Path, f.Reason))
 		}
 	}
 }
@@ -151,13 +152,13 @@ func (p *planner) assessEmpty(f Directory) Directory {
 	info, err := p.Node.Disk.Stat(f.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		f.State, f.Reason = StateUnformatted, "it does not exist"
+		f.State, f.Reason = StateUnformatted, "the directory does not exist"
 	case err != nil:
-		f.Reason = fmt.Sprintf("it cannot be read: %v", err)
+		f.Reason = fmt.Sprintf("cannot read the directory: %v", err)
 	case !info.IsDir():
-		f.Reason = "it is not a directory"
+		f.Reason = "the path is not a directory"
 	default:
-		f.State, f.Reason = StateUnformatted, "it has no meta.properties, or an empty one"
+		f.State, f.Reason = StateUnformatted, "meta.properties is missing or empty"
 	}
 	return f
 }
@@ -171,14 +172,15 @@ func (p *planner) assessLog(f *Directory, a *Assessment, others bool) {
 	switch {
 	case f.State == StateUnformatted && founds && others && err == nil && !m.begun:
 		f.State = StateConflict
-		f.Reason = "the metadata directory is gone while others of this node are formatted: founding the quorum again would split it; " +
-			"use --no-initial-controllers and let the controller join (kraftctl quorum join)"
+		f.Reason = "the metadata log directory is empty, but the node's other log directories are formatted. " +
+			"Bootstrapping the quorum again would cause a split brain; use --no-initial-controllers, then " +
+			"run 'kraftctl quorum join'"
 	case f.State == StateFormatted && err != nil:
 		a.Warnings = append(a.Warnings,
-			fmt.Sprintf("whether Kafka %s can load the metadata log in %s is not known: %v", p.Release, f.Path, err))
+			fmt.Sprintf("cannot check whether Kafka %s can load the metadata log in %s: %v", p.Release, f.Path, err))
 	case f.State == StateFormatted && m.level() > 0 && !known:
 		f.State = StateConflict
-		f.Reason = fmt.Sprintf("its metadata.version is %s, which Kafka %s does not know: the node would not start",
+		f.Reason = fmt.Sprintf("metadata.version is %s, which Kafka %s does not support; the node would fail to start",
 			cmp.Or(release.MetadataVersionName(m.level()), fmt.Sprintf("level %d", m.level())), p.Release)
 	}
 }

@@ -77,10 +77,10 @@ func TestEnsureConflicts(t *testing.T) {
 		"another cluster":   {write("version=1\nnode.id=1\ncluster.id=" + otherID + "\n"), "belongs to cluster " + otherID},
 		"another node":      {write("version=1\nnode.id=2\ncluster.id=" + testCluster + "\n"), "belongs to node 2"},
 		"ZooKeeper":         {write("version=0\nbroker.id=1\n"), "ZooKeeper"},
-		"garbage":           {write("version=x\n"), "cannot be read"},
+		"garbage":           {write("version=x\n"), "cannot read meta.properties"},
 		"reserved ID":       {write(v1 + "directory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"), "reserved by Kafka"},
-		"a file":            {func(t *testing.T, dir string) { putFile(t, dir) }, "cannot be"},
-		"a directory there": {func(t *testing.T, dir string) { makeDir(t, dir+"/meta.properties") }, "cannot be read"},
+		"a file":            {func(t *testing.T, dir string) { putFile(t, dir) }, "cannot read"},
+		"a directory there": {func(t *testing.T, dir string) { makeDir(t, dir+"/meta.properties") }, "cannot read meta.properties"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +122,7 @@ func TestEnsureFindsCopies(t *testing.T) {
 	if err := os.WriteFile(root+"/b/meta.properties", data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if a := assessed(t, req); len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, "one is a copy of the other") {
+	if a := assessed(t, req); len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, "one directory is a copy of the other") {
 		t.Errorf("directories %+v", a.Directories)
 	}
 }

@@ -99,7 +99,7 @@ func TestForeignPartitions(t *testing.T) {
 		"ensure": func() error { _, err := format.Ensure(seeded(req)); return err },
 	} {
 		var refused *fault.Error
-		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "holds partitions") {
+		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "contains partitions") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -109,7 +109,7 @@ func TestForeignPartitions(t *testing.T) {
 func TestLogOfALaterRelease(t *testing.T) {
 	dir, req := lived(t, release.V4_1, "dynamic-standalone", controllerConfig, 1, "4.3.1/controller1")
 	conflicts := assessed(t, req).Conflicts()
-	if len(conflicts) != 1 || !strings.Contains(conflicts[0].Reason, "metadata.version is 4.3-IV0, which Kafka 4.1 does not know") {
+	if len(conflicts) != 1 || !strings.Contains(conflicts[0].Reason, "metadata.version is 4.3-IV0, which Kafka 4.1 does not support") {
 		t.Errorf("%+v", conflicts)
 	}
 	if level, err := format.Level(fsx.OS{}, dir); err != nil || release.MetadataVersionName(level) != "4.3-IV0" {

@@ -18,7 +18,8 @@ func (p *planner) chooseVersion() error {
 	version, known := r.LatestStableMetadataVersion(), true
 	switch {
 	case byFeature && asked && (p.in(release.ChoosesLevels) || p.ReleaseVersion != nil):
-		return refuse("leave one of the two out", "--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
+		return refuse("remove either --release-version or --feature",
+			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
 	case byFeature:
 		text = fmt.Sprint(level)
 		version, known = r.MetadataVersionAt(level)
@@ -31,10 +32,12 @@ func (p *planner) chooseVersion() error {
 	case !known:
 		return unknownVersion(r, text)
 	case version.Level < release.LevelBootstrap:
-		return refuse("choose --release-version 3.3 or later", "metadata.version %s is too old for a new cluster", version.Name)
+		return refuse("use --release-version 3.3 or later",
+			"metadata.version %s is too old for a new cluster", version.Name)
 	case version.Stable(r) || p.in(release.FormatsByName):
 	case !p.Node.UnstableFeatureVersions:
-		return refuse("choose an earlier --release-version; or set unstable.feature.versions.enable=true on a cluster you can lose",
+		return refuse(
+			"use an earlier --release-version, or set unstable.feature.versions.enable=true (on a test cluster only)",
 			"metadata.version %s is not ready for production in Kafka %s", version.Name, r)
 	}
 	p.MetadataVersion = version
@@ -42,8 +45,9 @@ func (p *planner) chooseVersion() error {
 }
 
 func unknownVersion(r release.Release, text string) error {
-	return refuse(fmt.Sprintf("its newest stable version, and its default, is %s", r.LatestStableMetadataVersion().Name),
-		"Kafka %s does not know metadata.version %s", r, text)
+	return refuse(fmt.Sprintf("the latest stable metadata.version in this Kafka version is %s (the default)",
+		r.LatestStableMetadataVersion().Name),
+		"Kafka %s does not support metadata.version %s", r, text)
 }
 
 // requireOneDirectory refuses several log directories on a broker whose metadata.version has no directory IDs.
@@ -52,8 +56,8 @@ func (p *planner) requireOneDirectory() error {
 	if p.in(release.ChoosesLevels) || p.in(release.FormatsByName) || !p.Node.IsBroker() || len(p.Node.LogDirs) < 2 || version.Level >= release.LevelDirectories {
 		return nil
 	}
-	return p.refuseKey("log.dirs", "choose --release-version 3.7 or leave one directory",
-		"metadata.version %s does not support several log directories on a broker", version.Name)
+	return p.refuseKey("log.dirs", "use --release-version 3.7, or list only one directory in log.dirs",
+		"metadata.version %s does not support multiple log directories on a broker", version.Name)
 }
 
 // parseFeature reads NAME=LEVEL as the storage tool does: the first equals sign separates, both sides are trimmed.
@@ -61,7 +65,8 @@ func parseFeature(text string) (name string, level int16, err error) {
 	name, digits, _ := strings.Cut(text, "=")
 	n, err := java.ParseInt(java.Trim(digits), 16)
 	if err != nil {
-		return "", 0, refuse("for example group.version=1", "%q is not NAME=LEVEL with a level from 0 to 32767", text)
+		return "", 0, refuse("for example, --feature group.version=1",
+			"invalid feature %q: must be NAME=LEVEL with a level from 0 to 32767", text)
 	}
 	return java.Trim(name), int16(n), nil
 }
@@ -69,7 +74,8 @@ func parseFeature(text string) (name string, level int16, err error) {
 // readFeatures reads --feature; the last level given for a name counts. 3.8 does not allow it beside --release-version.
 func (p *planner) readFeatures() error {
 	if !p.in(release.ChoosesLevels) && len(p.Features) > 0 && p.ReleaseVersion != nil {
-		return refuse("leave one of the two out", "Kafka %s takes either --release-version or --feature", p.Release)
+		return refuse("remove either --release-version or --feature",
+			"Kafka %s does not allow --release-version together with --feature", p.Release)
 	}
 	p.features = map[string]int16{}
 	for _, text := range p.Features {
@@ -94,7 +100,8 @@ func (p *planner) chooseLevels() error {
 		kraft = 1
 	}
 	if level, asked := p.features[release.KRaftVersionFeature]; asked && level != kraft {
-		return refuse("leave --feature kraft.version out: it follows from controller.quorum.voters", "kraft.version cannot be %d in this kind of quorum", level)
+		return refuse("remove --feature kraft.version; the level is 0 if controller.quorum.voters is set (static "+
+			"quorum) and 1 otherwise", "kraft.version=%d does not match the configured quorum type", level)
 	}
 	p.Levels = map[string]int16{}
 	for _, f := range r.Features() {
@@ -119,7 +126,8 @@ func (p *planner) chooseLevels() error {
 }
 
 func unknownFeature(r release.Release, name string) error {
-	return refuse(fmt.Sprintf("kraftctl version-mapping --kafka-version %s lists the features", r), "Kafka %s has no feature %s", r, name)
+	return refuse(fmt.Sprintf("run 'kraftctl version-mapping --kafka-version %s' to list the features",
+		r), "Kafka %s does not support the feature %s", r, name)
 }
 
 // checkLevel refuses a level that the release does not know or that needs a newer metadata.version.
@@ -132,11 +140,14 @@ func checkLevel(r release.Release, name string, level, metadataVersion int16, un
 	feature, _ := r.Feature(name)
 	known, found := feature.Level(r, level, unstable)
 	if !found {
-		return refuse(fmt.Sprintf("kraftctl version-mapping --kafka-version %s lists the levels", r), "Kafka %s has no level %d of %s", r, level, name)
+		return refuse(fmt.Sprintf(
+			"run 'kraftctl version-mapping --kafka-version %s' to list the default feature levels",
+			r), "Kafka %s does not support level %d of %s", r, level, name)
 	}
 	base, _ := r.FeatureBase()
 	if needed, _ := r.MetadataVersionAt(max(known.Needs, base.Level)); metadataVersion < needed.Level {
-		return refuse("choose a later --release-version", "%s=%d needs metadata.version %s or later", name, level, needed.Name)
+		return refuse("use a later --release-version", "%s=%d requires metadata.version %s or later",
+			name, level, needed.Name)
 	}
 	return nil
 }
@@ -229,7 +240,7 @@ func Dependencies(r release.Release, text string) (*Dependency, error) {
 	}
 	name, number, err := parseFeature(text)
 	if err == nil && r < release.V4_2 && strings.Contains(text, " ") {
-		err = refuse("leave the blanks out", "%q is not NAME=LEVEL", text)
+		err = refuse("remove the spaces from the --feature value", "invalid feature %q: must be NAME=LEVEL", text)
 	}
 	if err != nil {
 		return nil, err

@@ -20,15 +20,15 @@ func TestPlaces(t *testing.T) {
 		want         string
 	}{
 		"side by side":                         {staticConfig, "@/a,@/b", ""},
-		"named twice":                          {staticConfig, "@/a,@/a/", "log.dirs names one directory twice: @/a and @/a/"},
-		"a link to the other":                  {staticConfig, "@/real,@/link", "log.dirs names one directory twice"},
+		"named twice":                          {staticConfig, "@/a,@/a/", "log.dirs lists the same directory twice: @/a and @/a/"},
+		"a link to the other":                  {staticConfig, "@/real,@/link", "log.dirs lists the same directory twice"},
 		"inside another":                       {staticConfig, "@/a,@/a/b/c", "log directory @/a/b/c is inside log directory @/a"},
 		"inside a link to another":             {staticConfig, "@/real,@/link/b", "log directory @/link/b is inside log directory @/real"},
 		"metadata inside":                      {staticConfig + "metadata.log.dir=@/a/m\n", "@/a", "log directory @/a/m is inside log directory @/a"},
 		"metadata around":                      {staticConfig + "metadata.log.dir=@/m\n", "@/m/a", ""},
 		"metadata with a slash":                {staticConfig + "metadata.log.dir=@/a/\n", "@/a", ""},
 		"a controller alone":                   {controller, "@/a,@/a/b", ""},
-		"inside the directory of another node": {staticConfig, "@/other/a", "@/other/a is inside @/other, the log directory of another node"},
+		"inside the directory of another node": {staticConfig, "@/other/a", "@/other/a is inside @/other, which is another node's log directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()

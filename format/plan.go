@@ -136,9 +136,11 @@ func (p *planner) work(dir string) (stage.Work, error) {
 	}
 	switch {
 	case before.id != nil:
-		p.warning("log directory %s had lost its meta.properties; it gets back %s, the directory ID that the metadata log knows it by", dir, before.id)
+		p.warning("log directory %s has lost its meta.properties; recreating the file with directory ID %s "+
+			"from the metadata log", dir, before.id)
 	case before.held:
-		p.warning("log directory %s had lost its meta.properties; the metadata log says that its data is node %d's", dir, p.Node.NodeID)
+		p.warning("log directory %s has lost its meta.properties; recreating the file because the metadata log "+
+			"shows that the data belongs to node %d", dir, p.Node.NodeID)
 	}
 	properties := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
 	if p.in(release.DirectoryIDs) {
@@ -197,13 +199,13 @@ func (p *planner) warn() {
 	p.warnScram()
 	p.warnLossElsewhere()
 	for _, skipped := range p.Skipped {
-		p.warning("log directory %s is skipped because it cannot be read: %v", skipped.Path, skipped.Err)
+		p.warning("skipping unreadable log directory %s: %v", skipped.Path, skipped.Err)
 	}
 	for _, dir := range sortedDirectories(p.Node) {
 		p.warnTemporary(dir)
 		if _, err := p.Node.Disk.Stat(fsx.Join(dir, "lost+found")); err == nil {
-			p.warning("log directory %s holds lost+found, so it is the root of a file system; a broker does not start on it "+
-				"(Kafka: %q is not in the form of topic-partition). Use a directory below the mount point", dir, "lost+found")
+			p.warning("log directory %s contains lost+found, so a broker will fail to start "+
+				"(%q is not in the form of topic-partition). Use a subdirectory of the mount point", dir, "lost+found")
 		}
 	}
 	for _, dir := range p.Formatted {
@@ -220,10 +222,12 @@ func (p *planner) warnClusterID() {
 	id := p.Request.ClusterID
 	switch {
 	case !clusterid.Canonical(id):
-		p.warning("cluster ID %q is not a canonical base64 UUID; Kafka %s stores it as it is, older releases and many tools refuse it. "+
-			"kraftctl random-uuid prints a valid one", id, p.Release)
+		p.warning("cluster ID %q is not a canonical base64 UUID; Kafka %s accepts it, but older versions and "+
+			"many tools reject it. "+
+			"Generate a valid ID with 'kraftctl random-uuid'", id, p.Release)
 	case strings.HasPrefix(id, "-"):
-		p.warning("cluster ID %q begins with a dash; Kafka's own tools take it for an option unless it is given as --cluster-id=%s", id, id)
+		p.warning("cluster ID %q begins with a dash; Kafka's tools mistake it for an option unless you pass "+
+			"it as --cluster-id=%s", id, id)
 	}
 }
 
@@ -235,10 +239,12 @@ func (p *planner) warnScram() {
 	switch {
 	case len(p.Scram) == 0:
 	case !node.IsController():
-		p.warning("the SCRAM users are never created: this node is only a broker. Give them with --add-scram where a first controller is formatted, " +
-			"or create them in the running cluster with kafka-configs.sh")
+		p.warning("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
+			"when you format the initial controllers, " +
+			"or create the users in the running cluster with kafka-configs.sh")
 	case len(node.Voters)+len(node.BootstrapServers) > 1 && strings.HasPrefix(mechanism, "SCRAM-") && strings.HasPrefix(node.ProtocolMap[node.ControllerListenerName()], "SASL_"):
-		p.warning("the controllers log in to each other with %s, so none of them ever leads: set sasl.mechanism.controller.protocol to another mechanism", mechanism)
+		p.warning("no leader can be elected because the controllers authenticate to each other with %s; set "+
+			"sasl.mechanism.controller.protocol to a mechanism other than SCRAM", mechanism)
 	}
 }
 
@@ -249,16 +255,19 @@ func (p *planner) warnLossElsewhere() {
 	switch {
 	case p.Portable:
 		if older := r - 1; older >= release.Oldest() && !version.KnownTo(older) {
-			p.warning("metadata.version %s is unknown to Kafka %s, so the directory cannot be read there however portable its files are; "+
-				"choose an older --release-version", version.Name, older)
+			p.warning("metadata.version %s is not supported by Kafka %s, which cannot read this directory "+
+				"even with --portable; "+
+				"if you need that version, use an older --release-version", version.Name, older)
 		}
 	case p.bootstrapInSnapshot() && p.Node.IsController() && slices.Contains(p.empty, p.Node.MetadataLogDir):
-		lost := "features"
+		lost := "feature levels"
 		if len(p.Scram) > 0 {
-			lost = "features and SCRAM users"
+			lost = "feature levels and SCRAM users"
 		}
-		p.warning("Kafka %s keeps the bootstrap records in %s only: a node of 4.3 started on this directory silently "+
-			"comes up without its %s, and brokers of 4.2 and before do not come up at all (--portable writes files that every release reads alike)",
+		p.warning(
+			"Kafka %s stores the bootstrap records only in %s. If you start Kafka 4.3 on this directory, it silently "+
+				"ignores the initial %s, and brokers on Kafka 4.2 or earlier fail to start. Use --portable if an "+
+				"older version may use this directory",
 			r, firstSnapshot, lost)
 	}
 }
@@ -266,7 +275,9 @@ func (p *planner) warnLossElsewhere() {
 func (p *planner) warnTemporary(dir string) {
 	for _, temporary := range []string{"/tmp", "/var/tmp", "/dev/shm", filepath.Clean(os.TempDir())} {
 		if fsx.Within(dir, temporary) {
-			p.warning("log directory %s is below %s, which the system may empty at a restart; set log.dirs to a durable place", dir, temporary)
+			p.warning(
+				"log directory %s is under %s, which may be cleared on reboot; set log.dirs to persistent storage",
+				dir, temporary)
 			return
 		}
 	}
@@ -279,8 +290,8 @@ func (p *planner) warnForeign(dir string) {
 	}
 	found := metaprops.Load(p.Node.Disk, []string{dir})[0]
 	if found.State == metaprops.Unreadable {
-		p.warning("log directory %s counts as formatted, but its meta.properties cannot be read: %v", dir, found.Err)
+		p.warning("log directory %s is treated as formatted, but its meta.properties cannot be read: %v", dir, found.Err)
 	} else if differs := found.Properties.Differs(p.ClusterID, p.Node.NodeID); found.State == metaprops.Formatted && differs != "" {
-		p.warning("log directory %s %s; the node will not start on it", dir, differs)
+		p.warning("log directory %s %s; the node will fail to start", dir, differs)
 	}
 }

@@ -163,8 +163,8 @@ func TestWarnings(t *testing.T) {
 	plan := planned(t, format.Request{Release: r, Node: node(t, r, staticConfig, root+"/d"), ClusterID: "not a uuid"})
 	text := strings.Join(plan.Warnings, "\n")
 	for _, want := range []string{
-		"is not a canonical base64 UUID", "holds lost+found", "which the system may empty",
-		"keeps the bootstrap records in",
+		"is not a canonical base64 UUID", "contains lost+found", "which may be cleared on reboot",
+		"stores the bootstrap records only in",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no warning says %q:\n%s", want, text)

@@ -24,8 +24,9 @@ type Voter struct {
 	Directory       clusterid.ID // that of its metadata log
 }
 
-const quorumHint = "on a new cluster: --standalone on one controller, or --initial-controllers on all of the first ones; " +
-	"on a controller that joins later: --no-initial-controllers"
+const quorumHint = "for a new cluster, pass --standalone on one controller or --initial-controllers on every " +
+	"initial controller; " +
+	"to join an existing quorum, pass --no-initial-controllers"
 
 // chooseQuorum reads --standalone, --initial-controllers and --no-initial-controllers (KIP-853).
 func (p *planner) chooseQuorum() (err error) {
@@ -34,14 +35,16 @@ func (p *planner) chooseQuorum() (err error) {
 	case !p.in(release.ChoosesLevels):
 	case asksForVoters && len(node.Voters) > 0:
 		return p.refuseKey("controller.quorum.voters",
-			"leave the flag out; or, for a dynamic quorum, replace controller.quorum.voters by controller.quorum.bootstrap.servers",
-			"--standalone and --initial-controllers are for a dynamic quorum, and controller.quorum.voters makes this one static")
+			"for a static quorum, remove the flag; for a dynamic quorum, replace controller.quorum.voters "+
+				"with controller.quorum.bootstrap.servers",
+			"--standalone and --initial-controllers require a dynamic quorum, but controller.quorum.voters "+
+				"configures a static quorum")
 	case p.InitialControllers != nil:
 		p.Voters, err = parseVoters(*p.InitialControllers)
 	case p.Standalone:
 		return p.standalone()
 	case node.IsController() && len(node.Voters) == 0 && !p.NoInitialControllers:
-		return refuse(quorumHint, "the first controllers of this dynamic quorum are not given")
+		return refuse(quorumHint, "the initial controllers of the dynamic quorum are not specified")
 	}
 	return err
 }
@@ -50,10 +53,12 @@ func (p *planner) chooseQuorum() (err error) {
 func (p *planner) standalone() error {
 	node := p.Node
 	if !node.IsController() {
-		return p.refuseKey("process.roles", "leave the flag out on a broker", "--standalone is for a controller")
+		return p.refuseKey("process.roles", "remove --standalone when you format a broker",
+			"--standalone requires the controller role in process.roles")
 	}
 	if len(node.AdvertisedControllerListeners) == 0 {
-		return p.refuseKey("listeners", "give the controller a listener", "this controller has no listener")
+		return p.refuseKey("listeners", "add a listener from controller.listener.names to listeners",
+			"--standalone requires a controller listener, but none is configured")
 	}
 	endpoint := node.AdvertisedControllerListeners[0]
 	id, err := clusterid.New(p.Rand)
@@ -61,7 +66,8 @@ func (p *planner) standalone() error {
 		endpoint.Host = ""
 	}
 	if endpoint.Port < 0 || endpoint.Port > 65535 || p.Exact && strings.Contains(endpoint.Host, ":") {
-		return p.refuseKey("listeners", "correct the listener", "the controller cannot be reached at %s:%d", endpoint.Host, endpoint.Port)
+		return p.refuseKey("listeners", "correct the host and port of the controller listener",
+			"cannot use %s:%d as the controller's address", endpoint.Host, endpoint.Port)
 	}
 	p.Voters = []Voter{{node.NodeID, config.HostPort{Host: hostText(endpoint.Host), Port: endpoint.Port}, id}}
 	return err
@@ -72,7 +78,7 @@ func (p *planner) standalone() error {
 // Source: org.apache.kafka.raft.DynamicVoters.parse.
 func parseVoters(text string) ([]Voter, error) {
 	const hint = "write each voter as ID@HOST:PORT:DIRECTORY-ID, for example 1@kafka1:9093:MvDxzVmcRsaTz33bUuRU6A, " +
-		"separated by commas; kraftctl random-uuid prints directory IDs"
+		"separated by commas; generate directory IDs with 'kraftctl random-uuid'"
 	var voters []Voter
 	for entry := range strings.SplitSeq(text, ",") {
 		if entry = java.Trim(entry); entry == "" {
@@ -80,15 +86,15 @@ func parseVoters(text string) ([]Voter, error) {
 		}
 		voter, ok := parseVoter(entry)
 		if !ok {
-			return nil, refuse(hint, "%q is not a voter", entry)
+			return nil, refuse(hint, "invalid voter %q in --initial-controllers", entry)
 		}
 		if slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == voter.ID }) {
-			return nil, refuse(hint, "voter %d is given twice", voter.ID)
+			return nil, refuse(hint, "voter %d is listed twice in --initial-controllers", voter.ID)
 		}
 		voters = append(voters, voter)
 	}
 	if len(voters) == 0 {
-		return nil, refuse(hint, "--initial-controllers names no voters")
+		return nil, refuse(hint, "--initial-controllers must list at least one voter")
 	}
 	slices.SortFunc(voters, func(a, b Voter) int { return cmp.Compare(a.ID, b.ID) })
 	return voters, nil

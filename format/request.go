@@ -68,7 +68,7 @@ func (p *planner) requireRoles() error {
 		return nil
 	}
 	return p.refuseKey("process.roles", "set process.roles to broker, controller or both",
-		"this is the configuration of a ZooKeeper broker, and only KRaft nodes are formatted")
+		"process.roles is not set, so this is a ZooKeeper broker; only KRaft nodes can be formatted")
 }
 
 // readClusterID takes the cluster ID as the release does: as a UUID in canonical text until 3.6, as any text since.
@@ -79,7 +79,7 @@ func (p *planner) readClusterID() error {
 	}
 	id, err := clusterid.Parse(p.Request.ClusterID)
 	if err != nil {
-		return refuse("kraftctl random-uuid prints one", "the cluster ID cannot be used: %s", err)
+		return refuse("generate a cluster ID with 'kraftctl random-uuid'", "invalid cluster ID: %s", err)
 	}
 	p.ClusterID = id.String()
 	return nil
@@ -128,13 +128,15 @@ const (
 // readScram adds the records of the SCRAM users, as given.
 func (p *planner) readScram() error {
 	if len(p.Scram) > 0 && p.MetadataVersion.Level < release.LevelScram {
-		return refuse("choose --release-version 3.5 or later", "metadata.version %s has no SCRAM users", p.MetadataVersion.Name)
+		return refuse("use --release-version 3.5 or later",
+			"metadata.version %s does not support SCRAM users", p.MetadataVersion.Name)
 	}
 	for i, argument := range p.Scram {
 		user, err := p.scramUser(argument)
 		if err != nil {
-			return refuse("write it as SCRAM-SHA-256=[name=alice,password=…], or with salt, iterations and saltedpassword in base64",
-				"%sa SCRAM user cannot be used: %s", p.ScramPlaces[i], err)
+			return refuse("use SCRAM-SHA-256=[name=alice,password=...], or replace password with iterations and a "+
+				"base64-encoded salt and saltedpassword",
+				"%sinvalid SCRAM user: %s", p.ScramPlaces[i], err)
 		}
 		p.Records = append(p.Records, user)
 	}
@@ -151,7 +153,7 @@ func (p *planner) scramUser(argument string) (*metadata.UserScramCredentialRecor
 	name, rest, _ := strings.Cut(java.Trim(argument), "=")
 	mechanism, known := scram.Mechanisms[name]
 	if !known {
-		return nil, errors.New("it does not begin with SCRAM-SHA-256= or SCRAM-SHA-512=")
+		return nil, errors.New("the value must begin with SCRAM-SHA-256= or SCRAM-SHA-512=")
 	}
 	parts, err := split(rest)
 	if err != nil {
@@ -167,13 +169,15 @@ func scramParts(text string) (map[string]string, error) {
 	inner, opened := strings.CutPrefix(text, "[")
 	inner, closed := strings.CutSuffix(inner, "]")
 	if !opened || !closed {
-		return nil, errors.New("there are no [ ] around what follows the mechanism")
+		return nil, errors.New("the fields after the mechanism must be enclosed in [ ]")
 	}
 	parts := map[string]string{}
 	for part := range strings.SplitSeq(strings.TrimRight(inner, ","), ",") {
 		key, value, found := strings.Cut(part, "=")
 		if !found || !slices.Contains([]string{"name", "password", "salt", "iterations", "saltedpassword"}, key) {
-			return nil, errors.New("it has a part that is none of name=, password=, salt=, iterations= and saltedpassword= (a comma cannot be part of a password)")
+			return nil, errors.New(
+				"each field must be name=, password=, salt=, iterations= or saltedpassword= (a password " +
+					"cannot contain a comma)")
 		}
 		if len(value) > 1 && value[0] == '"' && value[len(value)-1] == '"' {
 			value = value[1 : len(value)-1]
@@ -189,7 +193,7 @@ func scramParts(text string) (map[string]string, error) {
 // Source: kafka.tools.StorageTool.
 func looseScramParts(text string) (map[string]string, error) {
 	if len(text) < 2 {
-		return nil, errors.New("nothing follows the mechanism")
+		return nil, errors.New("the fields after the mechanism are missing")
 	}
 	parts := map[string]string{}
 	for part := range strings.SplitSeq(strings.TrimRight(text[1:len(text)-1], ","), ",") {
@@ -198,16 +202,16 @@ func looseScramParts(text string) (map[string]string, error) {
 			value = value[:end]
 		}
 		if value == "" || strings.Count(part, `"`)%2 == 1 {
-			return nil, errors.New("it has a part without a value, or a quote that is not closed")
+			return nil, errors.New("a field has no value or has an unclosed quote")
 		}
 		parts[key] = strings.ReplaceAll(value, `"`, "")
 	}
 	has := func(key string) bool { _, given := parts[key]; return given }
 	switch {
 	case has("salt") && !has("iterations"):
-		return nil, errors.New("it has a salt without iterations")
+		return nil, errors.New("salt requires iterations")
 	case has("password") && has("saltedpassword"):
-		return nil, errors.New("it has both a password and a saltedpassword")
+		return nil, errors.New("password and saltedpassword cannot be used together")
 	case !has("salt"):
 		delete(parts, "iterations")
 	}
@@ -222,7 +226,7 @@ func (p *planner) scramRecord(mechanism scram.Mechanism, parts map[string]string
 	}
 	salt, err := java.DecodeBase64(parts["salt"], base64.StdEncoding)
 	if err != nil {
-		return nil, errors.New("its salt is not base64")
+		return nil, errors.New("salt is not valid base64")
 	}
 	salted, err := java.DecodeBase64(parts["saltedpassword"], base64.StdEncoding)
 	_, hasName := parts["name"]
@@ -230,13 +234,13 @@ func (p *planner) scramRecord(mechanism scram.Mechanism, parts map[string]string
 	_, hasPassword := parts["password"]
 	switch {
 	case err != nil:
-		return nil, errors.New("its saltedpassword is not base64")
+		return nil, errors.New("saltedpassword is not valid base64")
 	case !hasName:
-		return nil, errors.New("it has no name")
+		return nil, errors.New("name is missing")
 	case !hasPassword && !hasSalt:
-		return nil, errors.New("it needs a password, or a saltedpassword and its salt")
+		return nil, errors.New("either password, or saltedpassword and salt, must be set")
 	case parts["password"] == "" && (hasPassword || len(salted) == 0):
-		return nil, errors.New("its password is empty")
+		return nil, errors.New("password is empty")
 	case !hasSalt:
 		if salt, err = randomSalt(p.Rand); err != nil {
 			return nil, err
@@ -261,7 +265,7 @@ func scramIterations(parts map[string]string) (int, error) {
 	}
 	n, err := java.ParseInt(text, 32)
 	if err != nil || n < minScramIterations || n > maxScramIterations {
-		return 0, fmt.Errorf("its iterations are not a number from %d to %d", minScramIterations, maxScramIterations)
+		return 0, fmt.Errorf("iterations must be a number from %d to %d", minScramIterations, maxScramIterations)
 	}
 	return int(n), nil
 }

@@ -75,15 +75,15 @@ func TestScramDefaults(t *testing.T) {
 // A refusal never repeats the argument: it holds a password.
 func TestScramRefusals(t *testing.T) {
 	for argument, want := range map[string]string{
-		"secret":                                                          "does not begin with SCRAM-SHA-256=",
-		"SCRAM-SHA-1=[name=ann,password=x]":                               "does not begin with SCRAM-SHA-256=",
-		"SCRAM-SHA-256=name=ann,password=secret":                          "there are no [ ]",
-		"SCRAM-SHA-256=[name=ann,password=a,secret]":                      "a comma cannot be part of a password",
-		"SCRAM-SHA-256=[password=secret]":                                 "it has no name",
-		"SCRAM-SHA-256=[name=ann,password=]":                              "its password is empty",
-		"SCRAM-SHA-256=[name=ann,saltedpassword=c2Vj]":                    "it needs a password, or",
-		"SCRAM-SHA-256=[name=ann,salt=N3E=,saltedpassword=!secret]":       "its saltedpassword is not base64",
-		"SCRAM-SHA-256=[name=ann,salt=!,password=secret]":                 "its salt is not base64",
+		"secret":                                                          "must begin with SCRAM-SHA-256=",
+		"SCRAM-SHA-1=[name=ann,password=x]":                               "must begin with SCRAM-SHA-256=",
+		"SCRAM-SHA-256=name=ann,password=secret":                          "must be enclosed in [ ]",
+		"SCRAM-SHA-256=[name=ann,password=a,secret]":                      "a password cannot contain a comma",
+		"SCRAM-SHA-256=[password=secret]":                                 "name is missing",
+		"SCRAM-SHA-256=[name=ann,password=]":                              "password is empty",
+		"SCRAM-SHA-256=[name=ann,saltedpassword=c2Vj]":                    "either password, or",
+		"SCRAM-SHA-256=[name=ann,salt=N3E=,saltedpassword=!secret]":       "saltedpassword is not valid base64",
+		"SCRAM-SHA-256=[name=ann,salt=!,password=secret]":                 "salt is not valid base64",
 		"SCRAM-SHA-256=[name=ann,salt=N3E=,iterations=1,password=secret]": "from 4096 to 16384",
 	} {
 		req := scramRequest(t, release.Newest(), argument)
@@ -95,7 +95,7 @@ func TestScramRefusals(t *testing.T) {
 	}
 	req := scramRequest(t, release.Newest(), "SCRAM-SHA-256=[name=ann,password=x]")
 	req.ReleaseVersion = pointer("3.4")
-	if got := refusal(t, req); !strings.Contains(got.Error(), "has no SCRAM users") {
+	if got := refusal(t, req); !strings.Contains(got.Error(), "does not support SCRAM users") {
 		t.Errorf("%+v", got)
 	}
 }

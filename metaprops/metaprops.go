@@ -212,7 +212,9 @@ func Load(fsys FS, dirs []string) Ensemble {
 // take the directory for a new one.
 const Held = ".recovering"
 
-var errUnfinished = errors.New("its metadata log is being replaced; 'kraftctl recover --continue SEED -c server.properties' finishes that")
+var errUnfinished = errors.New(
+	"a recovery has not finished replacing the metadata log; run 'kraftctl recover --continue SEED " +
+		"-c server.properties' to finish")
 
 func load(fsys FS, path string) Directory {
 	dir := Directory{Path: path, State: Formatted}
@@ -246,7 +248,7 @@ func (e Ensemble) In(state State) []string {
 func (p Properties) Differs(cluster string, node int32) string {
 	switch {
 	case !p.NoClusterID && p.ClusterID != cluster:
-		return fmt.Sprintf("belongs to cluster %s, not to %s", p.ClusterID, cluster)
+		return fmt.Sprintf("belongs to cluster %s, not to cluster %s", p.ClusterID, cluster)
 	case !p.NoNodeID && p.NodeID != node:
 		return fmt.Sprintf("belongs to node %d, not to node %d", p.NodeID, node)
 	}
@@ -267,7 +269,8 @@ func (e Ensemble) Conflicts(cluster string, node int32) map[string]string {
 		} else if id != nil && id.ReservedDirectory() {
 			conflicts[dir.Path] = fmt.Sprintf("has the directory ID %s, which is reserved by Kafka", id)
 		} else if id != nil && seen[*id] != "" {
-			conflicts[dir.Path] = fmt.Sprintf("has the directory ID of %s: one is a copy of the other", seen[*id])
+			conflicts[dir.Path] = fmt.Sprintf("has the same directory ID as %s (one directory is a copy of the other)",
+				seen[*id])
 		} else if id != nil {
 			seen[*id] = dir.Path
 		}

@@ -86,7 +86,8 @@ const NodeLockName = ".lock"
 type LockedError struct{ Path string }
 
 func (e *LockedError) Error() string {
-	return fmt.Sprintf("another kraftctl is at work on %s; nothing was changed here, try again when it is done", e.Path)
+	return fmt.Sprintf("%s is locked by another kraftctl process; nothing was changed there. Try again when that "+
+		"process has finished", e.Path)
 }
 
 // As makes it a conflict; see [fault.As].
@@ -101,16 +102,16 @@ type HeldError struct {
 func (e *HeldError) Error() string {
 	holder := "a running Kafka node"
 	if e.PID > 0 {
-		holder = fmt.Sprintf("process %d, a running Kafka node,", e.PID)
+		holder = fmt.Sprintf("a running Kafka node (process %d)", e.PID)
 	}
-	return fmt.Sprintf("%s holds %s (its .lock file is locked); stop the node first", holder, e.Path)
+	return fmt.Sprintf("%s is locked by %s; stop the node first", e.Path, holder)
 }
 
 // As makes it a conflict; see [fault.As].
 func (e *HeldError) As(target any) bool { return fault.As(target, fault.Conflict, e, "") }
 
 // PermissionHint reports what to do where files may not be read or written.
-const PermissionHint = "run this as the user that owns the files (usually kafka)"
+const PermissionHint = "run this command as the user that owns the files (usually kafka)"
 
 // MkdirAll creates directory name, and what is missing above it for everybody that the umask allows. It returns what it created, outermost first,
 // also on error.
@@ -248,7 +249,8 @@ func (o Owned) Mkdir(name string, perm fs.FileMode) error {
 	defer dir.Close()
 	// Who may write above it may have put another directory in its place.
 	if _, err := dir.Readdirnames(1); !errors.Is(err, io.EOF) {
-		return &fs.PathError{Op: "mkdir", Path: name, Err: fmt.Errorf("it is not the directory that was made: %w", fs.ErrExist)}
+		return &fs.PathError{Op: "mkdir", Path: name, Err: fmt.Errorf("another process replaced the new directory: %w",
+			fs.ErrExist)}
 	}
 	return dir.Chown(o.UID, o.GID)
 }

@@ -57,7 +57,8 @@ func (o OS) ReadFile(name string) ([]byte, error) {
 func ReadAll(in io.Reader, name string) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(in, MaxRead+1))
 	if err == nil && len(data) > MaxRead {
-		err = &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("it has more than %d MiB, which no file of this kind has", MaxRead>>20)}
+		err = &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("the file exceeds the size limit of %d MiB",
+			MaxRead>>20)}
 	}
 	return data, err
 }
@@ -94,7 +95,7 @@ func (o OS) open(name string, flag int, perm fs.FileMode) (*os.File, error) {
 }
 
 // ErrNotRegular reports that something is no file, but a pipe or a device, for instance.
-var ErrNotRegular = errors.New("it is not a regular file")
+var ErrNotRegular = errors.New("not a regular file")
 
 func notRegular(name string, info fs.FileInfo) error {
 	return &fs.PathError{Op: "open", Path: name, Err: fmt.Errorf("%w (%s)", ErrNotRegular, info.Mode().Type())}
@@ -196,7 +197,7 @@ type DeniedError struct {
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("%v for %s, as whom root acts here", e.Err, e.User)
+	return fmt.Sprintf("%v for %s (kraftctl runs as root but uses that user's permissions here)", e.Err, e.User)
 }
 
 func (e *DeniedError) Unwrap() error { return e.Err }
@@ -215,7 +216,7 @@ func As(u User) (OS, error) {
 	slices.Sort(u.Groups)
 	as, err := workerFor(u)
 	if err != nil {
-		return OS{}, fmt.Errorf("root cannot act for %s here (%w); run this as that user", u, err)
+		return OS{}, fmt.Errorf("cannot switch from root to %s (%w); run this command as that user", u, err)
 	}
 	return OS{as}, nil
 }

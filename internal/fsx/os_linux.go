@@ -107,7 +107,7 @@ func (u User) become() error {
 	gid, _ := unix.SetfsgidRetGid(-1)
 	uid, _ := unix.SetfsuidRetUid(-1)
 	if uid != u.UID || gid != u.GID {
-		return errors.New("it may not change its user ID")
+		return errors.New("the process is not allowed to change its user ID")
 	}
 	none := [2]unix.CapUserData{}
 	if err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]); err != nil {

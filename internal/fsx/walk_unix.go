@@ -23,12 +23,14 @@ type ForeignLinkError struct {
 }
 
 func (e *ForeignLinkError) Error() string {
-	return fmt.Sprintf("%s is a link that %s made, and root does not follow it", e.Link, User{UID: e.UID})
+	return fmt.Sprintf("%s is a symbolic link owned by %s, and kraftctl does not follow it when running as root",
+		e.Link, User{UID: e.UID})
 }
 
 // As makes it a conflict; see [fault.As].
 func (e *ForeignLinkError) As(target any) bool {
-	return fault.As(target, fault.Conflict, e, "name the place that it leads to, or run this as the user who made it")
+	return fault.As(target, fault.Conflict, e,
+		"specify the link's target directly, or run this command as the link's owner")
 }
 
 // reach calls do with the open directory that a path leads to, and the entry there; follow is for what acts on what a link leads to.

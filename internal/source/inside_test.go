@@ -68,7 +68,7 @@ func TestZstd(t *testing.T) {
 	}
 	cut := data[:len(data)/2]
 	for name, data := range map[string][]byte{
-		"it ends too early": cut, "compressed twice": zstandard(t, gzipped(t, []byte("x"))), "more than 1000": zstandard(t, make([]byte, 1<<20)),
+		"the archive is truncated": cut, "compressed twice": zstandard(t, gzipped(t, []byte("x"))), "exceeds the limit of 1000": zstandard(t, make([]byte, 1<<20)),
 		"magic": append(zstandard(t, []byte("x")), "rubbish"...),
 	} {
 		if _, err := source.Open(written(t, "x", data), source.Options{MaxUnpacked: 1000}); err == nil || !strings.Contains(err.Error(), name) {
@@ -109,7 +109,7 @@ func TestInside(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
-		if _, err := source.Open(path+"/node2", source.Options{}); err == nil || !strings.Contains(err.Error(), "there is no node2 in it") {
+		if _, err := source.Open(path+"/node2", source.Options{}); err == nil || !strings.Contains(err.Error(), "does not contain node2") {
 			t.Errorf("%s: what is not in it: %v", name, err)
 		}
 	}
@@ -122,7 +122,7 @@ func TestNotInside(t *testing.T) {
 		filepath.Join(t.TempDir(), "none.tar", "node1"):        "no such file",
 		"/none/none": "no such file",
 		"none":       "no such file",
-		written(t, "torn.tar.zst", zstandard(t, tarball(t, ""))[:100]) + "/node1": "it ends too early",
+		written(t, "torn.tar.zst", zstandard(t, tarball(t, ""))[:100]) + "/node1": "the archive is truncated",
 	} {
 		if s, err := source.Open(path, source.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, %v, want %s", path, s, err, want)

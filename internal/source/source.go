@@ -139,7 +139,7 @@ func (s *Source) open(name string) error {
 // stream reads a regular file where it lies, and keeps any other stream in a spool.
 func (s *Source) stream(r io.Reader) error {
 	if r == nil {
-		return errors.New("there is no standard input")
+		return errors.New("standard input is not available")
 	}
 	if f, ok := r.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
@@ -174,7 +174,7 @@ func (s *Source) spill(r io.Reader) (Content, error) {
 		return Content{}, s.broken(err)
 	}
 	if s.left -= n; s.left < 0 {
-		return Content{}, fmt.Errorf("%s: it unpacks to more than %d bytes", s.Shown, s.opts.MaxUnpacked)
+		return Content{}, fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes", s.Shown, s.opts.MaxUnpacked)
 	}
 	return Content{R: spool, Size: n}, nil
 }
@@ -184,9 +184,12 @@ func (s *Source) broken(err error) error {
 		return fault.New(fault.Failure, storage.Hint(), "cannot unpack %s: %w", s.Shown, err)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return fault.New(fault.Usage, "copy it again from where it was made; an interrupted copy leaves such a file", "%s: it ends too early to be unpacked", s.Shown)
+		return fault.New(fault.Usage,
+			"copy the archive from its source again; the previous copy may have been interrupted",
+			"%s: the archive is truncated and cannot be unpacked", s.Shown)
 	}
-	return fault.New(fault.Usage, "copy it again from where it was made", "%s: it is damaged, and cannot be unpacked: %w", s.Shown, err)
+	return fault.New(fault.Usage, "copy the archive from its source again",
+		"%s: the archive is corrupt and cannot be unpacked: %w", s.Shown, err)
 }
 
 // maxWindow bounds how far back zstd data refers, in bytes: what the command line tool reads by default.
@@ -227,7 +230,7 @@ func (s *Source) read(b Content, name string, unpacked bool) error {
 		return fmt.Errorf("%s: %w", s.Shown, err)
 	}
 	if unpacked {
-		return fmt.Errorf("%s: it is compressed twice; unpack it once", s.Shown)
+		return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.Shown)
 	}
 	inner, err := s.spill(z)
 	if err != nil {
@@ -289,7 +292,7 @@ func (s *Source) unpack(b Content, number int) (Content, error) {
 	case err != nil:
 		return Content{}, err
 	case h.Size > largest:
-		return Content{}, fmt.Errorf("it would unpack to %d bytes, and no file of Kafka's is so large", h.Size)
+		return Content{}, fmt.Errorf("the uncompressed size of %d bytes is too large for a Kafka file", h.Size)
 	}
 	return s.spill(r)
 }
@@ -349,7 +352,7 @@ func (s *Source) inside(name string, cause error) error {
 	}
 	info, err := fs.Stat(s.Root, inner)
 	if err != nil {
-		return fmt.Errorf("%s: there is no %s in it", outer, inner)
+		return fmt.Errorf("archive %s does not contain %s", outer, inner)
 	}
 	switch base := path.Base(inner); {
 	case !info.IsDir():

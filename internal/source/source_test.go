@@ -207,9 +207,9 @@ func TestRefused(t *testing.T) {
 	}
 	bomb := gzipped(t, make([]byte, 1<<20))
 	for path, want := range map[string]string{
-		filepath.Join(dir, "none"): "no such file", write("evil.tar", evil.Bytes()): "no path within",
-		write("bomb.gz", bomb): "more than 1000 bytes", write("twice.gz", gzipped(t, gzipped(t, []byte("x")))): "compressed twice",
-		write("torn.gz", gzipped(t, []byte("x"))[:15]): "it ends too early", write("torn.tar", tarball(t, "")[:1000]): "it ends too early",
+		filepath.Join(dir, "none"): "no such file", write("evil.tar", evil.Bytes()): "invalid path",
+		write("bomb.gz", bomb): "exceeds the limit of 1000 bytes", write("twice.gz", gzipped(t, gzipped(t, []byte("x")))): "compressed twice",
+		write("torn.gz", gzipped(t, []byte("x"))[:15]): "the archive is truncated", write("torn.tar", tarball(t, "")[:1000]): "the archive is truncated",
 		write("torn.zip", zipped(t, zip.Deflate)[:300]): "not a valid zip",
 	} {
 		s, err := source.Open(path, source.Options{MaxUnpacked: 1000})
@@ -274,7 +274,7 @@ func TestSparse(t *testing.T) {
 	if z, err := fs.ReadFile(src.FS, "z"); err != nil || string(z) != "after" {
 		t.Errorf("z has %q, %v", z, err)
 	}
-	if _, err := src.FS.Open("huge"); err == nil || !strings.Contains(err.Error(), "no file of Kafka's is so large") {
+	if _, err := src.FS.Open("huge"); err == nil || !strings.Contains(err.Error(), "is too large for a Kafka file") {
 		t.Errorf("huge: %v", err)
 	}
 }

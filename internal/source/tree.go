@@ -44,7 +44,7 @@ func newTree() tree { return tree{".": {name: ".", dir: true}} }
 func (t tree) add(name string, content Content, open func() (Content, error)) error {
 	p := path.Clean(strings.TrimLeft(strings.ReplaceAll(name, `\`, "/"), "/"))
 	if !fs.ValidPath(p) || p == "." {
-		return fmt.Errorf("%q is no path within an archive", name)
+		return fmt.Errorf("invalid path %q in archive", name)
 	}
 	n := node{name: path.Base(p), content: content, open: open}
 	if t[p] != nil {

@@ -47,7 +47,7 @@ func isFree(fsys fsx.FS, name string, ours bool) error {
 	case err == nil && !ours:
 		return exists(name)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return Failed("look at", err)
+		return Failed("access", err)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func canEnter(fsys fsx.FS, dir string) error {
 			return Failed("write to", err)
 		}
 		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			return cannot("write to", dir, errors.New("it is a link to nothing"))
+			return cannot("write to", dir, errors.New("the path is a broken symbolic link"))
 		}
 		dir = fsx.Parent(dir)
 	}
@@ -150,10 +150,10 @@ func newDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
 
 func still(draft fsx.Draft, path string) error {
 	if has, err := draft.Has(path); has || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Failed("look at", err)
+		return Failed("access", err)
 	}
-	return fault.New(fault.Conflict, "remove what is there, and choose a directory that nobody else may write to",
-		"%s is not what was written: somebody else has changed it meanwhile", path)
+	return fault.New(fault.Conflict, "remove the file, and use a directory that other users cannot write to",
+		"%s was changed by another process while kraftctl was writing it", path)
 }
 
 // content writes the part, makes it durable with its name, and checks it.
@@ -183,7 +183,7 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, temp, name string) error
 	err = fill(ctx, temp, file, func(out io.Writer) error {
 		size, sum, err := Copy(out, f.Open)
 		if err == nil && (size != f.Size || sum != f.SHA256) {
-			return fmt.Errorf("%s was not written: what it is made from is no longer what was planned", name)
+			return fmt.Errorf("%s was not written because its source data has changed", name)
 		}
 		return err
 	})

@@ -62,10 +62,10 @@ func abandon(dirs []*directory, cause error) error {
 	}
 	more := ""
 	if len(done) > 0 {
-		more = fmt.Sprintf("; finished before that: %s; not finished: %s", strings.Join(done, ", "), strings.Join(undone, ", "))
+		more = fmt.Sprintf("; completed: %s; not completed: %s", strings.Join(done, ", "), strings.Join(undone, ", "))
 	}
 	if len(left) > 0 {
-		more += "; unfinished files were left in " + strings.Join(left, ", ")
+		more += "; incomplete files remain in " + strings.Join(left, ", ")
 	}
 	if more == "" {
 		return cause
@@ -309,7 +309,7 @@ func (d *directory) look() error {
 	case errors.Is(err, fs.ErrNotExist):
 		err = canEnter(d.fsys, d.Dir)
 	case err != nil:
-		err = Failed("look at", err)
+		err = Failed("access", err)
 	case !info.IsDir():
 		err = exists(d.Dir)
 	default:
@@ -360,9 +360,10 @@ func (d *directory) examine() error {
 			return err
 		case len(strange) > 0 && d.begun:
 			return fault.New(fault.Conflict, "move those files away and run the same command again, or remove the directory",
-				"%s is unfinished, but not all of it is what this command writes: %s", d.Dir, text.Some(strange))
+				"%s is left over from an interrupted run and contains unexpected files: %s", d.Dir, text.Some(strange))
 		case len(strange) > 0:
-			return fault.New(fault.Conflict, "name a directory that is missing or empty", "%s is not empty: it holds %s", d.Dir, text.Some(strange))
+			return fault.New(fault.Conflict, "specify an empty or new directory",
+				"%s is not empty: it contains %s", d.Dir, text.Some(strange))
 		}
 	}
 	for i, file := range d.Files {
@@ -375,7 +376,7 @@ func (d *directory) examine() error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
-			return Failed("look at", err)
+			return Failed("access", err)
 		case info.IsDir():
 			return cannot("create", name, syscall.EISDIR)
 		case last && !d.leadsNowhere(file) || !file.Replace && !d.begun:

@@ -322,7 +322,7 @@ func TestAFaultLeavesWhatWasThere(t *testing.T) {
 func compare(t *testing.T, disk fsx.FS, shape shape, before map[string]string, err error, when string) {
 	t.Helper()
 	var done, undone []string
-	if m := regexp.MustCompile(`; finished before that: ([^;]*); not finished: ([^;]*)`).FindStringSubmatch(fmt.Sprint(err)); m != nil {
+	if m := regexp.MustCompile(`; completed: ([^;]*); not completed: ([^;]*)`).FindStringSubmatch(fmt.Sprint(err)); m != nil {
 		done, undone = strings.Split(m[1], ", "), strings.Split(m[2], ", ")
 	}
 	after := tree(t, disk, "/")

@@ -54,8 +54,8 @@ func ownerHint(dir string, user fsx.User) string {
 	if !isDedicated(dir) {
 		return fmt.Sprintf("%s belongs to root and is not used only by Kafka; specify a new directory that belongs to %s", dir, user)
 	}
-	return fmt.Sprintf("%s belongs to root, and this runs as user %d. As root, run: chown %[2]d %s "+
-		"(or set fsGroup in Kubernetes, :U behind the volume in podman)", dir, user.UID, text.ShellQuote(dir))
+	return fmt.Sprintf("%s belongs to root, but kraftctl is running as user %d. As root, run: chown %[2]d %s "+
+		"(in Kubernetes, set fsGroup; in Podman, add :U to the volume)", dir, user.UID, text.ShellQuote(dir))
 }
 
 // systemDirectories belong to the operating system even when they are empty or unreadable.

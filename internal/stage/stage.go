@@ -116,10 +116,10 @@ const (
 func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	info, err := fsys.Lstat(path)
 	if err != nil {
-		return Failed("look at", err)
+		return Failed("access", err)
 	}
 	if !info.Mode().IsRegular() {
-		return cannot("replace", path, errors.New("it is not a regular file"))
+		return cannot("replace", path, errors.New("not a regular file"))
 	}
 	part := path + partSuffix
 	draft, err := newDraft(fsys, part, Secret)
@@ -137,13 +137,13 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 		return Failed("read", err)
 	}
 	if !bytes.Equal(now, before) {
-		return fmt.Errorf("%s has changed since it was read; run again", path)
+		return fmt.Errorf("%s has changed since it was read; run the command again", path)
 	}
 	if err := fill(context.Background(), part, draft, func(out io.Writer) error { _, err := out.Write(after); return err }); err != nil {
 		return err
 	}
 	if err := draft.Own(info); err != nil {
-		return fmt.Errorf("the owner and permissions of %s cannot be kept: %w", path, Failed("change", err))
+		return fmt.Errorf("cannot preserve the owner and permissions of %s: %w", path, Failed("change", err))
 	}
 	if err := rename(fsys.Rename, part, path); err != nil {
 		return err
@@ -152,10 +152,11 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 }
 
 // ErrExists reports that a result or a report has the name of something that is there.
-var ErrExists = errors.New("already exists; kraftctl overwrites nothing")
+var ErrExists = errors.New("already exists and will not be overwritten")
 
 func exists(path string) error {
-	return fault.New(fault.Conflict, "choose another name, or move it away", "%s %w", path, ErrExists)
+	return fault.New(fault.Conflict, "choose another name, or move the existing file or directory",
+		"%s %w", path, ErrExists)
 }
 
 const tryAgain = "fix the cause and run the same command again"
@@ -167,7 +168,7 @@ func cannot(op, path string, reason error) error {
 	case says:
 		err.Code, err.Hint = known.Code, known.Hint
 	case errors.Is(reason, fs.ErrNotExist), errors.Is(reason, syscall.ENOTDIR), errors.Is(reason, syscall.ENAMETOOLONG):
-		err.Code, err.Hint = fault.Usage, "choose another place"
+		err.Code, err.Hint = fault.Usage, "check the path, or choose a different one"
 	case errors.Is(reason, fs.ErrPermission):
 		err.Hint = fsx.PermissionHint
 	}

@@ -47,7 +47,7 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 	begun, done := there(fsys, aside), s.in(fsys, name)
 	switch {
 	case begun && there(fsys, guard):
-		return fault.New(fault.Conflict, "if no node has run on it since, move "+guard+" away, and run the same command again",
+		return fault.New(fault.Conflict, "if Kafka has not run on this directory since then, move "+guard+" elsewhere and run the same command again",
 			"%s was formatted while its %s was being replaced", s.Dir, s.Name)
 	case !begun && !there(fsys, guard):
 		return cannot("find", guard, fs.ErrNotExist)
@@ -162,12 +162,13 @@ func sameOwner(fsys fsx.FS, old fs.FileInfo, next string) error {
 	}
 	info, err := fsys.Lstat(next)
 	if err != nil {
-		return Failed("look at", err)
+		return Failed("access", err)
 	}
 	want, _ := fsx.OwnerOf(old)
 	if is, ok := fsx.OwnerOf(info); ok && is != want {
-		return fault.New(fault.Failure, "run this as "+fsx.UserWithID(want).String()+", or as root",
-			"%s belongs to %s, and what is made beside it to %s: the node could not write it", old.Name(), fsx.UserWithID(want), fsx.UserWithID(is))
+		return fault.New(fault.Failure, "run this command as "+fsx.UserWithID(want).String()+", or as root",
+			"%s is owned by %s, but its replacement would be owned by %s, so Kafka could not write to it",
+			old.Name(), fsx.UserWithID(want), fsx.UserWithID(is))
 	}
 	return nil
 }

@@ -243,7 +243,7 @@ func TestTampered(t *testing.T) {
 		"content": {only(meta, edit("1", "2")), none, "meta.properties is not the file that was packed"},
 		"missing": {only(meta, func(*tar.Header, []byte) []byte { return nil }), none, "meta.properties is missing"},
 		"twice":   {add(file(meta), "y"), none, "meta.properties is not the file that was packed"},
-		"dots":    {add(file("../x"), "y"), none, "no path within an archive"},
+		"dots":    {add(file("../x"), "y"), none, "invalid path"},
 		"more":    {keep, func(w *tar.Writer) { put(t, w, file("x"), "y") }, "x is not the file that was packed"},
 		"foreign": {only(archive.ManifestName, func(*tar.Header, []byte) []byte { return nil }), none, "not a kraftctl archive"},
 		"a list":  {only(archive.ManifestName, edit("{", "[{")), none, "not a kraftctl archive"},
@@ -273,8 +273,8 @@ func TestUnusable(t *testing.T) {
 		"empty":   {nil, "not a kraftctl archive"},
 		"text":    {[]byte("hello world"), "not a kraftctl archive"},
 		"no tar":  {zipped(t, bytes.Repeat([]byte("hello"), 500)), "not a kraftctl archive"},
-		"cut":     {data[:len(data)-100], "ends too early"},
-		"flipped": {flipped, "damaged"},
+		"cut":     {data[:len(data)-100], "the archive is truncated"},
+		"flipped": {flipped, "corrupt"},
 	} {
 		temp := t.TempDir()
 		_, err := archive.Read(bytes.NewReader(c.data), "x.tar.zst", source.Options{TempDir: temp})

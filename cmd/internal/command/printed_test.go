@@ -78,7 +78,7 @@ func misprinted(tree *cobra.Command, line string, quoted bool) string {
 	cmd.InitDefaultHelpFlag()
 	for _, name := range longFlag.FindAllStringSubmatch(line, -1) {
 		if cmd.Flag(name[1]) == nil {
-			return "no flag --" + name[1]
+			return "unknown flag --" + name[1]
 		}
 	}
 	return ""

@@ -40,10 +40,12 @@ var families = []struct {
 		setup.NewFormat, rescue.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewVersionMapping, setup.NewFeatureDependencies,
 	}},
 	{"Check configurations:", []func(app *cli.App) *cobra.Command{lint.NewValidate, lint.NewExplain, lint.NewInit}},
-	{"Look into metadata:", []func(app *cli.App) *cobra.Command{inspectCommands, rescue.NewPreflight, rescue.NewMigrate, rescue.NewExport}},
-	{"Find out what is wrong:", []func(app *cli.App) *cobra.Command{doctor.NewDoctor}},
-	{"Ask a running cluster:", []func(app *cli.App) *cobra.Command{quorum.NewReady, quorum.NewQuorum, inspect.NewRestart}},
-	{"Back up and rescue:", []func(app *cli.App) *cobra.Command{rescue.NewBackup, rescue.NewRestore, rescue.NewRecover}},
+	{"Inspect metadata:",
+		[]func(app *cli.App) *cobra.Command{inspectCommands, rescue.NewPreflight, rescue.NewMigrate, rescue.NewExport}},
+	{"Troubleshoot:", []func(app *cli.App) *cobra.Command{doctor.NewDoctor}},
+	{"Work with a running cluster:",
+		[]func(app *cli.App) *cobra.Command{quorum.NewReady, quorum.NewQuorum, inspect.NewRestart}},
+	{"Back up and recover:", []func(app *cli.App) *cobra.Command{rescue.NewBackup, rescue.NewRestore, rescue.NewRecover}},
 }
 
 // Main runs the command line argv (program name first) and returns the process's exit code.
@@ -99,7 +101,7 @@ func newRoot(app *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:                   "kraftctl COMMAND",
 		DisableFlagsInUseLine: true,
-		Short:                 "Set up, check, inspect and rescue the storage of Apache Kafka KRaft nodes",
+		Short:                 "Format, validate, inspect and recover the storage of Apache Kafka KRaft nodes",
 		SilenceErrors:         true,
 		SilenceUsage:          true,
 		Args:                  cobra.ArbitraryArgs,
@@ -174,8 +176,8 @@ func Tree() *cobra.Command {
 func newVersion(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Show the version of kraftctl and the Kafka releases it supports",
-		Long:  `Print the version, commit, Go version and platform of this build, and the Kafka releases it supports.`,
+		Short: "Show the kraftctl version and the supported Kafka versions",
+		Long:  `Print the version, commit, Go version and platform of this build, and the supported Kafka versions.`,
 		Example: `  kraftctl version
   kraftctl version --output json`,
 		Args: cobra.NoArgs,
@@ -208,14 +210,15 @@ func helpBriefly(root *cobra.Command) {
 		out := output.Wrapped(cmd.OutOrStdout())
 		fmt.Fprintf(out, "%s\n\n%s", cmd.Short, cmd.UsageString())
 		if cmd.HasAvailableSubCommands() {
-			fmt.Fprintf(out, "\n'%s COMMAND --help' shows how to use a command.\n", cmd.CommandPath())
+			fmt.Fprintf(out, "\nRun '%s COMMAND --help' for more information about a command.\n", cmd.CommandPath())
 		} else if cmd.Long != "" {
-			fmt.Fprintf(out, "\n'%s help%s' says more.\n", root.Name(), cmd.CommandPath()[len(root.Name()):])
+			fmt.Fprintf(out, "\nRun '%s help%s' for the full description.\n",
+				root.Name(), cmd.CommandPath()[len(root.Name()):])
 		}
 	})
 	root.SetHelpCommand(&cobra.Command{
 		Use:   "help [COMMAND]",
-		Short: "Explain a command in full",
+		Short: "Show the full help for a command",
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			var names []string
 			if cmd, _, err := root.Find(args); err == nil {
@@ -274,22 +277,22 @@ func argumentsError(cmd *cobra.Command, args []string, check cobra.PositionalArg
 	for range 3 {
 		more = append(more[:len(more):len(more)], "x")
 		if check(cmd, more) == nil {
-			return cli.UsageError(fmt.Errorf("%s missing", argumentsAre(len(more)-len(args))), usage)
+			return cli.UsageError(fmt.Errorf("missing %s", requiredArguments(len(more)-len(args))), usage)
 		}
 	}
 	for n := len(args) - 1; n >= 0; n-- {
 		if check(cmd, args[:n]) == nil {
-			return cli.UsageError(fmt.Errorf("%q is one argument too many", args[n]), usage)
+			return cli.UsageError(fmt.Errorf("unexpected argument %q", args[n]), usage)
 		}
 	}
 	return cli.UsageError(check(cmd, args), usage)
 }
 
-func argumentsAre(n int) string {
+func requiredArguments(n int) string {
 	if n == 1 {
-		return "an argument is"
+		return "1 required argument"
 	}
-	return strconv.Itoa(n) + " arguments are"
+	return strconv.Itoa(n) + " required arguments"
 }
 
 // otherNames are what other tools call our flags.

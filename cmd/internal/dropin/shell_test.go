@@ -106,7 +106,7 @@ func TestShellArguments(t *testing.T) {
 		{"4.3.1", "-s b.checkpoint ca /", "invalid choice: 'ca' (choose from 'cat', 'find', 'ls', 'tree')\n", "", 0},
 		{"4.3.1", "-s b.checkpoint ls --foo", "", "kafka-metadata-shell: there is no option --foo", 1},
 		{"4.3.1", "-s", "", "--snapshot needs a value", 1},
-		{"3.3.2", "", "", "--snapshot is missing", 1},
+		{"3.3.2", "", "", "--snapshot is required", 1},
 		{"3.3.2", "-s nope ls", "", "nope", 1},
 		{"4.3.1", "ls --help", "", "", 1},
 	} {

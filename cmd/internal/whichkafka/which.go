@@ -89,7 +89,7 @@ func (q Question) Find() (Answer, error) {
 		answer = q.Directory()
 	}
 	if answer.From == "" {
-		answer = Answer{Release: release.Newest(), Guess: "nothing here says which Kafka release this is for"}
+		answer = Answer{Release: release.Newest(), Guess: "cannot detect the Kafka version"}
 	}
 	return answer, nil
 }
@@ -193,7 +193,8 @@ func jarIn(home string, places []string) (found Answer) {
 			case err == nil && (found.From == "" || found.Guess != "" || r > found.Release):
 				found = Answer{Release: r, From: jar}
 			case found.From == "":
-				guess := fmt.Sprintf("%s belongs to a Kafka release that kraftctl does not know; it knows %s to %s", jar, release.Oldest(), release.Newest())
+				guess := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
+					jar, release.Oldest(), release.Newest())
 				found = Answer{release.Newest(), jar, guess}
 			}
 		}

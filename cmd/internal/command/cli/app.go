@@ -191,7 +191,7 @@ func (v VersionInfo) WriteText(out io.Writer) error {
 	if v.Modified {
 		state = ", modified"
 	}
-	_, err := fmt.Fprintf(out, "kraftctl %s (commit %s%s, %s)\nbuilt with %s for %s\nknows Kafka %s … %s\n",
+	_, err := fmt.Fprintf(out, "kraftctl %s (commit %s%s, %s)\nbuilt with %s for %s\nsupports Kafka %s to %s\n",
 		v.Version, cmp.Or(v.Commit, "unknown"), state, cmp.Or(v.Date, "unknown"), v.GoVersion, v.Platform, v.KafkaOldest, v.KafkaNewest)
 	return err
 }

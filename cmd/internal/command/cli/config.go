@@ -29,8 +29,10 @@ type ConfigOptions struct {
 
 // Register adds the flags to a command.
 func (o *ConfigOptions) Register(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&o.File, "config", "c", "", "the node's server.properties `file`; also taken as an argument")
-	cmd.Flags().StringArrayVar(&o.set, "set", nil, "set a configuration key, as `key=value`, over what the file says (repeatable)")
+	cmd.Flags().StringVarP(&o.File, "config", "c", "",
+		"node configuration `file`, such as server.properties (can also be passed as an argument)")
+	cmd.Flags().StringArrayVar(&o.set, "set", nil,
+		"override a setting in the configuration file, as `key=value` (repeatable)")
 	RegisterKafkaVersion(cmd, &o.KafkaVersion)
 	_ = cmd.MarkFlagRequired("config") // the flag is there
 	cmd.Args = cobra.MaximumNArgs(1)
@@ -74,7 +76,8 @@ func SplitConfigs(args []string) (paths, configs []string, err error) {
 		}
 	}
 	if len(paths) == 0 {
-		return nil, nil, UsageError(fmt.Errorf("%s: this is a configuration, and a log directory is missing", configs[0]), "give a node's log directory as well, such as /var/lib/kafka")
+		return nil, nil, UsageError(fmt.Errorf("missing log directory argument (%s is a configuration file)",
+			configs[0]), "also specify the node's log directory, such as /var/lib/kafka")
 	}
 	return paths, configs, nil
 }
@@ -98,7 +101,8 @@ func OneConfig(args []string, config *string) ([]string, error) {
 
 // GivenTwice returns the error for several configurations where one is meant.
 func GivenTwice(configs []string) error {
-	return UsageError(fmt.Errorf("the configuration is given twice: %s and %s", configs[0], configs[1]), "give one")
+	return UsageError(fmt.Errorf("expected one configuration file, but got %s and %s", configs[0], configs[1]),
+		"specify only one configuration file")
 }
 
 func (o *ConfigOptions) overrides() ([]config.Property, error) {
@@ -107,7 +111,8 @@ func (o *ConfigOptions) overrides() ([]config.Property, error) {
 		key, value, found := strings.Cut(text, "=")
 		if !found || key == "" {
 			// The argument is not quoted, because it may be or contain a password.
-			return nil, UsageError(fmt.Errorf("--set argument %d is not key=value", i+1), "for example --set node.id=2")
+			return nil, UsageError(fmt.Errorf("invalid --set argument %d: must be key=value",
+				i+1), "for example, --set node.id=2")
 		}
 		all = append(all, config.Property{Key: key, Value: value})
 	}
@@ -127,11 +132,12 @@ func (o *ConfigOptions) Node(app *App, r release.Release) (*config.Node, error) 
 	}
 	verdict := file.Check(r, overrides...)
 	for _, reference := range verdict.Unresolved {
-		problem := fmt.Errorf("%s: %s: %s cannot be resolved: %s", Located(o.File, reference.Pos.Line), reference.Key, reference.Reference, reference.Reason)
+		problem := fmt.Errorf("%[1]s: cannot resolve %[3]s in %[2]s: %[4]s",
+			Located(o.File, reference.Pos.Line), reference.Key, reference.Reference, reference.Reason)
 		if format.Reads(reference.Key) {
-			return nil, unusableConfig(problem, "run this where the value is known, or give it with --set "+reference.Key+"=VALUE")
+			return nil, unusableConfig(problem, "run this command in the node's environment, or pass --set "+reference.Key+"=VALUE")
 		}
-		fmt.Fprintf(app.Err, "kraftctl: warning: %v; this does not matter here\n", problem)
+		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n", problem)
 	}
 	if verdict.Refusal != nil {
 		return nil, refusedConfig(o.File, r, verdict)
@@ -152,10 +158,11 @@ func refusedConfig(file string, r release.Release, verdict *config.Verdict) erro
 	problem := verdict.Refusal
 	var others []string
 	for _, other := range verdict.Problems[1:] {
-		others = append(others, fmt.Sprintf("%s: and then: %s", Located(file, other.Pos.Line), other.Message))
+		others = append(others, fmt.Sprintf("%s: also: %s", Located(file, other.Pos.Line), other.Message))
 	}
 	return &ExitError{
-		Code: ExitUsage, Err: &ConfigError{fmt.Errorf("%s: Kafka %s refuses this configuration: %s", Located(file, problem.Pos.Line), r, problem.Message)},
+		Code: ExitUsage, Err: &ConfigError{fmt.Errorf("%s: Kafka %s rejects this configuration: %s",
+			Located(file, problem.Pos.Line), r, problem.Message)},
 		Details: others, Hint: problem.Hint,
 	}
 }
@@ -238,17 +245,17 @@ func (c *Configuration) Check(r release.Release, overrides ...config.Property) *
 
 // UnreadableConfig returns the error for a configuration that cannot be opened or read.
 func UnreadableConfig(err error) error {
-	hint := "name the node's server.properties with --config"
+	hint := "pass the path of the node's server.properties to --config"
 	if errors.Is(err, fs.ErrPermission) {
 		hint = fsx.PermissionHint
 	}
-	return unusableConfig(fmt.Errorf("the configuration cannot be read: %w", err), hint)
+	return unusableConfig(fmt.Errorf("cannot read the configuration file: %w", err), hint)
 }
 
 // RegisterKafkaVersion adds the flag that chooses the release to act as.
 func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 	cmd.Flags().StringVar(into, "kafka-version", "",
-		fmt.Sprintf("act as this Kafka `release`, %s … %s, with or without a patch number (default: that of the Kafka found here)",
+		fmt.Sprintf("Kafka `version` to use, %s to %s; the patch number is optional (default: auto-detect)",
 			release.Oldest(), release.Newest()))
 }
 
@@ -268,7 +275,8 @@ func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
 // OrNewest takes what Which returns for commands that can do with the newest release, and says so when they have to.
 func (app *App) OrNewest(answer whichkafka.Answer, err error) (release.Release, error) {
 	if answer.Guess != "" {
-		fmt.Fprintf(app.Err, "kraftctl: note: %s; this takes the newest, %s. Name another with --kafka-version\n", answer.Guess, answer.Release)
+		fmt.Fprintf(app.Err, "kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
+			answer.Guess, answer.Release)
 	}
 	return answer.Release, err
 }
@@ -303,11 +311,12 @@ func LoadSettings(name string) (*validate.Settings, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, UsageError(fmt.Errorf("the settings cannot be read: %w", err), "")
+		return nil, UsageError(fmt.Errorf("cannot read the kraftctl settings file: %w", err), "")
 	}
 	settings, err := validate.ParseSettings(text)
 	if err != nil {
-		return nil, UsageError(fmt.Errorf("%s: %w", name, err), "it may have kafka-version, profile, severities and ignore")
+		return nil, UsageError(fmt.Errorf("%s: %w", name, err),
+			"valid keys are kafka-version, profile, severities and ignore")
 	}
 	return settings, nil
 }

@@ -54,7 +54,7 @@ func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage str
 	*into = words[0]
 	cmd.Flags().VarP(&Value{Words: words, text: words[0], read: func(word string) error {
 		if !slices.Contains(words, word) {
-			return fmt.Errorf("it is one of %s", strings.Join(words, ", "))
+			return fmt.Errorf("must be %s", text.Or(words))
 		}
 		*into = word
 		return nil
@@ -64,13 +64,13 @@ func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage str
 // RegisterClusterID adds the flag --cluster-id of commands that can give a copy an identity of its own. An empty one, as of a variable
 // that is not set, is refused: the copy would keep the identity of the original.
 func RegisterClusterID(cmd *cobra.Command, into *string) {
-	const usage = "make a copy with this new `ID`, for staging: a cluster of its own beside the original"
+	const usage = "create an independent copy of the cluster with this new cluster `ID`, for example for staging"
 	RegisterFunc(cmd, "cluster-id", usage, func(text string) error {
 		if text == "" {
-			return errors.New("it is empty; kraftctl random-uuid prints a new one")
+			return errors.New("must not be empty; generate a cluster ID with 'kraftctl random-uuid'")
 		}
 		if id, err := clusterid.Parse(text); err != nil || id.String() != text || id == clusterid.Zero || id == clusterid.One {
-			return fmt.Errorf("%q is not a cluster ID; kraftctl random-uuid prints a new one", text)
+			return errors.New("not a valid cluster ID; generate one with 'kraftctl random-uuid'")
 		}
 		*into = text
 		return nil
@@ -114,7 +114,7 @@ type Point struct {
 	IsTime bool
 }
 
-var errNoPoint = errors.New("it is neither an offset (1295), nor a time (2026-01-31T12:00:00Z), nor how long ago (15m)")
+var errNoPoint = errors.New("must be an offset (1295), a time (2026-01-31T12:00:00Z) or an age (15m)")
 
 var timeLayouts = []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02"}
 
@@ -145,7 +145,7 @@ func ParseTime(text string) (time.Time, error) {
 			return at, nil
 		}
 	}
-	return time.Time{}, errors.New("it is not a time, such as 2026-01-31T12:00:00Z")
+	return time.Time{}, errors.New("must be a time, such as 2026-01-31T12:00:00Z")
 }
 
 // SplitPoint splits DIR@POINT; the point of a path that exists as it is, or has none, is "".
@@ -165,15 +165,17 @@ func EndAt(app *App, log *metalog.Log, at string) (int64, error) {
 	point, err := ParsePoint(at, app.Now())
 	switch {
 	case err != nil:
-		return 0, UsageError(fmt.Errorf("%q: %w", at, err), "")
+		return 0, UsageError(fmt.Errorf("invalid log position %q: %w", at, err), "")
 	case !point.IsTime:
 		return point.N + 1, nil
 	case log == nil:
-		return 0, UsageError(errors.New("a time cannot be looked up in a single file"), "give the directory it is in, or an offset")
+		return 0, UsageError(errors.New("cannot look up a time in a single file"),
+			"specify the directory that contains the file, or use an offset")
 	}
 	end, err := log.EndAt(point.N)
 	if err != nil {
-		return 0, UsageError(fmt.Errorf("%s: %w", log.LogDir().Path, err), "'kraftctl inspect ls' shows what times the log covers")
+		return 0, UsageError(fmt.Errorf("%s: %w", log.LogDir().Path, err),
+			"run 'kraftctl inspect ls' to see the time range of the log")
 	}
 	return end, nil
 }
@@ -190,15 +192,16 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 			return err
 		})
 	}
-	add("from", "begin at this `point`: an offset, a time (RFC 3339), or how long ago (15m)", begin)
-	add("to", "end after this `point`", end)
-	add("at", "only what was written at this `point`: the offset, or within the second", func(r *metalog.Range, p Point) {
-		begin(r, p)
-		if p.IsTime {
-			p.N += 999
-		}
-		end(r, p)
-	})
+	add("from", "start at this `position`: an offset, a time (RFC 3339) or an age (15m)", begin)
+	add("to", "stop after this `position` (an offset, a time or an age)", end)
+	add("at", "select only this `position`: one offset, or the second that starts at a time",
+		func(r *metalog.Range, p Point) {
+			begin(r, p)
+			if p.IsTime {
+				p.N += 999
+			}
+			end(r, p)
+		})
 }
 
 func begin(r *metalog.Range, p Point) {
@@ -228,7 +231,7 @@ func UpTo(app *App, r *metalog.Range, args []string) ([]string, error) {
 		}
 		p, err := ParsePoint(point, app.Now())
 		if err != nil {
-			return nil, UsageError(fmt.Errorf("%s: %q: %w", arg, point, err), "")
+			return nil, UsageError(fmt.Errorf("%s: invalid log position %q: %w", arg, point, err), "")
 		}
 		end(r, p)
 	}
@@ -271,7 +274,8 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	add(cmd)
 	hint := SeeHelp(cmd)
 	if word == "upgrade" {
-		hint = "'kraftctl preflight DIR --kafka-version RELEASE' shows whether a node starts with a newer Kafka; docs/guides/upgrade.md has all steps"
+		hint = "run 'kraftctl preflight DIR --kafka-version VERSION' to check upgrade compatibility; see " +
+			"docs/guides/upgrade.md"
 	} else if near := Nearest(word, names); near != "" {
 		hint = fmt.Sprintf("did you mean '%s'?", paths[near])
 	}
@@ -280,9 +284,9 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 
 // SeeHelp returns the hint for who does not know what a command takes.
 func SeeHelp(cmd *cobra.Command) string {
-	what := "flags it takes"
+	what := "available flags"
 	if cmd.HasSubCommands() {
-		what = "commands there are"
+		what = "available commands"
 	}
 	return fmt.Sprintf("run '%s --help' for the %s", cmd.CommandPath(), what)
 }
@@ -307,14 +311,15 @@ func InPlainWords(cmd *cobra.Command, err error) error {
 		return unknownFlag(cmd, unknown)
 	}
 	if bare, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return UsageError(fmt.Errorf("--%s needs a value", bare.GetFlag().Name), SeeHelp(cmd))
+		return UsageError(fmt.Errorf("--%s requires a value", bare.GetFlag().Name), SeeHelp(cmd))
 	}
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		hint := ""
 		if invalid.GetFlag().Name == "output" && cmd.Flags().Lookup("out") != nil {
-			hint = "to write to a file: --out " + text.ShellQuote(invalid.GetValue())
+			hint = "to write to a file, use --out " + text.ShellQuote(invalid.GetValue())
 		}
-		return UsageError(fmt.Errorf("--%s %q: %s", invalid.GetFlag().Name, invalid.GetValue(), invalidWords(invalid)), hint)
+		return UsageError(fmt.Errorf("invalid value %q for --%s: %s",
+			invalid.GetValue(), invalid.GetFlag().Name, invalidWords(invalid)), hint)
 	}
 	var missing []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -324,14 +329,15 @@ func InPlainWords(cmd *cobra.Command, err error) error {
 	})
 	if len(missing) > 0 {
 		verb := map[bool]string{true: "is", false: "are"}[len(missing) == 1]
-		return UsageError(fmt.Errorf("%s %s missing", text.And(missing), verb), SeeHelp(cmd))
+		return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), SeeHelp(cmd))
 	}
 	if found := grouped().FindStringSubmatch(err.Error()); found != nil {
 		flags := strings.Fields(found[1])
 		if found[2] == "is required" {
-			return UsageError(fmt.Errorf("--%s is missing", strings.Join(flags, " or --")), SeeHelp(cmd))
+			return UsageError(fmt.Errorf("--%s is required", strings.Join(flags, " or --")), SeeHelp(cmd))
 		}
-		return UsageError(fmt.Errorf("--%s exclude each other", strings.Join(flags, " and --")), "leave one of them out")
+		return UsageError(fmt.Errorf("--%s cannot be used together",
+			strings.Join(flags, " and --")), "specify only one of these flags")
 	}
 	return UsageError(err, SeeHelp(cmd))
 }
@@ -347,7 +353,7 @@ func unknownFlag(cmd *cobra.Command, e *pflag.NotExistError) error {
 	if near := Nearest(e.GetSpecifiedName(), names); near != "" {
 		hint = "did you mean --" + near + "?"
 	}
-	return UsageError(fmt.Errorf("there is no flag %s", name), hint)
+	return UsageError(fmt.Errorf("unknown flag %s", name), hint)
 }
 
 func invalidWords(e *pflag.InvalidValueError) string {
@@ -356,11 +362,11 @@ func invalidWords(e *pflag.InvalidValueError) string {
 	case !ok:
 		return errors.Unwrap(e).Error()
 	case kind == "bool":
-		return "it is neither true nor false"
+		return "must be true or false"
 	case errors.Is(number, strconv.ErrRange):
-		return "the number is too large"
+		return "the number is out of range"
 	case strings.HasPrefix(kind, "float"):
-		return "it is not a number"
+		return "must be a number"
 	}
-	return "it is not a whole number"
+	return "must be an integer"
 }

@@ -57,8 +57,8 @@ func OpenMetadata(app *App, paths []string) (*Targets, error) {
 }
 
 const (
-	noMetadata    = "there is no metadata log or snapshot in or below it"
-	whereMetadata = "give the directory that metadata.log.dir names, else the first of log.dirs; its " + metalog.PartitionDir + "; or a file in it"
+	noMetadata    = "no metadata log or snapshot found"
+	whereMetadata = "specify the node's metadata.log.dir (by default the first entry of log.dirs), its " + metalog.PartitionDir + " directory, or a file in that directory"
 )
 
 // OpenPartitions is OpenTargets for commands that also read the partitions of topics.
@@ -69,7 +69,7 @@ func OpenPartitions(app *App, paths []string) (*Targets, error) {
 // OpenNodeDirs is OpenTargets for log directories, of which one may have nothing but a meta.properties: that of a broker which
 // 4.4 formatted and which has not run, or one that holds topics alone.
 func OpenNodeDirs(app *App, paths []string) (*Targets, error) {
-	return openTargets(app, paths, func(*metalog.Log) bool { return true }, "there is no log directory of a node in or below it", whatPath)
+	return openTargets(app, paths, func(*metalog.Log) bool { return true }, "no Kafka log directory found", whatPath)
 }
 
 // openTargets opens paths that must have a single file, or a log that is wanted.
@@ -112,7 +112,8 @@ func OpenTarget(app *App, path, what string) (Target, error) {
 	case src.Name == ".":
 		return find(app, src, point)
 	case point != "":
-		return Target{}, UsageError(fmt.Errorf("%s is a single file, and @%s is for logs", path, point), "give the directory the file is in")
+		return Target{}, UsageError(fmt.Errorf("%s is a single file, but @%s requires a log directory",
+			path, point), "specify the directory that contains the file")
 	default:
 		return Target{Src: src, File: src.Name}, nil
 	}
@@ -142,7 +143,7 @@ func goBack(app *App, src *source.Source, dirs []metalog.LogDir, point string) (
 		}
 		earlier, err := dir.Log.Earlier(src.FS, end)
 		if err != nil {
-			return nil, UsageError(err, "'kraftctl inspect ls' shows what the log covers")
+			return nil, UsageError(err, "run 'kraftctl inspect ls' to see the offsets and times that the log covers")
 		}
 		app.keep(earlier)
 		src.FS = earlier
@@ -151,8 +152,8 @@ func goBack(app *App, src *source.Source, dirs []metalog.LogDir, point string) (
 	return metalog.Find(src.FS, src.Dir, src.Shown)
 }
 
-const whatPath = "give a node's log directory, its " + metalog.PartitionDir + ", a file in it, an archive of them, such as backup.tar.zst, " +
-	"or a running cluster: kafka://CONTROLLER:9093"
+const whatPath = "specify a log directory, its " + metalog.PartitionDir + " directory, a log file, an archive (backup.tar.zst) " +
+	"or a running cluster (kafka://CONTROLLER:9093)"
 
 // notOpened returns the error for a path that no source was opened of; what says what the path can be.
 func notOpened(path string, err error, what string) error {
@@ -166,7 +167,7 @@ func notOpened(path string, err error, what string) error {
 		err, hint = errors.New("the path is empty"), what
 	case !errors.As(err, &at) || at.Path != path:
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
-		err, hint = fmt.Errorf("%s: there is no such file or directory", path), what
+		err, hint = fmt.Errorf("%s: no such file or directory", path), what
 	case errors.Is(err, fs.ErrPermission):
 		err = fmt.Errorf("%s: %w", path, at.Err)
 	}
@@ -244,7 +245,8 @@ func (t *Targets) Logs() ([]*metalog.Log, error) {
 	var logs []*metalog.Log
 	for _, one := range t.List {
 		if one.File != "" {
-			return nil, UsageError(fmt.Errorf("%s is a single file", one.Src.Path(one.File)), "give the directory of a node, or an archive of it")
+			return nil, UsageError(fmt.Errorf("%s is a single file, but this command requires a complete metadata log",
+				one.Src.Path(one.File)), "specify a node's log directory, or an archive of that directory")
 		}
 		logs = append(logs, one.Logs...)
 	}
@@ -321,7 +323,7 @@ func openCluster(app *App, o remote.Options) (*source.Source, error) {
 func OpenArchive(app *App, path string) (*archive.Archive, error) {
 	src, err := source.Open(path, source.Options{Stdin: app.In})
 	if err != nil {
-		return nil, notOpened(path, err, "give a file that kraftctl backup or kraftctl inspect bundle wrote")
+		return nil, notOpened(path, err, "specify an archive created by 'kraftctl backup' or 'kraftctl inspect bundle'")
 	}
 	return archive.Of(src)
 }
@@ -343,9 +345,9 @@ func Joined(errs []error) error {
 
 // RegisterDigest adds the flag --digest. An empty one, as of a variable that is not set, is refused: it would check nothing.
 func RegisterDigest(cmd *cobra.Command, into *string) {
-	RegisterFunc(cmd, "digest", "refuse a backup whose digest is not this `SHA-256`", func(text string) error {
+	RegisterFunc(cmd, "digest", "require the backup archive to have this `SHA-256` digest", func(text string) error {
 		if raw, err := hex.DecodeString(text); err != nil || len(raw) != 32 {
-			return errors.New("a digest has 64 hexadecimal digits, as kraftctl backup ls prints it")
+			return errors.New("must be 64 hexadecimal digits, as printed by 'kraftctl backup ls'")
 		}
 		*into = strings.ToLower(text)
 		return nil
@@ -362,9 +364,11 @@ type remoteFlags struct {
 // RegisterRemote adds the flags that say how to reach a running cluster; [App.Connect] uses them.
 func (app *App) RegisterRemote(flags *pflag.FlagSet) {
 	f := &app.remote
-	flags.StringVar(&f.config, "command-config", "", "connect with the settings in this client.properties `file`, as Kafka's tools do")
-	flags.StringArrayVar(&f.resolve, "resolve", nil, "reach the server that the cluster calls HOST:PORT at another address, as `HOST:PORT=ADDRESS:PORT` (repeatable)")
-	flags.DurationVar(&f.timeout, "timeout", remote.DefaultTimeout, "how long a server may take to connect, and then be silent")
+	flags.StringVar(&f.config, "command-config", "",
+		"client properties `file` with the TLS and SASL settings, as in Kafka's tools")
+	flags.StringArrayVar(&f.resolve, "resolve", nil,
+		"map an advertised address to a reachable one, as `HOST:PORT=ADDRESS:PORT` (repeatable)")
+	flags.DurationVar(&f.timeout, "timeout", remote.DefaultTimeout, "maximum time to wait for a connection or a response")
 }
 
 // EndInTime lets everything that running clusters are asked from now on take no longer than --timeout altogether.
@@ -392,7 +396,8 @@ func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 	for _, text := range app.remote.resolve {
 		advertised, reachable, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, UsageError(fmt.Errorf("--resolve %q is not HOST:PORT=ADDRESS:PORT", text), "for example --resolve controller1:9093=localhost:19093")
+			return nil, UsageError(fmt.Errorf("invalid value %q for --resolve: must be HOST:PORT=ADDRESS:PORT",
+				text), "for example, --resolve controller1:9093=localhost:19093")
 		}
 		o.Resolve[advertised] = reachable
 	}

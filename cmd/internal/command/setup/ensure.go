@@ -43,33 +43,45 @@ func NewEnsure(app *cli.App, takePart func(*Start) (unled bool, err error)) *cob
 	o := &ensureOptions{takePart: takePart}
 	cmd := &cobra.Command{
 		Use:   "ensure FILE -t ID",
-		Short: "Format a node's log directories if they are not formatted yet; safe to repeat",
-		Long: `Format the log directories of a node that are not formatted yet. Made for init containers: run it before every start.
+		Short: "Format a node's log directories if needed (safe to run before every start)",
+		Long: `Format a node's log directories unless they are already formatted. Run ensure before every start
+of Kafka, for example in an init container.
 
-Directories of this cluster and node stay as they are. If a directory lost its meta.properties but still has its data, or a power failure
-emptied the file, ensure writes it again with the directory ID that the cluster knows.
+Directories that already belong to this cluster and node are not changed. If a directory has data
+but its meta.properties is missing or empty, ensure recreates the file with the original
+directory ID.
 
-It also predicts what happens when the node starts: when Kafka would stop, never find a leader, or erase partitions, that is a conflict, with
-the way on. A disk with its own data starts when nobody answers, as after a power cut.
+In these cases, ensure reports a conflict and writes nothing:
+  - A directory belongs to another cluster or node, or contains another node's partitions.
+  - This Kafka version does not support the metadata.version on disk.
+  - A directory needs formatting while the node is running.
+  - The node would fail to start, never find a quorum leader, or erase partitions.
+  - A disk is empty and the broker has the last in-sync replica of a partition. Kafka would elect
+    the empty replica as leader, and the other replicas would delete their records.
 
-Anything else is a conflict, and ensure writes nothing: a directory of another cluster or node, partitions of another node, a
-metadata.version that this Kafka does not know, or a running node on a directory that needs formatting.
+Before it formats an empty disk, ensure queries the controllers. If every controller is unreachable
+or has never had a leader, ensure assumes that the cluster is new and formats the disk, unless
+--first-deployment-until has passed. Any other failure, such as a TLS or authentication error,
+stops ensure from formatting an empty disk. To format without this check, use 'kraftctl format'.
+A node that still has its data can start while the controllers are unreachable, for example after
+a power failure.
 
-An empty disk is a conflict, too, while the broker has the last in-sync replica of a partition: Kafka would make the empty replica the leader,
-and the others would delete their records. ensure queries the controllers to find out. If every controller is unreachable or has never had a
-leader, ensure assumes that the cluster is new and formats the disk, unless --first-deployment-until has passed. Any other failure, such as a
-TLS or authentication error, stops ensure from formatting an empty disk. To format without this check, use kraftctl format.
+With --quorum auto, all controllers of a dynamic quorum run the same command, in any order. Only
+the node in --first-voter can bootstrap the cluster, and only if its disks are empty, no controller
+reports an existing cluster, and --first-deployment-until has not passed. Otherwise the node joins
+the existing quorum. See docs/guides/quorum.md.
 
-While a recovery is under way whose seed and plan, or only the plan (seed.report.json), lie beside the log directory, ensure takes the steps of
-'kraftctl recover --continue': the node waits for its turn, and starts with the right log. If a *.report.json file in that
-directory may be a plan but cannot be read, verified or trusted, ensure stops and names the file.
+During a recovery, ensure looks for the recovery plan (seed.report.json) next to the log directory.
+If there is a plan, ensure performs the steps of 'kraftctl recover --continue', so that nodes start
+in the right order and with the right metadata log. If a *.report.json file there may be a plan but
+cannot be read, verified or trusted, ensure stops and reports the file.
 
-With --quorum auto, the controllers of a dynamic quorum all run the same command, in any order. One node, the first voter, founds the
-cluster: only with empty disks, only while no controller shows a cluster, and only before the end of the first deployment. All others
-join, and so does a first voter that lost its disk. docs/guides/quorum.md explains it.
-
-Exit codes: 0 done, or nothing to do; 1 other nodes have to come first, run it again; 2 wrong arguments or security settings;
-3 conflict; 4 an error on this machine, or writing was interrupted (run it again to finish).`,
+Exit codes:
+  0  the directories are formatted
+  1  other nodes must start first; run the command again later
+  2  invalid arguments or security settings
+  3  conflict; nothing was changed
+  4  a local error occurred, or writing was interrupted; run the command again to finish`,
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"
@@ -86,7 +98,8 @@ func runEnsure(app *cli.App, cmd *cobra.Command, o *ensureOptions) error {
 		// What the node's directories are is then unknown, and nothing is formatted.
 		problem, _ := errors.AsType[*cli.ExitError](err)
 		report := ensureJSON{Reason: err.Error(), ClusterID: req.ClusterID, Directories: []format.Directory{}}
-		return o.conflict(app, report, &cli.ExitError{Err: fmt.Errorf("conflict, nothing was changed: %w", err), Hint: problem.Hint})
+		return o.conflict(app, report, &cli.ExitError{Err: fmt.Errorf(
+			"cannot prepare the node (nothing was changed): %w", err), Hint: problem.Hint})
 	}
 	if err != nil {
 		return err
@@ -131,7 +144,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 		return err
 	}
 	warn(app, a.Warnings)
-	hint := "check --cluster-id, node.id and log.dirs against these directories (kraftctl info -c FILE shows them)"
+	hint := "check that --cluster-id, node.id and log.dirs match these directories; 'kraftctl info -c FILE' shows their IDs"
 	if a.Plan != nil {
 		e, err := o.erases(app, req.Node, a)
 		if err != nil {
@@ -139,14 +152,14 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 		}
 		if e != nil {
 			a.Refuse(e.String())
-			hint = "to keep the records, " + e.Fix
+			hint = "to avoid losing topic records: " + e.Fix
 		}
 	}
 	report := ensureJSON{
 		Version: 1, KafkaVersion: req.Release.String(), ClusterID: req.ClusterID, NodeID: req.Node.NodeID, Directories: a.Directories,
 	}
 	if conflicts := a.Conflicts(); len(conflicts) > 0 {
-		problem := &cli.ExitError{Err: errors.New("conflict, nothing was changed:"), Hint: hint}
+		problem := &cli.ExitError{Err: errors.New("cannot use these log directories (nothing was changed):"), Hint: hint}
 		problem.Details = text.Each(conflicts, func(f format.Directory) string { return f.Path + ": " + f.Reason })
 		return o.conflict(app, report, problem)
 	}
@@ -156,8 +169,13 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 			return err
 		}
 		if f != nil {
-			report.Reason = f.Message
-			return o.conflict(app, report, &cli.ExitError{Err: errors.New("the node must not start like this:"), Details: []string{f.File + ": " + f.Message, f.Why}, Hint: f.Fix})
+			report.Reason = f.MessageWithEvidence()
+			details := slices.Concat([]string{f.File + ": " + f.Message}, f.Evidence, []string{f.Why})
+			return o.conflict(app, report, &cli.ExitError{
+				Err:     errors.New("do not start this node until the following problem is fixed:"),
+				Details: details,
+				Hint:    f.Fix,
+			})
 		}
 		return app.Print(report, cli.Text("All of the log directories are already formatted.\n"))
 	}
@@ -245,16 +263,19 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.formatOptions.register(app, cmd)
 	app.RegisterRemote(cmd.Flags())
 	f := cmd.Flags()
-	f.Lookup("cluster-id").Usage = "the cluster's `ID`, the same on every node; auto takes the one on disk or that of the running cluster"
-	cli.RegisterChoice(cmd, &o.quorum, "quorum", "", "auto: found a dynamic quorum or join it, whichever is right; manual: as the flags say", "manual", auto)
-	cli.RegisterNodeID(f, &o.firstVoter, "first-voter", "the `ID` of the one controller that may found the cluster, the same on every node")
+	f.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; \"auto\" reads the ID from disk or from the running cluster"
+	cli.RegisterChoice(cmd, &o.quorum, "quorum", "",
+		"\"auto\" bootstraps a new dynamic quorum or joins the existing one; \"manual\" follows the other flags",
+		"manual", auto)
+	cli.RegisterNodeID(f, &o.firstVoter, "first-voter",
+		"node `ID` of the only controller that may bootstrap the cluster (the same on every node)")
 	cli.RegisterFunc(cmd, "first-deployment-until",
-		"until this `time` (RFC 3339), no answer means a new cluster; afterwards an empty disk waits until the cluster runs",
+		"allow a new cluster only until this `time` (RFC 3339); after it, an empty disk requires a running cluster",
 		func(text string) (err error) {
 			o.until, err = cli.ParseTime(text)
 			return err
 		})
-	f.DurationVar(&o.wait, "wait", 0, "how long to wait for the other controllers where their answer is needed")
+	f.DurationVar(&o.wait, "wait", 0, "maximum time to wait for the controllers to respond")
 	for _, flag := range []string{"standalone", "initial-controllers", "no-initial-controllers"} {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
 	}
@@ -269,16 +290,23 @@ func (o *ensureOptions) choose(app *cli.App, req *format.Request) (why string, e
 	dynamic := node.IsController() && len(node.Voters) == 0
 	switch {
 	case o.quorum == auto && o.firstVoter < 0:
-		return "", cli.UsageError(errors.New("--quorum auto needs --first-voter"), "name one controller, the same on every node: no other ever founds the cluster")
+		return "", cli.UsageError(errors.New("--quorum auto requires --first-voter"),
+			"pass --first-voter with the node ID of the controller that bootstraps the cluster; use the "+
+				"same ID on every node")
 	case o.quorum == auto && len(node.Voters) > 0:
-		return "", cli.UsageError(errors.New("--quorum auto is for a dynamic quorum, and controller.quorum.voters makes this one static"), "leave the flag out")
+		return "", cli.UsageError(errors.New(
+			"--quorum auto requires a dynamic quorum, but controller.quorum.voters configures a static quorum"), "remove --quorum auto")
 	case o.quorum != auto && dynamic && !req.NoInitialControllers:
-		return "", cli.UsageError(errors.New("--cluster-id auto needs --quorum auto on the controllers of a dynamic quorum"),
-			"if the cluster exists already, add --no-initial-controllers: then this controller joins it")
+		return "", cli.UsageError(errors.New(
+			"--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
+			"add --quorum auto, or add --no-initial-controllers to join an existing cluster")
 	case o.firstVoter == node.NodeID && !node.IsController():
-		return "", cli.UsageError(fmt.Errorf("--first-voter %d is not a controller: process.roles says so", o.firstVoter), "name a controller")
+		return "", cli.UsageError(fmt.Errorf(
+			"invalid --first-voter: node %d does not have the controller role in process.roles",
+			o.firstVoter), "set --first-voter to the node ID of a controller")
 	case o.firstVoter >= 0 && len(node.Voters) > 1:
-		return "", cli.UsageError(errors.New("the controllers in controller.quorum.voters cannot learn the ID of a new cluster from one another"), newClusterID)
+		return "", cli.UsageError(errors.New(
+			"--cluster-id auto cannot bootstrap a static quorum that has more than one voter"), newClusterID)
 	}
 	newcomer := quorum.Newcomer{ID: node.NodeID, FirstVoter: o.firstVoter, Until: o.until}
 	newcomer.ClusterID, newcomer.Blank = format.Holds(node)
@@ -297,7 +325,11 @@ func (o *ensureOptions) choose(app *cli.App, req *format.Request) (why string, e
 		req.ClusterID = id.String()
 	}
 	req.Standalone, req.NoInitialControllers = dynamic && decision.Found, dynamic && !decision.Found
-	return fmt.Sprintf("node %d %s the cluster: %s", node.NodeID, map[bool]string{true: "founds", false: "joins"}[decision.Found], decision.Reason), nil
+	action := "join the cluster"
+	if decision.Found {
+		action = "bootstrap a new cluster"
+	}
+	return fmt.Sprintf("node %d will %s: %s", node.NodeID, action, decision.Reason), nil
 }
 
 // decide asks the other controllers where their answer counts, and again while waiting may help.

@@ -39,32 +39,35 @@ func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.req.Release = release.Newest()
 	RegisterRequest(cmd, &o.req)
 	f := cmd.Flags()
-	f.StringArrayVar(&o.scramFiles, "add-scram-file", nil, "a `file` with one --add-scram argument a line; - is standard input")
-	f.BoolVar(&o.req.Portable, "portable", false, "write files that every release reads the same way")
-	f.StringVar(&o.owner, "owner", "", "as root, make `USER[:GROUP]`, as whom Kafka runs, the owner of the new files")
-	f.BoolVar(&o.dryRun, "dry-run", false, "print the plan and write nothing")
+	f.StringArrayVar(&o.scramFiles, "add-scram-file", nil,
+		"read --add-scram values from this `file`, one per line (- for standard input)")
+	f.BoolVar(&o.req.Portable, "portable", false, "write files that all supported Kafka versions read the same way")
+	f.StringVar(&o.owner, "owner", "", "set the owner of the new files to `USER[:GROUP]` (requires root)")
+	f.BoolVar(&o.dryRun, "dry-run", false, "print the plan without writing any files")
 	app.RegisterOutput(cmd)
 }
 
 // RegisterRequest adds the flags with which kafka-storage of the request's release says how to format.
 func RegisterRequest(cmd *cobra.Command, req *format.Request) {
 	f := cmd.Flags()
-	f.StringVarP(&req.ClusterID, "cluster-id", "t", "", "the cluster's `ID`, the same on every node (kraftctl random-uuid prints one)")
+	f.StringVarP(&req.ClusterID, "cluster-id", "t", "",
+		"cluster `ID`, the same on every node (generate one with 'kraftctl random-uuid')")
 	_ = cmd.MarkFlagRequired("cluster-id") // the flag is there
 	f.VarP(cli.Optional(&req.ReleaseVersion), "release-version", "r",
-		"the release whose metadata.version and features the new cluster starts with")
+		"Kafka `version` that sets the initial metadata.version and feature levels")
 	if req.Release >= release.V3_5 {
 		f.StringArrayVarP(&req.Scram, "add-scram", "S", nil,
-			"a SCRAM `user`, as 'SCRAM-SHA-256=[name=alice,password=…]' (repeatable; everyone can read it in the process list)")
+			"add a SCRAM `user`, as 'SCRAM-SHA-256=[name=alice,password=...]' (repeatable; visible in the process list)")
 	}
 	if req.Release >= release.V3_8 {
-		f.StringArrayVarP(&req.Features, "feature", "f", nil, "a feature level, as `NAME=LEVEL` (repeatable)")
+		f.StringArrayVarP(&req.Features, "feature", "f", nil, "set a feature level, as `NAME=LEVEL` (repeatable)")
 	}
 	if req.Release >= release.V3_9 {
 		f.BoolVarP(&req.Standalone, "standalone", "s", false, "make this controller the only voter of a new dynamic quorum")
 		f.VarP(cli.Optional(&req.InitialControllers), "initial-controllers", "I",
-			"the first `voters` of a new dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…")
-		f.BoolVarP(&req.NoInitialControllers, "no-initial-controllers", "N", false, "this controller joins a dynamic quorum that exists already")
+			"initial `voters` of a new dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,...")
+		f.BoolVarP(&req.NoInitialControllers, "no-initial-controllers", "N", false,
+			"format this controller to join an existing dynamic quorum")
 		cmd.MarkFlagsMutuallyExclusive("standalone", "initial-controllers", "no-initial-controllers")
 	}
 }
@@ -83,9 +86,9 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 		fmt.Fprintf(app.Err, "kraftctl: note: no Kafka version was detected; checking the configuration against Kafka %s\n", answer.Release)
 	case answer.Guess != "": // a node does not start on files made for a newer release
 		return req, cli.UsageError(errors.New(answer.Guess),
-			"name the release that the node runs (kafka-topics.sh --version prints it): "+cli.Retyped(cmd, nil)+" --kafka-version RELEASE")
+			"set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): "+cli.Retyped(cmd, nil)+" --kafka-version VERSION")
 	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
-		fmt.Fprintf(app.Err, "kraftctl: note: this is for Kafka %s (from %s)\n", answer.Release, answer.From)
+		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", answer.Release, answer.From)
 	}
 	if req.Node, err = o.config.Node(app, req.Release); err != nil {
 		return req, err
@@ -136,12 +139,13 @@ func checkClusterID(cmd *cobra.Command, id string) error {
 	long := strings.HasPrefix(id, "--") && cmd.Flags().Lookup(name) != nil
 	short := len(id) == 2 && id[0] == '-' && cmd.Flags().ShorthandLookup(id[1:]) != nil
 	if long || short {
-		return cli.UsageError(fmt.Errorf("--cluster-id has no value: the flag %s follows it; nothing was formatted", id), newClusterID)
+		return cli.UsageError(fmt.Errorf(
+			"--cluster-id requires a value, but is followed by the flag %s; nothing was formatted", id), newClusterID)
 	}
 	return nil
 }
 
-const newClusterID = "give the cluster's ID; kraftctl random-uuid prints one for a new cluster"
+const newClusterID = "pass the cluster ID to --cluster-id; for a new cluster, generate one with 'kraftctl random-uuid'"
 
 // readScramFiles adds the users of the files to those of --add-scram.
 func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error {
@@ -167,13 +171,17 @@ func NewFormat(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "format FILE -t ID",
 		Short: "Format a node's log directories, as kafka-storage format does",
-		Long: `Format the log directories of a node, so that Kafka can start on them.
+		Long: `Format a node's log directories. Run format once, before you start Kafka on a new node. In scripts
+that run before every start, use 'kraftctl ensure' instead.
 
-All checks run before the first write. A directory is either formatted completely or not at all, even after a crash.
-Formatted directories are never changed.
+All checks run before the first write, and each directory is formatted atomically. Directories
+that are already formatted are never changed.
 
-Exit codes: 0 formatted (or, with --ignore-formatted, nothing to do); 2 wrong arguments or configuration; 3 a directory is
-already formatted, belongs to another cluster or node, or is in use; 4 writing failed or was interrupted.`,
+Exit codes:
+  0  the directories were formatted, or --ignore-formatted skipped all of them
+  2  invalid arguments or configuration
+  3  a directory is already formatted, belongs to another cluster or node, or is in use
+  4  writing failed or was interrupted`,
 		Example: `  id=$(kraftctl random-uuid)
   kraftctl format -c server.properties -t $id
   kraftctl format -c server.properties -t $id --kafka-version 3.9 --dry-run
@@ -193,7 +201,7 @@ already formatted, belongs to another cluster or node, or is in use; 4 writing f
 	}
 	o.register(app, cmd)
 	cmd.Flags().BoolVarP(&o.req.IgnoreFormatted, "ignore-formatted", "g", false,
-		"leave directories alone that are formatted, and format the others")
+		"skip directories that are already formatted")
 	return cmd
 }
 
@@ -270,9 +278,9 @@ func planReport(plan *format.Plan, changed bool) planJSON {
 		report.Voters = append(report.Voters, voterJSON{voter.ID, []string{voter.HostPort.String()}, voter.Directory.String()})
 	}
 	for _, work := range plan.Directories {
-		dir := format.Directory{Path: work.Dir, Kind: plan.Kind(work.Dir), State: format.StateUnformatted, Reason: "it has no meta.properties"}
+		dir := format.Directory{Path: work.Dir, Kind: plan.Kind(work.Dir), State: format.StateUnformatted, Reason: "the directory has no meta.properties"}
 		if changed {
-			dir.State, dir.Reason = format.StateFormatted, "it had no meta.properties and was formatted now"
+			dir.State, dir.Reason = format.StateFormatted, "the directory had no meta.properties and has been formatted"
 		}
 		for _, file := range work.Files {
 			dir.Files = append(dir.Files, format.File{Path: fsx.Join(work.Dir, file.Path), Size: file.Size, Mode: fmt.Sprintf("%04o", file.Mode&^0o022)})
@@ -280,7 +288,7 @@ func planReport(plan *format.Plan, changed bool) planJSON {
 		report.Directories = append(report.Directories, dir)
 	}
 	for _, dir := range plan.Formatted {
-		report.Directories = append(report.Directories, format.Directory{Path: dir, State: format.StateFormatted, Reason: "it was formatted before"})
+		report.Directories = append(report.Directories, format.Directory{Path: dir, State: format.StateFormatted, Reason: "the directory was already formatted"})
 	}
 	for _, skipped := range plan.Skipped {
 		report.Directories = append(report.Directories, format.Directory{Path: skipped.Path, State: "unreadable", Reason: skipped.Err.Error()})
@@ -290,7 +298,8 @@ func planReport(plan *format.Plan, changed bool) planJSON {
 
 func planText(report planJSON) string {
 	w := &strings.Builder{}
-	fmt.Fprintf(w, "Plan for node %d of cluster %s, as Kafka %s would format it (nothing is written):\n", report.NodeID, report.ClusterID, report.KafkaVersion)
+	fmt.Fprintf(w, "Dry run: format plan for node %d in cluster %s (Kafka %s). No files were written.\n",
+		report.NodeID, report.ClusterID, report.KafkaVersion)
 	for _, feature := range report.Features {
 		fmt.Fprintf(w, "  %s\n", &feature)
 	}
@@ -298,7 +307,7 @@ func planText(report planJSON) string {
 		fmt.Fprintf(w, "  SCRAM user %s: %s, %d iterations\n", user.Name, user.Mechanism, user.Iterations)
 	}
 	for _, voter := range report.Voters {
-		fmt.Fprintf(w, "  voter %d at %s, directory %s\n", voter.ID, voter.Endpoints[0], voter.DirectoryID)
+		fmt.Fprintf(w, "  voter %d at %s, directory ID %s\n", voter.ID, voter.Endpoints[0], voter.DirectoryID)
 	}
 	fmt.Fprintf(w, "  bootstrap records: %d FEATURE_LEVEL_RECORD", len(report.Records)-len(report.Users))
 	if len(report.Users) > 0 {
@@ -325,7 +334,7 @@ func parseOwner(text string) (owned fsx.Owned, err error) {
 		found = &user.User{Uid: name, Gid: "-1"} // a number needs no account
 	}
 	if owned.UID, err = strconv.Atoi(found.Uid); err != nil || owned.UID < 0 {
-		return owned, fmt.Errorf("--owner: there is no user %q here", name)
+		return owned, fmt.Errorf("invalid --owner: unknown user %q", name)
 	}
 	if !hasGroup {
 		group = found.Gid
@@ -333,7 +342,7 @@ func parseOwner(text string) (owned fsx.Owned, err error) {
 		group = there.Gid
 	}
 	if owned.GID, err = strconv.Atoi(group); err != nil || hasGroup && owned.GID < 0 {
-		return owned, fmt.Errorf("--owner: there is no group %q here", group)
+		return owned, fmt.Errorf("invalid --owner: unknown group %q", group)
 	}
 	return owned, nil
 }
@@ -345,7 +354,7 @@ func (o *formatOptions) disk(node *config.Node) (fsx.FS, error) {
 	}
 	owned, err := parseOwner(o.owner)
 	if err != nil {
-		return nil, cli.UsageError(err, "give the user that Kafka runs as, by name or number")
+		return nil, cli.UsageError(err, "set --owner to the name or numeric ID of the user (and group) that runs Kafka")
 	}
 	owned.OS, _ = node.Disk.(fsx.OS)
 	return owned, nil
@@ -371,8 +380,10 @@ func (o *formatOptions) warnOwner(app *cli.App, plan *format.Plan) {
 			if u, err := user.LookupId(name); err == nil {
 				name = u.Username
 			}
-			warn(app, []string{fmt.Sprintf("the files made in %s belong to root, and %s to %s: a node that runs as %s cannot write them; add --owner %s",
-				work.Dir, place, name, name, name)})
+			warn(app, []string{fmt.Sprintf(
+				"the new files in %[1]s will be owned by root, but %[2]s is owned by %[3]s. If Kafka runs as "+
+					"%[3]s, it cannot write to them; add --owner %[3]s",
+				work.Dir, place, name)})
 			return
 		}
 	}

@@ -45,12 +45,18 @@ func NewInfo(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "info FILE|DIR",
 		Short: "Show which cluster and node a log directory belongs to",
-		Long: `Show which cluster and node the log directories belong to, and what is wrong with them.
+		Long: `Show the cluster ID and node ID of a node's log directories, and report any problems. Use info to
+check whether a node is formatted.
 
-Standard output is the same as that of Kafka's tool. Problems that Kafka's tool misses, such as the ID of another node, are warnings
-on standard error.
+With a configuration file, standard output is the same as for 'kafka-storage info'. Problems that
+kafka-storage does not detect, such as a mismatched node ID, are printed as warnings on standard
+error.
 
-Exit codes: 0 all directories are formatted; 1 something is missing or wrong; 2 wrong configuration; 4 a file could not be read.`,
+Exit codes:
+  0  all directories are formatted
+  1  a directory is missing, unformatted or inconsistent
+  2  invalid configuration
+  4  a file could not be read`,
 		Example: `  kraftctl info /etc/kafka/server.properties
   kraftctl info /var/lib/kafka
   kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
@@ -165,7 +171,8 @@ func (l Lookup) native(app *cli.App, long, example string) *cobra.Command {
 
 // NewVersionMapping builds the command version-mapping.
 func NewVersionMapping(app *cli.App) *cobra.Command {
-	return VersionMapping().native(app, `Print the metadata.version and the feature levels of a cluster that is formatted with --release-version.`,
+	return VersionMapping().native(app, `Print the metadata.version and feature levels that a new cluster gets when you format it with the
+given --release-version.`,
 		`  kraftctl version-mapping
   kraftctl version-mapping --release-version 4.0 --kafka-version 4.1
   kraftctl version-mapping -r 3.9 --output json`)
@@ -174,9 +181,9 @@ func NewVersionMapping(app *cli.App) *cobra.Command {
 // VersionMapping looks up the levels of a release.
 func VersionMapping() Lookup {
 	var version *string
-	cmd := &cobra.Command{Use: "version-mapping", Short: "Print the metadata.version and feature levels of a release"}
+	cmd := &cobra.Command{Use: "version-mapping", Short: "Print the default metadata.version and feature levels of a Kafka version"}
 	cmd.Flags().VarP(cli.Optional(&version), "release-version", "r",
-		"the `release` or metadata.version to look up (default the newest stable one)")
+		"Kafka `version` or metadata.version to look up (default: the latest stable version)")
 	return Lookup{cmd, func(r release.Release) (any, []string, error) {
 		mapping, err := format.VersionMapping(r, version)
 		if err != nil {
@@ -192,7 +199,7 @@ func VersionMapping() Lookup {
 
 // NewFeatureDependencies builds the command feature-dependencies.
 func NewFeatureDependencies(app *cli.App) *cobra.Command {
-	return FeatureDependencies().native(app, `Print the metadata.version that a feature level needs.`,
+	return FeatureDependencies().native(app, `Print the minimum metadata.version that a feature level requires.`,
 		`  kraftctl feature-dependencies -f eligible.leader.replicas.version=1
   kraftctl feature-dependencies -f group.version=1 -f metadata.version=25 --kafka-version 4.0`)
 }
@@ -200,8 +207,8 @@ func NewFeatureDependencies(app *cli.App) *cobra.Command {
 // FeatureDependencies looks up what levels depend on.
 func FeatureDependencies() Lookup {
 	var features []string
-	cmd := &cobra.Command{Use: "feature-dependencies -f NAME=LEVEL", Short: "Print the metadata.version that a feature level needs"}
-	cmd.Flags().StringArrayVarP(&features, "feature", "f", nil, "the feature and its level, as `NAME=LEVEL` (repeatable)")
+	cmd := &cobra.Command{Use: "feature-dependencies -f NAME=LEVEL", Short: "Print the metadata.version that a feature level requires"}
+	cmd.Flags().StringArrayVarP(&features, "feature", "f", nil, "feature level to look up, as `NAME=LEVEL` (repeatable)")
 	_ = cmd.MarkFlagRequired("feature") // the flag is there
 	return Lookup{cmd, func(r release.Release) (any, []string, error) {
 		report := struct {
@@ -227,22 +234,22 @@ func NewRandomUUID(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "random-uuid",
 		Aliases: []string{"uuid"},
-		Short:   "Print random IDs for clusters and log directories",
-		Long: `Print random IDs in Kafka's form: 22 characters of base64url.
+		Short:   "Generate a random cluster ID or directory ID",
+		Long: `Generate random IDs in Kafka's UUID format (22 base64url characters).
 
-Use one as the cluster ID for all nodes (format --cluster-id). You can also choose the directory IDs of the first voters with them
-(format --initial-controllers).`,
+To create a cluster, generate one ID and pass it to 'kraftctl format --cluster-id' on every node.
+You can also use generated IDs as the directory IDs in --initial-controllers.`,
 		Example: `  kraftctl random-uuid
   kraftctl random-uuid -n 3`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if count < 1 {
-				return cli.UsageError(fmt.Errorf("--count %d: at least 1", count), "")
+				return cli.UsageError(fmt.Errorf("invalid value %d for --count: must be at least 1", count), "")
 			}
 			return printIDs(app, count)
 		},
 	}
-	cmd.Flags().IntVarP(&count, "count", "n", 1, "how many to print, one a line")
+	cmd.Flags().IntVarP(&count, "count", "n", 1, "number of IDs to print, one per line")
 	return cmd
 }
 

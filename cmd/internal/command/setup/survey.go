@@ -68,13 +68,13 @@ func (s survey) refusal(emptyDisk, hasDeadline, pastDeadline bool) *cli.ExitErro
 
 	cause := cmp.Or(s.doubt, s.readErr)
 	if remote.IsLeaderless(cause) {
-		hint := "start the nodes that still have their disks, then run this again"
+		hint := "start the nodes that still have their data, then run this command again"
 		if s.doubt == nil {
-			hint += ". For a new cluster, set --first-deployment-until to a time soon from now"
+			hint += ". If this is a new cluster, set --first-deployment-until to a time in the near future"
 		}
 		return &cli.ExitError{
 			Code: cli.ExitFindings,
-			Err:  fmt.Errorf("the cluster has to run before this node gets an empty disk: %w", cause),
+			Err:  fmt.Errorf("this node has an empty disk and must wait until the cluster is running: %w", cause),
 			Hint: hint,
 		}
 	}
@@ -97,8 +97,8 @@ func (s survey) refusal(emptyDisk, hasDeadline, pastDeadline bool) *cli.ExitErro
 // note returns what to tell the user when ensure continues although it could not read the
 // metadata log. It is empty for the expected case of a first deployment.
 func (s survey) note(hasDeadline bool) string {
-	const advice = "If this cluster is not new, first start the nodes that still have their disks: " +
-		"an empty one could erase partitions"
+	const advice = "If this is an existing cluster, first start the nodes that still have their data: " +
+		"starting a node with an empty disk could erase partitions"
 	switch {
 	case s.doubt != nil:
 		return fmt.Sprintf("did not check whether starting this node would erase partitions: %v", s.doubt)
@@ -108,5 +108,5 @@ func (s survey) note(hasDeadline bool) string {
 	case hasDeadline:
 		return ""
 	}
-	return fmt.Sprintf("no controller answers (%v). %s", s.readErr, advice)
+	return fmt.Sprintf("no active controller was found (%v). %s", s.readErr, advice)
 }
