@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -217,10 +219,13 @@ func helpBriefly(root *cobra.Command) {
 		}
 	})
 	root.SetHelpCommand(&cobra.Command{
-		Use:   "help [COMMAND]",
-		Short: "Show the full help for a command",
+		Use:   "help [COMMAND | TOPIC]",
+		Short: "Show the full help for a command or topic",
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			var names []string
+			if len(args) == 0 {
+				names = slices.Sorted(maps.Keys(helpTopics))
+			}
 			if cmd, _, err := root.Find(args); err == nil {
 				for _, sub := range cmd.Commands() {
 					names = append(names, sub.Name())
@@ -229,6 +234,11 @@ func helpBriefly(root *cobra.Command) {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(help *cobra.Command, args []string) error {
+			if len(args) == 1 && helpTopics[args[0]] != "" {
+				_, err := fmt.Fprint(output.Wrapped(help.OutOrStdout()), helpTopics[args[0]])
+				return err
+			}
+
 			cmd, rest, err := root.Find(args)
 			if err != nil || len(rest) > 0 {
 				return cli.UnknownCommand(cmd, args[len(args)-1])

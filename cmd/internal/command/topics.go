@@ -1,0 +1,43 @@
+package command
+
+// helpTopics maps the name of each topic of "kraftctl help TOPIC" to its text. usage.tmpl
+// lists the topics in the top-level help.
+var helpTopics = map[string]string{
+	"exit-codes":  exitCodesHelp,
+	"environment": environmentHelp,
+}
+
+const exitCodesHelp = `kraftctl commands use these exit codes:
+
+  0  Success.
+  1  The command ran and found problems, or the node or cluster is not ready yet.
+  2  The arguments, or the files that they name, are invalid.
+  3  The request conflicts with the current state, such as the data on disk. Nothing was changed.
+  4  The command could not finish, for example because of an I/O error or an interrupt.
+
+Run 'kraftctl help COMMAND' for details about one command.
+
+When kraftctl runs as a drop-in replacement for a Kafka tool, such as kafka-storage, it uses that tool's exit codes.
+`
+
+const environmentHelp = `kraftctl reads these environment variables.
+
+Kafka installation:
+  KRAFTCTL_KAFKA_VERSION  Kafka version to use. Overrides .kraftctl.yaml; --kafka-version overrides both.
+  KAFKA_HOME              Kafka installation directory. Used to detect the Kafka version and find Kafka's scripts.
+  PATH                    Searched for kafka-server-start.sh if KAFKA_HOME does not identify an installation.
+  KAFKA_OPTS              JVM options of the node. preflight checks them for java.security.auth.login.config.
+
+Output:
+  NO_COLOR                Set to any non-empty value to disable color. Overrides CLICOLOR_FORCE.
+  CLICOLOR_FORCE          Set to 1 to use color even when the output is not a terminal.
+  CLICOLOR                Set to 0 to disable color.
+  TERM                    The value "dumb" disables color.
+  COLUMNS                 Width at which to wrap text on a terminal (default: the terminal width).
+
+Temporary files:
+  TMPDIR                  Directory for unpacked archives and other data that is too large for memory.
+
+kraftctl also reads the variables that your files refer to, such as ${env:NAME} in a Kafka configuration file,
+and ${NAME} and COMPOSE_PROFILES for a Docker Compose file. validate reads these only with --resolve.
+`
