@@ -28,8 +28,8 @@ func TestDamageThatIsNoObstacle(t *testing.T) {
 	log := [][]byte{batch(1, mv(21)), batch(2, noOp()), batch(3, noOp())}
 	index := strings.TrimSuffix(segment, ".log") + ".index"
 	for say, others := range map[string]map[string]string{
-		"Kafka at startup: rebuilds the index":  {index: strings.Repeat("\x7f", 24)},
-		"does not read it: the newest snapshot": {snapshot(2): broken, snapshot(3): snapshotOf(mv(21))},
+		"Kafka at startup: will rebuild the index":                {index: strings.Repeat("\x7f", 24)},
+		"will skip this data because it loads the newer snapshot": {snapshot(2): broken, snapshot(3): snapshotOf(mv(21))},
 	} {
 		t.Run(say, func(t *testing.T) {
 			r := check(t, made(others, log...), ".", "4.2")
@@ -70,7 +70,7 @@ func TestDamageLeavesTooLittle(t *testing.T) {
 	if r.Verdict != preflight.Damaged {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "Kafka at startup: does not start: offset 3: ")
+	mustSay(t, r, "Kafka at startup: will fail to start: offset 3: ")
 }
 
 // A quorum-state of a newer Kafka is not damage (4.2.1 ends with these words).

@@ -66,16 +66,16 @@ func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, dam
 func (r *run) done() bool { return r.opts.Limit > 0 && r.printed >= r.opts.Limit }
 
 // otherTools is the hint for a file that has no records to print.
-const otherTools = "'kraftctl inspect verify' can check it, and kafka-dump-log prints the records of any topic"
+const otherTools = "check the file with 'kraftctl inspect verify', or use kafka-dump-log.sh to print topic records"
 
 func (r *run) file(f *metalog.File) error {
 	switch kind := f.Name.Kind; {
 	case kind == metalog.OffsetIndex || kind == metalog.TimeIndex:
 		return r.index(f)
 	case kind != metalog.Other && !kind.Records():
-		return fault.New(fault.Usage, otherTools, "%s: this is a %s file, which has no records", f.Path, kind)
+		return fault.New(fault.Usage, otherTools, "cannot dump %s: %s files contain no records", f.Path, kind)
 	case f.OfTopic && topicOf(f) == nil:
-		return fault.New(fault.Usage, otherTools, "%s: this is the log of an ordinary topic, which has no metadata", f.Path)
+		return fault.New(fault.Usage, otherTools, "cannot dump %s: the file belongs to a regular topic, not the metadata log", f.Path)
 	}
 	pos, err := r.begin(f)
 	if err != nil {

@@ -267,7 +267,7 @@ type Writer struct {
 func (w *Writer) Text(c *Change) error {
 	b := fmt.Appendf(nil, "%s  offset %d", c.Timestamp, c.Offset)
 	if c.Committed != c.Offset {
-		b = fmt.Appendf(b, " (committed at %d)", c.Committed)
+		b = fmt.Appendf(b, " (committed at offset %d)", c.Committed)
 	}
 	b = fmt.Appendf(b, "  epoch %d", c.Epoch)
 	if c.Controller >= 0 {
@@ -293,7 +293,7 @@ func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (co
 		count++
 	}
 	if count == 0 {
-		_, err = fmt.Fprintln(w.Out, "no difference")
+		_, err = fmt.Fprintln(w.Out, "no differences")
 	}
 	return count, err
 }

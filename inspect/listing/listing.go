@@ -75,7 +75,7 @@ func (w *counter) decode(b *metalog.Batch, rec *record.Record) {
 	} else if u, ok := r.Record.(*metadata.Unknown); ok {
 		later = errors.New(u.String())
 	} else if name := nameOf(r.Record); !utf8.ValidString(name) {
-		err = fmt.Errorf("%q, the name in a %s, %w", name, b.TypeOf(rec), ErrText)
+		err = fmt.Errorf("the name %q in a %s %w", name, b.TypeOf(rec), ErrText)
 	}
 	switch p, offset := &w.part, b.Offset(rec); {
 	case err != nil:
@@ -271,7 +271,7 @@ func (w *counter) walk(b *metalog.Batch) {
 	w.part.Records += n
 	err := w.it.Err()
 	if err == nil && n != int64(b.LastOffsetDelta)+1 && !b.File.OfTopic {
-		err = fmt.Errorf("batch of offsets %d to %d has %d records", b.BaseOffset, b.LastOffset(), n)
+		err = fmt.Errorf("the batch covers offsets %d to %d, but its record count is %d", b.BaseOffset, b.LastOffset(), n)
 	}
 	if err != nil {
 		w.part.Damage = append(w.part.Damage, b.Undecodable(b.BaseOffset+n, max(b.LastOffset(), b.BaseOffset+n), err))

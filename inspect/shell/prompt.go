@@ -28,15 +28,15 @@ var commands []command
 
 func init() { // a table that refers to functions which refer to the table
 	commands = []command{
-		{name: "at", args: "[POINT]", help: "Go to another moment: an offset, a time, so long ago (-15m), or the end.", most: 1, states: true, run: (*Session).at},
+		{name: "at", args: "[POINT]", help: "Switch to an offset, a time, a duration ago (-15m), or the end.", most: 1, states: true, run: (*Session).at},
 		{name: "cat", args: "PATH...", help: "Show the contents of metadata files.", least: 1, most: -1, run: (*Session).cat},
 		{name: "cd", args: "[PATH]", help: "Set the current working directory.", most: 1, run: (*Session).cd},
-		{name: "diff", args: "POINT [POINT] [PATH]", help: "Show what differs from another moment, or between two.", least: 1, most: 3, states: true, run: (*Session).diff},
+		{name: "diff", args: "POINT [POINT] [PATH]", help: "Compare with another offset or time, or compare two points.", least: 1, most: 3, states: true, run: (*Session).diff},
 		{name: "exit", help: "Exit the metadata shell.", run: func(*Session, []string) error { return errExit }},
 		{name: "find", args: "[PATH...]", help: "Search for nodes in the directory hierarchy.", most: -1, run: (*Session).find},
 		{name: "help", help: "Display this help message.", run: (*Session).help},
 		{name: "history", args: "[COUNT]", help: "Print command history.", most: 1, run: (*Session).printHistory},
-		{name: "log", args: "[PATH]", help: "Show what happened at or below a path, and when.", most: 1, states: true, run: (*Session).log},
+		{name: "log", args: "[PATH]", help: "Show the change history of a path.", most: 1, states: true, run: (*Session).log},
 		{name: "ls", args: "[PATH...]", help: "List metadata nodes.", most: -1, run: (*Session).ls},
 		{name: "man", args: "COMMAND", help: "Show the help text for a specific command.", least: 1, most: 1, run: (*Session).man},
 		{name: "pwd", help: "Print the current working directory.", run: (*Session).pwd},
@@ -244,7 +244,7 @@ func (s *Session) diff(args []string) error {
 		path, args = last, args[:len(args)-1]
 	}
 	if len(args) == 0 {
-		return fmt.Errorf("diff: a point is missing; usage: %s", s.lookup("diff").args)
+		return fmt.Errorf("diff: missing offset or time; usage: diff %s", s.lookup("diff").args)
 	}
 	from, err := s.State(args[0])
 	if err != nil {
@@ -272,7 +272,7 @@ func (s *Session) log(args []string) error {
 		return s.changes().Text(c)
 	})
 	if err == nil && found == 0 {
-		fmt.Fprintf(s.out, "log: %s: nothing happened there\n", s.shown(path))
+		fmt.Fprintf(s.out, "log: %s: no changes found\n", s.shown(path))
 	}
 	return err
 }

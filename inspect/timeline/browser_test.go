@@ -146,7 +146,7 @@ func TestPageInBrowser(t *testing.T) {
 	if !lit {
 		t.Error("nothing is drawn in the lanes")
 	}
-	if found != fmt.Sprintf("1 of %d events", total) || !strings.Contains(row, "controller 2 is elected in epoch 4 by 2, 3 of voters 1, 2, 3, after 1") {
+	if found != fmt.Sprintf("1 of %d events", total) || !strings.Contains(row, "controller 2 was elected leader for epoch 4 (votes from [2,3] of voters [1,2,3]; previous leader: controller 1)") {
 		t.Errorf("a search finds %q: %s", found, row)
 	}
 	if !strings.Contains(detail, "2026-11-21T06:20:33.974Z") {
@@ -194,7 +194,7 @@ func TestPageWithManyEvents(t *testing.T) {
 	rows := eval[int](page, `$("search").value = ""; filter(); $("list").scrollTop = 50000 * rowHeight(); rows(); document.querySelectorAll("#rows .row").length`)
 	deep := eval[bool](page, `document.querySelector("#rows .row .text").textContent === events[49995][TEXT]`)
 	t.Logf("filtering and drawing %d events takes %.0f ms", n, filtering)
-	if n < 90_000 || n > 100_000 || opened != fmt.Sprintf("%d of %d events", n, n) || !strings.Contains(found, "is elected in epoch 1 ") {
+	if n < 90_000 || n > 100_000 || opened != fmt.Sprintf("%d of %d events", n, n) || !strings.Contains(found, "was elected leader for epoch 1 ") {
 		t.Errorf("opened %q, found %q", opened, found)
 	}
 	if rows > 200 || !deep {
@@ -213,14 +213,14 @@ func TestPageWithDivergingCopies(t *testing.T) {
 	if names := eval[string](page, `lanes.map((l) => l.role + " " + l.name).join()`); !strings.HasPrefix(names, "history 1,history 2,controller 1,controller 2,controller 3,") {
 		t.Errorf("lanes %s", names)
 	}
-	if said := page.text("#histories"); !strings.Contains(said, "controller2, controller3, from offset 493 on") {
+	if said := page.text("#histories"); !strings.Contains(said, "controller2, controller3, starting at offset 493") {
 		t.Errorf("it says %q", said)
 	}
 	page.do(chromedp.Click(chromedp.CSS("#histories a:last-of-type")))
 	for deadline := time.Now().Add(20 * time.Second); eval[bool](page, `picked < 0`) && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		continue // the browser follows the link after the click
 	}
-	if detail := page.text("#detail"); !strings.Contains(detail, "have another history than") || !strings.Contains(detail, "2026-12-17T06:06:10.436Z") {
+	if detail := page.text("#detail"); !strings.Contains(detail, "diverged from the log of") || !strings.Contains(detail, "2026-12-17T06:06:10.436Z") {
 		t.Errorf("the link leads to %q", detail)
 	}
 	if hash := eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`); hash != "#offset=489" {

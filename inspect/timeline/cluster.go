@@ -23,7 +23,7 @@ func (o *observer) config(r *metadata.ConfigRecord) {
 	hidden := !o.opts.ShowSecrets && release.Sensitive(r.Name)
 	was, is := configured(old, had, hidden), configured(r.Value.String, r.Value.Valid, hidden)
 	if !had && !r.Value.Valid {
-		is = "default (it was not set)"
+		is = "default (was already unset)"
 	}
 	name := strings.Clone(r.ResourceName)
 	e := o.begin(new(Event), ConfigChanged)
@@ -35,7 +35,8 @@ func (o *observer) config(r *metadata.ConfigRecord) {
 	case err == nil:
 		e.Nodes = []int32{int32(id)}
 	}
-	e.Text = fmt.Sprintf("%s %s: %s %s → %s", image.NameOr(image.ConfigTypes, r.ResourceType), name, r.Name, was, is)
+	e.Text = fmt.Sprintf("%s %s: %s changed from %s to %s",
+		image.NameOr(image.ConfigTypes, r.ResourceType), name, r.Name, was, is)
 }
 
 func configured(value string, set, hidden bool) string {
@@ -59,7 +60,7 @@ func (o *observer) quota(r *metadata.ClientQuotaRecord) {
 	if !r.Remove {
 		is = number(r.Value)
 	}
-	o.emit(QuotaChanged, nil, "quota of %s: %s %s → %s", name, r.Key, was, is)
+	o.emit(QuotaChanged, nil, "quota %s for %s changed from %s to %s", r.Key, name, was, is)
 }
 
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
@@ -68,11 +69,13 @@ func (o *observer) feature(r *metadata.FeatureLevelRecord) {
 	old, had := o.image().Features[r.Name]
 	switch {
 	case !had:
-		o.emit(FeatureChanged, nil, "%s is set to %s", r.Name, level(r.Name, r.FeatureLevel))
+		o.emit(FeatureChanged, nil, "%s was set to %s", r.Name, level(r.Name, r.FeatureLevel))
 	case old > r.FeatureLevel:
-		o.emit(FeatureChanged, nil, "%s is downgraded %s → %s", r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
+		o.emit(FeatureChanged, nil, "%s was downgraded from %s to %s",
+			r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
 	case old < r.FeatureLevel:
-		o.emit(FeatureChanged, nil, "%s is upgraded %s → %s", r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
+		o.emit(FeatureChanged, nil, "%s was upgraded from %s to %s",
+			r.Name, level(r.Name, old), level(r.Name, r.FeatureLevel))
 	}
 }
 
@@ -104,7 +107,8 @@ func (o *observer) migration() {
 	if old != nil {
 		was = image.Name(image.MigrationStates, *old)
 	}
-	o.emit(Migration, nil, "migration from ZooKeeper: %s → %s", was, image.Name(image.MigrationStates, *now))
+	o.emit(Migration, nil, "ZooKeeper migration state changed from %s to %s",
+		was, image.Name(image.MigrationStates, *now))
 }
 
 func (o *observer) registerBroker(r *metadata.RegisterBrokerRecord) {
@@ -112,24 +116,24 @@ func (o *observer) registerBroker(r *metadata.RegisterBrokerRecord) {
 	o.apply()
 	b := o.image().Brokers[r.BrokerId]
 	o.fenced(b.ID, b.Fenced)
-	how := "registers"
+	how := "registered"
 	switch {
 	case old != nil && old.Incarnation != b.Incarnation:
-		how = "registers again after a restart"
+		how = "re-registered after a restart"
 	case old != nil:
-		how = "renews its registration"
+		how = "renewed its registration"
 	}
 	var notes []string
 	if b.MigratingZK {
-		notes = append(notes, "still on ZooKeeper")
+		notes = append(notes, "still in ZooKeeper mode")
 	}
 	if b.Rack.Valid {
 		notes = append(notes, "rack "+b.Rack.String)
 	}
 	if b.Fenced {
-		notes = append(notes, "fenced until it has caught up")
+		notes = append(notes, "fenced until it catches up")
 	}
-	text := fmt.Sprintf("broker %d %s with epoch %d", r.BrokerId, how, b.Epoch)
+	text := fmt.Sprintf("broker %d %s with broker epoch %d", r.BrokerId, how, b.Epoch)
 	if len(notes) > 0 {
 		text += " (" + strings.Join(notes, ", ") + ")"
 	}
@@ -152,39 +156,48 @@ func (o *observer) brokerFlags(id int32) {
 	node := []int32{id}
 	switch {
 	case b.Fenced && !old.Fenced && old.InControlledShutdown:
-		o.emit(BrokerFenced, node, "broker %d is fenced: its controlled shutdown is done", id)
+		o.emit(BrokerFenced, node, "broker %d was fenced after completing a controlled shutdown", id)
 	case b.Fenced && !old.Fenced:
-		o.emit(BrokerFenced, node, "broker %d is fenced: it no longer leads or is in sync", id)
+		o.emit(BrokerFenced, node, "broker %d was fenced", id)
 	case old.Fenced && !b.Fenced:
-		o.emit(BrokerUnfenced, node, "broker %d is unfenced", id)
+		o.emit(BrokerUnfenced, node, "broker %d was unfenced", id)
 	}
 	if b.InControlledShutdown && !old.InControlledShutdown {
-		o.emit(BrokerShutdown, node, "broker %d begins a controlled shutdown", id)
+		o.emit(BrokerShutdown, node, "broker %d began a controlled shutdown", id)
 	}
 	o.directories(old.Directories, b)
 	if cordoned := text.Strings(without(b.Cordoned, old.Cordoned)); len(cordoned) > 0 {
-		o.emit(DirectoryCordoned, node, "broker %d cordons log directories: %s get no new replicas", id, strings.Join(cordoned, ", "))
+		o.emit(DirectoryCordoned, node, "broker %d cordoned %s, which will not receive new replicas",
+			id, logDirectories(cordoned))
 	}
 }
 
 // directories shows log directories that failed or came; directories that are not there any more after a change failed.
 func (o *observer) directories(old []metadata.UUID, b *image.Broker) {
 	if gone := text.Strings(without(old, b.Directories)); len(gone) > 0 && len(b.Directories) > 0 {
-		o.emit(DirectoryFailed, []int32{b.ID}, "broker %d loses log directory %s; %s left", b.ID, strings.Join(gone, ", "), text.Count(len(b.Directories), "directory"))
+		o.emit(DirectoryFailed, []int32{b.ID}, "broker %d lost %s (%s left)",
+			b.ID, logDirectories(gone), text.Count(len(b.Directories), "directory"))
 	}
 	if come := text.Strings(without(b.Directories, old)); len(come) > 0 && len(old) > 0 {
-		o.emit(DirectoryAdded, []int32{b.ID}, "broker %d has the log directory %s", b.ID, strings.Join(come, ", "))
+		o.emit(DirectoryAdded, []int32{b.ID}, "broker %d added %s", b.ID, logDirectories(come))
 	}
 }
 
+func logDirectories(ids []string) string {
+	if len(ids) == 1 {
+		return "log directory " + ids[0]
+	}
+	return "log directories " + text.And(ids)
+}
+
 func (o *observer) registerController(r *metadata.RegisterControllerRecord) {
-	how := "registers"
+	how := "registered"
 	if old := o.image().Controllers[r.ControllerId]; old != nil && old.Incarnation != r.IncarnationId {
-		how = "registers again after a restart"
+		how = "re-registered after a restart"
 	}
 	ready := ""
 	if r.ZkMigrationReady {
-		ready = ", ready for the migration from ZooKeeper"
+		ready = " (ready for ZooKeeper migration)"
 	}
 	o.emit(ControllerRegistered, []int32{r.ControllerId}, "controller %d %s%s", r.ControllerId, how, ready)
 }
@@ -195,17 +208,19 @@ func (o *observer) voters(old map[int32]*image.Voter) {
 		v, was := now[id], old[id]
 		switch {
 		case was == nil:
-			o.emit(VoterAdded, []int32{id}, "voter %d is added (directory %s); voters are %s", id, v.Directory, numbers(sorted(now)))
+			o.emit(VoterAdded, []int32{id}, "voter %d was added with directory ID %s; the voters are now %s",
+				id, v.Directory, text.IDList(sorted(now)))
 		case was.Directory != v.Directory:
-			o.emit(VoterUpdated, []int32{id}, "voter %d has another directory: %s → %s", id, was.Directory, v.Directory)
+			o.emit(VoterUpdated, []int32{id}, "the directory ID of voter %d changed from %s to %s",
+				id, was.Directory, v.Directory)
 		case !slices.Equal(was.Endpoints, v.Endpoints) || was.Versions != v.Versions:
-			o.emit(VoterUpdated, []int32{id}, "voter %d is updated: %s, kraft.version %s", id,
+			o.emit(VoterUpdated, []int32{id}, "voter %d was updated (endpoints: %s; supported kraft.version: %s)", id,
 				strings.Join(text.Strings(v.Endpoints), ", "), v.Versions)
 		}
 	}
 	for _, id := range sorted(old) {
 		if now[id] == nil {
-			o.emit(VoterRemoved, []int32{id}, "voter %d is removed; voters are %s", id, numbers(sorted(now)))
+			o.emit(VoterRemoved, []int32{id}, "voter %d was removed; the voters are now %s", id, text.IDList(sorted(now)))
 		}
 	}
 }

@@ -214,9 +214,10 @@ func (o *observer) announce(rec metadata.Record) {
 		o.removeTopic(r)
 	case *metadata.UnregisterBrokerRecord:
 		o.fenced(r.BrokerId, false)
-		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d is unregistered", r.BrokerId)
+		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d was unregistered", r.BrokerId)
 	case *metadata.AbortTransactionRecord:
-		o.emit(TransactionAborted, nil, "a transaction is aborted, and its %s with it: %s", text.Count(o.at.Dropped, "record"), cmp.Or(r.Reason.String, "no reason given"))
+		o.emit(TransactionAborted, nil, "a metadata transaction with %s was aborted (reason: %s)",
+			text.Count(o.at.Dropped, "record"), cmp.Or(r.Reason.String, "not recorded"))
 	case *metadata.RegisterControllerRecord:
 		o.registerController(r)
 	case *metadata.ConfigRecord:
@@ -232,17 +233,20 @@ func (o *observer) announce(rec metadata.Record) {
 		if o.image().Users[image.User{Name: r.Name, Mechanism: r.Mechanism}] != nil {
 			what = "changed"
 		}
-		o.emit(UserChanged, nil, "user %s: %s credential is %s", r.Name, image.NameOr(image.Mechanisms, r.Mechanism), what)
+		o.emit(UserChanged, nil, "the %s credential of user %s was %s",
+			image.NameOr(image.Mechanisms, r.Mechanism), r.Name, what)
 	case *metadata.RemoveUserScramCredentialRecord:
-		o.emit(UserChanged, nil, "user %s: %s credential is removed", r.Name, image.NameOr(image.Mechanisms, r.Mechanism))
+		o.emit(UserChanged, nil, "the %s credential of user %s was removed",
+			image.NameOr(image.Mechanisms, r.Mechanism), r.Name)
 	case *metadata.DelegationTokenRecord:
 		what := "issued"
 		if o.image().Tokens[r.TokenId] != nil {
 			what = "renewed"
 		}
-		o.emit(TokenChanged, nil, "delegation token %s of %s is %s until %s", r.TokenId, r.Owner, what, image.Time(r.ExpirationTimestamp))
+		o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",
+			r.TokenId, r.Owner, what, image.Time(r.ExpirationTimestamp))
 	case *metadata.RemoveDelegationTokenRecord:
-		o.emit(TokenChanged, nil, "delegation token %s is removed", r.TokenId)
+		o.emit(TokenChanged, nil, "delegation token %s was removed", r.TokenId)
 	}
 }
 
@@ -255,7 +259,7 @@ func (o *observer) control() {
 		o.elected(c, leader)
 	case *metadata.KRaftVersionRecord:
 		if c.KRaftVersion != level {
-			o.emit(FeatureChanged, nil, "kraft.version %d → %d", level, c.KRaftVersion)
+			o.emit(FeatureChanged, nil, "kraft.version changed from %d to %d", level, c.KRaftVersion)
 		}
 	case *metadata.VotersRecord:
 		o.voters(voters)
@@ -272,18 +276,17 @@ func (o *observer) elected(c *metadata.LeaderChangeMessage, before image.Leader)
 	}
 	slices.Sort(voters)
 	slices.Sort(grants)
-	words := fmt.Sprintf("controller %d is elected in epoch %d by %s of voters %s", c.LeaderId, o.at.Epoch, numbers(grants), numbers(voters))
+	words := fmt.Sprintf("controller %d was elected leader for epoch %d (votes from %s of voters %s",
+		c.LeaderId, o.at.Epoch, text.IDList(grants), text.IDList(voters))
 	switch {
 	case before.ID < 0:
 	case before.ID == c.LeaderId:
-		words += ", again"
+		words += "; re-elected"
 	default:
-		words += fmt.Sprintf(", after %d", before.ID)
+		words += fmt.Sprintf("; previous leader: controller %d", before.ID)
 	}
 	if lost := o.at.Epoch - before.Epoch - 1; before.Epoch >= 0 && lost > 0 {
-		words += fmt.Sprintf(" (%s in between without a leader)", text.Count(int(lost), "epoch"))
+		words += fmt.Sprintf("; %s in between had no leader", text.Count(int(lost), "epoch"))
 	}
-	o.emit(ControllerElected, []int32{c.LeaderId}, "%s", words)
+	o.emit(ControllerElected, []int32{c.LeaderId}, "%s)", words)
 }
-
-func numbers(ids []int32) string { return cmp.Or(image.Numbers(ids), "nobody") }

@@ -118,9 +118,10 @@ func (e *Event) join(s *metalog.Step, p affected, nodes []int32) {
 // finish makes the words of an event that is complete.
 func (q *queue) finish(e *Event) {
 	if e.Kind == TopicCreated {
-		e.Text = "topic " + e.Topics[0] + " is created with " + text.Count(e.Count, "partition")
+		e.Text = "topic " + e.Topics[0] + " was created with " + text.Count(e.Count, "partition")
 		if n := len(e.Topics); n > 1 {
-			e.Text = fmt.Sprintf("%d more topics are created with %s (%s, …)", n, text.Count(e.Count, "partition"), strings.Join(e.Topics[:min(n, 3)], ", "))
+			e.Text = fmt.Sprintf("%d more topics (%s, ...) were created with %s in total",
+				n, strings.Join(e.Topics[:min(n, 3)], ", "), text.Count(e.Count, "partition"))
 		}
 	}
 	if len(e.parts) == 0 {
@@ -143,20 +144,20 @@ func (q *queue) finish(e *Event) {
 	e.line = q.line
 }
 
-// appendParts names the partitions of an event: "13 partitions of 4 topics (a-0, a-1, a-2, …)".
+// appendParts names the partitions of an event: "13 partitions in 4 topics (a-0, a-1, a-2, ...)".
 func (e *Event) appendParts(line []byte) []byte {
 	if e.Count == 1 {
-		return e.parts[0].append(line)
+		return e.parts[0].append(append(line, "partition "...))
 	}
 	line = append(strconv.AppendInt(line, int64(e.Count), 10), " partitions"...)
 	if n := len(e.Topics); n > 1 {
-		line = append(strconv.AppendInt(append(line, " of "...), int64(n), 10), " topics"...)
+		line = append(strconv.AppendInt(append(line, " in "...), int64(n), 10), " topics"...)
 	}
 	for i := range e.parts[:min(e.Count, 3)] {
 		line = e.parts[i].append(append(line, [...]string{" (", ", ", ", "}[i]...))
 	}
 	if e.Count > 3 {
-		line = append(line, ", …"...)
+		line = append(line, ", ..."...)
 	}
 	return append(line, ')')
 }
@@ -192,10 +193,10 @@ func differing(parts []affected) string {
 		}
 	}
 	for _, d := range order[:min(len(order), 3)] {
-		words = append(words, fmt.Sprintf("%s (%d of %d)", d, count[d], len(parts)))
+		words = append(words, fmt.Sprintf("%s (%s)", d, text.Count(count[d], "partition")))
 	}
 	if len(order) > 3 {
-		words = append(words, "…")
+		words = append(words, "...")
 	}
 	return strings.Join(words, ", ")
 }

@@ -106,8 +106,8 @@ func (t *Timeline) spoiled(all []*copies.Copy) {
 		e := damage(d, c.End, c.LastTime, c.LastEpoch, -1)
 		e.Copies = []string{c.Name}
 		if b := c.Tail; b != nil {
-			t.Notes = append(t.Notes, fmt.Sprintf("%s is damaged at offset %d: what it has after that, up to offset %d, counts as missing "+
-				"('kraftctl inspect timeline %s' shows it)", c.Name, c.End, b.Until-1, text.ShellQuote(c.Name)))
+			t.Notes = append(t.Notes, fmt.Sprintf("%s is corrupt at offset %d, so its later records (up to offset %d) are treated as missing; "+
+				"run 'kraftctl inspect timeline %s' to see them", c.Name, c.End, b.Until-1, text.ShellQuote(c.Name)))
 		}
 		whole := func(h holder) bool { return h.name == c.Name && h.until >= c.End }
 		e.History = max(0, slices.IndexFunc(t.parts, func(p part) bool { return slices.ContainsFunc(p.holders, whole) }))
@@ -208,23 +208,25 @@ func (t *Timeline) diverged() {
 		if i == 0 || len(own) == 0 {
 			continue
 		}
-		epochs := text.Each(own, func(term Term) string { return fmt.Sprintf("%d (led by %s)", term.Epoch, whom(term.Leader)) })
-		level, why := Warn, "what follows was never committed, and is removed when these nodes follow a leader"
+		epochs := text.Each(own, func(term Term) string { return fmt.Sprintf("epoch %d led by %s", term.Epoch, leaderName(term.Leader)) })
+		level, why := Warn, "the diverged records were never committed and will be truncated when a leader is available"
 		if !h.Trusted {
-			level, why = Bad, "more than one history may have been committed ('kraftctl inspect compare' says why)"
+			level, why = Bad, "both branches may contain committed records (run 'kraftctl inspect compare' for details)"
 		}
 		t.others = append(t.others, &Event{
 			Offset: h.Offset, LastOffset: h.Offset, Time: h.Time, LastTime: h.End, Epoch: own[0].Epoch, Controller: own[0].Leader, Kind: HistoryDiverged, Level: level, Count: 1,
-			Copies: h.Copies, History: i, Text: fmt.Sprintf("from here on %s have another history than %s, with epoch %s: %s", text.And(h.Copies), text.And(t.Histories[0].Copies), strings.Join(epochs, ", "), why),
+			Copies: h.Copies, History: i,
+			Text: fmt.Sprintf("the log of %s diverged from the log of %s at offset %d (%s); %s",
+				text.And(h.Copies), text.And(t.Histories[0].Copies), h.Offset, strings.Join(epochs, ", "), why),
 		})
 	}
 }
 
-func whom(id int32) string {
+func leaderName(id int32) string {
 	if id < 0 {
-		return "nobody known"
+		return "an unknown controller"
 	}
-	return fmt.Sprint(id)
+	return fmt.Sprintf("controller %d", id)
 }
 
 // twoLeaders adds an event for each time in which two controllers wrote different histories.
@@ -238,7 +240,8 @@ func (t *Timeline) twoLeaders() {
 			t.others = append(t.others, &Event{
 				Offset: other.start, LastOffset: other.end, Time: from, LastTime: to, Epoch: max(one.Epoch, other.Epoch), Controller: one.Leader, Kind: TwoLeaders, Level: Bad,
 				Nodes: []int32{one.Leader, other.Leader}, Count: 2, History: other.History,
-				Text: fmt.Sprintf("TWO LEADERS AT ONCE: controller %d in epoch %d, and controller %d in epoch %d", one.Leader, one.Epoch, other.Leader, other.Epoch),
+				Text: fmt.Sprintf("SPLIT BRAIN: controller %d (epoch %d) and controller %d (epoch %d) were leaders at the same time",
+					one.Leader, one.Epoch, other.Leader, other.Epoch),
 			})
 		}
 	}

@@ -121,7 +121,7 @@ func (e *Event) pageText() string {
 	if e.more == 0 {
 		return e.Text
 	}
-	return fmt.Sprintf("%s, the first of them: %s", text.Count(1+e.more, "event"), e.Text)
+	return fmt.Sprintf("%s grouped; the first is: %s", text.Count(1+e.more, "event"), e.Text)
 }
 
 func (d *pageData) nodes(events []Event) {

@@ -59,7 +59,7 @@ function follow() {
     const exact = e[OFFSET] === offset, before = best >= 0 && events[best][OFFSET];
     if (best < 0 || before !== offset && (exact || e[OFFSET] < before && before > offset)) best = i;
   });
-  if (best < 0) { $("detail").textContent = "no event at offset " + offset + " or after it"; return; }
+  if (best < 0) { $("detail").textContent = "No events at or after offset " + offset; return; }
   if (!shown.includes(best)) reset();
   pick(best, true);
 }

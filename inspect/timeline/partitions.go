@@ -51,7 +51,7 @@ func (o *observer) partition(r *metadata.PartitionRecord) {
 		c.LastOffset, c.LastTime = o.at.Offset, o.at.Timestamp
 		return
 	}
-	o.affects(topic, r.PartitionId, about{PartitionsAdded, "%s added %s", topic.Name}, "to the topic", nil)
+	o.affects(topic, r.PartitionId, about{PartitionsAdded, "added %s to topic %s", topic.Name}, topic.Name, nil)
 }
 
 // affects makes the record that is being looked at part of an event about partitions, or begins one.
@@ -79,7 +79,7 @@ func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
 		o.sample()
 	}
 	e := o.begin(new(Event), TopicDeleted)
-	e.Topics, e.Count, e.Text = []string{topic.Name}, topic.Len(), fmt.Sprintf("topic %s is deleted, with %s", topic.Name, text.Count(topic.Len(), "partition"))
+	e.Topics, e.Count, e.Text = []string{topic.Name}, topic.Len(), fmt.Sprintf("topic %s was deleted (%s)", topic.Name, text.Count(topic.Len(), "partition"))
 }
 
 func (o *observer) partitionChange(r *metadata.PartitionChangeRecord) {
@@ -110,13 +110,20 @@ func (o *observer) partitionChange(r *metadata.PartitionChangeRecord) {
 
 func (o *observer) inSync(topic *image.Topic, old, p *image.Partition) {
 	if o.ids = appendWithout(o.ids[:0], old.ISR, p.ISR); len(o.ids) > 0 {
-		by := numbers(o.ids)
-		o.affects(topic, p.ID, about{ISRShrunk, "ISR of %s shrinks by %s", by}, by, o.ids)
+		o.affects(topic, p.ID, about{ISRShrunk, brokerNames(o.ids) + " left the ISR of %s%s", ""}, "", o.ids)
 	}
 	if o.ids = appendWithout(o.ids[:0], p.ISR, old.ISR); len(o.ids) > 0 {
-		by := numbers(o.ids)
-		o.affects(topic, p.ID, about{ISRExpanded, "ISR of %s expands by %s", by}, by, o.ids)
+		o.affects(topic, p.ID, about{ISRExpanded, brokerNames(o.ids) + " joined the ISR of %s%s", ""}, "", o.ids)
 	}
+}
+
+// brokerNames returns "broker 1" or "brokers 1 and 2". The single ID, which can occur in
+// millions of records, avoids the cost of fmt.
+func brokerNames(ids []int32) string {
+	if len(ids) == 1 {
+		return "broker " + strconv.Itoa(int(ids[0]))
+	}
+	return text.Nodes("broker", ids)
 }
 
 // without returns the elements of a that are not in b.
@@ -133,23 +140,24 @@ func appendWithout[T comparable](list, a, b []T) []T {
 
 // leader shows a change of leader. It is unclean when the new one was neither in sync nor eligible.
 func (o *observer) leader(topic *image.Topic, old, p *image.Partition) {
-	nodes, to := []int32{old.Leader, p.Leader}, "to "+strconv.Itoa(int(p.Leader))
-	from := "from nobody"
+	nodes, to := []int32{old.Leader, p.Leader}, "to broker "+strconv.Itoa(int(p.Leader))
+	from := "from none"
 	if old.Leader >= 0 {
-		from = "from " + strconv.Itoa(int(old.Leader))
+		from = "from broker " + strconv.Itoa(int(old.Leader))
 	}
 	switch {
 	case p.Leader < 0:
-		was := numbers(nodes[:1])
-		o.affects(topic, p.ID, about{PartitionOffline, "%s: no leader, was %s", was}, was, nodes)
+		was := brokerNames(nodes[:1])
+		o.affects(topic, p.ID, about{PartitionOffline, "%s went offline (no leader; previous leader: %s)", was}, was, nodes)
 	case unclean(old, p):
-		was := "which was not in sync"
+		was := "which was not an in-sync replica"
 		if slices.Contains(old.LastKnownELR, p.Leader) {
-			was = "the last leader known, whose shutdown was unclean"
+			was = "the last known leader, which had shut down uncleanly"
 		}
-		o.affects(topic, p.ID, about{LeaderUnclean, "UNCLEAN: leader of %s moves " + from + " %s, " + was + ": records may be lost", ""}, to, nodes)
+		words := "UNCLEAN election: the leader of %s changed " + from + " %s, " + was + "; topic records may be lost"
+		o.affects(topic, p.ID, about{LeaderUnclean, words, ""}, to, nodes)
 	default:
-		o.affects(topic, p.ID, about{LeaderMoved, "leader of %s moves " + from + " %s", ""}, to, nodes)
+		o.affects(topic, p.ID, about{LeaderMoved, "the leader of %s changed " + from + " %s", ""}, to, nodes)
 	}
 }
 
@@ -164,17 +172,18 @@ func unclean(old, p *image.Partition) bool {
 func (o *observer) reassignment(topic *image.Topic, old, p *image.Partition) {
 	switch {
 	case p.Reassigning() && !(slices.Equal(old.Adding, p.Adding) && slices.Equal(old.Removing, p.Removing)):
-		from, to := numbers(without(p.Replicas, p.Adding)), numbers(without(p.Replicas, p.Removing))
-		o.affects(topic, p.ID, about{ReassignmentBegun, "reassignment of %s begins %s", ""}, "from replicas "+from+" to "+to, slices.Concat(p.Adding, p.Removing))
+		from, to := text.IDList(without(p.Replicas, p.Adding)), text.IDList(without(p.Replicas, p.Removing))
+		o.affects(topic, p.ID, about{ReassignmentBegun, "reassignment of %s started %s", ""},
+			"from replicas "+from+" to "+to, slices.Concat(p.Adding, p.Removing))
 	case old.Reassigning() && !p.Reassigning():
-		a := about{ReassignmentEnded, "reassignment of %s ends %s", ""}
+		a := about{ReassignmentEnded, "reassignment of %s completed %s", ""}
 		if len(without(old.Adding, p.Replicas)) > 0 || len(without(old.Removing, p.Replicas)) < len(old.Removing) {
-			a = about{ReassignmentCancelled, "reassignment of %s is cancelled %s", ""}
+			a = about{ReassignmentCancelled, "reassignment of %s was canceled %s", ""}
 		}
-		o.affects(topic, p.ID, a, "with replicas "+numbers(p.Replicas), slices.Concat(old.Adding, old.Removing))
+		o.affects(topic, p.ID, a, "with replicas "+text.IDList(p.Replicas), slices.Concat(old.Adding, old.Removing))
 	case !old.Reassigning() && !slices.Equal(old.Replicas, p.Replicas):
-		detail := "from " + numbers(old.Replicas) + " to " + numbers(p.Replicas)
-		o.affects(topic, p.ID, about{ReassignmentEnded, "replicas of %s change %s", ""}, detail, without(p.Replicas, old.Replicas))
+		detail := "from " + text.IDList(old.Replicas) + " to " + text.IDList(p.Replicas)
+		o.affects(topic, p.ID, about{ReassignmentEnded, "the replicas of %s changed %s", ""}, detail, without(p.Replicas, old.Replicas))
 	}
 }
 
@@ -187,7 +196,7 @@ func (o *observer) moved(topic *image.Topic, old, p *image.Partition) {
 		if i >= len(old.Directories) || old.Directories[i] == id || old.Directories[i].ReservedDirectory() || id.ReservedDirectory() {
 			continue
 		}
-		words := fmt.Sprintf("replicas of %%s move on broker %d %%s", p.Replicas[i])
-		o.affects(topic, p.ID, about{ReplicaMoved, words, ""}, "to directory "+id.String(), p.Replicas[i:i+1])
+		words := fmt.Sprintf("broker %d moved %%s %%s", p.Replicas[i])
+		o.affects(topic, p.ID, about{ReplicaMoved, words, ""}, "to log directory "+id.String(), p.Replicas[i:i+1])
 	}
 }

@@ -140,7 +140,8 @@ func (t *thinned) add(e *Event) {
 }
 
 func (t *thinned) note() string {
-	return fmt.Sprintf("There are %s. To fit on a page, those of a frequent kind are one row for every %s, with %d topics at most. Use --from and --to to see each event of a shorter time.",
+	return fmt.Sprintf("The timeline has %s. Frequent events are grouped into one row per %s, which lists at most %d topics. "+
+		"To see individual events, select a shorter period with --from and --to.",
 		text.Count(t.total, "event"), text.Count(t.minutes, "minute"), maxTopics)
 }
 

@@ -17,7 +17,7 @@ func TestThin(t *testing.T) {
 		few.add(&e)
 	}
 	few.fold()
-	if n := len(few.events); n > maxEvents || n < 5000 || !strings.Contains(few.note(), "There are 1000000 events. ") {
+	if n := len(few.events); n > maxEvents || n < 5000 || !strings.Contains(few.note(), "The timeline has 1000000 events. ") {
 		t.Errorf("%d events are left, %q", n, few.note())
 	}
 	partitions, events, bad := 0, 0, 0

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -98,7 +99,8 @@ func (t *Timeline) findRanges() error {
 			return err
 		}
 		if (base.HasSnapshot || base.Unknown) && base.Offset > span.From && p.history == 0 {
-			t.Notes = append(t.Notes, fmt.Sprintf("the log of %s begins at offset %d: earlier events are not known, only the state they led to", copyName(p.log), base.Offset))
+			t.Notes = append(t.Notes, fmt.Sprintf("the metadata log of %s starts at offset %d; earlier events cannot be shown",
+				copyName(p.log), base.Offset))
 		}
 		p.span = span
 	}
@@ -212,7 +214,7 @@ func damage(d *metalog.Damage, offset, at int64, epoch, controller int32) *Event
 	}
 	return &Event{
 		Offset: offset, LastOffset: last, Time: at, LastTime: at, Epoch: epoch, Controller: controller,
-		Kind: Damage, Level: Bad, Count: 1, Text: fmt.Sprintf("records that cannot be read: %v", d),
+		Kind: Damage, Level: Bad, Count: 1, Text: fmt.Sprintf("cannot read metadata records: %v", d),
 	}
 }
 
@@ -256,9 +258,9 @@ func (t *Timeline) snapshots(logs []*metalog.Log) error {
 		if len(e.Nodes) > 0 {
 			slices.Sort(e.Nodes)
 			e.Nodes = slices.Compact(e.Nodes)
-			who = "node " + numbers(e.Nodes)
+			who = text.Nodes("node", e.Nodes)
 		}
-		e.Text = fmt.Sprintf("snapshot of everything before offset %d, kept by %s", n.Offset, who)
+		e.Text = fmt.Sprintf("snapshot with end offset %d was taken (stored on %s)", n.Offset, who)
 		t.others = append(t.others, e)
 	}
 	return nil

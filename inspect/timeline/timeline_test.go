@@ -84,20 +84,20 @@ func TestQuorum(t *testing.T) {
 		t.Errorf("%d elections", n)
 	}
 	mustHave(t, line,
-		"62 controller-elected controller 1 is elected in epoch 3 by 1, 2 of voters 1, 2, 3, after 3 (1 epoch in between without a leader)\n",
-		"127 controller-elected controller 2 is elected in epoch 4 by 2, 3 of voters 1, 2, 3, after 1\n",
-		"22 topic-created topic t-rf2 is created with 6 partitions\n",
-		"40 quota-changed quota of user(alice): producer_byte_rate none → 1048576\n",
-		"50 reassignment-begun reassignment of t-rf1-2 begins from replicas 11 to 11, 12\n",
-		"51 reassignment-ended reassignment of t-rf1-2 ends with replicas 11, 12\n",
-		"126 reassignment-cancelled reassignment of t-rf1-3 is cancelled with replicas 11\n",
-		"91 isr-shrunk ISR of 13 partitions of 4 topics (t-minisr2-0, t-minisr2-1, t-minisr2-2, …) shrinks by 12\n",
-		"94 partition-offline t-rf1-0: no leader, was 12\n",
-		"399 leader-unclean UNCLEAN: leader of t-unclean-0 moves from nobody to 12",
-		"182 broker-shutdown broker 11 begins a controlled shutdown\n",
-		"201 broker-fenced broker 11 is fenced: its controlled shutdown is done\n",
-		"336 broker-fenced broker 12 is fenced: it no longer leads or is in sync\n",
-		"489 broker-unregistered broker 12 is unregistered\n",
+		"62 controller-elected controller 1 was elected leader for epoch 3 (votes from [1,2] of voters [1,2,3]; previous leader: controller 3; 1 epoch in between had no leader)\n",
+		"127 controller-elected controller 2 was elected leader for epoch 4 (votes from [2,3] of voters [1,2,3]; previous leader: controller 1)\n",
+		"22 topic-created topic t-rf2 was created with 6 partitions\n",
+		"40 quota-changed quota producer_byte_rate for user(alice) changed from none to 1048576\n",
+		"50 reassignment-begun reassignment of partition t-rf1-2 started from replicas [11] to [11,12]\n",
+		"51 reassignment-ended reassignment of partition t-rf1-2 completed with replicas [11,12]\n",
+		"126 reassignment-cancelled reassignment of partition t-rf1-3 was canceled with replicas [11]\n",
+		"91 isr-shrunk broker 12 left the ISR of 13 partitions in 4 topics (t-minisr2-0, t-minisr2-1, t-minisr2-2, ...)\n",
+		"94 partition-offline partition t-rf1-0 went offline (no leader; previous leader: broker 12)\n",
+		"399 leader-unclean UNCLEAN election: the leader of partition t-unclean-0 changed from none to broker 12",
+		"182 broker-shutdown broker 11 began a controlled shutdown\n",
+		"201 broker-fenced broker 11 was fenced after completing a controlled shutdown\n",
+		"336 broker-fenced broker 12 was fenced\n",
+		"489 broker-unregistered broker 12 was unregistered\n",
 	)
 	var page bytes.Buffer
 	if err := timeline.WriteHTML(&page, line.Timeline); err != nil {
@@ -128,7 +128,7 @@ func TestManyTopics(t *testing.T) {
 	if n := count(line, timeline.TopicCreated); n != 11 {
 		t.Errorf("%d events", n)
 	}
-	mustHave(t, line, "28 topic-created topic t09 is created with 2 partitions\n", "31 topic-created 30 more topics are created with 60 partitions (t10, t11, t12, …)\n")
+	mustHave(t, line, "28 topic-created topic t09 was created with 2 partitions\n", "31 topic-created 30 more topics (t10, t11, t12, ...) were created with 60 partitions in total\n")
 	apart := timeline.Everything()
 	apart.Fold = 0
 	if n := count(read(t, apart, log), timeline.TopicCreated); n != 40 {
@@ -168,13 +168,13 @@ func TestScenarios(t *testing.T) {
 		want                  []string
 	}{
 		{"zk-migration", "3.9.2", "controller3000-stage4-finalised", []string{
-			"migration migration from ZooKeeper: none → PRE_MIGRATION\n", "PRE_MIGRATION → MIGRATION\n", "MIGRATION → POST_MIGRATION\n", "still on ZooKeeper",
+			"migration ZooKeeper migration state changed from none to PRE_MIGRATION\n", "PRE_MIGRATION to MIGRATION\n", "MIGRATION to POST_MIGRATION\n", "still in ZooKeeper mode",
 		}},
-		{"upgrade", "3.3.2-to-4.3.1", "stage5-4.3.1", []string{"metadata.version is upgraded 21 (3.9-IV0) → 30 (4.3-IV0)", "controller 1 is elected in epoch 5 by 1 of voters 1, again\n"}},
-		{"jbod", "3.9.2", "controller1", []string{"directory-failed broker 11 loses log directory", "2 directories left"}},
-		{"dynamic-standalone", "4.3.1", "controller1", []string{"voter-added voter 2 is added", "voter-removed voter 3 is removed; voters are 1, 2\n"}},
-		{"combined-1node", "4.3.1", "node1", []string{"user alice: SCRAM-SHA-512 credential is set\n", "acl-added ACL added: User:", "acl-removed ACL removed: User:", "topic-deleted", "token-changed delegation token"}},
-		{"snapshots", "4.3.1", "node1", []string{"1421 snapshot-taken snapshot of everything before offset 1422, kept by node 1\n"}},
+		{"upgrade", "3.3.2-to-4.3.1", "stage5-4.3.1", []string{"metadata.version was upgraded from 21 (3.9-IV0) to 30 (4.3-IV0)", "controller 1 was elected leader for epoch 5 (votes from [1] of voters [1]; re-elected)\n"}},
+		{"jbod", "3.9.2", "controller1", []string{"directory-failed broker 11 lost log directory", "2 directories left"}},
+		{"dynamic-standalone", "4.3.1", "controller1", []string{"voter-added voter 2 was added", "voter-removed voter 3 was removed; the voters are now [1,2]\n"}},
+		{"combined-1node", "4.3.1", "node1", []string{"the SCRAM-SHA-512 credential of user alice was set\n", "acl-added ACL added: User:", "acl-removed ACL removed: User:", "topic-deleted", "token-changed delegation token"}},
+		{"snapshots", "4.3.1", "node1", []string{"1421 snapshot-taken snapshot with end offset 1422 was taken (stored on node 1)\n"}},
 	} {
 		nodes := lab.Logs(t, corpusDir, c.scenario, c.below)
 		line := read(t, timeline.Everything(), nodes[c.node])
@@ -220,18 +220,18 @@ func TestPartedCopiesAndSecrets(t *testing.T) {
 	if err := timeline.WriteText(&b, line.Timeline, true, nil); err != nil {
 		t.Fatal(err)
 	}
-	if s := b.String(); strings.Contains(s, "secret\"") || !strings.Contains(s, "topic lost is created with 0 partitions [only in node1]") ||
-		!strings.Contains(s, "topic kept is created") || !strings.Contains(s, "default → (redacted)") || !strings.Contains(s, "\x1b[33mcontroller-elected") {
+	if s := b.String(); strings.Contains(s, "secret\"") || !strings.Contains(s, "topic lost was created with 0 partitions [only in node1]") ||
+		!strings.Contains(s, "topic kept was created") || !strings.Contains(s, "changed from default to (redacted)") || !strings.Contains(s, "\x1b[33mcontroller-elected") {
 		t.Errorf("text:\n%s", s)
 	}
 	opts := timeline.Everything()
 	opts.ShowSecrets = true
-	mustHave(t, read(t, opts, logs...), `ssl.keystore.password default → "new-secret"`)
+	mustHave(t, read(t, opts, logs...), `ssl.keystore.password changed from default to "new-secret"`)
 }
 
 func TestDamageIsAnEvent(t *testing.T) {
 	n := lab.NewNode(1).Elect(1, 1, 1).Append(1, &metadata.TopicRecord{Name: "a"}).Append(1, &metadata.TopicRecord{Name: "b"}).Flip(3).Append(1, &metadata.NoOpRecord{})
-	mustHave(t, read(t, timeline.Everything(), n.Log(t)), "2 damage records that cannot be read: ")
+	mustHave(t, read(t, timeline.Everything(), n.Log(t)), "2 damage cannot read metadata records: ")
 }
 
 // TestDamagedCopy: where one of two copies is damaged, that is said, and what only it has after the damage is marked so.
@@ -241,8 +241,8 @@ func TestDamagedCopy(t *testing.T) {
 	whole := short.Clone(2).Append(1, topic("b")).Append(1, topic("c"))
 	damaged := short.Clone(3).Append(1, topic("b")).Flip(3).Append(1, topic("c"))
 	line := read(t, timeline.Everything(), whole.Log(t), damaged.Log(t))
-	mustHave(t, line, "2 damage records that cannot be read: ")
-	if !line.Damaged || len(line.Notes) != 1 || !strings.Contains(line.Notes[0], "damaged at offset 2: what it has after that, up to offset 3, counts as missing") {
+	mustHave(t, line, "2 damage cannot read metadata records: ")
+	if !line.Damaged || len(line.Notes) != 1 || !strings.Contains(line.Notes[0], "corrupt at offset 2, so its later records (up to offset 3) are treated as missing") {
 		t.Errorf("damaged %t, notes %q", line.Damaged, line.Notes)
 	}
 	for _, e := range read(t, timeline.Everything(), short.Log(t), damaged.Log(t)).Events {
@@ -307,7 +307,7 @@ func TestRestoredVoter(t *testing.T) {
 			t.Errorf("offset %d is only in %v", e.Offset, e.Copies)
 		}
 	}
-	mustHave(t, line, "493 history-diverged ", "with epoch 6 (led by 3): more than one history may have been committed")
+	mustHave(t, line, "493 history-diverged ", "(epoch 6 led by controller 3); both branches may contain committed records")
 	if h := line.Histories; len(h) != 2 || len(h[0].Copies) != 1 || len(h[1].Copies) != 2 || h[1].Offset != 493 || h[0].Trusted {
 		t.Errorf("histories %+v", h)
 	}
@@ -322,7 +322,7 @@ func TestTwoLeadersAtOnce(t *testing.T) {
 		first.Append(1, &metadata.NoOpRecord{})
 	}
 	line := read(t, timeline.Everything(), first.Heard(1, 1, 1).Log(t), second.Log(t), third.Log(t))
-	mustHave(t, line, "TWO LEADERS AT ONCE: controller 2 in epoch 2, and controller 1 in epoch 1", "never committed")
+	mustHave(t, line, "SPLIT BRAIN: controller 2 (epoch 2) and controller 1 (epoch 1) were leaders at the same time", "never committed")
 	for _, e := range line.Events {
 		if e.Kind == timeline.TwoLeaders && (e.Level != timeline.Bad || e.LastTime-e.Time != 2000) {
 			t.Errorf("%+v", e)

@@ -122,14 +122,15 @@ func (v *verifier) covered(offset int64) bool {
 func (v *verifier) follows(out *File, n metalog.Name, first bool) {
 	switch {
 	case n.Offset < v.next:
-		out.wrongAt(metalog.Overlap, n.Offset, v.next-1, "the segment before ends at offset %d, this one begins at %d", v.next-1, n.Offset).Position = 0
+		out.wrongAt(metalog.Overlap, n.Offset, v.next-1, "the previous segment ends at offset %d, but this segment starts at offset %d",
+			v.next-1, n.Offset).Position = 0
 	case v.ofTopic: // the offsets of a topic may have gaps
 	case first && n.Offset > 0 && !v.covered(n.Offset):
-		p := out.wrongAt(kindStart, 0, n.Offset-1, "the log begins at offset %d, and no snapshot covers what was before", n.Offset)
-		p.Lost = fmt.Sprintf("the state before offset %d", n.Offset)
+		p := out.wrongAt(kindStart, 0, n.Offset-1, "the log starts at offset %d, but no snapshot covers the earlier offsets", n.Offset)
+		p.Lost = fmt.Sprintf("the metadata before offset %d", n.Offset)
 	case v.next >= 0 && n.Offset > v.next:
 		lost := fmt.Sprintf("offsets %d to %d", v.next, n.Offset-1)
-		p := out.wrongAt(metalog.Gap, v.next, n.Offset-1, "the segment before ends at offset %d: %s are missing", v.next-1, lost)
+		p := out.wrongAt(metalog.Gap, v.next, n.Offset-1, "the previous segment ends at offset %d, so %s are missing", v.next-1, lost)
 		p.Position, p.Lost = 0, lost
 	}
 }
@@ -149,7 +150,8 @@ func (v *verifier) addEpochs(out *File, firstSegment bool) {
 			continue
 		}
 		if i == 0 && e.Epoch < last {
-			out.wrongAt(metalog.EpochBack, e.Offset, e.Offset, "leader epoch %d follows epoch %d of the segment before", e.Epoch, last).Position = 0
+			out.wrongAt(metalog.EpochBack, e.Offset, e.Offset, "leader epoch %d is lower than epoch %d in the previous segment",
+				e.Epoch, last).Position = 0
 		}
 
 		// The beginning of the oldest epoch may have been deleted after a snapshot.
@@ -209,9 +211,10 @@ func (v *verifier) snapshots() {
 func (v *verifier) snapshotID(out *File, n metalog.Name) {
 	switch epoch, ok := v.epochAt(n.Offset - 1); {
 	case ok && epoch != n.Epoch:
-		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot is of epoch %d, but offset %d of the log is of epoch %d", n.Epoch, n.Offset-1, epoch)
+		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot has epoch %d, but offset %d in the log has epoch %d",
+			n.Epoch, n.Offset-1, epoch)
 	case v.next >= 0 && n.Offset > v.next:
-		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot ends at offset %d, but the log already at %d", n.Offset, v.next)
+		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot ends at offset %d, but the log ends earlier, at offset %d", n.Offset, v.next)
 	}
 }
 
@@ -225,9 +228,9 @@ func (v *verifier) rest() {
 		f.Verdict = Ignored
 		switch {
 		case n.Deleted:
-			f.note("waits for its removal; Kafka removes it when it starts")
+			f.note("marked for deletion; Kafka will delete this file at startup")
 		case n.Partial:
-			f.note("an unfinished snapshot; Kafka removes it when it starts (KafkaRaftLog.recoverSnapshots)")
+			f.note("incomplete snapshot; Kafka will delete this file at startup (KafkaRaftLog.recoverSnapshots)")
 		case beside[n.Base]:
 			continue
 		case v.log.OfTopic:
@@ -235,7 +238,7 @@ func (v *verifier) rest() {
 		case n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex:
 			f.note("not checked, because the segment of this index is missing")
 		default:
-			f.note("not a file of a metadata log that is known here")
+			f.note("not a recognized metadata log file")
 		}
 		v.add(f)
 	}
@@ -282,7 +285,7 @@ func (v *verifier) indexAlone(n metalog.Name) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		x.finish(v, math.MaxInt64, -1)
-		v.files[0].note("its log segment is missing, so only the index itself was checked")
+		v.files[0].note("the log segment for this index is missing, so only the index itself was checked")
 		return nil
 	case err != nil:
 		return err

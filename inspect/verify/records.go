@@ -43,9 +43,9 @@ func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
 	if d := s.Unknown; d != nil {
 		p := problemOf(d)
 		p.Kind = kindUnknown
-		p.Message += "; a later Kafka than this kraftctl knows wrote it, or it is damaged"
+		p.Message += "; the record is corrupt, or was written by a newer Kafka version than kraftctl supports"
 		if s.UnknownCount > 1 {
-			p.Message += fmt.Sprintf(" (%d such records)", s.UnknownCount)
+			p.Message += fmt.Sprintf(" (%d records affected)", s.UnknownCount)
 		}
 		out.add(p)
 	}
@@ -56,7 +56,8 @@ func (v *verifier) records(f *metalog.File, x indexes) (*File, error) {
 		if out.Verdict == Valid {
 			out.Verdict = Unfinished
 		}
-		out.note("byte %d: %v: still being written, or cut off when the node died; then Kafka truncates it when it starts", d.Position, d.Err)
+		out.note("byte %d: %v (the file is still being written, or was truncated by a crash); "+
+			"after a crash, Kafka removes the incomplete batch at startup", d.Position, d.Err)
 	}
 	if f.Name.Kind == metalog.Snapshot || f.Name.Kind == metalog.Bootstrap {
 		snapshotFrame(out)
@@ -83,7 +84,8 @@ func recovered(f *metalog.File, d *metalog.Damage) consequence {
 	if unread != nil || err != nil || split || last >= 0 && last <= math.MaxInt32 {
 		return consequence{}
 	}
-	return consequence{overflows, fmt.Sprintf("does not start: offset %d cannot be in this segment (LogSegment.recover)", b.LastOffset())}
+	return consequence{overflows, fmt.Sprintf("will fail to start: offset %d is out of range for this segment (LogSegment.recover)",
+		b.LastOffset())}
 }
 
 // problemOf is damage as a problem, with what it costs.
@@ -100,9 +102,9 @@ func problemOf(d *metalog.Damage) *Problem {
 	case d.FirstOffset >= 0 && d.LastOffset >= d.FirstOffset:
 		p.Lost = offsets(d.FirstOffset, d.LastOffset)
 	case d.FirstOffset >= 0:
-		p.Lost = fmt.Sprintf("whatever was at offset %d and after it", d.FirstOffset)
+		p.Lost = fmt.Sprintf("an unknown number of records starting at offset %d", d.FirstOffset)
 	default:
-		p.Lost = fmt.Sprintf("whatever was in these %d bytes", d.Length)
+		p.Lost = fmt.Sprintf("any records in these %d bytes", d.Length)
 	}
 	return p
 }
@@ -110,15 +112,16 @@ func problemOf(d *metalog.Damage) *Problem {
 func snapshotFrame(f *File) {
 	s := f.Summary
 	if s.First != "SNAPSHOT_HEADER" {
-		f.wrong(kindNoHeader, "the first record is %s, not a SNAPSHOT_HEADER", cmp.Or(s.First, "nothing")).Position = 0
+		f.wrong(kindNoHeader, "the first record is %s; expected SNAPSHOT_HEADER", cmp.Or(s.First, "missing")).Position = 0
 	}
 	if s.Last != "SNAPSHOT_FOOTER" {
-		p := f.wrong(kindNoFooter, "the last record is %s, not a SNAPSHOT_FOOTER: the snapshot was not finished", cmp.Or(s.Last, "nothing"))
-		p.Position, p.Lost = f.Size, "whatever the snapshot had after its last record"
+		p := f.wrong(kindNoFooter, "the snapshot is incomplete: the last record is %s; expected SNAPSHOT_FOOTER",
+			cmp.Or(s.Last, "missing"))
+		p.Position, p.Lost = f.Size, "the rest of the snapshot"
 	}
 	for _, name := range []string{"SNAPSHOT_HEADER", "SNAPSHOT_FOOTER"} {
 		if n := s.Types[name]; n > 1 {
-			f.wrong(kindNoFooter, "there are %d %s records", n, name)
+			f.wrong(kindNoFooter, "the snapshot has %d %s records; expected 1", n, name)
 		}
 	}
 }

@@ -45,7 +45,8 @@ func (r *Report) Text(quiet bool) string {
 		}
 		fmt.Fprintf(&b, "%-10s %s", f.Verdict, f.Path)
 		if f.Contents != nil {
-			fmt.Fprintf(&b, " (offsets %d to %d, %d batches, %d records)", f.FirstOffset, f.LastOffset, f.Batches, f.Records)
+			fmt.Fprintf(&b, " (offsets %d to %d, %s, %s)",
+				f.FirstOffset, f.LastOffset, text.Count(f.Batches, "batch"), text.Count(f.Records, "record"))
 		}
 		b.WriteString("\n")
 		for _, p := range f.Problems {
@@ -54,11 +55,11 @@ func (r *Report) Text(quiet bool) string {
 				fmt.Fprintf(&b, "             lost: %s\n", p.Lost)
 			}
 			if p.Kafka != "" {
-				fmt.Fprintf(&b, "             Kafka at start-up: %s\n", p.Kafka)
+				fmt.Fprintf(&b, "             at startup, Kafka %s\n", p.Kafka)
 			}
 		}
 		if more := f.Count - int64(len(f.Problems)); more > 0 {
-			fmt.Fprintf(&b, "           … and %d more problems\n", more)
+			fmt.Fprintf(&b, "           ... and %s\n", text.Count(more, "more problem"))
 		}
 		for _, note := range f.Notes {
 			fmt.Fprintf(&b, "           note: %s\n", note)
@@ -67,7 +68,7 @@ func (r *Report) Text(quiet bool) string {
 	for _, s := range r.StartUps {
 		fmt.Fprintf(&b, "%s: Kafka %v\n", s.Log, s)
 	}
-	fmt.Fprintf(&b, "%d files: %d valid, %d damaged", len(r.Files), count[Valid]+count[Unfinished], count[Damaged])
+	fmt.Fprintf(&b, "%s: %d valid, %d damaged", text.Count(len(r.Files), "file"), count[Valid]+count[Unfinished], count[Damaged])
 	if n := count[Ignored]; n > 0 {
 		fmt.Fprintf(&b, ", %d ignored", n)
 	}
@@ -139,9 +140,10 @@ func (r *Replay) write(out io.Writer) {
 			wrong++
 		}
 	}
-	fmt.Fprintf(out, "%s: replayed to %d partitions; %d records do not fit; %d of %d snapshots compared with the log, %d differ\n",
-		r.Log, r.Partition, wrong, compared, len(r.Snapshots), differ)
+	fmt.Fprintf(out, "%s: replay found %s and %s; compared %d of %s with the log (%d different)\n",
+		r.Log, text.Count(r.Partition, "partition"), text.Count(wrong, "inconsistent record"),
+		compared, text.Count(len(r.Snapshots), "snapshot"), differ)
 	for _, p := range r.Problems {
-		fmt.Fprintf(out, "  offset %d, %s: %s: %s\n    nodes: %s\n", p.Offset, p.Kind, p.Path, p.Message, p.Consequence)
+		fmt.Fprintf(out, "  offset %d, %s: %s: %s\n    effect on nodes: %s\n", p.Offset, p.Kind, p.Path, p.Message, p.Consequence)
 	}
 }

@@ -41,13 +41,13 @@ func (*verifier) identity(f *File, data []byte) error {
 		return err
 	}
 	if p.NoNodeID {
-		f.wrong(kindIdentity, "it does not say which node the directory belongs to")
+		f.wrong(kindIdentity, "meta.properties does not contain a node ID")
 	}
 	if p.DirectoryID != nil && p.DirectoryID.ReservedDirectory() {
-		f.wrong(kindIdentity, "directory.id %s is reserved and cannot be that of a directory", p.DirectoryID)
+		f.wrong(kindIdentity, "directory.id %s is a reserved value and cannot identify a log directory", p.DirectoryID)
 	}
 	if _, err := clusterid.Parse(p.ClusterID); err != nil && !p.NoClusterID {
-		f.note("cluster.id %q is not a UUID; Kafka accepts any text from 3.7 on", p.ClusterID)
+		f.note("cluster.id %q is not a UUID; Kafka 3.7 and later accept any string", p.ClusterID)
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func (*verifier) identity(f *File, data []byte) error {
 func (v *verifier) producerState(f *File, data []byte) error {
 	entries, err := metalog.ParseProducerState(data)
 	if err == nil && len(entries) > 0 && !v.log.OfTopic {
-		f.note("has %d producers, which a metadata log does not have", len(entries))
+		f.note("unexpected producer entries (%d); a metadata log has no producers", len(entries))
 	}
 	return err
 }
@@ -70,7 +70,7 @@ func (v *verifier) epochCheckpoint(f *File, data []byte) error {
 	known := map[int32]int64{}
 	for i, e := range entries {
 		if i > 0 && (e.Epoch <= entries[i-1].Epoch || e.Offset < entries[i-1].Offset) {
-			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d from offset %d comes after epoch %d from offset %d",
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "entries are out of order: epoch %d (offset %d) follows epoch %d (offset %d)",
 				e.Epoch, e.Offset, entries[i-1].Epoch, entries[i-1].Offset)
 		}
 		known[e.Epoch] = e.Offset
@@ -96,14 +96,15 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart, known ma
 		offset, ok := known[e.Epoch]
 		switch {
 		case !ok:
-			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d, which begins at offset %d of the log, is missing", e.Epoch, e.Offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "the entry for epoch %d is missing; the epoch starts at offset %d in the log", e.Epoch, e.Offset)
 		case e.Offset > start && offset != e.Offset || offset > max(e.Offset, start):
-			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d begins at offset %d of the log, not at %d", e.Epoch, e.Offset, offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d starts at offset %d in the log, but at offset %d in this file",
+				e.Epoch, e.Offset, offset)
 		}
 	}
 	for _, e := range entries {
 		if !began[e.Epoch] && e.Offset > start && e.Offset < v.next {
-			f.wrongAt(kindEpochs, e.Offset, e.Offset, "epoch %d from offset %d is not in the log", e.Epoch, e.Offset)
+			f.wrongAt(kindEpochs, e.Offset, e.Offset, "this file lists epoch %d at offset %d, but the log does not contain that epoch", e.Epoch, e.Offset)
 		}
 	}
 }
@@ -111,7 +112,7 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart, known ma
 func (v *verifier) quorumState(f *File, data []byte) error {
 	q, err := metalog.ParseQuorum(data)
 	if n := len(v.epochs); err == nil && n > 0 && q.LeaderEpoch < v.epochs[n-1].Epoch {
-		f.wrong(kindQuorum, "it knows epoch %d, but the log has records of epoch %d", q.LeaderEpoch, v.epochs[n-1].Epoch)
+		f.wrong(kindQuorum, "quorum-state has epoch %d, but the log contains records from epoch %d", q.LeaderEpoch, v.epochs[n-1].Epoch)
 	}
 	return err
 }
@@ -119,7 +120,7 @@ func (v *verifier) quorumState(f *File, data []byte) error {
 func (v *verifier) partitionMetadata(f *File, data []byte) error {
 	id, err := metalog.ParsePartitionMetadata(data)
 	if err == nil && id != metalog.TopicID && !v.log.OfTopic {
-		f.wrong(kindTopicID, "topic ID %s, that of the metadata log is %s", id, metalog.TopicID)
+		f.wrong(kindTopicID, "invalid topic ID %s for the metadata log; expected %s", id, metalog.TopicID)
 	}
 	return err
 }
@@ -140,7 +141,7 @@ func (t *table) read(f *metalog.File) error {
 		return err
 	}
 	if size > maxIndex {
-		return fmt.Errorf("%d bytes are more than any index has", size)
+		return fmt.Errorf("the file is too large to be an index (%d bytes)", size)
 	}
 	t.data = make([]byte, size)
 	if _, err := f.ReadAt(t.data, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -152,7 +153,7 @@ func (t *table) read(f *metalog.File) error {
 	odd := used % entry
 	t.data = t.data[:used-odd]
 	if odd != 0 {
-		return fmt.Errorf("the file ends within an entry: %d of %d bytes are there", odd, entry)
+		return fmt.Errorf("the last entry is truncated (%d of %d bytes)", odd, entry)
 	}
 	return nil
 }
@@ -210,12 +211,13 @@ func (x indexes) check() func(b *metalog.Batch) *metalog.Damage {
 func (t *table) compare(i int, b *metalog.Batch) *metalog.Damage {
 	switch e := t.at(i); {
 	case t.Kind == metalog.TimeIndex && e.Timestamp != b.MaxTimestamp:
-		return t.damage(i, "time %d for offset %d, but the batch there has %d", e.Timestamp, e.Offset, b.MaxTimestamp)
+		return t.damage(i, "the index has timestamp %d for offset %d, but the batch has timestamp %d", e.Timestamp, e.Offset, b.MaxTimestamp)
 	case t.Kind == metalog.TimeIndex:
 	case e.Position != b.Position:
-		return t.damage(i, "position %d is within the batch that begins at %d", e.Position, b.Position)
+		return t.damage(i, "position %d points inside the batch that starts at byte %d", e.Position, b.Position)
 	case e.Offset < b.BaseOffset:
-		return t.damage(i, "offset %d at position %d, but the batch there begins at offset %d", e.Offset, b.Position, b.BaseOffset)
+		return t.damage(i, "the index maps offset %d to position %d, but that batch starts at offset %d",
+			e.Offset, b.Position, b.BaseOffset)
 	}
 	return nil
 }
@@ -228,15 +230,15 @@ func (t *table) order(size, next int64) {
 		e := t.at(i)
 		switch places := t.Kind == metalog.OffsetIndex; {
 		case e.Offset < t.base || next >= 0 && e.Offset >= next:
-			bad(i, "offset %d is not in the segment", e.Offset)
+			bad(i, "offset %d is outside the segment", e.Offset)
 		case places && e.Position >= size:
-			bad(i, "position %d is not in the segment, which has %d bytes", e.Position, size)
+			bad(i, "position %d is outside the segment (%d bytes)", e.Position, size)
 		case i > 0 && e.Offset < last.Offset:
-			bad(i, "offset %d comes after %d", e.Offset, last.Offset)
+			bad(i, "offset %d is out of order (the previous entry has offset %d)", e.Offset, last.Offset)
 		case i > 0 && places && e.Position <= last.Position:
-			bad(i, "position %d comes after %d", e.Position, last.Position)
+			bad(i, "position %d is out of order (the previous entry has position %d)", e.Position, last.Position)
 		case e.Timestamp < last.Timestamp:
-			bad(i, "time %d comes after %d", e.Timestamp, last.Timestamp)
+			bad(i, "timestamp %d is out of order (the previous entry has timestamp %d)", e.Timestamp, last.Timestamp)
 		}
 		last = e
 	}

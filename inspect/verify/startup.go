@@ -44,21 +44,18 @@ type StartUp struct {
 func (s *StartUp) String() string {
 	switch {
 	case s.Stops != "":
-		return "does not start: " + s.Stops
+		return "will fail to start: " + s.Stops
 	case s.last < s.End && s.missingSegments:
-		return fmt.Sprintf("starts, and the log continues at offset %d without the records of the missing segments", s.End)
+		return fmt.Sprintf("will start and resume at offset %d without the records of the missing segments", s.End)
 	case s.last < s.End:
-		return fmt.Sprintf("starts, and the log continues at offset %d", s.End)
+		return fmt.Sprintf("will start and resume at offset %d", s.End)
 	}
-	return fmt.Sprintf("starts, and the log continues at offset %d: %s, unless another node has them", s.End, s.lost())
+	return fmt.Sprintf("will start and resume at offset %d; %s unless another node has a copy", s.End, s.lost())
 }
 
 // lost names the offsets that the log had from its new end on.
 func (s *StartUp) lost() string {
-	if s.last == s.End {
-		return offsets(s.End, s.last) + " is lost"
-	}
-	return offsets(s.End, s.last) + " are lost"
+	return offsets(s.End, s.last) + " will be lost"
 }
 
 // Forecast returns what a controller does when it starts on a log with the files that were verified, and completes their problems with it.
@@ -192,13 +189,13 @@ func (s *StartUp) explain(f *File, p *Problem) {
 	case f.Kind == metalog.Segment && p.stage == recovers && int64(p.FirstOffset) == s.cut:
 		s.truncated(p)
 	case f.Kind == metalog.Segment && s.cut >= 0 && (s.restarted || int64(p.FirstOffset) >= s.cut):
-		p.Kafka = fmt.Sprintf("has truncated the log before it, at offset %d", s.cut)
+		p.Kafka = fmt.Sprintf("will truncate the log earlier, at offset %d", s.cut)
 	case f.Kind == metalog.Snapshot && f.Summary != nil && f.Summary.Name != s.snapshot, f.Kind == metalog.Segment && int64(p.LastOffset) < s.snapshot.Offset:
-		p.Kafka = "does not read it: the newest snapshot, " + s.snapshot.Base + ", is later"
+		p.Kafka = "will skip this data because it loads the newer snapshot " + s.snapshot.Base
 	case s.Stops != "":
-		p.Kafka, p.Effect = "does not start: "+s.Stops, Stops
+		p.Kafka, p.Effect = "will fail to start: "+s.Stops, Stops
 	default:
-		p.Kafka, p.Effect = "does not notice, and its state may be wrong", Loses
+		p.Kafka, p.Effect = "will not detect the problem and may load incorrect metadata", Loses
 	}
 }
 
@@ -211,27 +208,28 @@ func (s *StartUp) explainMissingSegment(p *Problem) {
 	p.Effect = Loses
 	switch {
 	case s.Stops != "":
-		p.Kafka = "does not start: " + s.Stops
+		p.Kafka = "will fail to start: " + s.Stops
 	case s.End == 0:
-		p.Kafka = "starts with an empty metadata log; unless another controller has the records, " +
+		p.Kafka = "will start with an empty metadata log; unless another controller has the records, " +
 			"all topics are lost and brokers mark their partitions as stray"
 	default:
-		p.Kafka = fmt.Sprintf("continues at offset %d; later metadata changes are lost unless another controller has them", s.End)
+		p.Kafka = fmt.Sprintf("will resume at offset %d; later metadata changes are lost unless another controller has them", s.End)
 	}
 }
 
 // truncated reports what becomes of the log that is truncated at a problem.
 func (s *StartUp) truncated(p *Problem) {
-	p.Kafka = fmt.Sprintf("truncates the log at offset %d and removes all later segments", s.cut)
+	p.Kafka = fmt.Sprintf("will truncate the log at offset %d and delete all later segments", s.cut)
 	if s.restarted {
-		p.Kafka = fmt.Sprintf("truncates the log at offset %d, and as the newest snapshot is then ahead of it, drops it all and continues at offset %d", s.cut, s.End)
+		p.Kafka = fmt.Sprintf("will truncate the log at offset %d, then discard the log because the newest snapshot is ahead, "+
+			"and resume at offset %d", s.cut, s.End)
 	}
 	if s.last < s.End {
-		p.Kafka += ": nothing else is lost"
+		p.Kafka += "; no other records will be lost"
 		return
 	}
 	p.Effect = Loses
-	p.Kafka += fmt.Sprintf(": %s; a follower fetches them from the leader again", s.lost())
+	p.Kafka += fmt.Sprintf("; %s, but a follower will fetch the records again from the leader", s.lost())
 }
 
 const (
@@ -287,41 +285,41 @@ var consequences = map[metalog.DamageKind]consequence{
 	kindNoFooter:        {replays, unnoticed},
 	metalog.EpochBack:   {passes, unnoticed},
 	kindElection:        {passes, unnoticed},
-	kindText:            {passes, "reads U+FFFD in place of the bytes and continues"},
+	kindText:            {passes, "will replace the invalid bytes with U+FFFD and continue"},
 	kindIndex:           {passes, rebuilds},
-	kindEpochs:          {passes, "corrects entries that lie behind the end of the log, and believes the others"},
-	kindQuorum:          {passes, "warns, and takes the epoch of the log (QuorumState.initialize)"},
-	kindSnapshotID: {passes, "drops the whole log and continues after the snapshot when that is ahead of it " +
-		"(truncateToLatestSnapshot); else does not notice"},
-	kindStart:    {opens, "does not start: it has no state to begin with"},
-	kindTopicID:  {opens, "does not start (UnifiedLog: inconsistent topic ID)"},
-	kindIdentity: {opens, "does not start (MetaPropertiesEnsemble.verify)"},
+	kindEpochs:          {passes, "will correct entries beyond the end of the log and use all other entries unchecked"},
+	kindQuorum:          {passes, "will log a warning and use the epoch from the log (QuorumState.initialize)"},
+	kindSnapshotID: {passes, "will discard the log and resume after the snapshot if the snapshot is ahead " +
+		"(truncateToLatestSnapshot); otherwise Kafka will not detect the problem"},
+	kindStart:    {opens, "will fail to start: there is no snapshot to load the earlier metadata from"},
+	kindTopicID:  {opens, "will fail to start (UnifiedLog: inconsistent topic ID)"},
+	kindIdentity: {opens, "will fail to start (MetaPropertiesEnsemble.verify)"},
 }
 
 // unreadable are the consequences of files that cannot be read.
 var unreadable = [...]consequence{
-	metalog.Segment:           {opens, "does not start (by its sources: FileRecords.open)"},
+	metalog.Segment:           {opens, "will fail to start (based on the source code of FileRecords.open)"},
 	metalog.Snapshot:          {reads, ""},
 	metalog.Bootstrap:         {reads, ""},
 	metalog.OffsetIndex:       {passes, rebuilds},
 	metalog.TimeIndex:         {passes, rebuilds},
-	metalog.ProducerState:     {passes, "removes the file and continues (ProducerStateManager.loadFromSnapshot)"},
-	metalog.EpochCheckpoint:   {opens, "does not start (CheckpointFile.read)"},
-	metalog.QuorumState:       {opens, "does not start (FileQuorumStateStore)"},
-	metalog.PartitionMetadata: {opens, "does not start (PartitionMetadataFile.read)"},
-	metalog.MetaProperties:    {opens, "does not start (MetaPropertiesEnsemble)"},
+	metalog.ProducerState:     {passes, "will delete the file and continue (ProducerStateManager.loadFromSnapshot)"},
+	metalog.EpochCheckpoint:   {opens, "will fail to start (CheckpointFile.read)"},
+	metalog.QuorumState:       {opens, "will fail to start (FileQuorumStateStore)"},
+	metalog.PartitionMetadata: {opens, "will fail to start (PartitionMetadataFile.read)"},
+	metalog.MetaProperties:    {opens, "will fail to start (MetaPropertiesEnsemble)"},
 }
 
 const (
-	unnoticed = "does not notice"
-	rebuilds  = "rebuilds the index"
+	unnoticed = "will not detect the problem"
+	rebuilds  = "will rebuild the index"
 )
 
 // alone is what is known of a file that is verified without the others.
 var alone = map[stage]string{
-	recovers: "truncates the log here and removes all later segments",
-	reads:    "does not start, if it reads this: the newest snapshot and all records after it are read",
-	replays:  "does not notice by itself; it stops where a record does not fit the others, else its state is wrong",
+	recovers: "will truncate the log here and delete all later segments",
+	reads:    "will fail to start if this data is in the newest snapshot or in the log after that snapshot",
+	replays:  "will not detect the problem directly, and will either fail on an inconsistent record or load incorrect metadata",
 }
 
 func consequenceOf(file metalog.Kind, kind metalog.DamageKind) consequence {

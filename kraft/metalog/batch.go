@@ -84,9 +84,9 @@ func regular(fsys fs.FS, name, path string, most int64) error {
 	switch {
 	case err != nil:
 	case !info.Mode().IsRegular():
-		err = &fs.PathError{Op: "open", Path: path, Err: errors.New("it is not a regular file")}
+		err = &fs.PathError{Op: "open", Path: path, Err: errors.New("not a regular file")}
 	case info.Size() > most:
-		err = &fs.PathError{Op: "open", Path: path, Err: fmt.Errorf("it has %d bytes, more than such a file can have (%d)", info.Size(), most)}
+		err = &fs.PathError{Op: "open", Path: path, Err: fmt.Errorf("file is too large (%d bytes; the limit is %d)", info.Size(), most)}
 	}
 	return shownAs(err, path)
 }

@@ -79,13 +79,13 @@ func (f *framer) broken(pos int64) frame {
 		if size, at := claimedSize(head), placeOf(head); size > 0 && f.crcFits(pos, size) {
 			d.Kind, d.Length, d.FirstOffset, d.LastOffset = BadMagic, size, at.base, at.last
 			d.Whole, d.newer = true, int8(head[16]) > record.Magic
-			d.Err = fmt.Errorf("magic is %d and should be 2; the rest of the batch is intact", int8(head[16]))
+			d.Err = fmt.Errorf("invalid magic byte %d (expected 2); the rest of the batch is intact", int8(head[16]))
 			return frame{pos: pos, size: size, place: at, damage: d, batch: true, checked: true}
 		}
 	}
 	if zeros := f.zeros(pos); pos+zeros == f.end && zeros >= record.LogOverhead {
 		d.Kind, d.Length = ZeroTail, zeros
-		d.Err = fmt.Errorf("%d zero bytes at the end of the file, as preallocation or a crash leaves them", zeros)
+		d.Err = fmt.Errorf("the file ends with %d zero bytes, left by preallocation or a crash", zeros)
 	} else {
 		again := f.resync(pos+1, f.end)
 		d.Length = again - pos
@@ -149,22 +149,22 @@ func (f *framer) right(pos int64) *place {
 // diagnose returns what is wrong with the region from pos to again, whose first bytes are head.
 func (f *framer) diagnose(head []byte, pos, again int64) (DamageKind, error) {
 	if len(head) < record.HeaderSize {
-		return Truncated, fmt.Errorf("the file ends within the header of a batch: %d of %d bytes are there", len(head), record.HeaderSize)
+		return Truncated, fmt.Errorf("the last batch header is incomplete (%d of %d bytes)", len(head), record.HeaderSize)
 	}
 	length := int64(int32(binary.BigEndian.Uint32(head[8:])))
 	switch {
 	case length < record.HeaderSize-record.LogOverhead:
-		return BadLength, fmt.Errorf("batch length %d is less than the smallest possible, %d", length, record.HeaderSize-record.LogOverhead)
+		return BadLength, fmt.Errorf("batch length %d is below the minimum of %d bytes", length, record.HeaderSize-record.LogOverhead)
 	case head[16] != record.Magic:
-		return BadMagic, fmt.Errorf("magic is %d and should be 2", int8(head[16]))
+		return BadMagic, fmt.Errorf("invalid magic byte %d (expected 2)", int8(head[16]))
 	case pos+record.LogOverhead+length > f.end && again == f.end:
-		return Truncated, fmt.Errorf("the file ends within a batch: %d of %d bytes are there", f.end-pos, record.LogOverhead+length)
+		return Truncated, fmt.Errorf("the last batch is incomplete (%d of %d bytes)", f.end-pos, record.LogOverhead+length)
 	case pos+record.LogOverhead+length > f.end:
-		return BadLength, fmt.Errorf("batch length %d leads past the end of the file, but a valid batch begins at %d", length, again)
+		return BadLength, fmt.Errorf("batch length %d extends past the end of the file, but a valid batch starts at byte %d", length, again)
 	case pos+record.LogOverhead+length > again:
-		return BadLength, fmt.Errorf("batch length %d leads past the next valid batch, which begins at %d", length, again)
+		return BadLength, fmt.Errorf("batch length %d overlaps the next valid batch, which starts at byte %d", length, again)
 	case length > maxBatch:
-		return BadLength, fmt.Errorf("batch length %d is more than any batch has, %d", length, maxBatch)
+		return BadLength, fmt.Errorf("batch length %d exceeds the maximum of %d bytes", length, maxBatch)
 	}
-	return BadCRC, errors.New("neither the CRC of the batch nor the header after it fits")
+	return BadCRC, errors.New("the batch has a CRC mismatch and is not followed by a valid batch header")
 }

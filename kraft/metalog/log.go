@@ -176,7 +176,7 @@ func (f *File) Unfinished() (*Damage, error) {
 	}
 	return &Damage{
 		File: f.Path, Position: size, FirstOffset: -1, LastOffset: -1, Kind: Truncated,
-		Err: errors.New("it does not end with a SnapshotFooter: the snapshot was not finished"),
+		Err: errors.New("the snapshot is incomplete: it does not end with a SnapshotFooter"),
 	}, nil
 }
 

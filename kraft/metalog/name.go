@@ -172,7 +172,7 @@ func ReadIndex(r io.ReaderAt, kind Kind, base int64) iter.Seq2[IndexEntry, error
 			if err == io.EOF { //nolint:errorlint // ReadAt returns it bare
 				err = nil
 				if odd := n % size; odd != 0 && leadingZeros(buf[n-odd:n]) < odd {
-					err = fmt.Errorf("the file ends within an entry: %d of %d bytes are there", odd, size)
+					err = fmt.Errorf("the last entry is truncated (%d of %d bytes)", odd, size)
 				}
 			}
 			if err != nil {

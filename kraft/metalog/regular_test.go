@@ -19,7 +19,7 @@ func TestNotRegular(t *testing.T) {
 	_, err = log.Open(log.Segments[0])
 	_, stateErr := log.ReadFile("quorum-state")
 	for name, err := range map[string]error{segmentName: err, "quorum-state": stateErr} {
-		if err == nil || !strings.Contains(err.Error(), "somewhere/"+name+": it is not a regular file") {
+		if err == nil || !strings.Contains(err.Error(), "somewhere/"+name+": not a regular file") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

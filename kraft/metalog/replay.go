@@ -54,7 +54,7 @@ func (b Base) String() string {
 	if b.HasSnapshot {
 		return "snapshot " + b.Snapshot.Base
 	}
-	return fmt.Sprintf("the log from offset %d on", b.Offset)
+	return fmt.Sprintf("the log starting at offset %d", b.Offset)
 }
 
 // UnknownError reports that a state cannot be known, as neither the log nor a snapshot reaches back to it.
@@ -65,7 +65,8 @@ type UnknownError struct {
 }
 
 func (e *UnknownError) Error() string {
-	return fmt.Sprintf("%s: the state before offset %d is not known: the log no longer goes back to its beginning, and no older snapshot is there", e.Log, e.Before)
+	return fmt.Sprintf("%s: the metadata before offset %d is unavailable because older log segments and snapshots no longer exist",
+		e.Log, e.Before)
 }
 
 // Start returns where replaying a span begins: the newest valid snapshot at or before its first offset that the log goes on from, or the
@@ -278,7 +279,7 @@ func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*
 	return func(yield func(*Record, error) bool) {
 		for _, d := range r.base.Passed {
 			passed := *d
-			passed.Err = fmt.Errorf("%w; the state is taken from %v instead", d.Err, r.base)
+			passed.Err = fmt.Errorf("%w; loading the metadata from %v instead", d.Err, r.base)
 			if !yield(&Record{}, &passed) {
 				return
 			}
@@ -356,7 +357,7 @@ func (p *pass) begins(b *Batch) bool {
 	}
 	d := gap(b.File.Path, b.Position, next, b.BaseOffset-1)
 	if p.log.Segments[0].Offset == b.BaseOffset {
-		d.Err = fmt.Errorf("the log begins at offset %d, and no snapshot covers what was before", b.BaseOffset)
+		d.Err = fmt.Errorf("the log starts at offset %d, but no snapshot covers the earlier offsets", b.BaseOffset)
 	}
 	return p.yield(&Record{File: b.File}, d)
 }

@@ -67,7 +67,7 @@ func (s *scanner) moved(fr *frame) bool {
 	}
 	fr.damage = &Damage{
 		File: s.file.Path, Position: fr.pos, Length: fr.size, FirstOffset: base, LastOffset: next - 1, Kind: BadOffset, Whole: true,
-		Err: fmt.Errorf("the batch says that it begins at offset %d, but by those before and after it that is %d", fr.base, base),
+		Err: fmt.Errorf("the batch has base offset %d, but the adjacent batches imply offset %d", fr.base, base),
 	}
 	s.seq.next, s.seq.epoch, fr.base = next, fr.epoch, base
 	return true
@@ -113,7 +113,7 @@ func (e *Entry) complete(f *File, fr *frame, data []byte) error {
 		return nil
 	}
 	if int64(len(data)) < fr.size {
-		return fmt.Errorf("%s@%d: the file was cut off while it was read", f.Path, fr.pos)
+		return fmt.Errorf("%s@%d: the file was truncated while it was being read", f.Path, fr.pos)
 	}
 	data = data[:fr.size:fr.size]
 	b, _ := record.ParseHeader(data) // no batch is smaller
@@ -126,7 +126,7 @@ func (e *Entry) complete(f *File, fr *frame, data []byte) error {
 		e.Damage = &Damage{
 			File: f.Path, Position: fr.pos, Length: fr.size, Kind: BadCRC,
 			FirstOffset: b.BaseOffset, LastOffset: b.LastOffset(),
-			Err: fmt.Errorf("CRC mismatch: %08x is stored, the bytes give %08x", b.CRC, sum),
+			Err: fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", b.CRC, sum),
 		}
 	}
 	return nil
@@ -191,10 +191,10 @@ func (q *sequence) broken(path string, b place, pos int64) *Damage {
 		return gap(path, pos, q.next, b.base-1)
 	case b.base < q.next:
 		d.Kind, d.FirstOffset, d.LastOffset = Overlap, b.base, min(b.last, q.next-1)
-		d.Err = fmt.Errorf("batch begins at offset %d, but offset %d comes next", b.base, q.next)
+		d.Err = fmt.Errorf("the batch starts at offset %d; expected offset %d", b.base, q.next)
 	default:
 		d.Kind, d.FirstOffset, d.LastOffset = EpochBack, b.base, b.last
-		d.Err = fmt.Errorf("leader epoch goes back from %d to %d", q.epoch, b.epoch)
+		d.Err = fmt.Errorf("the leader epoch decreases from %d to %d", q.epoch, b.epoch)
 	}
 	return d
 }

@@ -150,7 +150,7 @@ func (r *Range) Span(log *Log) (Span, error) {
 }
 
 // ErrTooEarly means that neither log nor snapshots reach back to a time.
-var ErrTooEarly = errors.New("neither the log nor a snapshot reaches back to that time")
+var ErrTooEarly = errors.New("the requested time is before the oldest available record or snapshot")
 
 // EndAt returns the offset of the first record that is younger than a time in ms since 1970, or End: what to load for the state at that time. Times are believed to rise, as they do in a metadata log unless clocks were set back.
 func (l *Log) EndAt(ms int64) (int64, error) {

@@ -77,15 +77,15 @@ func ParseQuorum(data []byte) (Quorum, error) {
 	var q Quorum
 	in := quorumJSON{ClusterID: &q.ClusterID, AppliedOffset: &q.AppliedOffset}
 	if err := json.Unmarshal(data, &in); err != nil {
-		return Quorum{}, fmt.Errorf("not the JSON of a quorum-state: %w", err)
+		return Quorum{}, fmt.Errorf("invalid quorum-state JSON: %w", err)
 	}
 	switch {
 	case in.DataVersion == nil:
 		return Quorum{}, errors.New("the field data_version is missing")
 	case *in.DataVersion < 0 || *in.DataVersion > 1:
-		return Quorum{}, fmt.Errorf("data_version %d, only 0 and 1 are known", *in.DataVersion)
+		return Quorum{}, fmt.Errorf("unsupported data_version %d (expected 0 or 1)", *in.DataVersion)
 	case in.LeaderID == nil || in.LeaderEpoch == nil || in.VotedID == nil:
-		return Quorum{}, errors.New("one of the fields leaderId, leaderEpoch, votedId is missing")
+		return Quorum{}, errors.New("a required field is missing (leaderId, leaderEpoch or votedId)")
 	}
 	q.DataVersion, q.LeaderID, q.LeaderEpoch, q.VotedID = *in.DataVersion, *in.LeaderID, *in.LeaderEpoch, *in.VotedID
 	if in.VotedDirectoryID != nil {
@@ -116,18 +116,18 @@ func ParseEpochs(data []byte) ([]EpochStart, error) {
 	}
 	lines := strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
 	if lines[0] != "0" {
-		return nil, fmt.Errorf("line 1: version %q, only 0 is known", lines[0])
+		return nil, fmt.Errorf("line 1: unsupported version %q (expected 0)", lines[0])
 	}
 	if len(lines) < 2 {
 		return nil, errors.New("line 2: the number of entries is missing")
 	}
 	count, err := strconv.Atoi(lines[1])
 	if err != nil || count < 0 {
-		return nil, fmt.Errorf("line 2: %q is no number of entries", lines[1])
+		return nil, fmt.Errorf("line 2: invalid entry count %q", lines[1])
 	}
 	lines = lines[2:]
 	if len(lines) != count {
-		return nil, fmt.Errorf("line 2: %d entries are promised, %d are there", count, len(lines))
+		return nil, fmt.Errorf("line 2: the entry count is %d, but the file contains %d", count, len(lines))
 	}
 	epochs := make([]EpochStart, len(lines))
 	for i, line := range lines {
@@ -135,7 +135,7 @@ func ParseEpochs(data []byte) ([]EpochStart, error) {
 		e, errEpoch := strconv.ParseInt(epoch, 10, 32)
 		o, errOffset := strconv.ParseInt(strings.TrimLeft(offset, " "), 10, 64)
 		if errEpoch != nil || errOffset != nil {
-			return nil, fmt.Errorf("line %d: %q is not of the form EPOCH OFFSET", i+3, line)
+			return nil, fmt.Errorf("line %d: invalid entry %q (expected EPOCH OFFSET)", i+3, line)
 		}
 		epochs[i] = EpochStart{Epoch: int32(e), Offset: o}
 	}
@@ -173,17 +173,17 @@ type ProducerStateEntry struct {
 func ParseProducerState(data []byte) ([]ProducerStateEntry, error) {
 	be := binary.BigEndian
 	if len(data) < 10 {
-		return nil, fmt.Errorf("%d bytes are too few for a producer state", len(data))
+		return nil, fmt.Errorf("the file is too short for a producer snapshot (%d bytes)", len(data))
 	}
 	if version := int16(be.Uint16(data)); version != 1 {
-		return nil, fmt.Errorf("version %d, only 1 is known", version)
+		return nil, fmt.Errorf("unsupported version %d (expected 1)", version)
 	}
 	if crc, computed := be.Uint32(data[2:]), crc32.Checksum(data[6:], crc32.MakeTable(crc32.Castagnoli)); computed != crc {
-		return nil, fmt.Errorf("CRC mismatch: %08x is stored, the bytes give %08x", crc, computed)
+		return nil, fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", crc, computed)
 	}
 	count, data := int32(be.Uint32(data[6:])), data[10:]
 	if int64(count)*int64(binary.Size(ProducerStateEntry{})) != int64(len(data)) {
-		return nil, fmt.Errorf("%d entries do not fit %d bytes", count, len(data))
+		return nil, fmt.Errorf("the entry count %d does not match the file size (%d bytes)", count, len(data))
 	}
 	entries := make([]ProducerStateEntry, count)
 	_, err := binary.Decode(data, be, entries)
@@ -200,7 +200,7 @@ func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
 	line, _, _ := strings.Cut(rest, "\n")
 	text, ok := strings.CutPrefix(line, "topic_id: ")
 	if !ok {
-		return clusterid.ID{}, fmt.Errorf("line 2: %q, expected \"topic_id: \" and an ID", line)
+		return clusterid.ID{}, fmt.Errorf("line 2: expected \"topic_id: \" followed by an ID, found %q", line)
 	}
 	id, err := clusterid.Parse(text)
 	if err != nil {

@@ -56,7 +56,7 @@ func TestParseQuorum(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for text, want := range map[string]string{
-		`{`: "not the JSON", `{}`: "data_version", `{"data_version":2}`: "data_version 2",
+		`{`: "invalid quorum-state JSON", `{}`: "data_version", `{"data_version":2}`: "data_version 2",
 		`{"data_version":1,"leaderId":1}`: "missing", strings.Replace(v1, "AQ\"", "AQA\"", 1): "votedDirectoryId",
 	} {
 		if _, err := metalog.ParseQuorum([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
@@ -72,7 +72,7 @@ func TestParseEpochs(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"\n": "line 1", "1\n0\n": "version \"1\"", "0": "missing", "0\nx\n": "line 2", "0\n-1\n": "line 2",
-		"0\n2\n1 0\n": "2 entries are promised, 1 are there", "0\n1\n1\n": "line 3", "0\n1\nx 1\n": "line 3", "0\n1\n1 y\n": "line 3",
+		"0\n2\n1 0\n": "the entry count is 2, but the file contains 1", "0\n1\n1\n": "line 3", "0\n1\nx 1\n": "line 3", "0\n1\n1 y\n": "line 3",
 	} {
 		if _, err := metalog.ParseEpochs([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
@@ -103,7 +103,7 @@ func TestParseProducerState(t *testing.T) {
 		data []byte
 		want string
 	}{
-		"short":   {empty[:5], "too few"},
+		"short":   {empty[:5], "too short"},
 		"version": {append([]byte{0, 2}, empty[2:]...), "version 2"},
 		"crc":     {append(bytes.Clone(empty[:9]), 1), "CRC"},
 	} {
@@ -126,7 +126,7 @@ func TestReadIndex(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 	for _, err := range metalog.ReadIndex(bytes.NewReader(data[:13]), metalog.OffsetIndex, 0) {
-		if err != nil && !strings.Contains(err.Error(), "within an entry: 5 of 8") {
+		if err != nil && !strings.Contains(err.Error(), "entry is truncated (5 of 8") {
 			t.Error(err)
 		}
 	}

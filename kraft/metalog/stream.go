@@ -179,7 +179,7 @@ func (r *Record) Decode(dec *metadata.Decoder, b *Batch, rec *record.Record) (er
 	case !b.Control():
 		r.Record, r.Version, err = dec.Decode(rec.Value)
 	case len(rec.Key) < 4:
-		err = fmt.Errorf("key of a control record has %d bytes, at least 4 are needed", len(rec.Key))
+		err = fmt.Errorf("the control record key is too short (%d bytes; expected at least 4)", len(rec.Key))
 	default:
 		r.Control, err = dec.DecodeControl(rec.ControlType(), rec.Value)
 	}
@@ -218,7 +218,7 @@ func (t RecordType) String() string {
 func (b *Batch) Undecodable(first, last int64, err error) *Damage {
 	return &Damage{
 		File: b.File.Path, Position: b.Position, Length: int64(len(b.Data)), FirstOffset: first, LastOffset: last,
-		Kind: Undecodable, Err: fmt.Errorf("within the batch, %w", err),
+		Kind: Undecodable, Err: fmt.Errorf("cannot decode the batch: %w", err),
 	}
 }
 
@@ -247,13 +247,13 @@ func (t *Transactions) Take(r *Record, do func(*Step) bool) bool {
 	switch r.Record.(type) {
 	case *metadata.BeginTransactionRecord:
 		if t.open {
-			s.Misplaced = fmt.Errorf("BeginTransaction within the transaction that began at offset %d", t.began)
+			s.Misplaced = fmt.Errorf("unexpected BeginTransaction inside the transaction that began at offset %d", t.began)
 			break
 		}
 		t.open, t.began = true, r.Offset
 	case *metadata.EndTransactionRecord:
 		if !t.open {
-			s.Misplaced = fmt.Errorf("EndTransaction without a BeginTransaction before it")
+			s.Misplaced = fmt.Errorf("EndTransaction without a preceding BeginTransaction")
 			break
 		}
 		if !t.commit(r.Offset, do) {
@@ -262,7 +262,7 @@ func (t *Transactions) Take(r *Record, do func(*Step) bool) bool {
 		*s = Step{Record: r, Committed: r.Offset}
 	case *metadata.AbortTransactionRecord:
 		if !t.open {
-			s.Misplaced = fmt.Errorf("AbortTransaction without a BeginTransaction before it")
+			s.Misplaced = fmt.Errorf("AbortTransaction without a preceding BeginTransaction")
 			break
 		}
 		s.Dropped = len(t.held)

@@ -44,7 +44,7 @@ func TestDumpFindsTopicBesidePartition(t *testing.T) {
 		command.Main([]string{"kraftctl", "inspect", "dump", path, "--topic", "orders"}, app)
 		return out.String(), errs.String()
 	}
-	if out, errs := dump(partition); out != "" || !strings.Contains(errs, "pass --topic ID") {
+	if out, errs := dump(partition); out != "" || !strings.Contains(errs, "pass the ID to --topic") {
 		t.Errorf("without the metadata log: %q, %q", out, errs)
 	}
 	write(filepath.Join(dir, "__cluster_metadata-0", log), record.AppendBatch(nil, record.NewBatch(0, 1, 1), []record.Record{{Value: topic}}))

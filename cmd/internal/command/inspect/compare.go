@@ -28,16 +28,21 @@ func newInspectCompare(app *cli.App) *cobra.Command {
 	var opts compare.Options
 	cmd := &cobra.Command{
 		Use:   "compare DIR DIR...",
-		Short: "Compare the metadata logs of several nodes, and say which copy can be trusted",
-		Long: `Compare the metadata logs of several nodes: how far each goes, where they diverge, who could win an election, whether every committed record is here, and which
-nodes are safe to start.
+		Short: "Compare the metadata logs of several nodes and find where they diverge",
+		Long: `Compare the metadata logs of several nodes. Use this command after an outage to decide which nodes
+are safe to start. The report shows where each log ends, where the logs diverge, which controllers
+could be elected leader, and whether any committed metadata records are missing.
 
-Pass a directory for each node, or an archive with several. If a copy has no meta.properties, write the node ID before it: 3=DIR. --dead names voters that will
-never vote again.
+Pass one directory per node, or an archive that contains several nodes. If a directory has no
+meta.properties file, prefix it with the node ID, as in 3=DIR. List permanently lost voters in --dead.
 
-Batches held by less than a majority are reported as not committed. That is right if the copies are from the same moment, or the nodes were stopped.
+Batches that are not on a majority of the voters are reported as not committed. This is accurate only
+if the directories were copied at the same time or the nodes were stopped.
 
-Exit codes: 0 the copies agree, or some are only behind, and every committed record is here; 1 not so, or not certain; 2 wrong arguments.`,
+Exit codes:
+  0  the logs match or some are only behind, and no committed records are missing
+  1  the logs have diverged, or committed records are or may be missing
+  2  invalid arguments`,
 		Example: `  kraftctl inspect compare controller1 controller2 controller3
   kraftctl inspect compare 1=a/__cluster_metadata-0 2=b/__cluster_metadata-0
   kraftctl inspect compare backup1.tar.gz backup2.tar.gz --dead 3
@@ -48,7 +53,7 @@ Exit codes: 0 the copies agree, or some are only behind, and every committed rec
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().Int32SliceVar(&opts.Dead, "dead", nil, "`IDs` of voters that will not vote again, such as 2,3")
+	cmd.Flags().Int32SliceVar(&opts.Dead, "dead", nil, "node `IDs` of permanently lost voters, such as 2,3")
 	cmd.Flags().BoolVar(&opts.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
 	return cmd
 }
@@ -100,7 +105,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 		return err
 	}
 	if len(logs) < 2 {
-		return cli.UsageError(errors.New("there is only one metadata log to compare"), "give the directories of two nodes or more")
+		return cli.UsageError(errors.New("cannot compare a single metadata log"), "pass the directories of at least two nodes")
 	}
 	all, err := ReadCopies(t, logs, nodes)
 	if err != nil {
@@ -126,10 +131,12 @@ func newInspectDiff(app *cli.App) *cobra.Command {
 	var flags diffFlags
 	cmd := &cobra.Command{
 		Use:   "diff DIR --from POINT [--to POINT] | diff A B",
-		Short: "Show what changed between two moments, or between two nodes",
-		Long: `Show what was added (+), removed (-) and changed (~) between two moments of a log, or between two directories or snapshots.
+		Short: "Show metadata differences between two points in time or two nodes",
+		Long: `Show the cluster metadata that was added (+), removed (-) or changed (~) between two points in one
+metadata log, or between two log directories or snapshots.
 
-DIR@POINT is DIR at an earlier moment: an offset, a time or an age (15m).`,
+A POINT is an offset, an RFC 3339 time, or a duration such as 15m (15 minutes ago). Write DIR@POINT
+to use the metadata in DIR as it was at that point.`,
 		Example: `  kraftctl inspect diff /var/lib/kafka 1200 1295
   kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
   kraftctl inspect diff controller1/ controller2/ --output unified`,
@@ -146,17 +153,18 @@ DIR@POINT is DIR at an earlier moment: an offset, a time or an age (15m).`,
 					args[1] += "@" + flags.to
 				}
 			case len(args) == 1 || flags.from+flags.to != "":
-				return cli.UsageError(errors.New("give one DIR with --from, or two to compare"), "usage: kraftctl inspect diff DIR --from POINT [--to POINT] | diff A B")
+				return cli.UsageError(errors.New("expected either one directory with --from, or two directories without --from and --to"),
+					"usage: kraftctl inspect diff DIR --from POINT [--to POINT] | diff A B")
 			}
 			return runDiff(app, args[0], args[1], &flags)
 		},
 	}
 	flags.registerRest(cmd)
 	app.RegisterOutput(cmd, outputUnified)
-	cmd.Flags().StringVar(&flags.from, "from", "", "the first state: after an offset, at a time (RFC 3339), or how long ago (15m)")
-	cmd.Flags().StringVar(&flags.to, "to", "", "the second state; default: the end")
-	cmd.Flags().StringVar(&flags.path, "path", "", "only what is at or below a path such as /topics/byName/orders")
-	cmd.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with 1 when anything differs")
+	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `point`: an offset, an RFC 3339 time, or a duration ago (15m)")
+	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `point` (default: the end of the log)")
+	cmd.Flags().StringVar(&flags.path, "path", "", "compare only this metadata `path`, such as /topics/byName/orders")
+	cmd.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with code 1 if there are differences")
 	return cmd
 }
 

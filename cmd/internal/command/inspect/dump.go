@@ -39,13 +39,15 @@ func newInspectDump(app *cli.App) *cobra.Command {
 		Use:     "dump PATH...",
 		Aliases: []string{"log", "logs", "records"},
 		Short:   "Print the records of metadata logs and snapshots",
-		Long: `Print the records of metadata logs and snapshots, as kafka-dump-log does or as JSON. A record is printed if it matches all filters.
+		Long: `Print the records of metadata logs and snapshots, in the format of kafka-dump-log.sh or as JSON. If
+you pass several filters, a record must match all of them.
 
-It also reads __consumer_offsets, __transaction_state, __share_group_state and __remote_log_metadata: pass the partition's directory, or a log directory with --group.
+This command can also decode the internal topics __consumer_offsets, __transaction_state,
+__share_group_state and __remote_log_metadata. Pass the partition directory, or pass a log directory
+together with --group.
 
-Damage is reported on standard error, reading continues after it, and the exit code is 1.
-
-Secrets are masked unless you pass --show-secrets.`,
+Corrupt data is reported on standard error and skipped, and the exit code is then 1. Secrets are
+masked unless you pass --show-secrets.`,
 		Example: `  kraftctl inspect dump /var/lib/kafka
   kraftctl inspect dump /var/lib/kafka --from -15m --type partition-change --output jsonl
   kraftctl inspect dump backup.tar.gz --topic orders --reverse --limit 20
@@ -63,8 +65,8 @@ Secrets are masked unless you pass --show-secrets.`,
 				return err
 			}
 			if i := slices.IndexFunc(paths, func(path string) bool { return !cli.IsCluster(path) }); flags.uncommitted && i >= 0 {
-				return cli.UsageError(fmt.Errorf("--uncommitted needs the address of a running cluster, and %s is none", paths[i]),
-					"'kraftctl inspect compare' shows what is committed by the disks of several controllers")
+				return cli.UsageError(fmt.Errorf("--uncommitted requires a running cluster, but %s is not a cluster address", paths[i]),
+					"to see which records on disk are committed, run 'kraftctl inspect compare' on the controllers' directories")
 			}
 			return runDump(app, paths, flags.Options, &flags)
 		},
@@ -89,8 +91,8 @@ func groupPaths(paths []string) ([]string, error) {
 		switch {
 		case len(all) > before:
 		case metadata:
-			return nil, cli.UsageError(fmt.Errorf("%s: there is no partition of __consumer_offsets, which has what --group selects", dir),
-				"give a log directory of a broker, or the partition's, such as __consumer_offsets-7")
+			return nil, cli.UsageError(fmt.Errorf("cannot use --group: %s contains no __consumer_offsets partition", dir),
+				"pass a broker's log directory, or a partition directory such as __consumer_offsets-7")
 		default:
 			all = append(all, dir)
 		}
@@ -118,7 +120,7 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 	found := 0
 	sink := dump.Sink{Out: out, Flush: out.Flush, Damaged: func(d *metalog.Damage) {
 		if d.Tail {
-			fmt.Fprintf(app.Err, "kraftctl: note: %v: still being written, or cut off when the node died\n", d)
+			fmt.Fprintf(app.Err, "kraftctl: note: %v (the file is still being written, or was truncated by a crash)\n", d)
 			return
 		}
 		fmt.Fprintf(app.Err, "kraftctl: damage: %s: %v\n", d.Kind, d)
@@ -150,13 +152,16 @@ func noteNone(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter) {
 	case f.Group == "":
 		noteEmpty(app, "records", logs...)
 	case len(paths) > 1:
-		fmt.Fprintf(app.Err, "kraftctl: note: no such records in %s and %s\n", paths[0], text.Count(len(paths)-1, "other partition"))
+		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s or %s\n",
+			paths[0], text.Count(len(paths)-1, "other partition"))
 	default:
-		fmt.Fprintf(app.Err, "kraftctl: note: no such records in %s; a group is in one partition only: pass the log directory to search them all\n",
+		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s; each group is stored in one partition, "+
+			"so pass the log directory to search all partitions\n",
 			paths[0])
 	}
 	if f.Topic != nil && !f.Topic.Known() && slices.ContainsFunc(paths, func(p string) bool { return partitionOf(p) != "" }) {
-		fmt.Fprintln(app.Err, "kraftctl: note: the topic's ID is not known here, and some records have nothing else: pass --topic ID")
+		fmt.Fprintln(app.Err, "kraftctl: note: cannot resolve the topic name to a topic ID; "+
+			"some records contain only the ID, so pass the ID to --topic")
 	}
 }
 
@@ -166,9 +171,10 @@ func noteEmpty(app *cli.App, what string, logs ...*metalog.Log) {
 		switch logEnd, err := log.End(); {
 		case err != nil:
 		case logEnd.Offset == 0:
-			fmt.Fprintf(app.Err, "kraftctl: note: no %s in %s: the node has not run\n", what, log.LogDir().Path)
+			fmt.Fprintf(app.Err, "kraftctl: note: no %s in %s because the node has never been started\n", what, log.LogDir().Path)
 		default:
-			fmt.Fprintf(app.Err, "kraftctl: note: no such %s in %s, which ends at offset %d, %s\n", what, log.LogDir().Path, logEnd.Offset-1, image.Time(logEnd.Time))
+			fmt.Fprintf(app.Err, "kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
+				what, log.LogDir().Path, logEnd.Offset-1, image.Time(logEnd.Time))
 		}
 	}
 }
@@ -176,10 +182,10 @@ func noteEmpty(app *cli.App, what string, logs ...*metalog.Log) {
 // followLog prints what the target has and then what is appended, until the process is interrupted.
 func followLog(t *cli.Targets, paths []string, opts dump.Options, sink dump.Sink) error {
 	if len(t.List) != 1 || len(t.List[0].Logs) != 1 {
-		return cli.UsageError(errors.New("--follow takes one directory with one metadata log"), "")
+		return cli.UsageError(errors.New("--follow requires exactly one directory that contains one metadata log"), "")
 	}
 	if info, err := os.Stat(paths[0]); !cli.IsCluster(paths[0]) && (err != nil || !info.IsDir()) {
-		return cli.UsageError(fmt.Errorf("--follow takes a directory, and %s is an archive: nothing is appended to it", paths[0]), "leave --follow out")
+		return cli.UsageError(fmt.Errorf("--follow requires a directory, but %s is an archive", paths[0]), "remove --follow")
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()
@@ -265,34 +271,34 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	app.RegisterForms(cmd, streamForms...)
 	cli.RegisterRange(app, cmd, &f.within)
-	flags.BoolVar(&f.NoData, "no-data", false, "leave out what the records hold")
-	flags.BoolVar(&f.HeadersOnly, "headers-only", false, "print batches without their records")
+	flags.BoolVar(&f.NoData, "no-data", false, "omit the record payloads")
+	flags.BoolVar(&f.HeadersOnly, "headers-only", false, "print only batch headers")
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
-	flags.Int32("epoch", 0, "only what was written in a leader epoch")
-	flags.StringSliceVar(&f.types, "type", nil, "only records of these types, such as topic,partition-change")
-	flags.StringVar(&f.topic, "topic", "", "only records about this `topic`, by name, ID or glob")
-	flags.Int32("partition", 0, "only records about a partition")
-	flags.Int32("broker", 0, "only records about a broker, also as a replica")
-	flags.StringVar(&f.Filter.Group, "group", "", "only records about a group, in __consumer_offsets and __share_group_state")
-	flags.StringVar(&f.Filter.User, "user", "", "only records about a user")
-	flags.StringVar(&f.grep, "grep", "", "only records whose printed line matches a regular expression (RE2)")
-	flags.StringVar(&f.jq, "jq", "", "run a jq `expression` on each record's JSON object and print the result; in text, keep the records for which it is true")
-	flags.Int64VarP(&f.Limit, "limit", "n", 0, "stop after so many records")
-	flags.BoolVar(&f.Reverse, "reverse", false, "print the last record first")
-	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing what a running node appends")
-	flags.BoolVar(&f.uncommitted, "uncommitted", false, "also print what a running cluster has not committed yet, marked as that")
+	flags.Int32("epoch", 0, "show only records written in this leader `epoch`")
+	flags.StringSliceVar(&f.types, "type", nil, "show only records of these `types`, such as topic,partition-change")
+	flags.StringVar(&f.topic, "topic", "", "show only records for this `topic` (name, ID or glob)")
+	flags.Int32("partition", 0, "show only records for this partition `number`")
+	flags.Int32("broker", 0, "show only records for this broker `ID`, including its replicas")
+	flags.StringVar(&f.Filter.Group, "group", "", "show only records for this consumer or share `group`")
+	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user`")
+	flags.StringVar(&f.grep, "grep", "", "show only records whose output line matches this `regexp` (RE2 syntax)")
+	flags.StringVar(&f.jq, "jq", "", "apply this jq `expression` to each record; with text output, it acts as a filter")
+	flags.Int64VarP(&f.Limit, "limit", "n", 0, "maximum `number` of records to print")
+	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
+	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing new records as they are appended")
+	flags.BoolVar(&f.uncommitted, "uncommitted", false, "include and mark records that a running cluster has not yet committed")
 }
 
 func (f *dumpFlags) check(app *cli.App) error {
 	switch {
 	case f.follow && f.Reverse:
-		return cli.UsageError(errors.New("--follow and --reverse exclude each other"), "")
+		return cli.UsageError(errors.New("--follow and --reverse cannot be used together"), "")
 	case f.follow && f.uncommitted:
-		return cli.UsageError(errors.New("--follow and --uncommitted exclude each other: records are shown once, when they are committed"), "")
+		return cli.UsageError(errors.New("--follow and --uncommitted cannot be used together"), "")
 	case f.follow && app.Output == cli.OutputJSON:
-		return cli.UsageError(errors.New("--follow has no end, which a JSON array needs"), "use --output jsonl")
+		return cli.UsageError(errors.New("--follow cannot be used with --output json"), "use --output jsonl")
 	case f.Limit < 0:
-		return cli.UsageError(fmt.Errorf("--limit %d is negative", f.Limit), "")
+		return cli.UsageError(fmt.Errorf("invalid value %d for --limit: must not be negative", f.Limit), "")
 	}
 	return nil
 }
@@ -318,17 +324,17 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	}
 	if len(f.types) > 0 {
 		if to.Types, err = dump.ParseTypes(f.types); err != nil {
-			return cli.UsageError(err, "known types: "+strings.Join(dump.TypeNames(), ", "))
+			return cli.UsageError(err, "valid types are "+strings.Join(dump.TypeNames(), ", "))
 		}
 	}
 	if f.grep != "" {
 		if to.Grep, err = regexp.Compile(f.grep); err != nil {
-			return cli.UsageError(fmt.Errorf("--grep: %w", err), "")
+			return cli.UsageError(fmt.Errorf("invalid value for --grep: %w", err), "")
 		}
 	}
 	if f.jq != "" {
 		if to.Query, err = dump.NewQuery(f.jq); err != nil {
-			return cli.UsageError(fmt.Errorf("--jq: %w", err), "")
+			return cli.UsageError(fmt.Errorf("invalid value for --jq: %w", err), "")
 		}
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -26,13 +27,17 @@ func newInspectHistory(app *cli.App) *cobra.Command {
 	var secrets bool
 	cmd := &cobra.Command{
 		Use:   "history DIR PATH",
-		Short: "Show every change of a topic, partition, broker, configuration, user or voter",
-		Long: `Show every change of a topic, partition, broker, configuration, user or voter: when it changed, which controller wrote it, and the old and new values.
+		Short: "Show the change history of a topic, partition, broker or other resource",
+		Long: `Show every change to one resource in the metadata log. Each entry shows the time, the controller that
+wrote the change, and the old and new values.
 
-PATH includes everything below it. Use a path from "inspect state", such as /topics/byName/orders/0, or a short form: topic/NAME, partition/NAME-NUMBER, broker/ID,
-controller/ID, voter/ID, config/TYPE/NAME, acl/ID, user/NAME, quota/ENTITY, feature/NAME, token/ID.
+PATH selects the resource and everything below it. Use a path from 'kraftctl inspect state', such as
+/topics/byName/orders/0, or one of these short forms:
 
-Secrets are masked unless you pass --show-secrets. The exit code is 1 if there is no change.`,
+  topic/NAME  partition/TOPIC-PARTITION  broker/ID  controller/ID  voter/ID  config/TYPE/NAME
+  acl/ID  user/NAME  quota/ENTITY  feature/NAME  token/ID
+
+Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0
   kraftctl inspect history /var/lib/kafka broker 3 --from 1d
   kraftctl inspect history backup.tar.gz /configs/topic/orders --output jsonl`,
@@ -74,11 +79,11 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 	case err != nil:
 		return err
 	case found == 0:
-		hint := "'kraftctl inspect state DIR' shows which paths there are now"
+		hint := "run 'kraftctl inspect state DIR /' to list the current paths"
 		if *within != metalog.Whole() {
-			hint = "only a part of the log was read: try without --from, --to and --at"
+			hint = "only part of the log was read; try again without --from, --to and --at"
 		}
-		err := fmt.Errorf("%s: the log has nothing about %s", h.Log.LogDir().Path, path)
+		err := fmt.Errorf("%s: the metadata log contains no changes to %s", h.Log.LogDir().Path, path)
 		return &cli.ExitError{Code: cli.ExitFindings, Err: err, Hint: hint}
 	case out.Empty():
 		noteEmpty(app, "changes", h.Log)
@@ -88,7 +93,8 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 
 func (h *Chronicle) history(path string, within metalog.Range, found func(*changes.Change) error) error {
 	if h.Log == nil {
-		return cli.UsageError(fmt.Errorf("%s is a single file: its history is in the directory it belongs to", h.Path), "")
+		return cli.UsageError(fmt.Errorf("cannot show history: %s is a single file", h.Path),
+			"pass the directory that contains the file")
 	}
 	return changes.Of(h.Log, path, within, h.damage, found)
 }
@@ -103,13 +109,19 @@ func newInspectTimeline(app *cli.App) *cobra.Command {
 	var flags timelineFlags
 	cmd := &cobra.Command{
 		Use:   "timeline DIR...",
-		Short: "Show what happened to a cluster, event by event",
-		Long: `Show what happened to the cluster: elections, brokers that were fenced or restarted, ISR and leader changes (unclean ones in red), topics, configurations, ACLs, quotas, users,
-features, voters, reassignments, snapshots and failed disks.
+		Short: "Show a timeline of cluster events, such as elections and ISR changes",
+		Long: `Show the metadata log as a timeline of events. Use this command to reconstruct an incident.
 
-Similar changes within a second become one line; --fold changes that. With several copies, events that not all of them have are marked.
+Events include controller elections, fenced and restarted brokers, ISR and leader changes, failed log
+directories, reassignments, snapshots, and changes to topics, configurations, ACLs, quotas, users,
+features and voters. Unclean leader elections are shown in red.
 
---html writes a page for the browser, with a lane for each node, search and filters. It needs no network.`,
+Each line shows the time, the offsets, the leader epoch and active controller ("e3 c1" is epoch 3,
+controller 1), the event kind and a description. Similar partition changes within one second are
+grouped into one line; use --fold to change the interval. If you pass the directories of several
+nodes, events that are missing from some of the logs are marked.
+
+--html writes a self-contained web page with a row for each node, search and filters.`,
 		Example: `  kraftctl inspect timeline /var/lib/kafka --from -1h
   kraftctl inspect timeline controller1 controller2 controller3 --html incident.html
   kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline --output jsonl`,
@@ -126,19 +138,19 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	app.RegisterForms(cmd, streamForms...)
 	cli.RegisterRange(app, cmd, &f.Range)
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.kinds, "kind", nil, "only events of these kinds, such as leader-unclean,broker-fenced")
-	flags.DurationVar(&f.Fold, "fold", time.Second, "how close changes of partitions must be to be one event; 0 keeps each apart")
-	flags.StringVar(&f.html, "html", "", "write a page to look at in a browser to this new `FILE`, - for standard output")
+	flags.StringSliceVar(&f.kinds, "kind", nil, "show only events of these `kinds`, such as leader-unclean,broker-fenced")
+	flags.DurationVar(&f.Fold, "fold", time.Second, "group similar partition changes within this interval; 0 disables grouping")
+	flags.StringVar(&f.html, "html", "", "write an HTML page to this new `FILE` (- for standard output)")
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
 }
 
 func (f *timelineFlags) check() error {
 	if f.Fold < 0 {
-		return cli.UsageError(fmt.Errorf("--fold %s is negative", f.Fold), "")
+		return cli.UsageError(fmt.Errorf("invalid value %s for --fold: must not be negative", f.Fold), "")
 	}
 	for _, k := range f.kinds {
 		if !slices.Contains(timeline.Kinds(), timeline.Kind(k)) {
-			return cli.UsageError(fmt.Errorf("unknown kind of event %q", k), fmt.Sprintf("kinds are %v", timeline.Kinds()))
+			return cli.UsageError(fmt.Errorf("unknown event kind %q", k), "valid kinds are "+text.And(text.Strings(timeline.Kinds())))
 		}
 		f.Kinds = append(f.Kinds, timeline.Kind(k))
 	}

@@ -24,6 +24,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+const brokerConfigUsage = "read static broker settings from this server.properties `file`, or from kafka://HOST:PORT"
+
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags stateFlags
 	var config string
@@ -31,28 +33,34 @@ func newInspectImpact(app *cli.App) *cobra.Command {
 	var rolling, parallel bool
 	cmd := &cobra.Command{
 		Use:   "impact DIR [CONFIG] (--down NODE... | --rolling)",
-		Short: "Predict what stops working while some nodes are down",
-		Long: `Predict what stops working while some nodes are down: partitions without a leader, partitions that refuse writes with acks=all, partitions with a
-single copy left, and whether the controllers keep their majority.
+		Short: "Predict the impact of stopping nodes, or plan a rolling restart",
+		Long: `Predict the impact of stopping the nodes listed in --down. Use this command before maintenance. It
+reports whether the controller quorum would keep its majority, and which partitions would go offline,
+reject writes with acks=all, or have only one replica left.
 
---rolling prints an order in which all nodes can be restarted so that as little as possible stops working, and what to wait for in between. With
---parallel, the brokers of a rack restart together where that stops nothing.
+--rolling prints the restart order with the least impact, and what to wait for between restarts. Add
+--parallel to restart the brokers of a rack together when that does not affect availability.
 
-The answer holds for the moment of the newest record: ask again before each stop. The log of the active controller is the newest. The brokers' own
-settings are not in the metadata: give the server.properties of one with --config, or Kafka's defaults are assumed, and named.
+The prediction is based on the newest record in the metadata log, so run the command again before you
+stop each node. The active controller has the most recent log.
 
-The exit code is 1 when something stops working.`,
+Static broker settings are not stored in the metadata log. Pass a broker's server.properties with
+--config. Otherwise, Kafka's defaults are assumed and listed in the report.
+
+The exit code is 1 if availability would be affected.`,
 		Example: `  kraftctl inspect impact /var/lib/kafka --down 3
   kraftctl inspect impact /var/lib/kafka --down rack=b -c server.properties
   kraftctl inspect impact /var/lib/kafka --rolling`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if (len(down) > 0) == rolling || parallel && !rolling {
-				return cli.UsageError(errors.New("give either --down or --rolling"), "for example --down 3, or --down rack=b")
+				return cli.UsageError(errors.New("specify either --down or --rolling (--parallel requires --rolling)"),
+					"for example, pass --down 3 or --down rack=b")
 			}
 			paths, err := cli.OneConfig(args, &config)
 			if err == nil && len(paths) > 1 {
-				err = cli.UsageError(fmt.Errorf("%s is not a configuration, and one log directory is enough", paths[1]), "add the server.properties of a broker, or leave it out")
+				err = cli.UsageError(fmt.Errorf("%s is not a configuration file", paths[1]),
+					"pass one log directory and, optionally, a broker's server.properties")
 			}
 			if err != nil {
 				return err
@@ -64,7 +72,7 @@ The exit code is 1 when something stops working.`,
 				}
 				if cli.IsCluster(paths[0]) {
 					if _, _, err := addLive(app, paths[0], c); err != nil {
-						h.Report("note: whether all nodes run now is not known: %v", err)
+						h.Report("note: cannot check whether all nodes are running: %v", err)
 					}
 				}
 				switch {
@@ -79,10 +87,10 @@ The exit code is 1 when something stops working.`,
 	}
 	flags.registerAt(cmd)
 	app.RegisterOutput(cmd)
-	cmd.Flags().StringSliceVar(&down, "down", nil, "the `nodes` that are down: IDs, or rack=NAME for the brokers of a rack")
-	cmd.Flags().BoolVar(&rolling, "rolling", false, "print an order in which to restart all nodes")
-	cmd.Flags().BoolVar(&parallel, "parallel", false, "with --rolling: restart the brokers of a rack together")
-	cmd.Flags().StringVarP(&config, "config", "c", "", "server.properties `file` of a broker, or kafka://HOST:PORT of a running one, for defaults that the metadata does not have; also taken as an argument")
+	cmd.Flags().StringSliceVar(&down, "down", nil, "`nodes` to treat as stopped: node IDs, or rack=NAME for all brokers in a rack")
+	cmd.Flags().BoolVar(&rolling, "rolling", false, "print the order for a rolling restart of all nodes")
+	cmd.Flags().BoolVar(&parallel, "parallel", false, "group the brokers of a rack into one step (requires --rolling)")
+	cmd.Flags().StringVarP(&config, "config", "c", "", brokerConfigUsage)
 	return cmd
 }
 
@@ -136,7 +144,8 @@ func printDown(app *cli.App, c *impact.Cluster, names []string) error {
 			nodes = append(nodes, int32(id))
 		}
 		if len(nodes) == before {
-			return cli.UsageError(fmt.Errorf("--down %s: there is no such node", name), "give node IDs, or rack=NAME; 'kraftctl inspect brokers' lists both")
+			return cli.UsageError(fmt.Errorf("invalid value %q for --down: no such node or rack", name),
+				"pass node IDs or rack=NAME; run 'kraftctl inspect brokers' to list them")
 		}
 	}
 	slices.Sort(nodes)
@@ -179,18 +188,23 @@ func NewRestart(app *cli.App) *cobra.Command {
 	r := &restartRound{app: app, down: map[int32]bool{}}
 	cmd := &cobra.Command{
 		Use:   "restart --next kafka://HOST:PORT[,HOST:PORT] --since TIME",
-		Short: "Say which node can restart now without stopping the cluster",
-		Long: `Say which node can restart now, in a rolling restart or upgrade: its ID on standard output, and the reason on standard error. It stops nothing itself.
+		Short: "Print the next node that is safe to restart in a rolling restart",
+		Long: `Print the ID of the next node to restart during a rolling restart or upgrade. The ID is written to
+standard output and the reason to standard error. This command does not stop or restart any node.
 
-It looks at the cluster each time. As long as a node is down, a replica is not in sync, or the active controller still loads the metadata, no
-other node may stop. Brokers and controllers go first, the active controller last. Where every step stops something, the one that stops least
-is next, and is named.
+Each run checks the live cluster. No node is selected while another node is down, a replica is out of
+sync, or the active controller is still loading metadata. The active controller is selected last. If
+every remaining restart would affect availability, the node with the least impact is selected.
 
---since is when the round began. Nodes that have registered later have restarted. Controllers register from metadata.version 3.7 on.
+Set --since to the time at which the rolling restart began. Nodes that registered after that time
+count as restarted. Controllers register only with metadata.version 3.7 or later.
 
-It reads the metadata from the controllers: docs/guides/live.md says which permissions that takes.
+The metadata is read from the controllers. See docs/guides/live.md for the required permissions.
 
-Exit codes: 0 a node can restart, or all have (then standard output is empty); 1 not yet; 2 the arguments or the security settings cannot be used.`,
+Exit codes:
+  0  a node can be restarted, or all nodes have been restarted (standard output is then empty)
+  1  no node can be restarted yet
+  2  invalid arguments or security settings`,
 		Example: `  since=$(date -u +%FT%TZ)
   while :; do
     node=$(kraftctl restart --next kafka://controller1:9093 --since $since --wait 10m) || exit
@@ -200,21 +214,23 @@ Exit codes: 0 a node can restart, or all have (then standard output is empty); 1
 		Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if !r.next {
-				return cli.UsageError(errors.New("kraftctl restarts no node itself"), "'kraftctl restart --next kafka://HOST:PORT' says which to restart")
+				return cli.UsageError(errors.New("--next is required: kraftctl does not restart nodes itself"),
+					"run 'kraftctl restart --next kafka://HOST:PORT' to print the next node to restart")
 			}
 			if r.address = args[0]; !cli.IsCluster(r.address) {
-				return cli.UsageError(fmt.Errorf("%s is not a running cluster", r.address), "give the address of a controller: kafka://HOST:PORT")
+				return cli.UsageError(fmt.Errorf("%s is not the address of a running cluster", r.address),
+					"pass a controller address as kafka://HOST:PORT")
 			}
 			return r.run()
 		},
 	}
 	app.RegisterOutput(cmd)
 	flags := cmd.Flags()
-	flags.BoolVar(&r.next, "next", false, "say which node is next")
-	flags.StringVar(&r.since, "since", "", "the `time` at which the round began (RFC 3339), or how long ago (15m); default: now")
-	flags.DurationVar(&r.wait, "wait", 0, "how long to wait until a node can restart")
-	flags.BoolVar(&r.racks, "rack", false, "restart the brokers of a rack together")
-	flags.StringVarP(&r.config, "config", "c", "", "server.properties `file` of a broker, or kafka://HOST:PORT of a running one, for defaults that the metadata does not have")
+	flags.BoolVar(&r.next, "next", false, "print the next node to restart (required)")
+	flags.StringVar(&r.since, "since", "", "start `time` of the rolling restart: RFC 3339, or a duration ago such as 15m (default: now)")
+	flags.DurationVar(&r.wait, "wait", 0, "maximum time to wait until a node can be restarted")
+	flags.BoolVar(&r.racks, "rack", false, "select the brokers of a rack together")
+	flags.StringVarP(&r.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)
 	return cmd
 }
@@ -278,8 +294,8 @@ func (r *restartRound) look() (next *impact.Next, err error) {
 			return err
 		}
 		if began, err := cli.ParsePoint(r.since, r.app.Now()); err == nil && began.IsTime && began.N > status.Now+restartPause.Milliseconds() {
-			return cli.UsageError(fmt.Errorf("--since %s has not come yet by the clock of the controllers: there it is %s", r.since, image.Time(status.Now)),
-				"whose clock is wrong? The one of this machine, if it gave the time. No node would ever count as restarted")
+			return cli.UsageError(fmt.Errorf("--since %s is in the future; the controllers' clock shows %s", r.since, image.Time(status.Now)),
+				"check the clocks of this machine and the controllers, then pass a --since time in the past")
 		}
 		registered := map[int32]bool{}
 		if r.began != nil {
@@ -294,7 +310,7 @@ func (r *restartRound) look() (next *impact.Next, err error) {
 			next = c.Next(registered, r.racks)
 		}
 		if !serves {
-			next = impact.Wait(fmt.Sprintf("node %d leads the controllers, and still loads the metadata", img.Leader.ID))
+			next = impact.Wait(fmt.Sprintf("the active controller (node %d) is still loading metadata", img.Leader.ID))
 		}
 		return nil
 	})

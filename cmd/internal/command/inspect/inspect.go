@@ -27,14 +27,16 @@ func NewInspect(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "inspect [DIR...]",
 		Aliases: []string{"get", "show", "describe", "status"},
-		Short:   "Read metadata logs and snapshots",
-		Long: `Read the metadata of a node: its log, its snapshots and the small files around them. With only a DIR, show which cluster and node it belongs to, how far its
-log goes, and whether the files are damaged (then the exit code is 1).
+		Short:   "Inspect metadata logs and snapshots",
+		Long: `Inspect a node's metadata log, snapshots and related files. These commands do not write files or take
+locks, so they are safe to use while the node is running.
 
-PATH is a file, a directory, an archive, a path in an archive such as incident.tar.zst/node-1, or - for standard input. It can also be a running cluster:
-kafka://HOST:PORT,…, the addresses of controllers.
+Without a subcommand, print a summary of DIR: the cluster ID, the node ID, the offset range of the
+metadata log, and whether any files are corrupt. The exit code is 1 if a file is corrupt.
 
-Nothing is written and no lock is taken, so the node can be running.`,
+The input can be a file, a directory, an archive, a path inside an archive (incident.tar.zst/node-1),
+or - for standard input. To read from a running cluster, pass controller addresses as
+kafka://HOST:PORT[,HOST:PORT].`,
 		Example: `  kraftctl inspect /var/lib/kafka
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,
@@ -61,14 +63,20 @@ func newInspectDisks(app *cli.App) *cobra.Command {
 	var from string
 	cmd := &cobra.Command{
 		Use:   "disks DIR...",
-		Short: "Compare what brokers' log directories hold with the metadata",
-		Long: `Compare what brokers' log directories hold with the metadata, before a broker starts on them: replicas that it will put aside or replace by empty
-ones, replicas that are missing, left-overs and their size, and for offline partitions the replica that goes furthest.
+		Short: "Compare the replicas in broker log directories with the cluster metadata",
+		Long: `Compare the replicas in broker log directories with the cluster metadata. Use this command before you
+start a broker on those directories. It reports:
 
-DIR is a log directory of a broker, or several, also of several brokers. The metadata is that of --metadata, such as the directory or address of a
-controller. Without it, the copy in the first DIR that has one is used: that of a broker which was down for long is old.
+  - replicas that the broker would mark as stray or replace with empty replicas
+  - missing replicas
+  - leftover directories and their size
+  - the most up-to-date replica of each offline partition
 
-It only reads, and the brokers may run. The exit code is 1 when something differs.`,
+Pass one or more log directories, from one or more brokers. Use --metadata to read the metadata from
+a controller's directory or address. By default, the first metadata log found in the DIR arguments is
+used, which is stale if that broker has been down for a long time.
+
+This command is read-only, so the brokers can be running. The exit code is 1 if there are differences.`,
 		Example: `  kraftctl inspect disks /var/lib/kafka/data
   kraftctl inspect disks /mnt/disk1 /mnt/disk2 --metadata kafka://controller1:9093`,
 		Args: cobra.MinimumNArgs(1),
@@ -79,7 +87,8 @@ It only reads, and the brokers may run. The exit code is 1 when something differ
 				}
 			}
 			if from == "" {
-				return cli.UsageError(errors.New("no metadata log is in these directories"), "name the directory or address of a controller with --metadata")
+				return cli.UsageError(errors.New("no metadata log found in the specified directories"),
+					"pass a controller's directory or address with --metadata")
 			}
 			return withState(app, from, &stateFlags{}, func(_ *Chronicle, img *image.Image) error {
 				r, err := disks.Examine(disks.Open(fsx.OS{}, args...), img)
@@ -90,7 +99,7 @@ It only reads, and the brokers may run. The exit code is 1 when something differ
 			})
 		},
 	}
-	cmd.Flags().StringVar(&from, "metadata", "", "the metadata to compare with: `DIR` or kafka://HOST:PORT of a controller")
+	cmd.Flags().StringVar(&from, "metadata", "", "read the metadata from this controller `DIR` or kafka://HOST:PORT")
 	app.RegisterOutput(cmd)
 	return cmd
 }

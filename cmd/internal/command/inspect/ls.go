@@ -32,8 +32,14 @@ func newInspectLs(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls PATH...",
 		Short: "List log segments and snapshots",
-		Long: `List the log segments and snapshots with their offsets, leader epochs, times, batches and records, and their state: sealed, active (the node writes to it), deleted
-(waits to be removed), partial (an unfinished snapshot) or damaged.`,
+		Long: `List log segments and snapshots with their offsets, leader epochs, timestamps, and batch and record
+counts. The STATE column shows one of:
+
+  sealed   the file is no longer written to
+  active   the node appends to this segment
+  deleted  the file is waiting to be removed
+  partial  the snapshot is incomplete
+  damaged  the file is corrupt`,
 		Example: `  kraftctl inspect ls /var/lib/kafka
   kraftctl inspect ls /var/lib/kafka --types`,
 		Args: cobra.MinimumNArgs(1),
@@ -42,7 +48,7 @@ func newInspectLs(app *cli.App) *cobra.Command {
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().BoolVar(&types, "types", false, "count all types of records, not only the three most frequent ones")
+	cmd.Flags().BoolVar(&types, "types", false, "show counts for all record types instead of the three most frequent")
 	return cmd
 }
 
@@ -249,7 +255,7 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
 	switch p, err := dir.Properties(); {
 	case errors.Is(err, fs.ErrNotExist):
-		r.Notes = append(r.Notes, "there is no meta.properties, which would say whose directory it is")
+		r.Notes = append(r.Notes, "meta.properties is missing, so the cluster ID and node ID are unknown")
 	case err != nil:
 		r.Notes = append(r.Notes, err.Error())
 	default:
@@ -269,9 +275,9 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 		}
 	}
 	if !dir.HasMetadata() {
-		r.Notes = append(r.Notes, "there is no metadata log: the node keeps it in another log directory, or has not run")
+		r.Notes = append(r.Notes, "no metadata log found; it is in another log directory, or the node has never been started")
 	} else if dir.Log.OfTopic {
-		r.Notes = append(r.Notes, "this is a partition of a topic, not the metadata log")
+		r.Notes = append(r.Notes, "this directory contains a topic partition, not the metadata log")
 	} else if err := errors.Join(r.extent(dir.Log), r.state(dir.Log)); err != nil {
 		r.Notes = append(r.Notes, err.Error())
 	}
@@ -368,7 +374,7 @@ func (r *logDirReport) write(add func(name, format string, args ...any)) {
 			add("log", "offsets %d to %d in %s", l.FirstOffset, l.EndOffset-1, text.Count(l.Segments, "segment"))
 		}
 		if l.Snapshots > 0 {
-			add("snapshots", "%d, the newest of everything before offset %d", l.Snapshots, l.Newest)
+			add("snapshots", "%d (the newest has end offset %d)", l.Snapshots, l.Newest)
 		}
 		if l.LastTime != "" {
 			add("last record", "%s, epoch %d", l.LastTime, l.LastEpoch)
@@ -376,7 +382,7 @@ func (r *logDirReport) write(add func(name, format string, args ...any)) {
 	}
 	state := text.Count(r.Valid, "file") + " valid"
 	if r.Damaged > 0 {
-		state += fmt.Sprintf(", %d damaged: see kraftctl inspect verify %s", r.Damaged, text.ShellQuote(r.Directory))
+		state += fmt.Sprintf(", %d damaged; for details, run kraftctl inspect verify %s", r.Damaged, text.ShellQuote(r.Directory))
 	}
 	add("state", "%s", state)
 	for _, note := range r.Notes {

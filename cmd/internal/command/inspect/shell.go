@@ -24,11 +24,16 @@ func newInspectShell(app *cli.App) *cobra.Command {
 	var flags stateFlags
 	cmd := &cobra.Command{
 		Use:   "shell DIR|FILE [COMMAND [ARGUMENT...]]",
-		Short: "Browse the state of the cluster like directories",
-		Long: `Browse the state of the cluster like directories: ls, cd, cat, tree, find, pwd, help, history and exit, as in Kafka's metadata shell. In addition: "at POINT" goes to another
-moment, "diff POINT" compares with one, and "log PATH" lists the changes.
+		Short: "Browse the cluster metadata in an interactive shell",
+		Long: `Browse the cluster metadata as a file system. The shell supports the commands of Kafka's metadata
+shell (ls, cd, cat, tree, find, pwd, help, history and exit) and adds these:
 
-Without a COMMAND, it reads commands from standard input. On a terminal, Tab completes.`,
+  at POINT    switch to the metadata at another offset or time
+  diff POINT  compare with the metadata at another offset or time
+  log PATH    list the changes to a path
+
+Without a COMMAND argument, commands are read from standard input. On a terminal, press Tab to
+complete commands and paths.`,
 		Example: `  kraftctl inspect shell /var/lib/kafka
   kraftctl inspect shell /var/lib/kafka ls /topics/byName
   kraftctl inspect shell /var/lib/kafka --at 1295 cat '/brokers/*'

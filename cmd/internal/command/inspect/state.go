@@ -30,15 +30,19 @@ func newInspectState(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "state DIR [PATH]",
 		Aliases: []string{"tree", "cat"},
-		Short:   "Show the state of the cluster at any moment",
-		Long: `Show the state of the cluster: an overview, or what is at PATH.
+		Short:   "Show the cluster metadata at any offset or time",
+		Long: `Show an overview of the cluster metadata, or the metadata at PATH. The metadata log is replayed to
+its end, or to the offset or time that you pass with --at.
 
-PATH is one of
-  /brokers/ID  /controllers/ID  /voters/ID  /quorum  /features/NAME  /topics/byName/NAME/PARTITION  /topics/byId/ID/PARTITION
-  /configs/TYPE/NAME/KEY  /quotas/ENTITY/KEY  /users/NAME/MECHANISM  /acls/ID  /tokens/ID  /producerIds  /migration  /provenance
-"/" is everything.
+PATH is / for all metadata, or one of:
 
-Records that contradict the state, such as a change of a partition that does not exist, are reported on standard error.`,
+  /brokers/ID  /controllers/ID  /voters/ID  /quorum  /features/NAME
+  /topics/byName/NAME/PARTITION  /topics/byId/ID/PARTITION
+  /configs/TYPE/NAME/KEY  /quotas/ENTITY/KEY  /users/NAME/MECHANISM
+  /acls/ID  /tokens/ID  /producerIds  /migration  /provenance
+
+Inconsistent records, such as a change to a partition that does not exist, are reported on standard
+error.`,
 		Example: `  kraftctl inspect state /var/lib/kafka
   kraftctl inspect state /var/lib/kafka /topics/byName/orders --at 2026-01-31T12:00:00Z
   kraftctl inspect state /var/lib/kafka /brokers --output json`,
@@ -67,7 +71,7 @@ func printState(app *cli.App, img *image.Image, path string, secrets bool) error
 	root := img.Root()
 	node := root.Find(path)
 	if node == nil {
-		return cli.UsageError(fmt.Errorf("%s: there is no such path at offset %d", path, img.Provenance.Offset), nearestHint(root, path))
+		return cli.UsageError(fmt.Errorf("path %s does not exist in the metadata at offset %d", path, img.Provenance.Offset), nearestHint(root, path))
 	}
 	switch app.Output {
 	case cli.OutputText:
@@ -113,13 +117,13 @@ func nearestHint(root *image.Node, path string) string {
 	}
 	names := node.Sorted()
 	if len(names) == 0 {
-		return at + " has nothing below it"
+		return at + " has no entries"
 	}
 	const shown = 12
 	if len(names) > shown {
-		names = append(names[:shown:shown], "…")
+		names = append(names[:shown:shown], "...")
 	}
-	return at + " has " + strings.Join(names, ", ")
+	return at + " contains " + strings.Join(names, ", ")
 }
 
 // printLeaves prints a line for each leaf at or below a path.
@@ -216,7 +220,7 @@ func metadataVersionName(img *image.Image) string {
 func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if img.Provenance.Timestamp == 0 { // that of bootstrap.checkpoint
-		fmt.Fprintln(tab, "as of\tthe formatting: the node has not run")
+		fmt.Fprintln(tab, "as of\tinitial format (the node has never been started)")
 	} else {
 		fmt.Fprintf(tab, "as of\toffset %d, epoch %d, %s\n", o.Offset, o.Epoch, o.Time)
 	}
@@ -229,17 +233,22 @@ func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 		fmt.Fprintf(tab, "migration\t%s\n", o.Migration)
 	}
 	if len(o.Voters) > 0 {
-		fmt.Fprintf(tab, "voters\t%s (kraft.version %d)\n", image.Numbers(o.Voters), o.KRaft)
+		fmt.Fprintf(tab, "voters\t%s (kraft.version %d)\n", text.IDList(o.Voters), o.KRaft)
 	}
-	fmt.Fprintf(tab, "controllers\t%s\n", cmp.Or(image.Numbers(o.Controller), "none"))
+	controllers := "none"
+	if len(o.Controller) > 0 {
+		controllers = text.IDList(o.Controller)
+	}
+	fmt.Fprintf(tab, "controllers\t%s\n", controllers)
 	states := text.Each(slices.Sorted(maps.Keys(o.Brokers)), func(state string) string { return fmt.Sprintf("%d %s", o.Brokers[state], state) })
 	fmt.Fprintf(tab, "brokers\t%s\n", cmp.Or(strings.Join(states, ", "), "none"))
 	fmt.Fprintf(tab, "topics\t%d\n", o.Topics)
 	p := o.partitionCounts
 	fmt.Fprintf(tab, "partitions\t%d: %d offline, %d under-replicated, %d reassigning, %d recovering\n",
 		p.All, p.Offline, p.UnderReplicated, p.Reassigning, p.Recovering)
-	fmt.Fprintf(tab, "also\t%d configured resources, %d quota entities, %d SCRAM credentials, %d ACLs, %d delegation tokens\n",
-		o.Configs, o.Quotas, o.Users, o.ACLs, o.Tokens)
+	fmt.Fprintf(tab, "other\t%s, %s, %s, %s, %s\n",
+		text.Count(o.Configs, "configured resource"), text.Count(o.Quotas, "quota entity"),
+		text.Count(o.Users, "SCRAM credential"), text.Count(o.ACLs, "ACL"), text.Count(o.Tokens, "delegation token"))
 	return tab.Flush()
 }
 
@@ -266,9 +275,9 @@ func leaderText(img *image.Image) string {
 	l := img.Leader
 	switch {
 	case l.ID < 0:
-		return "unknown: no election since the snapshot"
+		return "unknown (no election since the snapshot)"
 	case l.Offset < 0:
-		return fmt.Sprintf("%d, epoch %d, as quorum-state says", l.ID, l.Epoch)
+		return fmt.Sprintf("node %d, epoch %d (from the quorum-state file)", l.ID, l.Epoch)
 	}
-	return fmt.Sprintf("%d, epoch %d, since offset %d", l.ID, l.Epoch, l.Offset)
+	return fmt.Sprintf("node %d, epoch %d, since offset %d", l.ID, l.Epoch, l.Offset)
 }

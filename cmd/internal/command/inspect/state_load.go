@@ -17,7 +17,7 @@ import (
 )
 
 // AtUsage is the help of --at for commands that show a state.
-const AtUsage = "the state at this `point`: after an offset, at a time (RFC 3339), or how long ago (15m); default: the end"
+const AtUsage = "use the metadata as of this `point`: an offset, an RFC 3339 time, or a duration ago (15m)"
 
 // stateFlags say which state of which cluster to look at, and as whom.
 type stateFlags struct {
@@ -36,7 +36,7 @@ func (f *stateFlags) registerAt(cmd *cobra.Command) {
 }
 
 func (f *stateFlags) registerRest(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.kafka, "kafka-version", "", "the Kafka `version` whose features count as known (default: the detected version, else the newest)")
+	cmd.Flags().StringVar(&f.kafka, "kafka-version", "", "Kafka `version` to check feature levels against (default: detected, or the newest)")
 	cmd.Flags().BoolVar(&f.secrets, "show-secrets", false, "print secrets instead of masking them")
 }
 
@@ -89,10 +89,11 @@ func (h *Chronicle) choose(logs []*metalog.Log) error {
 	}
 	best := answer.Best()
 	h.Log = best.Log
-	fmt.Fprintf(h.app.Err, "kraftctl: note: %s has %d copies of the log; this is the one that goes furthest: %s (epoch %d, end offset %d)\n",
+	fmt.Fprintf(h.app.Err, "kraftctl: note: %s contains %d metadata logs; using the most recent, %s (epoch %d, end offset %d)\n",
 		h.Path, len(logs), best.Name, best.LastEpoch, best.End)
 	if answer.Conflict != nil {
-		fmt.Fprintf(h.app.Err, "kraftctl: warning: the copies contradict each other from offset %d on, and this one may be wrong: see kraftctl inspect compare %s\n",
+		fmt.Fprintf(h.app.Err, "kraftctl: warning: the metadata logs diverged at offset %d, so the selected log may be wrong; "+
+			"run kraftctl inspect compare %s\n",
 			answer.Conflict.Offset, text.ShellQuote(h.Path))
 	}
 	return nil
@@ -112,7 +113,7 @@ func (h *Chronicle) At(point string) (img *image.Image, err error) {
 		img, err = h.Before(end)
 	}
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
-		return nil, cli.UsageError(err, fmt.Sprintf("give an offset from %d on, or a copy of the log that goes back further", unknown.Before-1))
+		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d or later, or use an older copy of the metadata log", unknown.Before-1))
 	}
 	if err != nil {
 		return nil, err
@@ -120,11 +121,12 @@ func (h *Chronicle) At(point string) (img *image.Image, err error) {
 	switch nothing := img.Provenance.Offset < 0 && img.Leader.Offset < 0; {
 	case nothing && h.Damages > 0:
 		return nil, &cli.ExitError{
-			Code: cli.ExitFindings, Err: fmt.Errorf("%s: no record in it can be read", h.Path),
-			Hint: "is it a segment or snapshot of a metadata log? 'kraftctl inspect verify' checks it",
+			Code: cli.ExitFindings, Err: fmt.Errorf("%s contains no readable records", h.Path),
+			Hint: "make sure that the file is a metadata log segment or snapshot, and check it with 'kraftctl inspect verify'",
 		}
 	case nothing:
-		return nil, cli.UsageError(fmt.Errorf("%s: it holds no records before that point", h.Path), "'kraftctl inspect ls' shows what offsets the log covers")
+		return nil, cli.UsageError(fmt.Errorf("%s contains no records before the requested offset or time", h.Path),
+			"run 'kraftctl inspect ls' to see which offsets the log covers")
 	}
 	if end == image.End && img.Leader.Offset < 0 { // the part of the log that was read does not name the active controller
 		if q := h.quorum(); q.LeaderID >= 0 && q.LeaderEpoch >= img.Provenance.Epoch {
@@ -190,7 +192,7 @@ func (h *Chronicle) Report(format string, args ...any) {
 	case n <= most:
 		fmt.Fprintf(h.app.Err, "kraftctl: "+format+"\n", args...)
 	case n == most+1:
-		fmt.Fprintln(h.app.Err, "kraftctl: … and more; 'kraftctl inspect verify --replay' lists all")
+		fmt.Fprintln(h.app.Err, "kraftctl: more problems were found; run 'kraftctl inspect verify --replay' to list them all")
 	}
 }
 

@@ -14,11 +14,12 @@ func newInspectVerify(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "verify PATH...",
 		Aliases: []string{"check", "fsck"},
-		Short:   "Check metadata logs and snapshots for damage",
-		Long: `Check the files of metadata logs for damage: every batch and record, indexes, snapshots and the small files. For each problem, show what is lost and what Kafka
-does about it when it starts.
+		Short:   "Check metadata logs and snapshots for corruption",
+		Long: `Check metadata logs for corruption. Every batch, record, index and snapshot is checked, as well as
+related files such as meta.properties and quorum-state. For each problem, the report shows which data
+is lost and what Kafka will do at startup.
 
-Exit codes: 0 no file is damaged; 1 a file is damaged.`,
+The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
 		Example: `  kraftctl inspect verify /var/lib/kafka
   kraftctl inspect verify backup.tar.gz --output json`,
 		Args: cobra.MinimumNArgs(1),
@@ -27,8 +28,8 @@ Exit codes: 0 no file is damaged; 1 a file is damaged.`,
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().BoolVar(&replay, "replay", false, "also replay the logs, to find records that contradict the state and snapshots that differ from the log")
-	cmd.Flags().BoolVarP(&quiet, "quiet", "q", false, "name only files with problems, and show no progress")
+	cmd.Flags().BoolVar(&replay, "replay", false, "also replay the log to find inconsistent records and snapshots")
+	cmd.Flags().BoolVarP(&quiet, "quiet", "q", false, "list only files with problems, and hide progress")
 	return cmd
 }
 

@@ -22,7 +22,7 @@ var views = []view{
 		columns: []string{"id:nodeId", "state", "listeners", "metadata versions", "migration ready", "incarnation"},
 	},
 	{
-		name: "voters", short: "List the voters of the quorum", rows: voterRows,
+		name: "voters", short: "List the voters of the controller quorum", rows: voterRows,
 		columns: []string{"id:nodeId", "directory:directoryId", "endpoints", "kraft versions", "leader:isLeader"},
 	},
 	{
@@ -38,11 +38,11 @@ var views = []view{
 		columns: []string{"user", "mechanism:scramMechanism", "iterations", "salt", "stored key", "server key"},
 	},
 	{
-		name: "acls", short: "List access control entries", rows: aclRows,
+		name: "acls", short: "List ACLs", rows: aclRows,
 		columns: []string{"principal", "permission", "operation", "type", "resource", "pattern", "host", "id:aclId"},
 	},
 	{
-		name: "features", short: "List finalized features and what the nodes support", rows: featureRows,
+		name: "features", short: "List finalized and supported feature levels", rows: featureRows,
 		columns: []string{"feature", "level", "metadata version", "brokers:brokerLevels", "controllers:controllerLevels"},
 	},
 	{
