@@ -249,11 +249,36 @@ func Path(text string) string {
 		return text
 	}
 	if first == "partition" && !strings.Contains(rest, "/") {
-		if i := strings.LastIndexByte(rest, '-'); i > 0 {
-			rest = rest[:i] + "/" + rest[i+1:]
+		if topic, partition, ok := SplitTopicPartition(rest); ok {
+			rest = fmt.Sprintf("%s/%d", topic, partition)
 		}
 	}
 	return strings.TrimSuffix(long+"/"+rest, "/")
+}
+
+// SplitTopicPartition parses Kafka's TOPIC-PARTITION notation, such as "orders-0". A topic
+// name can have the same form, so callers that accept both look for the topic first.
+func SplitTopicPartition(name string) (topic string, partition int32, ok bool) {
+	i := strings.LastIndexByte(name, '-')
+	if i <= 0 || strings.Contains(name, "/") {
+		return "", 0, false
+	}
+	number, err := strconv.ParseUint(name[i+1:], 10, 31)
+	if err != nil {
+		return "", 0, false
+	}
+	return name[:i], int32(number), true
+}
+
+// PartitionPath reinterprets the path of a topic whose name has the form TOPIC-PARTITION as
+// the path of that partition. It returns false for all other paths.
+func PartitionPath(path string) (string, bool) {
+	name, isTopic := strings.CutPrefix(path, "/topics/byName/")
+	topic, partition, ok := SplitTopicPartition(name)
+	if !isTopic || !ok {
+		return "", false
+	}
+	return fmt.Sprintf("/topics/byName/%s/%d", topic, partition), true
 }
 
 // Writer writes changes.

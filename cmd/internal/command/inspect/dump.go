@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -262,6 +264,7 @@ func learnTopic(t *cli.Targets, opts *dump.Options) error {
 type dumpFlags struct {
 	dump.Options
 	topic, grep, jq     string
+	partition           string
 	within              metalog.Range
 	types               []string
 	follow, uncommitted bool
@@ -277,7 +280,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.Int32("epoch", 0, "show only records written in this leader `epoch`")
 	flags.StringSliceVar(&f.types, "type", nil, "show only records of these `types`, such as topic,partition-change")
 	flags.StringVar(&f.topic, "topic", "", "show only records for this `topic` (name, ID or glob)")
-	flags.Int32("partition", 0, "show only records for this partition `number`")
+	flags.StringVar(&f.partition, "partition", "", "show only records for this `partition` (a number, or TOPIC-PARTITION)")
 	flags.Int32("broker", 0, "show only records for this broker `ID`, including its replicas")
 	flags.StringVar(&f.Filter.Group, "group", "", "show only records for this consumer or share `group`")
 	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user`")
@@ -303,6 +306,27 @@ func (f *dumpFlags) check(app *cli.App) error {
 	return nil
 }
 
+// parsePartition applies --partition, which is a number or TOPIC-PARTITION.
+func (f *dumpFlags) parsePartition() error {
+	if number, err := strconv.ParseInt(f.partition, 10, 32); err == nil {
+		f.Filter.Partition = new(int32(number))
+		return nil
+	}
+
+	topic, partition, ok := history.SplitTopicPartition(f.partition)
+	if !ok {
+		err := fmt.Errorf("invalid value %q for --partition: must be a number or TOPIC-PARTITION", f.partition)
+		return cli.UsageError(err, "for example, pass --partition 0 or --partition orders-0")
+	}
+	if f.topic != "" && f.topic != topic {
+		err := fmt.Errorf("--partition %s conflicts with --topic %s", f.partition, f.topic)
+		return cli.UsageError(err, "remove --topic, or pass only the partition number to --partition")
+	}
+	f.topic = topic
+	f.Filter.Partition = &partition
+	return nil
+}
+
 // complete takes the options from flags that are not options as they are.
 func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	err := f.check(app)
@@ -314,9 +338,14 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	if f.within != metalog.Whole() {
 		to.Range = &f.within
 	}
-	for name, number := range map[string]**int32{"epoch": &to.Epoch, "partition": &to.Partition, "broker": &to.Broker} {
+	for name, number := range map[string]**int32{"epoch": &to.Epoch, "broker": &to.Broker} {
 		if given, _ := flags.GetInt32(name); flags.Changed(name) {
 			*number = &given
+		}
+	}
+	if flags.Changed("partition") {
+		if err := f.parsePartition(); err != nil {
+			return err
 		}
 	}
 	if f.topic != "" {

@@ -37,6 +37,8 @@ PATH selects the resource and everything below it. Use a path from 'kraftctl ins
   topic/NAME  partition/TOPIC-PARTITION  broker/ID  controller/ID  voter/ID  config/TYPE/NAME
   acl/ID  user/NAME  quota/ENTITY  feature/NAME  token/ID
 
+TOPIC-PARTITION alone, such as orders-0, selects a partition unless a topic has that name.
+
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0
   kraftctl inspect history /var/lib/kafka broker 3 --from 1d
@@ -69,12 +71,17 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 		write = w.Text
 	}
 	found := 0
-	err = h.history(path, *within, func(c *changes.Change) error {
+	visit := func(c *changes.Change) error {
 		if found++; !within.Contains(c.Offset, int64(c.Timestamp)) {
 			return nil
 		}
 		return write(c)
-	})
+	}
+	err = h.history(path, *within, visit)
+	if partition, ok := changes.PartitionPath(path); ok && err == nil && found == 0 {
+		h.quiet = true // the first pass has reported any corruption
+		err = h.history(partition, *within, visit)
+	}
 	switch err := errors.Join(err, out.Close()); {
 	case err != nil:
 		return err

@@ -50,13 +50,28 @@ kafka://HOST:PORT[,HOST:PORT].`,
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.AddCommand(newInspectDump(app), newInspectLs(app), newInspectVerify(app), newInspectState(app), newInspectDiff(app),
-		newInspectShell(app))
+
+	addGroup(cmd, "Investigate an incident:", newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
+	addGroup(cmd, "Check health and risk:",
+		newInspectVerify(app), newInspectCompare(app), newInspectDisks(app), newInspectImpact(app))
+	addGroup(cmd, "Browse records and metadata:",
+		newInspectDump(app), newInspectLs(app), newInspectState(app), newInspectShell(app))
+
+	var lists []*cobra.Command
 	for i := range views {
-		cmd.AddCommand(newInspectView(app, &views[i]))
+		lists = append(lists, newInspectView(app, &views[i]))
 	}
-	cmd.AddCommand(newInspectCompare(app), newInspectTimeline(app), newInspectHistory(app), newInspectImpact(app), newInspectDisks(app))
+	addGroup(cmd, "List cluster resources:", lists...)
 	return cmd
+}
+
+// addGroup adds subcommands that the help lists under one heading.
+func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
+	parent.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		parent.AddCommand(cmd)
+	}
 }
 
 func newInspectDisks(app *cli.App) *cobra.Command {

@@ -41,6 +41,8 @@ PATH is / for all metadata, or one of:
   /configs/TYPE/NAME/KEY  /quotas/ENTITY/KEY  /users/NAME/MECHANISM
   /acls/ID  /tokens/ID  /producerIds  /migration  /provenance
 
+You can also pass a topic name or TOPIC-PARTITION, such as orders-0.
+
 Inconsistent records, such as a change to a partition that does not exist, are reported on standard
 error.`,
 		Example: `  kraftctl inspect state /var/lib/kafka
@@ -70,6 +72,10 @@ error.`,
 func printState(app *cli.App, img *image.Image, path string, secrets bool) error {
 	root := img.Root()
 	node := root.Find(path)
+	if partition, ok := changes.PartitionPath(path); ok && node == nil && root.Find(partition) != nil {
+		path = partition
+		node = root.Find(partition)
+	}
 	if node == nil {
 		return cli.UsageError(fmt.Errorf("path %s does not exist in the metadata at offset %d", path, img.Provenance.Offset), nearestHint(root, path))
 	}
