@@ -60,8 +60,8 @@ In these cases, ensure reports a conflict and writes nothing:
     the empty replica as leader, and the other replicas would delete their records.
 
 Before it formats an empty disk, ensure queries the controllers. If every controller is unreachable
-or has never had a leader, ensure assumes that the cluster is new and formats the disk, unless
---first-deployment-until has passed. Any other failure, such as a TLS or authentication error,
+or has never had a leader, ensure assumes that the cluster is new and formats the disk,
+unless --first-deployment-until has passed. Any other failure, such as a TLS or authentication error,
 stops ensure from formatting an empty disk. To format without this check, use 'kraftctl format'.
 A node that still has its data can start while the controllers are unreachable, for example after
 a power failure.
