@@ -38,11 +38,23 @@ func asking(t *testing.T, cluster, config, dir string) map[string][]string {
 		"quorum leave":        {cluster, "--node", "1", "--wait", "100ms"},
 		"quorum status":       {cluster},
 		"quorum make-dynamic": {cluster, "--yes", "--wait", "100ms"},
+		"restore":             {backupOfVoter(t, dir), filepath.Join(dir, "restored"), "--dry-run", "--resolve", "127.0.0.1:19201=" + strings.TrimPrefix(cluster, remote.Scheme)},
 		"restart":             {cluster, "--next"},
 		"ready":               {cluster},
 		"recover":             {"--continue", plan(t, dir), "-c", config, "--dry-run"},
 		"inspect timeline":    {cluster},
 	}
+}
+
+// backupOfVoter returns the path of a backup in which controller 1 has the address 127.0.0.1:19201.
+func backupOfVoter(t *testing.T, dir string) string {
+	t.Helper()
+	voter := filepath.Join("..", "..", "..", "testdata", "examples", "incident", "controller1.tar.gz")
+	name := filepath.Join(dir, "voter.tar.zst")
+	if _, code := ends(t, []string{"kraftctl", "backup", voter, "--out", name}); code != 0 {
+		t.Fatalf("backup of %s exited with %d, want 0", voter, code)
+	}
+	return name
 }
 
 // plan is the file of a plan to recover the cluster.
