@@ -300,7 +300,7 @@ func TestTheDeadReturn(t *testing.T) {
 		r.run(t, nodeCommand{id, "kafka-server-start.sh -daemon " + r.nodes[id].conf})
 	}
 	eventually(t, "it says that the dead are back", func() error {
-		if said, code := r.sh(t, next); code != 3 || !strings.Contains(string(said), "nothing has to be recovered") {
+		if said, code := r.sh(t, next); code != 3 || !strings.Contains(string(said), "recovery is no longer needed") {
 			return fmt.Errorf("exit %d", code)
 		}
 		return nil

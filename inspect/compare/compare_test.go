@@ -83,7 +83,7 @@ func TestQuorum(t *testing.T) {
 	if !r.Verdict.Complete || !r.Agree() {
 		t.Errorf("verdict %+v", r.Verdict)
 	}
-	mustSay(t, r, "Nothing that was committed is missing", "Everything before offset 493 is certainly committed", "from offset 493 on was not committed")
+	mustSay(t, r, "No committed records are missing", "All records before offset 493 are known to be committed", "from offset 493 onward were not committed")
 }
 
 func TestDeadVoters(t *testing.T) {
@@ -92,17 +92,17 @@ func TestDeadVoters(t *testing.T) {
 	if !two.Verdict.Complete || !two.Verdict.Electable {
 		t.Errorf("with two of three: %+v", two.Verdict)
 	}
-	mustSay(t, two, "whole copies of all voters but 1 are here", "knows of epoch 5, led by 1, but no copy has a record of it", "It is safe to start nodes 2 and 3")
+	mustSay(t, two, "complete copies of all voters except node 1,", "the leader of epoch 5 was node 1, but no copy contains records from that epoch", "It is safe to start nodes 2 and 3")
 	one := report(t, []*metalog.Log{nodes["controller3"], nodes["broker11"]}, compare.Options{Dead: []int32{1, 2}})
 	if one.Verdict.Complete || one.Verdict.Electable || one.Agree() {
 		t.Errorf("with one of three: %+v", one.Verdict)
 	}
-	mustSay(t, one, "Committed records may be missing: there is no whole copy of voters 1 and 2", "No leader can be elected: 1 of 3 voters survive, 2 are needed")
+	mustSay(t, one, "Committed records may be missing: there is no complete copy from voters 1 and 2", "No leader can be elected: only 1 of 3 voters survived, and a majority requires 2")
 	disk := report(t, []*metalog.Log{nodes["controller1"], nodes["controller2"], nodes["controller3"]}, compare.Options{Dead: []int32{1, 3}})
 	if !disk.Verdict.Complete || disk.Verdict.WithoutDead {
 		t.Errorf("with the disks of the dead: %+v", disk.Verdict)
 	}
-	mustSay(t, disk, "Without the copies of the dead (1 and 3) that would not be certain")
+	mustSay(t, disk, "This conclusion depends on the copies from dead nodes 1 and 3")
 }
 
 // TestSnapshotThatDoesNotFit: a real broker's snapshot has the configuration of a topic that was created and deleted while the
@@ -144,7 +144,7 @@ func TestSnapshotDoesNotNameTheLeader(t *testing.T) {
 	if r.Agree() {
 		t.Error("a node that does not start is no trouble")
 	}
-	mustSay(t, r, "Before you start node 1, move its newest snapshot away, node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
+	mustSay(t, r, "Before you start node 1, move its corrupt snapshot node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
 	r = report(t, []*metalog.Log{copyOf(broken, "active segment missing"), copyOf(broken, "active segment missing")}, compare.Options{})
 	if r.Verdict.Complete || r.Agree() {
 		t.Errorf("records are missing: %q", r.Verdict.Words)
@@ -195,7 +195,7 @@ func TestParted(t *testing.T) {
 	if got := chances(r); got[1] != copies.Cannot || got[2] != copies.Can || got[3] != copies.Can {
 		t.Errorf("chances %v", got)
 	}
-	mustSay(t, r, "node 1 diverges from node 2 at offset 2", "USER_SCRAM_CREDENTIAL_RECORD", `"salt":"(redacted)"`, "LEADER_CHANGE")
+	mustSay(t, r, "node 1 diverges from the log of node 2 at offset 2", "USER_SCRAM_CREDENTIAL_RECORD", `"salt":"(redacted)"`, "LEADER_CHANGE")
 	shown := report(t, logs, compare.Options{ShowSecrets: true})
 	mustSay(t, shown, `"salt":"c2FsdA=="`)
 }
@@ -226,7 +226,7 @@ func TestDamageAndEmptyDisk(t *testing.T) {
 	if !slices.Equal(r.Verdict.Missing, []int32{2, 3}) || r.Verdict.Complete {
 		t.Errorf("verdict %+v", r.Verdict)
 	}
-	mustSay(t, r, "node2: not whole: it is damaged at offset 2", "node3: not whole: it is empty", "votes for anybody", "the log of nodes 2 and 3 is not whole")
+	mustSay(t, r, "node2 is incomplete: the metadata log is corrupt at offset 2", "node3 is incomplete: the metadata log is empty", "would vote for any candidate", "the metadata log is incomplete on nodes 2 and 3")
 	if r.Copies[2].Relation != compare.Empty {
 		t.Errorf("the empty copy is %s", r.Copies[2].Relation)
 	}
@@ -242,7 +242,7 @@ func TestLostMajority(t *testing.T) {
 	if r.Committed.Certain != 4 || !strings.Contains(r.Committed.Why, "snapshot") {
 		t.Errorf("committed %+v", r.Committed)
 	}
-	mustSay(t, r, "Do not start the surviving voters: the log of node 2 is not whole")
+	mustSay(t, r, "Do not start the surviving voters: the metadata log is incomplete on node 2,")
 }
 
 // TestObserverAhead: a broker has a record that no voter at hand has.
@@ -253,7 +253,7 @@ func TestObserverAhead(t *testing.T) {
 	if r.Copies[2].Relation != compare.Reference || r.Copies[0].Relation != compare.Behind || r.Verdict.Trust != r.Copies[2].Name {
 		t.Errorf("the broker is %s", r.Copies[2].Relation)
 	}
-	mustSay(t, r, "node 9 is not a voter, but has offsets 2 to 2, which no voter's copy here has")
+	mustSay(t, r, "node 9, an observer, contains offsets 2 to 2, which are not in any voter's copy")
 }
 
 func TestRefusals(t *testing.T) {

@@ -109,7 +109,7 @@ func (r *Report) Agree() bool {
 }
 
 // ErrNoVoter means that a node said to be dead is none of the voters.
-var ErrNoVoter error = fault.New(fault.Usage, "--dead takes IDs of voters", "not a voter")
+var ErrNoVoter error = fault.New(fault.Usage, "pass only the IDs of voters to --dead", "not a voter")
 
 // Copies compares copies. The error is [copies.ErrForeign], [ErrNoVoter], or one of reading.
 func Copies(all []*copies.Copy, opts Options) (*Report, error) {
@@ -119,7 +119,7 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 	}
 	for _, id := range opts.Dead {
 		if !slices.Contains(a.Voters, id) {
-			return nil, fmt.Errorf("node %d: %w; the voters are %s", id, ErrNoVoter, text.IDs(a.Voters))
+			return nil, fmt.Errorf("node %d in --dead is %w (voters %s)", id, ErrNoVoter, text.IDList(a.Voters))
 		}
 	}
 	ref := a.Best()
@@ -217,28 +217,34 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		return v
 	}
 	if v.Complete && !v.WithoutDead && len(a.Dead) > 0 {
-		v.say("Without the copies of the dead (%s) that would not be certain.", text.IDs(a.Dead))
+		v.say("This conclusion depends on the copies from dead %s.", text.Nodes("node", a.Dead))
 	}
 	for _, c := range all {
 		if c.NodeID < 0 && c.End > 0 {
-			v.say("Nothing says whose copy %s is, because no meta.properties is beside it; it does not count as a voter's. Say whose it is with ID=%s.", c.Name, c.Name)
+			v.say("The node ID of %s is unknown because it has no meta.properties file, so it does not count as a "+
+				"voter's copy. Specify the node ID with ID=%s.", c.Name, c.Name)
 		}
 	}
 	if a.Conflict == nil {
-		how := "Trust %s: no copy goes further than its offset %d of epoch %d."
+		how := "Use the copy of %s. It ends at offset %d in epoch %d, and no other copy is more recent."
 		if !v.Complete {
-			how = "The best copy is that of %s, which ends at offset %d of epoch %d. Look for a whole copy of a missing voter before you rely on it."
+			how = "The most recent copy is from %s and ends at offset %d in epoch %d. " +
+				"Before you rely on it, look for a complete copy from one of the missing voters."
 		}
 		v.say(how, best.Title(), best.End-1, best.LastEpoch)
 		if c := a.Committed; c.Possible > c.Certain {
-			v.say("Offsets %d to %d may be committed; nothing after them can be, if the copies are from the same moment.", c.Certain, c.Possible-1)
+			v.say("Offsets %d to %d may be committed. Later offsets are not committed, provided that all copies were "+
+				"taken at the same time.", c.Certain, c.Possible-1)
 		} else if c.Possible >= 0 && c.Possible < best.End {
-			v.say("What %s has from offset %d on was not committed, if the copies are from the same moment: too few voters have it.", best.Title(), max(c.Possible, c.Certain))
+			v.say("The records of %s from offset %d onward were not committed because too few voters have them, "+
+				"provided that all copies were taken at the same time.", best.Title(), max(c.Possible, c.Certain))
 		}
 		for i, c := range all {
 			if at := r.Copies[i].AgreesUntil; r.Copies[i].Relation == Diverged {
-				v.say("%s diverges from %s at offset %d: it has a batch of epoch %d there, %s one of epoch %d. When both run and %s does not lead, it removes what it has from there on and takes what the leader has.",
-					c.Title(), best.Title(), at, c.EpochAt(at), best.Title(), best.EpochAt(at), c.Title())
+				v.say("The log of %s diverges from the log of %s at offset %d (epoch %d versus epoch %d). "+
+					"If both nodes run and %s is not the leader, it will truncate its log at that offset and fetch "+
+					"the leader's records.",
+					c.Title(), best.Title(), at, c.EpochAt(at), best.EpochAt(at), c.Title())
 			}
 		}
 	}

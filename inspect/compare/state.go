@@ -111,7 +111,7 @@ func (v *BatchView) records(b *metalog.Batch, secrets bool) {
 		rec := it.Record()
 		name, data, err := dump.Describe(b, rec, secrets)
 		if err != nil {
-			name = fmt.Sprintf("%s that cannot be read (%v)", name, err)
+			name = fmt.Sprintf("unreadable %s (%v)", name, err)
 		}
 		v.Records = append(v.Records, RecordView{Offset: b.Offset(rec), Type: name, Data: data})
 	}

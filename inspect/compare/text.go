@@ -23,9 +23,9 @@ func (r *Report) Text() string {
 	if r.ClusterID != "" {
 		fmt.Fprintf(out, "Cluster %s, ", r.ClusterID)
 	}
-	fmt.Fprintf(out, "voters %s", text.IDs(r.Voters))
+	fmt.Fprintf(out, "voters %s", text.IDList(r.Voters))
 	if len(r.Dead) > 0 {
-		fmt.Fprintf(out, ", dead %s", text.IDs(r.Dead))
+		fmt.Fprintf(out, ", dead voters %s", text.IDList(r.Dead))
 	}
 	fmt.Fprint(out, "\n\n")
 	r.writeCopies(out)
@@ -39,7 +39,7 @@ func (r *Report) Text() string {
 }
 
 func (r *Report) writeCopies(out io.Writer) {
-	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST TIME\tKNOWS LEADER\tVOTED\tRELATION\tCOPY")
+	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST TIME\tKNOWN LEADER\tVOTED FOR\tRELATION\tCOPY")
 	for _, c := range r.Copies {
 		node, role, leader, voted := "?", "observer", "?", "?"
 		if c.NodeID != nil {
@@ -53,7 +53,8 @@ func (r *Report) writeCopies(out io.Writer) {
 		}
 		relation := string(c.Relation)
 		if c.Relation == Diverged || c.Relation == Damaged {
-			relation += fmt.Sprintf(" at %d (lacks %s, has %d of its own)", c.AgreesUntil, text.Count(c.Lacks, "batch"), c.Extra)
+			relation += fmt.Sprintf(" at offset %d (%s missing, %d extra)",
+				c.AgreesUntil, text.Count(c.Lacks, "batch"), c.Extra)
 		}
 		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\n", node, role, copies.Span(c.StartOffset, c.EndOffset), c.LastEpoch,
 			cmp.Or(image.Time(int64(c.LastTime)), "-"), leader, voted, relation, c.Name)
@@ -63,16 +64,16 @@ func (r *Report) writeCopies(out io.Writer) {
 			fmt.Fprintf(out, "- %s: %s\n", c.Name, t)
 		}
 		for _, f := range c.Findings {
-			fmt.Fprintf(out, "- %s: not whole: %s\n", c.Name, f.Message)
+			fmt.Fprintf(out, "- %s is incomplete: %s\n", c.Name, f.MessageWithEvidence())
 		}
 	}
 }
 
 func whom(id int32) string {
 	if id < 0 {
-		return "nobody"
+		return "none"
 	}
-	return fmt.Sprint(id)
+	return fmt.Sprintf("node %d", id)
 }
 
 // writeLeaders shows who led when, according to the reference.
@@ -81,15 +82,15 @@ func (r *Report) writeLeaders(out io.Writer) {
 		if c.Name != r.Reference || len(c.Epochs) == 0 {
 			continue
 		}
-		fmt.Fprintf(out, "\nLeaders, as %s has them\n", c.Name)
+		fmt.Fprintf(out, "\nQuorum leaders according to %s\n", c.Name)
 		for i, e := range c.Epochs {
 			end := c.EndOffset
 			if i+1 < len(c.Epochs) {
 				end = c.Epochs[i+1].Start
 			}
-			leader := "leader not in the log"
+			leader := "unknown leader"
 			if e.Leader >= 0 {
-				leader = fmt.Sprint(e.Leader)
+				leader = fmt.Sprintf("node %d", e.Leader)
 			}
 			fmt.Fprintf(out, "  epoch %d: %s, offsets %s\n", e.Epoch, leader, copies.Span(e.Start, end))
 		}
@@ -102,7 +103,7 @@ func (r *Report) writeDifference(out io.Writer) {
 	if r.CommonUntil > 0 {
 		fmt.Fprintf(out, "All copies agree up to offset %d.\n", r.CommonUntil-1)
 	} else {
-		fmt.Fprint(out, "The copies have no common beginning.\n")
+		fmt.Fprint(out, "The copies have no records in common at the start of the log.\n")
 	}
 	d := r.Difference
 	if d == nil {
@@ -111,14 +112,14 @@ func (r *Report) writeDifference(out io.Writer) {
 	fmt.Fprintf(out, "First difference (%s) at offset %d:\n", d.Kind, d.Offset)
 	for _, s := range d.Sides {
 		if s.Batch == nil {
-			fmt.Fprintf(out, "  %s: no batch there\n", s.Copy)
+			fmt.Fprintf(out, "  %s: no batch at this offset\n", s.Copy)
 			continue
 		}
 		v := s.Batch
 		fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n", s.Copy, v.BaseOffset, v.LastOffset, v.LeaderEpoch,
 			image.Time(int64(v.Time)), v.Size, v.Position, v.File, v.CRC)
 		if v.Damage != "" {
-			fmt.Fprintf(out, "    damaged: %s\n", v.Damage)
+			fmt.Fprintf(out, "    corrupt: %s\n", v.Damage)
 		}
 		for _, rec := range v.Records {
 			fmt.Fprintf(out, "    %d %s %s\n", rec.Offset, rec.Type, rec.Data)
@@ -129,14 +130,15 @@ func (r *Report) writeDifference(out io.Writer) {
 func (r *Report) writeStates(out io.Writer) {
 	for _, s := range r.States {
 		if s.SameOffset {
-			fmt.Fprintf(out, "\nState of %s before offset %d, which should equal the one of %s and does not: ", s.Copy, s.Offset, r.Reference)
+			fmt.Fprintf(out, "\nThe metadata in %s before offset %d should match %s but differs: ",
+				s.Copy, s.Offset, r.Reference)
 		} else {
-			fmt.Fprintf(out, "\nState at the end of %s, compared with the end of %s: ", s.Copy, r.Reference)
+			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", s.Copy, r.Reference)
 		}
 		fmt.Fprintf(out, "%d added, %d removed, %d changed\n", s.Added, s.Removed, s.Changed)
 		for i, c := range s.Changes {
 			if i == shownChanges {
-				fmt.Fprintf(out, "  … and %d more\n", s.Added+s.Removed+s.Changed-i)
+				fmt.Fprintf(out, "  ... and %d more\n", s.Added+s.Removed+s.Changed-i)
 				break
 			}
 			fmt.Fprintf(out, "  %s\n", line(c))
@@ -160,18 +162,18 @@ func (r *Report) writeElection(out io.Writer) {
 	if len(r.Election) == 0 {
 		return
 	}
-	fmt.Fprint(out, "\nWho could win an election\n")
+	fmt.Fprint(out, "\nPossible election results\n")
 	for _, c := range r.Election {
-		why := fmt.Sprintf("votes from %s", text.IDs(c.Grants))
+		why := fmt.Sprintf("votes from %s", text.IDList(c.Grants))
 		if len(c.Refuses) > 0 {
-			why += fmt.Sprintf(", refused by %s, whose log goes further", text.IDs(c.Refuses))
+			why += fmt.Sprintf("; rejected by %s (more recent log)", text.IDList(c.Refuses))
 		}
 		if len(c.Unknown) > 0 {
-			why += fmt.Sprintf(", unknown: %s", text.IDs(c.Unknown))
+			why += fmt.Sprintf("; unknown votes from %s", text.IDList(c.Unknown))
 		}
 		if c.Dead {
 			why = "dead"
 		}
-		fmt.Fprintf(out, "  %d %s: %s\n", c.Voter, strings.ReplaceAll(string(c.Chance), "-", " "), why)
+		fmt.Fprintf(out, "  node %d %s: %s\n", c.Voter, strings.ReplaceAll(string(c.Chance), "-", " "), why)
 	}
 }

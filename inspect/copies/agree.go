@@ -202,7 +202,7 @@ func (a *Assessment) forgottenVotes() []string {
 	for _, c := range a.Ranked {
 		for _, f := range c.Findings {
 			if f.Rule == Outdated.Slug {
-				list = append(list, f.Message)
+				list = append(list, f.MessageWithEvidence())
 			}
 		}
 	}
@@ -213,11 +213,13 @@ func (a *Assessment) forgottenVotes() []string {
 func (a *Assessment) contradiction(one, other *Copy) string {
 	g := a.agree(one, other)
 	if g.Diverged && one.EpochAt(g.At) == other.EpochAt(g.At) {
-		return fmt.Sprintf("%s and %s have different records at offset %d, both of epoch %d: an epoch has one leader, who writes an offset once.",
+		return fmt.Sprintf("The logs of %s and %s have different records at offset %d in the same epoch (%d), which "+
+			"is impossible within one quorum.",
 			one.Title(), other.Title(), g.At, one.EpochAt(g.At))
 	}
 	if c := a.certain(other, one.LastEpoch); g.Diverged && c.Certain > g.At {
-		return fmt.Sprintf("What %s has up to offset %d was committed (%s), and the leader of the later epoch %d did not have it.", other.Title(), c.Certain-1, c.Why, one.LastEpoch)
+		return fmt.Sprintf("The log of %s is committed up to offset %d (%s), but the leader of the later epoch %d "+
+			"did not have all of those records.", other.Title(), c.Certain-1, c.Why, one.LastEpoch)
 	}
 	return ""
 }
@@ -238,14 +240,18 @@ func (a *Assessment) history(of *Copy, from int64) History {
 
 // Words say what happened and what to do.
 func (x *Conflict) Words() []string {
-	words := []string{fmt.Sprintf("TRUST NONE OF THESE COPIES BLINDLY: from offset %d on there are %d histories, and more than one may have been committed.", x.Offset, len(x.Histories))}
+	words := []string{fmt.Sprintf("SPLIT BRAIN: the logs diverge at offset %d into %d branches, and more than one "+
+		"branch may contain committed records.", x.Offset, len(x.Histories))}
 	for _, h := range x.Histories {
 		who := "copy " + text.And(h.Copies)
 		if len(h.Nodes) == len(h.Copies) {
 			who = text.Nodes("node", h.Nodes)
 		}
-		words = append(words, fmt.Sprintf("One is on %s: offsets %d to %d, up to epoch %d, last written %s.", who, x.Offset, h.End-1, h.LastEpoch, image.Time(int64(h.LastTime))))
+		words = append(words, fmt.Sprintf("The branch on %s has offsets %d to %d, ends in epoch %d, and was last "+
+			"written %s.", who, x.Offset, h.End-1, h.LastEpoch, image.Time(int64(h.LastTime))))
 	}
 	words = append(words, x.Proofs...)
-	return append(words, "Do not start these nodes together: the history that wins an election silently deletes the other. Stop them all, keep a copy of each directory, and compare what both have (kraftctl inspect diff) before you choose one with 'kraftctl recover --copy'.")
+	return append(words, "Do not start these nodes together. The branch that wins the election will silently "+
+		"overwrite the others. Stop all nodes, back up each log directory, and compare the branches with 'kraftctl "+
+		"inspect diff'. Then select one with 'kraftctl recover --copy'.")
 }

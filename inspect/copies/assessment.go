@@ -84,7 +84,8 @@ func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 }
 
 // ErrForeign is returned for copies of different clusters.
-var ErrForeign error = fault.New(fault.Usage, "give copies of one cluster", "the copies belong to different clusters")
+var ErrForeign error = fault.New(fault.Usage, "pass only copies from the same cluster",
+	"the copies belong to different clusters")
 
 // Assess compares copies that were read together. dead are the nodes that will not run again; what their copies hold counts all the
 // same, and those that do not vote decide nothing. The error is [ErrForeign].
@@ -263,7 +264,7 @@ func (a *Assessment) undisputed(c *Copy) int64 {
 // Words answer whether every committed record is in the best copy, and why. Both compare and recover print them.
 func (a *Assessment) Words() []string {
 	if len(a.Voters) == 0 {
-		return []string{"No copy names the voters, so it is unknown what is committed."}
+		return []string{"None of the copies lists the voters, so it is unknown which records are committed."}
 	}
 	if a.Conflict != nil {
 		return a.Conflict.Words()
@@ -273,32 +274,44 @@ func (a *Assessment) Words() []string {
 	n, best := len(a.Voters), a.Best()
 	switch {
 	case a.Complete && n == 1:
-		say("Nothing that was committed is missing: the whole copy of the only voter is here, if it is what the node had when it stopped.")
+		say("No committed records are missing: the only voter's copy is complete. " +
+			"This assumes that the copy has not changed since the node stopped.")
 	case a.Complete && len(a.Missing) == 0:
-		say("Nothing that was committed is missing: whole copies of all %d voters are here, if each is what the node had when it stopped.", n)
+		say("No committed records are missing: the copies of all %d voters are complete. "+
+			"This assumes that no copy has changed since its node stopped.", n)
 	case a.Complete:
-		say("Nothing that was committed is missing: whole copies of all voters but %s are here, and whatever was committed, %d of %d voters had it. That holds if each copy is what the node had when it stopped.",
-			text.IDs(a.Missing), a.Majority, n)
+		say("No committed records are missing: there are complete copies of all voters except %s, and every "+
+			"committed record is on at least %d of %d voters. This assumes that no copy has changed since its node "+
+			"stopped.",
+			text.Nodes("node", a.Missing), a.Majority, n)
 	case a.unseenVote() != "":
-		say("Committed records may be missing: %s. Another leader may have been elected with that vote, and copies without a common offset do not show whether they are the same.", a.unseenVote())
+		say("Committed records may be missing: %s. That vote may have elected another leader, and copies that have "+
+			"no offsets in common cannot be checked for divergence.", a.unseenVote())
 	case !a.enough(a.Voters, a.Missing):
-		say("Committed records may be missing: there is no whole copy of %s, and %s.", text.Nodes("voter", a.Missing), a.sayEnough(a.Voters, a.Missing))
+		say("Committed records may be missing: there is no complete copy from %s, and %s.",
+			text.Nodes("voter", a.Missing), a.sayEnough(a.Voters, a.Missing))
 	case len(a.Earlier) > 0 && !a.enough(a.Earlier, a.EarlierMissing):
-		say("Committed records may be missing: the last change of the voters may not have been committed, so the voters before it, %s, count as well. There is no whole copy of %s, and %s.",
-			text.IDs(a.Earlier), text.Nodes("voter", a.EarlierMissing), a.sayEnough(a.Earlier, a.EarlierMissing))
+		say("Committed records may be missing. The last voter change may not have been committed, so the previous "+
+			"voters %s also count. There is no complete copy from %s, and %s.",
+			text.IDList(a.Earlier), text.Nodes("voter", a.EarlierMissing), a.sayEnough(a.Earlier, a.EarlierMissing))
 	case a.Committed.Certain > best.End:
-		say("Committed records are missing: everything before offset %d was committed (%s), and the best copy ends before offset %d.", a.Committed.Certain, a.Committed.Why, best.End)
+		say("Committed records are missing: all records before offset %d were committed (%s), but the most recent "+
+			"copy ends before offset %d.", a.Committed.Certain, a.Committed.Why, best.End)
 	default:
-		say("Committed records may be missing: it is unclear whether the copy of %s goes furthest, because its quorum-state does not know its last epoch.", best.Title())
+		say("Committed records may be missing: the copy of %s may not be the most recent, because its quorum-state "+
+			"file does not confirm the last epoch in its log.", best.Title())
 	}
 	words = append(append(words, a.sayOverruled()...), a.sayLost()...)
 	if end := a.votersEnd(); end < best.End && !slices.Contains(a.Voters, best.NodeID) {
-		say("%s is not a voter, but has offsets %d to %d, which no voter's copy here has. They came from a leader whose copy is not here, or that lost them.", best.Title(), end, best.End-1)
+		say("The log of %s, an observer, contains offsets %d to %d, which are not in any voter's copy. "+
+			"They came from a leader whose copy was not provided or that has since lost them.",
+			best.Title(), end, best.End-1)
 	}
 	if c := a.Committed; c.Certain > 0 {
-		say("Everything before offset %d is certainly committed: %s.", c.Certain, c.Why)
+		say("All records before offset %d are known to be committed: %s.", c.Certain, c.Why)
 	} else {
-		say("No copy proves which records were committed. A snapshot would, or copies of %d voters with the same records.", a.Majority)
+		say("The copies do not show which records were committed. "+
+			"That requires a snapshot, or copies from %d voters that contain the same records.", a.Majority)
 	}
 	if unseen := a.sayUnseen(); unseen != "" {
 		words = append(words, unseen)
@@ -312,7 +325,7 @@ func Span(start, end int64) string {
 	case end <= 0:
 		return "none"
 	case end <= start:
-		return fmt.Sprintf("snapshot at %d", end)
+		return fmt.Sprintf("snapshot at offset %d", end)
 	}
 	return fmt.Sprintf("%d-%d", start, end-1)
 }
@@ -348,7 +361,8 @@ func (a *Assessment) sayUnseen() string {
 		switch {
 		case q == nil || q.LeaderEpoch != epoch:
 		case q.LeaderID >= 0:
-			return fmt.Sprintf("%s knows of epoch %d, led by %d, but no copy has a record of it: what was written in that epoch is missing here.", c.Title(), epoch, q.LeaderID)
+			return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no copy contains records "+
+				"from that epoch. Any records written in it are missing.", c.Title(), epoch, q.LeaderID)
 		case q.VotedID == c.NodeID && c.NodeID >= 0:
 			stood = c
 		case hearer == nil:
@@ -357,9 +371,12 @@ func (a *Assessment) sayUnseen() string {
 	}
 	switch {
 	case stood != nil:
-		return fmt.Sprintf("%s was a candidate in epoch %d, and no copy has a record of that epoch. That alone is no sign of a loss: before Kafka 4.0, a node without a majority starts a new epoch about once a second.", stood.Title(), epoch)
+		return fmt.Sprintf("No copy contains records from epoch %[2]d, in which %[1]s was a candidate. "+
+			"This alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch "+
+			"about once per second.", stood.Title(), epoch)
 	case hearer != nil:
-		return fmt.Sprintf("%s knows of epoch %d, but not who led it, and no copy has a record of it: if anything was written in that epoch, it is missing here.", hearer.Title(), epoch)
+		return fmt.Sprintf("No copy contains records from epoch %[2]d, which %[1]s has seen without learning its "+
+			"leader. Any records written in that epoch are missing.", hearer.Title(), epoch)
 	}
 	return ""
 }
@@ -369,11 +386,12 @@ func (a *Assessment) sayEnough(list, missing []int32) string {
 	n := len(list)
 	switch {
 	case n == 1:
-		return "it commits alone"
+		return "a single voter commits records on its own"
 	case len(missing) <= n/2:
-		return fmt.Sprintf("half of %d voters can add or remove a voter without the others, and then commit with the new voters", n)
+		return fmt.Sprintf("half of %d voters can add or remove a voter on their own and then commit records with "+
+			"the new voter set", n)
 	}
-	return fmt.Sprintf("%d of %d voters are enough to commit", n/2+1, n)
+	return fmt.Sprintf("%d of %d voters are enough to commit records", n/2+1, n)
 }
 
 // sayOverruled names the copies that prove that something else was committed than what the best copy has.
@@ -382,7 +400,9 @@ func (a *Assessment) sayOverruled() []string {
 	best := a.Best()
 	for _, c := range a.Histories()[1:] {
 		if g, proof := a.agree(best, c), a.certain(c, math.MaxInt32); g.Diverged && proof.Certain > g.At {
-			list = append(list, fmt.Sprintf("Committed records are missing in the copy of %s, although it goes furthest: what %s has up to offset %d was committed (%s), and %s has other records from offset %d on. Compare both (kraftctl inspect diff) before you choose one with 'kraftctl recover --copy'.",
+			list = append(list, fmt.Sprintf("The copy of %s is the most recent but lacks committed records. "+
+				"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset "+
+				"%d. Compare the copies with 'kraftctl inspect diff', then select one with 'kraftctl recover --copy'.",
 				best.Title(), c.Title(), proof.Certain-1, proof.Why, best.Title(), g.At))
 		}
 	}
@@ -397,12 +417,14 @@ func (a *Assessment) sayLost() []string {
 			continue
 		}
 		b := c.Tail
-		one := fmt.Sprintf("Records are lost: %s had offsets up to %d, and the best copy ends at offset %d.", c.Title(), b.Until-1, a.Best().End-1)
+		one := fmt.Sprintf("Records are lost: %s had records up to offset %d, but the most recent usable copy ends "+
+			"at offset %d.", c.Title(), b.Until-1, a.Best().End-1)
 		if len(b.Created) > 0 {
-			one += fmt.Sprintf(" Among them is the creation of %s.", topics(b.Created))
+			one += fmt.Sprintf(" The lost records include the creation of %s.", topics(b.Created))
 		}
 		if len(b.Topics) > 0 {
-			one += fmt.Sprintf(" What can still be read there is about %s ('kraftctl inspect dump --from %d' lists it).", topics(b.Topics), a.Best().End)
+			one += fmt.Sprintf(" The lost records that are still readable affect %s. "+
+				"To list them, run 'kraftctl inspect dump --from %d'.", topics(b.Topics), a.Best().End)
 		}
 		list = append(list, one)
 	}
@@ -414,24 +436,32 @@ func (a *Assessment) SayStart() string {
 	n := len(a.Voters)
 	switch {
 	case a.Conflict != nil:
-		return "None of the surviving voters can be started safely: more than one history may have been committed."
+		return "Do not start the surviving voters. Their logs have diverged, and more than one branch may contain " +
+			"committed records."
 	case len(a.Surviving) < a.Majority:
-		return fmt.Sprintf("No leader can be elected: %d of %s survive, %d are needed.", len(a.Surviving), text.Count(n, "voter"), a.Majority)
+		return fmt.Sprintf("No leader can be elected: only %d of %s survived, and a majority requires %d.",
+			len(a.Surviving), text.Count(n, "voter"), a.Majority)
 	case len(a.Start) == 0 && len(a.Surviving)-len(a.Hold) >= a.Majority:
-		return fmt.Sprintf("Do not start the surviving voters: %s. The new leader may lack committed records, and the others would then delete theirs.", a.unseenVote())
+		return fmt.Sprintf("Do not start the surviving voters: %s. They could elect a leader that lacks committed "+
+			"records, and the followers would then delete those records.", a.unseenVote())
 	case len(a.Start) == 0:
-		return fmt.Sprintf("Do not start the surviving voters: the log of %s is not whole, and %d whole ones are needed. The new leader may lack committed records, and the others would then delete theirs.",
+		return fmt.Sprintf("Do not start the surviving voters: the metadata log is incomplete on %s, and a safe "+
+			"election requires %d complete logs. They could elect a leader that lacks committed records, and the "+
+			"followers would then delete those records.",
 			text.Nodes("node", a.Hold), a.Majority)
 	}
-	words := fmt.Sprintf("It is safe to start %s: whoever of them is elected has every committed record.", text.Nodes("node", a.Start))
+	words := fmt.Sprintf("It is safe to start %s. Whichever node is elected leader will have every committed record.",
+		text.Nodes("node", a.Start))
 	if len(a.Start) == 1 {
-		words = fmt.Sprintf("It is safe to start %s: it has every committed record.", text.Nodes("node", a.Start))
+		words = fmt.Sprintf("It is safe to start %s, which has every committed record.", text.Nodes("node", a.Start))
 	}
 	if len(a.Hold) > 0 {
-		words = fmt.Sprintf("Start %s first: whoever of them is elected has every committed record. Start %s only after that.", text.Nodes("node", a.Start), text.Nodes("node", a.Hold))
+		words = fmt.Sprintf("Start %s first, so that the elected leader has every committed record. "+
+			"Start %s only after a leader is elected.", text.Nodes("node", a.Start), text.Nodes("node", a.Hold))
 	}
 	if unseen := without(a.Start, a.Has); len(unseen) > 0 {
-		words += fmt.Sprintf(" That holds if the log of %s, of which no copy is here, is whole.", text.Nodes("node", unseen))
+		words += fmt.Sprintf(" This assumes that the metadata log is complete on %s, for which no copy was provided.",
+			text.Nodes("node", unseen))
 	}
 	return strings.Join(append([]string{words}, a.SayBroken()...), " ")
 }
@@ -442,7 +472,8 @@ func (a *Assessment) SayBroken() []string {
 	copies := a.voterCopies()
 	for _, id := range a.Start {
 		if c := copies[id]; c != nil && c.broken.Offset > 0 {
-			list = append(list, fmt.Sprintf("Before you start node %d, move its newest snapshot away, %s: it is damaged, and the log has what was in it.", id, c.Log.Path(c.broken.Base)))
+			list = append(list, fmt.Sprintf("Before you start node %d, move its corrupt snapshot %s out of the log "+
+				"directory. The log segments contain the same metadata.", id, c.Log.Path(c.broken.Base)))
 		}
 	}
 	return list

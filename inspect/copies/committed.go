@@ -20,7 +20,7 @@ type Committed struct {
 }
 
 // noEvidence is why nothing is certain.
-const noEvidence = "nothing in these copies proves how far committing got"
+const noEvidence = "the copies do not show which records were committed"
 
 // findCommitted weighs the evidence for the history of the best copy. What another history proves counts as far as the two agree.
 func (a *Assessment) findCommitted() {
@@ -61,7 +61,8 @@ func (a *Assessment) certain(ref *Copy, before int32) Committed {
 		until := a.agree(ref, one).Until
 		if end := one.snapshotEnd(); end > c.Certain && until >= end && (before == math.MaxInt32 || one.Quorum != nil && one.CurrentEpoch() < before) {
 			c.Certain = end
-			c.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots are made of committed records only", one.Title(), one.Prefix.Snapshots[0].Base)
+			c.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots contain only committed records",
+				one.Title(), one.Prefix.Snapshots[0].Base)
 		}
 		if voters[one.NodeID] == one && one.Prefix != nil && !one.has(Unconfirmed) {
 			holds[one.NodeID] = until
@@ -92,9 +93,10 @@ func (a *Assessment) certain(ref *Copy, before int32) Committed {
 			}
 		}
 		if len(took) >= a.Majority {
-			c.Certain, c.Why = end, fmt.Sprintf("%s, the only voter, has it", text.IDs(took))
+			c.Certain, c.Why = end, fmt.Sprintf("the only voter, %s, wrote those records", text.Nodes("node", took))
 			if len(a.Voters) > 1 {
-				c.Why = fmt.Sprintf("%s, %d of %s, have it all, and had it while epoch %d lasted", text.IDs(took), len(took), text.Count(len(a.Voters), "voter"), epoch)
+				c.Why = fmt.Sprintf("%s, a majority of the %s, replicated those records in epoch %d",
+					text.Nodes("node", took), text.Count(len(a.Voters), "voter"), epoch)
 			}
 			break
 		}

@@ -11,20 +11,34 @@ import (
 
 // The reasons why a copy may lack something that its node once had.
 var (
-	Empty = rule("copy-empty", "The copy has no records, as after formatting a new disk.",
-		"An empty voter votes for anybody, so a leader can win that lacks committed records.", "Start it only beside a majority of whole copies.")
-	Damaged = rule("copy-damaged", "The log is damaged behind its valid part, or has no valid part.",
-		"Kafka truncates the log there when it starts, and does not read what follows.", "Look for a whole copy of the same node, or let the node fetch the log from a leader.")
-	Truncated = rule("copy-truncated", "The log ends within a batch.",
-		"The batch may have been committed.", "Compare with the copies of other voters.")
-	Backup = rule("copy-backup", "The copy is a backup or an earlier state.",
-		"The node may have written more since.", "If the disk of the node can be read, use that as well.")
-	Replaced = rule("copy-replaced", "The log names another directory of the node as the voter.",
-		"This disk came in its place, and may lack what the other had.", "Look for the old disk.")
-	Unconfirmed = rule("copy-epoch-unconfirmed", "The log ends in an epoch that the quorum-state of its node does not know.",
-		"A node writes quorum-state first. So that file is older than the log, or the epoch is damaged: no checksum covers it.", "Do not trust the epoch. Compare with the copies of other voters.")
-	Outdated = rule("copy-outdated", "Another copy proves that the node knew a later epoch than this copy has.",
-		"A voter that forgot its vote can vote twice in an epoch, and then two histories can be committed.", "Use a newer copy of the node. Do not start it from this one beside the others.")
+	Empty = rule("copy-empty", "A copy of the metadata log contains no records, as on a newly formatted disk.",
+		"A voter with an empty log votes for any candidate, so a controller that lacks committed records can be "+
+			"elected leader.", "Start this node only after a majority of voters with complete logs is running.")
+	Damaged = rule("copy-damaged", "A copy of the metadata log is corrupt, either from the start or after some valid "+
+		"records.",
+		"On startup, Kafka truncates the log at the first corrupt batch and ignores all later records.",
+		"Use a complete copy from the same node, or let the node fetch the metadata log from the quorum leader.")
+	Truncated = rule("copy-truncated", "A copy of the metadata log ends in the middle of a record batch.",
+		"The truncated batch may have been committed.",
+		"Compare this copy with those of the other voters by running 'kraftctl inspect compare'.")
+	Backup = rule("copy-backup", "A copy of the metadata log is a backup or an earlier point in the log, not the "+
+		"node's final state.",
+		"The node may have written more metadata records after the copy was taken.",
+		"If the node's disk is readable, pass its log directory as well.")
+	Replaced = rule("copy-replaced", "The directory ID of a copy differs from the directory ID that the voter set "+
+		"lists for the node.",
+		"This disk replaced the voter's original disk and may lack records that the original had.",
+		"Find the voter's original disk and use its metadata log.")
+	Unconfirmed = rule("copy-epoch-unconfirmed",
+		"A copy of the metadata log ends in a later epoch than the node's quorum-state file records.",
+		"Kafka updates quorum-state before it writes to the log. "+
+			"Either that file is stale, or the epoch in the log is corrupt (batch checksums do not cover the epoch).",
+		"Do not rely on the last epoch of this copy. Compare it with the other voters' copies by running "+
+			"'kraftctl inspect compare'.")
+	Outdated = rule("copy-outdated", "A copy of the metadata log is stale: another node's log shows that this node "+
+		"had reached a later epoch or offset.",
+		"A voter that has lost the record of its vote can vote twice in one epoch, which can cause a split brain.",
+		"Use a more recent copy from this node. Do not start the node from the stale copy alongside the other voters.")
 )
 
 func rule(slug, what, why, fix string) *finding.Rule {
@@ -42,23 +56,30 @@ func (c *Copy) report(r *finding.Rule, format string, args ...any) {
 	c.Findings = append(c.Findings, r.At(finding.Place{File: c.Name}, format, args...))
 }
 
+// addEvidence adds a line of evidence to the finding that was reported last.
+func (c *Copy) addEvidence(format string, args ...any) {
+	last := &c.Findings[len(c.Findings)-1]
+	*last = last.WithEvidence(fmt.Sprintf(format, args...))
+}
+
 // checkCopies says of each copy why it does not count as whole.
 func (a *Assessment) checkCopies() {
 	votes := a.votes()
 	for _, c := range a.Ranked {
 		c.Findings = []finding.Finding{}
 		if c.broken.Offset > c.End {
-			c.report(Damaged, "its newest snapshot, %s, is damaged, and its log does not have what was in it", c.broken.Base)
+			c.report(Damaged, "the latest snapshot is corrupt, and the log segments cannot replace it")
+			c.addEvidence("snapshot %s", c.broken.Base)
 		}
 		switch {
 		case c.Prefix != nil && c.End > 0:
 			a.checkLog(c)
 		case c.Damage != nil:
-			c.report(Damaged, "it is damaged so early that no node can start from it")
+			c.report(Damaged, "the metadata log is corrupt from the start, so no node can start from it")
 		case c.End > 0:
-			c.report(Damaged, "it begins at offset %d, and no snapshot has what was before: no node can start from it", c.Start)
+			c.report(Damaged, "the metadata log starts at offset %d, but no snapshot covers the earlier records", c.Start)
 		case !c.has(Damaged):
-			c.report(Empty, "it is empty, as after formatting: such a voter votes for anybody")
+			c.report(Empty, "the metadata log is empty, so this node would vote for any candidate")
 		}
 		c.findForgotten(votes)
 		a.findShorter(c)
@@ -75,11 +96,15 @@ func (a *Assessment) findShorter(c *Copy) {
 			switch {
 			case proof.node != c.NodeID || c.has(Outdated):
 			case c.Quorum != nil && c.CurrentEpoch() < proof.epoch && other.Quorum != nil && other.Quorum.LeaderEpoch >= proof.epoch:
-				c.report(Outdated, "node %d had heard of epoch %d when it registered, as offset %d in the log of %s proves, and this copy knows of epoch %d only: the directory was put back to an older state",
-					c.NodeID, proof.epoch, proof.offset, other.Title(), c.CurrentEpoch())
+				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
+				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but this copy has only reached "+
+					"epoch %d",
+					proof.offset, other.Title(), c.NodeID, proof.epoch, c.CurrentEpoch())
 			case proof.upTo >= c.reached:
-				c.report(Outdated, "node %d had read up to offset %d, as offset %d in the log of %s proves, and this copy ends before offset %d: the directory was put back to an older state",
-					c.NodeID, proof.upTo, proof.offset, other.Title(), c.reached)
+				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
+				c.addEvidence("offset %d in the log of %s shows that node %d had read up to offset %d, but this copy ends before "+
+					"offset %d",
+					proof.offset, other.Title(), c.NodeID, proof.upTo, c.reached)
 			}
 		}
 	}
@@ -88,26 +113,34 @@ func (a *Assessment) findShorter(c *Copy) {
 func (a *Assessment) checkLog(c *Copy) {
 	switch {
 	case c.Tail != nil:
-		c.report(Damaged, "%s", c.sayTail())
+		c.report(Damaged, "the metadata log is corrupt at offset %d", c.End)
+		c.addEvidence("%s", c.sayTail())
 	case c.Prefix.Truncated:
-		c.report(Truncated, "what follows offset %d cannot be read: a batch that was being written when the node died, or a damaged one. It may have been committed", c.End-1)
+		c.report(Truncated, "the batch after offset %d is truncated or corrupt, and it may have been committed", c.End-1)
 	case c.missing != nil:
-		c.report(Damaged, "metadata records after offset %d may be lost: %v", c.End-1, c.missing)
+		c.report(Damaged, "metadata records after offset %d may be lost", c.End-1)
+		c.addEvidence("%v", c.missing)
 	}
 	if d := c.Damage; d != nil && d.Kind == metalog.Overlap && !c.has(Damaged) {
-		c.report(Damaged, "two batches claim the same offset (%v): one of the offsets is damaged, and where the log ends is not known", d)
+		c.report(Damaged, "the end of the metadata log is unknown because two batches have the same offset")
+		c.addEvidence("%v", d)
 	}
 	if q := c.Quorum; q != nil && q.LeaderEpoch < c.LastEpoch {
-		c.report(Unconfirmed, "its log ends in epoch %d, and its quorum-state has heard of epoch %d only: that file is older than the log, or the epoch is damaged", c.LastEpoch, q.LeaderEpoch)
+		c.report(Unconfirmed, "the log ends in epoch %d, but quorum-state has epoch %d", c.LastEpoch, q.LeaderEpoch)
+		c.addEvidence("either quorum-state is stale or the epoch in the log is corrupt")
 	}
 	if other, at := a.otherEpoch(c); other != nil {
-		c.report(Unconfirmed, "its batch at offset %d has epoch %d, and %s has the same batch in epoch %d: the later epoch is damaged", at, c.EpochAt(at), other.Title(), other.EpochAt(at))
+		c.report(Unconfirmed, "the epoch of the batch at offset %d is corrupt", at)
+		c.addEvidence("this copy has epoch %d, but %s has the same batch in epoch %d",
+			c.EpochAt(at), other.Title(), other.EpochAt(at))
 	}
 	if c.Backup {
-		c.report(Backup, "it is a backup, or an earlier state: what the node wrote afterwards is not in it. If the node's disk can be read, give that as well")
+		c.report(Backup, "the copy is a backup or an earlier state, so it lacks any records that the node wrote later")
+		c.addEvidence("if the node's disk is readable, pass its log directory as well")
 	}
 	if dir := a.Best().directoryOf(c.NodeID); dir != "" && c.DirectoryID != "" && dir != c.DirectoryID {
-		c.report(Replaced, "its directory ID is %s, and voter %d is the directory %s: this disk replaced the one that votes", c.DirectoryID, c.NodeID, dir)
+		c.report(Replaced, "this disk replaced the original disk of voter %d", c.NodeID)
+		c.addEvidence("its directory ID is %s, but the voter set lists %s", c.DirectoryID, dir)
 	}
 }
 
@@ -122,10 +155,10 @@ func (a *Assessment) otherEpoch(c *Copy) (*Copy, int64) {
 }
 
 func (c *Copy) sayTail() string {
-	words := fmt.Sprintf("it is damaged at offset %d and continues after that, to offset %d, with %s that a node no longer reads",
+	words := fmt.Sprintf("Kafka cannot read %[3]s between offset %[1]d and offset %[2]d",
 		c.End, c.Tail.Until-1, text.Count(c.Tail.Records, "record"))
 	if len(c.Tail.Topics) > 0 {
-		words += " about " + topics(c.Tail.Topics)
+		words += ", which affect " + topics(c.Tail.Topics)
 	}
 	return words
 }
@@ -192,10 +225,14 @@ func (c *Copy) findForgotten(votes []vote) {
 	}
 	switch {
 	case last != nil:
-		c.report(Outdated, "node %d has forgotten a vote: it voted in epoch %d, as offset %d in the log of %s proves, and this copy knows of epoch %d only. The copy was made earlier, or the directory was put back to an older state",
-			c.NodeID, last.epoch, last.offset, last.in.Title(), c.CurrentEpoch())
+		c.report(Outdated, "node %d has lost the record of its vote in epoch %d because its copy is stale or was rolled back",
+			c.NodeID, last.epoch)
+		c.addEvidence("offset %d in the log of %s records the vote, but this copy has only reached epoch %d",
+			last.offset, last.in.Title(), c.CurrentEpoch())
 	case possible != nil:
-		c.report(Outdated, "node %d may have forgotten a vote: offset %d in the log of %s proves one, in an epoch that is damaged or later than that of its quorum-state, and this copy knows of epoch %d only",
-			c.NodeID, possible.offset, possible.in.Title(), c.CurrentEpoch())
+		c.report(Outdated, "node %d may have lost the record of a vote", c.NodeID)
+		c.addEvidence("offset %d in the log of %s records a vote in an epoch that is corrupt or later than that node's "+
+			"quorum-state, but this copy has only reached epoch %d",
+			possible.offset, possible.in.Title(), c.CurrentEpoch())
 	}
 }

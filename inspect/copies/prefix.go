@@ -121,7 +121,8 @@ func (c *Copy) readSnapshots() (valid []metalog.Name, sets map[metalog.Name][]vo
 		if !whole {
 			c.broken = s
 			c.Damages++
-			c.Notes = append(c.Notes, "damage: "+c.Log.Path(s.Base)+": the snapshot cannot be read from header to footer, so that it proves nothing")
+			c.Notes = append(c.Notes, "damage: "+c.Log.Path(s.Base)+": the snapshot is incomplete or corrupt and was "+
+				"ignored")
 			continue
 		}
 		valid, sets[s] = append(valid, s), set

@@ -98,7 +98,7 @@ func recoverFrom(t *testing.T, rt *rapid.T, q *raft.Quorum) string {
 		return "hidden voter"
 	case errors.As(err, &refusal):
 		says := report != nil && len(report.Verdict.Start) > 0
-		starts := strings.Contains(err.Error(), "would split the cluster")
+		starts := strings.Contains(err.Error(), "would cause a split brain")
 		if starts && !says || says && strings.Contains(err.Error(), "do not start them") {
 			rt.Fatalf("recover says %q, compare %q", err, report.Verdict.Words)
 		}

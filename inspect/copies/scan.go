@@ -129,7 +129,8 @@ func (s *scan) read(c *Copy) error {
 // damaged notes a damaged place. The end of a log that is being written, or was when the node died, is no damage.
 func (c *Copy) damaged(d *metalog.Damage) {
 	if d.Tail {
-		c.Notes = append(c.Notes, fmt.Sprintf("note: %v: still being written, or cut off when the node died", d))
+		c.Notes = append(c.Notes, fmt.Sprintf("note: %v (the batch is still being written, or was truncated when the "+
+			"node crashed)", d))
 		return
 	}
 	if c.Damage == nil && d.Kind != metalog.ZeroTail {

@@ -93,11 +93,14 @@ func readManifest(fsys fs.FS, shown string) (*Manifest, error) {
 	}
 	switch {
 	case err != nil || m.Format == 0:
-		return nil, fault.New(fault.Usage, "give a file that kraftctl backup or kraftctl inspect bundle wrote", "%s: this is not a kraftctl archive: it has no valid %s", shown, ManifestName)
+		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup' or 'kraftctl inspect bundle'",
+			"%s: not a kraftctl archive (%s is missing or invalid)", shown, ManifestName)
 	case m.Format > Format:
-		return nil, fault.New(fault.Usage, "use a newer kraftctl", "%s: the archive has format %d, and this kraftctl knows formats up to %d", shown, m.Format, Format)
+		return nil, fault.New(fault.Usage, "upgrade kraftctl",
+			"%s: the archive uses format %d, but this version of kraftctl supports only formats up to %d",
+			shown, m.Format, Format)
 	case m.digest() != m.Digest:
-		return nil, changed(shown, "%s does not fit its own digest", ManifestName)
+		return nil, changed(shown, "%s does not match its digest", ManifestName)
 	}
 	return &m, nil
 }
@@ -132,8 +135,9 @@ func (a *Archive) Expect(digest string) error {
 	if digest == "" || digest == a.Manifest.Digest {
 		return nil
 	}
-	return fault.New(fault.Usage, "find out which file is meant; kraftctl backup ls shows the digest of each, and what is in it",
-		"%s: its digest is %s, not %s: it is another archive", a.Shown, a.Manifest.Digest, digest)
+	return fault.New(fault.Usage, "check that this is the correct file; 'kraftctl backup ls' shows the digest and "+
+		"contents of each archive",
+		"%s: the archive has digest %s, but --digest expects %s", a.Shown, a.Manifest.Digest, digest)
 }
 
 // Verify checks the files of an archive against its manifest, and that against its digest.
@@ -157,7 +161,7 @@ func Verify(fsys fs.FS, shown string) (*Manifest, error) {
 		}
 		_, got, err := stage.Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(name) })
 		if err == nil && (!ok || got != want) {
-			return changed(shown, "%s is not the file that was packed", name)
+			return changed(shown, "%s does not match its checksum", name)
 		}
 		return err
 	})
@@ -171,7 +175,8 @@ func Verify(fsys fs.FS, shown string) (*Manifest, error) {
 }
 
 func changed(shown, format string, args ...any) error {
-	return fault.New(fault.Usage, "do not use it; take another copy", shown+": the archive was changed after it was written: "+format, args...)
+	return fault.New(fault.Usage, "do not use this archive; use another copy",
+		shown+": the archive was modified after it was created: "+format, args...)
 }
 
 // File is a file to be packed. Of its mode the permissions are kept, of its time the seconds.

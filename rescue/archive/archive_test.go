@@ -79,9 +79,9 @@ func TestRoundTrip(t *testing.T) {
 		}
 	}
 	if a.Expect("") != nil || a.Expect(a.Manifest.Digest) != nil {
-		t.Error("its own digest is refused")
+		t.Error("does not match its digest is refused")
 	}
-	expect(t, "another digest", a.Expect(strings.Repeat("0", 64)), "it is another archive")
+	expect(t, "another digest", a.Expect(strings.Repeat("0", 64)), "but --digest expects")
 	if err := fstest.TestFS(a.FS, archive.ManifestName, sample[1].name); err != nil {
 		t.Error(err)
 	}
@@ -240,15 +240,15 @@ func TestTampered(t *testing.T) {
 		after  func(*tar.Writer)
 		words  string
 	}{
-		"content": {only(meta, edit("1", "2")), none, "meta.properties is not the file that was packed"},
+		"content": {only(meta, edit("1", "2")), none, "meta.properties does not match its checksum"},
 		"missing": {only(meta, func(*tar.Header, []byte) []byte { return nil }), none, "meta.properties is missing"},
-		"twice":   {add(file(meta), "y"), none, "meta.properties is not the file that was packed"},
+		"twice":   {add(file(meta), "y"), none, "meta.properties does not match its checksum"},
 		"dots":    {add(file("../x"), "y"), none, "invalid path"},
-		"more":    {keep, func(w *tar.Writer) { put(t, w, file("x"), "y") }, "x is not the file that was packed"},
+		"more":    {keep, func(w *tar.Writer) { put(t, w, file("x"), "y") }, "x does not match its checksum"},
 		"foreign": {only(archive.ManifestName, func(*tar.Header, []byte) []byte { return nil }), none, "not a kraftctl archive"},
 		"a list":  {only(archive.ManifestName, edit("{", "[{")), none, "not a kraftctl archive"},
 		"newer":   {only(archive.ManifestName, edit(`"format": 1`, `"format": 2`)), none, "format 2"},
-		"details": {only(archive.ManifestName, edit(`"nodeId": 1`, `"nodeId": 3`)), none, "its own digest"},
+		"details": {only(archive.ManifestName, edit(`"nodeId": 1`, `"nodeId": 3`)), none, "does not match its digest"},
 	} {
 		_, err := verify(rewrite(t, c.change, c.after))
 		expect(t, name, err, c.words)

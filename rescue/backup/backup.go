@@ -57,8 +57,8 @@ func Take(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) error
 		case attempt < attempts && (moved || fault.KindOf(err) == fault.Findings && err.Error() != last):
 			last = err.Error()
 		case moved:
-			return fault.New(fault.Failure, "run it again; kraftctl inspect verify shows whether the log is valid",
-				"the node's files changed while they were read, in each of %d attempts: %s", attempts, what)
+			return fault.New(fault.Failure, "retry the backup; to check the metadata log, run 'kraftctl inspect verify'",
+				"the node's files changed during each of %d backup attempts: %s", attempts, what)
 		default:
 			return err
 		}
@@ -82,14 +82,14 @@ func once(fsys fs.FS, dir, shown string, o Options, use func(*Plan) error) (err 
 func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest, error) {
 	m, err := archive.Write(w, archive.Backup, tool, now, p.Files, p.Details)
 	if at, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, io.ErrUnexpectedEOF) {
-		err = changed(p.log.Path(path.Base(at.Path)) + " became shorter")
+		err = changed(p.log.Path(path.Base(at.Path)) + " was truncated")
 	}
 	if err != nil {
 		return m, err
 	}
 	// Is the directory still that of the same node?
 	if _, data, err := p.small(metaprops.Name); err != nil || !bytes.Equal(data, p.properties) {
-		return m, cmp.Or(err, error(changed(p.path(p.origin(metaprops.Name))+" is another")))
+		return m, cmp.Or(err, error(changed(p.path(p.origin(metaprops.Name))+" was replaced")))
 	}
 	return m, nil
 }
@@ -98,8 +98,8 @@ func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest,
 func Fits(a *archive.Archive) error {
 	findings, err := Check(a)
 	if err == nil && len(findings.Problems) > 0 {
-		return fault.New(fault.Findings, "kraftctl inspect verify shows what is wrong; another node may have a valid copy",
-			"what was read does not fit together: %s", findings.Problems[0])
+		return fault.New(fault.Findings, "run 'kraftctl inspect verify' for details, or back up another node",
+			"the backup failed verification: %s", findings.Problems[0])
 	}
 	return err
 }
@@ -112,10 +112,11 @@ func (c changed) Error() string { return string(c) }
 // damaged returns the error for damage before the end of the log. end is the offset up to which a backup can be taken, -1 when none can.
 func damaged(d *metalog.Damage, end int64) error {
 	if end < 0 {
-		return fault.New(fault.Findings, "another node may have a valid copy: back that up; kraftctl inspect verify shows what is damaged", "no backup can be taken: %w", d)
+		return fault.New(fault.Findings, "back up another node, or run 'kraftctl inspect verify' for details",
+			"cannot create a backup: %w", d)
 	}
-	return fault.New(fault.Findings, "another node may have a valid copy: back that up; --until-damage takes what is valid",
-		"the log is damaged, and a backup can only be taken up to offset %d: %w", end-1, d)
+	return fault.New(fault.Findings, "back up another node, or pass --until-damage to back up only the valid records",
+		"the metadata log is corrupt after offset %d: %w", end-1, d)
 }
 
 // unusable returns the error for what no backup can be taken of. The hint says what to give instead.
@@ -172,7 +173,7 @@ func (f *Findings) log(log *metalog.Log) (int64, error) {
 			end = max(end, s.NextOffset)
 		}
 		if file.Verdict == verify.Unfinished {
-			f.problem("%s: it ends within a batch", file.Path)
+			f.problem("%s ends in the middle of a record batch", file.Path)
 		}
 	}
 	if len(f.Problems) > 0 {
@@ -189,18 +190,18 @@ func (f *Findings) agree(a *archive.Archive, dirs []metalog.LogDir, end int64) {
 		return
 	}
 	if len(dirs) != 1 || dirs[0].Log.Dir != metalog.PartitionDir {
-		f.problem("there is no log, or not just one, in %s", metalog.PartitionDir)
+		f.problem("expected exactly one metadata log, in %s", metalog.PartitionDir)
 		return
 	}
 	switch stored, err := dirs[0].Properties(); {
 	case err != nil:
 		f.problem("%v", err)
 	case stored.NodeID != d.NodeID || stored.ClusterID != d.ClusterID || stored.Directory() != d.DirectoryID:
-		f.problem("meta.properties is that of node %d of cluster %s, and the manifest names node %d of cluster %s",
+		f.problem("meta.properties belongs to node %d of cluster %s, but the manifest lists node %d of cluster %s",
 			stored.NodeID, stored.ClusterID, d.NodeID, d.ClusterID)
 	}
 	end = max(end, metalog.ParseName(d.Snapshot).Offset)
 	if end != d.EndOffset {
-		f.problem("the log ends at offset %d, and by the manifest at offset %d", end, d.EndOffset)
+		f.problem("the log ends at offset %d, but the manifest lists offset %d", end, d.EndOffset)
 	}
 }

@@ -117,7 +117,7 @@ func TestCorpora(t *testing.T) {
 			count++
 			for _, whole := range []bool{false, true} {
 				got, err := take(t, src.FS, dir, backup.Options{Whole: whole})
-				if err != nil && strings.Contains(err.Error(), "did not run") {
+				if err != nil && strings.Contains(err.Error(), "has never started") {
 					continue
 				}
 				if err != nil {

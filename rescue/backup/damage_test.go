@@ -65,7 +65,7 @@ func TestOlderSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := log.Snapshots[len(log.Snapshots)-2].Base
-	if got.details.Snapshot != want || len(got.details.Warnings) != 1 || !strings.Contains(got.details.Warnings[0], newest+" is skipped") {
+	if got.details.Snapshot != want || len(got.details.Warnings) != 1 || !strings.Contains(got.details.Warnings[0], "skipped snapshot "+newest) {
 		t.Errorf("the backup rests on %q, want %q; %v", got.details.Snapshot, want, got.details.Warnings)
 	}
 	if got.details.EndOffset != 1780 || got.details.Objects.Topics != 131 {
@@ -91,7 +91,7 @@ func TestNoSnapshot(t *testing.T) {
 	}
 	var damage *metalog.Damage
 	for _, until := range []bool{false, true} {
-		if _, err := take(t, fsys, dir, backup.Options{UntilDamage: until}); !errors.As(err, &damage) || !strings.HasPrefix(err.Error(), "no backup can be taken") {
+		if _, err := take(t, fsys, dir, backup.Options{UntilDamage: until}); !errors.As(err, &damage) || !strings.HasPrefix(err.Error(), "cannot create a backup") {
 			t.Errorf("a log that does not begin at 0 without a valid snapshot: %v", err)
 		}
 	}
@@ -105,7 +105,7 @@ func TestNoSnapshot(t *testing.T) {
 	if older.Offset >= log.Segments[len(log.Segments)-1].Offset {
 		t.Skip("the older snapshot is young enough")
 	}
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), fmt.Sprintf("can only be taken up to offset %d:", older.Offset-1)) {
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), fmt.Sprintf("is corrupt after offset %d:", older.Offset-1)) {
 		t.Errorf("a gap after the snapshot: %v", err)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -141,7 +141,7 @@ func TestDamageBeforeSnapshotsEnd(t *testing.T) {
 	name := path.Join(dir, lastSegment)
 	spoil(fsys, name, positions(fsys[name].Data)[2]+70)
 	var damage *metalog.Damage
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), "can only be taken up to offset 1779:") {
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), "is corrupt after offset 1779:") {
 		t.Fatalf("%v", err)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -163,7 +163,7 @@ func TestDamageBeforeSnapshotsEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := got.details; d.EndOffset != 1422 || len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "the snapshot alone is taken: ") {
+	if d := got.details; d.EndOffset != 1422 || len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "only the snapshot is included, ") {
 		t.Errorf("%+v", d)
 	}
 }
@@ -181,12 +181,12 @@ func TestNoRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w := got.details.Warnings; len(w) != 1 || !strings.Contains(w[0], "the backup holds no metadata") {
+	if w := got.details.Warnings; len(w) != 1 || !strings.Contains(w[0], "the backup contains no metadata") {
 		t.Errorf("%q", w)
 	}
 	// Nor is a log of anybody taken whose meta.properties does not name him.
 	fsys[path.Join(snapshotsNode, "meta.properties")] = &fstest.MapFile{Data: []byte("garbage"), Mode: 0o644}
-	if _, err := take(t, fsys, dir, backup.Options{}); err == nil || !strings.Contains(err.Error(), "no node ID or no cluster ID") {
+	if _, err := take(t, fsys, dir, backup.Options{}); err == nil || !strings.Contains(err.Error(), "the node ID or cluster ID is missing") {
 		t.Errorf("%v", err)
 	}
 }
@@ -220,7 +220,7 @@ func TestCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(refusal.Error(), fmt.Sprintf("can only be taken up to offset %d:", b.BaseOffset-1)) {
+	if !strings.Contains(refusal.Error(), fmt.Sprintf("is corrupt after offset %d:", b.BaseOffset-1)) {
 		t.Errorf("%v: want the end offset %d", refusal, b.BaseOffset)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -281,11 +281,11 @@ func TestNothingToTake(t *testing.T) {
 		change func(fstest.MapFS)
 		want   string
 	}{
-		"no meta.properties":  {func(f fstest.MapFS) { delete(f, root+"/meta.properties") }, "no meta.properties"},
+		"no meta.properties":  {func(f fstest.MapFS) { delete(f, root+"/meta.properties") }, "meta.properties is missing"},
 		"bad meta.properties": {func(f fstest.MapFS) { f[root+"/meta.properties"] = &fstest.MapFile{Data: []byte("version=7\n")} }, "version"},
 		"huge meta.properties": {func(f fstest.MapFS) {
 			f[root+"/meta.properties"] = &fstest.MapFile{Data: make([]byte, 5<<20)}
-		}, "larger than"},
+		}, "too large"},
 		"a pipe": {func(f fstest.MapFS) { f[dir+"/quorum-state"] = &fstest.MapFile{Mode: fs.ModeNamedPipe} }, "not a regular file"},
 		"only formatted": {func(f fstest.MapFS) {
 			for name := range f {
@@ -294,7 +294,7 @@ func TestNothingToTake(t *testing.T) {
 				}
 			}
 			f[dir] = &fstest.MapFile{Mode: fs.ModeDir}
-		}, "did not run"},
+		}, "has never started"},
 		"segments deleted": {func(f fstest.MapFS) {
 			for name := range f {
 				if n := metalog.ParseName(path.Base(name)); strings.HasPrefix(name, dir+"/") && (n.Kind == metalog.Segment || n.Kind == metalog.Snapshot) {
@@ -382,7 +382,7 @@ func TestChanges(t *testing.T) {
 	}
 	fsys, _ := load(t)
 	delete(fsys, path.Join(dir, newest))
-	if _, err := take(t, lying{fsys, path.Join(dir, newest)}, dir, backup.Options{}); !strings.Contains(fmt.Sprint(err), "changed while they were read, in each of 10 attempts") {
+	if _, err := take(t, lying{fsys, path.Join(dir, newest)}, dir, backup.Options{}); !strings.Contains(fmt.Sprint(err), "changed during each of 10 backup attempts") {
 		t.Errorf("a file that is listed and cannot be opened: %v", err)
 	}
 }

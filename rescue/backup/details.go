@@ -78,11 +78,11 @@ type Objects struct {
 // ParseDetails returns the details of a backup's manifest.
 func ParseDetails(m *archive.Manifest) (*Details, error) {
 	if m.Kind != archive.Backup {
-		return nil, fmt.Errorf("it is a %s, not a backup", m.Kind)
+		return nil, fmt.Errorf("the archive is a %s, not a backup", m.Kind)
 	}
 	d := &Details{}
 	if err := json.Unmarshal(m.Details, d); err != nil {
-		return nil, fmt.Errorf("its details cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot read the backup details in the manifest: %w", err)
 	}
 	return d, nil
 }
@@ -114,17 +114,17 @@ func (d *Details) state(img *image.Image, configured []int32) {
 
 // Lines say in words what the details of a backup say.
 func (d *Details) Lines() []string {
-	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, cmp.Or(d.ClusterID, "(ID not known)"))
+	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, cmp.Or(d.ClusterID, "(unknown ID)"))
 	if d.DirectoryID != "" {
-		node += ", directory " + d.DirectoryID
+		node += ", directory ID " + d.DirectoryID
 	}
-	lines := []string{node, fmt.Sprintf("metadata.version %s, kraft.version %d", cmp.Or(d.MetadataVersion, "unknown yet"), d.KRaftVersion), "log: " + d.extent()}
+	lines := []string{node, fmt.Sprintf("metadata.version %s, kraft.version %d", cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion), "log: " + d.extent()}
 	if len(d.Voters) > 0 {
 		lines = append(lines, "voters: "+strings.Join(text.Strings(d.Voters), ", "))
 	}
-	lines = append(lines, "holds "+d.Objects.String())
+	lines = append(lines, "contains "+d.Objects.String())
 	if c := d.Cut; c != nil {
-		lines = append(lines, fmt.Sprintf("left out: %s of the log: %s", text.Count(c.Bytes, "byte"), c.Message))
+		lines = append(lines, fmt.Sprintf("omitted %s at the end of the log: %s", text.Count(c.Bytes, "byte"), c.Message))
 	}
 	for _, w := range d.Warnings {
 		lines = append(lines, "warning: "+w)
@@ -145,7 +145,7 @@ func (d *Details) extent() string {
 	var parts []string
 	if d.Snapshot != "" {
 		name := metalog.ParseName(d.Snapshot)
-		parts = append(parts, fmt.Sprintf("snapshot of all before offset %d (%s)", name.Offset, d.Snapshot))
+		parts = append(parts, fmt.Sprintf("snapshot with end offset %d (%s)", name.Offset, d.Snapshot))
 	}
 	if d.LastTime != "" {
 		parts = append(parts, fmt.Sprintf("offsets %d to %d, leader epoch %d, %s", d.FirstOffset, d.EndOffset-1, d.LastEpoch, d.LastTime))

@@ -249,7 +249,7 @@ func TestBesideLiveNode(t *testing.T) {
 			Whole: rounds%3 == 0,
 			Pause: func(int) { again++; time.Sleep(time.Duration(rounds%5) * time.Millisecond) },
 		})
-		if strings.Contains(fmt.Sprint(err), "changed while they were read, in each of") {
+		if strings.Contains(fmt.Sprint(err), "changed during each of") {
 			gaveUp++
 			continue
 		}

@@ -70,34 +70,36 @@ func (p *Plan) identify() error {
 	p.log, err = metalog.OpenLog(p.fsys, p.dir, p.path(p.dir))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return changed(p.path(p.dir) + " is gone")
+		return changed(p.path(p.dir) + " was deleted")
 	case err != nil:
 		return err
 	case len(p.log.Segments)+len(p.log.Snapshots) == 0:
 		if missing := verify.FindMissingSegments(p.log, 0); missing != nil {
 			return damaged(missing, -1)
 		}
-		return unusable(p.log.Path(""), "give the directory that metadata.log.dir names, else the first of log.dirs; before the first start there is nothing to back up",
-			errors.New("there is no log or snapshot: the node was formatted and did not run, or keeps its metadata elsewhere"))
+		return unusable(p.log.Path(""), "pass the directory in metadata.log.dir (default: the first entry of "+
+			"log.dirs); a node that has never started has nothing to back up",
+			errors.New("no metadata log or snapshot found; the node has never started or stores its metadata in "+
+				"another directory"))
 	}
 	f, data, err := p.small(metaprops.Name)
 	if err != nil {
 		return err
 	}
 	if data == nil {
-		return unusable(p.path(p.dir), "give the log directory of a node, as metadata.log.dir or log.dirs name it",
-			errors.New("there is no meta.properties beside it, so nobody knows whose log it is"))
+		return unusable(p.path(p.dir), "pass a node's log directory, as set in metadata.log.dir or log.dirs",
+			errors.New("cannot identify the node because meta.properties is missing"))
 	}
 	properties, err := metaprops.Parse(data)
 	if err == nil && (properties.NoNodeID || properties.NoClusterID) {
-		err = errors.New("it has no node ID or no cluster ID, so nobody knows whose log it is")
+		err = errors.New("cannot identify the node because the node ID or cluster ID is missing")
 	}
 	if err != nil {
-		return unusable(p.path(p.origin(metaprops.Name)), "kraftctl inspect verify shows more", err)
+		return unusable(p.path(p.origin(metaprops.Name)), "run 'kraftctl inspect verify' for details", err)
 	}
 	p.Details.NodeID, p.Details.ClusterID, p.Details.DirectoryID = properties.NodeID, properties.ClusterID, properties.Directory()
 	if properties.ClusterID == "" { // a running cluster may not say it
-		p.warn("the ID of the cluster is not known: kraftctl restore needs it as --cluster-id")
+		p.warn("the cluster ID is unknown; pass --cluster-id to 'kraftctl restore' when you restore this backup")
 	}
 	p.Files, p.properties = append(p.Files, f), data
 	return nil
@@ -107,7 +109,7 @@ func (p *Plan) identify() error {
 func (p *Plan) besides() error {
 	for _, name := range []string{metalog.BootstrapName, inLog + "partition.metadata"} {
 		// Kafka does not start with a damaged one, and does without it.
-		f, valid, err := p.verified(name, "%s is damaged and left out: %s")
+		f, valid, err := p.verified(name, "skipped %s because it is corrupt: %s")
 		if valid {
 			p.Files = append(p.Files, f)
 		} else if _, gone := errors.AsType[changed](err); err != nil && !gone {
@@ -156,7 +158,8 @@ func (p *Plan) cut() error {
 	if n := len(log.Segments); damage == nil && n > 0 && log.Segments[0].Offset > max(end, 0) {
 		damage = &metalog.Damage{
 			File: log.Path(log.Segments[0].Base), Kind: metalog.Gap, FirstOffset: max(end, 0), LastOffset: log.Segments[0].Offset - 1,
-			Err: fmt.Errorf("the log begins at offset %d, and what was before is in no valid snapshot", log.Segments[0].Offset),
+			Err: fmt.Errorf("the log starts at offset %d, but no valid snapshot covers the earlier records",
+				log.Segments[0].Offset),
 		}
 	}
 	if damage != nil && (end < 0 || !p.opts.UntilDamage) {
@@ -181,9 +184,11 @@ func (p *Plan) cut() error {
 		p.segments = append(p.segments, one)
 	}
 	if len(p.segments) == 0 && len(segments) > 0 {
-		p.warn("the snapshot alone is taken: the log, %d bytes, does not go on from its end at offset %d", c.Prefix.Cut, c.End)
+		p.warn("only the snapshot is included, because the log (%d bytes) does not continue from the end of the "+
+			"snapshot at offset %d", c.Prefix.Cut, c.End)
 	} else if c.Prefix.Cut > 0 {
-		p.Details.Cut = &Cut{Reason: Unfinished, Bytes: c.Prefix.Cut, Message: "a batch that was being written"}
+		p.Details.Cut = &Cut{Reason: Unfinished, Bytes: c.Prefix.Cut, Message: "an incomplete batch that was still " +
+			"being written"}
 		if damage != nil {
 			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Prefix.Cut, Message: damage.Error()}
 		}
@@ -203,7 +208,7 @@ func (p *Plan) checkMissingSegments(end int64) error {
 	case !p.opts.UntilDamage:
 		return damaged(missing, end)
 	}
-	p.warn("the backup ends at offset %d because the log is damaged: %v", end-1, missing)
+	p.warn("the backup ends at offset %d because the log is corrupt: %v", end-1, missing)
 	return nil
 }
 
@@ -213,8 +218,9 @@ func (p *Plan) list() error {
 		return err
 	}
 	if what := img.Redacted(); what != "" {
-		return unusable(p.path(p.dir), "take a node's directory, or a backup of it",
-			fmt.Errorf("it is from an incident bundle, from which secrets were removed (%s), and no node could be restored from it", what))
+		return unusable(p.path(p.dir), "pass a node's log directory or a backup archive instead",
+			fmt.Errorf("cannot back up an incident bundle, because its secrets were removed (%s) and no node could "+
+				"be restored from it", what))
 	}
 	c, d, modified, epochs := p.copy, &p.Details, p.Files[0].Modified, []metalog.EpochStart(nil)
 	d.FirstOffset, d.EndOffset, d.LastEpoch = c.Start, c.End, c.LastEpoch
@@ -229,14 +235,14 @@ func (p *Plan) list() error {
 	}
 	var quorum metalog.Quorum
 	if data == nil {
-		p.warn("there is no quorum-state")
+		p.warn("the quorum-state file is missing")
 	} else if quorum, err = metalog.ParseQuorum(data); err != nil {
-		p.warn("quorum-state is damaged and left out: %v", err)
+		p.warn("skipped quorum-state because it is corrupt: %v", err)
 	} else {
 		p.Files = append(p.Files, f)
 	}
 	if c.End == 0 {
-		p.warn("there is no record in the log, and no snapshot: the backup holds no metadata")
+		p.warn("the backup contains no metadata because the log is empty and there is no snapshot")
 	}
 	p.Files = slices.Concat(p.Files, p.snapshots, p.segments)
 	d.state(img, quorum.Voters)
@@ -274,7 +280,7 @@ func (p *Plan) open(as string) (archive.File, error) {
 	name := p.origin(as)
 	info, err := fs.Stat(p.fsys, name)
 	if err == nil && !info.Mode().IsRegular() {
-		return archive.File{}, unusable(p.path(name), "", errors.New("it is not a regular file"))
+		return archive.File{}, unusable(p.path(name), "", errors.New("not a regular file"))
 	}
 	var f fs.File
 	if err == nil {
@@ -286,7 +292,7 @@ func (p *Plan) open(as string) (archive.File, error) {
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return archive.File{}, changed(p.path(name) + " is gone")
+		return archive.File{}, changed(p.path(name) + " was deleted")
 	case errors.Is(err, fs.ErrPermission):
 		return archive.File{}, unusable(p.path(name), fsx.PermissionHint, fs.ErrPermission)
 	case err != nil:
@@ -314,7 +320,7 @@ func (p *Plan) small(as string) (f archive.File, data []byte, err error) {
 	case err != nil:
 		err = fmt.Errorf("%s: %w", p.path(name), err)
 	case len(data) > maxSmall:
-		err = unusable(p.path(name), "", errors.New("the file is larger than such a file can be"))
+		err = unusable(p.path(name), "", errors.New("the file is too large to be valid"))
 	}
 	f.Content = source.Bytes(data, f.Modified)
 	return f, data, err
@@ -330,7 +336,7 @@ var tolerable = map[metalog.DamageKind]bool{"unknown-record": true, "invalid-tex
 // openSnapshots opens the valid snapshots to take, oldest first: the newest, or all when the whole log is asked for.
 func (p *Plan) openSnapshots() error {
 	for _, n := range slices.Backward(p.log.Snapshots) {
-		f, valid, err := p.verified(inLog+n.Base, "the snapshot %s is skipped, because it is damaged: %s")
+		f, valid, err := p.verified(inLog+n.Base, "skipped snapshot %s because it is corrupt: %s")
 		if err != nil {
 			return err
 		}

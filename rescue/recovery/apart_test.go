@@ -43,8 +43,8 @@ func TestACopyHasAnIdentityOfItsOwn(t *testing.T) {
 
 func TestWhatACopyIsRefusedFor(t *testing.T) {
 	for want, opts := range map[string]Options{
-		"is the ID of the cluster that the copies are of": {ClusterID: labCluster, Node: -1},
-		"no record says at which address node 1":          {ClusterID: otherCluster, Node: -1},
+		"must differ from the ID of the original cluster": {ClusterID: labCluster, Node: -1},
+		"address of the new voter (node 1) is unknown":    {ClusterID: otherCluster, Node: -1},
 	} {
 		_, err := NewPlan(copiesOf(t, dynamicOfThree()[0]), opts)
 		var refusal *fault.Error

@@ -70,7 +70,8 @@ func (p *planner) voter(id int32) bool { return slices.Contains(p.answer.Voters,
 func (p *planner) choose() error {
 	best := p.answer.Best()
 	if best.Prefix == nil {
-		return misused("give a copy that has a log, or a finished snapshot", "no copy has anything a node could start from")
+		return misused("pass a copy that contains a metadata log or a complete snapshot",
+			"none of the copies contains a usable metadata log or snapshot")
 	}
 	p.chosen = best
 	if p.opts.From != "" {
@@ -95,11 +96,14 @@ func (p *planner) override() error {
 	}
 	switch {
 	case len(found) == 0:
-		return misused("name one of the copies as the plan lists them, or a node ID", "--copy %s: no such copy", p.opts.From)
+		return misused("pass a node ID, or the path of a copy as it appears in the recovery plan",
+			"--copy %s does not match any of the given copies", p.opts.From)
 	case len(found) > 1 && found[0].Name != p.opts.From:
-		return misused("name the copy by its path", "--copy %s: node %s has %d copies", p.opts.From, p.opts.From, len(found))
+		return misused("pass the path of one of the copies to --copy",
+			"--copy %s is ambiguous: %d copies belong to node %s", p.opts.From, len(found), p.opts.From)
 	case found[0].Prefix == nil:
-		return misused("choose another copy", "--copy %s: that copy has nothing a node could start from", p.opts.From)
+		return misused("pass a different copy to --copy",
+			"--copy %s selects a copy that has no usable metadata log or snapshot", p.opts.From)
 	}
 	p.chosen = found[0]
 	return nil
@@ -109,13 +113,15 @@ func (p *planner) why(best *copies.Copy) string {
 	c, ranked := p.chosen, p.answer.Ranked
 	switch {
 	case p.plan.Chosen.Undecided:
-		return fmt.Sprintf("of %d histories it goes furthest (epoch %d, offset %d), which does not make it the right one: choose with --copy", len(p.answer.Conflict.Histories), c.LastEpoch, c.End-1)
+		return fmt.Sprintf("the most recent of %d diverged logs (epoch %d, offset %d), but not necessarily the "+
+			"correct one; choose a log with --copy", len(p.answer.Conflict.Histories), c.LastEpoch, c.End-1)
 	case p.plan.Chosen.Overridden:
-		return fmt.Sprintf("it was asked for, although %s goes further: epoch %d, offset %d", best.Title(), best.LastEpoch, best.End-1)
+		return fmt.Sprintf("selected with --copy, although the copy of %s is more recent (epoch %d, offset %d)",
+			best.Title(), best.LastEpoch, best.End-1)
 	case len(ranked) > 1 && copies.Further(best, ranked[1]) > 0:
-		return fmt.Sprintf("it goes furthest: epoch %d, offset %d", c.LastEpoch, c.End-1)
+		return fmt.Sprintf("the most recent copy (epoch %d, offset %d)", c.LastEpoch, c.End-1)
 	}
-	return fmt.Sprintf("no copy goes further than epoch %d, offset %d", c.LastEpoch, c.End-1)
+	return fmt.Sprintf("no other copy is more recent (epoch %d, offset %d)", c.LastEpoch, c.End-1)
 }
 
 func (p *planner) load() (err error) {
@@ -126,10 +132,13 @@ func (p *planner) load() (err error) {
 		return err
 	}
 	if what := p.state.Redacted(); what != "" {
-		return misused("take the node's directory, or a backup of it", "%s is from an incident bundle, from which secrets were removed (%s): nobody could log in to a cluster made of it", p.chosen.Name, what)
+		return misused("pass the node's log directory or a backup archive instead",
+			"cannot recover from %s because it is an incident bundle whose secrets were removed (%s)", p.chosen.Name, what)
 	}
 	if p.undecodable > 0 {
-		p.warnf("The log has %s that cannot be read, although the batches check out; a node stops at such a record. 'kraftctl inspect verify' lists them.", text.Count(p.undecodable, "record"))
+		p.warnf("The metadata log contains %s that cannot be decoded, although the batch checksums are valid. "+
+			"A Kafka node stops at such a record. Run 'kraftctl inspect verify' for details.",
+			text.Count(p.undecodable, "record"))
 	}
 	a := p.answer
 	p.plan.Quorum = Quorum{
@@ -145,7 +154,7 @@ func (p *planner) load() (err error) {
 			r.NodeID = &c.NodeID
 		}
 		for _, f := range c.Findings {
-			r.Troubles = append(r.Troubles, "not whole: "+f.Message)
+			r.Troubles = append(r.Troubles, "incomplete: "+f.MessageWithEvidence())
 		}
 		if c.Prefix != nil {
 			r.StartOffset, r.EndOffset, r.LastEpoch, r.LastTime, r.Cut = c.Start, c.End, c.LastEpoch, image.Timestamp(c.LastTime), c.Prefix.Cut
@@ -159,13 +168,16 @@ func (p *planner) load() (err error) {
 func (p *planner) knowDead() error {
 	for _, id := range p.opts.Dead {
 		if _, configured := p.opts.Configs[id]; !configured && !p.voter(id) && p.state.Brokers[id] == nil {
-			return misused("--dead takes IDs of controllers and brokers",
-				"node %d is neither a voter nor a registered broker; the voters are %s, the brokers %s", id, text.IDs(p.answer.Voters), text.IDs(sortedKeys(p.state.Brokers)))
+			return misused("pass only the IDs of controllers and brokers of this cluster to --dead",
+				"node %d in --dead is not a voter or a registered broker (voters %s, brokers %s)",
+				id, text.IDList(p.answer.Voters), text.IDList(sortedKeys(p.state.Brokers)))
 		}
 	}
 	for _, dir := range p.opts.DeadDirectories {
 		if p.ownerOf(dir) < 0 {
-			return misused("give the log directories that are left with --broker-dir: the plan then names the others", "no broker has a log directory with the ID %s", dir)
+			return misused("pass the surviving log directories with --broker-dir; "+
+				"the recovery plan then lists the IDs of the missing ones",
+				"no broker has a log directory with the ID %s", dir)
 		}
 	}
 	return nil
@@ -174,13 +186,15 @@ func (p *planner) knowDead() error {
 func (p *planner) decideMode() error {
 	q := &p.plan.Quorum
 	if len(q.Voters) == 0 {
-		return misused("give the copy of a voter; a broker's copy alone may not name the voters", "no copy names the voters")
+		return misused("pass the log directory of a controller; a broker's metadata log does not always list the voters",
+			"cannot determine the quorum voters from the given copies")
 	}
 	majorityLives := len(q.Surviving) >= q.Majority
 	switch {
 	case p.apart(): // who lives does not matter: the other cluster is not touched
 		if p.opts.ClusterID == p.plan.ClusterID {
-			return misused("kraftctl random-uuid prints a new one", "--cluster-id %s is the ID of the cluster that the copies are of", p.opts.ClusterID)
+			return misused("generate a new cluster ID with 'kraftctl random-uuid'",
+				"--cluster-id %s must differ from the ID of the original cluster", p.opts.ClusterID)
 		}
 		if p.plan.Mode = Standalone; q.KRaftVersion == 0 {
 			p.plan.Mode = Static
@@ -195,8 +209,9 @@ func (p *planner) decideMode() error {
 	case majorityLives:
 		p.plan.Mode = Endpoints
 	default:
-		return refuse("--force-standalone makes a quorum of the one node that is left; the others join it later",
-			"of the voters %s, %s are dead, so that no leader can be elected, whatever the addresses", text.IDs(q.Voters), text.IDs(q.Dead))
+		return refuse("pass --force-standalone to make one node the only voter; the other controllers can rejoin later",
+			"no leader can be elected: voters %s have no majority without dead %s",
+			text.IDList(q.Voters), text.Nodes("node", q.Dead))
 	}
 	return p.demandSurviving()
 }
@@ -204,32 +219,44 @@ func (p *planner) decideMode() error {
 // nothingToRecover refuses because enough voters survive to elect a leader. Whether starting them is safe is another question.
 func (p *planner) nothingToRecover() error {
 	q, a := &p.plan.Quorum, p.answer
-	survive := fmt.Sprintf("%d of %d voters (%s) survive", len(q.Surviving), len(q.Voters), text.IDs(q.Surviving))
-	const compare = "keep every node stopped, look at what 'kraftctl inspect compare' says of the copies, and choose one with --copy and all other voters as --dead"
+	survive := fmt.Sprintf("%d of %d voters (%s) survived", len(q.Surviving), len(q.Voters), text.Nodes("node", q.Surviving))
+	const compare = "keep all nodes stopped and review the copies with 'kraftctl inspect compare'; " +
+		"then select one copy with --copy and list all other voters in --dead"
 	switch {
 	case a.Conflict != nil:
-		return refuse(compare, "%s, and do not start them: more than one history may have been committed. %s", survive, a.Conflict.Proofs[0])
+		return refuse(compare, "%s, but do not start them. Their logs have diverged, and more than one branch may "+
+			"contain committed records. %s", survive, a.Conflict.Proofs[0])
 	case len(a.Start) == 0 && len(a.Hold) == 0:
 		return refuse(compare, "%s. %s", survive, a.SayStart())
 	case len(a.Start) == 0:
-		return refuse(fmt.Sprintf("count them as dead, and give every copy there is, those of brokers too: --dead %s. What their logs hold is used all the same", p.deadAnd(a.Hold...)),
-			"%s, and do not start them: the log of node %d is not whole: %s. The leader they elect may lack committed records, and the others would remove theirs", survive, a.Hold[0], p.whyNotWhole(a.Hold[0]))
+		return refuse(fmt.Sprintf("run the command again with --dead %s and pass every available copy, including "+
+			"those of brokers; the logs of dead nodes are still used", p.deadAnd(a.Hold...)),
+			"%s, but do not start them. They could elect a leader that lacks committed records, and the followers "+
+				"would then delete those records. The metadata log of node %d is incomplete: %s",
+			survive, a.Hold[0], p.whyNotWhole(a.Hold[0]))
 	}
-	r := refuse("name the voters that are gone for good with --dead; if none is, start them all. Where only addresses changed: --set-endpoint (voters in the log), or controller.quorum.voters in every node's configuration (static voters)",
-		"no voter of %s is said to be dead: nothing to recover, and a second quorum beside theirs would split the cluster", text.IDs(q.Voters))
+	r := refuse("list the permanently lost voters in --dead, or start all voters if none is lost. "+
+		"If only their addresses changed, pass --set-endpoint (dynamic quorum) or update controller.quorum.voters on "+
+		"every node (static quorum)",
+		"nothing to recover: --dead does not list any of the voters %s, and a second quorum would cause a split brain",
+		text.IDList(q.Voters))
 	if len(q.Dead) > 0 {
-		replace := "format its new disk with kraftctl format --no-initial-controllers, start it, and run kraftctl quorum join on it"
+		replace := "format the new disk with 'kraftctl format --no-initial-controllers', start the node, and run " +
+			"'kraftctl quorum join' on it"
 		if q.KRaftVersion == 0 {
-			replace = "give its new disk the same node ID and an empty, formatted log directory (static voters)"
+			replace = "keep the node ID and start the node with an empty, formatted log directory (static quorum)"
 		}
-		r = refuse(fmt.Sprintf("start %s; then replace %s: %s", text.IDs(a.Start), text.IDs(q.Dead), replace),
-			"%s, which is a majority: they elect a leader by themselves, and have every committed record unless one of their disks was put back to an older state; a second quorum beside theirs would split the cluster", survive)
+		r = refuse(fmt.Sprintf("start %s. Then, to replace %s, %s",
+			text.Nodes("node", a.Start), text.Nodes("node", q.Dead), replace),
+			"recovery is not needed: %s, which is a majority. The surviving voters can elect a leader and have every "+
+				"committed record, unless a disk was rolled back to an older state. A second quorum would cause a split brain", survive)
 	}
 	for _, words := range a.SayBroken() {
 		r.Hint += ". " + strings.TrimSuffix(words, ".")
 	}
 	if len(a.Hold) > 0 {
-		r.Hint += fmt.Sprintf(". Start %s only after that: %s", text.IDs(a.Hold), p.whyNotWhole(a.Hold[0]))
+		r.Hint += fmt.Sprintf(". Start %s only after a leader is elected, because of an incomplete metadata log: %s",
+			text.Nodes("node", a.Hold), p.whyNotWhole(a.Hold[0]))
 	}
 	return r
 }
@@ -237,10 +264,10 @@ func (p *planner) nothingToRecover() error {
 func (p *planner) whyNotWhole(voter int32) string {
 	for _, c := range p.answer.Ranked {
 		if c.NodeID == voter && !c.Whole() {
-			return c.Findings[0].Message
+			return c.Findings[0].MessageWithEvidence()
 		}
 	}
-	return "Kafka cuts it at the first damage when it starts"
+	return "Kafka will truncate the log at the first corrupt batch on startup"
 }
 
 // deadAnd returns what --dead takes when more voters are dead.
@@ -252,8 +279,9 @@ func (p *planner) deadAnd(ids ...int32) string {
 func (p *planner) demandSurviving() error {
 	for _, id := range p.plan.Quorum.Surviving {
 		if !p.answer.Has(id) {
-			return refuse(fmt.Sprintf("give its directory as well, or name it with --dead when its disk is lost: --dead %s", p.deadAnd(id)),
-				"voter %d is not said to be dead, and no copy of it is given: its log may go further than these", id)
+			return refuse(fmt.Sprintf("also pass the log directory of voter %d, or use --dead %s if its disk is "+
+				"permanently lost", id, p.deadAnd(id)),
+				"missing the metadata log of surviving voter %d, which may be more recent than the given copies", id)
 		}
 	}
 	return nil
@@ -268,8 +296,8 @@ func (p *planner) decideNode() error {
 		}
 	}
 	if node < 0 {
-		return refuse("say with --as-node ID which node shall start from the seed: a new machine may have the ID of one of the dead",
-			"no voter survives, so that it is open which node the seed is for")
+		return refuse("pass --as-node ID to choose the node; a new machine can reuse the ID of a dead voter",
+			"cannot choose a node for the recovered metadata log because no voter survived")
 	}
 	for _, c := range ranked {
 		if c.NodeID == node && (p.seed == nil || c == p.chosen) {
@@ -277,7 +305,7 @@ func (p *planner) decideNode() error {
 		}
 	}
 	if p.plan.Mode == Endpoints && !p.voter(node) {
-		return misused("leave --as-node out", "--as-node %d: node %d is not a voter", node, node)
+		return misused("remove --as-node", "invalid value %d for --as-node: node %d is not a voter", node, node)
 	}
 	p.plan.Seed.NodeID = node
 	return p.checkEndpoints()
@@ -289,12 +317,15 @@ func (p *planner) checkEndpoints() error {
 	for _, e := range p.opts.Endpoints {
 		switch key := fmt.Sprint(e.Voter, e.Listener); {
 		case given[key]:
-			return misused("name each listener of a voter once", "--set-endpoint %d=%s: listener %s of node %d has an address already", e.Voter, e, e.Listener, e.Voter)
+			return misused("pass --set-endpoint only once for each listener of a voter",
+				"--set-endpoint %d=%s sets a second address for listener %s of node %d", e.Voter, e, e.Listener, e.Voter)
 		case p.plan.Mode == Standalone && e.Voter != p.plan.Seed.NodeID:
-			return misused("leave it out: the other nodes say their addresses when they are added",
-				"--set-endpoint %d=%s: node %d alone votes from now on", e.Voter, e, p.plan.Seed.NodeID)
+			return misused("remove that --set-endpoint flag; the other controllers report their addresses when they "+
+				"rejoin",
+				"cannot use --set-endpoint %d=%s because node %d will be the only voter", e.Voter, e, p.plan.Seed.NodeID)
 		case !p.voter(e.Voter) && e.Voter != p.plan.Seed.NodeID:
-			return misused("the voters are "+text.IDs(p.answer.Voters), "--set-endpoint %d=%s: node %d is not a voter", e.Voter, e, e.Voter)
+			return misused("pass the ID of one of the voters "+text.IDList(p.answer.Voters),
+				"cannot use --set-endpoint %d=%s because node %d is not a voter", e.Voter, e, e.Voter)
 		default:
 			given[key] = true
 		}

@@ -13,14 +13,14 @@ func TestParseEndpoint(t *testing.T) {
 		"3=C-2.x_y://[2001:db8::1]:9093": "3 C-2.X_Y://[2001:db8::1]:9093",
 		"1=CONTROLLER://host:0":          "between 1 and 65535",
 		"1=CONTROLLER://host:65536":      "between 1 and 65535",
-		"1=CONTROLLER://host":            "not of the form",
-		"CONTROLLER://host:1":            "not of the form",
-		"1=CONTROLLER://a:b:1":           "not of the form",
-		"1=CONTROLLER://:1":              "not of the form",
-		"1=C://$(id):1":                  "not of the form",
-		"4294967296=C://h:1":             "not of the form",
-		"-1=C://h:1":                     "not of the form",
-		"":                               "not of the form",
+		"1=CONTROLLER://host":            "must have the form",
+		"CONTROLLER://host:1":            "must have the form",
+		"1=CONTROLLER://a:b:1":           "must have the form",
+		"1=CONTROLLER://:1":              "must have the form",
+		"1=C://$(id):1":                  "must have the form",
+		"4294967296=C://h:1":             "must have the form",
+		"-1=C://h:1":                     "must have the form",
+		"":                               "must have the form",
 	} {
 		e, err := ParseEndpoint(text)
 		got := fmt.Sprint(e.Voter) + " " + e.String()

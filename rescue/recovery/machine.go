@@ -65,11 +65,13 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	}
 	ensemble := metaprops.Load(fsys, dirs)
 	for dir, conflict := range ensemble.Conflicts(p.ClusterID, node.NodeID) {
-		return nil, refuse("mount the disks of the node that "+node.File+" is for, or name its configuration with -c", "%s %s", dir, conflict)
+		return nil, refuse("mount the disks that belong to "+node.File+", or pass the correct configuration file with -c", "%s %s", dir, conflict)
 	}
 	for _, dir := range dirs {
 		if _, err := fsys.Lstat(fsx.Join(dir, metalog.PartitionDir)); err == nil && dir != node.MetadataLogDir {
-			return nil, refuse("set metadata.log.dir="+dir, "the metadata log of node %d is in %s, and %s names %s", node.NodeID, dir, node.File, node.MetadataLogDir)
+			return nil, refuse("set metadata.log.dir="+dir,
+				"the metadata log of node %d is in %s, but %s expects it in %s",
+				node.NodeID, dir, node.File, node.MetadataLogDir)
 		}
 	}
 	own := ensemble[slices.Index(dirs, node.MetadataLogDir)]
@@ -111,7 +113,9 @@ func (p *Plan) reached(node *config.Node, log *metalog.Log) (Disk, error) {
 		case err != nil:
 			return "", err
 		case !own && logEnd.Epoch > p.Seed.Epoch:
-			return "", refuse("make the plan again, with this directory as a copy", "node %d has led with another seed, and %s goes on from that one", node.NodeID, node.MetadataLogDir)
+			return "", refuse("create a new recovery plan, and pass this node's log directory as one of the copies",
+				"node %d was already the leader after a different recovery, and %s contains that recovery's log",
+				node.NodeID, node.MetadataLogDir)
 		case !own:
 			return Before, nil
 		}
@@ -133,7 +137,7 @@ func (p *Plan) Place(ctx context.Context, m *Machine, seed string) error {
 	var log, all, properties []stage.File
 	for _, f := range p.Files {
 		if len(f.SHA256) != 2*sha256.Size {
-			return fmt.Errorf("the plan is damaged: %s has the SHA-256 %q", f.Path, f.SHA256)
+			return fmt.Errorf("the recovery plan is corrupt: %s has the invalid SHA-256 checksum %q", f.Path, f.SHA256)
 		}
 		file := f
 		file.Mode, file.Open = stage.Secret, func() (io.ReadCloser, error) { return fsx.OS{}.Open(filepath.Join(seed, filepath.FromSlash(f.Path))) }
@@ -181,7 +185,9 @@ type Cluster struct {
 // history, and whoever follows it deletes this one.
 func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
-		return nil, refuse("name the configuration of a node of this cluster with -c", "the controllers are those of cluster %s, and the seed is for %s", status.ClusterID, p.ClusterID)
+		return nil, refuse("pass the configuration file of a node in the recovered cluster with -c",
+			"the running controllers belong to cluster %s, but the recovery plan is for cluster %s",
+			status.ClusterID, p.ClusterID)
 	}
 	state, err := image.Load(log, image.End, nil)
 	if err != nil {
@@ -196,14 +202,21 @@ func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	epoch := max(state.Leader.Epoch, state.Provenance.Epoch) // a snapshot does not say who leads
 	if epoch <= p.Seed.Epoch || state.Provenance.Offset < p.Seed.EndOffset || !same {
 		if status.LeaderID != p.Seed.NodeID && before != nil && before.LeaderEpoch == p.chosen().LastEpoch {
-			return nil, refuse(fmt.Sprintf("forget the seed, and start node %d with its old metadata log; if the seed is in place already, go back first, as 'Going back' in the runbook says", p.Seed.NodeID),
-				"node %d leads with the log of before the disaster: what counted as lost is back, and nothing has to be recovered", status.LeaderID)
+			return nil, refuse(fmt.Sprintf("abandon this recovery and start node %d with its old metadata log; "+
+				"if the recovered log is already installed, first roll it back as described in the recovery runbook",
+				p.Seed.NodeID),
+				"recovery is no longer needed: the original quorum is running again, with node %d as its leader",
+				status.LeaderID)
 		}
 		if epoch > p.Seed.Epoch {
-			return nil, refuse("go on with that seed; or stop all controllers, and make the plan again with their metadata logs as copies", "node %d leads with another seed", status.LeaderID)
+			return nil, refuse("continue with the plan of that recovery, or stop all controllers and create a new "+
+				"plan from their metadata logs",
+				"the quorum leader (node %d) uses the metadata log of a different recovery", status.LeaderID)
 		}
-		return nil, refuse(fmt.Sprintf("stop node %d and all other controllers at once; then run this on node %d", status.LeaderID, p.Seed.NodeID),
-			"node %d leads without the seed: its log is of epoch %d and ends at offset %d", status.LeaderID, epoch, state.Provenance.Offset)
+		return nil, refuse(fmt.Sprintf("stop node %d and all other controllers immediately, then run this command on "+
+			"node %d", status.LeaderID, p.Seed.NodeID),
+			"node %d was elected leader without the recovered metadata log (its log ends in epoch %d at offset %d)",
+			status.LeaderID, epoch, state.Provenance.Offset)
 	}
 	c := &Cluster{Status: status, State: state, Since: 24 * time.Hour}
 	if elected != nil && status.Now > 0 {
@@ -301,7 +314,8 @@ func (c *Cluster) young(session time.Duration) string {
 	left := session - c.Since
 	for id, b := range c.State.Brokers {
 		if left > 0 && !c.fenced(id) && b.Epoch < c.State.Leader.Offset {
-			return fmt.Sprintf("node %d has just been elected, and knows in %v which brokers run", c.LeaderID, left.Round(time.Second)+time.Second)
+			return fmt.Sprintf("node %d was just elected leader and needs up to %v to detect which brokers are running",
+				c.LeaderID, left.Round(time.Second)+time.Second)
 		}
 	}
 	return ""
@@ -323,7 +337,7 @@ func (p *Plan) unsettled(c *Cluster, broker int32, session time.Duration) []stri
 			comes = !p.registered(c, n.ID)
 		}
 		if comes && has(n) && n.ID != broker {
-			reasons = append(reasons, fmt.Sprintf("broker %d comes first: it has its disks", n.ID))
+			reasons = append(reasons, fmt.Sprintf("broker %d must start first because it still has its data", n.ID))
 		}
 	}
 	return reasons

@@ -34,12 +34,12 @@ var endpointSyntax = text.LazyRegexp(`^(\d{1,9})=([A-Za-z0-9_.-]+)://(\[[0-9A-Fa
 func ParseEndpoint(text string) (Endpoint, error) {
 	m := endpointSyntax().FindStringSubmatch(text)
 	if m == nil {
-		return Endpoint{}, fmt.Errorf("%q is not of the form ID=LISTENER://host:port", text)
+		return Endpoint{}, fmt.Errorf("invalid endpoint %q: must have the form ID=LISTENER://host:port", text)
 	}
 	id, _ := strconv.Atoi(m[1]) // nine digits at most
 	port, err := strconv.ParseUint(m[4], 10, 16)
 	if err != nil || port == 0 {
-		return Endpoint{}, fmt.Errorf("%q: the port %s is not between 1 and 65535", text, m[4])
+		return Endpoint{}, fmt.Errorf("invalid endpoint %q: port %s is not between 1 and 65535", text, m[4])
 	}
 	return Endpoint{Voter: int32(id), Listener: strings.ToUpper(m[2]), Host: strings.Trim(m[3], "[]"), Port: uint16(port)}, nil
 }
@@ -76,17 +76,17 @@ func (p *planner) findNodes() error {
 func (p *planner) task(n *Node) string {
 	switch {
 	case n.ID == p.plan.Seed.NodeID:
-		return "gets the seed and leads"
+		return "receives the seed and becomes the quorum leader"
 	case p.plan.Mode == Endpoints && n.voter:
-		return "keeps its directory and takes the new addresses from the seed"
+		return "keeps its log directory and fetches the new addresses from the leader"
 	case n.Dead:
-		return "stays down until it returns with empty disks"
+		return "stays stopped until it rejoins with empty disks"
 	case n.voter:
-		return "stays down until it joins again, without its old metadata log"
+		return "stays stopped until it rejoins without its old metadata log"
 	case n.ahead:
-		return "is ahead of the seed: stop it, and start it when the seed leads"
+		return "is ahead of the seed; stop it, and start it after a leader is elected"
 	}
-	return "keeps running; start it if it does not run"
+	return "keeps running; start it if it is stopped"
 }
 
 // keeps reports whether a log directory of a dead broker is left.
@@ -175,8 +175,9 @@ func (p *planner) refuseNewDisks() error {
 		lost := strings.Join(p.unseen(b.NodeID), ",")
 		if dir, err := clusterid.Parse(b.DirectoryID); err == nil && lost != "" && b.Partitions == 0 && p.ownerOf(dir) < 0 {
 			dead := strings.Join(slices.Concat(text.Strings(p.opts.Dead), text.Strings(p.opts.DeadDirectories), []string{lost}), ",")
-			return refuse(fmt.Sprintf("if %s of broker %d is lost, count it as dead: --dead %s; else give that directory as well, with --broker-dir", lost, b.NodeID, dead),
-				"%s is a new disk: broker %d has not registered it, and it has no replica", b.Directory, b.NodeID)
+			return refuse(fmt.Sprintf("if log directory %s of broker %d is permanently lost, use --dead %s; "+
+				"otherwise also pass that directory with --broker-dir", lost, b.NodeID, dead),
+				"%s is a new disk: it contains no replicas, and broker %d has not registered it", b.Directory, b.NodeID)
 		}
 	}
 	return nil

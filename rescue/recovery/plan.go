@@ -181,14 +181,15 @@ func (p *Plan) LosesData() bool {
 func (p *Plan) Agree(hash string) error {
 	switch running := p.Running(); {
 	case len(running) > 0:
-		return refuse("stop it, and make the plan again: the same command without --apply",
-			"%s: the plan rests on what a running controller writes; nothing was written", text.And(running))
+		return refuse("stop the controller, then run the same command without --apply to create a new plan",
+			"cannot apply the recovery plan while a controller is running (%s); nothing was written", text.And(running))
 	case p.Hash != hash:
-		return refuse("look at the new plan: the same command without --apply",
-			"the plan is no longer %.16s…, but %.16s…: something it rests on has changed, or the arguments have; nothing was written", hash, p.Hash)
+		return refuse("run the same command without --apply to review the new plan",
+			"the plan hash changed from %.16s... to %.16s... because the copies or the arguments changed; "+
+				"nothing was written", hash, p.Hash)
 	case p.Chosen.Undecided:
-		return refuse("the plan (the same command without --apply) lists the histories; choose one with --copy NODE",
-			"more than one history may have been committed, and --copy names none: nothing was written")
+		return refuse("run the same command without --apply to review the diverged logs, then select one with --copy NODE",
+			"the metadata logs have diverged, so you must select one with --copy; nothing was written")
 	}
 	return nil
 }
@@ -196,6 +197,7 @@ func (p *Plan) Agree(hash string) error {
 // Work returns what makes the seed in the directory out, with reports beside it whose paths begin with prefix. The copies must stay
 // open until it is done.
 func (p *Plan) Work(out, prefix string) stage.Work {
-	done := fmt.Sprintf("Done: %s was made for node %d by the plan below. Nothing is recovered before its other steps are carried out.\n\n", out, p.Seed.NodeID)
+	done := fmt.Sprintf("Created %s for node %d from the plan below. The cluster is not recovered until you complete "+
+		"the remaining steps.\n\n", out, p.Seed.NodeID)
 	return stage.Work{Dir: out, Alone: true, Files: p.Files, Reports: stage.Reports(prefix, done+Text(p), p)}
 }

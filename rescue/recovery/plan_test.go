@@ -125,18 +125,18 @@ func TestRefusals(t *testing.T) {
 		want  string
 	}{
 		{"nobody is dead", three, Options{Node: -1}, "nothing to recover"},
-		{"a majority lives", three, Options{Dead: []int32{2}, Node: -1}, "2 of 3 voters (1 and 3) survive"},
-		{"a majority lives, forced", dynamic, Options{Dead: []int32{2}, Standalone: true, Node: -1}, "2 of 3 voters (1 and 3) survive"},
+		{"a majority lives", three, Options{Dead: []int32{2}, Node: -1}, "2 of 3 voters (nodes 1 and 3) survived"},
+		{"a majority lives, forced", dynamic, Options{Dead: []int32{2}, Standalone: true, Node: -1}, "2 of 3 voters (nodes 1 and 3) survived"},
 		{"not forced", dynamic[:1], Options{Dead: []int32{2, 3}, Node: -1}, "no leader can be elected"},
-		{"a surviving voter's copy is missing", dynamic[:2], Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1}, "no copy of it is given"},
+		{"a surviving voter's copy is missing", dynamic[:2], Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1}, "missing the metadata log of surviving voter 3"},
 		{"an address for a stranger", dynamic, Options{Endpoints: []Endpoint{{7, "C", "h", 1}}, Node: -1}, "not a voter"},
-		{"an address for another than the only voter", dynamic[:1], Options{Endpoints: []Endpoint{{2, "C", "h", 1}}, Dead: []int32{2, 3}, Standalone: true, Node: -1}, "node 1 alone votes"},
-		{"an address twice", three[:1], Options{Endpoints: []Endpoint{{1, "C", "h", 1}, {1, "C", "i", 1}}, Dead: []int32{2, 3}, Node: -1}, "has an address already"},
-		{"new addresses with an older log", append([]*node{dynamic[0].clone(1).noop(1, 1)}, dynamic[1:]...), Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1, From: "2"}, "all of them would take over"},
-		{"no voter is left", three[:1], Options{Dead: []int32{1, 2, 3}, Node: -1}, "no voter survives"},
-		{"no such copy", three[:1], Options{Dead: []int32{2, 3}, Node: -1, From: "9"}, "no such copy"},
+		{"an address for another than the only voter", dynamic[:1], Options{Endpoints: []Endpoint{{2, "C", "h", 1}}, Dead: []int32{2, 3}, Standalone: true, Node: -1}, "node 1 will be the only voter"},
+		{"an address twice", three[:1], Options{Endpoints: []Endpoint{{1, "C", "h", 1}, {1, "C", "i", 1}}, Dead: []int32{2, 3}, Node: -1}, "sets a second address"},
+		{"new addresses with an older log", append([]*node{dynamic[0].clone(1).noop(1, 1)}, dynamic[1:]...), Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1, From: "2"}, "all voters would replicate"},
+		{"no voter is left", three[:1], Options{Dead: []int32{1, 2, 3}, Node: -1}, "no voter survived"},
+		{"no such copy", three[:1], Options{Dead: []int32{2, 3}, Node: -1, From: "9"}, "does not match any of the given copies"},
 		{"a bundle", []*node{newNode(1).elect(1, 1, 1, 2, 3).add(1, &metadata.ConfigRecord{ResourceType: 4, ResourceName: "", Name: "ssl.keystore.password", Value: metadata.NullString{String: bundle.Marker, Valid: true}})}, Options{Dead: []int32{2, 3}, Node: -1}, "secrets were removed (configuration ssl.keystore.password)"},
-		{"nothing in it", []*node{newNode(1).heard(0, -1, -1, 1, 2, 3)}, Options{Dead: []int32{2, 3}, Node: -1}, "has anything a node could start from"},
+		{"nothing in it", []*node{newNode(1).heard(0, -1, -1, 1, 2, 3)}, Options{Dead: []int32{2, 3}, Node: -1}, "none of the copies contains a usable metadata log"},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			_, err := NewPlan(copiesOf(t, one.nodes...), one.opts)
@@ -190,7 +190,7 @@ func TestUncommittedVoterSetDoesNotDecide(t *testing.T) {
 	b := a.clone(2)
 	a.votes(1, 1, 2, 3)
 	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, a, b)
-	if words := strings.Join(p.Loss.Words, "\n"); p.Loss.Safe || !strings.Contains(words, "the voters before it, 1, 2, 3 and 4, count as well") {
+	if words := strings.Join(p.Loss.Words, "\n"); p.Loss.Safe || !strings.Contains(words, "the previous voters [1,2,3,4] also count") {
 		t.Errorf("3 and 4 may have removed 1, and it is said: %s", words)
 	}
 }
@@ -247,7 +247,7 @@ func TestDamageBehindASnapshot(t *testing.T) {
 func TestOpenTransactionIsReported(t *testing.T) {
 	a := quorumOfThree()[0].add(1, &metadata.BeginTransactionRecord{}, &metadata.NoOpRecord{})
 	p := planned(t, Options{Dead: []int32{2, 3}, Node: -1}, a)
-	if !strings.Contains(strings.Join(p.Warnings, "\n"), "transaction begins at offset 5") {
+	if !strings.Contains(strings.Join(p.Warnings, "\n"), "transaction that begins at offset 5") {
 		t.Errorf("warnings %q", p.Warnings)
 	}
 }

@@ -326,8 +326,10 @@ func (p *planner) checkBrokers() error {
 func (p *planner) chooseStale() error {
 	for _, one := range p.plan.Replicas.Stale {
 		if one.Leader < 0 && p.opts.AcceptLoss {
-			return refuse("give their log directories with --broker-dir, or copies of the partition's directory there; or leave --accept-data-loss out: the partition stays offline and untouched",
-				"which of the surviving replicas %s of %s goes furthest is not known", commas(one.Surviving), one.Partition)
+			return refuse("pass the log directories of these brokers (or copies that contain the partition) with "+
+				"--broker-dir, or remove --accept-data-loss to leave the partition offline and unchanged",
+				"cannot determine which surviving replica of %s has the most recent records (brokers %s)",
+				one.Partition, text.IDList(one.Surviving))
 		}
 	}
 	return nil

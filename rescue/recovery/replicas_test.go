@@ -120,7 +120,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	n.add(1, part).heard(1, 1, -1)
 	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, AcceptLoss: true, Brokers: []disks.Dir{{Name: "1", FS: replicasOf(1)}, {Name: "4", FS: replicasOf(4)}}}
 	var refusal *fault.Error
-	if _, err := NewPlan(copiesOf(t, n), opts); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "4,5,1 of t-0") {
+	if _, err := NewPlan(copiesOf(t, n), opts); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "t-0 has the most recent records (brokers [4,5,1])") {
 		t.Errorf("replica 5 may go further: %v", err)
 	}
 	opts.Brokers = append(opts.Brokers, disks.Dir{Name: "5", FS: replicasOf(5)})
@@ -128,7 +128,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	if got := p.Replicas.Stale[0]; got.Leader != 5 || got.Reaches[0] != (disks.Reach{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) || got.Reaches[2].Broker != 4 || !p.LosesData() {
 		t.Errorf("%+v", got)
 	}
-	if text := Text(p); !strings.Contains(text, "THE LAST RECORDS ARE LOST") || !strings.Contains(text, "furthest: 5 up to offset 11, leader epoch 3") {
+	if text := Text(p); !strings.Contains(text, "THE LATEST RECORDS ARE LOST") || !strings.Contains(text, "most recent: broker 5 up to offset 11, leader epoch 3") {
 		t.Error(text)
 	}
 }

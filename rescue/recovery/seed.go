@@ -78,7 +78,7 @@ func (p *planner) properties() ([]byte, error) {
 			}
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			p.warnf("The meta.properties of %s cannot be used (%v); a new one is made.", p.seed.Title(), err)
+			p.warnf("The meta.properties file of %s is unusable (%v), so the seed gets a new one.", p.seed.Title(), err)
 		}
 	}
 	return p.newProperties()
@@ -89,7 +89,8 @@ func (p *planner) properties() ([]byte, error) {
 func (p *planner) newProperties() ([]byte, error) {
 	c, s := p.chosen, &p.plan.Seed
 	if p.plan.ClusterID == "" {
-		return nil, misused("give the copy with the meta.properties beside it", "no copy has the cluster ID, which the seed's meta.properties needs")
+		return nil, misused("pass a log directory that includes its meta.properties file",
+			"cannot create meta.properties because none of the copies contains the cluster ID")
 	}
 	s.NewDirectoryID = true
 	props := metaprops.Properties{Version: 1, ClusterID: p.plan.ClusterID, NodeID: s.NodeID}
@@ -118,7 +119,8 @@ func (p *planner) decideVoters() error {
 		if p.plan.Mode == Endpoints {
 			old := p.state.Voters[id]
 			if old == nil {
-				return refuse("voters whose disks are damaged count as dead: --dead IDS --force-standalone", "the valid part of %s does not have voter %d, which other copies have", p.chosen.Name, id)
+				return refuse("treat voters with corrupt disks as dead: pass --dead IDS --force-standalone",
+					"the valid part of %s does not list voter %d, but other copies do", p.chosen.Name, id)
 			}
 			v.DirectoryID = old.Directory.String()
 		}
@@ -127,12 +129,15 @@ func (p *planner) decideVoters() error {
 		}
 		switch {
 		case p.plan.Mode != Static && slices.ContainsFunc(v.Endpoints, func(e Endpoint) bool { return config.Address(e.Address(), "") == "" }):
-			return misused(fmt.Sprintf("say where it listens: --set-endpoint %d=CONTROLLER://host:port", id), "by the log, node %d listens at %q, and no listener of Kafka's is called that", id, v.Endpoints[0].Address())
+			return misused(fmt.Sprintf("pass the correct address with --set-endpoint %d=CONTROLLER://host:port",
+				id), "the metadata log contains an invalid listener address for node %d: %q", id, v.Endpoints[0].Address())
 		case p.plan.Mode != Standalone:
 		case v.DirectoryID == "":
-			return refuse("a node of 3.7 or later writes one at its next start", "node %d has no directory ID, without which it cannot vote", id)
+			return refuse("start the node once with Kafka 3.7 or later, which adds a directory ID to meta.properties",
+				"node %d cannot become a voter because it has no directory ID", id)
 		case len(v.Endpoints) == 0:
-			return misused(fmt.Sprintf("say it: --set-endpoint %d=CONTROLLER://host:port", id), "no record says at which address node %d, the new voter, listens", id)
+			return misused(fmt.Sprintf("pass the address with --set-endpoint %d=CONTROLLER://host:port",
+				id), "the controller address of the new voter (node %d) is unknown", id)
 		}
 		s.Voters = append(s.Voters, v)
 	}
@@ -269,7 +274,7 @@ func (p *planner) addLogFile(name string, size int64, open opener) error {
 		return err
 	}
 	if read != size {
-		return fmt.Errorf("%s: it became shorter while it was read", p.valid.Path(name))
+		return fmt.Errorf("%s was truncated while it was being read", p.valid.Path(name))
 	}
 	p.plan.Files = append(p.plan.Files, stage.File{Path: metadataFolder + name, Size: size, SHA256: sum, Mode: stage.Secret, Open: open})
 	return nil

@@ -40,12 +40,15 @@ func stopThem(nodes []*Node) (commands []Command) {
 	return commands
 }
 
-const whyKill = "Without a majority, a broker waits five minutes before it ends. To kill it loses no record."
+const whyKill = "Use SIGKILL, because a graceful broker shutdown takes five minutes without a quorum. " +
+	"Killing the process does not lose records."
 
 func (p *planner) sayWhatToDo() {
 	home := p.plan.Seed.NodeID
 	makeIt := func() {
-		p.step("Make the seed", "This refuses if the copies would give another plan by now. After a crash, run it again.", Command{home, p.command() + " --apply " + p.plan.Hash})
+		p.step("Create the seed",
+			"The command fails if the copies have changed since this plan was created. "+
+				"If it is interrupted, run it again.", Command{home, p.command() + " --apply " + p.plan.Hash})
 	}
 	if p.apart() {
 		makeIt()
@@ -54,33 +57,40 @@ func (p *planner) sayWhatToDo() {
 	}
 	if running, ids := p.those(func(n *Node) bool { return n.Running && (n.voter || n.ID == home) }); len(running) > 0 {
 		// The plan rests on what they write.
-		p.step("Stop "+text.Nodes("node", ids), "What a running controller writes would be missing in the seed. The other brokers can keep running. "+whyKill, stopThem(running)...)
-		p.step("Make this plan again", "The new one has all further steps.", Command{home, p.command()})
+		p.step("Stop "+text.Nodes("node", ids),
+			"The seed would lack any records that a running controller writes. The other brokers can keep running. "+whyKill, stopThem(running)...)
+		p.step("Create the plan again", "The new plan lists the remaining steps.", Command{home, p.command()})
 		return
 	}
 	p.keepDown()
 	makeIt()
 	if p.plan.Mode == Endpoints {
-		p.step("Change every configuration", fmt.Sprintf("Set %s=%s on every node, and on the voters whose address changed listeners and advertised.listeners, too. The other voters keep their directories: they vote for the seed, whose log goes furthest, and take the new addresses from it.",
-			serversKey, strings.Join(p.plan.servers(), ",")))
+		p.step("Update the configuration files",
+			fmt.Sprintf("Set %s=%s on every node. On each voter whose address changed, also update listeners and "+
+				"advertised.listeners. The other voters keep their log directories. "+
+				"They will elect the node that has the seed, because its log is the most recent, and fetch the new "+
+				"addresses from it.",
+				serversKey, strings.Join(p.plan.servers(), ",")))
 	}
 	p.continueSteps()
 }
 
 // keepDown is the first step: who must be stopped, and who must stay down.
 func (p *planner) keepDown() {
-	detail := fmt.Sprintf("No process of node %d may run.", p.plan.Seed.NodeID)
+	detail := fmt.Sprintf("Make sure that Kafka is not running on node %d.", p.plan.Seed.NodeID)
 	if others := p.others(); len(others) > 0 {
-		detail += fmt.Sprintf(" %s must not start before their turn below: disable their services.", upper(text.Nodes("node", others)))
+		detail += fmt.Sprintf(" Disable the Kafka service on %s until a later step tells you to start it.",
+			text.Nodes("node", others))
 	}
 	if _, brokers := p.those(func(n *Node) bool { return !n.voter && !n.Dead && n.ID != p.plan.Seed.NodeID }); len(brokers) > 0 {
-		detail += " The other brokers can keep running: their partitions stay available."
+		detail += " The other brokers can keep running, so their partitions stay available."
 	}
 	ahead, ids := p.those(func(n *Node) bool { return n.ahead })
 	if len(ahead) > 0 {
-		detail += fmt.Sprintf(" But stop %s: the metadata log there is ahead of the seed, and the process would end with \"The leader requested truncation\".", text.Nodes("node", ids))
+		detail += fmt.Sprintf(" However, you must stop %s. A broker whose metadata log is ahead of the seed would "+
+			"exit with \"The leader requested truncation\".", text.Nodes("node", ids))
 	}
-	p.step("Keep the controllers down", detail, stopThem(ahead)...)
+	p.step("Keep the controllers stopped", detail, stopThem(ahead)...)
 }
 
 // continueSteps are the steps that every node takes with one command.
@@ -95,9 +105,14 @@ func (p *planner) continueSteps() {
 			rest, ids = append(rest, Command{n.ID, p.continueWith(stage.JSONReport, p.file(n))}), append(ids, n.ID)
 		}
 	}
-	p.step(fmt.Sprintf("Begin with node %d", p.plan.Seed.NodeID), "On its machine, to which you copy the seed and its reports if you made them elsewhere. The command puts the seed in place, says when to start Kafka, checks what came of it, and names the nodes that come next. Run the same line again after each thing that it asks for.", first...)
+	p.step(fmt.Sprintf("Recover node %d first",
+		p.plan.Seed.NodeID), "If you created the seed on another machine, copy the seed and its report files to this "+
+		"node. The command below installs the seed, tells you when to start Kafka, checks the result, and lists "+
+		"the next nodes. Run it again after each action that it requests.", first...)
 	if len(rest) > 0 {
-		p.step("Bring back "+text.Nodes("node", ids), fmt.Sprintf("Each when the command says that it comes next. Copy %s to its machine, and run the same command there. New disks may be empty.", p.out(stage.JSONReport)), rest...)
+		p.step("Recover "+text.Nodes("node", ids), fmt.Sprintf("Wait until the previous command lists a node as "+
+			"next. Then copy %s to that node and run the command below. Replacement disks can be empty.",
+			p.out(stage.JSONReport)), rest...)
 	}
 }
 
@@ -112,13 +127,13 @@ func (p *planner) out(more string) string {
 }
 
 func (p *planner) command() string {
-	return fmt.Sprintf("%s --out %s", cmp.Or(p.opts.Command, "kraftctl recover …"), p.out(""))
+	return fmt.Sprintf("%s --out %s", cmp.Or(p.opts.Command, "kraftctl recover ..."), p.out(""))
 }
 
 func allowUnclean(entities []string) string {
 	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s", impact.Unclean, entities[0])
 	if len(entities) > 1 {
-		command += ", and the same with " + text.Some(entities[1:])
+		command += "; repeat the command with " + text.Some(entities[1:])
 	}
 	return command
 }
@@ -160,11 +175,15 @@ func (p *planner) apartSteps() {
 	if p.plan.Mode == Static {
 		setting = fmt.Sprintf("%s=%d@%s", votersKey, node, address)
 	}
-	p.step("Configure the new node", "On a machine of its own. No address of the original cluster may be left in its configuration.",
+	p.step("Configure the new node", "Use a separate machine, and remove every address of the original cluster from "+
+		"the configuration file.",
 		Command{node, fmt.Sprintf("echo node.id=%d >> %s", node, file)}, Command{node, fmt.Sprintf("echo %s >> %s", text.ShellQuote(setting), file)})
-	p.step(fmt.Sprintf("Start node %d", node), "The command puts the seed into its empty log directory, and says when to start Kafka. Run it again after that: the node leads at once.",
+	p.step(fmt.Sprintf("Start node %d", node),
+		"The command installs the seed in the node's empty log directory and tells you when to start Kafka. "+
+			"The node becomes the leader immediately. Run the command again to confirm.",
 		Command{node, p.continueWith("", file)})
-	p.step("Add other nodes", "Format them for the new cluster.", Command{node, "kraftctl ensure -c /path/to/broker.properties -t " + text.ShellQuote(p.plan.ClusterID)})
+	p.step("Add other nodes", "Format each additional node with the new cluster ID.",
+		Command{node, "kraftctl ensure -c /path/to/broker.properties -t " + text.ShellQuote(p.plan.ClusterID)})
 }
 
 func (p *planner) assessLoss() error {
@@ -172,8 +191,10 @@ func (p *planner) assessLoss() error {
 	*l = Loss{Safe: loss.From < 0, CertainEnd: p.answer.Committed.Certain, Kept: p.chosen.End, From: loss.From, Until: loss.Until, Words: []string{}}
 	p.describeLoss()
 	if p.plan.Mode == Endpoints && !l.Safe {
-		return refuse("leave --copy out, or take copies that are whole; voters whose disks are damaged count as dead: --dead IDS --force-standalone",
-			"with new addresses for surviving voters, all of them would take over what is in %s, and committed records may be missing there: %s", p.chosen.Name, l.Words[0])
+		return refuse("remove --copy or pass complete copies; if a voter's disk is corrupt, pass --dead IDS "+
+			"--force-standalone",
+			"cannot change voter addresses: all voters would replicate %s, which may lack committed records. %s",
+			p.chosen.Name, l.Words[0])
 	}
 	return nil
 }
@@ -185,22 +206,26 @@ func (p *planner) sayf(format string, args ...any) {
 func (p *planner) describeLoss() {
 	l, best := &p.plan.Loss, p.answer.Best()
 	if p.plan.Chosen.Overridden {
-		p.sayf("The chosen copy lacks records of %s, or has others in their place. Some of them, up to offset %d, may have been committed. Both copies are the same before offset %d at least.",
+		p.sayf("The selected copy lacks some records of %s or has different records at the same offsets. "+
+			"Records up to offset %d may have been committed. The two copies are identical before offset %d.",
 			best.Title(), best.End-1, l.From)
 		if l.From >= 0 && l.From < l.CertainEnd {
-			p.sayf("WARNING: %s certainly held committed records. What the chosen copy lacks of them is lost.", offsets(l.From, l.CertainEnd))
+			p.sayf("WARNING: Records were committed at %s. Any of them that the selected copy lacks will be "+
+				"permanently lost.", offsets(l.From, l.CertainEnd))
 		}
 	}
 	l.Words = append(l.Words, p.answer.Words()...)
 	if !l.Safe && l.CertainEnd < l.Kept && p.answer.Conflict == nil {
-		p.sayf("If the missing voters elected a leader that %s did not follow, other records may have been committed in place of %s. Those are lost.",
+		p.sayf("If the missing voters elected a leader that %s did not follow, they may have committed different "+
+			"records at %s. Those records would be lost.",
 			p.chosen.Title(), offsets(l.CertainEnd, l.Kept))
 	}
 	if !l.Safe && !p.plan.Chosen.Overridden && l.From < min(l.CertainEnd, l.Kept) {
-		p.sayf("From offset %d on, another copy has other records than the seed, and it is unknown which of them were committed.", l.From)
+		p.sayf("Another copy diverges from the seed at offset %d. It is unknown which of the two branches was committed.", l.From)
 	}
 	if l.CertainEnd < l.Kept {
-		p.sayf("It is unknown whether %s had been committed. The new leader keeps and commits what is there, so a change that was never confirmed may take effect.",
+		p.sayf("The metadata at %s may not have been committed. The new leader will commit it, so a change that was "+
+			"never acknowledged may take effect.",
 			offsets(l.CertainEnd, l.Kept))
 	}
 	if l.Safe {
@@ -209,15 +234,18 @@ func (p *planner) describeLoss() {
 	c := p.chosen // what makes a loss less likely
 	heard, certain := p.answer.CurrentEpoch(), c.Tail == nil && p.answer.Conflict == nil
 	if n := len(c.Epochs); certain && n > 0 && c.Epochs[n-1].Leader == c.NodeID && c.Epochs[n-1].Epoch == heard {
-		p.sayf("%s led epoch %d, the latest that any copy knows of, and a leader has everything that is committed in its epoch. So records are missing only if the others elected a new leader after %s was gone.",
-			c.Title(), c.Epochs[n-1].Epoch, c.Title())
+		p.sayf("%s was the leader in epoch %d, the latest epoch in any copy, and a leader has every record committed "+
+			"in its epoch. Records are missing only if the other voters elected a new leader after %s failed.",
+			upper(c.Title()), c.Epochs[n-1].Epoch, c.Title())
 	}
 	for _, one := range p.answer.Ranked {
 		if one == c || p.voter(one.NodeID) || one.Prefix == nil || one.CurrentEpoch() > one.LastEpoch {
 			continue
 		}
 		if copies.Further(c, one) >= 0 {
-			p.sayf("%s copied from every leader and does not go further (offset %d). If it ran to the end, a loss is less likely.", one.Title(), one.End-1)
+			p.sayf("The log of %s, an observer, ends at offset %d and is not ahead of the seed. "+
+				"If that node was running until the quorum failed, it is less likely that records are missing.",
+				one.Title(), one.End-1)
 		}
 	}
 }
@@ -228,63 +256,82 @@ func (p *planner) warnf(format string, args ...any) {
 
 func (p *planner) warn() {
 	if s := &p.plan.Seed; p.apart() {
-		p.warnf("This is a copy of cluster %s with an identity of its own: cluster ID %s, directory ID %s, and node %d as the only voter. Nodes of the two clusters refuse each other.",
+		p.warnf("The seed starts a separate clone of cluster %s, with cluster ID %s, directory ID %s, and node %d as "+
+			"the only voter. Nodes of the two clusters reject each other's requests.",
 			cmp.Or(p.plan.CopyOf, "unknown"), p.plan.ClusterID, cmp.Or(s.DirectoryID, "none"), s.NodeID)
-		p.warnf("It has the SCRAM users, ACLs and secret configurations of the original, and its topics without their records.")
+		p.warnf("The clone contains the SCRAM users, ACLs and secret configuration values of the original cluster. " +
+			"Its topics exist but contain no records.")
 		return
 	}
 	for _, c := range p.plan.Copies {
 		if c.InUse != "" && c.Dead {
-			p.warnf("You named node %d with --dead, but its directory %s is in use %s. If the node still runs, leave it out of --dead.", *c.NodeID, c.Name, c.InUse)
+			p.warnf("Node %d is listed in --dead, but its log directory %s is in use %s. "+
+				"If the node is still running, remove it from --dead.", *c.NodeID, c.Name, c.InUse)
 		}
 	}
 	p.warnOfVoters()
 	p.plan.Warnings = append(p.plan.Warnings, p.plan.Advance.Warnings()...)
 	if allowed := p.plan.Replicas.Unclean; len(allowed) > 0 {
-		p.warnf("The seed forbids unclean elections, because a replica on an empty disk could lead. Allow them again when all nodes are back: %s", allowUnclean(allowed))
+		p.warnf("The seed disables unclean leader election, because a replica on an empty disk could be elected "+
+			"leader. After all nodes have rejoined, enable it again with: %s", allowUnclean(allowed))
 	}
 	if !p.plan.Loss.Safe && len(p.plan.Brokers) == 0 {
-		p.warnf("If committed records are missing, partitions may get replicas and leaders of an earlier time. Brokers set replicas aside that the recovered metadata does not know: Kafka 3.7 and later keep them as -stray, earlier releases delete them within a minute. Pass the brokers' log directories with --broker-dir to see which.")
+		p.warnf("If committed metadata records are missing, partitions may revert to earlier replica assignments and " +
+			"leaders. Brokers remove replicas that are not in the recovered metadata. " +
+			"Kafka 3.7 and later mark them as stray (-stray); earlier versions delete them within a minute. " +
+			"To list the affected replicas, pass the brokers' log directories with --broker-dir.")
 	}
 	for _, n := range p.plan.Nodes {
 		if len(n.Unseen) > 0 {
-			p.warnf("No --broker-dir is for the log directory %s of broker %d. If that disk is lost, add its ID to --dead. Otherwise an empty replica could become the leader and erase the partition.", text.And(n.Unseen), n.ID)
+			p.warnf("Broker %d has log directories that were not passed with --broker-dir (IDs: %s). "+
+				"Add the ID of each lost disk to --dead. Otherwise an empty replica could be elected leader and "+
+				"erase its partition.", n.ID, text.And(n.Unseen))
 		}
 	}
 	for i := range p.plan.Brokers {
 		p.plan.Warnings = append(p.plan.Warnings, p.plan.Brokers[i].Warnings()...)
 	}
 	if p.open >= 0 {
-		p.warnf("A metadata transaction begins at offset %d and does not end. The recovery aborts it. What was in it, such as a new topic with many partitions, does not exist: create it again.", p.open)
+		p.warnf("The metadata transaction that begins at offset %d is incomplete, so the recovery aborts it. "+
+			"Repeat the interrupted operation (for example, creating a topic with many partitions) after the recovery.", p.open)
 	}
 }
 
 func (p *planner) warnOfVoters() {
 	s, majority, others := &p.plan.Seed, p.plan.Quorum.Majority, p.others()
 	if p.plan.Mode == Endpoints {
-		p.warnf("Stop all voters before you copy their logs, and keep them stopped until the seed starts. Otherwise the seed lacks what a leader committed in between, and the other voters would delete it.")
+		p.warnf("Stop all voters before you copy their logs, and keep them stopped until the node with the seed " +
+			"starts. Otherwise the seed will lack any records committed in the meantime, and the other voters will " +
+			"delete those records.")
 	} else if len(others) >= majority {
-		who := text.IDs(others)
+		who := text.Nodes("node", others)
 		if len(others) > majority {
-			who = fmt.Sprintf("%d of %s", majority, who)
+			who = fmt.Sprintf("any %d of %s", majority, who)
 		}
-		p.warnf("If %s ever start with their old metadata logs and cannot reach node %d, they elect their own leader. Then you have two clusters, whose metadata cannot be merged. Move those logs (__cluster_metadata-0) away, or make sure that these nodes never start.",
+		p.warnf("If %s ever start with their old metadata logs and cannot reach node %d, they will elect their own "+
+			"leader. The result is a split brain: two clusters whose metadata cannot be merged. "+
+			"Move the old logs (__cluster_metadata-0) away, or make sure that these nodes never start.",
 			who, s.NodeID)
 	}
 	if s.NewDirectoryID {
-		p.warnf("There is no meta.properties of node %d here, so the seed gets a new one, with directory ID %s. Never start the old directory of node %d again.", s.NodeID, cmp.Or(s.DirectoryID, "none"), s.NodeID)
+		p.warnf("No copy contains the meta.properties file of node %d, so the seed gets a new one with directory ID "+
+			"%s. Never start node %d with its old log directory again.", s.NodeID, cmp.Or(s.DirectoryID, "none"), s.NodeID)
 	} else if old := p.state.Voters[s.NodeID]; old != nil && s.DirectoryID != "" && old.Directory.String() != s.DirectoryID {
-		p.warnf("Node %d is a voter with directory ID %s, but its meta.properties has %s: the disk was replaced. The seed uses the ID in meta.properties.", s.NodeID, old.Directory, s.DirectoryID)
+		p.warnf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties contains "+
+			"%s. The seed uses the ID from meta.properties.", s.NodeID, old.Directory, s.DirectoryID)
 	}
 	if p.state.Brokers[s.NodeID] != nil && !p.voter(s.NodeID) {
-		p.warnf("Node %d is registered as a broker. It can only be a controller in the same process (process.roles=broker,controller). A separate controller needs another ID.", s.NodeID)
+		p.warnf("Node %d is registered as a broker, so it can become a controller only in combined mode "+
+			"(process.roles=broker,controller). A dedicated controller needs a different node ID.", s.NodeID)
 	}
 	for _, e := range p.opts.Endpoints {
 		if before := p.stored(e.Voter); p.plan.Mode == Static {
-			p.warnf("--set-endpoint changes nothing here: set %s in every configuration to the new addresses.", votersKey)
+			p.warnf("--set-endpoint has no effect on a static quorum. Set the new addresses in %s on every node.", votersKey)
 			break
 		} else if len(before) > 0 && !slices.ContainsFunc(before, func(old Endpoint) bool { return old.Listener == e.Listener }) {
-			p.warnf("Node %d never had listener %s, which --set-endpoint names (it had %s). Others find the node there only if controller.listener.names has that listener on every node.", e.Voter, e.Listener, before[0])
+			p.warnf("--set-endpoint gives node %d the new listener name %s (previous endpoint: %s). "+
+				"Other nodes can reach that listener only if it is in controller.listener.names on every node.",
+				e.Voter, e.Listener, before[0])
 		}
 	}
 }

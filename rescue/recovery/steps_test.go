@@ -141,7 +141,7 @@ func TestWarningsAboutThisCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	words := strings.Join(p.Warnings, "\n")
-	for _, text := range []string{"If 2 and 3 ever start with their old", "--broker-dir"} {
+	for _, text := range []string{"If nodes 2 and 3 ever start with their old", "--broker-dir"} {
 		if !strings.Contains(words, text) {
 			t.Errorf("%q is not said: %s", text, words)
 		}
@@ -156,7 +156,7 @@ func TestWarningsAboutThisCluster(t *testing.T) {
 func TestSecondQuorumIsOfAllOldVoters(t *testing.T) {
 	nodes := wholeCopies(5, true)
 	p := planned(t, Options{Dead: []int32{3, 4, 5}, Standalone: true, Node: -1}, nodes[0], nodes[1])
-	if words := strings.Join(p.Warnings, "\n"); !strings.Contains(words, "If 3 of 2, 3, 4 and 5 ever start with their old metadata logs and cannot reach node 1") {
+	if words := strings.Join(p.Warnings, "\n"); !strings.Contains(words, "If any 3 of nodes 2, 3, 4 and 5 ever start with their old metadata logs and cannot reach node 1") {
 		t.Errorf("said is %s", words)
 	}
 	two := wholeCopies(2, true)
@@ -187,11 +187,11 @@ func TestNewDisk(t *testing.T) {
 func TestBrokerAsController(t *testing.T) {
 	a := dynamicOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
 	opts := Options{Dead: []int32{1, 2, 3}, Standalone: true, Node: 9, Endpoints: []Endpoint{{9, "C", "h", 1}}}
-	if words := strings.Join(planned(t, opts, a.clone(9)).Warnings, "\n"); !strings.Contains(words, "only be a controller in the same process") {
+	if words := strings.Join(planned(t, opts, a.clone(9)).Warnings, "\n"); !strings.Contains(words, "a controller only in combined mode") {
 		t.Errorf("said is %s", words)
 	}
 	opts = Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Endpoints: []Endpoint{{1, "SECRET", "h", 1}}}
-	if words := strings.Join(planned(t, opts, a).Warnings, "\n"); !strings.Contains(words, "Node 1 never had listener SECRET, which --set-endpoint names (it had CONTROLLER://c1:9093)") {
+	if words := strings.Join(planned(t, opts, a).Warnings, "\n"); !strings.Contains(words, "gives node 1 the new listener name SECRET (previous endpoint: CONTROLLER://c1:9093)") {
 		t.Errorf("said is %s", words)
 	}
 }
@@ -227,7 +227,7 @@ func TestManyNodes(t *testing.T) {
 	}
 	want := `
 Nodes
-  NODE  ROLES   STATE     WHAT IT DOES
+  NODE  ROLES   STATE     ACTION
   0-11  broker  survives  waits
   12    broker  dead      waits
   13    broker  dead      waits

@@ -40,7 +40,8 @@ type Tail struct {
 // nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
 func nextSeedEpoch(last int32) (int32, error) {
 	if last > math.MaxInt32-2*epochStep {
-		return 0, refuse("leave that copy out: its epoch was damaged, or changed by hand", "epoch %d is so large that none is left above it", last)
+		return 0, refuse("omit the copy that has this epoch; the value is corrupt or was edited manually",
+			"cannot start a new epoch because epoch %d is too close to the maximum", last)
 	}
 	return (max(last, 0)+epochStep/10)/epochStep*epochStep + epochStep, nil
 }

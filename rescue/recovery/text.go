@@ -22,7 +22,7 @@ func Text(p *Plan) string {
 	w := &writer{tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)}
 	w.head(p)
 	w.copies(p)
-	w.section("What may be missing")
+	w.section("Possible metadata loss")
 	for _, s := range p.Loss.Words {
 		w.item("%s", s)
 	}
@@ -44,24 +44,27 @@ func (w *writer) section(title string) { fmt.Fprintf(w, "\n%s\n", title) }
 func (w *writer) item(format string, args ...any) { fmt.Fprintf(w, "- "+format+"\n", args...) }
 
 var modeWords = map[Mode]string{
-	Static:     "static voters (kraft.version 0): controller.quorum.voters stays as it is on every node",
-	Standalone: "voters in the log (kraft.version 1): the node of the seed becomes the only voter",
-	Endpoints:  "voters in the log (kraft.version 1): the same voters at new addresses",
+	Static:     "static quorum (kraft.version 0); do not change controller.quorum.voters on any node",
+	Standalone: "dynamic quorum (kraft.version 1); the node that receives the seed becomes the only voter",
+	Endpoints:  "dynamic quorum (kraft.version 1); the same voters move to new addresses",
 }
 
 func (w *writer) head(p *Plan) {
-	fmt.Fprintf(w, "Recovery of cluster %s\n\n", cmp.Or(p.ClusterID, "unknown"))
+	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
+	fmt.Fprint(w, "The seed is a new log directory that contains the recovered metadata log.\n\n")
 	q := &p.Quorum
-	fmt.Fprintf(w, "Voters   %s; dead for good: %s; majority: %d\n", text.IDs(q.Voters), text.IDs(q.Dead), q.Majority)
+	fmt.Fprintf(w, "Voters   %s; permanently lost: %s; votes needed for a majority: %d\n",
+		text.IDList(q.Voters), text.IDList(q.Dead), q.Majority)
 	fmt.Fprintf(w, "Kind     %s\n", modeWords[p.Mode])
 	s := &p.Seed
-	fmt.Fprintf(w, "Seed     node %d, from %s: %s\n", s.NodeID, p.Chosen.Name, p.Chosen.Why)
-	fmt.Fprintf(w, "         directory ID %s, log %s, epoch %d\n", cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
-	safe := "nothing that was committed is missing"
+	fmt.Fprintf(w, "Seed     for node %d, from %s: %s\n", s.NodeID, p.Chosen.Name, p.Chosen.Why)
+	fmt.Fprintf(w, "         directory ID %s, offsets %s, epoch %d\n", cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
+	safe := "no committed metadata records are missing"
 	if !p.Loss.Safe {
-		safe = fmt.Sprintf("COMMITTED RECORDS MAY BE MISSING: all after offset %d, written %s", p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
+		safe = fmt.Sprintf("COMMITTED METADATA RECORDS MAY BE MISSING after offset %d (written %s)",
+			p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
 		if p.Loss.From > 0 {
-			safe += fmt.Sprintf("; nothing before offset %d is missing", p.Loss.From)
+			safe += fmt.Sprintf("; no records are missing before offset %d", p.Loss.From)
 		}
 	}
 	fmt.Fprintf(w, "Loss     %s\n", safe)
@@ -71,8 +74,8 @@ func (w *writer) head(p *Plan) {
 }
 
 func (w *writer) copies(p *Plan) {
-	w.section("Copies, the one that goes furthest first")
-	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE\tLAST EPOCH\tLAST TIME\tHEARD OF EPOCH\tCOPY")
+	w.section("Copies of the metadata log (most recent first)")
+	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST EPOCH\tLAST TIME\tKNOWN EPOCH\tCOPY")
 	for _, c := range p.Copies {
 		node, role := "?", "observer"
 		if c.NodeID != nil {
@@ -84,7 +87,7 @@ func (w *writer) copies(p *Plan) {
 		if c.Dead {
 			role = "dead voter"
 		}
-		usable, last := "nothing", "-"
+		usable, last := "none", "-"
 		if c.EndOffset >= 0 {
 			usable, last = copies.Span(c.StartOffset, c.EndOffset), fmt.Sprint(c.LastEpoch)
 		}
@@ -103,42 +106,53 @@ func (w *writer) replicas(r *Replicas) {
 	}
 	w.section("Topic data")
 	if len(r.DeadBrokers) > 0 {
-		w.item("The seed fences %s and takes the replicas there out of sync. With empty disks they copy the data from the surviving replicas.", text.Nodes("broker", r.DeadBrokers))
+		w.item("The seed fences %s and removes the lost replicas from the ISRs. "+
+			"A broker that rejoins with empty disks copies its data from the surviving replicas.",
+			text.Nodes("broker", r.DeadBrokers))
 	}
 	if len(r.DeadDirectories) > 0 {
-		w.item("The seed takes the replicas in the lost log directories out of sync: %s.", text.And(r.DeadDirectories))
+		w.item("The seed removes the replicas in these lost log directories from the ISRs: %s.",
+			text.And(r.DeadDirectories))
 	}
 	if n := len(r.Stopped); n > 0 {
-		w.item("%s had one surviving replica in sync until its broker was stopped, which the dead did not confirm. It leads. What they acknowledged after that without it is lost: %s.",
+		w.item("In %s, a surviving replica was in sync until its broker was stopped, and the dead nodes did not "+
+			"confirm the ISR change. That replica becomes the leader. "+
+			"Any records that the dead brokers acknowledged after the stop are lost. Affected: %s.",
 			text.Count(n, "partition"), text.Some(r.Stopped))
 	}
 	if n := r.Changed - len(r.Stopped) - len(r.Stale) - len(r.Lost); n > 0 {
-		w.item("%s lost in-sync replicas and kept others: no acknowledged record is missing.", text.Count(n, "partition"))
+		w.item("In %s, some in-sync replicas were lost but at least one survived, so no acknowledged record is missing.",
+			text.Count(n, "partition"))
 	}
 	var waiting, led []string
 	for _, one := range r.Stale {
 		if one.Leader < 0 {
 			waiting = append(waiting, one.String())
 		} else {
-			led = append(led, fmt.Sprintf("%s, led by %d", one.String(), one.Leader))
+			led = append(led, fmt.Sprintf("%s with broker %d as leader", one.String(), one.Leader))
 		}
 	}
 	if len(waiting) > 0 {
-		w.item("THE LAST RECORDS ARE LOST of %s that only had dead replicas in sync. The survivors stay offline and untouched until you decide: --accept-data-loss makes the one that goes furthest the leader. %s.",
+		w.item("THE LATEST RECORDS ARE LOST in %s whose in-sync replicas are all dead. "+
+			"The surviving replicas stay offline and unchanged. To elect the most recent surviving replica as "+
+			"leader, pass --accept-data-loss. Affected: %s.",
 			text.Count(len(waiting), "partition"), text.Some(waiting))
 	}
 	if len(led) > 0 {
-		w.item("THE LAST RECORDS ARE LOST of %s that only had dead replicas in sync. As you accept that, a survivor leads: %s.", text.Count(len(led), "partition"), text.Some(led))
+		w.item("THE LATEST RECORDS ARE LOST in %s whose in-sync replicas are all dead. "+
+			"Because you passed --accept-data-loss, a surviving replica becomes the leader. Affected: %s.",
+			text.Count(len(led), "partition"), text.Some(led))
 	}
 	if len(r.Lost) > 0 {
-		w.item("ALL RECORDS ARE LOST of %s without a surviving replica, which will be empty: %s.", text.Count(len(r.Lost), "partition"), text.Some(r.Lost))
+		w.item("ALL RECORDS ARE LOST in %s with no surviving replica. These partitions will be empty: %s.",
+			text.Count(len(r.Lost), "partition"), text.Some(r.Lost))
 	}
 }
 
 func (s *StalePartition) String() string {
-	words := s.Partition + " (survives on " + text.IDs(s.Surviving)
+	words := s.Partition + " (survives on " + text.Nodes("broker", s.Surviving)
 	if len(s.Reaches) > 0 {
-		words += "; furthest: " + s.Reaches[0].String()
+		words += "; most recent: broker " + s.Reaches[0].String()
 	}
 	return words + ")"
 }
@@ -166,7 +180,7 @@ const manyNodes = 10
 
 func (w *writer) nodes(list []Node) {
 	w.section("Nodes")
-	fmt.Fprintln(w, "  NODE\tROLES\tSTATE\tWHAT IT DOES")
+	fmt.Fprintln(w, "  NODE\tROLES\tSTATE\tACTION")
 	for len(list) > 0 {
 		first, alike := list[0], 1
 		for alike < len(list) && list[alike].ID == first.ID+int32(alike) && list[alike].fate() == first.fate() {

@@ -66,7 +66,9 @@ func (t *Turn) Ours() bool { return slices.Contains([]Task{PlaceSeed, SetAside, 
 func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 	i := slices.IndexFunc(p.Nodes, func(n Node) bool { return n.ID == m.Node.NodeID })
 	if i < 0 {
-		return nil, refuse("name the configuration of one of them with -c", "the plan is for nodes %s, and %s is that of node %d", text.IDs(idsOf(p.Nodes, func(n Node) int32 { return n.ID })), m.Node.File, m.Node.NodeID)
+		return nil, refuse("pass the configuration file of a node in the recovery plan with -c",
+			"the recovery plan covers nodes %s, but %s configures node %d",
+			text.IDs(idsOf(p.Nodes, func(n Node) int32 { return n.ID })), m.Node.File, m.Node.NodeID)
 	}
 	n := &p.Nodes[i]
 	t := &Turn{
@@ -74,11 +76,14 @@ func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 	}
 	seed := n.ID == p.Seed.NodeID
 	if m.Disk == Unfinished && !seed {
-		return nil, refuse("run it with that seed", "%s is unfinished: the seed of another recovery was being put there", m.Node.MetadataLogDir)
+		return nil, refuse("run 'kraftctl recover --continue' with the seed of that recovery",
+			"a different recovery was interrupted while it was replacing the metadata log in %s", m.Node.MetadataLogDir)
 	}
 	if m.Bare && !n.Dead && m.Node.IsBroker() && p.CopyOf == "" {
-		return nil, refuse(fmt.Sprintf("mount them; if they are lost, make the plan again, with %d among the nodes of --dead", n.ID),
-			"%s is empty, and by the plan node %d still has its disks: it would erase partitions", m.Node.MetadataLogDir, n.ID)
+		return nil, refuse(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new plan with "+
+			"node %d added to --dead", n.ID),
+			"%s is empty, but the plan expects node %d to have its data; starting it would erase partitions",
+			m.Node.MetadataLogDir, n.ID)
 	}
 	if c != nil {
 		t.Leader, t.Epoch, t.Voters = c.LeaderID, c.LeaderEpoch, idsOf(c.Voters, func(v quorum.Replica) int32 { return v.ID })
@@ -92,9 +97,10 @@ func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 	case m.Runs && seed:
 		p.waitForOthers(t, m)
 	case m.Runs && controller && (m.Disk != Before || p.Mode == Endpoints):
-		t.next(Wait, "Node %d runs, and no controller leads yet. If that takes more than a minute, look into the log of node %d.", n.ID, p.Seed.NodeID)
+		t.next(Wait, "Node %d is running, but no leader has been elected yet. "+
+			"If this takes more than a minute, check the server log of node %d.", n.ID, p.Seed.NodeID)
 	case m.Runs && controller:
-		t.next(Stop, "Stop Kafka on this node: it is not its turn, and it runs with its old metadata log.")
+		t.next(Stop, "Stop Kafka on this node. It was started too early and still uses its old metadata log.")
 	case m.Runs:
 		t.next(Continue, "Broker %d can keep running.", n.ID)
 		t.Others = append(t.Others, p.Seed.NodeID)
@@ -114,20 +120,22 @@ func idsOf[T any](nodes []T, id func(T) int32) []int32 {
 
 // placeSeed decides the turn of the seed's node before the seed is in place. The voters in the log name its directory ID.
 func (p *Plan) placeSeed(t *Turn, m *Machine, waiting bool) error {
-	hint := "if nothing else is in it, empty it, and run the same command again"
+	hint := "if the log directory contains no other data, empty it and run the same command again"
 	if m.Disk == Before {
-		hint = "make the plan again, with this directory as a copy"
+		hint = "create a new recovery plan, and pass this node's log directory as one of the copies"
 	}
 	switch {
 	case p.Mode != Static && m.DirectoryID != "" && m.DirectoryID != p.Seed.DirectoryID:
-		return refuse(hint, "%s has the directory ID %s, and the seed is for %s: the node would have no vote", m.Node.MetadataLogDir, m.DirectoryID, p.Seed.DirectoryID)
+		return refuse(hint, "%s has directory ID %s, but the recovery plan expects %s, so the node would not be a voter",
+			m.Node.MetadataLogDir, m.DirectoryID, p.Seed.DirectoryID)
 	case m.Runs:
 		t.next(Stop, "Stop Kafka on this node. "+whyKill)
 	case waiting && m.Disk != Unfinished:
-		return refuse("make the plan again, with the metadata logs of all controllers and brokers as copies",
-			"another controller has heard from a seed on this node already, and %s is older: its disk was put back", m.Node.MetadataLogDir)
+		return refuse("create a new recovery plan from the metadata logs of all controllers and brokers",
+			"%s was rolled back to an older state: another controller has already seen the recovered epoch",
+			m.Node.MetadataLogDir)
 	default:
-		t.next(PlaceSeed, "Put the seed in the place of the metadata log.")
+		t.next(PlaceSeed, "Replace this node's metadata log with the recovered metadata log.")
 	}
 	return nil
 }
@@ -135,11 +143,12 @@ func (p *Plan) placeSeed(t *Turn, m *Machine, waiting bool) error {
 // start is the turn of a node that may start now. A controller leaves its old metadata log behind, unless it keeps its vote.
 func (p *Plan) start(t *Turn, m *Machine) {
 	if m.Disk == Before && m.Node.IsController() && p.Mode != Endpoints {
-		t.next(SetAside, "Put the old metadata log aside: the node copies that of the leader.")
+		t.next(SetAside, "Move the old metadata log aside so that this node fetches the log from the leader.")
 		return
 	}
 	if m.Node.IsController() && m.Node.Bool(impact.Unclean) {
-		t.next(Wait, "Set %s=false in %s until all nodes are back: a replica on an empty disk could lead.", impact.Unclean, m.Node.File)
+		t.next(Wait, "Set %s=false in %s until all nodes have rejoined. "+
+			"Otherwise a replica on an empty disk could be elected leader.", impact.Unclean, m.Node.File)
 		return
 	}
 	t.next(Start, "Start Kafka on this node.")
@@ -151,10 +160,12 @@ func (p *Plan) waitForOthers(t *Turn, m *Machine) {
 		others = slices.DeleteFunc(slices.Clone(p.Quorum.Voters), func(id int32) bool { return id == p.Seed.NodeID })
 	}
 	if len(others) == 0 {
-		t.next(Wait, "Node %d starts, and will lead. If that takes more than a minute, look into its log.", t.NodeID)
+		t.next(Wait, "Node %d is starting and will become the leader. "+
+			"If this takes more than a minute, check its server log.", t.NodeID)
 		return
 	}
-	t.next(Continue, "Node %d runs, and needs the votes of %s to lead.", t.NodeID, text.Nodes("node", others))
+	t.next(Continue, "Node %d is running but needs more votes to become the leader. Continue the recovery on %s.",
+		t.NodeID, text.Nodes("node", others))
 	t.Others = others
 }
 
@@ -178,13 +189,15 @@ func (p *Plan) mayStart(t *Turn, m *Machine, c *Cluster, waiting bool) bool {
 		c != nil && !slices.ContainsFunc(first, func(id int32) bool { return c.Follower(id) == nil })
 	switch {
 	case c == nil && !waiting, c == nil && !m.Node.IsController():
-		t.next(Wait, "No controller leads: node %d comes first.", p.Seed.NodeID)
+		t.next(Wait, "The quorum has no leader. Recover node %d first.", p.Seed.NodeID)
 		t.Others = append(t.Others, p.Seed.NodeID)
 		if named := m.Node.BootstrapServers; len(named) > 0 && !slices.ContainsFunc(p.servers(), func(server string) bool { return slices.Contains(named, server) }) {
-			t.next(Wait, "If it runs, set the new addresses in %s: %s=%s.", m.Node.File, serversKey, strings.Join(p.servers(), ","))
+			t.next(Wait, "If that node is already running, update the controller addresses in %s: %s=%s.",
+				m.Node.File, serversKey, strings.Join(p.servers(), ","))
 		}
 	case !turn:
-		t.next(Wait, "Begin with %s: voters with empty disks could elect each other.", text.Nodes("node", first))
+		t.next(Wait, "Recover %s first. Otherwise voters with empty disks could elect one of themselves as leader.",
+			text.Nodes("node", first))
 		t.Others = first
 	case c == nil:
 		return p.decided(t, m)
@@ -209,7 +222,8 @@ func (p *Plan) decided(t *Turn, m *Machine) bool {
 		}
 	}
 	if len(last) > 0 {
-		t.next(Wait, "Node %d would erase %s, which only it had in sync: %s. Make the plan again with --accept-data-loss, so that a surviving replica leads.",
+		t.next(Wait, "Starting node %d would erase %s for which it was the only in-sync replica: %s. "+
+			"Create a new plan with --accept-data-loss so that a surviving replica becomes the leader.",
 			t.NodeID, text.Count(len(last), "partition"), text.Some(last))
 	}
 	return len(last) == 0
@@ -229,20 +243,21 @@ func (p *Plan) follow(t *Turn, m *Machine, c *Cluster, n *Node) {
 	static, first := p.Mode == Static, slices.DeleteFunc(p.first(voters), func(id int32) bool { return c.Follower(id) != nil })
 	switch {
 	case c.Follower(n.ID) == nil:
-		t.next(Wait, "Node %d runs, and has to catch up with the leader, node %d.", n.ID, c.LeaderID)
+		t.next(Wait, "Node %d is running but has not caught up with the leader (node %d).", n.ID, c.LeaderID)
 		return
 	case static && m.Node.IsController() && len(c.Voters) < len(voters): // a person gave the leader no other voters for the time being
 		if len(first) == 0 && n.ID == c.LeaderID {
-			t.next(Restart, "Restart Kafka on this node with all voters in controller.quorum.voters.")
+			t.next(Restart, "List all voters in controller.quorum.voters, then restart Kafka on this node.")
 			return
 		}
 		if t.Others = first; len(first) == 0 {
 			t.Others = []int32{c.LeaderID}
 		}
-		t.next(Continue, "Node %d leads alone. Next: %s.", c.LeaderID, text.Nodes("node", t.Others))
+		t.next(Continue, "Node %d is the leader, but not all voters are configured on it yet. "+
+			"Continue the recovery on %s.", c.LeaderID, text.Nodes("node", t.Others))
 		return
 	case !static && m.Node.IsController() && p.voted(n) && !c.votes(n.ID):
-		t.next(Join, "Make node %d a voter.", n.ID)
+		t.next(Join, "Add node %d as a voter.", n.ID)
 		return
 	}
 	p.others(t, m, c, n)
@@ -251,7 +266,7 @@ func (p *Plan) follow(t *Turn, m *Machine, c *Cluster, n *Node) {
 // others says who comes next when this node runs. While the broker of the seed's node reads its logs, others can start.
 func (p *Plan) others(t *Turn, m *Machine, c *Cluster, self *Node) {
 	if !p.back(c, self) && (self.ID != p.Seed.NodeID || !p.registered(c, self.ID)) {
-		t.next(Wait, "Broker %d runs, and has to register.", self.ID)
+		t.next(Wait, "Broker %d is running but has not registered with the active controller.", self.ID)
 		return
 	}
 	var reasons []string
@@ -269,24 +284,27 @@ func (p *Plan) others(t *Turn, m *Machine, c *Cluster, self *Node) {
 	young := c.young(session(m.Node))
 	switch {
 	case len(t.Others) > 0:
-		t.next(Continue, "Node %d runs. Next: %s.", t.NodeID, text.Nodes("node", t.Others))
+		t.next(Continue, "Node %d is running. Continue the recovery on %s.", t.NodeID, text.Nodes("node", t.Others))
 	case !p.back(c, self):
-		t.next(Wait, "Broker %d has registered, and reads its logs.", self.ID)
+		t.next(Wait, "Broker %d has registered and is still loading its logs.", self.ID)
 	case len(reasons) > 0:
 		for _, reason := range reasons {
 			t.next(Wait, "%s.", upper(reason))
 		}
 	case len(t.Offline) > 0:
-		t.next(Wait, "%s offline, because only brokers that are gone had the last records: %s. First stop the nodes that returned with empty disks: Kafka would let them lead, too. Then 'kraftctl doctor %s' shows how a surviving replica can lead.",
+		t.next(Wait, "%s offline because only lost brokers had the latest records: %s. "+
+			"First stop the nodes that rejoined with empty disks, because Kafka could elect them as leaders. "+
+			"Then run 'kraftctl doctor %s' to see how to elect a surviving replica.",
 			text.Are("partition", len(t.Offline)), text.Some(t.Offline), text.ShellQuote(m.Node.File))
 	case len(t.Behind) > 0:
-		t.next(Wait, "%s still being copied to the nodes that returned.", text.Are("partition", len(t.Behind)))
+		t.next(Wait, "%s still being replicated to the nodes that rejoined.", text.Are("partition", len(t.Behind)))
 	case young != "":
 		t.next(Wait, "%s.", upper(young))
 	default:
-		t.next(Finished, "Everything is as it was before the disaster. Take a backup.")
+		t.next(Finished, "The recovery is complete. Create a backup now.")
 		if allowed := p.Replicas.Unclean; len(allowed) > 0 {
-			t.next(Finished, "Only unclean elections are still forbidden. To allow them again: %s", allowUnclean(allowed))
+			t.next(Finished, "Unclean leader election is still disabled. To enable it again, run: %s",
+				allowUnclean(allowed))
 		}
 	}
 }
@@ -299,12 +317,13 @@ func (t *Turn) Text() string {
 		fmt.Fprintf(&b, "done: %s\n", done)
 	}
 	if t.Leader >= 0 {
-		fmt.Fprintf(&b, "Leader      node %d, epoch %d\nVoters      %s\n", t.Leader, t.Epoch, text.IDs(t.Voters))
-		fmt.Fprintf(&b, "Partitions  %d: %d offline, %d with fewer in-sync replicas than before\n", t.Partitions, len(t.Offline), len(t.Behind))
+		fmt.Fprintf(&b, "Leader      node %d, epoch %d\nVoters      %s\n", t.Leader, t.Epoch, text.IDList(t.Voters))
+		fmt.Fprintf(&b, "Partitions  %d total, %d offline, %d with fewer in-sync replicas than before the failure\n",
+			t.Partitions, len(t.Offline), len(t.Behind))
 	}
 	for _, next := range t.Next {
 		if t.Task == Wait {
-			b.WriteString("Not yet: ")
+			b.WriteString("Waiting: ")
 		}
 		b.WriteString(next + "\n")
 	}

@@ -71,7 +71,7 @@ func TestTurnsOfBrokers(t *testing.T) {
 		}
 	}
 	turn, err := p.Turn(machineOf(t, "5", roleBroker, Blank, false), c, false)
-	if err != nil || !slices.Equal(turn.Next, []string{"Broker 4 comes first: it has its disks.", "Broker 6 comes first: it has its disks."}) {
+	if err != nil || !slices.Equal(turn.Next, []string{"Broker 4 must start first because it still has its data.", "Broker 6 must start first because it still has its data."}) {
 		t.Errorf("%q, %v", turn.Next, err)
 	}
 	// Who waited on the machine of node 1 would wait without end.
@@ -127,7 +127,7 @@ func TestOtherLeaders(t *testing.T) {
 	old := newNode(2)
 	old.log, old.next = slices.Clone(nodes[0].log), nodes[0].next
 	for log, want := range map[*node]string{
-		old.elect(9, 2, 1, 2, 3): "nothing has to be recovered", newNode(3).elect(1, 3, 1, 2, 3): "leads without the seed",
+		old.elect(9, 2, 1, 2, 3): "recovery is no longer needed", newNode(3).elect(1, 3, 1, 2, 3): "elected leader without the recovered metadata log",
 	} {
 		if _, err := p.See(&quorum.Status{LeaderID: log.id}, log.open(t)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("node %d: %v", log.id, err)
@@ -162,7 +162,7 @@ func TestAnotherSeed(t *testing.T) {
 	leader := newNode(1)
 	leader.log, leader.next = data, first.Seed.EndOffset
 	leader.elect(first.Seed.Epoch+1, 1, 1, 2, 3)
-	for p, want := range map[*Plan]string{first: "", second: "node 1 leads with another seed"} {
+	for p, want := range map[*Plan]string{first: "", second: "the quorum leader (node 1) uses the metadata log of a different recovery"} {
 		if _, err := p.See(&quorum.Status{LeaderID: 1}, leader.open(t)); fmt.Sprint(err) != cmp.Or(want, "<nil>") {
 			t.Errorf("%v, want %q", err, want)
 		}
@@ -182,14 +182,14 @@ func TestDiskThatIsNotMounted(t *testing.T) {
 	p := planned(t, Options{Dead: []int32{2, 3}, Node: -1}, quorumOfThree()[0])
 	m := machineOf(t, "1", "broker,controller", Blank, false)
 	m.Bare = true
-	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "/data is empty, and by the plan node 1 still has its disks") {
+	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "/data is empty, but the plan expects node 1 to have its data") {
 		t.Errorf("%v", err)
 	}
 	m.Bare = false // another disk is there
 	if turn, err := p.Turn(m, nil, false); err != nil || turn.Task != PlaceSeed {
 		t.Errorf("%+v, %v", turn, err)
 	}
-	if _, err := p.Turn(m, nil, true); err == nil || !strings.Contains(err.Error(), "its disk was put back") {
+	if _, err := p.Turn(m, nil, true); err == nil || !strings.Contains(err.Error(), "was rolled back to an older state") {
 		t.Errorf("%v", err)
 	}
 }
@@ -232,7 +232,7 @@ func TestOtherDirectory(t *testing.T) {
 		t.Errorf("its own: %+v, %v", turn, err)
 	}
 	m.DirectoryID = directoryOf(9).String()
-	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "the node would have no vote") {
+	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "the node would not be a voter") {
 		t.Errorf("another: %v", err)
 	}
 }
@@ -253,7 +253,7 @@ func TestOldAddresses(t *testing.T) {
 func TestPlaceRefusesADamagedChecksum(t *testing.T) {
 	for _, digits := range []int{0, 63, 66} {
 		p := &Plan{Files: []stage.File{{Path: "meta.properties", SHA256: strings.Repeat("a", digits)}}}
-		if err := p.Place(t.Context(), &Machine{}, "seed"); err == nil || !strings.Contains(err.Error(), "the plan is damaged") {
+		if err := p.Place(t.Context(), &Machine{}, "seed"); err == nil || !strings.Contains(err.Error(), "the recovery plan is corrupt") {
 			t.Errorf("%d digits: %v", digits, err)
 		}
 	}

@@ -101,13 +101,13 @@ func TestReplacedDiskIsNoVoter(t *testing.T) {
 		t.Errorf("loss %+v, seed for %d", p.Loss, p.Seed.NodeID)
 	}
 	for _, c := range p.Copies {
-		if said := strings.Contains(strings.Join(c.Troubles, ";"), "this disk replaced the one that votes"); said != (c.Name == "node2") {
+		if said := strings.Contains(strings.Join(c.Troubles, ";"), "this disk replaced the original disk of voter"); said != (c.Name == "node2") {
 			t.Errorf("%s: %q", c.Name, c.Troubles)
 		}
 	}
 	opts.Dead = []int32{1}
 	_, err := NewPlan(copiesOf(t, nodes[1], nodes[2]), opts)
-	if err == nil || !strings.Contains(err.Error(), "this disk replaced the one that votes") {
+	if err == nil || !strings.Contains(err.Error(), "this disk replaced the original disk of voter") {
 		t.Errorf("with 2 surviving by a disk that does not vote: %v", err)
 	}
 	whole := wholeCopies(3, true)[1] // the disk that votes was found as well
@@ -127,7 +127,7 @@ func TestSnapshotThatContradictsTheSeed(t *testing.T) {
 	if p.Loss.Safe || p.Loss.From != 0 || p.Loss.CertainEnd != 0 {
 		t.Errorf("loss %+v", p.Loss)
 	}
-	if words := strings.Join(p.Loss.Words, "\n"); !strings.Contains(words, "node 1 has other records from offset 0 on") {
+	if words := strings.Join(p.Loss.Words, "\n"); !strings.Contains(words, "node 1 has different records starting at offset 0") {
 		t.Errorf("said is %s", words)
 	}
 }
@@ -139,7 +139,7 @@ func TestRecordCommittedLaterIsNoConflict(t *testing.T) {
 		a := newNode(1).elect(2, 1, 1, 2, 3)
 		b := newNode(4).snapshot(1, 1).heard(heard, 3, -1, 1, 2, 3)
 		p := planned(t, Options{Dead: []int32{2, 3}, Node: -1}, a, b)
-		if words := strings.Join(p.Loss.Words, "\n"); p.Loss.Safe || strings.Contains(words, "TRUST NONE") != conflict || !strings.Contains(words, "was committed (node 4 has the snapshot") {
+		if words := strings.Join(p.Loss.Words, "\n"); p.Loss.Safe || strings.Contains(words, "SPLIT BRAIN") != conflict || !strings.Contains(words, "(node 4 has the snapshot") {
 			t.Errorf("node 4 has heard of epoch %d: %+v", heard, p.Loss)
 		}
 	}

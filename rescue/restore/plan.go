@@ -141,35 +141,44 @@ func NewPlan(a *archive.Archive, o Options) (*Plan, error) {
 func (p *Plan) readBackup() error {
 	m := &p.archive.Manifest
 	if m.Kind == archive.Bundle {
-		return refuse("restore a file that kraftctl backup wrote; an incident bundle is for looking into with kraftctl inspect",
-			"%s is an incident bundle: its secrets were replaced by %s, so that a node restored from it would have lost its SCRAM users and secret configurations", p.opts.File, release.Redacted)
+		return refuse("pass an archive created by 'kraftctl backup'; incident bundles can only be read with "+
+			"'kraftctl inspect'",
+			"cannot restore incident bundle %s: its SCRAM credentials and secret configuration values were replaced "+
+				"with %s", p.opts.File, release.Redacted)
 	}
 	details, err := backup.ParseDetails(m)
 	if err != nil {
-		return refuse("give a file that kraftctl backup wrote", "%s: %v", p.opts.File, err)
+		return refuse("pass an archive created by 'kraftctl backup'", "%s: %v", p.opts.File, err)
 	}
 	text, err := fs.ReadFile(p.archive.FS, metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return refuse("take a backup of a node's log directory, not of its "+metalog.PartitionDir+" alone", "%s has no %s", p.opts.File, metaprops.Name)
+		return refuse("back up the node's entire log directory, not only "+metalog.PartitionDir,
+			"%s does not contain %s", p.opts.File, metaprops.Name)
 	}
 	if err != nil {
 		return err
 	}
 	if p.props, err = metaprops.Parse(text); err != nil {
-		return refuse("take a backup of the node's log directory", "%s: its meta.properties: %v", p.opts.File, err)
+		return refuse("create a new backup of the node's log directory",
+			"%s contains an invalid meta.properties file: %v", p.opts.File, err)
 	}
 	if p.props.Version != 1 {
-		return refuse("restore the backup of a controller; a broker takes the metadata from the controllers, into a directory that kraftctl format makes",
-			"%s is of a broker that began in ZooKeeper mode: its meta.properties has version %d", p.opts.File, p.props.Version)
+		return refuse("restore a controller's backup instead; for a broker, run 'kraftctl format' and let it fetch "+
+			"the metadata from the controllers",
+			"cannot restore %s: it is from a broker that was created in ZooKeeper mode (meta.properties version %d)",
+			p.opts.File, p.props.Version)
 	}
 	if details.NodeID != p.props.NodeID || details.ClusterID != p.props.ClusterID {
-		return refuse("use another copy", "%s says it is of node %d of cluster %s, and its meta.properties of node %d of cluster %s",
+		return refuse("use another copy of the backup",
+			"the manifest of %s lists node %d of cluster %s, but its meta.properties has node %d of cluster %s",
 			p.opts.File, details.NodeID, details.ClusterID, p.props.NodeID, p.props.ClusterID)
 	}
 	if p.props.ClusterID == "" {
 		if p.opts.ClusterID == "" {
-			return refuse("give the ID of that cluster with --cluster-id; meta.properties of any of its nodes has it, and the beginning of a broker's server.log",
-				"%s does not say of which cluster it is: it was taken over the network, and the cluster did not say its ID", p.opts.File)
+			return refuse("pass the cluster ID with --cluster-id; you can find it in any node's meta.properties or "+
+				"at the start of a broker's server.log",
+				"%s has no cluster ID because it was taken over the network from a cluster that did not report one",
+				p.opts.File)
 		}
 		p.props.ClusterID = p.opts.ClusterID
 	}
@@ -197,7 +206,8 @@ func (p *Plan) decideDirectoryID() error {
 	}
 	switch written := release.DirectoryIDs.Contains(p.opts.Release); {
 	case !written && wanted != Keep:
-		return refuse("leave --directory-id out, or --kafka-version", "Kafka %s writes no directory ID into meta.properties", p.opts.Release)
+		return refuse("remove --directory-id, or pass --kafka-version 3.7 or later",
+			"Kafka %s does not support directory IDs in meta.properties", p.opts.Release)
 	case !written || wanted == Keep && stored == "":
 		p.DirectoryChoice = choiceNone
 	case wanted == New:
@@ -213,23 +223,27 @@ func (p *Plan) decideDirectoryID() error {
 }
 
 func (p *Plan) refuseTwins(id string) error {
-	return refuse(fmt.Sprintf("leave --directory-id out, and node %d gets one of its own", p.NodeID), "the directory ID %s is that of node %d; two nodes must not have one directory ID", id, p.props.NodeID)
+	return refuse(fmt.Sprintf("remove --directory-id to generate a new directory ID for node %d",
+		p.NodeID), "directory ID %s already belongs to node %d; directory IDs must be unique", id, p.props.NodeID)
 }
 
 func (p *Plan) giveDirectoryID(text string) error {
 	id, err := clusterid.Parse(text)
 	if err != nil || id.String() != text {
-		return refuse("--directory-id takes new, keep, or an ID of 22 characters, as kraftctl random-uuid prints", "%q is not a directory ID", text)
+		return refuse("pass new, keep, or a 22-character ID from 'kraftctl random-uuid'",
+			"invalid value %q for --directory-id", text)
 	}
 	if id.ReservedDirectory() {
-		return refuse("use another ID; kraftctl random-uuid prints one", "Kafka keeps the directory ID %s for itself", text)
+		return refuse("generate another directory ID with 'kraftctl random-uuid'",
+			"directory ID %s is reserved by Kafka", text)
 	}
 	if text == p.details.DirectoryID && !p.sameNode() {
 		return p.refuseTwins(text)
 	}
 	for _, v := range p.details.Voters {
 		if v.DirectoryID == text && v.ID != p.NodeID {
-			return refuse("use another ID", "the directory ID %s is that of voter %d; two nodes must not have one directory ID", text, v.ID)
+			return refuse("generate another directory ID with 'kraftctl random-uuid'",
+				"directory ID %s already belongs to voter %d; directory IDs must be unique", text, v.ID)
 		}
 	}
 	p.DirectoryChoice, p.DirectoryID = choiceGiven, text

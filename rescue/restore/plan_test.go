@@ -170,7 +170,7 @@ func TestTheSameNodeComesBackAsItWas(t *testing.T) {
 		if err := json.Unmarshal([]byte(got["/data.report.json"]), &report); err != nil || !report.Restored || report.DirectoryID != first {
 			t.Errorf("the report is %+v, %v", report, err)
 		}
-		if text := got["/data.report.txt"]; !strings.HasPrefix(text, "restored into /data\n\n") {
+		if text := got["/data.report.txt"]; !strings.HasPrefix(text, "Restored into /data\n\n") {
 			t.Errorf("the report is %s", text)
 		}
 	}
@@ -203,12 +203,12 @@ var choices = []choice{
 	{"static, new directory ID", false, alone, as(restore.SameNode, restore.New), 1, "new", restore.StaticVoter, "kept", nil},
 	{"static, named by its own ID", false, alone, as(1, ""), 1, first, restore.StaticVoter, "kept", nil},
 	{"static as another voter", false, nil, as(2, ""), 2, "new", restore.StaticVoter, "next epoch", []string{fmt.Sprintf(forgets, 2) + "1 and 3"}},
-	{"static as a stranger", false, nil, as(7, third), 7, third, restore.Observer, "next epoch", []string{"node 7 does not vote: controller.quorum.voters has nodes 1, 2 and 3"}},
+	{"static as a stranger", false, nil, as(7, third), 7, third, restore.Observer, "next epoch", []string{"node 7 is not a voter: controller.quorum.voters lists nodes 1, 2 and 3"}},
 	{"dynamic", true, nil, nil, 1, first, restore.DynamicVoter, "kept", []string{fmt.Sprintf(forgets, 1) + "2 and 3"}},
 	{"dynamic alone", true, alone, nil, 1, first, restore.DynamicVoter, "kept", nil},
 	{"dynamic, its ID written out", true, alone, as(1, first), 1, first, restore.DynamicVoter, "kept", nil},
-	{"dynamic alone, new directory ID", true, alone, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"the only voter is node 1 with the directory ID " + first}},
-	{"dynamic, new directory ID", true, nil, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"the quorum knows voter 1 by the directory ID " + first}},
+	{"dynamic alone, new directory ID", true, alone, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"the only voter is node 1 with directory ID " + first}},
+	{"dynamic, new directory ID", true, nil, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"voter 1 is registered with directory ID " + first}},
 	{"dynamic as another voter", true, nil, as(2, second), 2, second, restore.DynamicVoter, "next epoch", []string{fmt.Sprintf(forgets, 2) + "1 and 3"}},
 	{"dynamic as an observer", true, alone, as(2, ""), 2, "new", restore.Observer, "next epoch", nil},
 	{
@@ -216,11 +216,11 @@ var choices = []choice{
 			files[metaprops.Name] = strings.Replace(files[metaprops.Name], "directory.id="+first+"\n", "", 1)
 			d.DirectoryID, d.Voters = "", nil
 			delete(files, state)
-		}, as(4, ""), 4, "", restore.Unknown, "none", []string{"the backup does not name the voters"},
+		}, as(4, ""), 4, "", restore.Unknown, "none", []string{"the backup does not list the quorum voters"},
 	},
 	{
 		"for an old release", false, alone, func(o *restore.Options) { o.Release = release.V3_6 }, 1, "", restore.StaticVoter, "kept",
-		[]string{"the directory ID " + first + " is left out, because Kafka 3.6 writes none"},
+		[]string{"directory ID " + first + " is omitted because Kafka 3.6 does not support directory IDs"},
 	},
 	{
 		"of a broker, cut at damage", false, func(_ map[string]string, d *backup.Details) {
@@ -228,8 +228,8 @@ var choices = []choice{
 			d.Objects.Brokers, d.Warnings = 2, []string{"a snapshot was passed over"}
 			d.Cut = &backup.Cut{Reason: backup.Damaged, Bytes: 9, Message: "bad CRC"}
 		}, nil, 1, first, restore.Observer, "kept", []string{
-			"node 1 does not vote: controller.quorum.voters has nodes 2 and 3", "a backup has no topic data",
-			"the log in the backup ends at offset 42; 9 bytes after that were left out (damage): bad CRC", "the backup says: a snapshot was passed over",
+			"node 1 is not a voter: controller.quorum.voters lists nodes 2 and 3", "a backup does not contain topic data",
+			"the log in the backup ends at offset 42; the remaining 9 bytes were omitted (damage): bad CRC", "when the backup was created: a snapshot was passed over",
 		},
 	},
 }
@@ -281,7 +281,7 @@ func ownWarnings(t *testing.T, p *restore.Plan) []string {
 	t.Helper()
 	list := p.Warnings
 	if votes := p.Role == restore.StaticVoter || p.Role == restore.DynamicVoter || p.Role == restore.Unknown; votes {
-		if len(list) == 0 || !strings.HasPrefix(list[0], "EVERY BROKER HAS A COPY OF THE METADATA") {
+		if len(list) == 0 || !strings.HasPrefix(list[0], "THE BROKERS PROBABLY HAVE NEWER METADATA") {
 			t.Fatalf("brokers are not the first to be warned of: %q", list)
 		}
 		list = list[1:]
@@ -347,10 +347,10 @@ func TestTheTextShowsThePlan(t *testing.T) {
 	}
 	text := p.Text()
 	for _, want := range []string{
-		"restore into /data\n\n", "node ID        2 instead of 1", "directory ID   a new one, created during the restore",
+		"Would restore into /data\n\n", "node ID       2 instead of 1", "directory ID  will be generated during the restore",
 		"former voter; voters: 1 (" + first + "), 2 (" + second + "), 3 (" + third + ")",
-		"the epoch after that of the backup, without leader and vote, which belong to another node",
-		"  " + logName + "  ", "written new", "\nwarnings\n", "\nnext\n",
+		"the backup's epoch plus one; the leader and vote are cleared because they belong to another node",
+		"  " + logName + "  ", "generated", "\nwarnings\n", "\nnext\n",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the text lacks %q:\n%s", want, text)

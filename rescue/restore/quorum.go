@@ -116,7 +116,8 @@ func (p *Plan) listFiles() error {
 		case slices.ContainsFunc(p.continuation.files, func(f stage.File) bool { return f.Path == entry.Name }):
 			continue
 		case entry.Name != metalog.BootstrapName && path.Dir(entry.Name) != metalog.PartitionDir:
-			return refuse("give a file that kraftctl backup wrote", "%s holds %q, which is no file of a node's metadata", p.opts.File, entry.Name)
+			return refuse("pass an archive created by 'kraftctl backup'",
+				"%s contains the unexpected file %q", p.opts.File, entry.Name)
 		case entry.Name == quorumStateName && p.quorum != nil:
 			p.add(stage.Bytes(entry.Name, 0o666, p.quorum), writtenNew)
 			continue
@@ -209,7 +210,9 @@ func (p *Plan) readBroker(dir disks.Dir, state *image.Image) (to Broker, err err
 	}
 	c := all[0]
 	if c.ClusterID != "" && c.ClusterID != p.props.ClusterID {
-		return to, refuse("give brokers of the cluster that the backup is of", "--broker-dir %s: it is of cluster %s, and the backup of cluster %s", dir.Name, c.ClusterID, p.props.ClusterID)
+		return to, refuse("pass only log directories from the same cluster as the backup to --broker-dir",
+			"--broker-dir %s belongs to cluster %s, but the backup is from cluster %s",
+			dir.Name, c.ClusterID, p.props.ClusterID)
 	}
 	to.EndOffset, to.LastEpoch, to.LastTime = c.End, c.LastEpoch, image.Time(c.LastTime)
 	to.Newer = to.logEnd().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
@@ -228,7 +231,9 @@ func (p *Plan) Newer() *fault.Error {
 	if p.dynamic() {
 		command += " --force-standalone"
 	}
-	hint := "make the quorum from the broker's copy: " + command + "; to go back to the backup all the same, and lose what came after it, leave --broker-dir out"
-	return fault.New(fault.Conflict, hint, "broker %d has newer metadata than the backup: %s ends at offset %d, epoch %d, %s, and the backup at offset %d, epoch %d, %s",
+	hint := "recover the quorum from the broker's metadata log: " + command +
+		"; to restore the backup anyway and lose all later changes, remove --broker-dir"
+	return fault.New(fault.Conflict, hint, "broker %d has newer metadata than the backup: %s ends at offset %d "+
+		"(epoch %d, %s), but the backup ends at offset %d (epoch %d, %s)",
 		b.NodeID, b.Directory, b.EndOffset-1, b.LastEpoch, cmp.Or(b.LastTime, "unknown"), p.details.EndOffset-1, p.details.LastEpoch, cmp.Or(p.details.LastTime, "unknown"))
 }

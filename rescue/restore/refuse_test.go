@@ -23,20 +23,20 @@ func TestRefusals(t *testing.T) {
 		options func(*restore.Options)
 		want    string
 	}{
-		{"no meta.properties", func(files map[string]string, _ *backup.Details) { delete(files, metaprops.Name) }, nil, "node1.tar.zst has no meta.properties"},
-		{"a broken meta.properties", meta("version=1\n"), nil, "node1.tar.zst: its meta.properties: Failed to find node.id"},
-		{"ZooKeeper mode", meta("version=0\nbroker.id=1\ncluster.id=" + cluster + "\n"), nil, "node1.tar.zst is of a broker that began in ZooKeeper mode"},
-		{"details of another node", func(_ map[string]string, d *backup.Details) { d.NodeID = 9 }, nil, "node1.tar.zst says it is of node 9 "},
-		{"details of another cluster", func(_ map[string]string, d *backup.Details) { d.ClusterID = "c" }, nil, "node1.tar.zst says it is of node 1 of cluster c, and its meta.properties of node 1 of cluster " + cluster},
+		{"no meta.properties", func(files map[string]string, _ *backup.Details) { delete(files, metaprops.Name) }, nil, "node1.tar.zst does not contain meta.properties"},
+		{"a broken meta.properties", meta("version=1\n"), nil, "node1.tar.zst contains an invalid meta.properties file: Failed to find node.id"},
+		{"ZooKeeper mode", meta("version=0\nbroker.id=1\ncluster.id=" + cluster + "\n"), nil, "cannot restore node1.tar.zst: it is from a broker that was created in ZooKeeper mode"},
+		{"details of another node", func(_ map[string]string, d *backup.Details) { d.NodeID = 9 }, nil, "the manifest of node1.tar.zst lists node 9 "},
+		{"details of another cluster", func(_ map[string]string, d *backup.Details) { d.ClusterID = "c" }, nil, "the manifest of node1.tar.zst lists node 1 of cluster c, but its meta.properties has node 1 of cluster " + cluster},
 		{"a broken quorum-state", func(files map[string]string, _ *backup.Details) { files[state] = "{}" }, nil, "node1.tar.zst: __cluster_metadata-0/quorum-state: the field data_version is missing"},
-		{"a file of a topic", func(files map[string]string, _ *backup.Details) { files["topic-0/00000000000000000000.log"] = "" }, nil, `node1.tar.zst holds "topic-0/00000000000000000000.log"`},
-		{"twins by keep", nil, as(2, restore.Keep), "the directory ID " + first + " is that of node 1; two nodes must not have one directory ID"},
-		{"twins by ID", nil, as(2, first), "the directory ID " + first + " is that of node 1; two nodes must not have one directory ID"},
-		{"the directory ID of another voter", nil, as(1, second), "the directory ID " + second + " is that of voter 2"},
-		{"no directory ID", nil, as(1, "fresh"), `"fresh" is not a directory ID`},
-		{"a directory ID with padding", nil, as(1, second+"=="), `"` + second + `==" is not a directory ID`},
-		{"a reserved directory ID", nil, as(1, "AAAAAAAAAAAAAAAAAAAAAQ"), "Kafka keeps the directory ID AAAAAAAAAAAAAAAAAAAAAQ for itself"},
-		{"a new directory ID for an old release", nil, func(o *restore.Options) { o.Release, o.DirectoryID = release.V3_6, restore.New }, "Kafka 3.6 writes no directory ID"},
+		{"a file of a topic", func(files map[string]string, _ *backup.Details) { files["topic-0/00000000000000000000.log"] = "" }, nil, `node1.tar.zst contains the unexpected file "topic-0/00000000000000000000.log"`},
+		{"twins by keep", nil, as(2, restore.Keep), "directory ID " + first + " already belongs to node 1; directory IDs must be unique"},
+		{"twins by ID", nil, as(2, first), "directory ID " + first + " already belongs to node 1; directory IDs must be unique"},
+		{"the directory ID of another voter", nil, as(1, second), "directory ID " + second + " already belongs to voter 2"},
+		{"no directory ID", nil, as(1, "fresh"), `invalid value "fresh" for --directory-id`},
+		{"a directory ID with padding", nil, as(1, second+"=="), `invalid value "` + second + `==" for --directory-id`},
+		{"a reserved directory ID", nil, as(1, "AAAAAAAAAAAAAAAAAAAAAQ"), "directory ID AAAAAAAAAAAAAAAAAAAAAQ is reserved by Kafka"},
+		{"a new directory ID for an old release", nil, func(o *restore.Options) { o.Release, o.DirectoryID = release.V3_6, restore.New }, "Kafka 3.6 does not support directory IDs in meta.properties"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -50,7 +50,7 @@ func TestRefusals(t *testing.T) {
 	}
 	_, err := restore.NewPlan(pack(t, archive.Bundle, map[string]string{"node-1/meta.properties": ""}, struct{}{}), options(nil))
 	var refusal *fault.Error
-	if !errors.As(err, &refusal) || !strings.Contains(err.Error(), "is an incident bundle: its secrets were replaced by (redacted)") {
+	if !errors.As(err, &refusal) || !strings.Contains(err.Error(), "incident bundle node1.tar.zst: its SCRAM credentials and secret configuration values were replaced with (redacted)") {
 		t.Errorf("a bundle: %v", err)
 	}
 }
@@ -70,7 +70,7 @@ func TestOnlyFilesOfTheMetadata(t *testing.T) {
 			continue
 		}
 		var refusal *fault.Error
-		if taken || !errors.As(err, &refusal) || !strings.Contains(err.Error(), `holds "`+name+`", which is no file of a node's metadata`) {
+		if taken || !errors.As(err, &refusal) || !strings.Contains(err.Error(), `contains the unexpected file "`+name+`"`) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

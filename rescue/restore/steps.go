@@ -24,19 +24,23 @@ func (p *Plan) next() {
 	add := func(text string, commands ...string) {
 		p.Steps = append(p.Steps, Step{Text: text, Commands: append([]string{}, commands...)})
 	}
-	add(fmt.Sprintf("Make %s the metadata log directory of node %d: node.id=%d, and metadata.log.dir, or the first of log.dirs. Give it to the user Kafka runs as.",
+	add(fmt.Sprintf("Configure node %[2]d to use %[1]s: set node.id=%[3]d, and set metadata.log.dir (or the first "+
+		"entry of log.dirs) to that directory. Make sure that the user who runs Kafka owns the directory.",
 		p.Directory, p.NodeID, p.NodeID))
-	add("If the node has more log directories, format the missing ones:", "kraftctl ensure -c server.properties -t "+text.ShellQuote(p.ClusterID))
+	add("If the node has other log directories, format any that are missing:",
+		"kraftctl ensure -c server.properties -t "+text.ShellQuote(p.ClusterID))
 	switch {
 	case p.Role == DynamicVoter && len(p.details.Voters) == 1, p.Role == StaticVoter && len(p.otherVoters()) == 0:
-		add(fmt.Sprintf("Start node %d. It is the only voter, and leads.", p.NodeID))
+		add(fmt.Sprintf("Start node %d. It is the only voter and will become the leader.", p.NodeID))
 	case p.votes():
-		add(fmt.Sprintf("Restore the other voters from this same backup. Then start them: a majority of the %d voters elects a leader.",
+		add(fmt.Sprintf("Restore the other voters from this same backup, then start all voters. "+
+			"A leader is elected once a majority of the %d voters is running.",
 			len(p.details.Voters)), p.siblings()...)
 	case p.Role == FormerVoter && len(p.details.Voters) == 1:
-		add("Make it a quorum of its own:", "kraftctl recover "+text.ShellQuote(p.Directory)+" --force-standalone")
+		add("Make this node the only voter of the quorum:",
+			"kraftctl recover "+text.ShellQuote(p.Directory)+" --force-standalone")
 	case p.Role == Observer && p.dynamic():
-		add(fmt.Sprintf("Start node %d. It follows the leader. Only a controller becomes a voter:", p.NodeID),
+		add(fmt.Sprintf("Start node %d. It will join as an observer. If it is a controller, add it as a voter:", p.NodeID),
 			"kraftctl quorum join -c server.properties")
 	default:
 		add(fmt.Sprintf("Start node %d.", p.NodeID))
@@ -72,7 +76,7 @@ func (p *Plan) Work() (stage.Work, *Plan, error) {
 			id, err = clusterid.NewDirectory(p.opts.Rand)
 		}
 		if err != nil {
-			return stage.Work{}, nil, fmt.Errorf("no directory ID could be created: %w", err)
+			return stage.Work{}, nil, fmt.Errorf("cannot generate a directory ID: %w", err)
 		}
 		done.DirectoryID, props.DirectoryID = id.String(), &id
 	}
@@ -90,13 +94,13 @@ func (p *Plan) Text() string {
 	p.details = p.Backup.Details // the copy that is escaped
 	var b strings.Builder
 	out := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	verb := "restore into"
+	verb := "Would restore into"
 	if p.Restored {
-		verb = "restored into"
+		verb = "Restored into"
 	}
 	d := p.details
 	fmt.Fprintf(out, "%s %s\n\nbackup\t%s\n", verb, p.Directory, p.Backup.File)
-	fmt.Fprintf(out, "\ttaken %s of node %d, digest %s\n", p.Backup.Created, d.NodeID, p.Backup.Digest)
+	fmt.Fprintf(out, "\tcreated %s from node %d, digest %s\n", p.Backup.Created, d.NodeID, p.Backup.Digest)
 	fmt.Fprintf(out, "\tends before offset %d, epoch %d, metadata.version %s, kraft.version %d\n", d.EndOffset, d.LastEpoch, cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion)
 	node := fmt.Sprintf("%d, as in the backup", p.NodeID)
 	if !p.sameNode() {
@@ -104,10 +108,10 @@ func (p *Plan) Text() string {
 	}
 	state := quorumStateTexts[p.QuorumState]
 	if p.QuorumState == stateKept && p.votes() {
-		state += ": the node's own vote still counts"
+		state += "; the node's vote is preserved"
 	}
-	fmt.Fprintf(out, "\tholds %s\ncluster ID\t%s\nnode ID\t%s\n", d.Objects, p.ClusterID, node)
-	fmt.Fprintf(out, "directory ID\t%s\nin the quorum\t%s%s\nquorum-state\t%s\n", p.directoryText(), p.Role, p.votersText(), state)
+	fmt.Fprintf(out, "\tcontains %s\ncluster ID\t%s\nnode ID\t%s\n", d.Objects, p.ClusterID, node)
+	fmt.Fprintf(out, "directory ID\t%s\nquorum role\t%s%s\nquorum-state\t%s\n", p.directoryText(), p.Role, p.votersText(), state)
 	if p.advances() {
 		fmt.Fprintf(out, "advance\t%s\n", p.Advance)
 	}
@@ -136,13 +140,13 @@ func (p *Plan) Text() string {
 	return b.String()
 }
 
-var originTexts = map[string]string{fromBackup: "from the backup", writtenNew: "written new"}
+var originTexts = map[string]string{fromBackup: "from the backup", writtenNew: "generated"}
 
 var quorumStateTexts = map[string]string{
 	stateKept: "as in the backup",
-	stateNext: "the epoch after that of the backup, without leader and vote, which belong to another node",
+	stateNext: "the backup's epoch plus one; the leader and vote are cleared because they belong to another node",
 	stateNew:  "the new epoch of the restored log, without a leader or a vote",
-	stateNone: "none in the backup; Kafka takes the epoch from the log",
+	stateNone: "not in the backup; Kafka uses the last epoch in the log",
 }
 
 func (p *Plan) directoryText() string {
@@ -150,9 +154,9 @@ func (p *Plan) directoryText() string {
 	case p.DirectoryChoice == choiceKept:
 		return p.DirectoryID + ", as in the backup"
 	case p.DirectoryChoice == choiceNone:
-		return "none; Kafka 3.7 and later create one when they start"
+		return "none; Kafka 3.7 and later generate one on startup"
 	case p.DirectoryID == "":
-		return "a new one, created during the restore"
+		return "will be generated during the restore"
 	case p.details.DirectoryID == "":
 		return p.DirectoryID
 	}
@@ -186,8 +190,11 @@ func (p *Plan) warn() {
 	}
 	d := p.details
 	if len(p.Brokers) == 0 && (p.votes() || p.Role == Unknown) {
-		p.warnf("EVERY BROKER HAS A COPY OF THE METADATA, PROBABLY A NEWER ONE than this backup, which ends at %s. Everything newer is lost once this node leads: "+
-			"brokers set newer topics aside, and may truncate replicas. Compare before you start any node: kraftctl restore %s %s --dry-run --broker-dir LOG-DIR-OF-A-BROKER",
+		p.warnf("THE BROKERS PROBABLY HAVE NEWER METADATA than this backup, which ends at %s. "+
+			"All newer metadata is lost once this node becomes the leader. "+
+			"Brokers will mark newer topics as stray and may truncate replicas. "+
+			"Before you start any node, compare the backup with a broker's metadata log: kraftctl restore %s %s "+
+			"--dry-run --broker-dir LOG-DIR-OF-A-BROKER",
 			cmp.Or(d.LastTime, "unknown"), text.ShellQuote(p.opts.File), text.ShellQuote(p.Directory))
 	}
 	p.warnOfQuorum()
@@ -196,17 +203,21 @@ func (p *Plan) warn() {
 	}
 	p.Warnings = append(p.Warnings, p.Advance.Warnings()...)
 	if d.DirectoryID != "" && p.DirectoryChoice == choiceNone {
-		p.warnf("the directory ID %s is left out, because Kafka %s writes none. A later release creates a new one", d.DirectoryID, p.opts.Release)
+		p.warnf("directory ID %s is omitted because Kafka %s does not support directory IDs. "+
+			"A later Kafka version will generate a new one", d.DirectoryID, p.opts.Release)
 	}
 	if d.Objects.Brokers > 0 {
-		p.warnf("a backup has no topic data. If the node is also a broker and had replicas in this directory, they start empty. " +
-			"Where it was the only in-sync replica, it then leads with an empty log, and its followers delete their records")
+		p.warnf("a backup does not contain topic data. If this node is also a broker, its replicas in this directory " +
+			"start empty. " +
+			"If it was the only in-sync replica of a partition, it becomes the leader with an empty log, and the " +
+			"followers delete their records")
 	}
 	if c := d.Cut; c != nil {
-		p.warnf("the log in the backup ends at offset %d; %d bytes after that were left out (%s): %s", d.EndOffset, c.Bytes, c.Reason, c.Message)
+		p.warnf("the log in the backup ends at offset %d; the remaining %d bytes were omitted (%s): %s",
+			d.EndOffset, c.Bytes, c.Reason, c.Message)
 	}
 	for _, text := range d.Warnings {
-		p.warnf("the backup says: %s", text)
+		p.warnf("when the backup was created: %s", text)
 	}
 }
 
@@ -214,29 +225,37 @@ func (p *Plan) warn() {
 func (p *Plan) warnOfQuorum() {
 	others := p.otherVoters()
 	if p.votes() && len(others) > 0 {
-		instead := "format an empty directory for this node and start it while the other voters have a leader"
+		instead := "format an empty log directory for this node and start it while the other voters have a leader"
 		if p.dynamic() {
-			instead = "format this node with --no-initial-controllers, start it, and run kraftctl quorum join on it"
+			instead = "format this node with --no-initial-controllers, start it, and run 'kraftctl quorum join' on it"
 		}
-		p.warnf("DO NOT START NODE %d IF ANOTHER VOTER (%s) HAS NEWER METADATA. The restored log wins the election, "+
-			"and the other voters then delete every metadata record from offset %d on. If a majority of the voters survives, do not restore: %s",
+		p.warnf("DO NOT START NODE %d IF ANOTHER VOTER (%s) HAS NEWER METADATA. "+
+			"The restored node would win the election, "+
+			"and the other voters would delete every metadata record from offset %d onward. "+
+			"If a majority of the voters survives, do not restore. Instead, %s",
 			p.NodeID, text.Nodes("node", others), p.details.EndOffset, instead)
 	}
 	if v, _ := p.voter(); p.Role == FormerVoter && len(p.details.Voters) == 1 {
-		p.warnf("the only voter is node %d with the directory ID %s. With another ID it waits forever for a leader: "+
-			"keep the directory ID, or make it the voter with kraftctl recover --force-standalone", p.NodeID, v.DirectoryID)
+		p.warnf("the only voter is node %d with directory ID %s. With a different directory ID, the node will wait "+
+			"forever for a leader. "+
+			"Keep the directory ID, or make the node a voter with 'kraftctl recover --force-standalone'",
+			p.NodeID, v.DirectoryID)
 	} else if p.Role == FormerVoter {
-		p.warnf("the quorum knows voter %d by the directory ID %s. With another ID this node is an observer, and the old voter still counts: "+
-			"once the others have a leader, run kraftctl quorum join on this node", p.NodeID, v.DirectoryID)
+		p.warnf("voter %d is registered with directory ID %s. With a different directory ID, this node is an "+
+			"observer, and the old voter still counts toward the majority. "+
+			"After the other voters elect a leader, run 'kraftctl quorum join' on this node", p.NodeID, v.DirectoryID)
 	}
-	p.warnf("never run two nodes with ID %d in cluster %s: they corrupt each other's state. "+
-		"To run a copy beside the original cluster, such as for staging, use --cluster-id ID", p.NodeID, p.ClusterID)
+	p.warnf("never run two nodes with ID %d in cluster %s, because they would corrupt each other's state. "+
+		"To run a clone alongside the original cluster (for example, for staging), pass --cluster-id ID",
+		p.NodeID, p.ClusterID)
 	if !p.dynamic() && p.Role == Observer {
-		p.warnf("node %d does not vote: controller.quorum.voters has %s. A controller votes once it is in that list on every node. "+
+		p.warnf("node %d is not a voter: controller.quorum.voters lists %s. "+
+			"To make a controller a voter, add it to that list on every node. "+
 			"Do not start a new quorum from this directory, because its producer IDs and epochs are not advanced; use kraftctl recover --as-node %[1]d for that",
 			p.NodeID, text.Nodes("node", others))
 	}
 	if p.Role == Unknown {
-		p.warnf("the backup does not name the voters of the quorum. Do not start this node if another voter has newer metadata, because the restored log would replace it")
+		p.warnf("the backup does not list the quorum voters. Do not start this node if another voter has newer " +
+			"metadata, because the restored log would overwrite that metadata")
 	}
 }

@@ -35,8 +35,8 @@ func planOf(t *testing.T, dynamic bool, change func(map[string]string, *backup.D
 func TestAForgetfulVoterGetsTheOtherSteps(t *testing.T) {
 	const common = "DO NOT START NODE 1 IF ANOTHER VOTER (nodes 2 and 3) HAS NEWER METADATA. "
 	for dynamic, end := range map[bool]string{
-		true:  "do not restore: format this node with --no-initial-controllers, start it, and run kraftctl quorum join on it",
-		false: "do not restore: format an empty directory for this node and start it while the other voters have a leader",
+		true:  "do not restore. Instead, format this node with --no-initial-controllers, start it, and run 'kraftctl quorum join' on it",
+		false: "do not restore. Instead, format an empty log directory for this node and start it while the other voters have a leader",
 	} {
 		p := planOf(t, dynamic, nil, nil)
 		if list := ownWarnings(t, p); len(list) != 1 || !strings.HasPrefix(list[0], common) || !strings.HasSuffix(list[0], end) {
@@ -49,7 +49,7 @@ func TestAForgetfulVoterGetsTheOtherSteps(t *testing.T) {
 func TestDataIsWarnedOf(t *testing.T) {
 	for brokers, want := range map[int]bool{0: false, 1: true, 3: true} {
 		p := planOf(t, false, func(_ map[string]string, d *backup.Details) { alone(nil, d); d.Objects.Brokers = brokers }, nil)
-		if list := ownWarnings(t, p); (len(list) == 1 && strings.HasPrefix(list[0], "a backup has no topic data.")) != want {
+		if list := ownWarnings(t, p); (len(list) == 1 && strings.HasPrefix(list[0], "a backup does not contain topic data.")) != want {
 			t.Errorf("%d brokers: %q", brokers, p.Warnings)
 		}
 	}
@@ -65,15 +65,15 @@ func TestTheLastStep(t *testing.T) {
 		options func(*restore.Options)
 		want    string
 	}{
-		{"the only static voter", false, alone, nil, "Start node 1. It is the only voter, and leads."},
-		{"the only dynamic voter", true, alone, nil, "Start node 1. It is the only voter, and leads."},
-		{"the only voter, with another directory ID", true, alone, as(1, restore.New), "Make it a quorum of its own:\nkraftctl recover /data --force-standalone"},
+		{"the only static voter", false, alone, nil, "Start node 1. It is the only voter and will become the leader."},
+		{"the only dynamic voter", true, alone, nil, "Start node 1. It is the only voter and will become the leader."},
+		{"the only voter, with another directory ID", true, alone, as(1, restore.New), "Make this node the only voter of the quorum:\nkraftctl recover /data --force-standalone"},
 		{"one of three, with another directory ID", true, nil, as(1, restore.New), "Start node 1."},
-		{"a broker of a dynamic quorum", true, nil, as(8, ""), "Start node 8. It follows the leader. Only a controller becomes a voter:\n" +
+		{"a broker of a dynamic quorum", true, nil, as(8, ""), "Start node 8. It will join as an observer. If it is a controller, add it as a voter:\n" +
 			"kraftctl quorum join -c server.properties"},
 		{"a broker of a static quorum", false, nil, as(8, ""), "Start node 8."},
 		{"nobody knows", false, nobody, nil, "Start node 1."},
-		{"one of three", false, nil, nil, "Restore the other voters from this same backup. Then start them: a majority of the 3 voters elects a leader.\n" +
+		{"one of three", false, nil, nil, "Restore the other voters from this same backup, then start all voters. A leader is elected once a majority of the 3 voters is running.\n" +
 			"kraftctl restore node1.tar.zst DIR --as-node 2\nkraftctl restore node1.tar.zst DIR --as-node 3"},
 	} {
 		p := planOf(t, c.dynamic, c.change, c.options)
@@ -81,7 +81,7 @@ func TestTheLastStep(t *testing.T) {
 		if got := strings.Join(append([]string{last.Text}, last.Commands...), "\n"); got != c.want || len(p.Steps) != 3 {
 			t.Errorf("%s: %s; want %s", c.name, got, c.want)
 		}
-		if want := fmt.Sprintf("Make /data the metadata log directory of node %d: node.id=%[1]d, and metadata.log.dir, ", p.NodeID); !strings.HasPrefix(p.Steps[0].Text, want) {
+		if want := fmt.Sprintf("Configure node %d to use /data: set node.id=%[1]d, and set metadata.log.dir ", p.NodeID); !strings.HasPrefix(p.Steps[0].Text, want) {
 			t.Errorf("%s: %s", c.name, p.Steps[0].Text)
 		}
 		if want := "kraftctl ensure -c server.properties -t " + cluster; p.Steps[1].Commands[0] != want {
@@ -105,18 +105,18 @@ func TestTheTextOfDecisions(t *testing.T) {
 		options func(*restore.Options)
 		want    string
 	}{
-		{"kept", nil, nil, "\ndirectory ID   " + first + ", as in the backup\n"},
-		{"given, and the same", nil, as(1, first), "\ndirectory ID   " + first + ", as in the backup\n"},
-		{"given", nil, as(5, second), "\ndirectory ID   " + second + " instead of " + first + "\n"},
-		{"given where there was none", without, as(1, second), "\ndirectory ID   " + second + "\n"},
-		{"kept where there was none", without, as(1, restore.Keep), "\ndirectory ID   none; Kafka 3.7 and later create one when they start\n"},
-		{"new", nil, as(1, restore.New), "\ndirectory ID   a new one, created during the restore\n"},
+		{"kept", nil, nil, "\ndirectory ID  " + first + ", as in the backup\n"},
+		{"given, and the same", nil, as(1, first), "\ndirectory ID  " + first + ", as in the backup\n"},
+		{"given", nil, as(5, second), "\ndirectory ID  " + second + " instead of " + first + "\n"},
+		{"given where there was none", without, as(1, second), "\ndirectory ID  " + second + "\n"},
+		{"kept where there was none", without, as(1, restore.Keep), "\ndirectory ID  none; Kafka 3.7 and later generate one on startup\n"},
+		{"new", nil, as(1, restore.New), "\ndirectory ID  will be generated during the restore\n"},
 		{"a level that is not known", without, nil, "epoch 4, metadata.version unknown, kraft.version 0"},
-		{"a voter's vote", nil, nil, "\nquorum-state   as in the backup: the node's own vote still counts\n"},
-		{"no vote", broker, nil, "\nquorum-state   as in the backup\n"},
-		{"no quorum-state", noState, nil, "\nquorum-state   none in the backup; Kafka takes the epoch from the log\n"},
-		{"voters", nil, nil, "\nin the quorum  static voter; voters: 1, 2, 3\n"},
-		{"the files", nil, nil, "\n  meta.properties                                                  written new\n\nwarnings"},
+		{"a voter's vote", nil, nil, "\nquorum-state  as in the backup; the node's vote is preserved\n"},
+		{"no vote", broker, nil, "\nquorum-state  as in the backup\n"},
+		{"no quorum-state", noState, nil, "\nquorum-state  not in the backup; Kafka uses the last epoch in the log\n"},
+		{"voters", nil, nil, "\nquorum role   static voter; voters: 1, 2, 3\n"},
+		{"the files", nil, nil, "\n  meta.properties                                                  generated\n\nwarnings"},
 	} {
 		if text := planOf(t, false, c.change, c.options).Text(); !strings.Contains(text, c.want) {
 			t.Errorf("%s: it lacks %q:\n%s", c.name, c.want, text)
@@ -208,7 +208,7 @@ func (dry) Read([]byte) (int, error) { return 0, errors.New("no entropy") }
 
 func TestNoRandomness(t *testing.T) {
 	p := planOf(t, true, nil, func(o *restore.Options) { o.DirectoryID, o.Rand = restore.New, dry{} })
-	if _, _, err := p.Work(); err == nil || !strings.HasPrefix(err.Error(), "no directory ID could be created: ") || !strings.HasSuffix(err.Error(), "no entropy") {
+	if _, _, err := p.Work(); err == nil || !strings.HasPrefix(err.Error(), "cannot generate a directory ID: ") || !strings.HasSuffix(err.Error(), "no entropy") {
 		t.Errorf("%v", err)
 	}
 }

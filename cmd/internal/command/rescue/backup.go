@@ -35,30 +35,39 @@ func NewBackup(app *cli.App) *cobra.Command {
 	var flags backupFlags
 	cmd := &cobra.Command{
 		Use:   "backup DIR --out FILE.tar.zst",
-		Short: "Take a consistent backup of a node's metadata beside the running node",
-		Long: `Take a backup of a node's metadata into one file: the newest valid snapshot and all log segments after it, up to the last complete batch,
-quorum-state, meta.properties and bootstrap.checkpoint. The node may be running: nothing is locked, and nothing in DIR is changed. If the
-node changes its files meanwhile, all is read again, up to ten times.
+		Short: "Create a consistent backup of a node's metadata, even while it is running",
+		Long: `Back up a node's metadata to a single archive that 'kraftctl restore' can restore. The node can be
+running: the command does not lock or modify DIR. If the files change while they are being read,
+the command starts over, up to ten times.
 
-DIR is the log directory of a node that has the metadata log (metadata.log.dir, else the first of log.dirs), its
-__cluster_metadata-0, a directory or archive with one such log below it, or a path into an archive.
+DIR is the node's metadata log directory (metadata.log.dir, or the first entry of log.dirs). You
+can also pass its __cluster_metadata-0 directory, a directory or archive that contains exactly one
+metadata log, or a path inside an archive.
 
-FILE appears complete or not at all: it is written as FILE.kraftctl-part, read back and verified, and then renamed. For a moment that takes
-as much room beside FILE as the log has. A report is written beside it: FILE.report.txt and FILE.report.json, without the .tar.zst. Every
-inspect command opens FILE, restore makes a log directory of it, and tar with zstd unpacks it.
+The archive contains:
+  - the latest valid snapshot and all later log segments, up to the last complete batch
+  - quorum-state, meta.properties and bootstrap.checkpoint
 
-The backup holds all the metadata, secrets among them: SCRAM keys and sensitive configurations. Its mode is 0600; keep it
-like a password file. It has no records of topics, and no configuration files.
+It does not contain topic records or configuration files. The last metadata records may be
+uncommitted. A backup of the quorum leader includes every committed record.
 
-With {time} in its name, FILE gets the time in UTC, so that the same command works every night; --keep 14 then removes older backups of the
-cluster when there are 14 newer ones.
+The archive contains secrets, including SCRAM credentials and sensitive configuration values. It
+is created with mode 0600. Protect it like a password file.
 
-Records at the end of the log may not be committed yet; a backup of the leader has all that are.
+The archive is created atomically: it is written to FILE.kraftctl-part, verified, and then renamed.
+Verification temporarily needs as much free space next to FILE as the log occupies. Reports are
+written to FILE.report.txt and FILE.report.json. You can read the archive with any inspect command
+or unpack it with tar and zstd.
 
-Exit codes: 0 the backup is written, or planned; 1 the log is damaged before its end, see --until-damage, and nothing was written; 2 the
-arguments or DIR cannot be used; 3 FILE or a report exists, or a
-node runs and --stopped is given; 4 reading or writing failed, writing was interrupted, or the node
-changed its files in every attempt. Nothing is written unless it is 0.`,
+For scheduled backups, put {time} in the file name. It is replaced with the current UTC time. Add
+--keep 14 to keep only the 14 most recent backups of the cluster.
+
+Exit codes (no archive is written unless the code is 0):
+  0  the backup was written, or the dry run succeeded
+  1  the metadata log is corrupt (see --until-damage)
+  2  invalid arguments or DIR
+  3  FILE or a report already exists, or --stopped was passed and the node is running
+  4  reading or writing failed or was interrupted, or the files changed during every attempt`,
 		Example: `  kraftctl backup /var/lib/kafka --out controller1.tar.zst
   kraftctl backup kafka://controller1:9093 --out 'kafka-{time}.tar.zst' --keep 14
   kraftctl backup /var/lib/kafka --dry-run
@@ -74,13 +83,16 @@ changed its files in every attempt. Nothing is written unless it is 0.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.out, "out", "", "the `file` to write, such as controller1.tar.zst or 'kafka-{time}.tar.zst'")
-	f.IntVar(&flags.keep, "keep", 0, "how many `backups` with this --out, which has {time} in it, are kept; 0 is all")
-	f.BoolVar(&flags.Whole, "all", false, "take the whole log and all valid snapshots the node keeps, not only what makes up the present state")
-	f.BoolVar(&flags.UntilDamage, "until-damage", false, "when the log is damaged before its end, take what is valid of it")
-	f.BoolVar(&flags.dryRun, "dry-run", false, "read everything, say what would be taken, and write nothing")
-	f.BoolVar(&flags.stopped, "stopped", false, "refuse while a node runs on DIR: the backup is all that the node will ever have written")
-	f.StringVar(&flags.report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
+	f.StringVar(&flags.out, "out", "", "`file` to write, such as controller1.tar.zst or 'kafka-{time}.tar.zst'")
+	f.IntVar(&flags.keep, "keep", 0, "keep only this `number` of backups (requires {time} in --out; 0 keeps all)")
+	f.BoolVar(&flags.Whole, "all", false, "include all log segments and valid snapshots, not only those needed for "+
+		"the current state")
+	f.BoolVar(&flags.UntilDamage, "until-damage", false, "back up only the valid records if the metadata log is corrupt")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be backed up without writing anything")
+	f.BoolVar(&flags.stopped, "stopped", false,
+		"fail if a node is running on DIR, so that the backup has the node's final state")
+	f.StringVar(&flags.report, "report", "", "write reports to `PREFIX`.report.txt and PREFIX.report.json (default: "+
+		"--out without .tar.zst)")
 	app.RegisterOutput(cmd)
 	cmd.AddCommand(newBackupVerify(app), newBackupLs(app))
 	app.RegisterRemote(cmd.Flags())
@@ -105,7 +117,8 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	if flags.stopped {
 		lock, err := fsx.OS{}.LockNode(filepath.FromSlash(log.LogDir().Path))
 		if err != nil {
-			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "wait until the node has stopped, and run this again"}
+			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "wait until the node has stopped, then run " +
+				"the command again"}
 		}
 		defer func() { err = errors.Join(err, lock.Close()) }()
 	}
@@ -142,7 +155,8 @@ func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error
 	}
 	if len(logs) > 1 {
 		names := text.Each(logs, func(log *metalog.Log) string { return log.LogDir().Path })
-		return t, nil, cli.UsageError(fmt.Errorf("%s: there are %d metadata logs below it, and %s is of one: %s", path, len(logs), what, text.Some(names)), "give one of them")
+		return t, nil, cli.UsageError(fmt.Errorf("%s contains %d metadata logs, but %s can include only one: %s",
+			path, len(logs), what, text.Some(names)), "pass one of these log directories")
 	}
 	return t, logs[0], nil
 }
@@ -150,13 +164,15 @@ func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error
 func (f *backupFlags) check(dir string) error {
 	switch {
 	case dir == "":
-		return cli.UsageError(errors.New("DIR is empty"), "name the log directory of a node")
+		return cli.UsageError(errors.New("the DIR argument must not be empty"), "pass the log directory of a node")
 	case f.stopped && cli.IsCluster(dir):
-		return cli.UsageError(fmt.Errorf("--stopped: %s is a running cluster", dir), "leave --stopped out, or give the log directory of a node that was stopped")
+		return cli.UsageError(fmt.Errorf("cannot use --stopped with the running cluster %s",
+			dir), "remove --stopped, or pass the log directory of a stopped node")
 	case f.out == "" && f.dryRun:
 		return nil
 	case f.out == "":
-		return cli.UsageError(errors.New("--out is missing"), "say where the backup goes, such as --out controller1.tar.zst, or --dry-run")
+		return cli.UsageError(errors.New("missing required flag --out"),
+			"pass the file to write (for example, --out controller1.tar.zst), or use --dry-run")
 	}
 	return f.series.check()
 }
@@ -188,7 +204,7 @@ func (b *backupJSON) text() string {
 	}
 	fmt.Fprintf(&out, "written and verified: %s\ndigest %s\n", b.Archive, b.Digest)
 	for _, old := range b.Removed {
-		fmt.Fprintf(&out, "removed, as there are newer ones: %s\n", old)
+		fmt.Fprintf(&out, "removed old backup: %s\n", old)
 	}
 	return out.String()
 }
@@ -218,7 +234,8 @@ func (r *result) outside(dirs ...string) error {
 		for at != filepath.Dir(at) {
 			at = filepath.Dir(at)
 			if i := slices.IndexFunc(places, func(place string) bool { return fsx.Same(fsx.OS{}, place, at) }); i >= 0 {
-				return cli.UsageError(fmt.Errorf("%s is inside %s, where kraftctl never writes", file, places[i]), "choose a place outside of it, at best on another disk")
+				return cli.UsageError(fmt.Errorf("cannot write %s inside the source directory %s",
+					file, places[i]), "choose a path outside the source directory, preferably on another disk")
 			}
 		}
 	}
@@ -228,14 +245,15 @@ func (r *result) outside(dirs ...string) error {
 // checkArchive refuses an archive that cannot be written, before anything is read. what is its kind.
 func (r *result) checkArchive(what string, dirs ...string) error {
 	if r.out == source.Stdin {
-		return cli.UsageError(fmt.Errorf("a %s cannot go to standard output: it is read back to verify it", what), "name a file, such as --out controller1.tar.zst")
+		return cli.UsageError(fmt.Errorf("cannot write a %s to standard output because it must be read back for "+
+			"verification", what), "pass a file name, for example --out controller1.tar.zst")
 	}
 	if err := r.outside(dirs...); err != nil {
 		return err
 	}
 	err := stage.CheckFile(fsx.OS{}, r.out, stage.ReportPaths(r.prefix())...)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ENAMETOOLONG) {
-		return cli.UsageError(err, "name a file in a directory that is there")
+		return cli.UsageError(err, "pass a file name in an existing directory to --out")
 	}
 	return err
 }
@@ -259,7 +277,8 @@ func (r *result) writeArchive(mode fs.FileMode, report archiveReport,
 				return err
 			}
 			if err = check(a); err == nil && a.Manifest.Digest != written.Digest {
-				err = fmt.Errorf("%s: digest %s was written, and %s is read", r.out, written.Digest, a.Manifest.Digest)
+				err = fmt.Errorf("verification of %s failed: wrote digest %s but read back digest %s",
+					r.out, written.Digest, a.Manifest.Digest)
 			}
 			return errors.Join(err, a.Close())
 		},

@@ -24,12 +24,16 @@ import (
 func newBackupLs(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls FILE...",
-		Short: "Show what backups hold",
-		Long: `Show for each backup its node, its time, its last offset, a summary of the cluster, and its files. - is standard input.
+		Short: "List the contents of backup archives",
+		Long: `List the contents of backup archives. For each archive, the command shows the node, the creation
+time, the last offset, a summary of the cluster, and the files. Pass - to read standard input.
 
-"backup verify" also checks the log.
+To also check the metadata log in an archive, use 'kraftctl backup verify'.
 
-Exit codes: 0 listed; 2 the file is truncated, damaged, changed, or not a backup; 4 the file could not be read.`,
+Exit codes:
+  0  the archives were listed
+  2  a file is truncated, corrupt, modified, or not a backup archive
+  4  a file could not be read`,
 		Example: `  kraftctl backup ls controller1.tar.zst
   kraftctl backup ls *.tar.zst --output json | jq -r '.backups[] | [.file, .details.endOffset] | @tsv'`,
 		Args: cobra.MinimumNArgs(1),
@@ -77,7 +81,7 @@ func writeBackups(w io.Writer, backups []listedBackup) error {
 		if i > 0 {
 			fmt.Fprintln(out)
 		}
-		fmt.Fprintf(out, "%s: %s of %s by %s, digest %s\n", one.File, one.Kind, one.Created, one.Tool, one.Digest)
+		fmt.Fprintf(out, "%s: %s created %s by %s, digest %s\n", one.File, one.Kind, one.Created, one.Tool, one.Digest)
 		if d, err := backup.ParseDetails(one.Manifest); err == nil {
 			for _, line := range d.Lines() {
 				fmt.Fprintf(out, "  %s\n", line)
@@ -107,13 +111,17 @@ type series struct {
 func (s *series) check() error {
 	switch {
 	case s.keep < 0:
-		return cli.UsageError(errors.New("--keep is a number of backups"), "such as --keep 14")
+		return cli.UsageError(errors.New("invalid value for --keep: must be 0 or greater"),
+			"pass the number of backups to keep, for example --keep 14")
 	case strings.Contains(filepath.Dir(s.out), timeMark) || strings.Count(s.out, timeMark) > 1:
-		return cli.UsageError(fmt.Errorf("--out %s: {time} can be in the file's name, and once", s.out), "such as --out 'backups/kafka-{time}.tar.zst'")
+		return cli.UsageError(fmt.Errorf("invalid value %q for --out: {time} can appear only once, and only in the "+
+			"file name", s.out), "for example, --out 'backups/kafka-{time}.tar.zst'")
 	case s.keep > 0 && !strings.Contains(s.out, timeMark):
-		return cli.UsageError(errors.New("--keep needs {time} in --out, which says which files are such backups"), "such as --out 'kafka-{time}.tar.zst'")
+		return cli.UsageError(errors.New("--keep requires {time} in --out to identify older backups"),
+			"for example, --out 'kafka-{time}.tar.zst'")
 	case s.report != "" && strings.Contains(s.out, timeMark) != strings.Contains(s.report, timeMark):
-		return cli.UsageError(errors.New("{time} has to be in --report as in --out"), "leave --report out, and the reports lie beside the backup")
+		return cli.UsageError(errors.New("{time} must appear in both --out and --report, or in neither"),
+			"remove --report to write the reports next to the backup archive")
 	}
 	return nil
 }
@@ -144,13 +152,15 @@ func (s *series) prune(app *cli.App, now string, d *backup.Details) (removed []s
 		was, err := detailsOf(app, old.out)
 		switch {
 		case err != nil:
-			fmt.Fprintf(app.Err, "kraftctl: note: %v; --keep leaves it alone\n", err)
+			fmt.Fprintf(app.Err, "kraftctl: note: %v; --keep will not delete this file\n", err)
 			continue
 		case was.ClusterID != d.ClusterID:
-			fmt.Fprintf(app.Err, "kraftctl: note: %s is of another cluster, %s; --keep leaves it alone\n", old.out, was.ClusterID)
+			fmt.Fprintf(app.Err, "kraftctl: note: %s is from another cluster (%s); --keep will not delete this file\n",
+				old.out, was.ClusterID)
 			continue
 		case was.EndOffset > d.EndOffset:
-			fmt.Fprintf(app.Err, "kraftctl: warning: the log ends at offset %d, and ended at %d in %s: the cluster may have lost metadata, and --keep leaves that backup alone\n",
+			fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the log now ends at offset "+
+				"%d but reached offset %d in %s; --keep will not delete that backup\n",
 				d.EndOffset-1, was.EndOffset-1, old.out)
 			continue
 		}
@@ -183,20 +193,27 @@ func newBackupVerify(app *cli.App) *cobra.Command {
 	var digest string
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
-		Short: "Check that backups are complete and unchanged",
-		Long: `Check backups and incident bundles: every file against its checksum, and the metadata log as "inspect verify" does. - is standard input.
+		Short: "Verify that backup archives are complete and unmodified",
+		Long: `Verify backup archives and incident bundles before you rely on them. The command checks every file
+against its checksum, and checks the metadata log in the same way as 'kraftctl inspect verify'.
+Pass - to read standard input.
 
-The digest identifies the contents of a backup. To prove that a file is the original one, note the digest elsewhere and pass it with --digest.
+A digest identifies the contents of an archive. To confirm that an archive is the original, record
+its digest when you create it, and pass that value with --digest.
 
-Exit codes: 0 valid; 1 the log in it is damaged; 2 the file is truncated, damaged, changed, or not a backup; 4 the file could not be read, or
-there is no room to unpack it in TMPDIR.`,
+Exit codes:
+  0  all archives are valid
+  1  the metadata log in an archive is corrupt
+  2  a file is truncated, corrupt, modified, or not a backup archive
+  4  a file could not be read, or TMPDIR has too little space to unpack it`,
 		Example: `  kraftctl backup verify controller1.tar.zst
-  kraftctl backup verify controller1.tar.zst --digest 3b4f…
+  kraftctl backup verify controller1.tar.zst --digest 3b4f...
   kraftctl backup verify backups/*.tar.zst --output json`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if digest != "" && len(args) > 1 {
-				return cli.UsageError(errors.New("--digest is of one file"), "verify the files one by one")
+				return cli.UsageError(errors.New("--digest can be used with only one file"),
+					"verify each file with a separate command")
 			}
 			return runBackupVerify(app, args, digest)
 		},
@@ -274,9 +291,11 @@ func verifiedText(files []verifiedFile) func(io.Writer) error {
 		case f.err != nil:
 			continue
 		case f.Valid:
-			lines = append(lines, fmt.Sprintf("%s: valid: a %s, %s, %s, digest %s", f.File, f.Kind, text.Count(f.Files, "file"), text.Count(f.Logs, "log"), f.Digest))
+			lines = append(lines, fmt.Sprintf("%s: valid %s (%s, %s), digest %s",
+				f.File, f.Kind, text.Count(f.Files, "file"), text.Count(f.Logs, "log"), f.Digest))
 		default:
-			lines = append(lines, fmt.Sprintf("%s: damaged: a %s whose log is damaged, digest %s", f.File, f.Kind, f.Digest))
+			lines = append(lines, fmt.Sprintf("%s: %s contains a corrupt metadata log, digest %s",
+				f.File, f.Kind, f.Digest))
 		}
 		for _, p := range f.Problems {
 			lines = append(lines, "  "+p)

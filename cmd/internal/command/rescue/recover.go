@@ -47,27 +47,47 @@ func NewRecover(app *cli.App) *cobra.Command {
 	o := &recoverOptions{}
 	cmd := &cobra.Command{
 		Use:   "recover COPY... [CONFIG...] --dead IDS [--out NEWDIR] | --continue SEED -c CONFIG",
-		Short: "Recover a quorum that lost its majority",
-		Long: `Recover a quorum that lost its majority. recover compares the surviving copies of the metadata log, shows which committed records may be missing, and
-creates a log directory from the best copy, the seed. The plan lists who does what until all nodes are back.
+		Short: "Recover a controller quorum that has permanently lost its majority",
+		Long: `Recover a controller quorum after a majority of its voters is permanently lost. The command
+compares the surviving copies of the metadata log, reports which committed records may be missing,
+and prints a recovery plan. It refuses to run while a majority of the voters survives, because a
+second quorum would cause a split brain.
 
-COPY is a log directory, a backup or another archive of one. Pass every copy you have, also from dead nodes and brokers: any of them can be the
-best. Write ID=COPY if a copy has no meta.properties.
+A recovery has three stages:
 
-Name every node that is gone for good with --dead, brokers too. Otherwise Kafka can make the empty disk of a returning broker the leader, and
-delete the data.
+  1. Review the plan. Pass every COPY that you have, including those from brokers and dead nodes.
+     Nothing is written.
+  2. Run the same command with --apply HASH. This creates the "seed", a new log directory that
+     contains the recovered metadata log. The copies are never modified.
+  3. Run 'kraftctl recover --continue SEED -c server.properties' on each node in turn, and follow
+     its instructions. Each step is atomic, and the old metadata log is kept next to the new one.
 
-Without --apply, nothing is written. --apply HASH creates the seed by exactly the plan with that hash. The copies are never changed.
+COPY is a log directory, a backup archive, or another archive of a log directory. Use ID=COPY to
+specify the node ID of a copy that has no meta.properties file. CONFIG is a node's configuration
+file, which supplies the paths and addresses in the plan.
 
-Then type 'kraftctl recover --continue SEED -c server.properties' on one machine after the other, and do what it asks for. It finds out which node this
-is, takes the next step wholly or not at all, and says what comes next. The old metadata log is kept beside the new one.
+List every permanently lost node in --dead, including brokers. Otherwise Kafka can elect a broker
+that rejoins with an empty disk as partition leader, which deletes the partition's data.
 
-With dynamic voters, --force-standalone makes the node the only voter, and --set-endpoint gives the voters new addresses. Static voters stay as they are.
+Pass surviving broker log directories with --broker-dir to list the replicas that would be marked
+as stray. A metadata log in such a directory is also used as a copy. The directory counts as
+surviving even if its broker is listed in --dead.
 
-While a majority of the voters survives, recover refuses: a second quorum would split the cluster.
+In a dynamic quorum, --force-standalone makes the recovered node the only voter, and --set-endpoint
+changes voter addresses. A static quorum keeps its voters.
 
-Exit codes: 0 planned, or carried out; 1 planned, and records may be missing; 2 wrong arguments or copies; 3 refused, nothing written; 4 writing failed
-or was interrupted (run it again to finish). With --continue: 0 done, go on; 1 not yet; 3 refused; 4 it could not finish, run it again.`,
+Exit codes:
+  0  the plan loses no committed records, or the plan was applied
+  1  the plan may lose committed records
+  2  invalid arguments or copies
+  3  the recovery was refused, and nothing was written
+  4  writing failed or was interrupted; run the command again to finish
+
+Exit codes with --continue:
+  0  the step is complete; follow the printed instructions
+  1  the node cannot proceed yet
+  3  the step was refused
+  4  the step failed; run the command again`,
 		Example: `  kraftctl recover controller1 --dead 2,3 --force-standalone
   kraftctl recover controller1 broker4 --dead 2,3 --broker-dir broker4 --force-standalone --out seed
   kraftctl recover controller1 --dead 2,3 --force-standalone --out seed --apply HASH
@@ -98,21 +118,29 @@ or was interrupted (run it again to finish). With --continue: 0 done, go on; 1 n
 
 func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringSliceVar(&o.dead, "dead", nil, "`IDs` of the controllers and brokers that are gone for good, such as 2,3, and directory IDs of lost log directories")
-	f.BoolVar(&o.AcceptLoss, "accept-data-loss", false, "if only dead replicas were in sync, make a surviving replica the leader, although it may lack the last records")
-	f.BoolVar(&o.Standalone, "force-standalone", false, "make the seed's node the only voter")
+	f.StringSliceVar(&o.dead, "dead", nil, "`IDs` of permanently lost controllers, brokers and log directories, such "+
+		"as 2,3")
+	f.BoolVar(&o.AcceptLoss, "accept-data-loss", false,
+		"elect an out-of-sync replica if all in-sync replicas are dead (may lose records)")
+	f.BoolVar(&o.Standalone, "force-standalone", false, "make the recovered node the only voter (dynamic quorum)")
 	cli.RegisterClusterID(cmd, &o.ClusterID)
-	f.StringArrayVar(&o.endpoints, "set-endpoint", nil, "new address of a voter, `ID=LISTENER://host:port` (repeatable)")
-	f.StringVar(&o.From, "copy", "", "use this `copy`, by its path or node ID, although it is not the best")
-	cli.RegisterNodeID(f, &o.Node, "as-node", "`ID` of the node that gets the seed (default: the owner of the best copy)")
-	f.StringArrayVarP(&o.configs, "config", "c", nil, "configuration `file` of a node, so that the steps have its paths and addresses; also taken as an argument (repeatable)")
-	f.StringArrayVar(&o.brokers, "broker-dir", nil, "log `directory` of a broker, to list the partitions that it would set aside; a metadata log in it counts as a copy, and of a dead node it is left (repeatable)")
-	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create")
-	f.StringVar(&o.apply, "apply", "", "carry out the plan with this `hash`")
-	f.StringVar(&o.report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: that of --out)")
-	f.StringVar(&o.next, "continue", "", "on each node: do what comes next; `SEED` is the directory that --apply created, or its .report.json")
-	f.DurationVar(&o.wait, "wait", 0, "with --continue: how long to wait for what takes time")
-	f.BoolVar(&o.dryRun, "dry-run", false, "with --continue: say what comes next, and do nothing")
+	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
+		"set a voter's new address, as `ID=LISTENER://host:port` (repeatable)")
+	f.StringVar(&o.From, "copy", "", "recover from this `copy` (path or node ID) instead of the most recent one")
+	cli.RegisterNodeID(f, &o.Node, "as-node",
+		"`ID` of the node to recover first (default: the surviving voter with the best copy)")
+	f.StringArrayVarP(&o.configs, "config", "c", nil,
+		"configuration `file` of a node; can also be passed as an argument (repeatable)")
+	f.StringArrayVar(&o.brokers, "broker-dir", nil,
+		"surviving log `directory` of a broker to check against the plan (repeatable)")
+	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
+	f.StringVar(&o.apply, "apply", "", "apply the recovery plan that has this `hash`")
+	f.StringVar(&o.report, "report", "", "write reports to `PREFIX`.report.txt and PREFIX.report.json (default: the "+
+		"--out path)")
+	f.StringVar(&o.next, "continue", "", "run this node's next recovery step; `SEED` is the --out directory or its "+
+		".report.json file")
+	f.DurationVar(&o.wait, "wait", 0, "maximum time that --continue waits for elections and replication")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show the next step of --continue without changing anything")
 	app.RegisterRemote(f)
 	app.RegisterOutput(cmd)
 	cmd.MarkFlagsMutuallyExclusive("continue", "apply")
@@ -130,7 +158,8 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		if o.apply != "" {
 			return o.carryOut(app, plan)
 		}
-		err := app.Print(plan, cli.Text(recovery.Text(plan)+"Nothing was written. Follow the steps.\n"))
+		err := app.Print(plan, cli.Text(recovery.Text(plan)+"Nothing was written. To recover the cluster, follow the "+
+			"steps above.\n"))
 		return cli.Verdict(err, !plan.LosesData())
 	})
 }
@@ -164,9 +193,10 @@ var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
 func (o *recoverOptions) parse(app *cli.App) error {
 	switch {
 	case o.Node < -1:
-		return cli.UsageError(fmt.Errorf("--as-node %d is not a node ID", o.Node), "")
+		return cli.UsageError(fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node), "")
 	case o.apply != "" && !planHash().MatchString(o.apply):
-		return cli.UsageError(fmt.Errorf("--apply %q is not the hash of a plan: 64 hexadecimal digits", o.apply), "run the same command without --apply; the last line has the hash")
+		return cli.UsageError(fmt.Errorf("invalid value %q for --apply: must be a plan hash of 64 hexadecimal digits",
+			o.apply), "run the same command without --apply, and copy the hash from the line that starts with 'Plan'")
 	}
 	for _, word := range o.dead {
 		if id, err := strconv.ParseInt(word, 10, 32); err == nil && id >= 0 {
@@ -174,13 +204,15 @@ func (o *recoverOptions) parse(app *cli.App) error {
 		} else if dir, err := clusterid.Parse(word); err == nil {
 			o.DeadDirectories = append(o.DeadDirectories, dir)
 		} else {
-			return cli.UsageError(fmt.Errorf("--dead %q is neither a node ID nor a directory ID", word), "such as --dead 2,3")
+			return cli.UsageError(fmt.Errorf("invalid value %q for --dead: must be a node ID or a directory ID",
+				word), "separate IDs with commas, for example --dead 2,3")
 		}
 	}
 	for _, text := range o.endpoints {
 		e, err := recovery.ParseEndpoint(text)
 		if err != nil {
-			return cli.UsageError(fmt.Errorf("--set-endpoint: %w", err), "such as 1=CONTROLLER://controller1.example.com:9093")
+			return cli.UsageError(fmt.Errorf("--set-endpoint: %w", err),
+				"for example, --set-endpoint 1=CONTROLLER://controller1.example.com:9093")
 		}
 		o.Endpoints = append(o.Endpoints, e)
 	}
@@ -188,7 +220,7 @@ func (o *recoverOptions) parse(app *cli.App) error {
 	for _, name := range o.configs {
 		verdict, err := readNodeConfig(app, name) // one that Kafka refuses has what the plan needs, too
 		if err == nil && (verdict.Node.NodeID < 0 || len(verdict.Node.Roles.Names()) == 0) {
-			err = fmt.Errorf("--config %s: it does not say which node it is for, and with which roles", name)
+			err = fmt.Errorf("configuration file %s must set node.id and process.roles", name)
 		}
 		if err != nil {
 			return cli.UsageError(err, "")
@@ -210,8 +242,9 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 		return o.begun(err)
 	}
 	if i := slices.IndexFunc(t.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
-		return cli.UsageError(fmt.Errorf("%s: recover needs all that is left of a copy, not an earlier state", paths[i]),
-			"leave the @ and what follows out; 'kraftctl backup DIR@POINT' keeps an earlier state")
+		return cli.UsageError(fmt.Errorf("cannot recover from %s: recover needs the complete copy, not an earlier "+
+			"point in its log", paths[i]),
+			"remove the @POINT suffix; to save an earlier state, run 'kraftctl backup DIR@POINT'")
 	}
 	inUse := make([]string, len(logs))
 	for i, log := range logs {
@@ -250,7 +283,8 @@ func (o *recoverOptions) begun(err error) error {
 	if none != nil {
 		return err
 	}
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("a recovery has begun, and its seed is %s; go on with it on the machine of node %d: %s",
+	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("a recovery is already in progress with "+
+		"the recovered log in %s; to continue, run this on node %d: %s",
 		text.ShellQuote(o.out), plan.Seed.NodeID, o.continued())}
 }
 
@@ -287,11 +321,13 @@ func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
 	defer stop()
 	if err := stage.Make(ctx, fsx.OS{}, plan.Work(o.out, o.prefix())); err != nil {
 		if there, _, none := reportedPlan(o.out); none == nil && there.Hash == plan.Hash && cli.ExitCode(err) == int(cli.ExitConflict) {
-			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "name a directory that is missing or empty; or go on with this one, which the same plan has made: " + o.continued()}
+			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "pass a new or empty directory to --out, " +
+				"or continue with the existing one, which was created from the same plan: " + o.continued()}
 		}
 		return err
 	}
-	return app.Print(plan, cli.Text(fmt.Sprintf("Made the seed %s for node %d; reports: %s\nNothing is recovered yet. Go on with the next step of the plan, on the machine of node %d:\n  %s\n",
+	return app.Print(plan, cli.Text(fmt.Sprintf("Created the recovered metadata log in %s for node %d (reports: "+
+		"%s).\nThe cluster is not recovered yet. Run the next step of the plan on node %d:\n  %s\n",
 		o.out, plan.Seed.NodeID, strings.Join(stage.ReportPaths(o.prefix()), ", "), plan.Seed.NodeID, o.continued())))
 }
 

@@ -48,7 +48,8 @@ type follower struct {
 // runContinue does what comes next for a node, and says what a person has to do then.
 func (o *recoverOptions) runContinue(app *cli.App) error {
 	if len(o.configs) != 1 {
-		return cli.UsageError(errors.New("--continue is for one node"), "name its configuration: -c server.properties")
+		return cli.UsageError(errors.New("--continue requires exactly one configuration file"),
+			"pass this node's configuration file, for example -c server.properties")
 	}
 	f := &follower{recoverOptions: o, app: app, file: o.configs[0]}
 	var err error
@@ -57,7 +58,8 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 	}
 	verdict, err := readNodeConfig(app, f.file)
 	if err == nil && verdict.Refusal != nil {
-		err = fmt.Errorf("%s: Kafka refuses this configuration: %s", cli.Located(f.file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
+		err = fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
+			cli.Located(f.file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
 	}
 	if err != nil {
 		return cli.UsageError(err, "")
@@ -75,7 +77,8 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 			return err
 		}
 		if len(f.done) > 0 && f.owner == "" && os.Geteuid() == 0 {
-			turn.Next = append(turn.Next, "The new files belong to root: if Kafka runs as another user, give them to it first, with chown -R.")
+			turn.Next = append(turn.Next, "The new files are owned by root. If Kafka runs as another user, change "+
+				"their owner with chown -R before you start Kafka.")
 		}
 	}
 	turn.Done = append(turn.Done, f.done...)
@@ -167,17 +170,18 @@ func (f *follower) act(task recovery.Task, m *recovery.Machine) error {
 	switch task {
 	case recovery.PlaceSeed:
 		if info, err := os.Stat(f.seed); err != nil || !info.IsDir() {
-			return cli.UsageError(fmt.Errorf("%s: the seed is not here", f.seed), "copy the directory that 'kraftctl recover --apply' made to this machine, and its "+stage.JSONReport)
+			return cli.UsageError(fmt.Errorf("cannot find the directory %s with the recovered metadata log", f.seed),
+				"copy the directory created by 'kraftctl recover --apply' and its "+stage.JSONReport+" file to this machine")
 		}
 		if err := f.plan.Place(ctx, m, f.seed); err != nil {
 			return err
 		}
-		f.done = append(f.done, "put the seed into "+f.node.MetadataLogDir)
+		f.done = append(f.done, "installed the recovered metadata log in "+f.node.MetadataLogDir)
 	case recovery.SetAside:
 		if err := f.plan.PutAside(m); err != nil {
 			return err
 		}
-		f.done = append(f.done, "put the old metadata log aside: "+f.plan.Kept(m))
+		f.done = append(f.done, "moved the old metadata log to "+f.plan.Kept(m))
 	case recovery.Join:
 		return f.join(ctx)
 	}
@@ -235,7 +239,7 @@ func (f *follower) ensure(led bool) error {
 		return err
 	}
 	if report.Changed {
-		f.done = append(f.done, "formatted the log directories that were empty")
+		f.done = append(f.done, "formatted the empty log directories")
 	}
 	return nil
 }
@@ -305,8 +309,9 @@ func NewEnsure(app *cli.App) *cobra.Command {
 			return err == nil && turn.Leader < 0, err
 		}
 		return false, &cli.ExitError{
-			Code: cli.ExitFindings, Err: fmt.Errorf("a recovery is under way, and it is not the turn of node %d: %s", turn.NodeID, strings.Join(turn.Next, " ")),
-			Hint: "run this again until it is; if that recovery is long over, remove " + text.ShellQuote(f.seed+stage.JSONReport),
+			Code: cli.ExitFindings, Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
+				turn.NodeID, strings.Join(turn.Next, " ")),
+			Hint: "retry after that step is complete; if the recovery has already finished, remove " + text.ShellQuote(f.seed+stage.JSONReport),
 		}
 	})
 }

@@ -28,58 +28,75 @@ type restoreFlags struct {
 	dryRun               bool
 }
 
-const restoreLong = `Create the log directory DIR from a backup. DIR must be missing or empty. - is standard input.
+const restoreLong = `Restore a node's metadata from the backup archive FILE into the log directory DIR. Use this command
+when the entire controller quorum is lost. DIR must be empty or not exist. Pass - as FILE to read
+standard input.
 
-First look at what else is left: every broker has a copy of the metadata log, usually newer than the backup. Pass the brokers' log directories
-with --broker-dir. If one is newer, restore writes nothing and prints the command that uses it.
+Before you restore:
+  - If a majority of the voters survives, do not restore. Format the node and let it replicate
+    from the leader. A restored voter starts a new Raft epoch, so its log would overwrite the logs
+    of the surviving voters.
+  - Check the brokers. Every broker has a copy of the metadata log, usually newer than the backup.
+    Pass their log directories with --broker-dir. If one is newer, the command writes nothing and
+    prints the command that recovers from that copy.
+  - Use the same backup for every voter.
 
-Restore a voter only if the whole quorum is lost, and restore every voter from the same backup. A restored voter starts a new Raft epoch, so its log
-replaces the logs of surviving voters. While a majority of the voters survives, format the node and let it catch up from them instead.
+Restoring a voter advances producer IDs, leader epochs and partition epochs, so that values already
+stored on the brokers' disks are not reused.
 
-The restored log of a voter advances producer IDs, leader epochs and partition epochs, so that values on the brokers' disks are not used again.
+By default, DIR is restored for the node that was backed up and keeps its directory ID. With
+--as-node, DIR is restored for another node and gets a new directory ID. A dynamic quorum identifies
+voters by node ID and directory ID, so a node with a new directory ID must be added as a voter again.
 
-The directory is for the node of the backup, or for --as-node ID. By default the same node keeps its directory ID, and another node gets a new one.
-A dynamic quorum knows its voters by both IDs: with a new directory ID, the node has to be added again.
+To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without them,
+the restored node joins the original cluster with a duplicate node ID.
 
-For a staging copy, use --cluster-id and --set-endpoint. Otherwise the copy joins the original cluster as a twin of its node.
+If the command is interrupted, run it again to finish.
 
-After an interrupt or a crash, run the same command again to finish.
-
-Exit codes: 0 restored, or planned; 1 planned, but a broker has newer metadata; 2 wrong arguments, or a backup that cannot be used; 3 DIR is not empty
-or in use, or a broker has newer metadata; 4 reading or writing failed or was interrupted.`
+Exit codes:
+  0  the backup was restored, or the dry run succeeded
+  1  the dry run found a broker with newer metadata
+  2  invalid arguments or an unusable backup
+  3  DIR is not empty or is in use, the quorum is running, or a broker has newer metadata
+  4  reading or writing failed or was interrupted`
 
 // NewRestore builds the command restore.
 func NewRestore(app *cli.App) *cobra.Command {
 	var flags restoreFlags
 	cmd := &cobra.Command{
 		Use:   "restore FILE DIR",
-		Short: "Create a log directory from a backup",
+		Short: "Restore a node's metadata log directory from a backup archive",
 		Long:  restoreLong,
 		Example: `  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --dry-run
-  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --digest 5f0c…
+  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --digest 5f0c...
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --broker-dir /mnt/broker4/data
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --as-node 2
   kraftctl restore node1.tar.zst staging --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("as-node") && flags.Node < 0 {
-				return cli.UsageError(fmt.Errorf("--as-node %d: node IDs begin at 0", flags.Node), "")
+				return cli.UsageError(fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)",
+					flags.Node), "")
 			}
 			return runRestore(app, args[0], args[1], &flags)
 		},
 	}
 	f := cmd.Flags()
-	cli.RegisterNodeID(f, &flags.Node, "as-node", "the `ID` of the node the directory is for (default: the node of the backup)")
-	f.StringVar(&flags.DirectoryID, "directory-id", "", "new, keep, or an `ID` (default: keep for the node of the backup, new with --as-node)")
-	f.StringArrayVar(&flags.brokers, "broker-dir", nil, "log `directory` of a broker, to refuse a backup that is older than its metadata, and to show which partitions it would put aside")
+	cli.RegisterNodeID(f, &flags.Node, "as-node", "`ID` of the node to restore (default: the node that was backed up)")
+	f.StringVar(&flags.DirectoryID, "directory-id", "",
+		"directory `ID` to write, or \"new\" or \"keep\" (default: keep for the same node, otherwise new)")
+	f.StringArrayVar(&flags.brokers, "broker-dir", nil,
+		"log `directory` of a broker to check for newer metadata and stray replicas (repeatable)")
 	cli.RegisterClusterID(cmd, &flags.ClusterID)
-	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil, "with --cluster-id, where the node listens for controllers: `ID=LISTENER://host:port`")
+	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil,
+		"controller address of the clone, as `ID=LISTENER://host:port` (requires --cluster-id)")
 	cli.RegisterDigest(cmd, &flags.digest)
-	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup, print the plan and write nothing")
-	f.StringVar(&flags.Report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: DIR)")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup and print the plan without writing anything")
+	f.StringVar(&flags.Report, "report", "", "write reports to `PREFIX`.report.txt and PREFIX.report.json (default: DIR)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(f)
-	f.StringVar(&flags.kafkaVersion, "kafka-version", "", "write meta.properties as this Kafka `release` does (default: that of the Kafka found here, else the newest)")
+	f.StringVar(&flags.kafkaVersion, "kafka-version", "",
+		"Kafka `version` to write meta.properties for (default: the detected version, or the latest)")
 	return cmd
 }
 
@@ -88,7 +105,8 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		return err
 	}
 	if dir == "" {
-		return cli.UsageError(errors.New("DIR is empty"), "name the log directory to make")
+		return cli.UsageError(errors.New("the DIR argument must not be empty"),
+			"pass the path of the log directory to create")
 	}
 	if err := outsideLogDirs(dir); err != nil {
 		return err
@@ -105,7 +123,8 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	case err == nil && flags.ClusterID != "" && of.ClusterID != "":
 		return restoreCopy(app, file, dir, flags)
 	case len(flags.endpoints) > 0:
-		return cli.UsageError(errors.New("--set-endpoint goes with --cluster-id"), "kraftctl recover --set-endpoint changes the addresses of a cluster")
+		return cli.UsageError(errors.New("--set-endpoint requires --cluster-id"),
+			"to change the voter addresses of an existing cluster, use 'kraftctl recover --set-endpoint'")
 	}
 	flags.File, flags.Dir, flags.Report, flags.Brokers = file, dir, strings.TrimRight(flags.Report, "/"), disks.Open(fsx.OS{}, flags.brokers...)
 	flags.Tool, flags.Now, flags.Rand = "kraftctl "+cli.VersionText(), app.Now(), app.Rand
@@ -123,11 +142,14 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
 	switch {
 	case flags.DirectoryID != "" && flags.DirectoryID != restore.New:
-		return cli.UsageError(errors.New("a copy with a cluster ID of its own gets a directory ID of its own too"), "leave --directory-id out")
+		return cli.UsageError(errors.New("cannot use --directory-id with --cluster-id because a clone always gets a "+
+			"new directory ID"), "remove --directory-id")
 	case len(flags.brokers) > 0:
-		return cli.UsageError(errors.New("no broker of the old cluster can join a copy with a cluster ID of its own"), "leave --broker-dir out")
+		return cli.UsageError(errors.New("cannot use --broker-dir with --cluster-id because the original brokers "+
+			"cannot join a clone"), "remove --broker-dir")
 	case file == source.Stdin:
-		return cli.UsageError(errors.New("with --cluster-id the backup is read twice, and standard input cannot be"), "write it to a file, and name that")
+		return cli.UsageError(errors.New("cannot use --cluster-id with standard input because the backup must be "+
+			"read twice"), "save the backup to a file and pass the file name")
 	}
 	o := &recoverOptions{
 		result:  result{dir, flags.Report},
@@ -178,8 +200,9 @@ func outsideLogDirs(dir string) error {
 		return nil
 	}
 	return &cli.ExitError{
-		Code: cli.ExitConflict, Err: fmt.Errorf("%s is inside %s, which is a log directory: it has a meta.properties", dir, host),
-		Hint: "name a directory outside of it; if no Kafka node uses " + host + ", the file is a stray one: move it away",
+		Code: cli.ExitConflict, Err: fmt.Errorf("cannot restore into %s because it is inside the log directory %s",
+			dir, host),
+		Hint: "choose a path outside " + host + "; if no Kafka node uses that directory, move its meta.properties file away",
 	}
 }
 
@@ -187,8 +210,8 @@ func outsideLogDirs(dir string) error {
 func validLog(a *archive.Archive) error {
 	findings, err := backup.Check(a)
 	if err == nil && len(findings.Problems) > 0 {
-		return cli.UsageError(fmt.Errorf("the log in the backup is damaged: %s", findings.Problems[0]),
-			"use another backup; kraftctl backup verify lists all problems")
+		return cli.UsageError(fmt.Errorf("the metadata log in the backup is corrupt: %s", findings.Problems[0]),
+			"use another backup; to list all problems, run 'kraftctl backup verify'")
 	}
 	return err
 }
