@@ -148,7 +148,7 @@ var illnesses = []illness{
 	},
 	{
 		"TLS to controllers that speak plain text", rewrite("server.properties", "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"),
-		"terminated during authentication", "security-protocol-differs: this node speaks SSL", "terminated during authentication", false,
+		"terminated during authentication", "security-protocol-differs: this node connects to the controllers with SSL", "terminated during authentication", false,
 	},
 	{
 		"a port that another program has", func(t *testing.T, n *node) {

@@ -25,7 +25,7 @@ func TestFirstHour(t *testing.T) {
 		return runCommand(t, work, "sh", "-ec", "PATH="+text.ShellQuote(bin)+":$PATH\n"+script)
 	}
 	printed := shell("kraftctl init --local demo --kafka-home "+text.ShellQuote(home)).mustSucceed(t, "init").stdout
-	_, lines, _ := strings.Cut(printed, "they serve:\n")
+	_, lines, _ := strings.Cut(printed, "wait for the nodes:\n")
 	t.Cleanup(func() { killNoted(t, filepath.Join(work, "demo")) })
 	if r := shell(lines); r.code != 0 || strings.Count(r.stdout, "ready") < 3 {
 		t.Fatalf("%s\nexit %d\n%s%s", printed, r.code, r.stdout, r.stderr)

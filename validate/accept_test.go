@@ -40,7 +40,7 @@ func TestComments(t *testing.T) {
 // TestMisspeltIgnore says which comments accept nothing.
 func TestMisspeltIgnore(t *testing.T) {
 	report := checkOne("# kraftctl:ignore log-dir-in-temp it is a test\n# kraftctl:ignore * why not\n"+inTmp, nil)
-	want := `dev/a.properties: kraftctl:ignore has no effect: there is no rule "log-dir-in-temp"; did you mean log-dir-in-tmp?`
+	want := `dev/a.properties: kraftctl:ignore has no effect: unknown rule "log-dir-in-temp"; did you mean log-dir-in-tmp?`
 	if len(report.Notes) != 1 || report.Notes[0] != want {
 		t.Errorf("%q", report.Notes)
 	}

@@ -130,24 +130,28 @@ func deviating(nodes, among []*node, of trait, prefer func(*node) bool, say func
 // differ returns a rule that reports the nodes whose value of a key is not what most have.
 func differ(of trait, key, message string) func(c *cluster, r *Rule) {
 	return func(c *cluster, r *Rule) {
-		deviating(c.nodes, c.nodes, of, nil, func(n, ref *node) { r.at(n, key, "%s", message).see(ref, key, "most nodes have this") })
+		deviating(c.nodes, c.nodes, of, nil, func(n, ref *node) {
+			r.at(n, key, "%s", message).see(ref, key,
+				"a node with the most common value")
+		})
 	}
 }
 
 // presenceDiffers returns a rule about what may be there or not, such as "an authorizer".
-func presenceDiffers(of trait, what string, keys ...string) func(c *cluster, r *Rule) {
+func presenceDiffers(of trait, keys ...string) func(c *cluster, r *Rule) {
 	has := func(n *node) bool { return of(n) != none }
-	_, noun, _ := strings.Cut(what, " ")
+
 	return func(c *cluster, r *Rule) {
 		nodes := only(c.nodes, func(n *node) bool { return n.kraft || n.zkBroker })
 		deviating(nodes, nodes, of, has, func(n, ref *node) {
-			message := "this node has another " + noun + " than most"
+			message := "%s differs from other nodes"
 			if !has(n) {
-				message = "this node has no " + noun + ", and most have"
+				message = "%s is not set on this node but is set on other nodes"
 			} else if !has(ref) {
-				message = "this node has " + what + ", and most have none"
+				message = "%s is set on this node but not on other nodes"
 			}
-			r.at(n, n.given(keys...), "%s", message).see(ref, ref.given(keys...), "most nodes have this")
+			r.at(n, n.given(keys...), message, n.given(keys...)).
+				see(ref, ref.given(keys...), "a node with the most common value")
 		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -160,6 +161,7 @@ func findingsOf(nodes []*node) []finding.Finding {
 		own := references([]*node{f.node}) // two nodes may have one value from different places
 		shown := func(text string) string { return everywhere(own(text)) }
 		f.Message, f.Fix = shown(f.Message), f.node.src.said(shown(f.Fix), f.Key)
+		f.Evidence = text.Each(f.Evidence, shown)
 		for i := range f.Related {
 			f.Related[i].Message = shown(f.Related[i].Message)
 		}

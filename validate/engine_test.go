@@ -126,7 +126,7 @@ func FuzzCheck(f *testing.F) {
 func TestNonASCIINamesTheCharacter(t *testing.T) {
 	report := validate.Check([]validate.Source{{Path: "a", Text: []byte("broker.rack=zürich\n")}}, validate.Options{Release: release.V4_3, Partial: true})
 	for _, f := range report.Findings {
-		if f.Rule == "non-ascii" && strings.Contains(f.Message, "holds U+00FC,") {
+		if f.Rule == "non-ascii" && strings.Contains(f.Message, "contains the non-ASCII character U+00FC") {
 			return
 		}
 	}

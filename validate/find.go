@@ -49,9 +49,10 @@ func Find(fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []st
 	}
 	f.read(in)
 	f.skipped(f.unreadable, "unreadable file", "", 10)
-	f.skipped(f.brokenYAML, "broken YAML file", "", 10)
-	f.skipped(f.templates, "template", " (render it first, as with: helm template CHART | kraftctl validate -)", 3)
-	f.skipped(f.others, "properties file", " (no Kafka node is configured there)", 3)
+	f.skipped(f.brokenYAML, "invalid YAML file", "", 10)
+	f.skipped(f.templates, "template",
+		" (render templates first, for example: helm template CHART | kraftctl validate -)", 3)
+	f.skipped(f.others, "properties file", " (not a Kafka node configuration)", 3)
 	f.NotChecked = slices.Concat(f.NotChecked, f.unreadable, f.brokenYAML)
 	f.Partial = len(paths) == 1 && f.files[paths[0]] != nil && len(f.Sources) == 1 // a YAML file may be a whole cluster
 	f.own()
@@ -101,7 +102,7 @@ func (f *finder) path(p string) error {
 	case p == Stdin:
 		f.add(p, true, nil)
 	case p == "":
-		return errors.New("a path is empty")
+		return errors.New("PATH must not be empty")
 	case err == nil && info.IsDir():
 		f.roots = append(f.roots, p)
 		f.walk(strings.TrimSuffix(p, "/"))
@@ -119,7 +120,7 @@ func (f *finder) path(p string) error {
 func (f *finder) glob(pattern string) error {
 	dir := filepath.Dir(pattern)
 	if strings.ContainsAny(dir, "*?[") {
-		return fmt.Errorf("%s: only the last part of a path may be a pattern here; let the shell expand it, or name the directory", pattern)
+		return fmt.Errorf("invalid pattern %s: wildcards are supported only in the last path element", pattern)
 	}
 	entries, err := f.fsys.ReadDir(dir)
 	if err != nil {
@@ -139,7 +140,7 @@ func (f *finder) glob(pattern string) error {
 		}
 	}
 	if !matched {
-		return fmt.Errorf("%s: no file matches", pattern)
+		return fmt.Errorf("no files match %s", pattern)
 	}
 	return nil
 }
@@ -224,7 +225,7 @@ func (f *finder) lookupEnv(name string) (string, bool) {
 // beside reads a file that a Compose file names.
 func (f *finder) beside(name string) ([]byte, error) {
 	if f.env == nil && !f.within(name) {
-		return nil, errors.New("it is outside of the given paths: --resolve reads it")
+		return nil, errors.New("the file is outside the given paths; pass --resolve to read it")
 	}
 	text, own, err := readFile(f.fsys, nil, name)
 	if err != nil {
@@ -284,9 +285,9 @@ func plain(err error) error {
 	var at *fs.PathError
 	switch {
 	case errors.As(err, &at) && errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("there is no such file, or it is a link to one that is not there (%w)", at.Err)
+		return fmt.Errorf("the file is missing or is a broken symbolic link (%w)", at.Err)
 	case errors.As(err, &at) && errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("it may not be read: run as a user who may (%w)", at.Err)
+		return fmt.Errorf("%w; run kraftctl as a user who can read the file", at.Err)
 	case errors.As(err, &at):
 		return at.Err
 	}
@@ -305,7 +306,7 @@ func readFile(fsys fsx.FS, in io.Reader, name string) (text []byte, authority fs
 		text, err = fsys.ReadFile(name)
 	}
 	if err == nil && isBinary(text) {
-		return nil, authority, errors.New("it is not a text file")
+		return nil, authority, errors.New("not a text file")
 	}
 	return text, authority, err
 }
@@ -369,9 +370,9 @@ func (f *Found) addNodes(result manifest.Result) {
 	skipped := slices.Concat(result.LeftOut, result.Unknown)
 	f.NotChecked = append(f.NotChecked, skipped...)
 	for _, same := range groupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
-		names, verb := text.Each(same, func(s finding.Skipped) string { return s.What }), "is"
+		names, verb := text.Each(same, func(s finding.Skipped) string { return s.What }), "was"
 		if len(names) > 1 {
-			verb = "are"
+			verb = "were"
 		}
 		f.Notes = append(f.Notes, fmt.Sprintf("%s: %s %s not checked: %s", result.File, text.And(names), verb, same[0].Because))
 	}
@@ -390,7 +391,7 @@ func (f *finder) manifests(results []manifest.Result) {
 		case result.Template:
 			f.templates = append(f.templates, finding.Skipped{File: result.File})
 		case sure && len(result.Nodes)+len(result.LeftOut)+len(result.Unread) == 0:
-			f.Notes = append(f.Notes, result.File+" has no Kafka node in it")
+			f.Notes = append(f.Notes, "found no Kafka node in "+result.File)
 		}
 		f.addNodes(result)
 		for _, kind := range result.Unread {
@@ -403,10 +404,10 @@ func (f *finder) manifests(results []manifest.Result) {
 		}
 	}
 	for _, image := range slices.Sorted(maps.Keys(images)) {
-		f.Notes = append(f.Notes, image+" is checked as Kafka "+images[image])
+		f.Notes = append(f.Notes, image+" was checked against Kafka "+images[image])
 	}
 	if len(unread) > 0 {
-		f.Notes = append(f.Notes, "resources that are not read: "+text.And(slices.Sorted(maps.Keys(unread))))
+		f.Notes = append(f.Notes, "unsupported resources were not read: "+text.And(slices.Sorted(maps.Keys(unread))))
 	}
 }
 

@@ -44,7 +44,7 @@ func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
 	}
 	want := map[string]string{
 		"junk.properties": "not a text file", "large.properties": "more than 16 MiB", "pipe.properties": "not a regular file",
-		"dangling.properties": "a link to one that is not there",
+		"dangling.properties": "is a broken symbolic link",
 	}
 	locked := os.Getuid() != 0
 	if locked {

@@ -222,6 +222,12 @@ func (f *draft) also(at finding.Place, message string) {
 	f.Related = append(f.Related, finding.Related{Place: at, Message: message})
 }
 
+// evidence adds a line of detail below the headline.
+func (f *draft) evidence(format string, args ...any) *draft {
+	f.Evidence = append(f.Evidence, release.HideSecrets(fmt.Sprintf(format, args...)))
+	return f
+}
+
 // because gives a reason more exact than the rule's.
 func (f *draft) because(reason string) *draft {
 	f.Why = reason

@@ -19,13 +19,13 @@ func clustersOf(nodes []*node, opts Options) []*cluster {
 		return nil
 	}
 	if opts.ClusterID != "" || opts.OneCluster {
-		return []*cluster{{name: commonDir(nodes), nodes: nodes, why: "you said that they are one cluster"}}
+		return []*cluster{{name: commonDir(nodes), nodes: nodes, why: "grouped by --cluster or --cluster-id"}}
 	}
 	deployment := func(n *node) *Deployment { return n.src.Deployment }
 	files := only(nodes, func(n *node) bool { return deployment(n) == nil })
 	clusters, rest := shippedConfigs(files)
 	for _, g := range split(rest) {
-		clusters = append(clusters, &cluster{nodes: g, why: "properties files below one directory"})
+		clusters = append(clusters, &cluster{nodes: g, why: "properties files in the same directory tree"})
 	}
 	for _, d := range groupBy(only(nodes, func(n *node) bool { return deployment(n) != nil }), deployment) {
 		for _, g := range split(d) {
@@ -78,10 +78,10 @@ func shippedConfigs(nodes []*node) (apart []*cluster, rest []*node) {
 			}
 			apart = append(apart, &cluster{nodes: nodes, why: why})
 		}
-		take("the controller and the broker of the configurations that Kafka comes with", controller, broker)
+		take("Kafka's sample controller and broker configurations", controller, broker)
 		for _, alone := range []*node{n, at[dir+"reconfig-server.properties"]} {
 			if alone != nil && len(alone.voters) < 2 { // with more voters it was made one of a cluster
-				take("one of the configurations that Kafka comes with", alone)
+				take("one of Kafka's sample configurations", alone)
 			}
 		}
 	}
@@ -150,9 +150,10 @@ func countIDs(nodes []*node) map[int32]int {
 func join(clusters []*cluster, nodes []*node) []*cluster {
 	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completes(nodes, c.nodes) })
 	if i < 0 {
-		return append(clusters, &cluster{nodes: nodes, why: "defined in one file"})
+		return append(clusters, &cluster{nodes: nodes, why: "defined in the same file"})
 	}
-	clusters[i] = &cluster{nodes: slices.Concat(clusters[i].nodes, nodes), why: "they name the same voters, and each has nodes the others lack"}
+	clusters[i] = &cluster{nodes: slices.Concat(clusters[i].nodes, nodes),
+		why: "the files define different nodes with the same voters"}
 	return clusters
 }
 

@@ -42,13 +42,16 @@ func (n *node) refusals() {
 func (r *Rule) refusal(n *node, p *config.Problem, next bool) {
 	f := r.at(n, p.Key, "%s", p.Message)
 	if next {
-		f.Message = "after that is fixed: " + f.Message
+		f.evidence("Kafka reports this error only after the earlier errors are fixed")
 	}
 	if p.Hint != "" {
 		f.Fix = release.HideSecrets(p.Hint)
 	}
 	if n.src.Container.Lines == nil && (p.Pos.Line == f.Line || p.Code == config.BadEscape) {
 		f.Place = n.at(p.Pos.Line, p.Pos.Column)
+	}
+	if !strings.Contains(f.Message+f.Fix, p.Key) { // Kafka's messages do not always name the key
+		f.evidence("key: %s", p.Key)
 	}
 	switch name := n.controllerName(); {
 	case p.Code == config.IDsDiffer:
@@ -58,9 +61,9 @@ func (r *Rule) refusal(n *node, p *config.Problem, next bool) {
 	}
 	if n.hidden(p.Key) || !p.Single && slices.ContainsFunc(structural, n.hidden) {
 		f.Severity = finding.Info
-		f.Message = "where references have no value, as here: " + f.Message
-		f.Why = "The node will not start if they have none there, either."
-		f.Fix = "nothing, if the references have values where the node runs"
+		f.evidence("this error applies only if the ${...} references are unresolved, as they are on this machine")
+		f.Why = "The node will fail to start if the references cannot be resolved on its host either."
+		f.Fix = "Check that the references resolve on the node's host. If they do, no change is needed."
 	}
 }
 
@@ -247,7 +250,7 @@ func ParseBaseline(text []byte) (*Baseline, error) {
 		return nil, err
 	}
 	if b.Version != baselineVersion {
-		return nil, fmt.Errorf("it has version %d, and this kraftctl reads version %d", b.Version, baselineVersion)
+		return nil, fmt.Errorf("unsupported baseline version %d (expected version %d)", b.Version, baselineVersion)
 	}
 	return &b, nil
 }

@@ -17,8 +17,11 @@ func controllerProtocol(n *node) string { return n.protocol(n.controllerName()) 
 func securityProtocolDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, controllerProtocol, nil, func(n, ref *node) {
 		own, theirs := controllerProtocol(n), controllerProtocol(ref)
-		r.at(n, n.given(protocolsKey, controllerKey), "this node speaks %s with controllers, and they speak %s", own, theirs).
-			see(ref, ref.given(protocolsKey, controllerKey), "the controllers' protocol")
+		r.at(n, n.given(protocolsKey, controllerKey),
+			"this node connects to the controllers with %s, but the controllers use %s", own, theirs).
+			advise("Map listener %s to %s in listener.security.protocol.map.", n.controllerName(), theirs).
+			pointAt(listenerEntry(n.controllerName())).
+			see(ref, ref.given(protocolsKey, controllerKey), "the controllers' security protocol is set here")
 	})
 	named, internal := map[string][]*node{}, map[string]bool{}
 	var order []string
@@ -33,8 +36,12 @@ func securityProtocolDiffers(c *cluster, r *Rule) {
 	}
 	for _, name := range order {
 		deviating(named[name], named[name], func(n *node) string { return n.protocol(name) }, nil, func(n, ref *node) {
-			r.at(n, n.given(protocolsKey, listenersKey), "%s is %s here, and %s on most brokers", name, n.protocol(name), ref.protocol(name)).
-				asIf(!internal[name], finding.Warning).see(ref, ref.given(protocolsKey, listenersKey), "most brokers have this")
+			r.at(n, n.given(protocolsKey, listenersKey), "listener %s uses %s on this broker but %s on other brokers",
+				name, n.protocol(name), ref.protocol(name)).
+				advise("Map listener %s to the same protocol in listener.security.protocol.map on all brokers.",
+					name).pointAt(listenerEntry(name)).
+				asIf(!internal[name], finding.Warning).
+				see(ref, ref.given(protocolsKey, listenersKey), "a broker with the most common value")
 		})
 	}
 }
@@ -58,12 +65,14 @@ func saslMechanismDiffers(c *cluster, r *Rule) {
 			}
 			setting, enabled := servers[i].listenerSetting(listener(servers[i]), mechanismsKey)
 			for _, n := range alike {
-				r.at(n, key, "%s with %s, and one enables only %s", who, mechanism, enabled).see(servers[i], setting, "%s is missing here", mechanism)
+				r.at(n, key, "%s with %s, but the server enables only %s", who, mechanism, enabled).
+					advise("Add %s to %s in %s, or set %s to an enabled mechanism.", mechanism, setting,
+						servers[i].src.Path, key).see(servers[i], setting, "%s is not enabled here", mechanism)
 			}
 		}
 	}
 	clients := only(c.nodes, func(n *node) bool { return n.logsIn(n.controllerName()) })
-	check(clients, c.controllers, (*node).controllerName, ctrlMechanism, "this node logs in to controllers")
+	check(clients, c.controllers, (*node).controllerName, ctrlMechanism, "this node authenticates to controllers")
 	// A broker that does not enable its own mechanism is sasl-mechanism-not-enabled.
 	clients = only(c.brokers, func(n *node) bool {
 		return n.logsIn(n.interBroker) && n.enables(n.interBroker, n.text(brokerMechanism))
@@ -71,21 +80,24 @@ func saslMechanismDiffers(c *cluster, r *Rule) {
 	for _, alike := range agreement(clients, func(n *node) string { return n.interBroker }) {
 		name := alike[0].interBroker
 		servers := only(c.brokers, func(n *node) bool { _, ok := find(n.listeners, name); return ok })
-		check(alike, servers, func(*node) string { return name }, brokerMechanism, "this broker logs in to others")
+		check(alike, servers, func(*node) string { return name }, brokerMechanism,
+			"this broker authenticates to other brokers")
 	}
 }
 
 func scramBetweenControllers(n *node, r *Rule) {
 	mechanism := n.text(ctrlMechanism)
 	if n.controller && len(n.Voters)+len(n.BootstrapServers) > 1 && n.logsIn(n.controllerName()) && strings.HasPrefix(mechanism, "SCRAM-") {
-		r.at(n, ctrlMechanism, "the controllers log in to each other with %s, so none of them ever leads", mechanism)
+		r.at(n, ctrlMechanism, "no leader can be elected because the controllers authenticate to each other with %s",
+			mechanism)
 	}
 }
 
 func duplicateNodeID(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		if first := c.ids[n.id]; n.hasID && first != n {
-			r.at(n, n.idKey(), "%s has the ID %d as well", first.src.Path, n.id).see(first, first.idKey(), "the other node with this ID")
+			r.at(n, n.idKey(), "%s %d is also used by %s", n.idKey(), n.id, first.src.Path).
+				see(first, first.idKey(), "the other node with this ID")
 		}
 	}
 }
@@ -101,21 +113,22 @@ func clusterIDDiffers(c *cluster, r *Rule) {
 		return
 	}
 	if own := only(c.nodes, func(n *node) bool { return n.kraft && n.src.Container.OwnCluster }); len(own) > 0 && len(c.nodes) > 1 {
-		r.at(own[0], "cluster.id", "no cluster ID is given, so the image makes another one for each node").
-			advise("Make one with kraftctl random-uuid, and give it to all nodes as KAFKA_KRAFT_CLUSTER_ID, or KAFKA_CLUSTER_ID since Kafka 4.0.")
+		r.at(own[0], "cluster.id", "no cluster.id is set, so the image generates a different ID for each node").
+			advise("Generate an ID with kraftctl random-uuid, and set it on all nodes as " +
+				"KAFKA_KRAFT_CLUSTER_ID (KAFKA_CLUSTER_ID since Kafka 4.0).")
 	}
-	want, whose := c.knownID(), "and the others are of"
+	want, whose := c.knownID(), "but other nodes have"
 	if c.clusterID != "" {
-		whose = "and the cluster's ID is"
+		whose = "but the expected ID is"
 	}
 	first := slices.IndexFunc(c.metas, func(m *metaFile) bool { return m.ClusterID == want })
 	for _, m := range c.metas {
 		if m.NoClusterID || m.ClusterID == want {
 			continue
 		}
-		f := r.atMeta(m, "cluster.id", "this is a directory of cluster %s, %s %s", m.ClusterID, whose, want)
+		f := r.atMeta(m, "cluster.id", "cluster.id is %s, %s %s", m.ClusterID, whose, want)
 		if first >= 0 && c.clusterID == "" {
-			f.also(c.metas[first].place("cluster.id"), "most directories have this")
+			f.also(c.metas[first].place("cluster.id"), "a log directory with the most common cluster ID")
 		}
 	}
 }
@@ -125,9 +138,11 @@ func (n *node) formattedOtherwise(r *Rule) bool {
 	given := only(n.metas, func(m *metaFile) bool { return m.Given != nil })
 	for _, m := range n.metas {
 		if m.Given == nil && len(given) > 0 && m.ClusterID != given[0].ClusterID {
-			r.atMeta(given[0], "cluster.id", "this is %s, and the disk of the node belongs to cluster %s", given[0].ClusterID, m.ClusterID).
-				because("Kafka's storage tool refuses the disk, and the container exits.").
-				advise("To keep the data, write %s here.", m.ClusterID).also(m.place("cluster.id"), "the disk")
+			r.atMeta(given[0], "cluster.id", "cluster.id is %s, but the node's disk has %s", given[0].ClusterID,
+				m.ClusterID).
+				because("Kafka's storage tool will reject the disk, and the container will exit.").
+				advise("To keep the data, set the container's cluster ID to %s.", m.ClusterID).
+				also(m.place("cluster.id"), "the cluster ID on the disk")
 			return true
 		}
 	}
@@ -142,13 +157,14 @@ func metaNodeIDDiffers(c *cluster, r *Rule) {
 				continue
 			}
 			if f == nil {
-				f = r.at(n, n.idKey(), "the node is %d, and its directory was formatted for node %d", n.id, m.NodeID)
+				f = r.at(n, n.idKey(), "%s is %d, but the log directory was formatted for node %d", n.idKey(), n.id,
+					m.NodeID)
 			}
 			key := nodeIDKey
 			if m.Version == 0 {
 				key = brokerIDKey
 			}
-			f.also(m.place(key), "the directory's node")
+			f.also(m.place(key), "the node ID stored in the log directory")
 		}
 	}
 }
@@ -157,8 +173,8 @@ func directoryIDDuplicate(c *cluster, r *Rule) {
 	withID := only(c.metas, func(m *metaFile) bool { return m.DirectoryID != nil })
 	for _, same := range groupBy(withID, func(m *metaFile) string { return m.DirectoryID.String() }) {
 		for _, m := range same[1:] {
-			r.atMeta(m, "directory.id", "%s has the same directory ID: one is a copy of the other", same[0].Path).
-				also(same[0].place("directory.id"), "the first directory with this ID")
+			r.atMeta(m, "directory.id", "directory.id is the same as in %s", same[0].Path).
+				also(same[0].place("directory.id"), "the other log directory with this ID")
 		}
 	}
 }
@@ -210,14 +226,17 @@ func (r *Rule) settingsDiffer(nodes []*node, settings [][]string, who string) {
 			if own := n.given(keys...); n.IsSet(own) {
 				key = own
 			}
-			r.at(n, key, "%s here, and %s on most %s", n.shown(key), ref.shown(theirs), who).see(ref, theirs, "most %s have this", who)
+			r.at(n, key, "%s differs from other %s", key, who).evidence("this node: %s", n.shown(key)).
+				evidence("other %s: %s", who, ref.shown(theirs)).
+				advise("Set %s to the same value on all %s.", key, who).
+				see(ref, theirs, "one of the %s with the most common value", who)
 		})
 	}
 }
 
 func (n *node) shown(key string) string {
 	if !n.IsSet(key) {
-		return key + " is not set (" + n.text(key) + ")"
+		return key + " defaults to " + cmp.Or(n.text(key), none)
 	}
 	return key + " is " + n.text(key)
 }
@@ -237,7 +256,7 @@ func authorizer(n *node) string {
 	return n.value(authorizerKey)
 }
 
-var authorizerDiffers = presenceDiffers(authorizer, "an authorizer", authorizerKey)
+var authorizerDiffers = presenceDiffers(authorizer, authorizerKey)
 
 func superUsers(n *node) string {
 	if class := authorizer(n); class == "" || class == none || n.unknown(superUsersKey) {
@@ -246,7 +265,7 @@ func superUsers(n *node) string {
 	return cmp.Or(asSet(java.List(n.text(superUsersKey), ";")), none)
 }
 
-var superUsersDiffer = differ(superUsers, superUsersKey, "this node has other super users than most")
+var superUsersDiffer = differ(superUsers, superUsersKey, "super.users differs from other nodes")
 
 const secretKey, masterKey = "delegation.token.secret.key", "delegation.token.master.key"
 
@@ -258,7 +277,7 @@ func delegationSecret(n *node) string {
 	return n.value(secretKey)
 }
 
-var delegationSecretDiffers = presenceDiffers(delegationSecret, "a secret", secretKey, masterKey, secretKey)
+var delegationSecretDiffers = presenceDiffers(delegationSecret, secretKey, masterKey, secretKey)
 
 const (
 	sessionKey   = "broker.session.timeout.ms"
@@ -269,8 +288,9 @@ func sessionTimeoutTooShort(c *cluster, r *Rule) {
 	slowest, interval := outermost(c.brokers, heartbeatKey, 1)
 	shortest, session := outermost(c.controllers, sessionKey, -1)
 	if slowest != nil && shortest != nil && session < 2*interval {
-		r.at(slowest, heartbeatKey, "a heartbeat every %d ms is too slow for a session of %d ms", interval, session).asIf(session <= interval, finding.Error).
-			see(shortest, sessionKey, "the session timeout")
+		r.at(slowest, heartbeatKey, "broker.heartbeat.interval.ms=%d is too long for broker.session.timeout.ms=%d",
+			interval, session).asIf(session <= interval, finding.Error).
+			see(shortest, sessionKey, "the controller with the shortest session timeout")
 	}
 }
 

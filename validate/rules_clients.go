@@ -33,8 +33,9 @@ func advertisedCollision(c *cluster, r *Rule) {
 				continue // on loopback each machine has its own; that is advertised-localhost
 			}
 			if first := seen.take(at, n); first != n {
-				r.at(n, n.advertisedBy, "%s advertises %s as well", first.src.Path, at).
-					see(first, first.advertisedBy, "the other node that advertises it")
+				r.at(n, n.advertisedBy, "address %s is also advertised by %s", at, first.src.Path).
+					pointAt(listenerEntry(e.Name)).
+					see(first, first.advertisedBy, "the other node that advertises this address")
 			}
 		}
 	}
@@ -50,9 +51,12 @@ func advertisedLocalhost(c *cluster, r *Rule) {
 				continue
 			}
 			if e.Name == n.interBroker {
-				r.at(n, n.advertisedBy, "the other brokers connect to %s for this one, and reach themselves", e.HostPort)
+				r.at(n, n.advertisedBy, "inter-broker listener %s advertises the loopback address %s", e.Name,
+					e.HostPort).pointAt(listenerEntry(e.Name))
 			} else if c.profile == Production {
-				r.at(n, n.advertisedBy, "clients connect to %s for this broker, and reach themselves", e.HostPort).warn()
+				r.at(n, n.advertisedBy, "listener %s advertises the loopback address %s", e.Name, e.HostPort).
+					because("Clients on other hosts will connect to their own host instead of this broker.").
+					pointAt(listenerEntry(e.Name)).warn()
 			}
 		}
 	}
@@ -72,9 +76,12 @@ func clientsSentToLocalhost(n *node, r *Rule) {
 			}
 		}
 		host := clients[0].Host
-		r.at(n, n.advertisedBy, "%s:%d sends its clients on to %s, where each finds only itself: %s", host, l.Port, e.HostPort, text.Some(names)).
-			advise("Advertise %s://%s:%d for containers, and add a listener with a port of its own for the host, such as HOST://localhost:29092.", l.Name, host, l.Port).
-			also(clients[0].Place, "a client")
+		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach", l.Name, e.HostPort).
+			evidence("services that connect to %s:%d: %s", host, l.Port, text.Some(names)).
+			pointAt(listenerEntry(l.Name)).
+			advise("Use %s://%s:%d in advertised.listeners. For clients on the host, add a listener on a "+
+				"separate port, such as HOST://localhost:29092.", l.Name, host, l.Port).
+			also(clients[0].Place, "a client that uses this listener")
 	}
 }
 
@@ -93,18 +100,22 @@ func listenerUnreachable(n *node, r *Rule) {
 		elsewhere := slices.ContainsFunc(n.voters, func(v config.Voter) bool { return v.ID != n.id && v.Port == at.Port })
 		switch {
 		case isLoopback(l.Host) && isNamed(at.Host):
-			r.at(n, listenersKey, "others look for %s at %s, and Kafka listens at %s, where only this machine gets", l.Name, at, l.Host).
+			r.at(n, listenersKey, "listener %s binds to %s, but remote connections use %s", l.Name, l.Host, at).
+				pointAt(listenerEntry(l.Name)).
 				asIf(!n.isControllerName(l.Name) || !elsewhere && !contained, finding.Warning).
-				because("All connections from elsewhere are refused, unless a proxy passes them on.").
-				advise("Write %s://:%d in listeners.", l.Name, l.Port)
+				because("Connections from other hosts will be refused unless a proxy forwards them.").
+				advise("Use %s://:%d in listeners.", l.Name, l.Port)
 		case !contained:
 		case isIP(l.Host) && isNamed(l.Host) && !slices.Contains(network.Addresses, l.Host):
-			r.at(n, listenersKey, "the container does not have the address %s, so Kafka cannot listen there", l.Host).because("Kafka exits: \"Cannot assign requested address\".").
-				advise("Write %s://:%d in listeners: the address belongs in advertised.listeners.", l.Name, l.Port)
+			r.at(n, listenersKey, "listener %s cannot bind to %s, which is not an address of the container", l.Name,
+				l.Host).pointAt(listenerEntry(l.Name)).
+				because("Kafka will exit with \"Cannot assign requested address\".").
+				advise("Use %s://:%d in listeners, and put the IP address in advertised.listeners.", l.Name, l.Port)
 		case isLoopback(l.Host) && slices.Contains(network.Published, l.Port):
-			r.at(n, listenersKey, "port %d is published, and Kafka listens at %s inside of the container, where nobody else gets", l.Port, l.Host).warn().
-				because("All connections from outside of the container are refused.").
-				advise("Write %s://:%d in listeners.", l.Name, l.Port)
+			r.at(n, listenersKey, "port %d is published, but listener %s binds to %s inside the container", l.Port,
+				l.Name, l.Host).pointAt(listenerEntry(l.Name)).warn().
+				because("Connections from outside the container will be refused.").
+				advise("Use %s://:%d in listeners.", l.Name, l.Port)
 		}
 	}
 }
@@ -113,7 +124,9 @@ func advertisedMissing(c *cluster, r *Rule) {
 	for _, n := range c.brokers {
 		for _, e := range n.brokerEndpoints(n.listeners) {
 			if len(c.nodes) > 1 && !n.hasAdvertised && e.Host == "" {
-				r.at(n, listenersKey, "%s advertises whatever host name Java finds", e.Name).advise("Set advertised.listeners.")
+				r.at(n, listenersKey,
+					"advertised.listeners is not set, so listener %s advertises an auto-detected host name", e.Name).
+					pointAt(listenerEntry(e.Name))
 			}
 		}
 	}
@@ -129,8 +142,9 @@ func interBrokerListenerDiffers(c *cluster, r *Rule) {
 		if offers(n, ref.interBroker) && !slices.ContainsFunc(c.brokers, lacking) {
 			return // being rolled from one to the other
 		}
-		r.at(n, n.given(interBrokerKey, listenersKey), "this broker looks for others at their listener %s, and most use %s", n.interBroker, ref.interBroker).
-			see(ref, ref.given(interBrokerKey, listenersKey), "most brokers have this")
+		r.at(n, n.given(interBrokerKey, listenersKey),
+			"the inter-broker listener is %s on this broker but %s on other brokers", n.interBroker, ref.interBroker).
+			see(ref, ref.given(interBrokerKey, listenersKey), "a broker with the most common value")
 	})
 }
 
@@ -160,7 +174,8 @@ func portConflict(c *cluster, r *Rule) {
 				continue
 			}
 			if first := seen.take(at, n); first != n {
-				r.at(n, listenersKey, "%s binds port %d on %s as well", first.src.Path, e.Port, at.Host).see(first, listenersKey, "the other node that binds it")
+				r.at(n, listenersKey, "port %d on %s is also used by %s", e.Port, at.Host, first.src.Path).
+					pointAt(listenerEntry(e.Name)).see(first, listenersKey, "the other node that listens on this port")
 			}
 		}
 	}
@@ -178,18 +193,20 @@ func dataDirShared(c *cluster, r *Rule) {
 			if first, taken := seen[at]; !taken {
 				seen[at] = user{n, key}
 			} else if first.node != n {
-				r.at(n, key, "%s %s as well", first.node.src.Path, message).see(first.node, first.key, "the other node that uses it")
+				r.at(n, key, "%s is also used by %s", message, first.node.src.Path).
+					advise("Set %s to a separate directory for each node.", key).
+					see(first.node, first.key, "the other node that uses this directory")
 			}
 		}
 		for _, dir := range slices.Sorted(maps.Keys(n.src.Container.Storage)) {
 			if source := n.src.Container.Storage[dir].Source; source != "" {
-				use(place{"volume", source}, logDirsKey, "keeps its data in "+source)
+				use(place{"volume", source}, logDirsKey, "storage "+source)
 			}
 		}
 		n.dataDirs(func(key, dir string) {
 			for _, e := range n.listeners {
 				if machine := c.machine(n, e); machine != "" {
-					use(place{machine, path.Clean(dir)}, key, "uses "+dir+" on "+machine)
+					use(place{machine, path.Clean(dir)}, key, "log directory "+dir+" on "+machine)
 				}
 			}
 		})

@@ -26,7 +26,8 @@ func advertisedUnroutable(n *node, r *Rule) {
 	key := n.advertisedBy
 	for _, e := range entries {
 		if config.IsWildcard(e.Host) && e.Host != "" {
-			r.at(n, key, "no client can connect to %s", e).asIf(e.Host != "0.0.0.0", finding.Warning)
+			r.at(n, key, "this node advertises the wildcard address %s", e).pointAt(listenerEntry(e.Name)).
+				asIf(e.Host != "0.0.0.0", finding.Warning)
 		}
 	}
 }
@@ -34,7 +35,8 @@ func advertisedUnroutable(n *node, r *Rule) {
 func portOutOfRange(n *node, r *Rule) {
 	check := func(key string, port, least int) {
 		if port < least || port > 65535 {
-			r.at(n, key, "%d is no port", port)
+			r.at(n, key, "invalid port %d in %s", port, key).advise("Use a port from 1 to 65535 in %s.", key).
+				pointAt(portEntry(port))
 		}
 	}
 	for _, e := range n.listeners {
@@ -59,7 +61,9 @@ func ipv6Unbracketed(n *node, r *Rule) {
 				entry = after
 			}
 			if address := entry[strings.LastIndexByte(entry, '/')+1:]; strings.Count(address, ":") > 1 && address[0] != '[' {
-				r.at(n, key, "%s is an IPv6 address without brackets", entry)
+				r.at(n, key, "IPv6 address %s in %s has no brackets", entry, key).
+					advise("Write the address in %s as [address]:port.", key).
+					pointAt(func(written string) bool { return strings.HasSuffix(written, entry) })
 			}
 		}
 	}
@@ -67,7 +71,8 @@ func ipv6Unbracketed(n *node, r *Rule) {
 
 func severalControllerListeners(n *node, r *Rule) {
 	if n.onlyBroker() && len(n.controllerNames) > 1 {
-		r.at(n, controllerKey, "of %s only %s is used", text.Some(n.controllerNames), n.controllerName())
+		r.at(n, controllerKey, "controller.listener.names has %d entries, but a broker uses only %s",
+			len(n.controllerNames), n.controllerName())
 	}
 }
 
@@ -76,8 +81,10 @@ func sslKeystoreMissing(n *node, r *Rule) {
 	for _, e := range n.listeners {
 		has := func(key string) bool { _, text := n.listenerSetting(e.Name, key); return text != "" }
 		if strings.HasSuffix(e.Protocol, "SSL") && !(n.onlyBroker() && n.isControllerName(e.Name)) && !slices.ContainsFunc(keys, has) {
-			r.at(n, listenersKey, "%s is %s and has no key store", e.Name, e.Protocol).
-				advise("Set ssl.keystore.location, or listener.name.%s.ssl.keystore.location.", strings.ToLower(e.Name))
+			r.at(n, listenersKey, "listener %s uses %s but has no keystore", e.Name, e.Protocol).
+				pointAt(listenerEntry(e.Name)).
+				advise("Set ssl.keystore.location for all listeners, or "+
+					"listener.name.%s.ssl.keystore.location for this listener only.", strings.ToLower(e.Name))
 		}
 	}
 }
@@ -86,9 +93,13 @@ func refusedAtStart(n *node, r *Rule) {
 	guessed := n.src.Deployment != nil && n.src.Release == nil // nobody knows the release of the image
 	for _, late := range n.RefusedLater() {
 		if late.Stops {
-			r.at(n, late.Key, "Kafka begins to start, and exits: %s", late.Message).asIf(late.Removed && guessed, finding.Warning).advise("%s", late.Hint)
+			r.at(n, late.Key, "Kafka will exit during startup because of %s", late.Key).evidence("%s", late.Message).
+				asIf(late.Removed && guessed, finding.Warning).advise("%s", late.Hint)
 		} else {
-			r.at(n, late.Key, "nobody can connect to listener %s: %s", late.Listener, late.Message).advise("%s", late.Hint)
+			r.at(n, late.Key, "connections to listener %s will fail because of %s", late.Listener, late.Key).
+				evidence("%s", late.Message).
+				because("The node will start, but clients will not be able to use this listener.").
+				advise("%s", late.Hint)
 		}
 	}
 	urlNotAllowed(n, r)
@@ -107,8 +118,9 @@ func urlNotAllowed(n *node, r *Rule) {
 	}
 	for _, e := range n.entries {
 		if url := java.Trim(e.Value); strings.HasSuffix(e.Key, "sasl.oauthbearer.jwks.endpoint.url") || strings.HasSuffix(e.Key, "sasl.oauthbearer.token.endpoint.url") {
-			r.at(n, e.Key, "Kafka %s exits unless Java has the option -D%s=%s", n.Release, option, url).asIf(n.src.Release == nil, finding.Info).
-				advise("Add it to KAFKA_OPTS. A comma separates several URLs.")
+			r.at(n, e.Key, "Kafka %s will exit unless a JVM option allows this OAuth URL", n.Release).
+				evidence("%s is %s", e.Key, url).asIf(n.src.Release == nil, finding.Info).
+				advise("Add -D%s=%s to KAFKA_OPTS. Separate multiple URLs with commas.", option, url)
 			return
 		}
 	}
@@ -116,7 +128,9 @@ func urlNotAllowed(n *node, r *Rule) {
 
 func jbodUnsupported(n *node, r *Rule) {
 	if n.broker && len(n.LogDirs) > 1 {
-		r.at(n, n.given(logDirsKey, logDirKey), "Kafka %s does not handle a failed disk in KRaft mode, and there are %d", n.Release, len(n.LogDirs))
+		r.at(n, n.given(logDirsKey, logDirKey),
+			"Kafka %s does not support JBOD in KRaft mode, but this broker has %d log directories", n.Release,
+			len(n.LogDirs))
 	}
 }
 
@@ -129,14 +143,16 @@ func logDirOverlap(n *node, r *Rule) {
 		clean := path.Clean(dir)
 		if other, twice := written[clean]; twice {
 			literal := other == dir
-			r.at(n, logDirsKey, "%s and %s are one directory", other, dir).asIf(literal && n.Release >= release.V4_2, finding.Warning)
+			r.at(n, logDirsKey, "log.dirs lists the same directory twice (%s and %s)", other, dir).
+				pointAt(exactEntry(dir)).asIf(literal && n.Release >= release.V4_2, finding.Warning)
 		}
 		written[clean] = dir
 	}
 	inside := func(key, dir string) {
 		for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
 			if outer, ok := written[parent]; ok {
-				r.at(n, key, "%s is inside %s", dir, outer)
+				r.at(n, key, "%s in %s is inside log directory %s", dir, key, outer).
+					advise("Change %s so that no log directory is inside another.", key).pointAt(exactEntry(dir))
 			}
 		}
 	}
@@ -172,9 +188,10 @@ func logDirInTmp(n *node, r *Rule) {
 		switch {
 		case !slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }):
 		case n.IsSet(key):
-			r.at(n, key, "%s is lost at the next reboot", dir)
+			r.at(n, key, "%s uses the temporary directory %s", key, dir).
+				advise("Set %s to a directory on persistent storage.", key).pointAt(exactEntry(dir))
 		default:
-			r.at(n, key, "%s is not set: the data goes to %s, which is lost at the next reboot", key, dir)
+			r.at(n, key, "%s is not set, so Kafka stores data in the temporary directory %s", key, dir)
 		}
 	})
 }
@@ -185,11 +202,14 @@ func logDirRelative(n *node, r *Rule) {
 		case isQuoted(dir), dir[0] > 0x7f, isDrive(dir), strings.HasPrefix(dir, "/"), dir[0] == '"':
 			return // right, or another rule's business
 		case strings.HasPrefix(dir, "~"):
-			r.at(n, key, "%s is a directory called ~: Kafka does not know home directories", dir)
+			r.at(n, key, "%s contains %s, but Kafka does not expand ~", key, dir).
+				because("Kafka will store data in a directory named ~ under its working directory.").
+				pointAt(exactEntry(dir))
 		case strings.Contains(dir, ":/"):
-			r.at(n, key, "%s is a URL, and Kafka takes it for a relative path", dir)
+			r.at(n, key, "%s contains the URL %s instead of a path", key, dir).
+				because("Kafka treats a URL as a path relative to its working directory.").pointAt(exactEntry(dir))
 		default:
-			r.at(n, key, "%s depends on the directory the node is started in", dir)
+			r.at(n, key, "%s contains the relative path %s", key, dir).pointAt(exactEntry(dir))
 		}
 	})
 }
@@ -220,16 +240,22 @@ func podsNeverReady(c *cluster, r *Rule) {
 			return votes && other.src.Deployment == n.src.Deployment && other.src.Container.After[n.src.Container.Name].Line > 0
 		})
 		if len(held) > 0 && tooFew(len(held)) {
-			r.add(held[0], "depends_on", held[0].src.Container.After[n.src.Container.Name], fmt.Sprintf("%s starts only when %s is healthy, and that takes a majority of the %s",
-				held[0].src.Container.Name, n.src.Container.Name, text.Count(size, "controller"))).advise("Write condition: service_started.")
+			r.add(held[0], "depends_on", held[0].src.Container.After[n.src.Container.Name],
+				fmt.Sprintf("service %s will never start because it waits for service %s to become healthy",
+					held[0].src.Container.Name, n.src.Container.Name)).
+				because(fmt.Sprintf("The health check passes only after a majority of the %s have started.",
+					text.Count(size, "controller"))).advise("Use condition: service_started in depends_on.")
 			return
 		}
 	}
 	waiting = only(waiting, func(n *node) bool { return n.src.Container.InPod })
 	for _, set := range groupBy(waiting, func(n *node) finding.Place { return n.src.Container.Ordered }) {
 		if at := set[0].src.Container.Ordered; at.Line > 0 && tooFew(len(set)-1) {
-			r.add(set[0], "podManagementPolicy", at, "Kubernetes never makes the second pod: it waits until the first is ready, which takes a majority of the "+
-				text.Count(size, "controller")).advise("Set podManagementPolicy: Parallel. Kubernetes takes that only for a new StatefulSet.")
+			r.add(set[0], "podManagementPolicy", at, "the StatefulSet will never create its second pod").
+				because(fmt.Sprintf("Kubernetes waits for the first pod to become ready, which requires a "+
+					"majority of the %s.", text.Count(size, "controller"))).
+				advise("Set podManagementPolicy: Parallel. The field is immutable, so you must " +
+					"recreate an existing StatefulSet.")
 		}
 	}
 	hidden := only(waiting, func(n *node) bool {
@@ -246,8 +272,12 @@ func podsNeverReady(c *cluster, r *Rule) {
 	if route.Pod != "" && !route.Service.Headless {
 		settings = "clusterIP: None and " + settings
 	}
-	r.at(hidden[0], votersKey, "the pods never get ready: %s leads to a pod only when it is ready, and for that it has to find the controllers at this name", v.Host).
-		advise("Set %s in Service %s.", settings, route.Service.Name).also(route.Service.Place, "the Service")
+	r.at(hidden[0], votersKey, "the pods will never become ready because the controllers cannot reach each other").
+		evidence("controller.quorum.voters uses the host %s", v.Host).
+		because("The Service routes only to ready pods, but a pod becomes ready only after it reaches "+
+			"the controllers.").pointAt(voterEntry(v)).
+		advise("Set %s in Service %s.", settings, route.Service.Name).
+		also(route.Service.Place, "the Service is defined here")
 }
 
 func voterUnreachable(c *cluster, r *Rule) {
@@ -260,8 +290,10 @@ func voterUnreachable(c *cluster, r *Rule) {
 			}
 			if why := n.src.Container.Network.Nowhere[v.Host]; why != "" && voter != nil && voter.src.Deployment == n.src.Deployment && !said[v.String()] {
 				said[v.String()] = true
-				r.at(n, votersKey, "there is no host %s for this container: %s", v.Host, why).
-					advise("Name controller %d by its service, and put both on one network.", v.ID)
+				r.at(n, votersKey, "this container cannot resolve host %s in controller.quorum.voters", v.Host).
+					evidence("%s", why).pointAt(voterEntry(v)).
+					advise("Use the service name of controller %d as its host, and put both services on "+
+						"the same network.", v.ID)
 				break
 			}
 			route := n.src.Container.Routes[v.Host]
@@ -272,13 +304,19 @@ func voterUnreachable(c *cluster, r *Rule) {
 			said[v.String()] = true
 			switch {
 			case route.Nowhere != "":
-				r.at(n, votersKey, "there is no host %s: %s", v.Host, route.Nowhere)
+				r.at(n, votersKey, "host %s in controller.quorum.voters does not exist", v.Host).
+					evidence("%s", route.Nowhere).pointAt(voterEntry(v))
 			case !service.Headless && route.Pod == "" && !slices.Contains(service.Ports, v.Port):
-				r.at(n, votersKey, "Service %s has no port %d, where this node looks for controller %d", service.Name, v.Port, v.ID).
-					advise("Add port %d to Service %s.", v.Port, service.Name).also(service.Place, "the Service")
+				r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
+					evidence("controller.quorum.voters contains %s", v).pointAt(voterEntry(v)).
+					advise("Add port %d to Service %s.", v.Port, service.Name).
+					also(service.Place, "the Service is defined here")
 			case !service.Headless && route.Pod != "" && !route.Own && (service.Early || !n.waits()):
-				r.at(n, votersKey, "not every cluster has the host %s: Kubernetes promises names of pods only below a headless Service", v.Host).warn().
-					advise("Set clusterIP: None in Service %s.", service.Name).also(service.Place, "the Service")
+				r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
+					because("Kubernetes guarantees DNS names for pods only under a headless Service.").
+					pointAt(voterEntry(v)).warn().
+					advise("Set clusterIP: None in Service %s.", service.Name).
+					also(service.Place, "the Service is defined here")
 			}
 		}
 	}
@@ -305,15 +343,17 @@ func dataInPod(c *cluster, r *Rule) {
 			if !gone(n, dir) || !n.src.Container.InPod && !metadata {
 				return
 			}
-			at, message := n.src.Container.Storage[dir].Place, dir+" is on an emptyDir, which goes with the pod"
+			at, message := n.src.Container.Storage[dir].Place,
+				key+" directory "+dir+" is on an emptyDir, which is deleted with the pod"
 			if at.Line == 0 {
-				at, message = n.at(1, 1), dir+" is on no volume: it goes with the container"
+				at, message = n.at(1, 1), key+" directory "+dir+" is not on a volume and is deleted with the container"
 			}
 			f := r.add(n, key, at, message).asIf(len(n.voters) < 2, finding.Info)
 			if metadata {
 				f.Severity = finding.Error
-				f.because("The brokers keep their data, and the controller comes back without the metadata: it knows of no topic, and the brokers put all replicas aside.").
-					advise("Mount a volume there that outlives the container, as the brokers have.")
+				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
+					"their data, will mark all replicas as stray.").
+					advise("Mount a persistent volume at %s.", dir)
 			}
 		})
 	}
@@ -322,7 +362,8 @@ func dataInPod(c *cluster, r *Rule) {
 func diskRootAsLogDir(n *node, r *Rule) {
 	for _, dir := range n.LogDirs {
 		if n.broker && n.src.Container.Storage[dir].Root {
-			r.at(n, n.given(logDirsKey, logDirKey, logDirsKey), "%s is the root of a volume, where ext4 has a directory lost+found", dir).
+			r.at(n, n.given(logDirsKey, logDirKey, logDirsKey),
+				"log directory %s is the root of a volume and may contain lost+found", dir).pointAt(exactEntry(dir)).
 				advise("Set log.dirs to %s, or mount a subPath.", path.Join(dir, "kraft"))
 		}
 	}
@@ -334,7 +375,8 @@ func retentionExceedsDisk(n *node, r *Rule) {
 	segment, _ := n.Int("log.segment.bytes")
 	for _, dir := range n.LogDirs {
 		if size := int64(n.src.Container.Storage[dir].Size); n.broker && known && kept > 0 && size > 0 && kept+segment >= size {
-			r.at(n, key, "one partition may take %d MiB, and the disk has %d", (kept+segment)>>20, size>>20)
+			r.at(n, key, "log.retention.bytes lets a single partition grow to %d MiB, but the disk has only %d MiB",
+				(kept+segment)>>20, size>>20)
 		}
 	}
 }

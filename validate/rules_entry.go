@@ -31,10 +31,16 @@ func (n *node) strange(known bool, say func(key string, in release.Range)) {
 func unknownKey(n *node, r *Rule) {
 	n.strange(false, func(key string, _ release.Range) {
 		if meant, ok := release.SimilarConfigKey(n.Release, key); ok {
-			f := r.at(n, key, "Kafka %s knows no %s; did you mean %s?", n.Release, key, meant).advise("Write %s.", n.src.said(meant, meant))
-			if !n.IsSet(meant) {
-				f.edit(finding.RenameKey, key, meant)
+			if n.IsSet(meant) {
+				// Renaming the key would override the value that the file already has.
+				r.at(n, key, "unknown key %s is ignored by Kafka %s", key, n.Release).
+					because(fmt.Sprintf("The similar key %s is already set, so renaming this key could "+
+						"override its value.", meant)).advise("Remove %s.", key)
+				return
 			}
+
+			r.at(n, key, "unknown key %s; did you mean %s?", key, meant).
+				advise("Rename %s to %s.", key, n.src.said(meant, meant)).edit(finding.RenameKey, key, meant)
 		}
 	})
 }
@@ -49,27 +55,46 @@ func foreignKey(n *node, r *Rule) {
 	names := slices.Concat(keys, slices.Repeat([]string{release.Redacted}, len(n.fragmentKeys)))
 	keys = append(keys, n.fragmentKeys...)
 
+	var f *draft
 	switch len(keys) {
 	case 0:
+		return
 	case 1:
-		r.at(n, keys[0], "no Kafka release has the key %s", names[0]).Key = names[0]
+		f = r.at(n, keys[0], "%s is not a Kafka configuration key", names[0]).
+			advise("Remove %s unless a plugin reads it.", names[0])
 	default:
-		r.at(n, keys[0], "no Kafka release has these %d keys: %s", len(keys), text.Some(names)).Key = names[0]
+		f = r.at(n, keys[0], "%s and %s are not Kafka configuration keys", names[0], text.Count(len(keys)-1,
+			"other key")).evidence("keys: %s", text.Some(names))
+	}
+	f.Key = names[0]
+
+	if len(n.fragmentKeys) > 0 {
+		const backslash = "A key shown as " + release.Redacted + " may be part of a multi-line secret. " +
+			"Check for a missing trailing backslash on the previous line."
+		if len(keys) == len(n.fragmentKeys) {
+			f.Fix = backslash
+		} else {
+			f.Fix += " " + backslash
+		}
 	}
 }
 
 func keyNotYetSupported(n *node, r *Rule) {
 	n.strange(true, func(key string, in release.Range) {
 		if in.Since > n.Release {
-			r.at(n, key, "Kafka %s ignores %s, which came with %s", n.Release, key, in.Since).advise("Upgrade to %s or later, or remove the line.", in.Since)
+			r.at(n, key, "Kafka %s ignores %s, which was added in Kafka %s", n.Release, key, in.Since).
+				advise("Upgrade to Kafka %s or later, or remove %s.", in.Since, key)
 		}
 	})
 }
 
 // successors are the removed keys whose absence changes what a cluster does, and how.
 var successors = map[string]struct{ key, why string }{
-	"delegation.token.master.key":             {"delegation.token.secret.key", "Without a secret, delegation tokens are off."},
-	"log.message.timestamp.difference.max.ms": {"log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms", "Kafka now refuses records with a time of more than an hour ahead."},
+	"delegation.token.master.key": {"delegation.token.secret.key",
+		"Delegation tokens are disabled unless a secret key is set."},
+	"log.message.timestamp.difference.max.ms": {"log.message.timestamp.before.max.ms and " +
+		"log.message.timestamp.after.max.ms",
+		"Kafka now rejects records with a timestamp more than one hour in the future."},
 }
 
 func removedKey(n *node, r *Rule) {
@@ -77,12 +102,12 @@ func removedKey(n *node, r *Rule) {
 		if in.Until >= n.Release || strings.HasPrefix(key, zookeeperPrefix) {
 			return
 		}
-		f := r.at(n, key, "Kafka %s ignores %s, which ended with %s", n.Release, key, in.Until)
+		f := r.at(n, key, "Kafka %s ignores %s, which was removed after Kafka %s", n.Release, key, in.Until)
 		if successor, found := successors[key]; found {
-			f.warn().because(successor.why).advise("Set %s instead.", successor.key)
+			f.warn().because(successor.why).advise("Replace %s with %s.", key, successor.key)
 			return
 		}
-		f.advise("Remove the line.").edit(finding.DeleteKey, key, "")
+		f.advise("Remove %s.", key).edit(finding.DeleteKey, key, "")
 	})
 }
 
@@ -92,12 +117,13 @@ func deprecatedKey(n *node, r *Rule) {
 	}
 	if n.IsSet(ibpKey) && n.Release < release.V4_0 && !n.migrating {
 		r.at(n, ibpKey, "inter.broker.protocol.version has no effect in KRaft mode").
-			advise("Remove the line; the cluster's metadata.version, changed with kafka-features, does its work.").edit(finding.DeleteKey, ibpKey, "")
+			advise("Remove inter.broker.protocol.version. KRaft uses metadata.version instead, which you "+
+				"change with kafka-features.sh.").edit(finding.DeleteKey, ibpKey, "")
 	}
 	if n.IsSet(brokerIDKey) {
-		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").advise("Write node.id.")
+		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").advise("Rename broker.id to node.id.")
 		if n.IsSet(nodeIDKey) {
-			f.advise("Remove broker.id: node.id is there.").edit(finding.DeleteKey, brokerIDKey, "")
+			f.advise("Remove broker.id, because node.id is already set.").edit(finding.DeleteKey, brokerIDKey, "")
 		} else {
 			f.edit(finding.RenameKey, brokerIDKey, nodeIDKey)
 		}
@@ -107,8 +133,9 @@ func deprecatedKey(n *node, r *Rule) {
 	}
 	for _, e := range n.brokerEndpoints(n.listeners) {
 		if e.Name != e.Protocol {
-			r.at(n, interProtocolKey, "security.inter.broker.protocol beside the named listener %s is easily misread", e.Name).
-				advise("Name the listener with inter.broker.listener.name instead.")
+			r.at(n, interProtocolKey,
+				"security.inter.broker.protocol is easy to misread alongside the named listener %s", e.Name).
+				advise("Replace security.inter.broker.protocol with inter.broker.listener.name.")
 		}
 	}
 }
@@ -119,7 +146,8 @@ func zookeeperLeftover(n *node, r *Rule) {
 	}
 	for _, e := range n.entries {
 		if strings.HasPrefix(e.Key, zookeeperPrefix) && e.Key != migrationKey {
-			r.at(n, e.Key, "%s is never read by a KRaft node that does not migrate", e.Key).edit(finding.DeleteKey, e.Key, "")
+			r.at(n, e.Key, "%s has no effect on a KRaft node outside a ZooKeeper migration", e.Key).
+				edit(finding.DeleteKey, e.Key, "")
 			return
 		}
 	}
@@ -131,8 +159,9 @@ func duplicateKey(n *node, r *Rule) {
 		if java.Trim(last.Value) == java.Trim(hidden.Value) || last.KeyPos.IsZero() || n.fragments[last.KeyPos.Line] {
 			continue
 		}
-		f := r.at(n, hidden.Key, "%s is set again; the value of line %d is lost", hidden.Key, hidden.KeyPos.Line)
-		f.also(n.at(hidden.KeyPos.Line, hidden.KeyPos.Column), "the value that does not count")
+		f := r.at(n, hidden.Key, "duplicate key %s overrides the value on line %d", hidden.Key, hidden.KeyPos.Line).
+			advise("Keep only one %s line.", hidden.Key)
+		f.also(n.at(hidden.KeyPos.Line, hidden.KeyPos.Column), "this earlier value is ignored")
 	}
 }
 
@@ -150,14 +179,15 @@ func trailingBackslash(n *node, r *Rule) {
 			match := settingLine().FindSubmatch(next)
 			switch {
 			case match != nil && isSetting(string(match[1])):
-				swallowed = "the setting of " + string(match[1]) + " in the next line"
+				swallowed = "the " + string(match[1]) + " line"
 			case bytes.HasPrefix(next, []byte("#")):
-				swallowed = "the comment in the next line"
+				swallowed = "the following comment"
 			default:
 				continue
 			}
 		}
-		r.atLine(n, line.First, line.Key, "the backslash at the end of line %d makes %s part of %s", i+1, swallowed, line.Key).
+		r.atLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", swallowed, line.Key).
+			advise("Remove the backslash at the end of line %d.", i+1).
 			asIf(n.refusedFor(line.Key), finding.Error)
 	}
 }
@@ -175,7 +205,8 @@ func byteOrderMark(n *node, r *Rule) {
 	if key == "" || key[0] == '#' || key[0] == '!' {
 		return // what is broken is a comment
 	}
-	r.atLine(n, 1, key, "the file starts with a byte order mark, so Kafka does not find %s", key).advise("Save the file without a byte order mark; %s is not set as it is.", key)
+	r.atLine(n, 1, key, "Kafka ignores %s because the file starts with a byte order mark", key).
+		advise("Save the file without a byte order mark (BOM) so that Kafka reads %s.", key)
 }
 
 func nonASCII(n *node, r *Rule) {
@@ -187,12 +218,12 @@ func nonASCII(n *node, r *Rule) {
 		if line.Comment || i < 0 || bytes.HasPrefix(line.Text, []byte("#")) {
 			continue
 		}
-		what := "a character outside ASCII"
+		what := "a non-ASCII character"
 		if !release.LooksSecret(line.Key) {
 			c, _ := utf8.DecodeRune(line.Text[i:])
-			what = fmt.Sprintf("%U", c)
+			what = fmt.Sprintf("the non-ASCII character %U", c)
 		}
-		r.atLine(n, line.First, line.Key, "%s holds %s, which Kafka reads as other characters", line.Key, what)
+		r.atLine(n, line.First, line.Key, "%s contains %s", line.Key, what)
 	}
 }
 
@@ -205,7 +236,8 @@ func windowsPath(n *node, r *Rule) {
 			continue
 		}
 		value, _ := n.props.Get(line.Key)
-		r.atLine(n, line.First, line.Key, "the single backslashes are lost: %s becomes %q", line.Key, value)
+		r.atLine(n, line.First, line.Key, "Kafka drops the single backslashes in %s and reads the value as %q",
+			line.Key, value)
 	}
 }
 
@@ -227,7 +259,8 @@ func inlineComment(n *node, r *Rule) {
 		if at < 0 || e.KeyPos.IsZero() {
 			continue
 		}
-		f := r.at(n, e.Key, "the text from # on is no comment: it is part of the value of %s", e.Key).asIf(n.refusedFor(e.Key), finding.Error)
+		f := r.at(n, e.Key, "the inline # comment becomes part of the value of %s", e.Key).
+			asIf(n.refusedFor(e.Key), finding.Error)
 		if pos := e.PositionAt(at + 1); pos.Line == f.Line && n.src.Container.Lines == nil {
 			f.Column = pos.Column
 		}
@@ -238,7 +271,8 @@ func inlineComment(n *node, r *Rule) {
 func quotedValue(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if text := java.Trim(e.Value); isQuoted(text) && !e.KeyPos.IsZero() {
-			r.at(n, e.Key, "the quotes are part of the value of %s", e.Key).asIf(n.refusedFor(e.Key), finding.Error).
+			r.at(n, e.Key, "the quotes become part of the value of %s", e.Key).
+				advise("Remove the quotes around the value of %s.", e.Key).asIf(n.refusedFor(e.Key), finding.Error).
 				edit(finding.SetValue, e.Key, text[1:len(text)-1])
 		}
 	}
@@ -255,9 +289,9 @@ func unresolvedPlaceholder(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if text := n.firstUnresolvable(e.Value); text != "" && !slices.Contains(n.src.Container.Unknown, e.Key) {
 			if release.LooksSecret(e.Key) {
-				text = "a reference"
+				text = "a placeholder"
 			}
-			r.at(n, e.Key, "%s in %s stays as it is: no config provider of this file can resolve it", text, e.Key)
+			r.at(n, e.Key, "no config provider resolves %s in %s", text, e.Key)
 		}
 	}
 }
@@ -280,11 +314,13 @@ func nullValue(n *node, r *Rule) {
 		if value := java.Trim(e.Value); !slices.Contains(nulls, value) || e.KeyPos.IsZero() || n.refusedFor(e.Key) || strings.HasSuffix(e.Key, hostCheckKey) {
 			continue
 		}
-		f := r.at(n, e.Key, "%s is the word %s", e.Key, java.Trim(e.Value)).because("A template had no value, and Kafka takes the word for one.")
+		f := r.at(n, e.Key, "%s is set to the literal string %q", e.Key, java.Trim(e.Value)).
+			because("A template variable was probably undefined. Kafka uses the string as the value.")
 		tls := slices.ContainsFunc(n.listeners, func(e config.Endpoint) bool { return strings.HasSuffix(e.Protocol, "SSL") })
 		if _, key := n.settingOf(e.Key); e.Key == authorizerKey || strings.HasPrefix(key, "ssl.") && tls {
 			f.Severity = finding.Error
-			f.because("Kafka looks for something of this name, and does not find it: the node exits, or no TLS connection works.")
+			f.because("Kafka treats the string as a real name and will not find it, so the node will exit " +
+				"or TLS connections will fail.")
 		}
 	}
 }
@@ -297,7 +333,7 @@ func hostCheckUnknown(n *node, r *Rule) {
 		key, value := n.listenerSetting(listener, hostCheckKey)
 		known := value == "" || slices.Contains([]string{"HTTPS", "LDAPS", "LDAP"}, strings.ToUpper(value)) || config.HasReference(value)
 		if !known && strings.HasSuffix(n.protocol(listener), "SSL") {
-			r.at(n, key, "Java knows no way called %s to check the name of a host", value).edit(finding.SetValue, key, "https")
+			r.at(n, key, "invalid value %q for %s", value, key).edit(finding.SetValue, key, "https")
 			return
 		}
 	}
@@ -314,9 +350,11 @@ func loginUnreadable(n *node, r *Rule) {
 		}
 		if _, err := config.ParseLogin(value); err != nil {
 			used := n.logsIn(listener) && key != loginKey
-			f := r.at(n, e.Key, "%s", err)
+			f := r.at(n, e.Key, "%s is invalid", e.Key).evidence("%s", err)
 			if !used {
-				f.warn().because("No listener uses this login now. One that does keeps the node from starting.")
+				f.warn().
+					because("No listener uses this JAAS configuration yet. The node will fail to start " +
+						"once a listener does.")
 			}
 		}
 	}
@@ -347,7 +385,8 @@ func listenerPrefixCase(n *node, r *Rule) {
 	for _, e := range n.entries {
 		if name, _ := n.settingOf(e.Key); name != strings.ToLower(name) {
 			fixed := listenerPrefix + strings.ToLower(name) + strings.TrimPrefix(e.Key, listenerPrefix+name)
-			r.at(n, e.Key, "Kafka reads this key only as %s", fixed).edit(finding.RenameKey, e.Key, fixed)
+			r.at(n, e.Key, "%s is ignored because the listener name is not lowercase", e.Key).
+				advise("Rename the key to %s.", fixed).edit(finding.RenameKey, e.Key, fixed)
 		}
 	}
 }
@@ -360,7 +399,7 @@ func listenerPrefixUnknown(n *node, r *Rule) {
 		name, _ := n.settingOf(e.Key)
 		same := func(own string) bool { return strings.EqualFold(own, name) }
 		if name != "" && name == strings.ToLower(name) && !slices.ContainsFunc(n.listenerNames(), same) {
-			r.at(n, e.Key, "this node has no listener %s", strings.ToUpper(name))
+			r.at(n, e.Key, "%s refers to unknown listener %s", e.Key, strings.ToUpper(name))
 		}
 	}
 }

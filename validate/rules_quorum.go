@@ -54,21 +54,25 @@ func quorumKey(n *node) string { return n.given(votersKey, bootstrapKey) }
 func evenQuorum(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > 0 && size%2 == 0 {
 		first := c.controllers[0]
-		r.at(first, quorumKey(first), "%d voters tolerate the loss of %d, the same as %s", size, size/2-1, text.Count(size-1, "voter"))
+		r.at(first, quorumKey(first), "a quorum of %d voters tolerates %s, the same as a quorum of %s", size,
+			text.Count(size/2-1, "failure"), text.Count(size-1, "voter")).
+			advise("Run 3 or 5 controllers, and list them in %s.", quorumKey(first))
 	}
 }
 
 func singleController(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size == 1 {
 		first := c.controllers[0]
-		r.at(first, quorumKey(first), "there is one controller, and nobody takes over when it fails")
+		r.at(first, quorumKey(first), "the quorum has only 1 controller").
+			advise("Run 3 controllers, and list them in %s.", quorumKey(first))
 	}
 }
 
 func quorumTooLarge(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > 5 && size%2 == 1 {
 		first := c.controllers[0]
-		r.at(first, quorumKey(first), "%d voters make commits slower than 5 do", size)
+		r.at(first, quorumKey(first), "the quorum has %d voters, more than the recommended 5", size).
+			advise("Run 3 or 5 controllers, and list them in %s.", quorumKey(first))
 	}
 }
 
@@ -82,36 +86,38 @@ func controllersOnOneHost(c *cluster, r *Rule) {
 		other, taken := seen[v.Host]
 		seen[v.Host] = v
 		if taken && isNamed(v.Host) && other.ID != v.ID && other.Port != v.Port {
-			r.at(ref, votersKey, "voters %d and %d are on one host, %s", other.ID, v.ID, v.Host)
+			r.at(ref, votersKey, "voters %d and %d are on the same host, %s", other.ID, v.ID, v.Host).
+				pointAt(voterEntry(v))
 		}
 	}
 }
 
 func votersDiffer(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, voterMap, isController, func(n, ref *node) {
-		if difference := compareVoters(n, ref); difference != "" {
-			r.at(n, votersKey, "%s", difference).see(ref, votersKey, "most nodes have this")
+		if difference, voter := compareVoters(n, ref); difference != "" {
+			r.at(n, votersKey, "%s", difference).pointAt(voterEntry(voter)).
+				see(ref, votersKey, "a node with the most common value")
 		}
 	})
 }
 
 // compareVoters returns how two lists of voters certainly differ; empty when they may be the same.
-func compareVoters(n, ref *node) string {
+func compareVoters(n, ref *node) (difference string, voter config.Voter) {
 	for _, v := range n.voters {
 		other, ok := ref.voter(v.ID)
 		switch {
 		case !ok:
-			return fmt.Sprintf("voter %d is not among those of most nodes", v.ID)
+			return fmt.Sprintf("voter %d is listed on this node but not on other nodes", v.ID), v
 		case other.Port != v.Port, hostsDiffer(other.Host, v.Host):
-			return fmt.Sprintf("voter %d is at %s, and on most nodes at %s", v.ID, v.HostPort, other.HostPort)
+			return fmt.Sprintf("voter %d is %s on this node but %s on other nodes", v.ID, v.HostPort, other.HostPort), v
 		}
 	}
 	for _, v := range ref.voters {
 		if _, ok := n.voter(v.ID); !ok {
-			return fmt.Sprintf("voter %d is missing", v.ID)
+			return fmt.Sprintf("voter %d is listed on other nodes but not on this node", v.ID), v
 		}
 	}
-	return ""
+	return "", config.Voter{}
 }
 
 // scheme is how a node finds the quorum; a node with both keys fits either.
@@ -119,16 +125,17 @@ func scheme(n *node) string {
 	voters, bootstrap := len(n.list(votersKey)) > 0 || n.unknown(votersKey), len(n.list(bootstrapKey)) > 0 || n.unknown(bootstrapKey)
 	switch {
 	case voters && !bootstrap:
-		return "static voters"
+		return votersKey
 	case bootstrap && !voters:
-		return "bootstrap servers"
+		return bootstrapKey
 	}
 	return ""
 }
 
 func mixedQuorumConfig(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, scheme, isController, func(n, ref *node) {
-		r.at(n, quorumKey(n), "this node has %s, and most have %s", scheme(n), scheme(ref)).see(ref, quorumKey(ref), "most nodes have this")
+		r.at(n, quorumKey(n), "this node uses %s, but other nodes use %s", scheme(n), scheme(ref)).
+			see(ref, quorumKey(ref), "a node with the most common value")
 	})
 }
 
@@ -136,7 +143,8 @@ func migrationInconsistent(c *cluster, r *Rule) {
 	with := only(c.nodes, func(n *node) bool { return n.migrating && (n.controller || n.zkBroker) })
 	for _, n := range c.nodes {
 		if len(with) > 0 && !n.migrating && (n.controller || !n.kraft) && !n.unknown(migrationKey) && !n.unknown(rolesKey) {
-			r.at(n, migrationKey, "the migration is not enabled here, and is elsewhere").see(with[0], migrationKey, "a node where it is enabled")
+			r.at(n, migrationKey, "zookeeper.metadata.migration.enable is true on other nodes but not on this node").
+				see(with[0], migrationKey, "a node with the migration enabled")
 		}
 	}
 }
@@ -151,11 +159,13 @@ func ensemble(n *node) string {
 	return asSet(java.List(strings.ToLower(servers), ",")) + "/" + strings.Trim(chroot, "/")
 }
 
-var migrationZookeeperDiffers = differ(ensemble, zookeeperKey, "this node migrates from another ZooKeeper than most")
+var migrationZookeeperDiffers = differ(ensemble, zookeeperKey,
+	"zookeeper.connect differs from other nodes in the migration")
 
 func migrationBridge(c *cluster, r *Rule) {
 	if i := slices.IndexFunc(c.nodes, isMigrating); i >= 0 {
-		r.at(c.nodes[i], migrationKey, "this migration runs on %s", c.nodes[i].Release)
+		r.at(c.nodes[i], migrationKey,
+			"zookeeper.metadata.migration.enable is true on Kafka %s, but Kafka 3.9 is recommended", c.nodes[i].Release)
 	}
 }
 
@@ -165,7 +175,8 @@ func zookeeperAuthorizer(n *node, r *Rule) {
 	class := n.text(authorizerKey)
 	name := class[strings.LastIndexByte(class, '.')+1:]
 	if n.kraft && strings.HasPrefix(class, "kafka.security.auth") && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer") {
-		r.at(n, authorizerKey, "%s keeps its ACLs in ZooKeeper, which a KRaft node does not have", name).edit(finding.SetValue, authorizerKey, standardAuthorizer)
+		r.at(n, authorizerKey, "%s stores ACLs in ZooKeeper and does not work on a KRaft node", name).
+			edit(finding.SetValue, authorizerKey, standardAuthorizer)
 	}
 }
 
@@ -184,7 +195,8 @@ func voterEndpointMismatch(c *cluster, r *Rule) {
 			continue
 		}
 		if e.Port != own.Port && isPort(e.Port) && isPort(own.Port) {
-			r.at(n, votersKey, "the others look for controller %d at port %d, and its listener is at %d", n.id, own.Port, e.Port).see(n, key, "the controller listener")
+			r.at(n, votersKey, "controller.quorum.voters has port %d for controller %d, but its listener uses port %d",
+				own.Port, n.id, e.Port).pointAt(voterEntry(own)).see(n, key, "the controller listener is defined here")
 			continue
 		}
 		other := owners[own.Host]
@@ -194,8 +206,9 @@ func voterEndpointMismatch(c *cluster, r *Rule) {
 		hosts := n.hosts()
 		mayBe := func(host string) bool { return !hostsDiffer(host, own.Host) }
 		if other != nil && other != n && len(hosts) > 0 && !slices.ContainsFunc(hosts, mayBe) {
-			r.at(n, votersKey, "the others look for controller %d at %s, which is the host of %s", n.id, own.Host, other.src.Path).
-				see(other, other.advertisedBy, "the host of another node")
+			r.at(n, votersKey, "voter %d has the host %s, which belongs to %s", n.id, own.Host, other.src.Path).
+				pointAt(voterEntry(own)).
+				see(other, other.advertisedBy, "the node that uses this host")
 		}
 	}
 }
@@ -220,7 +233,7 @@ func voterNotAController(c *cluster, r *Rule) {
 	if len(c.controllers) == 0 || ref == nil || c.partial || slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID }) {
 		return
 	}
-	var missing []string
+	var missing []int32
 	for _, v := range ref.voters {
 		if ref.src.Deployment != nil && isIP(v.Host) {
 			continue // on another machine, where another file starts it
@@ -228,12 +241,14 @@ func voterNotAController(c *cluster, r *Rule) {
 		if ref.src.Container.Routes[v.Host].Nowhere != "" {
 			continue // that is voter-unreachable
 		}
-		if text := fmt.Sprint(v.ID); c.ids[v.ID] == nil && !slices.Contains(missing, text) {
-			missing = append(missing, text)
+		if c.ids[v.ID] == nil && !slices.Contains(missing, v.ID) {
+			missing = append(missing, v.ID)
 		}
 	}
 	if len(missing) > 0 {
-		r.at(ref, votersKey, "there is no node with the ID of voter %s", text.Some(missing))
+		r.at(ref, votersKey, "no configuration was found for %s in controller.quorum.voters", text.Nodes("voter",
+			missing)).
+			pointAt(func(entry string) bool { return strings.HasPrefix(entry, fmt.Sprintf("%d@", missing[0])) })
 	}
 }
 
@@ -249,17 +264,18 @@ func processRolesMissing(c *cluster, r *Rule) {
 		if migrating && n.IsSet(zookeeperKey) {
 			continue // a ZooKeeper broker that does not know of the migration yet
 		}
-		f := r.at(n, rolesKey, "this file has no process.roles, and others have")
+		f := r.at(n, rolesKey, "process.roles is not set on this node but is set on other nodes")
 		if n.Release < release.V4_0 {
-			f.Message += ": Kafka " + n.Release.String() + " takes it for a ZooKeeper broker"
+			f.Why = "Kafka " + n.Release.String() + " will start this node as a ZooKeeper broker."
 		}
 	}
 }
 
 func controllerListenerNameDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
-		r.at(n, controllerKey, "the controllers call their listener %s, and this node calls it %s", ref.controllerName(), n.controllerName()).
-			asIf(len(n.voters) > 0, finding.Info).see(ref, controllerKey, "the controllers' name")
+		r.at(n, controllerKey, "controller.listener.names is %s on this node but %s on the controllers",
+			n.controllerName(), ref.controllerName()).
+			asIf(len(n.voters) > 0, finding.Info).see(ref, controllerKey, "the controllers' listener name is set here")
 	})
 }
 
@@ -299,21 +315,24 @@ func bootstrapEndpointMismatch(c *cluster, r *Rule) {
 			}
 		}
 		if len(wrong) > 0 {
-			r.at(n, bootstrapKey, "no controller is at %s", text.Some(slices.Compact(wrong))).asIf(len(wrong) < len(n.bootstrap), finding.Warning).
-				see(c.controllers[0], c.controllers[0].advertisedBy, "a controller is here")
+			r.at(n, bootstrapKey, "no controller listens on %s", text.Some(slices.Compact(wrong))).
+				pointAt(addressEntry(wrong[0])).asIf(len(wrong) < len(n.bootstrap), finding.Warning).
+				see(c.controllers[0], c.controllers[0].advertisedBy, "a controller's address is set here")
 		}
 	}
 }
 
 func bootstrapSet(n *node) string { return asSet(text.Strings(n.bootstrap)) }
 
-var bootstrapServersDiffer = differ(bootstrapSet, bootstrapKey, "this node has other bootstrap servers than most")
+var bootstrapServersDiffer = differ(bootstrapSet, bootstrapKey,
+	"controller.quorum.bootstrap.servers differs from other nodes")
 
 func duplicateVoterID(n *node, r *Rule) {
 	seen := map[int32]config.Voter{}
 	for _, v := range n.voters {
 		if earlier, twice := seen[v.ID]; twice {
-			r.at(n, votersKey, "voter %d is %s and %s; only the last counts", v.ID, earlier.HostPort, v.HostPort)
+			r.at(n, votersKey, "voter %d is listed twice, as %s and %s", v.ID, earlier.HostPort, v.HostPort).
+				pointAt(voterEntry(v))
 		}
 		seen[v.ID] = v
 	}
@@ -324,7 +343,7 @@ func duplicateVoterEndpoint(n *node, r *Rule) {
 	for _, v := range n.voters {
 		at := v.HostPort
 		if other, twice := seen[at]; twice && other != v.ID {
-			r.at(n, votersKey, "voters %d and %d are both at %s", other, v.ID, at)
+			r.at(n, votersKey, "voters %d and %d have the same address, %s", other, v.ID, at).pointAt(voterEntry(v))
 		}
 		seen[at] = v.ID
 	}
@@ -334,9 +353,12 @@ func voterUnroutable(n *node, r *Rule) {
 	n.quorumAddresses(func(key string, h config.HostPort) {
 		switch {
 		case h.Host == "":
-			r.at(n, key, "an entry of %s has no host", key).asIf(n.Release < release.V4_0, finding.Warning)
+			r.at(n, key, "an entry in %s has no host", key).
+				because("Kafka 4.0 and later will exit. Older versions connect to the local host instead "+
+					"of the controller.").pointAt(addressEntry(h.String())).
+				asIf(n.Release < release.V4_0, finding.Warning)
 		case config.IsWildcard(h.Host) && !(n.Release < release.V3_8 && h.Port == 0): // up to 3.7, 0.0.0.0:0 stands for an address to be filled in later
-			r.at(n, key, "nobody can connect to %s", h)
+			r.at(n, key, "%s contains the wildcard address %s", key, h).pointAt(addressEntry(h.String()))
 		}
 	})
 }

@@ -49,10 +49,12 @@ func replicationFactorExceedsBrokers(c *cluster, r *Rule) {
 		n, factor := firstWith(among, topic.key, c.hasFewerBrokers)
 		if n == nil && topic.unset {
 			n, factor = firstWith(c.brokers, topic.key, c.hasFewerBrokers)
-			set = " unless set"
+			set = " by default"
 		}
 		if n != nil && !(topic.key == offsetsFactorKey && c.whole()) { // that is consumer-groups-cannot-work
-			r.at(n, topic.key, "%s is %d%s, and the cluster has %s", topic.key, factor, set, text.Count(len(c.brokers), "broker")).
+			r.at(n, topic.key, "%s is %d%s, but the cluster has only %s", topic.key, factor, set,
+				text.Count(len(c.brokers), "broker")).
+				advise("Set %s to %d, or add brokers.", topic.key, len(c.brokers)).
 				edit(finding.SetValue, topic.key, strconv.Itoa(len(c.brokers)))
 		}
 	}
@@ -66,7 +68,8 @@ func (c *cluster) whole() bool {
 
 func consumerGroupsCannotWork(c *cluster, r *Rule) {
 	if n, factor := firstWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil && c.whole() {
-		r.at(n, offsetsFactorKey, "no consumer group can work: the offsets topic needs %d replicas, and the cluster has %s", factor, text.Count(len(c.brokers), "broker")).
+		r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is %d, but the cluster has only %s", factor,
+			text.Count(len(c.brokers), "broker")).
 			advise("Set offsets.topic.replication.factor to %d.", len(c.brokers))
 	}
 }
@@ -77,7 +80,8 @@ func defaultReplicationOne(c *cluster, r *Rule) {
 	}
 	first := c.controllers[0]
 	if factor, ok := first.Int(defaultFactorKey); ok && factor == 1 {
-		r.at(first, defaultFactorKey, "topics made without a replication factor have one copy, and there are %d brokers", len(c.brokers))
+		r.at(first, defaultFactorKey, "default.replication.factor is 1 although the cluster has %d brokers",
+			len(c.brokers))
 	}
 }
 
@@ -89,7 +93,8 @@ func topicDefaultsDiffer(c *cluster, r *Rule) {
 	for _, key := range []string{"num.partitions", defaultFactorKey} {
 		own, known := first.Int(key)
 		if n, other := firstWith(c.brokers, key, func(other int64) bool { return other != own }); known && n != nil {
-			r.at(first, key, "%s is %d on the controller and %d on a broker", key, own, other).
+			r.at(first, key, "%s is %d on this controller but %d on a broker", key, own, other).
+				advise("Set %s to the same value on controllers and brokers.", key).
 				asIf(c.release >= release.V4_3, finding.Info).see(n, key, "the broker's value")
 		}
 	}
@@ -100,8 +105,10 @@ func minISRFromController(c *cluster, r *Rule) {
 	for _, n := range c.controllers {
 		own, known := n.Int(key)
 		if b, theirs := firstWith(c.brokers, key, func(theirs int64) bool { return theirs > own }); known && b != nil && !n.broker {
-			r.at(n, key, "min.insync.replicas is %d on this controller, which counts for the cluster, and %d on a broker", own, theirs).
-				advise("Set min.insync.replicas=%d on the controllers, too.", theirs).see(b, key, "this does not count")
+			r.at(n, key, "min.insync.replicas is %d on this controller, which overrides the brokers' value of %d", own,
+				theirs).
+				advise("Set min.insync.replicas=%d on all controllers.", theirs).
+				see(b, key, "this broker's value is overridden")
 		}
 	}
 }
@@ -110,7 +117,8 @@ func rackPartial(c *cluster, r *Rule) {
 	with := only(c.brokers, func(n *node) bool { return n.IsSet(rackKey) })
 	for _, n := range c.brokers {
 		if len(with) > 0 && !n.IsSet(rackKey) {
-			r.at(n, rackKey, "this broker has no rack, and others have").see(with[0], rackKey, "a broker with one")
+			r.at(n, rackKey, "broker.rack is not set on this broker but is set on other brokers").
+				see(with[0], rackKey, "a broker that sets broker.rack")
 		}
 	}
 }
@@ -131,9 +139,10 @@ func rackUnbalanced(c *cluster, r *Rule) {
 	}
 	switch {
 	case largest > smallest+1:
-		r.at(first, rackKey, "the racks have %d to %d brokers", smallest, largest)
+		r.at(first, rackKey, "racks are unbalanced, with between %d and %d brokers per rack", smallest, largest)
 	case int64(len(racks)) < factor:
-		r.at(first, rackKey, "%s for %d replicas of each partition", text.Count(len(racks), "rack"), factor)
+		r.at(first, rackKey, "the cluster has only %s, but default.replication.factor is %d", text.Count(len(racks),
+			"rack"), factor)
 	}
 }
 
@@ -144,7 +153,8 @@ func superUsersSeparator(n *node, r *Rule) {
 	text, ok := n.Given(superUsersKey)
 	if ok && commaUser().MatchString(text) {
 		fixed := commaUser().ReplaceAllStringFunc(text, func(m string) string { return ";" + strings.TrimLeft(m, ", \t") })
-		r.at(n, superUsersKey, "a comma does not separate super users, so this is one user").edit(finding.SetValue, superUsersKey, fixed)
+		r.at(n, superUsersKey, "super.users is separated by commas instead of semicolons").
+			edit(finding.SetValue, superUsersKey, fixed)
 	}
 }
 
@@ -152,14 +162,14 @@ func superUsersSeparator(n *node, r *Rule) {
 func (r *Rule) exposed(n *node, among []config.Endpoint, protocol, message string) {
 	for _, e := range among {
 		if e.Protocol == protocol && !isLoopback(e.Host) {
-			r.at(n, n.given(protocolsKey, listenersKey), message, e.Name)
+			r.at(n, n.given(protocolsKey, listenersKey), message, e.Name).pointAt(listenerEntry(e.Name))
 		}
 	}
 }
 
 func authorizerOnPlaintext(n *node, r *Rule) {
 	if n.value(authorizerKey) != none {
-		r.exposed(n, n.listeners, "PLAINTEXT", "the authorizer sees everybody on %s as User:ANONYMOUS")
+		r.exposed(n, n.listeners, "PLAINTEXT", "the authorizer treats every client of listener %s as User:ANONYMOUS")
 	}
 }
 
@@ -190,7 +200,8 @@ func (n *node) eachISR(say func(key string, pairISR, pairFactor string, isr, fac
 func minISRExceedsReplication(n *node, r *Rule) {
 	n.eachISR(func(key, isrKey, factorKey string, isr, factor int64) {
 		if isr > factor && factor > 0 {
-			r.at(n, key, "%s is %d and %s is %d", isrKey, isr, factorKey, factor).asIf(n.Release >= release.V3_7, finding.Info)
+			r.at(n, key, "%s=%d is greater than %s=%d", isrKey, isr, factorKey, factor).
+				advise("Lower %s, or raise %s.", isrKey, factorKey).asIf(n.Release >= release.V3_7, finding.Info)
 		}
 	})
 }
@@ -198,27 +209,31 @@ func minISRExceedsReplication(n *node, r *Rule) {
 func minISRNoSpare(n *node, r *Rule) {
 	n.eachISR(func(key, isrKey, factorKey string, isr, factor int64) {
 		if isr == factor && factor > 1 {
-			r.at(n, key, "%s and %s are both %d: one broker down stops writes", isrKey, factorKey, isr).advise("Set %s to %d.", isrKey, factor-1)
+			r.at(n, key, "%s and %s are both %d", isrKey, factorKey, isr).advise("Set %s to %d.", isrKey, factor-1)
 		}
 	})
 }
 
 func combinedInProduction(n *node, r *Rule) {
 	if n.broker && n.controller {
-		r.at(n, rolesKey, "this node is a broker and a controller")
+		r.at(n, rolesKey, "process.roles combines the broker and controller roles on one node")
 	}
 }
 
 func controllerListenerPlaintext(n *node, r *Rule) {
 	if e, ok := find(n.listeners, n.controllerName()); ok && n.controller && e.Protocol == "PLAINTEXT" {
-		r.at(n, n.given(protocolsKey, controllerKey), "the controller listener %s is PLAINTEXT", e.Name)
+		r.at(n, n.given(protocolsKey, controllerKey), "controller listener %s has no encryption or authentication",
+			e.Name).advise("Map listener %s to SSL or SASL_SSL in listener.security.protocol.map.", e.Name).
+			evidence("%s is listed in controller.listener.names and uses PLAINTEXT", e.Name).
+			pointAt(listenerEntry(e.Name))
 	}
 }
 
 func votersByIP(n *node, r *Rule) {
 	n.quorumAddresses(func(key string, at config.HostPort) {
 		if isIP(at.Host) && isNamed(at.Host) {
-			r.at(n, key, "%s is an IP address", at)
+			r.at(n, key, "%s uses the IP address %s instead of a host name", key, at.Host).
+				advise("Use stable DNS names in %s.", key).pointAt(addressEntry(at.String()))
 		}
 	})
 }
@@ -229,40 +244,41 @@ func metadataDirShared(n *node, r *Rule) {
 	}
 	shared := func(dir string) bool { return path.Clean(dir) == path.Clean(n.MetadataLogDir) }
 	if !n.IsSet(metadataDirKey) || slices.ContainsFunc(n.LogDirs, shared) {
-		r.at(n, n.given(metadataDirKey, logDirsKey), "the metadata log shares a disk with the data of the broker")
+		r.at(n, n.given(metadataDirKey, logDirsKey), "the metadata log shares a directory in log.dirs with topic data")
 	}
 }
 
 func brokerListenerPlaintext(n *node, r *Rule) {
 	if n.serves() {
-		r.exposed(n, n.brokerEndpoints(n.listeners), "PLAINTEXT", "%s is PLAINTEXT")
+		r.exposed(n, n.brokerEndpoints(n.listeners), "PLAINTEXT", "listener %s has no encryption or authentication")
 	}
 }
 
 func saslWithoutTLS(n *node, r *Rule) {
-	r.exposed(n, n.listeners, "SASL_PLAINTEXT", "%s is SASL_PLAINTEXT")
+	r.exposed(n, n.listeners, "SASL_PLAINTEXT", "listener %s uses SASL without encryption (SASL_PLAINTEXT)")
 }
 
 func allowEveryone(n *node, r *Rule) {
 	const key = "allow.everyone.if.no.acl.found"
 	if text, _ := n.Given(key); strings.EqualFold(text, "true") {
-		r.at(n, key, "a resource without an ACL is open to all").edit(finding.DeleteKey, key, "")
+		r.at(n, key, "allow.everyone.if.no.acl.found is true").edit(finding.DeleteKey, key, "")
 	}
 }
 
 func uncleanLeaderElection(n *node, r *Rule) {
 	const key = "unclean.leader.election.enable"
 	if n.IsSet(key) && n.Bool(key) {
-		r.at(n, key, "a replica that lags behind may become leader, and what it lacks is lost").edit(finding.SetValue, key, "false")
+		r.at(n, key, "unclean.leader.election.enable is true").edit(finding.SetValue, key, "false")
 	}
 }
 
 func autoCreateTopics(n *node, r *Rule) {
 	const key = "auto.create.topics.enable"
 	if n.serves() && n.Bool(key) {
-		f := r.at(n, key, "topics are made as soon as a client names them")
 		if n.IsSet(key) {
-			f.edit(finding.SetValue, key, "false")
+			r.at(n, key, "%s is true", key).edit(finding.SetValue, key, "false")
+		} else {
+			r.at(n, key, "%s defaults to true", key).advise("Add %s=false.", key)
 		}
 	}
 }
@@ -274,7 +290,7 @@ func authorizerMissing(n *node, r *Rule) {
 	for _, e := range n.listeners {
 		_, clientAuth := n.listenerSetting(e.Name, "ssl.client.auth")
 		if n.logsIn(e.Name) || e.Protocol == "SSL" && strings.EqualFold(clientAuth, "required") {
-			r.at(n, authorizerKey, "%s authenticates, and everyone who can log in may do everything", e.Name)
+			r.at(n, authorizerKey, "listener %s authenticates clients, but authorizer.class.name is not set", e.Name)
 		}
 	}
 }

@@ -138,7 +138,7 @@ func ParseSettings(text []byte) (*Settings, error) {
 		if text == "off" {
 			s.Ignores = slices.Insert(s.Ignores, 0, Ignore{Rule: slug, Reason: "off"})
 		} else if err := new(finding.Severity).UnmarshalText([]byte(text)); err != nil {
-			return nil, fmt.Errorf("severities: %s: %w, or off", slug, err)
+			return nil, fmt.Errorf("invalid severity for rule %s: %w, or off", slug, err)
 		}
 	}
 	for _, i := range s.Ignores {
@@ -155,9 +155,9 @@ func CheckSlug(slug string) error {
 		return nil
 	}
 	if names := textual.Closest(slug, Slugs()); len(names) > 0 {
-		return fmt.Errorf("there is no rule %q; did you mean %s?", slug, textual.Or(names))
+		return fmt.Errorf("unknown rule %q; did you mean %s?", slug, textual.Or(names))
 	}
-	return fmt.Errorf("there is no rule %q; --list-rules shows all", slug)
+	return fmt.Errorf("unknown rule %q; run 'kraftctl validate --list-rules' to list the rules", slug)
 }
 
 // references puts the reference in the place of each value that was read elsewhere: whoever writes a configuration could

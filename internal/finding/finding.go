@@ -45,6 +45,7 @@ type Place struct {
 	Column  int    `json:"column,omitempty"`
 	Offset  *int64 `json:"offset,omitempty"` // that of a record; nil when it is about none
 	Excerpt string `json:"-"`                // the line itself, with the values of secret keys masked
+	Length  int    `json:"-"`                // the number of characters to underline; 0 to derive it from the excerpt
 }
 
 // String is the place as an editor or inspect dump understands it.

@@ -142,20 +142,22 @@ var goneImage = text.LazyRegexp(`^((index\.|registry-1\.)?docker\.io/)?bitnami/k
 // check finds what is wrong with a container of a known image although its properties may be right.
 func (c *container) check(props settings) {
 	if goneImage().MatchString(c.image.name) {
-		c.fault(ImageGone, "image", c.imagePlace, "Docker Hub has no "+c.Image+" any more",
-			"Use "+strings.Replace(c.Image, "bitnami/", "bitnamilegacy/", 1)+" for the time being, which gets no updates, or another image.")
+		c.fault(ImageGone, "image", c.imagePlace, "image "+c.Image+" is no longer available on Docker Hub",
+			"Use "+strings.Replace(c.Image, "bitnami/", "bitnamilegacy/",
+				1)+" as a temporary replacement (it receives no updates), or switch to another image.")
 	}
 	kafka4 := c.certain && c.rules() >= release.V4_0
 	if kafka4 && props.has("zookeeper.connect") && !props.has("process.roles") {
-		c.fault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place, c.Image+" is Kafka 4, which has no ZooKeeper",
+		c.fault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place,
+			c.Image+" runs Kafka 4, which does not support zookeeper.connect",
 			"Pin "+c.image.name+":"+c.family.lastZooKeeper+" to stay with ZooKeeper, or configure the node for KRaft.")
 		c.Hopeless = true
 		return
 	}
 	if c.lost != nil {
 		c.fault(ContainerExits, "command", c.lost.place,
-			"the container exits at once: there is no "+c.lost.source+", so Docker mounts an empty directory in place of the script that is to be run",
-			"Add the file, or correct its path.")
+			"the container will exit because its start script "+c.lost.source+" does not exist",
+			"Create the script or correct its path. Docker mounts an empty directory in place of a missing file.")
 		c.Hopeless = true
 		return
 	}
@@ -167,8 +169,8 @@ func (c *container) check(props settings) {
 	for _, p := range props {
 		_, read := release.LookupConfigKey(c.rules(), p.name)
 		if read && strings.HasPrefix(p.value, "io.confluent.") && !c.image.is("confluentinc/cp-server") && !c.env.isSet("CLASSPATH") {
-			c.fault(ContainerExits, p.name, p.place, "Kafka exits: "+c.image.name+" does not have the class "+p.value,
-				"Remove it, or use confluentinc/cp-server, which has it.")
+			c.fault(ContainerExits, p.name, p.place, "image "+c.image.name+" does not contain the class "+p.value,
+				"Remove "+p.name+", or use the image confluentinc/cp-server, which contains the class.")
 		}
 	}
 	if !c.scripted && len(c.family.requires) > 0 {
@@ -176,8 +178,8 @@ func (c *container) check(props settings) {
 	}
 	if _, err := clusterid.Parse(c.ClusterID); err != nil && c.ClusterID != "" && c.certain && release.FormatsByName.Contains(c.rules()) {
 		c.fault(ClusterIDRefused, "cluster.id", c.ClusterIDPlace,
-			fmt.Sprintf("Kafka %s takes only a UUID for a cluster ID, and %s is none", c.rules(), c.ClusterID),
-			"Make one with kraftctl random-uuid.")
+			fmt.Sprintf("Kafka %s requires cluster.id to be a UUID, but it is %q", c.rules(), c.ClusterID),
+			"Generate a cluster ID with kraftctl random-uuid.")
 	}
 }
 
@@ -194,8 +196,9 @@ func (c *container) blocked() {
 		v := c.env.get(name)
 		if tool != "" && v.value != "" && !strings.Contains(command, name) && (name == "JMX_PORT" || agentPort().MatchString(v.value)) {
 			c.fault(NeverReady, name, v.place,
-				fmt.Sprintf("%s never gets healthy: %s holds for %s in its health check, too, which finds the port taken by Kafka", c.Name, name, tool),
-				fmt.Sprintf("Run it without the variable: env -u %s %s", name, tool))
+				fmt.Sprintf("%s will never become healthy because %s makes %s bind a port that Kafka uses", c.Name,
+					name, tool),
+				fmt.Sprintf("Unset the variable in the health check: env -u %s %s", name, tool))
 			return
 		}
 	}
@@ -223,8 +226,9 @@ func (c *container) tooLarge() {
 	heap, limit := heapSize().FindStringSubmatch(options.value), bytesOf(c.memory.text())
 	if heap != nil && limit != 0 && limit <= bytesOf(heap[1]) {
 		c.fault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
-			fmt.Sprintf("Java may take %s for its heap alone, and the container gets %s", heap[1], c.memory.value),
-			"Set KAFKA_HEAP_OPTS to half of the limit, as in -Xmx512m -Xms512m for 1Gi, or raise the limit.")
+			fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap[1], c.memory.value),
+			"Set the heap in KAFKA_HEAP_OPTS to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or "+
+				"raise the limit.")
 	}
 }
 
@@ -252,12 +256,13 @@ func (c *container) refusedByJava(kafka4 bool) {
 		v := c.env.get(name)
 		switch gone := goneFromJava().FindString(v.value); {
 		case strings.IndexAny(v.value, `"'`) == 0:
-			c.fault(ContainerExits, name, v.place, "Java does not start: the quotes are part of "+name+", so it takes the options for the name of a class",
-				"Take the quotes out, or put them around all of it: - \""+name+"=…\".")
+			c.fault(ContainerExits, name, v.place,
+				"Java will not start because the value of "+name+" contains literal quotes",
+				"Remove the quotes, or quote the whole entry: - \""+name+"=...\".")
 			return
 		case gone != "" && kafka4 && !strings.Contains(v.value, "-XX:+IgnoreUnrecognizedVMOptions"):
-			c.fault(ContainerExits, name, v.place, "Java does not start: Kafka 4 runs with Java 17 or later, which has no "+gone+" any more",
-				"Take it out of "+name+". The log of the garbage collector is set with -Xlog:gc*.")
+			c.fault(ContainerExits, name, v.place, "Kafka 4 requires Java 17 or later, which will not start with "+gone,
+				"Remove "+gone+" from "+name+". To configure GC logging, use -Xlog:gc*.")
 			return
 		}
 	}
@@ -295,22 +300,24 @@ func wantsClients(e settings) bool {
 // refusedByScript finds the variables for which the start script of an image exits.
 func (c *container) refusedByScript() {
 	if v := c.env.get("KAFKA_CFG_PROCESS_ROLES"); v.name != "" && !isKRaft(c.env) && !c.env.isSet("KAFKA_ZOOKEEPER_CONNECT") {
-		c.fault(ContainerExits, v.name, v.place, "KAFKA_CFG_ variables are for Bitnami's image: "+c.image.name+" does not read them as settings",
-			"Write KAFKA_ in place of KAFKA_CFG_.")
+		c.fault(ContainerExits, v.name, v.place,
+			"image "+c.image.name+" does not support Bitnami's KAFKA_CFG_ variables",
+			"Replace the prefix KAFKA_CFG_ with KAFKA_ in "+v.name+" and similar variables.")
 		c.Hopeless = true
 		return
 	}
-	const exits = "the container exits at once: "
+	const exits = "the container will exit because "
 	for _, q := range c.family.requires {
 		switch name := q.variable; {
 		case q.when != nil && !q.when(c.env), q.releases != nil && !(c.certain && q.releases(c.rules())):
 		case !q.forbidden && !c.env.isSet(name):
-			c.fault(ContainerExits, name, c.place, exits+"the start script of "+c.image.name+" needs "+name, q.fix)
+			c.fault(ContainerExits, name, c.place, exits+c.image.name+" requires "+name, q.fix)
 		case q.forbidden && c.env.isSet(name):
-			c.fault(ContainerExits, name, c.env.get(name).place, exits+"the start script of "+c.image.name+" refuses "+name, q.fix)
+			c.fault(ContainerExits, name, c.env.get(name).place, exits+c.image.name+" does not allow "+name, q.fix)
 		case q.forbidden && c.injected.has(name) && !c.env.has(name):
 			c.fault(ContainerExits, name, c.place,
-				fmt.Sprintf(exits+"Kubernetes sets %s for the Service %s, and %s refuses it", name, c.injected.value(name), c.image.name),
+				fmt.Sprintf(exits+"Kubernetes sets %s for Service %s, which %s does not allow", name,
+					c.injected.value(name), c.image.name),
 				"Set enableServiceLinks: false in the pod's spec, or rename the Service.")
 		}
 	}

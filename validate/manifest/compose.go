@@ -187,7 +187,7 @@ func (p *project) extended(services, e *node, s *service, depth int) {
 		path, lines := p.beside(e.File, file)
 		other, err := parse(path, []byte(strings.Join(lines, "\n")))
 		if err != nil || len(other.docs) == 0 {
-			s.missing = "it extends a service of " + file + ", which cannot be read"
+			s.missing = "the service extends a service in " + file + ", which cannot be read"
 			return
 		}
 		services = other.docs[0].get("services")

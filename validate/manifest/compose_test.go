@@ -62,7 +62,7 @@ func TestCompose(t *testing.T) {
 		},
 		{
 			name: "a variable is passed on from nowhere", text: "services: {k: {image: apache/kafka, environment: {KAFKA_NODE_ID: }}}",
-			note: "passed on from the environment of docker compose", want: []string{"node.id=${unknown}"},
+			note: "comes from the environment of docker compose", want: []string{"node.id=${unknown}"},
 		},
 		{
 			name: "what nobody passes on is left out", text: "services: {k: {image: apache/kafka, environment: [KAFKA_SSL_KEY_PASSWORD, KAFKA_NODE_ID=1]}}",
@@ -76,7 +76,7 @@ func TestCompose(t *testing.T) {
 		},
 		{
 			name: "env_file that is missing", text: "services: {k: {image: apache/kafka, env_file: a.env, environment: {KAFKA_Z: 3}}}",
-			note: "its env_file a.env cannot be read",
+			note: "env_file a.env cannot be read",
 		},
 		{
 			name:  "extends a service of another file",
@@ -87,7 +87,7 @@ func TestCompose(t *testing.T) {
 		{
 			name: "extends what cannot be read",
 			text: "services: {k: {image: apache/kafka, extends: {service: base, file: base.yaml}, environment: {KAFKA_X: 2}}}",
-			note: "extends a service of base.yaml, which cannot be read",
+			note: "extends a service in base.yaml, which cannot be read",
 		},
 		{
 			name: "a profile that is chosen", text: "services: {k: {image: apache/kafka, profiles: [a, b], environment: {KAFKA_X: 2}}}",
@@ -99,7 +99,7 @@ func TestCompose(t *testing.T) {
 		},
 		{name: "a tool", text: "services: {k: {image: apache/kafka, entrypoint: kafka-topics.sh, environment: {KAFKA_X: 2}}}"},
 		{
-			name: "overrides", note: "its command changes the configuration",
+			name: "overrides", note: "the container's command modifies the configuration",
 			text: "services: {k: {image: apache/kafka, command: 'kafka-server-start.sh x --override node.id=1', environment: {KAFKA_X: 2}}}",
 		},
 		{
@@ -114,11 +114,11 @@ func TestCompose(t *testing.T) {
 		{name: "another image", text: "services: {k: {image: confluentinc/confluent-local, environment: {KAFKA_PROCESS_ROLES: broker}}}"},
 		{
 			name: "an unknown image", text: "services: {k: {image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker}}}",
-			want: []string{"process.roles=broker"}, note: "image corp/kafka is not one kraftctl knows",
+			want: []string{"process.roles=broker"}, note: "unknown image corp/kafka",
 		},
 		{
 			name: "KRaft before 3.3", text: "services: {k: {image: 'apache/kafka:3.2.0', environment: {KAFKA_PROCESS_ROLES: broker}}}",
-			note: "apache/kafka:3.2.0 is older than Kafka 3.3, and KRaft was not ready",
+			note: "apache/kafka:3.2.0 is older than Kafka 3.3, the first version with production-ready KRaft",
 		},
 		{
 			name: "controllers advertise nothing",
@@ -126,7 +126,7 @@ func TestCompose(t *testing.T) {
 			want: []string{"process.roles=controller"},
 		},
 		{
-			name: "bitnami before 3.5", note: "images before Kafka 3.5 fill in",
+			name: "bitnami before 3.5", note: "images older than Kafka 3.5 generate",
 			text: "services: {k: {image: 'bitnami/kafka:3.4', environment: {KAFKA_CFG_NODE_ID: 1}}}",
 		},
 		{

@@ -56,7 +56,7 @@ func (t *tree) add(r *Result, c container) {
 	case c.known && c.pod != nil && c.mounted():
 	case c.known && c.lost == nil && !c.starts(): // a tool run from the image of Kafka
 		if c.running && isKRaft(c.env) {
-			r.leaveOut(c.Name, "its start script is unknown")
+			r.leaveOut(c.Name, "the container uses an unknown start script")
 		}
 	case len(c.env) > maxVariables || len(r.Nodes) == maxNodes:
 		r.Err = errTooLarge
@@ -89,7 +89,7 @@ func (t *tree) translate(r *Result, c *container, tooOld bool) {
 		return
 	}
 	if !c.known && c.Image != "" {
-		r.note("image %s is not one kraftctl knows: its variables are read as those of %s", c.Image, f.names[0])
+		r.note("unknown image %s; assuming that it uses the same environment variables as %s", c.Image, f.names[0])
 	}
 	if c.image.is("confluentinc/cp-server") {
 		c.Extensions = []string{"confluent."}
@@ -122,21 +122,22 @@ func (c *container) undecided(props settings, tooOld, changes bool) string {
 	missing := slices.IndexFunc(c.family.filledIn, func(key string) bool { return !props.has(key) })
 	switch {
 	case tooOld && props.has("process.roles"):
-		return fmt.Sprintf("%s is older than Kafka %s, and KRaft was not ready for production then", c.Image, release.Oldest())
+		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready "+
+			"KRaft", c.Image, release.Oldest())
 	case tooOld:
-		return fmt.Sprintf("%s is older than Kafka %s, and runs with ZooKeeper", c.Image, release.Oldest())
+		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
 	case changes:
-		return "its command changes the configuration"
+		return "the container's command modifies the configuration"
 	case c.missing != "":
 		return c.missing
 	case mount != nil && strings.HasPrefix(mount.source, "."):
-		return "its server.properties is that of " + mount.source + ", which is checked by itself"
+		return "server.properties is mounted from " + mount.source + ", which is checked separately"
 	case mount != nil:
 		return "a server.properties may be mounted at " + mount.target
 	case missing >= 0 && c.rules() < release.V3_5:
-		return "images before Kafka 3.5 fill in " + c.family.filledIn[missing]
+		return "images older than Kafka 3.5 generate " + c.family.filledIn[missing]
 	case roles.unknown != "":
-		return "the value of process.roles is not in the file: " + roles.unknown
+		return "process.roles is unknown because " + roles.unknown
 	}
 	return ""
 }
@@ -191,7 +192,7 @@ func (c *container) run() (changes bool) {
 	}
 	host := setting{name: "HOSTNAME", value: c.hostname}
 	if c.hostname == "" {
-		host.unknown = "it is the name of the running container"
+		host.unknown = "the value is the name of the running container"
 	}
 	s := shell{c, settings{host}}
 	for _, statement := range statements(words[i+1]) {
@@ -290,7 +291,7 @@ func (s *shell) expand(word string) (value, unknown string) {
 		case strings.HasPrefix(m[2], "hostname"):
 			v = s.lookup("HOSTNAME")
 		case m[2] != "":
-			v.unknown = "a command in the container computes it"
+			v.unknown = "the value is computed by a command in the container"
 		case strings.HasPrefix(m[4], ":-") && v.value == "" && v.unknown == "":
 			return m[4][len(":-"):]
 		case m[4] == "##*-":
@@ -313,14 +314,15 @@ var (
 func (s *shell) sum(text string) setting {
 	text, unknown := s.expand(text)
 	if !sums().MatchString(text) {
-		return setting{unknown: cmp.Or(unknown, "a sum in its command computes it")}
+		return setting{unknown: cmp.Or(unknown, "the value is computed by arithmetic in the container's command")}
 	}
 	total := 0
 	for _, term := range terms().FindAllStringSubmatch(text, -1) {
 		v := s.lookup(term[2])
 		number, err := strconv.Atoi(cmp.Or(v.value, term[2]))
 		if err != nil {
-			return setting{unknown: cmp.Or(unknown, v.unknown, "a sum in its command computes it")}
+			return setting{unknown: cmp.Or(unknown, v.unknown, "the value is computed by arithmetic in "+
+				"the container's command")}
 		}
 		if term[1] == "-" {
 			number = -number

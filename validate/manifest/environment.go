@@ -53,11 +53,11 @@ func (p *project) envFile(f *node, s *service) {
 	name, _ := interpolate(cmp.Or(f.text("path"), f.value), p.lookup)
 	path, lines := p.beside(f.File, name)
 	if lines == nil && f.text("required") != "false" {
-		s.missing = "its env_file " + name + " cannot be read"
+		s.missing = "env_file " + name + " cannot be read"
 	}
 	assignments, err := readDotenv(strings.Join(lines, "\n"))
 	if err != nil {
-		s.missing = "its env_file " + name + " is broken: " + err.Error()
+		s.missing = "env_file " + name + " is invalid: " + err.Error()
 	}
 	lookup := func(name string) (string, bool) {
 		if value, ok := p.lookup(name); ok {
@@ -85,13 +85,13 @@ var needed = text.LazyRegexp(`_(PROCESS_ROLES|NODE_ID|QUORUM_VOTERS|BOOTSTRAP_SE
 func (p *project) resolve(v *setting, given bool, lookup func(string) (string, bool)) bool {
 	if given {
 		if v.value, v.unknown = interpolate(v.value, lookup); v.unknown != "" {
-			v.unknown = "$" + v.unknown + " is set neither in .env nor given a default"
+			v.unknown = "$" + v.unknown + " is not set in .env and has no default"
 		}
 		return true
 	}
 	value, ok := p.lookup(v.name)
 	if v.value = value; !ok && needed().MatchString(v.name) {
-		v.unknown = "it is passed on from the environment of docker compose"
+		v.unknown = "the value comes from the environment of docker compose"
 	}
 	return ok || v.unknown != ""
 }
@@ -145,7 +145,7 @@ func readDotenv(text string) (all []assignment, err error) {
 		m := dotenvEntry().FindStringSubmatch(rest)
 		switch {
 		case m == nil:
-			return nil, fmt.Errorf("line %d is no NAME=value", line)
+			return nil, fmt.Errorf("line %d: expected NAME=value", line)
 		case strings.IndexAny(m[4], `"'`) == 0:
 			return nil, fmt.Errorf("line %d: the value of %s has no closing quote", line, m[1])
 		case m[3] != "":

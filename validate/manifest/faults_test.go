@@ -127,7 +127,7 @@ func TestFilesTogether(t *testing.T) {
 	if n := results[0].Nodes; len(n) != 1 || !slices.Contains(n[0].lines(), "node.id=1") || n[0].Lines[1].File != "prod/settings.yaml" {
 		t.Errorf("%+v", results[0])
 	}
-	if why := results[3].notes(); !strings.Contains(why, "several files have") {
+	if why := results[3].notes(); !strings.Contains(why, "defined in more than one file") {
 		t.Errorf("%+v", results[3])
 	}
 	if len(results[4].Nodes) != 2 || !results[4].Scattered {
@@ -147,7 +147,7 @@ func TestInspect(t *testing.T) {
 		t.Errorf("%+v\n%s", n, n.Text)
 	}
 	unknown := readFile("-", `[{"Name": "/k", "Config": {"Image": "apache/kafka:4.1.0", "Cmd": ["/start.sh"], "Env": ["KAFKA_PROCESS_ROLES=broker"]}}]`)
-	if len(unknown.Nodes) > 0 || !strings.Contains(unknown.notes(), "its start script is unknown") {
+	if len(unknown.Nodes) > 0 || !strings.Contains(unknown.notes(), "uses an unknown start script") {
 		t.Errorf("%+v", unknown)
 	}
 }

@@ -205,7 +205,7 @@ func bitnamiProperties(env settings, at finding.Place) settings {
 	}
 	for name, key := range bitnamiCommands {
 		if v := env.get(name); v.value != "" {
-			props.set(setting{key, "", v.place, "a command in the container computes it"})
+			props.set(setting{key, "", v.place, "the value is computed by a command in the container"})
 		}
 	}
 	if len(props) == 0 {

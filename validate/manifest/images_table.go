@@ -57,33 +57,41 @@ var families = []*family{
 var foreign = []string{"confluentinc/confluent-local"}
 
 const (
-	inListeners = "Remove it, and say it in KAFKA_ADVERTISED_LISTENERS."
-	inSecrets   = "Set it to the name of the file below /etc/kafka/secrets."
-	loginFile   = "Set it to -Djava.security.auth.login.config=FILE, or to a blank when the logins are in …_SASL_JAAS_CONFIG variables."
+	inListeners = "Remove the variable, and set the address in KAFKA_ADVERTISED_LISTENERS instead."
+	inSecrets   = "Set the variable to the name of the file in /etc/kafka/secrets."
+	loginFile   = "Set KAFKA_OPTS to -Djava.security.auth.login.config=FILE, or to a single space if you " +
+		"use *_SASL_JAAS_CONFIG variables."
 )
 
 // scriptRequirements are what the start scripts of apache/kafka and cp-kafka have in common.
 //
 // Source: docker/resources/common-scripts/configure of apache/kafka, 3.7.0 to trunk.
 var scriptRequirements = []requirement{
-	{variable: "KAFKA_ADVERTISED_LISTENERS", forbidden: true, when: isController, fix: "Remove it: a controller has no clients."},
+	{variable: "KAFKA_ADVERTISED_LISTENERS", forbidden: true, when: isController,
+		fix: "Remove KAFKA_ADVERTISED_LISTENERS from the controller."},
 	{variable: "KAFKA_SSL_KEYSTORE_FILENAME", when: advertisesSSL, fix: inSecrets},
 	{variable: "KAFKA_SSL_KEY_CREDENTIALS", when: advertisesSSL, fix: inSecrets},
 	{variable: "KAFKA_SSL_KEYSTORE_CREDENTIALS", when: advertisesSSL, fix: inSecrets},
 	{variable: "KAFKA_SSL_TRUSTSTORE_FILENAME", when: wantsClients, fix: inSecrets},
 	{variable: "KAFKA_SSL_TRUSTSTORE_CREDENTIALS", when: wantsClients, fix: inSecrets},
 	{variable: "KAFKA_OPTS", when: advertisesSASL, fix: loginFile},
-	{variable: "KAFKA_CONTROLLER_QUORUM_VOTERS", releases: release.Since(release.V3_9).Contains, when: isDynamic, fix: "Name the controllers in it: the image formats disks for static voters only."},
+	{variable: "KAFKA_CONTROLLER_QUORUM_VOTERS", releases: release.Since(release.V3_9).Contains, when: isDynamic,
+		fix: "List the controllers in KAFKA_CONTROLLER_QUORUM_VOTERS. The image formats storage only for " +
+			"a static quorum."},
 }
 
 // confluentRequirements are what those of cp-kafka and cp-server ask for besides.
 //
 // Source: kafka/include/etc/confluent/docker/configure of confluentinc/kafka-images, tags v7.3.0 to v8.2.0.
 var confluentRequirements = []requirement{
-	{variable: "KAFKA_ZOOKEEPER_CONNECT", releases: release.Until(release.V3_3).Contains, fix: "Use 7.4 or later: the start script of this image knows ZooKeeper only."},
-	{variable: "KAFKA_PROCESS_ROLES", releases: release.Since(release.V4_0).Contains, fix: "Set it to broker,controller for a node that is both."},
-	{variable: "CLUSTER_ID", releases: release.Since(release.V3_4).Contains, when: isKRaft, fix: "Make an ID with kraftctl random-uuid, and give all nodes the same."},
-	{variable: "KAFKA_ADVERTISED_LISTENERS", when: serves, fix: "Set it to what clients and other brokers connect to."},
+	{variable: "KAFKA_ZOOKEEPER_CONNECT", releases: release.Until(release.V3_3).Contains,
+		fix: "Use image version 7.4 or later. The start script of this version supports only ZooKeeper."},
+	{variable: "KAFKA_PROCESS_ROLES", releases: release.Since(release.V4_0).Contains,
+		fix: "Set KAFKA_PROCESS_ROLES, for example to broker,controller for a combined node."},
+	{variable: "CLUSTER_ID", releases: release.Since(release.V3_4).Contains, when: isKRaft,
+		fix: "Generate an ID with kraftctl random-uuid, and set CLUSTER_ID to that ID on all nodes."},
+	{variable: "KAFKA_ADVERTISED_LISTENERS", when: serves,
+		fix: "Set KAFKA_ADVERTISED_LISTENERS to the addresses that clients and other brokers connect to."},
 	{variable: "KAFKA_ADVERTISED_PORT", forbidden: true, fix: inListeners},
 	{variable: "KAFKA_ADVERTISED_HOST", forbidden: true, fix: inListeners},
 	{variable: "KAFKA_HOST", forbidden: true, fix: inListeners},

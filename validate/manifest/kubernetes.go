@@ -76,9 +76,9 @@ func (res resource) nearest(fits func(resource) bool) []resource {
 func (res resource) one(kind, name string) (found resource, why string) {
 	switch all := res.named(kind, name); {
 	case name == "" || len(all) == 0:
-		return resource{}, "which is not in the files"
+		return resource{}, "which is not defined in the given files"
 	case len(all) > 1 && all[0].File != all[1].File:
-		return resource{}, "which several files have"
+		return resource{}, "which is defined in more than one file"
 	default:
 		return all[0], ""
 	}
@@ -141,7 +141,7 @@ type pod struct {
 func (res resource) workload(kind string, spec *node) {
 	name, replicas := res.name(), res.number(1, "spec", "replicas")
 	if replicas > maxReplica {
-		res.result.note("only the first %d of %d replicas of %s/%s are checked", maxReplica, replicas, kind, name)
+		res.result.note("only the first %d of %d replicas of %s/%s were checked", maxReplica, replicas, kind, name)
 		replicas = maxReplica
 	}
 	start := res.number(0, "spec", "ordinals", "start")
@@ -206,12 +206,12 @@ func (p pod) links(c *container) {
 func (p pod) envFrom(from *node, c *container) {
 	name := from.text("configMapRef", "name")
 	if name == "" {
-		c.missing = "it has variables of Secret " + from.text("secretRef", "name")
+		c.missing = "the container loads variables from Secret " + from.text("secretRef", "name")
 		return
 	}
 	configMap, why := p.one("ConfigMap", name)
 	if why != "" {
-		c.missing = "it has variables of ConfigMap " + name + ", " + why
+		c.missing = "the container loads variables from ConfigMap " + name + ", " + why
 		return
 	}
 	for _, f := range configMap.pairs("data") {
@@ -246,12 +246,12 @@ func (p pod) valueFrom(from *node) (value, unknown string) {
 		if found := configMap.get("data", key); found != nil {
 			return found.value, ""
 		}
-		return "", fmt.Sprintf("it is key %s of ConfigMap %s", key, name)
+		return "", fmt.Sprintf("the value comes from key %s of ConfigMap %s", key, name)
 	}
 	if name := from.text("secretKeyRef", "name"); name != "" {
-		return "", "it is in Secret " + name
+		return "", "the value comes from Secret " + name
 	}
-	return "", "it is known in the running container only"
+	return "", "the value is known only in the running container"
 }
 
 // fieldRef returns a field of the pod that a variable may hold. With one that is not known comes the end of a name that may stand in
@@ -266,7 +266,7 @@ func (p pod) fieldRef(field string) (value, unknown string) {
 	case field == podIndex && p.ordinal >= 0:
 		return strconv.Itoa(p.ordinal), ""
 	}
-	return "-" + p.name, "it is " + field + " of the running pod"
+	return "-" + p.name, "the value comes from " + field + " of the running pod"
 }
 
 // reference is $$, which stands for one dollar, or $(NAME).

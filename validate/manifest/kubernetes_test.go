@@ -35,11 +35,11 @@ func TestWorkloads(t *testing.T) {
 `),
 		},
 		{
-			name: "no namespace", want: []string{"node.id=${unknown}"}, note: "it is metadata.namespace of the running pod",
+			name: "no namespace", want: []string{"node.id=${unknown}"}, note: "the value comes from metadata.namespace of the running pod",
 			text: podOf("          env: [{name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]\n"),
 		},
 		{
-			name: "resources", want: []string{"node.id=${unknown}"}, note: "known in the running container only",
+			name: "resources", want: []string{"node.id=${unknown}"}, note: "known only in the running container",
 			text: podOf("          env: [{name: KAFKA_NODE_ID, valueFrom: {resourceFieldRef: {resource: limits.cpu}}}]\n"),
 		},
 		{
@@ -56,11 +56,11 @@ data: {id: "7"}
 `),
 		},
 		{
-			name: "a key of no ConfigMap", want: []string{"node.id=${unknown}"}, note: "it is key id of ConfigMap c",
+			name: "a key of no ConfigMap", want: []string{"node.id=${unknown}"}, note: "the value comes from key id of ConfigMap c",
 			text: podOf("          env: [{name: KAFKA_NODE_ID, valueFrom: {configMapKeyRef: {name: c, key: id}}}]\n"),
 		},
 		{
-			name: "another file", note: "has variables of ConfigMap c, which is not in the files",
+			name: "another file", note: "loads variables from ConfigMap c, which is not defined in the given files",
 			text: podOf("          env: [{name: KAFKA_NODE_ID, value: '1'}]\n          envFrom: [{configMapRef: {name: c}}]\n"),
 		},
 		{
@@ -72,7 +72,7 @@ data: {id: "7"}
 `),
 		},
 		{
-			name: "a script that does more", note: "its command changes the configuration",
+			name: "a script that does more", note: "the container's command modifies the configuration",
 			text: podOf(`          command: [sh, -c]
           args: ["if true; then export KAFKA_NODE_ID=1; fi; exec /etc/kafka/docker/run"]
           env: [{name: KAFKA_PROCESS_ROLES, value: broker}]
@@ -121,7 +121,7 @@ data: {id: "7"}
 `),
 		},
 		{
-			name: "a name nobody knows", want: []string{"node.id=${unknown}"}, note: "it is metadata.name of the running pod",
+			name: "a name nobody knows", want: []string{"node.id=${unknown}"}, note: "the value comes from metadata.name of the running pod",
 			text: strings.Replace(podOf("          env: [{name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]\n"), "StatefulSet", "Deployment", 1),
 		},
 	} {
@@ -176,9 +176,9 @@ func TestConfigMapText(t *testing.T) {
 	for text, why := range map[string]string{
 		"process.roles=broker\nnode.id=1\n":                  "",
 		"process.roles: broker\nbroker.id 1\n# ${x}\n":       "",
-		"process.roles=broker\n":                             "it has no node.id",
-		"process.roles=broker\nnode.id=@@ID@@\n":             "it is a template with @@",
-		"process.roles=broker\nnode.id=1\nlog.dirs=$(D)/x\n": "it is a template with $(",
+		"process.roles=broker\n":                             "the file has no node.id",
+		"process.roles=broker\nnode.id=@@ID@@\n":             "the file is a template that contains @@",
+		"process.roles=broker\nnode.id=1\nlog.dirs=$(D)/x\n": "the file is a template that contains $(",
 	} {
 		if have := (&Node{Text: []byte(text)}).incomplete(); !strings.HasPrefix(have, why) || why == "" && have != "" {
 			t.Errorf("%q: %q, want %q", text, have, why)
@@ -196,7 +196,7 @@ func TestStrimziLeftOut(t *testing.T) {
 	}
 	kafka := "apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: my}\nspec: {kafka: {listeners: [{name: x, port: p}, {name: s, port: 9094, authentication: {type: oauth}}]}}\n"
 	for text, note := range map[string]string{
-		kafka + pool("other", "controller"): "none of the files has its node pools",
+		kafka + pool("other", "controller"): "its KafkaNodePool resources are not in the given files",
 		kafka + pool("my", "broker"):        "has the controller role",
 	} {
 		result := read(t, text)

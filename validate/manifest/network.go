@@ -123,9 +123,9 @@ func (s *service) nowhere(services []service, voter config.Voter) string {
 		}
 	}
 	if named {
-		return "the service has no network in common with " + s.title()
+		return "this service does not share a network with " + s.title()
 	}
-	return "no service has this name"
+	return "no Compose service has this name"
 }
 
 // need is a service that another one waits for.

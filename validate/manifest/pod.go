@@ -72,7 +72,7 @@ func (p pod) route(host string) Route {
 		return Route{}
 	}
 	if below != labels[1] {
-		return Route{Nowhere: fmt.Sprintf("the pods of StatefulSet %s have their names below %s", set.name(), below)}
+		return Route{Nowhere: fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", set.name(), below)}
 	}
 	if replicas := set.number(maxReplica, "spec", "replicas"); ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
 		return Route{Nowhere: fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica"))}
@@ -123,7 +123,7 @@ func (c *container) mounted() bool {
 		}
 	}
 	if why := c.incomplete(); why != "" {
-		p.result.leaveOut(c.Name, "the server.properties of ConfigMap %s is mounted, and %s", from.name(), why)
+		p.result.leaveOut(c.Name, "server.properties is mounted from ConfigMap %s, and %s", from.name(), why)
 		return true
 	}
 	c.check(nil) // it has process.roles
@@ -188,11 +188,11 @@ func (n *node) isServerProperties() bool {
 func (n *Node) incomplete() string {
 	props, _ := java.ParseProperties(n.Text)
 	if !slices.ContainsFunc(props.Entries(), func(e java.Entry) bool { return e.Key == "node.id" || e.Key == "broker.id" }) {
-		return "it has no node.id, so a script completes it"
+		return "the file has no node.id, so a script probably completes it"
 	}
 	for _, e := range props.Deciding() {
 		if hole := Hole(e.Value); hole != "" {
-			return "it is a template with " + hole + " in it"
+			return "the file is a template that contains " + hole
 		}
 	}
 	return ""

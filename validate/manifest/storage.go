@@ -48,8 +48,10 @@ func (c *container) deploy() {
 	if asked := askedPort().FindStringSubmatch(strings.Join(c.probe, " ")); asked != nil {
 		if port, _ := strconv.Atoi(asked[1]); !slices.ContainsFunc(node.Listeners, func(e config.Endpoint) bool { return e.Port == port }) {
 			c.fault(NeverReady, "listeners", c.place,
-				fmt.Sprintf("%s never gets healthy: its health check asks port %d, where it does not listen", c.Name, port),
-				"Ask a port in its listeners; of a controller without the broker role, only whether it is open: nc -z localhost 9093.")
+				fmt.Sprintf("%s will never become healthy because its healthcheck uses port %d, which has no listener",
+					c.Name, port),
+				"Use a port from listeners in the healthcheck. For a dedicated controller, check only "+
+					"that the port is open: nc -z localhost 9093.")
 		}
 	}
 	c.Routes, c.Network.Nowhere = map[string]Route{}, map[string]string{}
@@ -73,13 +75,15 @@ func (c *container) deploy() {
 	if kept || len(node.LogDirs) == 0 || i < 0 {
 		return
 	}
-	const lost = "the data is lost with the container: "
+
 	if m, inner := c.mounts[i], c.hidden(c.mounts[i].target, node.LogDirs[0]); inner != "" {
-		c.fault(DataNotOnVolume, "log.dirs", m.place, lost+"the image declares a volume at "+inner+", which hides the one mounted at "+m.target,
-			"Mount the volume at "+inner+".")
+		c.fault(DataNotOnVolume, "log.dirs", m.place,
+			"the image's anonymous volume at "+inner+" hides the volume at "+m.target,
+			"Mount the volume at "+inner+" so that it holds log.dirs.")
 	} else {
-		c.fault(DataNotOnVolume, "log.dirs", m.place, lost+"Kafka writes to "+node.LogDirs[0]+", and the volume is mounted at "+m.target,
-			"Set log.dirs to a directory below "+m.target+".")
+		c.fault(DataNotOnVolume, "log.dirs", m.place,
+			"Kafka writes to "+node.LogDirs[0]+", but the volume is mounted at "+m.target,
+			"Set log.dirs to a directory under "+m.target+".")
 	}
 }
 
@@ -100,17 +104,18 @@ func (t *tree) owned(c *container) {
 			continue
 		}
 		owner, known := t.around.Owner(path.Join(path.Dir(m.place.File), m.source))
-		whose := fmt.Sprintf("belongs to user %d", owner)
+		whose := fmt.Sprintf("is owned by user %d", owner)
 		if owner < 0 {
-			whose = "is not there yet, so Docker makes it for root"
+			whose = "will be created by Docker as root"
 		}
 		if user := c.family.user; known && owner != user {
 			fix := fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.", text.ShellQuote(m.source), user)
 			if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
 				// The mount is the project directory or a parent, whose owner must not change.
-				fix = fmt.Sprintf("Mount a dedicated directory that belongs to user %d, or use a named volume.", user)
+				fix = fmt.Sprintf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
 			}
-			c.fault(BindMountOwner, "log.dirs", m.place, fmt.Sprintf("%s %s, and the image runs as user %d", m.source, whose, user), fix)
+			c.fault(BindMountOwner, "log.dirs", m.place,
+				fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, whose, user), fix)
 		}
 	}
 }
@@ -123,7 +128,8 @@ func (p *pod) owned(c *container) {
 	i := slices.IndexFunc(c.mounts, func(m mount) bool { return m.disk && c.holds(m) })
 	if i >= 0 && !given(p.spec) && !given(c.spec) && len(p.spec.list("initContainers")) == 0 {
 		c.fault(BindMountOwner, "log.dirs", c.mounts[i].place,
-			fmt.Sprintf("a new disk belongs to root with most storage classes, and the image runs as user %d", c.family.user),
+			fmt.Sprintf("a new volume for log.dirs is usually owned by root, but the image runs as user %d",
+				c.family.user),
 			fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec.", c.family.user))
 	}
 }
@@ -138,7 +144,7 @@ func (p *pod) replaced(c *container) {
 	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
 		if v := c.Storage[dir]; strings.HasPrefix(v.Source, "claim ") {
 			c.fault(NeverReady, "strategy", p.at("spec"),
-				"the next change or upgrade never comes through: the new pod needs "+v.Source+", which the old one keeps until the new one is ready",
+				"rolling updates will hang because the old pod holds "+v.Source+" until the new pod is ready",
 				"Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.")
 			return
 		}

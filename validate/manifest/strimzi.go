@@ -43,7 +43,7 @@ func (res resource) strimzi() {
 	}
 	switch {
 	case len(pools) == 0:
-		res.result.leaveOut("Kafka/"+name, "none of the files has its node pools")
+		res.result.leaveOut("Kafka/"+name, "its KafkaNodePool resources are not in the given files")
 	case !slices.ContainsFunc(pools, func(pool resource) bool { return slices.Contains(pool.texts("spec", "roles"), "controller") }):
 		res.result.leaveOut("Kafka/"+name, "none of its node pools has the controller role")
 	default:

@@ -27,8 +27,8 @@ const (
 )
 
 var (
-	errTooLarge = errors.New("the file unfolds to more than a cluster could need; its aliases repeat one another")
-	errTooDeep  = errors.New("aliases or merges are nested too deeply, or in a circle")
+	errTooLarge = errors.New("the file is too large after expanding its YAML aliases")
+	errTooDeep  = errors.New("YAML aliases or merge keys are circular or nested too deeply")
 )
 
 // node is a part of a YAML file: a scalar, a list or a mapping. Nil is one that is not there, and has nothing in it.
@@ -180,7 +180,7 @@ func (d *document) mapping(n *node, from *yaml.Node, children []*node) {
 		case first != nil:
 			d.repeated = append(d.repeated, finding.Finding{
 				Rule: YAMLKeyRepeated, Key: key.value, Place: key.Place,
-				Message: fmt.Sprintf("%s is there twice, first in line %d: the whole file is refused", key.value, first.Line),
+				Message: fmt.Sprintf("duplicate YAML key %s (first defined on line %d)", key.value, first.Line),
 			})
 		default:
 			seen[key.value] = key

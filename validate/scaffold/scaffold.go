@@ -130,7 +130,7 @@ func Plan(r Request) ([]File, error) {
 	}
 	for _, f := range validate.Check(sources, options).Findings {
 		if f.Severity > allowed {
-			return nil, errors.New(f.Message)
+			return nil, errors.New(f.MessageWithEvidence())
 		}
 	}
 	return files, nil
@@ -147,21 +147,23 @@ func (r *Request) combined() int {
 func (r *Request) check() error {
 	switch {
 	case r.Controllers < 1:
-		return errors.New("a cluster has at least 1 controller")
+		return errors.New("--controllers must be at least 1")
 	case r.Brokers < max(1, r.combined()):
-		return fmt.Errorf("%d brokers: at least %d, combined nodes included", r.Brokers, max(1, r.combined()))
+		return fmt.Errorf("invalid value %d for --brokers: must be at least %d, including combined "+
+			"nodes", r.Brokers, max(1, r.combined()))
 	case r.Brokers > 10_000:
-		return fmt.Errorf("%d brokers: at most 10000", r.Brokers)
+		return fmt.Errorf("invalid value %d for --brokers: must be at most 10000", r.Brokers)
 	case r.Dynamic && r.Release < release.V3_9:
-		return fmt.Errorf("a dynamic quorum needs Kafka 3.9 or newer, not %s", r.Release)
+		return fmt.Errorf("a dynamic quorum requires Kafka 3.9 or later, but the version is %s", r.Release)
 	case !slices.Contains([]string{NoSASL, Scram256, Scram512}, r.SASL):
-		return fmt.Errorf("SASL %q: %s, %s or %s", r.SASL, NoSASL, Scram256, Scram512)
+		return fmt.Errorf("invalid value %q for --sasl: must be %s, %s or %s", r.SASL, NoSASL, Scram256, Scram512)
 	case r.SASL != NoSASL && r.Release < release.V3_5:
-		return fmt.Errorf("SCRAM users can be kept from Kafka 3.5 on in KRaft mode, not in %s", r.Release)
+		return fmt.Errorf("SCRAM in KRaft mode requires Kafka 3.5 or later, but the version is %s", r.Release)
 	}
 	for _, dir := range []string{r.LogDir, r.MetadataDir, r.TLSDir} {
 		if !strings.HasPrefix(dir, "/") || strings.ContainsAny(dir, ", \t\r\n\\#") {
-			return fmt.Errorf("directory %q: an absolute path without blanks, commas and backslashes", dir)
+			return fmt.Errorf("invalid directory %q: must be an absolute path with no spaces, commas or "+
+				"backslashes", dir)
 		}
 	}
 	return nil
@@ -193,10 +195,11 @@ func (r *Request) nodes() ([]Node, error) {
 		}
 		n.Host = n.Fill(r.HostPattern)
 		if !hostName().MatchString(n.Host) || strings.Trim(n.Host, "0123456789.") == "" {
-			return nil, fmt.Errorf("host pattern %q makes %q, which is no host name; addresses change, so give the nodes names", r.HostPattern, n.Host)
+			return nil, fmt.Errorf("--host-pattern %q produces %q, which is not a host name; use a valid DNS name", r.HostPattern, n.Host)
 		}
 		if other, taken := hosts[strings.ToLower(n.Host)]; taken {
-			return nil, fmt.Errorf("host pattern %q gives %s and %s the same name %s; put {n} and {role}, or {id}, into it", r.HostPattern, other, n.Name, n.Host)
+			return nil, fmt.Errorf("--host-pattern %q gives %s and %s the same host name %s; include "+
+				"{id}, or both {role} and {n}", r.HostPattern, other, n.Name, n.Host)
 		}
 		hosts[strings.ToLower(n.Host)] = n.Name
 		if n.Broker && len(r.Racks) > 0 {

@@ -139,20 +139,20 @@ func TestRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, change := range map[string]func(*scaffold.Request){
-		"2 voters tolerate":       func(r *scaffold.Request) { r.Controllers = 2 },
-		"0 brokers":               func(r *scaffold.Request) { r.Brokers = 0 },
-		"10001 brokers":           func(r *scaffold.Request) { r.Brokers = 10_001 },
-		"2 brokers":               func(r *scaffold.Request) { r.Brokers, r.Combined = 2, true },
-		"a dynamic quorum needs":  func(r *scaffold.Request) { r.Dynamic, r.Release = true, release.V3_8 },
-		`SASL "plain"`:            func(r *scaffold.Request) { r.SASL = "plain" },
-		"SCRAM users can be kept": func(r *scaffold.Request) { r.SASL, r.Release = scaffold.Scram256, release.V3_4 },
-		"1 rack for 3 replicas":   func(r *scaffold.Request) { r.Racks = []string{"a"} },
-		"which is no host name":   func(r *scaffold.Request) { r.HostPattern = "{role}_{n}" },
-		`makes "10.0.0.1"`:        func(r *scaffold.Request) { r.HostPattern = "10.0.0.{id}" },
-		"the same name kafka":     func(r *scaffold.Request) { r.HostPattern = "kafka" },
-		`directory "data"`:        func(r *scaffold.Request) { r.LogDir = "data" },
-		"lost at the next reboot": func(r *scaffold.Request) { r.LogDir = "/tmp/x" },
-		"is inside /d/data":       func(r *scaffold.Request) { r.MetadataDir, r.Combined = "/d/data/meta", true },
+		"a quorum of 2 voters tolerates":              func(r *scaffold.Request) { r.Controllers = 2 },
+		"value 0 for --brokers":                       func(r *scaffold.Request) { r.Brokers = 0 },
+		"value 10001 for --brokers":                   func(r *scaffold.Request) { r.Brokers = 10_001 },
+		"value 2 for --brokers":                       func(r *scaffold.Request) { r.Brokers, r.Combined = 2, true },
+		"a dynamic quorum requires":                   func(r *scaffold.Request) { r.Dynamic, r.Release = true, release.V3_8 },
+		`"plain" for --sasl`:                          func(r *scaffold.Request) { r.SASL = "plain" },
+		"SCRAM in KRaft mode requires":                func(r *scaffold.Request) { r.SASL, r.Release = scaffold.Scram256, release.V3_4 },
+		"1 rack, but default.replication.factor is 3": func(r *scaffold.Request) { r.Racks = []string{"a"} },
+		"which is not a host name":                    func(r *scaffold.Request) { r.HostPattern = "{role}_{n}" },
+		`produces "10.0.0.1"`:                         func(r *scaffold.Request) { r.HostPattern = "10.0.0.{id}" },
+		"the same host name kafka":                    func(r *scaffold.Request) { r.HostPattern = "kafka" },
+		`directory "data"`:                            func(r *scaffold.Request) { r.LogDir = "data" },
+		"temporary directory /tmp/x":                  func(r *scaffold.Request) { r.LogDir = "/tmp/x" },
+		"is inside log directory /d/data":             func(r *scaffold.Request) { r.MetadataDir, r.Combined = "/d/data/meta", true },
 	} {
 		r := valid
 		change(&r)

@@ -87,7 +87,7 @@ func TestManyFiles(t *testing.T) {
 		report.Findings = append(report.Findings, one)
 	}
 	got := written(t, "text", report, output.Options{})
-	want := "n1:2: warning: no such key [unknown-key]\n  in 4 other places, too: n2:2, n3:2, n4:2 …\n\nwrong:2: error: no such voter [unknown-key]\n\n"
+	want := "n1:2: warning: no such key [unknown-key]\n  also found in 4 other places, including n2:2, n3:2, n4:2\n\nwrong:2: error: no such voter [unknown-key]\n\n"
 	if !strings.HasPrefix(got, want) {
 		t.Errorf("%s", got)
 	}

@@ -61,10 +61,10 @@ func (r RuleInfo) Holds() string {
 		text += "+"
 	case r.Since:
 	default:
-		text += " … " + r.Until.String()
+		text += " to " + r.Until.String()
 	}
 	if r.Profile == validate.Production {
-		text += ", profile production"
+		text += ", with --profile production"
 	}
 	return text
 }
@@ -81,11 +81,12 @@ func (e *Explanation) Text(out io.Writer, colored bool) error {
 			b.WriteByte('\n')
 		}
 		fmt.Fprintf(&b, "%s\n", p.place(m.Text))
-		labelled(&b, p, "seen", m.When)
+		labelled(&b, p, "when", m.When)
 		labelled(&b, p, "cause", m.Cause)
 		labelled(&b, p, "fix", m.Fix)
 		if len(m.Rules) > 0 {
-			labelled(&b, p, "rules", strings.Join(m.Rules, ", ")+" (kraftctl validate finds it first)")
+			labelled(&b, p, "rules", strings.Join(m.Rules,
+				", ")+" (kraftctl validate detects the cause before the node starts)")
 		}
 	}
 	_, err := io.WriteString(out, b.String())
@@ -95,19 +96,19 @@ func (e *Explanation) Text(out io.Writer, colored bool) error {
 func (r RuleInfo) text(b *strings.Builder, p palette) {
 	fmt.Fprintf(b, "%s  %s", p.rule(r.Slug), p.severity[r.Severity](r.Severity.String()))
 	if r.Range != nil {
-		fmt.Fprintf(b, ", looks at a %s, %s", r.Scope, r.Holds())
+		fmt.Fprintf(b, ", checked per %s, %s", r.Scope, r.Holds())
 	}
 	b.WriteString("\n\n")
 	labelled(b, p, "what", r.What)
 	labelled(b, p, "why", r.Why)
 	labelled(b, p, "fix", r.Fix)
-	for _, example := range []struct{ title, text string }{{"wrong:", r.Bad}, {"right:", r.Good}} {
+	for _, example := range []struct{ title, text string }{{"Incorrect:", r.Bad}, {"Correct:", r.Good}} {
 		if example.text != "" {
 			fmt.Fprintf(b, "\n%s\n%s", p.dim(example.title), indented(example.text))
 		}
 	}
 	if len(r.Messages) > 0 {
-		fmt.Fprintf(b, "\n%s\n", p.dim("Kafka would say:"))
+		fmt.Fprintf(b, "\n%s\n", p.dim("Related Kafka error messages:"))
 		for _, m := range r.Messages {
 			fmt.Fprintf(b, "    %s\n", m)
 		}
@@ -139,7 +140,8 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	t := textReport{palette: newPalette(o.Color)}
 	for _, f := range report.Files {
 		if f.Error != "" {
-			fmt.Fprintf(&t.b, "%s %s it cannot be read: %s\n\n", t.place(plain(f.Path)+":"), t.severity[finding.Error]("error:"), plain(f.Error))
+			fmt.Fprintf(&t.b, "%s %s cannot read the file: %s\n\n", t.place(plain(f.Path)+":"),
+				t.severity[finding.Error]("error:"), plain(f.Error))
 		}
 	}
 	t.findings(report.Findings)
@@ -192,7 +194,8 @@ func (t *textReport) findings(list []finding.Finding) {
 		case len(also) <= few:
 			t.finding(f)
 		case also[0] == position(f.Place):
-			t.finding(f, fmt.Sprintf("in %d other places, too: %s …", len(also)-1, strings.Join(also[1:1+few], ", ")))
+			t.finding(f, fmt.Sprintf("also found in %d other places, including %s", len(also)-1,
+				strings.Join(also[1:1+few], ", ")))
 		}
 	}
 }
@@ -241,7 +244,7 @@ func (t *textReport) excerpt(p finding.Place, key string) {
 		return
 	}
 	start := min(max(p.Column-1, 0), len(line)-1)
-	length := pointedAt(string(line[:start]), string(line[start:]), key)
+	length := cmp.Or(p.Length, pointedAt(string(line[:start]), string(line[start:]), key))
 	prefix := ""
 	if start > widest/2 && len(line) > widest {
 		cut := start - widest/3
@@ -277,7 +280,7 @@ func pointedAt(before, rest, key string) int {
 
 func (t *textReport) upgrade(u *validate.Upgrade) {
 	if len(u.Findings)+len(u.Defaults) == 0 {
-		fmt.Fprintf(&t.b, "After an upgrade to Kafka %s nothing would newly break or be ignored.\n\n", u.To)
+		fmt.Fprintf(&t.b, "An upgrade to Kafka %s would not cause any new findings.\n\n", u.To)
 		return
 	}
 	fmt.Fprintf(&t.b, "After an upgrade to Kafka %s:\n\n", u.To)
@@ -285,7 +288,8 @@ func (t *textReport) upgrade(u *validate.Upgrade) {
 		t.finding(f)
 	}
 	for _, d := range u.Defaults {
-		fmt.Fprintf(&t.b, "  default of %s: %s → %s\n", d.Key, cmp.Or(plain(d.From), "(none)"), cmp.Or(plain(d.To), "(none)"))
+		fmt.Fprintf(&t.b, "  the default of %s changes from %s to %s\n", d.Key, cmp.Or(plain(d.From), "(none)"),
+			cmp.Or(plain(d.To), "(none)"))
 	}
 	if len(u.Defaults) > 0 {
 		t.b.WriteByte('\n')
@@ -316,7 +320,7 @@ func (t *textReport) nodes(report *validate.Report) {
 		return fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%s", id, cmp.Or(strings.Join(f.Roles, ","), "?"), n[finding.Error], n[finding.Warning], n[finding.Info], plain(f.Path))
 	})
 	if n := found - len(files); n > 0 {
-		fmt.Fprintf(&t.b, "%s with only warnings or suggestions\n", text.Count(n, "file"))
+		fmt.Fprintf(&t.b, "Not shown: %s with only warnings or suggestions\n", text.Count(n, "file"))
 	}
 	if found > 0 {
 		t.b.WriteByte('\n')
@@ -329,7 +333,8 @@ func (t *textReport) clusters(clusters []validate.ClusterSummary) {
 	if len(clusters) < 2 {
 		return
 	}
-	title := fmt.Sprintf("%d clusters, each checked on its own (--cluster takes all files for one):\n", len(clusters))
+	title := fmt.Sprintf("Checked %d clusters separately (pass --cluster to treat all files as one cluster):\n",
+		len(clusters))
 	text.Table(&t.b, title, "", clusters[:min(len(clusters), most)], func(c validate.ClusterSummary) string {
 		return fmt.Sprintf("  %s\t%s\t%s", plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
 	})
@@ -342,46 +347,63 @@ func (t *textReport) clusters(clusters []validate.ClusterSummary) {
 func (t *textReport) sum(report *validate.Report) {
 	switch {
 	case len(report.Files) == 0 && len(report.NotChecked) > 0:
-		t.b.WriteString("Nothing was checked, for the reasons above.\n")
+		t.b.WriteString("Nothing was checked. See the notes above.\n")
 		return
 	case len(report.Files) == 0:
-		t.b.WriteString("No configuration of a Kafka node was found.\n")
+		t.b.WriteString("No Kafka node configuration was found.\n")
 		return
 	}
-	accepted, refused, unread := 0, 0, 0
+	refused, unread := 0, 0
 	noun, kafka := "file", "Kafka "+report.Release.String()
 	for _, f := range report.Files {
 		if strings.Contains(f.Path, "#") { // a file of containers may have several
 			noun = "node"
 		}
 		if f.Kafka != nil && f.KafkaVersion != report.Release.String() {
-			kafka = "Kafka" // each its own
+			kafka = "each node's Kafka version"
 		}
 		switch {
 		case f.Kafka == nil:
 			unread++
-		case f.Kafka.Accepted:
-			accepted++
-		default:
+		case !f.Kafka.Accepted:
 			refused++
 		}
 	}
-	fmt.Fprintf(&t.b, "%s: %s accepts %d and refuses %d", text.Count(len(report.Files), noun), kafka, accepted, refused)
+	if report.ReleaseFrom != "" {
+		kafka += ", detected from " + plain(report.ReleaseFrom)
+	}
+
+	checked := text.Count(len(report.Files)-unread, noun)
+	fmt.Fprintf(&t.b, "Found %s in %s (checked against %s).\n", countFindings(report), checked, kafka)
+	if refused > 0 {
+		fmt.Fprintf(&t.b, "Kafka refuses %s as invalid.\n", text.Count(refused, "configuration"))
+	}
 	if unread > 0 {
-		fmt.Fprintf(&t.b, "; %d could not be read", unread)
+		fmt.Fprintf(&t.b, "%s could not be read.\n", text.Count(unread, "file"))
 	}
 	if n := len(report.NotChecked); n > 0 {
-		fmt.Fprintf(&t.b, "; %d not checked", n)
-	}
-	errors, warnings, infos := report.Count()
-	if errors+warnings+infos > 0 {
-		fmt.Fprintf(&t.b, "; %s, %s, %s", text.Count(errors, "error"), text.Count(warnings, "warning"), text.Count(infos, "suggestion"))
+		fmt.Fprintf(&t.b, "%s not checked; see the notes above.\n", text.Count(n, "item"))
 	}
 	if n := len(report.Suppressed); n > 0 {
-		fmt.Fprintf(&t.b, "; %d ignored", n)
+		fmt.Fprintf(&t.b, "%s ignored.\n", text.Count(n, "finding"))
 	}
-	if report.ReleaseFrom != "" {
-		fmt.Fprintf(&t.b, " (release from %s)", plain(report.ReleaseFrom))
+}
+
+// countFindings returns a phrase such as "2 errors and 1 warning".
+func countFindings(report *validate.Report) string {
+	var counts []string
+	add := func(n int, noun string) {
+		if n > 0 {
+			counts = append(counts, text.Count(n, noun))
+		}
 	}
-	t.b.WriteByte('\n')
+
+	errors, warnings, infos := report.Count()
+	add(errors, "error")
+	add(warnings, "warning")
+	add(infos, "suggestion")
+	if len(counts) == 0 {
+		return "no problems"
+	}
+	return text.And(counts)
 }

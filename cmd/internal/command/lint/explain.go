@@ -20,14 +20,18 @@ const maxPasted = 1 << 20
 // NewExplain builds the command explain.
 func NewExplain(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "explain RULE | TEXT… | -",
+		Use:   "explain RULE | TEXT... | -",
 		Short: "Explain a rule or a Kafka error message",
-		Long: `Explain a rule, which findings name in [brackets], or Kafka's error messages.
+		Long: `Explain a kraftctl rule or a Kafka error message. Use this command to look up the rule name that a
+finding shows in [brackets], or to find the cause of an error in a Kafka log.
 
-Give the name of a rule, or paste text from a log: whole lines, a stack trace or part of a message. For each message that kraftctl knows,
-it shows the cause, the fix, and the rules that find the cause before the node starts. - reads standard input.
+Pass a rule name, or paste log lines, a stack trace or part of a message. Pass - to read standard
+input. For each recognized message, kraftctl prints the cause, the fix, and the rules that detect
+the problem before the node starts.
 
-Exit codes: 0 explained; 1 nothing matches.`,
+Exit codes:
+  0  the rule or message was explained
+  1  no rule or known message matches`,
 		Example: `  kraftctl explain voters-differ
   kraftctl explain "No security protocol defined for listener CONTROLLER"
   kraftctl explain "java.lang.RuntimeException: Stored node id 1 doesn't match previous node id 2 in /d/meta.properties"
@@ -41,7 +45,7 @@ Exit codes: 0 explained; 1 nothing matches.`,
 			if text == "-" {
 				pasted, err := io.ReadAll(io.LimitReader(app.In, maxPasted))
 				if err != nil {
-					return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("standard input: %w", err)}
+					return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
 				}
 				text = string(pasted)
 			}
@@ -55,7 +59,7 @@ Exit codes: 0 explained; 1 nothing matches.`,
 func explainText(app *cli.App, text string) error {
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return cli.UsageError(errors.New("there is no text to explain"), "name a rule, or paste a message")
+		return cli.UsageError(errors.New("no text to explain"), "pass a rule name or a Kafka error message")
 	}
 	e := output.Explanation{Version: 1}
 	if rule, ok := finding.Lookup(strings.ToLower(text)); ok {
@@ -73,17 +77,20 @@ func notExplained(text string) error {
 	var hints []string
 	if !strings.ContainsAny(text, " \n") {
 		if slugs := textual.Closest(strings.ToLower(text), ruleNames()); len(slugs) > 0 {
-			hints = append(hints, "the closest rules are "+strings.Join(slugs, ", "))
+			hints = append(hints, "similar rules: "+strings.Join(slugs, ", "))
 		}
 	}
 	if len(hints) == 0 {
-		hints = textual.Each(explain.Closest(text, 3), func(m *explain.Message) string { return fmt.Sprintf("the message may be %q", m.Text) })
+		hints = textual.Each(explain.Closest(text, 3),
+			func(m *explain.Message) string { return fmt.Sprintf("did you mean %q?", m.Text) })
 	}
 	if len(hints) == 0 {
-		hints = append(hints, "paste the line of the log as it is, or run kraftctl validate over the configurations of all nodes")
+		hints = append(hints, "paste the unmodified log line, or run 'kraftctl validate' on the "+
+			"configuration files of all nodes")
 	}
 	text = textual.Shortened(text, 80)
-	return &cli.ExitError{Code: cli.ExitFindings, Err: fmt.Errorf("%q is not a rule and holds no message kraftctl knows", text), Hint: strings.Join(hints, "; or ")}
+	return &cli.ExitError{Code: cli.ExitFindings, Err: fmt.Errorf("%q does not match a rule or a known "+
+		"Kafka error message", text), Hint: strings.Join(hints, " ")}
 }
 
 func ruleNames() []string {

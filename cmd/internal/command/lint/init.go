@@ -31,17 +31,22 @@ func NewInit(app *cli.App) *cobra.Command {
 	var o initOptions
 	cmd := &cobra.Command{
 		Use:   "init DIR",
-		Short: "Write the configurations of a new cluster",
-		Long: `Write one configuration file into DIR for each node of a new cluster. The files pass validate --profile production. If you ask for
-something that this profile warns about (--combined, --controllers 1, --tls=false), a comment in the file explains it.
+		Short: "Generate configuration files for a new cluster",
+		Long: `Generate a configuration file in DIR for each node of a new cluster, and print the commands that
+format the nodes.
 
-With TLS, the default, each node needs node.pem (its key and certificate, with the host name as CN) and ca.pem in --tls-dir.
-With --sasl scram, clients log in with a password instead of a certificate.
+The files pass "kraftctl validate --profile production". If you choose an option that this profile
+warns about (--combined, --controllers 1 or --tls=false), a comment in the file suppresses the
+warning and gives the reason.
 
---local makes a cluster to try things with: combined nodes without TLS on this machine, with free ports and all data below DIR. The commands
-it prints format and start the nodes.
+TLS is enabled by default. Each node needs two files in --tls-dir: node.pem (its private key and
+certificate, with the host name as the CN) and ca.pem. With --sasl scram, clients authenticate with
+a password instead of a certificate.
 
-Existing files are never overwritten (exit code 3).`,
+Use --local for a test cluster on this machine. It has combined nodes without TLS, uses free ports,
+and stores all data under DIR. The printed commands format and start the nodes.
+
+Existing files are never overwritten. If a file already exists, the command exits with code 3.`,
 		Example: `  kraftctl init --local demo
   kraftctl init --controllers 3 --brokers 5 --sasl scram cluster/
   kraftctl init --dynamic --host-pattern '{role}{n}.kafka.example.com' --racks a,b,c cluster/
@@ -50,7 +55,8 @@ Existing files are never overwritten (exit code 3).`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"} {
 				if o.local && cmd.Flags().Changed(name) {
-					return cli.UsageError(fmt.Errorf("--local and --%s do not go together", name), "--local chooses hosts, ports and directories itself")
+					return cli.UsageError(fmt.Errorf("--local cannot be used with --%s", name), "remove "+
+						"one of the flags; --local sets the hosts, ports, security and directories automatically")
 				}
 			}
 			o.Dir = args[0]
@@ -60,18 +66,24 @@ Existing files are never overwritten (exit code 3).`,
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	flags.IntVar(&o.Controllers, "controllers", 3, "number of controllers: 1, 3 or 5")
-	flags.IntVar(&o.Brokers, "brokers", 3, "number of brokers, combined nodes included")
-	flags.BoolVar(&o.Combined, "combined", false, "every controller is also a broker, for small clusters and tests")
-	flags.BoolVar(&o.Dynamic, "dynamic", false, "a quorum whose controllers can be exchanged (Kafka 3.9 and newer)")
-	flags.BoolVar(&o.TLS, "tls", true, "encrypt and authenticate all listeners; false is for tests")
-	flags.StringVar(&o.SASL, "sasl", scaffold.NoSASL, "how clients log in: none, scram (SHA-512), scram-sha-256 or scram-sha-512")
-	flags.StringVar(&o.HostPattern, "host-pattern", "{role}-{n}", "host `name` of a node; {role} is controller, broker or kafka, {n} counts them, {id} is node.id")
-	flags.StringVar(&o.LogDir, "log-dir", "/var/lib/kafka/data", "`directory` of the data on a node")
-	flags.StringVar(&o.MetadataDir, "metadata-dir", "/var/lib/kafka/metadata", "`directory` of the metadata log on a controller")
-	flags.StringVar(&o.TLSDir, "tls-dir", "/etc/kafka/tls", "`directory` with node.pem and ca.pem on a node")
-	flags.StringSliceVar(&o.Racks, "racks", nil, "`names` of racks or zones, given to the brokers in turn")
-	flags.BoolVar(&o.local, "local", false, "all nodes on this machine, combined and without TLS, to try things with")
-	flags.StringVar(&o.kafkaHome, "kafka-home", "", "with --local, the `directory` of the Kafka to start (default: $KAFKA_HOME, else the one on the PATH)")
+	flags.IntVar(&o.Brokers, "brokers", 3, "number of brokers, including combined nodes")
+	flags.BoolVar(&o.Combined, "combined", false, "run every controller as a broker too (for small clusters and tests)")
+	flags.BoolVar(&o.Dynamic, "dynamic", false,
+		"use a dynamic quorum, which lets you add and remove controllers (Kafka 3.9 or later)")
+	flags.BoolVar(&o.TLS, "tls", true, "use TLS encryption and authentication on all listeners; disable only for tests")
+	flags.StringVar(&o.SASL, "sasl", scaffold.NoSASL,
+		"SASL `mechanism` for clients: none, scram (SHA-512), scram-sha-256 or scram-sha-512")
+	flags.StringVar(&o.HostPattern, "host-pattern", "{role}-{n}",
+		"host name `pattern`; {role} is controller, broker or kafka, {n} is a counter, {id} is node.id")
+	flags.StringVar(&o.LogDir, "log-dir", "/var/lib/kafka/data", "log `directory` for topic data on each broker")
+	flags.StringVar(&o.MetadataDir, "metadata-dir", "/var/lib/kafka/metadata",
+		"`directory` for the metadata log on each controller")
+	flags.StringVar(&o.TLSDir, "tls-dir", "/etc/kafka/tls",
+		"`directory` that contains node.pem and ca.pem on each node")
+	flags.StringSliceVar(&o.Racks, "racks", nil, "rack or zone `names`, assigned to the brokers round-robin")
+	flags.BoolVar(&o.local, "local", false, "generate a test cluster for this machine, with combined nodes and no TLS")
+	flags.StringVar(&o.kafkaHome, "kafka-home", "",
+		"Kafka installation `directory` for --local (default: $KAFKA_HOME, then the PATH)")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the files instead of writing them")
 	return cmd
 }
@@ -82,7 +94,7 @@ func initCluster(app *cli.App, o *initOptions) error {
 	}
 	files, err := scaffold.Plan(o.Request)
 	if err != nil {
-		return cli.UsageError(err, "run 'kraftctl init --help' for the flags")
+		return cli.UsageError(err, "run 'kraftctl init --help' for usage")
 	}
 	var shown, wrote strings.Builder
 	work := stage.Work{Dir: o.Dir}
@@ -112,7 +124,7 @@ func (o *initOptions) prepare(app *cli.App) (err error) {
 			return err
 		}
 	} else if o.kafkaHome != "" {
-		return cli.UsageError(errors.New("--kafka-home is for --local"), "")
+		return cli.UsageError(errors.New("--kafka-home requires --local"), "")
 	}
 	var programs []string
 	if o.Start != "" {
@@ -156,7 +168,7 @@ func freePorts(count int) ([]int, error) {
 	ports := make([]int, 0, max(0, count))
 	for port := 9092; len(ports) < count; port++ {
 		if port > 65535 {
-			return nil, fmt.Errorf("there are no %d free ports from 9092 on", count)
+			return nil, fmt.Errorf("cannot find %d free ports at or above 9092", count)
 		}
 		if l, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port)); err == nil && l.Close() == nil {
 			ports = append(ports, port)
@@ -180,7 +192,8 @@ func startScript(app *cli.App, home string) (string, error) {
 		}
 	}
 	if named {
-		return "", cli.UsageError(fmt.Errorf("--kafka-home %s: there is no bin/%s", home, names[0]), "name the directory that a Kafka archive was unpacked to")
+		return "", cli.UsageError(fmt.Errorf("invalid --kafka-home %s: bin/%s not "+
+			"found", home, names[0]), "pass the directory where you extracted the Kafka archive")
 	}
 	searchPath, _ := app.LookupEnv("PATH")
 	return whichkafka.StartScriptOnPath(searchPath), nil

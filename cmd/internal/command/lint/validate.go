@@ -43,23 +43,31 @@ type validateOptions struct {
 func NewValidate(app *cli.App) *cobra.Command {
 	var o validateOptions
 	cmd := &cobra.Command{
-		Use:     "validate PATH…",
+		Use:     "validate PATH...",
 		Aliases: []string{"lint"},
-		Short:   "Check the configurations of Kafka nodes, one by one and together",
-		Long: `Check the configurations of Kafka nodes: first each node as its Kafka release would, then all nodes of a cluster together. Each finding
-shows the line, the reason and the fix. "kraftctl explain RULE" explains a rule.
+		Short:   "Check Kafka configuration files for errors and inconsistencies",
+		Long: `Check Kafka node configurations before you deploy them, for example in CI. Each node is checked
+against its Kafka version, and then the nodes of each cluster are compared with each other. Every
+finding shows the line, the consequence and the fix. Run "kraftctl explain RULE" for details.
 
-PATH is a file, a directory, a pattern, or - for standard input. kraftctl reads *.properties, Compose files, Kubernetes manifests,
-Strimzi resources, and the output of docker inspect and kubectl get -o yaml. See docs/reference/inputs.md for what it takes as one cluster;
---cluster makes all files one cluster.
+PATH is a file, a directory, a glob pattern, or - for standard input. Supported inputs are
+*.properties files, Compose files, Kubernetes manifests, Strimzi resources, and the output of
+"docker inspect" and "kubectl get -o yaml". Files are grouped into clusters as described in
+docs/reference/inputs.md. Pass --cluster to treat all files as one cluster.
 
-Only files below PATH are read. With --resolve, kraftctl also looks up environment variables, config providers and other files on
-this machine.
+By default, only files under PATH are read. Pass --resolve to also read the environment variables,
+config providers and other local files that the configurations refer to.
 
-To accept a finding, write "# kraftctl:ignore RULE reason" in the file, list it in .kraftctl.yaml, use --ignore RULE, or accept all
-current findings with --baseline FILE --write-baseline.
+To suppress findings, do one of the following:
+  - Add the comment "# kraftctl:ignore RULE reason" to the file.
+  - List the rule under "ignore" in .kraftctl.yaml.
+  - Pass --ignore RULE.
+  - Record all current findings with --baseline FILE --write-baseline, then pass --baseline FILE.
 
-Exit codes: 0 no finding at the fail level; 1 findings; 2 wrong arguments, or a named file cannot be read.`,
+Exit codes:
+  0  no findings at or above --fail-level
+  1  at least one finding at or above --fail-level
+  2  invalid arguments, or a specified file cannot be read`,
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
@@ -72,7 +80,8 @@ Exit codes: 0 no finding at the fail level; 1 findings; 2 wrong arguments, or a 
 				return listRules(app)
 			}
 			if paths = append(o.configs, paths...); len(paths) == 0 {
-				return cli.UsageError(fmt.Errorf("name what to check: a file, a directory, a pattern, or - for standard input"), "run 'kraftctl validate --help' for examples")
+				return cli.UsageError(fmt.Errorf("missing PATH: specify a file, a directory, a glob "+
+					"pattern, or - for standard input"), "run 'kraftctl validate --help' for examples")
 			}
 			return runValidate(app, &o, cmd.Flags().Changed, paths)
 		},
@@ -84,22 +93,32 @@ Exit codes: 0 no finding at the fail level; 1 findings; 2 wrong arguments, or a 
 func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
-	flags.StringVar(&o.upgradeTo, "upgrade-to", "", "report what a newer Kafka `release` would refuse or ignore")
-	cli.RegisterChoice(cmd, &o.profile, "profile", "", "`rules` to apply: default, or production to check for good practice as well", "default", "production")
-	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "", "exit with 1 for findings of this `severity` or worse: error, warning or info", "error", "warning", "info")
+	flags.StringVar(&o.upgradeTo, "upgrade-to", "",
+		"report settings that this newer Kafka `version` would reject or ignore")
+	cli.RegisterChoice(cmd, &o.profile, "profile", "",
+		"rule `set` to apply: default, or production to add best-practice checks", "default", "production")
+	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "",
+		"exit with code 1 for findings of this `severity` or higher: error, warning or info", "error", "warning",
+		"info")
 	app.RegisterForms(cmd, output.Names...)
-	flags.StringVar(&o.ClusterID, "cluster-id", "", "the `ID` that every meta.properties must have; implies --cluster")
-	flags.StringVar(&o.settings, "settings", "", "the settings `file` (default: .kraftctl.yaml in the working directory, if there is one)")
-	flags.StringArrayVarP(&o.configs, "config", "c", nil, "a `file` to check, like an argument (repeatable)")
-	flags.StringSliceVar(&o.Ignored, "ignore", nil, "leave out the findings of a `rule` (repeatable)")
-	flags.StringVar(&o.baseline, "baseline", "", "a `file` of accepted findings, which are left out")
-	flags.BoolVar(&o.writeBaseline, "write-baseline", false, "write today's findings to the --baseline file instead of reporting them")
-	flags.BoolVar(&o.disk, "disk", false, "read the configured log directories of this machine, too, and predict whether the nodes start on them")
+	flags.StringVar(&o.ClusterID, "cluster-id", "",
+		"require this cluster `ID` in every meta.properties (implies --cluster)")
+	flags.StringVar(&o.settings, "settings", "",
+		"read kraftctl settings from this `file` (default: ./.kraftctl.yaml, if it exists)")
+	flags.StringArrayVarP(&o.configs, "config", "c", nil, "check this `file`, the same as a PATH argument (repeatable)")
+	flags.StringSliceVar(&o.Ignored, "ignore", nil, "suppress the findings of this `rule` (repeatable)")
+	flags.StringVar(&o.baseline, "baseline", "", "suppress the findings recorded in this baseline `file`")
+	flags.BoolVar(&o.writeBaseline, "write-baseline", false,
+		"record the current findings in the --baseline file instead of reporting them")
+	flags.BoolVar(&o.disk, "disk", false,
+		"also read the log directories on this machine and predict whether the nodes will start")
 	flags.BoolVar(&o.OneCluster, "cluster", false, "treat all files as one cluster")
-	flags.BoolVar(&o.resolve, "resolve", false, "read what the configurations refer to on this machine: its environment, config providers, files elsewhere")
-	flags.BoolVar(&o.Partial, "partial", false, "the files are only some of a cluster's: do not report missing nodes")
-	flags.BoolVar(&o.fix, "fix", false, "show the changes that kraftctl can make, as a diff, instead of the report")
-	flags.BoolVar(&o.write, "write", false, "with --fix, write the files")
+	flags.BoolVar(&o.resolve, "resolve", false,
+		"resolve references to local environment variables, config providers and files outside PATH")
+	flags.BoolVar(&o.Partial, "partial", false,
+		"treat the files as part of a larger cluster, and do not report missing nodes")
+	flags.BoolVar(&o.fix, "fix", false, "print the automatic fixes as a diff instead of the report")
+	flags.BoolVar(&o.write, "write", false, "apply the fixes to the files (requires --fix)")
 	flags.BoolVar(&o.listRules, "list-rules", false, "list the rules and exit")
 }
 
@@ -108,11 +127,11 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	_ = failLevel.UnmarshalText([]byte(o.failLevel)) // it is one
 	switch {
 	case o.writeBaseline && o.baseline == "":
-		return cli.UsageError(errors.New("--write-baseline goes with --baseline FILE"), "")
+		return cli.UsageError(errors.New("--write-baseline requires --baseline FILE"), "")
 	case o.write && !o.fix:
-		return cli.UsageError(errors.New("--write goes with --fix"), "")
+		return cli.UsageError(errors.New("--write requires --fix"), "")
 	case o.fix && app.Output != cli.OutputText:
-		return cli.UsageError(fmt.Errorf("--fix prints a diff, and --output %s is none", app.Output), "")
+		return cli.UsageError(fmt.Errorf("--fix prints a diff and cannot be used with --output %s", app.Output), "")
 	}
 	env := app.LookupEnv
 	if !o.resolve {
@@ -120,7 +139,7 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	}
 	found, err := validate.Find(fsx.OS{}, env, app.In, paths)
 	if err != nil {
-		return cli.UsageError(err, "name a file, a directory, a pattern in quotes, or -")
+		return cli.UsageError(err, "pass a file, a directory, a quoted glob pattern, or - for standard input")
 	}
 	from, err := o.complete(app, given, found, paths)
 	if err != nil {
@@ -152,7 +171,7 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	}
 	shown := output.Options{Color: output.Colored(app.Out, app.LookupEnv), Version: cli.VersionText(), FailLevel: failLevel}
 	if err := output.Reporters[app.Output](out, report, shown); err != nil {
-		return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("the report cannot be written: %w", err)}
+		return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot write the report: %w", err)}
 	}
 	return reportExit(report, failLevel)
 }
@@ -191,7 +210,7 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 		o.profile = o.Settings.Profile
 	}
 	if o.Profile = cmp.Or(validate.Profile(o.profile), validate.DefaultProfile); o.Profile != validate.DefaultProfile && o.Profile != validate.Production {
-		return "", cli.UsageError(fmt.Errorf("--profile %q is neither default nor production", o.profile), "")
+		return "", cli.UsageError(fmt.Errorf("invalid profile %q: must be default or production", o.profile), "")
 	}
 	if from, err = o.findRelease(app, found, paths); err != nil {
 		return "", err
@@ -202,8 +221,9 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 			return "", cli.UsageError(fmt.Errorf("--upgrade-to: %w", err), "")
 		}
 		if to <= o.Release {
-			return "", cli.UsageError(fmt.Errorf("--upgrade-to %s is not after %s, the release of the files", to, o.Release),
-				"give the present release with --kafka-version")
+			return "", cli.UsageError(fmt.Errorf("--upgrade-to %s must be newer than the current Kafka "+
+				"version, %s", to, o.Release),
+				"pass the version that you run now with --kafka-version")
 		}
 		o.UpgradeTo = &to
 	}
@@ -226,7 +246,8 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	case answer.Guess != "":
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
 			found.Notes = append(found.Notes,
-				fmt.Sprintf("%s; the rules are those of the newest, %s. Name another with --kafka-version", answer.Guess, o.Release))
+				fmt.Sprintf("%s; assuming the latest version, Kafka %s (pass --kafka-version to change it)",
+					answer.Guess, o.Release))
 		}
 		return "", nil
 	case err != nil:
@@ -257,7 +278,7 @@ func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, relea
 				continue
 			}
 			if s.Path == validate.Stdin { // it cannot be read again
-				skip(s, "--disk needs its configuration in a file")
+				skip(s, "--disk cannot be used with a configuration from standard input")
 				continue
 			}
 			read, err := app.ReadConfig(s.Path)
@@ -268,11 +289,11 @@ func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, relea
 			switch v := read.Check(r); {
 			case v.Refusal != nil: // which is a finding
 			case len(metaprops.Load(v.Node.Disk, v.Node.Directories()).In(metaprops.Formatted)) == 0:
-				skip(s, "none of its log directories is formatted and readable on this machine")
+				skip(s, "none of the node's log directories is formatted and readable on this machine")
 			case slices.ContainsFunc(o.Metas, func(m validate.Meta) bool {
 				return m.Path == metaprops.FileIn(v.Node.MetadataLogDir) && m.Owner != "" && m.Owner != s.Path
 			}):
-				skip(s, "on this machine, its log directory is that of another node")
+				skip(s, "the log directory on this machine belongs to another node")
 			default:
 				facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: v})
 			}
@@ -302,13 +323,18 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 			return nil, err
 		}
 		report = validate.Check(sources, o.Options)
-		shown += fmt.Sprintf("fixed %s in %s; %d remain\n", text.Count(fixed, "finding"), text.Count(len(fixes), "file"), len(report.Findings))
+		shown += fmt.Sprintf("Fixed %s in %s (%d remaining).\n", text.Count(fixed, "finding"), text.Count(len(fixes),
+			"file"), len(report.Findings))
+	} else if fixed == 0 {
+		shown += fmt.Sprintf("Nothing can be fixed automatically (%s).\n", text.Count(len(report.Findings), "finding"))
 	} else {
-		shown += fmt.Sprintf("%s in %s can be fixed, of %d; add --write to do it\n", text.Count(fixed, "finding"), text.Count(len(fixes), "file"), len(report.Findings))
+		shown += fmt.Sprintf("Can fix %d of %s in %s. Pass --write to apply the changes.\n", fixed,
+			text.Count(len(report.Findings), "finding"), text.Count(len(fixes), "file"))
 	}
 	isFile := func(s validate.Source) bool { return s.Container.Lines == nil }
 	if left := len(slices.DeleteFunc(slices.Clone(sources), isFile)); left > 0 {
-		shown += fmt.Sprintf("%s read from Compose files or manifests left alone: --fix changes .properties files only\n", text.Count(left, "node"))
+		shown += fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
+			".properties files.\n", text.Count(left, "node"))
 	}
 	_, err := io.WriteString(app.Out, shown)
 	return report, err
@@ -318,14 +344,16 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 func writeFixes(fixes []validate.Fix) error {
 	for i, fix := range fixes {
 		if fix.Path == validate.Stdin {
-			return cli.UsageError(errors.New("standard input cannot be written"), "leave --write out, or name the file")
+			return cli.UsageError(errors.New("cannot apply fixes to standard input"), "omit --write, or "+
+				"pass the path of the file")
 		}
 		resolved, err := fsx.OS{}.Resolve(fix.Path)
 		if err == nil {
 			err = stage.Replace(fsx.OS{}, resolved, fix.Text, fix.After)
 		}
 		if err != nil {
-			return fault.New(fault.Failure, text.Count(i, "file")+" written before it; run again when the cause is gone", "%s was not fixed: %w", fix.Path, err)
+			return fault.New(fault.Failure, text.Count(i, "file")+" already fixed; resolve the error and "+
+				"run the command again", "cannot fix %s: %w", fix.Path, err)
 		}
 		fix.Text = fix.After
 	}
@@ -336,14 +364,18 @@ func writeFixes(fixes []validate.Fix) error {
 func applyBaseline(app *cli.App, name string, report *validate.Report) error {
 	data, err := app.ReadFile(name)
 	if err != nil {
-		return cli.UsageError(fmt.Errorf("the baseline cannot be read: %w", err), "--write-baseline makes one")
+		return cli.UsageError(fmt.Errorf("cannot read the baseline: %w", err), "create a baseline with "+
+			"--write-baseline")
 	}
 	baseline, err := validate.ParseBaseline(data)
 	if err != nil {
-		return cli.UsageError(fmt.Errorf("%s is not a baseline: %w", name, err), "--write-baseline makes one")
+		return cli.UsageError(fmt.Errorf("%s is not a valid baseline: %w", name, err), "create a baseline "+
+			"with --write-baseline")
 	}
 	if gone := baseline.Apply(report); len(gone) > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("%s accepts %s that no longer occur; --write-baseline brings it up to date", name, text.Count(len(gone), "finding")))
+		report.Notes = append(report.Notes,
+			fmt.Sprintf("baseline %s lists %s that can no longer be found; update it with --write-baseline", name,
+				text.Count(len(gone), "finding")))
 	}
 	return nil
 }
@@ -363,15 +395,15 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
 	case err == nil:
 		if _, err := validate.ParseBaseline(before); err != nil {
-			return fault.New(fault.Conflict, "give --baseline the name of a baseline, or of a file that is not there",
-				"%s already exists, and is not a baseline: nothing was written", name)
+			return fault.New(fault.Conflict, "pass an existing baseline or a new file name to --baseline",
+				"%s already exists and is not a baseline; nothing was written", name)
 		}
 		err = stage.Replace(fsx.OS{}, path, before, report.Baseline())
 	}
 	if err != nil {
-		return fmt.Errorf("the baseline cannot be written: %w", err)
+		return fmt.Errorf("cannot write the baseline: %w", err)
 	}
-	_, err = fmt.Fprintf(app.Out, "%s accepts %s\n", name, text.Count(len(report.Findings), "finding"))
+	_, err = fmt.Fprintf(app.Out, "Recorded %s in %s.\n", text.Count(len(report.Findings), "finding"), name)
 	return err
 }
 
@@ -381,7 +413,7 @@ func listRules(app *cli.App) error {
 		rows = append(rows, output.NewRuleInfo(&r.Rule))
 	}
 	var table strings.Builder
-	text.Table(&table, "", "RULE\tSEVERITY\tSCOPE\tRELEASES\tPROFILE", rows, func(r output.RuleInfo) string {
+	text.Table(&table, "", "RULE\tSEVERITY\tSCOPE\tVERSIONS\tPROFILE", rows, func(r output.RuleInfo) string {
 		return fmt.Sprintf("%s\t%s\t%s\t%s–%s\t%s", r.Slug, r.Severity, r.Scope, r.Since, r.Until, r.Profile)
 	})
 	return app.Print(map[string]any{"version": 1, "rules": rows}, cli.Text(table.String()))

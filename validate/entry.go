@@ -1,0 +1,87 @@
+package validate
+
+import (
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// pointAt narrows the place of a finding from a comma-separated value to the last entry that matches.
+// The place is unchanged if no entry matches, for example because the value comes from a reference.
+func (f *draft) pointAt(matches func(entry string) bool) *draft {
+	property, ok := f.node.props.Lookup(f.Key)
+	if !ok || property.KeyPos.IsZero() || !strings.Contains(property.Value, ",") {
+		return f
+	}
+
+	entry, start := lastEntry(property.Value, matches)
+	if entry == "" {
+		return f
+	}
+	length := utf8.RuneCountInString(entry)
+
+	if f.node.src.Container.Lines != nil {
+		// The properties of a container are generated, so look for the entry in the YAML line.
+		if i := strings.LastIndex(f.Excerpt, entry); i >= 0 {
+			f.Column, f.Length = utf8.RuneCountInString(f.Excerpt[:i])+1, length
+		}
+		return f
+	}
+
+	position := property.PositionAt(start)
+	at := f.node.at(position.Line, position.Column)
+	at.Length = length
+	if at.Line == f.Line {
+		f.Place = at
+		return f
+	}
+
+	// The finding stays on the line of its key when the entry is on a continuation line.
+	f.Column = property.KeyPos.Column
+	f.also(at, "the entry is on this line")
+	return f
+}
+
+// lastEntry returns the last matching entry of a comma-separated list and its byte offset, or "" if none matches.
+func lastEntry(list string, matches func(entry string) bool) (found string, start int) {
+	offset := 0
+	for part := range strings.SplitSeq(list, ",") {
+		if entry := strings.TrimSpace(part); entry != "" && matches(entry) {
+			found, start = entry, offset+strings.Index(part, entry)
+		}
+		offset += len(part) + len(",")
+	}
+	return found, start
+}
+
+func exactEntry(want string) func(string) bool {
+	return func(entry string) bool { return entry == want }
+}
+
+// listenerEntry matches NAME://host:port in a list of listeners, and NAME:PROTOCOL in the protocol map.
+func listenerEntry(listener string) func(string) bool {
+	return func(entry string) bool {
+		name, _, _ := strings.Cut(entry, ":")
+		return strings.EqualFold(name, listener)
+	}
+}
+
+func portEntry(port int) func(string) bool {
+	return func(entry string) bool { return strings.HasSuffix(entry, ":"+strconv.Itoa(port)) }
+}
+
+// addressEntry matches a bootstrap server or a voter by its host:port.
+func addressEntry(address string) func(string) bool {
+	return func(entry string) bool {
+		at, ok := parseHostPort(entry[strings.IndexByte(entry, '@')+1:])
+		return ok && at.String() == address
+	}
+}
+
+func voterEntry(voter config.Voter) func(string) bool {
+	prefix := strconv.Itoa(int(voter.ID)) + "@"
+	hasAddress := addressEntry(voter.HostPort.String())
+	return func(entry string) bool { return strings.HasPrefix(entry, prefix) && hasAddress(entry) }
+}
