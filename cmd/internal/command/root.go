@@ -94,7 +94,9 @@ func completed(root *cobra.Command, args []string) []string {
 // inspectCommands returns those below inspect, and the one there that writes: bundle.
 func inspectCommands(app *cli.App) *cobra.Command {
 	cmd := inspect.NewInspect(app)
-	cmd.AddCommand(rescue.NewInspectBundle(app))
+	bundle := rescue.NewInspectBundle(app)
+	bundle.GroupID = inspect.IncidentGroup
+	cmd.AddCommand(bundle)
 	app.RegisterRemote(cmd.PersistentFlags())
 	return cmd
 }

@@ -51,7 +51,7 @@ kafka://HOST:PORT[,HOST:PORT].`,
 	}
 	app.RegisterOutput(cmd)
 
-	addGroup(cmd, "Investigate an incident:", newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
+	addGroup(cmd, IncidentGroup, newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
 	addGroup(cmd, "Check health and risk:",
 		newInspectVerify(app), newInspectCompare(app), newInspectDisks(app), newInspectImpact(app))
 	addGroup(cmd, "Browse records and metadata:",
@@ -64,6 +64,9 @@ kafka://HOST:PORT[,HOST:PORT].`,
 	addGroup(cmd, "List cluster resources:", lists...)
 	return cmd
 }
+
+// IncidentGroup is the ID and title of the help section about incidents.
+const IncidentGroup = "Investigate an incident:"
 
 // addGroup adds subcommands that the help lists under one heading.
 func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
