@@ -2,6 +2,7 @@
 package dump
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"iter"
@@ -27,6 +28,10 @@ type Options struct {
 	Workers int // the number of goroutines that print; at least 1
 	// Filter selects records.
 	Filter Filter
+	// Compact prints one short line for each record and folds runs of no-op records. It excludes JSON and HeadersOnly.
+	Compact bool
+	// TopicNames receives the names that [Learn] and a compact dump find. If it is nil, topics are printed by ID.
+	TopicNames TopicNames
 }
 
 // chunkSize is how much of a file a printer works on at a time, in bytes: what it prints, about five times as much, still
@@ -45,6 +50,8 @@ type run struct {
 	// last is the segment that was printed last, and end the offset after its last record.
 	last *metalog.File
 	end  int64
+
+	noOps noOpRun // used only by the compact format, which has one worker
 }
 
 // Run prints the files one after the other, and takes no more of them than it needs. Damage goes to damaged, if it is not nil, in order and
@@ -56,10 +63,10 @@ func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, dam
 			err = r.file(f)
 		}
 		if err != nil || r.done() {
-			return err
+			return cmp.Or(err, r.flushNoOps())
 		}
 	}
-	return nil
+	return r.flushNoOps()
 }
 
 // done reports whether the limit is reached.
@@ -143,6 +150,9 @@ func (r *run) missing(d *metalog.Damage) error {
 // begin turns to a file and returns where its first batch is that can be selected, or one before it. What is missing between the segment before and
 // this one is shown first, when both are of one log.
 func (r *run) begin(f *metalog.File) (int64, error) {
+	if err := r.flushNoOps(); err != nil {
+		return 0, err
+	}
 	if !r.opts.Reverse && r.last != nil && f.SameLog(r.last) {
 		if err := r.gap(f.GapBefore(r.end)); err != nil {
 			return 0, err
@@ -163,12 +173,12 @@ func (r *run) begin(f *metalog.File) (int64, error) {
 // printers returns the workers. A limit counts records in order, so that one alone must do it.
 func (r *run) printers() []*printer {
 	n := max(1, r.opts.Workers)
-	if r.opts.Limit > 0 {
+	if r.opts.Limit > 0 || r.opts.Compact { // folding and topic names also depend on the order
 		n = 1
 	}
 	for len(r.workers) < n {
 		p := &printer{run: r, row: newRow(r.topic)}
-		if r.topic == nil && !r.opts.Filter.decoded() {
+		if r.topic == nil && !r.opts.Filter.decoded() && !r.opts.Compact {
 			p.row.alike = new(metadata.Alike[[]byte])
 		}
 		r.workers = append(r.workers, p)

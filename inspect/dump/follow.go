@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -57,7 +58,7 @@ func Follow(ctx context.Context, log *metalog.Log, opts Options, every time.Dura
 	for log != nil && !r.done() {
 		log, err = r.follow(ctx, log, every)
 	}
-	return err
+	return cmp.Or(err, r.flushNoOps())
 }
 
 // Sink is where output goes.
@@ -91,9 +92,16 @@ func (r *run) follow(ctx context.Context, log *metalog.Log, every time.Duration)
 	}
 	chunks := f.ChunksBetween(pos, pos, chunkSize) // More finds the end
 	chunks.Follow = true
-	for {
+	for pass := 0; ; pass++ {
 		if err := metalog.Work(r.printers(), chunks.Next); err != nil {
 			return nil, err
+		}
+		// Show where the existing records end, but hold back later no-op records until another
+		// record ends their run. An idle controller writes two every second.
+		if hasReadBacklog := pass == 1; hasReadBacklog { // the first pass ends before More has found the end
+			if err := r.flushNoOps(); err != nil {
+				return nil, err
+			}
 		}
 		if err := r.Flush(); err != nil || r.done() {
 			return nil, err

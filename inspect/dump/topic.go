@@ -160,7 +160,7 @@ func Learn(files []*metalog.File, opts *Options) error {
 		}
 		learners := make([]*learner, max(1, opts.Workers))
 		for i := range learners {
-			learners[i] = &learner{topic: opts.Filter.Topic, row: newRow(topicOf(f))}
+			learners[i] = &learner{topic: opts.Filter.Topic, names: opts.TopicNames, row: newRow(topicOf(f))}
 		}
 		if err := metalog.Work(learners, f.ChunksBetween(0, end, chunkSize).Next); err != nil {
 			return err
@@ -171,7 +171,8 @@ func Learn(files []*metalog.File, opts *Options) error {
 
 // learner finds TopicRecords.
 type learner struct {
-	topic *Topic
+	topic *Topic // nil if only the names are wanted
+	names TopicNames
 	found []metadata.TopicRecord
 
 	it  record.Iterator
@@ -216,7 +217,8 @@ var topicRecord = (*metadata.TopicRecord)(nil).APIKey()
 // Deliver learns from what was found the ID that belongs to a name, or the name that belongs to an ID.
 func (l *learner) Deliver() (bool, error) {
 	for _, rec := range l.found {
-		if t := l.topic; t.named(rec.Name) || t.ids[rec.TopicId] {
+		l.names.add(&rec)
+		if t := l.topic; t != nil && (t.named(rec.Name) || t.ids[rec.TopicId]) {
 			t.ids[rec.TopicId], t.names[rec.Name] = true, true
 		}
 	}

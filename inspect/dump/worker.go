@@ -72,6 +72,7 @@ func (p *printer) entry(e *metalog.Entry) {
 	p.out = slices.Grow(p.out, 4*len(e.Batch.Data)) // the batches of snapshots have megabytes
 	o, start, before := &p.run.opts, len(p.out), p.count
 	switch {
+	case o.Compact: // has no line for the batch
 	case !o.JSON:
 		p.out = append(AppendBatchLine(p.out, &e.Batch.Batch, e.Batch.Position, e.Damage == nil), '\n')
 	case o.HeadersOnly:
@@ -82,7 +83,7 @@ func (p *printer) entry(e *metalog.Entry) {
 		return
 	}
 	p.records(e)
-	if p.count == before && o.Filter.records() {
+	if p.count == before && o.Filter.records() && !o.Compact {
 		p.out = p.out[:start]
 	}
 }
@@ -90,6 +91,9 @@ func (p *printer) entry(e *metalog.Entry) {
 // broken prints damage, and keeps it for whoever asked for it.
 func (p *printer) broken(d *metalog.Damage) {
 	p.damage = append(p.damage, d)
+	if p.run.opts.Compact {
+		p.out = append(p.out, p.run.noOps.take()...) // a run must not span missing records
+	}
 	if p.run.opts.JSON {
 		p.out = append(appendDamageJSON(p.out, d), '\n')
 	}
@@ -126,6 +130,9 @@ func (p *printer) records(e *metalog.Entry) {
 func (p *printer) record() {
 	o, r := &p.run.opts, &p.row
 	r.identify()
+	if o.Compact {
+		o.TopicNames.learn(r)
+	}
 	if !o.Filter.header(r) {
 		return
 	}
@@ -144,6 +151,9 @@ func (p *printer) record() {
 		return
 	}
 	switch {
+	case o.Compact:
+		p.compactRecord()
+		return
 	case !o.JSON:
 		p.out = append(r.appendText(p.out, o), '\n')
 	case o.Filter.Query != nil:
@@ -185,6 +195,9 @@ func (p *printer) printed(start int) {
 
 // index prints the entries of an index, as kafka-dump-log does. Of the filters, those by offset, time and text apply, and the limit.
 func (r *run) index(f *metalog.File) error {
+	if err := r.flushNoOps(); err != nil {
+		return err
+	}
 	r.current, r.began = f, false
 	if err := r.heading(); err != nil {
 		return err

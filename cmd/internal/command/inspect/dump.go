@@ -44,6 +44,9 @@ func newInspectDump(app *cli.App) *cobra.Command {
 		Long: `Print the records of metadata logs and snapshots, in the format of kafka-dump-log.sh or as JSON. If
 you pass several filters, a record must match all of them.
 
+On a terminal, the default is --output compact, which prints one short line for each record and folds
+runs of no-op records. In a pipe or file, the default is --output text, the format of kafka-dump-log.sh.
+
 This command can also decode the internal topics __consumer_offsets, __transaction_state,
 __share_group_state and __remote_log_metadata. Pass the partition directory, or pass a log directory
 together with --group.
@@ -117,6 +120,8 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 		if err := cmp.Or(learnTopic(t, &opts), learnBeside(app, paths, &opts)); err != nil {
 			return err
 		}
+	} else {
+		learnTopicNames(t, paths, &opts)
 	}
 	out := cli.NewStream(app)
 	found := 0
@@ -272,7 +277,7 @@ type dumpFlags struct {
 
 func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
-	app.RegisterForms(cmd, streamForms...)
+	app.RegisterForms(cmd, append(slices.Clone(streamForms), outputCompact)...)
 	cli.RegisterRange(app, cmd, &f.within)
 	flags.BoolVar(&f.NoData, "no-data", false, "omit the record payloads")
 	flags.BoolVar(&f.HeadersOnly, "headers-only", false, "print only batch headers")
@@ -333,7 +338,9 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	if err != nil {
 		return err
 	}
-	f.JSON = app.Output != cli.OutputText
+	if err := f.chooseFormat(app, flags); err != nil {
+		return err
+	}
 	to := &f.Filter
 	if f.within != metalog.Whole() {
 		to.Range = &f.within
