@@ -7,7 +7,8 @@ var views = []view{
 	},
 	{
 		name: "partitions", short: "List partitions", example: " --topic orders --offline", rows: partitionRows, partitions: true, byTopic: true, byPartition: true,
-		columns: []string{"topic", "partition", "leader", "leader epoch", "replicas", "isr", "elr", "adding", "removing", "state"},
+		columns:  []string{"topic", "partition", "leader", "leader epoch", "replicas", "isr", "elr", "adding", "removing", "state"},
+		wideOnly: []string{"adding", "removing"},
 	},
 	{
 		name: "reassignments", short: "List the partitions that are being reassigned", rows: reassignmentRows, partitions: true, byTopic: true,
@@ -15,11 +16,13 @@ var views = []view{
 	},
 	{
 		name: "brokers", short: "List brokers", rows: brokerRows, partitions: true,
-		columns: []string{"id:nodeId", "epoch:brokerEpoch", "state", "rack", "listeners", "directories:directoryCount", "leads:leaderCount", "replicas:replicaCount", "metadata versions", "incarnation"},
+		columns:  []string{"id:nodeId", "epoch:brokerEpoch", "state", "rack", "listeners", "directories:directoryCount", "leads:leaderCount", "replicas:replicaCount", "metadata versions", "incarnation"},
+		wideOnly: []string{"metadata versions", "incarnation"},
 	},
 	{
 		name: "controllers", short: "List controllers", rows: controllerRows,
-		columns: []string{"id:nodeId", "state", "listeners", "metadata versions", "migration ready", "incarnation"},
+		columns:  []string{"id:nodeId", "state", "listeners", "metadata versions", "migration ready", "incarnation"},
+		wideOnly: []string{"incarnation"},
 	},
 	{
 		name: "voters", short: "List the voters of the controller quorum", rows: voterRows,
@@ -39,7 +42,8 @@ var views = []view{
 	},
 	{
 		name: "acls", short: "List ACLs", rows: aclRows,
-		columns: []string{"principal", "permission", "operation", "type", "resource", "pattern", "host", "id:aclId"},
+		columns:  []string{"principal", "permission", "operation", "type", "resource", "pattern", "host", "id:aclId"},
+		wideOnly: []string{"id"},
 	},
 	{
 		name: "features", short: "List finalized and supported feature levels", rows: featureRows,
@@ -47,6 +51,7 @@ var views = []view{
 	},
 	{
 		name: "tokens", short: "List delegation tokens", rows: tokenRows,
-		columns: []string{"id:tokenId", "owner", "requester", "renewers", "issued", "expires", "max:latestExpiry"},
+		columns:  []string{"id:tokenId", "owner", "requester", "renewers", "issued", "expires", "max:latestExpiry"},
+		wideOnly: []string{"requester", "max"},
 	},
 }
