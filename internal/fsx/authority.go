@@ -166,6 +166,7 @@ func openFileOrStream(name string) (*os.File, OS, error) {
 		_ = file.Close() // nothing was read
 		return nil, opener, err
 	}
+	notifyRead(name)
 	return file, opener, nil
 }
 

@@ -86,6 +86,9 @@ func (o OS) openRegular(name string) (*os.File, OS, error) {
 		_ = file.Close() // nothing was read
 		return nil, as, err
 	}
+	if !info.IsDir() {
+		notifyRead(name)
+	}
 	return file, as, nil
 }
 

@@ -41,6 +41,9 @@ type Options struct {
 	// Timeout is how long a server has to connect and log us in, and then how long it may be silent; 0 is DefaultTimeout.
 	Timeout time.Duration
 	Until   time.Time // when all requests end; zero for no end
+	// OnDial, if it is not nil, is called after every attempt to open a TCP connection, possibly concurrently.
+	// The address differs from the server if Resolve maps the server.
+	OnDial func(server, address string, err error)
 }
 
 // Cluster is a running cluster. It keeps one connection to each server it was asked to talk to, and sends one request at a time there.

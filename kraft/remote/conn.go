@@ -51,7 +51,11 @@ type conn struct {
 
 // dial opens a TCP connection to a server.
 func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
-	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", cmp.Or(c.options.Resolve[server], server))
+	address := cmp.Or(c.options.Resolve[server], server)
+	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	if c.options.OnDial != nil {
+		c.options.OnDial(server, address, err)
+	}
 	if err != nil {
 		return nil, &stageError{dialing, cancellationCause(ctx, err)}
 	}

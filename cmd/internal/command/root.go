@@ -124,6 +124,7 @@ func newRoot(app *cli.App) *cobra.Command {
 		}
 	}
 	root.AddCommand(newVersion(app))
+	app.RegisterVerbose(root)
 	root.SetGlobalNormalizationFunc(known)
 	helpBriefly(root)
 	distinguish(root)

@@ -50,6 +50,9 @@ type App struct {
 	Progress *progress
 	remote   remoteFlags
 	opened   *[]io.Closer // the sources and files that are read; see Scope
+
+	verbose *verboseLog // nil without --verbose
+	rawErr  io.Writer   // Err without the wrapping of PrintSafely, which is not safe for concurrent use
 }
 
 // Scope returns the App for a command, or for a step that it repeats. The targets that are opened through it stay open until end is called.
@@ -70,6 +73,7 @@ func (app *App) keep(c io.Closer) { *app.opened = append(*app.opened, c) }
 func (app *App) PrintSafely() (flush func()) {
 	out := &output.SafeWriter{Out: app.Out, Colored: output.Colored(app.Out, app.LookupEnv), Width: cmp.Or(app.Width, output.Width(app.Out, app.LookupEnv))}
 	err := &output.SafeWriter{Out: app.Err, Width: cmp.Or(app.Width, output.Width(app.Err, app.LookupEnv))}
+	app.rawErr = app.Err
 	app.Out, app.Err = out, output.Wrapped(err)
 	return func() { _ = errors.Join(out.Close(), err.Close()) } // nobody is left to hear of it
 }

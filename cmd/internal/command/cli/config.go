@@ -268,7 +268,7 @@ func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
 	if q.LookupEnv = app.LookupEnv; settings != nil {
 		q.Settings, q.SettingsName = settings.KafkaVersion, validate.SettingsName
 	}
-	answer, err := q.Find()
+	answer, err := app.FindKafkaVersion(q)
 	return answer, UsageError(err, "")
 }
 

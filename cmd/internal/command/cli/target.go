@@ -390,6 +390,7 @@ func (app *App) CommandConfig() string { return app.remote.config }
 // Connect returns a cluster as the options and the flags say, which count more. The network is not used yet.
 func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 	o.Timeout, o.Until = app.remote.timeout, app.remote.until
+	o.OnDial = app.logDial
 	if o.Resolve == nil {
 		o.Resolve = map[string]string{}
 	}

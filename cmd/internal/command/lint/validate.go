@@ -241,7 +241,7 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	if o.Settings != nil {
 		q.Settings, q.SettingsName = o.Settings.KafkaVersion, validate.SettingsName
 	}
-	answer, err := q.Find()
+	answer, err := app.FindKafkaVersion(q)
 	switch o.Release = answer.Release; {
 	case answer.Guess != "":
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
