@@ -69,8 +69,8 @@ var breakages = []breakage{
 			p.nodes = append(p.nodes, p.late)
 		}, always: true,
 	},
-	{name: "controllers without a vote", breaks: nothing, first: "controller-never-votes: controller 2 follows the leader", always: true},
-	{name: "one controller without a vote", breaks: nothing, first: "controller-never-votes: controller 3 follows the leader", always: true},
+	{name: "controllers without a vote", breaks: nothing, first: "controller-never-votes: controller 2 is an observer", always: true},
+	{name: "one controller without a vote", breaks: nothing, first: "controller-never-votes: controller 3 is an observer", always: true},
 	{
 		name: "a password that was changed in one file", breaks: restart(13, func(_ *patients, n *node) {
 			const key = "listener.name.internal.plain.sasl.jaas.config"

@@ -133,7 +133,7 @@ var illnesses = []illness{
 	{
 		"voters with other ports", func(t *testing.T, n *node) {
 			rewrite("server.properties", n.property("controller.quorum.voters"), "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3")(t, n)
-		}, "could not be established", "voter", "controllers: no leader of the controllers answers", false,
+		}, "could not be established", "voter", "controllers: no quorum leader responded", false,
 	},
 	{
 		"an advertised name that does not exist", func(t *testing.T, n *node) {
@@ -144,7 +144,7 @@ var illnesses = []illness{
 	{
 		"voters with names that do not exist", func(t *testing.T, n *node) {
 			rewrite("server.properties", n.property("controller.quorum.voters"), "1@controller1.invalid:9093,2@controller2.invalid:9093,3@controller3.invalid:9093")(t, n)
-		}, "controller1.invalid", "voter", "controllers: no leader of the controllers answers: controller1.invalid:9093 is unknown", false,
+		}, "controller1.invalid", "voter", "controllers: no quorum leader responded: controller1.invalid:9093 cannot be resolved", false,
 	},
 	{
 		"TLS to controllers that speak plain text", rewrite("server.properties", "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"),
@@ -214,7 +214,7 @@ func TestDoctor(t *testing.T) {
 	})
 
 	rewrite("server.properties", "num.io.threads=2", "num.io.threads=3")(t, patient)
-	const changed = "edited-configuration: the configuration file of node 12 was changed after the node started: num.io.threads (2, in the file 3)"
+	const changed = "edited-configuration: the configuration file of node 12 was changed after the node started: num.io.threads (running with 2, file has 3)"
 	if got := doctor(t, nodes).first(); got != changed {
 		t.Error(got)
 	}
@@ -302,7 +302,7 @@ func TestDoctor(t *testing.T) {
 	h.ask(t, "stop 2")
 	h.ask(t, "stop 3")
 	eventually(t, "doctor sees that the controllers have no leader", func() error {
-		if d := doctor(t, nodes); !strings.HasPrefix(d.first(), "controllers: no leader of the controllers answers") || len(d.Findings) > 1 {
+		if d := doctor(t, nodes); !strings.HasPrefix(d.first(), "controllers: no quorum leader responded") || len(d.Findings) > 1 {
 			return errors.New(d.first())
 		}
 		return nil

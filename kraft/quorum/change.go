@@ -35,21 +35,26 @@ func Join(ctx context.Context, c *remote.Cluster, m Member, dry bool) (*Change, 
 			return nil, errFixed
 		case s.ClusterID != "" && s.ClusterID != m.ClusterID:
 			return nil, fault.New(fault.Conflict, "check controller.quorum.bootstrap.servers",
-				"node %d is formatted for cluster %s, the controllers are those of %s",
+				"node %d is formatted for cluster %s, but the controllers belong to cluster %s",
 				m.ID, m.ClusterID, s.ClusterID)
 		case entry != nil && entry.DirectoryID == m.DirectoryID:
 			return nil, nil
 		case entry != nil && entry.Follows():
-			return nil, fmt.Errorf("another node runs as voter %d, with the disk %s: stop it, or give this one another node.id", m.ID, entry.DirectoryID)
+			return nil, fmt.Errorf(
+				"another node is running as voter %d (directory ID %s); stop that node, or change this node's node.id",
+				m.ID, entry.DirectoryID)
 		case follower == nil:
-			return nil, fmt.Errorf("the leader, %d, has not heard from node %d@%s; is it running?", s.LeaderID, m.ID, m.DirectoryID)
+			return nil, fmt.Errorf(
+				"the quorum leader (node %d) has not heard from node %d (directory ID %s); check that the "+
+					"node is running", s.LeaderID, m.ID, m.DirectoryID)
 		case !follower.Follows():
-			return nil, fmt.Errorf("node %d is still %d records behind", m.ID, follower.Lag)
+			return nil, fmt.Errorf("node %d is still %d records behind the leader", m.ID, follower.Lag)
 		case entry != nil:
-			return s.remove(ctx, c, entry, ", which is gone")
+			return s.remove(ctx, c, entry, ", which belongs to the replaced disk")
 		}
 		return &step{
-			fmt.Sprintf("add voter %d with the disk %s", m.ID, m.DirectoryID), func() error { return AddVoter(ctx, c, s.Answered, m) },
+			fmt.Sprintf("add voter %d with directory ID %s",
+				m.ID, m.DirectoryID), func() error { return AddVoter(ctx, c, s.Answered, m) },
 		}, nil
 	})
 }
@@ -68,27 +73,32 @@ func Leave(ctx context.Context, c *remote.Cluster, id int32, dry bool) (*Change,
 		return s.remove(ctx, c, entry, "")
 	})
 	if err == nil && done.Changed {
-		done.Next = append(done.Next, fmt.Sprintf("stop controller %d if it runs: it follows the leader, but has no vote any more", id),
-			fmt.Sprintf("the registration of controller %d stays, with the release that it ran. If it keeps metadata.version from rising after the "+
-				"next upgrade, start a controller with node.id=%[1]d, an empty disk and the new release once, and stop it again", id))
+		done.Next = append(done.Next, fmt.Sprintf("stop controller %d if it is running; it is now an observer", id),
+			fmt.Sprintf(
+				"controller %d stays registered with its current Kafka version. If that registration blocks a later "+
+					"metadata.version upgrade, start a controller with node.id=%[1]d, an empty disk and the new "+
+					"Kafka version once, then stop it", id))
 	}
 	return done, err
 }
 
-var errFixed = fault.New(fault.Usage, "kraftctl quorum make-dynamic changes that", "the voters of this cluster are fixed by controller.quorum.voters")
+var errFixed = fault.New(fault.Usage, "convert the quorum with 'kraftctl quorum make-dynamic'",
+	"cannot change the voters of a static quorum (controller.quorum.voters)")
 
 // remove returns the step that removes a voter, with a remark on its disk. It refuses if the others have no majority among themselves.
 func (s *Status) remove(ctx context.Context, c *remote.Cluster, voter *Replica, remark string) (*step, error) {
 	rest := Status{Voters: slices.DeleteFunc(slices.Clone(s.Voters), func(other Replica) bool { return other.ID == voter.ID })}
 	switch {
 	case len(rest.Voters) == 0:
-		return nil, fault.New(fault.Conflict, "add another voter first: kraftctl quorum join", "node %d is the only voter", voter.ID)
+		return nil, fault.New(fault.Conflict, "add another voter first with 'kraftctl quorum join'",
+			"cannot remove node %d because it is the only voter", voter.ID)
 	case rest.Spare() < 0:
-		return nil, fault.New(fault.Conflict, "start the voters that are down first; kraftctl quorum status lists them",
-			"without voter %d the quorum would stop: too few of the others follow", voter.ID)
+		return nil, fault.New(fault.Conflict,
+			"start the voters that are down first; 'kraftctl quorum status' lists them",
+			"cannot remove voter %d because too few of the remaining voters are caught up to form a majority", voter.ID)
 	}
 	return &step{
-		fmt.Sprintf("remove voter %d with the disk %s%s", voter.ID, voter.DirectoryID, remark),
+		fmt.Sprintf("remove voter %d with directory ID %s%s", voter.ID, voter.DirectoryID, remark),
 		func() error { return RemoveVoter(ctx, c, s.Answered, voter.ID, voter.DirectoryID) },
 	}, nil
 }
@@ -126,7 +136,7 @@ func change(ctx context.Context, c *remote.Cluster, dry bool, decide func(*Statu
 		}
 		select {
 		case <-ctx.Done():
-			return done, fault.New(fault.Findings, "run the same command again: it goes on where it stopped", "not done in time: %w", err)
+			return done, fault.New(fault.Findings, "run the same command again to resume", "timed out: %w", err)
 		case <-time.After(pause):
 		}
 	}
@@ -185,7 +195,8 @@ func MakeDynamic(ctx context.Context, c *remote.Cluster, dry bool) (*Change, err
 			}
 		}
 		return &step{
-			"upgrade kraft.version to 1: the voters are then in the metadata log", func() error { return upgradeFeature(ctx, c, s.Answered) },
+			"upgrade kraft.version to 1, which stores the voters in the metadata log",
+			func() error { return upgradeFeature(ctx, c, s.Answered) },
 		}, nil
 	})
 	if err == nil {
@@ -197,11 +208,12 @@ func MakeDynamic(ctx context.Context, c *remote.Cluster, dry bool) (*Change, err
 // keepsVoters makes sure that a voter runs, and can keep the voters in the metadata log. Kafka 3.9 and 4.0 say so, too, and then do nothing.
 func (r *Replica) keepsVoters(ctx context.Context, c *remote.Cluster) error {
 	if !r.Follows() {
-		return fmt.Errorf("voter %d does not follow the leader; is it running?", r.ID)
+		return fmt.Errorf("voter %d is not caught up with the leader; check that it is running", r.ID)
 	}
 	servers := r.servers()
 	if len(servers) == 0 {
-		return fault.New(fault.Usage, "give the address of a controller", "the cluster does not say where controller %d is", r.ID)
+		return fault.New(fault.Usage, "specify the address of a controller",
+			"the cluster does not report an endpoint for controller %d", r.ID)
 	}
 	versions, err := c.Versions(ctx, servers[0])
 	if err != nil {
@@ -210,7 +222,7 @@ func (r *Replica) keepsVoters(ctx context.Context, c *remote.Cluster) error {
 	for _, feature := range versions.SupportedFeatures {
 		if _, old := release.V4_0.MetadataVersionAt(feature.MaxVersion); feature.Name == release.MetadataVersionFeature && old {
 			return fault.New(fault.Usage, "upgrade all controllers to Kafka 4.1 or later first",
-				"controller %d runs Kafka 4.0 or older, which would report success and change nothing", r.ID)
+				"controller %d runs Kafka 4.0 or older, which cannot convert a static quorum to a dynamic quorum", r.ID)
 		}
 	}
 	return nil
@@ -232,7 +244,9 @@ func (s *Status) outdated(ctx context.Context, c *remote.Cluster) (steps []strin
 	check := func(id int32, servers ...string) {
 		for _, server := range servers {
 			if configs, err := c.BrokerConfigs(ctx, server, []int32{id}, votersKey); err != nil || configs[votersKey].InFile {
-				steps = append(steps, fmt.Sprintf("restart node %d with controller.quorum.bootstrap.servers=%s in place of %s, and wait until it is ready",
+				steps = append(steps, fmt.Sprintf(
+					"restart node %d with controller.quorum.bootstrap.servers=%s instead of %s, and wait "+
+						"until it is ready",
 					id, s.BootstrapServers(), votersKey))
 			}
 		}

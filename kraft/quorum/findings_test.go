@@ -57,7 +57,7 @@ func TestLeaderElsewhere(t *testing.T) {
 	leader.Host, leader.Port = "controller-1.invalid", 9093
 	c := connect(t, (&simulate.Controllers{Voters: []simulate.Replica{leader}}).Serve(t))
 	_, err := quorum.Describe(t.Context(), c, c.Servers()...)
-	if known, ok := errors.AsType[*fault.Error](err); !ok || known.Code != fault.Failure || !strings.Contains(err.Error(), "node 1 leads, and controller-1.invalid:9093 is unknown") {
+	if known, ok := errors.AsType[*fault.Error](err); !ok || known.Code != fault.Failure || !strings.Contains(err.Error(), "node 1 as the quorum leader, but controller-1.invalid:9093 cannot be resolved") {
 		t.Error(err)
 	}
 }

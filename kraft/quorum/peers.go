@@ -38,7 +38,8 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 	case disk.Err != nil:
 		return m, disk.Err
 	case disk.State != metaprops.Formatted || disk.Properties.DirectoryID == nil:
-		return m, fault.New(fault.Usage, "kraftctl ensure formats it", "%s is not formatted, or was by a Kafka older than 3.7", node.MetadataLogDir)
+		return m, fault.New(fault.Usage, "if the node is new, format it with 'kraftctl ensure'",
+			"%s is not formatted, or was formatted by a Kafka version older than 3.7", node.MetadataLogDir)
 	}
 	m.DirectoryID, m.ClusterID = disk.Properties.DirectoryID.String(), disk.Properties.ClusterID
 	return m, nil
@@ -54,7 +55,8 @@ func Controllers(node *config.Node) remote.Options {
 		}
 	}
 	if len(o.Servers) == 0 || len(node.ControllerListenerNames) == 0 {
-		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names", "%s names no controllers", node.File)
+		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names",
+			"%s does not specify any controllers", node.File)
 		return remote.Options{Unusable: err}
 	}
 	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerName())
@@ -126,7 +128,7 @@ func own(node *config.Node, name string, advertised []config.Endpoint, o remote.
 	named := func(e config.Endpoint) bool { return strings.EqualFold(e.Name, name) }
 	at, listening := slices.IndexFunc(advertised, named), slices.IndexFunc(node.Listeners, named)
 	if at < 0 || listening < 0 {
-		return o, fault.New(fault.Usage, "", "%s has no listener %s", node.File, name)
+		return o, fault.New(fault.Usage, "", "%s does not define listener %s", node.File, name)
 	}
 	bound := node.Listeners[listening]
 	if config.IsWildcard(bound.Host) {
@@ -183,7 +185,8 @@ func askPeer(ctx context.Context, c *remote.Cluster, server string) Peer {
 	case remote.IsClientError(err):
 		peer.Err = err
 	default:
-		peer.Err = fault.New(fault.Findings, "wait until it answers: --wait 5m does", "there may be a cluster: %w", err)
+		peer.Err = fault.New(fault.Findings, "pass --wait 5m to wait for the controller to respond",
+			"cannot determine whether a cluster already exists: %w", err)
 	}
 	return peer
 }
@@ -252,7 +255,7 @@ func (n *Newcomer) Decide(peers []Peer) (Decision, error) {
 	for _, p := range peers {
 		if id != "" && p.ClusterID != "" && id != p.ClusterID {
 			return Decision{}, fault.New(fault.Conflict, "check --cluster-id and the addresses of the controllers in the configuration",
-				"%s belongs to cluster %s, not to %s", p.Server, p.ClusterID, id)
+				"%s belongs to cluster %s, but cluster %s was expected", p.Server, p.ClusterID, id)
 		}
 		if p.Member {
 			id, member = cmp.Or(id, p.ClusterID), p.Server
@@ -262,20 +265,27 @@ func (n *Newcomer) Decide(peers []Peer) (Decision, error) {
 	first := n.ID == n.FirstVoter
 	switch {
 	case id != "" && member != "":
-		return Decision{ClusterID: id, Reason: member + " belongs to the cluster"}, nil
+		return Decision{ClusterID: id, Reason: member + " is already a member of the cluster"}, nil
 	case id != "" && !n.Blank:
-		return Decision{ClusterID: id, Reason: "its log directories belong to the cluster"}, nil
+		return Decision{ClusterID: id, Reason: "the node's log directories already belong to the cluster"}, nil
 	case id != "" && !first:
-		return Decision{ClusterID: id, Reason: fmt.Sprintf("only node %d founds the cluster", n.FirstVoter)}, nil
+		return Decision{ClusterID: id, Reason: fmt.Sprintf("only node %d may bootstrap the cluster", n.FirstVoter)}, nil
 	case member != "":
-		return Decision{}, fault.New(fault.Conflict, "give the ID with --cluster-id", "%s belongs to a cluster, but does not say its ID", member)
+		return Decision{}, fault.New(fault.Conflict, "pass the cluster ID with --cluster-id",
+			"%s belongs to a cluster but does not report the cluster ID", member)
 	case unclear != nil:
 		return Decision{}, unclear
 	case !first || !n.Blank:
-		return Decision{}, fault.New(fault.Findings, "start the other controllers, or give the ID with --cluster-id", "no controller says the ID of the cluster yet")
+		return Decision{}, fault.New(fault.Findings,
+			"start the other controllers, or pass the cluster ID with --cluster-id",
+			"no controller has reported the cluster ID yet")
 	case !n.Now.Before(n.Until):
-		return Decision{}, fault.New(fault.Findings, "start the other controllers; if this cluster has never existed, set --first-deployment-until to a time soon from now",
-			"no controller shows a cluster, which does not prove that there is none")
+		return Decision{}, fault.New(fault.Findings,
+			"start the other controllers; if this is a new cluster, set --first-deployment-until to a time in "+
+				"the near future",
+			"no controller reports an existing cluster, but bootstrapping is only allowed before "+
+				"--first-deployment-until")
 	}
-	return Decision{Found: true, ClusterID: id, Reason: "it is the first voter, its disks are blank, and no controller shows a cluster"}, nil
+	return Decision{Found: true, ClusterID: id, Reason: "this node is the first voter, its log directories are " +
+		"empty, and no controller reports an existing cluster"}, nil
 }

@@ -78,17 +78,18 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	}
 	status, err := ask(ctx, c, server)
 	if remote.IsClientError(err) {
-		return Check{State: Unclear, Reason: "it answers; whether it follows the controllers cannot be seen: " + err.Error()}, nil
+		return Check{State: Unclear, Reason: "the broker responds, but its replication status could not be checked: " + err.Error()}, nil
 	}
 	if err != nil {
-		return Check{State: NotReady, Reason: "it answers, but no leader of the controllers does"}, nil //nolint:nilerr // it is the answer
+		return Check{State: NotReady, Reason: "the broker responds, but no quorum leader responded through it"}, nil //nolint:nilerr // it is the answer
 	}
 	if self.ID < 0 {
-		return Check{State: Unclear, Reason: "it answers and reaches the leader; which broker it is cannot be seen, because none is advertised as " + server}, nil
+		return Check{State: Unclear, Reason: "the broker responds and reaches the quorum leader, but its ID is " +
+			"unknown because no broker advertises " + server}, nil
 	}
 	check := follows(status, slices.Concat(status.Observers, status.Voters), self)
 	if check.State == Ready && !live {
-		return Check{State: NotReady, Reason: fmt.Sprintf("broker %d is fenced: the cluster does not count it among the live brokers", self.ID)}, nil
+		return Check{State: NotReady, Reason: fmt.Sprintf("broker %d is fenced", self.ID)}, nil
 	}
 	return check, nil
 }
@@ -112,15 +113,19 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 		}
 	}
 	if self.ID < 0 {
-		return Check{State: Unclear, Reason: "it answers; which controller it is cannot be seen, because no voter is known as " + server}, nil
+		return Check{State: Unclear, Reason: "the controller responds, but its ID is unknown because no voter " +
+			"has the endpoint " + server}, nil
 	}
 	if find(status.Voters, self.ID, self.DirectoryID) == nil && find(status.Observers, self.ID, self.DirectoryID) != nil {
-		return Check{State: NotReady, Reason: fmt.Sprintf("controller %d follows the leader, but is no voter: kraftctl quorum join makes it one", self.ID)}, nil
+		return Check{State: NotReady, Reason: fmt.Sprintf(
+			"controller %d is an observer; run 'kraftctl quorum join' to make it a voter", self.ID)}, nil
 	}
 	check := follows(status, status.Voters, self)
 	if check.State == Ready {
 		if serves, err := Serves(ctx, c, status); err != nil || !serves {
-			return Check{State: NotReady, Reason: fmt.Sprintf("the leader, %d, still loads the metadata: no broker can register yet", status.LeaderID)}, err
+			return Check{State: NotReady, Reason: fmt.Sprintf(
+				"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
+				status.LeaderID)}, err
 		}
 	}
 	return check, nil
@@ -132,18 +137,23 @@ func follows(status *Status, replicas []Replica, self Member) Check {
 	case status.LeaderID < 0:
 		return Check{State: NotReady, Reason: "the controllers have no leader"}
 	case status.HighWatermark < 0:
-		return Check{State: NotReady, Reason: fmt.Sprintf("the leader, %d, has no majority behind it yet", status.LeaderID)}
+		return Check{State: NotReady, Reason: fmt.Sprintf(
+			"the quorum leader (node %d) has not been acknowledged by a majority of the voters yet", status.LeaderID)}
 	case row == nil:
-		return Check{State: NotReady, Reason: fmt.Sprintf("the leader, %d, has not heard from node %d", status.LeaderID, self.ID)}
+		return Check{State: NotReady, Reason: fmt.Sprintf("the quorum leader (node %d) has not heard from node %d",
+			status.LeaderID, self.ID)}
 	case row.CaughtUpAgo < 0:
-		return Check{State: NotReady, Reason: fmt.Sprintf("node %d has not caught up with the leader, %d, yet", self.ID, status.LeaderID)}
+		return Check{State: NotReady, Reason: fmt.Sprintf(
+			"node %d has not caught up with the quorum leader (node %d) yet", self.ID, status.LeaderID)}
 	case !row.Follows():
-		return Check{State: NotReady, Reason: fmt.Sprintf("node %d is %s behind, for %s", self.ID, text.Count(row.Lag, "record"),
+		return Check{State: NotReady, Reason: fmt.Sprintf("node %d is %s behind and last caught up %s ago",
+			self.ID, text.Count(row.Lag, "record"),
 			(time.Duration(row.CaughtUpAgo) * time.Millisecond).Round(time.Second))}
 	case row.ID == status.LeaderID:
-		return Check{State: Ready, Reason: fmt.Sprintf("node %d leads", self.ID)}
+		return Check{State: Ready, Reason: fmt.Sprintf("node %d is the quorum leader", self.ID)}
 	}
-	return Check{State: Ready, Reason: fmt.Sprintf("node %d follows the leader, %d", self.ID, status.LeaderID)}
+	return Check{State: Ready, Reason: fmt.Sprintf("node %d is caught up with the quorum leader (node %d)",
+		self.ID, status.LeaderID)}
 }
 
 // An active controller writes a record every 500 ms (metadata.max.idle.interval.ms), so that its high watermark moves within idle.
@@ -186,45 +196,49 @@ type (
 var (
 	otherDisk = finding.Register(finding.Rule{
 		Slug: "voter-other-disk", Severity: finding.Warning,
-		What: "A controller runs with another disk than the one that is a voter.",
-		Why:  "It follows the leader, but does not vote. One more failure can stop the cluster.",
-		Fix:  "Run kraftctl quorum join on the node.",
+		What: "A running controller's directory ID differs from its directory ID in the voter set, for example " +
+			"after a disk replacement.",
+		Why: "The controller replicates the metadata log but cannot vote, so the quorum tolerates fewer failures.",
+		Fix: "Run 'kraftctl quorum join' on the controller.",
 	})
 	neverVotes = finding.Register(finding.Rule{
 		Slug: "controller-never-votes", Severity: finding.Warning,
-		What: "A controller follows the leader of a dynamic quorum, and is no voter.",
-		Why:  "It does not help when a voter fails. Where a single controller votes and its disk is lost, nobody can lead any more.",
-		Fix:  "Run kraftctl quorum join on the node, or stop it if it is not needed.",
+		What: "A controller in a dynamic quorum is running as an observer and is not a voter.",
+		Why: "An observer adds no fault tolerance. If the quorum has a single voter and its disk is lost, no " +
+			"leader can be elected.",
+		Fix: "Run 'kraftctl quorum join' on the controller, or stop the controller if it is not needed.",
 	})
 	lagging = finding.Register(finding.Rule{
 		Slug: "voter-behind", Severity: finding.Warning,
-		What: "A voter is behind the leader, or has not been in contact with it.",
-		Why:  "It cannot take over, and does not count towards the majority that commits records.",
-		Fix:  "Start the node, or read its log.",
+		What: "A voter is lagging behind the quorum leader or has not contacted the leader.",
+		Why: "A lagging voter cannot take over as leader and does not count toward the majority that commits " +
+			"metadata records.",
+		Fix: "Start the voter. If the voter is already running, check its server log.",
 	})
 	loading = finding.Register(finding.Rule{
 		Slug: "leader-loading", Severity: finding.Warning,
-		What: "The leader of the controllers is elected, and still loads the metadata.",
-		Why:  "Until it has done so, no broker can register and nothing can be changed. With a million partitions that takes a minute.",
-		Fix:  "Wait, and stop no other node meanwhile.",
+		What: "The quorum leader has been elected but is still loading metadata.",
+		Why: "Brokers cannot register and metadata cannot change until loading finishes. Loading a million " +
+			"partitions takes about a minute.",
+		Fix: "Wait for the leader to finish loading, and do not stop any other node in the meantime.",
 	})
 	noSpare = finding.Register(finding.Rule{
 		Slug: "no-spare-voter", Severity: finding.Warning,
-		What: "Just as many voters follow the leader as are needed for a majority.",
-		Why:  "The cluster stops when one more voter fails.",
-		Fix:  "Start the voters that are down, or replace them: kraftctl quorum join.",
+		What: "The quorum has no more caught-up voters than it needs for a majority.",
+		Why:  "If one more voter fails, the quorum will lose its majority and become unavailable.",
+		Fix:  "Start the voters that are down, or replace them with 'kraftctl quorum join'.",
 	})
 	unreachable = finding.Register(finding.Rule{
 		Slug: "controller-unreachable", Severity: finding.Warning,
-		What: "A controller does not answer at the address that the cluster knows.",
-		Why:  "Other nodes use the same address, and cannot reach it either.",
+		What: "A controller does not respond at the address that the cluster has for it.",
+		Why:  "Other nodes use the same address, so they cannot reach the controller either.",
 		Fix:  "Start the controller, or correct its address.",
 	})
 	secondCluster = finding.Register(finding.Rule{
 		Slug: "second-cluster", Severity: finding.Warning,
-		What: "A controller at one of the addresses belongs to another cluster.",
-		Why:  "Nodes that begin there join the wrong cluster, or none.",
-		Fix:  "Correct the addresses of the controllers in the configurations.",
+		What: "One of the controller addresses belongs to a controller of a different cluster.",
+		Why:  "Nodes that bootstrap from that address will join the wrong cluster or fail to join.",
+		Fix:  "Correct the controller addresses in the configuration files.",
 	})
 )
 
@@ -245,22 +259,24 @@ func Findings(ctx context.Context, c *remote.Cluster, s *Status, inside bool) (f
 		switch other := s.Follower(voter.ID); {
 		case voter.Follows():
 		case other != nil && other.DirectoryID != "":
-			add(otherDisk, "node %d runs with the disk %s, but %s votes: run 'kraftctl quorum join' there", voter.ID, other.DirectoryID, voter.DirectoryID).NodeID = &voter.ID
+			add(otherDisk, "node %d has directory ID %s, but the voter set has %s",
+				voter.ID, other.DirectoryID, voter.DirectoryID).NodeID = &voter.ID
 		case voter.CaughtUpAgo < 0:
-			add(lagging, "voter %d has not been in contact with this leader", voter.ID).NodeID = &voter.ID
+			add(lagging, "voter %d has not contacted the current quorum leader", voter.ID).NodeID = &voter.ID
 		default:
-			add(lagging, "voter %d is %d records behind, for %s", voter.ID, voter.Lag, (time.Duration(voter.CaughtUpAgo) * time.Millisecond).Round(time.Second)).NodeID = &voter.ID
+			add(lagging, "voter %d is %d records behind and last caught up %s ago",
+				voter.ID, voter.Lag, (time.Duration(voter.CaughtUpAgo) * time.Millisecond).Round(time.Second)).NodeID = &voter.ID
 		}
 	}
 	if s.Dynamic() {
 		for _, node := range s.others(ctx, c, false) {
 			if find(s.Observers, node.NodeID, "") != nil {
-				add(neverVotes, "controller %d follows the leader, and does not vote: run 'kraftctl quorum join' there", node.NodeID).NodeID = &node.NodeID
+				add(neverVotes, "controller %d is an observer, not a voter", node.NodeID).NodeID = &node.NodeID
 			}
 		}
 	}
 	if len(s.Voters) > 2 && s.Spare() <= 0 {
-		add(noSpare, "the cluster stops when one more voter fails")
+		add(noSpare, "the quorum will lose its majority if one more voter fails")
 	}
 	serves := make(chan bool, 1)
 	go func() {
@@ -279,7 +295,8 @@ func Findings(ctx context.Context, c *remote.Cluster, s *Status, inside bool) (f
 		}
 	}
 	if !<-serves {
-		add(loading, "node %d leads, and still loads the metadata: no broker can register yet", s.LeaderID).NodeID = &s.LeaderID
+		add(loading, "the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
+			s.LeaderID).NodeID = &s.LeaderID
 	}
 	for _, reason := range slices.Sorted(maps.Keys(elsewhere)) {
 		servers := elsewhere[reason]
@@ -336,7 +353,8 @@ func (s *Status) probe(ctx context.Context, c *remote.Cluster) []probed {
 				p.rule, p.problem, p.certain = unreachable, err.Error(), late[server]
 			} else if other, err := ask(ctx, c, server); err == nil && other.Voter(s.LeaderID) == nil {
 				id := clusterOf(ctx, c, server)
-				p.rule, p.problem = secondCluster, fmt.Sprintf("%s belongs to a second cluster, which node %d leads", server, other.LeaderID)
+				p.rule, p.problem = secondCluster, fmt.Sprintf(
+					"%s belongs to a second cluster, whose quorum leader is node %d", server, other.LeaderID)
 				p.certain = id != "" && id == s.ClusterID
 			}
 		})

@@ -119,7 +119,7 @@ func (s *Status) Spare() int {
 // notLeaderError is the answer of a controller that does not lead; it does not say who does.
 type notLeaderError struct{ server string }
 
-func (e *notLeaderError) Error() string { return e.server + " is a controller that does not lead" }
+func (e *notLeaderError) Error() string { return e.server + " is not the quorum leader" }
 
 // ask returns the status by one server: the leader, or a broker, which asks the leader.
 func ask(ctx context.Context, c *remote.Cluster, server string) (*Status, error) {
@@ -213,8 +213,9 @@ func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Statu
 
 // noLeader returns the error for servers of which none could say who leads. What can be changed here counts more than who does not answer.
 func noLeader(errs []error) error {
-	out := fault.New(fault.Findings, "a quorum has a leader when more than half of its controllers run and reach each other; "+
-		"give the address of another controller, or of a broker", "no leader of the controllers answers")
+	out := fault.New(fault.Findings,
+		"a majority of the controllers must be running and able to reach each other; "+
+			"if they are, specify the address of another controller or a broker", "no quorum leader responded")
 	for _, err := range errs {
 		if known, ok := errors.AsType[*fault.Error](err); ok {
 			if _, elsewhere := errors.AsType[*elsewhereError](err); elsewhere || remote.IsClientError(err) {
@@ -251,8 +252,11 @@ func askLeader(ctx context.Context, c *remote.Cluster, follower *notLeaderError)
 		if node.NodeID == cluster.ControllerID {
 			status, err := ask(ctx, c, remote.Server(node.Host, node.Port))
 			if remote.IsUnknownHost(err) {
-				err = fault.New(fault.Failure, "give the address of the leader or of a broker, or --resolve NAME:PORT=ADDRESS:PORT for the name", "%w",
-					&elsewhereError{fmt.Errorf("%s says that node %d leads, and %w", follower.server, node.NodeID, err)})
+				err = fault.New(fault.Failure,
+					"specify the address of the leader or a broker, or map the leader's host name with --resolve "+
+						"NAME:PORT=ADDRESS:PORT", "%w",
+					&elsewhereError{fmt.Errorf("%s reports node %d as the quorum leader, but %w",
+						follower.server, node.NodeID, err)})
 			}
 			return status, err
 		}

@@ -72,18 +72,19 @@ func ParseAddress(address string) ([]string, error) {
 	list, ok := strings.CutPrefix(address, Scheme)
 	servers := strings.Split(strings.TrimSuffix(list, "/"), ",")
 	if !ok || list == "" {
-		return nil, fault.New(fault.Usage, addressHint, "%q is not the address of a cluster", address)
+		return nil, fault.New(fault.Usage, addressHint, "invalid cluster address %q", address)
 	}
 	return servers, checkServers(servers)
 }
 
-const addressHint = "write " + Scheme + "HOST:PORT, with several servers HOST:PORT,HOST:PORT; controllers usually listen on port 9093, brokers on 9092"
+const addressHint = "use " + Scheme + "HOST:PORT, with commas between servers; controllers usually listen on " +
+	"port 9093 and brokers on port 9092"
 
 func checkServers(servers []string) error {
 	for _, server := range servers {
 		host, port, err := net.SplitHostPort(server)
 		if n, _ := strconv.ParseUint(port, 10, 16); err != nil || host == "" || n == 0 {
-			return fault.New(fault.Usage, addressHint, "%q is not HOST:PORT", server)
+			return fault.New(fault.Usage, addressHint, "invalid address %q: must be HOST:PORT", server)
 		}
 	}
 	return nil
@@ -93,7 +94,8 @@ func checkServers(servers []string) error {
 func Connect(o Options) (*Cluster, error) {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if len(o.Servers) == 0 {
-		return nil, cmp.Or[error](o.Unusable, fault.New(fault.Usage, addressHint, "no server is given"))
+		return nil, cmp.Or[error](o.Unusable, fault.New(fault.Usage, addressHint,
+			"no server address was specified"))
 	}
 	if err := checkServers(o.Servers); err != nil {
 		return nil, err
@@ -216,7 +218,7 @@ func (c *Cluster) DescribeQuorum(ctx context.Context, server string) (*kmsg.Desc
 		return nil, err
 	}
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		return nil, fault.New(fault.Failure, "", "%s says nothing about the controllers", server)
+		return nil, fault.New(fault.Failure, "", "%s returned no information about the quorum", server)
 	}
 	return answer, nil
 }
@@ -280,7 +282,7 @@ func (s *seat) with(ctx context.Context, do func(*conn) error) (err error) {
 	late := s.cluster.isLate()
 	defer func() {
 		if late && errors.Is(ctx.Err(), context.DeadlineExceeded) && err != nil {
-			err = fault.New(fault.Failure, "--timeout gives it more", "%s %w", s.server, errLate)
+			err = fault.New(fault.Failure, "increase --timeout", "%s %w", s.server, errLate)
 		}
 	}()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -344,7 +346,7 @@ func (c *Cluster) BrokerConfigs(ctx context.Context, server string, ids []int32,
 	if err != nil {
 		return nil, err
 	}
-	refused := fmt.Errorf("%s is none of the brokers of this cluster", server)
+	refused := fmt.Errorf("%s is not a broker of this cluster", server)
 	for _, one := range answer.Resources {
 		if err := c.Refused(server, "DescribeConfigs", one.ErrorCode, one.ErrorMessage); err != nil {
 			refused = err
@@ -380,7 +382,7 @@ type Difference struct{ Key, Runs, File string }
 
 func (d Difference) String() string {
 	shown := func(value string) string { return cmp.Or(value, "no value") }
-	return fmt.Sprintf("%s (%s, in the file %s)", d.Key, shown(d.Runs), shown(d.File))
+	return fmt.Sprintf("%s (running with %s, file has %s)", d.Key, shown(d.Runs), shown(d.File))
 }
 
 // Edited compares a node's configuration with what the running broker says: since is what changed after it started, and overridden what a

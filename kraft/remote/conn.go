@@ -134,9 +134,11 @@ func (c *conn) login(ctx context.Context, mechanism sasl.Mechanism) error {
 	}
 	if offer := resp.(*kmsg.SASLHandshakeResponse); offer.ErrorCode != 0 {
 		if len(offer.SupportedMechanisms) == 0 {
-			return refusedLogin("set security.protocol to PLAINTEXT or SSL", "%s takes no logins", c.server)
+			return refusedLogin("set security.protocol to PLAINTEXT or SSL", "%s does not use SASL authentication",
+				c.server)
 		}
-		return refusedLogin("set sasl.mechanism to one of them", "%s does not take logins by %s; it takes %s",
+		return refusedLogin("set sasl.mechanism to a mechanism that the server supports",
+			"%s does not support SASL mechanism %s; it supports %s",
 			c.server, hello.Mechanism, strings.Join(offer.SupportedMechanisms, ", "))
 	}
 	session, message, err := mechanism.Authenticate(ctx, c.server)
@@ -151,7 +153,8 @@ func (c *conn) login(ctx context.Context, mechanism sasl.Mechanism) error {
 		}
 		answer := resp.(*kmsg.SASLAuthenticateResponse)
 		if answer.ErrorCode != 0 {
-			return refusedLogin("check user name and password in sasl.jaas.config", "%s refuses the login by %s: %s",
+			return refusedLogin("check the username and password in sasl.jaas.config",
+				"%s rejected the %s credentials: %s",
 				c.server, hello.Mechanism, cmp.Or(said(answer.ErrorMessage), "no reason given"))
 		}
 		done, message, err = session.Challenge(answer.SASLAuthBytes)
@@ -174,8 +177,9 @@ func (c *conn) choose(req kmsg.Request) error {
 		req.SetVersion(min(req.MaxVersion(), key.MaxVersion))
 		return nil
 	}
-	return fault.New(fault.Usage, "some requests need a controller, others a broker: give the address of the other kind",
-		"%s does not take %s requests", c.server, kmsg.NameForKey(req.Key()))
+	return fault.New(fault.Usage,
+		"if this address is a broker, specify a controller; if it is a controller, specify a broker",
+		"%s does not support %s requests", c.server, kmsg.NameForKey(req.Key()))
 }
 
 func (c *conn) exchange(req kmsg.Request) (kmsg.Response, error) {
@@ -212,7 +216,8 @@ func (c *conn) exchange(req kmsg.Request) (kmsg.Response, error) {
 	}
 	resp := req.ResponseKind()
 	if err := resp.ReadFrom(body.Src); err != nil {
-		return nil, fault.New(fault.Failure, "", "%s sent an answer to %s that cannot be read: %w", c.server, kmsg.NameForKey(req.Key()), err)
+		return nil, fault.New(fault.Failure, "", "%s sent a malformed %s response: %w",
+			c.server, kmsg.NameForKey(req.Key()), err)
 	}
 	return resp, nil
 }
@@ -239,7 +244,7 @@ func (e *stageError) Unwrap() error { return e.error }
 // foreignError is an answer that no Kafka server gives; it has the first bytes.
 type foreignError struct{ head [8]byte }
 
-func (e *foreignError) Error() string { return fmt.Sprintf("the answer begins with %q", e.head[:]) }
+func (e *foreignError) Error() string { return fmt.Sprintf("the response begins with %q", e.head[:]) }
 
 // partError is why an answer ended after so many of its bytes.
 type partError struct {
@@ -250,8 +255,8 @@ type partError struct {
 func (e *partError) Unwrap() error { return e.error }
 
 var (
-	errLogin = errors.New("the login was refused")
-	errLate  = errors.New("could not be asked in the time that was left")
+	errLogin = errors.New("authentication failed")
+	errLate  = errors.New("could not be queried before the timeout expired")
 )
 
 func refusedLogin(hint, format string, args ...any) error {
@@ -323,44 +328,52 @@ func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error 
 		return failed("check the resource limits (ulimit -n), the firewall and the security policy of this machine",
 			"was not contacted because of an error on this machine: %w", err)
 	case IsUnknownHost(err):
-		return failed("check the name; --resolve NAME:PORT=ADDRESS:PORT gives an address for it", "is unknown: there is no such host")
+		return failed("check the host name, or map it to an address with --resolve NAME:PORT=ADDRESS:PORT",
+			"cannot be resolved: no such host")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return failed("check the port, and whether the server runs", "refuses connections: nothing listens there")
+		return failed("check that the server is running and that the port is correct", "refused the connection")
 	case timedOut && at == dialing:
-		return failed("check the address, the network and firewalls", "cannot be reached: no connection within %s", c.options.Timeout)
+		return failed("check the address, the network and firewalls", "is unreachable: no connection within %s",
+			c.options.Timeout)
 	case at == dialing:
-		return failed("check the address and the network", "cannot be reached: %w", err)
+		return failed("check the address and the network", "is unreachable: %w", err)
 	case timedOut && at != 0:
-		return failed("check that this is the port of a Kafka listener, and whether it wants TLS", "accepts connections, but did not answer within %s", c.options.Timeout)
+		return failed("check that this is the port of a Kafka listener, and whether the listener requires TLS",
+			"accepted the connection but did not respond within %s", c.options.Timeout)
 	case begun:
-		return failed("the connection may be too slow: --timeout gives it more time", "sent %d of the %d bytes of an answer, and then too little", part.have, part.want)
+		return failed("the connection may be too slow; increase --timeout",
+			"sent an incomplete response (%d of %d bytes)", part.have, part.want)
 	case timedOut:
-		return failed("--timeout gives it more time", "did not answer within %s", c.options.Timeout)
+		return failed("increase --timeout", "did not respond within %s", c.options.Timeout)
 	case isForeign:
 		return foreign.explain(server)
 	case isAlert && alert.Op == "remote error": // the server checks our certificate when the handshake is over on our side
-		what := "wants a client certificate"
+		what := "requires a client certificate"
 		if len(c.security.tls.Certificates) > 0 {
-			what = "refuses our certificate"
+			what = "rejected the client certificate"
 		}
-		return fault.New(fault.Usage, "ssl.keystore.location names the file with a client certificate that the server trusts", "%s %s: %w", server, what, alert.Err)
+		return fault.New(fault.Usage,
+			"set ssl.keystore.location to a keystore with a client certificate that the server trusts",
+			"%s %s: %w", server, what, alert.Err)
 	case at == securing:
 		return notSecured(server, err)
 	case isClosed(err):
-		return failed(c.security.missing(at), "closed the connection without an answer")
+		return failed(c.security.missing(at), "closed the connection without responding")
 	}
-	return failed("", "cannot be asked: %w", err)
+	return failed("", "could not be queried: %w", err)
 }
 
 // explain returns what kind of server answers so.
 func (e *foreignError) explain(at string) *fault.Error {
 	switch {
 	case bytes.HasPrefix(e.head[:], []byte("HTTP")):
-		return fault.New(fault.Usage, "give the port of a Kafka listener", "%s is a web server, not Kafka", at)
+		return fault.New(fault.Usage, "specify the port of a Kafka listener", "%s is a web server, not Kafka", at)
 	case e.head[0] == 0x15 && e.head[1] == 3: // a TLS alert
-		return fault.New(fault.Usage, "set security.protocol to SSL or SASL_SSL in the file that --command-config names", "%s speaks TLS only", at)
+		return fault.New(fault.Usage, "set security.protocol to SSL or SASL_SSL in the --command-config file",
+			"%s requires TLS", at)
 	}
-	return fault.New(fault.Usage, "give the port of a Kafka listener", "%s does not answer as Kafka does: %w", at, e)
+	return fault.New(fault.Usage, "specify the port of a Kafka listener",
+		"%s did not respond with the Kafka protocol: %w", at, e)
 }
 
 // notSecured returns the error for a TLS handshake that failed.
@@ -372,17 +385,23 @@ func notSecured(at string, err error) *fault.Error {
 	usage := func(hint, what string) *fault.Error { return fault.New(fault.Usage, hint, "%s %s: %w", at, what, err) }
 	switch {
 	case errors.As(err, &plain), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return usage("set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or give the port of a TLS listener", "does not speak TLS")
+		return usage("set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or specify the port of a TLS listener",
+			"did not accept a TLS handshake")
 	case errors.As(err, &unknown):
-		return usage("ssl.truststore.location names the file with the authority that signed it", "has a certificate that is not trusted")
+		return usage(
+			"set ssl.truststore.location to a truststore with the CA that signed the server's certificate",
+			"has a certificate that is not trusted")
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return usage("renew it, or check the clock here", fmt.Sprintf("is not trusted: the certificate of %s is valid from %s to %s",
+		return usage("renew the certificate, or check this machine's clock", fmt.Sprintf(
+			"is not trusted: the certificate of %s is only valid from %s to %s",
 			invalid.Cert.Subject, invalid.Cert.NotBefore.UTC().Format(time.DateOnly), invalid.Cert.NotAfter.UTC().Format(time.DateOnly)))
 	case errors.As(err, &name):
-		return usage("give the server by a name in its certificate, with --resolve NAME:PORT=ADDRESS:PORT if that name cannot be reached",
-			"has a certificate for other names")
+		return usage(
+			"use a host name from the server's certificate; if that name is unreachable, add --resolve "+
+				"NAME:PORT=ADDRESS:PORT",
+			"has a certificate that does not match its host name")
 	}
-	return usage("", "cannot be reached over TLS")
+	return usage("", "failed the TLS handshake")
 }
 
 // Refused returns the error for the code in an answer; nil for 0. right is the operation on the cluster that the request needs: ClusterAction,
@@ -416,10 +435,12 @@ const mostSaid = 500
 func (c *Cluster) denied(server, operation string) error {
 	command := "kafka-acls.sh --bootstrap-server BROKER:9092 --command-config ADMIN.properties --add --cluster --operation " + operation +
 		" --allow-principal " + text.ShellQuote(c.security.principal)
-	denied := fault.New(fault.Usage, "an administrator grants it with: "+command, "%s: %s lacks the permission %s on the cluster", server, c.security.principal, operation)
+	denied := fault.New(fault.Usage, "ask an administrator to run: "+command,
+		"%s: %s lacks the %s permission on the cluster", server, c.security.principal, operation)
 	if operation == "ClusterAction" {
 		denied.Details = []string{
-			"ClusterAction is the brokers' own permission: whoever has it can also act as a broker. Take it away after use: the same command with --remove",
+			"A principal with ClusterAction can also act as a broker. Revoke the permission after use by running " +
+				"the same command with --remove instead of --add.",
 		}
 	}
 	return denied

@@ -71,8 +71,9 @@ func (at point) snapshot(f *fetched) (bool, error) {
 			return false, v.gone(name)
 		} // else another leader may have another file by that name
 	}
-	return false, fault.New(fault.Failure, "its log says why; in place of its address, the log directory of any controller can be given",
-		"%s does not send its snapshot %s", v.Name, name)
+	return false, fault.New(fault.Failure,
+		"check the leader's server log, or pass the log directory of any controller instead of an address",
+		"%s did not send snapshot %s", v.Name, name)
 }
 
 // gone returns the error for what the leader has removed before it was read, as it does some time after it has a newer snapshot. At first it is
@@ -80,10 +81,12 @@ func (at point) snapshot(f *fetched) (bool, error) {
 func (v *View) gone(what string) error {
 	if v.lost++; v.lost < attempts {
 		v.expired = true
-		return fault.New(fault.Failure, "run this again", "%s has removed %s before it was read: %w", v.Name, what, fs.ErrNotExist)
+		return fault.New(fault.Failure, "run the command again", "%s deleted %s before it could be read: %w",
+			v.Name, what, fs.ErrNotExist)
 	}
-	return fault.New(fault.Failure, "run this nearer to the controllers, or 'kraftctl backup' on the machine of one",
-		"%s removes its snapshots sooner than they can be read over this connection", v.Name)
+	return fault.New(fault.Failure,
+		"run the command over a faster connection, or run 'kraftctl backup' on a controller's machine",
+		"%s deletes its snapshots faster than they can be read over this connection", v.Name)
 }
 
 // attempts is how often to begin, with a snapshot or with all.
@@ -109,7 +112,9 @@ func (at point) copy(f *fetched) error {
 		}
 		end := f.Size() + int64(len(piece.Bytes))
 		if piece.Size != whole || whole > math.MaxInt32 || piece.Position != f.Size() || end == f.Size() || end > whole {
-			return fault.New(fault.Failure, "", "%s, the leader, sends a snapshot as Kafka does not: bytes %d to %d of %d", l.server, piece.Position, end, piece.Size)
+			return fault.New(fault.Failure, "",
+				"the quorum leader %s sent an invalid snapshot chunk (bytes %d to %d of %d)",
+				l.server, piece.Position, end, piece.Size)
 		}
 		rest = append(rest, piece.Bytes...)
 		size, after, damage := checked(rest, next)
@@ -154,7 +159,8 @@ func (p *part) more(f *fetched) (bool, error) {
 }
 
 func noRecords(server string, offset int64) error {
-	return fault.New(fault.Failure, "run this again", "%s sends no records from offset %d on", server, offset)
+	return fault.New(fault.Failure, "run the command again", "%s returned no metadata records from offset %d",
+		server, offset)
 }
 
 // fetch asks for what comes next, and for about so many bytes of it at most.
@@ -164,10 +170,12 @@ func (p *part) fetch(v *View, most int32) (*kmsg.FetchResponseTopicPartition, er
 	case err != nil:
 		return nil, err
 	case answer.SnapshotID.EndOffset >= 0:
-		return nil, v.gone(fmt.Sprintf("the log from offset %d on", p.next.offset))
+		return nil, v.gone(fmt.Sprintf("the metadata records from offset %d", p.next.offset))
 	case answer.DivergingEpoch.EndOffset >= 0 && !p.uncommitted:
-		return nil, fault.New(fault.Failure, "run this again; kraftctl inspect compare shows which records the controllers' disks have",
-			"%s: the log now ends at offset %d, and committed records up to offset %d were read before: the cluster lost them, or this is another cluster",
+		return nil, fault.New(fault.Failure,
+			"run the command again; 'kraftctl inspect compare' shows which metadata records each controller has on disk",
+			"%s: the metadata log now ends at offset %d but was committed up to offset %d; either the cluster "+
+				"lost records or this is a different cluster",
 			v.Name, answer.DivergingEpoch.EndOffset, p.next.offset)
 	}
 	return answer, nil
@@ -208,7 +216,7 @@ func checked(data []byte, next int64) (size int, after int64, err error) {
 			err = record.CheckCRC(batch)
 		}
 		if err == nil && (b.BaseOffset > next || b.BaseOffset < next && size > 0 || b.NextOffset() <= next) {
-			err = fmt.Errorf("there is a batch with the offsets %d to %d", b.BaseOffset, b.LastOffset())
+			err = fmt.Errorf("unexpected batch with offsets %d to %d", b.BaseOffset, b.LastOffset())
 		}
 		if err != nil {
 			return size, next, err
@@ -225,11 +233,12 @@ func isCut(err error) bool {
 }
 
 // ErrDamaged means that the leader sends what cannot be read. It sends everything as it has it.
-var ErrDamaged = errors.New("the leader's disk is damaged")
+var ErrDamaged = errors.New("the quorum leader's metadata is corrupt")
 
 func (l *leader) damaged(what string, at int64, err error) error {
-	return fault.New(fault.Failure, "the other controllers have copies: give the log directory of one in place of the address; "+
-		"'kraftctl inspect verify' on that of the leader shows the damage", "%s: %w: %s %d: %v", l.server, ErrDamaged, what, at, err)
+	return fault.New(fault.Failure, "pass the log directory of another controller instead of an address; "+
+		"to locate the corruption, run 'kraftctl inspect verify' on the leader's log directory",
+		"%s: %w: %s %d: %v", l.server, ErrDamaged, what, at, err)
 }
 
 // Part reports what [View.Pieces] fetches of the log.

@@ -104,13 +104,14 @@ func (c *Cluster) leaderBy(ctx context.Context, server string, newest int32) (cl
 	switch {
 	case found.id < 0 || found.epoch < newest:
 		return found, fault.New(fault.Failure,
-			"start a majority of the controllers; until then, give the log directory of one instead of an address, or see 'kraftctl recover --help'",
-			"the controllers have no leader, and nobody else can serve the metadata log")
+			"start a majority of the controllers, or pass a controller's log directory instead of an address; if "+
+				"the majority is permanently lost, see 'kraftctl recover --help'",
+			"cannot fetch the metadata log because the controllers have no leader")
 	case c.leads(ctx, found) == nil:
 		return found, nil
 	case advertised == "":
-		return found, fault.New(fault.Failure, "give the addresses of all controllers: "+Scheme+"HOST:PORT,HOST:PORT,HOST:PORT",
-			"the leader is node %d, and no given address is its", found.id)
+		return found, fault.New(fault.Failure, "specify the addresses of all controllers: "+Scheme+"HOST:PORT,HOST:PORT,HOST:PORT",
+			"the quorum leader is node %d, which is not at any of the specified addresses", found.id)
 	}
 	found.server = advertised
 	return found, c.leads(ctx, found)
@@ -118,7 +119,8 @@ func (c *Cluster) leaderBy(ctx context.Context, server string, newest int32) (cl
 
 // leaderByBroker returns the leader by what a broker says of the controllers, from Kafka 3.9 on.
 func (c *Cluster) leaderByBroker(ctx context.Context, server string) (claim, error) {
-	err := fault.New(fault.Usage, "give the address of a controller, as controller.quorum.bootstrap.servers or controller.quorum.voters has it",
+	err := fault.New(fault.Usage,
+		"specify a controller address from controller.quorum.bootstrap.servers or controller.quorum.voters",
 		"%s is a broker, and only controllers serve the metadata log", server)
 	answer, failed := c.DescribeQuorum(ctx, server)
 	if failed != nil {
@@ -146,8 +148,8 @@ func (c *Cluster) leads(ctx context.Context, who claim) error {
 		err = kerr.ErrorForCode(p.ErrorCode)
 	}
 	if err != nil {
-		return fault.New(fault.Failure, "give its address, or --resolve "+config.Address(who.server, "NAME:PORT")+"=HOST:PORT with one that can be reached",
-			"the leader is node %d at %s, and from here %w", who.id, who.server, err)
+		return fault.New(fault.Failure, "specify a reachable address of the leader, or pass --resolve "+config.Address(who.server, "NAME:PORT")+"=HOST:PORT",
+			"cannot query the quorum leader (node %d at %s): %w", who.id, who.server, err)
 	}
 	return nil
 }
@@ -185,13 +187,17 @@ func (l *leader) fetch(from point, most int32) (p *kmsg.FetchResponseTopicPartit
 		case err != nil:
 			return err
 		case p.ErrorCode == kerr.KafkaStorageError.Code:
-			return l.damaged("its log at offset", from.offset, kerr.KafkaStorageError)
+			return l.damaged("log at offset", from.offset, kerr.KafkaStorageError)
 		case p.ErrorCode != 0:
-			return fault.New(fault.Failure, "its log says why; in place of its address, the log directory of any controller can be given",
-				"%s leads, but does not send the log from offset %d on: %w", server, from.offset, kerr.ErrorForCode(p.ErrorCode))
+			return fault.New(fault.Failure,
+				"check the leader's server log, or pass the log directory of any controller instead of an address",
+				"the quorum leader %s did not send the metadata log from offset %d: %w",
+				server, from.offset, kerr.ErrorForCode(p.ErrorCode))
 		case p.HighWatermark < 0:
-			return fault.New(fault.Failure, "a majority of the controllers must run and reach it: see 'kraftctl quorum status'",
-				"%s leads, but does not know yet what is committed", server)
+			return fault.New(fault.Failure,
+				"make sure that a majority of the controllers are running and can reach the leader; see "+
+					"'kraftctl quorum status'",
+				"the quorum leader %s has not established a high watermark yet", server)
 		}
 		return nil
 	})
@@ -200,7 +206,7 @@ func (l *leader) fetch(from point, most int32) (p *kmsg.FetchResponseTopicPartit
 	}
 	size, next, damage := checked(p.RecordBatches, from.offset)
 	if damage != nil && (size == 0 || !isCut(damage)) {
-		l.spot, l.damage = point{next, l.epoch}, l.damaged("its log at offset", next, damage)
+		l.spot, l.damage = point{next, l.epoch}, l.damaged("log at offset", next, damage)
 	}
 	if size == 0 {
 		return nil, l.damage
@@ -211,7 +217,7 @@ func (l *leader) fetch(from point, most int32) (p *kmsg.FetchResponseTopicPartit
 
 // errNotServed is the answer to a request for a snapshot that the leader does not have, or for a position behind its end, or of a server that
 // does not lead: Kafka does not say which.
-var errNotServed = errors.New("it does not serve the snapshot")
+var errNotServed = errors.New("the quorum leader does not serve the snapshot")
 
 // snapshot asks the leader for what follows a position in a snapshot.
 func (l *leader) snapshot(id point, position int64) (p *kmsg.FetchSnapshotResponseTopicPartition, err error) {
@@ -303,7 +309,8 @@ func (c *Cluster) askLog(ctx context.Context, server string, epoch int32, from p
 		return nil, "", err
 	}
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		return nil, "", fault.New(fault.Usage, "read its disk instead", "%s is older than Kafka 3.3, and does not serve the metadata log", server)
+		return nil, "", fault.New(fault.Usage, "pass the controller's log directory instead of an address",
+			"%s runs a Kafka version older than 3.3 and does not serve the metadata log", server)
 	}
 	p := &answer.Topics[0].Partitions[0]
 	for _, b := range answer.Brokers {

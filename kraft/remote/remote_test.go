@@ -105,13 +105,13 @@ func TestFaults(t *testing.T) {
 	closed := serve(t, func(l net.Listener) { _ = l.Close() })
 	for _, c := range []struct{ server, want, hint string }{
 		{serve(t, answers("HTTP/1.1 400 Bad Request\r\n\r\n")), "is a web server, not Kafka", "port of a Kafka listener"},
-		{serve(t, answers("\x15\x03\x03\x00\x02\x02\x50")), "speaks TLS only", "security.protocol"},
-		{serve(t, answers("220 mail.example.com ready\r\n")), "does not answer as Kafka does", "port of a Kafka listener"},
-		{serve(t, answers("")), "closed the connection without an answer", "may want TLS"},
-		{serve(t, each(silent)), "accepts connections, but did not answer within 200ms", "TLS"},
-		{serve(t, simulate.Server{}.Serve), "does not take DescribeQuorum requests", "the other kind"},
-		{closed, "nothing listens there", "whether the server runs"},
-		{"no.such.host.invalid:9093", "there is no such host", "--resolve"},
+		{serve(t, answers("\x15\x03\x03\x00\x02\x02\x50")), "requires TLS", "security.protocol"},
+		{serve(t, answers("220 mail.example.com ready\r\n")), "did not respond with the Kafka protocol", "port of a Kafka listener"},
+		{serve(t, answers("")), "closed the connection without responding", "may require TLS"},
+		{serve(t, each(silent)), "accepted the connection but did not respond within 200ms", "TLS"},
+		{serve(t, simulate.Server{}.Serve), "does not support DescribeQuorum requests", "specify a controller"},
+		{closed, "refused the connection", "that the server is running"},
+		{"no.such.host.invalid:9093", "cannot be resolved: no such host", "--resolve"},
 	} {
 		_, err := describe(t, remote.Options{Timeout: 200 * time.Millisecond}, c.server)
 		known, ok := errors.AsType[*fault.Error](err)

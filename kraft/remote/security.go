@@ -39,7 +39,8 @@ func newSecurity(properties map[string]string, read func(string) ([]byte, error)
 	protocol := cmp.Or(strings.ToUpper(properties["security.protocol"]), "PLAINTEXT")
 	layer, withLogin := strings.CutPrefix(protocol, "SASL_")
 	if layer != "PLAINTEXT" && layer != "SSL" {
-		return nil, unusable("security.protocol", "it is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", errors.New(protocol+" is not known"))
+		return nil, unusable("security.protocol",
+			"set security.protocol to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", errors.New(protocol+" is not a valid protocol"))
 	}
 	if layer == "SSL" {
 		if err := s.useTLS(properties); err != nil {
@@ -65,7 +66,7 @@ func (s *security) useTLS(properties map[string]string) error {
 	}
 	if trusted != nil {
 		if s.trust.anchors, err = trusted.certificates(); err != nil {
-			return unusable(trusted.key, "check the file and ssl.truststore.password", err)
+			return unusable(trusted.key, "check the truststore and ssl.truststore.password", err)
 		}
 		s.trust.own = true
 	}
@@ -80,7 +81,7 @@ func (s *security) useTLS(properties map[string]string) error {
 		}
 		cert, err := own.pair(keyPassword)
 		if err != nil {
-			return unusable(own.key, "check the file, ssl.keystore.password and ssl.key.password", err)
+			return unusable(own.key, "check the keystore, ssl.keystore.password and ssl.key.password", err)
 		}
 		s.tls.Certificates = []tls.Certificate{cert}
 		s.principal = "User:" + cert.Leaf.Subject.String()
@@ -89,12 +90,14 @@ func (s *security) useTLS(properties map[string]string) error {
 	if value, set := properties[algorithm]; set && value == "" {
 		s.trust.AnyName = true
 	} else if set && !strings.EqualFold(value, "https") && !strings.EqualFold(value, "ldaps") {
-		return unusable(algorithm, "https checks the names in certificates, an empty value does not", errors.New("no TLS connection works with such a value"))
+		return unusable(algorithm,
+			"set ssl.endpoint.identification.algorithm to https to verify host names, or to an empty value to "+
+				"skip verification", errors.New("unsupported algorithm"))
 	}
 	return nil
 }
 
-const exampleLogin = `write org.apache.kafka.common.security.scram.ScramLoginModule required username="…" password="…";`
+const exampleLogin = `use the form org.apache.kafka.common.security.scram.ScramLoginModule required username="..." password="...";`
 
 func (s *security) useSASL(properties map[string]string) error {
 	jaas := &config.Login{}
@@ -122,10 +125,12 @@ func (s *security) useSASL(properties map[string]string) error {
 	case "OAUTHBEARER":
 		return s.useToken(properties["sasl.oauthbearer.token.endpoint.url"])
 	default:
-		return unusable("sasl.mechanism", "kraftctl can log in by PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER", errors.New(mechanism+" is not supported"))
+		return unusable("sasl.mechanism",
+			"set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER",
+			errors.New(mechanism+" is not supported"))
 	}
 	if user == "" {
-		return unusable("sasl.jaas.config", exampleLogin, errors.New("there is no username in it"))
+		return unusable("sasl.jaas.config", exampleLogin, errors.New("the username option is missing"))
 	}
 	return nil
 }
@@ -135,7 +140,8 @@ func (s *security) useToken(url string) error {
 	const key = "sasl.oauthbearer.token.endpoint.url"
 	file, ok := strings.CutPrefix(url, "file://")
 	if !ok {
-		return unusable(key, "write the token to a file and set "+key+"=file:///PATH", errors.New("kraftctl reads tokens from files only"))
+		return unusable(key, "write the token to a file and set "+key+"=file:///PATH", errors.New(
+			"kraftctl can only read tokens from files"))
 	}
 	s.principal = "User:NAME"
 	s.login = oauth.Oauth(func(context.Context) (oauth.Auth, error) {
@@ -152,11 +158,12 @@ func (s *security) useToken(url string) error {
 func (s *security) missing(at stage) string {
 	switch {
 	case at == greeting && s.tls == nil:
-		return "it may want TLS: set security.protocol in the file that --command-config names"
+		return "the listener may require TLS; set security.protocol in the --command-config file"
 	case s.login == nil:
-		return "it may want a login (SASL): set it in the file that --command-config names; or it was just stopped"
+		return "the listener may require SASL authentication (configure it in the --command-config file), or the " +
+			"server may have just stopped"
 	}
-	return "it may have been stopped just now: try again"
+	return "the server may have just stopped; try again"
 }
 
 // trust decides which certificates of others are accepted. It does so as Java does, which asks less than other programs.

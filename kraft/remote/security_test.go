@@ -107,7 +107,7 @@ func (id identity) stores(t *testing.T) (keys, trusted map[string]string) {
 		map[string]string{"JKS": write("ca.jks", jksCert, nil), "PKCS12": write("ca.p12", p12Cert, nil), "PEM": write("ca.pem", certPEM, nil)}
 }
 
-// serveTLS is controller behind TLS that wants a client certificate, if it may.
+// serveTLS is controller behind TLS that requires a client certificate, if it may.
 func (id identity) serveTLS(t *testing.T, server simulate.Server, clients tls.ClientAuthType) string {
 	t.Helper()
 	pool := x509.NewCertPool()
@@ -158,9 +158,9 @@ func TestTLSFaults(t *testing.T) {
 		{any, trustedOld["PEM"], "certificate that is not trusted", "ssl.truststore.location"},
 		{old.serveTLS(t, controller, tls.NoClientCert), trustedOld["PEM"], "", ""}, // Java does not look at the dates of what is in the truststore
 		{old.signs(t, time.Now().Add(time.Hour)).serveTLS(t, controller, tls.NoClientCert), trustedOld["PEM"], "", ""},
-		{node.signs(t, time.Now().Add(-time.Minute)).serveTLS(t, controller, tls.NoClientCert), trusted["PEM"], "the certificate of CN=node is valid from", "renew"},
-		{own, trusted["PEM"], "wants a client certificate", "ssl.keystore.location"},
-		{plain, trusted["PEM"], "does not speak TLS", "security.protocol"},
+		{node.signs(t, time.Now().Add(-time.Minute)).serveTLS(t, controller, tls.NoClientCert), trusted["PEM"], "the certificate of CN=node is only valid from", "renew"},
+		{own, trusted["PEM"], "requires a client certificate", "ssl.keystore.location"},
+		{plain, trusted["PEM"], "did not accept a TLS handshake", "security.protocol"},
 	} {
 		_, err := describe(t, remote.Options{Properties: map[string]string{"security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": c.trusted}}, c.server)
 		known, _ := errors.AsType[*fault.Error](err)
@@ -189,7 +189,7 @@ func TestServerName(t *testing.T) {
 	if _, err := describe(t, o, "127.0.0.1:1"); err != nil {
 		t.Error(err)
 	}
-	if _, err := describe(t, o, "controller:9093"); err == nil || !strings.Contains(err.Error(), "certificate for other names") {
+	if _, err := describe(t, o, "controller:9093"); err == nil || !strings.Contains(err.Error(), "does not match its host name") {
 		t.Error(err)
 	}
 	o.Properties["ssl.endpoint.identification.algorithm"] = ""
@@ -252,10 +252,10 @@ func TestLogin(t *testing.T) {
 		{"PLAIN", `org.apache.kafka.common.security.plain.PlainLoginModule required username=alice password='won"der';`, ""},
 		{"SCRAM-SHA-256", alice, ""},
 		{"OAUTHBEARER", "", ""},
-		{"PLAIN", strings.Replace(alice, "won", "Won", 1), "refuses the login by PLAIN: Authentication failed: invalid credentials"},
-		{"SCRAM-SHA-256", strings.Replace(alice, "won", "Won", 1), "refuses the login by SCRAM-SHA-256"},
-		{"SCRAM-SHA-512", alice, "does not take logins by SCRAM-SHA-512; it takes PLAIN, SCRAM-SHA-256"},
-		{"PLAIN", "org.apache.kafka.common.security.plain.PlainLoginModule required;", "there is no username in it"},
+		{"PLAIN", strings.Replace(alice, "won", "Won", 1), "rejected the PLAIN credentials: Authentication failed: invalid credentials"},
+		{"SCRAM-SHA-256", strings.Replace(alice, "won", "Won", 1), "rejected the SCRAM-SHA-256 credentials"},
+		{"SCRAM-SHA-512", alice, "does not support SASL mechanism SCRAM-SHA-512; it supports PLAIN, SCRAM-SHA-256"},
+		{"PLAIN", "org.apache.kafka.common.security.plain.PlainLoginModule required;", "the username option is missing"},
 		{"", alice, "GSSAPI is not supported"},
 	} {
 		properties := map[string]string{

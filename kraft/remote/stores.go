@@ -43,14 +43,14 @@ func (s *security) openStore(properties map[string]string, name string) (*store,
 		return found, nil
 	}
 	if form := cmp.Or(properties[name+".type"], "JKS"); !given.PEM && !strings.EqualFold(form, "JKS") && !strings.EqualFold(form, "PKCS12") {
-		return nil, unusable(name+".type", "it is JKS, PKCS12 or PEM", errors.New(form+" is not known"))
+		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM", errors.New(form+" is not a supported store type"))
 	}
 	var err error
 	if found.data, err = s.read(given.File); err != nil {
 		return nil, unusable(found.key, "", err)
 	}
 	if !found.isPEM && bytes.Contains(found.data, []byte("-----BEGIN ")) {
-		return nil, unusable(found.key, "", fmt.Errorf("the file is PEM: set %s.type=PEM", name))
+		return nil, unusable(found.key, "", fmt.Errorf("the file is in PEM format; set %s.type=PEM", name))
 	}
 	return found, nil
 }
@@ -101,7 +101,7 @@ func (s *store) readCertificates() ([]*x509.Certificate, error) {
 		return certs, err
 	}
 	if len(found) == 0 {
-		return nil, errors.New("there is no certificate in it")
+		return nil, errors.New("no certificate found")
 	}
 	return x509.ParseCertificates(found)
 }
@@ -118,7 +118,7 @@ func (s *store) readPair(password string) (found tls.Certificate, err error) {
 	case isJKS(s.data):
 		found, err = jksPair(s.data, s.password, password)
 	case password != s.password:
-		return found, errors.New("remove ssl.key.password: the keys in a PKCS12 file have its own password")
+		return found, errors.New("the keys in a PKCS12 file use the keystore password; remove ssl.key.password")
 	default:
 		key, cert, chain, failed := pkcs12.DecodeChain(s.data, s.password)
 		if failed != nil {
@@ -159,8 +159,8 @@ func entriesOf(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
 
 // ErrEncryptedPEMKey reports a limitation of kraftctl. Kafka can read such a key if
 // ssl.key.password is set.
-var ErrEncryptedPEMKey = errors.New("its key is encrypted, which kraftctl reads in PKCS12 and JKS files only; " +
-	"'openssl pkcs12 -export -in FILE -out FILE.p12' makes a PKCS12 file of it")
+var ErrEncryptedPEMKey = errors.New("kraftctl cannot read encrypted private keys in PEM format; " +
+	"convert the file to PKCS12 with 'openssl pkcs12 -export -in FILE -out FILE.p12'")
 
 func pemPair(pem []byte, password string) (found tls.Certificate, err error) {
 	keys, err := entriesOf(pem, keyPattern())
@@ -169,14 +169,15 @@ func pemPair(pem []byte, password string) (found tls.Certificate, err error) {
 	}
 	switch {
 	case len(keys) != 1:
-		return found, fmt.Errorf("it has %s in place of one", text.Count(len(keys), "private key"))
+		return found, fmt.Errorf("found %s, expected exactly one", text.Count(len(keys), "private key"))
 	case bytes.Contains(pem, []byte("ENCRYPTED")):
 		return found, ErrEncryptedPEMKey
 	case password != "":
-		return found, errors.New("remove ssl.key.password: its key is not encrypted")
+		return found, errors.New("the private key is not encrypted; remove ssl.key.password")
 	}
 	if found.PrivateKey, err = x509.ParsePKCS8PrivateKey(keys[0]); err != nil {
-		return found, fmt.Errorf("its key is not in the form PKCS#8, which 'openssl pkcs8 -topk8 -nocrypt -in FILE' makes: %w", err)
+		return found, fmt.Errorf(
+			"the private key is not in PKCS#8 format (convert it with 'openssl pkcs8 -topk8 -nocrypt -in FILE'): %w", err)
 	}
 	found.Certificate, err = entriesOf(pem, certificatePattern())
 	return found, err
@@ -201,13 +202,13 @@ func jksPair(data []byte, password, keyPassword string) (found tls.Certificate, 
 		found.PrivateKey, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 		return found, err
 	}
-	return found, errors.New("there is no key in it")
+	return found, errors.New("no private key found")
 }
 
 // belongs checks that a key is that of its certificate.
 func belongs(pair *tls.Certificate) error {
 	if len(pair.Certificate) == 0 {
-		return errors.New("its key has no certificate")
+		return errors.New("the private key has no certificate")
 	}
 	var err error
 	if pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0]); err != nil {
@@ -216,7 +217,7 @@ func belongs(pair *tls.Certificate) error {
 	key, signs := pair.PrivateKey.(crypto.Signer)
 	public, compares := pair.Leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
 	if signs && compares && !public.Equal(key.Public()) {
-		return errors.New("its private key does not match its certificate")
+		return errors.New("the private key does not match the certificate")
 	}
 	return nil
 }

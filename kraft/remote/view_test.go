@@ -112,7 +112,7 @@ func TestLeaderByAnotherName(t *testing.T) {
 			t.Errorf("%+v, %v", p, err)
 		}
 	}
-	if _, err := openView(t, 100*time.Millisecond, servers[0]); err == nil || !strings.Contains(err.Error(), "the leader is node 2 at controller-1.invalid:") {
+	if _, err := openView(t, 100*time.Millisecond, servers[0]); err == nil || !strings.Contains(err.Error(), "quorum leader (node 2 at controller-1.invalid:") {
 		t.Error(err)
 	}
 }
@@ -227,7 +227,7 @@ func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := image.Load(log, image.End, nil); err == nil || !strings.Contains(err.Error(), "sooner than they can be read") || asked > 20 {
+	if _, err := image.Load(log, image.End, nil); err == nil || !strings.Contains(err.Error(), "faster than they can be read") || asked > 20 {
 		t.Error(asked, err)
 	}
 }

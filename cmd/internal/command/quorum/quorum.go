@@ -24,7 +24,7 @@ import (
 func NewQuorum(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "quorum",
-		Short: "Show the controllers of a running cluster, and change which of them vote",
+		Short: "Show the controller quorum of a running cluster and change its voters",
 		RunE:  cli.ForCommands,
 	}
 	cmd.AddCommand(newStatus(app), newJoin(app), newLeave(app), newMakeDynamic(app))
@@ -39,33 +39,41 @@ type changeFlags struct {
 
 func (f *changeFlags) register(app *cli.App, cmd *cobra.Command) {
 	f.target.register(app, cmd)
-	cmd.Flags().DurationVar(&f.wait, "wait", time.Minute, "how long to wait until it is done")
-	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "show what would be done, and do nothing")
+	cmd.Flags().DurationVar(&f.wait, "wait", time.Minute, "maximum time to wait for the change to complete")
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "show the planned changes without applying them")
 }
 
 func newJoin(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	cmd := &cobra.Command{
 		Use:   "join -c FILE",
-		Short: "Make a running controller a voter, also one whose disk was replaced",
-		Long: `Make the controller of this configuration a voter, and do nothing if it is one. Run it on the controller's machine, while it runs.
+		Short: "Add a running controller to the voters, or re-add it after a disk replacement",
+		Long: `Add a running controller to the voters of a dynamic quorum. Run this command on the controller's
+machine. If the controller is already a voter, nothing changes.
 
-join waits until the controller has caught up. If its disk was replaced, the quorum still counts the lost one: join removes that entry
-right before it adds the new one, and only while the other voters have a majority.
+The command waits until the controller has caught up with the leader. If the controller's disk was
+replaced, it first removes the voter entry with the old directory ID, provided that the other voters
+form a majority.
 
-It needs Kafka 3.9 or later with voters in the metadata log (kraft.version 1), and the permission Alter on the cluster.
+Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
+cluster.
 
-Exit codes: 0 it is a voter; 1 not done in time, run it again; 2 the arguments or the configuration cannot be used; 3 the cluster is in
-the way: it is another one, or the other voters have no majority.`,
+Exit codes:
+  0  the controller is a voter
+  1  timed out; run the command again
+  2  invalid arguments or configuration
+  3  the node belongs to a different cluster, or the other voters do not form a majority`,
 		Example: `  kraftctl quorum join -c /etc/kafka/server.properties
   kraftctl quorum join -c server.properties --output json | jq .changed`,
 		RunE: func(*cobra.Command, []string) error {
 			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 				if node == nil {
-					return nil, cli.UsageError(errors.New("join needs the configuration of the controller, not an address"), "run it there: kraftctl quorum join -c FILE")
+					return nil, cli.UsageError(errors.New("join needs the controller's configuration file, not an address"),
+						"run 'kraftctl quorum join -c FILE' on the controller's machine")
 				}
 				if !node.IsController() {
-					return nil, cli.UsageError(fmt.Errorf("%s: process.roles has no controller, and only controllers vote", f.File), "")
+					return nil, cli.UsageError(fmt.Errorf("%s: process.roles does not include controller", f.File),
+						"only controllers can be voters; pass a controller's configuration file")
 				}
 				m, err := Member(node)
 				if err != nil {
@@ -84,24 +92,32 @@ func newLeave(app *cli.App) *cobra.Command {
 	id := int32(-1)
 	cmd := &cobra.Command{
 		Use:   "leave -c FILE | kafka://HOST:PORT --node ID",
-		Short: "Remove a controller from the voters, before it stops for good or after it was lost",
-		Long: `Remove a controller from the voters, and do nothing if it does not vote. It may run or be lost forever.
+		Short: "Remove a controller from the voters",
+		Long: `Remove a controller from the voters of a dynamic quorum. Use this command before you decommission a
+controller, or after one is permanently lost. If the controller is not a voter, nothing changes.
 
-leave refuses when the other voters would have no majority. Run it before the controller stops: a quorum that has lost its majority cannot
-change its voters any more. The controller continues as an observer; with controller.quorum.auto.join.enable=true it soon votes again, so
-stop that one first.
+The command fails if the remaining voters would not form a majority. Run it before you stop the
+controller, because a quorum that has lost its majority cannot change its voters.
 
-It needs Kafka 3.9 or later with voters in the metadata log (kraft.version 1), and the permission Alter on the cluster.
+A removed controller keeps running as an observer. If it has controller.quorum.auto.join.enable=true,
+stop it first, or it will become a voter again.
 
-Exit codes: 0 it does not vote; 1 not done in time, run it again; 2 the arguments or the configuration cannot be used; 3 the others would
-have no majority.`,
+Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
+cluster.
+
+Exit codes:
+  0  the controller is not a voter
+  1  timed out; run the command again
+  2  invalid arguments or configuration
+  3  the remaining voters would not form a majority`,
 		Example: `  kraftctl quorum leave -c /etc/kafka/server.properties
   kraftctl quorum leave kafka://controller1:9093 --node 3`,
 		RunE: func(*cobra.Command, []string) error {
 			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 				if id < 0 {
 					if node == nil {
-						return nil, cli.UsageError(errors.New("which controller is to leave?"), "name it with --node ID; kraftctl quorum status lists them")
+						return nil, cli.UsageError(errors.New("no controller to remove was specified"),
+							"pass --node ID; 'kraftctl quorum status' lists the voters")
 					}
 					id = node.NodeID
 				}
@@ -110,7 +126,7 @@ have no majority.`,
 		},
 	}
 	f.register(app, cmd)
-	cli.RegisterNodeID(cmd.Flags(), &id, "node", "the `ID` of the controller (default: that of the configuration)")
+	cli.RegisterNodeID(cmd.Flags(), &id, "node", "node `ID` of the controller to remove (default: node.id from -c)")
 	return cmd
 }
 
@@ -120,18 +136,23 @@ func newMakeDynamic(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "make-dynamic -c FILE | kafka://HOST:PORT",
 		Aliases: []string{"upgrade"}, // its old name, which people took for the upgrade of Kafka
-		Short:   "Make a static quorum dynamic, so that voters can be added and removed",
-		Long: `Move the voters from controller.quorum.voters to the metadata log (kraft.version 1), so that quorum join and leave work. There is no way back,
-so it asks first; --yes answers for scripts.
+		Short:   "Convert a static quorum to a dynamic quorum",
+		Long: `Convert a static quorum to a dynamic quorum (kraft.version 1), so that you can add and remove voters
+with "quorum join" and "quorum leave". The conversion cannot be undone, so the command asks for
+confirmation. Pass --yes in scripts.
 
-All controllers must run Kafka 4.1 or later, still with controller.quorum.voters. make-dynamic refuses on Kafka 3.9 and 4.0, which report success
-and change nothing; whoever changes the configurations then is left without voters.
+All controllers must run Kafka 4.1 or later and still have controller.quorum.voters set. Kafka 3.9
+and 4.0 are rejected because they report success without converting the quorum.
 
-Afterwards it lists which nodes to restart with another configuration, and in which order. Run it again to see what is left; with the address
-of a broker it checks the brokers as well. It needs the permission Alter on the cluster, and DescribeConfigs to check configurations.
+After the conversion, the command lists the nodes to reconfigure and restart, in order. Run it again
+to see the remaining steps. Specify a broker's address to check the brokers too.
 
-Exit codes: 0 the quorum is dynamic; 1 not done in time, run it again; 2 the arguments or the configuration cannot be used, or a controller
-is too old.`,
+Requires the Alter permission on the cluster, and DescribeConfigs to check configurations.
+
+Exit codes:
+  0  the quorum is dynamic
+  1  timed out; run the command again
+  2  invalid arguments or configuration, or a controller's Kafka version is too old`,
 		Example: `  kraftctl quorum make-dynamic -c /etc/kafka/server.properties --dry-run
   kraftctl quorum make-dynamic kafka://broker1:9092`,
 		RunE: func(*cobra.Command, []string) error {
@@ -140,7 +161,7 @@ is too old.`,
 					return would, err
 				}
 				if !yes {
-					if err := confirm(app, "The voters move to the metadata log. This cannot be undone."); err != nil {
+					if err := confirm(app, "Converting to a dynamic quorum cannot be undone."); err != nil {
 						return nil, err
 					}
 				}
@@ -149,7 +170,7 @@ is too old.`,
 		},
 	}
 	f.register(app, cmd)
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt")
 	return cmd
 }
 
@@ -157,12 +178,12 @@ is too old.`,
 func confirm(app *cli.App, what string) error {
 	in, ok := app.In.(*os.File)
 	if !ok || !isatty.IsTerminal(in.Fd()) {
-		return cli.UsageError(errors.New(what), "--dry-run shows what would be done, and --yes does it")
+		return cli.UsageError(errors.New(what), "pass --yes to confirm, or --dry-run to preview the change")
 	}
-	fmt.Fprintf(app.Err, "%s Go on? (yes/no) ", what)
+	fmt.Fprintf(app.Err, "%s Continue? (yes/no) ", what)
 	answer, _ := bufio.NewReader(in).ReadString('\n') // without an answer it is no yes
 	if strings.TrimSpace(answer) != "yes" {
-		return cli.UsageError(errors.New("nothing was changed"), "answer yes to go on")
+		return cli.UsageError(errors.New("nothing was changed"), "run the command again and enter 'yes' to confirm")
 	}
 	return nil
 }

@@ -34,26 +34,32 @@ func NewReady(app *cli.App) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "ready -c FILE | kafka://HOST:PORT",
-		Short: "Check whether a running node serves its roles now: the health check without a JVM",
-		Long: `Check whether a running node is ready: a broker that is not fenced and follows the controllers, a voter that the leader of the
-controllers sees caught up.
+		Short: "Check whether a running broker or controller is ready",
+		Long: `Check whether a running node is ready, without starting a JVM. A broker is ready when it is unfenced
+and caught up with the quorum leader. A controller is ready when it is a voter and is caught up.
 
-With -c the node is the one of this configuration, on this machine, and the addresses and security settings come from there. With an
-address it is the node there; more addresses after it, separated by commas, help to find the leader.
+With -c, the command checks the node on this machine, using the addresses and security settings in
+its configuration file. With an address, it checks the node at that address. Additional
+comma-separated addresses are used to find the quorum leader.
 
-Where a permission is missing, ready says what it could not see, and does not call the node unready for it.
+If a permission is missing, the command reports what it could not check. A missing permission does
+not make the node count as not ready.
 
-Use it as a startup or readiness probe, never as a liveness probe: a controller that waits for the others is not ready, and
-restarting it makes things worse. docs/guides/ready.md has examples for Compose and Kubernetes.
+Use this command as a startup or readiness probe, never as a liveness probe. A controller that is
+waiting for other controllers is not ready, and restarting it makes things worse. See
+docs/guides/ready.md for Compose and Kubernetes examples.
 
-Exit codes: 0 ready; 1 not ready; 2 the arguments, the configuration or the security settings cannot be used.`,
+Exit codes:
+  0  the node is ready
+  1  the node is not ready
+  2  invalid arguments, configuration or security settings`,
 		Example: `  kraftctl ready -c /etc/kafka/server.properties
   kraftctl ready -c server.properties --wait 60s
   kraftctl ready kafka://localhost:9092 --output json`,
 		RunE: func(*cobra.Command, []string) error { return runReady(app, t, wait) },
 	}
 	t.register(app, cmd)
-	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait until the node is ready")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "maximum time to wait for the node to become ready")
 	return cmd
 }
 
@@ -124,16 +130,24 @@ func newStatus(app *cli.App) *cobra.Command {
 	t := &target{}
 	cmd := &cobra.Command{
 		Use:   "status -c FILE | kafka://HOST:PORT[,HOST:PORT]",
-		Short: "Show who leads, who follows how closely, and how many controllers may still fail",
-		Long: `Show the controllers as their leader sees them, with what is wrong: a voter that is behind, one whose disk is not the one that votes, a
-second cluster with the same ID.
+		Short: "Show the quorum leader, replication lag and fault tolerance",
+		Long: `Show the leader, voters and observers of the controller quorum. The command also reports problems,
+such as a lagging voter, a directory ID that does not match the voter set, or a second cluster with
+the same cluster ID.
 
-Give a broker's or a controller's address, or a node's configuration. With a configuration, a controller that this node cannot reach is a
-problem, too; with an address, it is only not checked. It needs the permission Describe on the cluster.
+Specify the address of a broker or controller, or a node's configuration file. With a configuration
+file, an unreachable controller is reported as a problem. With an address, a controller that is
+caught up but unreachable from this machine is listed as not checked.
 
---output openmetrics prints metrics for Prometheus, such as for the textfile collector of node_exporter.
+Use --output openmetrics to print Prometheus metrics, for example for the node_exporter textfile
+collector.
 
-Exit codes: 0 all is well; 1 there is a problem, or no leader; 2 the arguments, the configuration or the security settings cannot be used.`,
+Requires the Describe permission on the cluster.
+
+Exit codes:
+  0  no problems were found
+  1  a problem was found, or the quorum has no leader
+  2  invalid arguments, configuration or security settings`,
 		Example: `  kraftctl quorum status -c /etc/kafka/server.properties
   kraftctl quorum status kafka://broker1:9092 --command-config client.properties
   kraftctl quorum status kafka://broker1:9092 --output openmetrics`,
@@ -169,10 +183,10 @@ func runStatus(app *cli.App, t *target) error {
 }
 
 func printStatus(out io.Writer, r statusJSON) error {
-	fmt.Fprintf(out, "Cluster  %s\nLeader   node %d, epoch %d, high watermark %d\nVoters   %d, of which %d may fail\n\n",
+	fmt.Fprintf(out, "Cluster  %s\nLeader   node %d, epoch %d, high watermark %d\nVoters   %d (fault tolerance: %d)\n\n",
 		cmp.Or(r.ClusterID, "(ID unknown)"), r.LeaderID, r.LeaderEpoch, r.HighWatermark, len(r.Voters), r.FaultTolerance)
 	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tab, "NODE\tROLE\tBEHIND\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
+	fmt.Fprintln(tab, "NODE\tROLE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
 	for i, row := range slices.Concat(r.Voters, r.Observers) {
 		role := "voter"
 		switch {
@@ -188,7 +202,10 @@ func printStatus(out io.Writer, r statusJSON) error {
 		return err
 	}
 	for _, f := range r.Findings {
-		fmt.Fprintf(out, "\n%s: %s [%s]", f.Severity, f.Message, f.Rule)
+		fmt.Fprintf(out, "\n%s: %s [%s]", f.Severity, f.MessageWithEvidence(), f.Rule)
+		if f.Fix != "" {
+			fmt.Fprintf(out, "\n  fix: %s", f.Fix)
+		}
 	}
 	for _, one := range r.NotChecked {
 		fmt.Fprintf(out, "\nnot checked: %s: %s", one.What, one.Because)
