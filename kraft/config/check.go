@@ -27,7 +27,7 @@ func Check(text []byte, opts Options) *Verdict {
 		}
 		c.problems = append(c.problems, &Problem{
 			Key: malformed.Key, Message: malformed.Error(), Pos: malformed.Pos, Code: BadEscape,
-			Hint: fmt.Sprintf("%q is not \\u and four hexadecimal digits; write two backslashes for one that belongs to the value", sequence),
+			Hint: fmt.Sprintf("%q is not a valid \\uXXXX escape; use two backslashes for a literal backslash", sequence),
 		})
 	}
 	c.resolveProviders()
@@ -224,7 +224,8 @@ func (c *config) parseKey(def *release.ConfigKey) bool {
 	value, ok := c.set[def.Name]
 	if !ok {
 		c.fail(def.Name, fmt.Sprintf("Missing required configuration %q which has no default value.", def.Name),
-			fmt.Sprintf("add a line %s=…; Kafka %s does not start without it", def.Name, c.Release)).Code = map[string]Code{rolesKey: RolesMissing, controllerKey: ControllerNamesMissing}[def.Name]
+			fmt.Sprintf("add %s=VALUE; Kafka %s will not start without it",
+				def.Name, c.Release)).Code = map[string]Code{rolesKey: RolesMissing, controllerKey: ControllerNamesMissing}[def.Name]
 		return false
 	}
 	text := java.Trim(value)
@@ -263,7 +264,9 @@ func (c *config) invalid(key, value, problem, hint string) *Problem {
 // movedPackage is where the classes for OAuth were up to Kafka 3.9.
 const movedPackage = "org.apache.kafka.common.security.oauthbearer.secured."
 
-func movedHint(class string) string { return "write " + strings.Replace(class, ".secured.", ".", 1) }
+func movedHint(class string) string {
+	return "replace the class name with " + strings.Replace(class, ".secured.", ".", 1)
+}
 
 // parseType checks the type of a value; it returns the number of a numeric type and how Kafka shows it, or Kafka's complaint.
 //
@@ -305,22 +308,24 @@ func (c *config) complaint(def *release.ConfigKey, text string, number float64) 
 	switch def.Check {
 	case release.CheckRange:
 		if bounded && number < low {
-			return "Value must be at least " + def.Min, "the allowed range is " + rangeText(def)
+			return "Value must be at least " + def.Min, "set " + def.Name + " to " + rangeText(def)
 		}
 		if limited && number > high {
-			return "Value must be no more than " + def.Max, "the allowed range is " + rangeText(def)
+			return "Value must be no more than " + def.Max, "set " + def.Name + " to " + rangeText(def)
 		}
 	case release.CheckGzipLevel:
 		if number != -1 && (number < 1 || number > 9) {
-			return "Value must be between 1 and 9 or equal to -1", "use 1 (fastest) to 9 (smallest), or -1 for zlib's default"
+			return "Value must be between 1 and 9 or equal to -1",
+				"set " + def.Name + " to a level from 1 (fastest) to 9 (smallest), or to -1 for the zlib default"
 		}
 	case release.CheckPoolSize:
 		if number < -1 || number == 0 {
-			return "Value can be -1 or greater than 0", "use a number of threads, or -1 to follow remote.log.manager.thread.pool.size"
+			return "Value can be -1 or greater than 0",
+				"set " + def.Name + " to 1 or more, or to -1 to use remote.log.manager.thread.pool.size"
 		}
 	case release.CheckValidStringFold:
 		if !slices.ContainsFunc(choices, func(choice string) bool { return strings.EqualFold(choice, text) }) {
-			return "String must be one of (case insensitive): " + def.Values, "choose one of " + def.Values
+			return "String must be one of (case insensitive): " + def.Values, "set " + def.Name + " to one of " + def.Values
 		}
 	case release.CheckValidString, release.CheckValidList, release.CheckDistinctList:
 		if !slices.Contains(choices, text) {
@@ -328,11 +333,12 @@ func (c *config) complaint(def *release.ConfigKey, text string, number float64) 
 		}
 	case release.CheckNonEmpty:
 		if text == "" {
-			return "String must be non-empty", "give a value or remove the line"
+			return "String must be non-empty", "set a value for " + def.Name + ", or remove the line"
 		}
 	case release.CheckMetadataVersion:
 		if _, ok := c.Release.ParseMetadataVersion(text); !ok {
-			return "Version " + text + " is not a valid version", fmt.Sprintf("Kafka %s knows versions up to %s", c.Release, def.Default)
+			return "Version " + text + " is not a valid version", fmt.Sprintf(
+				"set "+def.Name+" to a version that Kafka %s supports (up to %s)", c.Release, def.Default)
 		}
 	}
 	return "", ""
@@ -348,13 +354,14 @@ func (c *config) checkList(def *release.ConfigKey, text string) bool {
 		}
 		return c.require(!isDistinct || def.EmptyAllowed, def.Name,
 			"Configuration '"+def.Name+"' must not be empty. Valid values include: "+valid,
-			"give a value or remove the line")
+			"set a value for "+def.Name+", or remove the line")
 	}
 	for _, item := range splitOnCommas(text) {
 		problem, hint := c.complaint(def, item.text, 0)
 		switch {
 		case item.text == "" && isDistinct:
-			p := c.fail(def.Name, "Configuration '"+def.Name+"' values must not be empty.", "remove the comma that has nothing beside it")
+			p := c.fail(def.Name, "Configuration '"+def.Name+"' values must not be empty.",
+				"remove the extra comma from "+def.Name)
 			p.Pos = c.placeOf(def.Name, item.at)
 			return false
 		case def.Values != "" && problem != "":

@@ -36,7 +36,8 @@ var brokerSteps = []step{
 		if c.Roles.Broker {
 			message += " Perhaps all listeners appear in controller.listener.names?"
 		}
-		p := c.fail(c.given(advertisedKey, listenersKey), message, "give listeners an entry that controller.listener.names does not name, for clients and other brokers")
+		p := c.fail(c.given(advertisedKey, listenersKey), message,
+			"add a broker listener to listeners, with a name that is not in controller.listener.names")
 		if c.Roles.Controller {
 			p.Code = ControllerPortShared
 		}
@@ -51,7 +52,9 @@ var brokerSteps = []step{
 		names := endpointNames(c.advertisedToClients())
 		if !c.require(slices.Contains(names, c.InterBrokerListenerName), c.given(interBrokerKey, interProtoKey),
 			"inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are "+strings.Join(names, ","),
-			fmt.Sprintf("brokers reach one another through %s; set inter.broker.listener.name to one of %s", c.InterBrokerListenerName, strings.Join(names, ", "))) {
+			fmt.Sprintf(
+				"the inter-broker listener %s is not advertised; set inter.broker.listener.name to one of %s",
+				c.InterBrokerListenerName, strings.Join(names, ", "))) {
 			c.failed[interBrokerKey] = true
 		}
 	}},
@@ -59,19 +62,20 @@ var brokerSteps = []step{
 		served, names := endpointNames(c.Listeners), endpointNames(c.advertisedToClients())
 		if e, ok := find(c.advertisedToClients(), func(e Endpoint) bool { return !c.listens(e.Name) }); ok {
 			c.fail(advertisedKey, fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found %s. The valid options based on the current configuration are %s",
-				strings.Join(names, ","), strings.Join(served, ",")), fmt.Sprintf("add a listener %s to listeners, or stop advertising it", e.Name)).Pos = e.Pos
+				strings.Join(names, ","), strings.Join(served, ",")), fmt.Sprintf("add %s to listeners, or remove it from advertised.listeners", e.Name)).Pos = e.Pos
 		}
 	}},
 	{in: release.Since(release.V4_3), who: asBroker, needs: []string{cordonedKey, logDirsKey, logDirKey}, run: func(c *config) { // * alone means all
 		cordoned := c.List(cordonedKey)
 		if slices.Contains(cordoned, "*") {
-			c.require(len(cordoned) == 1, cordonedKey, "When cordoned.log.dirs is set to *, it must not contain other values", "keep * alone, or name directories")
+			c.require(len(cordoned) == 1, cordonedKey, "When cordoned.log.dirs is set to *, it must not contain other values",
+				"set cordoned.log.dirs to either * or a list of directories")
 			return
 		}
 		dirs, _ := c.logDirs()
 		missing := slices.DeleteFunc(cordoned, func(dir string) bool { return slices.Contains(dirs, dir) })
 		c.require(len(missing) == 0, cordonedKey, "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : "+strings.Join(missing, ", "),
-			"write the directories as log.dirs has them")
+			"list each directory in cordoned.log.dirs exactly as it appears in log.dirs")
 	}},
 	{in: always, needs: []string{derivedAdvertised, controllerKey}, code: AdvertisedUnroutable, run: func(c *config) {
 		endpoints := c.advertisedToClients()
@@ -84,7 +88,8 @@ var brokerSteps = []step{
 		}
 		if e, ok := find(endpoints, func(e Endpoint) bool { return e.Host == nonRoutable }); ok {
 			c.fail(c.given(advertisedKey, listenersKey), "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.",
-				"advertise a name or address other nodes can connect to; 0.0.0.0 belongs in listeners only").Pos = e.Pos
+				"set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 "+
+					"only in listeners").Pos = e.Pos
 		}
 	}},
 	{in: always, code: SASLMechanismDisabled, needs: []string{
@@ -102,33 +107,38 @@ var brokerSteps = []step{
 		}
 		c.require(slices.Contains(mechanisms, mechanism), key,
 			"sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is used for inter-broker communication",
-			fmt.Sprintf("add %s to %s, or set sasl.mechanism.inter.broker.protocol to one it has", mechanism, key))
+			fmt.Sprintf("add %s to %s, or set sasl.mechanism.inter.broker.protocol to an enabled mechanism",
+				mechanism, key))
 	}},
 	{in: always, needs: []string{queuedKey, requestKey}, run: func(c *config) {
 		queued, request := c.integer(queuedKey), c.integer(requestKey)
 		c.require(queued <= 0 || queued >= request, c.given(queuedKey, requestKey), "queued.max.request.bytes must be larger or equal to socket.request.max.bytes",
-			fmt.Sprintf("use %d or more, or -1 for no limit", request))
+			fmt.Sprintf("set queued.max.request.bytes to %d or more, or to -1 for no limit", request))
 	}},
 	{in: release.Since(release.V4_1), needs: []string{overridesKey}, run: (*config).checkOverrides},
 	{in: always, needs: []string{perIPKey, overridesKey}, run: func(c *config) {
 		overrides, _ := c.readMap(overridesKey)
 		c.require(c.integer(perIPKey) != 0 || len(overrides) > 0, perIPKey, "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.",
-			"name the hosts that may connect in max.connections.per.ip.overrides, or use 1 or more")
+			"set max.connections.per.ip to 1 or more, or list the allowed hosts in max.connections.per.ip.overrides")
 	}},
 	{in: always, needs: []string{overridesKey}, run: func(c *config) {
 		overrides, _ := c.readMap(overridesKey)
 		invalid := slices.DeleteFunc(pairKeys(overrides), func(host string) bool { return hostPattern().MatchString(host) })
 		c.require(len(invalid) == 0, overridesKey,
-			"max.connections.per.ip.overrides contains invalid addresses : "+strings.Join(invalid, ","), "write an IPv6 address without brackets")
+			"max.connections.per.ip.overrides contains invalid addresses : "+strings.Join(invalid, ","),
+			"use host names or IP addresses in max.connections.per.ip.overrides, and write IPv6 addresses "+
+				"without brackets")
 	}},
 	{in: always, needs: []string{authDelayKey, idleKey}, run: func(c *config) {
 		delay, idle := c.integer(authDelayKey), c.integer(idleKey)
 		c.require(idle < 0 || delay < idle, c.given(authDelayKey, idleKey), fmt.Sprintf("connection.failed.authentication.delay.ms=%d should always be less than connections.max.idle.ms=%d to prevent failed authentication responses from timing out", delay, idle),
-			fmt.Sprintf("use an idle time above %d, or -1 for none", delay))
+			fmt.Sprintf("set connections.max.idle.ms to more than %d, or to -1 for no limit", delay))
 	}},
 	{in: always, needs: []string{principalKey}, run: func(c *config) { // wants a class that can also serialize principals
 		c.require(!isJDKClass(c.value(principalKey)), principalKey, principalKey+" must implement KafkaPrincipalSerde",
-			"use org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder, or a class of your own that implements KafkaPrincipalSerde")
+			"set principal.builder.class to "+
+				"org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder or another class "+
+				"that implements KafkaPrincipalSerde")
 	}},
 }
 
@@ -154,7 +164,8 @@ func (c *config) parseInterBroker() bool {
 		return true
 	}
 	if c.isSet(interProtoKey) {
-		c.fail(interProtoKey, "Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.", "remove security.inter.broker.protocol; the listener's protocol is in listener.security.protocol.map")
+		c.fail(interProtoKey, "Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.",
+			"remove security.inter.broker.protocol; listener.security.protocol.map sets the listener's protocol")
 		c.failed[interBrokerKey] = true
 		return false
 	}
@@ -217,7 +228,8 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 // address that the voters give this node.
 func (c *config) votersRoutable() bool {
 	if v, ok := find(c.Voters, func(v Voter) bool { return v.Host == nonRoutable }); ok && !c.failed[votersKey] {
-		c.fail(votersKey, "Host string (0.0.0.0) is not routeable", "name the address other nodes reach this voter at").as(VoterUnroutable).Pos = v.Pos
+		c.fail(votersKey, "Host string (0.0.0.0) is not routeable",
+			"replace 0.0.0.0 in controller.quorum.voters with an address at which other nodes can reach the voter").as(VoterUnroutable).Pos = v.Pos
 	}
 	return !c.failed[votersKey]
 }
@@ -230,7 +242,7 @@ func (c *config) checkMigrationQuorum() bool {
 	if c.since(release.V3_9) {
 		message = "If using zookeeper.metadata.migration.enable, either controller.quorum.bootstrap.servers must contain the set of bootstrap controllers or controller.quorum.voters must contain a parseable set of controllers."
 	}
-	c.fail(votersKey, message, "name the KRaft controllers the broker migrates to").Code = MigrationIncomplete
+	c.fail(votersKey, message, "list the KRaft controllers in controller.quorum.voters").Code = MigrationIncomplete
 	return false
 }
 
@@ -239,9 +251,10 @@ func (c *config) checkMigrationDirs() {
 	switch {
 	case len(dirs) <= 1 || c.until(release.V3_4):
 	case c.until(release.V3_6):
-		c.fail(key, "Cannot enable ZooKeeper migration when multiple log directories (aka JBOD) are in use.", "upgrade to 3.7 before you migrate")
+		c.fail(key, "Cannot enable ZooKeeper migration when multiple log directories (aka JBOD) are in use.",
+			"upgrade to Kafka 3.7 or later before you migrate a broker with multiple directories in log.dirs")
 	default:
 		c.require(c.protocolAtLeast(release.LevelDirectories), ibpKey, "Cannot enable ZooKeeper migration with multiple log directories (aka JBOD) without setting 'inter.broker.protocol.version' to 3.7-IV2 or higher",
-			"raise inter.broker.protocol.version first")
+			"set inter.broker.protocol.version to 3.7 or later before you migrate")
 	}
 }

@@ -30,7 +30,8 @@ var valueSteps = []step{
 		if c.since(release.V4_4) {
 			message = "`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, please use `node.id` instead."
 		}
-		c.require(c.integer("node.id") == c.integer("broker.id"), "broker.id", message, "remove broker.id; node.id alone is enough")
+		c.require(c.integer("node.id") == c.integer("broker.id"), "broker.id", message,
+			"remove broker.id and keep only node.id")
 	}},
 	{in: release.Until(release.V3_9), needs: []string{
 		rolesKey, zookeeperKey, "broker.id", "node.id", migrationKey, "broker.id.generation.enable", "reserved.broker.max.id",
@@ -40,35 +41,43 @@ var valueSteps = []step{
 			c.checkZooKeeperMode()
 		case c.integer("node.id") < 0:
 			c.fail("node.id", "Missing configuration `node.id` which is required when `process.roles` is defined (i.e. when running in KRaft mode).",
-				"add node.id=N, a number of 0 or more that no other node of the cluster has")
+				"add node.id=N, where N is 0 or more and unique in the cluster")
 		case c.Bool(migrationKey) && !c.has(zookeeperKey):
 			c.fail(zookeeperKey, "If using `zookeeper.metadata.migration.enable` in KRaft mode, `zookeeper.connect` must also be set.",
 				"add zookeeper.connect, or remove zookeeper.metadata.migration.enable once the migration is done").as(MigrationIncomplete).Pos = c.place(migrationKey)
 		}
 	}},
-	duration("log.roll.ms must be greater than or equal to 1", "use 1 or more", func(n int64) bool { return n >= 1 }, "log.roll.ms", "log.roll.hours"),
-	duration("log.roll.jitter.ms must be greater than or equal to 0", "use 0 or more",
+	duration("log.roll.ms must be greater than or equal to 1", "set log.roll.ms (or log.roll.hours) to 1 or more",
+		func(n int64) bool { return n >= 1 }, "log.roll.ms", "log.roll.hours"),
+	duration("log.roll.jitter.ms must be greater than or equal to 0",
+		"set log.roll.jitter.ms (or log.roll.jitter.hours) to 0 or more",
 		func(n int64) bool { return n >= 0 }, "log.roll.jitter.ms", "log.roll.jitter.hours"),
-	duration("log.retention.ms must be unlimited (-1) or, greater than or equal to 1", "use -1 to keep everything, or 1 or more",
+	duration("log.retention.ms must be unlimited (-1) or, greater than or equal to 1",
+		"set log.retention.ms (or log.retention.minutes or log.retention.hours) to 1 or more, or to -1 for "+
+			"unlimited retention",
 		func(n int64) bool { return n != 0 }, "log.retention.ms", "log.retention.minutes", "log.retention.hours"),
 	{in: always, needs: []string{logDirsKey, logDirKey}, run: func(c *config) {
 		dirs, key := c.logDirs()
-		c.require(len(dirs) > 0, key, "At least one log directory must be defined via log.dirs or log.dir.", "name a directory; an empty log.dirs hides log.dir")
+		c.require(len(dirs) > 0, key, "At least one log directory must be defined via log.dirs or log.dir.",
+			"set log.dirs to at least one directory; an empty log.dirs overrides log.dir")
 	}},
 	{in: release.Range{Since: release.V3_6, Until: release.V3_7}, needs: []string{logDirsKey, logDirKey, tieredKey}, run: func(c *config) {
 		dirs, key := c.logDirs()
 		c.require(len(dirs) <= 1 || !c.Bool(tieredKey), key,
 			"Multiple log directories `"+strings.Join(dirs, ",")+"` are not supported when remote log storage is enabled",
-			"keep one directory, turn remote storage off, or upgrade to 3.8")
+			"keep only one directory in log.dirs, set remote.log.storage.system.enable=false, or upgrade to "+
+				"Kafka 3.8 or later")
 	}},
 	{in: always, needs: []string{bufferKey, threadsKey}, run: func(c *config) {
 		threads := c.integer(threadsKey)
 		if threads == 0 {
-			c.fail(threadsKey, "/ by zero", "use 1 or more")
+			c.fail(threadsKey, "/ by zero", "set log.cleaner.threads to 1 or more")
 			return
 		}
 		c.require(c.integer(bufferKey)/threads > 1024*1024, c.given(bufferKey, threadsKey), "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.",
-			fmt.Sprintf("use more than %d for %d threads", 1024*1024*threads, threads))
+			fmt.Sprintf(
+				"set log.cleaner.dedupe.buffer.size to more than %d, or reduce log.cleaner.threads (currently %d)",
+				1024*1024*threads, threads))
 	}},
 	{in: always, needs: []string{socketKey, waitKey}, run: func(c *config) {
 		c.checkRelation(socketKey, ">=", waitKey, "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts")
@@ -82,7 +91,8 @@ var valueSteps = []step{
 func (c *config) checkZooKeeperMode() {
 	if !c.has(zookeeperKey) {
 		p := c.fail(zookeeperKey, "Missing required configuration `zookeeper.connect` which has no default value.",
-			"without process.roles this is a ZooKeeper broker; add process.roles=broker, controller or both to run in KRaft mode")
+			"to run in KRaft mode, set process.roles to broker, controller or both; for a ZooKeeper broker, set "+
+				"zookeeper.connect")
 		if p.Code = RolesMissing; c.Bool(migrationKey) {
 			p.Code = MigrationIncomplete
 		}
@@ -90,12 +100,13 @@ func (c *config) checkZooKeeperMode() {
 	}
 	id, reserved := c.integer("broker.id"), c.integer("reserved.broker.max.id")
 	if !c.Bool("broker.id.generation.enable") {
-		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0", "give broker.id a number of 0 or more")
+		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0",
+			"set broker.id to 0 or more")
 		return
 	}
 	if !c.Bool(migrationKey) || c.checkMigratingID() {
 		c.require(id >= -1 && id <= reserved, "broker.id", "broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id",
-			fmt.Sprintf("use an id up to %d, or set broker.id.generation.enable=false", reserved))
+			fmt.Sprintf("set broker.id to a value from 0 to %d, or set broker.id.generation.enable=false", reserved))
 	}
 }
 
@@ -103,7 +114,7 @@ func (c *config) checkZooKeeperMode() {
 func (c *config) checkMigratingID() bool {
 	return c.require(c.integer("broker.id") >= 0 || c.until(release.V3_8), "broker.id",
 		"broker.id generation is incompatible with ZooKeeper migration. Please stop using it before enabling migration (set broker.id to a value greater or equal to 0).",
-		"set broker.id to the id the broker has now (see its meta.properties)")
+		"set broker.id to the ID in the broker's meta.properties")
 }
 
 // duration returns a requirement of a time that several keys give in different units: the first with a value counts.
@@ -189,7 +200,7 @@ func (kind assignorKind) check(c *config) {
 			}
 		}
 		var now, before string // as 4.4 words it, and as releases before it did
-		hint := "use a built-in assignor, or the full name of a class on the node's class path"
+		hint := "set " + kind.key + " to built-in assignors or fully qualified names of classes on the node's classpath"
 		switch {
 		case missing && !builtin:
 			now, before = "Class cannot be found", "Class "+name+" cannot be found"
@@ -201,7 +212,7 @@ func (kind assignorKind) check(c *config) {
 		case names[name] && c.since(release.V4_4) && kind.key != shareAssignorsKey:
 			now = fmt.Sprintf("Assignor name '%s' is already registered by another configured assignor. "+
 				"Assignor names, whether built-in or custom, must be unique", name)
-			hint = "name each assignor once, by its short name or by its class"
+			hint = "list each assignor only once in " + kind.key + ", by either its short name or its class name"
 		default:
 			names[name] = true
 			continue
@@ -258,7 +269,8 @@ func groupSteps() []step {
 			relation(since40, "group.share.heartbeat.interval.ms", "<", "group.share.session.timeout.ms"),
 			{in: since41, needs: []string{shareAssignorsKey}, run: func(c *config) {
 				n := len(c.List(shareAssignorsKey))
-				c.require(n == 1, shareAssignorsKey, fmt.Sprintf("%s must contain exactly one assignor, but found %d", shareAssignorsKey, n), "keep one assignor")
+				c.require(n == 1, shareAssignorsKey, fmt.Sprintf("%s must contain exactly one assignor, but found %d", shareAssignorsKey, n),
+					"keep only one assignor in "+shareAssignorsKey)
 			}},
 		},
 		bounds(since43, "group.share", assignment),
@@ -275,7 +287,8 @@ func groupSteps() []step {
 			relation(since44, "group.streams.num.warmup.replicas", "<=", "group.streams.max.warmup.replicas"),
 			{in: since44, needs: []string{tagsKey}, run: func(c *config) { // as written, duplicates included
 				tags := texts(splitOnCommas(c.value(tagsKey)))
-				c.require(len(unique(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.", "name each tag once")
+				c.require(len(unique(tags)) == len(tags), tagsKey, tagsKey+" must not contain duplicate tag keys.",
+					"remove the duplicate tags from "+tagsKey)
 			}},
 			relation(since43, "group.share.max.delivery.count.limit", ">=", "group.share.delivery.count.limit"),
 			relation(since43, "group.share.delivery.count.limit", ">=", "group.share.min.delivery.count.limit"),
@@ -312,7 +325,7 @@ func (c *config) checkRelation(left, op, right, message string) {
 	}
 	words := map[string]string{">=": "greater than" + equal, "<=": "less than" + equal, "<": "less than"}[op]
 	c.fail(c.given(left, right), cmp.Or(message, fmt.Sprintf("%s must be %s %s", left, words, right)),
-		fmt.Sprintf("%s is %d and %s is %d; change one of them", left, a, right, b))
+		fmt.Sprintf("change either %s (currently %d) or %s (currently %d)", left, a, right, b))
 }
 
 // checkRequiredAcks bounds offsets.commit.required.acks by the replication factor.
@@ -323,7 +336,9 @@ func (c *config) checkRequiredAcks() {
 		message = "offsets.commit.required.acks must be greater or equal -1 and less or equal to offsets.topic.replication.factor"
 	}
 	c.require(acks >= -1 && acks <= replicas, requiredAcksKey, message,
-		fmt.Sprintf("remove the line: the default -1 waits for all in-sync replicas (the replication factor is %d)", replicas))
+		fmt.Sprintf(
+			"remove offsets.commit.required.acks; the default of -1 waits for all in-sync replicas (the "+
+				"replication factor is %d)", replicas))
 }
 
 // checkCodec wants the number of a compression: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.

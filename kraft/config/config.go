@@ -171,31 +171,32 @@ func typeHint(def *release.ConfigKey, value string) string {
 	text := java.Trim(value)
 	switch {
 	case strings.Contains(text, "${"):
-		return "the reference was not replaced; a config provider resolves it only when config.providers names the provider and it has the value"
+		return "the ${...} reference in " + def.Name + " was not resolved; check that config.providers lists the " +
+			"provider and that the referenced value exists"
 	case strings.Contains(text, "#"):
-		return "a comment needs a line of its own: in a value, # is text"
+		return "move the comment after " + def.Name + " to its own line; a # inside a value does not start a comment"
 	case strings.HasPrefix(text, movedPackage):
 		return movedHint(text)
 	case text == "" && def.Type != release.TypeClass:
-		return "give a value or remove the line"
+		return "set a value for " + def.Name + ", or remove the line"
 	}
 	switch def.Type {
 	case release.TypeBoolean:
-		return "write true or false"
+		return "set " + def.Name + " to true or false"
 	case release.TypeClass:
-		return "give the full name of a class on the node's class path, or remove the line"
+		return "set " + def.Name + " to the fully qualified name of a class on the node's classpath, or remove the line"
 	case release.TypeDouble:
-		return "write a decimal number such as 0.5"
+		return "set " + def.Name + " to a decimal number, such as 0.5"
 	case release.TypeInt, release.TypeShort, release.TypeLong:
 		_, isInteger := parseInteger(text, 64)
 		if n, ok := parseInteger(strings.NewReplacer("_", "", ",", "", ".", "").Replace(text), 64); ok && !isInteger {
-			return fmt.Sprintf("write the number with digits only, such as %d", n)
+			return fmt.Sprintf("set "+def.Name+" to a number with digits only, such as %d", n)
 		}
 		if _, ok := parseInteger(text[strings.LastIndexByte(text, '-')+1:], 64); ok && strings.Contains(text, "-") && synonymOf[def.Name] != "" {
-			return "write the number alone; a pod of a StatefulSet has its own in the label apps.kubernetes.io/pod-index"
+			return "set " + def.Name + " to a number; in a StatefulSet, use the pod label apps.kubernetes.io/pod-index"
 		}
 		bits := integerBits[def.Type]
-		return fmt.Sprintf("write a whole number between -2^%d and 2^%d-1, without a unit", bits-1, bits-1)
+		return fmt.Sprintf("set "+def.Name+" to an integer between -2^%d and 2^%d-1, without a unit", bits-1, bits-1)
 	}
 	return ""
 }
@@ -214,11 +215,12 @@ func choiceHint(def *release.ConfigKey, value string) string {
 	for _, allowed := range strings.Split(def.Values, ", ") {
 		bare := strings.Trim(value, `"' `)
 		if strings.EqualFold(allowed, bare) {
-			return fmt.Sprintf("write %s exactly so: case and quotes count", allowed)
+			return fmt.Sprintf("use exactly %s in "+def.Name+"; the value is case-sensitive and must not be quoted",
+				allowed)
 		}
 		if text.Distance(allowed, strings.ToLower(bare)) <= 2 && len(allowed) > 3 {
-			return fmt.Sprintf("did you mean %s? The choices are %s", allowed, def.Values)
+			return fmt.Sprintf("did you mean %s? Valid values for "+def.Name+" are %s", allowed, def.Values)
 		}
 	}
-	return "choose one of " + def.Values
+	return "set " + def.Name + " to one of " + def.Values
 }

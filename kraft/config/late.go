@@ -77,28 +77,34 @@ func (n *Node) refusedSettings() (found []Late) {
 	}
 	for _, own := range ownClasses {
 		name, ok := find(java.List(given(own.key), ","), func(name string) bool { return strings.HasPrefix(name, "org.apache.kafka.") && name != own.class })
-		refuse(ok, own.key, "ClassNotFoundException: "+name, "Kafka has "+own.class)
+		refuse(ok, own.key, "ClassNotFoundException: "+name,
+			"correct the class name in "+own.key+"; Kafka's built-in class is "+own.class)
 	}
 	// Source: StandardAuthorizer.getConfiguredSuperUsers.
 	user, ok := find(java.List(given(usersKey), ";"), func(user string) bool { return !strings.Contains(user, ":") })
 	refuse(ok && strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer"), usersKey,
-		"expected a string in format principalType:principalName but got "+user, "write User:"+user)
+		"expected a string in format principalType:principalName but got "+user,
+		"add the principal type in super.users, as in User:"+user)
 	level := strings.ToUpper(given(levelKey))
 	refuse(level != "INFO" && level != "DEBUG" && level != "TRACE", levelKey,
-		"No enum constant org.apache.kafka.common.metrics.Sensor.RecordingLevel."+level, "write INFO, DEBUG or TRACE")
+		"No enum constant org.apache.kafka.common.metrics.Sensor.RecordingLevel."+level,
+		"set metrics.recording.level to INFO, DEBUG or TRACE")
 	tiered := n.Bool(tieredKey) && n.IsBroker()
 	refuse(tiered && n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name"), tieredKey, "java.lang.NullPointerException",
-		"name the class of the tiered storage in remote.log.storage.manager.class.name, and its jars in remote.log.storage.manager.class.path")
+		"set remote.log.storage.manager.class.name to the tiered storage plugin's class, and "+
+			"remote.log.storage.manager.class.path to its JAR files")
 	named := func(l Endpoint) bool { return strings.EqualFold(l.Name, given(listenerKey)) && !n.isController(l.Name) }
 	refuse(tiered && !slices.ContainsFunc(n.Listeners, named), listenerKey,
-		"Should be set as a listener name within valid broker listener name list", "name a listener of the broker, such as "+n.InterBrokerListenerName)
+		"Should be set as a listener name within valid broker listener name list",
+		"set "+listenerKey+" to a broker listener, such as "+n.InterBrokerListenerName)
 	for _, key := range []string{"log.flush.interval.ms", "log.flush.scheduler.interval.ms"} {
 		refuse(strings.HasPrefix(given(key), "-"), key, "Invalid value "+given(key)+" for configuration flush.ms: Value must be at least 0",
-			"remove the line: without it, the system decides when to write to the disk")
+			"remove "+key+" to let the operating system decide when to flush")
 	}
-	const sendKey, receiveKey, bySystem = "socket.send.buffer.bytes", "socket.receive.buffer.bytes", "write -1 for the size that the system chooses"
-	refuse(given(sendKey) == "0", sendKey, "Invalid send size", bySystem)
-	refuse(given(receiveKey) == "0", receiveKey, "size cannot be 0 or negative", bySystem)
+	const sendKey, receiveKey = "socket.send.buffer.bytes", "socket.receive.buffer.bytes"
+	const bySystem = "=-1 to use the operating system default"
+	refuse(given(sendKey) == "0", sendKey, "Invalid send size", "set "+sendKey+bySystem)
+	refuse(given(receiveKey) == "0", receiveKey, "size cannot be 0 or negative", "set "+receiveKey+bySystem)
 	return found
 }
 
@@ -116,7 +122,8 @@ func (n *Node) missingClass(prefix string) (p *Problem, removed bool) {
 			continue
 		}
 		if name := strings.TrimPrefix(login.Module, loginPackage); !slices.Contains(loginModules, name) {
-			return n.at(thrown("No LoginModule found for "+login.Module, "Kafka has "+loginPackage+text.Or(loginModules)), key), false
+			return n.at(thrown("No LoginModule found for "+login.Module,
+				"correct the login module in "+key+"; Kafka provides "+loginPackage+text.Or(loginModules)), key), false
 		}
 	}
 	return nil, false
@@ -141,14 +148,16 @@ func refusedTLS(settings map[string]string) *Problem {
 			if rule[2] != "" {
 				return &Problem{
 					Key: rulesKey, Message: "Invalid rule: `" + rule[1] + "`, unmatched substring: `" + rule[2] + "`",
-					Hint: "write each rule as RULE:PATTERN/REPLACEMENT/, with L or U behind it if you like, or DEFAULT",
+					Hint: "write each rule in " + rulesKey + " as DEFAULT or RULE:PATTERN/REPLACEMENT/, optionally " +
+						"followed by L or U",
 				}
 			}
 			rest = rest[len(rule[0]):]
 		}
 	}
 	if name := settings[protocolKey]; name != "" && !HasReference(name) && !slices.Contains(contexts, strings.ToUpper(name)) && settings["ssl.provider"] == "" {
-		return &Problem{Key: protocolKey, Message: name + " SSLContext not available", Hint: "write TLSv1.3 or TLSv1.2, or leave it out"}
+		return &Problem{Key: protocolKey, Message: name + " SSLContext not available", Hint: "set ssl.protocol to TLSv1.3 " +
+			"or TLSv1.2, or remove the line"}
 	}
 	for _, name := range []string{"ssl.keystore", "ssl.truststore"} {
 		if _, p := StoreOf(settings, name); p != nil && !HasReference(settings[name+".type"]) {
@@ -166,12 +175,14 @@ func refusedConnection(settings map[string]string) *Problem {
 	const enabledKey, suitesKey = "ssl.enabled.protocols", "ssl.cipher.suites"
 	for _, name := range java.List(settings[enabledKey], ",") {
 		if !HasReference(name) && !slices.Contains(protocols, name) {
-			return &Problem{Key: enabledKey, Message: "Unsupported protocol" + name, Hint: "Java calls them TLSv1.3 and TLSv1.2"} // it says so without a blank
+			return &Problem{Key: enabledKey, Message: "Unsupported protocol" + name, Hint: "use Java's protocol names in " +
+				"ssl.enabled.protocols: TLSv1.3 and TLSv1.2"} // it says so without a blank
 		}
 	}
 	for _, name := range java.List(settings[suitesKey], ",") {
 		if !HasReference(name) && !strings.HasPrefix(name, "TLS_") && !strings.HasPrefix(name, "SSL_") {
-			return &Problem{Key: suitesKey, Message: "Unsupported CipherSuite: " + name, Hint: "use Java's names, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"}
+			return &Problem{Key: suitesKey, Message: "Unsupported CipherSuite: " + name, Hint: "use Java's cipher suite names " +
+				"in ssl.cipher.suites, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"}
 		}
 	}
 	return nil
@@ -201,30 +212,36 @@ func StoreOf(settings map[string]string, name string) (*Store, *Problem) {
 	refused := func(part, message, hint string) (*Store, *Problem) {
 		return nil, &Problem{Key: name + "." + part, Message: message, Hint: hint}
 	}
-	const noPassword = "remove it: PEM has none. That of an encrypted key is ssl.key.password"
+	const noPassword = "; PEM stores have no password (for an encrypted key, use ssl.key.password)"
 	switch {
 	case key && !isPEM:
 		return refused("key", "SSL private key can be specified only for PEM, but key store type is "+form+".", "set ssl.keystore.type=PEM")
 	case key && !chain:
 		return refused("key", "SSL private key is specified, but certificate chain is not specified.", "set ssl.keystore.certificate.chain as well")
 	case key && file:
-		return refused("location", "Both SSL key store location and separate private key are specified.", "remove one of them")
+		return refused("location", "Both SSL key store location and separate private key are specified.",
+			"remove either ssl.keystore.location or ssl.keystore.key")
 	case chain && !key:
 		return refused("certificate.chain", "SSL certificate chain is specified, but private key is not specified", "set ssl.keystore.key as well")
 	case own && locked && isPEM && (key || file):
-		return refused("password", "SSL key store password cannot be specified with PEM format, only key password may be specified", noPassword)
+		return refused("password", "SSL key store password cannot be specified with PEM format, only key password may be specified",
+			"remove ssl.keystore.password"+noPassword)
 	case own && locked && !file:
-		return refused("password", "SSL key store is not specified, but key store password is specified.", "set ssl.keystore.location, or remove the password")
+		return refused("password", "SSL key store is not specified, but key store password is specified.",
+			"set ssl.keystore.location, or remove ssl.keystore.password")
 	case own && file && !locked && !isPEM:
 		return refused("location", "SSL key store is specified, but key store password is not specified.", "set ssl.keystore.password")
 	case trusted && !isPEM:
 		return refused("certificates", "SSL trust store certs can be specified only for PEM, but trust store type is "+form+".", "set ssl.truststore.type=PEM")
 	case trusted && file:
-		return refused("location", "Both SSL trust store location and separate trust certificates are specified.", "remove one of them")
+		return refused("location", "Both SSL trust store location and separate trust certificates are specified.",
+			"remove either ssl.truststore.location or ssl.truststore.certificates")
 	case !own && locked && isPEM && (trusted || file):
-		return refused("password", "SSL trust store password cannot be specified for PEM format.", noPassword)
+		return refused("password", "SSL trust store password cannot be specified for PEM format.",
+			"remove ssl.truststore.password"+noPassword)
 	case !own && locked && !file:
-		return refused("password", "SSL trust store is not specified, but trust store password is specified.", "set ssl.truststore.location, or remove the password")
+		return refused("password", "SSL trust store is not specified, but trust store password is specified.",
+			"set ssl.truststore.location, or remove ssl.truststore.password")
 	case file:
 		return &Store{Key: name + ".location", File: settings[name+".location"], Password: settings[name+".password"], PEM: isPEM}, nil
 	case key:

@@ -21,8 +21,8 @@ const (
 	emptyListener    = "The provided listener name is null or empty string"
 	plaintext        = "PLAINTEXT"
 	nonRoutable      = "0.0.0.0"
-	endpointForm     = "write each listener as NAME://host:port, entries separated by commas; an empty host means all interfaces"
-	portForm         = "a port is a number from 0 to 65535"
+	endpointForm     = "write each entry of listeners and advertised.listeners as NAME://host:port, separated by commas"
+	portForm         = "use a port from 0 to 65535"
 	derivedListeners = "all listeners" // marks in config.failed that they could not be read
 )
 
@@ -43,7 +43,7 @@ func (c *config) controllerListenerNames() []string {
 // normalised is ListenerName.normalised: the upper case of a name. Since 3.6 it refuses a blank one.
 func (c *config) normalised(name string) (string, *Problem) {
 	if java.Trim(name) == "" && c.since(release.V3_6) {
-		return "", thrown(emptyListener, "a listener has a name: remove the comma or colon that has nothing before it")
+		return "", thrown(emptyListener, "add the missing listener name, or remove the extra comma or colon")
 	}
 	return strings.ToUpper(name), nil
 }
@@ -80,7 +80,7 @@ func (c *config) mapListener(key, protocol string) *Problem {
 	upper := strings.ToUpper(protocol)
 	if !securityProtocols[upper] {
 		return thrown(fmt.Sprintf("Invalid security protocol `%s` defined in %s", protocol, protocolMapKey),
-			"a listener maps to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
+			"map each listener in listener.security.protocol.map to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}
 	if earlier, ok := c.ProtocolMap[name]; ok && c.since(release.V4_1) {
 		return duplicateKey(name, earlier, upper)
@@ -92,7 +92,7 @@ func (c *config) mapListener(key, protocol string) *Problem {
 // duplicateKey returns what Collectors.toMap throws.
 func duplicateKey(name, first, second string) *Problem {
 	return thrown(fmt.Sprintf("Duplicate key ListenerName(%s) (attempted merging values %s and %s)", name, first, second),
-		fmt.Sprintf("name %s once only", name))
+		fmt.Sprintf("list %s only once in listener.security.protocol.map", name))
 }
 
 // addImplicitProtocols maps the controller listeners to PLAINTEXT when no map is given and nothing points to
@@ -197,13 +197,17 @@ func (c *config) parseEndpoint(entry string, at Position) (Endpoint, *Problem) {
 func (c *config) unmapped(message, name string) *Problem {
 	for _, written := range c.ControllerListenerNames {
 		if written != name && strings.EqualFold(java.Trim(written), name) {
-			return thrown(message, fmt.Sprintf("controller.listener.names has %q, which is compared as written; write %s there", written, name)).as(ControllerListenerMissing)
+			return thrown(message, fmt.Sprintf(
+				"change %q to %s in controller.listener.names; the name must match exactly",
+				written, name)).as(ControllerListenerMissing)
 		}
 	}
 	if c.Roles.Controller && len(c.ControllerListenerNames) == 0 && !c.isSet(protocolMapKey) {
 		return thrown(message, "set controller.listener.names to the name of the controllers' listener").as(ControllerNamesMissing)
 	}
-	return thrown(message, fmt.Sprintf("add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s, or use a name it has", name, protocolMapKey)).as(ListenerUnmapped)
+	return thrown(message, fmt.Sprintf(
+		"add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s, or use a listener name that is already mapped",
+		name, protocolMapKey)).as(ListenerUnmapped)
 }
 
 // checkEndpoints wants names, and for listeners ports, to be distinct. Since 3.6 one port may serve an IPv4 and an
@@ -215,7 +219,8 @@ func (c *config) checkEndpoints(key string, endpoints []Endpoint) *Problem {
 	byPort := make(map[int][]Endpoint, len(endpoints))
 	for _, e := range endpoints {
 		if names[e.Name] {
-			p := thrown("Each listener must have a different name, listeners: "+c.listText(key), "give the listeners different names")
+			p := thrown("Each listener must have a different name, listeners: "+c.listText(key),
+				"use a different name for each entry in "+key)
 			p.Pos = e.Pos
 			return p
 		}
@@ -251,7 +256,8 @@ func (c *config) checkSharedPort(key string, group []Endpoint) *Problem {
 	default:
 		message = fmt.Sprintf("Each listener must have a different port unless exactly one listener has an IPv4 address and the other IPv6 address, listeners: %s, port: %d", text, last.Port)
 	}
-	p := thrown(message, "give each listener its own port; two may share one only as one IPv4 and one IPv6 address")
+	p := thrown(message,
+		"use a different port for each entry in "+key+"; only an IPv4 and an IPv6 address can share a port")
 	p.Pos = last.Pos
 	if slices.ContainsFunc(group, c.forControllers) {
 		p.Code = ControllerPortShared

@@ -148,7 +148,7 @@ func (n *Node) Place(keys ...string) Place {
 // Title returns how sentences call the node.
 func (n *Node) Title() string {
 	if n.NodeID < 0 {
-		return "the node of " + n.File
+		return "the node configured in " + n.File
 	}
 	return fmt.Sprintf("node %d", n.NodeID)
 }
@@ -190,8 +190,9 @@ func (n *Node) ClientProperties(listener string) (map[string]string, error) {
 	for _, name := range slices.Sorted(maps.Keys(from)) {
 		layer, _, _ := strings.Cut(name, ".")
 		if reference := n.missing[from[name]]; reference != "" && strings.Contains(found["security.protocol"], strings.ToUpper(layer)) {
-			return found, fault.New(fault.Usage, "run this as the node's user, where the value is known, or give --command-config",
-				"%s: %s: %s cannot be resolved here", n.File, from[name], reference)
+			return found, fault.New(fault.Usage,
+				"run the command as the Kafka user in the node's environment, or pass --command-config",
+				"%s: %s: cannot resolve %s in this environment", n.File, from[name], reference)
 		}
 	}
 	return found, nil

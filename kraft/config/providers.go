@@ -39,7 +39,8 @@ func (c *config) resolveProviders() {
 		class, ok := c.set[key]
 		if ok && !c.failed[key] && (!isClassName(class) || class == fromEnvironment && c.until(release.V3_4)) {
 			c.invalid(key, class, "Could not load config provider class or one of its dependencies",
-				"Kafka has FileConfigProvider and DirectoryConfigProvider, and EnvVarConfigProvider from 3.5, in "+strings.TrimSuffix(providerPackage, "."))
+				"correct the class name in "+key+"; Kafka provides FileConfigProvider, DirectoryConfigProvider and "+
+					"(since 3.5) EnvVarConfigProvider in "+strings.TrimSuffix(providerPackage, "."))
 			return
 		}
 		classes[name] = class
@@ -57,7 +58,7 @@ func (c *config) provide(class string, r reference) (value string, found bool, p
 	if class == fromEnvironment {
 		if r.path != "" {
 			return "", false, thrown("Path is not supported for EnvVarConfigProvider, invalid value '"+r.path+"'",
-				"write ${env:NAME}, with one colon")
+				"write the reference as ${env:NAME}, with only one colon")
 		}
 		pattern := c.set[param+"allowlist.pattern"]
 		allowed, err := regexp.Compile("^(?:" + pattern + ")$")
@@ -85,9 +86,11 @@ func (c *config) provide(class string, r reference) (value string, found bool, p
 			// Kafka's user may be able to read the file, so the value is unknown, not invalid.
 			return "", false, nil
 		case errors.Is(err, fs.ErrPermission) && c.opts.User != "":
-			return "", false, thrown("Could not read properties from file "+r.path, "root reads it as "+c.opts.User+", the node's user, who may not")
+			return "", false, thrown("Could not read properties from file "+r.path,
+				"make "+r.path+" readable by "+c.opts.User+"; kraftctl reads the file as that user")
 		case err != nil:
-			return "", false, thrown("Could not read properties from file "+r.path, "create the file, or correct its path")
+			return "", false, thrown("Could not read properties from file "+r.path,
+				"create "+r.path+", or correct the path in the reference")
 		}
 		props, err := java.ParseProperties(latin1(data))
 		if err != nil {
@@ -149,16 +152,16 @@ func (c *config) replace(e java.Entry, classes map[string]string) string {
 }
 
 func (c *config) noteUnresolved(e java.Entry, at int, r reference, class string) {
-	u := Unresolved{Key: e.Key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the provider has no such value"}
+	u := Unresolved{Key: e.Key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the config provider has no such value"}
 	switch class {
 	case fromEnvironment, fromFile, fromDirectory:
 		if c.opts.Shared {
 			u.Reason = fsx.ErrSharedConfig.Error()
 		} else if c.opts.User != "" {
-			u.Reason = "root looks for it as " + c.opts.User + ", the node's user, and finds nothing"
+			u.Reason = "no value was found when reading as " + c.opts.User + ", the node's user"
 		}
 	case "":
-		u.Reason = "config.providers names no provider " + r.provider
+		u.Reason = "config.providers does not list the provider " + r.provider
 	default:
 		u.Reason, u.Class = "kraftctl cannot run "+class, class
 	}
@@ -256,7 +259,8 @@ func Client(text []byte, opts Options) (map[string]string, error) {
 				return nil, fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
 					opts.File, key, reference, fsx.ErrSharedConfig)
 			}
-			return nil, fault.New(fault.Usage, "correct it, or see config.providers", "%s: %s: nothing is found for %s", opts.File, key, reference)
+			return nil, fault.New(fault.Usage, "correct the reference, or check config.providers",
+				"%s: %s: no value found for %s", opts.File, key, reference)
 		}
 		found[key] = java.Trim(c.set[key])
 	}

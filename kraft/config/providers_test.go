@@ -82,7 +82,7 @@ func TestUnresolved(t *testing.T) {
 	if first.Key != "broker.rack" || first.Pos != at(11, 14) || first.Reference != "${env:NOPE}" || !strings.Contains(first.Reason, "no such value") {
 		t.Errorf("first %+v", first)
 	}
-	if second.Key != "metrics.jmx.include" || !strings.Contains(second.Reason, "names no provider none") {
+	if second.Key != "metrics.jmx.include" || !strings.Contains(second.Reason, "does not list the provider none") {
 		t.Errorf("second %+v", second)
 	}
 }

@@ -39,15 +39,15 @@ func (c *config) parseVoter(entry string, at Position) (Voter, *Problem) {
 	parts := java.Split(entry, "@")
 	if len(parts) != 2 {
 		return Voter{}, thrown("Invalid configuration value for "+votersKey+voterForm,
-			fmt.Sprintf("write %q as id@host:port, entries separated by commas", entry))
+			fmt.Sprintf("write %q as id@host:port in controller.quorum.voters, with commas between entries", entry))
 	}
 	id, ok := parseInteger(parts[0], 32)
 	if !ok {
 		return Voter{}, thrown("Failed to parse voter ID as an integer from "+parts[0],
-			"before the @ stands the controller's node.id, digits only")
+			"start each entry of controller.quorum.voters with the controller's numeric node.id, as in 1@host:9093")
 	}
 	address, problem := c.parseAddress(parts[1], thrown("Failed to parse host name from entry "+entry+" for the configuration "+votersKey+voterForm,
-		fmt.Sprintf("after the @ of %q stands host:port", entry)))
+		fmt.Sprintf("write %q as id@host:port in controller.quorum.voters", entry)))
 	if problem != nil {
 		return Voter{}, problem
 	}
@@ -66,7 +66,7 @@ func (c *config) parseBootstrap(entry string, _ Position) (string, *Problem) {
 		shown, key = "{}", "{}"
 	}
 	_, problem := c.parseAddress(entry, thrown("Failed to parse host name from "+shown+" for the configuration "+key+". Each entry should be in the form \"{host}:{port}\"",
-		fmt.Sprintf("write %q as host:port, entries separated by commas", entry)))
+		fmt.Sprintf("write %q as host:port in controller.quorum.bootstrap.servers, with commas between entries", entry)))
 	return entry, problem
 }
 
@@ -118,10 +118,11 @@ var quorumSteps = []step{
 		case len(c.Voters) > 0:
 		case c.until(release.V3_8):
 			c.fail(votersKey, "If using process.roles, controller.quorum.voters must contain a parseable set of voters.",
-				"add controller.quorum.voters=id@host:port,… with all controllers")
+				"add controller.quorum.voters=id@host:port,... and list every controller")
 		case len(c.List(bootstrapKey)) == 0:
 			c.fail(bootstrapKey, "If using process.roles, either controller.quorum.bootstrap.servers must contain the set of bootstrap controllers or controller.quorum.voters must contain a parseable set of controllers.",
-				"add controller.quorum.bootstrap.servers=host:port,… (dynamic quorum) or controller.quorum.voters=id@host:port,… (static quorum)")
+				"add controller.quorum.bootstrap.servers=host:port,... (dynamic quorum) or "+
+					"controller.quorum.voters=id@host:port,... (static quorum)")
 		}
 	}},
 	{in: release.Until(release.V3_9), who: inKRaft, needs: []string{controlPlaneKey, derivedListeners}, run: func(c *config) { // only ZooKeeper mode has it
@@ -131,9 +132,10 @@ var quorumSteps = []step{
 		}
 		name, t := c.normalised(text)
 		if t == nil && c.ProtocolMap[name] == "" {
-			t = thrown(fmt.Sprintf("Listener with %s defined in %s not found in %s.", name, controlPlaneKey, protocolMapKey), "remove the line")
+			t = thrown(fmt.Sprintf("Listener with %s defined in %s not found in %s.", name, controlPlaneKey, protocolMapKey),
+				"remove "+controlPlaneKey)
 		} else if t == nil {
-			t = thrown(controlPlaneKey+" is not supported in KRaft mode.", "remove the line")
+			t = thrown(controlPlaneKey+" is not supported in KRaft mode.", "remove "+controlPlaneKey)
 		}
 		c.report(controlPlaneKey, t)
 	}},
@@ -141,22 +143,24 @@ var quorumSteps = []step{
 		if e, ok := find(c.Advertised, c.forControllers); ok && c.hasAdvert {
 			c.fail(advertisedKey, "The advertised.listeners config must not contain KRaft controller listeners from controller.listener.names when process.roles contains the broker role because "+
 				"Kafka clients that send requests via advertised listeners do not send requests to KRaft controllers -- they only send requests to KRaft brokers.",
-				"take "+e.Name+" out of advertised.listeners").Pos = e.Pos
+				"remove "+e.Name+" from advertised.listeners").Pos = e.Pos
 		}
 	}},
 	{in: always, who: brokerOnly, needs: []string{votersKey, "node.id"}, code: BrokerIsVoter, run: func(c *config) {
 		id := c.integer("node.id")
 		c.require(!slices.Contains(c.VoterIDs(), int32(id)), "node.id", fmt.Sprintf("If process.roles contains just the 'broker' role, the node id %d must not be included in the set of voters %s=%s", id, votersKey, c.voterSet()),
-			fmt.Sprintf("give the broker an id no controller has, or add controller to process.roles if node %d is one", id))
+			fmt.Sprintf(
+				"set node.id to an ID that no controller uses, or add controller to process.roles if node %d "+
+					"is a controller", id))
 	}},
 	{in: always, who: brokerOnly, needs: []string{controllerKey}, code: ControllerNamesMissing, run: func(c *config) {
 		c.require(len(c.ControllerListenerNames) > 0, controllerKey, "controller.listener.names must contain at least one value when running KRaft with just the broker role",
-			"add controller.listener.names=CONTROLLER, the name of the controllers' listener")
+			"add controller.listener.names with the name of the controllers' listener, such as CONTROLLER")
 	}},
 	{in: always, who: brokerOnly, needs: []string{controllerKey, derivedListeners}, code: ControllerListenerOnBroker, run: func(c *config) {
 		if l, ok := find(c.Listeners, c.forControllers); ok {
 			c.fail(listenersKey, "controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role",
-				"take "+l.Name+" out of listeners: a broker does not serve it").Pos = l.Pos
+				"remove "+l.Name+" from listeners; only controllers use that listener").Pos = l.Pos
 			c.failed[derivedAdvertised] = true
 		}
 	}},
@@ -174,11 +178,12 @@ var quorumSteps = []step{
 		}
 	}},
 	{in: release.Since(release.V4_2), who: brokerOnly, needs: []string{autoJoinKey}, run: func(c *config) {
-		c.require(!c.Bool(autoJoinKey), autoJoinKey, autoJoinKey+" is only supported when process.roles contains the 'controller' role.", "remove the line: only a controller joins the quorum")
+		c.require(!c.Bool(autoJoinKey), autoJoinKey, autoJoinKey+" is only supported when process.roles contains the 'controller' role.",
+			"remove "+autoJoinKey+"; it applies only to controllers")
 	}},
 	{in: release.Until(release.V3_8), who: controllerOnly, run: func(c *config) {
 		c.require(!c.isSet(advertisedKey), advertisedKey, "The advertised.listeners config must be empty when process.roles=controller",
-			"remove the line: up to 3.8 the address of a controller is its entry in controller.quorum.voters")
+			"remove advertised.listeners; up to Kafka 3.8, a controller's address comes from controller.quorum.voters")
 	}},
 	{in: always, who: controllerOnly, needs: []string{controllerKey, derivedListeners, derivedAdvertised}, run: func(c *config) {
 		others := slices.DeleteFunc(slices.Clone(c.Listeners), c.forControllers)
@@ -191,7 +196,7 @@ var quorumSteps = []step{
 			return
 		}
 		p := c.fail(listenersKey, "The listeners config must only contain KRaft controller listeners from controller.listener.names when process.roles=controller",
-			"keep only listeners named in controller.listener.names, or add broker to process.roles")
+			"remove the entries of listeners that are not in controller.listener.names, or add broker to process.roles")
 		if p.Code = ClientListenerOnController; len(others) == len(c.Listeners) {
 			p.Code = c.noControllerListener()
 		}
@@ -202,7 +207,7 @@ var quorumSteps = []step{
 	{in: since40, who: controllerOnly, needs: []string{controllerKey, interBrokerKey, derivedListeners}, run: func(c *config) {
 		c.require(!c.has(interBrokerKey) || !c.parseInterBroker() || !c.isController(c.InterBrokerListenerName), interBrokerKey,
 			"controller.listener.names must not contain an explicitly set inter.broker.listener.name configuration value when process.roles=controller'",
-			"remove inter.broker.listener.name from the controller, or name the brokers' listener")
+			"remove inter.broker.listener.name from the controller, or set it to the brokers' listener")
 	}},
 	{in: always, who: asController, needs: []string{votersKey, "node.id"}, code: ControllerIsNoVoter, run: func(c *config) {
 		id := c.integer("node.id")
@@ -222,13 +227,15 @@ var quorumSteps = []step{
 		}
 		if !holds {
 			c.fail(controllerKey, "controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role",
-				"name the controller's listener here exactly as listeners has it, in upper case, and give listeners an entry for it").Code = c.noControllerListener()
+				"add a controller listener to listeners, and put its exact uppercase name in controller.listener.names").Code = c.noControllerListener()
 		}
 	}},
 	{in: always, who: asController, needs: []string{controllerKey, derivedListeners}, code: ControllerListenerMissing, run: func(c *config) {
 		if p, ok := find(c.ControllerListenerNames, func(name string) bool { return !c.listens(name) }); ok {
 			c.fail(controllerKey, "controller.listener.names must only contain values appearing in the 'listeners' configuration when running the KRaft controller role",
-				fmt.Sprintf("%q is not a listener of this node; names are compared with upper case, and up to 4.0 with the blanks around a comma", p))
+				fmt.Sprintf(
+					"remove %q from controller.listener.names or add it to listeners; use uppercase names and, "+
+						"up to Kafka 4.0, no spaces around commas", p))
 		}
 	}},
 	{in: release.Until(release.V3_9), who: inZooKeeper, needs: []string{
@@ -242,15 +249,18 @@ var quorumSteps = []step{
 			return
 		}
 		if c.Release == release.V3_4 && !c.require(!c.isSet("authorizer.class.name"), "authorizer.class.name",
-			"ZooKeeper migration does not yet support authorizers. Remove authorizer.class.name before performing a migration.", "upgrade to 3.5 or later before you migrate") {
+			"ZooKeeper migration does not yet support authorizers. Remove authorizer.class.name before performing a migration.",
+			"remove authorizer.class.name, or upgrade to Kafka 3.5 or later before you migrate") {
 			return
 		}
 		switch {
 		case !c.checkMigratingID() || !c.checkMigrationQuorum():
 		case len(c.ControllerListenerNames) == 0:
-			c.fail(controllerKey, "controller.listener.names must not be empty when running in ZooKeeper migration mode: []", "name the controllers' listener").Code = MigrationIncomplete
+			c.fail(controllerKey, "controller.listener.names must not be empty when running in ZooKeeper migration mode: []",
+				"set controller.listener.names to the name of the controllers' listener").Code = MigrationIncomplete
 		case !c.protocolAtLeast(release.LevelMigration):
-			c.fail(ibpKey, "Cannot enable ZooKeeper migration without setting 'inter.broker.protocol.version' to 3.4 or higher", "raise inter.broker.protocol.version first").Code = MigrationProtocolOld
+			c.fail(ibpKey, "Cannot enable ZooKeeper migration without setting 'inter.broker.protocol.version' to 3.4 or higher",
+				"set inter.broker.protocol.version to 3.4 or later before you migrate").Code = MigrationProtocolOld
 		default:
 			c.checkMigrationDirs()
 		}

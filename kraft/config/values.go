@@ -123,22 +123,27 @@ var fieldSteps = []step{
 				continue
 			}
 			c.fail(earlyKey, fmt.Sprintf("early.start.listeners contains listener %s, but this is not contained in listeners or controller.listener.names", name),
-				fmt.Sprintf("add a listener %s to listeners of this node, or take the name out; names are compared with upper case", name)).Pos = c.placeOf(earlyKey, p.at)
+				fmt.Sprintf(
+					"add a listener named %s to listeners, or remove it from early.start.listeners; use uppercase names",
+					name)).Pos = c.placeOf(earlyKey, p.at)
 			return
 		}
 	}},
 	{in: release.Until(release.V4_0), needs: []string{overridesKey}, run: (*config).checkOverrides},
 	{in: release.Until(release.V3_9), who: inKRaft, needs: []string{ibpKey}, run: func(c *config) {
 		c.require(!c.isSet(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
-			fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey), "remove the line: KRaft does not read it")
+			fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey),
+			"remove "+ibpKey+"; KRaft mode does not use it")
 	}},
 	{in: release.Since(release.V3_7), needs: []string{rolesKey, protocolsKey}, run: func(c *config) {
 		protocols := c.List(protocolsKey)
 		inZooKeeper := c.Roles == (Roles{}) && c.since(release.V3_8) && c.until(release.V3_9)
 		if c.require(slices.Contains(protocols, "classic"), protocolsKey,
-			"Disabling the 'classic' protocol is not supported.", "add classic to the list") {
+			"Disabling the 'classic' protocol is not supported.",
+			"add classic to group.coordinator.rebalance.protocols") {
 			c.require(!inZooKeeper || !slices.Contains(protocols, "consumer"), protocolsKey,
-				"The new 'consumer' rebalance protocol is only supported in KRaft cluster.", "take consumer out of the list, or run in KRaft mode")
+				"The new 'consumer' rebalance protocol is only supported in KRaft cluster.",
+				"remove consumer from group.coordinator.rebalance.protocols, or run in KRaft mode")
 		}
 	}},
 	{in: release.Range{Since: release.V3_6, Until: release.V3_8}, needs: []string{assignorsKey}, run: consumerAssignors.check},
@@ -154,7 +159,8 @@ func (c *config) checkRoles() {
 		shown = strings.NewReplacer("broker", "BrokerRole", "controller", "ControllerRole").Replace(shown)
 	}
 	c.require(len(unique(roles)) == len(roles), rolesKey,
-		"Duplicate role names found in `process.roles`: ArrayBuffer("+shown+")", "name each role once")
+		"Duplicate role names found in `process.roles`: ArrayBuffer("+shown+")",
+		"list each role only once in process.roles")
 }
 
 type pair struct {
@@ -181,7 +187,7 @@ func (c *config) readMap(key string) (pairs []pair, first *Problem) {
 			pairs = append(pairs, pair{java.Trim(e.text[:colon]), java.Trim(e.text[colon+1:]), e.at})
 		} else if first == nil {
 			first = c.thrownAt(key, e.at, fmt.Sprintf("Error parsing configuration property '%s': begin 0, end -1, length %d", key, len(e.text)),
-				fmt.Sprintf("write %q as a name, a colon and a value", e.text))
+				fmt.Sprintf("write %q as NAME:VALUE in "+key, e.text))
 		}
 	}
 	return pairs, first
@@ -191,7 +197,8 @@ func (c *config) checkOverrides() {
 	pairs, problem := c.readMap(overridesKey)
 	for _, p := range pairs {
 		if _, ok := parseInteger(p.value, 32); !ok && problem == nil {
-			problem = c.thrownAt(overridesKey, p.at, fmt.Sprintf("For input string: %q", p.value), "write each entry as host:number")
+			problem = c.thrownAt(overridesKey, p.at, fmt.Sprintf("For input string: %q", p.value),
+				"write each entry of "+overridesKey+" as host:number")
 		}
 	}
 	c.accept(overridesKey, problem)

@@ -182,7 +182,7 @@ func (b *Builder) compare(log *metalog.Log, n metalog.Name, c *CheckedSnapshot) 
 		b.opts.OnProblem(Problem{
 			Offset: n.Offset - 1, Kind: SnapshotDiffers, Path: change.Path,
 			Message:     fmt.Sprintf("%s: %s in the snapshot, compared with the log", log.Path(n.Base), change.Operation),
-			Consequence: "a node that starts from the snapshot has another state than one that read the log",
+			Consequence: "a node that loads the snapshot will have different metadata than a node that replayed the log",
 		})
 	}
 	return nil
@@ -233,7 +233,7 @@ func (p *Problem) Error() string {
 // What nodes do. Sources: MetadataLoader, MetadataBatchLoader and the Deltas of org.apache.kafka.image for brokers;
 // QuorumController and the managers it replays to for controllers.
 const (
-	brokersSkip = "a broker logs a metadata loading fault and goes on without the record; a controller stops with a fatal fault"
-	nodesAccept = "nodes take it without a word"
-	nodesStop   = "a node that does not know it stops with a fatal fault, or refuses to load the log"
+	brokersSkip = "a broker logs a metadata loading fault and skips the record; a controller stops with a fatal fault"
+	nodesAccept = "nodes accept the record without reporting an error"
+	nodesStop   = "a node that does not support the record stops with a fatal fault or fails to load the log"
 )

@@ -94,7 +94,8 @@ func (b *Builder) inSnapshot() bool { return b.at.File != nil && b.at.InSnapshot
 func (b *Builder) Finish() {
 	if b.inside {
 		b.at = &metalog.Record{Offset: b.began}
-		b.problem(UnfinishedTransaction, "", true, "the transaction that begins here has not ended; its records are not part of the state")
+		b.problem(UnfinishedTransaction, "", true,
+			"the metadata transaction that begins here is unfinished, so its records were not applied")
 	}
 }
 
@@ -107,7 +108,7 @@ func (b *Builder) problem(kind ProblemKind, path string, skipped bool, format st
 	case kind == UnknownRecord || kind == UnknownFeatureLevel:
 		p.Consequence = nodesStop
 	case kind == UnfinishedTransaction:
-		p.Consequence = "nodes wait for its end; the next active controller aborts it"
+		p.Consequence = "nodes wait for the transaction to end; the next active controller will abort it"
 	case skipped:
 		p.Consequence = brokersSkip
 	}
@@ -183,14 +184,15 @@ func (b *Builder) replayRest(rec metadata.Record) {
 	case *metadata.Unknown:
 		b.problem(UnknownRecord, "", true, "%v", r)
 	default:
-		b.problem(UnknownRecord, "", true, "%s is not part of the state of a cluster", metadata.DumpName(rec.APIKey()))
+		b.problem(UnknownRecord, "", true, "%s is not a cluster metadata record", metadata.DumpName(rec.APIKey()))
 	}
 }
 
 func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
 	path := brokerPath(r.BrokerId)
 	if old := b.img.Brokers[r.BrokerId]; old != nil && old.Epoch > r.BrokerEpoch {
-		b.problem(BrokerEpochBack, path, false, "broker %d registers with epoch %d after %d", r.BrokerId, r.BrokerEpoch, old.Epoch)
+		b.problem(BrokerEpochBack, path, false,
+			"broker %d registered with epoch %d, but its previous epoch was %d", r.BrokerId, r.BrokerEpoch, old.Epoch)
 	}
 	broker := &Broker{
 		ID: r.BrokerId, Epoch: r.BrokerEpoch, Incarnation: r.IncarnationId, Rack: r.Rack, Fenced: r.Fenced,
@@ -209,7 +211,8 @@ func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
 
 func (b *Builder) unregisterBroker(r *metadata.UnregisterBrokerRecord) {
 	if b.img.Brokers[r.BrokerId] == nil {
-		b.problem(UnknownBroker, brokerPath(r.BrokerId), false, "broker %d is unregistered, which is not registered", r.BrokerId)
+		b.problem(UnknownBroker, brokerPath(r.BrokerId), false,
+			"tried to unregister broker %d, which is not registered", r.BrokerId)
 	}
 	delete(b.img.Brokers, r.BrokerId)
 }
@@ -222,7 +225,9 @@ func (b *Builder) broker(id int32, epoch int64, action string) *Broker {
 		b.problem(UnknownBroker, brokerPath(id), true, "tried to %s broker %d, which is not registered", action, id)
 		return nil
 	case broker.Epoch != epoch:
-		b.problem(WrongBrokerEpoch, brokerPath(id), true, "tried to %s broker %d of epoch %d, but it is registered with epoch %d", action, id, epoch, broker.Epoch)
+		b.problem(WrongBrokerEpoch, brokerPath(id), true,
+			"tried to %s broker %d with epoch %d, but the broker is registered with epoch %d",
+			action, id, epoch, broker.Epoch)
 		return nil
 	}
 	return broker
@@ -245,7 +250,8 @@ func (b *Builder) brokerChange(r *metadata.BrokerRegistrationChangeRecord) {
 		return
 	}
 	if r.Fenced < -1 || r.Fenced > 1 || r.InControlledShutdown < 0 || r.InControlledShutdown > 1 {
-		b.problem(BadRegistration, brokerPath(r.BrokerId), true, "change of broker %d with fenced %d, in controlled shutdown %d: values nobody knows",
+		b.problem(BadRegistration, brokerPath(r.BrokerId), true,
+			"registration change for broker %d has an invalid value (fenced=%d, inControlledShutdown=%d)",
 			r.BrokerId, r.Fenced, r.InControlledShutdown)
 		return
 	}
@@ -267,7 +273,9 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 	c := &Controller{ID: r.ControllerId, Incarnation: r.IncarnationId, MigrationReady: r.ZkMigrationReady, Features: map[string]Range{}}
 	for _, e := range r.EndPoints {
 		if e.SecurityProtocol < 0 || int(e.SecurityProtocol) >= len(SecurityProtocols) {
-			b.problem(BadRegistration, controllerPath(r.ControllerId), true, "controller %d registers a listener with security protocol %d", r.ControllerId, e.SecurityProtocol)
+			b.problem(BadRegistration, controllerPath(r.ControllerId), true,
+				"controller %d registered a listener with unknown security protocol %d",
+				r.ControllerId, e.SecurityProtocol)
 			return
 		}
 		c.Endpoints = append(c.Endpoints, Endpoint{Name: b.intern(e.Name), Host: b.intern(e.Host), Port: e.Port, Protocol: e.SecurityProtocol})
@@ -280,7 +288,8 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 
 func (b *Builder) unregisterController(r *metadata.UnregisterControllerRecord) {
 	if b.img.Controllers[r.ControllerId] == nil {
-		b.problem(UnknownController, controllerPath(r.ControllerId), false, "controller %d is unregistered, which is not registered", r.ControllerId)
+		b.problem(UnknownController, controllerPath(r.ControllerId), false,
+			"tried to unregister controller %d, which is not registered", r.ControllerId)
 	}
 	delete(b.img.Controllers, r.ControllerId)
 }
@@ -290,7 +299,9 @@ func (b *Builder) control(body metadata.Control) {
 	switch c := body.(type) {
 	case *metadata.LeaderChangeMessage:
 		if b.at.Epoch < b.img.Leader.Epoch {
-			b.problem(LeaderEpochBack, "/quorum", false, "leader %d of epoch %d after epoch %d", c.LeaderId, b.at.Epoch, b.img.Leader.Epoch)
+			b.problem(LeaderEpochBack, "/quorum", false,
+				"node %d became leader in epoch %d, but the log had already reached epoch %d",
+				c.LeaderId, b.at.Epoch, b.img.Leader.Epoch)
 		}
 		b.img.Leader = Leader{ID: c.LeaderId, Epoch: b.at.Epoch, Offset: b.at.Offset}
 	case *metadata.KRaftVersionRecord:

@@ -20,11 +20,12 @@ func (b *Builder) topic(r *metadata.TopicRecord) {
 	name := strings.Clone(r.Name)
 	if old := topics.byID[r.TopicId]; old != nil {
 		b.problem(DuplicateTopicID, "/topics/byId/"+r.TopicId.String(), false,
-			"topic %q gets the ID of topic %q, whose %d partitions are gone by that", name, old.Name, old.Len())
+			"topic %q reuses the ID of topic %q, which removes that topic's partitions (%d in total)",
+			name, old.Name, old.Len())
 		topics.remove(old)
 	} else if old := topics.byName[name]; old != nil {
 		b.problem(DuplicateTopicName, "/topics/byName/"+name, false,
-			"topic %q is created with ID %s while it exists with ID %s", name, r.TopicId.String(), old.ID.String())
+			"topic %q was created with ID %s but already exists with ID %s", name, r.TopicId.String(), old.ID.String())
 	}
 	topics.add(r.TopicId, name)
 }
@@ -32,7 +33,8 @@ func (b *Builder) topic(r *metadata.TopicRecord) {
 func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
-		b.problem(UnknownTopic, "/topics/byId/"+r.TopicId.String(), true, "removal of topic %s, which does not exist", r.TopicId.String())
+		b.problem(UnknownTopic, "/topics/byId/"+r.TopicId.String(), true,
+			"tried to remove topic %s, which does not exist", r.TopicId.String())
 		return
 	}
 	b.img.Topics.remove(topic)
@@ -52,7 +54,7 @@ func (b *Builder) partition(r *metadata.PartitionRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, partitionPath(r.TopicId, r.PartitionId), true,
-			"partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
+			"tried to create partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
 		return
 	}
 	if n := len(r.Directories); n != 0 && n != len(r.Replicas) {
@@ -64,7 +66,8 @@ func (b *Builder) partition(r *metadata.PartitionRecord) {
 	}
 	if old := topic.find(r.PartitionId); old != nil && !b.inSnapshot() && !advancesEpochs(r, old) {
 		b.problem(DuplicatePartition, topic.path(r.PartitionId), false,
-			"partition %s-%d is created again (leader epoch %d, was %d)", topic.Name, r.PartitionId, r.LeaderEpoch, old.leaderEpoch)
+			"partition %s-%d was created again (leader epoch %d, previously %d)",
+			topic.Name, r.PartitionId, r.LeaderEpoch, old.leaderEpoch)
 	}
 	p := topic.put(r.PartitionId)
 	*p = topic.lists.made(r)
@@ -107,13 +110,13 @@ func (b *Builder) partitionChange(r *metadata.PartitionChangeRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, partitionPath(r.TopicId, r.PartitionId), true,
-			"change of partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
+			"tried to change partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
 		return
 	}
 	p := topic.find(r.PartitionId)
 	if p == nil {
 		b.problem(UnknownPartition, topic.path(r.PartitionId), true,
-			"change of partition %s-%d, which does not exist", topic.Name, r.PartitionId)
+			"tried to change partition %s-%d, which does not exist", topic.Name, r.PartitionId)
 		return
 	}
 	if n := len(r.Directories); r.Replicas != nil && n != 0 && n != len(r.Replicas) {
@@ -163,7 +166,7 @@ func (b *Builder) clearELR(r *metadata.ClearElrRecord) {
 	topic := b.img.Topics.byName[r.TopicName]
 	if topic == nil {
 		b.problem(UnknownTopic, "/topics/byName/"+strings.Clone(r.TopicName), true,
-			"eligible leaders of topic %q are cleared, which does not exist", r.TopicName)
+			"tried to clear the eligible leader replicas of topic %q, which does not exist", r.TopicName)
 		return
 	}
 	topic.clearELR()
@@ -183,7 +186,8 @@ func (b *Builder) recoveryKnown(topic *Topic, id int32, state int8) bool {
 	if state == Recovered || state == Recovering {
 		return true
 	}
-	b.problem(BadRecoveryState, topic.path(id), true, "partition %s-%d: leader recovery state %d, only 0 and 1 are known", topic.Name, id, state)
+	b.problem(BadRecoveryState, topic.path(id), true,
+		"partition %s-%d has invalid leader recovery state %d (must be 0 or 1)", topic.Name, id, state)
 	return false
 }
 
@@ -194,7 +198,7 @@ func (b *Builder) badDirectories(topic *Topic, id int32, directories, replicas i
 func (b *Builder) checkLeader(topic *Topic, id int32, p *partition) {
 	if replicas := topic.lists.ids.list(p.replicas); p.leader >= 0 && !slices.Contains(replicas, p.leader) {
 		b.problem(LeaderNotReplica, topic.path(id), false,
-			"partition %s-%d is led by %d, which is none of its replicas %v", topic.Name, id, p.leader, replicas)
+			"the leader of partition %s-%d is broker %d, which is not in replicas %v", topic.Name, id, p.leader, replicas)
 	}
 }
 
@@ -279,7 +283,8 @@ func (b *Builder) feature(r *metadata.FeatureLevelRecord) {
 		_, known = f.Level(b.opts.Release, r.FeatureLevel, true)
 	}
 	if !known { // no node of the release starts; the cluster has the level all the same
-		b.problem(UnknownFeatureLevel, "/features/"+name, false, "%s %d is not known to Kafka %s", name, r.FeatureLevel, b.opts.Release)
+		b.problem(UnknownFeatureLevel, "/features/"+name, false, "%s level %d is not supported by Kafka %s",
+			name, r.FeatureLevel, b.opts.Release)
 	}
 	if r.FeatureLevel == 0 {
 		delete(b.img.Features, name)
@@ -297,7 +302,7 @@ func (b *Builder) acl(r *metadata.AccessControlEntryRecord) {
 
 func (b *Builder) removeACL(r *metadata.RemoveAccessControlEntryRecord) {
 	if b.img.ACLs[r.Id] == nil {
-		b.problem(UnknownACL, "/acls/"+r.Id.String(), true, "removal of the access control entry %s, which does not exist", r.Id.String())
+		b.problem(UnknownACL, "/acls/"+r.Id.String(), true, "tried to remove ACL %s, which does not exist", r.Id.String())
 		return
 	}
 	delete(b.img.ACLs, r.Id)
@@ -319,7 +324,7 @@ func (b *Builder) token(r *metadata.DelegationTokenRecord) {
 
 func (b *Builder) migration(r *metadata.ZkMigrationStateRecord) {
 	if r.ZkMigrationState < 0 || int(r.ZkMigrationState) >= len(MigrationStates) {
-		b.problem(BadMigrationState, "/migration", true, "state %d of the migration from ZooKeeper is none", r.ZkMigrationState)
+		b.problem(BadMigrationState, "/migration", true, "unknown ZooKeeper migration state %d", r.ZkMigrationState)
 		return
 	}
 	b.img.Migration = new(r.ZkMigrationState)

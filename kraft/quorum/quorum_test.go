@@ -54,10 +54,10 @@ func TestReady(t *testing.T) {
 		want quorum.State
 		says string
 	}{
-		{"leader", leader, 1, 'a', quorum.Ready, "node 1 leads"},
-		{"leader by address", leader, -1, 0, quorum.Ready, "node 1 leads"},
+		{"leader", leader, 1, 'a', quorum.Ready, "node 1 is the quorum leader"},
+		{"leader by address", leader, -1, 0, quorum.Ready, "node 1 is the quorum leader"},
 		{"leader that loads", &simulate.Controllers{Leader: 1, HighWatermark: 9, Voters: three, Loading: true}, 1, 'a', quorum.NotReady, "is still loading metadata"},
-		{"leader without a majority", &simulate.Controllers{Leader: 1, HighWatermark: -1, Voters: three}, 1, 'a', quorum.NotReady, "no majority"},
+		{"leader without a majority", &simulate.Controllers{Leader: 1, HighWatermark: -1, Voters: three}, 1, 'a', quorum.NotReady, "not been acknowledged by a majority"},
 		{"follower", &simulate.Controllers{}, 2, 'b', quorum.Ready, "is caught up with the quorum leader (node 1)"},
 		{"follower far behind", &simulate.Controllers{}, 3, 'c', quorum.NotReady, "87000 records behind and last caught up 1m27s ago"},
 		{"follower with a new disk", &simulate.Controllers{}, 3, 'x', quorum.NotReady, "has not heard from node 3"},

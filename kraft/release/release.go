@@ -93,10 +93,10 @@ func Until(r Release) Range { return Range{Oldest(), r} }
 type UnknownError struct{ Text string }
 
 func (e *UnknownError) Error() string {
-	text := fmt.Sprintf("%q is not a Kafka release kraftctl knows; use %s … %s, with or without a patch number (such as %s)",
+	text := fmt.Sprintf("unknown Kafka version %q: must be %s to %s, with an optional patch number (such as %s)",
 		e.Text, Oldest(), Newest(), Newest().Observed())
 	if r, err := ParseConfluent(e.Text); err == nil {
-		text += fmt.Sprintf("; Confluent Platform %s has Kafka %s", e.Text, r)
+		text += fmt.Sprintf("; Confluent Platform %s includes Kafka %s", e.Text, r)
 	}
 	return text
 }
