@@ -187,7 +187,8 @@ func (b *Bundle) scan(file string, r io.Reader) error {
 	report.Bytes += size
 	if len(report.Hits) > 0 && !b.opts.AcceptHits {
 		return fault.New(fault.Failure,
-			"where that value is no secret but the same text as one, --accept-hits writes the bundle, and its report lists all such places", "%w", report.Hits[0])
+			"if the matching text is not a secret, pass --accept-hits to write the bundle and list all "+
+				"matches in its report", "%w", report.Hits[0])
 	}
 	return err
 }

@@ -70,13 +70,13 @@ func (c *collector) leaveOut(n metalog.Name, why string) {
 func leftOut(n metalog.Name) string {
 	switch {
 	case n.Deleted:
-		return "they wait for their removal"
+		return "the files are marked for deletion"
 	case n.Partial:
-		return "they were never finished"
+		return "the files are incomplete"
 	case n.Kind == metalog.OffsetIndex, n.Kind == metalog.TimeIndex:
-		return "batches move when secrets are replaced, and Kafka rebuilds indexes"
+		return "redaction moves record batches, and Kafka rebuilds indexes"
 	case n.Kind == metalog.Other:
-		return "they are no part of the metadata"
+		return "the files are not part of the metadata"
 	}
 	return ""
 }
@@ -93,7 +93,7 @@ var readable = map[metalog.Kind]func([]byte) error{
 func readableQuorum(data []byte) error {
 	q, err := metalog.ParseQuorum(data)
 	if err == nil && !bytes.Equal(q.Marshal(), data) {
-		err = errors.New("it has something that is not known")
+		err = errors.New("the file contains unrecognized data")
 	}
 	return err
 }
@@ -134,7 +134,7 @@ func (c *collector) modified(base string) time.Time {
 func (c *collector) records(name string, n metalog.Name) error {
 	f, err := c.log.Open(n)
 	if errors.Is(err, fs.ErrNotExist) {
-		c.leaveOut(n, "the node removed them meanwhile")
+		c.leaveOut(n, "the node deleted the files while the bundle was being created")
 		return nil
 	}
 	if err != nil {
@@ -174,7 +174,8 @@ type Config struct {
 func (b *Bundle) config(c Config) error {
 	folder, err := folderOf(c.Data)
 	if err != nil {
-		return fault.New(fault.Usage, "give the properties file that a node is started with, or its variables (docker exec NODE env > node.env)",
+		return fault.New(fault.Usage,
+			"pass the node's server.properties, or its environment variables (docker exec NODE env > node.env)",
 			"%s: %w", c.Source, err)
 	}
 	name := path.Join(folder, path.Base(strings.ReplaceAll(c.Source, `\`, "/")))
@@ -195,10 +196,10 @@ var yamlLines = text.LazyRegexp(`(?m)^---\s*$|^[ \t]*- |^[ \t]*[\w.\-]+:[ \t]*[|
 // file is not a configuration.
 func folderOf(data []byte) (string, error) {
 	if bytes.IndexByte(data, 0) >= 0 || bytes.HasPrefix(bytes.TrimSpace(data), []byte("-----BEGIN")) {
-		return "", errors.New("it is not a properties file; keys and keystores are not taken")
+		return "", errors.New("not a properties file; keys and keystores cannot be included in a bundle")
 	}
 	if yamlLines().Match(data) {
-		return "", errors.New("it is YAML, in which it is not known what is secret")
+		return "", errors.New("YAML files cannot be included because kraftctl cannot identify the secrets in them")
 	}
 	entries, err := java.ScanProperties(data)
 	if err != nil {
@@ -216,7 +217,7 @@ func folderOf(data []byte) (string, error) {
 		}
 	}
 	if !known {
-		return "", errors.New("no line of it sets a configuration of Kafka's, so that it is not known what in it is secret")
+		return "", errors.New("the file contains no Kafka settings, so kraftctl cannot identify the secrets in it")
 	}
 	return folder, nil
 }

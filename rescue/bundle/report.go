@@ -94,7 +94,7 @@ func (s *Summary) missing(b *strings.Builder) {
 		if n := len(list) - shown; n > 0 {
 			list, more = list[:shown], fmt.Sprintf(" and %d more", n)
 		}
-		fmt.Fprintf(b, "left out, because %s:\n  %s%s\n", why, strings.Join(list, "\n  "), more)
+		fmt.Fprintf(b, "omitted because %s:\n  %s%s\n", why, strings.Join(list, "\n  "), more)
 	}
 }
 
@@ -105,16 +105,17 @@ func (s *Summary) replaced(b *strings.Builder) {
 			lines = append(lines, fmt.Sprintf("secrets replaced in %s", text.Count(f.Secrets, f.unit)))
 		}
 		if f.Unknown > 0 {
-			lines = append(lines, fmt.Sprintf("%s of unknown types, versions or fields overwritten", text.Count(f.Unknown, f.unit)))
+			lines = append(lines, fmt.Sprintf("overwrote %s with unknown types, versions or fields",
+				text.Count(f.Unknown, f.unit)))
 		}
 		for _, o := range f.Overwritten {
 			lines = append(lines, fmt.Sprintf("%s at byte %d, overwritten (%d bytes)", o.Kind, o.Position, o.Length))
 		}
 		if f.MoreOverwritten > 0 {
-			lines = append(lines, fmt.Sprintf("… and %d more damaged places, overwritten", f.MoreOverwritten))
+			lines = append(lines, fmt.Sprintf("... and %d more corrupt regions, overwritten", f.MoreOverwritten))
 		}
 		if f.CutAt >= 0 {
-			lines = append(lines, fmt.Sprintf("cut at byte %d: the batch there was not finished", f.CutAt))
+			lines = append(lines, fmt.Sprintf("truncated at byte %d, where an incomplete batch began", f.CutAt))
 		}
 		if len(lines) > 0 {
 			fmt.Fprintf(b, "%s:\n  %s\n", f.File, strings.Join(lines, "\n  "))
@@ -123,11 +124,11 @@ func (s *Summary) replaced(b *strings.Builder) {
 }
 
 func (s *ScanReport) text(b *strings.Builder) {
-	fmt.Fprintf(b, "secrets found and replaced: %d different ones, searched for in %d forms\n", s.Secrets, s.Forms)
+	fmt.Fprintf(b, "distinct secrets found and replaced: %d (searched for in %d forms)\n", s.Secrets, s.Forms)
 	if s.Done {
-		left := "no secret is left"
+		left := "no secrets remain"
 		if s.HitCount > 0 {
-			left = "secrets are still there in " + text.Count(s.HitCount, "place")
+			left = "secrets remain in " + text.Count(s.HitCount, "place")
 		}
 		fmt.Fprintf(b, "scan: %d bytes searched: %s\n", s.Bytes, left)
 	}
@@ -135,10 +136,10 @@ func (s *ScanReport) text(b *strings.Builder) {
 		fmt.Fprintf(b, "  accepted: %v\n", h)
 	}
 	for _, where := range s.TooShort {
-		fmt.Fprintf(b, "  not searched for, because it is shorter than %d bytes: %s\n", s.MinLength, where)
+		fmt.Fprintf(b, "  not searched for (shorter than %d bytes): %s\n", s.MinLength, where)
 	}
 	for _, where := range s.TooCommon {
-		fmt.Fprintf(b, "  not searched for, because it is a part of a name that Kafka uses: %s\n", where)
+		fmt.Fprintf(b, "  not searched for (part of a name that Kafka uses): %s\n", where)
 	}
 }
 
@@ -219,7 +220,7 @@ What was replaced
 
 func (b *Bundle) readme() []byte {
 	var t bytes.Buffer
-	fmt.Fprintf(&t, "An incident bundle, made by %s at %s.\n\nNodes\n", b.opts.Tool, b.Summary.Created)
+	fmt.Fprintf(&t, "Incident bundle created by %s at %s.\n\nNodes\n", b.opts.Tool, b.Summary.Created)
 	for _, n := range b.Summary.Nodes {
 		fmt.Fprintf(&t, "  %s/", n.Folder)
 		if n.ClusterID != "" {

@@ -68,8 +68,9 @@ func (s *script) head(img *image.Image) {
 	p := img.Provenance
 	s.text("#!/bin/sh\n")
 	s.comment(o.Tool + ": " + o.Origin + " at offset " + strconv.FormatInt(p.Offset, 10) + ", " + image.Time(p.Timestamp))
-	s.comment("For the tools of Kafka " + o.Release.String() + ", which must be on the PATH. It can be run again after a failure.")
-	features := "Features of the cluster, set when it is formatted or with kafka-features.sh:"
+	s.comment("Requires the Kafka " + o.Release.String() + " tools on the PATH. You can run this script again " +
+		"after a failure.")
+	features := "Feature levels of the source cluster (set them when formatting or with kafka-features.sh):"
 	for _, name := range slices.Sorted(maps.Keys(img.Features)) {
 		features += " " + name + "=" + strconv.Itoa(int(img.Features[name]))
 	}
@@ -117,7 +118,7 @@ func (s *script) pipe(input, tool string, args ...string) {
 	s.heading()
 	if !s.utf8 && notASCII(strings.Join(args, "")) {
 		s.utf8 = true
-		s.comment("Java takes names that are not ASCII for others unless the locale is one of UTF-8 (macOS: en_US.UTF-8).")
+		s.comment("Java misreads non-ASCII names unless the locale uses UTF-8 (on macOS, use en_US.UTF-8).")
 		s.text("export LC_ALL=C.UTF-8\n")
 	}
 	if input != "" {
@@ -263,21 +264,21 @@ func (a *acl) refused(rel release.Release) string {
 	known, ok := release.ACLOperations[x.ResourceType]
 	switch {
 	case x.Permission != "ALLOW" && x.Permission != "DENY":
-		return "it neither allows nor denies"
+		return "the permission type is neither ALLOW nor DENY"
 	case !ok:
-		return "kafka-acls.sh does not know the type of resource"
+		return "kafka-acls.sh does not support the resource type"
 	case x.PatternType != "LITERAL" && x.PatternType != "PREFIXED":
-		return "kafka-acls.sh does not add patterns of this type"
+		return "kafka-acls.sh cannot add ACLs with this pattern type"
 	case x.ResourceType == "CLUSTER" && (x.ResourceName != clusterName || x.PatternType != "LITERAL"):
-		return "kafka-acls.sh knows the cluster by the literal name " + clusterName + " only"
+		return "kafka-acls.sh requires the literal name " + clusterName + " for the cluster resource"
 	case x.Operation != "ALL" && !known.Knows(rel, x.Operation):
-		return "kafka-acls.sh of Kafka " + rel.String() + " does not take this operation for a resource of the type " + x.ResourceType
+		return "kafka-acls.sh of Kafka " + rel.String() + " does not support this operation for resource type " + x.ResourceType
 	case !strings.Contains(x.Principal, ":"):
-		return "kafka-acls.sh takes a principal as type:name only"
+		return "kafka-acls.sh requires a principal in the form type:name"
 	}
 	for _, text := range []string{x.ResourceName, x.Principal, x.Host} {
 		if !sayable(text) || trimmed(text) && x.ResourceType != "TRANSACTIONAL_ID" {
-			return "kafka-acls.sh takes blanks at the ends away, and a text must not be empty"
+			return "kafka-acls.sh does not support empty values or leading and trailing spaces"
 		}
 	}
 	return ""

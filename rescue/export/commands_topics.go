@@ -20,7 +20,8 @@ const maxReassigned = 1000
 
 func (t *topic) create(s *script) {
 	if !s.options.Internal && t.Spec.Internal {
-		s.comment("left out: " + t.Metadata.Name + ", which brokers make by themselves; --include-internal creates it")
+		s.comment("skipped internal topic " + t.Metadata.Name + ", which brokers create automatically; use " +
+			"--include-internal to create it")
 		return
 	}
 	s.topics++
@@ -35,7 +36,7 @@ func (t *topic) create(s *script) {
 		return
 	}
 	if !s.options.FactorOnly && slices.ContainsFunc(t.Spec.Assignment, func(p placement) bool { return len(p.Adding)+len(p.Removing) > 0 }) {
-		s.comment(what + " was being reassigned: it is created where the reassignment was to lead")
+		s.comment(what + " was being reassigned and is created with its target replicas")
 	}
 	var now []string // what kafka-topics.sh takes of the configurations; the others are for kafka-configs.sh
 	e := entityTypes["topic"]
@@ -87,7 +88,8 @@ func (s *script) createPartitions(t *topic, args []string, factor int, configs [
 	args = append(args, "--partitions", strconv.Itoa(n), "--replication-factor", strconv.Itoa(factor))
 	s.run("kafka-topics.sh", append(args, configs...)...)
 	if n < all {
-		s.comment("A controller makes " + strconv.Itoa(maxPartitions) + " partitions at most at a time. To repeat these, leave out those that were done.")
+		s.comment("A controller creates at most " + strconv.Itoa(maxPartitions) + " partitions per request. If " +
+			"you rerun these commands, skip those that succeeded.")
 	}
 	for n < all {
 		n = min(all, n+maxPartitions)
@@ -127,15 +129,15 @@ func (r *resource) create(s *script) {
 	}
 	switch {
 	case !ok || !e.Contains(s.options.Release):
-		s.lose(lostResource, what, "kafka-configs.sh of Kafka "+s.options.Release.String()+" does not know the type")
+		s.lose(lostResource, what, "kafka-configs.sh of Kafka "+s.options.Release.String()+" does not support the resource type")
 	case name == "" && !e.byDefault:
 		s.lose(lostResource, what, "kafka-configs.sh has no default for "+e.name)
 	case e.name == "topics":
-		s.lose(lostResource, what, "there is no such topic")
+		s.lose(lostResource, what, "the topic does not exist")
 	case e.name == "brokers" && name != "" && !s.registered(name):
-		s.lose(lostResource, what, "no such broker is registered, and kafka-configs.sh would wait for it forever")
+		s.lose(lostResource, what, "the broker is not registered, so kafka-configs.sh would wait indefinitely")
 	case strings.IndexByte(name, 0) >= 0:
-		s.lose(lostResource, what, "no command can be given such a name")
+		s.lose(lostResource, what, "the name cannot be passed on a command line")
 	default:
 		s.alter(e, name, s.accepted(what, e, &r.Spec))
 	}
@@ -211,7 +213,7 @@ func (q *quota) create(s *script) {
 	for _, key := range slices.Sorted(maps.Keys(q.Spec.Quotas)) {
 		reason := why
 		if reason == "" && !slices.Contains(known, key) {
-			reason = "kafka-configs.sh does not know it for such an entity"
+			reason = "kafka-configs.sh does not support this quota for the entity type"
 		}
 		if reason != "" {
 			s.lose(lostQuota, named("quota", key)+" of "+strconv.Quote(q.name), reason)
@@ -231,11 +233,11 @@ func (q *quota) args() (args []string, why string) {
 		name, ok := quotaTypes[e.Type]
 		switch {
 		case !ok:
-			return nil, "kafka-configs.sh does not know the type of entity"
+			return nil, "kafka-configs.sh does not support the entity type"
 		case e.Name != nil && !sayable(*e.Name):
-			return nil, "no command can be given such a name"
+			return nil, "the name cannot be passed on a command line"
 		case name == "ips" && len(q.Metadata.Entity) > 1:
-			return nil, "an IP address has no other entity beside it"
+			return nil, "an IP address cannot be combined with another entity"
 		case e.Default:
 			args = append(args, "--entity-type", name, "--entity-default")
 		default:

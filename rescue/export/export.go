@@ -118,28 +118,30 @@ func (o *Options) write(out io.Writer, img *image.Image, form func(io.Writer, an
 
 // incomplete returns the comment at the head of an export of a log that is damaged or begins too late.
 func incomplete(damaged int) string {
-	places := strconv.Itoa(damaged) + " places of the log cannot be read, or do not fit the rest"
+	places := strconv.Itoa(damaged) + " parts of the metadata log are unreadable or inconsistent"
 	if damaged == 1 {
-		places = "a place of the log cannot be read, or does not fit the rest"
+		places = "part of the metadata log is unreadable or inconsistent"
 	}
-	return "# INCOMPLETE: " + places + "; objects may be missing, or older than they were.\n"
+	return "# INCOMPLETE: " + places + "; objects may be missing or stale.\n"
 }
 
 // Reason reports why something cannot be created by commands.
 type Reason struct{ What, Why string }
 
 var (
-	lostTopicID    = &Reason{"topic ID", "the cluster gives every new topic an ID of its own"}
-	lostHoles      = &Reason{"topic", "partition numbers have holes, and the tools number from 0"}
+	lostTopicID = &Reason{"topic ID", "Kafka assigns a new ID to every topic that it creates"}
+	lostHoles   = &Reason{"topic",
+		"the partition numbers have gaps, but Kafka's tools number partitions consecutively from 0"}
 	lostPlacement  = &Reason{"topic", "a partition has no replicas to place"}
-	lostSecret     = &Reason{"configuration", "the value is secret and was not asked for with --show-secrets"}
+	lostSecret     = &Reason{"configuration", "the value is secret; pass --show-secrets to include it"}
 	lostRedacted   = &Reason{"configuration", "the value was replaced by " + release.Redacted + " when the incident bundle was made"}
-	lostConfig     = &Reason{"configuration", "kafka-configs.sh or the cluster does not take it"}
-	lostResource   = &Reason{"configured resource", "kafka-configs.sh cannot name it"}
-	lostQuota      = &Reason{"quota", "kafka-configs.sh does not take it"}
-	lostCredential = &Reason{"SCRAM credential", "the log has keys made from the password, and kafka-configs.sh wants the password"}
-	lostToken      = &Reason{"delegation token", "a token cannot be made with an ID and HMAC of one's choice"}
-	lostACL        = &Reason{"ACL", "kafka-acls.sh does not take it"}
+	lostConfig     = &Reason{"configuration", "kafka-configs.sh or the cluster does not accept the configuration"}
+	lostResource   = &Reason{"configured resource", "kafka-configs.sh cannot address the resource"}
+	lostQuota      = &Reason{"quota", "kafka-configs.sh does not accept the quota"}
+	lostCredential = &Reason{"SCRAM credential",
+		"the metadata log stores only derived keys, but kafka-configs.sh requires the password"}
+	lostToken = &Reason{"delegation token", "a token cannot be created with a specific ID and HMAC"}
+	lostACL   = &Reason{"ACL", "kafka-acls.sh does not accept the ACL"}
 )
 
 var reasons = []*Reason{
@@ -205,11 +207,11 @@ func (e entityType) refuses(rel release.Release, key string) string {
 	broker := e.name == "brokers"
 	switch {
 	case !configName().MatchString(key):
-		return "kafka-configs.sh takes letters, digits and ._- in a name only"
+		return "kafka-configs.sh accepts only letters, digits and ._- in a key"
 	case broker && ok && known.Mode == release.ReadOnly:
-		return "in Kafka " + rel.String() + " it is set in server.properties only"
+		return "in Kafka " + rel.String() + " this key can only be set in server.properties"
 	case broker && !ok && ever, e.known != nil && !e.known.Knows(rel, key):
-		return "Kafka " + rel.String() + " does not know it"
+		return "Kafka " + rel.String() + " does not support this key"
 	}
 	return ""
 }

@@ -169,7 +169,7 @@ const (
 )
 
 // ErrNoNode means that a properties file is not the configuration of a Kafka node.
-var ErrNoNode = errors.New("not the configuration of a Kafka node")
+var ErrNoNode = errors.New("not a Kafka node configuration file")
 
 // Config is the configuration of one node.
 type Config struct {

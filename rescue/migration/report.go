@@ -196,14 +196,14 @@ func (f *facts) decide() {
 	f.origin = FromZooKeeper
 	switch f.stage {
 	case PreMigration:
-		f.why = "the controllers wait for the brokers; nothing has been copied from ZooKeeper yet"
+		f.why = "the controllers are waiting for the brokers to register; nothing has been copied from ZooKeeper yet"
 		if f.transfer != nil && f.transfer.Transaction && f.transfer.End == nil {
-			f.why = "copying from ZooKeeper has begun and is not finished"
+			f.why = "the metadata copy from ZooKeeper has started but has not finished"
 		}
 	case DualWrite:
-		f.why = "the metadata was copied from ZooKeeper, and every change is written to both"
+		f.why = "the metadata was copied from ZooKeeper, and every change is written to both KRaft and ZooKeeper"
 	case Finalised:
-		f.why = "the metadata was copied from ZooKeeper, which is no longer written to"
+		f.why = "the metadata was copied from ZooKeeper, and changes are no longer written to ZooKeeper"
 	case None:
 		f.origin, f.why = f.unmigrated()
 	}
@@ -215,19 +215,21 @@ func (f *facts) unmigrated() (Origin, string) {
 		slices.ContainsFunc(f.metas, func(d metaprops.Directory) bool { return d.Properties.Version == 0 })
 	switch {
 	case f.img.Migration == nil && len(f.problems) > 0 && !f.past4():
-		return FromUnknown, "part of the log cannot be read, and the rest shows no migration"
+		return FromUnknown, "part of the metadata log is unreadable, and the rest shows no migration"
 	case f.img.Migration != nil:
-		return FromKRaft, "the cluster began in KRaft mode (ZkMigrationState NONE)"
+		return FromKRaft, "the cluster was created in KRaft mode (ZkMigrationState NONE)"
 	case f.log != nil && !f.empty() && (len(f.log.Segments) == 0 || f.log.Segments[0].Offset > 0) && f.past4():
-		return FromUnknown, "the cluster runs in KRaft mode; the log no longer shows whether it ever migrated"
+		return FromUnknown,
+			"the cluster runs in KRaft mode; the metadata log no longer shows whether it was migrated"
 	case f.log != nil && !f.empty():
-		return FromKRaft, "the log shows no migration: the cluster began in KRaft mode"
+		return FromKRaft, "the metadata log shows no migration, so the cluster was created in KRaft mode"
 	case zookeeper && f.log != nil:
-		return FromZooKeeper, "the brokers run on ZooKeeper; the controllers are formatted, but have never run"
+		return FromZooKeeper,
+			"the brokers run in ZooKeeper mode; the controllers are formatted but have never started"
 	case zookeeper:
-		return FromZooKeeper, "the brokers run on ZooKeeper, and no metadata log was given"
+		return FromZooKeeper, "the brokers run in ZooKeeper mode, and no metadata log was specified"
 	case f.log != nil:
-		return FromUnknown, "the node is formatted, but has never run"
+		return FromUnknown, "the node is formatted but has never started"
 	}
 	return FromKRaft, "no node is configured for ZooKeeper"
 }

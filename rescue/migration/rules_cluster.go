@@ -17,8 +17,9 @@ var clusterRules = []rule{
 		if f.origin != FromZooKeeper || release.Migrating.Contains(f.in.Release) {
 			return
 		}
-		add(-1, f.clusterPlace(), fmt.Sprintf("Kafka %s cannot migrate from ZooKeeper: 3.4 … 3.9 can", f.in.Release),
-			"run brokers and controllers on Kafka 3.9 until the migration is finalised (--kafka-version 3.9)")
+		add(-1, f.clusterPlace(), fmt.Sprintf("Kafka %s cannot migrate from ZooKeeper; only Kafka 3.4 to 3.9 can",
+			f.in.Release),
+			"run brokers and controllers on Kafka 3.9 until the migration is finalized (--kafka-version 3.9)")
 	}},
 	{"born-in-kraft", []Stage{None}, true, func(f *facts, add adder) {
 		if f.origin != FromKRaft || f.log == nil {
@@ -27,27 +28,36 @@ var clusterRules = []rule{
 		where := f.logPlace()
 		for _, c := range f.in.Configs {
 			if c.Mode == Guiding {
-				add(c.ID, c.at(flagKey), "the controllers started once without the flag, and cannot migrate any more: a controller with the flag fails, "+
-					"\"Should not have ZK migrations enabled on a cluster that was created in KRaft mode\"",
-					"if nothing uses these controllers yet, format them again with the same cluster ID, and set the flag before they first start; else remove the flag")
+				add(c.ID, c.at(flagKey),
+					"the controllers cannot migrate because they first started without the migration enabled; "+
+						"Kafka fails with "+
+						"\"Should not have ZK migrations enabled on a cluster that was created in KRaft mode\"",
+					"if the controllers are not in use yet, reformat them with the same cluster ID and set "+
+						""+flagKey+"=true before their first start; otherwise remove that setting")
 			}
 			if c.onZooKeeper() {
-				add(c.ID, c.at(rolesKey), fmt.Sprintf("this broker runs on ZooKeeper, but the controllers of %s began without the migration and take no brokers from ZooKeeper", where.File),
-					"check that both belong to the same cluster; if nothing uses the controllers yet, format them again and start them with "+flagKey+"=true")
+				add(c.ID, c.at(rolesKey), fmt.Sprintf(
+					"this broker uses ZooKeeper, but the controllers in %s first started without the migration enabled",
+					where.File),
+					"check that the broker and controllers belong to the same cluster; if the controllers are "+
+						"not in use yet, reformat them and start them with "+flagKey+"=true")
 			}
 		}
 	}},
 	{"metadata-version-too-low", before, true, func(f *facts, add adder) {
 		if level := f.level; level > 0 && level < release.LevelMigration && f.origin == FromZooKeeper {
-			add(-1, f.feature.place(), fmt.Sprintf("metadata.version is %s; the migration needs 3.4-IV0", versionName(level)),
-				"format the controllers again with the latest metadata.version (kraftctl format --kafka-version 3.9)")
+			add(-1, f.feature.place(), fmt.Sprintf(
+				"metadata.version is %s, but the migration requires 3.4-IV0 or later", versionName(level)),
+				"reformat the controllers with the latest metadata.version (kraftctl format --kafka-version 3.9)")
 		}
 	}},
 	{"cluster-id-differs", notLeft, true, func(f *facts, add adder) {
 		for _, d := range f.metas {
 			if id := d.Properties.ClusterID; id != "" && id != f.cluster {
-				add(nodeOf(d), finding.Place{File: d.Path}, fmt.Sprintf("cluster.id is %s; %s has %s", id, f.metas[0].Path, f.cluster),
-					"controllers need the cluster ID of the brokers: format them again with it (kraftctl format -t ID) while they are empty")
+				add(nodeOf(d), finding.Place{File: d.Path}, fmt.Sprintf("cluster.id is %s, but %s has %s",
+					id, f.metas[0].Path, f.cluster),
+					"while the controllers are still empty, reformat them with the brokers' cluster ID "+
+						"(kraftctl format -t ID)")
 			}
 		}
 	}},
@@ -57,7 +67,7 @@ var clusterRules = []rule{
 		for _, c := range f.configs(func(c *Config) bool { return c.Controller && !c.Broker }) {
 			controllers = append(controllers, c.ID)
 		}
-		const do = "format the controllers again with node.ids that no broker uses: brokers have to keep theirs"
+		const do = "reformat the controllers with node IDs that no broker uses; the brokers must keep their IDs"
 		report := func(id int32, where finding.Place) {
 			if id >= 0 && slices.Contains(controllers, id) {
 				controllers = slices.DeleteFunc(controllers, func(other int32) bool { return other == id })
@@ -84,15 +94,18 @@ var clusterRules = []rule{
 			case first == nil:
 				first = c
 			case ensemble(c.value(connectKey)) != ensemble(first.value(connectKey)):
-				add(c.ID, c.at(connectKey), fmt.Sprintf("zookeeper.connect differs from that of %s", first.at(connectKey)),
-					"use the same ZooKeeper and path on all brokers and controllers")
+				add(c.ID, c.at(connectKey), fmt.Sprintf("zookeeper.connect differs from the value in %s",
+					first.at(connectKey)),
+					"set zookeeper.connect to the same ensemble and chroot path on all brokers and controllers")
 			}
 		}
 	}},
 	{"copy-unfinished", []Stage{PreMigration}, false, func(f *facts, add adder) {
 		if t := f.transfer; t != nil && t.Transaction && t.End == nil {
-			add(-1, t.Begin.place(), fmt.Sprintf("copying from ZooKeeper is not finished (%s so far)", text.Count(t.Records, "record")),
-				"wait; if no controller is active, start them: the next active one copies everything again")
+			add(-1, t.Begin.place(), fmt.Sprintf("the metadata copy from ZooKeeper has not finished (%s so far)",
+				text.Count(t.Records, "record")),
+				"wait for the copy to finish; if there is no active controller, start the controllers, and the "+
+					"copy will restart")
 		}
 	}},
 	// The copy waits for brokers that hold replicas and never registered, or they are gone.
@@ -108,8 +121,9 @@ var clusterRules = []rule{
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(unknown)) {
-			add(id, f.logPlace(), fmt.Sprintf("has replicas of %s and is not registered", text.Count(unknown[id], "partition")),
-				"start the broker, or move its replicas to others (kafka-reassign-partitions.sh)")
+			add(id, f.logPlace(), fmt.Sprintf("the broker has replicas of %s but is not registered",
+				text.Count(unknown[id], "partition")),
+				"start the broker, or reassign its replicas with kafka-reassign-partitions.sh")
 		}
 	}},
 }
@@ -138,7 +152,8 @@ var brokerRules = []rule{
 	{"broker-id-generated", before, true, func(f *facts, add adder) {
 		for _, c := range f.configs((*Config).onZooKeeper) {
 			if c.ID < 0 && c.verdict.Refusal == nil {
-				add(-1, c.at(brokerIDKey), "this broker gets its ID from ZooKeeper; to migrate, it needs one in its configuration",
+				add(-1, c.at(brokerIDKey),
+					"the broker's ID is generated by ZooKeeper, but the migration requires an explicit broker.id",
 					"set broker.id to the ID in the broker's meta.properties")
 			}
 		}
@@ -147,8 +162,10 @@ var brokerRules = []rule{
 	{"ibp-too-low", before, true, func(f *facts, add adder) {
 		for _, c := range f.configured(ZooKeeper) {
 			if v, ok := c.protocol(f.in.Release); ok && v.Level < release.LevelMigration {
-				add(c.ID, c.at(ibpKey), fmt.Sprintf("inter.broker.protocol.version is %s; it has to be 3.4 or later, and the same as metadata.version of the controllers", v.Name),
-					"before the migration, upgrade all brokers, and then raise it on all of them")
+				add(c.ID, c.at(ibpKey), fmt.Sprintf(
+					"inter.broker.protocol.version is %s, but must be 3.4 or later and match metadata.version", v.Name),
+					"before the migration, upgrade all brokers and then increase inter.broker.protocol.version "+
+						"on each of them")
 			}
 		}
 	}},
@@ -160,8 +177,11 @@ var brokerRules = []rule{
 				continue
 			}
 			v, _ := c.protocol(f.in.Release)
-			add(c.ID, c.at(ibpKey), fmt.Sprintf("inter.broker.protocol.version is %s, and metadata.version is %s: they have to be the same, and the controllers refuse the broker", v.Name, versionName(f.level)),
-				"set inter.broker.protocol.version="+versionName(f.level)+" on all brokers in a separate rolling restart, or format the controllers again with metadata.version "+v.Name)
+			add(c.ID, c.at(ibpKey), fmt.Sprintf(
+				"inter.broker.protocol.version %s differs from metadata.version %s, so the broker cannot register",
+				v.Name, versionName(f.level)),
+				"set inter.broker.protocol.version="+versionName(f.level)+" on all brokers in a separate rolling "+
+					"restart, or reformat the controllers with metadata.version "+v.Name)
 		}
 	}},
 	{"jbod", before, true, func(f *facts, add adder) {
@@ -169,9 +189,13 @@ var brokerRules = []rule{
 			v, ok := c.protocol(f.in.Release)
 			switch {
 			case f.in.Release < release.V3_7:
-				add(c.ID, c.at(dirsKey), fmt.Sprintf("%d log directories; Kafka %s migrates no broker with several", len(c.node().LogDirs), f.in.Release), "upgrade to 3.9 before the migration")
+				add(c.ID, c.at(dirsKey), fmt.Sprintf(
+					"the broker has %d log directories, but Kafka %s can only migrate brokers that have one", len(c.node().LogDirs), f.in.Release),
+					"upgrade to Kafka 3.9 before the migration")
 			case ok && v.Level < release.LevelDirectories:
-				add(c.ID, c.at(ibpKey), fmt.Sprintf("%d log directories with inter.broker.protocol.version %s; several need 3.7-IV2", len(c.node().LogDirs), v.Name), "raise inter.broker.protocol.version before the migration")
+				add(c.ID, c.at(ibpKey), fmt.Sprintf(
+					"a broker with %d log directories requires inter.broker.protocol.version 3.7-IV2 or later, not %s", len(c.node().LogDirs), v.Name),
+					"set inter.broker.protocol.version to 3.7 or later before the migration")
 			}
 		}
 	}},
@@ -183,7 +207,9 @@ var brokerRules = []rule{
 		for _, c := range f.configured(ZooKeeper) {
 			if f.stage == DualWrite {
 				if f.img.Brokers[c.ID] == nil && !c.elsewhere(brokerIDKey) {
-					add(c.ID, c.at(flagKey), "the broker took no part in the migration, and is not registered with the controllers", "restart it in KRaft mode: "+f.conversion(c))
+					add(c.ID, c.at(flagKey),
+						"the broker was not migrated and is not registered with the controllers",
+						"restart the broker in KRaft mode: "+f.conversion(c))
 				}
 				continue // the rules on brokers that have to leave ZooKeeper report those that are known
 			}
@@ -200,14 +226,19 @@ var brokerRules = []rule{
 			if len(listeners) > 0 && !c.mapsListener(listeners[0]) || len(listeners) == 0 && !c.has(mapKey) {
 				missing = append(missing, "the controllers' listener in "+mapKey)
 			}
-			add(c.ID, c.at(flagKey), "the broker takes no part in the migration: its configuration lacks "+strings.Join(missing, ", "), "add them, and restart the broker; copying begins when the last broker has registered")
+			add(c.ID, c.at(flagKey), "the broker is not ready to migrate: its configuration lacks "+strings.Join(missing, ", "),
+				"add the missing settings and restart the broker; the metadata copy starts when every "+
+					"broker has registered")
 		}
 	}},
 	{"listener-unmapped", during, true, func(f *facts, add adder) {
 		for _, c := range f.configured(Migrating) {
 			for _, name := range c.node().List(namesKey) {
 				if !c.mapsListener(name) {
-					add(c.ID, c.at(mapKey), fmt.Sprintf("listener.security.protocol.map has no entry for %s, the controllers' listener: the broker fails to start, \"No enum constant org.apache.kafka.common.security.auth.SecurityProtocol.%s\"", name, strings.ToUpper(name)), "add "+name+":PLAINTEXT, or the protocol the controllers use")
+					add(c.ID, c.at(mapKey), fmt.Sprintf(
+						"listener.security.protocol.map has no entry for controller listener %s; the broker will "+
+							"fail with \"No enum constant org.apache.kafka.common.security.auth.SecurityProtocol.%s\"", name, strings.ToUpper(name)), "add "+name+":PLAINTEXT (or the protocol "+
+						"that the controllers use) to listener.security.protocol.map")
 				}
 			}
 		}
@@ -226,9 +257,9 @@ var brokerRules = []rule{
 		for _, c := range f.configs(func(c *Config) bool {
 			return c.Mode == Migrating || c.Broker && c.Mode == KRaft && f.stage == DualWrite
 		}) {
-			do := "its configuration is ready: restart it; if it already runs with it, its log says why it cannot register"
+			do := "restart the broker to apply its migration settings; if you already did, check its server log"
 			if c.verdict.Refusal != nil || f.otherProtocol(c) {
-				do = "fix its configuration (see above), and restart it"
+				do = "fix the broker's configuration (see above), and restart the broker"
 			}
 			missing(c.ID, c.at(flagKey), do)
 		}
@@ -236,31 +267,34 @@ var brokerRules = []rule{
 		for _, d := range f.in.Directories {
 			id := nodeOf(d)
 			if d.Properties.Version == 0 && !slices.ContainsFunc(known, func(c *Config) bool { return c.ID == id }) {
-				missing(id, finding.Place{File: d.Path}, "add "+flagKey+"=true, "+votersKey+" and "+namesKey+" to its configuration, and restart it")
+				missing(id, finding.Place{File: d.Path}, "add "+flagKey+"=true, "+votersKey+" and "+namesKey+" to the broker's "+
+					"configuration, and restart the broker")
 			}
 		}
 	}},
 	{"broker-too-early", []Stage{PreMigration}, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return c.Broker && !c.Controller && c.Mode == KRaft }) {
-			add(c.ID, c.at(rolesKey), "a KRaft broker cannot register before the copy is done: "+
+			add(c.ID, c.at(rolesKey), "a KRaft broker cannot register until the metadata has been copied: "+
 				"\"Controller is in pre-migration mode and cannot register KRaft brokers until the metadata migration is complete\"",
-				"keep the broker on ZooKeeper, with "+flagKey+"=true, until the stage is dual-write")
+				"keep the broker in ZooKeeper mode with "+flagKey+"=true until the migration reaches the "+
+					"dual-write stage")
 		}
 	}},
 	{"broker-on-zookeeper", []Stage{DualWrite}, true, func(f *facts, add adder) {
 		for _, id := range f.remaining() {
 			c := f.config(id, false)
-			do := "restart it in KRaft mode: " + f.conversion(c)
+			do := "restart the broker in KRaft mode: " + f.conversion(c)
 			if c != nil && !c.onZooKeeper() && c.verdict.Refusal == nil {
-				do = fmt.Sprintf("restart it: %s is configured for KRaft", c.File)
+				do = fmt.Sprintf("restart the broker; %s is already configured for KRaft", c.File)
 			}
-			add(id, f.brokerPlace(id), "runs on ZooKeeper", do)
+			add(id, f.brokerPlace(id), "the broker is still running in ZooKeeper mode", do)
 		}
 	}},
 	{"broker-left-behind", []Stage{Finalised}, true, func(f *facts, add adder) {
 		for _, id := range f.remaining() {
-			add(id, f.brokerPlace(id), "still ran on ZooKeeper when the migration was finalised: it no longer gets metadata, and cannot register again",
-				"restart it in KRaft mode: "+f.conversion(f.config(id, false)))
+			add(id, f.brokerPlace(id),
+				"the broker was in ZooKeeper mode when the migration was finalized and no longer receives metadata",
+				"restart the broker in KRaft mode: "+f.conversion(f.config(id, false)))
 		}
 	}},
 	{"config-on-zookeeper", after, true, func(f *facts, add adder) {
@@ -269,21 +303,28 @@ var brokerRules = []rule{
 			switch {
 			case b != nil && b.MigratingZK: // reported by broker-on-zookeeper or broker-left-behind
 			case f.stage == Finalised:
-				add(c.ID, c.at(rolesKey), "configured for ZooKeeper, but the migration is finalised: the controllers refuse it", f.conversion(c))
+				add(c.ID, c.at(rolesKey),
+					"the broker is configured for ZooKeeper, but the migration is finalized, so it cannot register",
+					f.conversion(c))
 			case b != nil:
-				add(c.ID, c.at(rolesKey), "the broker runs in KRaft mode, but with this configuration the next restart takes it back to ZooKeeper", f.conversion(c))
+				add(c.ID, c.at(rolesKey),
+					"the broker is running in KRaft mode, but this file will return it to ZooKeeper mode on restart",
+					f.conversion(c))
 			}
 		}
 	}},
 	{"zookeeper-authorizer", []Stage{PreMigration, DualWrite, Finalised}, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return !c.onZooKeeper() && c.value(authorizerKey) == zookeeperAuthorizer }) {
-			add(c.ID, c.at(authorizerKey), "AclAuthorizer reads ACLs from ZooKeeper, and a KRaft node has them in the metadata log", "set authorizer.class.name="+kraftAuthorizer)
+			add(c.ID, c.at(authorizerKey),
+				"AclAuthorizer reads ACLs from ZooKeeper, but KRaft stores ACLs in the metadata log",
+				"set authorizer.class.name="+kraftAuthorizer)
 		}
 	}},
 	{"broker-fenced", after, false, func(f *facts, add adder) {
 		for _, n := range f.nodes() {
 			if n.Fenced {
-				add(n.ID, f.brokerPlace(n.ID), "the broker is fenced: it is down, or has not caught up", "start it, or read its log, before the next step")
+				add(n.ID, f.brokerPlace(n.ID), "the broker is fenced because it is down or has not caught up",
+					"start the broker or check its server log before you continue")
 			}
 		}
 	}},

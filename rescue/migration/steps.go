@@ -75,41 +75,51 @@ func (f *facts) next() Step {
 	case f.stage == None && f.origin == FromZooKeeper:
 		return Step{To: string(PreMigration), Possible: true, Steps: []string{
 			"upgrade all brokers to Kafka 3.9 with inter.broker.protocol.version=3.9, and start all of them",
-			"format the controllers with the cluster ID of the brokers" + cluster + " and with node.ids that no broker uses",
+			"format the controllers with the cluster ID of the brokers" + cluster + " and with node IDs that no broker uses",
 			"set " + flagKey + "=true and zookeeper.connect on the controllers before you start them for the first time",
-		}, Notes: []string{"do not change inter.broker.protocol.version or metadata.version until the migration is finalised"}}
+		}, Notes: []string{"do not change inter.broker.protocol.version or metadata.version until the " +
+			"migration is finalized"}}
 	case f.stage == PreMigration:
 		return Step{To: string(DualWrite), Possible: true, Steps: []string{
 			"restart the brokers one at a time with " + flagKey + "=true, " + votersKey + ", " + namesKey + " and the controllers' listener in " + mapKey,
-			"wait: when the last broker has registered, the controllers copy the metadata, and the active one logs \"Completed migration of metadata from ZooKeeper to KRaft\"",
-			"take a backup (kraftctl backup); --compare can show later what has changed since",
-		}, Notes: []string{"repair broken log directories first: a broker that loses one during the migration shuts down"}}
+			"wait until the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\"; " +
+				"the copy starts when every broker has registered",
+			"take a backup with 'kraftctl backup', so that you can check for changes later with --compare",
+		}, Notes: []string{"repair failed log directories first; a broker shuts down if a log directory fails " +
+			"during the migration"}}
 	case f.stage == DualWrite && len(f.remaining()) > 0:
 		return Step{To: string(Finalised), Possible: true, Final: true, Steps: []string{
-			"restart " + oneAtATime(f.remaining()) + " in KRaft mode, see above",
-			"keep " + flagKey + "=true on the controllers until then",
+			"restart " + oneAtATime(f.remaining()) + " in KRaft mode, as described above",
+			"keep " + flagKey + "=true on the controllers until all brokers run in KRaft mode",
 		}, Notes: []string{
-			"DO NOT remove " + flagKey + " from the controllers yet: it cannot be undone, and the cluster would lose the brokers that still run on ZooKeeper",
-			"until then you can go back to ZooKeeper, see below",
+			"DO NOT remove " + flagKey + " from the controllers yet: this cannot be undone, and the cluster " +
+				"would lose the brokers that are still in ZooKeeper mode",
+			"you can roll back to ZooKeeper until the migration is finalized (see below)",
 		}}
 	case f.stage == DualWrite:
 		return Step{To: string(Finalised), Possible: true, Final: true, Steps: []string{
-			"take a backup (kraftctl backup), and check with --compare that nothing is missing since the backup from the start of dual-write",
+			"take a backup with 'kraftctl backup', and use --compare with the backup from the start of " +
+				"dual-write to check that nothing is missing",
 			"remove " + flagKey + " and zookeeper.connect from the controllers, and restart them one at a time",
 		}, Notes: []string{
-			"POINT OF NO RETURN: this cannot be undone. It happens as soon as a controller without the flag becomes active, even if others still have the flag. Until then you can go back to ZooKeeper, see below",
-			"keep ZooKeeper running until then; many teams wait a week or two at this stage",
+			"POINT OF NO RETURN: this cannot be undone. The migration is finalized as soon as a controller " +
+				"without " + flagKey + "=true becomes active, even if other controllers still have the setting. Until " +
+				"then, you can roll back to ZooKeeper (see below)",
+			"keep ZooKeeper running until the migration is finalized; many teams wait a week or two at this stage",
 		}}
 	case f.done():
 		return Step{Steps: []string{}, Notes: []string{}}
 	case f.stage == Finalised:
-		return Step{To: "kafka 4", Possible: true, Steps: []string{"shut down ZooKeeper, unless something else uses it", "fix what is listed below, if anything, and upgrade to Kafka 4"}, Notes: []string{}}
+		return Step{To: "kafka 4", Possible: true, Steps: []string{"shut down ZooKeeper, unless something else uses it",
+			"fix any problems listed below, and upgrade to Kafka 4"}, Notes: []string{}}
 	case f.origin == FromUnknown && f.empty() && len(f.problems) == 0:
-		return Step{Steps: []string{}, Notes: []string{"give the configurations of the brokers, too, to see whether they run on ZooKeeper. A controller that has started once without " + flagKey + "=true can never migrate"}}
+		return Step{Steps: []string{}, Notes: []string{"also pass the brokers' configuration files to check " +
+			"whether they use ZooKeeper. A controller that first starts without " + flagKey + "=true can never migrate"}}
 	case f.origin == FromKRaft && len(f.problems) == 0:
-		return Step{Steps: []string{}, Notes: []string{"this cluster began in KRaft mode: there is nothing to migrate"}}
+		return Step{Steps: []string{}, Notes: []string{"this cluster was created in KRaft mode, so there is " +
+			"nothing to migrate"}}
 	}
-	return Step{Steps: []string{}, Notes: []string{"give a copy of the log without damage"}}
+	return Step{Steps: []string{}, Notes: []string{"pass a copy of the metadata log that is not corrupt"}}
 }
 
 func oneAtATime(brokers []int32) string {
@@ -123,9 +133,10 @@ func oneAtATime(brokers []int32) string {
 // The steps of the ways back that several stages share.
 const (
 	stepControllers = "stop the KRaft controllers, and delete their log directories"
-	stepZNode       = "immediately run 'deleteall /controller' in zookeeper-shell.sh: a broker then becomes the controller, and until then the cluster has none"
-	stepZNodeState  = "run 'get /migration' in zookeeper-shell.sh, save the output, and run 'delete /migration', so that you can migrate later"
-	stepBrokerKeys  = "remove " + flagKey + ", " + namesKey + " and " + votersKey + " (or " + bootstrapKey + ") from the brokers, and restart them one at a time"
+	stepZNode       = "immediately run 'deleteall /controller' in zookeeper-shell.sh; the cluster has no " +
+		"controller until this lets a broker take over"
+	stepZNodeState = "run 'get /migration' in zookeeper-shell.sh, save the output, and run 'delete /migration', so that you can migrate later"
+	stepBrokerKeys = "remove " + flagKey + ", " + namesKey + " and " + votersKey + " (or " + bootstrapKey + ") from the brokers, and restart them one at a time"
 )
 
 const noteZooKeeper = "ZooKeeper has all changes, so nothing is lost"
@@ -141,7 +152,7 @@ func (f *facts) back() Step {
 		back.Steps = []string{stepControllers}
 	case f.stage == PreMigration:
 		back.Steps = []string{stepControllers, stepZNode, stepZNodeState, stepBrokerKeys}
-		back.Notes = append(back.Notes, "nothing was copied: the brokers still use ZooKeeper")
+		back.Notes = append(back.Notes, "nothing was copied, and the brokers still use ZooKeeper")
 	case f.stage == DualWrite && len(f.registeredBrokers(false)) == 0:
 		back.Steps = []string{stepControllers, stepZNode, stepZNodeState, stepBrokerKeys}
 		back.Notes = append(back.Notes, noteZooKeeper)
@@ -152,11 +163,13 @@ func (f *facts) back() Step {
 			stepControllers, stepZNode, stepZNodeState, stepBrokerKeys,
 		}
 		back.Notes = append(back.Notes,
-			"a broker that starts on ZooKeeper with the flag deletes its own __cluster_metadata-0 (kafka.server.KafkaServer)",
+			"a broker that starts in ZooKeeper mode with the migration enabled deletes its own "+
+				"__cluster_metadata-0 (kafka.server.KafkaServer)",
 			"if you use ACLs, set authorizer.class.name back to "+zookeeperAuthorizer+" as well",
 			noteZooKeeper)
 	default:
-		return Step{To: "zookeeper", Possible: false, Steps: []string{}, Notes: []string{"the migration is finalised: you cannot go back, because ZooKeeper does not have the changes made since then"}}
+		return Step{To: "zookeeper", Possible: false, Steps: []string{}, Notes: []string{"you cannot roll back, because " +
+			"the migration is finalized and ZooKeeper does not have the later changes"}}
 	}
 	return back
 }
@@ -179,7 +192,9 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 	switch {
 	case r.Reached:
 	case f.stage == None && f.origin == FromZooKeeper:
-		add("not-migrated", -1, f.clusterPlace(), "the cluster runs on ZooKeeper, which Kafka 4 does not support", "migrate on 3.9 first")
+		add("not-migrated", -1, f.clusterPlace(),
+			"the cluster runs in ZooKeeper mode, which Kafka 4 does not support",
+			"migrate to KRaft on Kafka 3.9 first")
 	case f.log != nil && !f.empty():
 		report, err := preflight.Check(f.log, preflight.Options{Release: release.V4_0})
 		if err != nil {
@@ -187,7 +202,8 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 		}
 		for _, one := range report.Findings {
 			if one.Effect != preflight.Note && one.Rule != "meta-properties" {
-				add(one.Rule, -1, finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset}, one.MessageWithEvidence(), cmp.Or(one.Fix, "kraftctl preflight --kafka-version 4.0 says what to do"))
+				add(one.Rule, -1, finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset},
+					one.MessageWithEvidence(), cmp.Or(one.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details"))
 			}
 		}
 	}
@@ -195,9 +211,11 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 		switch p := c.later.Refusal; {
 		case r.Reached:
 		case c.onZooKeeper():
-			add("config-on-zookeeper", c.ID, c.at(rolesKey), "the broker is configured for ZooKeeper", "migrate the broker on 3.9")
+			add("config-on-zookeeper", c.ID, c.at(rolesKey), "the broker is configured for ZooKeeper",
+				"migrate the broker to KRaft on Kafka 3.9")
 		case p != nil:
-			add("configuration-refused", c.ID, finding.Place{File: c.File, Line: p.Pos.Line}, "Kafka 4.0 refuses the configuration: "+p.Message, p.Hint)
+			add("configuration-refused", c.ID, finding.Place{File: c.File, Line: p.Pos.Line},
+				"Kafka 4.0 rejects the configuration: "+p.Message, p.Hint)
 		}
 	}
 	r.Ready = len(r.Obstacles)+blockers == 0

@@ -52,18 +52,18 @@ func list[T any](out io.Writer, title, indent string, all []T, line func(T) stri
 		fmt.Fprintln(out, indent+line(one))
 	}
 	if more := len(all) - most; more > 0 {
-		fmt.Fprintf(out, "%s… and %d more; --output json has them all\n", indent, more)
+		fmt.Fprintf(out, "%s... and %d more; use --output json to list all\n", indent, more)
 	}
 }
 
 func (r *Report) head(out io.Writer) {
 	switch {
 	case r.Hybrid:
-		fmt.Fprintf(out, "Stage: %s, hybrid: brokers still run on ZooKeeper\n", r.Stage)
+		fmt.Fprintf(out, "Stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", r.Stage)
 	case r.Done && r.Stage == None:
-		fmt.Fprintln(out, "Stage: none: there is nothing to migrate")
+		fmt.Fprintln(out, "Stage: none (nothing to migrate)")
 	case r.Done:
-		fmt.Fprintf(out, "Stage: %s: there is nothing left to do\n", r.Stage)
+		fmt.Fprintf(out, "Stage: %s (the migration is complete)\n", r.Stage)
 	default:
 		fmt.Fprintf(out, "Stage: %s\n", r.Stage)
 	}
@@ -92,7 +92,9 @@ func (r *Report) head(out io.Writer) {
 
 func (r *Report) transfer(out io.Writer) {
 	for _, a := range r.Aborted {
-		fmt.Fprintf(out, "\nCopying from ZooKeeper, which began at offset %d, was aborted at offset %d: %s\n", a.Begin.Offset, a.Abort.Offset, cmp.Or(a.Reason, "no reason is recorded"))
+		fmt.Fprintf(out,
+			"\nThe metadata copy from ZooKeeper that began at offset %d was aborted at offset %d: %s\n",
+			a.Begin.Offset, a.Abort.Offset, cmp.Or(a.Reason, "no reason is recorded"))
 	}
 	c := r.Transfer
 	if c == nil {
@@ -100,11 +102,11 @@ func (r *Report) transfer(out io.Writer) {
 	}
 	how := "one metadata transaction"
 	if !c.Transaction {
-		how = "counted from PRE_MIGRATION on, because it was no transaction"
+		how = "no metadata transaction; counted from PRE_MIGRATION"
 	}
-	extent := fmt.Sprintf(" from offset %d on, not finished", c.Begin.Offset)
+	extent := fmt.Sprintf(" from offset %d, not finished", c.Begin.Offset)
 	if c.End != nil {
-		extent = fmt.Sprintf(", offsets %d … %d, %s", c.Begin.Offset, c.End.Offset, c.End.Time)
+		extent = fmt.Sprintf(", offsets %d to %d, %s", c.Begin.Offset, c.End.Offset, c.End.Time)
 	}
 	fmt.Fprintf(out, "\nCOPIED FROM ZOOKEEPER: %s%s (%s)\n", text.Count(c.Records, "record"), extent, how)
 	names := slices.DeleteFunc(slices.Clone(copied), func(name string) bool { return c.Types[name] == 0 })
@@ -145,7 +147,7 @@ func lines(f finding.Finding) string {
 	if place := f.Place.String(); place != "" {
 		about = append(about, place)
 	}
-	line := fmt.Sprintf("%s: %s [%s]", strings.Join(about, ", "), f.Message, f.Rule)
+	line := fmt.Sprintf("\n    fix: ", strings.Join(about, ", "), f.MessageWithEvidence(), f.Rule)
 	if f.Fix != "" {
 		line += "\n    do: " + f.Fix
 	}
@@ -160,7 +162,7 @@ func (s *Step) text(out io.Writer, title string, blocked bool) {
 		title += " (to " + s.To + ")"
 	}
 	if blocked {
-		title += ", when nothing blocks it"
+		title += ", after you fix the blockers"
 	}
 	fmt.Fprintf(out, "\n%s\n", title)
 	for _, n := range s.Notes {
@@ -174,10 +176,10 @@ func (s *Step) text(out io.Writer, title string, blocked bool) {
 func (r *Readiness) text(out io.Writer) {
 	switch {
 	case r.Reached:
-		fmt.Fprint(out, "\nKAFKA 4: the cluster runs it\n")
+		fmt.Fprint(out, "\nKAFKA 4: the cluster already runs Kafka 4\n")
 		return
 	case r.Ready:
-		fmt.Fprint(out, "\nKAFKA 4: ready, as far as these files show\n")
+		fmt.Fprint(out, "\nKAFKA 4: ready, based on the files checked\n")
 	case len(r.Obstacles) == 0:
 		fmt.Fprint(out, "\nKAFKA 4: NOT READY: see above\n")
 	}
@@ -188,7 +190,7 @@ func (r *Readiness) text(out io.Writer) {
 func (c *Comparison) text(out io.Writer) {
 	fmt.Fprintf(out, "\nSINCE THE BACKUP %s (offset %d, %s, %s)\n", c.Backup, c.LastOffset, cmp.Or(c.Time, "none"), c.Stage)
 	if c.Younger {
-		fmt.Fprint(out, "  ! the backup is newer than the log: did you swap them?\n")
+		fmt.Fprint(out, "  ! the backup is newer than the metadata log; check whether the arguments are swapped\n")
 	}
 	line := func(c image.Change) string {
 		line := fmt.Sprintf("%-8s %s", c.Operation, c.Path)
@@ -202,5 +204,5 @@ func (c *Comparison) text(out io.Writer) {
 	if len(c.Lost) == 0 {
 		fmt.Fprint(out, "  everything in the backup is still there, unchanged\n")
 	}
-	fmt.Fprintf(out, "  %s of the usual kind: leaders, ISRs, epochs, registrations\n", text.Count(c.Usual, "change"))
+	fmt.Fprintf(out, "  %s from normal operation (leaders, ISRs, epochs, registrations)\n", text.Count(c.Usual, "change"))
 }

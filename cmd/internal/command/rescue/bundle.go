@@ -28,24 +28,32 @@ type bundleFlags struct {
 	dryRun  bool
 }
 
-const bundleLong = `Pack the metadata and configurations of several nodes into one file without their secrets, to send it to somebody who investigates an incident. Every inspect
-command reads it: FILE/node-1 is the copy of node 1. It also has the reports of verify, timeline and compare.
+const bundleLong = `Create an incident bundle: one archive with the metadata and configuration files of several nodes,
+with secrets redacted. Use it to share data with someone who is investigating an incident.
 
-Secrets become (redacted): SCRAM keys, secret configurations and passwords. Offsets, epochs and timestamps stay. What cannot be checked for secrets is
-overwritten, such as damaged batches and unknown records. Then every byte of the result is searched for every secret that was found.
+Every inspect command can read a bundle. For example, FILE/node-1 is the metadata of node 1. The
+bundle also includes the output of verify, timeline and compare.
 
-Configurations that no Kafka release knows count as secret, because they may be the password of a plugin. --keep-unknown-configs keeps them. Keys, keystores and
+SCRAM keys, secret configuration values and passwords are replaced with "(redacted)". Offsets,
+epochs and timestamps are preserved. Data that cannot be checked for secrets, such as corrupt
+batches and unknown records, is overwritten. The whole bundle is then scanned for each secret found.
+
+Configuration keys that no Kafka version defines are treated as secret, because they may hold a
+plugin's password. Pass --keep-unknown-configs to keep their values. Private keys, keystores and
 JAAS files are never included.
 
-Exit codes: 0 written, or planned; 2 wrong arguments; 3 the file or a report already exists; 4 reading or writing failed, or a secret was still found. Nothing is
-written unless it is 0.`
+Exit codes (nothing is written unless the exit code is 0):
+  0  the bundle was written, or the dry run succeeded
+  2  invalid arguments
+  3  the bundle or a report already exists
+  4  reading or writing failed, or the scan found an unredacted secret`
 
 // NewInspectBundle builds the command bundle.
 func NewInspectBundle(app *cli.App) *cobra.Command {
 	var flags bundleFlags
 	cmd := &cobra.Command{
 		Use:   "bundle DIR... [CONFIG...] --out FILE",
-		Short: "Pack the metadata of several nodes, without the secrets in it, to hand it to somebody else",
+		Short: "Create a shareable archive of node metadata with secrets redacted",
 		Long:  bundleLong,
 		Example: `  kraftctl inspect bundle /var/lib/kafka /etc/kafka/server.properties --out incident.tar.zst
   kraftctl inspect bundle controller1 controller2 controller3 --out incident.tar.zst --dry-run
@@ -56,12 +64,13 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.out, "out", "", "where the bundle goes: `FILE`, such as incident.tar.zst")
-	f.StringArrayVarP(&flags.configs, "config", "c", nil, "a node's configuration `FILE` (repeatable); also taken as an argument")
-	f.BoolVar(&flags.dryRun, "dry-run", false, "read everything, say what would be written and replaced, and write nothing")
-	f.StringVar(&flags.report, "report", "", "where the report goes: `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
-	f.BoolVar(&flags.KeepUnknownConfigs, "keep-unknown-configs", false, "keep the values of configurations that no Kafka release knows, such as those of plugins, unless they look like secrets")
-	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle although secrets are still found; the report lists where")
+	f.StringVar(&flags.out, "out", "", "write the bundle to `FILE`, such as incident.tar.zst")
+	f.StringArrayVarP(&flags.configs, "config", "c", nil, "node configuration `FILE` (repeatable; can also be an argument)")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be included and redacted without writing anything")
+	f.StringVar(&flags.report, "report", "", "write the report to `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
+	f.BoolVar(&flags.KeepUnknownConfigs, "keep-unknown-configs", false,
+		"keep the values of unknown configuration keys unless they look like secrets")
+	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle even if the final scan finds secrets")
 	app.RegisterOutput(cmd)
 	_ = cmd.MarkFlagRequired("out") // the flag is there
 	return cmd
@@ -151,7 +160,7 @@ func addReports(b *bundle.Bundle) error {
 	add := func(name, json string, write func(text, asJSON io.Writer) error) {
 		var text, asJSON bytes.Buffer
 		if err := write(&text, &asJSON); err != nil {
-			b.AddReport(name+".txt", fmt.Appendf(nil, "This report was not made: %v\n", err))
+			b.AddReport(name+".txt", fmt.Appendf(nil, "This report could not be generated: %v\n", err))
 			return
 		}
 		b.AddReport(name+".txt", text.Bytes())
@@ -196,7 +205,7 @@ func writeTimeline(logs []*metalog.Log, text, asJSON io.Writer) error {
 		return err
 	}
 	if opts.From > 0 {
-		line.Notes = append(line.Notes, fmt.Sprintf("events before offset %d are left out here; 'kraftctl inspect timeline' of the bundle shows them", opts.From))
+		line.Notes = append(line.Notes, fmt.Sprintf("events before offset %d are omitted; run 'kraftctl inspect timeline' on the bundle to see them", opts.From))
 	}
 	return errors.Join(timeline.WriteText(text, line, false, nil), timeline.WriteJSONLines(asJSON, line))
 }

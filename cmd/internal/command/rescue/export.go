@@ -46,7 +46,8 @@ func NewExport(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export [topics|configs|acls|quotas|users|all] DIR [TOPIC...]",
 		Short: "Export topics, ACLs, quotas and users as YAML or as commands",
-		Long: `Export topics, configurations, ACLs, quotas and users from a metadata log, a snapshot, a backup or a running cluster.
+		Long: `Export topics, configurations, ACLs, quotas and users from a metadata log, a snapshot, a backup
+archive or a running cluster. Use the output to review a cluster or recreate its objects elsewhere.
 
   topics   topics with their IDs, replicas and configurations
   configs  configurations of brokers, groups and client metrics
@@ -54,15 +55,21 @@ func NewExport(app *cli.App) *cobra.Command {
   quotas   quotas of users, client IDs and IP addresses
   users    SCRAM users and delegation tokens
 
-With a TOPIC, a name, an ID or a glob such as 'orders-*', only these topics are exported.
+Specify TOPIC to export only matching topics. TOPIC is a name, an ID or a glob such as 'orders-*'.
 
---output commands writes a shell script with Kafka's own tools that creates the objects in another cluster, which needs brokers with the same IDs or
---replication-factor-only. Comments mark what no command can create, such as topic IDs and SCRAM passwords. "kraftctl backup" keeps those.
+With --output commands, the output is a shell script that uses Kafka's tools to create the objects
+in another cluster. That cluster must have the same broker IDs unless you pass
+--replication-factor-only. Comments mark what the script cannot recreate, such as topic IDs and
+SCRAM passwords. Use "kraftctl backup" to preserve topic IDs and SCRAM credentials.
 
-Secrets are left out unless you pass --show-secrets.
+Secrets are omitted unless you pass --show-secrets.
 
-Exit codes: 0 done; 1 done, but the log is damaged or incomplete, and objects may be missing; 2 wrong arguments or input; 3 the --out file already
-exists; 4 writing failed or was interrupted.`,
+Exit codes:
+  0  the export is complete
+  1  the metadata log is corrupt or incomplete, so objects may be missing
+  2  invalid arguments or input
+  3  the --out file already exists
+  4  writing failed or was interrupted`,
 		Example: `  kraftctl export /var/lib/kafka > cluster.yaml
   kraftctl export topics backup.tar.zst --output commands --kafka-version 3.9 --out topics.sh
   kraftctl export topics /var/lib/kafka@15m 'orders-*'
@@ -91,27 +98,28 @@ exists; 4 writing failed or was interrupted.`,
 
 func (f *exportFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	cli.RegisterChoice(cmd, &f.form, "output", "o", "yaml, json, or commands that create the objects", cli.OutputYAML, cli.OutputJSON, formCommands)
-	flags.StringArrayVar(&f.topics, "topic", nil, inspect.TopicUsage+" (repeatable); also taken as an argument")
-	flags.StringVar(&f.out, "out", "", "a new `file` to write to instead of standard output")
+	cli.RegisterChoice(cmd, &f.form, "output", "o", "output format: yaml, json or commands (a shell script)", cli.OutputYAML, cli.OutputJSON, formCommands)
+	flags.StringArrayVar(&f.topics, "topic", nil, inspect.TopicUsage+" (repeatable; can also be an argument)")
+	flags.StringVar(&f.out, "out", "", "write to this new `file` instead of standard output")
 	flags.StringVar(&f.at, "at", "", inspect.AtUsage)
-	flags.StringVar(&f.kafka, "kafka-version", "", "Kafka `release` whose tools and cluster the commands are for (default: that of the Kafka found here, else the newest)")
-	flags.StringVar(&f.Bootstrap, "bootstrap-server", "", "commands: `host:port` of a broker; default: the shell's variable BOOTSTRAP_SERVER")
-	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false, "commands: let the cluster place the replicas")
-	flags.BoolVar(&f.Internal, "include-internal", false, "commands: also create internal topics, which brokers create by themselves")
-	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "put SCRAM keys and secret configuration values into the result")
+	flags.StringVar(&f.kafka, "kafka-version", "",
+		"Kafka `version` of the target cluster (default: the detected version, or the latest)")
+	flags.StringVar(&f.Bootstrap, "bootstrap-server", "", "broker `host:port` for the script (default: $BOOTSTRAP_SERVER)")
+	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false, "let the target cluster assign replicas (with -o commands)")
+	flags.BoolVar(&f.Internal, "include-internal", false, "also create internal topics (with -o commands)")
+	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "include SCRAM keys and secret configuration values")
 }
 
 func (f *exportFlags) check(app *cli.App, word string) (release.Release, error) {
 	if exportKinds[word] == nil {
-		return 0, cli.UsageError(fmt.Errorf("there is no %q to export", word), "it is one of "+strings.Join(exportWords, ", "))
+		return 0, cli.UsageError(fmt.Errorf("unknown object type %q", word), "specify one of "+strings.Join(exportWords, ", "))
 	}
 	if len(f.topics) > 0 && word != "topics" && word != "all" {
-		return 0, cli.UsageError(fmt.Errorf("%s cannot be selected by topic", word), "kraftctl export topics DIR TOPIC... exports some topics")
+		return 0, cli.UsageError(fmt.Errorf("%s cannot be selected by topic", word), "to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
 	}
 	if f.form != formCommands && (f.Bootstrap != "" || f.CommandConfig != "" || f.FactorOnly || f.Internal) {
-		return 0, cli.UsageError(errors.New("--bootstrap-server, --command-config, --replication-factor-only and --include-internal are for commands"),
-			"add --output commands; the other forms hold everything")
+		return 0, cli.UsageError(errors.New("--bootstrap-server, --command-config, --replication-factor-only and --include-internal require --output commands"),
+			"add --output commands, or remove these flags")
 	}
 	return app.ReleaseOr(f.kafka, release.Newest())
 }
@@ -134,7 +142,7 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 	}
 	if n := metalog.ParseName(h.Path); h.Log == nil && n.Kind == metalog.Segment && n.Offset > 0 {
 		h.Damages++
-		h.Report("%s: it begins at offset %d, and what was before is missing; give the directory it lies in", h.Path, n.Offset)
+		h.Report("%s: earlier records are missing because the segment begins at offset %d; pass its log directory", h.Path, n.Offset)
 	}
 	img, err := h.At(f.at)
 	if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
@@ -144,7 +152,7 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 		return err
 	}
 	if what := img.Redacted(); f.ShowSecrets && what != "" {
-		fmt.Fprintf(app.Err, "kraftctl: %s: it is from an incident bundle, in which secrets were replaced by %s (%s): they stay hidden\n", path, release.Redacted, what)
+		fmt.Fprintf(app.Err, "kraftctl: %s: cannot show secrets because this incident bundle replaced them with %s (%s)\n", path, release.Redacted, what)
 	}
 	if f.Kinds, f.Topics, err = f.selected(img, word); err != nil {
 		return err
@@ -155,8 +163,8 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 		return err
 	}
 	return &cli.ExitError{
-		Code: cli.ExitFindings, Err: fmt.Errorf("%s: it is damaged, or lacks something; objects may be missing, or older than they were", h.Path),
-		Hint: "'kraftctl inspect verify --replay' shows where; another node's copy, or a snapshot, may be complete",
+		Code: cli.ExitFindings, Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so objects may be missing or stale", h.Path),
+		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's copy or a snapshot",
 	}
 }
 
@@ -169,7 +177,7 @@ func (f *exportFlags) selected(img *image.Image, word string) (kinds []export.Ki
 		found := inspect.TopicsNamed(img, name)
 		if len(found) == 0 {
 			return nil, nil, &cli.ExitError{
-				Code: cli.ExitFindings, Err: fmt.Errorf("there is no topic %s at offset %d", name, img.Provenance.Offset), Hint: "'kraftctl inspect topics DIR' lists them",
+				Code: cli.ExitFindings, Err: fmt.Errorf("topic %s does not exist at offset %d", name, img.Provenance.Offset), Hint: "list the topics with 'kraftctl inspect topics DIR'",
 			}
 		}
 		topics = append(topics, text.Each(found, func(t *image.Topic) string { return t.Name })...)

@@ -25,20 +25,23 @@ type migrateOptions struct {
 func NewMigrate(app *cli.App) *cobra.Command {
 	var o migrateOptions
 	cmd := &cobra.Command{
-		Use:   "migrate DIR… [CONFIG…]",
-		Short: "Show how far a migration from ZooKeeper has come, and what blocks it",
-		Long: `Show how far a migration from ZooKeeper to KRaft has come, what blocks the next stage, the next steps, the way back, and whether the cluster is ready
-for Kafka 4.
+		Use:   "migrate DIR... [CONFIG...]",
+		Short: "Show the progress and blockers of a ZooKeeper to KRaft migration",
+		Long: `Show the current stage of a ZooKeeper to KRaft migration. The report lists what blocks the next
+stage, the next steps, the rollback steps, and whether the cluster is ready for Kafka 4.
 
-DIR is a log directory of a controller or broker, a directory or archive with several, or a backup. CONFIG is the server.properties of a node, or a
-directory with several.
+DIR is a controller's or broker's log directory, a directory or archive that contains several log
+directories, or a backup archive. CONFIG is a node's server.properties, or a directory of such files.
 
-With --compare BACKUP, it also shows what has changed since the backup, and what is missing.
+With --compare BACKUP, the report also shows what has changed or is missing since the backup.
 
-Nothing is written or locked. ZooKeeper itself is not read.
+The command does not write or lock any files, and does not connect to ZooKeeper.
 
-Exit codes: 0 nothing blocks the next stage, or there is nothing to migrate; 1 something blocks it, or something from the backup is missing or different; 2
-wrong arguments; 4 reading failed.`,
+Exit codes:
+  0  nothing blocks the next stage, or there is nothing to migrate
+  1  the next stage is blocked, or metadata from the backup is missing or different
+  2  invalid arguments
+  4  the input could not be read`,
 		Example: `  kraftctl migrate /var/lib/kafka/metadata /etc/kafka/*.properties
   kraftctl migrate controller1/ controller2/ controller3/ configs/
   kraftctl migrate /var/lib/kafka/metadata --compare before.tar.zst
@@ -49,9 +52,10 @@ wrong arguments; 4 reading failed.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.kafkaVersion, "kafka-version", "", "the Kafka `release` that the nodes run, by whose rules the configurations are checked (default: that of the Kafka found here, else 3.9)")
-	flags.StringArrayVarP(&o.configs, "config", "c", nil, "a node's server.properties `FILE` (repeatable); also taken as an argument")
-	flags.StringVar(&o.backup, "compare", "", "also show what changed since this `BACKUP`: an archive or a directory")
+	flags.StringVar(&o.kafkaVersion, "kafka-version", "",
+		"Kafka `version` that the nodes run (default: the detected version, or 3.9)")
+	flags.StringArrayVarP(&o.configs, "config", "c", nil, "node configuration `FILE` (repeatable; can also be an argument)")
+	flags.StringVar(&o.backup, "compare", "", "show changes since this `BACKUP` (an archive or a directory)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
@@ -80,7 +84,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 	report, err := migration.Examine(m.Input)
 	var damage *metalog.Damage
 	if errors.As(err, &damage) {
-		return cli.UsageError(err, "run kraftctl inspect verify on it")
+		return cli.UsageError(err, "run 'kraftctl inspect verify' on the log directory")
 	}
 	if err != nil {
 		return err
@@ -110,15 +114,16 @@ func (m *migrateInput) open(args, configs []string) error {
 		}
 	}
 	if len(m.Logs)+len(m.Directories) == 0 {
-		return cli.UsageError(errors.New("no log directory is among the arguments: configurations alone do not show how far a migration has come"),
-			"give the log directory of a controller as well, or that of a broker")
+		return cli.UsageError(errors.New("cannot determine the migration stage without a log directory"),
+			"also pass the log directory of a controller or broker")
 	}
 	return m.checkConfigs()
 }
 
 func (m *migrateInput) config(file string) error {
 	if filepath.Base(file) == metaprops.Name {
-		return cli.UsageError(fmt.Errorf("%s is not a configuration", file), "give the log directory it lies in")
+		return cli.UsageError(fmt.Errorf("%s is not a configuration file", file),
+			"pass the log directory that contains meta.properties")
 	}
 	read, err := m.app.ReadConfig(file)
 	if err != nil {
@@ -126,7 +131,7 @@ func (m *migrateInput) config(file string) error {
 	}
 	c, err := migration.ReadConfig(read.Text, read.Options(m.Release))
 	if err != nil {
-		return cli.UsageError(err, "CONFIG is the server.properties of a broker or controller")
+		return cli.UsageError(err, "pass the server.properties of a broker or controller")
 	}
 	m.Configs = append(m.Configs, c)
 	return nil
@@ -136,7 +141,8 @@ func (m *migrateInput) checkConfigs() error {
 	for i, a := range m.Configs {
 		for _, b := range m.Configs[:i] {
 			if a.ID == b.ID && a.ID >= 0 && a.Controller == b.Controller {
-				return cli.UsageError(fmt.Errorf("%s and %s are both configurations of node %d", b.File, a.File, a.ID), "give the one the node runs with, or is to be started with next")
+				return cli.UsageError(fmt.Errorf("%s and %s are both configurations of node %d", b.File, a.File, a.ID),
+					"pass only the file that the node uses now or will use at its next start")
 			}
 		}
 	}
@@ -145,13 +151,13 @@ func (m *migrateInput) checkConfigs() error {
 
 // directory opens a directory or archive: logs, log directories without one, or else configurations.
 func (m *migrateInput) directory(name string) error {
-	const what = "give a node's log directory, an archive of it, or its server.properties"
+	const what = "pass a node's log directory, an archive of it, or its server.properties"
 	at, err := cli.OpenTarget(m.app, name, what)
 	if err != nil {
 		return err
 	}
 	if at.File != "" {
-		return cli.UsageError(fmt.Errorf("%s is neither a directory nor an archive nor a configuration", at.Src.Shown), what)
+		return cli.UsageError(fmt.Errorf("%s is not a directory, archive or configuration file", at.Src.Shown), what)
 	}
 	for _, log := range at.Logs {
 		if dir := log.LogDir(); dir.HasMetadata() {
@@ -181,8 +187,8 @@ func (m *migrateInput) configsIn(dir, shown string) error {
 		}
 	}
 	if len(m.Configs) == before {
-		return cli.UsageError(fmt.Errorf("%s: there is no metadata log, no meta.properties and no configuration of a Kafka node in or below it", shown),
-			"give a node's log directory, an archive of it, or a directory of server.properties")
+		return cli.UsageError(fmt.Errorf("%s: no metadata log, meta.properties or node configuration file found", shown),
+			"pass a node's log directory, an archive of it, or a directory of server.properties")
 	}
 	return nil
 }
