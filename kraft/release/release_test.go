@@ -17,7 +17,7 @@ func TestParse(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"", "4", "3.2", "9.9", "4.4.x", "latest", "4..1", "7.9.1", "7.2.0-ccs", "7.9.1-ccs-test"} {
-		if _, err := release.Parse(text); err == nil || !strings.Contains(err.Error(), "3.3 … "+release.Newest().String()) {
+		if _, err := release.Parse(text); err == nil || !strings.Contains(err.Error(), "3.3 to "+release.Newest().String()) {
 			t.Errorf("Parse(%q) error = %v", text, err)
 		}
 	}

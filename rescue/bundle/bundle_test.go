@@ -261,7 +261,7 @@ func TestTheEndOfALog(t *testing.T) {
 	if files := write(t, b); bytes.Contains(files["node-7/__cluster_metadata-0/"+segment], []byte(Marker)) {
 		t.Error("it is not cut")
 	}
-	if text := b.Summary.Text(); !strings.Contains(text, fmt.Sprintf("cut at byte %d: the batch there was not finished", len(whole))) {
+	if text := b.Summary.Text(); !strings.Contains(text, fmt.Sprintf("truncated at byte %d, where an incomplete batch began", len(whole))) {
 		t.Error(text)
 	}
 	delete(fsys, "n/__cluster_metadata-0/quorum-state")
@@ -387,7 +387,7 @@ func TestConfigurations(t *testing.T) {
 		t.Errorf("%v", names)
 	}
 	text := b.Summary.Text()
-	for _, want := range []string{"config/c.properties:\n  secrets replaced in 1 line", "shorter than 6 bytes: config/c.properties line 2: ssl.key.password"} {
+	for _, want := range []string{"config/c.properties:\n  secrets replaced in 1 line", "shorter than 6 bytes): config/c.properties line 2: ssl.key.password"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%s\nhas no %q", text, want)
 		}

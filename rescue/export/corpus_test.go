@@ -114,8 +114,8 @@ func TestKindsAlone(t *testing.T) {
 func TestIncomplete(t *testing.T) {
 	s := rich()
 	for damaged, want := range map[int]string{
-		0: "", 1: "# INCOMPLETE: a place of the log cannot be read, or does not fit the rest; objects may be missing, or older than they were.\n",
-		3: "# INCOMPLETE: 3 places of the log cannot be read, or do not fit the rest; objects may be missing, or older than they were.\n",
+		0: "", 1: "# INCOMPLETE: part of the metadata log is unreadable or inconsistent; objects may be missing or stale.\n",
+		3: "# INCOMPLETE: 3 parts of the metadata log are unreadable or inconsistent; objects may be missing or stale.\n",
 	} {
 		o := export.Options{Kinds: everything, Damaged: damaged}
 		script, _ := commands(t, s, o)

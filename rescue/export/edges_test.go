@@ -130,7 +130,7 @@ func TestInternal(t *testing.T) {
 		if strings.Contains(without, "--topic "+name) == want || !strings.Contains(with, "--topic "+name) || doc["internal"] != want {
 			t.Errorf("%s: %v\n%s%s", name, doc, without, with)
 		}
-		if strings.Contains(without, "# left out: "+name) != want {
+		if strings.Contains(without, "# skipped internal topic "+name) != want {
 			t.Errorf("%s is left out without a word, or named to be\n%s", name, without)
 		}
 	}
@@ -139,8 +139,8 @@ func TestInternal(t *testing.T) {
 // TestManyPartitions: a topic of more partitions than one request makes is made in several, with a word on how to repeat them.
 func TestManyPartitions(t *testing.T) {
 	for n, want := range map[int][]string{
-		10_000: {"!To repeat these", "!--alter --if-exists"},
-		10_001: {"To repeat these, leave out those that were done.", "--partitions 10000 ", "--alter --if-exists --topic t --partitions 10001\n", "!--partitions 10002"},
+		10_000: {"!If you rerun these", "!--alter --if-exists"},
+		10_001: {"If you rerun these commands, skip those that succeeded.", "--partitions 10000 ", "--alter --if-exists --topic t --partitions 10001\n", "!--partitions 10002"},
 		20_001: {"--partitions 10000 ", "--topic t --partitions 20000\n", "--topic t --partitions 20001\n"},
 	} {
 		s := newState()

@@ -59,10 +59,10 @@ func TestRefused(t *testing.T) {
 	}{
 		"a hole in the partitions": {
 			func(s *state) { s.partitions("t", 0, 2) }, func(s *state) { s.partitions("t", 0, 1, 2) },
-			`topic "t": partition numbers have holes`, "1 topic: partition numbers",
+			`topic "t": the partition numbers have gaps`, "1 topic: the partition numbers",
 		},
 		"partitions that do not begin with 0": {
-			func(s *state) { s.partitions("t", 1) }, func(s *state) { s.partitions("t", 0) }, `topic "t": partition numbers have holes`, "1 topic: partition numbers",
+			func(s *state) { s.partitions("t", 1) }, func(s *state) { s.partitions("t", 0) }, `topic "t": the partition numbers have gaps`, "1 topic: the partition numbers",
 		},
 		"no replicas": {
 			func(s *state) { s.topic("t", [][]int32{{1}, {}}) }, func(s *state) { s.topic("t", [][]int32{{1}, {2}}) }, `topic "t": a partition has no replicas`, "1 topic: a partition",
@@ -73,77 +73,77 @@ func TestRefused(t *testing.T) {
 		},
 		"a name that is none": {
 			func(s *state) { s.config(image.BrokerConfig, "1", "a b", "x") }, func(s *state) { s.config(image.BrokerConfig, "1", "aZ09._-", "x") },
-			"takes letters, digits and ._- in a name only", "1 configuration: kafka-configs.sh",
+			"accepts only letters, digits and ._- in a key", "1 configuration: kafka-configs.sh",
 		},
 		"a broker that is not there": {
 			func(s *state) { s.config(image.BrokerConfig, "3", "num.io.threads", "9") }, func(s *state) { s.config(image.BrokerConfig, "2", "num.io.threads", "9") },
-			"no such broker is registered", "1 configured resource: ",
+			"the broker is not registered", "1 configured resource: ",
 		},
 		"a broker that is no number": {
 			func(s *state) { s.config(image.BrokerConfig, "one", "num.io.threads", "9") }, func(s *state) { s.config(image.BrokerConfig, "", "num.io.threads", "9") },
-			"no such broker is registered", "1 configured resource: ",
+			"the broker is not registered", "1 configured resource: ",
 		},
 		"a topic that is not there": {
 			func(s *state) { s.config(image.TopicConfig, "t", "retention.ms", "9") }, func(s *state) { s.topic("t", [][]int32{{1}}, "retention.ms", "9") },
-			"there is no such topic", "1 configured resource: ",
+			"the topic does not exist", "1 configured resource: ",
 		},
 		"a default that is none": {
 			func(s *state) { s.config(image.ClientMetricsConfig, "", "metrics", "x") }, func(s *state) { s.config(image.ClientMetricsConfig, "m", "metrics", "x") },
 			"has no default for client-metrics", "1 configured resource: ",
 		},
 		"a type nobody knows": {
-			func(s *state) { s.config(99, "m", "metrics", "x") }, func(s *state) { s.config(image.BrokerLoggerConfig, "1", "metrics", "x") }, "does not know the type", "1 configured resource: ",
+			func(s *state) { s.config(99, "m", "metrics", "x") }, func(s *state) { s.config(image.BrokerLoggerConfig, "1", "metrics", "x") }, "does not support the resource type", "1 configured resource: ",
 		},
 		"a name with a NUL": {
 			func(s *state) { s.config(image.GroupConfig, "g\x00", "consumer.session.timeout.ms", "1") }, func(s *state) { s.config(image.GroupConfig, "g\x01", "consumer.session.timeout.ms", "1") },
-			"no command can be given such a name", "1 configured resource: ",
+			"the name cannot be passed on a command line", "1 configured resource: ",
 		},
 		"a quota with a NUL": {
-			func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\x00") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\n") }, "no command can be given such a name", "1 quota:",
+			func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\x00") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\n") }, "the name cannot be passed on a command line", "1 quota:",
 		},
 		"an address and a user": {
 			func(s *state) { s.quota("connection_creation_rate", 1, "ip", "10.0.0.1", "user", "u") }, func(s *state) { s.quota("connection_creation_rate", 1, "ip", "10.0.0.1") },
-			"an IP address has no other entity beside it", "1 quota:",
+			"an IP address cannot be combined with another entity", "1 quota:",
 		},
 		"a quota of another entity": {
 			func(s *state) { s.quota("producer_byte_rate", 1, "ip", "10.0.0.1") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "10.0.0.1") },
-			"does not know it for such an entity", "1 quota:",
+			"does not support this quota for the entity type", "1 quota:",
 		},
 		"an entity nobody knows": {
-			func(s *state) { s.quota("producer_byte_rate", 1, "group", "g") }, func(s *state) { s.quota("producer_byte_rate", 1, "client-id", "g") }, "does not know the type of entity", "1 quota:",
+			func(s *state) { s.quota("producer_byte_rate", 1, "group", "g") }, func(s *state) { s.quota("producer_byte_rate", 1, "client-id", "g") }, "does not support the entity type", "1 quota:",
 		},
-		"a SCRAM user":       {func(s *state) { s.user("u", image.ScramSHA256) }, nil, `user "u", SCRAM-SHA-256: the log has keys`, "1 SCRAM credential:"},
-		"a mechanism":        {func(s *state) { s.user("u", 9) }, nil, `user "u", 9: the log has keys`, "1 SCRAM credential:"},
+		"a SCRAM user":       {func(s *state) { s.user("u", image.ScramSHA256) }, nil, `user "u", SCRAM-SHA-256: the metadata log stores only derived keys`, "1 SCRAM credential:"},
+		"a mechanism":        {func(s *state) { s.user("u", 9) }, nil, `user "u", 9: the metadata log stores only derived keys`, "1 SCRAM credential:"},
 		"a delegation token": {func(s *state) { s.token("t") }, nil, `delegation token "t" of User:a`, "1 delegation token:"},
 		"a permission": {
-			func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 1) }, func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 2) }, "it neither allows nor denies", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 1) }, func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 2) }, "neither ALLOW nor DENY", "1 ACL: " + acl,
 		},
 		"a type of resource": {
-			func(s *state) { s.acl(1, 3, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(3, 3, "t", "User:a", "*", 3, 3) }, "does not know the type of resource", "1 ACL: " + acl,
+			func(s *state) { s.acl(1, 3, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(3, 3, "t", "User:a", "*", 3, 3) }, "does not support the resource type", "1 ACL: " + acl,
 		},
 		"a pattern": {
-			func(s *state) { s.acl(2, 2, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 4, "t", "User:a", "*", 3, 3) }, "does not add patterns of this type", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 2, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 4, "t", "User:a", "*", 3, 3) }, "cannot add ACLs with this pattern type", "1 ACL: " + acl,
 		},
 		"a cluster of another name": {
-			func(s *state) { s.acl(4, 3, "cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "by the literal name kafka-cluster only", "1 ACL: " + acl,
+			func(s *state) { s.acl(4, 3, "cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "requires the literal name kafka-cluster", "1 ACL: " + acl,
 		},
 		"a prefix of a cluster": {
-			func(s *state) { s.acl(4, 4, "kafka-cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "by the literal name kafka-cluster only", "1 ACL: " + acl,
+			func(s *state) { s.acl(4, 4, "kafka-cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "requires the literal name kafka-cluster", "1 ACL: " + acl,
 		},
 		"an operation": {
-			func(s *state) { s.acl(3, 3, "g", "User:a", "*", 4, 3) }, func(s *state) { s.acl(3, 3, "g", "User:a", "*", 2, 3) }, "does not take this operation for a resource of the type GROUP", "1 ACL: " + acl,
+			func(s *state) { s.acl(3, 3, "g", "User:a", "*", 4, 3) }, func(s *state) { s.acl(3, 3, "g", "User:a", "*", 2, 3) }, "does not support this operation for resource type GROUP", "1 ACL: " + acl,
 		},
 		"a principal": {
-			func(s *state) { s.acl(2, 3, "t", "a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t", ":", "*", 3, 3) }, "takes a principal as type:name only", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t", ":", "*", 3, 3) }, "requires a principal in the form type:name", "1 ACL: " + acl,
 		},
 		"a blank at the end": {
-			func(s *state) { s.acl(2, 3, "t ", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t t", "User:a", "*", 3, 3) }, "takes blanks at the ends away", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t ", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t t", "User:a", "*", 3, 3) }, "leading and trailing spaces", "1 ACL: " + acl,
 		},
 		"a blank before": {
-			func(s *state) { s.acl(2, 3, "t", "\tUser:a", "*", 3, 3) }, func(s *state) { s.acl(5, 3, " x ", "User:a", "*", 4, 3) }, "takes blanks at the ends away", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "\tUser:a", "*", 3, 3) }, func(s *state) { s.acl(5, 3, " x ", "User:a", "*", 4, 3) }, "leading and trailing spaces", "1 ACL: " + acl,
 		},
 		"no host": {
-			func(s *state) { s.acl(2, 3, "t", "User:a", "", 3, 3) }, func(s *state) { s.acl(2, 3, "t", "User:a", "h", 3, 3) }, "a text must not be empty", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "User:a", "", 3, 3) }, func(s *state) { s.acl(2, 3, "t", "User:a", "h", 3, 3) }, "does not support empty values", "1 ACL: " + acl,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -76,7 +76,7 @@ func TestConversionUnseen(t *testing.T) {
 		t.Errorf("%s\n%s", without, with)
 	}
 	ready := readConfig(t, real(t), kraft, release.V3_9)
-	if do := doOf(t, examine(t, migration.Input{Logs: atStage(t, migration.DualWrite).logs(), Configs: []*migration.Config{ready}}), "broker-on-zookeeper"); do != "restart it: broker1.stage3-kraft.properties is configured for KRaft" {
+	if do := doOf(t, examine(t, migration.Input{Logs: atStage(t, migration.DualWrite).logs(), Configs: []*migration.Config{ready}}), "broker-on-zookeeper"); do != "restart the broker; broker1.stage3-kraft.properties is already configured for KRaft" {
 		t.Errorf("%s", do)
 	}
 	if n := len(examine(t, migration.Input{Logs: atStage(t, migration.DualWrite).logs(), Configs: []*migration.Config{ready}}).Blockers); n != 1 {
@@ -125,7 +125,7 @@ func TestMissing(t *testing.T) {
 func TestRegistrationAdvice(t *testing.T) {
 	fsys := real(t)
 	for edit, want := range map[string]string{
-		"x=1": "its configuration is ready: restart it", ibp + "3.8": "fix its configuration", "num.io.threads=0": "fix its configuration",
+		"x=1": "restart the broker to apply its migration settings", ibp + "3.8": "fix the broker's configuration", "num.io.threads=0": "fix the broker's configuration",
 	} {
 		r := examine(t, migration.Input{Logs: atStage(t, migration.PreMigration).logs(), Configs: []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9, edit)}})
 		if do := doOf(t, r, "broker-not-registered"); !strings.HasPrefix(do, want) {
@@ -138,9 +138,9 @@ func TestRegistrationAdvice(t *testing.T) {
 func TestVoterAdvice(t *testing.T) {
 	fsys := real(t)
 	for file, want := range map[string]string{
-		"":      "set zookeeper.metadata.migration.enable=true and zookeeper.connect in its configuration, and restart it",
-		plain:   "add zookeeper.metadata.migration.enable=true and zookeeper.connect to controller3000.properties, and restart it",
-		guiding: "controller3000.stage1to3-migration.properties has the migration enabled: restart it, and look at its log",
+		"":      "set zookeeper.metadata.migration.enable=true and zookeeper.connect on the controller, and restart it",
+		plain:   "add zookeeper.metadata.migration.enable=true and zookeeper.connect to controller3000.properties, and restart the controller",
+		guiding: "restart the controller and check its server log; controller3000.stage1to3-migration.properties already enables the migration",
 	} {
 		in := migration.Input{Logs: newLog(t).bootstrap(21, 2).controller(3000, false).logs()}
 		if file != "" {

@@ -67,19 +67,19 @@ func TestOrigins(t *testing.T) {
 		done   bool
 		why    string
 	}{
-		"formatted, and a controller that is to guide": {formatted(t, 21), []string{guiding}, nil, migration.FromZooKeeper, false, "formatted, but have never run"},
-		"formatted, and a directory of ZooKeeper":      {formatted(t, 21), nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "formatted, but have never run"},
-		"formatted, and nothing else":                  {formatted(t, 21), nil, nil, migration.FromUnknown, false, "has never run"},
+		"formatted, and a controller that is to guide": {formatted(t, 21), []string{guiding}, nil, migration.FromZooKeeper, false, "formatted but have never started"},
+		"formatted, and a directory of ZooKeeper":      {formatted(t, 21), nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "formatted but have never started"},
+		"formatted, and nothing else":                  {formatted(t, 21), nil, nil, migration.FromUnknown, false, "has never started"},
 		"nothing but a KRaft broker":                   {nil, []string{kraft}, nil, migration.FromKRaft, true, "no node is configured for ZooKeeper"},
-		"nothing but a broker on ZooKeeper":            {nil, []string{zk}, nil, migration.FromZooKeeper, false, "no metadata log was given"},
-		"nothing but a directory of ZooKeeper":         {nil, nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "no metadata log was given"},
-		"damaged, of 3.9":                              {broken(21, -1), nil, nil, migration.FromUnknown, false, "part of the log cannot be read"},
-		"damaged, of 4.1":                              {broken(27, -1), nil, nil, migration.FromKRaft, true, "began in KRaft mode"},
+		"nothing but a broker on ZooKeeper":            {nil, []string{zk}, nil, migration.FromZooKeeper, false, "no metadata log was specified"},
+		"nothing but a directory of ZooKeeper":         {nil, nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "no metadata log was specified"},
+		"damaged, of 3.9":                              {broken(21, -1), nil, nil, migration.FromUnknown, false, "part of the metadata log is unreadable"},
+		"damaged, of 4.1":                              {broken(27, -1), nil, nil, migration.FromKRaft, true, "was created in KRaft mode"},
 		"damaged, and it says NONE":                    {broken(21, 0), nil, nil, migration.FromKRaft, true, "ZkMigrationState NONE"},
 		"a snapshot of 3.9, which would say":           {cut(21), nil, nil, migration.FromKRaft, true, "shows no migration"},
 		"a snapshot of 4.1, which would not":           {cut(27), nil, nil, migration.FromUnknown, true, "no longer shows"},
-		"from the beginning, of 4.1":                   {newLog(t).bootstrap(27, -1).logs(), nil, nil, migration.FromKRaft, true, "began in KRaft mode"},
-		"of 4.1, and a broker on ZooKeeper":            {newLog(t).bootstrap(27, -1).logs(), []string{zk}, nil, migration.FromKRaft, false, "began in KRaft mode"},
+		"from the beginning, of 4.1":                   {newLog(t).bootstrap(27, -1).logs(), nil, nil, migration.FromKRaft, true, "was created in KRaft mode"},
+		"of 4.1, and a broker on ZooKeeper":            {newLog(t).bootstrap(27, -1).logs(), []string{zk}, nil, migration.FromKRaft, false, "was created in KRaft mode"},
 		"of 3.9, and a controller that would guide":    {newLog(t).bootstrap(21, 0).logs(), []string{guiding}, nil, migration.FromKRaft, false, "NONE"},
 	} {
 		in := migration.Input{Logs: test.logs, Directories: test.dirs}
@@ -145,7 +145,7 @@ func TestDamagedCopy(t *testing.T) {
 	other.log[at] ^= 1
 	r := examine(t, migration.Input{Logs: slices.Concat(other.elsewhere("bad"), l.elsewhere("good"))})
 	i := slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "copies-disagree" })
-	if r.Log.Name != "good" || i < 0 || r.Blockers[i].Message != "this copy is damaged" || r.Blockers[i].File != "bad" {
+	if r.Log.Name != "good" || i < 0 || r.Blockers[i].Message != "this copy of the metadata log is corrupt" || r.Blockers[i].File != "bad" {
 		t.Errorf("%s is read: %+v", r.Log.Name, r.Blockers)
 	}
 	for _, c := range r.Copies {
@@ -154,7 +154,7 @@ func TestDamagedCopy(t *testing.T) {
 		}
 	}
 	r = examine(t, migration.Input{Logs: append(l.logs(), fork(l)...)})
-	if i = slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "copies-disagree" }); i < 0 || !strings.HasPrefix(r.Blockers[i].Message, "this copy differs from the one that this report is based on (") {
+	if i = slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "copies-disagree" }); i < 0 || !strings.HasPrefix(r.Blockers[i].Message, "this copy of the metadata log differs from the copy used for this report (") {
 		t.Errorf("%+v", r.Blockers)
 	}
 }
@@ -225,11 +225,11 @@ func TestWords(t *testing.T) {
 		what    string
 	}{
 		"before it begins":     {nil, []*migration.Config{readConfig(t, fsys, zk, release.V3_9), readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "can never migrate"},
-		"while the copy waits": {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "copying waits until all voters"},
-		"no secret":            {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, guiding, release.V3_9, "-password.encoder.secret")}, "encoder-secret-missing", "is missing, and is set in"},
+		"while the copy waits": {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "which blocks the metadata copy"},
+		"no secret":            {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, guiding, release.V3_9, "-password.encoder.secret")}, "encoder-secret-missing", "is missing here but is set in"},
 		"another secret":       {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, guiding, release.V3_9, "password.encoder.secret=x")}, "encoder-secret-missing", "differs from"},
-		"one partition":        {atStage(t, migration.PreMigration).topic("b", 9), nil, "replicas-on-unknown-broker", "has replicas of 1 partition and"},
-		"two partitions":       {atStage(t, migration.PreMigration).topic("b", 9).topic("c", 9), nil, "replicas-on-unknown-broker", "has replicas of 2 partitions and"},
+		"one partition":        {atStage(t, migration.PreMigration).topic("b", 9), nil, "replicas-on-unknown-broker", "has replicas of 1 partition but"},
+		"two partitions":       {atStage(t, migration.PreMigration).topic("b", 9).topic("c", 9), nil, "replicas-on-unknown-broker", "has replicas of 2 partitions but"},
 	} {
 		in := migration.Input{Configs: test.configs}
 		if test.log != nil {

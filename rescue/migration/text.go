@@ -34,7 +34,7 @@ func WriteText(w io.Writer, r *Report) error {
 	list(out, "\n"+blocks, "  ", r.Blockers, lines)
 	list(out, "\nTO CHECK", "  ", r.Warnings, lines)
 	r.Next.text(out, "NEXT", len(r.Blockers) > 0 && !r.Hybrid)
-	r.Back.text(out, "THE WAY BACK", false)
+	r.Back.text(out, "ROLLBACK", false)
 	r.Kafka4.text(out)
 	if r.Compared != nil {
 		r.Compared.text(out)
@@ -147,9 +147,9 @@ func lines(f finding.Finding) string {
 	if place := f.Place.String(); place != "" {
 		about = append(about, place)
 	}
-	line := fmt.Sprintf("\n    fix: ", strings.Join(about, ", "), f.MessageWithEvidence(), f.Rule)
+	line := fmt.Sprintf("%s: %s [%s]", strings.Join(about, ", "), f.MessageWithEvidence(), f.Rule)
 	if f.Fix != "" {
-		line += "\n    do: " + f.Fix
+		line += "\n    fix: " + f.Fix
 	}
 	return line
 }

@@ -28,14 +28,14 @@ func TestLongLists(t *testing.T) {
 	}
 	r := examine(t, migration.Input{Logs: l.logs()})
 	text := textOf(t, r)
-	if len(r.Blockers) != 30 || strings.Count(text, "runs on ZooKeeper [broker-on-zookeeper]") != 20 || !strings.Contains(text, "… and 10 more; --output json has them all") {
+	if len(r.Blockers) != 30 || strings.Count(text, "is still running in ZooKeeper mode [broker-on-zookeeper]") != 20 || !strings.Contains(text, "... and 10 more; use --output json to list all") {
 		t.Errorf("%d blockers:\n%s", len(r.Blockers), text)
 	}
 	backup := newLog(t).bootstrap(21, 1)
 	for i := range 30 {
 		backup.topic(strings.Repeat("t", i+1), 1)
 	}
-	if text = textOf(t, examine(t, migration.Input{Logs: l.logs(), Backup: backup.logs()})); !strings.Contains(text, "    … and 40 more") {
+	if text = textOf(t, examine(t, migration.Input{Logs: l.logs(), Backup: backup.logs()})); !strings.Contains(text, "    ... and 40 more") {
 		t.Errorf("30 topics and their partitions are gone:\n%s", text)
 	}
 }

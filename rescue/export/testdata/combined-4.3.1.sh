@@ -1,13 +1,13 @@
 #!/bin/sh
 # kraftctl: combined-1node/4.3.1/node1 at offset 1143, 2026-11-21T06:19:47.108Z
-# For the tools of Kafka 4.3, which must be on the PATH. It can be run again after a failure.
-# Features of the cluster, set when it is formatted or with kafka-features.sh: eligible.leader.replicas.version=1 group.version=1 metadata.version=30 share.version=1 streams.version=1 transaction.version=2
+# Requires the Kafka 4.3 tools on the PATH. You can run this script again after a failure.
+# Feature levels of the source cluster (set them when formatting or with kafka-features.sh): eligible.leader.replicas.version=1 group.version=1 metadata.version=30 share.version=1 streams.version=1 transaction.version=2
 set -e
 : "${BOOTSTRAP_SERVER:?must be host:port of a broker}"
 
 # Topics
-# left out: __consumer_offsets, which brokers make by themselves; --include-internal creates it
-# left out: __transaction_state, which brokers make by themselves; --include-internal creates it
+# skipped internal topic __consumer_offsets, which brokers create automatically; use --include-internal to create it
+# skipped internal topic __transaction_state, which brokers create automatically; use --include-internal to create it
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic a --replica-assignment 1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic after-kill --replica-assignment 1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic after-restart-1 --replica-assignment 1,1,1
@@ -27,7 +27,7 @@ kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists 
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic plain-6 --replica-assignment 1,1,1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic recreated --replica-assignment 1,1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic retention-short --replica-assignment 1,1 --config retention.ms=60000 --config segment.bytes=1048576
-# cannot be recreated: the IDs of the topics above: the cluster gives every new topic an ID of its own
+# cannot be recreated: the IDs of the topics above: Kafka assigns a new ID to every topic that it creates
 
 # Configurations
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type brokers --entity-default --add-config max.connections.per.ip=1000,min.insync.replicas=1,num.io.threads=3
@@ -46,22 +46,22 @@ kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type ip
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type ips --entity-default --add-config connection_creation_rate=1000
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-default --add-config consumer_byte_rate=5000000
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name alice --add-config producer_byte_rate=1048576
-# Java takes names that are not ASCII for others unless the locale is one of UTF-8 (macOS: en_US.UTF-8).
+# Java misreads non-ASCII names unless the locale uses UTF-8 (on macOS, use en_US.UTF-8).
 export LC_ALL=C.UTF-8
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name 'mällory' --add-config producer_byte_rate=7
 
 # SCRAM users
-# cannot be recreated: user "admin", SCRAM-SHA-256: the log has keys made from the password, and kafka-configs.sh wants the password
+# cannot be recreated: user "admin", SCRAM-SHA-256: the metadata log stores only derived keys, but kafka-configs.sh requires the password
 #   with the password: kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name admin --add-config 'SCRAM-SHA-256=[iterations=4096,password=…]'
-# cannot be recreated: user "alice", SCRAM-SHA-256: the log has keys made from the password, and kafka-configs.sh wants the password
+# cannot be recreated: user "alice", SCRAM-SHA-256: the metadata log stores only derived keys, but kafka-configs.sh requires the password
 #   with the password: kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name alice --add-config 'SCRAM-SHA-256=[iterations=4096,password=…]'
-# cannot be recreated: user "alice", SCRAM-SHA-512: the log has keys made from the password, and kafka-configs.sh wants the password
+# cannot be recreated: user "alice", SCRAM-SHA-512: the metadata log stores only derived keys, but kafka-configs.sh requires the password
 #   with the password: kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name alice --add-config 'SCRAM-SHA-512=[iterations=8192,password=…]'
 
 # Delegation tokens
-# cannot be recreated: delegation token "RX90LJI4TqWHWYOKV0l7Pg" of User:admin: a token cannot be made with an ID and HMAC of one's choice
-# cannot be recreated: delegation token "X6MNir0HQwS20x0CbPJLyQ" of User:admin: a token cannot be made with an ID and HMAC of one's choice
-# cannot be recreated: delegation token "ZtMxn_8rRDGQUwJUbPROaw" of User:admin: a token cannot be made with an ID and HMAC of one's choice
+# cannot be recreated: delegation token "RX90LJI4TqWHWYOKV0l7Pg" of User:admin: a token cannot be created with a specific ID and HMAC
+# cannot be recreated: delegation token "X6MNir0HQwS20x0CbPJLyQ" of User:admin: a token cannot be created with a specific ID and HMAC
+# cannot be recreated: delegation token "ZtMxn_8rRDGQUwJUbPROaw" of User:admin: a token cannot be created with a specific ID and HMAC
 
 # ACLs
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal 'User:*' --allow-host 127.0.0.1 --operation Describe --topic '*'
@@ -69,6 +69,6 @@ kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal Use
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --deny-principal User:carol --deny-host 10.0.0.1 --operation Alter --cluster
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:alice --operation Write --transactional-id tx- --resource-pattern-type prefixed
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:bob --operation CreateTokens --user-principal alice
-# 3 SCRAM credentials: the log has keys made from the password, and kafka-configs.sh wants the password
-# 3 delegation tokens: a token cannot be made with an ID and HMAC of one's choice
-# 19 topic IDs: the cluster gives every new topic an ID of its own
+# 3 SCRAM credentials: the metadata log stores only derived keys, but kafka-configs.sh requires the password
+# 3 delegation tokens: a token cannot be created with a specific ID and HMAC
+# 19 topic IDs: Kafka assigns a new ID to every topic that it creates

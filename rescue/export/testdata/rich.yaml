@@ -1,4 +1,4 @@
-# INCOMPLETE: 2 places of the log cannot be read, or do not fit the rest; objects may be missing, or older than they were.
+# INCOMPLETE: 2 parts of the metadata log are unreadable or inconsistent; objects may be missing or stale.
 apiVersion: kraftctl/v1
 kind: Export
 spec:
