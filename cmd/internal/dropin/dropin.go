@@ -62,7 +62,8 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 	case answer.From != "" && s.runClass() != "": // a release that only its own tool knows
 		return s.handOver(errors.New(answer.Guess)), true
 	default:
-		fmt.Fprintf(s.Err, "kraftctl: note: %s; this acts as the newest, %s. Set %s or %s\n", answer.Guess, s.release, whichkafka.Variable, whichkafka.Home)
+		fmt.Fprintf(s.Err, "kraftctl: note: %s; assuming the latest version, %s. Set %s or %s\n",
+			answer.Guess, s.release, whichkafka.Variable, whichkafka.Home)
 	}
 	if output.Terminal(app.Out) { // elsewhere what they print equals what Kafka's tools do, byte for byte
 		defer app.PrintSafely()()
