@@ -45,7 +45,7 @@ func TestFirstHour(t *testing.T) {
 	port, _, _ = strings.Cut(port, "\n")
 	// On this machine, others may use Kafka's ports.
 	r := shell(strings.ReplaceAll(block, "localhost:9093", "localhost:"+port))
-	if r.code != 0 || !strings.Contains(r.stdout, "leader") || !strings.Contains(r.stdout, "nothing") {
+	if r.code != 0 || !strings.Contains(r.stdout, "leader") || !strings.Contains(r.stdout, "No problems found") {
 		t.Errorf("%s\nexit %d\n%s%s", block, r.code, r.stdout, r.stderr)
 	}
 	if _, err := os.Stat(filepath.Join(work, "metadata.tar.zst")); err != nil {
