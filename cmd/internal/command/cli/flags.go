@@ -192,9 +192,9 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 			return err
 		})
 	}
-	add("from", "start at this `position`: an offset, a time (RFC 3339) or an age (15m)", begin)
-	add("to", "stop after this `position` (an offset, a time or an age)", end)
-	add("at", "select only this `position`: one offset, or the second that starts at a time",
+	add("from", "start at this `position`: an offset, an RFC 3339 time, or a duration ago (15m)", begin)
+	add("to", "stop after this `position`: an offset, an RFC 3339 time, or a duration ago (15m)", end)
+	add("at", "select only this `position`: an offset, or a time (selects a one-second interval from that time)",
 		func(r *metalog.Range, p Point) {
 			begin(r, p)
 			if p.IsTime {

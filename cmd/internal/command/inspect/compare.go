@@ -36,11 +36,11 @@ could be elected leader, and whether any committed metadata records are missing.
 Pass one directory per node, or an archive that contains several nodes. If a directory has no
 meta.properties file, prefix it with the node ID, as in 3=DIR. List permanently lost voters in --dead.
 
-Batches that are not on a majority of the voters are reported as not committed. This is accurate only
-if the directories were copied at the same time or the nodes were stopped.
+A record batch is reported as not committed unless a majority of the voters has it. For an accurate
+result, stop the nodes first or copy all directories at the same time.
 
 Exit codes:
-  0  the logs match or some are only behind, and no committed records are missing
+  0  no logs have diverged (some may lag), and no committed records are missing
   1  the logs have diverged, or committed records are or may be missing
   2  invalid arguments`,
 		Example: `  kraftctl inspect compare controller1 controller2 controller3
@@ -135,8 +135,8 @@ func newInspectDiff(app *cli.App) *cobra.Command {
 		Long: `Show the cluster metadata that was added (+), removed (-) or changed (~) between two points in one
 metadata log, or between two log directories or snapshots.
 
-A POINT is an offset, an RFC 3339 time, or a duration such as 15m (15 minutes ago). Write DIR@POINT
-to use the metadata in DIR as it was at that point.`,
+A POINT is an offset, an RFC 3339 time, or a duration such as 15m (15 minutes ago). A and B are log
+directories or snapshots. To use a directory's metadata as of an earlier point, write DIR@POINT.`,
 		Example: `  kraftctl inspect diff /var/lib/kafka 1200 1295
   kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
   kraftctl inspect diff controller1/ controller2/ --output unified`,

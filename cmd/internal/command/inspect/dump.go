@@ -44,14 +44,15 @@ func newInspectDump(app *cli.App) *cobra.Command {
 		Long: `Print the records of metadata logs and snapshots, in the format of kafka-dump-log.sh or as JSON. If
 you pass several filters, a record must match all of them.
 
-On a terminal, the default is --output compact, which prints one short line for each record and folds
-runs of no-op records. In a pipe or file, the default is --output text, the format of kafka-dump-log.sh.
+On a terminal, the default is --output compact, which prints one short line for each record and
+collapses consecutive no-op records. In a pipe or file, the default is --output text, the format of
+kafka-dump-log.sh.
 
 This command can also decode the internal topics __consumer_offsets, __transaction_state,
 __share_group_state and __remote_log_metadata. Pass the partition directory, or pass a log directory
 together with --group.
 
-Corrupt data is reported on standard error and skipped, and the exit code is then 1. Secrets are
+Corrupt data is skipped and reported on standard error, and causes exit code 1. Secrets are
 masked unless you pass --show-secrets.`,
 		Example: `  kraftctl inspect dump /var/lib/kafka
   kraftctl inspect dump /var/lib/kafka --from -15m --type partition-change --output jsonl

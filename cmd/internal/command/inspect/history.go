@@ -37,7 +37,8 @@ PATH selects the resource and everything below it. Use a path from 'kraftctl ins
   topic/NAME  partition/TOPIC-PARTITION  broker/ID  controller/ID  voter/ID  config/TYPE/NAME
   acl/ID  user/NAME  quota/ENTITY  feature/NAME  token/ID
 
-TOPIC-PARTITION alone, such as orders-0, selects a partition unless a topic has that name.
+You can omit the partition/ prefix, as in orders-0. If a topic has that exact name, the topic is
+selected instead.
 
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0

@@ -42,7 +42,7 @@ reject writes with acks=all, or have only one replica left.
 --parallel to restart the brokers of a rack together when that does not affect availability.
 
 The prediction is based on the newest record in the metadata log, so run the command again before you
-stop each node. The active controller has the most recent log.
+stop each node. For the most recent metadata, pass the active controller's log directory as DIR.
 
 Static broker settings are not stored in the metadata log. Pass a broker's server.properties with
 --config. Otherwise, Kafka's defaults are assumed and listed in the report.
@@ -192,9 +192,13 @@ func NewRestart(app *cli.App) *cobra.Command {
 		Long: `Print the ID of the next node to restart during a rolling restart or upgrade. The ID is written to
 standard output and the reason to standard error. This command does not stop or restart any node.
 
-Each run checks the live cluster. No node is selected while another node is down, a replica is out of
-sync, or the active controller is still loading metadata. The active controller is selected last. If
-every remaining restart would affect availability, the node with the least impact is selected.
+Each run checks the live cluster. No node is selected in any of these cases:
+  - A node is down.
+  - A replica is out of sync.
+  - The active controller is still loading metadata.
+
+Otherwise, a node is selected even if every remaining restart would affect availability. The command
+then selects the node with the least impact. The active controller is selected last.
 
 Set --since to the time at which the rolling restart began. Nodes that registered after that time
 count as restarted. Controllers register only with metadata.version 3.7 or later.

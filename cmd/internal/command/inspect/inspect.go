@@ -28,8 +28,8 @@ func NewInspect(app *cli.App) *cobra.Command {
 		Use:     "inspect [DIR...]",
 		Aliases: []string{"get", "show", "describe", "status"},
 		Short:   "Inspect metadata logs and snapshots",
-		Long: `Inspect a node's metadata log, snapshots and related files. These commands do not write files or take
-locks, so they are safe to use while the node is running.
+		Long: `Inspect a node's metadata log, snapshots and related files. These commands do not modify or lock
+the node's files, so they are safe to use while the node is running.
 
 Without a subcommand, print a summary of DIR: the cluster ID, the node ID, the offset range of the
 metadata log, and whether any files are corrupt. The exit code is 1 if a file is corrupt.
@@ -91,8 +91,8 @@ start a broker on those directories. It reports:
   - the most up-to-date replica of each offline partition
 
 Pass one or more log directories, from one or more brokers. Use --metadata to read the metadata from
-a controller's directory or address. By default, the first metadata log found in the DIR arguments is
-used, which is stale if that broker has been down for a long time.
+a controller's directory or address. By default, the command uses the first metadata log in the DIR
+arguments. That log is stale if its broker has been down for a long time.
 
 This command is read-only, so the brokers can be running. The exit code is 1 if there are differences.`,
 		Example: `  kraftctl inspect disks /var/lib/kafka/data

@@ -40,16 +40,16 @@ func NewBackup(app *cli.App) *cobra.Command {
 running: the command does not lock or modify DIR. If the files change while they are being read,
 the command starts over, up to ten times.
 
-DIR is the node's metadata log directory (metadata.log.dir, or the first entry of log.dirs). You
-can also pass its __cluster_metadata-0 directory, a directory or archive that contains exactly one
-metadata log, or a path inside an archive.
+DIR is the node's metadata log directory (metadata.log.dir, or the first entry of log.dirs), or its
+__cluster_metadata-0 subdirectory. DIR can also be any directory, archive or path inside an archive
+that contains exactly one metadata log.
 
 The archive contains:
   - the latest valid snapshot and all later log segments, up to the last complete batch
   - quorum-state, meta.properties and bootstrap.checkpoint
 
-It does not contain topic records or configuration files. The last metadata records may be
-uncommitted. A backup of the quorum leader includes every committed record.
+The archive does not contain topic records or configuration files. Its newest metadata records may
+be uncommitted. A backup of the quorum leader includes every committed record.
 
 The archive contains secrets, including SCRAM credentials and sensitive configuration values. It
 is created with mode 0600. Protect it like a password file.

@@ -60,11 +60,15 @@ With a log directory (DIR), preflight checks whether a Kafka version can load it
   - which feature levels you can upgrade afterward, and whether you can downgrade them again
 
 DIR can also be a parent of several log directories, an archive, a backup archive or a running
-cluster. The node can be running. Add --config to check its configuration file too. With
---kafka-version all, or if no version is specified or detected, it prints one line per version.
+cluster. The node can be running. Add --config to check its configuration file too.
 
-Exit codes: 0 all nodes will start without data loss, or every directory loads; 1 a problem or a
-corrupt file was found; 2 invalid arguments or input.`,
+To check DIR against every Kafka version, pass --kafka-version all. This prints one line per version,
+and is the default when no version is detected.
+
+Exit codes:
+  0  all nodes will start without data loss, or Kafka can load every DIR
+  1  a problem or a corrupt file was found
+  2  invalid arguments or input`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
   kraftctl preflight /var/lib/kafka --kafka-version 4.4

@@ -66,12 +66,12 @@ COPY is a log directory, a backup archive, or another archive of a log directory
 specify the node ID of a copy that has no meta.properties file. CONFIG is a node's configuration
 file, which supplies the paths and addresses in the plan.
 
-List every permanently lost node in --dead, including brokers. Otherwise Kafka can elect a broker
-that rejoins with an empty disk as partition leader, which deletes the partition's data.
+List every permanently lost node in --dead, including brokers. Otherwise, a broker that rejoins
+with an empty disk can become a partition's leader, which deletes the partition's data.
 
 Pass surviving broker log directories with --broker-dir to list the replicas that would be marked
-as stray. A metadata log in such a directory is also used as a copy. The directory counts as
-surviving even if its broker is listed in --dead.
+as stray. If such a directory contains a metadata log, that log is also used as a COPY. A directory
+in --broker-dir counts as surviving even if its broker is listed in --dead.
 
 In a dynamic quorum, --force-standalone makes the recovered node the only voter, and --set-endpoint
 changes voter addresses. A static quorum keeps its voters.

@@ -37,8 +37,8 @@ Before you restore:
     from the leader. A restored voter starts a new Raft epoch, so its log would overwrite the logs
     of the surviving voters.
   - Check the brokers. Every broker has a copy of the metadata log, usually newer than the backup.
-    Pass their log directories with --broker-dir. If one is newer, the command writes nothing and
-    prints the command that recovers from that copy.
+    Pass their log directories with --broker-dir. If a broker's copy is newer, restore writes nothing
+    and shows how to recover from that copy instead.
   - Use the same backup for every voter.
 
 Restoring a voter advances producer IDs, leader epochs and partition epochs, so that values already
@@ -48,8 +48,8 @@ By default, DIR is restored for the node that was backed up and keeps its direct
 --as-node, DIR is restored for another node and gets a new directory ID. A dynamic quorum identifies
 voters by node ID and directory ID, so a node with a new directory ID must be added as a voter again.
 
-To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without them,
-the restored node joins the original cluster with a duplicate node ID.
+To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without these
+flags, the clone would join the original cluster with a duplicate node ID.
 
 If the command is interrupted, run it again to finish.
 

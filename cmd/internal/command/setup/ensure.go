@@ -43,9 +43,13 @@ func NewEnsure(app *cli.App, takePart func(*Start) (unled bool, err error)) *cob
 	o := &ensureOptions{takePart: takePart}
 	cmd := &cobra.Command{
 		Use:   "ensure FILE -t ID",
-		Short: "Format a node's log directories if needed (safe to run before every start)",
+		Short: "Format a node's log directories if they are not yet formatted",
 		Long: `Format a node's log directories unless they are already formatted. Run ensure before every start
 of Kafka, for example in an init container.
+
+In production, always pass --first-deployment-until. Without this flag, ensure can mistake an outage
+of all controllers for a new cluster and format an empty disk. Starting Kafka on that disk can erase
+partitions. Set the flag to a fixed time shortly after your first deployment, and leave it set.
 
 Directories that already belong to this cluster and node are not changed. If a directory has data
 but its meta.properties is missing or empty, ensure recreates the file with the original
@@ -56,25 +60,29 @@ In these cases, ensure reports a conflict and writes nothing:
   - This Kafka version does not support the metadata.version on disk.
   - A directory needs formatting while the node is running.
   - The node would fail to start, never find a quorum leader, or erase partitions.
-  - A disk is empty and the broker has the last in-sync replica of a partition. Kafka would elect
-    the empty replica as leader, and the other replicas would delete their records.
+  - A disk is empty, but the cluster lists this broker as a partition's last in-sync replica. Kafka
+    would elect the empty replica as leader, and the other replicas would delete their records.
 
-Before it formats an empty disk, ensure queries the controllers. If every controller is unreachable
-or has never had a leader, ensure assumes that the cluster is new and formats the disk,
-unless --first-deployment-until has passed. Any other failure, such as a TLS or authentication error,
-stops ensure from formatting an empty disk. To format without this check, use 'kraftctl format'.
-A node that still has its data can start while the controllers are unreachable, for example after
-a power failure.
+Before it formats an empty disk, ensure queries the controllers:
+  - If the cluster is running, ensure checks for the conflicts above and then formats the disk.
+  - If every controller is unreachable or has never had a leader, ensure assumes a new cluster and
+    formats the disk. After the --first-deployment-until time, it exits with code 1 instead.
+  - If the query fails for another reason, such as a TLS error, ensure does not format the disk.
 
-With --quorum auto, all controllers of a dynamic quorum run the same command, in any order. Only
-the node in --first-voter can bootstrap the cluster, and only if its disks are empty, no controller
-reports an existing cluster, and --first-deployment-until has not passed. Otherwise the node joins
-the existing quorum. See docs/guides/quorum.md.
+To format without this query, use 'kraftctl format'. A node that still has its data can start while
+the controllers are unreachable, for example after a power failure.
 
-During a recovery, ensure looks for the recovery plan (seed.report.json) next to the log directory.
-If there is a plan, ensure performs the steps of 'kraftctl recover --continue', so that nodes start
-in the right order and with the right metadata log. If a *.report.json file there may be a plan but
-cannot be read, verified or trusted, ensure stops and reports the file.
+With --quorum auto, all controllers of a dynamic quorum run the same command, in any order. The
+--first-voter node bootstraps the cluster, and the other nodes join it. The first voter does not
+bootstrap a cluster in any of these cases (see docs/guides/quorum.md):
+  - Its disks are not empty.
+  - A controller reports an existing cluster.
+  - The --first-deployment-until time has passed.
+
+ensure also continues a recovery that you began with 'kraftctl recover'. It looks for the recovery
+plan (*.report.json) in the parent of the metadata log directory, and runs this node's steps of
+'kraftctl recover --continue'. If a plan is unreadable or was modified, ensure stops with an error.
+The plan must be owned by root, the current user or the owner of the metadata log directory.
 
 Exit codes:
   0  the directories are formatted
@@ -265,12 +273,13 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; \"auto\" reads the ID from disk or from the running cluster"
 	cli.RegisterChoice(cmd, &o.quorum, "quorum", "",
-		"\"auto\" bootstraps a new dynamic quorum or joins the existing one; \"manual\" follows the other flags",
+		"\"auto\" bootstraps a new dynamic quorum or joins the existing one; "+
+			"\"manual\" uses -s, -I or -N",
 		"manual", auto)
 	cli.RegisterNodeID(f, &o.firstVoter, "first-voter",
 		"node `ID` of the only controller that may bootstrap the cluster (the same on every node)")
 	cli.RegisterFunc(cmd, "first-deployment-until",
-		"allow a new cluster only until this `time` (RFC 3339); after it, an empty disk requires a running cluster",
+		"after this `time` (RFC 3339), format an empty disk only if the cluster is running (recommended)",
 		func(text string) (err error) {
 			o.until, err = cli.ParseTime(text)
 			return err
