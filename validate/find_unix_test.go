@@ -43,7 +43,7 @@ func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
 		}
 	}
 	want := map[string]string{
-		"junk.properties": "not a text file", "large.properties": "more than 16 MiB", "pipe.properties": "not a regular file",
+		"junk.properties": "not a text file", "large.properties": "size limit of 16 MiB", "pipe.properties": "not a regular file",
 		"dangling.properties": "is a broken symbolic link",
 	}
 	locked := os.Getuid() != 0
