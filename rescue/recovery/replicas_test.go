@@ -128,7 +128,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	if got := p.Replicas.Stale[0]; got.Leader != 5 || got.Reaches[0] != (disks.Reach{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) || got.Reaches[2].Broker != 4 || !p.LosesData() {
 		t.Errorf("%+v", got)
 	}
-	if text := Text(p); !strings.Contains(text, "THE LATEST RECORDS ARE LOST") || !strings.Contains(text, "most recent: broker 5 up to offset 11, leader epoch 3") {
+	if text := Text(p); !strings.Contains(text, "THE LATEST RECORDS ARE LOST") || !strings.Contains(text, "most recent: broker 5 (last offset 11, leader epoch 3)") {
 		t.Error(text)
 	}
 }

@@ -152,7 +152,7 @@ func (w *writer) replicas(r *Replicas) {
 func (s *StalePartition) String() string {
 	words := s.Partition + " (survives on " + text.Nodes("broker", s.Surviving)
 	if len(s.Reaches) > 0 {
-		words += "; most recent: broker " + s.Reaches[0].String()
+		words += "; most recent: " + s.Reaches[0].String()
 	}
 	return words + ")"
 }
