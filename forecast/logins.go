@@ -62,7 +62,7 @@ func (n *node) refusedLogin(client *node, listener, own string, state *image.Ima
 		}
 	}
 	if !strings.HasPrefix(asks["security.protocol"], "SASL") || unknown != nil || unknownToo != nil {
-		return nil
+		return nil //nolint:nilerr // credentials that cannot be resolved here cannot be compared
 	}
 	login, err := config.ParseLogin(asks["sasl.jaas.config"])
 	if err != nil {

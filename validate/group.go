@@ -152,8 +152,10 @@ func join(clusters []*cluster, nodes []*node) []*cluster {
 	if i < 0 {
 		return append(clusters, &cluster{nodes: nodes, why: "defined in the same file"})
 	}
-	clusters[i] = &cluster{nodes: slices.Concat(clusters[i].nodes, nodes),
-		why: "the files define different nodes with the same voters"}
+	clusters[i] = &cluster{
+		nodes: slices.Concat(clusters[i].nodes, nodes),
+		why:   "the files define different nodes with the same voters",
+	}
 	return clusters
 }
 

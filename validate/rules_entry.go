@@ -90,11 +90,15 @@ func keyNotYetSupported(n *node, r *Rule) {
 
 // successors are the removed keys whose absence changes what a cluster does, and how.
 var successors = map[string]struct{ key, why string }{
-	"delegation.token.master.key": {"delegation.token.secret.key",
-		"Delegation tokens are disabled unless a secret key is set."},
-	"log.message.timestamp.difference.max.ms": {"log.message.timestamp.before.max.ms and " +
-		"log.message.timestamp.after.max.ms",
-		"Kafka now rejects records with a timestamp more than one hour in the future."},
+	"delegation.token.master.key": {
+		"delegation.token.secret.key",
+		"Delegation tokens are disabled unless a secret key is set.",
+	},
+	"log.message.timestamp.difference.max.ms": {
+		"log.message.timestamp.before.max.ms and " +
+			"log.message.timestamp.after.max.ms",
+		"Kafka now rejects records with a timestamp more than one hour in the future.",
+	},
 }
 
 func removedKey(n *node, r *Rule) {

@@ -72,7 +72,7 @@ func isDedicated(dir string) bool {
 		return false
 	}
 
-	entries, _ := os.ReadDir(dir) // a new volume may be readable only by root
+	entries, _ := fsx.OS{}.ReadDir(dir) // a new volume may be readable only by root
 	hasOtherFiles := false
 	for _, entry := range entries {
 		switch name := entry.Name(); {

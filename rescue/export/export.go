@@ -130,16 +130,20 @@ type Reason struct{ What, Why string }
 
 var (
 	lostTopicID = &Reason{"topic ID", "Kafka assigns a new ID to every topic that it creates"}
-	lostHoles   = &Reason{"topic",
-		"the partition numbers have gaps, but Kafka's tools number partitions consecutively from 0"}
+	lostHoles   = &Reason{
+		"topic",
+		"the partition numbers have gaps, but Kafka's tools number partitions consecutively from 0",
+	}
 	lostPlacement  = &Reason{"topic", "a partition has no replicas to place"}
 	lostSecret     = &Reason{"configuration", "the value is secret; pass --show-secrets to include it"}
 	lostRedacted   = &Reason{"configuration", "the value was replaced by " + release.Redacted + " when the incident bundle was made"}
 	lostConfig     = &Reason{"configuration", "kafka-configs.sh or the cluster does not accept the configuration"}
 	lostResource   = &Reason{"configured resource", "kafka-configs.sh cannot address the resource"}
 	lostQuota      = &Reason{"quota", "kafka-configs.sh does not accept the quota"}
-	lostCredential = &Reason{"SCRAM credential",
-		"the metadata log stores only derived keys, but kafka-configs.sh requires the password"}
+	lostCredential = &Reason{
+		"SCRAM credential",
+		"the metadata log stores only derived keys, but kafka-configs.sh requires the password",
+	}
 	lostToken = &Reason{"delegation token", "a token cannot be created with a specific ID and HMAC"}
 	lostACL   = &Reason{"ACL", "kafka-acls.sh does not accept the ACL"}
 )

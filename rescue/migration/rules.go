@@ -110,6 +110,8 @@ var evidenceRules = []rule{
 func init() { finding.RegisterAll(catalogue) }
 
 // catalogue explains the rules that only a migration has. The others are those of package validate, of the same names.
+//
+//nolint:funlen // the body is a table
 func catalogue() []*finding.Rule {
 	const blocks, warns = finding.Error, finding.Warning
 	return []*finding.Rule{

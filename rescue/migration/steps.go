@@ -110,8 +110,10 @@ func (f *facts) next() Step {
 	case f.done():
 		return Step{Steps: []string{}, Notes: []string{}}
 	case f.stage == Finalised:
-		return Step{To: "kafka 4", Possible: true, Steps: []string{"shut down ZooKeeper, unless something else uses it",
-			"fix any problems listed below, and upgrade to Kafka 4"}, Notes: []string{}}
+		return Step{To: "kafka 4", Possible: true, Steps: []string{
+			"shut down ZooKeeper, unless something else uses it",
+			"fix any problems listed below, and upgrade to Kafka 4",
+		}, Notes: []string{}}
 	case f.origin == FromUnknown && f.empty() && len(f.problems) == 0:
 		return Step{Steps: []string{}, Notes: []string{"also pass the brokers' configuration files to check " +
 			"whether they use ZooKeeper. A controller that first starts without " + flagKey + "=true can never migrate"}}

@@ -67,31 +67,43 @@ const (
 //
 // Source: docker/resources/common-scripts/configure of apache/kafka, 3.7.0 to trunk.
 var scriptRequirements = []requirement{
-	{variable: "KAFKA_ADVERTISED_LISTENERS", forbidden: true, when: isController,
-		fix: "Remove KAFKA_ADVERTISED_LISTENERS from the controller."},
+	{
+		variable: "KAFKA_ADVERTISED_LISTENERS", forbidden: true, when: isController,
+		fix: "Remove KAFKA_ADVERTISED_LISTENERS from the controller.",
+	},
 	{variable: "KAFKA_SSL_KEYSTORE_FILENAME", when: advertisesSSL, fix: inSecrets},
 	{variable: "KAFKA_SSL_KEY_CREDENTIALS", when: advertisesSSL, fix: inSecrets},
 	{variable: "KAFKA_SSL_KEYSTORE_CREDENTIALS", when: advertisesSSL, fix: inSecrets},
 	{variable: "KAFKA_SSL_TRUSTSTORE_FILENAME", when: wantsClients, fix: inSecrets},
 	{variable: "KAFKA_SSL_TRUSTSTORE_CREDENTIALS", when: wantsClients, fix: inSecrets},
 	{variable: "KAFKA_OPTS", when: advertisesSASL, fix: loginFile},
-	{variable: "KAFKA_CONTROLLER_QUORUM_VOTERS", releases: release.Since(release.V3_9).Contains, when: isDynamic,
+	{
+		variable: "KAFKA_CONTROLLER_QUORUM_VOTERS", releases: release.Since(release.V3_9).Contains, when: isDynamic,
 		fix: "List the controllers in KAFKA_CONTROLLER_QUORUM_VOTERS. The image formats storage only for " +
-			"a static quorum."},
+			"a static quorum.",
+	},
 }
 
 // confluentRequirements are what those of cp-kafka and cp-server ask for besides.
 //
 // Source: kafka/include/etc/confluent/docker/configure of confluentinc/kafka-images, tags v7.3.0 to v8.2.0.
 var confluentRequirements = []requirement{
-	{variable: "KAFKA_ZOOKEEPER_CONNECT", releases: release.Until(release.V3_3).Contains,
-		fix: "Use image version 7.4 or later. The start script of this version supports only ZooKeeper."},
-	{variable: "KAFKA_PROCESS_ROLES", releases: release.Since(release.V4_0).Contains,
-		fix: "Set KAFKA_PROCESS_ROLES, for example to broker,controller for a combined node."},
-	{variable: "CLUSTER_ID", releases: release.Since(release.V3_4).Contains, when: isKRaft,
-		fix: "Generate an ID with kraftctl random-uuid, and set CLUSTER_ID to that ID on all nodes."},
-	{variable: "KAFKA_ADVERTISED_LISTENERS", when: serves,
-		fix: "Set KAFKA_ADVERTISED_LISTENERS to the addresses that clients and other brokers connect to."},
+	{
+		variable: "KAFKA_ZOOKEEPER_CONNECT", releases: release.Until(release.V3_3).Contains,
+		fix: "Use image version 7.4 or later. The start script of this version supports only ZooKeeper.",
+	},
+	{
+		variable: "KAFKA_PROCESS_ROLES", releases: release.Since(release.V4_0).Contains,
+		fix: "Set KAFKA_PROCESS_ROLES, for example to broker,controller for a combined node.",
+	},
+	{
+		variable: "CLUSTER_ID", releases: release.Since(release.V3_4).Contains, when: isKRaft,
+		fix: "Generate an ID with kraftctl random-uuid, and set CLUSTER_ID to that ID on all nodes.",
+	},
+	{
+		variable: "KAFKA_ADVERTISED_LISTENERS", when: serves,
+		fix: "Set KAFKA_ADVERTISED_LISTENERS to the addresses that clients and other brokers connect to.",
+	},
 	{variable: "KAFKA_ADVERTISED_PORT", forbidden: true, fix: inListeners},
 	{variable: "KAFKA_ADVERTISED_HOST", forbidden: true, fix: inListeners},
 	{variable: "KAFKA_HOST", forbidden: true, fix: inListeners},

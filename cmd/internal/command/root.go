@@ -42,11 +42,15 @@ var families = []struct {
 		setup.NewFormat, rescue.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewVersionMapping, setup.NewFeatureDependencies,
 	}},
 	{"Check configurations:", []func(app *cli.App) *cobra.Command{lint.NewValidate, lint.NewExplain, lint.NewInit}},
-	{"Inspect metadata:",
-		[]func(app *cli.App) *cobra.Command{inspectCommands, rescue.NewPreflight, rescue.NewMigrate, rescue.NewExport}},
+	{
+		"Inspect metadata:",
+		[]func(app *cli.App) *cobra.Command{inspectCommands, rescue.NewPreflight, rescue.NewMigrate, rescue.NewExport},
+	},
 	{"Troubleshoot:", []func(app *cli.App) *cobra.Command{doctor.NewDoctor}},
-	{"Work with a running cluster:",
-		[]func(app *cli.App) *cobra.Command{quorum.NewReady, quorum.NewQuorum, inspect.NewRestart}},
+	{
+		"Work with a running cluster:",
+		[]func(app *cli.App) *cobra.Command{quorum.NewReady, quorum.NewQuorum, inspect.NewRestart},
+	},
 	{"Back up and recover:", []func(app *cli.App) *cobra.Command{rescue.NewBackup, rescue.NewRestore, rescue.NewRecover}},
 }
 

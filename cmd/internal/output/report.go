@@ -77,14 +77,18 @@ func everything(report *validate.Report) []finding.Finding {
 	var all []finding.Finding
 	for _, f := range report.Files {
 		if f.Error != "" {
-			all = append(all, finding.Finding{Rule: "unreadable", Severity: finding.Error,
-				Message: "cannot read the file: " + f.Error, Place: finding.Place{File: f.Path, Line: 1}})
+			all = append(all, finding.Finding{
+				Rule: "unreadable", Severity: finding.Error,
+				Message: "cannot read the file: " + f.Error, Place: finding.Place{File: f.Path, Line: 1},
+			})
 		}
 	}
 	all = append(all, report.Findings...)
 	for _, s := range report.NotChecked {
-		all = append(all, finding.Finding{Rule: notChecked, Message: s.What + " was not checked: " + s.Because,
-			Place: finding.Place{File: s.File, Line: 1}})
+		all = append(all, finding.Finding{
+			Rule: notChecked, Message: s.What + " was not checked: " + s.Because,
+			Place: finding.Place{File: s.File, Line: 1},
+		})
 	}
 	return all
 }
