@@ -132,7 +132,7 @@ func differ(of trait, key, message string) func(c *cluster, r *Rule) {
 	return func(c *cluster, r *Rule) {
 		deviating(c.nodes, c.nodes, of, nil, func(n, ref *node) {
 			r.at(n, key, "%s", message).see(ref, key,
-				"a node with the most common value")
+				"for comparison, the setting that most nodes use")
 		})
 	}
 }
@@ -151,7 +151,7 @@ func presenceDiffers(of trait, keys ...string) func(c *cluster, r *Rule) {
 				message = "%s is set on this node but not on other nodes"
 			}
 			r.at(n, n.given(keys...), message, n.given(keys...)).
-				see(ref, ref.given(keys...), "a node with the most common value")
+				see(ref, ref.given(keys...), "for comparison, the setting that most nodes use")
 		})
 	}
 }

@@ -41,7 +41,7 @@ func securityProtocolDiffers(c *cluster, r *Rule) {
 				advise("Map listener %s to the same protocol in listener.security.protocol.map on all brokers.",
 					name).pointAt(listenerEntry(name)).
 				asIf(!internal[name], finding.Warning).
-				see(ref, ref.given(protocolsKey, listenersKey), "a broker with the most common value")
+				see(ref, ref.given(protocolsKey, listenersKey), "for comparison, the setting that most brokers use")
 		})
 	}
 }
@@ -229,7 +229,7 @@ func (r *Rule) settingsDiffer(nodes []*node, settings [][]string, who string) {
 			r.at(n, key, "%s differs from other %s", key, who).evidence("this node: %s", n.shown(key)).
 				evidence("other %s: %s", who, ref.shown(theirs)).
 				advise("Set %s to the same value on all %s.", key, who).
-				see(ref, theirs, "one of the %s with the most common value", who)
+				see(ref, theirs, "for comparison, the setting that most %s use", who)
 		})
 	}
 }

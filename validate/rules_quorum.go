@@ -54,7 +54,7 @@ func quorumKey(n *node) string { return n.given(votersKey, bootstrapKey) }
 func evenQuorum(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > 0 && size%2 == 0 {
 		first := c.controllers[0]
-		r.at(first, quorumKey(first), "a quorum of %d voters tolerates %s, the same as a quorum of %s", size,
+		r.at(first, quorumKey(first), "the number of voters should be odd: %d voters tolerate %s, the same as %s", size,
 			text.Count(size/2-1, "failure"), text.Count(size-1, "voter")).
 			advise("Run 3 or 5 controllers, and list them in %s.", quorumKey(first))
 	}
@@ -96,7 +96,7 @@ func votersDiffer(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, voterMap, isController, func(n, ref *node) {
 		if difference, voter := compareVoters(n, ref); difference != "" {
 			r.at(n, votersKey, "%s", difference).pointAt(voterEntry(voter)).
-				see(ref, votersKey, "a node with the most common value")
+				see(ref, votersKey, "for comparison, the setting that most nodes use")
 		}
 	})
 }
@@ -135,7 +135,7 @@ func scheme(n *node) string {
 func mixedQuorumConfig(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, scheme, isController, func(n, ref *node) {
 		r.at(n, quorumKey(n), "this node uses %s, but other nodes use %s", scheme(n), scheme(ref)).
-			see(ref, quorumKey(ref), "a node with the most common value")
+			see(ref, quorumKey(ref), "for comparison, the setting that most nodes use")
 	})
 }
 

@@ -218,9 +218,9 @@ func (c *checker) damage(report *verify.Report) error {
 				"Otherwise, do not start the node. Restore the segments, or restore a backup with 'kraftctl restore'."
 		}
 		if p.Lost != "" {
-			found.Details = append(found.Details, "lost: "+p.Lost)
+			found.Details = append(found.Details, "the metadata log has lost "+p.Lost)
 		}
-		found.Details = append(found.Details, "Kafka at startup: "+p.Kafka)
+		found.Details = append(found.Details, "at startup, Kafka "+p.Kafka)
 		if p.FirstOffset >= 0 {
 			found.Offset = new(int64(p.FirstOffset))
 		}

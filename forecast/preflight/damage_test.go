@@ -18,7 +18,7 @@ func TestDamage(t *testing.T) {
 	if r.Verdict != preflight.Damaged || finding(t, r, "damage").Type != "bad-crc" {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "kraftctl inspect verify .", "lost: ")
+	mustSay(t, r, "kraftctl inspect verify .", "the metadata log has lost offset")
 }
 
 // Kafka rebuilds indexes and producer snapshots, and a snapshot that it does not begin with may be damaged (seen on 4.2.1).
@@ -28,7 +28,7 @@ func TestDamageThatIsNoObstacle(t *testing.T) {
 	log := [][]byte{batch(1, mv(21)), batch(2, noOp()), batch(3, noOp())}
 	index := strings.TrimSuffix(segment, ".log") + ".index"
 	for say, others := range map[string]map[string]string{
-		"Kafka at startup: will rebuild the index":                {index: strings.Repeat("\x7f", 24)},
+		"at startup, Kafka will rebuild the index":                {index: strings.Repeat("\x7f", 24)},
 		"will skip this data because it loads the newer snapshot": {snapshot(2): broken, snapshot(3): snapshotOf(mv(21))},
 	} {
 		t.Run(say, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestDamageLeavesTooLittle(t *testing.T) {
 	if r.Verdict != preflight.Damaged {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "Kafka at startup: will fail to start: offset 3: ")
+	mustSay(t, r, "at startup, Kafka will fail to start: offset 3: ")
 }
 
 // A quorum-state of a newer Kafka is not damage (4.2.1 ends with these words).

@@ -84,8 +84,8 @@ func AssessLogs(logs []*metalog.Log) (*Assessment, error) {
 }
 
 // ErrForeign is returned for copies of different clusters.
-var ErrForeign error = fault.New(fault.Usage, "pass only copies from the same cluster",
-	"the copies belong to different clusters")
+var ErrForeign error = fault.New(fault.Usage, "pass only log directories or archives from the same cluster",
+	"the metadata logs belong to different clusters")
 
 // Assess compares copies that were read together. dead are the nodes that will not run again; what their copies hold counts all the
 // same, and those that do not vote decide nothing. The error is [ErrForeign].

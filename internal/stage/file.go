@@ -37,7 +37,7 @@ func canPlace(fsys fsx.FS, name string, ours bool) error {
 	if err := isFree(fsys, name, ours); err != nil {
 		return err
 	}
-	return Failed("write to", fsys.Writable(fsx.Parent(name)))
+	return Failed("write to the directory", fsys.Writable(fsx.Parent(name)))
 }
 
 // isFree returns why a file cannot have the name: something has it, and is not ours.
@@ -57,10 +57,10 @@ func canEnter(fsys fsx.FS, dir string) error {
 	for {
 		err := fsys.Writable(dir)
 		if !errors.Is(err, fs.ErrNotExist) || dir == fsx.Parent(dir) || strings.HasSuffix(dir, "..") { // x/.. is no directory while x is missing
-			return Failed("write to", err)
+			return Failed("write to the directory", err)
 		}
 		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			return cannot("write to", dir, errors.New("the path is a broken symbolic link"))
+			return cannot("write to the directory", dir, errors.New("the path is a broken symbolic link"))
 		}
 		dir = fsx.Parent(dir)
 	}
@@ -183,7 +183,8 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, temp, name string) error
 	err = fill(ctx, temp, file, func(out io.Writer) error {
 		size, sum, err := Copy(out, f.Open)
 		if err == nil && (size != f.Size || sum != f.SHA256) {
-			return fmt.Errorf("%s was not written because its source data has changed", name)
+			return fmt.Errorf("file %s was not written because its source data has changed; "+
+				"stop any process that writes to the source, then run the command again", name)
 		}
 		return err
 	})

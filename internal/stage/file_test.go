@@ -155,7 +155,7 @@ func TestNewFileReplacesNothing(t *testing.T) {
 	if err := stage.CheckFile(emptyDir(t), "/b/x.tar.zst", stage.ReportPaths("/b/x")...); err != nil {
 		t.Error(err)
 	}
-	if err := stage.CheckFile(emptyDir(t), "/missing/x"); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(err.Error(), "cannot write to /missing: ") {
+	if err := stage.CheckFile(emptyDir(t), "/missing/x"); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(err.Error(), "cannot write to the directory /missing: ") {
 		t.Errorf("a missing directory: %v", err)
 	}
 }

@@ -96,7 +96,7 @@ func TestContentIsComparedWithThePlan(t *testing.T) {
 		work.Files[0] = stage.Bytes("f", 0o666, []byte("abc"))
 		work.Files[0].Open = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(content)), nil }
 		disk := crash.New()
-		if err := stage.Make(t.Context(), disk, work); err == nil || !strings.HasPrefix(err.Error(), "/data/f was not written") {
+		if err := stage.Make(t.Context(), disk, work); err == nil || !strings.HasPrefix(err.Error(), "file /data/f was not written") {
 			t.Errorf("%s: error %v", content, err)
 		}
 		if got := tree(t, disk, "/"); len(got) > 0 {

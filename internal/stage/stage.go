@@ -168,7 +168,7 @@ func cannot(op, path string, reason error) error {
 	case says:
 		err.Code, err.Hint = known.Code, known.Hint
 	case errors.Is(reason, fs.ErrNotExist), errors.Is(reason, syscall.ENOTDIR), errors.Is(reason, syscall.ENAMETOOLONG):
-		err.Code, err.Hint = fault.Usage, "check the path, or choose a different one"
+		err.Code, err.Hint = fault.Usage, "check that the parent directory exists and the path is valid, or choose a different path"
 	case errors.Is(reason, fs.ErrPermission):
 		err.Hint = fsx.PermissionHint
 	}

@@ -71,7 +71,7 @@ func (p *planner) choose() error {
 	best := p.answer.Best()
 	if best.Prefix == nil {
 		return misused("pass a copy that contains a metadata log or a complete snapshot",
-			"none of the copies contains a usable metadata log or snapshot")
+			"none of the given sources contains a usable metadata log or snapshot")
 	}
 	p.chosen = best
 	if p.opts.From != "" {
@@ -97,10 +97,10 @@ func (p *planner) override() error {
 	switch {
 	case len(found) == 0:
 		return misused("pass a node ID, or the path of a copy as it appears in the recovery plan",
-			"--copy %s does not match any of the given copies", p.opts.From)
+			"--copy %s does not match any of the given metadata logs", p.opts.From)
 	case len(found) > 1 && found[0].Name != p.opts.From:
-		return misused("pass the path of one of the copies to --copy",
-			"--copy %s is ambiguous: %d copies belong to node %s", p.opts.From, len(found), p.opts.From)
+		return misused("pass the path of one of these logs to --copy",
+			"--copy %s is ambiguous: %d metadata logs belong to node %s", p.opts.From, len(found), p.opts.From)
 	case found[0].Prefix == nil:
 		return misused("pass a different copy to --copy",
 			"--copy %s selects a copy that has no usable metadata log or snapshot", p.opts.From)
@@ -187,7 +187,7 @@ func (p *planner) decideMode() error {
 	q := &p.plan.Quorum
 	if len(q.Voters) == 0 {
 		return misused("pass the log directory of a controller; a broker's metadata log does not always list the voters",
-			"cannot determine the quorum voters from the given copies")
+			"cannot determine the quorum voters from the given metadata logs")
 	}
 	majorityLives := len(q.Surviving) >= q.Majority
 	switch {
@@ -281,7 +281,7 @@ func (p *planner) demandSurviving() error {
 		if !p.answer.Has(id) {
 			return refuse(fmt.Sprintf("also pass the log directory of voter %d, or use --dead %s if its disk is "+
 				"permanently lost", id, p.deadAnd(id)),
-				"missing the metadata log of surviving voter %d, which may be more recent than the given copies", id)
+				"missing the metadata log of surviving voter %d, which may be more recent than the given logs", id)
 		}
 	}
 	return nil

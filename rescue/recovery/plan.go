@@ -185,7 +185,7 @@ func (p *Plan) Agree(hash string) error {
 			"cannot apply the recovery plan while a controller is running (%s); nothing was written", text.And(running))
 	case p.Hash != hash:
 		return refuse("run the same command without --apply to review the new plan",
-			"the plan hash changed from %.16s... to %.16s... because the copies or the arguments changed; "+
+			"the plan hash changed from %.16s... to %.16s... because the metadata logs or the arguments changed; "+
 				"nothing was written", hash, p.Hash)
 	case p.Chosen.Undecided:
 		return refuse("run the same command without --apply to review the diverged logs, then select one with --copy NODE",

@@ -134,9 +134,9 @@ func TestRefusals(t *testing.T) {
 		{"an address twice", three[:1], Options{Endpoints: []Endpoint{{1, "C", "h", 1}, {1, "C", "i", 1}}, Dead: []int32{2, 3}, Node: -1}, "sets a second address"},
 		{"new addresses with an older log", append([]*node{dynamic[0].clone(1).noop(1, 1)}, dynamic[1:]...), Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1, From: "2"}, "all voters would replicate"},
 		{"no voter is left", three[:1], Options{Dead: []int32{1, 2, 3}, Node: -1}, "no voter survived"},
-		{"no such copy", three[:1], Options{Dead: []int32{2, 3}, Node: -1, From: "9"}, "does not match any of the given copies"},
+		{"no such copy", three[:1], Options{Dead: []int32{2, 3}, Node: -1, From: "9"}, "does not match any of the given metadata logs"},
 		{"a bundle", []*node{newNode(1).elect(1, 1, 1, 2, 3).add(1, &metadata.ConfigRecord{ResourceType: 4, ResourceName: "", Name: "ssl.keystore.password", Value: metadata.NullString{String: bundle.Marker, Valid: true}})}, Options{Dead: []int32{2, 3}, Node: -1}, "secrets were removed (configuration ssl.keystore.password)"},
-		{"nothing in it", []*node{newNode(1).heard(0, -1, -1, 1, 2, 3)}, Options{Dead: []int32{2, 3}, Node: -1}, "none of the copies contains a usable metadata log"},
+		{"nothing in it", []*node{newNode(1).heard(0, -1, -1, 1, 2, 3)}, Options{Dead: []int32{2, 3}, Node: -1}, "none of the given sources contains a usable metadata log"},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			_, err := NewPlan(copiesOf(t, one.nodes...), one.opts)

@@ -33,7 +33,7 @@ var (
 	// ErrUnsupportedPlan is returned for a plan in a format that this build cannot verify.
 	ErrUnsupportedPlan = errors.New("the recovery plan was written by another version of kraftctl")
 	// ErrModifiedPlan is returned for a plan whose content does not match its hash.
-	ErrModifiedPlan = errors.New("the recovery plan does not match its hash")
+	ErrModifiedPlan = errors.New("the recovery plan was modified or is corrupt: it does not match its hash")
 )
 
 // ParsePlan decodes a plan file and verifies the plan against its hash. It is the only way

@@ -82,7 +82,8 @@ func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 	if m.Bare && !n.Dead && m.Node.IsBroker() && p.CopyOf == "" {
 		return nil, refuse(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new plan with "+
 			"node %d added to --dead", n.ID),
-			"%s is empty, but the plan expects node %d to have its data; starting it would erase partitions",
+			"directory %s is empty, but the plan expects node %d to have its data; "+
+				"starting the broker with an empty disk could cause Kafka to delete topic records",
 			m.Node.MetadataLogDir, n.ID)
 	}
 	if c != nil {

@@ -139,7 +139,7 @@ func TestRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, change := range map[string]func(*scaffold.Request){
-		"a quorum of 2 voters tolerates":              func(r *scaffold.Request) { r.Controllers = 2 },
+		"should be odd: 2 voters tolerate":            func(r *scaffold.Request) { r.Controllers = 2 },
 		"value 0 for --brokers":                       func(r *scaffold.Request) { r.Brokers = 0 },
 		"value 10001 for --brokers":                   func(r *scaffold.Request) { r.Brokers = 10_001 },
 		"value 2 for --brokers":                       func(r *scaffold.Request) { r.Brokers, r.Combined = 2, true },

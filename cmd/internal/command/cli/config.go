@@ -111,7 +111,7 @@ func (o *ConfigOptions) overrides() ([]config.Property, error) {
 		key, value, found := strings.Cut(text, "=")
 		if !found || key == "" {
 			// The argument is not quoted, because it may be or contain a password.
-			return nil, UsageError(fmt.Errorf("invalid --set argument %d: must be key=value",
+			return nil, UsageError(fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value",
 				i+1), "for example, --set node.id=2")
 		}
 		all = append(all, config.Property{Key: key, Value: value})
@@ -135,7 +135,8 @@ func (o *ConfigOptions) Node(app *App, r release.Release) (*config.Node, error) 
 		problem := fmt.Errorf("%[1]s: cannot resolve %[3]s in %[2]s: %[4]s",
 			Located(o.File, reference.Pos.Line), reference.Key, reference.Reference, reference.Reason)
 		if format.Reads(reference.Key) {
-			return nil, unusableConfig(problem, "run this command in the node's environment, or pass --set "+reference.Key+"=VALUE")
+			return nil, unusableConfig(problem, "run this command as the Kafka user with the node's environment "+
+				"variables and files, or pass the value with --set "+reference.Key+"=VALUE")
 		}
 		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n", problem)
 	}

@@ -59,8 +59,8 @@ The exit code is 1 if availability would be affected.`,
 			}
 			paths, err := cli.OneConfig(args, &config)
 			if err == nil && len(paths) > 1 {
-				err = cli.UsageError(fmt.Errorf("%s is not a configuration file", paths[1]),
-					"pass one log directory and, optionally, a broker's server.properties")
+				err = cli.UsageError(fmt.Errorf("unexpected argument %q: only one metadata log can be analyzed", paths[1]),
+					"pass only one log directory; the only other argument allowed is a broker's server.properties")
 			}
 			if err != nil {
 				return err
@@ -222,7 +222,7 @@ Exit codes:
 					"run 'kraftctl restart --next kafka://HOST:PORT' to print the next node to restart")
 			}
 			if r.address = args[0]; !cli.IsCluster(r.address) {
-				return cli.UsageError(fmt.Errorf("%s is not the address of a running cluster", r.address),
+				return cli.UsageError(fmt.Errorf("argument %s is not the address of a running cluster", r.address),
 					"pass a controller address as kafka://HOST:PORT")
 			}
 			return r.run()

@@ -223,7 +223,7 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 		if to <= o.Release {
 			return "", cli.UsageError(fmt.Errorf("--upgrade-to %s must be newer than the current Kafka "+
 				"version, %s", to, o.Release),
-				"pass the version that you run now with --kafka-version")
+				"pass a newer version to --upgrade-to, or correct the current version with --kafka-version")
 		}
 		o.UpgradeTo = &to
 	}
@@ -364,12 +364,12 @@ func writeFixes(fixes []validate.Fix) error {
 func applyBaseline(app *cli.App, name string, report *validate.Report) error {
 	data, err := app.ReadFile(name)
 	if err != nil {
-		return cli.UsageError(fmt.Errorf("cannot read the baseline: %w", err), "create a baseline with "+
+		return cli.UsageError(fmt.Errorf("cannot read the --baseline file: %w", err), "create a baseline with "+
 			"--write-baseline")
 	}
 	baseline, err := validate.ParseBaseline(data)
 	if err != nil {
-		return cli.UsageError(fmt.Errorf("%s is not a valid baseline: %w", name, err), "create a baseline "+
+		return cli.UsageError(fmt.Errorf("file %s is not a valid baseline (a list of accepted findings): %w", name, err), "create a baseline "+
 			"with --write-baseline")
 	}
 	if gone := baseline.Apply(report); len(gone) > 0 {
@@ -395,13 +395,13 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
 	case err == nil:
 		if _, err := validate.ParseBaseline(before); err != nil {
-			return fault.New(fault.Conflict, "pass an existing baseline or a new file name to --baseline",
-				"%s already exists and is not a baseline; nothing was written", name)
+			return fault.New(fault.Conflict, "pass --baseline a new file name, or a file that --write-baseline created",
+				"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
 		}
 		err = stage.Replace(fsx.OS{}, path, before, report.Baseline())
 	}
 	if err != nil {
-		return fmt.Errorf("cannot write the baseline: %w", err)
+		return fmt.Errorf("cannot write the --baseline file: %w", err)
 	}
 	_, err = fmt.Fprintf(app.Out, "Recorded %s in %s.\n", text.Count(len(report.Findings), "finding"), name)
 	return err

@@ -117,11 +117,11 @@ func (s *series) check() error {
 		return cli.UsageError(fmt.Errorf("invalid value %q for --out: {time} can appear only once, and only in the "+
 			"file name", s.out), "for example, --out 'backups/kafka-{time}.tar.zst'")
 	case s.keep > 0 && !strings.Contains(s.out, timeMark):
-		return cli.UsageError(errors.New("--keep requires {time} in --out to identify older backups"),
+		return cli.UsageError(errors.New("--keep requires the {time} placeholder in --out to identify older backups"),
 			"for example, --out 'kafka-{time}.tar.zst'")
 	case s.report != "" && strings.Contains(s.out, timeMark) != strings.Contains(s.report, timeMark):
-		return cli.UsageError(errors.New("{time} must appear in both --out and --report, or in neither"),
-			"remove --report to write the reports next to the backup archive")
+		return cli.UsageError(errors.New("the {time} placeholder must appear in both --out and --report, or in neither"),
+			"add {time} to both file names, or remove --report to write the reports next to the backup archive")
 	}
 	return nil
 }

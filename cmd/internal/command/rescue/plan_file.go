@@ -59,7 +59,8 @@ func planHint(err error) string {
 	case errors.Is(err, recovery.ErrUnsupportedPlan):
 		return "use the version of kraftctl that wrote the plan"
 	default:
-		return "use an unmodified copy of the " + stage.JSONReport + " file that 'kraftctl recover --apply' wrote next to the seed"
+		return "use an unmodified copy of the " + stage.JSONReport + " file that 'kraftctl recover --apply' " +
+			"wrote next to its --out directory"
 	}
 }
 

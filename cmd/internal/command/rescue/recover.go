@@ -283,8 +283,8 @@ func (o *recoverOptions) begun(err error) error {
 	if none != nil {
 		return err
 	}
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("a recovery is already in progress with "+
-		"the recovered log in %s; to continue, run this on node %d: %s",
+	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("check the path. If you meant to continue "+
+		"the recovery that already wrote its metadata log to directory %s, run this on node %d: %s",
 		text.ShellQuote(o.out), plan.Seed.NodeID, o.continued())}
 }
 
@@ -327,7 +327,7 @@ func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
 		return err
 	}
 	return app.Print(plan, cli.Text(fmt.Sprintf("Created the recovered metadata log in %s for node %d (reports: "+
-		"%s).\nThe cluster is not recovered yet. Run the next step of the plan on node %d:\n  %s\n",
+		"%s).\nThe cluster is not ready to start yet. Run the next step of the plan on node %d:\n  %s\n",
 		o.out, plan.Seed.NodeID, strings.Join(stage.ReportPaths(o.prefix()), ", "), plan.Seed.NodeID, o.continued())))
 }
 

@@ -200,9 +200,10 @@ func outsideLogDirs(dir string) error {
 		return nil
 	}
 	return &cli.ExitError{
-		Code: cli.ExitConflict, Err: fmt.Errorf("cannot restore into %s because it is inside the log directory %s",
+		Code: cli.ExitConflict, Err: fmt.Errorf("cannot restore into directory %s because it is inside the Kafka log directory %s",
 			dir, host),
-		Hint: "choose a path outside " + host + "; if no Kafka node uses that directory, move its meta.properties file away",
+		Hint: "choose a path outside " + host + ". If no Kafka node uses that directory, " +
+			"move its meta.properties file elsewhere so that it is no longer treated as a log directory",
 	}
 }
 

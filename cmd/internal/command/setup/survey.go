@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-const cannotCheck = "cannot check whether an empty disk would erase partitions"
+const cannotCheck = "cannot check whether starting this broker with an empty disk could cause Kafka to delete topic records"
 
 // survey is what ensure knows about the controllers after it failed to read their metadata log.
 type survey struct {
@@ -98,10 +98,11 @@ func (s survey) refusal(emptyDisk, hasDeadline, pastDeadline bool) *cli.ExitErro
 // metadata log. It is empty for the expected case of a first deployment.
 func (s survey) note(hasDeadline bool) string {
 	const advice = "If this is an existing cluster, first start the nodes that still have their data: " +
-		"starting a node with an empty disk could erase partitions"
+		"starting a broker with an empty disk could cause Kafka to delete topic records"
 	switch {
 	case s.doubt != nil:
-		return fmt.Sprintf("did not check whether starting this node would erase partitions: %v", s.doubt)
+		return fmt.Sprintf("did not check whether starting this broker with an empty disk could cause Kafka "+
+			"to delete topic records: %v", s.doubt)
 	case !remote.IsLeaderless(s.readErr):
 		return fmt.Sprintf("no controller is reachable, and kraftctl cannot use the security settings (%v). %s",
 			s.readErr, advice)
