@@ -69,7 +69,7 @@ func foreignKey(n *node, r *Rule) {
 	f.Key = names[0]
 
 	if len(n.fragmentKeys) > 0 {
-		const backslash = "A key shown as " + release.Redacted + " may be part of a multi-line secret. " +
+		const backslash = "A key is shown as " + release.Redacted + " because it may be part of a multi-line secret. " +
 			"Check for a missing trailing backslash on the previous line."
 		if len(keys) == len(n.fragmentKeys) {
 			f.Fix = backslash

@@ -55,7 +55,7 @@ func TestReplaceLeavesAlone(t *testing.T) {
 		t.Skip(err)
 	}
 	for _, test := range []struct{ path, before, want string }{
-		{path, "ours", path + " has changed since it was read; run the command again"},
+		{path, "ours", "file " + path + " has changed since it was read; run the command again"},
 		{link, "theirs", "cannot replace " + link + ": not a regular file"},
 	} {
 		if err := stage.Replace(fsx.OS{}, test.path, []byte(test.before), []byte("new")); err == nil || err.Error() != test.want {

@@ -137,7 +137,7 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 		return Failed("read", err)
 	}
 	if !bytes.Equal(now, before) {
-		return fmt.Errorf("%s has changed since it was read; run the command again", path)
+		return fmt.Errorf("file %s has changed since it was read; run the command again", path)
 	}
 	if err := fill(context.Background(), part, draft, func(out io.Writer) error { _, err := out.Write(after); return err }); err != nil {
 		return err

@@ -112,7 +112,7 @@ func OpenTarget(app *App, path, what string) (Target, error) {
 	case src.Name == ".":
 		return find(app, src, point)
 	case point != "":
-		return Target{}, UsageError(fmt.Errorf("%s is a single file, but @%s requires a log directory",
+		return Target{}, UsageError(fmt.Errorf("path %s is a single file, but @%s requires a log directory",
 			path, point), "specify the directory that contains the file")
 	default:
 		return Target{Src: src, File: src.Name}, nil
@@ -245,7 +245,7 @@ func (t *Targets) Logs() ([]*metalog.Log, error) {
 	var logs []*metalog.Log
 	for _, one := range t.List {
 		if one.File != "" {
-			return nil, UsageError(fmt.Errorf("%s is a single file, but this command requires a complete metadata log",
+			return nil, UsageError(fmt.Errorf("path %s is a single file, but this command requires a complete metadata log",
 				one.Src.Path(one.File)), "specify a node's log directory, or an archive of that directory")
 		}
 		logs = append(logs, one.Logs...)

@@ -121,11 +121,11 @@ func (h *Chronicle) At(point string) (img *image.Image, err error) {
 	switch nothing := img.Provenance.Offset < 0 && img.Leader.Offset < 0; {
 	case nothing && h.Damages > 0:
 		return nil, &cli.ExitError{
-			Code: cli.ExitFindings, Err: fmt.Errorf("%s contains no readable records", h.Path),
+			Code: cli.ExitFindings, Err: fmt.Errorf("the metadata log in %s contains no readable records", h.Path),
 			Hint: "make sure that the file is a metadata log segment or snapshot, and check it with 'kraftctl inspect verify'",
 		}
 	case nothing:
-		return nil, cli.UsageError(fmt.Errorf("%s contains no records before the requested offset or time", h.Path),
+		return nil, cli.UsageError(fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", h.Path),
 			"run 'kraftctl inspect ls' to see which offsets the log covers")
 	}
 	if end == image.End && img.Leader.Offset < 0 { // the part of the log that was read does not name the active controller

@@ -155,7 +155,7 @@ func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error
 	}
 	if len(logs) > 1 {
 		names := text.Each(logs, func(log *metalog.Log) string { return log.LogDir().Path })
-		return t, nil, cli.UsageError(fmt.Errorf("%s contains %d metadata logs, but %s can include only one: %s",
+		return t, nil, cli.UsageError(fmt.Errorf("path %s contains %d metadata logs, but %s can include only one: %s",
 			path, len(logs), what, text.Some(names)), "pass one of these log directories")
 	}
 	return t, logs[0], nil

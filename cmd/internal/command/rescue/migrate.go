@@ -122,7 +122,7 @@ func (m *migrateInput) open(args, configs []string) error {
 
 func (m *migrateInput) config(file string) error {
 	if filepath.Base(file) == metaprops.Name {
-		return cli.UsageError(fmt.Errorf("%s is not a configuration file", file),
+		return cli.UsageError(fmt.Errorf("file %s is not a configuration file", file),
 			"pass the log directory that contains meta.properties")
 	}
 	read, err := m.app.ReadConfig(file)
@@ -157,7 +157,7 @@ func (m *migrateInput) directory(name string) error {
 		return err
 	}
 	if at.File != "" {
-		return cli.UsageError(fmt.Errorf("%s is not a directory, archive or configuration file", at.Src.Shown), what)
+		return cli.UsageError(fmt.Errorf("path %s is not a directory, archive or configuration file", at.Src.Shown), what)
 	}
 	for _, log := range at.Logs {
 		if dir := log.LogDir(); dir.HasMetadata() {

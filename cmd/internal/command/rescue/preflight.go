@@ -212,7 +212,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 			return err
 		}
 		if filepath.Base(file) == metaprops.Name || !config.OfNode(read.Text) {
-			return cli.UsageError(fmt.Errorf("%s is not a Kafka server configuration file", file), "pass the node's server.properties or its log directory")
+			return cli.UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", file), "pass the node's server.properties or its log directory")
 		}
 		start := forecast.Start{Verdict: read.Check(r)}
 		if lock, user, err := lockNode(start.Verdict.Node.MetadataLogDir); err == nil && user == "" {
