@@ -99,8 +99,10 @@ controller, or after one is permanently lost. If the controller is not a voter, 
 The command fails if the remaining voters would not form a majority. Run it before you stop the
 controller, because a quorum that has lost its majority cannot change its voters.
 
-A removed controller keeps running as an observer. If it has controller.quorum.auto.join.enable=true,
-stop it first, or it will become a voter again.
+A removed controller keeps running as an observer.
+
+Exception: a controller with controller.quorum.auto.join.enable=true would become a voter again.
+Stop such a controller first, and then remove it with --node.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.
