@@ -17,6 +17,8 @@ unpack zk-migration 3.9.2 zk
 # A copy with damage in the middle of its log, and a replica of a topic that no metadata log knows.
 cp -Rp static/controller2 damaged
 printf '\027' | dd of=damaged/__cluster_metadata-0/00000000000000000000.log bs=1 seek=17198 conv=notrunc 2>/dev/null
+# Modification times are part of the digest of a backup, which the guides show.
+touch -r static/controller2/__cluster_metadata-0/00000000000000000000.log damaged/__cluster_metadata-0/00000000000000000000.log
 mkdir dynamic/broker21/orders-0
 printf 'version: 0\ntopic_id: k8XrMgTeR5mYqMbAcoxgjw' >dynamic/broker21/orders-0/partition.metadata
 : >dynamic/broker21/orders-0/00000000000000000000.log
