@@ -228,7 +228,7 @@ func TestDoctor(t *testing.T) {
 		}
 	}
 	alter(kadm.SetConfig)
-	const set = "overridden-configuration: dynamic broker configs override the configuration file of node 12: num.io.threads (4, "
+	const set = "overridden-configuration: dynamic broker configs override the configuration file of node 12: num.io.threads (running with 4, file has 2)"
 	eventually(t, "doctor sees that", func() error {
 		if got := doctor(t, nodes).first(); !strings.HasPrefix(got, set) {
 			return errors.New(got)
