@@ -5,6 +5,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
+// StartsNewEpoch reports whether the restored log ends in a new Raft epoch. Only such a log
+// can replace the log of the original quorum.
+func (p *Plan) StartsNewEpoch() bool { return p.continuation.epoch != 0 }
+
 // ControllerAddresses returns the HOST:PORT addresses at which the original quorum may still
 // be running. It is empty if the restored log cannot replace that quorum's log, or if the
 // backup has no controller addresses, as is the case before metadata.version 3.7.

@@ -15,8 +15,16 @@ import (
 // original quorum still has a leader. If controllers are reachable but no leader can be
 // confirmed, it prints a warning: restored voters that wait for a majority look the same.
 func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
+	if !plan.StartsNewEpoch() {
+		return nil
+	}
+
 	addresses := plan.ControllerAddresses()
-	if len(addresses) == 0 || app.AllUnreachable(addresses) {
+	if len(addresses) == 0 {
+		warnQuorumUnchecked(app, "the backup contains no controller addresses", doNotStart)
+		return nil
+	}
+	if app.AllUnreachable(addresses) {
 		return nil
 	}
 
@@ -28,10 +36,15 @@ func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
 
 	running, err := quorum.Describe(context.Background(), cluster, addresses...)
 	if err != nil {
-		fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n", text.Escape(err.Error()))
-		fmt.Fprintln(app.Err, "  hint: do not start this node while a controller with newer metadata is running; "+
-			"pass --command-config if the controllers require TLS or SASL")
+		warnQuorumUnchecked(app, err.Error(), doNotStart+"; pass --command-config if the controllers require TLS or SASL")
 		return nil
 	}
 	return plan.CheckRunningQuorum(running)
+}
+
+const doNotStart = "do not start this node while a controller with newer metadata is running"
+
+func warnQuorumUnchecked(app *cli.App, reason, hint string) {
+	fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n", text.Escape(reason))
+	fmt.Fprintf(app.Err, "  hint: %s\n", hint)
 }
