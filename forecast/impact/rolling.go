@@ -143,7 +143,9 @@ func (c *Cluster) least(left []Step, racks bool, known map[string]*Report) *Next
 			known[name] = c.Of(nodes)
 		}
 		if r := known[name]; n.Report == nil || r.worse(n.Report) < 0 {
-			n.Nodes, n.Report, n.Reason = nodes, r, "restart "+name+" next"
+			n.Nodes = nodes
+			n.Report = r
+			n.Reason = "restart " + name + " next"
 		}
 		if !n.Report.Loss() {
 			return n

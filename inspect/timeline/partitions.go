@@ -79,7 +79,9 @@ func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
 		o.sample()
 	}
 	e := o.begin(new(Event), TopicDeleted)
-	e.Topics, e.Count, e.Text = []string{topic.Name}, topic.Len(), fmt.Sprintf("topic %s was deleted (%s)", topic.Name, text.Count(topic.Len(), "partition"))
+	e.Topics = []string{topic.Name}
+	e.Count = topic.Len()
+	e.Text = fmt.Sprintf("topic %s was deleted (%s)", topic.Name, text.Count(topic.Len(), "partition"))
 }
 
 func (o *observer) partitionChange(r *metadata.PartitionChangeRecord) {

@@ -214,7 +214,8 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 			found = append(found, e)
 		} else if l, ok := find(c.Listeners, named); ok {
 			if l.Host == "" || l.Host == nonRoutable {
-				if l.Host = ""; written == c.ControllerListenerName() && c.since(release.V4_2) && !c.votersRoutable() {
+				l.Host = ""
+				if written == c.ControllerListenerName() && c.since(release.V4_2) && !c.votersRoutable() {
 					return nil, false
 				}
 			}

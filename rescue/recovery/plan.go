@@ -6,7 +6,8 @@
 //	machine ──► Plan.Look ──► Machine ─┐
 //	leader  ──► Plan.See  ──► Cluster ─┴► Plan.Turn ──► Turn (what comes next) ──► Plan.Place, Plan.PutAside, or a person
 //
-// No progress is written down: what is there decides what comes next. docs/contributing/recovery-design.md says how, and why in this order.
+// Progress is not stored. The next step is derived from the state of the disks and the cluster.
+// docs/contributing/recovery-design.md explains the steps and their order.
 //
 // # Why the seed is safe for those that come back
 //

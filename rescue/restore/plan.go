@@ -80,7 +80,8 @@ type Plan struct {
 	Role            Role   `json:"role"`            // what the node will be in the quorum
 	// Advance is how the restored log advances producer IDs and epochs; zero for a node that does not vote.
 	Advance recovery.Advance `json:"advance,omitzero"`
-	// QuorumState says what becomes of the file: "kept", "next epoch", "new epoch", or "none" where the backup has none.
+	// QuorumState is the origin of the quorum-state file: "kept", "next epoch", "new epoch",
+	// or "none" if the backup has no such file.
 	QuorumState string   `json:"quorumStateOrigin"`
 	Files       []File   `json:"files"`   // what the directory will hold
 	Brokers     []Broker `json:"brokers"` // the log directories of brokers that the backup was compared with
