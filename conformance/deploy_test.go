@@ -148,7 +148,7 @@ func TestDeployKubernetes(t *testing.T) {
 // Each way to back up every night makes a second backup the second time.
 func TestDeployBackup(t *testing.T) {
 	begin(t)
-	const heading = "A backup every night"
+	const heading = "Schedule nightly backups"
 	cron := strings.SplitN(strings.TrimSpace(deployment(t, heading, "cron")), " ", 7)
 	_, unit, _ := strings.Cut(deployment(t, heading, "ini"), "ExecStart=")
 	var job struct {
@@ -221,7 +221,7 @@ func TestDeploySystemd(t *testing.T) {
 		t.Skip("SKIPPED, NOT CHECKED: no systemd-analyze")
 	}
 	dir, programs := t.TempDir(), regexp.MustCompile(`/usr/bin/kraftctl|/opt/kafka/bin/\S+\.sh`)
-	backup := deployments(t, "A backup every night", "ini")
+	backup := deployments(t, "Schedule nightly backups", "ini")
 	units := map[string]string{"kafka.service": deployment(t, "systemd", "ini"), "kafka-backup.service": backup[0], "kafka-backup.timer": backup[1]}
 	for name, unit := range units {
 		unit = strings.Replace(programs.ReplaceAllString(unit, "/bin/true"), "User=kafka", "User=root", 1)
