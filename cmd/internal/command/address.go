@@ -35,11 +35,13 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 	}
 
 	var controllers, servers string
-	cmd.Flags().StringVar(&controllers, "bootstrap-controller", "", "connect to the running cluster through the controller at `HOST:PORT`")
+	cmd.Flags().StringVar(&controllers, "bootstrap-controller", "",
+		"connect to a running cluster at `HOST:PORT` (same as the argument kafka://HOST:PORT)")
 
 	// In export, --bootstrap-server already is the address that the generated commands use.
 	if cmd.Flag("bootstrap-server") == nil {
-		cmd.Flags().StringVar(&servers, "bootstrap-server", "", "connect through `HOST:PORT`; an alias of --bootstrap-controller")
+		cmd.Flags().StringVar(&servers, "bootstrap-server", "",
+			"connect to a running cluster at `HOST:PORT` (alias of --bootstrap-controller)")
 		cmd.MarkFlagsMutuallyExclusive("bootstrap-controller", "bootstrap-server")
 	}
 

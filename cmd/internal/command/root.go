@@ -110,6 +110,7 @@ func newRoot(app *cli.App) *cobra.Command {
 		Use:                   "kraftctl COMMAND",
 		DisableFlagsInUseLine: true,
 		Short:                 "Format, validate, inspect and recover the storage of Apache Kafka KRaft nodes",
+		Long:                  rootHelp,
 		SilenceErrors:         true,
 		SilenceUsage:          true,
 		Args:                  cobra.ArbitraryArgs,

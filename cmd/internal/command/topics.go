@@ -7,6 +7,12 @@ var helpTopics = map[string]string{
 	"environment": environmentHelp,
 }
 
+const rootHelp = `kraftctl formats, validates, inspects and recovers the storage of Apache Kafka nodes that run in
+KRaft mode. It is a single binary that does not need a JVM.
+
+Run 'kraftctl COMMAND --help' for a command's flags and examples, or 'kraftctl help COMMAND' for its
+full description.`
+
 const exitCodesHelp = `kraftctl commands use these exit codes:
 
   0  Success.
@@ -17,13 +23,13 @@ const exitCodesHelp = `kraftctl commands use these exit codes:
 
 Run 'kraftctl help COMMAND' for details about one command.
 
-When kraftctl runs as a drop-in replacement for a Kafka tool, such as kafka-storage, it uses that tool's exit codes.
+When kraftctl is run under the name of a Kafka tool, such as kafka-storage, it uses that tool's exit codes.
 `
 
 const environmentHelp = `kraftctl reads these environment variables.
 
 Kafka installation:
-  KRAFTCTL_KAFKA_VERSION  Kafka version to use. Overrides .kraftctl.yaml; --kafka-version overrides both.
+  KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides .kraftctl.yaml. --kafka-version overrides both.
   KAFKA_HOME              Kafka installation directory. Used to detect the Kafka version and find Kafka's scripts.
   PATH                    Searched for kafka-server-start.sh if KAFKA_HOME does not identify an installation.
   KAFKA_OPTS              JVM options of the node. preflight checks them for java.security.auth.login.config.
@@ -39,5 +45,6 @@ Temporary files:
   TMPDIR                  Directory for unpacked archives and other data that is too large for memory.
 
 kraftctl also reads the variables that your files refer to, such as ${env:NAME} in a Kafka configuration file,
-and ${NAME} and COMPOSE_PROFILES for a Docker Compose file. validate reads these only with --resolve.
+and ${NAME} and COMPOSE_PROFILES for a Docker Compose file. 'kraftctl validate' reads those
+variables only if you pass --resolve.
 `

@@ -256,7 +256,7 @@ func UnreadableConfig(err error) error {
 // RegisterKafkaVersion adds the flag that chooses the release to act as.
 func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 	cmd.Flags().StringVar(into, "kafka-version", "",
-		fmt.Sprintf("Kafka `version` to use, %s to %s; the patch number is optional (default: auto-detect)",
+		fmt.Sprintf("Kafka `version` that you run, from %s to %s (default: auto-detect)",
 			release.Oldest(), release.Newest()))
 }
 

@@ -64,7 +64,7 @@ func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage str
 // RegisterClusterID adds the flag --cluster-id of commands that can give a copy an identity of its own. An empty one, as of a variable
 // that is not set, is refused: the copy would keep the identity of the original.
 func RegisterClusterID(cmd *cobra.Command, into *string) {
-	const usage = "create an independent copy of the cluster with this new cluster `ID`, for example for staging"
+	const usage = "create an independent clone of the cluster with this new cluster `ID`"
 	RegisterFunc(cmd, "cluster-id", usage, func(text string) error {
 		if text == "" {
 			return errors.New("must not be empty; generate a cluster ID with 'kraftctl random-uuid'")
@@ -192,9 +192,9 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 			return err
 		})
 	}
-	add("from", "start at this `position`: an offset, an RFC 3339 time, or a duration ago (15m)", begin)
-	add("to", "stop after this `position`: an offset, an RFC 3339 time, or a duration ago (15m)", end)
-	add("at", "select only this `position`: an offset, or a time (selects a one-second interval from that time)",
+	add("from", "start at this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", begin)
+	add("to", "stop after this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", end)
+	add("at", "show only what was written at this `position`: an offset, or a time (covers one second)",
 		func(r *metalog.Range, p Point) {
 			begin(r, p)
 			if p.IsTime {

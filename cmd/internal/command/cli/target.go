@@ -345,7 +345,7 @@ func Joined(errs []error) error {
 
 // RegisterDigest adds the flag --digest. An empty one, as of a variable that is not set, is refused: it would check nothing.
 func RegisterDigest(cmd *cobra.Command, into *string) {
-	RegisterFunc(cmd, "digest", "require the backup archive to have this `SHA-256` digest", func(text string) error {
+	RegisterFunc(cmd, "digest", "fail unless the archive has this `digest` (see 'kraftctl backup ls')", func(text string) error {
 		if raw, err := hex.DecodeString(text); err != nil || len(raw) != 32 {
 			return errors.New("must be 64 hexadecimal digits, as printed by 'kraftctl backup ls'")
 		}
@@ -367,7 +367,8 @@ func (app *App) RegisterRemote(flags *pflag.FlagSet) {
 	flags.StringVar(&f.config, "command-config", "",
 		"client properties `file` with the TLS and SASL settings, as in Kafka's tools")
 	flags.StringArrayVar(&f.resolve, "resolve", nil,
-		"map an advertised address to a reachable one, as `HOST:PORT=ADDRESS:PORT` (repeatable)")
+		"replace an advertised address with one that this machine can reach, as `HOST:PORT=ADDRESS:PORT` "+
+			"(repeatable)")
 	flags.DurationVar(&f.timeout, "timeout", remote.DefaultTimeout, "maximum time to wait for a connection or a response")
 }
 

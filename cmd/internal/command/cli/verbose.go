@@ -48,7 +48,8 @@ func (app *App) RegisterVerbose(root *cobra.Command) {
 	var enabled bool
 	var register func(cmd *cobra.Command)
 	register = func(cmd *cobra.Command) {
-		cmd.Flags().BoolVar(&enabled, "verbose", false, "print each file read, each connection and the Kafka version to stderr")
+		cmd.Flags().BoolVar(&enabled, "verbose", false,
+			"log the files read, the connections made and the detected Kafka version to stderr")
 		for _, sub := range cmd.Commands() {
 			register(sub)
 		}

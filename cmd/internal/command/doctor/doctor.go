@@ -39,24 +39,32 @@ func NewDoctor(app *cli.App) *cobra.Command {
 	e := &examination{app: app, found: report{Version: 1, NotChecked: []finding.Skipped{}}, reading: map[string]config.Options{}}
 	cmd := &cobra.Command{
 		Use:   "doctor [FILE | PATH | kafka://HOST:PORT]...",
-		Short: "Diagnose problems with a node or cluster, root cause first",
-		Long: `Diagnose a node or cluster that is not working. Findings are listed root cause first, each with its
-evidence and a suggested fix. doctor does not change anything.
+		Short: "Find out why a node or cluster is not working",
+		Long: `Find out why a node or cluster is not working. The command lists the problems that it finds,
+starting with the root cause, and shows the evidence and a suggested fix for each. It does not
+change anything.
 
 Pass any combination of these arguments. The more you pass, the more doctor can cross-check.
-  FILE               the server.properties of a node on this machine
-  PATH               a directory of configuration files, a log directory or an archive of one,
-                     or a server log such as server.log
+  FILE               the server.properties of a node on this machine. doctor also checks that
+                     node's log directories, certificates, server log, process and cluster.
+  PATH               a directory of configuration files, a log directory, an archive of a log
+                     directory, or a server log such as server.log
   kafka://HOST:PORT  a running cluster
 
-For each FILE, doctor checks the node's log directories, certificates, server log, process and
-cluster. Without arguments, it looks for a running Kafka process on this machine, and then for a
-configuration file in the standard locations.
+Without arguments, doctor looks for a running Kafka process on this machine. If there is none, it
+looks for a configuration file in the standard locations.
 
-doctor includes the checks of validate, preflight, inspect disks, inspect impact, ready, quorum
-status and explain. It also detects configuration files that were edited after the broker started.
+doctor checks for:
+  - configuration errors, and configuration files that were edited after the broker started
+  - problems that would prevent a node from starting
+  - replicas on disk that do not match the cluster metadata
+  - nodes that are not ready, and problems with the controller quorum or partition availability
+  - known error messages in server logs
 
-Exit codes: 0 no problems found; 1 problems found; 2 invalid arguments.`,
+Exit codes:
+  0  no problems were found
+  1  problems were found
+  2  invalid arguments`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092

@@ -30,23 +30,25 @@ func newInspectCompare(app *cli.App) *cobra.Command {
 		Use:   "compare DIR DIR...",
 		Short: "Compare the metadata logs of several nodes and find where they diverge",
 		Long: `Compare the metadata logs of several nodes. Use this command after an outage to decide which nodes
-are safe to start. The report shows where each log ends, where the logs diverge, which controllers
-could be elected leader, and whether any committed metadata records are missing.
+are safe to start. The report shows:
+  - where each log ends, and where the logs diverge
+  - which controllers could be elected leader
+  - whether any committed metadata records are missing
 
-Pass one directory per node, or an archive that contains several nodes. If a directory has no
-meta.properties file, prefix it with the node ID, as in 3=DIR. List permanently lost voters in --dead.
+Pass one log directory per node, or an archive that contains the directories of several nodes. If a
+directory has no meta.properties file, put its node ID in front, as in 3=DIR. If any voters are
+permanently lost, list them in --dead.
 
-A record batch is reported as not committed unless a majority of the voters has it. For an accurate
-result, stop the nodes first or copy all directories at the same time.
+A record batch counts as committed only if a majority of the voters has it. For an accurate result,
+stop the nodes first or copy all directories at the same time.
 
 Exit codes:
-  0  no logs have diverged (some may lag), and no committed records are missing
-  1  the logs have diverged, or committed records are or may be missing
-  2  invalid arguments`,
+  0  the logs have not diverged, and no committed records are missing; some logs may lag behind
+  1  the logs have diverged, or committed records may be missing`,
 		Example: `  kraftctl inspect compare controller1 controller2 controller3
   kraftctl inspect compare 1=a/__cluster_metadata-0 2=b/__cluster_metadata-0
   kraftctl inspect compare backup1.tar.gz backup2.tar.gz --dead 3
-  kraftctl inspect compare copies/ --output json | jq -r '.assessment.explanation[]'`,
+  kraftctl inspect compare log-dirs/ --output json | jq -r '.assessment.explanation[]'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runCompare(app, args, opts)
@@ -54,6 +56,7 @@ Exit codes:
 	}
 	app.RegisterOutput(cmd)
 	cmd.Flags().Int32SliceVar(&opts.Dead, "dead", nil, "node `IDs` of permanently lost voters, such as 2,3")
+	cmd.Flags().Lookup("dead").DefValue = "" // otherwise the help shows "(default [])"
 	cmd.Flags().BoolVar(&opts.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
 	return cmd
 }
@@ -132,12 +135,16 @@ func newInspectDiff(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff DIR --from POINT [--to POINT] | diff A B",
 		Short: "Show metadata differences between two points in time or two nodes",
-		Long: `Show the cluster metadata that was added (+), removed (-) or changed (~) between two points in one
-metadata log, or between two log directories or snapshots.
+		Long: `Show which cluster metadata was added (+), removed (-) or changed (~). You can compare two points in
+one node's metadata log, or the metadata of two nodes:
+  diff DIR --from POINT             from POINT to the end of the log in the log directory DIR
+  diff DIR --from POINT --to POINT  between two points in that log
+  diff A B                          between two log directories or snapshots
 
-A POINT is an offset, an RFC 3339 time, or a duration such as 15m (15 minutes ago). A and B are log
-directories or snapshots. To use a directory's metadata as of an earlier point, write DIR@POINT.`,
-		Example: `  kraftctl inspect diff /var/lib/kafka 1200 1295
+POINT is an offset (1200), a time (2026-01-31T12:00:00Z) or an age (15m means 15 minutes ago).
+
+To use A or B as it was at an earlier point, append @POINT, as in controller1@1200.`,
+		Example: `  kraftctl inspect diff /var/lib/kafka --from 1200 --to 1295
   kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
   kraftctl inspect diff controller1/ controller2/ --output unified`,
 		Args: cobra.RangeArgs(1, 3),
@@ -161,9 +168,11 @@ directories or snapshots. To use a directory's metadata as of an earlier point, 
 	}
 	flags.registerRest(cmd)
 	app.RegisterOutput(cmd, outputUnified)
-	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `point`: an offset, an RFC 3339 time, or a duration ago (15m)")
+	cmd.Flags().StringVar(&flags.from, "from", "",
+		"compare from this `point`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)")
 	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `point` (default: the end of the log)")
-	cmd.Flags().StringVar(&flags.path, "path", "", "compare only this metadata `path`, such as /topics/byName/orders")
+	cmd.Flags().StringVar(&flags.path, "path", "",
+		"compare only the metadata under this `path`, such as /brokers or /topics/byName/orders")
 	cmd.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with code 1 if there are differences")
 	return cmd
 }

@@ -41,21 +41,27 @@ func newInspectDump(app *cli.App) *cobra.Command {
 		Use:     "dump PATH...",
 		Aliases: []string{"log", "logs", "records"},
 		Short:   "Print the records of metadata logs and snapshots",
-		Long: `Print the records of metadata logs and snapshots, in the format of kafka-dump-log.sh or as JSON. If
-you pass several filters, a record must match all of them.
+		Long: `Print the records of KRaft metadata logs and snapshots. PATH is a log directory, a segment or
+snapshot file, an archive, or kafka://HOST:PORT for a running cluster.
 
-On a terminal, the default is --output compact, which prints one short line for each record and
-collapses consecutive no-op records. In a pipe or file, the default is --output text, the format of
-kafka-dump-log.sh.
+Choose the format with --output:
+  compact  one short line per record, with consecutive no-op records collapsed (default on a terminal)
+  text     the format of kafka-dump-log.sh (default when the output is piped or redirected)
+  json     JSON
+  jsonl    JSON Lines, with one object per line
 
-This command can also decode the internal topics __consumer_offsets, __transaction_state,
-__share_group_state and __remote_log_metadata. Pass the partition directory, or pass a log directory
-together with --group.
+If you pass several filters, such as --topic and --type, a record must match all of them.
 
-Corrupt data is skipped and reported on standard error, and causes exit code 1. Secrets are
-masked unless you pass --show-secrets.`,
+The command can also decode the internal topics __consumer_offsets, __transaction_state,
+__share_group_state and __remote_log_metadata. Pass the partition's directory as PATH. To see the
+records of one group, pass a broker's log directory and --group.
+
+Secrets are masked unless you pass --show-secrets.
+
+If the command finds corrupt data, it skips that data, reports it on standard error, and exits with
+code 1.`,
 		Example: `  kraftctl inspect dump /var/lib/kafka
-  kraftctl inspect dump /var/lib/kafka --from -15m --type partition-change --output jsonl
+  kraftctl inspect dump /var/lib/kafka --from 15m --type partition-change --output jsonl
   kraftctl inspect dump backup.tar.gz --topic orders --reverse --limit 20
   kraftctl inspect dump kafka://controller1:9093 --follow --type partition-change
   kraftctl inspect dump /var/lib/kafka/__consumer_offsets-7 --output jsonl
@@ -279,6 +285,10 @@ type dumpFlags struct {
 func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	app.RegisterForms(cmd, append(slices.Clone(streamForms), outputCompact)...)
+	// The default format depends on where the output goes, so the description states it.
+	format := flags.Lookup("output")
+	format.Usage += " (default: compact on a terminal, otherwise text)"
+	format.DefValue = ""
 	cli.RegisterRange(app, cmd, &f.within)
 	flags.BoolVar(&f.NoData, "no-data", false, "omit the record payloads")
 	flags.BoolVar(&f.HeadersOnly, "headers-only", false, "print only batch headers")
@@ -287,15 +297,17 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringSliceVar(&f.types, "type", nil, "show only records of these `types`, such as topic,partition-change")
 	flags.StringVar(&f.topic, "topic", "", "show only records for this `topic` (name, ID or glob)")
 	flags.StringVar(&f.partition, "partition", "", "show only records for this `partition` (a number, or TOPIC-PARTITION)")
-	flags.Int32("broker", 0, "show only records for this broker `ID`, including its replicas")
+	flags.Int32("broker", 0, "show only records about the broker with this `ID` or about its replicas")
 	flags.StringVar(&f.Filter.Group, "group", "", "show only records for this consumer or share `group`")
 	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user`")
 	flags.StringVar(&f.grep, "grep", "", "show only records whose output line matches this `regexp` (RE2 syntax)")
-	flags.StringVar(&f.jq, "jq", "", "apply this jq `expression` to each record; with text output, it acts as a filter")
+	flags.StringVar(&f.jq, "jq", "",
+		"apply this jq `expression` to each record; with text output, it only selects which records to print")
 	flags.Int64VarP(&f.Limit, "limit", "n", 0, "maximum `number` of records to print")
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
 	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing new records as they are appended")
-	flags.BoolVar(&f.uncommitted, "uncommitted", false, "include and mark records that a running cluster has not yet committed")
+	flags.BoolVar(&f.uncommitted, "uncommitted", false,
+		"also print records that are not committed yet, and mark them (kafka:// only)")
 }
 
 func (f *dumpFlags) check(app *cli.App) error {

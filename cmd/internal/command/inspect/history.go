@@ -28,21 +28,23 @@ func newInspectHistory(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history DIR PATH",
 		Short: "Show the change history of a topic, partition, broker or other resource",
-		Long: `Show every change to one resource in the metadata log. Each entry shows the time, the controller that
-wrote the change, and the old and new values.
+		Long: `Show every change that the metadata log records for one resource, such as a topic, partition or
+broker. Each entry shows the time, the controller that wrote the change, and the old and new values.
 
-PATH selects the resource and everything below it. Use a path from 'kraftctl inspect state', such as
-/topics/byName/orders/0, or one of these short forms:
+DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster.
 
-  topic/NAME  partition/TOPIC-PARTITION  broker/ID  controller/ID  voter/ID  config/TYPE/NAME
-  acl/ID  user/NAME  quota/ENTITY  feature/NAME  token/ID
+PATH names the resource, in one of these forms:
+  topic/NAME    partition/TOPIC-PARTITION    config/TYPE/NAME    feature/NAME
+  broker/ID     controller/ID                voter/ID
+  acl/ID        user/NAME                    quota/ENTITY        token/ID
 
-You can omit the partition/ prefix, as in orders-0. If a topic has that exact name, the topic is
-selected instead.
+The history of a topic includes its partitions. For a partition, you can write just orders-0,
+unless a topic has that exact name. PATH can also be a path that 'kraftctl inspect state' accepts,
+such as /topics/byName/orders/0.
 
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0
-  kraftctl inspect history /var/lib/kafka broker 3 --from 1d
+  kraftctl inspect history /var/lib/kafka broker/3 --from 1d
   kraftctl inspect history backup.tar.gz /configs/topic/orders --output jsonl`,
 		Args:              cobra.MinimumNArgs(2),
 		ValidArgsFunction: fromLog(app, pathWords),
@@ -120,17 +122,24 @@ func newInspectTimeline(app *cli.App) *cobra.Command {
 		Short: "Show a timeline of cluster events, such as elections and ISR changes",
 		Long: `Show the metadata log as a timeline of events. Use this command to reconstruct an incident.
 
-Events include controller elections, fenced and restarted brokers, ISR and leader changes, failed log
-directories, reassignments, snapshots, and changes to topics, configurations, ACLs, quotas, users,
-features and voters. Unclean leader elections are shown in red.
+DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster. If you
+pass the directories of several nodes, the timeline marks events that are missing from some of their
+logs.
 
-Each line shows the time, the offsets, the leader epoch and active controller ("e3 c1" is epoch 3,
-controller 1), the event kind and a description. Similar partition changes within one second are
-grouped into one line; use --fold to change the interval. If you pass the directories of several
-nodes, events that are missing from some of the logs are marked.
+The timeline includes:
+  - controller elections, and fenced and restarted brokers
+  - ISR changes, partition leader changes and reassignments (unclean elections are shown in red)
+  - failed log directories, and metadata snapshots
+  - changes to topics, configurations, ACLs, quotas, users, features and voters
 
---html writes a self-contained web page with a row for each node, search and filters.`,
-		Example: `  kraftctl inspect timeline /var/lib/kafka --from -1h
+Each line shows the time, the offsets, the quorum's epoch and leader, the kind of event and a
+description. The epoch and leader are abbreviated, so "e3 c1" means epoch 3, controller 1.
+
+Similar partition changes within one second are grouped into one line. Use --fold to change that
+interval.
+
+To get the timeline as a self-contained web page with search and filters, pass --html FILE.`,
+		Example: `  kraftctl inspect timeline /var/lib/kafka --from 1h
   kraftctl inspect timeline controller1 controller2 controller3 --html incident.html
   kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline --output jsonl`,
 		Args: cobra.MinimumNArgs(1),

@@ -24,7 +24,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-const brokerConfigUsage = "read static broker settings from this server.properties `file`, or from kafka://HOST:PORT"
+const brokerConfigUsage = "read static broker settings from this `source`: a server.properties file, " +
+	"or a running broker as kafka://HOST:PORT"
 
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags stateFlags
@@ -34,20 +35,27 @@ func newInspectImpact(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "impact DIR [CONFIG] (--down NODE... | --rolling)",
 		Short: "Predict the impact of stopping nodes, or plan a rolling restart",
-		Long: `Predict the impact of stopping the nodes listed in --down. Use this command before maintenance. It
-reports whether the controller quorum would keep its majority, and which partitions would go offline,
-reject writes with acks=all, or have only one replica left.
+		Long: `Predict what would happen if you stopped some nodes. Use this command before maintenance. It does
+not stop any node.
 
---rolling prints the restart order with the least impact, and what to wait for between restarts. Add
---parallel to restart the brokers of a rack together when that does not affect availability.
+With --down, the command reports:
+  - whether the controller quorum would keep its majority
+  - which partitions would go offline, reject writes with acks=all, or have only one in-sync replica
 
-The prediction is based on the newest record in the metadata log, so run the command again before you
-stop each node. For the most recent metadata, pass the active controller's log directory as DIR.
+With --rolling, the command prints the restart order that has the least impact, and what to wait for
+between restarts. Add --parallel to restart a rack's brokers together where that does not affect
+availability.
 
-Static broker settings are not stored in the metadata log. Pass a broker's server.properties with
---config. Otherwise, Kafka's defaults are assumed and listed in the report.
+DIR is a node's log directory, or kafka://HOST:PORT for a running cluster. The active controller has
+the most recent metadata. The prediction holds only for the current state, so run the command again
+before you stop each node.
 
-The exit code is 1 if availability would be affected.`,
+CONFIG is a broker's server.properties, which you can also pass with --config. The command needs it
+for static settings such as min.insync.replicas, which may not be in the metadata log. Without
+CONFIG, the command assumes Kafka's defaults and lists them in the report.
+
+The exit code is 1 if the quorum would lose its majority, or if a partition would go offline, reject
+writes or risk losing records.`,
 		Example: `  kraftctl inspect impact /var/lib/kafka --down 3
   kraftctl inspect impact /var/lib/kafka --down rack=b -c server.properties
   kraftctl inspect impact /var/lib/kafka --rolling`,
@@ -187,31 +195,35 @@ type restartRound struct {
 func NewRestart(app *cli.App) *cobra.Command {
 	r := &restartRound{app: app, down: map[int32]bool{}}
 	cmd := &cobra.Command{
-		Use:   "restart --next kafka://HOST:PORT[,HOST:PORT] --since TIME",
-		Short: "Print the next node that is safe to restart in a rolling restart",
-		Long: `Print the ID of the next node to restart during a rolling restart or upgrade. The ID is written to
-standard output and the reason to standard error. This command does not stop or restart any node.
+		Use:   "restart --next kafka://HOST:PORT[,HOST:PORT] --from TIME",
+		Short: "Print the ID of the next node to restart in a rolling restart",
+		Long: `Print the ID of the next node to restart during a rolling restart or upgrade. The command does not
+restart anything. Call it in a loop, and restart each node that it prints (see the example).
 
-Each run checks the live cluster. No node is selected in any of these cases:
+The node ID goes to standard output, and the reason for the choice goes to standard error.
+
+Each run checks the running cluster. The command does not print a node while any of these is true:
   - A node is down.
   - A replica is out of sync.
   - The active controller is still loading metadata.
 
-Otherwise, a node is selected even if every remaining restart would affect availability. The command
-then selects the node with the least impact. The active controller is selected last.
+Otherwise, it prints the node whose restart has the least impact, and leaves the active controller
+for last. If every remaining restart would affect availability, the command still prints a node.
 
-Set --since to the time at which the rolling restart began. Nodes that registered after that time
-count as restarted. Controllers register only with metadata.version 3.7 or later.
+On every run, set --from (or its alias --since) to the time when the rolling restart began. A node
+counts as restarted if it has registered with the active controller since that time. Controllers
+register only if metadata.version is 3.7 or later.
 
-The metadata is read from the controllers. See docs/guides/live.md for the required permissions.
+The command reads the metadata log from the controllers, which requires the ClusterAction permission
+on the cluster.
 
 Exit codes:
-  0  a node can be restarted, or all nodes have been restarted (standard output is then empty)
+  0  a node ID was printed, or all nodes have been restarted (standard output is then empty)
   1  no node can be restarted yet
   2  invalid arguments or security settings`,
-		Example: `  since=$(date -u +%FT%TZ)
+		Example: `  started=$(date -u +%FT%TZ)
   while :; do
-    node=$(kraftctl restart --next kafka://controller1:9093 --since $since --wait 10m) || exit
+    node=$(kraftctl restart --next kafka://controller1:9093 --from $started --wait 10m) || exit
     [ -n "$node" ] || break
     ssh kafka-$node systemctl restart kafka || exit
   done`,
@@ -231,9 +243,10 @@ Exit codes:
 	app.RegisterOutput(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&r.next, "next", false, "print the next node to restart (required)")
-	flags.StringVar(&r.since, "since", "", "start `time` of the rolling restart: RFC 3339, or a duration ago such as 15m (default: now)")
-	flags.DurationVar(&r.wait, "wait", 0, "maximum time to wait until a node can be restarted")
-	flags.BoolVar(&r.racks, "rack", false, "select the brokers of a rack together")
+	flags.StringVar(&r.since, "since", "",
+		"`time` when the rolling restart began: an RFC 3339 time, or an age such as 15m (default: now)")
+	flags.DurationVar(&r.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
+	flags.BoolVar(&r.racks, "rack", false, "print several brokers of one rack, to be restarted together")
 	flags.StringVarP(&r.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)
 	return cmd

@@ -28,15 +28,17 @@ func NewInspect(app *cli.App) *cobra.Command {
 		Use:     "inspect [DIR...]",
 		Aliases: []string{"get", "show", "describe", "status"},
 		Short:   "Inspect metadata logs and snapshots",
-		Long: `Inspect a node's metadata log, snapshots and related files. These commands do not modify or lock
-the node's files, so they are safe to use while the node is running.
+		Long: `Inspect a node's KRaft metadata log, snapshots and related files. These commands do not modify or
+lock the node's files, so they are safe to use while the node is running.
 
-Without a subcommand, print a summary of DIR: the cluster ID, the node ID, the offset range of the
-metadata log, and whether any files are corrupt. The exit code is 1 if a file is corrupt.
+Without a subcommand, inspect prints a summary of DIR. The summary shows the cluster ID, the node
+ID, the offset range of the metadata log, and any corrupt files. The exit code is 1 if a file is
+corrupt.
 
-The input can be a file, a directory, an archive, a path inside an archive (incident.tar.zst/node-1),
-or - for standard input. To read from a running cluster, pass controller addresses as
-kafka://HOST:PORT[,HOST:PORT].`,
+DIR is usually a node's log directory. You can also pass:
+  - a single file, such as a log segment or snapshot, or - for standard input
+  - an archive, or a path inside an archive, such as incident.tar.zst/node-1
+  - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT]`,
 		Example: `  kraftctl inspect /var/lib/kafka
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,
@@ -82,19 +84,21 @@ func newInspectDisks(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "disks DIR...",
 		Short: "Compare the replicas in broker log directories with the cluster metadata",
-		Long: `Compare the replicas in broker log directories with the cluster metadata. Use this command before you
-start a broker on those directories. It reports:
-
+		Long: `Compare the replicas in broker log directories with the cluster metadata. Use this command before
+you start a broker on those directories. It reports:
   - replicas that the broker would mark as stray or replace with empty replicas
-  - missing replicas
-  - leftover directories and their size
+  - replicas that the metadata assigns to the broker but that are missing on disk
+  - leftover replica directories (*-stray, *-delete and *-future) and their size
   - the most up-to-date replica of each offline partition
 
-Pass one or more log directories, from one or more brokers. Use --metadata to read the metadata from
-a controller's directory or address. By default, the command uses the first metadata log in the DIR
-arguments. That log is stale if its broker has been down for a long time.
+DIR is a broker's log directory. You can pass the directories of several brokers. The command is
+read-only, so the brokers can be running.
 
-This command is read-only, so the brokers can be running. The exit code is 1 if there are differences.`,
+By default, the cluster metadata is read from the first DIR that contains a metadata log. If that
+broker has been down for a long time, its metadata is stale. To use current metadata, pass a
+controller's log directory or address with --metadata.
+
+The exit code is 1 if the disks differ from the metadata.`,
 		Example: `  kraftctl inspect disks /var/lib/kafka/data
   kraftctl inspect disks /mnt/disk1 /mnt/disk2 --metadata kafka://controller1:9093`,
 		Args: cobra.MinimumNArgs(1),
@@ -117,7 +121,8 @@ This command is read-only, so the brokers can be running. The exit code is 1 if 
 			})
 		},
 	}
-	cmd.Flags().StringVar(&from, "metadata", "", "read the metadata from this controller `DIR` or kafka://HOST:PORT")
+	cmd.Flags().StringVar(&from, "metadata", "",
+		"read the cluster metadata from this `source`: a controller's log directory or kafka://HOST:PORT")
 	app.RegisterOutput(cmd)
 	return cmd
 }

@@ -32,12 +32,15 @@ func newInspectLs(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls PATH...",
 		Short: "List log segments and snapshots",
-		Long: `List log segments and snapshots with their offsets, leader epochs, timestamps, and batch and record
-counts. The STATE column shows one of:
+		Long: `List the segment and snapshot files of a metadata log. For each file, the command shows the offsets,
+leader epochs and timestamps that it covers, and the number of batches and records.
 
-  sealed   the file is no longer written to
-  active   the node appends to this segment
-  deleted  the file is waiting to be removed
+PATH is a node's log directory, a segment or snapshot file, or an archive.
+
+The STATE column shows one of:
+  sealed   the file is complete, and Kafka no longer writes to it
+  active   Kafka appends new records to this segment
+  deleted  Kafka has marked the file for deletion
   partial  the snapshot is incomplete
   damaged  the file is corrupt`,
 		Example: `  kraftctl inspect ls /var/lib/kafka

@@ -25,15 +25,19 @@ func newInspectShell(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shell DIR|FILE [COMMAND [ARGUMENT...]]",
 		Short: "Browse the cluster metadata in an interactive shell",
-		Long: `Browse the cluster metadata as a file system. The shell supports the commands of Kafka's metadata
-shell (ls, cd, cat, tree, find, pwd, help, history and exit) and adds these:
+		Long: `Browse the cluster metadata as if it were a file system. Pass a node's log directory (DIR) or a
+metadata snapshot (FILE).
 
-  at POINT    switch to the metadata at another offset or time
-  diff POINT  compare with the metadata at another offset or time
-  log PATH    list the changes to a path
+The shell supports the commands of kafka-metadata-shell.sh (ls, cd, cat, tree, find, pwd, help,
+history and exit) and adds these:
+  at POINT    switch to the metadata as it was at POINT
+  diff POINT  compare with the metadata as it was at POINT
+  log PATH    list the changes to a path, such as /topics/byName/orders
 
-Without a COMMAND argument, commands are read from standard input. On a terminal, press Tab to
-complete commands and paths.`,
+POINT is an offset (1295), a time (2026-01-31T12:00:00Z) or an age (15m means 15 minutes ago).
+
+If you pass COMMAND, the shell runs that command and exits. Otherwise, it reads commands from
+standard input. On a terminal, press Tab to complete commands and paths.`,
 		Example: `  kraftctl inspect shell /var/lib/kafka
   kraftctl inspect shell /var/lib/kafka ls /topics/byName
   kraftctl inspect shell /var/lib/kafka --at 1295 cat '/brokers/*'

@@ -31,20 +31,30 @@ func newInspectState(app *cli.App) *cobra.Command {
 		Use:     "state DIR [PATH]",
 		Aliases: []string{"tree", "cat"},
 		Short:   "Show the cluster metadata at any offset or time",
-		Long: `Show an overview of the cluster metadata, or the metadata at PATH. The metadata log is replayed to
-its end, or to the offset or time that you pass with --at.
+		Long: `Show the cluster metadata, such as brokers, topics and configurations. By default, the command shows
+the latest state. To see an earlier state, pass an offset or a time with --at.
 
-PATH is / for all metadata, or one of:
+DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster.
 
-  /brokers/ID  /controllers/ID  /voters/ID  /quorum  /features/NAME
-  /topics/byName/NAME/PARTITION  /topics/byId/ID/PARTITION
-  /configs/TYPE/NAME/KEY  /quotas/ENTITY/KEY  /users/NAME/MECHANISM
-  /acls/ID  /tokens/ID  /producerIds  /migration  /provenance
+Without PATH, the command prints an overview. PATH selects a part of the metadata:
+  /                              everything
+  /topics/byName/NAME/PARTITION  topics and partitions; you can also write just orders or orders-0
+  /topics/byId/ID/PARTITION      topics and partitions, by topic ID
+  /brokers/ID, /controllers/ID   registered nodes
+  /quorum, /voters/ID            the controller quorum
+  /features/NAME                 feature levels
+  /configs/TYPE/NAME/KEY         dynamic configurations
+  /quotas/ENTITY/KEY             client quotas
+  /users/NAME/MECHANISM          SCRAM credentials
+  /acls/ID, /tokens/ID           ACLs and delegation tokens
+  /producerIds                   producer ID allocation
+  /migration                     the state of the ZooKeeper migration
+  /provenance                    the offset, epoch and time of the state that is shown
 
-You can also pass a topic name or TOPIC-PARTITION, such as orders-0.
+Omit the end of a path to select more. For example, /brokers shows all brokers.
 
-Inconsistent records, such as a change to a partition that does not exist, are reported on standard
-error.`,
+If the log contains inconsistent records, such as a change to a partition that does not exist, the
+command reports them on standard error.`,
 		Example: `  kraftctl inspect state /var/lib/kafka
   kraftctl inspect state /var/lib/kafka /topics/byName/orders --at 2026-01-31T12:00:00Z
   kraftctl inspect state /var/lib/kafka /brokers --output json`,

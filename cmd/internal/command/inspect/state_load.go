@@ -17,7 +17,8 @@ import (
 )
 
 // AtUsage is the help of --at for commands that show a state.
-const AtUsage = "use the metadata as of this `point`: an offset, an RFC 3339 time, or a duration ago (15m)"
+const AtUsage = "use the metadata as it was at this `position`: an offset, an RFC 3339 time, " +
+	"or an age (15m is 15 minutes ago)"
 
 // stateFlags say which state of which cluster to look at, and as whom.
 type stateFlags struct {
@@ -36,7 +37,8 @@ func (f *stateFlags) registerAt(cmd *cobra.Command) {
 }
 
 func (f *stateFlags) registerRest(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.kafka, "kafka-version", "", "Kafka `version` to check feature levels against (default: detected, or the newest)")
+	cmd.Flags().StringVar(&f.kafka, "kafka-version", "",
+		"Kafka `version` to check the feature levels against (default: auto-detect, or else the latest)")
 	cmd.Flags().BoolVar(&f.secrets, "show-secrets", false, "print secrets instead of masking them")
 }
 

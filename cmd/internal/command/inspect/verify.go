@@ -15,9 +15,12 @@ func newInspectVerify(app *cli.App) *cobra.Command {
 		Use:     "verify PATH...",
 		Aliases: []string{"check", "fsck"},
 		Short:   "Check metadata logs and snapshots for corruption",
-		Long: `Check metadata logs for corruption. Every batch, record, index and snapshot is checked, as well as
-related files such as meta.properties and quorum-state. For each problem, the report shows which data
-is lost and what Kafka will do at startup.
+		Long: `Check a node's metadata log for corruption. PATH is a log directory, a segment or snapshot file, or
+an archive.
+
+The command checks every batch, record, index and snapshot, as well as related files such as
+meta.properties and quorum-state. For each problem, the report shows which data is lost and what
+Kafka will do at startup.
 
 The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
 		Example: `  kraftctl inspect verify /var/lib/kafka

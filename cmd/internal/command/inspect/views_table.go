@@ -51,7 +51,7 @@ var views = []view{
 	},
 	{
 		name: "acls", short: "List ACLs", rows: aclRows,
-		nameHelp: "a principal (User:alice), permission, operation, resource type or name, host, or ACL ID",
+		nameHelp: "a principal (User:alice), permission, operation, resource type, resource name, host or ACL ID",
 		columns:  []string{"principal", "permission", "operation", "type", "resource", "pattern", "host", "id:aclId"},
 		wideOnly: []string{"id"},
 	},

@@ -21,17 +21,19 @@ const maxPasted = 1 << 20
 func NewExplain(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain RULE | TEXT... | -",
-		Short: "Explain a rule or a Kafka error message",
-		Long: `Explain a kraftctl rule or a Kafka error message. Use this command to look up the rule name that a
-finding shows in [brackets], or to find the cause of an error in a Kafka log.
+		Short: "Explain a Kafka error message or a kraftctl rule",
+		Long: `Explain a Kafka error message or a kraftctl rule. Pass one of these:
+  TEXT  lines from a Kafka log, a stack trace, or part of an error message
+  -     the same kind of text, read from standard input
+  RULE  the name of one of kraftctl's checks. Commands such as 'kraftctl validate' print this name
+        in brackets after each problem, as in [voters-differ].
 
-Pass a rule name, or paste log lines, a stack trace or part of a message. Pass - to read standard
-input. For each recognized message, kraftctl prints the cause, the fix, and the rules that detect
-the problem before the node starts.
+For each Kafka message that it recognizes, the command prints the cause, the fix, and the rules that
+detect the problem before a node starts.
 
 Exit codes:
-  0  the rule or message was explained
-  1  no rule or known message matches`,
+  0  the message or rule was explained
+  1  no known message or rule matches`,
 		Example: `  kraftctl explain voters-differ
   kraftctl explain "No security protocol defined for listener CONTROLLER"
   kraftctl explain "java.lang.RuntimeException: Stored node id 1 doesn't match previous node id 2 in /d/meta.properties"

@@ -32,19 +32,27 @@ func NewInit(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Generate configuration files for a new cluster",
-		Long: `Generate a configuration file in DIR for each node of a new cluster, and print the commands that
-format the nodes.
+		Long: `Generate a configuration file for each node of a new cluster, and print the commands that format the
+nodes. The files are written to DIR.
 
-The files pass "kraftctl validate --profile production". If you choose an option that this profile
-warns about (--combined, --controllers 1 or --tls=false), a comment in the file suppresses the
-warning and gives the reason.
+TLS is enabled by default. You must provide two files in --tls-dir on each node:
+  node.pem  the node's private key and certificate, with the node's host name as the CN
+  ca.pem    the CA certificate
 
-TLS is enabled by default. Each node needs two files in --tls-dir: node.pem (its private key and
-certificate, with the host name as the CN) and ca.pem. With --sasl scram, clients authenticate with
-a password instead of a certificate.
+Clients authenticate with a certificate. To use passwords instead, pass --sasl scram.
 
-Use --local for a test cluster on this machine. It has combined nodes without TLS, uses free ports,
-and stores all data under DIR. The printed commands format and start the nodes.
+Host names come from --host-pattern, which can contain these placeholders:
+  {role}  "controller", "broker", or "kafka" for a node that has both roles
+  {n}     the node's number within its role, starting at 1
+  {id}    the node's node.id
+
+For a test cluster on this machine, pass --local. The nodes then run in combined mode (broker and
+controller) without TLS, use free ports, and store all data under DIR. The printed commands also
+start the nodes.
+
+The generated files pass 'kraftctl validate --profile production'. That check normally warns about
+the options --combined, --controllers 1 and --tls=false. If you choose one of them, the files
+include a comment that suppresses the warning.
 
 Existing files are never overwritten. If a file already exists, the command exits with code 3.`,
 		Example: `  kraftctl init --local demo
@@ -66,7 +74,7 @@ Existing files are never overwritten. If a file already exists, the command exit
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	flags.IntVar(&o.Controllers, "controllers", 3, "number of controllers: 1, 3 or 5")
-	flags.IntVar(&o.Brokers, "brokers", 3, "number of brokers, including combined nodes")
+	flags.IntVar(&o.Brokers, "brokers", 3, "number of brokers; with --combined, this number includes the controllers")
 	flags.BoolVar(&o.Combined, "combined", false, "run every controller as a broker too (for small clusters and tests)")
 	flags.BoolVar(&o.Dynamic, "dynamic", false,
 		"use a dynamic quorum, which lets you add and remove controllers (Kafka 3.9 or later)")
@@ -74,7 +82,7 @@ Existing files are never overwritten. If a file already exists, the command exit
 	flags.StringVar(&o.SASL, "sasl", scaffold.NoSASL,
 		"SASL `mechanism` for clients: none, scram (SHA-512), scram-sha-256 or scram-sha-512")
 	flags.StringVar(&o.HostPattern, "host-pattern", "{role}-{n}",
-		"host name `pattern`; {role} is controller, broker or kafka, {n} is a counter, {id} is node.id")
+		"host name `pattern`, with the placeholders {role}, {n} (1, 2, ... within each role) and {id} (node.id)")
 	flags.StringVar(&o.LogDir, "log-dir", "/var/lib/kafka/data", "log `directory` for topic data on each broker")
 	flags.StringVar(&o.MetadataDir, "metadata-dir", "/var/lib/kafka/metadata",
 		"`directory` for the metadata log on each controller")

@@ -46,28 +46,36 @@ func NewValidate(app *cli.App) *cobra.Command {
 		Use:     "validate PATH...",
 		Aliases: []string{"lint"},
 		Short:   "Check Kafka configuration files for errors and inconsistencies",
-		Long: `Check Kafka node configurations before you deploy them, for example in CI. Each node is checked
-against its Kafka version, and then the nodes of each cluster are compared with each other. Every
-finding shows the line, the consequence and the fix. Run "kraftctl explain RULE" for details.
+		Long: `Check Kafka configuration files before you deploy them, for example in CI. The command checks each
+node's configuration against its Kafka version, and then compares the nodes of each cluster with
+each other.
 
-PATH is a file, a directory, a glob pattern, or - for standard input. Supported inputs are
-*.properties files, Compose files, Kubernetes manifests, Strimzi resources, and the output of
-"docker inspect" and "kubectl get -o yaml". Files are grouped into clusters as described in
-docs/reference/inputs.md. Pass --cluster to treat all files as one cluster.
+Each finding (a reported problem) shows the line, the consequence, the fix, and the name of the rule
+that found it. For more about a rule, run 'kraftctl explain RULE'.
 
-By default, only files under PATH are read. Pass --resolve to also read the environment variables,
-config providers and other local files that the configurations refer to.
+PATH is a file, a directory, a glob pattern, or - for standard input. These inputs are supported:
+  - *.properties files
+  - Docker Compose files, and the output of 'docker inspect'
+  - Kubernetes manifests, Strimzi resources, and the output of 'kubectl get -o yaml'
 
-To suppress findings, do one of the following:
-  - Add the comment "# kraftctl:ignore RULE reason" to the file.
-  - List the rule under "ignore" in .kraftctl.yaml.
+The command works out which nodes belong to the same cluster, and shows the grouping in its report.
+To treat all nodes as one cluster, pass --cluster.
+
+By default, only the files under PATH are read. If the configurations refer to environment
+variables, config providers or other local files, pass --resolve to read those too.
+
+To suppress the findings of a rule, do one of the following:
+  - Add the comment "# kraftctl:ignore RULE reason" anywhere in the configuration file.
+  - List the rule under "ignore" in the .kraftctl.yaml file in your working directory.
   - Pass --ignore RULE.
-  - Record all current findings with --baseline FILE --write-baseline, then pass --baseline FILE.
+
+To report only new findings, save the current ones with --baseline FILE --write-baseline. Then
+pass --baseline FILE on later runs.
 
 Exit codes:
-  0  no findings at or above --fail-level
-  1  at least one finding at or above --fail-level
-  2  invalid arguments, or a specified file cannot be read`,
+  0  no finding has the --fail-level severity or higher (by default, no errors were found)
+  1  at least one finding has the --fail-level severity or higher
+  2  the arguments are invalid, or a file that you passed cannot be read`,
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
@@ -117,7 +125,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 		"resolve references to local environment variables, config providers and files outside PATH")
 	flags.BoolVar(&o.Partial, "partial", false,
 		"treat the files as part of a larger cluster, and do not report missing nodes")
-	flags.BoolVar(&o.fix, "fix", false, "print the automatic fixes as a diff instead of the report")
+	flags.BoolVar(&o.fix, "fix", false, "print automatic fixes as a diff; add --write to apply them")
 	flags.BoolVar(&o.write, "write", false, "apply the fixes to the files (requires --fix)")
 	flags.BoolVar(&o.listRules, "list-rules", false, "list the rules and exit")
 }

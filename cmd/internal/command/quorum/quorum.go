@@ -25,7 +25,12 @@ func NewQuorum(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "quorum",
 		Short: "Show the controller quorum of a running cluster and change its voters",
-		RunE:  cli.ForCommands,
+		Long: `Show the state of a running cluster's KRaft controller quorum, or change which controllers are
+voters.
+
+Adding and removing voters requires a dynamic quorum (kraft.version 1). To convert a static quorum,
+use 'kraftctl quorum make-dynamic'.`,
+		RunE: cli.ForCommands,
 	}
 	cmd.AddCommand(newStatus(app), newJoin(app), newLeave(app), newMakeDynamic(app))
 	return cmd
@@ -47,22 +52,24 @@ func newJoin(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	cmd := &cobra.Command{
 		Use:   "join -c FILE",
-		Short: "Add a running controller to the voters, or re-add it after a disk replacement",
-		Long: `Add a running controller to the voters of a dynamic quorum. Run this command on the controller's
-machine. If the controller is already a voter, nothing changes.
+		Short: "Add a running controller as a voter, or re-add it after a disk replacement",
+		Long: `Add a running controller as a voter of a dynamic quorum. Run this command on that controller's
+machine, and pass its configuration file with -c.
 
-The command waits until the controller has caught up with the leader. If the controller's disk was
-replaced, it first removes the voter entry with the old directory ID, provided that the other voters
-form a majority.
+The command waits until the controller has caught up with the leader, and then adds it. If the
+controller is already a voter, nothing changes.
+
+After a disk replacement, the quorum still lists the controller with its old directory ID. The
+command removes that old entry first. This requires the other voters to form a majority.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.
 
 Exit codes:
-  0  the controller is a voter
-  1  timed out; run the command again
+  0  the controller was added, or was already a voter
+  1  the command timed out; run it again
   2  invalid arguments or configuration
-  3  the node belongs to a different cluster, or the other voters do not form a majority`,
+  3  the controller belongs to a different cluster, or the other voters do not form a majority`,
 		Example: `  kraftctl quorum join -c /etc/kafka/server.properties
   kraftctl quorum join -c server.properties --output json | jq .changed`,
 		RunE: func(*cobra.Command, []string) error {
@@ -92,26 +99,29 @@ func newLeave(app *cli.App) *cobra.Command {
 	id := int32(-1)
 	cmd := &cobra.Command{
 		Use:   "leave -c FILE | kafka://HOST:PORT --node ID",
-		Short: "Remove a controller from the voters",
+		Short: "Remove a controller from the voters of a dynamic quorum",
 		Long: `Remove a controller from the voters of a dynamic quorum. Use this command before you decommission a
-controller, or after one is permanently lost. If the controller is not a voter, nothing changes.
+controller, or after one is permanently lost. A removed controller that is still running becomes an
+observer.
 
-The command fails if the remaining voters would not form a majority. Run it before you stop the
-controller, because a quorum that has lost its majority cannot change its voters.
+Select the controller in one of two ways:
+  - Pass the controller's configuration file with -c.
+  - Pass the cluster's address as kafka://HOST:PORT, and the controller's ID with --node.
 
-A removed controller keeps running as an observer.
-
-Exception: a controller with controller.quorum.auto.join.enable=true would become a voter again.
-Stop such a controller first, and then remove it with --node.
+When to stop the controller depends on its controller.quorum.auto.join.enable setting:
+  - If it is false (the default), remove the controller first and stop it afterward. Stopping it
+    first could cost the quorum its majority, and then the voters cannot be changed.
+  - If it is true, stop the controller first and then remove it with --node. Otherwise, the
+    controller would add itself as a voter again.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.
 
 Exit codes:
-  0  the controller is not a voter
-  1  timed out; run the command again
+  0  the controller was removed, or was not a voter
+  1  the command timed out; run it again
   2  invalid arguments or configuration
-  3  the remaining voters would not form a majority`,
+  3  the controller was not removed, because the remaining voters would not form a majority`,
 		Example: `  kraftctl quorum leave -c /etc/kafka/server.properties
   kraftctl quorum leave kafka://controller1:9093 --node 3`,
 		RunE: func(*cobra.Command, []string) error {
@@ -128,7 +138,7 @@ Exit codes:
 		},
 	}
 	f.register(app, cmd)
-	cli.RegisterNodeID(cmd.Flags(), &id, "node", "node `ID` of the controller to remove (default: node.id from -c)")
+	cli.RegisterNodeID(cmd.Flags(), &id, "node", "node `ID` of the controller to remove (default: node.id in the -c file)")
 	return cmd
 }
 
@@ -140,20 +150,23 @@ func newMakeDynamic(app *cli.App) *cobra.Command {
 		Aliases: []string{"upgrade"}, // its old name, which people took for the upgrade of Kafka
 		Short:   "Convert a static quorum to a dynamic quorum",
 		Long: `Convert a static quorum to a dynamic quorum (kraft.version 1), so that you can add and remove voters
-with "quorum join" and "quorum leave". The conversion cannot be undone, so the command asks for
-confirmation. Pass --yes in scripts.
+with 'kraftctl quorum join' and 'kraftctl quorum leave'.
 
-All controllers must run Kafka 4.1 or later and still have controller.quorum.voters set. Kafka 3.9
-and 4.0 are rejected because they report success without converting the quorum.
+The conversion cannot be undone, so the command asks for confirmation. Pass --yes in scripts.
 
-After the conversion, the command lists the nodes to reconfigure and restart, in order. Run it again
-to see the remaining steps. Specify a broker's address to check the brokers too.
+Requirements:
+  - All controllers run Kafka 4.1 or later. The command refuses to run on Kafka 3.9 and 4.0, because
+    those versions report success without converting the quorum.
+  - All controllers still have controller.quorum.voters set.
+  - You have the Alter permission on the cluster, and DescribeConfigs to check node configurations.
 
-Requires the Alter permission on the cluster, and DescribeConfigs to check configurations.
+After the conversion, the command lists the nodes that you must reconfigure and restart, in order.
+Run the command again at any time to see the remaining steps. To include the brokers in the list,
+connect through a broker's address.
 
 Exit codes:
-  0  the quorum is dynamic
-  1  timed out; run the command again
+  0  the quorum was converted, or was already dynamic
+  1  the command timed out; run it again
   2  invalid arguments or configuration, or a controller's Kafka version is too old`,
 		Example: `  kraftctl quorum make-dynamic -c /etc/kafka/server.properties --dry-run
   kraftctl quorum make-dynamic kafka://broker1:9092`,

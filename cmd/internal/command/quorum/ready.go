@@ -35,19 +35,20 @@ func NewReady(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ready -c FILE | kafka://HOST:PORT",
 		Short: "Check whether a running broker or controller is ready",
-		Long: `Check whether a running node is ready, without starting a JVM. A broker is ready when it is unfenced
-and caught up with the quorum leader. A controller is ready when it is a voter and is caught up.
+		Long: `Check whether a running broker or controller is ready. The check does not start a JVM.
+  - A broker is ready when it is unfenced and has caught up with the quorum leader.
+  - A controller is ready when it is a voter and has caught up with the quorum leader.
 
-With -c, the command checks the node on this machine, using the addresses and security settings in
-its configuration file. With an address, it checks the node at that address. Additional
-comma-separated addresses are used to find the quorum leader.
+Select the node in one of two ways:
+  -c FILE            the node on this machine, using the addresses and security settings in FILE
+  kafka://HOST:PORT  the node at this address. If you list more addresses, separated by commas,
+                     they are used only to find the quorum leader.
 
-If a permission is missing, the command reports what it could not check. A missing permission does
-not make the node count as not ready.
+Use this command as a startup or readiness probe, never as a liveness probe. A controller is not
+ready while it waits for other controllers, and restarting it only delays the election.
 
-Use this command as a startup or readiness probe, never as a liveness probe. A controller that is
-waiting for other controllers is not ready, and restarting it makes things worse. See
-docs/guides/ready.md for Compose and Kubernetes examples.
+If kraftctl lacks an ACL permission for one of the checks, it skips that check and reports the
+omission. The node can still count as ready.
 
 Exit codes:
   0  the node is ready
@@ -59,7 +60,7 @@ Exit codes:
 		RunE: func(*cobra.Command, []string) error { return runReady(app, t, wait) },
 	}
 	t.register(app, cmd)
-	cmd.Flags().DurationVar(&wait, "wait", 0, "maximum time to wait for the node to become ready")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait for the node to become ready (default: check once)")
 	return cmd
 }
 
@@ -132,15 +133,17 @@ func newStatus(app *cli.App) *cobra.Command {
 		Use:   "status -c FILE | kafka://HOST:PORT[,HOST:PORT]",
 		Short: "Show the quorum leader, replication lag and fault tolerance",
 		Long: `Show the leader, voters and observers of the controller quorum. The command also reports problems,
-such as a lagging voter, a directory ID that does not match the voter set, or a second cluster with
-the same cluster ID.
+such as a lagging voter, a controller whose directory ID differs from its voter entry, or a second
+cluster with the same cluster ID.
 
-Specify the address of a broker or controller, or a node's configuration file. With a configuration
-file, an unreachable controller is reported as a problem. With an address, a controller that is
-caught up but unreachable from this machine is listed as not checked.
+Pass a node's configuration file with -c, or the address of any broker or controller. The choice
+affects how the command reports a controller that it cannot reach:
+  - With -c, the unreachable controller is a problem.
+  - With an address, the controller is only listed as "not checked" if the leader reports that it
+    has caught up. Your machine may simply have no access to that controller.
 
-Use --output openmetrics to print Prometheus metrics, for example for the node_exporter textfile
-collector.
+To print Prometheus metrics, for example for the node_exporter textfile collector, pass --output
+openmetrics.
 
 Requires the Describe permission on the cluster.
 

@@ -34,46 +34,49 @@ type backupFlags struct {
 func NewBackup(app *cli.App) *cobra.Command {
 	var flags backupFlags
 	cmd := &cobra.Command{
-		Use:   "backup DIR --out FILE.tar.zst",
-		Short: "Create a consistent backup of a node's metadata, even while it is running",
-		Long: `Back up a node's metadata to a single archive that 'kraftctl restore' can restore. The node can be
-running: the command does not lock or modify DIR. If the files change while they are being read,
-the command starts over, up to ten times.
+		Use:   "backup (DIR | kafka://HOST:PORT) --out FILE",
+		Short: "Back up a node's KRaft metadata, even while the node is running",
+		Long: `Back up a node's KRaft metadata to one archive, which you can restore with 'kraftctl restore'. The
+node can keep running, because its files are not locked or modified.
 
-DIR is the node's metadata log directory (metadata.log.dir, or the first entry of log.dirs), or its
-__cluster_metadata-0 subdirectory. DIR can also be any directory, archive or path inside an archive
-that contains exactly one metadata log.
+Pass one of these sources:
+  DIR                a node's metadata log directory (metadata.log.dir, or else the first entry of
+                     log.dirs), or any directory or archive that contains exactly one metadata log
+  kafka://HOST:PORT  a controller of a running cluster; the metadata is fetched over the network
+                     from the quorum leader. This requires the ClusterAction permission, and also
+                     Alter and Describe to include the cluster ID and the voters.
 
-The archive contains:
-  - the latest valid snapshot and all later log segments, up to the last complete batch
-  - quorum-state, meta.properties and bootstrap.checkpoint
+A backup of DIR contains the latest valid snapshot, all later log segments, quorum-state,
+meta.properties and bootstrap.checkpoint. Backups never contain topic records or configuration
+files. To be sure that the backup has every committed metadata record, back up the quorum leader.
+The newest records in a backup may be uncommitted.
 
-The archive does not contain topic records or configuration files. Its newest metadata records may
-be uncommitted. A backup of the quorum leader includes every committed record.
+Protect the archive like a password file, because it contains SCRAM credentials and sensitive
+configuration values. It is created with mode 0600.
 
-The archive contains secrets, including SCRAM credentials and sensitive configuration values. It
-is created with mode 0600. Protect it like a password file.
+With --out node1.tar.zst, the command creates these files:
+  node1.tar.zst      the archive, which 'kraftctl inspect' can read and tar can unpack
+  node1.report.txt   a summary of the backup, including its SHA-256 digest
+  node1.report.json  the same summary as JSON
 
-The archive is created atomically: it is written to FILE.kraftctl-part, verified, and then renamed.
-Verification temporarily needs as much free space next to FILE as the log occupies. Reports are
-written to FILE.report.txt and FILE.report.json. You can read the archive with any inspect command
-or unpack it with tar and zstd.
+The archive is verified before it gets its final name. Verification temporarily needs free space
+equal to the size of the metadata log, in the same directory as the archive.
 
-For scheduled backups, put {time} in the file name. It is replaced with the current UTC time. Add
---keep 14 to keep only the 14 most recent backups of the cluster.
+For scheduled backups, put {time} in the file name to insert the current UTC time. Add --keep 14 to
+keep the 14 most recent backups of the cluster and delete older ones.
 
 Exit codes (no archive is written unless the code is 0):
   0  the backup was written, or the dry run succeeded
-  1  the metadata log is corrupt (see --until-damage)
-  2  invalid arguments or DIR
-  3  FILE or a report already exists, or --stopped was passed and the node is running
-  4  reading or writing failed or was interrupted, or the files changed during every attempt`,
-		Example: `  kraftctl backup /var/lib/kafka --out controller1.tar.zst
+  1  the metadata log is corrupt; pass --until-damage to back up the part before the corruption
+  2  the arguments or the source are invalid
+  3  an output file already exists, or you passed --stopped and the node is running
+  4  an I/O error or interrupt occurred, or the node's files changed during all 10 attempts`,
+		Example: `  kraftctl backup /var/lib/kafka --out node1.tar.zst
   kraftctl backup kafka://controller1:9093 --out 'kafka-{time}.tar.zst' --keep 14
   kraftctl backup /var/lib/kafka --dry-run
-  kraftctl backup /var/lib/kafka --out whole.tar.zst --all
-  kraftctl backup verify controller1.tar.zst
-  kraftctl backup ls controller1.tar.zst`,
+  kraftctl backup /var/lib/kafka --out full.tar.zst --all
+  kraftctl backup verify node1.tar.zst
+  kraftctl backup ls node1.tar.zst`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 2 && flags.out == "" {
@@ -83,16 +86,19 @@ Exit codes (no archive is written unless the code is 0):
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.out, "out", "", "`file` to write, such as controller1.tar.zst or 'kafka-{time}.tar.zst'")
-	f.IntVar(&flags.keep, "keep", 0, "keep only this `number` of backups (requires {time} in --out; 0 keeps all)")
-	f.BoolVar(&flags.Whole, "all", false, "include all log segments and valid snapshots, not only those needed for "+
-		"the current state")
-	f.BoolVar(&flags.UntilDamage, "until-damage", false, "back up only the valid records if the metadata log is corrupt")
+	f.StringVar(&flags.out, "out", "", "archive `file` to create, such as node1.tar.zst or 'kafka-{time}.tar.zst'")
+	f.IntVar(&flags.keep, "keep", 0,
+		"keep the newest `N` backups and delete older ones; requires {time} in --out (default: keep all)")
+	f.BoolVar(&flags.Whole, "all", false,
+		"also include older log segments and snapshots that the current state does not need")
+	f.BoolVar(&flags.UntilDamage, "until-damage", false,
+		"if the metadata log is corrupt, back up the records before the corruption instead of failing")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be backed up without writing anything")
 	f.BoolVar(&flags.stopped, "stopped", false,
-		"fail if a node is running on DIR, so that the backup has the node's final state")
-	f.StringVar(&flags.report, "report", "", "write reports to `PREFIX`.report.txt and PREFIX.report.json (default: "+
-		"--out without .tar.zst)")
+		"fail if Kafka is still running on DIR, which ensures that you back up the node's final state")
+	f.StringVar(&flags.report, "report", "",
+		"write the summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without "+
+			".tar.zst)")
 	app.RegisterOutput(cmd)
 	cmd.AddCommand(newBackupVerify(app), newBackupLs(app))
 	app.RegisterRemote(cmd.Flags())

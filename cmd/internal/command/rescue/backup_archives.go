@@ -25,15 +25,18 @@ func newBackupLs(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls FILE...",
 		Short: "List the contents of backup archives",
-		Long: `List the contents of backup archives. For each archive, the command shows the node, the creation
-time, the last offset, a summary of the cluster, and the files. Pass - to read standard input.
+		Long: `List the contents of archives that 'kraftctl backup' created. Pass - as FILE to read an archive from
+standard input.
 
-To also check the metadata log in an archive, use 'kraftctl backup verify'.
+For each archive, the command shows the node that was backed up, the creation time, the last offset
+of the metadata log, a summary of the cluster, and the files in the archive.
+
+To also check the archived metadata log for corruption, use 'kraftctl backup verify'.
 
 Exit codes:
   0  the archives were listed
-  2  a file is truncated, corrupt, modified, or not a backup archive
-  4  a file could not be read`,
+  2  an archive is truncated, corrupt or modified, or FILE is not a backup archive
+  4  an archive could not be read`,
 		Example: `  kraftctl backup ls controller1.tar.zst
   kraftctl backup ls *.tar.zst --output json | jq -r '.backups[] | [.file, .details.endOffset] | @tsv'`,
 		Args: cobra.MinimumNArgs(1),
@@ -194,18 +197,21 @@ func newBackupVerify(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
 		Short: "Verify that backup archives are complete and unmodified",
-		Long: `Verify backup archives and incident bundles before you rely on them. The command checks every file
-against its checksum, and checks the metadata log in the same way as 'kraftctl inspect verify'.
-Pass - to read standard input.
+		Long: `Verify archives that 'kraftctl backup' or 'kraftctl inspect bundle' created, before you rely on
+them. Pass - as FILE to read an archive from standard input.
 
-A digest identifies the contents of an archive. To confirm that an archive is the original, record
-its digest when you create it, and pass that value with --digest.
+The command runs two checks:
+  - It compares every file in the archive with its checksum.
+  - It checks the archived metadata log for corruption, as 'kraftctl inspect verify' does.
+
+To confirm that an archive has not been replaced, save the SHA-256 digest that 'kraftctl backup'
+prints, and later pass that value with --digest.
 
 Exit codes:
   0  all archives are valid
-  1  the metadata log in an archive is corrupt
-  2  a file is truncated, corrupt, modified, or not a backup archive
-  4  a file could not be read, or TMPDIR has too little space to unpack it`,
+  1  an archive is intact, but the metadata log inside it is corrupt
+  2  an archive is truncated, corrupt or modified, or FILE is not a backup archive
+  4  an archive could not be read, or TMPDIR has too little space to unpack it`,
 		Example: `  kraftctl backup verify controller1.tar.zst
   kraftctl backup verify controller1.tar.zst --digest 3b4f...
   kraftctl backup verify backups/*.tar.zst --output json`,

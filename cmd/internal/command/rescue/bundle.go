@@ -67,10 +67,11 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 	f.StringVar(&flags.out, "out", "", "write the bundle to `FILE`, such as incident.tar.zst")
 	f.StringArrayVarP(&flags.configs, "config", "c", nil, "node configuration `FILE` (repeatable; can also be an argument)")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be included and redacted without writing anything")
-	f.StringVar(&flags.report, "report", "", "write the report to `PREFIX`.report.txt and PREFIX.report.json (default: --out without .tar.zst)")
+	f.StringVar(&flags.report, "report", "",
+		"write a summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without .tar.zst)")
 	f.BoolVar(&flags.KeepUnknownConfigs, "keep-unknown-configs", false,
 		"keep the values of unknown configuration keys unless they look like secrets")
-	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle even if the final scan finds secrets")
+	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle even if the final scan finds a secret in it")
 	app.RegisterOutput(cmd)
 	_ = cmd.MarkFlagRequired("out") // the flag is there
 	return cmd

@@ -45,22 +45,29 @@ func NewExport(app *cli.App) *cobra.Command {
 	var flags exportFlags
 	cmd := &cobra.Command{
 		Use:   "export [topics|configs|acls|quotas|users|all] DIR [TOPIC...]",
-		Short: "Export topics, ACLs, quotas and users as YAML or as commands",
-		Long: `Export topics, configurations, ACLs, quotas and users from a metadata log, a snapshot, a backup
-archive or a running cluster. Use the output to review a cluster or recreate its objects elsewhere.
+		Short: "Export topics, ACLs, quotas and users as YAML, JSON or a shell script",
+		Long: `Export a cluster's topics, configurations, ACLs, quotas and users. Use the output to review the
+cluster, or to recreate those objects in another cluster.
 
+The optional first argument selects what to export:
   topics   topics with their IDs, replicas and configurations
   configs  configurations of brokers, groups and client metrics
   acls     access control entries
   quotas   quotas of users, client IDs and IP addresses
   users    SCRAM users and delegation tokens
+  all      all of the above
 
-Specify TOPIC to export only matching topics. TOPIC is a name, an ID or a glob such as 'orders-*'.
+DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster. It can
+also be a metadata snapshot file.
 
-With --output commands, the output is a shell script that uses Kafka's tools to create the objects
-in another cluster. That cluster must have the same broker IDs unless you pass
---replication-factor-only. Comments mark what the script cannot recreate, such as topic IDs and
-SCRAM passwords. Use "kraftctl backup" to preserve topic IDs and SCRAM credentials.
+TOPIC limits the export to matching topics. Pass a topic name, a topic ID or a glob such
+as 'orders-*'.
+
+With --output commands, the output is a shell script that runs Kafka's tools to create the objects
+in another cluster:
+  - The target cluster must have the same broker IDs, unless you pass --replication-factor-only.
+  - The script cannot recreate everything, and has comments where something is left out. For
+    example, topic IDs and SCRAM passwords are lost. To preserve them, use 'kraftctl backup'.
 
 Secrets are omitted unless you pass --show-secrets.
 
@@ -72,10 +79,10 @@ Exit codes:
   4  writing failed or was interrupted`,
 		Example: `  kraftctl export /var/lib/kafka > cluster.yaml
   kraftctl export topics backup.tar.zst --output commands --kafka-version 3.9 --out topics.sh
-  kraftctl export topics /var/lib/kafka@15m 'orders-*'
+  kraftctl export topics /var/lib/kafka 'orders-*' --at 15m
   kraftctl export acls /var/lib/kafka --output json | jq -r '.items[] | select(.kind=="ACL").spec.principal' | sort -u
   kraftctl export all kafka://controller1:9093 > cluster.yaml
-  diff <(kraftctl export all a/) <(kraftctl export all b/)`,
+  diff <(kraftctl export all cluster-a/) <(kraftctl export all cluster-b/)`,
 		Args: cobra.MinimumNArgs(1),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
@@ -98,15 +105,17 @@ Exit codes:
 
 func (f *exportFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	cli.RegisterChoice(cmd, &f.form, "output", "o", "output format: yaml, json or commands (a shell script)", cli.OutputYAML, cli.OutputJSON, formCommands)
+	cli.RegisterChoice(cmd, &f.form, "output", "o", "output `format`: yaml, json or commands (a shell script)", cli.OutputYAML, cli.OutputJSON, formCommands)
 	flags.StringArrayVar(&f.topics, "topic", nil, inspect.TopicUsage+" (repeatable; can also be an argument)")
 	flags.StringVar(&f.out, "out", "", "write to this new `file` instead of standard output")
 	flags.StringVar(&f.at, "at", "", inspect.AtUsage)
 	flags.StringVar(&f.kafka, "kafka-version", "",
-		"Kafka `version` of the target cluster (default: the detected version, or the latest)")
-	flags.StringVar(&f.Bootstrap, "bootstrap-server", "", "broker `host:port` for the script (default: $BOOTSTRAP_SERVER)")
-	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false, "let the target cluster assign replicas (with -o commands)")
-	flags.BoolVar(&f.Internal, "include-internal", false, "also create internal topics (with -o commands)")
+		"Kafka `version` of the target cluster (default: auto-detect, or else the latest)")
+	flags.StringVar(&f.Bootstrap, "bootstrap-server", "",
+		"broker `HOST:PORT` that the generated script connects to (default: $BOOTSTRAP_SERVER)")
+	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false,
+		"make the script set only the replication factor, so that the target cluster assigns the replicas")
+	flags.BoolVar(&f.Internal, "include-internal", false, "make the script also create internal topics")
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "include SCRAM keys and secret configuration values")
 }
 

@@ -27,25 +27,31 @@ func NewMigrate(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "migrate DIR... [CONFIG...]",
 		Short: "Show the progress and blockers of a ZooKeeper to KRaft migration",
-		Long: `Show the current stage of a ZooKeeper to KRaft migration. The report lists what blocks the next
-stage, the next steps, the rollback steps, and whether the cluster is ready for Kafka 4.
+		Long: `Show the status of a ZooKeeper to KRaft migration. The command only reports. It does not migrate
+anything, modify or lock files, or connect to ZooKeeper.
 
-DIR is a controller's or broker's log directory, a directory or archive that contains several log
-directories, or a backup archive. CONFIG is a node's server.properties, or a directory of such files.
+The report shows:
+  - the current stage of the migration, and what blocks the next stage
+  - the steps to continue, and the steps to roll back
+  - whether the cluster is ready for an upgrade to Kafka 4
 
-With --compare BACKUP, the report also shows what has changed or is missing since the backup.
+Arguments:
+  DIR     a controller's or broker's log directory, a directory or archive that contains several
+          log directories, or a backup archive
+  CONFIG  a node's server.properties, or a directory of such files
 
-The command does not write or lock any files, and does not connect to ZooKeeper.
+To see which metadata has changed or gone missing since you ran 'kraftctl backup', pass that backup
+with --compare.
 
 Exit codes:
   0  nothing blocks the next stage, or there is nothing to migrate
-  1  the next stage is blocked, or metadata from the backup is missing or different
+  1  the next stage is blocked, or --compare found missing or changed metadata
   2  invalid arguments
   4  the input could not be read`,
 		Example: `  kraftctl migrate /var/lib/kafka/metadata /etc/kafka/*.properties
   kraftctl migrate controller1/ controller2/ controller3/ configs/
   kraftctl migrate /var/lib/kafka/metadata --compare before.tar.zst
-  kraftctl migrate copies.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.rule): \(.message): \(.fix)"'`,
+  kraftctl migrate log-dirs.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.rule): \(.message): \(.fix)"'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runMigrate(app, args, &o)
@@ -53,7 +59,7 @@ Exit codes:
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.kafkaVersion, "kafka-version", "",
-		"Kafka `version` that the nodes run (default: the detected version, or 3.9)")
+		"Kafka `version` that the nodes run (default: auto-detect, or else 3.9)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "node configuration `FILE` (repeatable; can also be an argument)")
 	flags.StringVar(&o.backup, "compare", "", "show changes since this `BACKUP` (an archive or a directory)")
 	app.RegisterOutput(cmd)

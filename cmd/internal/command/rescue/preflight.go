@@ -45,28 +45,32 @@ type preflightOptions struct {
 func NewPreflight(app *cli.App) *cobra.Command {
 	var opts preflightOptions
 	cmd := &cobra.Command{
-		Use:   "preflight [DIR]... [-c FILE]... [--kafka-version RELEASE]",
-		Short: "Predict whether nodes will start, or whether a Kafka version can load their data",
-		Long: `Predict what will happen when nodes start. Run preflight before a start, an upgrade or a downgrade.
+		Use:   "preflight -c FILE... | DIR... [--kafka-version VERSION]",
+		Short: "Check whether nodes will start, or whether an upgrade or downgrade will work",
+		Long: `Predict what will happen when Kafka starts, without starting it. The command has two modes.
 
-With configuration files, preflight simulates starting those nodes together. Run it on the machine
-that has their disks. Controllers that you do not list are queried over the network. It reports:
+Before a start, pass the nodes' configuration files with -c. Run the command on the machine that has
+those nodes' disks. It simulates starting the nodes together, and queries any other controllers over
+the network. It reports:
   - which nodes will start, which will exit (with Kafka's error), and which will wait indefinitely
   - which controller can be elected leader
   - which topics and records would be lost
 
-With a log directory (DIR), preflight checks whether a Kafka version can load it. It reports:
-  - the records and feature levels that prevent loading, Kafka's error, and the steps to fix it
+Before an upgrade or downgrade, pass a log directory as DIR and the target version
+as --kafka-version. The node can keep running. The command reports:
+  - whether the target version can load the metadata in DIR
+  - if not, the records or feature levels that are the cause, Kafka's error, and the fix
   - which feature levels you can upgrade afterward, and whether you can downgrade them again
 
-DIR can also be a parent of several log directories, an archive, a backup archive or a running
-cluster. The node can be running. Add --config to check its configuration file too.
+DIR can also be a parent of several log directories, an archive, or kafka://HOST:PORT for a running
+cluster. If you pass both DIR and -c, the configuration file is also checked against the target
+version.
 
-To check DIR against every Kafka version, pass --kafka-version all. This prints one line per version,
-and is the default when no version is detected.
+To check DIR against every supported Kafka version, pass --kafka-version all. The command also does
+this if you omit --kafka-version and no Kafka installation is detected.
 
 Exit codes:
-  0  all nodes will start without data loss, or Kafka can load every DIR
+  0  all nodes will start without data loss, or the target version can load every DIR
   1  a problem or a corrupt file was found
   2  invalid arguments or input`,
 		Example: `  kraftctl preflight -c server.properties
@@ -95,7 +99,8 @@ Exit codes:
 		},
 	}
 	cmd.Flags().StringVar(&opts.kafkaVersion, "kafka-version", "",
-		fmt.Sprintf("Kafka `version` to check: %s to %s, or all (default: the detected version; for a directory, all if none is detected)", release.Oldest(), release.Newest()))
+		fmt.Sprintf("Kafka `version` to check against: %s to %s, or all (default: auto-detect)",
+			release.Oldest(), release.Newest()))
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "server.properties `file` of a node; can also be passed as an argument (repeatable)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())

@@ -46,57 +46,67 @@ type recoverOptions struct {
 func NewRecover(app *cli.App) *cobra.Command {
 	o := &recoverOptions{}
 	cmd := &cobra.Command{
-		Use:   "recover COPY... [CONFIG...] --dead IDS [--out NEWDIR] | --continue SEED -c CONFIG",
+		Use:   "recover COPY... [CONFIG...] --dead IDS [--apply HASH] | --continue SEED -c CONFIG",
 		Short: "Recover a controller quorum that has permanently lost its majority",
-		Long: `Recover a controller quorum after a majority of its voters is permanently lost. The command
-compares the surviving copies of the metadata log, reports which committed records may be missing,
-and prints a recovery plan. It refuses to run while a majority of the voters survives, because a
+		Long: `Rebuild a controller quorum after a majority of its voters is permanently lost. The command compares
+the surviving metadata logs, reports which committed metadata records may be lost, and prints a
+recovery plan. If a majority of the voters survives, the command refuses to recover, because a
 second quorum would cause a split brain.
 
-A recovery has three stages:
+Arguments:
+  COPY    one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
+          If it has no meta.properties, put the node ID in front, as in 3=PATH.
+  CONFIG  a node's server.properties, from which the plan takes paths and addresses
+  SEED    the new log directory that step 2 creates. It contains the recovered metadata log.
 
-  1. Review the plan. Pass every COPY that you have, including those from brokers and dead nodes.
-     Nothing is written.
-  2. Run the same command with --apply HASH. This creates the "seed", a new log directory that
-     contains the recovered metadata log. The copies are never modified.
-  3. Run 'kraftctl recover --continue SEED -c server.properties' on each node in turn, and follow
-     its instructions. Each step is atomic, and the old metadata log is kept next to the new one.
+A recovery has three steps:
+  1. Create the plan. Pass every metadata log that you have, including those of brokers and lost
+     nodes, and list the lost nodes in --dead. This step prints the plan and its hash, and does not
+     write anything.
+  2. Review the plan, then run the same command with --apply HASH. This step creates SEED at the
+     --out path. Your original metadata logs are not modified.
+  3. On each node in turn, run 'kraftctl recover --continue SEED -c server.properties' and follow
+     its instructions. Each change is atomic, and the node's old metadata log is kept.
 
-COPY is a log directory, a backup archive, or another archive of a log directory. Use ID=COPY to
-specify the node ID of a copy that has no meta.properties file. CONFIG is a node's configuration
-file, which supplies the paths and addresses in the plan.
+List lost brokers in --dead, not only lost controllers. Otherwise, a broker that rejoins with an
+empty disk can become a partition's leader, which deletes that partition's data.
 
-List every permanently lost node in --dead, including brokers. Otherwise, a broker that rejoins
-with an empty disk can become a partition's leader, which deletes the partition's data.
+Pass the log directories of surviving brokers with --broker-dir. The plan then lists the replicas
+that Kafka would mark as stray, and also considers any metadata log in those directories. If a node
+lost only its metadata disk, list it in --dead and pass its remaining directories with --broker-dir.
 
-Pass surviving broker log directories with --broker-dir to list the replicas that would be marked
-as stray. If such a directory contains a metadata log, that log is also used as a COPY. A directory
-in --broker-dir counts as surviving even if its broker is listed in --dead.
+For a dynamic quorum, pass --force-standalone to make the first recovered controller the only voter.
+A static quorum keeps its voters.
 
-In a dynamic quorum, --force-standalone makes the recovered node the only voter, and --set-endpoint
-changes voter addresses. A static quorum keeps its voters.
+The command has two other uses:
+  - To change the controller addresses of a dynamic quorum, pass --set-endpoint.
+  - To clone a cluster, for example for staging, pass --cluster-id and --set-endpoint.
 
-Exit codes:
-  0  the plan loses no committed records, or the plan was applied
-  1  the plan may lose committed records
-  2  invalid arguments or copies
+Exit codes for steps 1 and 2:
+  0  the plan does not lose any committed metadata records, or the plan was applied
+  1  the plan may lose committed metadata records
+  2  an argument or a metadata log is invalid
   3  the recovery was refused, and nothing was written
   4  writing failed or was interrupted; run the command again to finish
 
-Exit codes with --continue:
-  0  the step is complete; follow the printed instructions
-  1  the node cannot proceed yet
-  3  the step was refused
-  4  the step failed; run the command again`,
-		Example: `  kraftctl recover controller1 --dead 2,3 --force-standalone
-  kraftctl recover controller1 broker4 --dead 2,3 --broker-dir broker4 --force-standalone --out seed
-  kraftctl recover controller1 --dead 2,3 --force-standalone --out seed --apply HASH
-  kraftctl recover --continue seed -c /etc/kafka/server.properties
-  kraftctl recover --continue seed.report.json -c /etc/kafka/server.properties --wait 5m
-  kraftctl recover controller1 controller2 controller3 --set-endpoint 2=CONTROLLER://10.0.0.2:9093
-  kraftctl recover /var/lib/kafka --dead 2,3 --config /etc/kafka/server.properties
-  kraftctl recover controller1 --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093 --out staging
-  kraftctl recover broker4 --dead 1,2,3 --as-node 1 --set-endpoint 1=CONTROLLER://new:9093 --force-standalone`,
+Exit codes for step 3 (--continue):
+  0  the command succeeded; follow the printed instructions
+  1  this node cannot proceed yet
+  3  the command refused to change this node
+  4  the command failed; run it again`,
+		Example: `  # Controllers 2 and 3 of a dynamic quorum are lost. Plan, apply, then continue on each node.
+  kraftctl recover controller1/ broker4/ --dead 2,3 --force-standalone
+  kraftctl recover controller1/ broker4/ --dead 2,3 --force-standalone --out seed --apply HASH
+  kraftctl recover --continue seed -c /etc/kafka/server.properties --wait 5m
+
+  # All controllers are lost. Rebuild controller 1 from a broker's metadata log.
+  kraftctl recover broker4/ --dead 1,2,3 --as-node 1 --set-endpoint 1=CONTROLLER://new:9093 --force-standalone
+
+  # Change the address of controller 2.
+  kraftctl recover controller1/ controller2/ controller3/ --set-endpoint 2=CONTROLLER://10.0.0.2:9093
+
+  # Clone the cluster for staging.
+  kraftctl recover controller1/ --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093 --out staging`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if o.next != "" {
 				return cobra.MaximumNArgs(1)(cmd, args)
@@ -118,27 +128,32 @@ Exit codes with --continue:
 
 func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringSliceVar(&o.dead, "dead", nil, "`IDs` of permanently lost controllers, brokers and log directories, such "+
-		"as 2,3")
+	f.StringSliceVar(&o.dead, "dead", nil,
+		"`IDs` of permanently lost controllers and brokers, such as 2,3; for a single lost disk, pass its "+
+			"directory ID")
 	f.BoolVar(&o.AcceptLoss, "accept-data-loss", false,
-		"elect an out-of-sync replica if all in-sync replicas are dead (may lose records)")
-	f.BoolVar(&o.Standalone, "force-standalone", false, "make the recovered node the only voter (dynamic quorum)")
+		"if a partition has lost all in-sync replicas, make an out-of-sync replica its leader (may lose topic "+
+			"records)")
+	f.BoolVar(&o.Standalone, "force-standalone", false,
+		"make the first recovered controller the only voter (dynamic quorum only)")
 	cli.RegisterClusterID(cmd, &o.ClusterID)
 	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
 		"set a voter's new address, as `ID=LISTENER://host:port` (repeatable)")
-	f.StringVar(&o.From, "copy", "", "recover from this `copy` (path or node ID) instead of the most recent one")
+	f.StringVar(&o.From, "copy", "",
+		"recover from this metadata `log`, given as a path or node ID (default: the most up-to-date log)")
 	cli.RegisterNodeID(f, &o.Node, "as-node",
-		"`ID` of the node to recover first (default: the surviving voter with the best copy)")
+		"node `ID` of the controller to recover first (default: the surviving voter with the most up-to-date "+
+			"metadata log)")
 	f.StringArrayVarP(&o.configs, "config", "c", nil,
 		"configuration `file` of a node; can also be passed as an argument (repeatable)")
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker to check against the plan (repeatable)")
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
-	f.StringVar(&o.apply, "apply", "", "apply the recovery plan that has this `hash`")
-	f.StringVar(&o.report, "report", "", "write reports to `PREFIX`.report.txt and PREFIX.report.json (default: the "+
-		"--out path)")
-	f.StringVar(&o.next, "continue", "", "run this node's next recovery step; `SEED` is the --out directory or its "+
-		".report.json file")
+	f.StringVar(&o.apply, "apply", "", "apply the reviewed plan; pass the `HASH` that was printed with the plan")
+	f.StringVar(&o.report, "report", "",
+		"save the plan as `PREFIX`.report.txt and PREFIX.report.json (default: the --out path)")
+	f.StringVar(&o.next, "continue", "",
+		"run this node's next recovery step; pass the `SEED` directory that --apply created, or SEED.report.json")
 	f.DurationVar(&o.wait, "wait", 0, "maximum time that --continue waits for elections and replication")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the next step of --continue without changing anything")
 	app.RegisterRemote(f)

@@ -84,19 +84,22 @@ func NewRestore(app *cli.App) *cobra.Command {
 	f := cmd.Flags()
 	cli.RegisterNodeID(f, &flags.Node, "as-node", "`ID` of the node to restore (default: the node that was backed up)")
 	f.StringVar(&flags.DirectoryID, "directory-id", "",
-		"directory `ID` to write, or \"new\" or \"keep\" (default: keep for the same node, otherwise new)")
+		"directory `ID` for DIR: a UUID, \"new\", or \"keep\" for the ID in the backup (default: \"keep\" for the "+
+			"node that was backed up, otherwise \"new\")")
 	f.StringArrayVar(&flags.brokers, "broker-dir", nil,
-		"log `directory` of a broker to check for newer metadata and stray replicas (repeatable)")
+		"broker log `directory` to check for newer metadata and for replicas that Kafka would mark as stray "+
+			"(repeatable)")
 	cli.RegisterClusterID(cmd, &flags.ClusterID)
 	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil,
 		"controller address of the clone, as `ID=LISTENER://host:port` (requires --cluster-id)")
 	cli.RegisterDigest(cmd, &flags.digest)
 	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup and print the plan without writing anything")
-	f.StringVar(&flags.Report, "report", "", "write reports to `PREFIX`.report.txt and PREFIX.report.json (default: DIR)")
+	f.StringVar(&flags.Report, "report", "",
+		"write a summary to `PREFIX`.report.txt and PREFIX.report.json (default: the path of DIR)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(f)
 	f.StringVar(&flags.kafkaVersion, "kafka-version", "",
-		"Kafka `version` to write meta.properties for (default: the detected version, or the latest)")
+		"Kafka `version` that the restored node will run (default: auto-detect, or else the latest)")
 	return cmd
 }
 

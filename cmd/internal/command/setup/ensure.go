@@ -42,53 +42,52 @@ type Start struct {
 func NewEnsure(app *cli.App, takePart func(*Start) (unled bool, err error)) *cobra.Command {
 	o := &ensureOptions{takePart: takePart}
 	cmd := &cobra.Command{
-		Use:   "ensure FILE -t ID",
+		Use:   "ensure -c FILE -t CLUSTER_ID",
 		Short: "Format a node's log directories if they are not yet formatted",
-		Long: `Format a node's log directories unless they are already formatted. Run ensure before every start
+		Long: `Format a node's log directories if they are not formatted yet. Run this command before every start
 of Kafka, for example in an init container.
 
-In production, always pass --first-deployment-until. Without this flag, ensure can mistake an outage
-of all controllers for a new cluster and format an empty disk. Starting Kafka on that disk can erase
-partitions. Set the flag to a fixed time shortly after your first deployment, and leave it set.
-
-Directories that already belong to this cluster and node are not changed. If a directory has data
-but its meta.properties is missing or empty, ensure recreates the file with the original
-directory ID.
-
-In these cases, ensure reports a conflict and writes nothing:
-  - A directory belongs to another cluster or node, or contains another node's partitions.
-  - This Kafka version does not support the metadata.version on disk.
-  - A directory needs formatting while the node is running.
-  - The node would fail to start, never find a quorum leader, or erase partitions.
-  - A disk is empty, but the cluster lists this broker as a partition's last in-sync replica. Kafka
-    would elect the empty replica as leader, and the other replicas would delete their records.
+Directories that are already formatted for this cluster and node are not changed. If a directory has
+data but its meta.properties is missing or empty, the file is recreated with the original directory
+ID.
 
 Before it formats an empty disk, ensure queries the controllers:
-  - If the cluster is running, ensure checks for the conflicts above and then formats the disk.
-  - If every controller is unreachable or has never had a leader, ensure assumes a new cluster and
-    formats the disk. After the --first-deployment-until time, it exits with code 1 instead.
+  - If the cluster is running, ensure checks for conflicts (see below) and formats the disk.
+  - If every controller is unreachable or has never had a leader, ensure assumes that the cluster is
+    new and formats the disk.
   - If the query fails for another reason, such as a TLS error, ensure does not format the disk.
 
-To format without this query, use 'kraftctl format'. A node that still has its data can start while
-the controllers are unreachable, for example after a power failure.
+In production, always pass --first-deployment-until. An outage of all controllers looks like a new
+cluster, and starting Kafka on a newly formatted disk during an outage can erase partitions. Set the
+flag to a fixed time shortly after your first deployment, and leave it set. After that time, ensure
+formats an empty disk only while the cluster is running, and otherwise exits with code 1. Nodes that
+still have their data can start during an outage.
 
-With --quorum auto, all controllers of a dynamic quorum run the same command, in any order. The
---first-voter node bootstraps the cluster, and the other nodes join it. The first voter does not
-bootstrap a cluster in any of these cases (see docs/guides/quorum.md):
-  - Its disks are not empty.
-  - A controller reports an existing cluster.
-  - The --first-deployment-until time has passed.
+ensure reports a conflict and writes nothing in any of these cases:
+  - A directory belongs to another cluster or node, or contains another node's partitions.
+  - Your Kafka version does not support the metadata.version on disk.
+  - A directory needs formatting, but the node is running.
+  - The node would fail to start, would never find a quorum leader, or would erase partitions.
+  - A disk is empty, but this broker is the last in-sync replica of a partition. Kafka would elect
+    the empty replica as leader, and the other replicas would delete their records.
 
-ensure also continues a recovery that you began with 'kraftctl recover'. It looks for the recovery
-plan (*.report.json) in the parent of the metadata log directory, and runs this node's steps of
-'kraftctl recover --continue'. If a plan is unreadable or was modified, ensure stops with an error.
-The plan must be owned by root, the current user or the owner of the metadata log directory.
+To set up a dynamic quorum, run ensure with the same --quorum auto and --first-voter flags on every
+controller, in any order. The controller named by --first-voter bootstraps the cluster, and the
+other controllers join it. That controller bootstraps a cluster only if all of these are true:
+  - Its disks are empty.
+  - No controller reports an existing cluster.
+  - The --first-deployment-until time is still in the future.
+
+If you are rebuilding a lost quorum with 'kraftctl recover', ensure also runs this node's recovery
+steps. Put the recovery plan (*.report.json) in the parent directory of the metadata log directory.
+The plan must be readable and unmodified, and its owner must be root, the current user or the owner
+of the metadata log directory.
 
 Exit codes:
-  0  the directories are formatted
+  0  the directories are formatted, either by this run or by an earlier one
   1  other nodes must start first; run the command again later
   2  invalid arguments or security settings
-  3  conflict; nothing was changed
+  3  a conflict was found, and nothing was changed
   4  a local error occurred, or writing was interrupted; run the command again to finish`,
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
@@ -273,8 +272,8 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; \"auto\" reads the ID from disk or from the running cluster"
 	cli.RegisterChoice(cmd, &o.quorum, "quorum", "",
-		"\"auto\" bootstraps a new dynamic quorum or joins the existing one; "+
-			"\"manual\" uses -s, -I or -N",
+		"how to set up a dynamic quorum; `mode` \"auto\" bootstraps or joins as needed, and \"manual\" follows "+
+			"--standalone, --initial-controllers or --no-initial-controllers",
 		"manual", auto)
 	cli.RegisterNodeID(f, &o.firstVoter, "first-voter",
 		"node `ID` of the only controller that may bootstrap the cluster (the same on every node)")
@@ -284,7 +283,7 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 			o.until, err = cli.ParseTime(text)
 			return err
 		})
-	f.DurationVar(&o.wait, "wait", 0, "maximum time to wait for the controllers to respond")
+	f.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
 	for _, flag := range []string{"standalone", "initial-controllers", "no-initial-controllers"} {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
 	}

@@ -41,9 +41,10 @@ func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&o.scramFiles, "add-scram-file", nil,
 		"read --add-scram values from this `file`, one per line (- for standard input)")
-	f.BoolVar(&o.req.Portable, "portable", false, "write files that all supported Kafka versions read the same way")
+	f.BoolVar(&o.req.Portable, "portable", false,
+		"use a layout that Kafka 3.7 to 4.4 can all read, for when you do not know which version will start")
 	f.StringVar(&o.owner, "owner", "", "set the owner of the new files to `USER[:GROUP]` (requires root)")
-	f.BoolVar(&o.dryRun, "dry-run", false, "print the plan without writing any files")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written without writing anything")
 	app.RegisterOutput(cmd)
 }
 
@@ -54,10 +55,11 @@ func RegisterRequest(cmd *cobra.Command, req *format.Request) {
 		"cluster `ID`, the same on every node (generate one with 'kraftctl random-uuid')")
 	_ = cmd.MarkFlagRequired("cluster-id") // the flag is there
 	f.VarP(cli.Optional(&req.ReleaseVersion), "release-version", "r",
-		"Kafka `version` that sets the initial metadata.version and feature levels")
+		"start the cluster with the metadata.version and feature levels of this Kafka `version`")
 	if req.Release >= release.V3_5 {
 		f.StringArrayVarP(&req.Scram, "add-scram", "S", nil,
-			"add a SCRAM `user`, as 'SCRAM-SHA-256=[name=alice,password=...]' (repeatable; visible in the process list)")
+			"add a SCRAM `user`, as 'SCRAM-SHA-256=[name=alice,password=...]' (repeatable; the password is visible in "+
+				"the process list)")
 	}
 	if req.Release >= release.V3_8 {
 		f.StringArrayVarP(&req.Features, "feature", "f", nil, "set a feature level, as `NAME=LEVEL` (repeatable)")
@@ -169,16 +171,18 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 func NewFormat(app *cli.App) *cobra.Command {
 	o := &formatOptions{}
 	cmd := &cobra.Command{
-		Use:   "format FILE -t ID",
-		Short: "Format a node's log directories, as kafka-storage format does",
-		Long: `Format a node's log directories. Run format once, before you start Kafka on a new node. In scripts
-that run before every start, use 'kraftctl ensure' instead.
+		Use:   "format -c FILE -t CLUSTER_ID",
+		Short: "Format a new node's log directories (replaces 'kafka-storage format')",
+		Long: `Format the log directories that are listed in a node's configuration file. Run this command once,
+before you start Kafka on a new node. In scripts that run before every start, use 'kraftctl ensure'
+instead.
 
-All checks run before the first write, and each directory is formatted atomically. Directories
-that are already formatted are never changed.
+All checks run before anything is written, and each directory is formatted atomically. A
+directory that is already formatted is never changed. It causes exit code 3 unless you
+pass --ignore-formatted.
 
 Exit codes:
-  0  the directories were formatted, or --ignore-formatted skipped all of them
+  0  the directories were formatted, or were skipped because of --ignore-formatted
   2  invalid arguments or configuration
   3  a directory is already formatted, belongs to another cluster or node, or is in use
   4  writing failed or was interrupted`,

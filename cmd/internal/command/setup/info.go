@@ -45,12 +45,14 @@ func NewInfo(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "info FILE|DIR",
 		Short: "Show which cluster and node a log directory belongs to",
-		Long: `Show the cluster ID and node ID of a node's log directories, and report any problems. Use info to
-check whether a node is formatted.
+		Long: `Show the cluster ID and node ID of a node's log directories, and report any problems. Use this
+command to check whether a node is formatted.
 
-With a configuration file, standard output is the same as for 'kafka-storage info'. Problems that
-kafka-storage does not detect, such as a mismatched node ID, are printed as warnings on standard
-error.
+Pass a node's configuration file (FILE) to check all of its log directories, or pass one log
+directory (DIR).
+
+With FILE, the standard output is the same as that of 'kafka-storage info'. kraftctl also detects
+additional problems, such as a mismatched node ID, and prints them as warnings on standard error.
 
 Exit codes:
   0  all directories are formatted
@@ -171,8 +173,11 @@ func (l Lookup) native(app *cli.App, long, example string) *cobra.Command {
 
 // NewVersionMapping builds the command version-mapping.
 func NewVersionMapping(app *cli.App) *cobra.Command {
-	return VersionMapping().native(app, `Print the metadata.version and feature levels that a new cluster gets when you format it with the
-given --release-version.`,
+	return VersionMapping().native(app, `Print the metadata.version and feature levels that a new cluster gets when you format it with a
+given --release-version.
+
+--release-version is the value to look up. --kafka-version is the Kafka version that you run, which
+determines the metadata versions and features that are available.`,
 		`  kraftctl version-mapping
   kraftctl version-mapping --release-version 4.0 --kafka-version 4.1
   kraftctl version-mapping -r 3.9 --output json`)
@@ -199,7 +204,8 @@ func VersionMapping() Lookup {
 
 // NewFeatureDependencies builds the command feature-dependencies.
 func NewFeatureDependencies(app *cli.App) *cobra.Command {
-	return FeatureDependencies().native(app, `Print the minimum metadata.version that a feature level requires.`,
+	return FeatureDependencies().native(app, `Print the minimum metadata.version that a feature level requires. Use this command before you
+enable a feature, to see whether you must upgrade metadata.version first.`,
 		`  kraftctl feature-dependencies -f eligible.leader.replicas.version=1
   kraftctl feature-dependencies -f group.version=1 -f metadata.version=25 --kafka-version 4.0`)
 }
