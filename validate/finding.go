@@ -149,6 +149,8 @@ type Rule struct {
 	// server.properties file, or a txtar archive of several files of a cluster.
 	Bad  string `json:"bad,omitempty"`
 	Good string `json:"good,omitempty"`
+	// ExampleNote says what is wrong in Bad.
+	ExampleNote string `json:"-"`
 
 	file    func(n *node, r *Rule)
 	cluster func(c *cluster, r *Rule)
@@ -295,6 +297,8 @@ func (r *Rule) read() {
 			r.Why = why
 		} else if fix, found := strings.CutPrefix(paragraph, "Fix: "); found {
 			r.Fix = fix
+		} else if note, found := strings.CutPrefix(paragraph, "Example: "); found {
+			r.ExampleNote = note
 		} else {
 			r.What = paragraph
 		}

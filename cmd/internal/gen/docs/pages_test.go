@@ -176,7 +176,7 @@ func tidy(text []byte) []byte {
 var markdown string
 
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
-	"prose": prose, "limits": limits,
+	"prose": prose, "limits": limits, "reportedBy": reportedBy, "ruleExample": newRuleExample,
 	"cell":    func(text string) string { return strings.ReplaceAll(prose(text), "|", `\|`) },
 	"example": func(text string) string { return strings.TrimSuffix(visible.Replace(text), "\n") },
 }).Parse(markdown))

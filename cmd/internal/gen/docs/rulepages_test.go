@@ -1,11 +1,177 @@
 package main
 
 import (
+	"fmt"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/rogpeppe/go-internal/diff"
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
+
+// reporters says which commands report the rules outside package validate, and when.
+// A rule that is missing here fails the generation of its page.
+var reporters = []struct {
+	commands string
+	rules    []string
+}{
+	{
+		"`kraftctl migrate`, which checks the progress of a migration from ZooKeeper to KRaft",
+		[]string{
+			"born-in-kraft", "broker-fenced", "broker-id-generated", "broker-left-behind", "broker-not-prepared",
+			"broker-not-registered", "broker-on-zookeeper", "broker-too-early", "config-on-zookeeper",
+			"config-unresolved", "controller-authorizer-missing", "controller-combined", "controller-flag-missing",
+			"controller-not-ready", "controller-not-registered", "controller-would-finalise", "copies-disagree",
+			"copy-given-up", "copy-unfinished", "encoder-secret-missing", "finalising-has-begun", "ibp-differs",
+			"ibp-too-low", "jbod", "log-damaged", "metadata-version-too-low", "node-id-taken", "not-migrated",
+			"release-cannot-migrate", "replicas-on-unknown-broker", "zookeeper-differs",
+		},
+	},
+	{
+		"`kraftctl inspect compare`, which compares the metadata logs of several nodes, for example after an outage",
+		[]string{
+			"copy-backup", "copy-damaged", "copy-empty", "copy-epoch-unconfirmed", "copy-outdated", "copy-replaced",
+			"copy-truncated",
+		},
+	},
+	{
+		"`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
+		[]string{
+			"controller-never-votes", "controller-unreachable", "leader-loading", "no-spare-voter", "second-cluster",
+			"voter-behind", "voter-other-disk",
+		},
+	},
+	{
+		"`kraftctl doctor`, when it diagnoses a node or a cluster",
+		[]string{
+			"advertised-address", "broker-down", "broker-for-controller", "controllers", "damaged-leader",
+			"edited-configuration", "endless-move", "internal-topic-needs-brokers", "node-log", "node-stopped",
+			"not-ready", "other-cluster", "overridden-configuration", "replicas", "replicas-not-in-sync",
+		},
+	},
+	{
+		"`kraftctl preflight`, before you start a node, and `kraftctl doctor`",
+		[]string{
+			"broker-login-refused", "certificate", "directory-not-formatted", "disk-full", "file-owner",
+			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
+			"log-directory-offline", "login-missing", "meta-properties-damaged", "metadata-log-elsewhere",
+			"never-joins", "no-leader", "not-authorized", "partition-file-damaged", "partition-twice",
+			"quorum-state-contradicts", "quorum-without-voters", "replica-put-aside", "tiered-storage-off",
+			"time-index-untrimmed", "voters-changed",
+		},
+	},
+	{
+		"`kraftctl preflight`, before you start a node",
+		[]string{"cannot-listen"},
+	},
+	{
+		"`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
+			"from a log directory",
+		[]string{
+			"bootstrap-damaged", "bootstrap-level", "damage", "dynamic-quorum", "feature-level", "meta-properties",
+			"migration-unfinished", "no-metadata-version", "quorum-state", "record-layout", "record-type",
+			"record-version", "records-ignored", "records-not-in-log",
+		},
+	},
+	{
+		"`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
+		[]string{"kraft-version-record", "zookeeper-broker"},
+	},
+	{
+		"`kraftctl preflight` and `kraftctl migrate`, when they check a configuration file against a Kafka version",
+		[]string{"configuration-refused"},
+	},
+}
+
+// reportedBy returns the commands that report a rule, and when they do.
+func reportedBy(r output.RuleInfo) (string, error) {
+	if r.Scope == "" {
+		for _, reporter := range reporters {
+			if slices.Contains(reporter.rules, r.Slug) {
+				return reporter.commands + ".", nil
+			}
+		}
+		return "", fmt.Errorf("rule %s is missing from reporters", r.Slug)
+	}
+
+	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
+	if r.Scope == validate.ScopeCluster {
+		text = "`kraftctl validate` and `kraftctl doctor`, when they check the configuration of a cluster."
+	}
+	if r.Profile == validate.Production {
+		text += " The rule is enabled only in the production profile (`kraftctl validate --profile production`)."
+	}
+
+	switch {
+	case r.Until != release.Newest():
+		text += fmt.Sprintf(" The rule applies to Kafka %s to %s.", r.Since, r.Until)
+	case r.Since != release.Oldest():
+		text += fmt.Sprintf(" The rule applies to Kafka %s and later.", r.Since)
+	}
+	return text, nil
+}
+
+// ruleExample is the example on a rule's page.
+type ruleExample struct {
+	Note    string      // what is wrong in Files
+	Files   []codeBlock // the incorrect configuration
+	Changes []codeBlock // a diff for each file that the fix changes or adds
+}
+
+// codeBlock is a fenced code block. Name is empty if the example is a single properties file.
+type codeBlock struct {
+	Name, Language, Text string
+}
+
+// newRuleExample returns the example of a rule, or nil if the rule has none.
+func newRuleExample(r output.RuleInfo) *ruleExample {
+	rule, ok := validate.Lookup(r.Slug)
+	if !ok {
+		return nil
+	}
+
+	example := &ruleExample{Note: rule.ExampleNote}
+	incorrect := map[string][]byte{}
+	for _, file := range exampleFiles(rule.Bad) {
+		language := "properties"
+		if path.Ext(file.Name) == ".yaml" {
+			language = "yaml"
+		}
+		example.Files = append(example.Files, codeBlock{Name: file.Name, Language: language, Text: string(file.Data)})
+		incorrect[file.Name] = file.Data
+	}
+
+	for _, file := range exampleFiles(rule.Good) {
+		if changes := diffLines(incorrect[file.Name], file.Data); changes != "" {
+			example.Changes = append(example.Changes, codeBlock{Name: file.Name, Language: "diff", Text: changes})
+		}
+	}
+	return example
+}
+
+// exampleFiles splits an example, which is a txtar archive or the text of one unnamed file.
+func exampleFiles(example string) []txtar.File {
+	if files := txtar.Parse([]byte(example)).Files; len(files) > 0 {
+		return files
+	}
+	return []txtar.File{{Data: []byte(example)}}
+}
+
+// diffLines returns a unified diff without its headers, or "" if the texts are equal.
+func diffLines(before, after []byte) string {
+	hunks := strings.Split(string(diff.Diff("before", before, "after", after)), "\n@@ ")[1:]
+	for i, hunk := range hunks {
+		_, hunks[i], _ = strings.Cut(hunk, "\n")
+	}
+	return strings.Join(hunks, "\n ...\n")
+}
 
 func TestValidateRulePagesHaveExamples(t *testing.T) {
 	files := map[string][]byte{}
@@ -14,10 +180,25 @@ func TestValidateRulePagesHaveExamples(t *testing.T) {
 	}
 
 	for _, rule := range validate.Rules() {
+		if rule.ExampleNote == "" {
+			t.Errorf("catalogue/%s.txtar has no \"Example:\" paragraph", rule.Slug)
+		}
+
 		page := string(files["rules/"+rule.Slug+".md"])
-		for _, heading := range []string{"Incorrect example:", "Correct example:"} {
-			if !strings.Contains(page, "\n"+heading+"\n\n```") {
-				t.Errorf("the page of %s has no code block under %q", rule.Slug, heading)
+		if !strings.Contains(page, "\n```properties\n") && !strings.Contains(page, "\n```yaml\n") {
+			t.Errorf("the page of %s does not show the incorrect configuration", rule.Slug)
+		}
+		if !strings.Contains(page, "\n```diff\n") {
+			t.Errorf("the page of %s does not show the fix", rule.Slug)
+		}
+	}
+}
+
+func TestReportersNameExistingRules(t *testing.T) {
+	for _, reporter := range reporters {
+		for _, slug := range reporter.rules {
+			if _, ok := finding.Lookup(slug); !ok {
+				t.Errorf("reporters lists the rule %s, which does not exist", slug)
 			}
 		}
 	}
