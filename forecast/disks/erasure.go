@@ -221,8 +221,8 @@ const plaintext = 0
 
 var endlessMove = finding.Register(finding.Rule{
 	Slug: "endless-move", Severity: finding.Warning,
-	What: "A partition was reassigned back to its original brokers while a reassignment was still in progress " +
-		"(kafka-reassign-partitions.sh --additional).",
+	What: "A partition reassignment can never complete. While the partition was being moved, it was reassigned " +
+		"back to its original brokers with 'kafka-reassign-partitions.sh --additional'.",
 	Why: "The controller waits indefinitely for a replica that it is also supposed to remove.",
 	Fix: "Run 'kafka-reassign-partitions.sh --cancel', which leaves the partition on its original brokers.",
 })
@@ -230,7 +230,8 @@ var endlessMove = finding.Register(finding.Rule{
 // LastReplica is the rule for brokers that can lead partitions without their records.
 var LastReplica = finding.Register(finding.Rule{
 	Slug: "last-replica", Severity: finding.Error,
-	What: "A broker is the last in-sync replica of a partition, but the records are missing from its disk.",
+	What: "A broker is the last in-sync replica of a partition, but its disk no longer has the partition's " +
+		"records, for example because the disk failed or was replaced.",
 	Why: "Kafka elects the last in-sync replica as leader even when its log is empty. The other replicas then " +
 		"truncate their logs to match, and the records are permanently lost.",
 	Fix: "Do not start the broker until another replica has been elected leader.",

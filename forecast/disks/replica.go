@@ -83,10 +83,12 @@ func LastEpoch(fsys fs.FS, partition string) int32 {
 
 var untrimmedIndex = finding.Register(finding.Rule{
 	Slug: "time-index-untrimmed", Severity: finding.Error,
-	What: "A replica's time index ends in zeros, but the broker was shut down cleanly. This happens when a " +
-		"directory is renamed back from *-stray or copied from a running broker.",
-	Why: "The broker trusts the time index and dates the last segment to 1970. Retention deletes that segment " +
-		"on all replicas once no older segment is left, which can be 30 seconds after startup.",
+	What: "The time index (.timeindex file) of a partition's last segment ends in zeros, and the broker will not " +
+		"rebuild it because its last shutdown was clean. This happens when a partition directory is copied from a " +
+		"running broker, or is renamed back after Kafka marked it as stray.",
+	Why: "The broker reads the zeros as a timestamp in 1970, so the segment appears to have expired. Once no " +
+		"older segment is left, retention deletes the segment on all replicas. This can happen 30 seconds after " +
+		"startup.",
 	Fix: "Before you start the broker, delete the .index and .timeindex files of the last segment. Kafka " +
 		"rebuilds them.",
 })
@@ -95,8 +97,9 @@ var untrimmedIndex = finding.Register(finding.Rule{
 // 4.4.0. On 3.7.2 the follower copied them, and stayed out of sync all the same).
 var EpochAhead = finding.Register(finding.Rule{
 	Slug: "leader-epoch-ahead", Severity: finding.Warning,
-	What: "A replica contains records with a newer leader epoch than the cluster metadata has for the " +
-		"partition. Either metadata was lost, or the topic was recreated for an old directory.",
+	What: "A partition's log on a broker contains records with a higher leader epoch than the cluster metadata " +
+		"has for that partition. This happens when cluster metadata was lost, or when a topic was recreated to " +
+		"reuse an old partition directory.",
 	Why: "Followers do not replicate these records. A follower that lacks them never joins the ISR, and its " +
 		"broker logs \"Skipping batch\" continuously.",
 	Fix: "Trigger leader changes until the partition's leader epoch reaches the epoch of the records. " +

@@ -11,34 +11,50 @@ import (
 
 // The reasons why a copy may lack something that its node once had.
 var (
-	Empty = rule("copy-empty", "A copy of the metadata log contains no records, as on a newly formatted disk.",
+	Empty = rule("copy-empty",
+		"A node's metadata log contains no records, as on a newly formatted disk.",
 		"A voter with an empty log votes for any candidate, so a controller that lacks committed records can be "+
-			"elected leader.", "Start this node only after a majority of voters with complete logs is running.")
-	Damaged = rule("copy-damaged", "A copy of the metadata log is corrupt, either from the start or after some valid "+
-		"records.",
+			"elected leader.",
+		"Start this node only after a majority of the voters is running with complete metadata logs.")
+	Damaged = rule("copy-damaged",
+		"A node's metadata log is corrupt, either from the start or after some valid records.",
 		"On startup, Kafka truncates the log at the first corrupt batch and ignores all later records.",
-		"Use a complete copy from the same node, or let the node fetch the metadata log from the quorum leader.")
-	Truncated = rule("copy-truncated", "A copy of the metadata log ends in the middle of a record batch.",
-		"The truncated batch may have been committed.",
-		"Compare this copy with those of the other voters by running 'kraftctl inspect compare'.")
-	Backup = rule("copy-backup", "A copy of the metadata log is a backup or an earlier point in the log, not the "+
-		"node's final state.",
-		"The node may have written more metadata records after the copy was taken.",
-		"If the node's disk is readable, pass its log directory as well.")
-	Replaced = rule("copy-replaced", "The directory ID of a copy differs from the directory ID that the voter set "+
-		"lists for the node.",
-		"This disk replaced the voter's original disk and may lack records that the original had.",
-		"Find the voter's original disk and use its metadata log.")
+		"If the other controllers have a leader, let the node fetch the metadata log from the leader again. "+
+			"Otherwise, use an intact copy of this node's log directory, if you have one.")
+	Truncated = rule("copy-truncated",
+		"A node's metadata log ends in the middle of a record batch.",
+		"The incomplete batch cannot be read. If the batch was committed, this node lacks committed metadata "+
+			"records.",
+		"Run 'kraftctl inspect compare' on the log directories of all voters to see whether another voter has "+
+			"the complete batch.")
+	Backup = rule("copy-backup",
+		"A node's metadata log was read from a backup, or only up to an earlier point, so it may not show the "+
+			"node's latest state.",
+		"The node may have written more metadata records later, and those records are missing from the "+
+			"comparison.",
+		"If the node's disk is still readable, pass the node's log directory to the command as well.")
+	Replaced = rule("copy-replaced",
+		"A voter's metadata log is on a replacement disk. The directory ID in its meta.properties differs from "+
+			"the directory ID that the quorum has recorded for the voter.",
+		"The replacement disk may lack committed metadata records that were on the voter's original disk.",
+		"If the voter's original disk is still readable, pass the log directory on that disk to the command "+
+			"instead.")
 	Unconfirmed = rule("copy-epoch-unconfirmed",
-		"A copy of the metadata log ends in a later epoch than the node's quorum-state file records.",
-		"Kafka updates quorum-state before it writes to the log. "+
-			"Either that file is stale, or the epoch in the log is corrupt (batch checksums do not cover the epoch).",
-		"Do not rely on the last epoch of this copy. Compare it with the other voters' copies by running "+
-			"'kraftctl inspect compare'.")
-	Outdated = rule("copy-outdated", "A copy of the metadata log is stale: another node's log shows that this node "+
-		"had reached a later epoch or offset.",
-		"A voter that has lost the record of its vote can vote twice in one epoch, which can cause a split brain.",
-		"Use a more recent copy from this node. Do not start the node from the stale copy alongside the other voters.")
+		"A leader epoch in a node's metadata log may be corrupt. The epoch is higher than the epoch in the "+
+			"node's quorum-state file, or higher than the epoch of the same batch on another node.",
+		"Kafka elects the controller whose log ends in the highest epoch, so a wrong epoch can make a stale log "+
+			"look like the most recent one. Batch checksums do not cover the epoch. A stale quorum-state file "+
+			"causes the same mismatch.",
+		"Do not choose this node as the most up to date because of its epoch. Run 'kraftctl inspect compare' on "+
+			"the log directories of all voters to see which has the most recent records.")
+	Outdated = rule("copy-outdated",
+		"A node's metadata log is older than a state that the node had already reached, for example because its "+
+			"disk was restored from a snapshot. Another node's log shows that this node had reached a later epoch "+
+			"or offset.",
+		"The node may have lost committed records or the record of a vote. A voter that votes twice in one "+
+			"epoch can cause a split brain.",
+		"Use a more recent copy of this node's log directory, if you have one. Do not start the node with the "+
+			"stale metadata log alongside the other voters.")
 )
 
 func rule(slug, what, why, fix string) *finding.Rule {

@@ -196,49 +196,58 @@ type (
 var (
 	otherDisk = finding.Register(finding.Rule{
 		Slug: "voter-other-disk", Severity: finding.Warning,
-		What: "A running controller's directory ID differs from its directory ID in the voter set, for example " +
-			"after a disk replacement.",
+		What: "In a dynamic quorum, a controller is running with a different directory ID than the one that the " +
+			"quorum has recorded for that voter. This happens when the controller's disk is replaced or " +
+			"reformatted.",
 		Why: "The controller replicates the metadata log but cannot vote, so the quorum tolerates fewer failures.",
 		Fix: "Run 'kraftctl quorum join' on the controller.",
 	})
 	neverVotes = finding.Register(finding.Rule{
 		Slug: "controller-never-votes", Severity: finding.Warning,
-		What: "A controller in a dynamic quorum is running as an observer and is not a voter.",
+		What: "In a dynamic quorum, a controller is running but has not been added as a voter. It only replicates " +
+			"the metadata log, as an observer.",
 		Why: "An observer adds no fault tolerance. If the quorum has a single voter and its disk is lost, no " +
 			"leader can be elected.",
 		Fix: "Run 'kraftctl quorum join' on the controller, or stop the controller if it is not needed.",
 	})
 	lagging = finding.Register(finding.Rule{
 		Slug: "voter-behind", Severity: finding.Warning,
-		What: "A voter is lagging behind the quorum leader or has not contacted the leader.",
+		What: "A controller that is a voter has fallen behind the quorum leader in replicating the metadata log, " +
+			"or has not contacted the current leader at all.",
 		Why: "A lagging voter cannot take over as leader and does not count toward the majority that commits " +
 			"metadata records.",
-		Fix: "Start the voter. If the voter is already running, check its server log.",
+		Fix: "If the controller is down, start it. If it is running, look for connection or disk errors in its " +
+			"server log.",
 	})
 	loading = finding.Register(finding.Rule{
 		Slug: "leader-loading", Severity: finding.Warning,
-		What: "The quorum leader has been elected but is still loading metadata.",
+		What: "A controller has been elected quorum leader, but is still loading the metadata log and does not " +
+			"serve requests yet.",
 		Why: "Brokers cannot register and metadata cannot change until loading finishes. Loading a million " +
 			"partitions takes about a minute.",
 		Fix: "Wait for the leader to finish loading, and do not stop any other node in the meantime.",
 	})
 	noSpare = finding.Register(finding.Rule{
 		Slug: "no-spare-voter", Severity: finding.Warning,
-		What: "The quorum has no more caught-up voters than it needs for a majority.",
-		Why:  "If one more voter fails, the quorum will lose its majority and become unavailable.",
-		Fix:  "Start the voters that are down, or replace them with 'kraftctl quorum join'.",
+		What: "So many voters are down or lagging that the remaining voters are only just a majority of the " +
+			"controller quorum, for example 2 of 3.",
+		Why: "If one more voter fails, the quorum will lose its majority and become unavailable.",
+		Fix: "Start the voters that are down, or replace them with 'kraftctl quorum join'.",
 	})
 	unreachable = finding.Register(finding.Rule{
 		Slug: "controller-unreachable", Severity: finding.Warning,
-		What: "A controller does not respond at the address that the cluster has for it.",
-		Why:  "Other nodes use the same address, so they cannot reach the controller either.",
-		Fix:  "Start the controller, or correct its address.",
+		What: "kraftctl cannot connect to a controller at the address that the other nodes use for that " +
+			"controller.",
+		Why: "Other nodes use the same address, so they cannot reach the controller either.",
+		Fix: "If the controller is down, start it. Otherwise, make sure that its controller listener uses the " +
+			"reported host and port.",
 	})
 	secondCluster = finding.Register(finding.Rule{
 		Slug: "second-cluster", Severity: finding.Warning,
-		What: "One of the controller addresses belongs to a controller of a different cluster.",
-		Why:  "Nodes that bootstrap from that address will join the wrong cluster or fail to join.",
-		Fix:  "Correct the controller addresses in the configuration files.",
+		What: "One of the cluster's controller addresses leads to a controller that belongs to a separate quorum " +
+			"with its own leader.",
+		Why: "Nodes that bootstrap from that address will join the wrong cluster or fail to join.",
+		Fix: "Correct the controller addresses in the configuration files.",
 	})
 )
 
