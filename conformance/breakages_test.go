@@ -155,7 +155,7 @@ var breakages = []breakage{
 				produce(t, client, "slow", strings.Repeat("slow", 100_000))
 			}
 			p.start(t, p.node(13))
-		}, first: "replicas-not-in-sync: broker 13 is running but is out of sync for 1 partition",
+		}, first: "replicas-not-in-sync: broker 13 is running but is not in the ISR of 1 partition",
 	},
 	{
 		name: "one of two disks that failed", breaks: restart(13, func(_ *patients, n *node) {

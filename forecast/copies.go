@@ -120,8 +120,8 @@ func (s *situation) disksLost() bool {
 		return false
 	}
 	f := noLeader.At(finding.Place{}, "no leader can be elected: the metadata log is missing on %s", text.Nodes("controller", lost))
-	f.Fix = "Mount the original disks. Do not format new disks, because that would bootstrap an empty cluster. " +
-		"If the disks are permanently lost, recover the quorum. " + recoverWith(names, lost, lost[0], len(lost) == len(voters), inLog)
+	f.Fix = "Mount the controllers' original disks. Do not format new disks, because that would bootstrap an " +
+		"empty cluster. If the original disks are permanently lost, recover the quorum. " + recoverWith(names, lost, lost[0], len(lost) == len(voters), inLog)
 	for _, n := range s.nodes {
 		if f.File = n.MetadataLogDir; !gone(n) {
 			n.waits(f)
@@ -156,5 +156,5 @@ var OldLeader = finding.Register(finding.Rule{
 	Why: "The cluster would lose the missing metadata records, and brokers would mark the replicas of the " +
 		"missing topics as stray.",
 	Fix: "Do not start the controller. Run 'kraftctl inspect compare' to see which nodes are safe to start. " +
-		"If they are not a majority, use 'kraftctl recover'.",
+		"If those nodes are not a majority of the voters, use 'kraftctl recover'.",
 })

@@ -189,16 +189,18 @@ var (
 		Slug: "meta-properties-damaged", Severity: finding.Error,
 		What: "A meta.properties file is empty, incomplete or unreadable. This can happen after a power failure.",
 		Why:  "The node will fail to start, although its data is still on disk.",
-		Fix: "Run 'kraftctl ensure', which recreates meta.properties if the metadata log and the configuration " +
-			"file agree.",
+		Fix: "Rename the corrupt meta.properties, then run 'kraftctl ensure' to recreate it. The data in the " +
+			"log directory is kept.",
 	})
 	cannotListen = finding.Register(finding.Rule{
 		Slug: "cannot-listen", Severity: finding.Error,
 		What: "A node cannot use an address in listeners. The port is in use, the address does not belong to this " +
 			"machine, or the host name resolves to a loopback address.",
-		Why: "The node will exit when it tries to bind the port.",
-		Fix: "Use NAME://:PORT in listeners to bind to all interfaces, and put the address that clients use in " +
-			"advertised.listeners.",
+		Why: "The node exits when it tries to bind the port. With a loopback address, the node starts but " +
+			"other machines cannot connect to it.",
+		Fix: "If the port is in use, stop the process that is using it or choose another port. If the host is " +
+			"wrong, write the listener as NAME://:PORT to bind to all interfaces, and put the address that " +
+			"clients use in advertised.listeners.",
 	})
 	metadataElsewhere = finding.Register(finding.Rule{
 		Slug: "metadata-log-elsewhere", Severity: finding.Error,

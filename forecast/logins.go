@@ -177,7 +177,7 @@ func (n *node) login(listener, method, prefix string) {
 	text, given := n.Given(key)
 	switch _, err := config.ParseLogin(text); {
 	case !given && n.situation.JavaLogin:
-		n.situation.skip("the SASL credentials of "+n.Title(), "they are in the JAAS file that KAFKA_OPTS points to")
+		n.situation.skip("the SASL credentials of "+n.Title(), "the credentials are in the JAAS file that KAFKA_OPTS points to")
 	case !given:
 		f := noLogin.At(n.Place("listener.security.protocol.map", "listeners"), "listener %s has no JAAS configuration for SASL mechanism %s", listener, method)
 		f.Key = key
@@ -225,6 +225,17 @@ func (s *situation) authorize() {
 			}
 			f := notAuthorized.At(server.Place("super.users", "authorizer.class.name"), "the authorizer on %s will deny requests from %s (principal %s)",
 				server.Title(), client.Title(), user)
+			if server == client {
+				f.Message = fmt.Sprintf("the authorizer on %s will deny the node's own requests (principal %s)",
+					server.Title(), user)
+			}
+			f.Fix = fmt.Sprintf("Add %s to super.users on every node.", user)
+			if user == "User:ANONYMOUS" {
+				f.Fix = "Enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required), " +
+					"and add the nodes' principals to super.users on every node. Alternatively, remove " +
+					"authorizer.class.name. Adding User:ANONYMOUS to super.users would give every unauthenticated " +
+					"client full access."
+			}
 			if f.Key = "super.users"; server == client || client.votes(server) {
 				client.waits(f)
 			} else {
@@ -282,8 +293,7 @@ var notAuthorized = finding.Register(finding.Rule{
 	Slug: "not-authorized", Severity: finding.Error,
 	What: "A controller's authorizer denies requests from other nodes, because their principal is not in " +
 		"super.users and no ACL grants it ClusterAction.",
-	Why: "The controllers cannot elect a leader, and brokers exit or never become ready.",
-	Fix: "Add the nodes' principal to super.users on every node. If the principal is User:ANONYMOUS, which " +
-		"includes every unauthenticated client, enable authentication first or remove authorizer.class.name. " +
-		"With SSL, set ssl.client.auth=required so that nodes have a principal.",
+	Why: "A denied controller cannot take part in elections, and a denied broker exits or never becomes ready.",
+	Fix: "Add the nodes' principals to super.users on every node. If the principal is User:ANONYMOUS, first " +
+		"enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required).",
 })

@@ -119,6 +119,9 @@ func (s *situation) listen() {
 			}
 			err, why := n.Listen(e.Host, e.Port), ""
 			f := cannotListen.At(n.Place("listeners"), "")
+			f.Why = "The node will exit when it tries to bind the port."
+			f.Fix = fmt.Sprintf("In listeners, use %s://:%d to bind to all interfaces. Put the address that "+
+				"clients use in advertised.listeners.", e.Name, e.Port)
 			unknown, isDNS := errors.AsType[*net.DNSError](err)
 			local, isLocal := errors.AsType[OnlyHereError](err)
 			switch {
@@ -133,14 +136,23 @@ func (s *situation) listen() {
 				s.find(f)
 				continue
 			case errors.Is(err, syscall.EADDRINUSE):
-				why, f.Fix = portTaken, fmt.Sprintf("Find the process that is using the port: ss -ltnp 'sport = :%d'", e.Port)
+				why = portTaken
+				f.Fix = fmt.Sprintf("Stop the process that is using port %d, or choose another port in listeners. "+
+					"To find the process, run: ss -ltnp 'sport = :%[1]d'", e.Port)
 			case errors.Is(err, syscall.EADDRNOTAVAIL):
 				why = "Cannot assign requested address"
+				f.Why = e.Host + " is not an address of this machine, so the node will exit at startup."
 			case isDNS && unknown.IsNotFound:
 				why = "Unresolved address"
+				f.Why = "The host name " + e.Host + " cannot be resolved, so the node will exit at startup."
 			}
 			if why == "" || len(s.nodes) > 1 && why != portTaken {
-				s.skip(fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), e.Host, e.Port), err.Error())
+				reason := err.Error()
+				if why != "" {
+					reason = fmt.Sprintf("this machine cannot bind to %s (%s), which is expected if %s runs on "+
+						"another machine", e.Host, strings.ToLower(why), n.Title())
+				}
+				s.skip(fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), e.Host, e.Port), reason)
 				continue
 			}
 			f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s", n.Title(), e.Host, e.Port, strings.ToLower(why))
@@ -169,7 +181,10 @@ func (n *node) binds(e config.Endpoint) bool {
 // logDirectories checks the meta.properties of all log directories, in the order of kafka.server.KafkaRaftServer.initializeLogDirs.
 func (n *node) logDirectories() {
 	if dirs := slices.Sorted(slices.Values(n.LogDirs)); release.Until(release.V4_1).Contains(n.situation.Release) && len(slices.Compact(slices.Clone(dirs))) < len(dirs) {
-		n.ends(finding.Of("log-dir-overlap", n.Place("log.dirs"), "log.dirs lists the same directory twice"), "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
+		f := finding.Of("log-dir-overlap", n.Place("log.dirs"), "log.dirs lists the same directory twice")
+		f.Why = fmt.Sprintf("Kafka %s will fail to start.", n.situation.Release)
+		f.Fix = "Remove the duplicate entry from log.dirs."
+		n.ends(f, "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
 	}
 	n.ensemble = metaprops.Load(n.Disk, slices.Sorted(slices.Values(n.Directories()))) // in Kafka's order (java.util.TreeSet)
 	if len(n.ensemble.In(metaprops.Formatted)) == 0 && len(n.ensemble.In(metaprops.Unreadable)) == 0 {
@@ -197,9 +212,9 @@ func (n *node) logDirectories() {
 	for _, dir := range n.ensemble {
 		stray := filepath.Join(dir.Path, metalog.PartitionDir)
 		if _, err := n.Disk.Stat(stray); err == nil && dir.Path != n.MetadataLogDir && dir.State == metaprops.Formatted {
-			f := metadataElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"), "the metadata log of %s is in %s, but Kafka expects it in %s",
+			f := metadataElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"), "the metadata log of %s is in directory %s, but Kafka expects it in %s",
 				n.Title(), dir.Path, n.MetadataLogDir)
-			f.Fix = fmt.Sprintf("Set metadata.log.dir=%s", dir.Path)
+			f.Fix = fmt.Sprintf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
 			n.ends(f, fmt.Sprintf("Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).", stray, n.MetadataLogDir))
 		}
 	}
@@ -218,7 +233,7 @@ func (n *node) identity(dir metaprops.Directory) {
 			n.clusterID = p.ClusterID
 		} else if n.clusterID != p.ClusterID {
 			f := finding.Of("cluster-id-differs", place, "the log directories of %s have different cluster IDs", n.Title())
-			n.ends(f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another directory has %s", dir.Path, p.ClusterID, n.clusterID)),
+			n.ends(f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s", dir.Path, p.ClusterID, n.clusterID)),
 				fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s", file, n.clusterID, p.ClusterID))
 		}
 	}
@@ -277,6 +292,8 @@ func (n *node) lacksFormat(dir, kafka string) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		what = "the log directory does not exist; the disk is not mounted or the path has changed"
+		fix = "Mount the disk, or correct the path in the configuration file. " +
+			"If the node or the disk is new, format it: " + n.ensure()
 	case err != nil:
 		what, fix = err.Error(), fsx.PermissionHint
 	case slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.IsDir() && e.Name() != "lost+found" }):

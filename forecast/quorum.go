@@ -54,14 +54,14 @@ func (n *node) reaches(server *node, electing bool) error {
 	case !inLog && !slices.ContainsFunc(n.addresses(), server.listensAt):
 		return &connectionError{
 			cause:  "wrong controller address",
-			detail: fmt.Sprintf("%s does not listen on any controller address in %s", server.Title(), n.File),
+			detail: fmt.Sprintf("none of the controller addresses in %s matches a listener of %s", n.File, server.Title()),
 			fix:    fmt.Sprintf("Correct the address of %s in controller.quorum.voters or controller.quorum.bootstrap.servers in %s.", server.Title(), n.File),
 		}
 	case inLog && electing:
 		if at, ok := n.recorded(server.NodeID); ok && !server.listensAt(at) {
 			return &connectionError{
 				cause:  "a controller's address has changed",
-				detail: fmt.Sprintf("%s does not listen on %s, its address in the metadata log", server.Title(), at.HostPort),
+				detail: fmt.Sprintf("the metadata log lists %s at %s, but the node no longer listens there", server.Title(), at.HostPort),
 				fix:    oldAddresses,
 			}
 		}
@@ -132,7 +132,7 @@ func (s *situation) changedVoters() {
 		if f.Key = "controller.quorum.voters"; !alone && n.quorum.LeaderID >= 0 && !slices.Contains(ids, n.quorum.LeaderID) {
 			f.Severity = finding.Error
 			f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the leader. "+
-				"Nodes that have no address for it will exit with \"Unknown leader endpoints\".", n.quorum.LeaderID, n.Title())
+				"Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".", n.quorum.LeaderID, n.Title())
 			f.Fix = "Start the controllers first. Start the other nodes after 'kraftctl ready' reports a quorum leader."
 		}
 		s.find(f)
@@ -260,7 +260,8 @@ func (s *situation) votersLost() bool {
 		f.Fix = "If the original disks are permanently lost, recover the quorum. " + s.recovery(lost)
 	} else {
 		f.Message = "no leader can be elected: directory ID mismatch on " + text.Nodes("controller", lost)
-		f = f.WithEvidence(knows.Title() + " was formatted with different directory IDs in --initial-controllers")
+		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a "+
+			"different directory ID for %s", knows.Title(), text.Nodes("controller", lost)))
 		f.Fix = "No controller has run yet, so empty the controllers' log directories and format them all with the " +
 			"same --initial-controllers list, including the directory IDs."
 	}
@@ -293,9 +294,9 @@ func (s *situation) missing(ids []int32) string {
 		}
 	}
 	if len(up) == 0 {
-		return fmt.Sprintf("none of the voters %s will start here or is reachable", text.IDList(ids))
+		return fmt.Sprintf("none of the voters %s is reachable or about to start", text.IDList(ids))
 	}
-	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start here and no other voter is reachable",
+	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start and no other voter is reachable",
 		len(ids)/2+1, text.IDList(ids), text.Nodes("node", up))
 }
 
@@ -348,8 +349,8 @@ var (
 		What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
 			"The file was deleted, edited or restored from an older copy.",
 		Why: "The controller will exit as soon as it contacts the other controllers.",
-		Fix: "Start this controller after the other controllers have elected a leader. The new epoch resolves the " +
-			"conflict.",
+		Fix: "Start the other controllers first and wait until they elect a leader. Then start the controller " +
+			"that has the conflicting quorum-state file.",
 	})
 	noVoters = finding.Register(finding.Rule{
 		Slug: "quorum-without-voters", Severity: finding.Error,

@@ -63,8 +63,8 @@ func (n *node) verify() error {
 	}
 	for _, f := range report.Findings {
 		if f.Effect == preflight.Stops || f.Effect == preflight.Breaks && started.Stops != "" {
-			one := f.Finding
-			one.Severity, one.Message = finding.Error, f.String()
+			one := f.WithLocation()
+			one.Severity = finding.Error
 			n.ends(one, cmp.Or(f.Log...))
 		}
 	}
@@ -220,15 +220,16 @@ func (s *situation) records() {
 	}
 	for _, n := range s.nodes {
 		if names := lost[n.NodeID]; starting[n.NodeID] == n && len(names) > 0 {
-			f := disks.LastReplica.At(finding.Place{File: n.File}, "%s is missing committed records but could be elected leader of %s", n.Title(), text.Count(len(names), "partition"))
+			f := disks.LastReplica.At(finding.Place{File: n.File}, "%s is missing committed topic records but could be elected leader of %s", n.Title(), text.Count(len(names), "partition"))
 			f = f.WithEvidence("partitions: " + text.Some(names))
 			e := disks.Without(n.NodeID, s.Running == nil, s.state, func(_ *image.Partition, name string) bool { return !slices.Contains(names, name) })
 			if e != nil {
 				f.Fix = fmt.Sprintf("Do not start %s yet. To keep the records, %s", n.Title(), e.Fix)
 			} else {
 				f.Why = "No other broker has a replica, so Kafka will continue without the missing records."
-				f.Fix = "Before you start the broker, look for the records on another disk, in a *-stray directory or in a " +
-					"backup. Starting without them causes no further loss."
+				f.Fix = fmt.Sprintf("Before you start %s, look for its missing topic records on another disk, in a "+
+					"*-stray directory or in a backup. If you cannot find the records, starting the broker causes "+
+					"no further loss.", n.Title())
 			}
 			s.find(f)
 		}
@@ -281,7 +282,7 @@ var (
 	tieringOff = finding.Register(finding.Rule{
 		Slug: "tiered-storage-off", Severity: finding.Error,
 		What: "Tiered storage is disabled on a broker, but some topics have remote.storage.enable=true.",
-		Why: "If this broker becomes a partition's leader, the log start offset moves to its oldest local record. " +
+		Why: "If the broker becomes a partition's leader, the log start offset moves to its oldest local record. " +
 			"Other brokers then delete the older data from remote storage.",
 		Fix: "Stop the broker if it is running. Set remote.log.storage.system.enable=true and copy the other " +
 			"remote.log.* settings from the other brokers.",

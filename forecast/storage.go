@@ -89,7 +89,7 @@ func (n *node) loadDirectory(dir string) {
 		p, ok := partitionOf(e.Name())
 		if !ok {
 			full := filepath.Join(dir, e.Name())
-			n.ends(foreignEntry.At(finding.Place{File: full}, "%s is not a partition directory", e.Name()),
+			n.ends(foreignEntry.At(finding.Place{File: full}, "subdirectory %s is not a partition directory", e.Name()),
 				fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or topic-partition.uniqueId-delete (if marked for deletion).", full, e.Name()))
 			continue
 		}
@@ -207,14 +207,15 @@ var (
 	diskOffline = finding.Register(finding.Rule{
 		Slug: "log-directory-offline", Severity: finding.Error,
 		What: "A broker cannot read a required file in a log directory, so it takes the whole directory offline.",
-		Why:  "The broker shuts down if the failed log directory is its only one or contains the metadata log.",
-		Fix:  "Rename the corrupt file. Kafka recreates missing checkpoint files.",
+		Why: "The replicas in the directory go offline. The broker shuts down if the directory is its only log " +
+			"directory or contains the metadata log.",
+		Fix: "Rename the corrupt file. Kafka recreates missing checkpoint files.",
 	})
 	foreignEntry = finding.Register(finding.Rule{
 		Slug: "foreign-directory", Severity: finding.Error,
 		What: "A broker's log directory contains a subdirectory that is not a partition, such as lost+found, " +
 			".snapshot or a manual copy.",
-		Why: "A broker exits when it finds an unexpected subdirectory. Controller-only nodes are not affected.",
+		Why: "A broker exits at startup if a log directory has a subdirectory that is not a partition.",
 		Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
 			"subdirectory of the disk instead.",
 	})
@@ -222,8 +223,8 @@ var (
 		Slug: "partition-twice", Severity: finding.Error,
 		What: "The same partition exists in two log directories of a broker. This can happen when a failed disk " +
 			"comes back.",
-		Why: "The broker will fail to start. Kafka's error suggests deleting one copy, but that copy may be the " +
-			"one with the records.",
+		Why: "The broker will fail to start. Kafka's error suggests deleting one of the two partition " +
+			"directories, but that directory may be the one with the records.",
 		Fix: "Compare the sizes of the two partition directories and move the smaller one out of the log " +
 			"directory. Keep it until you have confirmed that the partition is complete.",
 	})
@@ -232,8 +233,8 @@ var (
 		What: "A partition's partition.metadata or leader-epoch-checkpoint file is empty or corrupt. This can " +
 			"happen after a power failure.",
 		Why: "The broker will exit when it loads the partition.",
-		Fix: "Write the topic ID to partition.metadata again. Rename a corrupt leader-epoch-checkpoint so that " +
-			"Kafka recreates it.",
+		Fix: "If partition.metadata is corrupt, rewrite it with the command that 'kraftctl preflight' prints. " +
+			"If leader-epoch-checkpoint is corrupt, rename it so that Kafka recreates it.",
 	})
 )
 
@@ -336,7 +337,7 @@ func rewritten(info fs.FileInfo) bool {
 var (
 	diskFull = finding.Register(finding.Rule{
 		Slug: "disk-full", Severity: finding.Error,
-		What: "The disk that holds a log directory has less than 1% and less than 1 GiB of free space.",
+		What: "The disk that holds a log directory is almost full. Its free space is below both 1% and 1 GiB.",
 		Why:  "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
 		Fix:  "Free up disk space or reduce retention, then restart the node.",
 	})

@@ -43,8 +43,8 @@ func (s *situation) severalClusters() {
 			f.Severity = finding.Error
 			f.Why = "Each broker joins the quorum that it reaches first and marks replicas that are unknown to that " +
 				"quorum as stray."
-			f.Fix = fmt.Sprintf("Stop both controllers. Run 'kraftctl inspect topics' on each one's log directory, and keep "+
-				"the metadata log that has your topics. To discard the log of %s (only if it is not the one to keep), run: "+
+			f.Fix = fmt.Sprintf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
+				"which one has your topics. The other controller must discard its metadata log. If that is %s, run: "+
 				"mv %s /var/tmp/; then start both controllers and run: kraftctl quorum join -c %s", c.Title(),
 				text.ShellQuote(filepath.Join(c.MetadataLogDir, metalog.PartitionDir)), text.ShellQuote(c.File))
 			s.find(f)

@@ -35,6 +35,9 @@ type Directory struct {
 	Reason      string         `json:"reason"`
 	DirectoryID string         `json:"directoryId,omitempty"` // the directory.id of a formatted directory; "" if it has none
 	Files       []File         `json:"files,omitempty"`       // those that a plan writes
+
+	// Hint says how to resolve a conflict. It is empty if Reason already does.
+	Hint string `json:"-"`
 }
 
 // File is a file that formatting writes.
@@ -114,16 +117,36 @@ func (p *planner) assess(dir metaprops.Directory, mismatch string) Directory {
 		f.State, f.Reason = StateFailed, dir.Err.Error()
 	case dir.State == metaprops.Unreadable:
 		f.Reason = fmt.Sprintf("cannot read meta.properties: %v", dir.Err)
+		f.Hint = unreadableHint(dir.Err)
 	case dir.State == metaprops.Empty:
 		return p.assessEmpty(f)
 	case properties.Version == 0:
 		f.Reason = "the directory is formatted for a ZooKeeper cluster (meta.properties version 0)"
+		f.Hint = "if this broker is migrating from ZooKeeper, do not format it; otherwise, correct the path in log.dirs"
 	case mismatch != "":
 		f.Reason = "the directory " + mismatch
+		f.Hint = "mount the correct disk, or correct the path in log.dirs"
+		if properties.Differs(p.ClusterID, p.Node.NodeID) != "" {
+			f.Hint = "mount the correct disk, or correct --cluster-id, node.id or log.dirs; " +
+				"'kraftctl info -c FILE' shows the IDs on disk"
+		}
 	default:
 		f.State, f.Reason = StateFormatted, "the directory belongs to this cluster and node"
 	}
 	return f
+}
+
+const checkPathHint = "make sure that each path in log.dirs and metadata.log.dir is a directory that this user can read"
+
+// unreadableHint returns what to do about a meta.properties file that cannot be read.
+func unreadableHint(err error) string {
+	if _, ok := errors.AsType[*fs.PathError](err); ok {
+		return checkPathHint
+	}
+	if errors.Is(err, metaprops.ErrRecoveryUnfinished) {
+		return "" // The error includes the command to run.
+	}
+	return "correct the invalid entry in meta.properties, or restore the file from a backup"
 }
 
 // diskFailed reports whether err was caused by the disk, rather than by a wrong path, missing
@@ -155,8 +178,10 @@ func (p *planner) assessEmpty(f Directory) Directory {
 		f.State, f.Reason = StateUnformatted, "the directory does not exist"
 	case err != nil:
 		f.Reason = fmt.Sprintf("cannot read the directory: %v", err)
+		f.Hint = checkPathHint
 	case !info.IsDir():
 		f.Reason = "the path is not a directory"
+		f.Hint = checkPathHint
 	default:
 		f.State, f.Reason = StateUnformatted, "meta.properties is missing or empty"
 	}
@@ -182,6 +207,7 @@ func (p *planner) assessLog(f *Directory, a *Assessment, others bool) {
 		f.State = StateConflict
 		f.Reason = fmt.Sprintf("metadata.version is %s, which Kafka %s does not support; the node would fail to start",
 			cmp.Or(release.MetadataVersionName(m.level()), fmt.Sprintf("level %d", m.level())), p.Release)
+		f.Hint = "run a Kafka version that supports this metadata.version, and pass that version to --kafka-version"
 	}
 }
 

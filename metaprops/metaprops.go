@@ -212,7 +212,8 @@ func Load(fsys FS, dirs []string) Ensemble {
 // take the directory for a new one.
 const Held = ".recovering"
 
-var errUnfinished = errors.New(
+// ErrRecoveryUnfinished is the error of a directory in which a recovery was interrupted.
+var ErrRecoveryUnfinished = errors.New(
 	"a recovery has not finished replacing the metadata log; run 'kraftctl recover --continue SEED " +
 		"-c server.properties' to finish")
 
@@ -225,7 +226,7 @@ func load(fsys FS, path string) Directory {
 		if _, missing := fsys.Stat(FileIn(path) + Held); missing != nil {
 			return Directory{Path: path, State: Empty}
 		}
-		err = errUnfinished
+		err = ErrRecoveryUnfinished
 	}
 	if err != nil {
 		return Directory{Path: path, State: Unreadable, Err: err}

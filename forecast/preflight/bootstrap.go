@@ -58,7 +58,7 @@ func (c *checker) unusableBootstrap() {
 	name := c.Directory + "/" + metalog.BootstrapName
 	f := bootstrapDamaged.at(name, "the file is corrupt; it has no metadata.version record")
 	f.Log = []string{"No FeatureLevelRecord for metadata.version was found in the bootstrap metadata from the binary bootstrap metadata file: " + name}
-	f.Fix = "The node has never run, so delete the files that formatting created and format it again."
+	f.Fix = "The node has never run, so delete the files that formatting created and format the node again."
 	if !c.empty() || c.fetches() {
 		f.Fix = "Rename bootstrap.checkpoint, which the metadata log no longer needs: " + text.Aside(name)
 	}
@@ -87,7 +87,7 @@ func (c *checker) hidden(v *metalog.Log) error {
 	if err != nil || len(changes) == 0 {
 		return err
 	}
-	f := recordsIgnored.at(c.log.Path(c.zero.Base), "Kafka %s ignores the metadata records in this bootstrap snapshot, which is their only copy", c.rel)
+	f := recordsIgnored.at(c.log.Path(c.zero.Base), "Kafka %s ignores the metadata records in this bootstrap snapshot, and no other file has them", c.rel)
 	f.Count, f.Details, f.place = c.zeroRecords, details(changes), inSnapshot
 	switch {
 	case c.Reads.Bootstrap == metalog.BootstrapName:
@@ -130,7 +130,7 @@ func (c *checker) neverLogged() error {
 	}
 	f := recordsNotInLog.at(c.log.Path(c.zero.Base), "Kafka %s loads the records in this bootstrap snapshot but never writes them to the metadata log", c.rel)
 	f.Evidence = []string{
-		"other nodes will not receive the records, and broker-only nodes will never start",
+		"if the cluster has other nodes, they will not receive the records, and broker-only nodes will never start",
 		"Kafka 4.3 and later cannot load the metadata log until a newer snapshot exists",
 	}
 	f.Count, f.place = c.zeroRecords, inSnapshot

@@ -215,10 +215,11 @@ func (c *checker) damage(report *verify.Report) error {
 		}
 		if p.Kind == verify.MissingSegment {
 			found.Fix = "If the active controller has the complete metadata log, start this node to fetch the missing records. " +
-				"Otherwise, do not start the node. Restore the segments, or restore a backup with 'kraftctl restore'."
+				"Otherwise, keep the node stopped until you have restored the missing segment files, or restored a " +
+				"backup with 'kraftctl restore'."
 		}
 		if p.Lost != "" {
-			found.Details = append(found.Details, "the metadata log has lost "+p.Lost)
+			found.Details = append(found.Details, "lost from the metadata log: "+p.Lost)
 		}
 		found.Details = append(found.Details, "at startup, Kafka "+p.Kafka)
 		if p.FirstOffset >= 0 {
@@ -231,7 +232,7 @@ func (c *checker) damage(report *verify.Report) error {
 
 // without says what becomes of a node without a small file of its metadata log (seen on 4.3.1).
 var without = map[metalog.Kind]string{
-	metalog.QuorumState:     "Start the other controllers first, because this node will forget its last vote. Then rename the corrupt file",
+	metalog.QuorumState:     "Start the other controllers first, because quorum-state holds this node's last vote. Then rename the corrupt file",
 	metalog.EpochCheckpoint: "Rename the corrupt file so that Kafka rebuilds it from the metadata log",
 }
 
@@ -299,50 +300,51 @@ var VotersChanged = finding.Register(finding.Rule{
 		"and earlier fails to start; later versions do not check.",
 	Why: "New voters with empty disks can elect a leader among themselves, and the cluster then loses all of " +
 		"its metadata.",
-	Fix: "Keep the existing voters running with their old configuration. Start the new voters, wait until " +
+	Fix: "To add voters safely, keep the existing voters running with their old configuration. " +
+		"Start the new voters, wait until " +
 		"'kraftctl quorum status' shows no lag, then restart the existing voters with the new configuration.",
 })
 
 // The rules of findings. Only some have advice that always holds.
 var (
 	configRefused = newRule(Stops, AnyRole, atDirectory, "configuration-refused",
-		"The target Kafka version rejects the node's configuration file.",
+		"The Kafka version that you plan to run rejects the node's configuration file.",
 		startingStops,
 		"Run 'kraftctl validate' on the configuration file and fix the errors that it reports.")
 	votersRefused  = &rule{VotersChanged, Stops, AnyRole, atQuorum}
 	metaProperties = newRule(Stops, AnyRole, atDirectory, "meta-properties",
-		"A log directory has no meta.properties, or has one that the target Kafka version cannot use.",
+		"A log directory has no meta.properties, or has one that the Kafka version that you plan to run cannot use.",
 		startingStops,
-		"If the directory is a copy, copy meta.properties too. Otherwise, format the directory with 'kraftctl format'.")
+		"If you copied the directory, copy its meta.properties too. Otherwise, format the directory with 'kraftctl format'.")
 	quorumState = newRule(Stops, AnyRole, atQuorum, "quorum-state",
-		"The quorum-state file has a data_version that the target Kafka version does not support.",
+		"The quorum-state file has a data_version that the Kafka version that you plan to run does not support.",
 		startingStops,
-		"Use Kafka 3.8 or later.")
+		"Use a Kafka version that supports the file. data_version 1 requires Kafka 3.8 or later.")
 	damage = newRule(Breaks, AnyRole, atEnd, "damage",
 		"A file in the metadata log directory is corrupt, truncated or missing.",
 		"Metadata records may be lost, or the node may fail to start.",
 		"Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.")
 
 	recordType = newRule(Stops, AnyRole, atReplay, "record-type",
-		"The metadata log contains a record type that the target Kafka version does not support.",
+		"The metadata log contains a record type that the Kafka version that you plan to run does not support.",
 		loadingStops,
-		"Wait for a snapshot that no longer contains these records, or use a later Kafka version.")
+		"Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.")
 	recordVersion = newRule(Stops, AnyRole, atReplay, "record-version",
-		"The metadata log contains a record version that the target Kafka version does not support.",
+		"The metadata log contains a record version that the Kafka version that you plan to run does not support.",
 		loadingStops,
-		"Wait for a snapshot that no longer contains these records, or use a later Kafka version.")
+		"Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.")
 	recordLayout = newRule(Stops, AnyRole, atReplay, "record-layout",
 		"The metadata log contains SCRAM credentials in a format that Kafka 3.4 and earlier cannot read.",
 		loadingStops,
 		"Use Kafka 3.5 or later.")
 	featureLevel = newRule(Stops, ControllerRole, atReplay, "feature-level",
-		"The metadata log sets a feature level that the target Kafka version does not support.",
+		"The metadata log sets a feature level that the Kafka version that you plan to run does not support.",
 		loadingStops,
 		"Downgrade the feature level while the current Kafka version is still running, then wait for a snapshot.")
 	bootstrapLevel = newRule(Stops, ControllerRole, atReplay, "bootstrap-level",
-		"A new node was formatted with a feature level that the target Kafka version does not support.",
+		"A new node was formatted with a feature level that the Kafka version that you plan to run does not support.",
 		"The controller will exit when it tries to bootstrap the cluster.",
-		"Format the node again for the target Kafka version with 'kraftctl format --portable'.")
+		"Format the node again for the Kafka version that you plan to run, with 'kraftctl format --portable'.")
 	bootstrapDamaged = newRule(Stops, AnyRole, atBootstrap, "bootstrap-damaged",
 		"bootstrap.checkpoint has no metadata.version record. This can happen after a power failure.",
 		startingStops,
@@ -352,30 +354,33 @@ var (
 		"Kafka 3.9 and 4.0 record the upgrade but do not apply it, so the quorum is still static.",
 		"Run 'kraftctl quorum make-dynamic' to convert the quorum to a dynamic quorum.")
 	noVersionSet = newRule(Stops, AnyRole, atReplay, "no-metadata-version",
-		"None of the metadata records that the target Kafka version loads sets metadata.version.",
+		"The Kafka version that you plan to run would not find a metadata.version record in the metadata log.",
 		"Kafka 4.0 and later fails to start. Earlier versions assume 3.0-IV1.",
 		"Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9, then wait for a snapshot.")
 	dynamicQuorum = newRule(Stops, AnyRole, atReplay, "dynamic-quorum",
-		"The cluster uses a dynamic quorum, but the target Kafka version supports only static quorums.",
+		"The cluster uses a dynamic quorum, but the Kafka version that you plan to run supports only static quorums.",
 		startingStops,
 		"Use Kafka 3.9 or later. kraft.version cannot be downgraded.")
 
 	recordsIgnored = newRule(Hides, ControllerRole, atReplay, "records-ignored",
 		"Some metadata records exist only in the bootstrap snapshot (00000000000000000000-0000000000.checkpoint), "+
-			"and the target Kafka version ignores them.",
+			"and the Kafka version that you plan to run ignores them.",
 		"The node will start without these metadata records.",
 		"Run 'kraftctl preflight' on the log directory and follow the steps that it prints.")
 	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, "records-not-in-log",
 		"The initial metadata records exist only in the bootstrap snapshot (00000000000000000000-0000000000.checkpoint), "+
-			"and the target Kafka version never writes them to the metadata log.",
+			"and the Kafka version that you plan to run never writes them to the metadata log.",
 		"Other nodes will not receive the records, and broker-only nodes will never start.",
 		"If the cluster has more than one node, format the nodes with 'kraftctl format --portable'.")
 	zkMigration = newRule(Hides, ControllerRole, atReplay, "migration-unfinished",
-		"A ZooKeeper migration is still in progress, but the target Kafka version does not support migration.",
+		"A ZooKeeper migration is still in progress, but the Kafka version that you plan to run does not support migration.",
 		"The cluster will lose the brokers that are still in ZooKeeper mode, and the migration cannot be rolled back.",
 		"Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate' to see the remaining steps.")
 	zkBroker = newRule(Note, ControllerRole, atReplay, "zookeeper-broker",
-		"A broker registered in ZooKeeper mode, which the target Kafka version does not support.",
-		"The old registration is harmless, but the broker cannot register in ZooKeeper mode again.",
-		"Restart the broker in KRaft mode.")
+		"The metadata log shows that a broker registered in ZooKeeper mode during a migration to KRaft. "+
+			"'kraftctl preflight' reports this when you check the log against Kafka 4.0 or later.",
+		"The old record is harmless. However, a broker that still runs in ZooKeeper mode cannot register with "+
+			"controllers on Kafka 4.0 or later.",
+		"If the broker already runs in KRaft mode, no action is needed. Otherwise, restart the broker in KRaft "+
+			"mode before you upgrade the controllers.")
 )

@@ -18,7 +18,7 @@ func TestDamage(t *testing.T) {
 	if r.Verdict != preflight.Damaged || finding(t, r, "damage").Type != "bad-crc" {
 		t.Errorf("%s", said(t, r))
 	}
-	mustSay(t, r, "kraftctl inspect verify .", "the metadata log has lost offset")
+	mustSay(t, r, "kraftctl inspect verify .", "lost from the metadata log: offset")
 }
 
 // Kafka rebuilds indexes and producer snapshots, and a snapshot that it does not begin with may be damaged (seen on 4.2.1).

@@ -46,6 +46,7 @@ func (c *checker) metaProperties() error {
 	if errors.Is(err, fs.ErrNotExist) && c.inner() {
 		bad.Effect, bad.File = Note, ""
 		bad.Message = "meta.properties and bootstrap.checkpoint were not checked; they are outside " + metalog.PartitionDir
+		bad.Evidence = []string{"to check these files too, pass the node's whole log directory"}
 		c.find(bad)
 		return nil
 	}
@@ -121,6 +122,7 @@ func (c *checker) quorumState() error {
 	if comparesVoters.Contains(c.rel) && len(configured) > 0 && len(known) > 0 && !slices.Equal(configured, known) {
 		bad := votersRefused.at(shown, "the file lists voters %s, but controller.quorum.voters has %s", text.IDList(known), text.IDList(configured))
 		bad.Evidence = []string{"Kafka 3.7 and earlier requires the two lists to match"}
+		bad.Fix = fmt.Sprintf("Change controller.quorum.voters back so that it lists voters %s.", text.IDList(known))
 		bad.Log = []string{"is different from the voter set read from the state file"}
 		c.find(bad)
 	}
@@ -159,7 +161,7 @@ func (c *checker) fileUses(v *metalog.Log) {
 	}
 	for i, n := range c.log.Segments {
 		if some && i+1 < len(c.log.Segments) && c.log.Segments[i+1].Offset <= begin.Offset {
-			c.use(c.log.Path(n.Base), ignored, "covered by the snapshot")
+			c.use(c.log.Path(n.Base), ignored, "its records are included in the snapshot")
 		} else {
 			c.use(c.log.Path(n.Base), read, fmt.Sprintf("starting at offset %d", max(n.Offset, begin.Offset)))
 		}

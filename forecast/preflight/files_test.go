@@ -70,12 +70,12 @@ var fileCases = []struct {
 	}},
 	{"the same from 3.6 on", "3.6 4.4", rolled(0), []string{
 		"ignored 00000000000000000002-0000000001.checkpoint: a newer snapshot exists", "read 00000000000000000004-0000000001.checkpoint: loading starts from this snapshot",
-		"ignored 00000000000000000000.log: covered by the snapshot", "read 00000000000000000003.log: starting at offset 4", "read 00000000000000000005.log: starting at offset 5",
+		"ignored 00000000000000000000.log: its records are included in the snapshot", "read 00000000000000000003.log: starting at offset 4", "read 00000000000000000005.log: starting at offset 5",
 	}},
 	{"a snapshot that ends where a segment begins", "3.6 4.4", made(map[string]string{
 		snapshot(3): snapshotOf(mv(7)), metalog.PartitionDir + "/00000000000000000003.log": string(batch(3, noOp())),
 	}, batch(1, mv(7), noOp())), []string{
-		"read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot", "ignored 00000000000000000000.log: covered by the snapshot",
+		"read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot", "ignored 00000000000000000000.log: its records are included in the snapshot",
 		"read 00000000000000000003.log: starting at offset 3",
 	}},
 	{"segments without the first", "3.3 3.5 3.6 4.4", rolled(1), []string{

@@ -207,11 +207,11 @@ func TestFormattedOnly(t *testing.T) {
 		verdict preflight.Verdict
 		say     string
 	}{
-		{by43, "4.4", preflight.Loads, "initialize the log from bootstrap.checkpoint"},
+		{by43, "4.4", preflight.Loads, "would initialize it from bootstrap.checkpoint"},
 		{by43, "4.2", preflight.Fails, "kraftctl format --portable --release-version 4.2"},
 		{by43, "3.9", preflight.Fails, "No MetadataVersion with feature level 30"},
 		{by43, "3.4", preflight.Fails, "Kafka 3.4 and earlier cannot read the current format"},
-		{by44, "4.4", preflight.Loads, "initialize the log from 00000000000000000000-0000000000.checkpoint"},
+		{by44, "4.4", preflight.Loads, "would initialize it from 00000000000000000000-0000000000.checkpoint"},
 		{by44, "4.3", preflight.LoadsIgnoring, "/users/alice/SCRAM-SHA-256"},
 		{by44, "4.2", preflight.Loads, "never writes them to the metadata log"},
 		{by44, "4.1", preflight.Fails, "4.1 supports levels 7 to 27"},
@@ -361,7 +361,7 @@ func TestLevels(t *testing.T) {
 		{mv(31), "4.3", true, preflight.Loads, ""},
 		{mv(34), "4.4", false, preflight.Fails, "downgrade --feature metadata.version=33"},
 		{mv(99), "4.4", false, preflight.Fails, "No MetadataVersion with feature level 99. Valid feature levels are from 7 to 34."},
-		{level("share.version", 2), "4.3", false, preflight.Fails, "--feature share.version=1 Loses data or features: Run this while"},
+		{level("share.version", 2), "4.3", false, preflight.Fails, "loses data or features. kafka-features.sh --bootstrap-server HOST:PORT downgrade --feature share.version=1"},
 		{level("share.version", 1), "4.0", false, preflight.Fails, "share groups (KIP-932) are disabled"},
 		{level("foo.version", 1), "4.4", false, preflight.Fails, "but this controller only supports versions 0"},
 		{level("foo.version", 0), "4.4", false, preflight.Loads, ""},

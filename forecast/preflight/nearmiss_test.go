@@ -59,12 +59,12 @@ func TestNearMisses(t *testing.T) {
 func TestWhatIsLost(t *testing.T) {
 	r := check(t, made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29)), zeroSnapshot: snapshotOf(mv(29), user("alice"))}), ".", "4.3")
 	f := finding(t, r, "records-ignored")
-	if !strings.HasSuffix(f.MessageWithEvidence(), "their only copy (Kafka will initialize the metadata log from bootstrap.checkpoint instead)") ||
+	if !strings.HasSuffix(f.MessageWithEvidence(), "no other file has them (Kafka will initialize the metadata log from bootstrap.checkpoint instead)") ||
 		!slices.Equal(f.Details, []string{"/users/alice/SCRAM-SHA-256"}) || strings.HasPrefix(f.Fix, "Run the node") {
 		t.Errorf("%s", said(t, r))
 	}
 	withLevel := made(map[string]string{zeroSnapshot: snapshotOf(mv(7), user("alice"))}, batch(1, mv(7)))
-	if f := finding(t, check(t, withLevel, ".", "4.3"), "records-ignored"); !strings.HasPrefix(f.Fix, "Run the node on its previous Kafka version") || !strings.HasSuffix(f.MessageWithEvidence(), "their only copy") {
+	if f := finding(t, check(t, withLevel, ".", "4.3"), "records-ignored"); !strings.HasPrefix(f.Fix, "Run the node on its previous Kafka version") || !strings.HasSuffix(f.MessageWithEvidence(), "no other file has them") {
 		t.Errorf("%+v", f)
 	}
 	withoutLevel := check(t, made(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, noOp())), ".", "3.5")

@@ -98,7 +98,9 @@ func (s *scan) record(r *metalog.Record) {
 			}
 		}
 		if rec.IsMigratingZkBroker && !release.Migrating.Contains(s.rel) {
-			s.add(r, "RegisterBrokerRecord", zkBroker.at("", "a broker registered in ZooKeeper mode; Kafka %s loads the record but does not support that mode", s.rel))
+			f := zkBroker.at("", "a broker registered in ZooKeeper mode during a migration; Kafka %s supports only KRaft mode", s.rel)
+			f.Evidence = []string{"the record is harmless; no action is needed if the broker now runs in KRaft mode"}
+			s.add(r, "RegisterBrokerRecord", f)
 		}
 	}
 }
@@ -295,9 +297,9 @@ func (s *scan) migration(r *metalog.Record, state int8) {
 		f := zkMigration.at("", "the ZooKeeper migration is not finished (state %s)", image.Name(image.MigrationStates, state))
 		f.Evidence = []string{
 			fmt.Sprintf("Kafka %s will ignore the migration and continue in KRaft mode", s.rel),
-			"the cluster will lose the brokers that are still in ZooKeeper mode and cannot be rolled back",
+			"the cluster will lose the brokers that are still in ZooKeeper mode, and you cannot roll back to ZooKeeper",
 		}
-		f.Fix = "Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps."
+		f.Fix = "Finish the ZooKeeper migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps."
 		s.add(r, "ZkMigrationStateRecord", f)
 	}
 }

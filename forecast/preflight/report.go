@@ -183,14 +183,27 @@ func (r *Report) Add(findings []finding.Finding) {
 }
 
 var verdictWords = map[Verdict]string{
-	Loads: "loads", LoadsIgnoring: "LOADS, BUT IGNORES METADATA", Damaged: "IS DAMAGED", Fails: "DOES NOT LOAD", MustNot: "MUST NOT START",
+	Loads:         "loads",
+	LoadsIgnoring: "LOADS, BUT IGNORES METADATA",
+	Damaged:       "HAS DAMAGED FILES",
+	Fails:         "DOES NOT LOAD",
+	MustNot:       "UNSAFE TO START",
+}
+
+// effectLabels name the effects in the text report. JSON has the Effect values themselves.
+var effectLabels = map[Effect]string{
+	Stops:  "fatal",
+	Harms:  "unsafe",
+	Breaks: "damaged",
+	Hides:  "warning",
+	Note:   "note",
 }
 
 // Text returns the report for people.
 func (r *Report) Text() string {
 	r = text.Escaped(r)
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s on Kafka %s: %s\n  Kafka would load %s\n", r.name(), r.Release, verdictWords[r.Verdict], r.Reads.text())
+	fmt.Fprintf(&b, "%s on Kafka %s: %s\n%s", r.name(), r.Release, verdictWords[r.Verdict], r.Reads.text())
 	r.findings(&b)
 	text.Table(&b, "\nFeature levels\n", "", r.Features, func(f Feature) string {
 		verdict, can := "", image.Range{Min: f.Lowest, Max: f.Highest}
@@ -202,16 +215,22 @@ func (r *Report) Text() string {
 		}
 		return fmt.Sprintf("  %s\t%s\tKafka %s supports %s\t%s", f.Name, levelText(f.Name, f.Level), r.Release, levelsText(can), verdict)
 	})
-	text.Table(&b, "\nFiles\n", "", r.shownFiles(), func(f FileUse) string { return fmt.Sprintf("  %s\t%s\t%s", f.Use, f.File, f.Why) })
+	filesTitle := fmt.Sprintf("\nFiles, and how Kafka %s would use them at startup\n", r.Release)
+	text.Table(&b, filesTitle, "", r.shownFiles(), func(f FileUse) string { return fmt.Sprintf("  %s\t%s\t%s", f.Use, f.File, f.Why) })
 	for i, s := range r.Steps {
 		if i == 0 {
 			b.WriteString("\nWhat to do\n")
 		}
-		if s.Command != "" {
-			s.Command += "\n     "
+		fmt.Fprintf(&b, "  %d. %s\n", i+1, s.Text)
+		switch s.Risk {
+		case Loses:
+			b.WriteString("     Warning: this step loses data or features.\n")
+		case Impossible:
+			b.WriteString("     This command would therefore fail:\n")
 		}
-		mark := map[string]string{Loses: "Loses data or features: ", Impossible: "Not possible: "}[s.Risk]
-		fmt.Fprintf(&b, "  %d. %s%s%s\n", i+1, s.Command, mark, s.Text)
+		if s.Command != "" {
+			fmt.Fprintf(&b, "       %s\n", s.Command)
+		}
 	}
 	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
 	text.Table(&b, title, "", r.Raises, func(x Raise) string {
@@ -229,11 +248,11 @@ func (r *Report) Text() string {
 			text.Nodes("controller", gone), r.Release)
 	}
 	if len(r.Raises) > 0 && r.Raises[0].Name == release.MetadataVersionFeature {
-		fmt.Fprintf(&b, "  %supgrade --feature metadata.version=%d\n", featuresTool, r.Raises[0].To)
+		fmt.Fprintf(&b, "  To upgrade metadata.version, run: %supgrade --feature metadata.version=%d\n", featuresTool, r.Raises[0].To)
 	}
 	for _, x := range r.Raises {
 		if side := sideEffects[x.Name]; side != "" {
-			fmt.Fprintf(&b, "  %s: %s\n", x.Name, side)
+			fmt.Fprintf(&b, "  Upgrading %s %s\n", x.Name, side)
 		}
 	}
 	return blanksAtEnd().ReplaceAllString(b.String(), "\n")
@@ -243,9 +262,10 @@ var blanksAtEnd = text.LazyRegexp(` +\n`)
 
 // sideEffects are what else Kafka changes when a level rises.
 var sideEffects = map[string]string{
-	release.KRaftVersionFeature: "converts a static quorum to a dynamic quorum. kafka-features.sh upgrade --release-version also upgrades it",
-	"eligible.leader.replicas.version": "sets the cluster-wide min.insync.replicas to the value in the active controller's\n" +
-		"    server.properties (1 if unset). A later downgrade does not revert that value",
+	release.KRaftVersionFeature: "converts a static quorum to a dynamic quorum.\n" +
+		"    Note that 'kafka-features.sh upgrade --release-version' includes this upgrade.",
+	"eligible.leader.replicas.version": "sets the cluster-wide min.insync.replicas to the value in\n" +
+		"    the active controller's server.properties (1 if unset). A downgrade does not revert min.insync.replicas.",
 }
 
 // Line returns the verdict of one release of several, and the first finding that it rests on.
@@ -275,27 +295,28 @@ func (r *Report) name() string {
 func (r Reads) text() string {
 	var parts []string
 	if r.Snapshot != "" {
-		parts = append(parts, "the snapshot "+r.Snapshot)
+		parts = append(parts, "snapshot "+r.Snapshot)
 	}
 	if r.EndOffset > r.FirstOffset {
-		parts = append(parts, fmt.Sprintf("the log from offset %d to %d", r.FirstOffset, r.EndOffset-1))
+		parts = append(parts, fmt.Sprintf("the metadata log from offset %d to %d", r.FirstOffset, r.EndOffset-1))
 	}
+	checked := ""
+	if len(parts) > 0 {
+		checked = fmt.Sprintf("  Checked %s (%s).\n", strings.Join(parts, " and "), text.Count(r.Records, "metadata record"))
+	}
+
+	const empty = "  The metadata log has no metadata records yet; "
 	switch r.Bootstrap {
 	case "":
+		return checked
 	case byDefault:
-		parts = append(parts, "no metadata records and would initialize the log with its defaults")
+		return checked + empty + "Kafka would initialize it with default settings.\n"
 	case byLeader:
-		parts = append(parts, "no metadata records; "+fromLeader)
+		return checked + empty + fromLeader + ".\n"
 	case elsewhere:
-		parts = append(parts, "no metadata records; this is not the node's metadata log directory")
-	default:
-		parts = append(parts, "no metadata records and would initialize the log from "+r.Bootstrap)
+		return checked + "  No metadata records were checked, because this is not the node's metadata log directory.\n"
 	}
-	all := strings.Join(parts, ", ")
-	if r.Records > 0 {
-		all += fmt.Sprintf(" (%s)", text.Count(r.Records, "metadata record"))
-	}
-	return all
+	return checked + empty + "Kafka would initialize it from " + r.Bootstrap + ".\n"
 }
 
 // endsWhom says for which roles a finding is the end.
@@ -312,9 +333,20 @@ func (r *Report) findings(b *strings.Builder) {
 	seen := map[string]bool{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		fmt.Fprintf(b, "  %-8s %s%s\n", f.Effect, f.where(), f.Message)
-		for _, line := range slices.Concat(f.Evidence, f.Details) {
+		fmt.Fprintf(b, "  %-8s ", effectLabels[f.Effect])
+		if where := f.where(); where != "" {
+			fmt.Fprintf(b, "%s\n           ", strings.TrimSpace(where))
+		}
+		fmt.Fprintln(b, f.Message)
+		lines := f.Evidence
+		if f.Rule == recordsIgnored.Slug {
+			lines = append(slices.Clone(lines), "the node would start without this metadata:")
+		}
+		for _, line := range slices.Concat(lines, f.Details) {
 			fmt.Fprintf(b, "             %s\n", line)
+		}
+		if f.Effect == Harms {
+			fmt.Fprintf(b, "           %s\n", f.Why)
 		}
 		if len(f.Log) > 0 {
 			fmt.Fprintf(b, "           Kafka will log: %s\n", strings.Join(f.Log, "\n                       or: "))
@@ -326,8 +358,16 @@ func (r *Report) findings(b *strings.Builder) {
 	}
 }
 
-// String returns where something is wrong, and what.
-func (f *Finding) String() string { return f.where() + f.Message }
+// WithLocation returns the finding for use outside a report. If the finding is about
+// particular records, their location is the first line of evidence.
+func (f *Finding) WithLocation() finding.Finding {
+	located := f.Finding
+	if f.Offset != nil || f.Count > 1 {
+		location := "in " + strings.TrimSuffix(f.where(), ": ")
+		located.Evidence = slices.Concat([]string{location}, f.Evidence)
+	}
+	return located
+}
 
 func (f *Finding) where() string {
 	var parts []string

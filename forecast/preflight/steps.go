@@ -25,13 +25,14 @@ func (c *checker) steps() {
 	if !c.empty() && slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.phase == atBootstrap && f.Effect == Stops }) {
 		file := c.Directory + "/" + metalog.BootstrapName
 		c.step(fmt.Sprintf("mv %s %s.old", text.ShellQuote(file), text.ShellQuote(file)), Safe,
-			"Run this on every node while it is stopped. The metadata log no longer needs the file, but Kafka %s reads it at every start.", c.rel)
+			"Rename bootstrap.checkpoint on every node while the node is stopped. The metadata log no longer needs "+
+				"the file, but Kafka %s reads it at every start.", c.rel)
 	}
 	if c.empty() && slices.ContainsFunc(c.Findings, func(f Finding) bool {
 		return f.applied() > 0 || f.rule == recordLayout || f.rule == recordType || f.rule == recordsIgnored
 	}) {
 		c.step(fmt.Sprintf("kraftctl format --portable --release-version %s -c server.properties -t %s", c.rel, text.ShellQuote(cmp.Or(c.ClusterID, "CLUSTER_ID"))), Safe,
-			"The node has never run, so delete the files that formatting created and format it again for Kafka %s. "+
+			"The node has never run, so delete the files that formatting created and format the node again for Kafka %s. "+
 				"Keep your other flags (--standalone, --initial-controllers, --no-initial-controllers, --add-scram).", c.rel)
 	}
 	for _, f := range c.Findings { // what its rule advises in general is no step
@@ -40,9 +41,9 @@ func (c *checker) steps() {
 		}
 	}
 	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Effect == Breaks }) {
-		c.step("kraftctl inspect verify "+text.ShellQuote(c.Directory), Safe, "See what is lost in each corrupt file and how Kafka will handle it at startup.")
+		c.step("kraftctl inspect verify "+text.ShellQuote(c.Directory), Safe, "Find out which records are lost and how Kafka will handle each damaged file at startup.")
 	}
-	c.again("Check the log directory of every node again before you start the target Kafka version.")
+	c.again(fmt.Sprintf("Run preflight again on the log directory of every node before you start Kafka %s.", c.rel))
 }
 
 func (c *checker) step(command, risk, format string, args ...any) {
@@ -60,7 +61,7 @@ func (c *checker) possible() bool {
 	can, back := supported(c.rel, feature, c.node.UnstableFeatureVersions), lowestFrom(version)
 	if versioned && version < can.Min {
 		c.step(featuresTool+fmt.Sprintf("upgrade --feature metadata.version=%d", can.Min), Safe,
-			"Run this while the cluster is still on Kafka 3.3 to 3.9. Kafka %s requires metadata.version %s or "+
+			"Upgrade metadata.version while the cluster is still on Kafka 3.3 to 3.9. Kafka %s requires metadata.version %s or "+
 				"later, but the cluster is at %s.",
 			c.rel, levelText(feature, can.Min), levelText(feature, version))
 		c.waitForSnapshot("includes the metadata.version upgrade")
@@ -73,12 +74,13 @@ func (c *checker) possible() bool {
 			howFar = fmt.Sprintf("cannot be downgraded below %s", levelText(feature, back))
 		}
 		c.step(featuresTool+fmt.Sprintf("downgrade --feature metadata.version=%d", can.Max), Impossible,
-			"metadata.version %s %s, because that level changed the record format. Kafka responds with %q, or "+
-				"with %q if you pass --unsafe.",
+			"metadata.version %s %s, because that level changed the record format. Kafka responds with %q "+
+				"With --unsafe, Kafka responds with %q",
 			levelText(feature, version), howFar, refusedSafe, refusedUnsafe)
 	}
 	if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.rule == dynamicQuorum }) {
-		c.step(featuresTool+"downgrade --feature kraft.version=0", Impossible, "Kafka responds with %q", refusedKRaft)
+		c.step(featuresTool+"downgrade --feature kraft.version=0", Impossible,
+			"kraft.version cannot be downgraded. Kafka responds with %q", refusedKRaft)
 	}
 	if len(c.Steps) == 0 {
 		return true
@@ -88,9 +90,10 @@ func (c *checker) possible() bool {
 		stay = fmt.Sprintf("Stay on Kafka %s or later.", release.All()[i])
 	}
 	c.step("", Safe, "%s", stay)
-	c.step("kraftctl restore BACKUP.tar.zst DIR", Loses, "Alternatively, restore a pre-upgrade backup on all controllers. All later changes are permanently lost.")
+	c.step("kraftctl restore BACKUP.tar.zst DIR", Loses, "Alternatively, restore a pre-upgrade backup on all controllers. All metadata changes since the backup will be permanently lost.")
 	c.step("kraftctl export topics "+text.ShellQuote(c.Directory)+" --output commands", Loses,
-		"Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, quotas and users, and copy the data.", c.rel)
+		"Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, quotas and users, and copy the data. "+
+			"The following command prints the commands that recreate the topics.", c.rel)
 	return false
 }
 
@@ -125,7 +128,7 @@ func (c *checker) lower() bool {
 	}
 	if len(features) > 0 {
 		c.step(featuresTool+"downgrade "+strings.Join(features, " "), risk,
-			"Run this while all nodes are still on the current Kafka version; the older version cannot do it.%s%s", accepted, strings.Join(texts, ""))
+			"Downgrade the feature levels while all nodes are still on the current Kafka version.%s%s", accepted, strings.Join(texts, ""))
 	}
 	return len(features) > 0
 }

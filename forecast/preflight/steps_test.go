@@ -12,19 +12,20 @@ import (
 
 // Parts of steps. A step is written "risk command: text" here, without the command where there is none, and cut off at "…".
 const (
-	lookAgain  = "safe kraftctl preflight . --kafka-version %s: Check the log directory of every node again before you start the target Kafka version."
-	wayDown    = ": Run this while all nodes are still on the current Kafka version; the older version cannot do it."
+	lookAgain  = "safe kraftctl preflight . --kafka-version %s: Run preflight again on the log directory of every node before you start Kafka %s."
+	wayDown    = ": Downgrade the feature levels while all nodes are still on the current Kafka version."
 	waitFor    = "safe Wait until every node has written a snapshot that "
 	waitLower  = waitFor + "includes the feature level downgrade, because Kafka %s rejects some of the earlier records. By default, …"
 	features   = "kafka-features.sh --bootstrap-server HOST:PORT "
-	fromBackup = "loses kraftctl restore BACKUP.tar.zst DIR: Alternatively, restore a pre-upgrade backup on all controllers. All later changes are permanently lost."
-	newCluster = "loses kraftctl export topics . --output commands: Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, quotas and users, and copy the data."
-	refused    = ", because that level changed the record format. Kafka responds with \"Refusing to perform the requested downgrade because it might delete metadata information.\", " +
-		"or with \"Unsafe metadata downgrade is not supported in this version.\" if you pass --unsafe."
-	keptDynamic = "impossible " + features + "downgrade --feature kraft.version=0: Kafka responds with \"Invalid update version 0 for feature kraft.version. " +
+	fromBackup = "loses kraftctl restore BACKUP.tar.zst DIR: Alternatively, restore a pre-upgrade backup on all controllers. All metadata changes since the backup will be permanently lost."
+	newCluster = "loses kraftctl export topics . --output commands: Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, quotas and users, and copy the data. " +
+		"The following command prints the commands that recreate the topics."
+	refused = ", because that level changed the record format. Kafka responds with \"Refusing to perform the requested downgrade because it might delete metadata information.\" " +
+		"With --unsafe, Kafka responds with \"Unsafe metadata downgrade is not supported in this version.\""
+	keptDynamic = "impossible " + features + "downgrade --feature kraft.version=0: kraft.version cannot be downgraded. Kafka responds with \"Invalid update version 0 for feature kraft.version. " +
 		"Can't downgrade the version of this feature.\""
 	formatAnew = "safe kraftctl format --portable --release-version %s -c server.properties -t XcZZOzUqS4yHOjhMQB6JLQ: The node has never run, so " +
-		"delete the files that formatting created and format it again for Kafka %s. …"
+		"delete the files that formatting created and format the node again for Kafka %s. …"
 )
 
 var stepCases = []struct {
@@ -85,7 +86,7 @@ var stepCases = []struct {
 			"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots).", lookAgain,
 	}},
 	{"a level that is no longer known", "4.0", made(nil, batch(1, mv(3))), []string{
-		"safe " + features + "upgrade --feature metadata.version=7: Run this while the cluster is still on Kafka 3.3 to 3.9. Kafka 4.0 requires metadata.version 7 (3.3-IV3) or later, but the cluster is at 3 (3.2-IV0).",
+		"safe " + features + "upgrade --feature metadata.version=7: Upgrade metadata.version while the cluster is still on Kafka 3.3 to 3.9. Kafka 4.0 requires metadata.version 7 (3.3-IV3) or later, but the cluster is at 3 (3.2-IV0).",
 		waitFor + "includes the metadata.version upgrade, …", "safe kraftctl preflight . --kafka-version 4.0: Check the log directory again.",
 	}},
 	{"voters in the log", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(19))), []string{
@@ -99,7 +100,7 @@ var stepCases = []struct {
 		keptDynamic, "safe Stay on Kafka 4.4 or later.", fromBackup, newCluster,
 	}},
 	{"bootstrap.checkpoint", "3.7", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}, batch(1, mv(19))), []string{
-		"safe mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old: Run this on every node while it is stopped. The metadata log no longer needs the file, " +
+		"safe mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old: Rename bootstrap.checkpoint on every node while the node is stopped. The metadata log no longer needs the file, " +
 			"but Kafka 3.7 reads it at every start.", lookAgain,
 	}},
 	{"formatted by a newer release", "3.7", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}), []string{formatAnew, lookAgain}},
@@ -116,7 +117,7 @@ var stepCases = []struct {
 		"safe If the cluster has more than one node, format with 'kraftctl format --portable'.", lookAgain,
 	}},
 	{"a migration that runs", "4.0", made(nil, batch(1, mv(8), migration(1))), []string{
-		"safe Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps.", lookAgain,
+		"safe Finish the ZooKeeper migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps.", lookAgain,
 	}},
 	{"no meta.properties", "4.0", made(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
 		"safe If the directory is a copy, copy meta.properties too. Otherwise, run 'kraftctl format' to format it.", lookAgain,
@@ -126,7 +127,7 @@ var stepCases = []struct {
 			features + "upgrade --feature metadata.version=7', then wait for a snapshot.", lookAgain,
 	}},
 	{"damage", "4.0", made(nil, batch(1, mv(7)), torn(batch(2, noOp())), batch(3, noOp())), []string{
-		"safe kraftctl inspect verify .: See what is lost in each corrupt file and how Kafka will handle it at startup.", lookAgain,
+		"safe kraftctl inspect verify .: Find out which records are lost and how Kafka will handle each damaged file at startup.", lookAgain,
 	}},
 }
 

@@ -96,7 +96,7 @@ func TestWhereFindingsAre(t *testing.T) {
 		"bootstrap.checkpoint, offset 2: Kafka 4.1 does not support type 77":                             {"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)},
 		"bootstrap.checkpoint, 2 records at offsets 1 to 3: Kafka 4.1 does not support type 77":          {"bootstrap.checkpoint": snapshotOf(unknownRecord, mv(7), unknownRecord)},
 		"meta.properties: the file is missing":                                                           {"meta.properties": ""},
-		"stops quorum-state: the file has data_version 7, but Kafka 4.1 supports at most data_version 1": {quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
+		"fatal quorum-state: the file has data_version 7, but Kafka 4.1 supports at most data_version 1": {quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
 	} {
 		r := check(t, made(fsys), ".", "4.1")
 		mustSay(t, r, say)

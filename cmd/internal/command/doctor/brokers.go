@@ -95,7 +95,7 @@ func (c *cluster) brokerDown(state *image.Image, name string, id int32, lost []i
 	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
 		id, state.Provenance.Offset, image.Time(state.Provenance.Timestamp))
 	f.Message = fmt.Sprintf("broker %d is not registered", id)
-	gone := "reassign its partitions to other brokers"
+	gone := "reassign its partitions to other brokers."
 	if state.Brokers[id] != nil {
 		f.Message = fmt.Sprintf("broker %d is down", id)
 		gone = fmt.Sprintf("reassign its partitions, then run: kafka-cluster.sh unregister --bootstrap-server %s --id %d",
@@ -152,9 +152,9 @@ func (c *cluster) behind(state *image.Image, name string, behind map[int32][]str
 	refused := forecast.Strangers(starts(c.nodes...), state)
 	throttle := throttled(state)
 	for _, id := range slices.Sorted(maps.Keys(behind)) {
-		f := replicasBehind.At(c.placeOf(id, name), "broker %d is running but is out of sync for %s", id, text.Count(len(behind[id]), "partition"))
+		f := replicasBehind.At(c.placeOf(id, name), "broker %d is running but is not in the ISR of %s", id, text.Count(len(behind[id]), "partition"))
 		f = f.WithEvidence("partitions: " + text.Some(behind[id]))
-		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its log for disk and authentication errors.", id)
+		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and authentication errors.", id)
 		if offline := losses(stuck[id]); len(offline) > 0 {
 			f.Severity, f.Why = finding.Error, brokerDown.Why
 			f = f.WithEvidence(offline[0])
@@ -291,7 +291,7 @@ func (c *cluster) failedDisks(n *node, state *image.Image) {
 		f := rule.At(n.Place("log.dirs", "log.dir"), "%s is running with only %d of its %d log directories", n.Title(), len(b.Directories), len(n.LogDirs))
 		f.Severity = finding.Warning
 		f.Why = "Replicas in a failed log directory are offline."
-		f.Fix = "Look for disk errors in the broker's log and in dmesg, then restart the broker once the disk is " +
+		f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +
 			"usable. A replacement disk starts empty."
 		c.add(f)
 	}
@@ -315,7 +315,7 @@ func (e *examination) compareDisk(dir disks.Dir, state *image.Image) (wrong []st
 		wrong = append(wrong, text.Are("assigned replica", len(d.Missing))+" missing from this log directory. Missing: "+text.Some(d.Missing))
 	}
 	if len(strays) > 0 {
-		wrong = append(wrong, text.Are("replica", len(strays))+" marked as stray. There may be no other copy of: "+text.Some(strays))
+		wrong = append(wrong, text.Are("replica", len(strays))+" marked as stray. These may be the only replicas that have the records: "+text.Some(strays))
 	}
 	return wrong
 }

@@ -109,7 +109,7 @@ func (c *cluster) ask(app *cli.App) {
 		if errors.Is(err, remote.ErrDamaged) {
 			server, what, _ := strings.Cut(err.Error(), ": ")
 			c.add(damagedLeader.At(finding.Place{File: server}, "the active controller's metadata log is corrupt").WithEvidence(what))
-			err = errors.New("no other copy of the metadata log is available")
+			err = errors.New("the active controller's metadata log is corrupt, and no other metadata log is available")
 		}
 		if c.state = state; err != nil {
 			c.skip("partitions", err)
@@ -267,6 +267,7 @@ func (c *cluster) noLeader(w *way) {
 		start = text.Nodes("node", down)
 	}
 	f := controllers.At(w.place, "%v", known).WithEvidence(known.Details...)
-	f.Fix = fmt.Sprintf("Start %s; %s. If at least half of the controllers have lost their disks, see: kraftctl recover --help", start, known.Hint)
+	f.Fix = fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
+		"have lost their disks, see: kraftctl recover --help", start, known.Hint)
 	c.add(f)
 }

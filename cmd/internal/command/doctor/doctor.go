@@ -178,7 +178,13 @@ const most = 6
 
 func (r *report) text(app *cli.App) error {
 	var b strings.Builder
-	b.WriteString(output.Findings(r.Findings[:min(most, len(r.Findings))], output.Colored(app.Out, app.LookupEnv)))
+	detailed := slices.Clone(r.Findings[:min(most, len(r.Findings))])
+	for i, f := range detailed {
+		if len(f.Related) > 0 {
+			detailed[i] = f.WithEvidence("related to this problem:")
+		}
+	}
+	b.WriteString(output.Findings(detailed, output.Colored(app.Out, app.LookupEnv)))
 	for i, f := range r.Findings[min(most, len(r.Findings)):] {
 		if i == 2*most {
 			fmt.Fprintf(&b, "... and %d more; use --output json to list all findings\n", len(r.Findings)-3*most)
@@ -190,7 +196,7 @@ func (r *report) text(app *cli.App) error {
 		}
 	}
 	for _, one := range text.Escaped(r.NotChecked) {
-		fmt.Fprintf(&b, "not checked: %s: %s\n", one.What, one.Because)
+		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", one.What, one.Because)
 	}
 	sum := "No problems found"
 	if n := len(r.Findings); n > 0 {

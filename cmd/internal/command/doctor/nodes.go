@@ -95,7 +95,8 @@ func (e *examination) gather(args []string) error {
 		e.nodes[0].log, e.logs = e.logs[0], nil
 	}
 	if len(e.sources.Sources)+len(e.dirs)+len(e.addresses)+len(e.logs)+len(e.found.NotChecked) == 0 {
-		return cli.UsageError(fmt.Errorf("no configuration files or log directories found in %s", strings.Join(args, ", ")), "")
+		quoted := strings.Join(text.Each(args, strconv.Quote), ", ")
+		return cli.UsageError(fmt.Errorf("no configuration files or log directories found in %s", quoted), argumentsHint)
 	}
 	return nil
 }
@@ -111,6 +112,8 @@ func (e *examination) sort(arg string) (configs []string, err error) {
 	}
 	info, err := os.Stat(arg)
 	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, cli.UsageError(fmt.Errorf("path %q does not exist", arg), argumentsHint)
 	case err != nil:
 		return nil, cli.UsageError(err, argumentsHint)
 	case info.IsDir():
@@ -286,7 +289,7 @@ func (c *cluster) examineNode(n *node) {
 	case n.ready, len(n.listeners) == 0 && n.err == nil: // the latter is a file without roles
 		return
 	}
-	reasons := text.Each(n.unready, func(check quorum.Check) string { return check.Role + ": " + check.Reason })
+	reasons := text.Each(n.unready, func(check quorum.Check) string { return check.Role + " role: " + check.Reason })
 	switch {
 	case remote.RefusesLogin(n.err):
 		f := notReady.At(n.Place("sasl.jaas.config", "listeners"), "%s rejects the credentials in its own configuration file", n.Title())
@@ -301,7 +304,7 @@ func (c *cluster) examineNode(n *node) {
 		c.add(f.WithEvidence(reasons...))
 	default:
 		f := notReady.At(n.Place(), "%s is not ready", n.Title())
-		f.Fix = fmt.Sprintf("If %s has just started, wait. Otherwise, check its server log and restart the node if it hangs.", n.Title())
+		f.Fix = fmt.Sprintf("If %s has just started, wait. Otherwise, check its server log for errors, and restart the node if it hangs.", n.Title())
 		if !n.runs {
 			f.Fix += " If the node is not running, use 'ss -ltnp' to find the process that holds its port."
 		}
@@ -309,7 +312,7 @@ func (c *cluster) examineNode(n *node) {
 		c.add(f.WithEvidence(reasons...))
 	}
 	if n.log == nil {
-		c.skip("the server log of "+n.Title(), errors.New("file not found; pass it as an argument, for example /var/log/kafka/server.log"))
+		c.skip("the server log of "+n.Title(), errors.New("the log file was not found; pass its path as an argument, for example /var/log/kafka/server.log"))
 		return
 	}
 	c.explainLog(map[bool]*finding.Rule{true: nodeLog, false: nodeStopped}[n.runs], n.log, n.Title())

@@ -16,7 +16,7 @@ var (
 		What: "The active controller returns metadata records that cannot be decoded.",
 		Why:  "The controller may fail to restart, and a controller with a new disk may be unable to catch up.",
 		Fix: "Run 'kraftctl inspect verify' on the log directory of each controller. Replace the corrupt disk " +
-			"only after you have found an intact copy of the metadata log.",
+			"only after you have found an intact metadata log on another node or in a backup.",
 	})
 	nodeStopped = finding.Register(finding.Rule{
 		Slug: "node-stopped", Severity: finding.Error,
@@ -32,21 +32,23 @@ var (
 	})
 	nodeLog = finding.Register(finding.Rule{
 		Slug: "node-log", Severity: finding.Error,
-		What: "A node is running but is not ready, and its server log contains an error.",
-		Why:  "The error usually shows what the node is waiting for.",
-		Fix:  "Pass the error message to 'kraftctl explain' to see its cause and fix.",
+		What: "A server log contains an error. 'kraftctl doctor' reads the logs that you pass to it, and the " +
+			"logs of running nodes that are not ready or not in sync.",
+		Why: "The error usually shows why the node is not working.",
+		Fix: "Pass the error message to 'kraftctl explain' to see its cause and fix.",
 	})
 	notReady = finding.Register(finding.Rule{
 		Slug: "not-ready", Severity: finding.Error,
 		What: "A node is unreachable, or is running but not ready to serve requests.",
 		Why:  "The node cannot serve clients or other nodes until it is ready.",
-		Fix:  "Start the node or check its server log, then run 'kraftctl ready' to check again.",
+		Fix: "If the node is stopped, start it. Otherwise, look for errors in its server log. Then run " +
+			"'kraftctl ready' to check again.",
 	})
 	advertised = finding.Register(finding.Rule{
 		Slug: "advertised-address", Severity: finding.Error,
 		What: "A broker is unreachable at the address in its advertised.listeners.",
-		Why: "After bootstrapping, clients connect to the address in advertised.listeners, so they cannot use " +
-			"this broker.",
+		Why: "After bootstrapping, clients connect to the address in advertised.listeners. Clients that cannot " +
+			"reach that address cannot use the broker.",
 		Fix: "Correct advertised.listeners on the broker, or fix name resolution on the machine that cannot reach it.",
 	})
 	brokerDown = finding.Register(finding.Rule{
@@ -79,8 +81,8 @@ var (
 	replicasBehind = finding.Register(finding.Rule{
 		Slug: "replicas-not-in-sync", Severity: finding.Warning,
 		What: "A broker is running, but some of its replicas are not catching up with their leaders.",
-		Why:  "The partitions are under-replicated. If another broker stops, they may reject writes.",
-		Fix:  "If the broker has just started, wait. Otherwise, check its log for disk and authentication errors.",
+		Why:  "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
+		Fix:  "If the broker has just started, wait. Otherwise, check its server log for disk and authentication errors.",
 	})
 	tooFewBrokers = finding.Register(finding.Rule{
 		Slug: "internal-topic-needs-brokers", Severity: finding.Error,

@@ -101,10 +101,10 @@ func (e *examination) preflight(log *metalog.Log) (cluster string) {
 		if f.Severity == finding.Info {
 			continue
 		}
-		one := f.Finding
-		one.Place, one.Message = finding.Place{File: cmp.Or(f.File, r.Directory)}, f.String()
-		if more := slices.Concat(f.Details, f.Log); len(more) > 0 {
-			one.Why = strings.Join(more, "; ")
+		one := f.WithLocation().WithEvidence(f.Details...)
+		one.Place = finding.Place{File: cmp.Or(f.File, r.Directory)}
+		if len(f.Log) > 0 {
+			one.Why += " Kafka will log: " + strings.Join(f.Log, "; or: ")
 		}
 		e.add(one)
 	}
@@ -134,8 +134,8 @@ func (e *examination) differentClusters(clusters map[string][]*metalog.Log) {
 	}
 	slices.Sort(parts)
 	f := otherCluster.At(finding.Place{File: alone}, "the log directories have different cluster IDs").WithEvidence(parts...)
-	f.Fix = "If these directories should belong to one cluster, find the wrong disk and mount the correct one. " +
-		"Do not format the disk."
+	f.Fix = "If these directories should belong to one cluster, find the disk that belongs to another cluster, " +
+		"and mount the correct disk in its place. Do not format the disk."
 	e.add(f)
 }
 
@@ -162,7 +162,7 @@ func (e *examination) copies(logs []*metalog.Log) {
 	// The directory alone does not show which, and its bootstrap snapshot has no partitions.
 	_, err := best.Stat(best.LogDir().FileName("recovery-point-offset-checkpoint"))
 	if usedByBroker := err == nil; usedByBroker && len(best.Segments)+len(best.Snapshots) == 0 {
-		e.skip("partitions", fmt.Errorf("a broker has used %s, but the directory has no metadata log; "+
+		e.skip("partitions", fmt.Errorf("directory %q was used by a broker but has no metadata log; "+
 			"to check whether the log was deleted, pass the node's configuration with -c", best.LogDir().Path))
 		return
 	}

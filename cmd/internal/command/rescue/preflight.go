@@ -323,12 +323,19 @@ func running(app *cli.App, nodes []forecast.Start) (*image.Image, error) {
 	return nil, nil
 }
 
+// fateLabels describe the outcomes in the text report. JSON has the Fate values themselves.
+var fateLabels = map[forecast.Fate]string{
+	forecast.Starts:  "will start",
+	forecast.Refuses: "will fail to start",
+	forecast.Waits:   "will never become ready",
+}
+
 func forecastText(app *cli.App, r *forecast.Forecast) string {
 	var b strings.Builder
 	b.WriteString(output.Findings(r.Findings, output.Colored(app.Out, app.LookupEnv)))
 	r = text.Escaped(r)
-	text.Table(&b, "", "NODE\tROLES\tKAFKA "+r.Release.String()+"\tFILE", r.Nodes, func(n forecast.Node) string {
-		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), n.Fate, n.File)
+	text.Table(&b, "", "NODE\tROLES\tON KAFKA "+r.Release.String()+"\tFILE", r.Nodes, func(n forecast.Node) string {
+		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), fateLabels[n.Fate], n.File)
 	})
 	for _, n := range r.Nodes {
 		if n.Kafka != "" {
@@ -336,10 +343,10 @@ func forecastText(app *cli.App, r *forecast.Forecast) string {
 		}
 	}
 	if r.Leader != nil {
-		fmt.Fprintf(&b, "Node %d can be elected quorum leader; its metadata log will continue at offset %d.\n", r.Leader.NodeID, r.Leader.EndOffset)
+		fmt.Fprintf(&b, "Node %d can be elected quorum leader (metadata log end offset: %d).\n", r.Leader.NodeID, r.Leader.EndOffset)
 	}
 	for _, one := range r.NotChecked {
-		fmt.Fprintf(&b, "not checked: %s: %s\n", one.What, one.Because)
+		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", one.What, one.Because)
 	}
 	return b.String()
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -105,8 +106,11 @@ func runEnsure(app *cli.App, cmd *cobra.Command, o *ensureOptions) error {
 		// What the node's directories are is then unknown, and nothing is formatted.
 		problem, _ := errors.AsType[*cli.ExitError](err)
 		report := ensureJSON{Reason: err.Error(), ClusterID: req.ClusterID, Directories: []format.Directory{}}
-		return o.conflict(app, report, &cli.ExitError{Err: fmt.Errorf(
-			"cannot prepare the node (nothing was changed): %w", err), Hint: problem.Hint})
+		return o.conflict(app, report, &cli.ExitError{
+			Err:     errors.New("cannot use the node's configuration (nothing was changed):"),
+			Details: strings.Split(err.Error(), "\n"),
+			Hint:    problem.Hint,
+		})
 	}
 	if err != nil {
 		return err
@@ -151,7 +155,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 		return err
 	}
 	warn(app, a.Warnings)
-	hint := "check that --cluster-id, node.id and log.dirs match these directories; 'kraftctl info -c FILE' shows their IDs"
+	var hint string
 	if a.Plan != nil {
 		e, err := o.erases(app, req.Node, a)
 		if err != nil {
@@ -159,7 +163,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 		}
 		if e != nil {
 			a.Refuse(e.String())
-			hint = "to avoid losing topic records: " + e.Fix
+			hint = "to avoid losing topic records, " + e.Fix
 		}
 	}
 	report := ensureJSON{
@@ -167,7 +171,10 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 	}
 	if conflicts := a.Conflicts(); len(conflicts) > 0 {
 		problem := &cli.ExitError{Err: errors.New("cannot use these log directories (nothing was changed):"), Hint: hint}
-		problem.Details = text.Each(conflicts, func(f format.Directory) string { return f.Path + ": " + f.Reason })
+		for _, dir := range conflicts {
+			problem.Details = append(problem.Details, fmt.Sprintf("directory %q: %s", dir.Path, dir.Reason))
+			problem.Hint = cmp.Or(problem.Hint, dir.Hint)
+		}
 		return o.conflict(app, report, problem)
 	}
 	if a.Plan == nil {
@@ -177,7 +184,7 @@ func (o *ensureOptions) ensure(app *cli.App, req format.Request) error {
 		}
 		if f != nil {
 			report.Reason = f.MessageWithEvidence()
-			details := slices.Concat([]string{f.File + ": " + f.Message}, f.Evidence, []string{f.Why})
+			details := slices.Concat([]string{f.File + ": " + f.Message}, f.Evidence, []string{"why: " + f.Why})
 			return o.conflict(app, report, &cli.ExitError{
 				Err:     errors.New("do not start this node until the following problem is fixed:"),
 				Details: details,
@@ -436,7 +443,7 @@ func lossFromLocalMetadata(node *config.Node, emptyDisk bool) (*disks.Erasure, e
 
 	_, isSystemError := errors.AsType[syscall.Errno](err)
 	if emptyDisk && isSystemError && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: cannot read the metadata log in %s: %w", cannotCheck, node.MetadataLogDir, err)
+		return nil, fmt.Errorf("%s. Cannot read the metadata log in %s: %w", cannotCheck, node.MetadataLogDir, err)
 	}
 	return nil, nil
 }

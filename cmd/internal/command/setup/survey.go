@@ -12,7 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-const cannotCheck = "cannot check whether starting this broker with an empty disk could cause Kafka to delete topic records"
+const (
+	cannotCheck    = "cannot check whether it is safe to start this node with an empty disk"
+	emptyDiskRisk  = "Starting a broker with an empty disk can cause Kafka to delete topic records."
+	startDataNodes = "start the nodes that still have their data, then run this command again"
+)
 
 // survey is what ensure knows about the controllers after it failed to read their metadata log.
 type survey struct {
@@ -68,27 +72,32 @@ func (s survey) refusal(emptyDisk, hasDeadline, pastDeadline bool) *cli.ExitErro
 
 	cause := cmp.Or(s.doubt, s.readErr)
 	if remote.IsLeaderless(cause) {
-		hint := "start the nodes that still have their data, then run this command again"
+		hint := startDataNodes
 		if s.doubt == nil {
 			hint += ". If this is a new cluster, set --first-deployment-until to a time in the near future"
 		}
 		return &cli.ExitError{
-			Code: cli.ExitFindings,
-			Err:  fmt.Errorf("this node has an empty disk and must wait until the cluster is running: %w", cause),
-			Hint: hint,
+			Code:    cli.ExitFindings,
+			Err:     errors.New("this node has an empty disk and must wait until the cluster is running:"),
+			Details: []string{cause.Error()},
+			Hint:    hint,
 		}
 	}
 
-	refusal := &cli.ExitError{Code: cli.ExitFindings, Err: fmt.Errorf("%s: %w", cannotCheck, cause)}
+	refusal := &cli.ExitError{Code: cli.ExitFindings, Err: errors.New(cannotCheck + ":"), Details: []string{cause.Error()}}
 	if known, ok := errors.AsType[*cli.ExitError](cause); ok {
 		refusal.Hint = known.Hint
-		refusal.Details = known.Details
+		refusal.Details = append(refusal.Details, known.Details...)
+		if errors.Is(s.readErr, known) && remote.IsLeaderless(s.readErr) {
+			refusal.Hint = startDataNodes // The error's own hint is for commands that accept a directory.
+		}
 		if remote.IsClientError(cause) {
 			refusal.Code = known.Code
 		}
 	}
+	refusal.Details = append(refusal.Details, emptyDiskRisk)
 	if refusal.Code == cli.ExitUsage {
-		refusal.Details = append(slices.Clone(refusal.Details),
+		refusal.Details = append(refusal.Details,
 			"To connect with other client settings, pass --command-config FILE.")
 	}
 	return refusal
@@ -97,17 +106,17 @@ func (s survey) refusal(emptyDisk, hasDeadline, pastDeadline bool) *cli.ExitErro
 // note returns what to tell the user when ensure continues although it could not read the
 // metadata log. It is empty for the expected case of a first deployment.
 func (s survey) note(hasDeadline bool) string {
-	const advice = "If this is an existing cluster, first start the nodes that still have their data: " +
-		"starting a broker with an empty disk could cause Kafka to delete topic records"
+	const advice = "If this is an existing cluster, first start the nodes that still have their data. " +
+		emptyDiskRisk
 	switch {
 	case s.doubt != nil:
-		return fmt.Sprintf("did not check whether starting this broker with an empty disk could cause Kafka "+
-			"to delete topic records: %v", s.doubt)
+		return fmt.Sprintf("continuing without checking whether this broker is missing topic records, because "+
+			"the controllers could not be queried (%v)", s.doubt)
 	case !remote.IsLeaderless(s.readErr):
 		return fmt.Sprintf("no controller is reachable, and kraftctl cannot use the security settings (%v). %s",
 			s.readErr, advice)
 	case hasDeadline:
 		return ""
 	}
-	return fmt.Sprintf("no active controller was found (%v). %s", s.readErr, advice)
+	return fmt.Sprintf("no active controller was found (%v), which is normal for a new cluster. %s", s.readErr, advice)
 }
