@@ -80,7 +80,8 @@ func (p *planner) loadDirectories() error {
 		}
 		p.Skipped = append(p.Skipped, dir)
 		if !p.in(release.SkipsBrokenDirectories) || len(p.empty)+len(p.Formatted) == 0 { // 3.7 skips none
-			return conflict("check the disk, and repair or restore the directory's meta.properties",
+			return conflict("make sure that the disk is mounted and readable, then repair or restore the "+
+				"directory's meta.properties",
 				"cannot read log directory %s: %s", dir.Path, dir.Err)
 		}
 	}

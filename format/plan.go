@@ -255,9 +255,8 @@ func (p *planner) warnLossElsewhere() {
 	switch {
 	case p.Portable:
 		if older := r - 1; older >= release.Oldest() && !version.KnownTo(older) {
-			p.warning("metadata.version %s is not supported by Kafka %s, which cannot read this directory "+
-				"even with --portable; "+
-				"if you need that version, use an older --release-version", version.Name, older)
+			p.warning("metadata.version %[1]s is not supported by Kafka %[2]s, even with --portable. If Kafka %[2]s "+
+				"must read this directory, format it with --release-version %[2]s", version.Name, older)
 		}
 	case p.bootstrapInSnapshot() && p.Node.IsController() && slices.Contains(p.empty, p.Node.MetadataLogDir):
 		lost := "feature levels"
@@ -265,9 +264,9 @@ func (p *planner) warnLossElsewhere() {
 			lost = "feature levels and SCRAM users"
 		}
 		p.warning(
-			"Kafka %s stores the bootstrap records only in %s. If you start Kafka 4.3 on this directory, it silently "+
-				"ignores the initial %s, and brokers on Kafka 4.2 or earlier fail to start. Use --portable if an "+
-				"older version may use this directory",
+			"use --portable if Kafka 4.3 or earlier may start on this directory; otherwise, no action is needed. "+
+				"Kafka %s stores the bootstrap records only in %s. Kafka 4.3 would silently ignore the initial %s, "+
+				"and brokers on Kafka 4.2 or earlier would fail to start",
 			r, firstSnapshot, lost)
 	}
 }

@@ -89,7 +89,9 @@ func parseVoters(text string) ([]Voter, error) {
 			return nil, refuse(hint, "invalid voter %q in --initial-controllers", entry)
 		}
 		if slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == voter.ID }) {
-			return nil, refuse(hint, "voter %d is listed twice in --initial-controllers", voter.ID)
+			return nil, refuse("give each voter in --initial-controllers a different ID "+
+				"(the first part of ID@HOST:PORT:DIRECTORY-ID)",
+				"voter %d is listed twice in --initial-controllers", voter.ID)
 		}
 		voters = append(voters, voter)
 	}

@@ -134,8 +134,8 @@ func (p *planner) readScram() error {
 	for i, argument := range p.Scram {
 		user, err := p.scramUser(argument)
 		if err != nil {
-			return refuse("use SCRAM-SHA-256=[name=alice,password=...], or replace password with iterations and a "+
-				"base64-encoded salt and saltedpassword",
+			return refuse("use SCRAM-SHA-256=[name=alice,password=...], or for a hashed password, "+
+				"SCRAM-SHA-256=[name=alice,iterations=N,salt=BASE64,saltedpassword=BASE64]",
 				"%sinvalid SCRAM user: %s", p.ScramPlaces[i], err)
 		}
 		p.Records = append(p.Records, user)

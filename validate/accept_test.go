@@ -59,7 +59,7 @@ func TestSettings(t *testing.T) {
 		"severities: {log-dir-in-temp: error}":  "did you mean log-dir-in-tmp?",
 		"severities: {unknown-key: bad}":        "no severity",
 		"ignore: [{rule: nonsense-altogether}]": "--list-rules",
-		"severity: {unknown-key: error}":        "field severity not found",
+		"severity: {unknown-key: error}":        `unknown key "severity"`,
 		"ignore: 7":                             "cannot unmarshal",
 	} {
 		if _, err := validate.ParseSettings([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {

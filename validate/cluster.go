@@ -132,7 +132,7 @@ func differ(of trait, key, message string) func(c *cluster, r *Rule) {
 	return func(c *cluster, r *Rule) {
 		deviating(c.nodes, c.nodes, of, nil, func(n, ref *node) {
 			r.at(n, key, "%s", message).see(ref, key,
-				"for comparison, the setting that most nodes use")
+				"one of the other nodes, for comparison")
 		})
 	}
 }
@@ -151,7 +151,7 @@ func presenceDiffers(of trait, keys ...string) func(c *cluster, r *Rule) {
 				message = "%s is set on this node but not on other nodes"
 			}
 			r.at(n, n.given(keys...), message, n.given(keys...)).
-				see(ref, ref.given(keys...), "for comparison, the setting that most nodes use")
+				see(ref, ref.given(keys...), "one of the other nodes, for comparison")
 		})
 	}
 }

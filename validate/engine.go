@@ -65,7 +65,7 @@ func (r *Report) forecast(c *cluster, opts Options) {
 	}
 	for _, s := range skipped {
 		s.File = cmp.Or(s.File, sources[0].Path)
-		r.NotChecked, r.Notes = append(r.NotChecked, s), append(r.Notes, "not checked: "+s.What+": "+s.Because)
+		r.NotChecked, r.Notes = append(r.NotChecked, s), append(r.Notes, "not checked: "+s.What+" ("+s.Because+")")
 	}
 }
 

@@ -40,7 +40,7 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 
 	// The finding stays on the line of its key when the entry is on a continuation line.
 	f.Column = property.KeyPos.Column
-	f.also(at, "the entry is on this line")
+	f.also(at, "the affected entry is on this continuation line")
 	return f
 }
 

@@ -51,7 +51,7 @@ func Find(fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []st
 	f.skipped(f.unreadable, "unreadable file", "", 10)
 	f.skipped(f.brokenYAML, "invalid YAML file", "", 10)
 	f.skipped(f.templates, "template",
-		" (render templates first, for example: helm template CHART | kraftctl validate -)", 3)
+		" (render templates first, as in 'helm template CHART | kraftctl validate -')", 3)
 	f.skipped(f.others, "properties file", " (not a Kafka node configuration)", 3)
 	f.NotChecked = slices.Concat(f.NotChecked, f.unreadable, f.brokenYAML)
 	f.Partial = len(paths) == 1 && f.files[paths[0]] != nil && len(f.Sources) == 1 // a YAML file may be a whole cluster
@@ -87,7 +87,12 @@ func (f *finder) add(name string, sure bool, err error) {
 
 // skipped makes one note of the files of a kind that are not checked, and names the first ones: there may be hundreds.
 func (f *finder) skipped(files []finding.Skipped, noun, advice string, most int) {
-	names := text.Each(files, func(one finding.Skipped) string { return strings.TrimSuffix(one.File+": "+one.Because, ": ") })
+	names := text.Each(files, func(one finding.Skipped) string {
+		if one.Because == "" {
+			return one.File
+		}
+		return one.File + " (" + one.Because + ")"
+	})
 	if len(names) > most {
 		names = append(names[:most], fmt.Sprintf("%d more", len(names)-most))
 	}
@@ -201,7 +206,8 @@ func (f *finder) read(in io.Reader) {
 	}
 	f.manifests(manifest.Read(manifests, around))
 	if f.envWithheld {
-		f.Notes = append(f.Notes, "root's environment variables were not used because other users can write the YAML files")
+		f.Notes = append(f.Notes, "variables were not read from root's environment, because other users can write "+
+			"to the YAML files")
 	}
 }
 
@@ -404,7 +410,11 @@ func (f *finder) manifests(results []manifest.Result) {
 		}
 	}
 	for _, image := range slices.Sorted(maps.Keys(images)) {
-		f.Notes = append(f.Notes, image+" was checked against Kafka "+images[image])
+		source := "image " + image
+		if strings.HasPrefix(image, "Kafka ") { // a Strimzi resource has a version in place of an image
+			source = "a Strimzi resource that specifies " + image
+		}
+		f.Notes = append(f.Notes, "detected Kafka "+images[image]+" from "+source)
 	}
 	if len(unread) > 0 {
 		f.Notes = append(f.Notes, "unsupported resources were not read: "+text.And(slices.Sorted(maps.Keys(unread))))

@@ -63,7 +63,7 @@ func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
 	}
 	notes := strings.Join(found.Notes, "\n")
 	for name, why := range want {
-		if _, after, found := strings.Cut(notes, name+": "); !found || !strings.Contains(after, why) {
+		if _, after, found := strings.Cut(notes, name+" ("); !found || !strings.Contains(after, why) {
 			t.Errorf("nothing said of %s: %s", name, notes)
 		}
 	}

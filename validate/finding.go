@@ -217,7 +217,12 @@ func (f *draft) asIf(holds bool, s finding.Severity) *draft {
 }
 
 func (f *draft) see(other *node, key, format string, args ...any) {
-	f.also(other.place(key), fmt.Sprintf(format, args...))
+	label := fmt.Sprintf(format, args...)
+	if _, written := other.props.Lookup(key); !written {
+		// The excerpt then shows an unrelated line of the other node.
+		label += " (it does not set " + key + ")"
+	}
+	f.also(other.place(key), label)
 }
 
 func (f *draft) also(at finding.Place, message string) {

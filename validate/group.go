@@ -150,11 +150,11 @@ func countIDs(nodes []*node) map[int32]int {
 func join(clusters []*cluster, nodes []*node) []*cluster {
 	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completes(nodes, c.nodes) })
 	if i < 0 {
-		return append(clusters, &cluster{nodes: nodes, why: "defined in the same file"})
+		return append(clusters, &cluster{nodes: nodes, why: "all nodes defined in this file"})
 	}
 	clusters[i] = &cluster{
 		nodes: slices.Concat(clusters[i].nodes, nodes),
-		why:   "the files define different nodes with the same voters",
+		why:   "nodes in separate files that list the same voters",
 	}
 	return clusters
 }

@@ -42,7 +42,10 @@ func (n *node) refusals() {
 func (r *Rule) refusal(n *node, p *config.Problem, next bool) {
 	f := r.at(n, p.Key, "%s", p.Message)
 	if next {
-		f.evidence("Kafka reports this error only after the earlier errors are fixed")
+		f.evidence("Kafka reports one error at a time, so it shows a different error for this node first")
+	}
+	if p.Code == config.PortOutOfRange {
+		f.Why = "The node will fail to start."
 	}
 	if p.Hint != "" {
 		f.Fix = release.HideSecrets(p.Hint)
@@ -51,7 +54,7 @@ func (r *Rule) refusal(n *node, p *config.Problem, next bool) {
 		f.Place = n.at(p.Pos.Line, p.Pos.Column)
 	}
 	if !strings.Contains(f.Message+f.Fix, p.Key) { // Kafka's messages do not always name the key
-		f.evidence("key: %s", p.Key)
+		f.evidence("the affected key is %s", p.Key)
 	}
 	switch name := n.controllerName(); {
 	case p.Code == config.IDsDiffer:

@@ -41,7 +41,7 @@ func securityProtocolDiffers(c *cluster, r *Rule) {
 				advise("Map listener %s to the same protocol in listener.security.protocol.map on all brokers.",
 					name).pointAt(listenerEntry(name)).
 				asIf(!internal[name], finding.Warning).
-				see(ref, ref.given(protocolsKey, listenersKey), "for comparison, the setting that most brokers use")
+				see(ref, ref.given(protocolsKey, listenersKey), "one of the other brokers, for comparison")
 		})
 	}
 }
@@ -65,7 +65,7 @@ func saslMechanismDiffers(c *cluster, r *Rule) {
 			}
 			setting, enabled := servers[i].listenerSetting(listener(servers[i]), mechanismsKey)
 			for _, n := range alike {
-				r.at(n, key, "%s with %s, but the server enables only %s", who, mechanism, enabled).
+				r.at(n, key, "%s with %s, but the receiving node enables only %s", who, mechanism, enabled).
 					advise("Add %s to %s in %s, or set %s to an enabled mechanism.", mechanism, setting,
 						servers[i].src.Path, key).see(servers[i], setting, "%s is not enabled here", mechanism)
 			}
@@ -96,8 +96,13 @@ func scramBetweenControllers(n *node, r *Rule) {
 func duplicateNodeID(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		if first := c.ids[n.id]; n.hasID && first != n {
+			label := "the other node with this ID"
+			if own, other := n.place(n.idKey()),
+				first.place(first.idKey()); own.File == other.File && own.Line == other.Line {
+				label = "both nodes take their ID from this line"
+			}
 			r.at(n, n.idKey(), "%s %d is also used by %s", n.idKey(), n.id, first.src.Path).
-				see(first, first.idKey(), "the other node with this ID")
+				because(effectOfSharedID(n, first)).see(first, first.idKey(), "%s", label)
 		}
 	}
 }
@@ -128,7 +133,7 @@ func clusterIDDiffers(c *cluster, r *Rule) {
 		}
 		f := r.atMeta(m, "cluster.id", "cluster.id is %s, %s %s", m.ClusterID, whose, want)
 		if first >= 0 && c.clusterID == "" {
-			f.also(c.metas[first].place("cluster.id"), "a log directory with the most common cluster ID")
+			f.also(c.metas[first].place("cluster.id"), "a log directory with cluster ID "+want)
 		}
 	}
 }
@@ -158,7 +163,7 @@ func metaNodeIDDiffers(c *cluster, r *Rule) {
 			}
 			if f == nil {
 				f = r.at(n, n.idKey(), "%s is %d, but the log directory was formatted for node %d", n.idKey(), n.id,
-					m.NodeID)
+					m.NodeID).because("The node will fail to start, because its ID must match the ID in meta.properties.")
 			}
 			key := nodeIDKey
 			if m.Version == 0 {
@@ -228,8 +233,9 @@ func (r *Rule) settingsDiffer(nodes []*node, settings [][]string, who string) {
 			}
 			r.at(n, key, "%s differs from other %s", key, who).evidence("this node: %s", n.shown(key)).
 				evidence("other %s: %s", who, ref.shown(theirs)).
+				because(cmp.Or(effectOfDifference(key), r.Why)).
 				advise("Set %s to the same value on all %s.", key, who).
-				see(ref, theirs, "for comparison, the setting that most %s use", who)
+				see(ref, theirs, "one of the other %s, for comparison", who)
 		})
 	}
 }
@@ -313,4 +319,27 @@ var quorumTimeouts = [][]string{
 
 func quorumTimeoutsDiffer(c *cluster, r *Rule) {
 	r.settingsDiffer(c.controllers, quorumTimeouts, "controllers")
+}
+
+// effectOfSharedID says what happens when two nodes have the same ID.
+func effectOfSharedID(a, b *node) string {
+	switch {
+	case a.controller && b.controller:
+		return "Two controllers with the same ID count as one voter."
+	case a.controller && !a.broker, b.controller && !b.broker:
+		return "Node IDs must be unique across brokers and controllers."
+	}
+	return "The broker that starts second will be rejected with DUPLICATE_BROKER_REGISTRATION."
+}
+
+// effectOfDifference says what happens when brokers disagree on a key that is not read
+// by the partition leader. It returns "" for all other keys.
+func effectOfDifference(key string) string {
+	switch {
+	case key == "auto.create.topics.enable":
+		return "Whether a topic is created automatically depends on which broker the client contacts."
+	case strings.HasPrefix(key, "offsets.topic."), strings.HasPrefix(key, "transaction.state.log."):
+		return "The internal topic gets the value of whichever broker happens to create it."
+	}
+	return ""
 }

@@ -144,7 +144,7 @@ func interBrokerListenerDiffers(c *cluster, r *Rule) {
 		}
 		r.at(n, n.given(interBrokerKey, listenersKey),
 			"the inter-broker listener is %s on this broker but %s on other brokers", n.interBroker, ref.interBroker).
-			see(ref, ref.given(interBrokerKey, listenersKey), "for comparison, the setting that most brokers use")
+			see(ref, ref.given(interBrokerKey, listenersKey), "one of the other brokers, for comparison")
 	})
 }
 

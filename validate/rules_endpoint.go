@@ -35,7 +35,12 @@ func advertisedUnroutable(n *node, r *Rule) {
 func portOutOfRange(n *node, r *Rule) {
 	check := func(key string, port, least int) {
 		if port < least || port > 65535 {
-			r.at(n, key, "invalid port %d in %s", port, key).advise("Use a port from 1 to 65535 in %s.", key).
+			why := "No node or client can connect to this port."
+			if key == listenersKey {
+				why = "The node cannot listen on this port."
+			}
+			r.at(n, key, "invalid port %d in %s", port, key).because(why).
+				advise("Use a port from 1 to 65535 in %s.", key).
 				pointAt(portEntry(port))
 		}
 	}
@@ -71,7 +76,7 @@ func ipv6Unbracketed(n *node, r *Rule) {
 
 func severalControllerListeners(n *node, r *Rule) {
 	if n.onlyBroker() && len(n.controllerNames) > 1 {
-		r.at(n, controllerKey, "controller.listener.names has %d entries, but a broker uses only %s",
+		r.at(n, controllerKey, "controller.listener.names has %d entries, but a broker uses only the first (%s)",
 			len(n.controllerNames), n.controllerName())
 	}
 }
@@ -151,7 +156,7 @@ func logDirOverlap(n *node, r *Rule) {
 	inside := func(key, dir string) {
 		for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
 			if outer, ok := written[parent]; ok {
-				r.at(n, key, "%s in %s is inside log directory %s", dir, key, outer).
+				r.at(n, key, "directory %s in %s is inside log directory %s", dir, key, outer).
 					advise("Change %s so that no log directory is inside another.", key).pointAt(exactEntry(dir))
 			}
 		}
@@ -209,7 +214,8 @@ func logDirRelative(n *node, r *Rule) {
 			r.at(n, key, "%s contains the URL %s instead of a path", key, dir).
 				because("Kafka treats a URL as a path relative to its working directory.").pointAt(exactEntry(dir))
 		default:
-			r.at(n, key, "%s contains the relative path %s", key, dir).pointAt(exactEntry(dir))
+			r.at(n, key, "%s contains the relative path %q", key, dir).
+				advise("Use an absolute path in %s.", key).pointAt(exactEntry(dir))
 		}
 	})
 }
@@ -252,8 +258,8 @@ func podsNeverReady(c *cluster, r *Rule) {
 	for _, set := range groupBy(waiting, func(n *node) finding.Place { return n.src.Container.Ordered }) {
 		if at := set[0].src.Container.Ordered; at.Line > 0 && tooFew(len(set)-1) {
 			r.add(set[0], "podManagementPolicy", at, "the StatefulSet will never create its second pod").
-				because(fmt.Sprintf("Kubernetes waits for the first pod to become ready, which requires a "+
-					"majority of the %s.", text.Count(size, "controller"))).
+				because(fmt.Sprintf("Kubernetes creates the second pod only after the first pod is ready. The first "+
+					"pod cannot become ready until a majority of the %s are running.", text.Count(size, "controller"))).
 				advise("Set podManagementPolicy: Parallel. The field is immutable, so you must " +
 					"recreate an existing StatefulSet.")
 		}
@@ -348,7 +354,11 @@ func dataInPod(c *cluster, r *Rule) {
 			if at.Line == 0 {
 				at, message = n.at(1, 1), key+" directory "+dir+" is not on a volume and is deleted with the container"
 			}
-			f := r.add(n, key, at, message).asIf(len(n.voters) < 2, finding.Info)
+			f := r.add(n, key, at, message).asIf(len(n.voters) < 2, finding.Info).
+				because("A rescheduled pod starts with an empty directory, so the node loses its data.")
+			if n.controller {
+				f.Why += " If that happens to a majority of the controllers, the cluster metadata can be lost."
+			}
 			if metadata {
 				f.Severity = finding.Error
 				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+

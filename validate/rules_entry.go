@@ -69,8 +69,8 @@ func foreignKey(n *node, r *Rule) {
 	f.Key = names[0]
 
 	if len(n.fragmentKeys) > 0 {
-		const backslash = "A key is shown as " + release.Redacted + " because it may be part of a multi-line secret. " +
-			"Check for a missing trailing backslash on the previous line."
+		const backslash = "If a " + release.Redacted + " line continues a multi-line secret, add the missing " +
+			"trailing backslash to the previous line. The text is hidden because it may be part of a secret."
 		if len(keys) == len(n.fragmentKeys) {
 			f.Fix = backslash
 		} else {
@@ -125,7 +125,9 @@ func deprecatedKey(n *node, r *Rule) {
 				"change with kafka-features.sh.").edit(finding.DeleteKey, ibpKey, "")
 	}
 	if n.IsSet(brokerIDKey) {
-		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").advise("Rename broker.id to node.id.")
+		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").
+			because("Kafka treats the two keys as synonyms, but the old name can confuse readers.").
+			advise("Rename broker.id to node.id.")
 		if n.IsSet(nodeIDKey) {
 			f.advise("Remove broker.id, because node.id is already set.").edit(finding.DeleteKey, brokerIDKey, "")
 		} else {
@@ -138,7 +140,7 @@ func deprecatedKey(n *node, r *Rule) {
 	for _, e := range n.brokerEndpoints(n.listeners) {
 		if e.Name != e.Protocol {
 			r.at(n, interProtocolKey,
-				"security.inter.broker.protocol is easy to misread alongside the named listener %s", e.Name).
+				"security.inter.broker.protocol is confusing when listeners have custom names, such as %s", e.Name).
 				advise("Replace security.inter.broker.protocol with inter.broker.listener.name.")
 		}
 	}
@@ -354,7 +356,7 @@ func loginUnreadable(n *node, r *Rule) {
 		}
 		if _, err := config.ParseLogin(value); err != nil {
 			used := n.logsIn(listener) && key != loginKey
-			f := r.at(n, e.Key, "%s is invalid", e.Key).evidence("%s", err)
+			f := r.at(n, e.Key, "%s is invalid", e.Key).evidence("JAAS syntax error: %s", err)
 			if !used {
 				f.warn().
 					because("No listener uses this JAAS configuration yet. The node will fail to start " +

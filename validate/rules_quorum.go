@@ -56,7 +56,7 @@ func evenQuorum(c *cluster, r *Rule) {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "the number of voters should be odd: %d voters tolerate %s, the same as %s", size,
 			text.Count(size/2-1, "failure"), text.Count(size-1, "voter")).
-			advise("Run 3 or 5 controllers, and list them in %s.", quorumKey(first))
+			advise("%s", resizeQuorum(first, "3 or 5"))
 	}
 }
 
@@ -64,7 +64,7 @@ func singleController(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size == 1 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "the quorum has only 1 controller").
-			advise("Run 3 controllers, and list them in %s.", quorumKey(first))
+			advise("%s", resizeQuorum(first, "3"))
 	}
 }
 
@@ -72,7 +72,7 @@ func quorumTooLarge(c *cluster, r *Rule) {
 	if size, ok := c.quorumSize(); ok && size > 5 && size%2 == 1 {
 		first := c.controllers[0]
 		r.at(first, quorumKey(first), "the quorum has %d voters, more than the recommended 5", size).
-			advise("Run 3 or 5 controllers, and list them in %s.", quorumKey(first))
+			advise("%s", resizeQuorum(first, "3 or 5"))
 	}
 }
 
@@ -96,7 +96,7 @@ func votersDiffer(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, voterMap, isController, func(n, ref *node) {
 		if difference, voter := compareVoters(n, ref); difference != "" {
 			r.at(n, votersKey, "%s", difference).pointAt(voterEntry(voter)).
-				see(ref, votersKey, "for comparison, the setting that most nodes use")
+				see(ref, votersKey, "one of the other nodes, for comparison")
 		}
 	})
 }
@@ -135,7 +135,7 @@ func scheme(n *node) string {
 func mixedQuorumConfig(c *cluster, r *Rule) {
 	deviating(c.nodes, c.nodes, scheme, isController, func(n, ref *node) {
 		r.at(n, quorumKey(n), "this node uses %s, but other nodes use %s", scheme(n), scheme(ref)).
-			see(ref, quorumKey(ref), "for comparison, the setting that most nodes use")
+			see(ref, quorumKey(ref), "one of the other nodes, for comparison")
 	})
 }
 
@@ -206,7 +206,8 @@ func voterEndpointMismatch(c *cluster, r *Rule) {
 		hosts := n.hosts()
 		mayBe := func(host string) bool { return !hostsDiffer(host, own.Host) }
 		if other != nil && other != n && len(hosts) > 0 && !slices.ContainsFunc(hosts, mayBe) {
-			r.at(n, votersKey, "voter %d has the host %s, which belongs to %s", n.id, own.Host, other.src.Path).
+			r.at(n, votersKey, "voter %d is listed with host %s, which belongs to the node in %s", n.id, own.Host,
+				other.src.Path).
 				pointAt(voterEntry(own)).
 				see(other, other.advertisedBy, "the node that uses this host")
 		}
@@ -246,8 +247,9 @@ func voterNotAController(c *cluster, r *Rule) {
 		}
 	}
 	if len(missing) > 0 {
-		r.at(ref, votersKey, "no configuration was found for %s in controller.quorum.voters", text.Nodes("voter",
-			missing)).
+		r.at(ref, votersKey, "controller.quorum.voters lists %s, but no matching node configuration was found",
+			text.Nodes("voter",
+				missing)).
 			pointAt(func(entry string) bool { return strings.HasPrefix(entry, fmt.Sprintf("%d@", missing[0])) })
 	}
 }
@@ -361,4 +363,14 @@ func voterUnroutable(n *node, r *Rule) {
 			r.at(n, key, "%s contains the wildcard address %s", key, h).pointAt(addressEntry(h.String()))
 		}
 	})
+}
+
+// resizeQuorum returns the fix that changes the number of controllers to count.
+func resizeQuorum(controller *node, count string) string {
+	// Strimzi generates the voter list from its node pools.
+	if strings.HasPrefix(controller.src.Container.Name, "KafkaNodePool/") {
+		return "Change replicas in the KafkaNodePool so that the cluster has " + count + " controllers. " +
+			"Strimzi then updates " + votersKey + "."
+	}
+	return "Run " + count + " controllers, and list them in " + quorumKey(controller) + "."
 }

@@ -21,11 +21,19 @@ const (
 var topicFactors = []struct {
 	key   string
 	unset bool
+	why   string
 }{
-	{defaultFactorKey, false},
-	{offsetsFactorKey, true},
-	{"transaction.state.log.replication.factor", true},
-	{"share.coordinator.state.topic.replication.factor", false},
+	{defaultFactorKey, false, "Creating a topic with the default replication factor will fail with " +
+		"INVALID_REPLICATION_FACTOR."},
+	{offsetsFactorKey, true, "Kafka cannot create the __consumer_offsets topic, so consumer groups will not work."},
+	{
+		"transaction.state.log.replication.factor", true,
+		"Kafka cannot create the __transaction_state topic, so transactions will not work.",
+	},
+	{
+		"share.coordinator.state.topic.replication.factor", false,
+		"Kafka cannot create the __share_group_state topic, so share groups will not work.",
+	},
 }
 
 // firstWith returns the first node whose number for a key is known and fits; nil when there is none.
@@ -54,6 +62,7 @@ func replicationFactorExceedsBrokers(c *cluster, r *Rule) {
 		if n != nil && !(topic.key == offsetsFactorKey && c.whole()) { // that is consumer-groups-cannot-work
 			r.at(n, topic.key, "%s is %d%s, but the cluster has only %s", topic.key, factor, set,
 				text.Count(len(c.brokers), "broker")).
+				because(topic.why).
 				advise("Set %s to %d, or add brokers.", topic.key, len(c.brokers)).
 				edit(finding.SetValue, topic.key, strconv.Itoa(len(c.brokers)))
 		}

@@ -24,6 +24,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	textual "github.com/kraftctl/kraftctl/internal/text"
@@ -129,7 +130,8 @@ func ParseSettings(text []byte) (*Settings, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
+		const hint = "write the file as YAML with the keys kafka-version, profile, severities and ignore"
+		return nil, fault.New(fault.Usage, hint, "%s", settingsProblem(err))
 	}
 	for slug, text := range s.Severities {
 		if err := CheckSlug(slug); err != nil {
@@ -147,6 +149,15 @@ func ParseSettings(text []byte) (*Settings, error) {
 		}
 	}
 	return &s, nil
+}
+
+var unknownField = textual.LazyRegexp(`field (\S+) not found in type \S+`)
+
+// settingsProblem words a YAML decoding error on one line, without Go's type names for unknown keys.
+func settingsProblem(err error) string {
+	problem := strings.TrimPrefix(err.Error(), "yaml: unmarshal errors:\n  ")
+	problem = strings.ReplaceAll(problem, "\n  ", "; ")
+	return unknownField().ReplaceAllString(problem, `unknown key "$1"`)
 }
 
 // CheckSlug returns an error unless a rule has the name.

@@ -210,7 +210,7 @@ func TestFindYAML(t *testing.T) {
 	if want := "d/compose.yaml#k1 d/compose.yaml#k2 d/compose.yaml#k3"; strings.Join(paths, " ") != want {
 		t.Errorf("found %q", paths)
 	}
-	if len(found.Metas) != 3 || len(found.Notes) != 3 || !strings.Contains(found.Notes[1], "d/other/broken-k.yaml: line 3") || !strings.Contains(found.Notes[2], "helm template") {
+	if len(found.Metas) != 3 || len(found.Notes) != 3 || !strings.Contains(found.Notes[1], "d/other/broken-k.yaml (line 3") || !strings.Contains(found.Notes[2], "helm template") {
 		t.Errorf("metas %v, notes %q", found.Metas, found.Notes)
 	}
 

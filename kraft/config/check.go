@@ -234,7 +234,11 @@ func (c *config) parseKey(def *release.ConfigKey) bool {
 		problem = "Class " + value + " could not be found."
 	}
 	if problem != "" {
-		c.invalid(def.Name, value, problem, typeHint(def, value))
+		p := c.invalid(def.Name, value, problem, typeHint(def, value))
+		if p.Key != def.Name {
+			// Kafka copies node.id to broker.id and may report the key that is not in the file.
+			p.Hint = strings.ReplaceAll(p.Hint, def.Name, p.Key) + " (Kafka's message uses the synonym " + def.Name + ")"
+		}
 		return false
 	}
 	switch def.Check {

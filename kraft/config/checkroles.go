@@ -169,7 +169,7 @@ func (c *config) parseInterBroker() bool {
 		c.failed[interBrokerKey] = true
 		return false
 	}
-	name, t := c.normalised(text)
+	name, t := c.normalised(text, "set "+interBrokerKey+" to a listener name, or remove the line")
 	if t == nil && c.ProtocolMap[name] == "" {
 		t = c.unmapped(fmt.Sprintf("Listener with name %s defined in %s not found in %s.", name, interBrokerKey, protocolMapKey), name)
 	}
@@ -205,7 +205,7 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 		return nil, true
 	}
 	for _, written := range c.ControllerListenerNames {
-		name, t := c.normalised(written)
+		name, t := c.normalised(written, emptyControllerHint)
 		if !c.accept(controllerKey, t) {
 			return nil, false
 		}

@@ -104,6 +104,7 @@ type Unresolved struct {
 	Pos       Position
 	Reference string
 	Reason    string // says why it was not replaced
+	Hint      string // says how to make the reference resolve
 	Class     string // the provider's class when it is none of Kafka's own: then Kafka may know the value
 }
 
@@ -196,7 +197,7 @@ func typeHint(def *release.ConfigKey, value string) string {
 			return "set " + def.Name + " to a number; in a StatefulSet, use the pod label apps.kubernetes.io/pod-index"
 		}
 		bits := integerBits[def.Type]
-		return fmt.Sprintf("set "+def.Name+" to an integer between -2^%d and 2^%d-1, without a unit", bits-1, bits-1)
+		return fmt.Sprintf("set %s to a %d-bit integer, without a unit", def.Name, bits)
 	}
 	return ""
 }

@@ -14,15 +14,16 @@ import (
 )
 
 const (
-	listenersKey     = "listeners"
-	advertisedKey    = "advertised.listeners"
-	protocolMapKey   = "listener.security.protocol.map"
-	controllerKey    = "controller.listener.names"
-	emptyListener    = "The provided listener name is null or empty string"
-	plaintext        = "PLAINTEXT"
-	nonRoutable      = "0.0.0.0"
-	endpointForm     = "write each entry of listeners and advertised.listeners as NAME://host:port, separated by commas"
-	portForm         = "use a port from 0 to 65535"
+	listenersKey        = "listeners"
+	advertisedKey       = "advertised.listeners"
+	protocolMapKey      = "listener.security.protocol.map"
+	controllerKey       = "controller.listener.names"
+	emptyListener       = "The provided listener name is null or empty string"
+	plaintext           = "PLAINTEXT"
+	emptyControllerHint = "remove the extra comma from " + controllerKey + ", or add the missing listener name"
+	nonRoutable         = "0.0.0.0"
+	endpointForm        = "write each entry of listeners and advertised.listeners as NAME://host:port, separated " +
+		"by commas"
 	derivedListeners = "all listeners" // marks in config.failed that they could not be read
 )
 
@@ -41,9 +42,9 @@ func (c *config) controllerListenerNames() []string {
 }
 
 // normalised is ListenerName.normalised: the upper case of a name. Since 3.6 it refuses a blank one.
-func (c *config) normalised(name string) (string, *Problem) {
+func (c *config) normalised(name, hint string) (string, *Problem) {
 	if java.Trim(name) == "" && c.since(release.V3_6) {
-		return "", thrown(emptyListener, "add the missing listener name, or remove the extra comma or colon")
+		return "", thrown(emptyListener, hint)
 	}
 	return strings.ToUpper(name), nil
 }
@@ -73,7 +74,7 @@ func (c *config) readProtocolMap() *Problem {
 }
 
 func (c *config) mapListener(key, protocol string) *Problem {
-	name, t := c.normalised(key)
+	name, t := c.normalised(key, "write each entry of "+protocolMapKey+" as NAME:PROTOCOL")
 	if t != nil {
 		return t
 	}
@@ -178,13 +179,13 @@ func (c *config) parseEndpoint(entry string, at Position) (Endpoint, *Problem) {
 	if m == nil {
 		return Endpoint{}, thrown("Unable to parse "+entry+" to a broker endpoint", endpointForm)
 	}
-	upper, t := c.normalised(m[1])
+	upper, t := c.normalised(m[1], "add a listener name before :// in "+entry)
 	if t != nil {
 		return Endpoint{}, t
 	}
 	number, err := java.ParseInt(m[3], 32)
 	if err != nil {
-		return Endpoint{}, thrown(err.Error(), portForm)
+		return Endpoint{}, thrown(err.Error(), "use a port from 1 to 65535 for listener "+upper)
 	}
 	endpoint := Endpoint{Name: upper, HostPort: HostPort{m[2], int(number)}, Protocol: c.ProtocolMap[upper], Pos: at}
 	if endpoint.Protocol == "" {

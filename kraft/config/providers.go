@@ -155,15 +155,23 @@ func (c *config) noteUnresolved(e java.Entry, at int, r reference, class string)
 	u := Unresolved{Key: e.Key, Pos: e.PositionAt(at), Reference: r.text, Reason: "the config provider has no such value"}
 	switch class {
 	case fromEnvironment, fromFile, fromDirectory:
+		u.Hint = "run this command with the same environment variables as the node"
+		if class != fromEnvironment {
+			u.Hint = "add the value to the file or directory that the reference names"
+		}
 		if c.opts.Shared {
+			u.Hint = "make the configuration file writable only by its owner (chmod go-w)"
 			u.Reason = fsx.ErrSharedConfig.Error()
 		} else if c.opts.User != "" {
+			u.Hint = "run this command as " + c.opts.User + " with the node's environment variables and files"
 			u.Reason = "no value was found when reading as " + c.opts.User + ", the node's user"
 		}
 	case "":
 		u.Reason = "config.providers does not list the provider " + r.provider
+		u.Hint = "add " + r.provider + " to config.providers and set config.providers." + r.provider + ".class"
 	default:
 		u.Reason, u.Class = "kraftctl cannot run "+class, class
+		u.Hint = "use one of Kafka's built-in config providers"
 	}
 	c.unresolved = append(c.unresolved, u)
 }
@@ -259,7 +267,7 @@ func Client(text []byte, opts Options) (map[string]string, error) {
 				return nil, fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
 					opts.File, key, reference, fsx.ErrSharedConfig)
 			}
-			return nil, fault.New(fault.Usage, "correct the reference, or check config.providers",
+			return nil, fault.New(fault.Usage, "correct the reference, or add its provider to config.providers",
 				"%s: %s: no value found for %s", opts.File, key, reference)
 		}
 		found[key] = java.Trim(c.set[key])

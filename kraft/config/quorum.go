@@ -46,8 +46,9 @@ func (c *config) parseVoter(entry string, at Position) (Voter, *Problem) {
 		return Voter{}, thrown("Failed to parse voter ID as an integer from "+parts[0],
 			"start each entry of controller.quorum.voters with the controller's numeric node.id, as in 1@host:9093")
 	}
-	address, problem := c.parseAddress(parts[1], thrown("Failed to parse host name from entry "+entry+" for the configuration "+votersKey+voterForm,
-		fmt.Sprintf("write %q as id@host:port in controller.quorum.voters", entry)))
+	address, problem := c.parseAddress(votersKey, parts[1],
+		thrown("Failed to parse host name from entry "+entry+" for the configuration "+votersKey+voterForm,
+			fmt.Sprintf("write %q as id@host:port in controller.quorum.voters", entry)))
 	if problem != nil {
 		return Voter{}, problem
 	}
@@ -65,8 +66,10 @@ func (c *config) parseBootstrap(entry string, _ Position) (string, *Problem) {
 	if c.until(release.V3_8) {
 		shown, key = "{}", "{}"
 	}
-	_, problem := c.parseAddress(entry, thrown("Failed to parse host name from "+shown+" for the configuration "+key+". Each entry should be in the form \"{host}:{port}\"",
-		fmt.Sprintf("write %q as host:port in controller.quorum.bootstrap.servers, with commas between entries", entry)))
+	_, problem := c.parseAddress(bootstrapKey, entry,
+		thrown("Failed to parse host name from "+shown+" for the configuration "+key+
+			". Each entry should be in the form \"{host}:{port}\"",
+			fmt.Sprintf("write %q as host:port in controller.quorum.bootstrap.servers, with commas between entries", entry)))
 	return entry, problem
 }
 
@@ -78,7 +81,7 @@ var (
 )
 
 // parseAddress reads a host and a port that an InetSocketAddress takes. The problem is the given one when the text has another form.
-func (c *config) parseAddress(address string, malformed *Problem) (HostPort, *Problem) {
+func (c *config) parseAddress(key, address string, malformed *Problem) (HostPort, *Problem) {
 	pattern := addressAfterScheme
 	if c.until(release.V3_7) || c.Release == release.V3_9 {
 		pattern = addressAfterText
@@ -87,12 +90,13 @@ func (c *config) parseAddress(address string, malformed *Problem) (HostPort, *Pr
 	if m == nil {
 		return HostPort{}, malformed
 	}
+	hint := "use a port from 1 to 65535 in " + key
 	port, err := java.ParseInt(m[2], 32)
 	switch {
 	case err != nil:
-		return HostPort{}, thrown(err.Error(), portForm)
+		return HostPort{}, thrown(err.Error(), hint)
 	case port > 65535:
-		return HostPort{}, thrown(fmt.Sprintf("port out of range:%d", port), portForm).as(PortOutOfRange)
+		return HostPort{}, thrown(fmt.Sprintf("port out of range:%d", port), hint).as(PortOutOfRange)
 	}
 	return HostPort{m[1], int(port)}, nil
 }
@@ -130,7 +134,7 @@ var quorumSteps = []step{
 		if !ok {
 			return
 		}
-		name, t := c.normalised(text)
+		name, t := c.normalised(text, "remove "+controlPlaneKey)
 		if t == nil && c.ProtocolMap[name] == "" {
 			t = thrown(fmt.Sprintf("Listener with %s defined in %s not found in %s.", name, controlPlaneKey, protocolMapKey),
 				"remove "+controlPlaneKey)
@@ -166,7 +170,7 @@ var quorumSteps = []step{
 	}},
 	{in: always, who: brokerOnly, needs: []string{controllerKey, derivedListeners}, code: ListenerUnmapped, run: func(c *config) {
 		for _, written := range c.ControllerListenerNames {
-			name, t := c.normalised(written)
+			name, t := c.normalised(written, emptyControllerHint)
 			if t == nil && c.ProtocolMap[name] == "" {
 				t = thrown(fmt.Sprintf("Controller listener with name %s defined in controller.listener.names not found in listener.security.protocol.map  "+
 					"(an explicit security mapping for each controller listener is required if listener.security.protocol.map is non-empty, or if there are security protocols other than PLAINTEXT in use)", name),
@@ -196,7 +200,7 @@ var quorumSteps = []step{
 			return
 		}
 		p := c.fail(listenersKey, "The listeners config must only contain KRaft controller listeners from controller.listener.names when process.roles=controller",
-			"remove the entries of listeners that are not in controller.listener.names, or add broker to process.roles")
+			"keep only the controller listeners in listeners, or add broker to process.roles")
 		if p.Code = ClientListenerOnController; len(others) == len(c.Listeners) {
 			p.Code = c.noControllerListener()
 		}

@@ -108,14 +108,14 @@ func TestMissing(t *testing.T) {
 			readConfig(t, fsys, zk, release.V3_9, test.broker...), readConfig(t, fsys, guiding, release.V3_9, test.controller...),
 		}})
 		i := slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "broker-not-prepared" })
-		if i < 0 || !strings.HasSuffix(r.Blockers[i].Message, "its configuration lacks "+test.lacks) {
+		if i < 0 || !strings.HasSuffix(r.Blockers[i].Fix, "restart the broker: "+test.lacks) {
 			t.Errorf("%s: %+v", name, r.Blockers)
 		}
 	}
 	// No controller was given: whether the map has its listener is not known, but that there is a map is.
 	for edit, want := range map[string]bool{"x=1": true, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT": false} {
 		r := examine(t, migration.Input{Logs: atStage(t, migration.PreMigration).logs(), Configs: []*migration.Config{readConfig(t, fsys, zk, release.V3_9, edit)}})
-		if got := strings.HasSuffix(r.Blockers[0].Message, mapped); got != want {
+		if got := strings.HasSuffix(r.Blockers[0].Fix, mapped); got != want {
 			t.Errorf("%s: %s", edit, r.Blockers[0].Message)
 		}
 	}
@@ -140,7 +140,7 @@ func TestVoterAdvice(t *testing.T) {
 	for file, want := range map[string]string{
 		"":      "set zookeeper.metadata.migration.enable=true and zookeeper.connect on the controller, and restart it",
 		plain:   "add zookeeper.metadata.migration.enable=true and zookeeper.connect to controller3000.properties, and restart the controller",
-		guiding: "restart the controller and check its server log; controller3000.stage1to3-migration.properties already enables the migration",
+		guiding: "restart the controller, because controller3000.stage1to3-migration.properties already enables the migration; if the problem remains, look for errors in its server log",
 	} {
 		in := migration.Input{Logs: newLog(t).bootstrap(21, 2).controller(3000, false).logs()}
 		if file != "" {

@@ -75,12 +75,12 @@ func TestOrigins(t *testing.T) {
 		"nothing but a directory of ZooKeeper":         {nil, nil, []metaprops.Directory{directory(1, "")}, migration.FromZooKeeper, false, "no metadata log was specified"},
 		"damaged, of 3.9":                              {broken(21, -1), nil, nil, migration.FromUnknown, false, "part of the metadata log is unreadable"},
 		"damaged, of 4.1":                              {broken(27, -1), nil, nil, migration.FromKRaft, true, "was created in KRaft mode"},
-		"damaged, and it says NONE":                    {broken(21, 0), nil, nil, migration.FromKRaft, true, "ZkMigrationState NONE"},
+		"damaged, and it says NONE":                    {broken(21, 0), nil, nil, migration.FromKRaft, true, "not migrated from ZooKeeper"},
 		"a snapshot of 3.9, which would say":           {cut(21), nil, nil, migration.FromKRaft, true, "shows no migration"},
 		"a snapshot of 4.1, which would not":           {cut(27), nil, nil, migration.FromUnknown, true, "no longer shows"},
 		"from the beginning, of 4.1":                   {newLog(t).bootstrap(27, -1).logs(), nil, nil, migration.FromKRaft, true, "was created in KRaft mode"},
 		"of 4.1, and a broker on ZooKeeper":            {newLog(t).bootstrap(27, -1).logs(), []string{zk}, nil, migration.FromKRaft, false, "was created in KRaft mode"},
-		"of 3.9, and a controller that would guide":    {newLog(t).bootstrap(21, 0).logs(), []string{guiding}, nil, migration.FromKRaft, false, "NONE"},
+		"of 3.9, and a controller that would guide":    {newLog(t).bootstrap(21, 0).logs(), []string{guiding}, nil, migration.FromKRaft, false, "not migrated from ZooKeeper"},
 	} {
 		in := migration.Input{Logs: test.logs, Directories: test.dirs}
 		for _, file := range test.files {
@@ -145,7 +145,7 @@ func TestDamagedCopy(t *testing.T) {
 	other.log[at] ^= 1
 	r := examine(t, migration.Input{Logs: slices.Concat(other.elsewhere("bad"), l.elsewhere("good"))})
 	i := slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "copies-disagree" })
-	if r.Log.Name != "good" || i < 0 || r.Blockers[i].Message != "this copy of the metadata log is corrupt" || r.Blockers[i].File != "bad" {
+	if r.Log.Name != "good" || i < 0 || r.Blockers[i].Message != "this metadata log is corrupt" || r.Blockers[i].File != "bad" {
 		t.Errorf("%s is read: %+v", r.Log.Name, r.Blockers)
 	}
 	for _, c := range r.Copies {
@@ -154,7 +154,7 @@ func TestDamagedCopy(t *testing.T) {
 		}
 	}
 	r = examine(t, migration.Input{Logs: append(l.logs(), fork(l)...)})
-	if i = slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "copies-disagree" }); i < 0 || !strings.HasPrefix(r.Blockers[i].Message, "this copy of the metadata log differs from the copy used for this report (") {
+	if i = slices.IndexFunc(r.Blockers, func(f finding.Finding) bool { return f.Rule == "copies-disagree" }); i < 0 || !strings.HasPrefix(r.Blockers[i].Message, "this metadata log differs from the log that this report is based on (") {
 		t.Errorf("%+v", r.Blockers)
 	}
 }
@@ -224,9 +224,9 @@ func TestWords(t *testing.T) {
 		rule    string
 		what    string
 	}{
-		"before it begins":     {nil, []*migration.Config{readConfig(t, fsys, zk, release.V3_9), readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "can never migrate"},
-		"while the copy waits": {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "which blocks the metadata copy"},
-		"no secret":            {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, guiding, release.V3_9, "-password.encoder.secret")}, "encoder-secret-missing", "is missing here but is set in"},
+		"before it begins":     {nil, []*migration.Config{readConfig(t, fsys, zk, release.V3_9), readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "cannot be enabled after its first start"},
+		"while the copy waits": {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, plain, release.V3_9)}, "controller-flag-missing", "so the metadata cannot be copied from ZooKeeper"},
+		"no secret":            {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, guiding, release.V3_9, "-password.encoder.secret")}, "encoder-secret-missing", "is not set on this controller but is set in"},
 		"another secret":       {atStage(t, migration.PreMigration), []*migration.Config{readConfig(t, fsys, hybrid, release.V3_9), readConfig(t, fsys, guiding, release.V3_9, "password.encoder.secret=x")}, "encoder-secret-missing", "differs from"},
 		"one partition":        {atStage(t, migration.PreMigration).topic("b", 9), nil, "replicas-on-unknown-broker", "has replicas of 1 partition but"},
 		"two partitions":       {atStage(t, migration.PreMigration).topic("b", 9).topic("c", 9), nil, "replicas-on-unknown-broker", "has replicas of 2 partitions but"},

@@ -198,7 +198,7 @@ func (f *facts) decide() {
 	case PreMigration:
 		f.why = "the controllers are waiting for the brokers to register; nothing has been copied from ZooKeeper yet"
 		if f.transfer != nil && f.transfer.Transaction && f.transfer.End == nil {
-			f.why = "the metadata copy from ZooKeeper has started but has not finished"
+			f.why = "copying the metadata from ZooKeeper has started but has not finished"
 		}
 	case DualWrite:
 		f.why = "the metadata was copied from ZooKeeper, and every change is written to both KRaft and ZooKeeper"
@@ -217,7 +217,7 @@ func (f *facts) unmigrated() (Origin, string) {
 	case f.img.Migration == nil && len(f.problems) > 0 && !f.past4():
 		return FromUnknown, "part of the metadata log is unreadable, and the rest shows no migration"
 	case f.img.Migration != nil:
-		return FromKRaft, "the cluster was created in KRaft mode (ZkMigrationState NONE)"
+		return FromKRaft, "the cluster was created in KRaft mode, not migrated from ZooKeeper"
 	case f.log != nil && !f.empty() && (len(f.log.Segments) == 0 || f.log.Segments[0].Offset > 0) && f.past4():
 		return FromUnknown,
 			"the cluster runs in KRaft mode; the metadata log no longer shows whether it was migrated"

@@ -58,18 +58,19 @@ var evidenceRules = []rule{
 	{"log-damaged", always, true, func(f *facts, add adder) {
 		for _, p := range f.problems {
 			add(-1, f.logPlace(), p,
-				"run 'kraftctl inspect verify' on the log directory, and use another node's copy of the metadata log")
+				"run 'kraftctl inspect verify' to locate the corruption, or run this command with another node's "+
+					"log directory")
 		}
 	}},
 	{"copies-disagree", always, true, func(f *facts, add adder) {
 		for _, c := range f.diverging {
-			what := fmt.Sprintf("this copy of the metadata log differs from the copy used for this report (%s)",
+			what := fmt.Sprintf("this metadata log differs from the log that this report is based on (%s)",
 				c.Relation)
 			if c.Relation == compare.Damaged {
-				what = "this copy of the metadata log is corrupt"
+				what = "this metadata log is corrupt"
 			}
 			add(-1, finding.Place{File: c.Name}, what,
-				"run 'kraftctl inspect compare' on both copies of the metadata log")
+				"run 'kraftctl inspect compare' on the nodes' log directories to see where the logs differ")
 		}
 	}},
 	{"configuration-refused", always, true, func(f *facts, add adder) {
@@ -89,8 +90,8 @@ var evidenceRules = []rule{
 		for _, c := range f.in.Configs {
 			for _, p := range c.verdict.Problems {
 				if c.elsewhere(p.Key) {
-					add(c.ID, c.at(p.Key), p.Key+" uses an unresolved config provider reference, so dependent "+
-						"checks were skipped",
+					add(c.ID, c.at(p.Key), p.Key+" uses an unresolved config provider reference, so checks that "+
+						"need its value were skipped",
 						"run kraftctl on the node, or set "+p.Key+" to the actual value in a copy of the file")
 				}
 			}
@@ -101,7 +102,7 @@ var evidenceRules = []rule{
 			add(-1, a.Abort.place(), fmt.Sprintf(
 				"the metadata copy from ZooKeeper that began at offset %d was aborted: %s",
 				a.Begin.Offset, cmp.Or(a.Reason, "no reason is recorded")),
-				"the active controller retries automatically; if the copy fails again, check the "+
+				"the active controller retries automatically; if copying fails again, look for the cause in that "+
 					"controller's server log")
 		}
 	}},
@@ -428,9 +429,9 @@ var controllerRules = []rule{
 		if f.origin != FromZooKeeper {
 			return
 		}
-		what := "the migration is not enabled on this controller; if it starts this way, the cluster can never migrate"
+		what := "the migration is not enabled on this controller, and cannot be enabled after its first start"
 		if f.stage == PreMigration {
-			what = "the migration is not enabled on this controller, which blocks the metadata copy"
+			what = "the migration is not enabled on this controller, so the metadata cannot be copied from ZooKeeper"
 		}
 		for _, c := range f.configs(func(c *Config) bool { return c.Controller && c.lacksFlag() }) {
 			add(c.ID, c.at(flagKey), what, "add "+flagKey+"=true and zookeeper.connect before you start the controller")
@@ -452,7 +453,8 @@ var controllerRules = []rule{
 		}
 		for _, id := range f.voters {
 			if f.img.Controllers[id] == nil {
-				add(id, f.voterPlace(), "the voter has not registered, which blocks the metadata copy", f.startVoter(id))
+				add(id, f.voterPlace(), "this controller has not registered, so the metadata cannot be copied from "+
+					"ZooKeeper", f.startVoter(id))
 			}
 		}
 	}},
@@ -460,7 +462,7 @@ var controllerRules = []rule{
 		for _, id := range f.voters {
 			if c := f.img.Controllers[id]; c != nil && !c.MigrationReady {
 				add(id, f.controllers[id].place(),
-					"the voter registered without the migration enabled (zkMigrationReady=false)", f.startVoter(id))
+					"this controller is running without the migration enabled (zkMigrationReady=false)", f.startVoter(id))
 			}
 		}
 	}},
@@ -485,7 +487,7 @@ var controllerRules = []rule{
 			what := "differs from"
 			switch {
 			case !c.has(encoderKey):
-				what = "is missing here but is set in"
+				what = "is not set on this controller but is set in"
 			case c.value(encoderKey) == broker.value(encoderKey), unresolved(c.value(encoderKey)), unresolved(broker.value(encoderKey)):
 				continue
 			}
@@ -530,8 +532,7 @@ func wouldFinalise(f *facts, add adder) {
 				do)
 		} else if r := f.img.Controllers[id]; r != nil && !r.MigrationReady {
 			add(id, f.controllers[id].place(),
-				"this controller is running with zkMigrationReady=false and will finalize the migration if "+
-					"it becomes active", do)
+				"this controller is running with the migration disabled and will finalize it if it becomes active", do)
 		}
 	}
 }
@@ -552,6 +553,7 @@ func (f *facts) startVoter(id int32) string {
 	case c.lacksFlag():
 		return fmt.Sprintf("add %s=true and zookeeper.connect to %s, and restart the controller", flagKey, c.File)
 	default:
-		return fmt.Sprintf("restart the controller and check its server log; %s already enables the migration", c.File)
+		return fmt.Sprintf("restart the controller, because %s already enables the migration; if the problem "+
+			"remains, look for errors in its server log", c.File)
 	}
 }

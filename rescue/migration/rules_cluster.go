@@ -19,7 +19,8 @@ var clusterRules = []rule{
 		}
 		add(-1, f.clusterPlace(), fmt.Sprintf("Kafka %s cannot migrate from ZooKeeper; only Kafka 3.4 to 3.9 can",
 			f.in.Release),
-			"run brokers and controllers on Kafka 3.9 until the migration is finalized (--kafka-version 3.9)")
+			"run brokers and controllers on Kafka 3.9 until the migration is finalized; if they already run Kafka "+
+				"3.9, pass --kafka-version 3.9")
 	}},
 	{"born-in-kraft", []Stage{None}, true, func(f *facts, add adder) {
 		if f.origin != FromKRaft || f.log == nil {
@@ -39,8 +40,8 @@ var clusterRules = []rule{
 				add(c.ID, c.at(rolesKey), fmt.Sprintf(
 					"this broker uses ZooKeeper, but the controllers in %s first started without the migration enabled",
 					where.File),
-					"check that the broker and controllers belong to the same cluster; if the controllers are "+
-						"not in use yet, reformat them and start them with "+flagKey+"=true")
+					"if these controllers are meant for this broker and are not in use yet, reformat them and start "+
+						"them with "+flagKey+"=true")
 			}
 		}
 	}},
@@ -226,9 +227,8 @@ var brokerRules = []rule{
 			if len(listeners) > 0 && !c.mapsListener(listeners[0]) || len(listeners) == 0 && !c.has(mapKey) {
 				missing = append(missing, "the controllers' listener in "+mapKey)
 			}
-			add(c.ID, c.at(flagKey), "the broker is not ready to migrate: its configuration lacks "+strings.Join(missing, ", "),
-				"add the missing settings and restart the broker; the metadata copy starts when every "+
-					"broker has registered")
+			add(c.ID, c.at(flagKey), "the broker's configuration is missing settings that the migration requires",
+				"add these settings and restart the broker: "+strings.Join(missing, ", "))
 		}
 	}},
 	{"listener-unmapped", during, true, func(f *facts, add adder) {
@@ -257,9 +257,10 @@ var brokerRules = []rule{
 		for _, c := range f.configs(func(c *Config) bool {
 			return c.Mode == Migrating || c.Broker && c.Mode == KRaft && f.stage == DualWrite
 		}) {
-			do := "restart the broker to apply its migration settings; if you already did, check its server log"
+			do := "restart the broker to apply its migration settings; if you already did, look for registration " +
+				"errors in its server log"
 			if c.verdict.Refusal != nil || f.otherProtocol(c) {
-				do = "fix the broker's configuration (see above), and restart the broker"
+				do = "fix the broker's configuration errors listed in this report, and restart the broker"
 			}
 			missing(c.ID, c.at(flagKey), do)
 		}
@@ -293,7 +294,7 @@ var brokerRules = []rule{
 	{"broker-left-behind", []Stage{Finalised}, true, func(f *facts, add adder) {
 		for _, id := range f.remaining() {
 			add(id, f.brokerPlace(id),
-				"the broker was in ZooKeeper mode when the migration was finalized and no longer receives metadata",
+				"the broker no longer receives metadata, because the migration was finalized while it used ZooKeeper",
 				"restart the broker in KRaft mode: "+f.conversion(f.config(id, false)))
 		}
 	}},
@@ -323,8 +324,9 @@ var brokerRules = []rule{
 	{"broker-fenced", after, false, func(f *facts, add adder) {
 		for _, n := range f.nodes() {
 			if n.Fenced {
-				add(n.ID, f.brokerPlace(n.ID), "the broker is fenced because it is down or has not caught up",
-					"start the broker or check its server log before you continue")
+				add(n.ID, f.brokerPlace(n.ID), "the broker is fenced because it is down or has not caught up with "+
+					"the metadata log",
+					"start the broker; if it is already running, look for errors in its server log")
 			}
 		}
 	}},

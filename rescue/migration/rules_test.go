@@ -261,7 +261,7 @@ func TestDone(t *testing.T) {
 		r := examine(t, migration.Input{Logs: log.logs(), Configs: []*migration.Config{later}})
 		text := textOf(t, r)
 		if string(r.Stage) != name || !r.Done || !r.Valid() || len(r.Warnings) != 0 || r.Next.Possible || !r.Kafka4.Ready || !r.Kafka4.Reached ||
-			!strings.Contains(text, "Stage: "+name+" (") || !strings.Contains(text, "KAFKA 4: the cluster already runs Kafka 4") {
+			!strings.Contains(text, "Migration stage: "+name+" (") || !strings.Contains(text, "KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4") {
 			t.Errorf("%s: %+v\n%s", name, r, text)
 		}
 	}

@@ -81,30 +81,34 @@ func (f *facts) next() Step {
 			"migration is finalized"}}
 	case f.stage == PreMigration:
 		return Step{To: string(DualWrite), Possible: true, Steps: []string{
-			"restart the brokers one at a time with " + flagKey + "=true, " + votersKey + ", " + namesKey + " and the controllers' listener in " + mapKey,
+			"on each broker, set " + flagKey + "=true, " + votersKey + " and " + namesKey +
+				", and add the controllers' listener to " + mapKey + "; then restart the brokers one at a time",
 			"wait until the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\"; " +
-				"the copy starts when every broker has registered",
-			"take a backup with 'kraftctl backup', so that you can check for changes later with --compare",
-		}, Notes: []string{"repair failed log directories first; a broker shuts down if a log directory fails " +
-			"during the migration"}}
+				"the metadata is copied after every broker has registered",
+			"take a backup with 'kraftctl backup', so that 'kraftctl migrate --compare' can later show whether any " +
+				"metadata is missing",
+		}, Notes: []string{"if a broker has a failed log directory, repair it first; " +
+			"a broker shuts down if a log directory fails during the migration"}}
 	case f.stage == DualWrite && len(f.remaining()) > 0:
 		return Step{To: string(Finalised), Possible: true, Final: true, Steps: []string{
-			"restart " + oneAtATime(f.remaining()) + " in KRaft mode, as described above",
+			"restart " + oneAtATime(f.remaining()) + " in KRaft mode, with the configuration changes listed under " +
+				"BLOCKERS",
 			"keep " + flagKey + "=true on the controllers until all brokers run in KRaft mode",
 		}, Notes: []string{
-			"DO NOT remove " + flagKey + " from the controllers yet: this cannot be undone, and the cluster " +
-				"would lose the brokers that are still in ZooKeeper mode",
-			"you can roll back to ZooKeeper until the migration is finalized (see below)",
+			"DO NOT remove " + flagKey + " from the controllers yet. Removing it finalizes the migration, which " +
+				"cannot be undone, and the brokers still in ZooKeeper mode would stop receiving metadata",
+			"you can roll back to ZooKeeper until the migration is finalized (see ROLLBACK)",
 		}}
 	case f.stage == DualWrite:
 		return Step{To: string(Finalised), Possible: true, Final: true, Steps: []string{
-			"take a backup with 'kraftctl backup', and use --compare with the backup from the start of " +
-				"dual-write to check that nothing is missing",
+			"take a backup with 'kraftctl backup'; to check that no metadata is missing, run 'kraftctl migrate " +
+				"--compare' with the backup from the start of dual-write",
 			"remove " + flagKey + " and zookeeper.connect from the controllers, and restart them one at a time",
 		}, Notes: []string{
-			"POINT OF NO RETURN: this cannot be undone. The migration is finalized as soon as a controller " +
-				"without " + flagKey + "=true becomes active, even if other controllers still have the setting. Until " +
-				"then, you can roll back to ZooKeeper (see below)",
+			"POINT OF NO RETURN: step 2 finalizes the migration and cannot be undone. " +
+				"The migration is finalized as soon as a controller without " + flagKey + "=true becomes active, " +
+				"even if other controllers still have the setting. " +
+				"Until then, you can roll back to ZooKeeper (see ROLLBACK)",
 			"keep ZooKeeper running until the migration is finalized; many teams wait a week or two at this stage",
 		}}
 	case f.done():
@@ -112,7 +116,7 @@ func (f *facts) next() Step {
 	case f.stage == Finalised:
 		return Step{To: "kafka 4", Possible: true, Steps: []string{
 			"shut down ZooKeeper, unless something else uses it",
-			"fix any problems listed below, and upgrade to Kafka 4",
+			"fix any problems listed under KAFKA 4 UPGRADE, and upgrade to Kafka 4",
 		}, Notes: []string{}}
 	case f.origin == FromUnknown && f.empty() && len(f.problems) == 0:
 		return Step{Steps: []string{}, Notes: []string{"also pass the brokers' configuration files to check " +
@@ -121,7 +125,8 @@ func (f *facts) next() Step {
 		return Step{Steps: []string{}, Notes: []string{"this cluster was created in KRaft mode, so there is " +
 			"nothing to migrate"}}
 	}
-	return Step{Steps: []string{}, Notes: []string{"pass a copy of the metadata log that is not corrupt"}}
+	return Step{Steps: []string{}, Notes: []string{"run this command again with the log directory of a node whose " +
+		"metadata log is not corrupt"}}
 }
 
 func oneAtATime(brokers []int32) string {
@@ -135,13 +140,14 @@ func oneAtATime(brokers []int32) string {
 // The steps of the ways back that several stages share.
 const (
 	stepControllers = "stop the KRaft controllers, and delete their log directories"
-	stepZNode       = "immediately run 'deleteall /controller' in zookeeper-shell.sh; the cluster has no " +
-		"controller until this lets a broker take over"
-	stepZNodeState = "run 'get /migration' in zookeeper-shell.sh, save the output, and run 'delete /migration', so that you can migrate later"
+	stepZNode       = "immediately run 'deleteall /controller' in zookeeper-shell.sh; until you do, no broker can " +
+		"become the controller"
+	stepZNodeState = "run 'get /migration' in zookeeper-shell.sh, save the output, and run 'delete /migration', so " +
+		"that you can retry the migration later"
 	stepBrokerKeys = "remove " + flagKey + ", " + namesKey + " and " + votersKey + " (or " + bootstrapKey + ") from the brokers, and restart them one at a time"
 )
 
-const noteZooKeeper = "ZooKeeper has all changes, so nothing is lost"
+const noteZooKeeper = "a rollback loses no metadata, because ZooKeeper has all changes"
 
 func (f *facts) back() Step {
 	back := Step{To: "zookeeper", Possible: true, Notes: []string{}}
@@ -154,7 +160,7 @@ func (f *facts) back() Step {
 		back.Steps = []string{stepControllers}
 	case f.stage == PreMigration:
 		back.Steps = []string{stepControllers, stepZNode, stepZNodeState, stepBrokerKeys}
-		back.Notes = append(back.Notes, "nothing was copied, and the brokers still use ZooKeeper")
+		back.Notes = append(back.Notes, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
 	case f.stage == DualWrite && len(f.registeredBrokers(false)) == 0:
 		back.Steps = []string{stepControllers, stepZNode, stepZNodeState, stepBrokerKeys}
 		back.Notes = append(back.Notes, noteZooKeeper)
@@ -165,9 +171,8 @@ func (f *facts) back() Step {
 			stepControllers, stepZNode, stepZNodeState, stepBrokerKeys,
 		}
 		back.Notes = append(back.Notes,
-			"a broker that starts in ZooKeeper mode with the migration enabled deletes its own "+
-				"__cluster_metadata-0 (kafka.server.KafkaServer)",
-			"if you use ACLs, set authorizer.class.name back to "+zookeeperAuthorizer+" as well",
+			"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
+			"if you use ACLs, also set authorizer.class.name back to "+zookeeperAuthorizer+" in step 1",
 			noteZooKeeper)
 	default:
 		return Step{To: "zookeeper", Possible: false, Steps: []string{}, Notes: []string{"you cannot roll back, because " +
@@ -204,8 +209,11 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 		}
 		for _, one := range report.Findings {
 			if one.Effect != preflight.Note && one.Rule != "meta-properties" {
-				add(one.Rule, -1, finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset},
-					one.MessageWithEvidence(), cmp.Or(one.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details"))
+				where := finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset}
+				fix := cmp.Or(one.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details")
+				obstacle := found(one.Rule, finding.Error, -1, where, one.Message, fix)
+				obstacle.Evidence = one.Evidence
+				r.Obstacles = append(r.Obstacles, obstacle)
 			}
 		}
 	}
@@ -213,7 +221,8 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 		switch p := c.later.Refusal; {
 		case r.Reached:
 		case c.onZooKeeper():
-			add("config-on-zookeeper", c.ID, c.at(rolesKey), "the broker is configured for ZooKeeper",
+			add("config-on-zookeeper", c.ID, c.at(rolesKey), "the broker is configured for ZooKeeper, which Kafka 4 "+
+				"does not support",
 				"migrate the broker to KRaft on Kafka 3.9")
 		case p != nil:
 			add("configuration-refused", c.ID, finding.Place{File: c.File, Line: p.Pos.Line},

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -26,14 +27,15 @@ func WriteText(w io.Writer, r *Report) error {
 		return fmt.Sprintf("  %s\t%s\toffset %d\tepoch %d\t%s\t%s", s.Stage, since, s.Offset, s.LeaderEpoch, s.Time, s.State)
 	})
 	r.transfer(out)
-	text.Table(out, "\nNODES\n", "  ID\tROLE\tRUNS\tSINCE\tCONFIGURED\tMETA\tCONFIGURATION", r.Nodes, Node.line)
+	const header = "  ID\tROLE\tRUNNING AS\tREGISTERED AT\tCONFIGURED AS\tMETA.PROPERTIES\tCONFIGURATION FILE"
+	text.Table(out, "\nNODES\n", header, r.Nodes, Node.line)
 	blocks := "TO FIX FIRST"
 	if r.Next.To != "" {
-		blocks = "BLOCKS THE NEXT STAGE (" + r.Next.To + ")"
+		blocks = "BLOCKERS (must be fixed to " + goals[r.Next.To] + ")"
 	}
 	list(out, "\n"+blocks, "  ", r.Blockers, lines)
-	list(out, "\nTO CHECK", "  ", r.Warnings, lines)
-	r.Next.text(out, "NEXT", len(r.Blockers) > 0 && !r.Hybrid)
+	list(out, "\nWARNINGS (these do not block the migration)", "  ", r.Warnings, lines)
+	r.Next.text(out, "NEXT STEPS", len(r.Blockers) > 0 && !r.Hybrid)
 	r.Back.text(out, "ROLLBACK", false)
 	r.Kafka4.text(out)
 	if r.Compared != nil {
@@ -59,13 +61,13 @@ func list[T any](out io.Writer, title, indent string, all []T, line func(T) stri
 func (r *Report) head(out io.Writer) {
 	switch {
 	case r.Hybrid:
-		fmt.Fprintf(out, "Stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", r.Stage)
+		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", r.Stage)
 	case r.Done && r.Stage == None:
-		fmt.Fprintln(out, "Stage: none (nothing to migrate)")
+		fmt.Fprintln(out, "Migration stage: none (nothing to migrate)")
 	case r.Done:
-		fmt.Fprintf(out, "Stage: %s (the migration is complete)\n", r.Stage)
+		fmt.Fprintf(out, "Migration stage: %s (the migration is complete)\n", r.Stage)
 	default:
-		fmt.Fprintf(out, "Stage: %s\n", r.Stage)
+		fmt.Fprintf(out, "Migration stage: %s\n", r.Stage)
 	}
 	if !r.Done || r.Stage != None {
 		way := " none → pre-migration → dual-write → finalised "
@@ -79,13 +81,14 @@ func (r *Report) head(out io.Writer) {
 	case r.Log == nil:
 		return
 	case r.Log.LastOffset < 0:
-		fmt.Fprintf(out, "Read from %s: no records yet\n", r.Log.Name)
+		fmt.Fprintf(out, "The metadata log in %s has no records yet\n", r.Log.Name)
 	default:
-		fmt.Fprintf(out, "Read from %s up to offset %d, epoch %d, %s\n", r.Log.Name, r.Log.LastOffset, r.Log.LastEpoch, r.Log.Time)
+		fmt.Fprintf(out, "Read the metadata log in %s up to offset %d (epoch %d, %s)\n", r.Log.Name,
+			r.Log.LastOffset, r.Log.LastEpoch, r.Log.Time)
 	}
 	for _, c := range r.Copies {
 		if c.Name != r.Log.Name {
-			fmt.Fprintf(out, "  %s: %s, ends at offset %d (not used)\n", c.Name, c.Relation, c.EndOffset)
+			fmt.Fprintf(out, "  not used: the log in %s %s\n", c.Name, c.description())
 		}
 	}
 }
@@ -100,17 +103,20 @@ func (r *Report) transfer(out io.Writer) {
 	if c == nil {
 		return
 	}
-	how := "one metadata transaction"
+	how := "in one metadata transaction"
 	if !c.Transaction {
-		how = "no metadata transaction; counted from PRE_MIGRATION"
+		how = "without a metadata transaction, so the count starts at the pre-migration stage"
 	}
 	extent := fmt.Sprintf(" from offset %d, not finished", c.Begin.Offset)
 	if c.End != nil {
-		extent = fmt.Sprintf(", offsets %d to %d, %s", c.Begin.Offset, c.End.Offset, c.End.Time)
+		extent = fmt.Sprintf(" at offsets %d to %d, finished at %s", c.Begin.Offset, c.End.Offset, c.End.Time)
 	}
-	fmt.Fprintf(out, "\nCOPIED FROM ZOOKEEPER: %s%s (%s)\n", text.Count(c.Records, "record"), extent, how)
+	fmt.Fprintf(out, "\nCOPIED FROM ZOOKEEPER: %s%s (%s)\n", text.Count(c.Records, "metadata record"), extent, how)
 	names := slices.DeleteFunc(slices.Clone(copied), func(name string) bool { return c.Types[name] == 0 })
-	text.Table(out, "", "  RECORD\tCOPIED", names, func(name string) string { return fmt.Sprintf("  %s\t%d", name, c.Types[name]) })
+	text.Table(out, "", "  RECORD TYPE\tCOUNT", names, func(name string) string {
+		return fmt.Sprintf("  %s\t%d",
+			name, c.Types[name])
+	})
 }
 
 var modes = map[Mode]string{
@@ -145,9 +151,15 @@ func lines(f finding.Finding) string {
 		about = append(about, fmt.Sprintf("node %d", *f.NodeID))
 	}
 	if place := f.Place.String(); place != "" {
+		if strings.HasPrefix(place, "offset ") {
+			place = "metadata log " + place
+		}
 		about = append(about, place)
 	}
-	line := fmt.Sprintf("%s: %s [%s]", strings.Join(about, ", "), f.MessageWithEvidence(), f.Rule)
+	line := fmt.Sprintf("%s: %s [%s]", strings.Join(about, ", "), f.Message, f.Rule)
+	for _, evidence := range f.Evidence {
+		line += "\n    " + evidence
+	}
 	if f.Fix != "" {
 		line += "\n    fix: " + f.Fix
 	}
@@ -159,7 +171,7 @@ func (s *Step) text(out io.Writer, title string, blocked bool) {
 		return
 	}
 	if s.To != "" && s.Possible {
-		title += " (to " + s.To + ")"
+		title += " (to " + goals[s.To] + ")"
 	}
 	if blocked {
 		title += ", after you fix the blockers"
@@ -176,21 +188,25 @@ func (s *Step) text(out io.Writer, title string, blocked bool) {
 func (r *Readiness) text(out io.Writer) {
 	switch {
 	case r.Reached:
-		fmt.Fprint(out, "\nKAFKA 4: the cluster already runs Kafka 4\n")
+		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4\n")
 		return
 	case r.Ready:
-		fmt.Fprint(out, "\nKAFKA 4: ready, based on the files checked\n")
+		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: ready, based on the files checked\n")
 	case len(r.Obstacles) == 0:
-		fmt.Fprint(out, "\nKAFKA 4: NOT READY: see above\n")
+		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: NOT READY until you fix the blockers listed above\n")
 	}
-	list(out, "\nKAFKA 4: NOT READY", "  ", r.Obstacles, lines)
-	fmt.Fprint(out, "  check each node: kraftctl validate CONFIG --kafka-version 4.0, kraftctl preflight DIR --kafka-version 4.0\n")
+	list(out, "\nKAFKA 4 UPGRADE: NOT READY", "  ", r.Obstacles, lines)
+	fmt.Fprint(out, "  before you upgrade, check each node's configuration file and log directory:\n"+
+		"    kraftctl validate CONFIG --kafka-version 4.0\n"+
+		"    kraftctl preflight DIR --kafka-version 4.0\n")
 }
 
 func (c *Comparison) text(out io.Writer) {
-	fmt.Fprintf(out, "\nSINCE THE BACKUP %s (offset %d, %s, %s)\n", c.Backup, c.LastOffset, cmp.Or(c.Time, "none"), c.Stage)
+	fmt.Fprintf(out, "\nCHANGES SINCE THE BACKUP %s (last offset %d, %s, stage %s)\n", c.Backup, c.LastOffset,
+		cmp.Or(c.Time, "none"), c.Stage)
 	if c.Younger {
-		fmt.Fprint(out, "  ! the backup is newer than the metadata log; check whether the arguments are swapped\n")
+		fmt.Fprint(out, "  ! the backup is newer than the metadata log; you may have swapped DIR and the "+
+			"--compare value\n")
 	}
 	line := func(c image.Change) string {
 		line := fmt.Sprintf("%-8s %s", c.Operation, c.Path)
@@ -199,10 +215,38 @@ func (c *Comparison) text(out io.Writer) {
 		}
 		return line
 	}
-	list(out, "  missing or different:", "    ", c.Lost, line)
-	list(out, "  new:", "    ", c.New, line)
+	list(out, "  in the backup, but now missing or different:", "    ", c.Lost, line)
+	list(out, "  new since the backup:", "    ", c.New, line)
 	if len(c.Lost) == 0 {
 		fmt.Fprint(out, "  everything in the backup is still there, unchanged\n")
 	}
-	fmt.Fprintf(out, "  %s from normal operation (leaders, ISRs, epochs, registrations)\n", text.Count(c.Usual, "change"))
+	fmt.Fprintf(out, "  not listed: %s from normal operation (leaders, ISRs, epochs, registrations)\n",
+		text.Count(c.Usual, "change"))
+}
+
+// goals completes the phrase "to ..." in a heading, for each value of Step.To.
+var goals = map[string]string{
+	string(PreMigration): "start the migration",
+	string(DualWrite):    "reach the dual-write stage",
+	string(Finalised):    "finalize the migration",
+	"kafka 4":            "upgrade to Kafka 4",
+	"zookeeper":          "return to ZooKeeper",
+}
+
+// description says how a metadata log relates to the log that the report is based on.
+func (c CopyRead) description() string {
+	relation := "is identical"
+	switch c.Relation {
+	case compare.Empty:
+		return "is empty"
+	case compare.Behind:
+		relation = "is behind"
+	case compare.Diverged:
+		relation = "has diverged"
+	case compare.Damaged:
+		relation = "is corrupt"
+	case compare.NoOverlap:
+		relation = "covers different offsets"
+	}
+	return fmt.Sprintf("%s (last offset %d)", relation, c.EndOffset-1)
 }

@@ -17,6 +17,7 @@ import (
 	"text/template"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -130,7 +131,7 @@ func Plan(r Request) ([]File, error) {
 	}
 	for _, f := range validate.Check(sources, options).Findings {
 		if f.Severity > allowed {
-			return nil, errors.New(f.MessageWithEvidence())
+			return nil, fault.New(fault.Usage, cmp.Or(flagHints[f.Rule], f.Fix), "%s", f.MessageWithEvidence())
 		}
 	}
 	return files, nil
@@ -154,11 +155,13 @@ func (r *Request) check() error {
 	case r.Brokers > 10_000:
 		return fmt.Errorf("invalid value %d for --brokers: must be at most 10000", r.Brokers)
 	case r.Dynamic && r.Release < release.V3_9:
-		return fmt.Errorf("a dynamic quorum requires Kafka 3.9 or later, but the version is %s", r.Release)
+		return fault.New(fault.Usage, "remove --dynamic, or pass a later --kafka-version",
+			"a dynamic quorum requires Kafka 3.9 or later, but the version is %s", r.Release)
 	case !slices.Contains([]string{NoSASL, Scram256, Scram512}, r.SASL):
 		return fmt.Errorf("invalid value %q for --sasl: must be %s, %s or %s", r.SASL, NoSASL, Scram256, Scram512)
 	case r.SASL != NoSASL && r.Release < release.V3_5:
-		return fmt.Errorf("SCRAM in KRaft mode requires Kafka 3.5 or later, but the version is %s", r.Release)
+		return fault.New(fault.Usage, "remove --sasl, or pass a later --kafka-version",
+			"SCRAM in KRaft mode requires Kafka 3.5 or later, but the version is %s", r.Release)
 	}
 	for _, dir := range []string{r.LogDir, r.MetadataDir, r.TLSDir} {
 		if !strings.HasPrefix(dir, "/") || strings.ContainsAny(dir, ", \t\r\n\\#") {
@@ -198,8 +201,8 @@ func (r *Request) nodes() ([]Node, error) {
 			return nil, fmt.Errorf("--host-pattern %q produces %q, which is not a host name; use a valid DNS name", r.HostPattern, n.Host)
 		}
 		if other, taken := hosts[strings.ToLower(n.Host)]; taken {
-			return nil, fmt.Errorf("--host-pattern %q gives %s and %s the same host name %s; include "+
-				"{id}, or both {role} and {n}", r.HostPattern, other, n.Name, n.Host)
+			return nil, fault.New(fault.Usage, "include {id}, or both {role} and {n}, in --host-pattern",
+				"--host-pattern %q gives %s and %s the same host name %q", r.HostPattern, other, n.Name, n.Host)
 		}
 		hosts[strings.ToLower(n.Host)] = n.Name
 		if n.Broker && len(r.Racks) > 0 {
@@ -287,3 +290,14 @@ func (p page) OnlyControllersHaveDefaults() bool {
 
 // ShareGroups reports whether the release has the topic of share groups.
 func (p page) ShareGroups() bool { return p.Release >= release.V4_0 }
+
+// flagHints replaces the fix of a finding in the generated files, which names
+// configuration keys, with a hint that names the flags of init.
+var flagHints = map[string]string{
+	"even-quorum":         "pass --controllers 3 or --controllers 5",
+	"quorum-too-large":    "pass --controllers 3 or --controllers 5",
+	"rack-unbalanced":     "list at least 3 racks in --racks, each only once, or omit --racks",
+	"log-dir-in-tmp":      "set --log-dir and --metadata-dir to directories on persistent storage",
+	"log-dir-overlap":     "set --log-dir and --metadata-dir so that neither is inside the other",
+	"metadata-dir-shared": "set --log-dir and --metadata-dir to different directories",
+}

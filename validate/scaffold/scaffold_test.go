@@ -149,7 +149,7 @@ func TestRefused(t *testing.T) {
 		"1 rack, but default.replication.factor is 3": func(r *scaffold.Request) { r.Racks = []string{"a"} },
 		"which is not a host name":                    func(r *scaffold.Request) { r.HostPattern = "{role}_{n}" },
 		`produces "10.0.0.1"`:                         func(r *scaffold.Request) { r.HostPattern = "10.0.0.{id}" },
-		"the same host name kafka":                    func(r *scaffold.Request) { r.HostPattern = "kafka" },
+		`the same host name "kafka"`:                  func(r *scaffold.Request) { r.HostPattern = "kafka" },
 		`directory "data"`:                            func(r *scaffold.Request) { r.LogDir = "data" },
 		"temporary directory /tmp/x":                  func(r *scaffold.Request) { r.LogDir = "/tmp/x" },
 		"is inside log directory /d/data":             func(r *scaffold.Request) { r.MetadataDir, r.Combined = "/d/data/meta", true },

@@ -96,7 +96,7 @@ func (e *Explanation) Text(out io.Writer, colored bool) error {
 func (r RuleInfo) text(b *strings.Builder, p palette) {
 	fmt.Fprintf(b, "%s  %s", p.rule(r.Slug), p.severity[r.Severity](r.Severity.String()))
 	if r.Range != nil {
-		fmt.Fprintf(b, ", checked per %s, %s", r.Scope, r.Holds())
+		fmt.Fprintf(b, "-level rule that %s; applies to %s", scopes[r.Scope], r.Holds())
 	}
 	b.WriteString("\n\n")
 	labelled(b, p, "what", r.What)
@@ -287,6 +287,9 @@ func (t *textReport) upgrade(u *validate.Upgrade) {
 	for _, f := range u.Findings {
 		t.finding(f)
 	}
+	if len(u.Defaults) > 0 {
+		fmt.Fprintf(&t.b, "These keys are not set in the files and have a different default in Kafka %s:\n", u.To)
+	}
 	for _, d := range u.Defaults {
 		fmt.Fprintf(&t.b, "  the default of %s changes from %s to %s\n", d.Key, cmp.Or(plain(d.From), "(none)"),
 			cmp.Or(plain(d.To), "(none)"))
@@ -335,9 +338,10 @@ func (t *textReport) clusters(clusters []validate.ClusterSummary) {
 	}
 	title := fmt.Sprintf("Checked %d clusters separately (pass --cluster to treat all files as one cluster):\n",
 		len(clusters))
-	text.Table(&t.b, title, "", clusters[:min(len(clusters), most)], func(c validate.ClusterSummary) string {
-		return fmt.Sprintf("  %s\t%s\t%s", plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
-	})
+	text.Table(&t.b, title, "  CLUSTER\tSIZE\tCONTENTS", clusters[:min(len(clusters), most)],
+		func(c validate.ClusterSummary) string {
+			return fmt.Sprintf("  %s\t%s\t%s", plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
+		})
 	if len(clusters) > most {
 		fmt.Fprintf(&t.b, "  and %d more\n", len(clusters)-most)
 	}
@@ -374,18 +378,23 @@ func (t *textReport) sum(report *validate.Report) {
 	}
 
 	checked := text.Count(len(report.Files)-unread, noun)
-	fmt.Fprintf(&t.b, "Found %s in %s (checked against %s).\n", countFindings(report), checked, kafka)
+	if unread == len(report.Files) && len(report.Findings) == 0 {
+		t.b.WriteString("Nothing was checked.\n")
+	} else {
+		fmt.Fprintf(&t.b, "Found %s in %s (checked against %s).\n", countFindings(report), checked, kafka)
+	}
 	if refused > 0 {
-		fmt.Fprintf(&t.b, "Kafka refuses %s as invalid.\n", text.Count(refused, "configuration"))
+		fmt.Fprintf(&t.b, "Kafka would reject %s at startup.\n", text.Count(refused, "configuration"))
 	}
 	if unread > 0 {
 		fmt.Fprintf(&t.b, "%s could not be read.\n", text.Count(unread, "file"))
 	}
 	if n := len(report.NotChecked); n > 0 {
-		fmt.Fprintf(&t.b, "%s not checked; see the notes above.\n", text.Count(n, "item"))
+		fmt.Fprintf(&t.b, "The result is incomplete (%s not checked). The notes above give the reasons.\n",
+			text.Count(n, "item"))
 	}
 	if n := len(report.Suppressed); n > 0 {
-		fmt.Fprintf(&t.b, "%s ignored.\n", text.Count(n, "finding"))
+		fmt.Fprintf(&t.b, "Not shown: %s suppressed by %s.\n", text.Count(n, "finding"), suppressors(report))
 	}
 }
 
@@ -406,4 +415,27 @@ func countFindings(report *validate.Report) string {
 		return "no problems"
 	}
 	return text.And(counts)
+}
+
+// scopes says what a rule of each scope examines.
+var scopes = map[validate.Scope]string{
+	validate.ScopeFile:    "checks each node's configuration",
+	validate.ScopeCluster: "compares the nodes of a cluster",
+}
+
+// suppressors lists what suppressed the findings that a report does not show.
+func suppressors(report *validate.Report) string {
+	names := map[string]string{
+		"comment":  "kraftctl:ignore comments",
+		"flag":     "--ignore",
+		"settings": "the kraftctl settings file",
+		"baseline": "the --baseline file",
+	}
+	var used []string
+	for _, s := range report.Suppressed {
+		if name := names[s.By]; !slices.Contains(used, name) {
+			used = append(used, name)
+		}
+	}
+	return text.And(used)
 }

@@ -135,8 +135,7 @@ func (o *ConfigOptions) Node(app *App, r release.Release) (*config.Node, error) 
 		problem := fmt.Errorf("%[1]s: cannot resolve %[3]s in %[2]s: %[4]s",
 			Located(o.File, reference.Pos.Line), reference.Key, reference.Reference, reference.Reason)
 		if format.Reads(reference.Key) {
-			return nil, unusableConfig(problem, "run this command as the Kafka user with the node's environment "+
-				"variables and files, or pass the value with --set "+reference.Key+"=VALUE")
+			return nil, unusableConfig(problem, reference.Hint+", or pass the value with --set "+reference.Key+"=VALUE")
 		}
 		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n", problem)
 	}
@@ -159,7 +158,7 @@ func refusedConfig(file string, r release.Release, verdict *config.Verdict) erro
 	problem := verdict.Refusal
 	var others []string
 	for _, other := range verdict.Problems[1:] {
-		others = append(others, fmt.Sprintf("%s: also: %s", Located(file, other.Pos.Line), other.Message))
+		others = append(others, fmt.Sprintf("another error in %s: %s", Located(file, other.Pos.Line), other.Message))
 	}
 	return &ExitError{
 		Code: ExitUsage, Err: &ConfigError{fmt.Errorf("%s: Kafka %s rejects this configuration: %s",
@@ -316,8 +315,7 @@ func LoadSettings(name string) (*validate.Settings, error) {
 	}
 	settings, err := validate.ParseSettings(text)
 	if err != nil {
-		return nil, UsageError(fmt.Errorf("%s: %w", name, err),
-			"valid keys are kafka-version, profile, severities and ignore")
+		return nil, UsageError(fmt.Errorf("%s: %w", name, err), "")
 	}
 	return settings, nil
 }

@@ -82,9 +82,9 @@ func notExplained(text string) error {
 			hints = append(hints, "similar rules: "+strings.Join(slugs, ", "))
 		}
 	}
-	if len(hints) == 0 {
-		hints = textual.Each(explain.Closest(text, 3),
-			func(m *explain.Message) string { return fmt.Sprintf("did you mean %q?", m.Text) })
+	if similar := explain.Closest(text, 3); len(hints) == 0 && len(similar) > 0 {
+		quoted := textual.Each(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
+		hints = append(hints, "did you mean "+textual.Or(quoted)+"?")
 	}
 	if len(hints) == 0 {
 		hints = append(hints, "paste the unmodified log line, or run 'kraftctl validate' on the "+

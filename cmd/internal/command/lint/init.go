@@ -102,7 +102,7 @@ func initCluster(app *cli.App, o *initOptions) error {
 	}
 	files, err := scaffold.Plan(o.Request)
 	if err != nil {
-		return cli.UsageError(err, "run 'kraftctl init --help' for usage")
+		return cli.UsageError(err, "")
 	}
 	var shown, wrote strings.Builder
 	work := stage.Work{Dir: o.Dir}

@@ -208,7 +208,8 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 			options[source.Path] = app.ReferenceOptions(source.Authority)
 			if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
 				found.Notes = append(found.Notes, source.Path+
-					": root's permissions and environment were not used for references because other users can write the file")
+					": ${...} references were resolved without root's permissions and environment, because other "+
+					"users can write to the file")
 			}
 		}
 		o.Reading = func(path string) config.Options { return options[path] }
@@ -279,7 +280,11 @@ func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, relea
 	return func(sources []*validate.Source, r release.Release, partial bool) (_ []finding.Finding, skipped []finding.Skipped) {
 		facts := forecast.Facts{Release: r, Now: app.Now(), JavaLogin: true}
 		skip := func(s *validate.Source, because string) {
-			skipped = append(skipped, finding.Skipped{File: s.Path, What: "the storage of " + s.Path, Because: because})
+			what := "the storage of the node in " + s.Path
+			if s.Path == validate.Stdin {
+				what = "the storage of the node in standard input"
+			}
+			skipped = append(skipped, finding.Skipped{File: s.Path, What: what, Because: because})
 		}
 		for _, s := range sources {
 			if s.Container.Lines != nil {
@@ -333,8 +338,11 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 		report = validate.Check(sources, o.Options)
 		shown += fmt.Sprintf("Fixed %s in %s (%d remaining).\n", text.Count(fixed, "finding"), text.Count(len(fixes),
 			"file"), len(report.Findings))
+	} else if len(report.Findings) == 0 {
+		shown += "Found no problems to fix.\n"
 	} else if fixed == 0 {
-		shown += fmt.Sprintf("Nothing can be fixed automatically (%s).\n", text.Count(len(report.Findings), "finding"))
+		shown += fmt.Sprintf("Nothing can be fixed automatically. Run the command without --fix to see %s.\n",
+			text.Count(len(report.Findings), "finding"))
 	} else {
 		shown += fmt.Sprintf("Can fix %d of %s in %s. Pass --write to apply the changes.\n", fixed,
 			text.Count(len(report.Findings), "finding"), text.Count(len(fixes), "file"))
@@ -382,7 +390,8 @@ func applyBaseline(app *cli.App, name string, report *validate.Report) error {
 	}
 	if gone := baseline.Apply(report); len(gone) > 0 {
 		report.Notes = append(report.Notes,
-			fmt.Sprintf("baseline %s lists %s that can no longer be found; update it with --write-baseline", name,
+			fmt.Sprintf("baseline %s lists %s that this run did not report; pass --write-baseline to update "+
+				"the file", name,
 				text.Count(len(gone), "finding")))
 	}
 	return nil
@@ -403,7 +412,8 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 		err = stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
 	case err == nil:
 		if _, err := validate.ParseBaseline(before); err != nil {
-			return fault.New(fault.Conflict, "pass --baseline a new file name, or a file that --write-baseline created",
+			return fault.New(fault.Conflict, "set --baseline to a new file name, or to a file that "+
+				"--write-baseline created",
 				"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
 		}
 		err = stage.Replace(fsx.OS{}, path, before, report.Baseline())
@@ -411,7 +421,8 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 	if err != nil {
 		return fmt.Errorf("cannot write the --baseline file: %w", err)
 	}
-	_, err = fmt.Fprintf(app.Out, "Recorded %s in %s.\n", text.Count(len(report.Findings), "finding"), name)
+	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",
+		text.Count(len(report.Findings), "finding"), name)
 	return err
 }
 

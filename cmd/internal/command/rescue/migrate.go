@@ -90,7 +90,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 	report, err := migration.Examine(m.Input)
 	var damage *metalog.Damage
 	if errors.As(err, &damage) {
-		return cli.UsageError(err, "run 'kraftctl inspect verify' on the log directory")
+		return cli.UsageError(err, "run 'kraftctl inspect verify' on the log directory to locate the corruption")
 	}
 	if err != nil {
 		return err
@@ -193,8 +193,9 @@ func (m *migrateInput) configsIn(dir, shown string) error {
 		}
 	}
 	if len(m.Configs) == before {
-		return cli.UsageError(fmt.Errorf("%s: no metadata log, meta.properties or node configuration file found", shown),
-			"pass a node's log directory, an archive of it, or a directory of server.properties")
+		return cli.UsageError(fmt.Errorf("found no metadata log, meta.properties or node configuration file in %s",
+			shown),
+			"pass a node's log directory, an archive of it, or a directory of node configuration files")
 	}
 	return nil
 }

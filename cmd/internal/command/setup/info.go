@@ -118,7 +118,7 @@ func unreported(node *config.Node, ensemble metaprops.Ensemble, info *metaprops.
 		return nil
 	}
 	if err := ensemble.Verify(ensemble[first].Properties.ClusterID, node.NodeID); err != nil {
-		return []string{err.Error()}
+		return []string{err.Error() + "; the node will fail to start"}
 	}
 	return nil
 }
