@@ -269,8 +269,8 @@ func exported(t *testing.T, k *kafka, n *node) string {
 	r.mustSucceed(t, "export")
 	lost := []string{}
 	for line := range strings.Lines(r.stderr) {
-		if what, found := strings.CutPrefix(line, "kraftctl: cannot be recreated: "); found {
-			what, _, _ = strings.Cut(what, ":")
+		if what, found := strings.CutPrefix(line, "kraftctl: note: the script cannot recreate "); found {
+			what, _, _ = strings.Cut(what, ", because ")
 			lost = append(lost, what)
 		}
 	}

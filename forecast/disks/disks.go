@@ -160,7 +160,7 @@ func (r Reach) logEnd() metalog.OffsetAndEpoch {
 
 func (r Reach) String() string {
 	if r.EndOffset == 0 {
-		return fmt.Sprintf("broker %d (empty)", r.Broker)
+		return fmt.Sprintf("broker %d (empty log)", r.Broker)
 	}
 	return fmt.Sprintf("broker %d (last offset %d, leader epoch %d)", r.Broker, r.EndOffset-1, r.LeaderEpoch)
 }
@@ -318,10 +318,12 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&b, "  %s\n", warning)
 		}
 		if len(d.Missing) > 0 {
-			fmt.Fprintf(&b, "  Missing replicas: %s. At startup, the broker will fetch each one from its leader, if it has a leader.\n", text.Some(d.Missing))
+			fmt.Fprintf(&b, "  Assigned replicas that are missing from disk: %s. At startup, the broker will fetch "+
+				"each replica from the partition's leader, if there is one.\n", text.Some(d.Missing))
 		}
 		for _, one := range d.Orphans {
-			fmt.Fprintf(&b, "  %s (%.1f MiB): %s\n", one.Name, float64(one.Bytes)/(1<<20), orphanWords[one.Kind])
+			fmt.Fprintf(&b, "  directory %s (%.1f MiB): %s\n",
+				one.Name, float64(one.Bytes)/(1<<20), orphanWords[one.Kind])
 		}
 	}
 	for i, p := range r.Offline {
@@ -329,7 +331,8 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&b, "... and %d more offline partitions; use --output json to list all\n", len(r.Offline)-i)
 			break
 		}
-		fmt.Fprintf(&b, "%s is offline and is waiting for %s. Replicas found, most up to date first: %s.\n",
+		fmt.Fprintf(&b, "Partition %s is offline and is waiting for %s to return. Replicas in the inspected "+
+			"directories, most up to date first: %s.\n",
 			p.Partition, text.Nodes("broker", p.InSync), strings.Join(text.Strings(p.Replicas), ", "))
 	}
 	if !r.HasFindings() {
@@ -339,9 +342,9 @@ func (r *Report) Text() string {
 }
 
 var orphanWords = map[string]string{
-	"stray": "marked as stray and kept by the broker. It may be the only copy, so read " +
+	"stray": "marked as stray and kept by the broker. The directory may hold the only copy of its records, so read " +
 		"docs/runbooks/stray-replicas.md before you delete it or rename it back",
-	"delete": "scheduled for deletion",
+	"delete": "already scheduled for deletion by Kafka; no action is needed",
 	"future": "being moved between log directories",
 }
 
@@ -378,7 +381,7 @@ const strayWords = "At its next start, the broker will rename each directory to 
 
 var dangerWords = map[Danger]struct{ problem, advice string }{
 	UnknownTopic: {"whose topic is not in the metadata", strayWords},
-	NotReplica:   {"that the metadata does not assign to it", strayWords},
+	NotReplica:   {"that the metadata does not assign to this broker", strayWords},
 	OtherTopicID: {
 		"whose topic ID differs from the metadata",
 		"The topic was deleted and recreated, so an empty replica will replace each one. " + strayWords +
@@ -387,12 +390,12 @@ var dangerWords = map[Danger]struct{ problem, advice string }{
 	},
 	Twice: {
 		"duplicated in another log directory",
-		"The broker will fail to start. Compare both copies and move the one with fewer records out of its " +
-			"log directory.",
+		"The broker will fail to start. Compare the two partition directories and move the one with fewer records " +
+			"out of its log directory.",
 	},
 	LaterLeaderEpoch: {
 		"with a newer leader epoch than the metadata",
-		"This proves that committed metadata records are missing. Followers cannot replicate the newer topic records; " +
-			"see 'kraftctl explain leader-epoch-ahead'.",
+		"The newer epoch proves that committed metadata records are missing. Followers cannot replicate the topic " +
+			"records from that epoch. For the fix, run 'kraftctl explain leader-epoch-ahead'.",
 	},
 }

@@ -36,7 +36,8 @@ func Expiring(dir Dir, replicas []metalog.Partition, state *image.Image) *findin
 	if len(names) == 0 {
 		return nil
 	}
-	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention will delete the newest records of %s because of an untrimmed time index", text.Count(len(names), "partition"))
+	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention will delete the newest records of %s because of "+
+		"an invalid time index", text.Count(len(names), "partition"))
 	f = f.WithEvidence("partitions: " + text.Some(names))
 	f.Fix = "Before you start the broker, delete the index files so that Kafka rebuilds them: rm -f " + strings.Join(text.Each(files, text.ShellQuote), " ")
 	return &f

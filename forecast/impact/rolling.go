@@ -109,8 +109,10 @@ type Next struct {
 	Report *Report `json:"impact,omitempty"` // what does not work until they are back
 }
 
+const waitPrefix = "wait: "
+
 // Wait returns the answer that no node may restart yet.
-func Wait(reason string) *Next { return &Next{Version: 1, Nodes: []int32{}, Reason: "wait: " + reason} }
+func Wait(reason string) *Next { return &Next{Version: 1, Nodes: []int32{}, Reason: waitPrefix + reason} }
 
 // Loss reports whether something does not work meanwhile, or no node may restart.
 func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
@@ -238,7 +240,8 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	if r.Already > 0 {
-		fmt.Fprintf(&b, "%s already affected; see 'kraftctl inspect partitions --under-replicated'.\n", text.Are("other partition", r.Already))
+		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage; see 'kraftctl inspect partitions "+
+			"--under-replicated'.\n", text.Are("other partition", r.Already))
 	}
 	if r.Pausing > 0 {
 		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session expires (broker.session.timeout.ms, 9 s by default).\n",
@@ -274,7 +277,8 @@ func (r *Report) lines() []string {
 	case q == nil:
 		lines = append(lines, "the quorum was not checked because its voters are unknown; pass a controller's log directory")
 	case !q.Majority:
-		lines = append(lines, fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so leaders, ISRs, topics and configs cannot change",
+		lines = append(lines, fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so partition "+
+			"leaders, ISRs, topics and configs cannot change",
 			len(q.Left), len(q.Voters)))
 	case len(q.Left) < len(q.Voters):
 		lines = append(lines, fmt.Sprintf("the quorum will keep its majority as long as %s up", nodesAre(q.Left)))
@@ -333,7 +337,11 @@ func ParallelText(steps []*Next, dir string) string {
 	var b strings.Builder
 	b.WriteString("Restart the nodes in this order. Nodes in the same step can restart together:\n")
 	for i, s := range steps {
-		fmt.Fprintf(&b, "%3d. %s\n", i+1, strings.Replace(text.Escape(s.Reason), " next", "", 1))
+		step := strings.Replace(text.Escape(s.Reason), " next", "", 1)
+		if reason, waits := strings.CutPrefix(step, waitPrefix); waits {
+			step = "wait before you restart any node, because " + reason
+		}
+		fmt.Fprintf(&b, "%3d. %s\n", i+1, step)
 		if len(s.Nodes) > 1 {
 			fmt.Fprintf(&b, "       nodes %s\n", text.IDs(s.Nodes))
 		}

@@ -92,17 +92,17 @@ func TestDeadVoters(t *testing.T) {
 	if !two.Verdict.Complete || !two.Verdict.Electable {
 		t.Errorf("with two of three: %+v", two.Verdict)
 	}
-	mustSay(t, two, "complete copies of all voters except node 1,", "the leader of epoch 5 was node 1, but no copy contains records from that epoch", "It is safe to start nodes 2 and 3")
+	mustSay(t, two, "logs were provided for all voters except node 1.", "the leader of epoch 5 was node 1, but no provided log contains records from that epoch", "It is safe to start nodes 2 and 3")
 	one := report(t, []*metalog.Log{nodes["controller3"], nodes["broker11"]}, compare.Options{Dead: []int32{1, 2}})
 	if one.Verdict.Complete || one.Verdict.Electable || one.Agree() {
 		t.Errorf("with one of three: %+v", one.Verdict)
 	}
-	mustSay(t, one, "Committed records may be missing: there is no complete copy from voters 1 and 2", "No leader can be elected: only 1 of 3 voters survived, and a majority requires 2")
+	mustSay(t, one, "Committed records may be missing: no complete metadata log was provided for voters 1 and 2", "No leader can be elected: only 1 of 3 voters survived, and a majority requires 2")
 	disk := report(t, []*metalog.Log{nodes["controller1"], nodes["controller2"], nodes["controller3"]}, compare.Options{Dead: []int32{1, 3}})
 	if !disk.Verdict.Complete || disk.Verdict.WithoutDead {
 		t.Errorf("with the disks of the dead: %+v", disk.Verdict)
 	}
-	mustSay(t, disk, "This conclusion depends on the copies from dead nodes 1 and 3")
+	mustSay(t, disk, "This conclusion depends on the metadata logs of dead nodes 1 and 3")
 }
 
 // TestSnapshotThatDoesNotFit: a real broker's snapshot has the configuration of a topic that was created and deleted while the
@@ -253,7 +253,7 @@ func TestObserverAhead(t *testing.T) {
 	if r.Copies[2].Relation != compare.Reference || r.Copies[0].Relation != compare.Behind || r.Verdict.Trust != r.Copies[2].Name {
 		t.Errorf("the broker is %s", r.Copies[2].Relation)
 	}
-	mustSay(t, r, "node 9, an observer, contains offsets 2 to 2, which are not in any voter's copy")
+	mustSay(t, r, "node 9, an observer, contains offsets 2 to 2, which are not in the provided log of any voter")
 }
 
 func TestRefusals(t *testing.T) {

@@ -217,27 +217,27 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		return v
 	}
 	if v.Complete && !v.WithoutDead && len(a.Dead) > 0 {
-		v.say("This conclusion depends on the copies from dead %s.", text.Nodes("node", a.Dead))
+		v.say("This conclusion depends on the metadata logs of dead %s.", text.Nodes("node", a.Dead))
 	}
 	for _, c := range all {
 		if c.NodeID < 0 && c.End > 0 {
-			v.say("The node ID of %s is unknown because it has no meta.properties file, so it does not count as a "+
-				"voter's copy. Specify the node ID with ID=%s.", c.Name, c.Name)
+			v.say("The node ID of %s is unknown because it has no meta.properties file, so its metadata log is not "+
+				"counted as a voter's log. Specify the node ID with ID=%s.", c.Name, c.Name)
 		}
 	}
 	if a.Conflict == nil {
-		how := "Use the copy of %s. It ends at offset %d in epoch %d, and no other copy is more recent."
+		how := "Use the metadata log of %s. It ends at offset %d in epoch %d, and no other log is more recent."
 		if !v.Complete {
-			how = "The most recent copy is from %s and ends at offset %d in epoch %d. " +
-				"Before you rely on it, look for a complete copy from one of the missing voters."
+			how = "The most recent metadata log is from %s and ends at offset %d in epoch %d. Before you rely on " +
+				"that log, look for a complete log from a voter whose log is missing or incomplete."
 		}
 		v.say(how, best.Title(), best.End-1, best.LastEpoch)
 		if c := a.Committed; c.Possible > c.Certain {
-			v.say("Offsets %d to %d may be committed. Later offsets are not committed, provided that all copies were "+
-				"taken at the same time.", c.Certain, c.Possible-1)
+			v.say("Offsets %d to %d may be committed. Later offsets are not committed, assuming that all logs were "+
+				"captured at the same time.", c.Certain, c.Possible-1)
 		} else if c.Possible >= 0 && c.Possible < best.End {
 			v.say("The records of %s from offset %d onward were not committed because too few voters have them, "+
-				"provided that all copies were taken at the same time.", best.Title(), max(c.Possible, c.Certain))
+				"assuming that all logs were captured at the same time.", best.Title(), max(c.Possible, c.Certain))
 		}
 		for i, c := range all {
 			if at := r.Copies[i].AgreesUntil; r.Copies[i].Relation == Diverged {

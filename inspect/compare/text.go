@@ -33,13 +33,13 @@ func (r *Report) Text() string {
 	r.writeDifference(out)
 	r.writeStates(out)
 	r.writeElection(out)
-	fmt.Fprintf(out, "\nVerdict\n- %s\n", strings.Join(r.Verdict.Words, "\n- "))
+	fmt.Fprintf(out, "\nConclusion\n- %s\n", strings.Join(r.Verdict.Words, "\n- "))
 	_ = out.Flush() // a strings.Builder takes everything
 	return b.String()
 }
 
 func (r *Report) writeCopies(out io.Writer) {
-	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST TIME\tKNOWN LEADER\tVOTED FOR\tRELATION\tCOPY")
+	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST RECORD\tKNOWN LEADER\tVOTED FOR\tCOMPARISON\tSOURCE")
 	for _, c := range r.Copies {
 		node, role, leader, voted := "?", "observer", "?", "?"
 		if c.NodeID != nil {
@@ -64,7 +64,10 @@ func (r *Report) writeCopies(out io.Writer) {
 			fmt.Fprintf(out, "- %s: %s\n", c.Name, t)
 		}
 		for _, f := range c.Findings {
-			fmt.Fprintf(out, "- %s is incomplete: %s\n", c.Name, f.MessageWithEvidence())
+			fmt.Fprintf(out, "- %s is incomplete: %s\n", c.Name, f.Message)
+			for _, evidence := range f.Evidence {
+				fmt.Fprintf(out, "    %s\n", evidence)
+			}
 		}
 	}
 }
@@ -82,13 +85,13 @@ func (r *Report) writeLeaders(out io.Writer) {
 		if c.Name != r.Reference || len(c.Epochs) == 0 {
 			continue
 		}
-		fmt.Fprintf(out, "\nQuorum leaders according to %s\n", c.Name)
+		fmt.Fprintf(out, "\nQuorum leaders according to the metadata log in %s\n", c.Name)
 		for i, e := range c.Epochs {
 			end := c.EndOffset
 			if i+1 < len(c.Epochs) {
 				end = c.Epochs[i+1].Start
 			}
-			leader := "unknown leader"
+			leader := "leader not recorded in the available log segments"
 			if e.Leader >= 0 {
 				leader = fmt.Sprintf("node %d", e.Leader)
 			}
@@ -101,18 +104,22 @@ func (r *Report) writeLeaders(out io.Writer) {
 func (r *Report) writeDifference(out io.Writer) {
 	fmt.Fprint(out, "\n")
 	if r.CommonUntil > 0 {
-		fmt.Fprintf(out, "All copies agree up to offset %d.\n", r.CommonUntil-1)
+		fmt.Fprintf(out, "All metadata logs are identical up to offset %d.\n", r.CommonUntil-1)
 	} else {
-		fmt.Fprint(out, "The copies have no records in common at the start of the log.\n")
+		fmt.Fprint(out, "The metadata logs do not begin with the same records.\n")
 	}
 	d := r.Difference
 	if d == nil {
 		return
 	}
-	fmt.Fprintf(out, "First difference (%s) at offset %d:\n", d.Kind, d.Offset)
+	cause := "the logs diverge"
+	if d.Kind == Damaged {
+		cause = "a log is damaged"
+	}
+	fmt.Fprintf(out, "The first difference is at offset %d, where %s:\n", d.Offset, cause)
 	for _, s := range d.Sides {
 		if s.Batch == nil {
-			fmt.Fprintf(out, "  %s: no batch at this offset\n", s.Copy)
+			fmt.Fprintf(out, "  %s: no readable batch at this offset\n", s.Copy)
 			continue
 		}
 		v := s.Batch
@@ -130,12 +137,13 @@ func (r *Report) writeDifference(out io.Writer) {
 func (r *Report) writeStates(out io.Writer) {
 	for _, s := range r.States {
 		if s.SameOffset {
-			fmt.Fprintf(out, "\nThe metadata in %s before offset %d should match %s but differs: ",
+			fmt.Fprintf(out, "\nThe metadata in %s differs from %[3]s, although both should be identical before "+
+				"offset %[2]d: ",
 				s.Copy, s.Offset, r.Reference)
 		} else {
 			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", s.Copy, r.Reference)
 		}
-		fmt.Fprintf(out, "%d added, %d removed, %d changed\n", s.Added, s.Removed, s.Changed)
+		fmt.Fprintf(out, "%s added, %d removed, %d changed\n", text.Count(s.Added, "entry"), s.Removed, s.Changed)
 		for i, c := range s.Changes {
 			if i == shownChanges {
 				fmt.Fprintf(out, "  ... and %d more\n", s.Added+s.Removed+s.Changed-i)
@@ -162,18 +170,23 @@ func (r *Report) writeElection(out io.Writer) {
 	if len(r.Election) == 0 {
 		return
 	}
-	fmt.Fprint(out, "\nPossible election results\n")
+	fmt.Fprint(out, "\nPossible results of a quorum election with these logs\n")
+	unpredictable := false
 	for _, c := range r.Election {
-		why := fmt.Sprintf("votes from %s", text.IDList(c.Grants))
+		why := text.Nodes("node", c.Grants) + " would vote for it"
 		if len(c.Refuses) > 0 {
-			why += fmt.Sprintf("; rejected by %s (more recent log)", text.IDList(c.Refuses))
+			why += fmt.Sprintf("; %s would not (more recent log)", text.Nodes("node", c.Refuses))
 		}
 		if len(c.Unknown) > 0 {
-			why += fmt.Sprintf("; unknown votes from %s", text.IDList(c.Unknown))
+			why += fmt.Sprintf("; unknown how %s would vote", text.Nodes("node", c.Unknown))
+			unpredictable = unpredictable || !c.Dead
 		}
 		if c.Dead {
-			why = "dead"
+			why = "the node is listed in --dead"
 		}
 		fmt.Fprintf(out, "  node %d %s: %s\n", c.Voter, strings.ReplaceAll(string(c.Chance), "-", " "), why)
+	}
+	if unpredictable {
+		fmt.Fprint(out, "  A vote is unknown unless the logs of both the voter and the candidate were provided.\n")
 	}
 }

@@ -240,18 +240,18 @@ func (a *Assessment) history(of *Copy, from int64) History {
 
 // Words say what happened and what to do.
 func (x *Conflict) Words() []string {
-	words := []string{fmt.Sprintf("SPLIT BRAIN: the logs diverge at offset %d into %d branches, and more than one "+
-		"branch may contain committed records.", x.Offset, len(x.Histories))}
+	words := []string{fmt.Sprintf("SPLIT BRAIN: the metadata logs diverge at offset %d into %d versions, and more "+
+		"than one version may contain committed records.", x.Offset, len(x.Histories))}
 	for _, h := range x.Histories {
-		who := "copy " + text.And(h.Copies)
+		who := text.And(h.Copies)
 		if len(h.Nodes) == len(h.Copies) {
 			who = text.Nodes("node", h.Nodes)
 		}
-		words = append(words, fmt.Sprintf("The branch on %s has offsets %d to %d, ends in epoch %d, and was last "+
-			"written %s.", who, x.Offset, h.End-1, h.LastEpoch, image.Time(int64(h.LastTime))))
+		words = append(words, fmt.Sprintf("The version of the log on %s has offsets %d to %d, ends in epoch %d, and "+
+			"was last written at %s.", who, x.Offset, h.End-1, h.LastEpoch, image.Time(int64(h.LastTime))))
 	}
 	words = append(words, x.Proofs...)
-	return append(words, "Do not start these nodes together. The branch that wins the election will silently "+
-		"overwrite the others. Stop all nodes, back up each log directory, and compare the branches with 'kraftctl "+
-		"inspect diff'. Then select one with 'kraftctl recover --copy'.")
+	return append(words, "Do not start these nodes together, because the elected leader would silently overwrite the "+
+		"other versions of the log. Stop all nodes, back up each log directory, and compare the logs with 'kraftctl "+
+		"inspect diff'. Then select the log to keep with 'kraftctl recover --copy'.")
 }

@@ -93,7 +93,7 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 	a := &Assessment{Ranked: slices.Clone(copies), Dead: sorted(dead), agreements: map[[2]*Copy]Agreement{}}
 	for _, c := range copies {
 		if a.ClusterID != "" && c.ClusterID != "" && c.ClusterID != a.ClusterID {
-			return nil, fmt.Errorf("%w: %s and %s (%s)", ErrForeign, a.ClusterID, c.ClusterID, c.Name)
+			return nil, fmt.Errorf("%w (cluster ID %s, but %s in %s)", ErrForeign, a.ClusterID, c.ClusterID, c.Name)
 		}
 		a.ClusterID = cmp.Or(a.ClusterID, c.ClusterID)
 	}
@@ -264,7 +264,7 @@ func (a *Assessment) undisputed(c *Copy) int64 {
 // Words answer whether every committed record is in the best copy, and why. Both compare and recover print them.
 func (a *Assessment) Words() []string {
 	if len(a.Voters) == 0 {
-		return []string{"None of the copies lists the voters, so it is unknown which records are committed."}
+		return []string{"None of the metadata logs lists the voters, so it is unknown which records are committed."}
 	}
 	if a.Conflict != nil {
 		return a.Conflict.Words()
@@ -274,44 +274,45 @@ func (a *Assessment) Words() []string {
 	n, best := len(a.Voters), a.Best()
 	switch {
 	case a.Complete && n == 1:
-		say("No committed records are missing: the only voter's copy is complete. " +
-			"This assumes that the copy has not changed since the node stopped.")
+		say("No committed records are missing: the metadata log of the only voter is complete. This assumes that the " +
+			"log was not modified or restored after the node stopped.")
 	case a.Complete && len(a.Missing) == 0:
-		say("No committed records are missing: the copies of all %d voters are complete. "+
-			"This assumes that no copy has changed since its node stopped.", n)
+		say("No committed records are missing: the metadata logs of all %d voters are complete. This assumes that no "+
+			"log was modified or restored after its node stopped.", n)
 	case a.Complete:
-		say("No committed records are missing: there are complete copies of all voters except %s, and every "+
-			"committed record is on at least %d of %d voters. This assumes that no copy has changed since its node "+
-			"stopped.",
+		say("No committed records are missing: every committed record is on at least %[2]d of %[3]d voters, and "+
+			"complete metadata logs were provided for all voters except %[1]s. This assumes that no log was modified "+
+			"or restored after its node stopped.",
 			text.Nodes("node", a.Missing), a.Majority, n)
 	case a.unseenVote() != "":
-		say("Committed records may be missing: %s. That vote may have elected another leader, and copies that have "+
-			"no offsets in common cannot be checked for divergence.", a.unseenVote())
+		say("Committed records may be missing: %s. That vote may have elected another leader, and metadata logs that "+
+			"have no offsets in common cannot be checked for divergence.", a.unseenVote())
 	case !a.enough(a.Voters, a.Missing):
-		say("Committed records may be missing: there is no complete copy from %s, and %s.",
+		say("Committed records may be missing: no complete metadata log was provided for %s, and %s.",
 			text.Nodes("voter", a.Missing), a.sayEnough(a.Voters, a.Missing))
 	case len(a.Earlier) > 0 && !a.enough(a.Earlier, a.EarlierMissing):
 		say("Committed records may be missing. The last voter change may not have been committed, so the previous "+
-			"voters %s also count. There is no complete copy from %s, and %s.",
+			"voters %s also count. No complete metadata log was provided for %s, and %s.",
 			text.IDList(a.Earlier), text.Nodes("voter", a.EarlierMissing), a.sayEnough(a.Earlier, a.EarlierMissing))
 	case a.Committed.Certain > best.End:
 		say("Committed records are missing: all records before offset %d were committed (%s), but the most recent "+
-			"copy ends before offset %d.", a.Committed.Certain, a.Committed.Why, best.End)
+			"metadata log ends before offset %d.", a.Committed.Certain, a.Committed.Why, best.End)
 	default:
-		say("Committed records may be missing: the copy of %s may not be the most recent, because its quorum-state "+
-			"file does not confirm the last epoch in its log.", best.Title())
+		say("Committed records may be missing: the metadata log of %s may not be the most recent, because the node's "+
+			"quorum-state file does not confirm the last epoch in the log.", best.Title())
 	}
 	words = append(append(words, a.sayOverruled()...), a.sayLost()...)
 	if end := a.votersEnd(); end < best.End && !slices.Contains(a.Voters, best.NodeID) {
-		say("The log of %s, an observer, contains offsets %d to %d, which are not in any voter's copy. "+
-			"They came from a leader whose copy was not provided or that has since lost them.",
+		say("The metadata log of %s, an observer, contains offsets %d to %d, which are not in the provided log of "+
+			"any voter. Either the log of the leader that wrote those records was not provided, or that leader has "+
+			"lost them.",
 			best.Title(), end, best.End-1)
 	}
 	if c := a.Committed; c.Certain > 0 {
 		say("All records before offset %d are known to be committed: %s.", c.Certain, c.Why)
 	} else {
-		say("The copies do not show which records were committed. "+
-			"That requires a snapshot, or copies from %d voters that contain the same records.", a.Majority)
+		say("The provided logs do not show which records were committed. They contain neither a usable snapshot "+
+			"nor proof that a majority (%s) replicated the records.", text.Count(a.Majority, "voter"))
 	}
 	if unseen := a.sayUnseen(); unseen != "" {
 		words = append(words, unseen)
@@ -355,14 +356,19 @@ func (a *Assessment) sayUnseen() string {
 	if epoch <= a.Best().LastEpoch {
 		return ""
 	}
+	fate := "Any records written in that epoch are missing."
+	if a.Complete {
+		fate = "Any records written in that epoch are missing, but they were not committed."
+	}
+
 	var hearer, stood *Copy
 	for _, c := range a.Ranked {
 		q := c.Quorum
 		switch {
 		case q == nil || q.LeaderEpoch != epoch:
 		case q.LeaderID >= 0:
-			return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no copy contains records "+
-				"from that epoch. Any records written in it are missing.", c.Title(), epoch, q.LeaderID)
+			return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
+				"records from that epoch. %s", c.Title(), epoch, q.LeaderID, fate)
 		case q.VotedID == c.NodeID && c.NodeID >= 0:
 			stood = c
 		case hearer == nil:
@@ -371,12 +377,12 @@ func (a *Assessment) sayUnseen() string {
 	}
 	switch {
 	case stood != nil:
-		return fmt.Sprintf("No copy contains records from epoch %[2]d, in which %[1]s was a candidate. "+
-			"This alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch "+
-			"about once per second.", stood.Title(), epoch)
+		return fmt.Sprintf("No provided log contains records from epoch %[2]d, in which %[1]s was a candidate. This "+
+			"alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch about "+
+			"once per second.", stood.Title(), epoch)
 	case hearer != nil:
-		return fmt.Sprintf("No copy contains records from epoch %[2]d, which %[1]s has seen without learning its "+
-			"leader. Any records written in that epoch are missing.", hearer.Title(), epoch)
+		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
+			"the leader was. %s", epoch, hearer.Title(), fate)
 	}
 	return ""
 }
@@ -400,9 +406,10 @@ func (a *Assessment) sayOverruled() []string {
 	best := a.Best()
 	for _, c := range a.Histories()[1:] {
 		if g, proof := a.agree(best, c), a.certain(c, math.MaxInt32); g.Diverged && proof.Certain > g.At {
-			list = append(list, fmt.Sprintf("The copy of %s is the most recent but lacks committed records. "+
+			list = append(list, fmt.Sprintf("The metadata log of %s is the most recent but lacks committed records. "+
 				"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset "+
-				"%d. Compare the copies with 'kraftctl inspect diff', then select one with 'kraftctl recover --copy'.",
+				"%d. Compare the logs with 'kraftctl inspect diff', then select the log to keep with 'kraftctl "+
+				"recover --copy'.",
 				best.Title(), c.Title(), proof.Certain-1, proof.Why, best.Title(), g.At))
 		}
 	}
@@ -417,14 +424,14 @@ func (a *Assessment) sayLost() []string {
 			continue
 		}
 		b := c.Tail
-		one := fmt.Sprintf("Records are lost: %s had records up to offset %d, but the most recent usable copy ends "+
-			"at offset %d.", c.Title(), b.Until-1, a.Best().End-1)
+		one := fmt.Sprintf("Records are lost: %s had records up to offset %d, but the most recent usable metadata "+
+			"log ends at offset %d.", c.Title(), b.Until-1, a.Best().End-1)
 		if len(b.Created) > 0 {
 			one += fmt.Sprintf(" The lost records include the creation of %s.", topics(b.Created))
 		}
 		if len(b.Topics) > 0 {
-			one += fmt.Sprintf(" The lost records that are still readable affect %s. "+
-				"To list them, run 'kraftctl inspect dump --from %d'.", topics(b.Topics), a.Best().End)
+			one += fmt.Sprintf(" Some lost records can still be decoded, and they affect %s. To list those records, "+
+				"run 'kraftctl inspect dump --from %d'.", topics(b.Topics), a.Best().End)
 		}
 		list = append(list, one)
 	}
@@ -436,8 +443,8 @@ func (a *Assessment) SayStart() string {
 	n := len(a.Voters)
 	switch {
 	case a.Conflict != nil:
-		return "Do not start the surviving voters. Their logs have diverged, and more than one branch may contain " +
-			"committed records."
+		return "Do not start the surviving voters. Their metadata logs have diverged, and more than one version of " +
+			"the log may contain committed records."
 	case len(a.Surviving) < a.Majority:
 		return fmt.Sprintf("No leader can be elected: only %d of %s survived, and a majority requires %d.",
 			len(a.Surviving), text.Count(n, "voter"), a.Majority)
@@ -446,9 +453,9 @@ func (a *Assessment) SayStart() string {
 			"records, and the followers would then delete those records.", a.unseenVote())
 	case len(a.Start) == 0:
 		return fmt.Sprintf("Do not start the surviving voters: the metadata log is incomplete on %s, and a safe "+
-			"election requires %d complete logs. They could elect a leader that lacks committed records, and the "+
-			"followers would then delete those records.",
-			text.Nodes("node", a.Hold), a.Majority)
+			"election requires %s. The voters could elect a leader that lacks committed records, and the followers "+
+			"would then delete those records.",
+			text.Nodes("node", a.Hold), text.Count(a.Majority, "complete log"))
 	}
 	words := fmt.Sprintf("It is safe to start %s. Whichever node is elected leader will have every committed record.",
 		text.Nodes("node", a.Start))
@@ -460,7 +467,8 @@ func (a *Assessment) SayStart() string {
 			"Start %s only after a leader is elected.", text.Nodes("node", a.Start), text.Nodes("node", a.Hold))
 	}
 	if unseen := without(a.Start, a.Has); len(unseen) > 0 {
-		words += fmt.Sprintf(" This assumes that the metadata log is complete on %s, for which no copy was provided.",
+		words += fmt.Sprintf(" This advice assumes a complete metadata log on %s, which kraftctl could not check "+
+			"because no log was provided.",
 			text.Nodes("node", unseen))
 	}
 	return strings.Join(append([]string{words}, a.SayBroken()...), " ")

@@ -20,7 +20,7 @@ type Committed struct {
 }
 
 // noEvidence is why nothing is certain.
-const noEvidence = "the copies do not show which records were committed"
+const noEvidence = "the provided logs do not show which records were committed"
 
 // findCommitted weighs the evidence for the history of the best copy. What another history proves counts as far as the two agree.
 func (a *Assessment) findCommitted() {

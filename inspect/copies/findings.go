@@ -113,13 +113,13 @@ func (a *Assessment) findShorter(c *Copy) {
 			case proof.node != c.NodeID || c.has(Outdated):
 			case c.Quorum != nil && c.CurrentEpoch() < proof.epoch && other.Quorum != nil && other.Quorum.LeaderEpoch >= proof.epoch:
 				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
-				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but this copy has only reached "+
-					"epoch %d",
+				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
+					"directory has only reached epoch %d",
 					proof.offset, other.Title(), c.NodeID, proof.epoch, c.CurrentEpoch())
 			case proof.upTo >= c.reached:
 				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
-				c.addEvidence("offset %d in the log of %s shows that node %d had read up to offset %d, but this copy ends before "+
-					"offset %d",
+				c.addEvidence("offset %d in the log of %s shows that node %d had read up to offset %d, but the "+
+					"provided log ends before offset %d",
 					proof.offset, other.Title(), c.NodeID, proof.upTo, c.reached)
 			}
 		}
@@ -147,11 +147,11 @@ func (a *Assessment) checkLog(c *Copy) {
 	}
 	if other, at := a.otherEpoch(c); other != nil {
 		c.report(Unconfirmed, "the epoch of the batch at offset %d is corrupt", at)
-		c.addEvidence("this copy has epoch %d, but %s has the same batch in epoch %d",
+		c.addEvidence("the batch has epoch %d here, but %s has the same batch in epoch %d",
 			c.EpochAt(at), other.Title(), other.EpochAt(at))
 	}
 	if c.Backup {
-		c.report(Backup, "the copy is a backup or an earlier state, so it lacks any records that the node wrote later")
+		c.report(Backup, "the metadata log is a backup or an earlier state, so it lacks any records written later")
 		c.addEvidence("if the node's disk is readable, pass its log directory as well")
 	}
 	if dir := a.Best().directoryOf(c.NodeID); dir != "" && c.DirectoryID != "" && dir != c.DirectoryID {
@@ -241,14 +241,16 @@ func (c *Copy) findForgotten(votes []vote) {
 	}
 	switch {
 	case last != nil:
-		c.report(Outdated, "node %d has lost the record of its vote in epoch %d because its copy is stale or was rolled back",
+		c.report(Outdated, "node %d has lost the record of its vote in epoch %d because its disk is stale or was "+
+			"rolled back",
 			c.NodeID, last.epoch)
-		c.addEvidence("offset %d in the log of %s records the vote, but this copy has only reached epoch %d",
+		c.addEvidence("offset %d in the log of %s records the vote, but the provided directory has only reached "+
+			"epoch %d",
 			last.offset, last.in.Title(), c.CurrentEpoch())
 	case possible != nil:
 		c.report(Outdated, "node %d may have lost the record of a vote", c.NodeID)
-		c.addEvidence("offset %d in the log of %s records a vote in an epoch that is corrupt or later than that node's "+
-			"quorum-state, but this copy has only reached epoch %d",
+		c.addEvidence("offset %d in the log of %s records a vote in an epoch that is corrupt or later than that "+
+			"node's quorum-state, but the provided directory has only reached epoch %d",
 			possible.offset, possible.in.Title(), c.CurrentEpoch())
 	}
 }

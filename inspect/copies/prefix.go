@@ -121,8 +121,7 @@ func (c *Copy) readSnapshots() (valid []metalog.Name, sets map[metalog.Name][]vo
 		if !whole {
 			c.broken = s
 			c.Damages++
-			c.Notes = append(c.Notes, "damage: "+c.Log.Path(s.Base)+": the snapshot is incomplete or corrupt and was "+
-				"ignored")
+			c.Notes = append(c.Notes, "snapshot "+c.Log.Path(s.Base)+" is incomplete or corrupt and was ignored")
 			continue
 		}
 		valid, sets[s] = append(valid, s), set

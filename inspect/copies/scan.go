@@ -129,15 +129,15 @@ func (s *scan) read(c *Copy) error {
 // damaged notes a damaged place. The end of a log that is being written, or was when the node died, is no damage.
 func (c *Copy) damaged(d *metalog.Damage) {
 	if d.Tail {
-		c.Notes = append(c.Notes, fmt.Sprintf("note: %v (the batch is still being written, or was truncated when the "+
-			"node crashed)", d))
+		c.Notes = append(c.Notes, fmt.Sprintf("%s (the batch is still being written, or was truncated when the "+
+			"node crashed)", d.Describe()))
 		return
 	}
 	if c.Damage == nil && d.Kind != metalog.ZeroTail {
 		c.Damage = d
 	}
 	if c.Damages++; c.Damages <= maxNotes {
-		c.Notes = append(c.Notes, fmt.Sprintf("damage: %v", d))
+		c.Notes = append(c.Notes, d.Describe())
 	}
 }
 

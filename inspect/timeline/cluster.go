@@ -29,7 +29,7 @@ func (o *observer) config(r *metadata.ConfigRecord) {
 	e := o.begin(new(Event), ConfigChanged)
 	switch id, err := strconv.ParseInt(name, 10, 32); {
 	case name == "":
-		name = "(default)"
+		name = "defaults (cluster-wide)"
 	case r.ResourceType == image.TopicConfig:
 		e.Topics = []string{name}
 	case err == nil:
@@ -103,12 +103,12 @@ func (o *observer) migration() {
 	if now == nil || old != nil && *old == *now {
 		return
 	}
-	was := "none"
-	if old != nil {
-		was = image.Name(image.MigrationStates, *old)
+	if old == nil {
+		o.emit(Migration, nil, "ZooKeeper migration state was set to %s", image.Name(image.MigrationStates, *now))
+		return
 	}
 	o.emit(Migration, nil, "ZooKeeper migration state changed from %s to %s",
-		was, image.Name(image.MigrationStates, *now))
+		image.Name(image.MigrationStates, *old), image.Name(image.MigrationStates, *now))
 }
 
 func (o *observer) registerBroker(r *metadata.RegisterBrokerRecord) {

@@ -211,7 +211,7 @@ func (t *Timeline) diverged() {
 		epochs := text.Each(own, func(term Term) string { return fmt.Sprintf("epoch %d led by %s", term.Epoch, leaderName(term.Leader)) })
 		level, why := Warn, "the diverged records were never committed and will be truncated when a leader is available"
 		if !h.Trusted {
-			level, why = Bad, "both branches may contain committed records (run 'kraftctl inspect compare' for details)"
+			level, why = Bad, "both logs may contain committed records (run 'kraftctl inspect compare' for details)"
 		}
 		t.others = append(t.others, &Event{
 			Offset: h.Offset, LastOffset: h.Offset, Time: h.Time, LastTime: h.End, Epoch: own[0].Epoch, Controller: own[0].Leader, Kind: HistoryDiverged, Level: level, Count: 1,

@@ -17,6 +17,9 @@ import (
 
 var colours = map[Level]string{Good: "\x1b[32m", Warn: "\x1b[33m", Bad: "\x1b[31m"}
 
+// legend explains the columns. It precedes the first event.
+const legend = "# Columns: time, offsets, epoch (e) and active controller (c), event kind, description\n"
+
 const plain = "\x1b[0m"
 
 // WriteText writes a line for each event: time, offsets, epoch and active controller ("e5 c1"), kind and words. For a terminal, wrap breaks
@@ -32,6 +35,9 @@ func WriteText(w io.Writer, t *Timeline, colour bool, wrap func(line string) str
 	for e, err := range t.events() {
 		if err != nil {
 			return errors.Join(err, out.Flush())
+		}
+		if line == nil {
+			fmt.Fprint(out, legend)
 		}
 		if e.Time != at { // many events have the time of the one before
 			at, stamp = e.Time, image.Time(e.Time)

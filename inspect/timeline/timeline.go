@@ -214,7 +214,7 @@ func damage(d *metalog.Damage, offset, at int64, epoch, controller int32) *Event
 	}
 	return &Event{
 		Offset: offset, LastOffset: last, Time: at, LastTime: at, Epoch: epoch, Controller: controller,
-		Kind: Damage, Level: Bad, Count: 1, Text: fmt.Sprintf("cannot read metadata records: %v", d),
+		Kind: Damage, Level: Bad, Count: 1, Text: "cannot read metadata records because " + d.Describe(),
 	}
 }
 

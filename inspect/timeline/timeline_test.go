@@ -307,7 +307,7 @@ func TestRestoredVoter(t *testing.T) {
 			t.Errorf("offset %d is only in %v", e.Offset, e.Copies)
 		}
 	}
-	mustHave(t, line, "493 history-diverged ", "(epoch 6 led by controller 3); both branches may contain committed records")
+	mustHave(t, line, "493 history-diverged ", "(epoch 6 led by controller 3); both logs may contain committed records")
 	if h := line.Histories; len(h) != 2 || len(h[0].Copies) != 1 || len(h[1].Copies) != 2 || h[1].Offset != 493 || h[0].Trusted {
 		t.Errorf("histories %+v", h)
 	}

@@ -236,7 +236,7 @@ func (v *verifier) rest() {
 		case v.log.OfTopic:
 			f.note("not checked")
 		case n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex:
-			f.note("not checked, because the segment of this index is missing")
+			f.note("this index was not checked, because its log segment is missing")
 		default:
 			f.note("not a recognized metadata log file")
 		}

@@ -52,7 +52,7 @@ func (r *Report) Text(quiet bool) string {
 		for _, p := range f.Problems {
 			fmt.Fprintf(&b, "           %s: %s%s\n", p.Kind, p.place(), p.Message)
 			if p.Lost != "" {
-				fmt.Fprintf(&b, "             lost: %s\n", p.Lost)
+				fmt.Fprintf(&b, "             cannot be read: %s\n", p.Lost)
 			}
 			if p.Kafka != "" {
 				fmt.Fprintf(&b, "             at startup, Kafka %s\n", p.Kafka)
@@ -66,6 +66,10 @@ func (r *Report) Text(quiet bool) string {
 		}
 	}
 	for _, s := range r.StartUps {
+		if s.Stops != "" {
+			fmt.Fprintf(&b, "%s: Kafka will fail to start\n  cause: %s\n", s.Log, s.Stops)
+			continue
+		}
 		fmt.Fprintf(&b, "%s: Kafka %v\n", s.Log, s)
 	}
 	fmt.Fprintf(&b, "%s: %d valid, %d damaged", text.Count(len(r.Files), "file"), count[Valid]+count[Unfinished], count[Damaged])
@@ -140,10 +144,15 @@ func (r *Replay) write(out io.Writer) {
 			wrong++
 		}
 	}
-	fmt.Fprintf(out, "%s: replay found %s and %s; compared %d of %s with the log (%d different)\n",
-		r.Log, text.Count(r.Partition, "partition"), text.Count(wrong, "inconsistent record"),
-		compared, text.Count(len(r.Snapshots), "snapshot"), differ)
+	fmt.Fprintf(out, "%s: replayed the metadata of %s and found %s\n",
+		r.Log, text.Count(r.Partition, "partition"), text.Count(wrong, "inconsistent record"))
+	fmt.Fprintf(out, "  snapshots: %d found, %d could be compared with the replayed log, %d did not match\n",
+		len(r.Snapshots), compared, differ)
 	for _, p := range r.Problems {
-		fmt.Fprintf(out, "  offset %d, %s: %s: %s\n    effect on nodes: %s\n", p.Offset, p.Kind, p.Path, p.Message, p.Consequence)
+		fmt.Fprintf(out, "  offset %d: %s [%s]\n", p.Offset, p.Message, p.Kind)
+		if p.Path != "" {
+			fmt.Fprintf(out, "    metadata entry: %s\n", p.Path)
+		}
+		fmt.Fprintf(out, "    effect on nodes: %s\n", p.Consequence)
 	}
 }

@@ -50,7 +50,7 @@ func (s *StartUp) String() string {
 	case s.last < s.End:
 		return fmt.Sprintf("will start and resume at offset %d", s.End)
 	}
-	return fmt.Sprintf("will start and resume at offset %d; %s unless another node has a copy", s.End, s.lost())
+	return fmt.Sprintf("will start and resume at offset %d; %s unless another node has those records", s.End, s.lost())
 }
 
 // lost names the offsets that the log had from its new end on.
@@ -189,7 +189,8 @@ func (s *StartUp) explain(f *File, p *Problem) {
 	case f.Kind == metalog.Segment && p.stage == recovers && int64(p.FirstOffset) == s.cut:
 		s.truncated(p)
 	case f.Kind == metalog.Segment && s.cut >= 0 && (s.restarted || int64(p.FirstOffset) >= s.cut):
-		p.Kafka = fmt.Sprintf("will truncate the log earlier, at offset %d", s.cut)
+		p.Kafka = fmt.Sprintf("will discard this data, because another problem makes Kafka truncate the log at "+
+			"offset %d", s.cut)
 	case f.Kind == metalog.Snapshot && f.Summary != nil && f.Summary.Name != s.snapshot, f.Kind == metalog.Segment && int64(p.LastOffset) < s.snapshot.Offset:
 		p.Kafka = "will skip this data because it loads the newer snapshot " + s.snapshot.Base
 	case s.Stops != "":
@@ -229,7 +230,7 @@ func (s *StartUp) truncated(p *Problem) {
 		return
 	}
 	p.Effect = Loses
-	p.Kafka += fmt.Sprintf("; %s, but a follower will fetch the records again from the leader", s.lost())
+	p.Kafka += fmt.Sprintf("; %s on this node, which will fetch them again if the quorum leader has them", s.lost())
 }
 
 const (
@@ -292,8 +293,8 @@ var consequences = map[metalog.DamageKind]consequence{
 	kindSnapshotID: {passes, "will discard the log and resume after the snapshot if the snapshot is ahead " +
 		"(truncateToLatestSnapshot); otherwise Kafka will not detect the problem"},
 	kindStart:    {opens, "will fail to start: there is no snapshot to load the earlier metadata from"},
-	kindTopicID:  {opens, "will fail to start (UnifiedLog: inconsistent topic ID)"},
-	kindIdentity: {opens, "will fail to start (MetaPropertiesEnsemble.verify)"},
+	kindTopicID:  {opens, "will fail to start with an inconsistent topic ID error from UnifiedLog"},
+	kindIdentity: {opens, "will fail to start with an error from MetaPropertiesEnsemble.verify"},
 }
 
 // unreadable are the consequences of files that cannot be read.
@@ -304,10 +305,10 @@ var unreadable = [...]consequence{
 	metalog.OffsetIndex:       {passes, rebuilds},
 	metalog.TimeIndex:         {passes, rebuilds},
 	metalog.ProducerState:     {passes, "will delete the file and continue (ProducerStateManager.loadFromSnapshot)"},
-	metalog.EpochCheckpoint:   {opens, "will fail to start (CheckpointFile.read)"},
-	metalog.QuorumState:       {opens, "will fail to start (FileQuorumStateStore)"},
-	metalog.PartitionMetadata: {opens, "will fail to start (PartitionMetadataFile.read)"},
-	metalog.MetaProperties:    {opens, "will fail to start (MetaPropertiesEnsemble)"},
+	metalog.EpochCheckpoint:   {opens, "will fail to start with an error from CheckpointFile.read"},
+	metalog.QuorumState:       {opens, "will fail to start with an error from FileQuorumStateStore"},
+	metalog.PartitionMetadata: {opens, "will fail to start with an error from PartitionMetadataFile.read"},
+	metalog.MetaProperties:    {opens, "will fail to start with an error from MetaPropertiesEnsemble"},
 }
 
 const (

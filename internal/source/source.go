@@ -352,7 +352,7 @@ func (s *Source) inside(name string, cause error) error {
 	}
 	info, err := fs.Stat(s.Root, inner)
 	if err != nil {
-		return fmt.Errorf("archive %s does not contain %s", outer, inner)
+		return fmt.Errorf("archive %s does not contain the path %q", outer, inner)
 	}
 	switch base := path.Base(inner); {
 	case !info.IsDir():

@@ -181,11 +181,23 @@ func (b *Builder) compare(log *metalog.Log, n metalog.Name, c *CheckedSnapshot) 
 	for _, change := range c.Changes {
 		b.opts.OnProblem(Problem{
 			Offset: n.Offset - 1, Kind: SnapshotDiffers, Path: change.Path,
-			Message:     fmt.Sprintf("%s: %s in the snapshot, compared with the log", log.Path(n.Base), change.Operation),
+			Message:     describeSnapshotChange(log.Path(n.Base), change.Operation),
 			Consequence: "a node that loads the snapshot will have different metadata than a node that replayed the log",
 		})
 	}
 	return nil
+}
+
+// describeSnapshotChange explains how one entry of a snapshot differs from the replayed log.
+func describeSnapshotChange(snapshot string, operation Operation) string {
+	switch operation {
+	case Added:
+		return "snapshot " + snapshot + " contains an entry that is not in the log"
+	case Removed:
+		return "snapshot " + snapshot + " lacks an entry that is in the log"
+	default:
+		return "snapshot " + snapshot + " and the log have different values for an entry"
+	}
 }
 
 // ProblemKind names what does not fit.

@@ -34,7 +34,7 @@ func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, "/topics/byId/"+r.TopicId.String(), true,
-			"tried to remove topic %s, which does not exist", r.TopicId.String())
+			"tried to remove the topic with ID %s, which does not exist", r.TopicId.String())
 		return
 	}
 	b.img.Topics.remove(topic)
@@ -54,7 +54,8 @@ func (b *Builder) partition(r *metadata.PartitionRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, partitionPath(r.TopicId, r.PartitionId), true,
-			"tried to create partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
+			"tried to create partition %d of the topic with ID %s, which does not exist",
+			r.PartitionId, r.TopicId.String())
 		return
 	}
 	if n := len(r.Directories); n != 0 && n != len(r.Replicas) {
@@ -110,7 +111,8 @@ func (b *Builder) partitionChange(r *metadata.PartitionChangeRecord) {
 	topic := b.img.Topics.ByID(r.TopicId)
 	if topic == nil {
 		b.problem(UnknownTopic, partitionPath(r.TopicId, r.PartitionId), true,
-			"tried to change partition %d of topic %s, which does not exist", r.PartitionId, r.TopicId.String())
+			"tried to change partition %d of the topic with ID %s, which does not exist",
+			r.PartitionId, r.TopicId.String())
 		return
 	}
 	p := topic.find(r.PartitionId)

@@ -86,7 +86,8 @@ func regular(fsys fs.FS, name, path string, most int64) error {
 	case !info.Mode().IsRegular():
 		err = &fs.PathError{Op: "open", Path: path, Err: errors.New("not a regular file")}
 	case info.Size() > most:
-		err = &fs.PathError{Op: "open", Path: path, Err: fmt.Errorf("file is too large (%d bytes; the limit is %d)", info.Size(), most)}
+		err = &fs.PathError{Op: "open", Path: path, Err: fmt.Errorf("file is too large for a valid Kafka file (%d "+
+			"bytes; the limit is %d)", info.Size(), most)}
 	}
 	return shownAs(err, path)
 }

@@ -57,14 +57,28 @@ func (d *Damage) Truncates() bool {
 }
 
 func (d *Damage) Error() string {
-	where := fmt.Sprintf("%s@%d", d.File, d.Position)
+	return fmt.Sprintf("%s@%d%s: %v", d.File, d.Position, d.offsetSuffix(), d.Err)
+}
+
+// Describe returns the damage as a clause that can stand alone in a message. Error is the
+// compact form, with the location as FILE@POSITION.
+func (d *Damage) Describe() string {
+	state := "is damaged"
+	if d.Tail {
+		state = "ends early"
+	}
+	return fmt.Sprintf("file %s %s at byte %d%s: %v", d.File, state, d.Position, d.offsetSuffix(), d.Err)
+}
+
+// offsetSuffix returns the affected offsets in parentheses, or "" if they are unknown.
+func (d *Damage) offsetSuffix() string {
 	switch {
 	case d.FirstOffset >= 0 && d.LastOffset > d.FirstOffset:
-		where += fmt.Sprintf(" (offsets %d to %d)", d.FirstOffset, d.LastOffset)
+		return fmt.Sprintf(" (offsets %d to %d)", d.FirstOffset, d.LastOffset)
 	case d.FirstOffset >= 0:
-		where += fmt.Sprintf(" (offset %d)", d.FirstOffset)
+		return fmt.Sprintf(" (offset %d)", d.FirstOffset)
 	}
-	return fmt.Sprintf("%s: %v", where, d.Err)
+	return ""
 }
 
 func (d *Damage) Unwrap() error { return d.Err }

@@ -195,7 +195,7 @@ func ParseProducerState(data []byte) ([]ProducerStateEntry, error) {
 func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
 	version, rest, _ := strings.Cut(string(data), "\n")
 	if version != "version: 0" {
-		return clusterid.ID{}, fmt.Errorf("line 1: %q, expected \"version: 0\"", version)
+		return clusterid.ID{}, fmt.Errorf("line 1: expected \"version: 0\", found %q", version)
 	}
 	line, _, _ := strings.Cut(rest, "\n")
 	text, ok := strings.CutPrefix(line, "topic_id: ")

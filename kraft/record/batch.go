@@ -182,9 +182,10 @@ func Parse(data []byte) (Batch, []byte, error) {
 	case err != nil:
 		return b, nil, err
 	case b.Magic < Magic:
-		return b, nil, fmt.Errorf("byte %d: batch format (magic) %d, expected 2", magicAt, b.Magic)
+		return b, nil, fmt.Errorf("byte %d: invalid magic byte %d (expected 2)", magicAt, b.Magic)
 	case b.Length < HeaderSize-LogOverhead:
-		return b, nil, fmt.Errorf("byte 8: batch length %d is less than the smallest possible, %d", b.Length, HeaderSize-LogOverhead)
+		return b, nil, fmt.Errorf("byte 8: batch length %d is below the minimum of %d bytes",
+			b.Length, HeaderSize-LogOverhead)
 	case size > int64(len(data)):
 		return b, nil, &CutError{Want: size, Have: int64(len(data))}
 	}
@@ -203,7 +204,7 @@ func CheckCRC(batch []byte) error {
 	}
 	stored, computed := binary.BigEndian.Uint32(batch[crcAt:]), Checksum(batch)
 	if stored != computed {
-		return fmt.Errorf("byte %d: CRC mismatch: %d is stored, the bytes give %d", crcAt, stored, computed)
+		return fmt.Errorf("byte %d: CRC mismatch (stored %d, computed %d)", crcAt, stored, computed)
 	}
 	return nil
 }
@@ -231,5 +232,5 @@ type CutError struct {
 }
 
 func (e *CutError) Error() string {
-	return fmt.Sprintf("byte 0: batch is cut off: needs %d bytes, only %d are there", e.Want, e.Have)
+	return fmt.Sprintf("byte 0: the batch is truncated (expected %d bytes, found %d)", e.Want, e.Have)
 }

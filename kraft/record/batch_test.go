@@ -66,22 +66,22 @@ func TestParseDamage(t *testing.T) {
 		text   string
 		damage func([]byte) []byte
 	}{
-		"empty":       {"batch is cut off", "needs 61 bytes, only 0", func([]byte) []byte { return nil }},
-		"cut off":     {"batch is cut off", "only 80 are there", func(b []byte) []byte { return b[:80] }},
-		"magic 1":     {"(magic)", "byte 16: batch format (magic) 1", func(b []byte) []byte { b[16] = 1; return b }},
-		"length 48":   {"less than the smallest possible", "byte 8: batch length 48", func(b []byte) []byte { b[11] = 48; return b }},
-		"length -1":   {"less than the smallest possible", "length -1", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxUint32); return b }},
-		"length 2^31": {"batch is cut off", "cut off", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxInt32); return b }},
+		"empty":       {"batch is truncated", "needs 61 bytes, only 0", func([]byte) []byte { return nil }},
+		"cut off":     {"batch is truncated", "found 80", func(b []byte) []byte { return b[:80] }},
+		"magic 1":     {"(magic)", "byte 16: invalid magic byte 1", func(b []byte) []byte { b[16] = 1; return b }},
+		"length 48":   {"below the minimum", "byte 8: batch length 48", func(b []byte) []byte { b[11] = 48; return b }},
+		"length -1":   {"below the minimum", "length -1", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxUint32); return b }},
+		"length 2^31": {"batch is truncated", "cut off", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxInt32); return b }},
 	} {
 		_, _, err := record.Parse(c.damage(bytes.Clone(whole)))
 		if !says(err, c.kind) || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := record.ParseHeader(whole[:60]); !says(err, "batch is cut off") {
+	if _, err := record.ParseHeader(whole[:60]); !says(err, "batch is truncated") {
 		t.Errorf("half a header: %v", err)
 	}
-	if err := record.CheckCRC(whole[:60]); !says(err, "batch is cut off") {
+	if err := record.CheckCRC(whole[:60]); !says(err, "batch is truncated") {
 		t.Errorf("CRC of half a header: %v", err)
 	}
 }
@@ -115,11 +115,11 @@ func TestIteratorDamage(t *testing.T) {
 		"count negative":   {"record count -1", func(b []byte) { copy(b[57:], "\xff\xff\xff\xff") }},
 		"record too large": {"but only", func(b []byte) { b[first] = 120 }},
 		"record too small": {"but its fields take", func(b []byte) { b[first] = 20 }},
-		"value too long":   {"lengths do not add up", func(b []byte) { b[first+5] = 120 }},
-		"varint endless":   {"lengths do not add up", func(b []byte) { copy(b[first:], "\xff\xff\xff\xff\xff\xff") }},
+		"value too long":   {"lengths do not match the record size", func(b []byte) { b[first+5] = 120 }},
+		"varint endless":   {"lengths do not match the record size", func(b []byte) { copy(b[first:], "\xff\xff\xff\xff\xff\xff") }},
 		"headers -1":       {" headers", func(b []byte) { b[first+11] = 1 }},
 		"headers 60":       {" headers", func(b []byte) { b[first+11] = 120 }},
-		"header key -1":    {"header key of", func(b []byte) { b[len(b)-4] = 1 }},
+		"header key -1":    {"invalid header key length", func(b []byte) { b[len(b)-4] = 1 }},
 		"codec 7":          {"does not exist", func(b []byte) { b[22] = 7 }},
 	} {
 		t.Run(name, func(t *testing.T) {

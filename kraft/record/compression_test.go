@@ -44,7 +44,7 @@ func TestBombs(t *testing.T) {
 func TestSnappyLies(t *testing.T) {
 	block := binary.AppendUvarint(nil, 60<<20)
 	var d record.Decompressor
-	if _, err := d.Decompress(record.Snappy, append(block, 0, 'x')); !says(err, "do not decompress") {
+	if _, err := d.Decompress(record.Snappy, append(block, 0, 'x')); !says(err, "cannot decompress") {
 		t.Error(err)
 	}
 }
@@ -57,7 +57,7 @@ func TestSnappyFraming(t *testing.T) {
 	}
 	framed := compressed(record.Snappy, bytes.Repeat([]byte("framed "), 20_000))
 	for _, cut := range []int{8, 15, 18, 30, len(framed) - 1} {
-		if _, err := d.Decompress(record.Snappy, framed[:cut]); !says(err, "do not decompress") {
+		if _, err := d.Decompress(record.Snappy, framed[:cut]); !says(err, "cannot decompress") {
 			t.Errorf("cut at %d: %v", cut, err)
 		}
 	}
@@ -68,7 +68,7 @@ func TestDecompressErrors(t *testing.T) {
 	if _, err := d.Decompress(5, nil); !says(err, "does not exist") {
 		t.Error(err)
 	}
-	if _, err := d.Records(&record.Batch{}, make([]byte, 60)); !says(err, "batch is cut off") {
+	if _, err := d.Records(&record.Batch{}, make([]byte, 60)); !says(err, "batch is truncated") {
 		t.Error(err)
 	}
 	for _, c := range codecs {
@@ -76,12 +76,12 @@ func TestDecompressErrors(t *testing.T) {
 			if src == "" && c == record.Zstd {
 				continue // zstd takes nothing for no frames.
 			}
-			if got, err := d.Decompress(c, []byte(src)); !says(err, "do not decompress") && len(got) != 0 {
+			if got, err := d.Decompress(c, []byte(src)); !says(err, "cannot decompress") && len(got) != 0 {
 				t.Errorf("%s of %q: %q, %v", c, src, got, err)
 			}
 		}
 		whole := compressed(c, bytes.Repeat([]byte("abc"), 1000))
-		if _, err := d.Decompress(c, whole[:len(whole)/2]); !says(err, "do not decompress") {
+		if _, err := d.Decompress(c, whole[:len(whole)/2]); !says(err, "cannot decompress") {
 			t.Errorf("half of %s: %v", c, err)
 		}
 	}

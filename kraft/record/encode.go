@@ -159,7 +159,7 @@ func (d *Decompressor) Decompress(c Compression, src []byte) ([]byte, error) {
 		return src, nil
 	}
 	if !c.Known() {
-		return nil, fmt.Errorf("byte %d: compression codec %d does not exist", attributesAt, c)
+		return nil, fmt.Errorf("byte %d: unknown compression codec %d", attributesAt, c)
 	}
 	limit := cmp.Or(d.Limit, DefaultLimit)
 	d.out.Reset()
@@ -168,7 +168,7 @@ func (d *Decompressor) Decompress(c Compression, src []byte) ([]byte, error) {
 	case errors.Is(err, errLimit):
 		return nil, fmt.Errorf("byte %d: records decompress to more than %d bytes", HeaderSize, limit)
 	case err != nil:
-		return nil, fmt.Errorf("byte %d: records do not decompress: %w", HeaderSize, err)
+		return nil, fmt.Errorf("byte %d: cannot decompress the records: %w", HeaderSize, err)
 	}
 	return d.out.Bytes(), nil
 }

@@ -43,7 +43,7 @@ type Iterator struct {
 func (it *Iterator) Start(b *Batch, data []byte) {
 	var body []byte
 	if b.Count < 0 {
-		it.err = fmt.Errorf("byte %d: record count %d", HeaderSize-4, b.Count)
+		it.err = fmt.Errorf("byte %d: invalid record count %d", HeaderSize-4, b.Count)
 	} else {
 		body, it.err = it.Decompressor.Records(b, data)
 	}
@@ -131,11 +131,12 @@ func zigzag(v int) int64 { return int64(v>>1) ^ -int64(v&1) }
 func (it *Iterator) read() error {
 	rd, rec := &it.rd, &it.rec
 	if rd.Remaining() == 0 {
-		return fmt.Errorf("byte %d: batch ends after %d records, its count says %d", rd.Pos(), it.index, it.count)
+		return fmt.Errorf("byte %d: the batch ends after %d records, but its record count is %d",
+			rd.Pos(), it.index, it.count)
 	}
 	size := int(rd.Varint())
 	if rd.Remaining() < size {
-		return it.fail("size %d, but only %d bytes are left", size, rd.Remaining())
+		return it.fail("the record size is %d, but only %d bytes are left", size, rd.Remaining())
 	}
 	start := rd.Pos()
 	rec.Attributes = rd.Int8()
@@ -146,20 +147,20 @@ func (it *Iterator) read() error {
 	rec.Headers = rec.Headers[:0]
 	n := rd.Varint() // 0 after a failure, as all that is read
 	if n < 0 || int(n) > rd.Remaining() {
-		return it.fail("%d headers", n)
+		return it.fail("invalid header count %d", n)
 	}
 	for ; n > 0 && !rd.Failed(); n-- {
 		length := rd.Varint()
 		if length < 0 {
-			return it.fail("header key of %d bytes", length)
+			return it.fail("invalid header key length %d", length)
 		}
 		rec.Headers = append(rec.Headers, Header{Key: wire.AliasString(rd.Bytes(int(length))), Value: nullable(rd)})
 	}
 	if rd.Failed() {
-		return it.fail("lengths do not add up: %w", rd.Err())
+		return it.fail("the field lengths do not match the record size: %w", rd.Err())
 	}
 	if read := rd.Pos() - start; read != size {
-		return it.fail("size %d, but its fields take %d bytes", size, read)
+		return it.fail("the record size is %d, but its fields take %d bytes", size, read)
 	}
 	return nil
 }

@@ -187,8 +187,8 @@ func (b *Bundle) scan(file string, r io.Reader) error {
 	report.Bytes += size
 	if len(report.Hits) > 0 && !b.opts.AcceptHits {
 		return fault.New(fault.Failure,
-			"if the matching text is not a secret, pass --accept-hits to write the bundle and list all "+
-				"matches in its report", "%w", report.Hits[0])
+			"if the match is a coincidence and does not reveal the secret, pass --accept-hits to write the bundle "+
+				"and list all matches in its report", "%w", report.Hits[0])
 	}
 	return err
 }

@@ -387,7 +387,7 @@ func TestConfigurations(t *testing.T) {
 		t.Errorf("%v", names)
 	}
 	text := b.Summary.Text()
-	for _, want := range []string{"config/c.properties:\n  secrets replaced in 1 line", "shorter than 6 bytes): config/c.properties line 2: ssl.key.password"} {
+	for _, want := range []string{"config/c.properties:\n  secrets redacted in 1 line", "shorter than 6 bytes): config/c.properties line 2: ssl.key.password"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%s\nhas no %q", text, want)
 		}

@@ -218,7 +218,7 @@ func (c *cleaner) maskEntry(lines []java.Line, e java.Entry, where string) int {
 	}
 	head := lines[first].Text
 	at := column(head, e.ValuePos.Column)
-	where = fmt.Sprintf("%s line %d: %s", where, first+1, e.Key)
+	where = fmt.Sprintf("%s on line %d of %s", e.Key, first+1, where)
 	c.note(certain(settingOf(e.Key), e.Value), e.Value, where)
 	if raw := string(head[at:]); first == last { // as it is written: with escapes, or in UTF-8, which Java takes for Latin-1
 		c.note(certain(settingOf(e.Key), raw), raw, where)

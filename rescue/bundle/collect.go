@@ -70,13 +70,13 @@ func (c *collector) leaveOut(n metalog.Name, why string) {
 func leftOut(n metalog.Name) string {
 	switch {
 	case n.Deleted:
-		return "the files are marked for deletion"
+		return "they are marked for deletion"
 	case n.Partial:
-		return "the files are incomplete"
+		return "they are incomplete"
 	case n.Kind == metalog.OffsetIndex, n.Kind == metalog.TimeIndex:
-		return "redaction moves record batches, and Kafka rebuilds indexes"
+		return "redaction invalidates indexes (Kafka rebuilds them)"
 	case n.Kind == metalog.Other:
-		return "the files are not part of the metadata"
+		return "they are not part of the metadata"
 	}
 	return ""
 }
@@ -134,7 +134,7 @@ func (c *collector) modified(base string) time.Time {
 func (c *collector) records(name string, n metalog.Name) error {
 	f, err := c.log.Open(n)
 	if errors.Is(err, fs.ErrNotExist) {
-		c.leaveOut(n, "the node deleted the files while the bundle was being created")
+		c.leaveOut(n, "the node deleted them while the bundle was being created")
 		return nil
 	}
 	if err != nil {
@@ -386,7 +386,8 @@ func (s *stream) metadata(rec *record.Record, offset int64) (secret, unknown boo
 	for _, name := range s.fields(body) {
 		if old := replace(body, name); old != "" {
 			secret = true
-			what, isSecret := fmt.Sprintf("%s offset %d: %s of %s", s.report.File, offset, name, metadata.DumpName(body.APIKey())), true
+			what, isSecret := fmt.Sprintf("%s of %s at offset %d in %s",
+				name, metadata.DumpName(body.APIKey()), offset, s.report.File), true
 			switch b := body.(type) {
 			case *metadata.UserScramCredentialRecord:
 				what += fmt.Sprintf(" (%q)", b.Name)

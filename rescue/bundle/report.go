@@ -62,9 +62,9 @@ func (s *Summary) Text() string {
 	s = text.Escaped(s)
 	var b strings.Builder
 	for _, n := range s.Nodes {
-		fmt.Fprintf(&b, "%s from %s", n.Folder, n.Source)
+		fmt.Fprintf(&b, "%s/ contains the metadata from %s", n.Folder, n.Source)
 		if n.EndOffset >= 0 {
-			fmt.Fprintf(&b, ": offsets %d to %d, epoch %d", n.StartOffset, n.EndOffset-1, n.LastEpoch)
+			fmt.Fprintf(&b, ": offsets %d to %d, last epoch %d", n.StartOffset, n.EndOffset-1, n.LastEpoch)
 		} else {
 			b.WriteString(": no log")
 		}
@@ -94,7 +94,7 @@ func (s *Summary) missing(b *strings.Builder) {
 		if n := len(list) - shown; n > 0 {
 			list, more = list[:shown], fmt.Sprintf(" and %d more", n)
 		}
-		fmt.Fprintf(b, "omitted because %s:\n  %s%s\n", why, strings.Join(list, "\n  "), more)
+		fmt.Fprintf(b, "files omitted because %s:\n  %s%s\n", why, strings.Join(list, "\n  "), more)
 	}
 }
 
@@ -102,14 +102,15 @@ func (s *Summary) replaced(b *strings.Builder) {
 	for _, f := range s.Files {
 		var lines []string
 		if f.Secrets > 0 {
-			lines = append(lines, fmt.Sprintf("secrets replaced in %s", text.Count(f.Secrets, f.unit)))
+			lines = append(lines, fmt.Sprintf("secrets redacted in %s", text.Count(f.Secrets, f.unit)))
 		}
 		if f.Unknown > 0 {
-			lines = append(lines, fmt.Sprintf("overwrote %s with unknown types, versions or fields",
+			lines = append(lines, fmt.Sprintf("overwrote unrecognized data in %s, because it could contain secrets",
 				text.Count(f.Unknown, f.unit)))
 		}
 		for _, o := range f.Overwritten {
-			lines = append(lines, fmt.Sprintf("%s at byte %d, overwritten (%d bytes)", o.Kind, o.Position, o.Length))
+			lines = append(lines, fmt.Sprintf("overwrote %d corrupt bytes at byte %d (%s), because they could contain secrets",
+				o.Length, o.Position, o.Kind))
 		}
 		if f.MoreOverwritten > 0 {
 			lines = append(lines, fmt.Sprintf("... and %d more corrupt regions, overwritten", f.MoreOverwritten))
@@ -124,22 +125,23 @@ func (s *Summary) replaced(b *strings.Builder) {
 }
 
 func (s *ScanReport) text(b *strings.Builder) {
-	fmt.Fprintf(b, "distinct secrets found and replaced: %d (searched for in %d forms)\n", s.Secrets, s.Forms)
+	fmt.Fprintf(b, "found and redacted %s\n", text.Count(s.Secrets, "distinct secret"))
 	if s.Done {
-		left := "no secrets remain"
+		left := "no matches"
 		if s.HitCount > 0 {
-			left = "secrets remain in " + text.Count(s.HitCount, "place")
+			left = text.Count(s.HitCount, "match")
 		}
-		fmt.Fprintf(b, "scan: %d bytes searched: %s\n", s.Bytes, left)
+		fmt.Fprintf(b, "searched the finished bundle (%d bytes) for leftover secrets: %s\n", s.Bytes, left)
 	}
 	for _, h := range s.Hits {
-		fmt.Fprintf(b, "  accepted: %v\n", h)
+		fmt.Fprintf(b, "  allowed by --accept-hits: %v\n", h)
 	}
 	for _, where := range s.TooShort {
-		fmt.Fprintf(b, "  not searched for (shorter than %d bytes): %s\n", s.MinLength, where)
+		fmt.Fprintf(b, "  redacted, but too short to search for elsewhere (under %d bytes): %s\n", s.MinLength, where)
 	}
 	for _, where := range s.TooCommon {
-		fmt.Fprintf(b, "  not searched for (part of a name that Kafka uses): %s\n", where)
+		fmt.Fprintf(b, "  redacted, but not searched for elsewhere (the value is part of a name that Kafka uses): "+
+			"%s\n", where)
 	}
 }
 
@@ -186,36 +188,39 @@ const readmeName = "README.txt"
 
 // manual is the part of README.txt that is the same in every bundle.
 const manual = `
-What is what
-  node-ID/                          the metadata of the node with that ID, as in its log directory
-    meta.properties                 who the node is
-    bootstrap.checkpoint            the first records of the cluster, or of the node
-    __cluster_metadata-0/*.log      the metadata log
-    __cluster_metadata-0/*.checkpoint  snapshots of the metadata
-    __cluster_metadata-0/quorum-state  what the node knows of leader and vote
-    config/                         its configuration
-  config/                           configurations that name no node
-  reports/                          what kraftctl says of these files: verify, timeline, compare
-  kraftctl-manifest.json            checksums, and what was replaced, by file
+Contents
+  node-ID/                             the metadata of one node, laid out as in its log directory
+    meta.properties                    the cluster ID, node ID and directory ID
+    bootstrap.checkpoint               the initial metadata, written when the node was formatted
+    __cluster_metadata-0/*.log         the metadata log
+    __cluster_metadata-0/*.checkpoint  metadata snapshots
+    __cluster_metadata-0/quorum-state  the node's last known leader and its vote
+    config/                            the node's configuration files
+  config/                              configuration files that match no node
+  reports/                             the output of kraftctl inspect verify, timeline and compare
+  kraftctl-manifest.json               checksums, and the redactions in each file
 
-How to look at it
+Inspecting the bundle
   kraftctl inspect ls BUNDLE
   kraftctl inspect timeline BUNDLE
   kraftctl inspect compare BUNDLE
-  kraftctl inspect state BUNDLE            the copy that goes furthest
-  kraftctl inspect state BUNDLE/node-1     the copy of node 1
+  kraftctl inspect state BUNDLE            uses the most recent metadata log
+  kraftctl inspect state BUNDLE/node-1     uses the metadata log of node 1
   kraftctl inspect dump BUNDLE --type ConfigRecord
   kraftctl inspect verify BUNDLE
-  tar -xf BUNDLE                           where tar knows zstd
-Kafka's own tools read the unpacked files.
+  tar -xf BUNDLE                           requires tar with zstd support
+Kafka's own tools can read the unpacked files.
 
-What was replaced
-  Secrets are the text (redacted): salts and keys of SCRAM users, values of secret configurations, passwords in configuration
-  files. Offsets, epochs, timestamps, batches and the number of records are those of the original; lengths and CRCs are not, so that
-  positions in files are others. Index files are left out for that reason.
-  Bytes that cannot be decoded may hold secrets; they are overwritten with (redacted) over and over, and kraftctl inspect verify still
-  reports them as damage, though maybe as another kind. kraftctl-manifest.json says what was damaged in the original, and where.
-  reports/timeline.txt covers the last offsets of a long log; its first line says where it begins then.
+Differences from the original files
+  - SCRAM salts and keys, sensitive configuration values, and passwords in configuration files
+    were replaced with the text (redacted).
+  - Offsets, epochs, timestamps, batches and record counts are unchanged. Lengths, CRCs and byte
+    positions may differ, so index files were omitted.
+  - Bytes that could not be decoded may contain secrets, so they were overwritten. kraftctl inspect
+    verify still reports them as damaged, but possibly with a different cause.
+    kraftctl-manifest.json lists the original cause and position.
+  - For a long log, reports/timeline.txt covers only the last offsets. Its first line then shows
+    where it begins.
 `
 
 func (b *Bundle) readme() []byte {

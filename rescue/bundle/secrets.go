@@ -162,7 +162,7 @@ type Hit struct {
 
 // Error reports that a secret was found, and where.
 func (h *Hit) Error() string {
-	return fmt.Sprintf("%s, byte %d: found an unredacted secret that first appeared as %s", h.File, h.Position, h.Secret)
+	return fmt.Sprintf("the text in %s at byte %d matches a secret (%s)", h.File, h.Position, h.Secret)
 }
 
 // find returns the first pattern that occurs in data at or after from, and where; -1 when there is none.

@@ -119,7 +119,7 @@ func TestScannerOverWindows(t *testing.T) {
 
 func TestHitNeverShowsTheSecret(t *testing.T) {
 	h := &Hit{File: "node-1/x.log", Position: 12, Secret: "node-1/x.log offset 3: the SCRAM salt of a user"}
-	want := "node-1/x.log, byte 12: found an unredacted secret that first appeared as node-1/x.log offset 3: the SCRAM salt of a user"
+	want := "the text in node-1/x.log at byte 12 matches a secret (node-1/x.log offset 3: the SCRAM salt of a user)"
 	if h.Error() != want {
 		t.Error(h.Error())
 	}

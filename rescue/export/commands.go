@@ -52,7 +52,7 @@ type script struct {
 
 func (s *script) finish() {
 	if s.topics > 0 {
-		s.comment("cannot be recreated: the IDs of the topics above: " + lostTopicID.Why)
+		s.comment("cannot be recreated: the original IDs of the topics above, because " + lostTopicID.Why)
 		s.lost[lostTopicID], s.topics = s.topics, 0
 	}
 	for dimension := range dimensions {
@@ -67,7 +67,8 @@ func (s *script) head(img *image.Image) {
 	o := s.options
 	p := img.Provenance
 	s.text("#!/bin/sh\n")
-	s.comment(o.Tool + ": " + o.Origin + " at offset " + strconv.FormatInt(p.Offset, 10) + ", " + image.Time(p.Timestamp))
+	s.comment("Exported by " + o.Tool + " from " + o.Origin +
+		" at offset " + strconv.FormatInt(p.Offset, 10) + ", " + image.Time(p.Timestamp))
 	s.comment("Requires the Kafka " + o.Release.String() + " tools on the PATH. You can run this script again " +
 		"after a failure.")
 	features := "Feature levels of the source cluster (set them when formatting or with kafka-features.sh):"
@@ -107,7 +108,7 @@ func (s *script) comment(text string) {
 }
 
 func (s *script) lose(r *Reason, what, why string) {
-	s.comment("cannot be recreated: " + what + ": " + cmp.Or(why, r.Why))
+	s.comment("cannot be recreated: " + what + ", because " + cmp.Or(why, r.Why))
 	s.lost[r]++
 }
 
@@ -272,7 +273,7 @@ func (a *acl) refused(rel release.Release) string {
 	case x.ResourceType == "CLUSTER" && (x.ResourceName != clusterName || x.PatternType != "LITERAL"):
 		return "kafka-acls.sh requires the literal name " + clusterName + " for the cluster resource"
 	case x.Operation != "ALL" && !known.Knows(rel, x.Operation):
-		return "kafka-acls.sh of Kafka " + rel.String() + " does not support this operation for resource type " + x.ResourceType
+		return "kafka-acls.sh in Kafka " + rel.String() + " does not support this operation for resource type " + x.ResourceType
 	case !strings.Contains(x.Principal, ":"):
 		return "kafka-acls.sh requires a principal in the form type:name"
 	}

@@ -50,11 +50,11 @@ func TestReleases(t *testing.T) {
 	s.acl(3, 3, "g", "User:a", "*", 10, 3)
 	s.acl(5, 3, "tx", "User:a", "*", 15, 3)
 	for line, want := range map[string][]string{
-		"3.3": {"--config message.format.version=3.0", `"compression.zstd.level": Kafka 3.3 does not support this key`, `group "g": kafka-configs.sh of Kafka 3.3 does not support the resource type`, "!DescribeConfigs"},
+		"3.3": {"--config message.format.version=3.0", `"compression.zstd.level": Kafka 3.3 does not support this key`, `group "g", because kafka-configs.sh in Kafka 3.3 does not support the resource type`, "!DescribeConfigs"},
 		"3.9": {
 			"--config compression.zstd.level=3 --config message.format.version=3.0", "!--entity-type groups", "--entity-type client-metrics",
 			"num.io.threads=9,plugin.x=y", `"node.id": in Kafka 3.9 this key can only be set in server.properties`, `"no.such.config": Kafka 3.9 does not support this key`,
-			`ALLOW DESCRIBE_CONFIGS on LITERAL GROUP "g" to "User:a" from "*": kafka-acls.sh of Kafka 3.9 does not support this operation`,
+			`ALLOW DESCRIBE_CONFIGS on LITERAL GROUP "g" to "User:a" from "*", because kafka-acls.sh in Kafka 3.9 does not support this operation`,
 		},
 		"4.0": {
 			`"message.format.version": Kafka 4.0 does not support this key`, "--add-config consumer.session.timeout.ms=50000", `"streams.num.standby.replicas": Kafka 4.0`,
@@ -145,7 +145,7 @@ func TestOddObjects(t *testing.T) {
 	script, result := commands(t, s, export.Options{ShowSecrets: true})
 	has(t, script,
 		`topic "gone": the topic does not exist`, "group default: kafka-configs.sh has no default for groups", `group "a\x00b": the name cannot be passed on a command line`,
-		`configuration "bad name": kafka-configs.sh accepts only letters`, `64 "x": kafka-configs.sh of Kafka `+release.Newest().String()+" does not support the resource type",
+		`configuration "bad name": kafka-configs.sh accepts only letters`, `64 "x", because kafka-configs.sh in Kafka `+release.Newest().String()+" does not support the resource type",
 		"| kafka-configs.sh --bootstrap-server \"$BOOTSTRAP_SERVER\" --alter --entity-type brokers --entity-name 2 --add-config-file /dev/stdin",
 		"an IP address cannot be combined with another entity", `broker "3": the broker is not registered`, `"tea_rate" of`, "does not support the entity type",
 		"kafka-acls.sh cannot add ACLs with this pattern type", "does not support the resource type", "a principal in the form type:name", "leading and trailing spaces",

@@ -129,11 +129,11 @@ func (r *resource) create(s *script) {
 	}
 	switch {
 	case !ok || !e.Contains(s.options.Release):
-		s.lose(lostResource, what, "kafka-configs.sh of Kafka "+s.options.Release.String()+" does not support the resource type")
+		s.lose(lostResource, what, "kafka-configs.sh in Kafka "+s.options.Release.String()+" does not support the resource type")
 	case name == "" && !e.byDefault:
 		s.lose(lostResource, what, "kafka-configs.sh has no default for "+e.name)
 	case e.name == "topics":
-		s.lose(lostResource, what, "the topic does not exist")
+		s.lose(lostResource, what, "the topic does not exist in the exported metadata")
 	case e.name == "brokers" && name != "" && !s.registered(name):
 		s.lose(lostResource, what, "the broker is not registered, so kafka-configs.sh would wait indefinitely")
 	case strings.IndexByte(name, 0) >= 0:
@@ -253,7 +253,7 @@ func (u *user) create(s *script) {
 		s.lose(lostCredential, named("user", name)+", "+c.Mechanism, "")
 		if name != "" && !strings.ContainsFunc(name, unicode.IsControl) {
 			value := c.Mechanism + "=[iterations=" + strconv.Itoa(int(c.Iterations)) + ",password=…]"
-			s.comment("  with the password: " + s.call("kafka-configs.sh", "--alter", "--entity-type", "users", "--entity-name", name, "--add-config", value))
+			s.comment("  if you know the password, run: " + s.call("kafka-configs.sh", "--alter", "--entity-type", "users", "--entity-name", name, "--add-config", value))
 		}
 	}
 }

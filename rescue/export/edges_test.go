@@ -71,7 +71,7 @@ func TestComments(t *testing.T) {
 	s.user("", image.ScramSHA256)
 	s.token("a\nrm -rf /")
 	script, result := commands(t, s, export.Options{Origin: "a\nb\x7f", Tool: "c\rd"})
-	if result.Commands != 0 || strings.ContainsAny(script, "\r\x1b\x7f\x00") || strings.Contains(script, "with the password: ") {
+	if result.Commands != 0 || strings.ContainsAny(script, "\r\x1b\x7f\x00") || strings.Contains(script, "if you know the password, run: ") {
 		t.Errorf("%q", script)
 	}
 	for line := range strings.Lines(script) {

@@ -77,26 +77,26 @@ func TestRefused(t *testing.T) {
 		},
 		"a broker that is not there": {
 			func(s *state) { s.config(image.BrokerConfig, "3", "num.io.threads", "9") }, func(s *state) { s.config(image.BrokerConfig, "2", "num.io.threads", "9") },
-			"the broker is not registered", "1 configured resource: ",
+			"the broker is not registered", "1 resource configuration, because ",
 		},
 		"a broker that is no number": {
 			func(s *state) { s.config(image.BrokerConfig, "one", "num.io.threads", "9") }, func(s *state) { s.config(image.BrokerConfig, "", "num.io.threads", "9") },
-			"the broker is not registered", "1 configured resource: ",
+			"the broker is not registered", "1 resource configuration, because ",
 		},
 		"a topic that is not there": {
 			func(s *state) { s.config(image.TopicConfig, "t", "retention.ms", "9") }, func(s *state) { s.topic("t", [][]int32{{1}}, "retention.ms", "9") },
-			"the topic does not exist", "1 configured resource: ",
+			"the topic does not exist", "1 resource configuration, because ",
 		},
 		"a default that is none": {
 			func(s *state) { s.config(image.ClientMetricsConfig, "", "metrics", "x") }, func(s *state) { s.config(image.ClientMetricsConfig, "m", "metrics", "x") },
-			"has no default for client-metrics", "1 configured resource: ",
+			"has no default for client-metrics", "1 resource configuration, because ",
 		},
 		"a type nobody knows": {
-			func(s *state) { s.config(99, "m", "metrics", "x") }, func(s *state) { s.config(image.BrokerLoggerConfig, "1", "metrics", "x") }, "does not support the resource type", "1 configured resource: ",
+			func(s *state) { s.config(99, "m", "metrics", "x") }, func(s *state) { s.config(image.BrokerLoggerConfig, "1", "metrics", "x") }, "does not support the resource type", "1 resource configuration, because ",
 		},
 		"a name with a NUL": {
 			func(s *state) { s.config(image.GroupConfig, "g\x00", "consumer.session.timeout.ms", "1") }, func(s *state) { s.config(image.GroupConfig, "g\x01", "consumer.session.timeout.ms", "1") },
-			"the name cannot be passed on a command line", "1 configured resource: ",
+			"the name cannot be passed on a command line", "1 resource configuration, because ",
 		},
 		"a quota with a NUL": {
 			func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\x00") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\n") }, "the name cannot be passed on a command line", "1 quota:",
@@ -112,8 +112,8 @@ func TestRefused(t *testing.T) {
 		"an entity nobody knows": {
 			func(s *state) { s.quota("producer_byte_rate", 1, "group", "g") }, func(s *state) { s.quota("producer_byte_rate", 1, "client-id", "g") }, "does not support the entity type", "1 quota:",
 		},
-		"a SCRAM user":       {func(s *state) { s.user("u", image.ScramSHA256) }, nil, `user "u", SCRAM-SHA-256: the metadata log stores only derived keys`, "1 SCRAM credential:"},
-		"a mechanism":        {func(s *state) { s.user("u", 9) }, nil, `user "u", 9: the metadata log stores only derived keys`, "1 SCRAM credential:"},
+		"a SCRAM user":       {func(s *state) { s.user("u", image.ScramSHA256) }, nil, `user "u", SCRAM-SHA-256, because kafka-configs.sh requires the password`, "1 SCRAM credential:"},
+		"a mechanism":        {func(s *state) { s.user("u", 9) }, nil, `user "u", 9, because kafka-configs.sh requires the password`, "1 SCRAM credential:"},
 		"a delegation token": {func(s *state) { s.token("t") }, nil, `delegation token "t" of User:a`, "1 delegation token:"},
 		"a permission": {
 			func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 1) }, func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 2) }, "neither ALLOW nor DENY", "1 ACL: " + acl,

@@ -122,7 +122,7 @@ func incomplete(damaged int) string {
 	if damaged == 1 {
 		places = "part of the metadata log is unreadable or inconsistent"
 	}
-	return "# INCOMPLETE: " + places + "; objects may be missing or stale.\n"
+	return "# INCOMPLETE: " + places + ", so exported objects may be missing or stale.\n"
 }
 
 // Reason reports why something cannot be created by commands.
@@ -134,17 +134,18 @@ var (
 		"topic",
 		"the partition numbers have gaps, but Kafka's tools number partitions consecutively from 0",
 	}
-	lostPlacement  = &Reason{"topic", "a partition has no replicas to place"}
-	lostSecret     = &Reason{"configuration", "the value is secret; pass --show-secrets to include it"}
-	lostRedacted   = &Reason{"configuration", "the value was replaced by " + release.Redacted + " when the incident bundle was made"}
+	lostPlacement = &Reason{"topic", "a partition has no replicas to place"}
+	lostSecret    = &Reason{"configuration", "the value is secret; pass --show-secrets to include it"}
+	lostRedacted  = &Reason{"configuration", "the value was replaced by " + release.Redacted + " when the incident " +
+		"bundle was created"}
 	lostConfig     = &Reason{"configuration", "kafka-configs.sh or the cluster does not accept the configuration"}
-	lostResource   = &Reason{"configured resource", "kafka-configs.sh cannot address the resource"}
+	lostResource   = &Reason{"resource configuration", "kafka-configs.sh cannot configure the resource"}
 	lostQuota      = &Reason{"quota", "kafka-configs.sh does not accept the quota"}
 	lostCredential = &Reason{
 		"SCRAM credential",
-		"the metadata log stores only derived keys, but kafka-configs.sh requires the password",
+		"kafka-configs.sh requires the password, which is not stored in the metadata",
 	}
-	lostToken = &Reason{"delegation token", "a token cannot be created with a specific ID and HMAC"}
+	lostToken = &Reason{"delegation token", "Kafka cannot create a token with its original ID and HMAC"}
 	lostACL   = &Reason{"ACL", "kafka-acls.sh does not accept the ACL"}
 )
 
@@ -158,8 +159,8 @@ type Loss struct {
 	Count int
 }
 
-// String is the loss in words: "3 SCRAM credentials: the log has …".
-func (l Loss) String() string { return text.Count(l.Count, l.What) + ": " + l.Why }
+// String is the loss in words: "3 SCRAM credentials, because ...".
+func (l Loss) String() string { return text.Count(l.Count, l.What) + ", because " + l.Why }
 
 // Result is what WriteCommands wrote.
 type Result struct {

@@ -51,7 +51,7 @@ func TestBrokersAreHeldAgainstTheSeed(t *testing.T) {
 		t.Errorf("%+v", b)
 	}
 	words := strings.Join(p.Warnings, "\n")
-	for _, text := range []string{"foo-3, new-0", "foo-2. This proves that committed metadata records are missing", ") is not registered in the metadata", "Broker 4 ("} {
+	for _, text := range []string{"foo-3, new-0", "foo-2. The newer epoch proves that committed metadata records are missing", ") is not registered in the metadata", "Broker 4 ("} {
 		if !strings.Contains(words, text) {
 			t.Errorf("%q is not said in %s", text, words)
 		}

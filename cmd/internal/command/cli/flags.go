@@ -169,7 +169,7 @@ func EndAt(app *App, log *metalog.Log, at string) (int64, error) {
 	case !point.IsTime:
 		return point.N + 1, nil
 	case log == nil:
-		return 0, UsageError(errors.New("cannot convert a time to an offset when reading a single log file"),
+		return 0, UsageError(errors.New("cannot select records by time when reading a single log file"),
 			"pass the log directory that contains the file, or specify an offset instead of a time")
 	}
 	end, err := log.EndAt(point.N)

@@ -134,10 +134,11 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 	found := 0
 	sink := dump.Sink{Out: out, Flush: out.Flush, Damaged: func(d *metalog.Damage) {
 		if d.Tail {
-			fmt.Fprintf(app.Err, "kraftctl: note: %v (the file is still being written, or was truncated by a crash)\n", d)
+			fmt.Fprintf(app.Err, "kraftctl: note: %s (the file is still being written, or was truncated by a crash)\n",
+				d.Describe())
 			return
 		}
-		fmt.Fprintf(app.Err, "kraftctl: damage: %s: %v\n", d.Kind, d)
+		fmt.Fprintf(app.Err, "kraftctl: %s [%s]\n", d.Describe(), d.Kind)
 		found++
 	}}
 	if flags.follow {
@@ -169,8 +170,8 @@ func noteNone(app *cli.App, t *cli.Targets, paths []string, f *dump.Filter) {
 		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s or %s\n",
 			paths[0], text.Count(len(paths)-1, "other partition"))
 	default:
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s; each group is stored in one partition, "+
-			"so pass the log directory to search all partitions\n",
+		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s; the group may be in another "+
+			"__consumer_offsets partition, so pass the broker's log directory to search them all\n",
 			paths[0])
 	}
 	if f.Topic != nil && !f.Topic.Known() && slices.ContainsFunc(paths, func(p string) bool { return partitionOf(p) != "" }) {

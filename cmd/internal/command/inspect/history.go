@@ -89,7 +89,7 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, secrets b
 	case err != nil:
 		return err
 	case found == 0:
-		hint := "run 'kraftctl inspect state DIR /' to list the current paths"
+		hint := "check the name with 'kraftctl inspect state DIR /'; changes in deleted log segments cannot be shown"
 		if *within != metalog.Whole() {
 			hint = "only part of the log was read; try again without --from, --to and --at"
 		}

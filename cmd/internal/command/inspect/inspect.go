@@ -110,7 +110,7 @@ The exit code is 1 if the disks differ from the metadata.`,
 			}
 			if from == "" {
 				return cli.UsageError(errors.New("no metadata log found in the specified directories"),
-					"pass a controller's directory or address with --metadata")
+					"pass a controller's log directory or kafka://HOST:PORT to --metadata")
 			}
 			return withState(app, from, &stateFlags{}, func(_ *Chronicle, img *image.Image) error {
 				r, err := disks.Examine(disks.Open(fsx.OS{}, args...), img)

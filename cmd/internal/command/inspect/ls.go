@@ -387,7 +387,7 @@ func (r *logDirReport) write(add func(name, format string, args ...any)) {
 	if r.Damaged > 0 {
 		state += fmt.Sprintf(", %d damaged; for details, run kraftctl inspect verify %s", r.Damaged, text.ShellQuote(r.Directory))
 	}
-	add("state", "%s", state)
+	add("integrity", "%s", state)
 	for _, note := range r.Notes {
 		add("note", "%s", note)
 	}

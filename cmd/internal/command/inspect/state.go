@@ -139,7 +139,7 @@ func nearestHint(root *image.Node, path string) string {
 	if len(names) > shown {
 		names = append(names[:shown:shown], "...")
 	}
-	return at + " contains " + strings.Join(names, ", ")
+	return "the entries under " + at + " are: " + strings.Join(names, ", ")
 }
 
 // printLeaves prints a line for each leaf at or below a path.
@@ -236,7 +236,7 @@ func metadataVersionName(img *image.Image) string {
 func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if img.Provenance.Timestamp == 0 { // that of bootstrap.checkpoint
-		fmt.Fprintln(tab, "as of\tinitial format (the node has never been started)")
+		fmt.Fprintln(tab, "as of\tthe time of formatting (the node has never been started)")
 	} else {
 		fmt.Fprintf(tab, "as of\toffset %d, epoch %d, %s\n", o.Offset, o.Epoch, o.Time)
 	}
@@ -260,10 +260,10 @@ func writeOverview(out io.Writer, img *image.Image, o *overview) error {
 	fmt.Fprintf(tab, "brokers\t%s\n", cmp.Or(strings.Join(states, ", "), "none"))
 	fmt.Fprintf(tab, "topics\t%d\n", o.Topics)
 	p := o.partitionCounts
-	fmt.Fprintf(tab, "partitions\t%d: %d offline, %d under-replicated, %d reassigning, %d recovering\n",
+	fmt.Fprintf(tab, "partitions\t%d (%d offline, %d under-replicated, %d reassigning, %d recovering)\n",
 		p.All, p.Offline, p.UnderReplicated, p.Reassigning, p.Recovering)
 	fmt.Fprintf(tab, "other\t%s, %s, %s, %s, %s\n",
-		text.Count(o.Configs, "configured resource"), text.Count(o.Quotas, "quota entity"),
+		text.Count(o.Configs, "resource")+" with dynamic configs", text.Count(o.Quotas, "quota entity"),
 		text.Count(o.Users, "SCRAM credential"), text.Count(o.ACLs, "ACL"), text.Count(o.Tokens, "delegation token"))
 	return tab.Flush()
 }
@@ -291,7 +291,7 @@ func leaderText(img *image.Image) string {
 	l := img.Leader
 	switch {
 	case l.ID < 0:
-		return "unknown (no election since the snapshot)"
+		return "unknown (the available records contain no election)"
 	case l.Offset < 0:
 		return fmt.Sprintf("node %d, epoch %d (from the quorum-state file)", l.ID, l.Epoch)
 	}

@@ -115,7 +115,8 @@ func (h *Chronicle) At(point string) (img *image.Image, err error) {
 		img, err = h.Before(end)
 	}
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
-		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d or later, or use an older copy of the metadata log", unknown.Before-1))
+		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
+			"snapshot) or later, or use an older backup", unknown.Before-1))
 	}
 	if err != nil {
 		return nil, err
@@ -179,12 +180,13 @@ func (h *Chronicle) damage(d *metalog.Damage) {
 		return
 	}
 	h.Damages++
-	h.Report("damage: %s: %v", d.Kind, d)
+	h.Report("%s [%s]", d.Describe(), d.Kind)
 }
 
 func (h *Chronicle) problem(p image.Problem) {
 	h.Problems++
-	h.Report("%v", &p)
+	h.Report("problem with the metadata record at offset %d: %s\n  effect on nodes: %s",
+		p.Offset, p.Message, p.Consequence)
 }
 
 // Report reports a problem on standard error, unless there were many.

@@ -124,7 +124,8 @@ func (f *exportFlags) check(app *cli.App, word string) (release.Release, error) 
 		return 0, cli.UsageError(fmt.Errorf("unknown object type %q", word), "specify one of "+strings.Join(exportWords, ", "))
 	}
 	if len(f.topics) > 0 && word != "topics" && word != "all" {
-		return 0, cli.UsageError(fmt.Errorf("%s cannot be selected by topic", word), "to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
+		return 0, cli.UsageError(fmt.Errorf("cannot export %s for specific topics",
+			word), "to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
 	}
 	if f.form != formCommands && (f.Bootstrap != "" || f.CommandConfig != "" || f.FactorOnly || f.Internal) {
 		return 0, cli.UsageError(errors.New("--bootstrap-server, --command-config, --replication-factor-only and --include-internal require --output commands"),
@@ -151,7 +152,8 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 	}
 	if n := metalog.ParseName(h.Path); h.Log == nil && n.Kind == metalog.Segment && n.Offset > 0 {
 		h.Damages++
-		h.Report("%s: earlier records are missing because the segment begins at offset %d; pass its log directory", h.Path, n.Offset)
+		h.Report("the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
+			h.Path, n.Offset)
 	}
 	img, err := h.At(f.at)
 	if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
@@ -161,7 +163,8 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 		return err
 	}
 	if what := img.Redacted(); f.ShowSecrets && what != "" {
-		fmt.Fprintf(app.Err, "kraftctl: %s: cannot show secrets because this incident bundle replaced them with %s (%s)\n", path, release.Redacted, what)
+		fmt.Fprintf(app.Err, "kraftctl: warning: cannot show secrets from %s, because it is an incident bundle in "+
+			"which they were replaced with %s (for example, for %s)\n", path, release.Redacted, what)
 	}
 	if f.Kinds, f.Topics, err = f.selected(img, word); err != nil {
 		return err
@@ -172,8 +175,10 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 		return err
 	}
 	return &cli.ExitError{
-		Code: cli.ExitFindings, Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so objects may be missing or stale", h.Path),
-		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's copy or a snapshot",
+		Code: cli.ExitFindings, Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may "+
+			"be missing or stale", h.Path),
+		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's log directory or a " +
+			"snapshot",
 	}
 }
 
@@ -186,7 +191,8 @@ func (f *exportFlags) selected(img *image.Image, word string) (kinds []export.Ki
 		found := inspect.TopicsNamed(img, name)
 		if len(found) == 0 {
 			return nil, nil, &cli.ExitError{
-				Code: cli.ExitFindings, Err: fmt.Errorf("topic %s does not exist at offset %d", name, img.Provenance.Offset), Hint: "list the topics with 'kraftctl inspect topics DIR'",
+				Code: cli.ExitFindings, Err: fmt.Errorf("topic %q does not exist in the metadata as of offset %d",
+					name, img.Provenance.Offset), Hint: "list the topics with 'kraftctl inspect topics DIR'",
 			}
 		}
 		topics = append(topics, text.Each(found, func(t *image.Topic) string { return t.Name })...)
@@ -219,9 +225,9 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 	if err != nil || f.form != formCommands {
 		return err
 	}
-	fmt.Fprintf(app.Err, "kraftctl: %s\n", text.Count(result.Commands, "command"))
+	fmt.Fprintf(app.Err, "kraftctl: the script contains %s\n", text.Count(result.Commands, "command"))
 	for _, loss := range result.Losses {
-		fmt.Fprintf(app.Err, "kraftctl: cannot be recreated: %s\n", loss)
+		fmt.Fprintf(app.Err, "kraftctl: note: the script cannot recreate %s\n", loss)
 	}
 	return nil
 }
