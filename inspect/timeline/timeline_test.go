@@ -168,7 +168,7 @@ func TestScenarios(t *testing.T) {
 		want                  []string
 	}{
 		{"zk-migration", "3.9.2", "controller3000-stage4-finalised", []string{
-			"migration ZooKeeper migration state changed from none to PRE_MIGRATION\n", "PRE_MIGRATION to MIGRATION\n", "MIGRATION to POST_MIGRATION\n", "still in ZooKeeper mode",
+			"migration ZooKeeper migration state was set to PRE_MIGRATION\n", "PRE_MIGRATION to MIGRATION\n", "MIGRATION to POST_MIGRATION\n", "still in ZooKeeper mode",
 		}},
 		{"upgrade", "3.3.2-to-4.3.1", "stage5-4.3.1", []string{"metadata.version was upgraded from 21 (3.9-IV0) to 30 (4.3-IV0)", "controller 1 was elected leader for epoch 5 (votes from [1] of voters [1]; re-elected)\n"}},
 		{"jbod", "3.9.2", "controller1", []string{"directory-failed broker 11 lost log directory", "2 directories left"}},
@@ -231,7 +231,7 @@ func TestPartedCopiesAndSecrets(t *testing.T) {
 
 func TestDamageIsAnEvent(t *testing.T) {
 	n := lab.NewNode(1).Elect(1, 1, 1).Append(1, &metadata.TopicRecord{Name: "a"}).Append(1, &metadata.TopicRecord{Name: "b"}).Flip(3).Append(1, &metadata.NoOpRecord{})
-	mustHave(t, read(t, timeline.Everything(), n.Log(t)), "2 damage cannot read metadata records: ")
+	mustHave(t, read(t, timeline.Everything(), n.Log(t)), "2 damage cannot read metadata records because file ")
 }
 
 // TestDamagedCopy: where one of two copies is damaged, that is said, and what only it has after the damage is marked so.
@@ -241,7 +241,7 @@ func TestDamagedCopy(t *testing.T) {
 	whole := short.Clone(2).Append(1, topic("b")).Append(1, topic("c"))
 	damaged := short.Clone(3).Append(1, topic("b")).Flip(3).Append(1, topic("c"))
 	line := read(t, timeline.Everything(), whole.Log(t), damaged.Log(t))
-	mustHave(t, line, "2 damage cannot read metadata records: ")
+	mustHave(t, line, "2 damage cannot read metadata records because file ")
 	if !line.Damaged || len(line.Notes) != 1 || !strings.Contains(line.Notes[0], "corrupt at offset 2, so its later records (up to offset 3) are treated as missing") {
 		t.Errorf("damaged %t, notes %q", line.Damaged, line.Notes)
 	}

@@ -109,7 +109,7 @@ func TestInside(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
-		if _, err := source.Open(path+"/node2", source.Options{}); err == nil || !strings.Contains(err.Error(), "does not contain node2") {
+		if _, err := source.Open(path+"/node2", source.Options{}); err == nil || !strings.Contains(err.Error(), `does not contain the path "node2"`) {
 			t.Errorf("%s: what is not in it: %v", name, err)
 		}
 	}

@@ -66,12 +66,12 @@ func TestParseDamage(t *testing.T) {
 		text   string
 		damage func([]byte) []byte
 	}{
-		"empty":       {"batch is truncated", "needs 61 bytes, only 0", func([]byte) []byte { return nil }},
+		"empty":       {"batch is truncated", "expected 61 bytes, found 0", func([]byte) []byte { return nil }},
 		"cut off":     {"batch is truncated", "found 80", func(b []byte) []byte { return b[:80] }},
-		"magic 1":     {"(magic)", "byte 16: invalid magic byte 1", func(b []byte) []byte { b[16] = 1; return b }},
+		"magic 1":     {"invalid magic byte", "byte 16: invalid magic byte 1", func(b []byte) []byte { b[16] = 1; return b }},
 		"length 48":   {"below the minimum", "byte 8: batch length 48", func(b []byte) []byte { b[11] = 48; return b }},
 		"length -1":   {"below the minimum", "length -1", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxUint32); return b }},
-		"length 2^31": {"batch is truncated", "cut off", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxInt32); return b }},
+		"length 2^31": {"batch is truncated", "expected 2147483659 bytes", func(b []byte) []byte { binary.BigEndian.PutUint32(b[8:], math.MaxInt32); return b }},
 	} {
 		_, _, err := record.Parse(c.damage(bytes.Clone(whole)))
 		if !says(err, c.kind) || !strings.Contains(err.Error(), c.text) {
@@ -117,10 +117,10 @@ func TestIteratorDamage(t *testing.T) {
 		"record too small": {"but its fields take", func(b []byte) { b[first] = 20 }},
 		"value too long":   {"lengths do not match the record size", func(b []byte) { b[first+5] = 120 }},
 		"varint endless":   {"lengths do not match the record size", func(b []byte) { copy(b[first:], "\xff\xff\xff\xff\xff\xff") }},
-		"headers -1":       {" headers", func(b []byte) { b[first+11] = 1 }},
-		"headers 60":       {" headers", func(b []byte) { b[first+11] = 120 }},
+		"headers -1":       {"invalid header count", func(b []byte) { b[first+11] = 1 }},
+		"headers 60":       {"invalid header count", func(b []byte) { b[first+11] = 120 }},
 		"header key -1":    {"invalid header key length", func(b []byte) { b[len(b)-4] = 1 }},
-		"codec 7":          {"does not exist", func(b []byte) { b[22] = 7 }},
+		"codec 7":          {"unknown compression codec", func(b []byte) { b[22] = 7 }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			data := sample()

@@ -65,7 +65,7 @@ func TestSnappyFraming(t *testing.T) {
 
 func TestDecompressErrors(t *testing.T) {
 	var d record.Decompressor
-	if _, err := d.Decompress(5, nil); !says(err, "does not exist") {
+	if _, err := d.Decompress(5, nil); !says(err, "unknown compression codec") {
 		t.Error(err)
 	}
 	if _, err := d.Records(&record.Batch{}, make([]byte, 60)); !says(err, "batch is truncated") {

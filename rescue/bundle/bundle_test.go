@@ -224,7 +224,7 @@ func TestASecretThatIsStillThere(t *testing.T) {
 	opts.AcceptHits = true
 	b = bundled(t, opts)
 	write(t, b)
-	if s := b.Summary.Scan; s.HitCount != 1 || !strings.Contains(b.Summary.Text(), "accepted: node-7/__cluster_metadata-0/"+segment) {
+	if s := b.Summary.Scan; s.HitCount != 1 || !strings.Contains(b.Summary.Text(), "allowed by --accept-hits: the text in node-7/__cluster_metadata-0/"+segment) {
 		t.Errorf("%+v\n%s", s, b.Summary.Text())
 	}
 }
@@ -270,7 +270,7 @@ func TestTheEndOfALog(t *testing.T) {
 	if !bytes.Contains(got, []byte(Marker)) || bytes.Contains(got, []byte("4711")) {
 		t.Errorf("%q", got)
 	}
-	if text := b.Summary.Text(); !strings.Contains(text, fmt.Sprintf("truncated at byte %d, overwritten", len(whole))) {
+	if text := b.Summary.Text(); !strings.Contains(text, fmt.Sprintf("corrupt bytes at byte %d (truncated)", len(whole))) {
 		t.Error(text)
 	}
 }
@@ -387,7 +387,7 @@ func TestConfigurations(t *testing.T) {
 		t.Errorf("%v", names)
 	}
 	text := b.Summary.Text()
-	for _, want := range []string{"config/c.properties:\n  secrets redacted in 1 line", "shorter than 6 bytes): config/c.properties line 2: ssl.key.password"} {
+	for _, want := range []string{"config/c.properties:\n  secrets redacted in 1 line", "under 6 bytes): ssl.key.password on line 2 of config/c.properties"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%s\nhas no %q", text, want)
 		}

@@ -50,15 +50,15 @@ func TestReleases(t *testing.T) {
 	s.acl(3, 3, "g", "User:a", "*", 10, 3)
 	s.acl(5, 3, "tx", "User:a", "*", 15, 3)
 	for line, want := range map[string][]string{
-		"3.3": {"--config message.format.version=3.0", `"compression.zstd.level": Kafka 3.3 does not support this key`, `group "g", because kafka-configs.sh in Kafka 3.3 does not support the resource type`, "!DescribeConfigs"},
+		"3.3": {"--config message.format.version=3.0", `"compression.zstd.level", because Kafka 3.3 does not support this key`, `group "g", because kafka-configs.sh in Kafka 3.3 does not support the resource type`, "!DescribeConfigs"},
 		"3.9": {
 			"--config compression.zstd.level=3 --config message.format.version=3.0", "!--entity-type groups", "--entity-type client-metrics",
-			"num.io.threads=9,plugin.x=y", `"node.id": in Kafka 3.9 this key can only be set in server.properties`, `"no.such.config": Kafka 3.9 does not support this key`,
+			"num.io.threads=9,plugin.x=y", `"node.id", because in Kafka 3.9 this key can only be set in server.properties`, `"no.such.config", because Kafka 3.9 does not support this key`,
 			`ALLOW DESCRIBE_CONFIGS on LITERAL GROUP "g" to "User:a" from "*", because kafka-acls.sh in Kafka 3.9 does not support this operation`,
 		},
 		"4.0": {
-			`"message.format.version": Kafka 4.0 does not support this key`, "--add-config consumer.session.timeout.ms=50000", `"streams.num.standby.replicas": Kafka 4.0`,
-			"--operation DescribeConfigs", "!TwoPhaseCommit", `"log.message.format.version": Kafka 4.0 does not support this key`,
+			`"message.format.version", because Kafka 4.0 does not support this key`, "--add-config consumer.session.timeout.ms=50000", `"streams.num.standby.replicas", because Kafka 4.0`,
+			"--operation DescribeConfigs", "!TwoPhaseCommit", `"log.message.format.version", because Kafka 4.0 does not support this key`,
 		},
 		"4.4": {"consumer.session.timeout.ms=50000,streams.num.standby.replicas=1", "--operation TwoPhaseCommit --transactional-id tx"},
 	} {
@@ -90,7 +90,7 @@ func TestOddTopics(t *testing.T) {
 	s.topic("mixed", [][]int32{{1, 2}, {3}, {4, 5, 6}})
 	script, result := commands(t, s, export.Options{})
 	has(t, script,
-		`topic "hole": the partition numbers have gaps`, `topic "none": a partition has no replicas`, `topic "empty": the partition numbers`,
+		`topic "hole", because the partition numbers have gaps`, `topic "none", because a partition has no replicas`, `topic "empty", because the partition numbers`,
 		"--topic wide --partitions 10000 --replication-factor 1\n", "--alter --if-exists --topic wide --partitions 10500\n",
 		`{"topic":"wide","partition":10499,"replicas":[2]}]}' | kafka-reassign-partitions.sh --bootstrap-server "$BOOTSTRAP_SERVER" --reassignment-json-file /dev/stdin --execute --additional`,
 		"--topic mixed --partitions 3 --replication-factor 1\n", `{"version":1,"partitions":[{"topic":"mixed","partition":0,"replicas":[1,2]},`,
@@ -144,10 +144,10 @@ func TestOddObjects(t *testing.T) {
 	s.acl(5, 3, " tx ", "User:a", "*", 4, 3)
 	script, result := commands(t, s, export.Options{ShowSecrets: true})
 	has(t, script,
-		`topic "gone": the topic does not exist`, "group default: kafka-configs.sh has no default for groups", `group "a\x00b": the name cannot be passed on a command line`,
-		`configuration "bad name": kafka-configs.sh accepts only letters`, `64 "x", because kafka-configs.sh in Kafka `+release.Newest().String()+" does not support the resource type",
+		`topic "gone", because the topic does not exist`, "group default, because kafka-configs.sh has no default for groups", `group "a\x00b", because the name cannot be passed on a command line`,
+		`configuration "bad name", because kafka-configs.sh accepts only letters`, `64 "x", because kafka-configs.sh in Kafka `+release.Newest().String()+" does not support the resource type",
 		"| kafka-configs.sh --bootstrap-server \"$BOOTSTRAP_SERVER\" --alter --entity-type brokers --entity-name 2 --add-config-file /dev/stdin",
-		"an IP address cannot be combined with another entity", `broker "3": the broker is not registered`, `"tea_rate" of`, "does not support the entity type",
+		"an IP address cannot be combined with another entity", `broker "3", because the broker is not registered`, `"tea_rate" of`, "does not support the entity type",
 		"kafka-acls.sh cannot add ACLs with this pattern type", "does not support the resource type", "a principal in the form type:name", "leading and trailing spaces",
 		"neither ALLOW nor DENY", "the literal name kafka-cluster for", "does not support this operation for resource type TOPIC",
 		"--operation Write --transactional-id ' tx '",

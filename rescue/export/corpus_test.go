@@ -114,8 +114,8 @@ func TestKindsAlone(t *testing.T) {
 func TestIncomplete(t *testing.T) {
 	s := rich()
 	for damaged, want := range map[int]string{
-		0: "", 1: "# INCOMPLETE: part of the metadata log is unreadable or inconsistent; objects may be missing or stale.\n",
-		3: "# INCOMPLETE: 3 parts of the metadata log are unreadable or inconsistent; objects may be missing or stale.\n",
+		0: "", 1: "# INCOMPLETE: part of the metadata log is unreadable or inconsistent, so exported objects may be missing or stale.\n",
+		3: "# INCOMPLETE: 3 parts of the metadata log are unreadable or inconsistent, so exported objects may be missing or stale.\n",
 	} {
 		o := export.Options{Kinds: everything, Damaged: damaged}
 		script, _ := commands(t, s, o)

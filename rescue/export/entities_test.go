@@ -59,21 +59,21 @@ func TestRefused(t *testing.T) {
 	}{
 		"a hole in the partitions": {
 			func(s *state) { s.partitions("t", 0, 2) }, func(s *state) { s.partitions("t", 0, 1, 2) },
-			`topic "t": the partition numbers have gaps`, "1 topic: the partition numbers",
+			`topic "t", because the partition numbers have gaps`, "1 topic, because the partition numbers",
 		},
 		"partitions that do not begin with 0": {
-			func(s *state) { s.partitions("t", 1) }, func(s *state) { s.partitions("t", 0) }, `topic "t": the partition numbers have gaps`, "1 topic: the partition numbers",
+			func(s *state) { s.partitions("t", 1) }, func(s *state) { s.partitions("t", 0) }, `topic "t", because the partition numbers have gaps`, "1 topic, because the partition numbers",
 		},
 		"no replicas": {
-			func(s *state) { s.topic("t", [][]int32{{1}, {}}) }, func(s *state) { s.topic("t", [][]int32{{1}, {2}}) }, `topic "t": a partition has no replicas`, "1 topic: a partition",
+			func(s *state) { s.topic("t", [][]int32{{1}, {}}) }, func(s *state) { s.topic("t", [][]int32{{1}, {2}}) }, `topic "t", because a partition has no replicas`, "1 topic, because a partition",
 		},
 		"a secret": {
 			func(s *state) { s.config(image.BrokerConfig, "1", "ssl.keystore.password", "x") }, func(s *state) { s.config(image.BrokerConfig, "1", "ssl.keystore.location", "/x") },
-			`broker "1", ssl.keystore.password: the value is secret`, "1 configuration: the value is secret",
+			`broker "1", ssl.keystore.password, because the value is secret`, "1 configuration, because the value is secret",
 		},
 		"a name that is none": {
 			func(s *state) { s.config(image.BrokerConfig, "1", "a b", "x") }, func(s *state) { s.config(image.BrokerConfig, "1", "aZ09._-", "x") },
-			"accepts only letters, digits and ._- in a key", "1 configuration: kafka-configs.sh",
+			"accepts only letters, digits and ._- in a key", "1 configuration, because kafka-configs.sh",
 		},
 		"a broker that is not there": {
 			func(s *state) { s.config(image.BrokerConfig, "3", "num.io.threads", "9") }, func(s *state) { s.config(image.BrokerConfig, "2", "num.io.threads", "9") },
@@ -99,51 +99,51 @@ func TestRefused(t *testing.T) {
 			"the name cannot be passed on a command line", "1 resource configuration, because ",
 		},
 		"a quota with a NUL": {
-			func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\x00") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\n") }, "the name cannot be passed on a command line", "1 quota:",
+			func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\x00") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "u\n") }, "the name cannot be passed on a command line", "1 quota, because ",
 		},
 		"an address and a user": {
 			func(s *state) { s.quota("connection_creation_rate", 1, "ip", "10.0.0.1", "user", "u") }, func(s *state) { s.quota("connection_creation_rate", 1, "ip", "10.0.0.1") },
-			"an IP address cannot be combined with another entity", "1 quota:",
+			"an IP address cannot be combined with another entity", "1 quota, because ",
 		},
 		"a quota of another entity": {
 			func(s *state) { s.quota("producer_byte_rate", 1, "ip", "10.0.0.1") }, func(s *state) { s.quota("producer_byte_rate", 1, "user", "10.0.0.1") },
-			"does not support this quota for the entity type", "1 quota:",
+			"does not support this quota for the entity type", "1 quota, because ",
 		},
 		"an entity nobody knows": {
-			func(s *state) { s.quota("producer_byte_rate", 1, "group", "g") }, func(s *state) { s.quota("producer_byte_rate", 1, "client-id", "g") }, "does not support the entity type", "1 quota:",
+			func(s *state) { s.quota("producer_byte_rate", 1, "group", "g") }, func(s *state) { s.quota("producer_byte_rate", 1, "client-id", "g") }, "does not support the entity type", "1 quota, because ",
 		},
-		"a SCRAM user":       {func(s *state) { s.user("u", image.ScramSHA256) }, nil, `user "u", SCRAM-SHA-256, because kafka-configs.sh requires the password`, "1 SCRAM credential:"},
-		"a mechanism":        {func(s *state) { s.user("u", 9) }, nil, `user "u", 9, because kafka-configs.sh requires the password`, "1 SCRAM credential:"},
-		"a delegation token": {func(s *state) { s.token("t") }, nil, `delegation token "t" of User:a`, "1 delegation token:"},
+		"a SCRAM user":       {func(s *state) { s.user("u", image.ScramSHA256) }, nil, `user "u", SCRAM-SHA-256, because kafka-configs.sh requires the password`, "1 SCRAM credential, because "},
+		"a mechanism":        {func(s *state) { s.user("u", 9) }, nil, `user "u", 9, because kafka-configs.sh requires the password`, "1 SCRAM credential, because "},
+		"a delegation token": {func(s *state) { s.token("t") }, nil, `delegation token "t" of User:a`, "1 delegation token, because "},
 		"a permission": {
-			func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 1) }, func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 2) }, "neither ALLOW nor DENY", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 1) }, func(s *state) { s.acl(2, 3, "t", "User:a", "*", 3, 2) }, "neither ALLOW nor DENY", "1 ACL, because " + acl,
 		},
 		"a type of resource": {
-			func(s *state) { s.acl(1, 3, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(3, 3, "t", "User:a", "*", 3, 3) }, "does not support the resource type", "1 ACL: " + acl,
+			func(s *state) { s.acl(1, 3, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(3, 3, "t", "User:a", "*", 3, 3) }, "does not support the resource type", "1 ACL, because " + acl,
 		},
 		"a pattern": {
-			func(s *state) { s.acl(2, 2, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 4, "t", "User:a", "*", 3, 3) }, "cannot add ACLs with this pattern type", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 2, "t", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 4, "t", "User:a", "*", 3, 3) }, "cannot add ACLs with this pattern type", "1 ACL, because " + acl,
 		},
 		"a cluster of another name": {
-			func(s *state) { s.acl(4, 3, "cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "requires the literal name kafka-cluster", "1 ACL: " + acl,
+			func(s *state) { s.acl(4, 3, "cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "requires the literal name kafka-cluster", "1 ACL, because " + acl,
 		},
 		"a prefix of a cluster": {
-			func(s *state) { s.acl(4, 4, "kafka-cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "requires the literal name kafka-cluster", "1 ACL: " + acl,
+			func(s *state) { s.acl(4, 4, "kafka-cluster", "User:a", "*", 5, 3) }, func(s *state) { s.acl(4, 3, "kafka-cluster", "User:a", "*", 5, 3) }, "requires the literal name kafka-cluster", "1 ACL, because " + acl,
 		},
 		"an operation": {
-			func(s *state) { s.acl(3, 3, "g", "User:a", "*", 4, 3) }, func(s *state) { s.acl(3, 3, "g", "User:a", "*", 2, 3) }, "does not support this operation for resource type GROUP", "1 ACL: " + acl,
+			func(s *state) { s.acl(3, 3, "g", "User:a", "*", 4, 3) }, func(s *state) { s.acl(3, 3, "g", "User:a", "*", 2, 3) }, "does not support this operation for resource type GROUP", "1 ACL, because " + acl,
 		},
 		"a principal": {
-			func(s *state) { s.acl(2, 3, "t", "a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t", ":", "*", 3, 3) }, "requires a principal in the form type:name", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t", ":", "*", 3, 3) }, "requires a principal in the form type:name", "1 ACL, because " + acl,
 		},
 		"a blank at the end": {
-			func(s *state) { s.acl(2, 3, "t ", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t t", "User:a", "*", 3, 3) }, "leading and trailing spaces", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t ", "User:a", "*", 3, 3) }, func(s *state) { s.acl(2, 3, "t t", "User:a", "*", 3, 3) }, "leading and trailing spaces", "1 ACL, because " + acl,
 		},
 		"a blank before": {
-			func(s *state) { s.acl(2, 3, "t", "\tUser:a", "*", 3, 3) }, func(s *state) { s.acl(5, 3, " x ", "User:a", "*", 4, 3) }, "leading and trailing spaces", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "\tUser:a", "*", 3, 3) }, func(s *state) { s.acl(5, 3, " x ", "User:a", "*", 4, 3) }, "leading and trailing spaces", "1 ACL, because " + acl,
 		},
 		"no host": {
-			func(s *state) { s.acl(2, 3, "t", "User:a", "", 3, 3) }, func(s *state) { s.acl(2, 3, "t", "User:a", "h", 3, 3) }, "does not support empty values", "1 ACL: " + acl,
+			func(s *state) { s.acl(2, 3, "t", "User:a", "", 3, 3) }, func(s *state) { s.acl(2, 3, "t", "User:a", "h", 3, 3) }, "does not support empty values", "1 ACL, because " + acl,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
