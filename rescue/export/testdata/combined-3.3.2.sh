@@ -1,5 +1,5 @@
 #!/bin/sh
-# kraftctl: combined-1node/3.3.2/node1 at offset 794, 2026-11-21T06:31:07.844Z
+# Exported by kraftctl from combined-1node/3.3.2/node1 at offset 794, 2026-11-21T06:31:07.844Z
 # Requires the Kafka 3.3 tools on the PATH. You can run this script again after a failure.
 # Feature levels of the source cluster (set them when formatting or with kafka-features.sh): metadata.version=7
 set -e
@@ -27,7 +27,7 @@ kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists 
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic plain-7 --replica-assignment 1,1,1,1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic recreated --replica-assignment 1,1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic retention-short --replica-assignment 1,1 --config retention.ms=60000 --config segment.bytes=1048576
-# cannot be recreated: the IDs of the topics above: Kafka assigns a new ID to every topic that it creates
+# cannot be recreated: the original IDs of the topics above, because Kafka assigns a new ID to every topic that it creates
 
 # Configurations
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type brokers --entity-default --add-config max.connections.per.ip=1000,num.io.threads=3
@@ -53,4 +53,4 @@ kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal Use
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --deny-principal User:carol --deny-host 10.0.0.1 --operation Alter --cluster
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:alice --operation Write --transactional-id tx- --resource-pattern-type prefixed
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:bob --operation CreateTokens --user-principal alice
-# 19 topic IDs: Kafka assigns a new ID to every topic that it creates
+# 19 topic IDs, because Kafka assigns a new ID to every topic that it creates

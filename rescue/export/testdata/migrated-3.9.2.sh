@@ -1,5 +1,5 @@
 #!/bin/sh
-# kraftctl: zk-migration/3.9.2/controller3000-stage4-finalised at offset 190, 2026-11-21T06:42:18.781Z
+# Exported by kraftctl from zk-migration/3.9.2/controller3000-stage4-finalised at offset 190, 2026-11-21T06:42:18.781Z
 # Requires the Kafka 3.9 tools on the PATH. You can run this script again after a failure.
 # Feature levels of the source cluster (set them when formatting or with kafka-features.sh): metadata.version=21
 set -e
@@ -12,7 +12,7 @@ kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists 
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic kraft-broker-a --replica-assignment 1,1
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic zk-a --replica-assignment 1,1,1 --config retention.ms=3600000
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP_SERVER" --create --if-not-exists --topic zk-b --replica-assignment 1,1,1,1,1 --config cleanup.policy=compact --config min.compaction.lag.ms=1000
-# cannot be recreated: the IDs of the topics above: Kafka assigns a new ID to every topic that it creates
+# cannot be recreated: the original IDs of the topics above, because Kafka assigns a new ID to every topic that it creates
 
 # Configurations
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type brokers --entity-default --add-config num.io.threads=3
@@ -26,13 +26,13 @@ kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type us
 kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name dual --add-config producer_byte_rate=5
 
 # SCRAM users
-# cannot be recreated: user "alice", SCRAM-SHA-256: the metadata log stores only derived keys, but kafka-configs.sh requires the password
-#   with the password: kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name alice --add-config 'SCRAM-SHA-256=[iterations=4096,password=…]'
+# cannot be recreated: user "alice", SCRAM-SHA-256, because kafka-configs.sh requires the password, which is not stored in the metadata
+#   if you know the password, run: kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name alice --add-config 'SCRAM-SHA-256=[iterations=4096,password=…]'
 
 # ACLs
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:d --operation Read --topic dual
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:alice --operation Read --topic zk- --resource-pattern-type prefixed
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:bob --operation All --group g
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --deny-principal User:carol --deny-host 10.0.0.1 --operation Alter --cluster
-# 1 SCRAM credential: the metadata log stores only derived keys, but kafka-configs.sh requires the password
-# 5 topic IDs: Kafka assigns a new ID to every topic that it creates
+# 1 SCRAM credential, because kafka-configs.sh requires the password, which is not stored in the metadata
+# 5 topic IDs, because Kafka assigns a new ID to every topic that it creates

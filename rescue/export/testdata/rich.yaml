@@ -1,4 +1,4 @@
-# INCOMPLETE: 2 parts of the metadata log are unreadable or inconsistent; objects may be missing or stale.
+# INCOMPLETE: 2 parts of the metadata log are unreadable or inconsistent, so exported objects may be missing or stale.
 apiVersion: kraftctl/v1
 kind: Export
 spec:
