@@ -112,7 +112,9 @@ type Next struct {
 const waitPrefix = "wait: "
 
 // Wait returns the answer that no node may restart yet.
-func Wait(reason string) *Next { return &Next{Version: 1, Nodes: []int32{}, Reason: waitPrefix + reason} }
+func Wait(reason string) *Next {
+	return &Next{Version: 1, Nodes: []int32{}, Reason: waitPrefix + reason}
+}
 
 // Loss reports whether something does not work meanwhile, or no node may restart.
 func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
