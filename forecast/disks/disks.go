@@ -100,7 +100,8 @@ func Compare(dir Dir, state *image.Image, others ...Dir) (Check, error) {
 	check := Check{Directory: dir.Name, NodeID: -1, Endangered: []Endangered{}, Unreadable: []string{}}
 	props, err := dir.properties()
 	if err != nil {
-		return check, fault.New(fault.Usage, "pass a broker's log directory", "%s: %w", dir.Name, err)
+		return check, fault.New(fault.Usage, "pass a broker's log directory, as listed in its log.dirs",
+			"cannot use %q as a broker's log directory: %w", dir.Name, err)
 	}
 	check.NodeID = props.NodeID
 	check.DirectoryID = props.Directory()

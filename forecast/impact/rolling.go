@@ -363,3 +363,11 @@ func between(dir string) string {
 The order can change after each restart. To get the next step from the live cluster, run 'kraftctl restart --next %[2]s'.
 `, dir, cluster)
 }
+
+// Sentence returns the reason in a form that can be printed on its own.
+func (n *Next) Sentence() string {
+	if reason, waits := strings.CutPrefix(n.Reason, waitPrefix); waits {
+		return "do not restart any node yet: " + reason
+	}
+	return n.Reason
+}

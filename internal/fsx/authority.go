@@ -25,7 +25,8 @@ type Authority struct {
 
 // ErrSharedConfig reports that root did not read a file because other users can write
 // the configuration that refers to the file.
-var ErrSharedConfig = errors.New("root's permissions were not used because other users can write the configuration file")
+var ErrSharedConfig = errors.New("kraftctl does not use root's permissions for a configuration file that other users " +
+	"can modify")
 
 // SharedConfigHint is the advice for ErrSharedConfig.
 const SharedConfigHint = "remove the configuration file's group and other write permissions (chmod go-w), " +

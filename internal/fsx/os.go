@@ -200,7 +200,7 @@ type DeniedError struct {
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("%v for %s (kraftctl runs as root but uses that user's permissions here)", e.Err, e.User)
+	return fmt.Sprintf("%v for %s (kraftctl was started as root, but accesses this path as that user)", e.Err, e.User)
 }
 
 func (e *DeniedError) Unwrap() error { return e.Err }

@@ -112,7 +112,7 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 		return err
 	}
 	if err := r.content(ctx, fsys, part, draft); err != nil {
-		return fmt.Errorf("nothing was written: %w", err)
+		return NothingWritten(err)
 	}
 	var reports []File
 	if r.Reports != nil {
@@ -183,8 +183,8 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, temp, name string) error
 	err = fill(ctx, temp, file, func(out io.Writer) error {
 		size, sum, err := Copy(out, f.Open)
 		if err == nil && (size != f.Size || sum != f.SHA256) {
-			return fmt.Errorf("file %s was not written because its source data has changed; "+
-				"stop any process that writes to the source, then run the command again", name)
+			return fmt.Errorf("file %s was not written because the data to copy into it no longer has the expected "+
+				"size or checksum; stop any process that modifies the source files, then run the command again", name)
 		}
 		return err
 	})

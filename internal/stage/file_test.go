@@ -161,7 +161,7 @@ func TestNewFileReplacesNothing(t *testing.T) {
 }
 
 func exists(err error, path string) bool {
-	return errors.Is(err, stage.ErrExists) && strings.HasPrefix(err.Error(), path+" already exists")
+	return errors.Is(err, stage.ErrExists) && strings.HasPrefix(err.Error(), "path "+path+" already exists")
 }
 
 // Another process makes the file while this one writes its part.

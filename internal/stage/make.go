@@ -360,10 +360,11 @@ func (d *directory) examine() error {
 			return err
 		case len(strange) > 0 && d.begun:
 			return fault.New(fault.Conflict, "move those files away and run the same command again, or remove the directory",
-				"directory %s is left over from an interrupted run and contains unexpected files: %s", d.Dir, text.Some(strange))
+				"directory %q is left over from an interrupted run and contains unexpected files: %s",
+				d.Dir, text.Some(strange))
 		case len(strange) > 0:
 			return fault.New(fault.Conflict, "specify an empty or new directory",
-				"directory %s is not empty: it contains %s", d.Dir, text.Some(strange))
+				"directory %q is not empty: it contains %s", d.Dir, text.Some(strange))
 		}
 	}
 	for i, file := range d.Files {

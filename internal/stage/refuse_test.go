@@ -21,18 +21,18 @@ func TestMakeRefusesBeforeItWrites(t *testing.T) {
 		work  []stage.Work
 		want  string
 	}{
-		{"a file in place of the directory", map[string]string{"/d1": ""}, []stage.Work{good, bad}, "/d1 already exists and will not be overwritten"},
+		{"a file in place of the directory", map[string]string{"/d1": ""}, []stage.Work{good, bad}, "path /d1 already exists and will not be overwritten"},
 		{"a file in place of a parent", map[string]string{"/f": ""}, []stage.Work{good, formatting("/f/d1", "a", true)}, "cannot access /f/d1: not a directory"},
 		{"a file in place of __cluster_metadata-0", map[string]string{"/d1/__cluster_metadata-0": ""}, []stage.Work{good, bad}, "cannot access /d1/" + snapshotName + ": not a directory"},
 		{"a directory in place of a file", map[string]string{"/d1/bootstrap.checkpoint/": ""}, []stage.Work{good, bad}, "cannot create /d1/bootstrap.checkpoint: is a directory"},
 		{"a directory in place of a temporary file", map[string]string{"/d1/meta.properties.tmp/": ""}, []stage.Work{good, bad}, "cannot create /d1/meta.properties.tmp: is a directory"},
-		{"formatted by somebody else", map[string]string{"/d1/meta.properties": "theirs"}, []stage.Work{good, bad}, "/d1/meta.properties already exists and will not be overwritten"},
-		{"formatted after an interrupt", map[string]string{"/d1/meta.properties.tmp": "", "/d1/meta.properties": "theirs"}, []stage.Work{good, bad}, "/d1/meta.properties already exists and will not be overwritten"},
-		{"alone, and there is something", map[string]string{"/data/a": "", "/data/b/c": "", "/data/d": "", "/data/e": "", "/data/f": "", "/data/g": ""}, []stage.Work{alone}, "directory /data is not empty: it contains a, b, d, e, f, g"},
-		{"a file called lost+found", map[string]string{"/data/lost+found": ""}, []stage.Work{alone}, "directory /data is not empty: it contains lost+found"},
-		{"files as planned, and no mark", map[string]string{log: "batches"}, []stage.Work{alone}, "directory /data is not empty: it contains __cluster_metadata-0"},
-		{"a stranger in what is unfinished", map[string]string{"/data/meta.properties.kraftctl-part": "", log: "", "/data/__cluster_metadata-0/x": ""}, []stage.Work{alone}, "directory /data is left over from an interrupted run and contains unexpected files: __cluster_metadata-0/x"},
-		{"a report of somebody else", map[string]string{"/data.report.json": "{}"}, []stage.Work{alone}, "/data.report.json already exists and will not be overwritten"},
+		{"formatted by somebody else", map[string]string{"/d1/meta.properties": "theirs"}, []stage.Work{good, bad}, "path /d1/meta.properties already exists and will not be overwritten"},
+		{"formatted after an interrupt", map[string]string{"/d1/meta.properties.tmp": "", "/d1/meta.properties": "theirs"}, []stage.Work{good, bad}, "path /d1/meta.properties already exists and will not be overwritten"},
+		{"alone, and there is something", map[string]string{"/data/a": "", "/data/b/c": "", "/data/d": "", "/data/e": "", "/data/f": "", "/data/g": ""}, []stage.Work{alone}, `directory "/data" is not empty: it contains a, b, d, e, f, g`},
+		{"a file called lost+found", map[string]string{"/data/lost+found": ""}, []stage.Work{alone}, `directory "/data" is not empty: it contains lost+found`},
+		{"files as planned, and no mark", map[string]string{log: "batches"}, []stage.Work{alone}, `directory "/data" is not empty: it contains __cluster_metadata-0`},
+		{"a stranger in what is unfinished", map[string]string{"/data/meta.properties.kraftctl-part": "", log: "", "/data/__cluster_metadata-0/x": ""}, []stage.Work{alone}, `directory "/data" is left over from an interrupted run and contains unexpected files: __cluster_metadata-0/x`},
+		{"a report of somebody else", map[string]string{"/data.report.json": "{}"}, []stage.Work{alone}, "path /data.report.json already exists and will not be overwritten"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -85,7 +85,7 @@ func (r *replacedOnce) LockNode(name string) (io.Closer, error) {
 func TestADirectoryIsExaminedAgainAfterAnotherRun(t *testing.T) {
 	disk := shape{files: map[string]string{"/data/": ""}}.disk(t)
 	replaced := &replacedOnce{FS: disk, replace: func() { put(t, disk, "/data/other", "theirs") }}
-	if err := stage.Make(t.Context(), replaced, restoring("/data")); err == nil || err.Error() != "directory /data is not empty: it contains other" {
+	if err := stage.Make(t.Context(), replaced, restoring("/data")); err == nil || err.Error() != `directory "/data" is not empty: it contains other` {
 		t.Errorf("error %v", err)
 	}
 }

@@ -156,7 +156,20 @@ var ErrExists = errors.New("already exists and will not be overwritten")
 
 func exists(path string) error {
 	return fault.New(fault.Conflict, "choose another name, or move the existing file or directory",
-		"%s %w", path, ErrExists)
+		"path %s %w", path, ErrExists)
+}
+
+// NothingWritten returns err with a detail line that tells the user that no file was
+// created. The kind and the hint of err are preserved.
+func NothingWritten(err error) error {
+	out := &fault.Error{Code: fault.Failure, Err: err}
+	if known, ok := errors.AsType[*fault.Error](err); ok {
+		out.Code = known.Code
+		out.Hint = known.Hint
+		out.Details = append(out.Details, known.Details...)
+	}
+	out.Details = append(out.Details, "nothing was written")
+	return out
 }
 
 const tryAgain = "fix the cause and run the same command again"
@@ -167,8 +180,12 @@ func cannot(op, path string, reason error) error {
 	switch known, says := errors.AsType[*fault.Error](reason); {
 	case says:
 		err.Code, err.Hint = known.Code, known.Hint
-	case errors.Is(reason, fs.ErrNotExist), errors.Is(reason, syscall.ENOTDIR), errors.Is(reason, syscall.ENAMETOOLONG):
-		err.Code, err.Hint = fault.Usage, "check that the parent directory exists and the path is valid, or choose a different path"
+	case errors.Is(reason, fs.ErrNotExist):
+		err.Code, err.Hint = fault.Usage, "choose a path in an existing, writable directory"
+	case errors.Is(reason, syscall.ENOTDIR):
+		err.Code, err.Hint = fault.Usage, "part of the path is a file, not a directory; choose a different path"
+	case errors.Is(reason, syscall.ENAMETOOLONG):
+		err.Code, err.Hint = fault.Usage, "choose a shorter path"
 	case errors.Is(reason, fs.ErrPermission):
 		err.Hint = fsx.PermissionHint
 	}

@@ -47,7 +47,8 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 	begun, done := there(fsys, aside), s.in(fsys, name)
 	switch {
 	case begun && there(fsys, guard):
-		return fault.New(fault.Conflict, "if Kafka has not run on this directory since then, move "+guard+" elsewhere and run the same command again",
+		return fault.New(fault.Conflict, "if Kafka has not run on this directory since it was formatted, move "+
+			guard+" elsewhere and run the same command again",
 			"%s was formatted while its %s was being replaced", s.Dir, s.Name)
 	case !begun && !there(fsys, guard):
 		return cannot("find", guard, fs.ErrNotExist)

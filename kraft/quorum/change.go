@@ -34,7 +34,8 @@ func Join(ctx context.Context, c *remote.Cluster, m Member, dry bool) (*Change, 
 		case !s.Dynamic():
 			return nil, errFixed
 		case s.ClusterID != "" && s.ClusterID != m.ClusterID:
-			return nil, fault.New(fault.Conflict, "check controller.quorum.bootstrap.servers",
+			return nil, fault.New(fault.Conflict, "set controller.quorum.bootstrap.servers to the controllers of "+
+				"this node's cluster",
 				"node %d is formatted for cluster %s, but the controllers belong to cluster %s",
 				m.ID, m.ClusterID, s.ClusterID)
 		case entry != nil && entry.DirectoryID == m.DirectoryID:
@@ -75,9 +76,9 @@ func Leave(ctx context.Context, c *remote.Cluster, id int32, dry bool) (*Change,
 	if err == nil && done.Changed {
 		done.Next = append(done.Next, fmt.Sprintf("stop controller %d if it is running; it is now an observer", id),
 			fmt.Sprintf(
-				"controller %d stays registered with its current Kafka version. If that registration blocks a later "+
-					"metadata.version upgrade, start a controller with node.id=%[1]d, an empty disk and the new "+
-					"Kafka version once, then stop it", id))
+				"controller %d stays registered with its current Kafka version, which can block a later "+
+					"metadata.version upgrade. If it does, briefly run a controller with node.id=%[1]d, an empty "+
+					"disk and the new Kafka version", id))
 	}
 	return done, err
 }
@@ -136,7 +137,8 @@ func change(ctx context.Context, c *remote.Cluster, dry bool, decide func(*Statu
 		}
 		select {
 		case <-ctx.Done():
-			return done, fault.New(fault.Findings, "run the same command again to resume", "timed out: %w", err)
+			return done, fault.New(fault.Findings, "run the same command again to resume", "timed out before the "+
+				"quorum change was complete: %w", err)
 		case <-time.After(pause):
 		}
 	}

@@ -39,7 +39,8 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 		return m, disk.Err
 	case disk.State != metaprops.Formatted || disk.Properties.DirectoryID == nil:
 		return m, fault.New(fault.Usage, "if the node is new, format it with 'kraftctl ensure'",
-			"%s is not formatted, or was formatted by a Kafka version older than 3.7", node.MetadataLogDir)
+			"log directory %s is not formatted, or was formatted by a Kafka version older than 3.7",
+			node.MetadataLogDir)
 	}
 	m.DirectoryID, m.ClusterID = disk.Properties.DirectoryID.String(), disk.Properties.ClusterID
 	return m, nil
@@ -254,7 +255,8 @@ func (n *Newcomer) Decide(peers []Peer) (Decision, error) {
 	var unclear error
 	for _, p := range peers {
 		if id != "" && p.ClusterID != "" && id != p.ClusterID {
-			return Decision{}, fault.New(fault.Conflict, "check --cluster-id and the addresses of the controllers in the configuration",
+			return Decision{}, fault.New(fault.Conflict, "correct --cluster-id, or correct the controller addresses "+
+				"in the configuration file",
 				"%s belongs to cluster %s, but cluster %s was expected", p.Server, p.ClusterID, id)
 		}
 		if p.Member {

@@ -114,7 +114,7 @@ func TestJoinAndLeave(t *testing.T) {
 		{"replace a disk", three, join(3, 'x'), "1a 2b 3x", ""},
 		{"replace a disk without a majority", []simulate.Replica{node(1, 'a', 0), node(2, 'b', 9000), node(3, 'c', 9000)}, join(3, 'x'), same, "too few of the remaining voters"},
 		{"two nodes with an ID", three, join(2, 'y'), same, "another node is running as voter 2"},
-		{"join too early", three, join(5, 'e'), same, "timed out: node 5 is still 9000 records behind"},
+		{"join too early", three, join(5, 'e'), same, "timed out before the quorum change was complete: node 5 is still 9000 records behind"},
 		{"join while down", three, join(6, 'f'), same, "check that the node is running"},
 		{"join a static quorum", []simulate.Replica{node(1, 0, 0)}, join(4, 'd'), "1\x00", "voters of a static quorum"},
 		{"leave", three, leave(3), "1a 2b", ""},

@@ -333,10 +333,12 @@ func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error 
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return failed("check that the server is running and that the port is correct", "refused the connection")
 	case timedOut && at == dialing:
-		return failed("check the address, the network and firewalls", "is unreachable: no connection within %s",
+		return failed("check that the address is correct, the host is up, and no firewall blocks the port",
+			"is unreachable: no connection within %s",
 			c.options.Timeout)
 	case at == dialing:
-		return failed("check the address and the network", "is unreachable: %w", err)
+		return failed("check that the address is correct and that this machine has a route to it",
+			"is unreachable: %w", err)
 	case timedOut && at != 0:
 		return failed("check that this is the port of a Kafka listener, and whether the listener requires TLS",
 			"accepted the connection but did not respond within %s", c.options.Timeout)

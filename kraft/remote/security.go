@@ -66,7 +66,8 @@ func (s *security) useTLS(properties map[string]string) error {
 	}
 	if trusted != nil {
 		if s.trust.anchors, err = trusted.certificates(); err != nil {
-			return unusable(trusted.key, "check the truststore and ssl.truststore.password", err)
+			return unusable(trusted.key, "check that the truststore is valid and that ssl.truststore.password is "+
+				"correct", err)
 		}
 		s.trust.own = true
 	}
@@ -81,7 +82,8 @@ func (s *security) useTLS(properties map[string]string) error {
 		}
 		cert, err := own.pair(keyPassword)
 		if err != nil {
-			return unusable(own.key, "check the keystore, ssl.keystore.password and ssl.key.password", err)
+			return unusable(own.key, "check that the keystore is valid and that ssl.keystore.password and "+
+				"ssl.key.password are correct", err)
 		}
 		s.tls.Certificates = []tls.Certificate{cert}
 		s.principal = "User:" + cert.Leaf.Subject.String()

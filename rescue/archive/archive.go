@@ -94,7 +94,7 @@ func readManifest(fsys fs.FS, shown string) (*Manifest, error) {
 	switch {
 	case err != nil || m.Format == 0:
 		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup' or 'kraftctl inspect bundle'",
-			"%s: not a kraftctl archive (%s is missing or invalid)", shown, ManifestName)
+			"%q is not a kraftctl archive (%s is missing or invalid)", shown, ManifestName)
 	case m.Format > Format:
 		return nil, fault.New(fault.Usage, "upgrade kraftctl",
 			"%s: the archive uses format %d, but this version of kraftctl supports only formats up to %d",
@@ -175,8 +175,8 @@ func Verify(fsys fs.FS, shown string) (*Manifest, error) {
 }
 
 func changed(shown, format string, args ...any) error {
-	return fault.New(fault.Usage, "do not use this archive; use another copy",
-		shown+": the archive was modified after it was created: "+format, args...)
+	return fault.New(fault.Usage, "do not use this archive; use an unmodified copy of the file, or another backup",
+		"%s: the archive was modified after it was created (%s)", shown, fmt.Sprintf(format, args...))
 }
 
 // File is a file to be packed. Of its mode the permissions are kept, of its time the seconds.

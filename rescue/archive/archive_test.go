@@ -135,7 +135,7 @@ func TestAnyByte(t *testing.T) {
 		switch m, err := verify(changed); {
 		case err == nil && m.Digest == whole.Digest:
 			same++
-		case err == nil || !strings.HasPrefix(err.Error(), "x.tar.zst: "):
+		case err == nil || !namesArchive(err):
 			t.Errorf("%s at %d: %v", what, at, err)
 		}
 	}
@@ -257,7 +257,7 @@ func TestTampered(t *testing.T) {
 
 func expect(t *testing.T, name string, err error, words string) {
 	t.Helper()
-	if err == nil || !strings.HasPrefix(err.Error(), "x.tar.zst: ") || !strings.Contains(err.Error(), words) {
+	if err == nil || !namesArchive(err) || !strings.Contains(err.Error(), words) {
 		t.Errorf("%s: %v, want %q", name, err, words)
 	}
 }
@@ -300,4 +300,9 @@ func TestWriteRefuses(t *testing.T) {
 			t.Errorf("%v, want %v", err, want)
 		}
 	}
+}
+
+// namesArchive reports whether the message of err begins with the name of the test archive.
+func namesArchive(err error) bool {
+	return strings.HasPrefix(err.Error(), "x.tar.zst: ") || strings.HasPrefix(err.Error(), `"x.tar.zst" is `)
 }

@@ -112,7 +112,8 @@ func (c changed) Error() string { return string(c) }
 // damaged returns the error for damage before the end of the log. end is the offset up to which a backup can be taken, -1 when none can.
 func damaged(d *metalog.Damage, end int64) error {
 	if end < 0 {
-		return fault.New(fault.Findings, "back up another node, or run 'kraftctl inspect verify' for details",
+		return fault.New(fault.Findings, "back up another node; to list the problems in this node's metadata log, "+
+			"run 'kraftctl inspect verify' on its log directory",
 			"cannot create a backup: %w", d)
 	}
 	return fault.New(fault.Findings, "back up another node, or pass --until-damage to back up only the valid records",

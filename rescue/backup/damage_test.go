@@ -186,7 +186,7 @@ func TestNoRecord(t *testing.T) {
 	}
 	// Nor is a log of anybody taken whose meta.properties does not name him.
 	fsys[path.Join(snapshotsNode, "meta.properties")] = &fstest.MapFile{Data: []byte("garbage"), Mode: 0o644}
-	if _, err := take(t, fsys, dir, backup.Options{}); err == nil || !strings.Contains(err.Error(), "the node ID or cluster ID is missing") {
+	if _, err := take(t, fsys, dir, backup.Options{}); err == nil || !strings.Contains(err.Error(), "the file has no node ID or no cluster ID") {
 		t.Errorf("%v", err)
 	}
 }
@@ -427,7 +427,7 @@ func TestCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Join(got.details.Lines(), "\n")
-	for _, want := range []string{"node 2 of cluster", "metadata.version 4.3", "offsets 1625 to 1779, leader epoch 1", "131 topics, 389 partitions", "1 controller,", "voters: 1"} {
+	for _, want := range []string{"node 2 of cluster", "metadata.version 4.3", "offsets 1625 to 1779, leader epoch 1", "131 topics, 389 partitions", "1 controller,", "voters: node 1"} {
 		if !strings.Contains(lines, want) {
 			t.Errorf("%q is not in\n%s", want, lines)
 		}

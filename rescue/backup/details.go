@@ -118,13 +118,18 @@ func (d *Details) Lines() []string {
 	if d.DirectoryID != "" {
 		node += ", directory ID " + d.DirectoryID
 	}
-	lines := []string{node, fmt.Sprintf("metadata.version %s, kraft.version %d", cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion), "log: " + d.extent()}
+	lines := []string{
+		node,
+		fmt.Sprintf("metadata.version %s, kraft.version %d", cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion),
+		"metadata log: " + d.extent(),
+	}
 	if len(d.Voters) > 0 {
 		lines = append(lines, "voters: "+strings.Join(text.Strings(d.Voters), ", "))
 	}
 	lines = append(lines, "contains "+d.Objects.String())
 	if c := d.Cut; c != nil {
-		lines = append(lines, fmt.Sprintf("omitted %s at the end of the log: %s", text.Count(c.Bytes, "byte"), c.Message))
+		lines = append(lines, fmt.Sprintf("the backup omits the last %s of the metadata log: %s",
+			text.Count(c.Bytes, "byte"), c.Message))
 	}
 	for _, w := range d.Warnings {
 		lines = append(lines, "warning: "+w)
@@ -148,7 +153,8 @@ func (d *Details) extent() string {
 		parts = append(parts, fmt.Sprintf("snapshot with end offset %d (%s)", name.Offset, d.Snapshot))
 	}
 	if d.LastTime != "" {
-		parts = append(parts, fmt.Sprintf("offsets %d to %d, leader epoch %d, %s", d.FirstOffset, d.EndOffset-1, d.LastEpoch, d.LastTime))
+		parts = append(parts, fmt.Sprintf("offsets %d to %d, leader epoch %d, last written %s",
+			d.FirstOffset, d.EndOffset-1, d.LastEpoch, d.LastTime))
 	}
 	if len(parts) == 0 {
 		return "empty"
@@ -158,7 +164,7 @@ func (d *Details) extent() string {
 
 func (v Voter) String() string {
 	if len(v.Endpoints) == 0 {
-		return fmt.Sprint(v.ID)
+		return fmt.Sprintf("node %d", v.ID)
 	}
-	return fmt.Sprintf("%d (%s)", v.ID, strings.Join(v.Endpoints, " "))
+	return fmt.Sprintf("node %d (%s)", v.ID, strings.Join(v.Endpoints, " "))
 }

@@ -78,7 +78,7 @@ func (p *Plan) identify() error {
 			return damaged(missing, -1)
 		}
 		return unusable(p.log.Path(""), "pass the directory in metadata.log.dir (default: the first entry of "+
-			"log.dirs); a node that has never started has nothing to back up",
+			"log.dirs); if the node has never started, there is nothing to back up",
 			errors.New("no metadata log or snapshot found; the node has never started or stores its metadata in "+
 				"another directory"))
 	}
@@ -92,7 +92,7 @@ func (p *Plan) identify() error {
 	}
 	properties, err := metaprops.Parse(data)
 	if err == nil && (properties.NoNodeID || properties.NoClusterID) {
-		err = errors.New("cannot identify the node because the node ID or cluster ID is missing")
+		err = errors.New("cannot identify the node because the file has no node ID or no cluster ID")
 	}
 	if err != nil {
 		return unusable(p.path(p.origin(metaprops.Name)), "run 'kraftctl inspect verify' for details", err)
@@ -219,8 +219,8 @@ func (p *Plan) list() error {
 	}
 	if what := img.Redacted(); what != "" {
 		return unusable(p.path(p.dir), "pass a node's log directory or a backup archive instead",
-			fmt.Errorf("cannot back up an incident bundle, because its secrets were removed (%s) and no node could "+
-				"be restored from it", what))
+			fmt.Errorf("cannot back up an incident bundle (from 'kraftctl inspect bundle') because its secrets were "+
+				"removed (%s)", what))
 	}
 	c, d, modified, epochs := p.copy, &p.Details, p.Files[0].Modified, []metalog.EpochStart(nil)
 	d.FirstOffset, d.EndOffset, d.LastEpoch = c.Start, c.End, c.LastEpoch

@@ -43,7 +43,8 @@ type Advance struct {
 
 // String describes the advance in one line.
 func (a Advance) String() string {
-	return fmt.Sprintf("producer IDs continue at %d; the leader and partition epochs of %s increase by %d",
+	return fmt.Sprintf("advanced to avoid reusing old values: producer IDs continue at %d; the leader and partition "+
+		"epochs of %s increase by %d",
 		a.NextProducerID, text.Count(a.Partitions, "partition"), a.EpochMargin)
 }
 
@@ -52,8 +53,9 @@ func (a Advance) Warnings() []string {
 	if a.Limited == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("The full margin would overflow %s (producer IDs, leader epochs or partition epochs). "+
-		"Each such counter advances by half of its remaining range instead, which may not exceed the values on the brokers' disks.",
+	return []string{fmt.Sprintf("The usual increase would overflow %s (producer IDs, leader epochs or partition "+
+		"epochs). These counters advance by half of their remaining range instead, so they might still be lower "+
+		"than the values on the brokers' disks.",
 		text.Count(a.Limited, "counter"))}
 }
 

@@ -63,7 +63,7 @@ func TestBrokersAreHeldAgainstTheSeed(t *testing.T) {
 
 func TestBrokerDirOfNobodyIsRefused(t *testing.T) {
 	_, err := NewPlan(copiesOf(t, quorumOfThree()[0]), Options{Dead: []int32{2, 3}, Node: -1, Brokers: []disks.Dir{{Name: "x", FS: fstest.MapFS{}}}})
-	if err == nil || !strings.Contains(err.Error(), "x: ") {
+	if err == nil || !strings.Contains(err.Error(), `cannot use "x" as a broker's log directory: `) {
 		t.Errorf("error %v", err)
 	}
 }

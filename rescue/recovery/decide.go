@@ -70,8 +70,8 @@ func (p *planner) voter(id int32) bool { return slices.Contains(p.answer.Voters,
 func (p *planner) choose() error {
 	best := p.answer.Best()
 	if best.Prefix == nil {
-		return misused("pass a copy that contains a metadata log or a complete snapshot",
-			"none of the given sources contains a usable metadata log or snapshot")
+		return misused("pass a log directory or backup archive that contains a metadata log or a complete snapshot",
+			"none of the given paths contains a usable metadata log or snapshot")
 	}
 	p.chosen = best
 	if p.opts.From != "" {
@@ -96,14 +96,15 @@ func (p *planner) override() error {
 	}
 	switch {
 	case len(found) == 0:
-		return misused("pass a node ID, or the path of a copy as it appears in the recovery plan",
-			"--copy %s does not match any of the given metadata logs", p.opts.From)
+		return misused("pass a value from the NODE or PATH column of the recovery plan; to print the plan, run the "+
+			"command without --copy",
+			"invalid value %q for --copy: must be the node ID or path of one of the given metadata logs", p.opts.From)
 	case len(found) > 1 && found[0].Name != p.opts.From:
 		return misused("pass the path of one of these logs to --copy",
 			"--copy %s is ambiguous: %d metadata logs belong to node %s", p.opts.From, len(found), p.opts.From)
 	case found[0].Prefix == nil:
-		return misused("pass a different copy to --copy",
-			"--copy %s selects a copy that has no usable metadata log or snapshot", p.opts.From)
+		return misused("select the metadata log of another node with --copy",
+			"--copy %s selects a path that has no usable metadata log or snapshot", p.opts.From)
 	}
 	p.chosen = found[0]
 	return nil
@@ -114,14 +115,16 @@ func (p *planner) why(best *copies.Copy) string {
 	switch {
 	case p.plan.Chosen.Undecided:
 		return fmt.Sprintf("the most recent of %d diverged logs (epoch %d, offset %d), but not necessarily the "+
-			"correct one; choose a log with --copy", len(p.answer.Conflict.Histories), c.LastEpoch, c.End-1)
+			"correct one; you must select a log with --copy NODE",
+			len(p.answer.Conflict.Histories), c.LastEpoch, c.End-1)
 	case p.plan.Chosen.Overridden:
-		return fmt.Sprintf("selected with --copy, although the copy of %s is more recent (epoch %d, offset %d)",
+		return fmt.Sprintf("selected with --copy, although the metadata log of %s is more recent (epoch %d, offset "+
+			"%d)",
 			best.Title(), best.LastEpoch, best.End-1)
 	case len(ranked) > 1 && copies.Further(best, ranked[1]) > 0:
-		return fmt.Sprintf("the most recent copy (epoch %d, offset %d)", c.LastEpoch, c.End-1)
+		return fmt.Sprintf("the most recent of the given logs (epoch %d, offset %d)", c.LastEpoch, c.End-1)
 	}
-	return fmt.Sprintf("no other copy is more recent (epoch %d, offset %d)", c.LastEpoch, c.End-1)
+	return fmt.Sprintf("no other given log is more recent (epoch %d, offset %d)", c.LastEpoch, c.End-1)
 }
 
 func (p *planner) load() (err error) {
@@ -137,7 +140,8 @@ func (p *planner) load() (err error) {
 	}
 	if p.undecodable > 0 {
 		p.warnf("The metadata log contains %s that cannot be decoded, although the batch checksums are valid. "+
-			"A Kafka node stops at such a record. Run 'kraftctl inspect verify' for details.",
+			"A Kafka node stops when it reaches a record that it cannot decode. "+
+			"Run 'kraftctl inspect verify' for details.",
 			text.Count(p.undecodable, "record"))
 	}
 	a := p.answer
@@ -175,9 +179,9 @@ func (p *planner) knowDead() error {
 	}
 	for _, dir := range p.opts.DeadDirectories {
 		if p.ownerOf(dir) < 0 {
-			return misused("pass the surviving log directories with --broker-dir; "+
-				"the recovery plan then lists the IDs of the missing ones",
-				"no broker has a log directory with the ID %s", dir)
+			return misused("remove that ID from --dead and pass the surviving log directories with --broker-dir; the "+
+				"recovery plan then lists the IDs of the missing directories",
+				"directory ID %s in --dead does not belong to any registered broker", dir)
 		}
 	}
 	return nil
@@ -210,7 +214,8 @@ func (p *planner) decideMode() error {
 		p.plan.Mode = Endpoints
 	default:
 		return refuse("pass --force-standalone to make one node the only voter; the other controllers can rejoin later",
-			"no leader can be elected: voters %s have no majority without dead %s",
+			"the dynamic quorum (voters %s) has lost its majority with %s dead, so recovery requires "+
+				"--force-standalone",
 			text.IDList(q.Voters), text.Nodes("node", q.Dead))
 	}
 	return p.demandSurviving()
@@ -220,25 +225,26 @@ func (p *planner) decideMode() error {
 func (p *planner) nothingToRecover() error {
 	q, a := &p.plan.Quorum, p.answer
 	survive := fmt.Sprintf("%d of %d voters (%s) survived", len(q.Surviving), len(q.Voters), text.Nodes("node", q.Surviving))
-	const compare = "keep all nodes stopped and review the copies with 'kraftctl inspect compare'; " +
-		"then select one copy with --copy and list all other voters in --dead"
+	const compare = "keep all nodes stopped and compare their metadata logs with 'kraftctl inspect compare'; then " +
+		"select one log with --copy NODE and list all other voters in --dead"
 	switch {
 	case a.Conflict != nil:
-		return refuse(compare, "%s, but do not start them. Their logs have diverged, and more than one branch may "+
-			"contain committed records. %s", survive, a.Conflict.Proofs[0])
+		return withDetails(refuse(compare, "%s, but do not start them because their metadata logs have diverged", survive),
+			"More than one of the diverged logs may contain committed records.", a.Conflict.Proofs[0])
 	case len(a.Start) == 0 && len(a.Hold) == 0:
 		return refuse(compare, "%s. %s", survive, a.SayStart())
 	case len(a.Start) == 0:
-		return refuse(fmt.Sprintf("run the command again with --dead %s and pass every available copy, including "+
-			"those of brokers; the logs of dead nodes are still used", p.deadAnd(a.Hold...)),
-			"%s, but do not start them. They could elect a leader that lacks committed records, and the followers "+
-				"would then delete those records. The metadata log of node %d is incomplete: %s",
-			survive, a.Hold[0], p.whyNotWhole(a.Hold[0]))
+		hint := fmt.Sprintf("run the command again with --dead %s, and pass the log directories of all controllers "+
+			"and brokers; kraftctl still reads the logs of nodes in --dead", p.deadAnd(a.Hold...))
+		return withDetails(refuse(hint, "%s, but do not start them because committed records could be lost", survive),
+			"The survivors could elect a leader that lacks committed records, and the followers would then delete "+
+				"those records.",
+			fmt.Sprintf("The metadata log of node %d is incomplete: %s", a.Hold[0], p.whyNotWhole(a.Hold[0])))
 	}
-	r := refuse("list the permanently lost voters in --dead, or start all voters if none is lost. "+
-		"If only their addresses changed, pass --set-endpoint (dynamic quorum) or update controller.quorum.voters on "+
-		"every node (static quorum)",
-		"nothing to recover: --dead does not list any of the voters %s, and a second quorum would cause a split brain",
+	r := refuse("list the permanently lost voters in --dead. If no voter is lost, start all voters instead. "+
+		"If only the voters' addresses changed, pass --set-endpoint (dynamic quorum) or update "+
+		"controller.quorum.voters on every node (static quorum)",
+		"nothing to recover: --dead does not list any of the voters %s",
 		text.IDList(q.Voters))
 	if len(q.Dead) > 0 {
 		replace := "format the new disk with 'kraftctl format --no-initial-controllers', start the node, and run " +
@@ -248,8 +254,12 @@ func (p *planner) nothingToRecover() error {
 		}
 		r = refuse(fmt.Sprintf("start %s. Then, to replace %s, %s",
 			text.Nodes("node", a.Start), text.Nodes("node", q.Dead), replace),
-			"recovery is not needed: %s, which is a majority. The surviving voters can elect a leader and have every "+
-				"committed record, unless a disk was rolled back to an older state. A second quorum would cause a split brain", survive)
+			"recovery is not needed: %s, which is a majority", survive)
+		r.Details = []string{
+			"The surviving voters can elect a leader. They have every committed record, unless a disk was rolled " +
+				"back to an older state.",
+			"A recovery would create a second quorum and cause a split brain.",
+		}
 	}
 	for _, words := range a.SayBroken() {
 		r.Hint += ". " + strings.TrimSuffix(words, ".")

@@ -65,12 +65,13 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	}
 	ensemble := metaprops.Load(fsys, dirs)
 	for dir, conflict := range ensemble.Conflicts(p.ClusterID, node.NodeID) {
-		return nil, refuse("mount the disks that belong to "+node.File+", or pass the correct configuration file with -c", "%s %s", dir, conflict)
+		return nil, refuse("mount the disks that belong to "+node.File+", or pass the correct configuration file with -c",
+			"log directory %s %s", dir, conflict)
 	}
 	for _, dir := range dirs {
 		if _, err := fsys.Lstat(fsx.Join(dir, metalog.PartitionDir)); err == nil && dir != node.MetadataLogDir {
 			return nil, refuse("set metadata.log.dir="+dir,
-				"the metadata log of node %d is in %s, but %s expects it in %s",
+				"the metadata log of node %d is in directory %q, but %s expects it in directory %q",
 				node.NodeID, dir, node.File, node.MetadataLogDir)
 		}
 	}
@@ -113,7 +114,8 @@ func (p *Plan) reached(node *config.Node, log *metalog.Log) (Disk, error) {
 		case err != nil:
 			return "", err
 		case !own && logEnd.Epoch > p.Seed.Epoch:
-			return "", refuse("create a new recovery plan, and pass this node's log directory as one of the copies",
+			return "", refuse("create a new recovery plan, and include this node's log directory in the arguments of "+
+				"'kraftctl recover'",
 				"node %d was already the leader after a different recovery, and %s contains that recovery's log",
 				node.NodeID, node.MetadataLogDir)
 		case !own:
@@ -209,8 +211,8 @@ func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 				status.LeaderID)
 		}
 		if epoch > p.Seed.Epoch {
-			return nil, refuse("continue with the plan of that recovery, or stop all controllers and create a new "+
-				"plan from their metadata logs",
+			return nil, refuse("continue with the plan of the other recovery, or stop all controllers and create a "+
+				"new plan from their metadata logs",
 				"the quorum leader (node %d) uses the metadata log of a different recovery", status.LeaderID)
 		}
 		return nil, refuse(fmt.Sprintf("stop node %d and all other controllers immediately, then run this command on "+

@@ -34,12 +34,14 @@ var endpointSyntax = text.LazyRegexp(`^(\d{1,9})=([A-Za-z0-9_.-]+)://(\[[0-9A-Fa
 func ParseEndpoint(text string) (Endpoint, error) {
 	m := endpointSyntax().FindStringSubmatch(text)
 	if m == nil {
-		return Endpoint{}, fmt.Errorf("invalid endpoint %q: must have the form ID=LISTENER://host:port", text)
+		return Endpoint{}, fmt.Errorf("invalid endpoint %q for --set-endpoint: must have the form "+
+			"ID=LISTENER://host:port", text)
 	}
 	id, _ := strconv.Atoi(m[1]) // nine digits at most
 	port, err := strconv.ParseUint(m[4], 10, 16)
 	if err != nil || port == 0 {
-		return Endpoint{}, fmt.Errorf("invalid endpoint %q: port %s is not between 1 and 65535", text, m[4])
+		return Endpoint{}, fmt.Errorf("invalid endpoint %q for --set-endpoint: port %s is not between 1 and 65535",
+			text, m[4])
 	}
 	return Endpoint{Voter: int32(id), Listener: strings.ToUpper(m[2]), Host: strings.Trim(m[3], "[]"), Port: uint16(port)}, nil
 }
@@ -76,15 +78,15 @@ func (p *planner) findNodes() error {
 func (p *planner) task(n *Node) string {
 	switch {
 	case n.ID == p.plan.Seed.NodeID:
-		return "receives the seed and becomes the quorum leader"
+		return "receives the recovered metadata log and becomes the quorum leader"
 	case p.plan.Mode == Endpoints && n.voter:
 		return "keeps its log directory and fetches the new addresses from the leader"
 	case n.Dead:
-		return "stays stopped until it rejoins with empty disks"
+		return "must stay stopped until its recovery step, then rejoins with empty disks"
 	case n.voter:
-		return "stays stopped until it rejoins without its old metadata log"
+		return "must stay stopped until its recovery step, then rejoins without its old metadata log"
 	case n.ahead:
-		return "is ahead of the seed; stop it, and start it after a leader is elected"
+		return "has newer metadata than the recovered log; stop it, and start it after a leader is elected"
 	}
 	return "keeps running; start it if it is stopped"
 }
@@ -177,7 +179,8 @@ func (p *planner) refuseNewDisks() error {
 			dead := strings.Join(slices.Concat(text.Strings(p.opts.Dead), text.Strings(p.opts.DeadDirectories), []string{lost}), ",")
 			return refuse(fmt.Sprintf("if log directory %s of broker %d is permanently lost, use --dead %s; "+
 				"otherwise also pass that directory with --broker-dir", lost, b.NodeID, dead),
-				"%s is a new disk: it contains no replicas, and broker %d has not registered it", b.Directory, b.NodeID)
+				"directory %s is a new disk: it contains no replicas, and broker %d has not registered it",
+				b.Directory, b.NodeID)
 		}
 	}
 	return nil

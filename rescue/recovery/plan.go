@@ -178,6 +178,12 @@ func (p *Plan) LosesData() bool {
 	return !p.Loss.Safe || len(p.Replicas.Stale)+len(p.Replicas.Lost) > 0
 }
 
+// withDetails adds lines that are printed below the message of err.
+func withDetails(err *fault.Error, details ...string) error {
+	err.Details = append(err.Details, details...)
+	return err
+}
+
 // Agree refuses to carry out another plan than the one with a hash, and one that rests on what is not certain.
 func (p *Plan) Agree(hash string) error {
 	switch running := p.Running(); {
@@ -198,7 +204,7 @@ func (p *Plan) Agree(hash string) error {
 // Work returns what makes the seed in the directory out, with reports beside it whose paths begin with prefix. The copies must stay
 // open until it is done.
 func (p *Plan) Work(out, prefix string) stage.Work {
-	done := fmt.Sprintf("Created %s for node %d from the plan below. The cluster is not recovered until you complete "+
-		"the remaining steps.\n\n", out, p.Seed.NodeID)
+	done := fmt.Sprintf("Created directory %q with the recovered metadata log for node %d, following the plan below. "+
+		"The cluster is not recovered until you complete the remaining steps.\n\n", out, p.Seed.NodeID)
 	return stage.Work{Dir: out, Alone: true, Files: p.Files, Reports: stage.Reports(prefix, done+Text(p), p)}
 }

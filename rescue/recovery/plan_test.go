@@ -127,16 +127,16 @@ func TestRefusals(t *testing.T) {
 		{"nobody is dead", three, Options{Node: -1}, "nothing to recover"},
 		{"a majority lives", three, Options{Dead: []int32{2}, Node: -1}, "2 of 3 voters (nodes 1 and 3) survived"},
 		{"a majority lives, forced", dynamic, Options{Dead: []int32{2}, Standalone: true, Node: -1}, "2 of 3 voters (nodes 1 and 3) survived"},
-		{"not forced", dynamic[:1], Options{Dead: []int32{2, 3}, Node: -1}, "no leader can be elected"},
+		{"not forced", dynamic[:1], Options{Dead: []int32{2, 3}, Node: -1}, "has lost its majority with nodes 2 and 3 dead, so recovery requires --force-standalone"},
 		{"a surviving voter's copy is missing", dynamic[:2], Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1}, "missing the metadata log of surviving voter 3"},
 		{"an address for a stranger", dynamic, Options{Endpoints: []Endpoint{{7, "C", "h", 1}}, Node: -1}, "not a voter"},
 		{"an address for another than the only voter", dynamic[:1], Options{Endpoints: []Endpoint{{2, "C", "h", 1}}, Dead: []int32{2, 3}, Standalone: true, Node: -1}, "node 1 will be the only voter"},
 		{"an address twice", three[:1], Options{Endpoints: []Endpoint{{1, "C", "h", 1}, {1, "C", "i", 1}}, Dead: []int32{2, 3}, Node: -1}, "sets a second address"},
 		{"new addresses with an older log", append([]*node{dynamic[0].clone(1).noop(1, 1)}, dynamic[1:]...), Options{Endpoints: []Endpoint{{1, "C", "h", 1}}, Node: -1, From: "2"}, "all voters would replicate"},
 		{"no voter is left", three[:1], Options{Dead: []int32{1, 2, 3}, Node: -1}, "no voter survived"},
-		{"no such copy", three[:1], Options{Dead: []int32{2, 3}, Node: -1, From: "9"}, "does not match any of the given metadata logs"},
+		{"no such copy", three[:1], Options{Dead: []int32{2, 3}, Node: -1, From: "9"}, `invalid value "9" for --copy`},
 		{"a bundle", []*node{newNode(1).elect(1, 1, 1, 2, 3).add(1, &metadata.ConfigRecord{ResourceType: 4, ResourceName: "", Name: "ssl.keystore.password", Value: metadata.NullString{String: bundle.Marker, Valid: true}})}, Options{Dead: []int32{2, 3}, Node: -1}, "secrets were removed (configuration ssl.keystore.password)"},
-		{"nothing in it", []*node{newNode(1).heard(0, -1, -1, 1, 2, 3)}, Options{Dead: []int32{2, 3}, Node: -1}, "none of the given sources contains a usable metadata log"},
+		{"nothing in it", []*node{newNode(1).heard(0, -1, -1, 1, 2, 3)}, Options{Dead: []int32{2, 3}, Node: -1}, "none of the given paths contains a usable metadata log"},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			_, err := NewPlan(copiesOf(t, one.nodes...), one.opts)

@@ -33,7 +33,7 @@ var (
 	// ErrUnsupportedPlan is returned for a plan in a format that this build cannot verify.
 	ErrUnsupportedPlan = errors.New("the recovery plan was written by another version of kraftctl")
 	// ErrModifiedPlan is returned for a plan whose content does not match its hash.
-	ErrModifiedPlan = errors.New("the recovery plan was modified or is corrupt: it does not match its hash")
+	ErrModifiedPlan = errors.New("the recovery plan does not match its hash, so it was modified or is corrupt")
 )
 
 // ParsePlan decodes a plan file and verifies the plan against its hash. It is the only way
@@ -103,7 +103,7 @@ func (p *Plan) validate() error {
 	for _, file := range p.Files {
 		name := strings.TrimPrefix(file.Path, metadataFolder)
 		if !filepath.IsLocal(name) || strings.ContainsAny(name, `/\`) {
-			return fmt.Errorf("%q is not a valid path for a file of the seed", file.Path)
+			return fmt.Errorf("%q is not a valid path for a file of the recovered metadata log", file.Path)
 		}
 	}
 

@@ -326,8 +326,9 @@ func (p *planner) checkBrokers() error {
 func (p *planner) chooseStale() error {
 	for _, one := range p.plan.Replicas.Stale {
 		if one.Leader < 0 && p.opts.AcceptLoss {
-			return refuse("pass the log directories of these brokers (or copies that contain the partition) with "+
-				"--broker-dir, or remove --accept-data-loss to leave the partition offline and unchanged",
+			return refuse("pass the log directories of these brokers (or copies of the directories that contain the "+
+				"partition) with --broker-dir, or remove --accept-data-loss to leave the partition offline and "+
+				"unchanged",
 				"cannot determine which surviving replica of %s has the most recent records (brokers %s)",
 				one.Partition, text.IDList(one.Surviving))
 		}

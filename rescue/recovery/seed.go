@@ -78,7 +78,8 @@ func (p *planner) properties() ([]byte, error) {
 			}
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			p.warnf("The meta.properties file of %s is unusable (%v), so the seed gets a new one.", p.seed.Title(), err)
+			p.warnf("The meta.properties file of %s is unusable (%v), so the recovery generates a new file.",
+				p.seed.Title(), err)
 		}
 	}
 	return p.newProperties()
@@ -90,7 +91,7 @@ func (p *planner) newProperties() ([]byte, error) {
 	c, s := p.chosen, &p.plan.Seed
 	if p.plan.ClusterID == "" {
 		return nil, misused("pass a log directory that includes its meta.properties file",
-			"cannot create meta.properties because none of the copies contains the cluster ID")
+			"cannot create meta.properties because none of the given paths contains the cluster ID")
 	}
 	s.NewDirectoryID = true
 	props := metaprops.Properties{Version: 1, ClusterID: p.plan.ClusterID, NodeID: s.NodeID}
@@ -120,7 +121,8 @@ func (p *planner) decideVoters() error {
 			old := p.state.Voters[id]
 			if old == nil {
 				return refuse("treat voters with corrupt disks as dead: pass --dead IDS --force-standalone",
-					"the valid part of %s does not list voter %d, but other copies do", p.chosen.Name, id)
+					"the valid part of the metadata log in %s does not list voter %d, but other metadata logs do",
+					p.chosen.Name, id)
 			}
 			v.DirectoryID = old.Directory.String()
 		}

@@ -46,9 +46,11 @@ const whyKill = "Use SIGKILL, because a graceful broker shutdown takes five minu
 func (p *planner) sayWhatToDo() {
 	home := p.plan.Seed.NodeID
 	makeIt := func() {
-		p.step("Create the seed",
-			"The command fails if the copies have changed since this plan was created. "+
-				"If it is interrupted, run it again.", Command{home, p.command() + " --apply " + p.plan.Hash})
+		p.step("Create the recovered metadata log",
+			"The command below writes the log to the --out directory. "+
+				"It fails if the source logs have changed since this plan was created. "+
+				"If the command is interrupted, run it again.",
+			Command{home, p.command() + " --apply " + p.plan.Hash})
 	}
 	if p.apart() {
 		makeIt()
@@ -58,7 +60,8 @@ func (p *planner) sayWhatToDo() {
 	if running, ids := p.those(func(n *Node) bool { return n.Running && (n.voter || n.ID == home) }); len(running) > 0 {
 		// The plan rests on what they write.
 		p.step("Stop "+text.Nodes("node", ids),
-			"The seed would lack any records that a running controller writes. The other brokers can keep running. "+whyKill, stopThem(running)...)
+			"The recovered metadata log would lack any records that a running controller writes. "+
+				"The other brokers can keep running. "+whyKill, stopThem(running)...)
 		p.step("Create the plan again", "The new plan lists the remaining steps.", Command{home, p.command()})
 		return
 	}
@@ -68,8 +71,8 @@ func (p *planner) sayWhatToDo() {
 		p.step("Update the configuration files",
 			fmt.Sprintf("Set %s=%s on every node. On each voter whose address changed, also update listeners and "+
 				"advertised.listeners. The other voters keep their log directories. "+
-				"They will elect the node that has the seed, because its log is the most recent, and fetch the new "+
-				"addresses from it.",
+				"They will elect the node that has the recovered metadata log, because its log is the most recent, "+
+				"and fetch the new addresses from it.",
 				serversKey, strings.Join(p.plan.servers(), ",")))
 	}
 	p.continueSteps()
@@ -79,7 +82,7 @@ func (p *planner) sayWhatToDo() {
 func (p *planner) keepDown() {
 	detail := fmt.Sprintf("Make sure that Kafka is not running on node %d.", p.plan.Seed.NodeID)
 	if others := p.others(); len(others) > 0 {
-		detail += fmt.Sprintf(" Disable the Kafka service on %s until a later step tells you to start it.",
+		detail += fmt.Sprintf(" Disable the Kafka service on %s until a later step tells you to start Kafka there.",
 			text.Nodes("node", others))
 	}
 	if _, brokers := p.those(func(n *Node) bool { return !n.voter && !n.Dead && n.ID != p.plan.Seed.NodeID }); len(brokers) > 0 {
@@ -87,8 +90,8 @@ func (p *planner) keepDown() {
 	}
 	ahead, ids := p.those(func(n *Node) bool { return n.ahead })
 	if len(ahead) > 0 {
-		detail += fmt.Sprintf(" However, you must stop %s. A broker whose metadata log is ahead of the seed would "+
-			"exit with \"The leader requested truncation\".", text.Nodes("node", ids))
+		detail += fmt.Sprintf(" However, you must stop %s. A broker whose metadata log is ahead of the recovered log "+
+			"would exit with \"The leader requested truncation\".", text.Nodes("node", ids))
 	}
 	p.step("Keep the controllers stopped", detail, stopThem(ahead)...)
 }
@@ -106,12 +109,14 @@ func (p *planner) continueSteps() {
 		}
 	}
 	p.step(fmt.Sprintf("Recover node %d first",
-		p.plan.Seed.NodeID), "If you created the seed on another machine, copy the seed and its report files to this "+
-		"node. The command below installs the seed, tells you when to start Kafka, checks the result, and lists "+
-		"the next nodes. Run it again after each action that it requests.", first...)
+		p.plan.Seed.NodeID), "If you ran --apply on another machine, copy the --out directory and its report files "+
+		"to this node. The command below installs the recovered metadata log and tells you what to do next, "+
+		"such as starting Kafka. After each action, run the command again, until it names the next nodes to "+
+		"recover or reports that the recovery is complete.", first...)
 	if len(rest) > 0 {
-		p.step("Recover "+text.Nodes("node", ids), fmt.Sprintf("Wait until the previous command lists a node as "+
-			"next. Then copy %s to that node and run the command below. Replacement disks can be empty.",
+		p.step("Recover "+text.Nodes("node", ids), fmt.Sprintf("Wait until the command in the previous step tells "+
+			"you to continue on a node. Then copy the file %s to that node and run the command below there. "+
+			"Replacement disks can be empty.",
 			p.out(stage.JSONReport)), rest...)
 	}
 }
@@ -179,8 +184,9 @@ func (p *planner) apartSteps() {
 		"the configuration file.",
 		Command{node, fmt.Sprintf("echo node.id=%d >> %s", node, file)}, Command{node, fmt.Sprintf("echo %s >> %s", text.ShellQuote(setting), file)})
 	p.step(fmt.Sprintf("Start node %d", node),
-		"The command installs the seed in the node's empty log directory and tells you when to start Kafka. "+
-			"The node becomes the leader immediately. Run the command again to confirm.",
+		"The command installs the cloned metadata log in the node's empty log directory and tells you when to start "+
+			"Kafka. The node becomes the leader immediately. After Kafka has started, run the command again to "+
+			"confirm that the node is the leader.",
 		Command{node, p.continueWith("", file)})
 	p.step("Add other nodes", "Format each additional node with the new cluster ID.",
 		Command{node, "kraftctl ensure -c /path/to/broker.properties -t " + text.ShellQuote(p.plan.ClusterID)})
@@ -191,9 +197,10 @@ func (p *planner) assessLoss() error {
 	*l = Loss{Safe: loss.From < 0, CertainEnd: p.answer.Committed.Certain, Kept: p.chosen.End, From: loss.From, Until: loss.Until, Words: []string{}}
 	p.describeLoss()
 	if p.plan.Mode == Endpoints && !l.Safe {
-		return refuse("remove --copy or pass complete copies; if a voter's disk is corrupt, pass --dead IDS "+
-			"--force-standalone",
-			"cannot change voter addresses: all voters would replicate %s, which may lack committed records. %s",
+		return refuse("remove --copy, or pass the complete log directory of every voter; if a voter's disk is "+
+			"corrupt, pass --dead IDS --force-standalone",
+			"cannot change voter addresses because all voters would replicate the metadata log in %s, which may lack "+
+				"committed records. %s",
 			p.chosen.Name, l.Words[0])
 	}
 	return nil
@@ -206,22 +213,23 @@ func (p *planner) sayf(format string, args ...any) {
 func (p *planner) describeLoss() {
 	l, best := &p.plan.Loss, p.answer.Best()
 	if p.plan.Chosen.Overridden {
-		p.sayf("The selected copy lacks some records of %s or has different records at the same offsets. "+
-			"Records up to offset %d may have been committed. The two copies are identical before offset %d.",
+		p.sayf("The log selected with --copy does not contain all records in the metadata log of %s. "+
+			"Those records, up to offset %d, may have been committed. The two logs are identical before offset %d.",
 			best.Title(), best.End-1, l.From)
 		if l.From >= 0 && l.From < l.CertainEnd {
-			p.sayf("WARNING: Records were committed at %s. Any of them that the selected copy lacks will be "+
+			p.sayf("WARNING: Records were committed at %s. Any of them that the selected log lacks will be "+
 				"permanently lost.", offsets(l.From, l.CertainEnd))
 		}
 	}
 	l.Words = append(l.Words, p.answer.Words()...)
 	if !l.Safe && l.CertainEnd < l.Kept && p.answer.Conflict == nil {
-		p.sayf("If the missing voters elected a leader that %s did not follow, they may have committed different "+
-			"records at %s. Those records would be lost.",
+		p.sayf("The voters whose logs are missing or incomplete may have elected a leader that %s did not follow. "+
+			"If that leader committed different records at %s, those records will be lost.",
 			p.chosen.Title(), offsets(l.CertainEnd, l.Kept))
 	}
 	if !l.Safe && !p.plan.Chosen.Overridden && l.From < min(l.CertainEnd, l.Kept) {
-		p.sayf("Another copy diverges from the seed at offset %d. It is unknown which of the two branches was committed.", l.From)
+		p.sayf("Another metadata log diverges from the recovered log at offset %d. "+
+			"It is unknown which of the two logs has the committed records.", l.From)
 	}
 	if l.CertainEnd < l.Kept {
 		p.sayf("The metadata at %s may not have been committed. The new leader will commit it, so a change that was "+
@@ -234,8 +242,9 @@ func (p *planner) describeLoss() {
 	c := p.chosen // what makes a loss less likely
 	heard, certain := p.answer.CurrentEpoch(), c.Tail == nil && p.answer.Conflict == nil
 	if n := len(c.Epochs); certain && n > 0 && c.Epochs[n-1].Leader == c.NodeID && c.Epochs[n-1].Epoch == heard {
-		p.sayf("%s was the leader in epoch %d, the latest epoch in any copy, and a leader has every record committed "+
-			"in its epoch. Records are missing only if the other voters elected a new leader after %s failed.",
+		p.sayf("%s was the leader in epoch %d, the latest epoch in any of the given logs. "+
+			"A leader has every record committed in its epoch. Records are missing only if the other voters "+
+			"elected a new leader after %s failed.",
 			upper(c.Title()), c.Epochs[n-1].Epoch, c.Title())
 	}
 	for _, one := range p.answer.Ranked {
@@ -243,7 +252,7 @@ func (p *planner) describeLoss() {
 			continue
 		}
 		if copies.Further(c, one) >= 0 {
-			p.sayf("The log of %s, an observer, ends at offset %d and is not ahead of the seed. "+
+			p.sayf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
 				"If that node was running until the quorum failed, it is less likely that records are missing.",
 				one.Title(), one.End-1)
 		}
@@ -256,8 +265,8 @@ func (p *planner) warnf(format string, args ...any) {
 
 func (p *planner) warn() {
 	if s := &p.plan.Seed; p.apart() {
-		p.warnf("The seed starts a separate clone of cluster %s, with cluster ID %s, directory ID %s, and node %d as "+
-			"the only voter. Nodes of the two clusters reject each other's requests.",
+		p.warnf("This plan creates a separate clone of cluster %s. The clone has cluster ID %s, directory ID %s, and "+
+			"node %d as its only voter. Nodes of the two clusters reject each other's requests.",
 			cmp.Or(p.plan.CopyOf, "unknown"), p.plan.ClusterID, cmp.Or(s.DirectoryID, "none"), s.NodeID)
 		p.warnf("The clone contains the SCRAM users, ACLs and secret configuration values of the original cluster. " +
 			"Its topics exist but contain no records.")
@@ -272,20 +281,22 @@ func (p *planner) warn() {
 	p.warnOfVoters()
 	p.plan.Warnings = append(p.plan.Warnings, p.plan.Advance.Warnings()...)
 	if allowed := p.plan.Replicas.Unclean; len(allowed) > 0 {
-		p.warnf("The seed disables unclean leader election, because a replica on an empty disk could be elected "+
+		p.warnf("The recovery disables unclean leader election, because a replica on an empty disk could be elected "+
 			"leader. After all nodes have rejoined, enable it again with: %s", allowUnclean(allowed))
 	}
 	if !p.plan.Loss.Safe && len(p.plan.Brokers) == 0 {
 		p.warnf("If committed metadata records are missing, partitions may revert to earlier replica assignments and " +
 			"leaders. Brokers remove replicas that are not in the recovered metadata. " +
-			"Kafka 3.7 and later mark them as stray (-stray); earlier versions delete them within a minute. " +
-			"To list the affected replicas, pass the brokers' log directories with --broker-dir.")
+			"Kafka 3.7 and later mark those replicas as stray (directory suffix -stray); earlier versions delete " +
+			"them within a minute. To list the affected replicas, pass the brokers' log directories with " +
+			"--broker-dir.")
 	}
 	for _, n := range p.plan.Nodes {
 		if len(n.Unseen) > 0 {
 			p.warnf("Broker %d has log directories that were not passed with --broker-dir (IDs: %s). "+
-				"Add the ID of each lost disk to --dead. Otherwise an empty replica could be elected leader and "+
-				"erase its partition.", n.ID, text.And(n.Unseen))
+				"If any of these directories is lost, add its ID to --dead. "+
+				"Otherwise an empty replica could be elected leader and erase its partition.",
+				n.ID, text.And(n.Unseen))
 		}
 	}
 	for i := range p.plan.Brokers {
@@ -300,9 +311,9 @@ func (p *planner) warn() {
 func (p *planner) warnOfVoters() {
 	s, majority, others := &p.plan.Seed, p.plan.Quorum.Majority, p.others()
 	if p.plan.Mode == Endpoints {
-		p.warnf("Stop all voters before you copy their logs, and keep them stopped until the node with the seed " +
-			"starts. Otherwise the seed will lack any records committed in the meantime, and the other voters will " +
-			"delete those records.")
+		p.warnf("Stop all voters before you copy their logs, and keep them stopped until the node with the recovered " +
+			"metadata log starts. Otherwise the recovered log will lack any records committed in the meantime, and " +
+			"the other voters will delete those records.")
 	} else if len(others) >= majority {
 		who := text.Nodes("node", others)
 		if len(others) > majority {
@@ -314,11 +325,12 @@ func (p *planner) warnOfVoters() {
 			who, s.NodeID)
 	}
 	if s.NewDirectoryID {
-		p.warnf("No copy contains the meta.properties file of node %d, so the seed gets a new one with directory ID "+
-			"%s. Never start node %d with its old log directory again.", s.NodeID, cmp.Or(s.DirectoryID, "none"), s.NodeID)
+		p.warnf("None of the given paths contains the meta.properties file of node %d, so the recovery generates a "+
+			"new file with directory ID %s. Never start node %d with its old log directory again.",
+			s.NodeID, cmp.Or(s.DirectoryID, "none"), s.NodeID)
 	} else if old := p.state.Voters[s.NodeID]; old != nil && s.DirectoryID != "" && old.Directory.String() != s.DirectoryID {
 		p.warnf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties contains "+
-			"%s. The seed uses the ID from meta.properties.", s.NodeID, old.Directory, s.DirectoryID)
+			"%s. The recovery uses the ID from meta.properties.", s.NodeID, old.Directory, s.DirectoryID)
 	}
 	if p.state.Brokers[s.NodeID] != nil && !p.voter(s.NodeID) {
 		p.warnf("Node %d is registered as a broker, so it can become a controller only in combined mode "+

@@ -40,7 +40,8 @@ type Tail struct {
 // nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
 func nextSeedEpoch(last int32) (int32, error) {
 	if last > math.MaxInt32-2*epochStep {
-		return 0, refuse("omit the copy that has this epoch; the value is corrupt or was edited manually",
+		return 0, refuse("omit the metadata log that has this epoch from the arguments; the value is corrupt or was "+
+			"edited manually",
 			"cannot start a new epoch because epoch %d is too close to the maximum", last)
 	}
 	return (max(last, 0)+epochStep/10)/epochStep*epochStep + epochStep, nil

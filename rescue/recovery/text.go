@@ -45,37 +45,43 @@ func (w *writer) item(format string, args ...any) { fmt.Fprintf(w, "- "+format+"
 
 var modeWords = map[Mode]string{
 	Static:     "static quorum (kraft.version 0); do not change controller.quorum.voters on any node",
-	Standalone: "dynamic quorum (kraft.version 1); the node that receives the seed becomes the only voter",
+	Standalone: "dynamic quorum (kraft.version 1); the node that receives the recovered log becomes the only voter",
 	Endpoints:  "dynamic quorum (kraft.version 1); the same voters move to new addresses",
 }
 
 func (w *writer) head(p *Plan) {
 	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
-	fmt.Fprint(w, "The seed is a new log directory that contains the recovered metadata log.\n\n")
+	fmt.Fprintf(w, "This plan writes a recovered metadata log to a new directory and installs it on node %d.\n\n",
+		p.Seed.NodeID)
 	q := &p.Quorum
+	lost := "none"
+	if len(q.Dead) > 0 {
+		lost = text.IDList(q.Dead)
+	}
 	fmt.Fprintf(w, "Voters   %s; permanently lost: %s; votes needed for a majority: %d\n",
-		text.IDList(q.Voters), text.IDList(q.Dead), q.Majority)
-	fmt.Fprintf(w, "Kind     %s\n", modeWords[p.Mode])
+		text.IDList(q.Voters), lost, q.Majority)
+	fmt.Fprintf(w, "Quorum   %s\n", modeWords[p.Mode])
 	s := &p.Seed
-	fmt.Fprintf(w, "Seed     for node %d, from %s: %s\n", s.NodeID, p.Chosen.Name, p.Chosen.Why)
-	fmt.Fprintf(w, "         directory ID %s, offsets %s, epoch %d\n", cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
+	fmt.Fprintf(w, "Source   metadata log in %s: %s\n", p.Chosen.Name, p.Chosen.Why)
+	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
+		s.NodeID, cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
 	safe := "no committed metadata records are missing"
 	if !p.Loss.Safe {
-		safe = fmt.Sprintf("COMMITTED METADATA RECORDS MAY BE MISSING after offset %d (written %s)",
+		safe = fmt.Sprintf("COMMITTED METADATA RECORDS MAY BE MISSING; the source log ends at offset %d (written %s)",
 			p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
 		if p.Loss.From > 0 {
-			safe += fmt.Sprintf("; no records are missing before offset %d", p.Loss.From)
+			safe += fmt.Sprintf("\n         all committed records before offset %d are present", p.Loss.From)
 		}
 	}
 	fmt.Fprintf(w, "Loss     %s\n", safe)
 	if p.Advance != (Advance{}) {
-		fmt.Fprintf(w, "Advance  %s\n", p.Advance)
+		fmt.Fprintf(w, "Counters %s\n", p.Advance)
 	}
 }
 
 func (w *writer) copies(p *Plan) {
-	w.section("Copies of the metadata log (most recent first)")
-	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST EPOCH\tLAST TIME\tKNOWN EPOCH\tCOPY")
+	w.section("Metadata logs that were compared (most recent first)")
+	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST RECORD EPOCH\tLAST RECORD TIME\tHIGHEST EPOCH SEEN\tPATH")
 	for _, c := range p.Copies {
 		node, role := "?", "observer"
 		if c.NodeID != nil {
@@ -94,8 +100,11 @@ func (w *writer) copies(p *Plan) {
 		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%d\t%s\n", node, role, usable, last, cmp.Or(image.Time(int64(c.LastTime)), "-"), c.CurrentEpoch, c.Name)
 	}
 	for _, c := range p.Copies {
+		if len(c.Troubles) > 0 {
+			w.section("Problems with the metadata log in " + c.Name)
+		}
 		for _, trouble := range c.Troubles {
-			w.item("%s: %s", c.Name, trouble)
+			w.item("%s", trouble)
 		}
 	}
 }
@@ -106,18 +115,18 @@ func (w *writer) replicas(r *Replicas) {
 	}
 	w.section("Topic data")
 	if len(r.DeadBrokers) > 0 {
-		w.item("The seed fences %s and removes the lost replicas from the ISRs. "+
+		w.item("The recovery fences %s and removes the lost replicas from the ISRs. "+
 			"A broker that rejoins with empty disks copies its data from the surviving replicas.",
 			text.Nodes("broker", r.DeadBrokers))
 	}
 	if len(r.DeadDirectories) > 0 {
-		w.item("The seed removes the replicas in these lost log directories from the ISRs: %s.",
+		w.item("The recovery removes the replicas in these lost log directories from the ISRs: %s.",
 			text.And(r.DeadDirectories))
 	}
 	if n := len(r.Stopped); n > 0 {
-		w.item("In %s, a surviving replica was in sync until its broker was stopped, and the dead nodes did not "+
-			"confirm the ISR change. That replica becomes the leader. "+
-			"Any records that the dead brokers acknowledged after the stop are lost. Affected: %s.",
+		w.item("In %s, the new leader is a surviving replica that was in sync until its broker was stopped (the dead "+
+			"nodes never confirmed its removal from the ISR). Any records that the dead brokers acknowledged after "+
+			"the stop are lost. Affected: %s.",
 			text.Count(n, "partition"), text.Some(r.Stopped))
 	}
 	if n := r.Changed - len(r.Stopped) - len(r.Stale) - len(r.Lost); n > 0 {
@@ -134,8 +143,8 @@ func (w *writer) replicas(r *Replicas) {
 	}
 	if len(waiting) > 0 {
 		w.item("THE LATEST RECORDS ARE LOST in %s whose in-sync replicas are all dead. "+
-			"The surviving replicas stay offline and unchanged. To elect the most recent surviving replica as "+
-			"leader, pass --accept-data-loss. Affected: %s.",
+			"The surviving out-of-sync replicas stay offline and unchanged. "+
+			"To elect the most recent surviving replica as leader, pass --accept-data-loss. Affected: %s.",
 			text.Count(len(waiting), "partition"), text.Some(waiting))
 	}
 	if len(led) > 0 {

@@ -76,7 +76,7 @@ func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 	}
 	seed := n.ID == p.Seed.NodeID
 	if m.Disk == Unfinished && !seed {
-		return nil, refuse("run 'kraftctl recover --continue' with the seed of that recovery",
+		return nil, refuse("run 'kraftctl recover --continue' with the --out directory of the interrupted recovery",
 			"a different recovery was interrupted while it was replacing the metadata log in %s", m.Node.MetadataLogDir)
 	}
 	if m.Bare && !n.Dead && m.Node.IsBroker() && p.CopyOf == "" {
@@ -101,7 +101,7 @@ func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
 		t.next(Wait, "Node %d is running, but no leader has been elected yet. "+
 			"If this takes more than a minute, check the server log of node %d.", n.ID, p.Seed.NodeID)
 	case m.Runs && controller:
-		t.next(Stop, "Stop Kafka on this node. It was started too early and still uses its old metadata log.")
+		t.next(Stop, "Stop Kafka on this node. The node was started too early and still uses its old metadata log.")
 	case m.Runs:
 		t.next(Continue, "Broker %d can keep running.", n.ID)
 		t.Others = append(t.Others, p.Seed.NodeID)
@@ -123,20 +123,23 @@ func idsOf[T any](nodes []T, id func(T) int32) []int32 {
 func (p *Plan) placeSeed(t *Turn, m *Machine, waiting bool) error {
 	hint := "if the log directory contains no other data, empty it and run the same command again"
 	if m.Disk == Before {
-		hint = "create a new recovery plan, and pass this node's log directory as one of the copies"
+		hint = "create a new recovery plan, and include this node's log directory in the arguments of 'kraftctl " +
+			"recover'"
 	}
 	switch {
 	case p.Mode != Static && m.DirectoryID != "" && m.DirectoryID != p.Seed.DirectoryID:
-		return refuse(hint, "%s has directory ID %s, but the recovery plan expects %s, so the node would not be a voter",
+		return refuse(hint, "log directory %s has directory ID %s, but the recovery plan expects %s, so the node "+
+			"would not be a voter",
 			m.Node.MetadataLogDir, m.DirectoryID, p.Seed.DirectoryID)
 	case m.Runs:
 		t.next(Stop, "Stop Kafka on this node. "+whyKill)
 	case waiting && m.Disk != Unfinished:
 		return refuse("create a new recovery plan from the metadata logs of all controllers and brokers",
-			"%s was rolled back to an older state: another controller has already seen the recovered epoch",
+			"log directory %s was rolled back to an older state: another controller has already seen the epoch of "+
+				"the recovered metadata log",
 			m.Node.MetadataLogDir)
 	default:
-		t.next(PlaceSeed, "Replace this node's metadata log with the recovered metadata log.")
+		t.next(PlaceSeed, "The next step replaces this node's metadata log with the recovered metadata log.")
 	}
 	return nil
 }
@@ -144,7 +147,8 @@ func (p *Plan) placeSeed(t *Turn, m *Machine, waiting bool) error {
 // start is the turn of a node that may start now. A controller leaves its old metadata log behind, unless it keeps its vote.
 func (p *Plan) start(t *Turn, m *Machine) {
 	if m.Disk == Before && m.Node.IsController() && p.Mode != Endpoints {
-		t.next(SetAside, "Move the old metadata log aside so that this node fetches the log from the leader.")
+		t.next(SetAside, "The next step moves the old metadata log aside so that this node fetches the log from the "+
+			"leader.")
 		return
 	}
 	if m.Node.IsController() && m.Node.Bool(impact.Unclean) {
@@ -258,7 +262,7 @@ func (p *Plan) follow(t *Turn, m *Machine, c *Cluster, n *Node) {
 			"Continue the recovery on %s.", c.LeaderID, text.Nodes("node", t.Others))
 		return
 	case !static && m.Node.IsController() && p.voted(n) && !c.votes(n.ID):
-		t.next(Join, "Add node %d as a voter.", n.ID)
+		t.next(Join, "The next step adds node %d as a voter.", n.ID)
 		return
 	}
 	p.others(t, m, c, n)

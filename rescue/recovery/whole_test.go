@@ -1,11 +1,13 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -107,7 +109,8 @@ func TestReplacedDiskIsNoVoter(t *testing.T) {
 	}
 	opts.Dead = []int32{1}
 	_, err := NewPlan(copiesOf(t, nodes[1], nodes[2]), opts)
-	if err == nil || !strings.Contains(err.Error(), "this disk replaced the original disk of voter") {
+	refusal, ok := errors.AsType[*fault.Error](err)
+	if !ok || !strings.Contains(strings.Join(refusal.Details, "\n"), "this disk replaced the original disk of voter") {
 		t.Errorf("with 2 surviving by a disk that does not vote: %v", err)
 	}
 	whole := wholeCopies(3, true)[1] // the disk that votes was found as well

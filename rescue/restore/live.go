@@ -26,6 +26,7 @@ func (p *Plan) CheckRunningQuorum(running *quorum.Status) error {
 	return fault.New(fault.Conflict,
 		"to replace one controller, format it with 'kraftctl format' and let it replicate the log from the leader; "+
 			"to roll the whole cluster back to the backup, stop every controller first",
-		"the quorum is still running (leader: controller %d at %s), and a restored voter would erase its newer metadata",
+		"the quorum is still running (leader: controller %d at %s), and a restored voter would erase the quorum's "+
+			"newer metadata",
 		running.LeaderID, running.Answered)
 }

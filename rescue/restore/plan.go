@@ -166,7 +166,8 @@ func (p *Plan) readBackup() error {
 	if p.props.Version != 1 {
 		return refuse("restore a controller's backup instead; for a broker, run 'kraftctl format' and let it fetch "+
 			"the metadata from the controllers",
-			"cannot restore %s: it is from a broker that was created in ZooKeeper mode (meta.properties version %d)",
+			"cannot restore %s because it is from a broker that was created in ZooKeeper mode (meta.properties "+
+				"version %d)",
 			p.opts.File, p.props.Version)
 	}
 	if details.NodeID != p.props.NodeID || details.ClusterID != p.props.ClusterID {
@@ -231,8 +232,8 @@ func (p *Plan) refuseTwins(id string) error {
 func (p *Plan) giveDirectoryID(text string) error {
 	id, err := clusterid.Parse(text)
 	if err != nil || id.String() != text {
-		return refuse("pass new, keep, or a 22-character ID from 'kraftctl random-uuid'",
-			"invalid value %q for --directory-id", text)
+		return refuse("generate a directory ID with 'kraftctl random-uuid'",
+			"invalid value %q for --directory-id: must be \"new\", \"keep\" or a 22-character ID", text)
 	}
 	if id.ReservedDirectory() {
 		return refuse("generate another directory ID with 'kraftctl random-uuid'",

@@ -203,12 +203,12 @@ var choices = []choice{
 	{"static, new directory ID", false, alone, as(restore.SameNode, restore.New), 1, "new", restore.StaticVoter, "kept", nil},
 	{"static, named by its own ID", false, alone, as(1, ""), 1, first, restore.StaticVoter, "kept", nil},
 	{"static as another voter", false, nil, as(2, ""), 2, "new", restore.StaticVoter, "next epoch", []string{fmt.Sprintf(forgets, 2) + "1 and 3"}},
-	{"static as a stranger", false, nil, as(7, third), 7, third, restore.Observer, "next epoch", []string{"node 7 is not a voter: controller.quorum.voters lists nodes 1, 2 and 3"}},
+	{"static as a stranger", false, nil, as(7, third), 7, third, restore.Observer, "next epoch", []string{"Node 7 is not a voter: controller.quorum.voters lists nodes 1, 2 and 3"}},
 	{"dynamic", true, nil, nil, 1, first, restore.DynamicVoter, "kept", []string{fmt.Sprintf(forgets, 1) + "2 and 3"}},
 	{"dynamic alone", true, alone, nil, 1, first, restore.DynamicVoter, "kept", nil},
 	{"dynamic, its ID written out", true, alone, as(1, first), 1, first, restore.DynamicVoter, "kept", nil},
-	{"dynamic alone, new directory ID", true, alone, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"the only voter is node 1 with directory ID " + first}},
-	{"dynamic, new directory ID", true, nil, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"voter 1 is registered with directory ID " + first}},
+	{"dynamic alone, new directory ID", true, alone, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"The only voter is node 1 with directory ID " + first}},
+	{"dynamic, new directory ID", true, nil, as(1, restore.New), 1, "new", restore.FormerVoter, "next epoch", []string{"Voter 1 is registered with directory ID " + first}},
 	{"dynamic as another voter", true, nil, as(2, second), 2, second, restore.DynamicVoter, "next epoch", []string{fmt.Sprintf(forgets, 2) + "1 and 3"}},
 	{"dynamic as an observer", true, alone, as(2, ""), 2, "new", restore.Observer, "next epoch", nil},
 	{
@@ -216,11 +216,11 @@ var choices = []choice{
 			files[metaprops.Name] = strings.Replace(files[metaprops.Name], "directory.id="+first+"\n", "", 1)
 			d.DirectoryID, d.Voters = "", nil
 			delete(files, state)
-		}, as(4, ""), 4, "", restore.Unknown, "none", []string{"the backup does not list the quorum voters"},
+		}, as(4, ""), 4, "", restore.Unknown, "none", []string{"The backup does not list the quorum voters"},
 	},
 	{
 		"for an old release", false, alone, func(o *restore.Options) { o.Release = release.V3_6 }, 1, "", restore.StaticVoter, "kept",
-		[]string{"directory ID " + first + " is omitted because Kafka 3.6 does not support directory IDs"},
+		[]string{"Directory ID " + first + " is omitted because Kafka 3.6 does not support directory IDs"},
 	},
 	{
 		"of a broker, cut at damage", false, func(_ map[string]string, d *backup.Details) {
@@ -228,8 +228,9 @@ var choices = []choice{
 			d.Objects.Brokers, d.Warnings = 2, []string{"a snapshot was passed over"}
 			d.Cut = &backup.Cut{Reason: backup.Damaged, Bytes: 9, Message: "bad CRC"}
 		}, nil, 1, first, restore.Observer, "kept", []string{
-			"node 1 is not a voter: controller.quorum.voters lists nodes 2 and 3", "a backup does not contain topic data",
-			"the log in the backup ends at offset 42; the remaining 9 bytes were omitted (damage): bad CRC", "when the backup was created: a snapshot was passed over",
+			"Node 1 is not a voter: controller.quorum.voters lists nodes 2 and 3", "A backup does not contain topic data",
+			"The log in the backup has end offset 42. The last 9 bytes of the original log were omitted (damage): bad CRC",
+			"Warning from when the backup was created: a snapshot was passed over",
 		},
 	},
 }
@@ -286,7 +287,7 @@ func ownWarnings(t *testing.T, p *restore.Plan) []string {
 		}
 		list = list[1:]
 	}
-	twin := fmt.Sprintf("never run two nodes with ID %d in cluster %s", p.NodeID, cluster)
+	twin := fmt.Sprintf("Never run two nodes with ID %d in cluster %s", p.NodeID, cluster)
 	at := slices.IndexFunc(list, func(text string) bool { return strings.HasPrefix(text, twin) })
 	if at < 0 {
 		t.Fatalf("no twin is warned of: %q", list)
@@ -347,10 +348,11 @@ func TestTheTextShowsThePlan(t *testing.T) {
 	}
 	text := p.Text()
 	for _, want := range []string{
-		"Would restore into /data\n\n", "node ID       2 instead of 1", "directory ID  will be generated during the restore",
-		"former voter; voters: 1 (" + first + "), 2 (" + second + "), 3 (" + third + ")",
-		"the backup's epoch plus one; the leader and vote are cleared because they belong to another node",
-		"  " + logName + "  ", "generated", "\nwarnings\n", "\nnext\n",
+		"Would restore into /data\n\n", "node ID       2 (the backup is from node 1)", "directory ID  will be generated during the restore",
+		"observer, because its directory ID is not the one in the voter set; voters: node 1 (directory ID " + first +
+			"), node 2 (directory ID " + second + "), node 3 (directory ID " + third + ")",
+		"rewritten with the backup's epoch plus one and no leader or vote, because the node's identity changes",
+		"  " + logName + "  ", "generated", "\nwarnings\n", "\nnext steps\n",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the text lacks %q:\n%s", want, text)

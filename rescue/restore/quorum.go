@@ -233,7 +233,12 @@ func (p *Plan) Newer() *fault.Error {
 	}
 	hint := "recover the quorum from the broker's metadata log: " + command +
 		"; to restore the backup anyway and lose all later changes, remove --broker-dir"
-	return fault.New(fault.Conflict, hint, "broker %d has newer metadata than the backup: %s ends at offset %d "+
-		"(epoch %d, %s), but the backup ends at offset %d (epoch %d, %s)",
-		b.NodeID, b.Directory, b.EndOffset-1, b.LastEpoch, cmp.Or(b.LastTime, "unknown"), p.details.EndOffset-1, p.details.LastEpoch, cmp.Or(p.details.LastTime, "unknown"))
+	err := fault.New(fault.Conflict, hint, "broker %d has newer metadata than the backup", b.NodeID)
+	err.Details = []string{
+		fmt.Sprintf("the metadata log in %s ends at offset %d (epoch %d, %s)",
+			b.Directory, b.EndOffset-1, b.LastEpoch, cmp.Or(b.LastTime, "unknown")),
+		fmt.Sprintf("the backup ends at offset %d (epoch %d, %s)",
+			p.details.EndOffset-1, p.details.LastEpoch, cmp.Or(p.details.LastTime, "unknown")),
+	}
+	return err
 }

@@ -25,7 +25,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		{"no meta.properties", func(files map[string]string, _ *backup.Details) { delete(files, metaprops.Name) }, nil, "node1.tar.zst does not contain meta.properties"},
 		{"a broken meta.properties", meta("version=1\n"), nil, "node1.tar.zst contains an invalid meta.properties file: Failed to find node.id"},
-		{"ZooKeeper mode", meta("version=0\nbroker.id=1\ncluster.id=" + cluster + "\n"), nil, "cannot restore node1.tar.zst: it is from a broker that was created in ZooKeeper mode"},
+		{"ZooKeeper mode", meta("version=0\nbroker.id=1\ncluster.id=" + cluster + "\n"), nil, "cannot restore node1.tar.zst because it is from a broker that was created in ZooKeeper mode"},
 		{"details of another node", func(_ map[string]string, d *backup.Details) { d.NodeID = 9 }, nil, "the manifest of node1.tar.zst lists node 9 "},
 		{"details of another cluster", func(_ map[string]string, d *backup.Details) { d.ClusterID = "c" }, nil, "the manifest of node1.tar.zst lists node 1 of cluster c, but its meta.properties has node 1 of cluster " + cluster},
 		{"a broken quorum-state", func(files map[string]string, _ *backup.Details) { files[state] = "{}" }, nil, "node1.tar.zst: __cluster_metadata-0/quorum-state: the field data_version is missing"},

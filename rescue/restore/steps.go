@@ -24,10 +24,11 @@ func (p *Plan) next() {
 	add := func(text string, commands ...string) {
 		p.Steps = append(p.Steps, Step{Text: text, Commands: append([]string{}, commands...)})
 	}
-	add(fmt.Sprintf("Configure node %[2]d to use %[1]s: set node.id=%[3]d, and set metadata.log.dir (or the first "+
-		"entry of log.dirs) to that directory. Make sure that the user who runs Kafka owns the directory.",
+	add(fmt.Sprintf("Configure node %[2]d to use the restored directory %[1]q: set node.id=%[3]d, and set "+
+		"metadata.log.dir (or the first entry of log.dirs) to that directory. "+
+		"Make sure that the user who runs Kafka owns the directory.",
 		p.Directory, p.NodeID, p.NodeID))
-	add("If the node has other log directories, format any that are missing:",
+	add("If the node has other log directories, format those that are not formatted yet:",
 		"kraftctl ensure -c server.properties -t "+text.ShellQuote(p.ClusterID))
 	switch {
 	case p.Role == DynamicVoter && len(p.details.Voters) == 1, p.Role == StaticVoter && len(p.otherVoters()) == 0:
@@ -101,21 +102,23 @@ func (p *Plan) Text() string {
 	d := p.details
 	fmt.Fprintf(out, "%s %s\n\nbackup\t%s\n", verb, p.Directory, p.Backup.File)
 	fmt.Fprintf(out, "\tcreated %s from node %d, digest %s\n", p.Backup.Created, d.NodeID, p.Backup.Digest)
-	fmt.Fprintf(out, "\tends before offset %d, epoch %d, metadata.version %s, kraft.version %d\n", d.EndOffset, d.LastEpoch, cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion)
+	fmt.Fprintf(out, "\tlog end offset %d, leader epoch %d, metadata.version %s, kraft.version %d\n",
+		d.EndOffset, d.LastEpoch, cmp.Or(d.MetadataVersion, "unknown"), d.KRaftVersion)
 	node := fmt.Sprintf("%d, as in the backup", p.NodeID)
 	if !p.sameNode() {
-		node = fmt.Sprintf("%d instead of %d", p.NodeID, p.props.NodeID)
+		node = fmt.Sprintf("%d (the backup is from node %d)", p.NodeID, p.props.NodeID)
 	}
 	state := quorumStateTexts[p.QuorumState]
 	if p.QuorumState == stateKept && p.votes() {
 		state += "; the node's vote is preserved"
 	}
 	fmt.Fprintf(out, "\tcontains %s\ncluster ID\t%s\nnode ID\t%s\n", d.Objects, p.ClusterID, node)
-	fmt.Fprintf(out, "directory ID\t%s\nquorum role\t%s%s\nquorum-state\t%s\n", p.directoryText(), p.Role, p.votersText(), state)
+	fmt.Fprintf(out, "directory ID\t%s\nquorum role\t%s%s\nquorum-state\t%s\n",
+		p.directoryText(), roleTexts[p.Role], p.votersText(), state)
 	if p.advances() {
-		fmt.Fprintf(out, "advance\t%s\n", p.Advance)
+		fmt.Fprintf(out, "counters\t%s\n", p.Advance)
 	}
-	fmt.Fprint(out, "\nfiles\n")
+	fmt.Fprint(out, "\nfiles in the restored directory\n")
 	for _, file := range p.Files {
 		fmt.Fprintf(out, "  %s\t%s", file.Path, originTexts[file.Origin])
 		if file.Path != metaprops.Name {
@@ -129,7 +132,7 @@ func (p *Plan) Text() string {
 	for _, text := range p.Warnings {
 		fmt.Fprintf(out, "  - %s\n", text)
 	}
-	fmt.Fprintln(out, "\nnext")
+	fmt.Fprintln(out, "\nnext steps")
 	for i, step := range p.Steps {
 		fmt.Fprintf(out, "  %d. %s\n", i+1, step.Text)
 		for _, command := range step.Commands {
@@ -142,10 +145,18 @@ func (p *Plan) Text() string {
 
 var originTexts = map[string]string{fromBackup: "from the backup", writtenNew: "generated"}
 
+var roleTexts = map[Role]string{
+	StaticVoter:  "voter in a static quorum",
+	DynamicVoter: "voter in a dynamic quorum",
+	FormerVoter:  "observer, because its directory ID is not the one in the voter set",
+	Observer:     "observer",
+	Unknown:      "unknown, because the backup does not list the voters",
+}
+
 var quorumStateTexts = map[string]string{
 	stateKept: "as in the backup",
-	stateNext: "the backup's epoch plus one; the leader and vote are cleared because they belong to another node",
-	stateNew:  "the new epoch of the restored log, without a leader or a vote",
+	stateNext: "rewritten with the backup's epoch plus one and no leader or vote, because the node's identity changes",
+	stateNew:  "rewritten to start a new epoch, with no leader and no vote",
 	stateNone: "not in the backup; Kafka uses the last epoch in the log",
 }
 
@@ -160,7 +171,7 @@ func (p *Plan) directoryText() string {
 	case p.details.DirectoryID == "":
 		return p.DirectoryID
 	}
-	return fmt.Sprintf("%s instead of %s", p.DirectoryID, p.details.DirectoryID)
+	return fmt.Sprintf("%s (the backup has %s)", p.DirectoryID, p.details.DirectoryID)
 }
 
 func (p *Plan) votersText() string {
@@ -169,9 +180,9 @@ func (p *Plan) votersText() string {
 	}
 	ids := make([]string, len(p.details.Voters))
 	for i, v := range p.details.Voters {
-		ids[i] = fmt.Sprint(v.ID)
+		ids[i] = fmt.Sprintf("node %d", v.ID)
 		if v.DirectoryID != "" {
-			ids[i] += " (" + v.DirectoryID + ")"
+			ids[i] += " (directory ID " + v.DirectoryID + ")"
 		}
 	}
 	return "; voters: " + strings.Join(ids, ", ")
@@ -183,7 +194,7 @@ func (p *Plan) warnf(format string, args ...any) {
 
 func (p *Plan) warn() {
 	if found := p.Newer(); found != nil {
-		p.warnf("%v: %s", found, found.Hint)
+		p.warnf("DO NOT RESTORE THIS BACKUP: %v (%s). Instead, %s", found, strings.Join(found.Details, "; "), found.Hint)
 	}
 	for i := range p.Brokers {
 		p.Warnings = append(p.Warnings, p.Brokers[i].Warnings()...)
@@ -191,7 +202,7 @@ func (p *Plan) warn() {
 	d := p.details
 	if len(p.Brokers) == 0 && (p.votes() || p.Role == Unknown) {
 		p.warnf("THE BROKERS PROBABLY HAVE NEWER METADATA than this backup, which ends at %s. "+
-			"All newer metadata is lost once this node becomes the leader. "+
+			"All newer metadata will be lost when the restored node becomes the leader. "+
 			"Brokers will mark newer topics as stray and may truncate replicas. "+
 			"Before you start any node, compare the backup with a broker's metadata log: kraftctl restore %s %s "+
 			"--dry-run --broker-dir LOG-DIR-OF-A-BROKER",
@@ -199,25 +210,26 @@ func (p *Plan) warn() {
 	}
 	p.warnOfQuorum()
 	if p.advances() {
-		p.warnf("take a new backup as soon as the cluster is running. Restoring this backup again after clients have written would reuse producer IDs and leader epochs")
+		p.warnf("Take a new backup as soon as the cluster is running. " +
+			"If you restore the same backup again after clients have produced records, producer IDs and leader " +
+			"epochs will be reused.")
 	}
 	p.Warnings = append(p.Warnings, p.Advance.Warnings()...)
 	if d.DirectoryID != "" && p.DirectoryChoice == choiceNone {
-		p.warnf("directory ID %s is omitted because Kafka %s does not support directory IDs. "+
-			"A later Kafka version will generate a new one", d.DirectoryID, p.opts.Release)
+		p.warnf("Directory ID %s is omitted because Kafka %s does not support directory IDs. "+
+			"A later Kafka version will generate a new ID.", d.DirectoryID, p.opts.Release)
 	}
 	if d.Objects.Brokers > 0 {
-		p.warnf("a backup does not contain topic data. If this node is also a broker, its replicas in this directory " +
-			"start empty. " +
-			"If it was the only in-sync replica of a partition, it becomes the leader with an empty log, and the " +
-			"followers delete their records")
+		p.warnf("A backup does not contain topic data. If the restored node is also a broker, its replicas in this " +
+			"directory start empty. Where that broker was a partition's only in-sync replica, it becomes the " +
+			"leader with an empty log, and the followers delete their records.")
 	}
 	if c := d.Cut; c != nil {
-		p.warnf("the log in the backup ends at offset %d; the remaining %d bytes were omitted (%s): %s",
+		p.warnf("The log in the backup has end offset %d. The last %d bytes of the original log were omitted (%s): %s",
 			d.EndOffset, c.Bytes, c.Reason, c.Message)
 	}
 	for _, text := range d.Warnings {
-		p.warnf("when the backup was created: %s", text)
+		p.warnf("Warning from when the backup was created: %s", text)
 	}
 }
 
@@ -230,32 +242,34 @@ func (p *Plan) warnOfQuorum() {
 			instead = "format this node with --no-initial-controllers, start it, and run 'kraftctl quorum join' on it"
 		}
 		p.warnf("DO NOT START NODE %d IF ANOTHER VOTER (%s) HAS NEWER METADATA. "+
-			"The restored node would win the election, "+
-			"and the other voters would delete every metadata record from offset %d onward. "+
-			"If a majority of the voters survives, do not restore. Instead, %s",
+			"The restored node would win the election, and the other voters would delete every metadata record "+
+			"from offset %d onward. If a majority of the voters survives, do not restore. Instead, %s.",
 			p.NodeID, text.Nodes("node", others), p.details.EndOffset, instead)
 	}
 	if v, _ := p.voter(); p.Role == FormerVoter && len(p.details.Voters) == 1 {
-		p.warnf("the only voter is node %d with directory ID %s. With a different directory ID, the node will wait "+
-			"forever for a leader. "+
-			"Keep the directory ID, or make the node a voter with 'kraftctl recover --force-standalone'",
+		p.warnf("The only voter is node %d with directory ID %s. The restored node has a different directory ID, so "+
+			"it will wait forever for a leader. Keep the directory ID, or make the node a voter with 'kraftctl "+
+			"recover --force-standalone'.",
 			p.NodeID, v.DirectoryID)
 	} else if p.Role == FormerVoter {
-		p.warnf("voter %d is registered with directory ID %s. With a different directory ID, this node is an "+
-			"observer, and the old voter still counts toward the majority. "+
-			"After the other voters elect a leader, run 'kraftctl quorum join' on this node", p.NodeID, v.DirectoryID)
+		p.warnf("Voter %d is registered with directory ID %s. The restored node has a different directory ID, so it "+
+			"starts as an observer, and the old entry still counts as a voter. "+
+			"After the other voters elect a leader, run 'kraftctl quorum join' on the restored node.",
+			p.NodeID, v.DirectoryID)
 	}
-	p.warnf("never run two nodes with ID %d in cluster %s, because they would corrupt each other's state. "+
-		"To run a clone alongside the original cluster (for example, for staging), pass --cluster-id ID",
+	p.warnf("Never run two nodes with ID %d in cluster %s, because they would corrupt each other's state. "+
+		"To run a clone alongside the original cluster (for example, for staging), restore with a new cluster ID "+
+		"(--cluster-id).",
 		p.NodeID, p.ClusterID)
 	if !p.dynamic() && p.Role == Observer {
-		p.warnf("node %d is not a voter: controller.quorum.voters lists %s. "+
+		p.warnf("Node %d is not a voter: controller.quorum.voters lists %s. "+
 			"To make a controller a voter, add it to that list on every node. "+
-			"Do not start a new quorum from this directory, because its producer IDs and epochs are not advanced; use kraftctl recover --as-node %[1]d for that",
+			"Do not start a new quorum from the restored directory, because that quorum would reuse producer IDs "+
+			"and leader epochs. To start a new quorum, use 'kraftctl recover --as-node %[1]d'.",
 			p.NodeID, text.Nodes("node", others))
 	}
 	if p.Role == Unknown {
-		p.warnf("the backup does not list the quorum voters. Do not start this node if another voter has newer " +
-			"metadata, because the restored log would overwrite that metadata")
+		p.warnf("The backup does not list the quorum voters. Do not start the restored node if another voter has " +
+			"newer metadata, because the restored log would overwrite that metadata.")
 	}
 }

@@ -35,8 +35,8 @@ func planOf(t *testing.T, dynamic bool, change func(map[string]string, *backup.D
 func TestAForgetfulVoterGetsTheOtherSteps(t *testing.T) {
 	const common = "DO NOT START NODE 1 IF ANOTHER VOTER (nodes 2 and 3) HAS NEWER METADATA. "
 	for dynamic, end := range map[bool]string{
-		true:  "do not restore. Instead, format this node with --no-initial-controllers, start it, and run 'kraftctl quorum join' on it",
-		false: "do not restore. Instead, format an empty log directory for this node and start it while the other voters have a leader",
+		true:  "do not restore. Instead, format this node with --no-initial-controllers, start it, and run 'kraftctl quorum join' on it.",
+		false: "do not restore. Instead, format an empty log directory for this node and start it while the other voters have a leader.",
 	} {
 		p := planOf(t, dynamic, nil, nil)
 		if list := ownWarnings(t, p); len(list) != 1 || !strings.HasPrefix(list[0], common) || !strings.HasSuffix(list[0], end) {
@@ -49,7 +49,7 @@ func TestAForgetfulVoterGetsTheOtherSteps(t *testing.T) {
 func TestDataIsWarnedOf(t *testing.T) {
 	for brokers, want := range map[int]bool{0: false, 1: true, 3: true} {
 		p := planOf(t, false, func(_ map[string]string, d *backup.Details) { alone(nil, d); d.Objects.Brokers = brokers }, nil)
-		if list := ownWarnings(t, p); (len(list) == 1 && strings.HasPrefix(list[0], "a backup does not contain topic data.")) != want {
+		if list := ownWarnings(t, p); (len(list) == 1 && strings.HasPrefix(list[0], "A backup does not contain topic data.")) != want {
 			t.Errorf("%d brokers: %q", brokers, p.Warnings)
 		}
 	}
@@ -81,7 +81,7 @@ func TestTheLastStep(t *testing.T) {
 		if got := strings.Join(append([]string{last.Text}, last.Commands...), "\n"); got != c.want || len(p.Steps) != 3 {
 			t.Errorf("%s: %s; want %s", c.name, got, c.want)
 		}
-		if want := fmt.Sprintf("Configure node %d to use /data: set node.id=%[1]d, and set metadata.log.dir ", p.NodeID); !strings.HasPrefix(p.Steps[0].Text, want) {
+		if want := fmt.Sprintf("Configure node %d to use the restored directory \"/data\": set node.id=%[1]d, and set metadata.log.dir ", p.NodeID); !strings.HasPrefix(p.Steps[0].Text, want) {
 			t.Errorf("%s: %s", c.name, p.Steps[0].Text)
 		}
 		if want := "kraftctl ensure -c server.properties -t " + cluster; p.Steps[1].Commands[0] != want {
@@ -107,7 +107,7 @@ func TestTheTextOfDecisions(t *testing.T) {
 	}{
 		{"kept", nil, nil, "\ndirectory ID  " + first + ", as in the backup\n"},
 		{"given, and the same", nil, as(1, first), "\ndirectory ID  " + first + ", as in the backup\n"},
-		{"given", nil, as(5, second), "\ndirectory ID  " + second + " instead of " + first + "\n"},
+		{"given", nil, as(5, second), "\ndirectory ID  " + second + " (the backup has " + first + ")\n"},
 		{"given where there was none", without, as(1, second), "\ndirectory ID  " + second + "\n"},
 		{"kept where there was none", without, as(1, restore.Keep), "\ndirectory ID  none; Kafka 3.7 and later generate one on startup\n"},
 		{"new", nil, as(1, restore.New), "\ndirectory ID  will be generated during the restore\n"},
@@ -115,7 +115,7 @@ func TestTheTextOfDecisions(t *testing.T) {
 		{"a voter's vote", nil, nil, "\nquorum-state  as in the backup; the node's vote is preserved\n"},
 		{"no vote", broker, nil, "\nquorum-state  as in the backup\n"},
 		{"no quorum-state", noState, nil, "\nquorum-state  not in the backup; Kafka uses the last epoch in the log\n"},
-		{"voters", nil, nil, "\nquorum role   static voter; voters: 1, 2, 3\n"},
+		{"voters", nil, nil, "\nquorum role   voter in a static quorum; voters: node 1, node 2, node 3\n"},
 		{"the files", nil, nil, "\n  meta.properties                                                  generated\n\nwarnings"},
 	} {
 		if text := planOf(t, false, c.change, c.options).Text(); !strings.Contains(text, c.want) {

@@ -234,7 +234,7 @@ Exit codes:
 					"run 'kraftctl restart --next kafka://HOST:PORT' to print the next node to restart")
 			}
 			if r.address = args[0]; !cli.IsCluster(r.address) {
-				return cli.UsageError(fmt.Errorf("argument %s is not the address of a running cluster", r.address),
+				return cli.UsageError(fmt.Errorf("argument %q is not the address of a running cluster", r.address),
 					"pass a controller address as kafka://HOST:PORT")
 			}
 			return r.run()
@@ -264,7 +264,7 @@ func (r *restartRound) run() error {
 			continue
 		}
 		if ready := next.Done || len(next.Nodes) > 0; ready || !r.app.Now().Before(end) {
-			fmt.Fprintf(r.app.Err, "kraftctl: %s\n", text.Escape(next.Reason))
+			fmt.Fprintf(r.app.Err, "kraftctl: %s\n", text.Escape(next.Sentence()))
 			return cli.Verdict(r.app.Print(next, cli.Lines(text.Strings(next.Nodes))), ready)
 		}
 	}

@@ -75,7 +75,8 @@ Exit codes:
 		RunE: func(*cobra.Command, []string) error {
 			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 				if node == nil {
-					return nil, cli.UsageError(errors.New("join needs the controller's configuration file, not an address"),
+					return nil, cli.UsageError(errors.New("'quorum join' requires the controller's configuration "+
+						"file, not an address"),
 						"run 'kraftctl quorum join -c FILE' on the controller's machine")
 				}
 				if !node.IsController() {
@@ -193,7 +194,8 @@ Exit codes:
 func confirm(app *cli.App, what string) error {
 	in, ok := app.In.(*os.File)
 	if !ok || !isatty.IsTerminal(in.Fd()) {
-		return cli.UsageError(errors.New(what), "pass --yes to confirm, or --dry-run to preview the change")
+		return cli.UsageError(fmt.Errorf("confirmation is required. %s", what),
+			"pass --yes to confirm, or --dry-run to preview the change")
 	}
 	fmt.Fprintf(app.Err, "%s Continue? (yes/no) ", what)
 	answer, _ := bufio.NewReader(in).ReadString('\n') // without an answer it is no yes

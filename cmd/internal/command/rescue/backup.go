@@ -161,7 +161,7 @@ func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error
 	}
 	if len(logs) > 1 {
 		names := text.Each(logs, func(log *metalog.Log) string { return log.LogDir().Path })
-		return t, nil, cli.UsageError(fmt.Errorf("path %s contains %d metadata logs, but %s can include only one: %s",
+		return t, nil, cli.UsageError(fmt.Errorf("path %q contains %d metadata logs, but %s can include only one: %s",
 			path, len(logs), what, text.Some(names)), "pass one of these log directories")
 	}
 	return t, logs[0], nil
@@ -198,17 +198,18 @@ type backupJSON struct {
 func (b *backupJSON) text() string {
 	b = text.Escaped(b)
 	var out strings.Builder
-	fmt.Fprintf(&out, "backup of %s\n", b.Source)
+	fmt.Fprintf(&out, "metadata backup of \"%s\"\n", b.Source)
 	for _, line := range b.Details.Lines() {
 		fmt.Fprintf(&out, "  %s\n", line)
 	}
+	out.WriteString("  files:\n")
 	for _, f := range b.Files {
-		fmt.Fprintf(&out, "  %12d  %s\n", f.Size, f.Name)
+		fmt.Fprintf(&out, "  %12d bytes  %s\n", f.Size, f.Name)
 	}
 	if b.DryRun {
-		return out.String() + "nothing was written\n"
+		return out.String() + "dry run: no backup archive was written\n"
 	}
-	fmt.Fprintf(&out, "written and verified: %s\ndigest %s\n", b.Archive, b.Digest)
+	fmt.Fprintf(&out, "backup written and verified: %s\ndigest %s\n", b.Archive, b.Digest)
 	for _, old := range b.Removed {
 		fmt.Fprintf(&out, "removed old backup: %s\n", old)
 	}

@@ -114,7 +114,7 @@ type series struct {
 func (s *series) check() error {
 	switch {
 	case s.keep < 0:
-		return cli.UsageError(errors.New("invalid value for --keep: must be 0 or greater"),
+		return cli.UsageError(fmt.Errorf("invalid value %d for --keep: must be 0 or greater", s.keep),
 			"pass the number of backups to keep, for example --keep 14")
 	case strings.Contains(filepath.Dir(s.out), timeMark) || strings.Count(s.out, timeMark) > 1:
 		return cli.UsageError(fmt.Errorf("invalid value %q for --out: {time} can appear only once, and only in the "+
@@ -162,8 +162,8 @@ func (s *series) prune(app *cli.App, now string, d *backup.Details) (removed []s
 				old.out, was.ClusterID)
 			continue
 		case was.EndOffset > d.EndOffset:
-			fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the log now ends at offset "+
-				"%d but reached offset %d in %s; --keep will not delete that backup\n",
+			fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
+				"offset %d, but an older backup reached offset %d (%s); --keep will not delete the older backup\n",
 				d.EndOffset-1, was.EndOffset-1, old.out)
 			continue
 		}

@@ -36,6 +36,9 @@ func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
 	}
 
 	file, err := fsx.OS{}.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, "", fmt.Errorf("cannot read the recovery plan: %w", err)
+	}
 	if err != nil {
 		return nil, "", err
 	}

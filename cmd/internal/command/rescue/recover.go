@@ -226,7 +226,7 @@ func (o *recoverOptions) parse(app *cli.App) error {
 	for _, text := range o.endpoints {
 		e, err := recovery.ParseEndpoint(text)
 		if err != nil {
-			return cli.UsageError(fmt.Errorf("--set-endpoint: %w", err),
+			return cli.UsageError(err,
 				"for example, --set-endpoint 1=CONTROLLER://controller1.example.com:9093")
 		}
 		o.Endpoints = append(o.Endpoints, e)
@@ -257,9 +257,9 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 		return o.begun(err)
 	}
 	if i := slices.IndexFunc(t.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
-		return cli.UsageError(fmt.Errorf("cannot recover from %s: recover needs the complete copy, not an earlier "+
-			"point in its log", paths[i]),
-			"remove the @POINT suffix; to save an earlier state, run 'kraftctl backup DIR@POINT'")
+		return cli.UsageError(fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
+			"earlier point in it", paths[i]),
+			"remove the @ suffix from the path; to save an earlier state as a backup, run 'kraftctl backup DIR@POINT'")
 	}
 	inUse := make([]string, len(logs))
 	for i, log := range logs {
@@ -298,8 +298,9 @@ func (o *recoverOptions) begun(err error) error {
 	if none != nil {
 		return err
 	}
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("check the path. If you meant to continue "+
-		"the recovery that already wrote its metadata log to directory %s, run this on node %d: %s",
+	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("correct the path to start a new "+
+		"recovery. Directory %s already contains a recovered metadata log; to continue that recovery, run this on "+
+		"node %d: %s",
 		text.ShellQuote(o.out), plan.Seed.NodeID, o.continued())}
 }
 
@@ -337,13 +338,26 @@ func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
 	if err := stage.Make(ctx, fsx.OS{}, plan.Work(o.out, o.prefix())); err != nil {
 		if there, _, none := reportedPlan(o.out); none == nil && there.Hash == plan.Hash && cli.ExitCode(err) == int(cli.ExitConflict) {
 			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "pass a new or empty directory to --out, " +
-				"or continue with the existing one, which was created from the same plan: " + o.continued()}
+				"or continue with the existing directory, which already contains the result of this plan: " + o.continued()}
 		}
 		return err
 	}
-	return app.Print(plan, cli.Text(fmt.Sprintf("Created the recovered metadata log in %s for node %d (reports: "+
-		"%s).\nThe cluster is not ready to start yet. Run the next step of the plan on node %d:\n  %s\n",
-		o.out, plan.Seed.NodeID, strings.Join(stage.ReportPaths(o.prefix()), ", "), plan.Seed.NodeID, o.continued())))
+	return app.Print(plan, cli.Text(o.createdText(plan)))
+}
+
+// createdText reports the directory that a plan has created, and the next command to run.
+func (o *recoverOptions) createdText(plan *recovery.Plan) string {
+	node := plan.Seed.NodeID
+	reports := stage.ReportPaths(o.prefix())
+	what := "the recovered metadata log"
+	next := fmt.Sprintf("Do not start the controllers yet. First install the recovered log on node %d:", node)
+	if o.ClusterID != "" {
+		what = "the metadata log of the cloned cluster"
+		next = fmt.Sprintf("To start the clone, configure node %d as described in %s. Then install the log on that node:",
+			node, reports[0])
+	}
+	return fmt.Sprintf("Created %s for node %d in directory %q (reports: %s).\n%s\n  %s\n",
+		what, node, o.out, strings.Join(reports, ", "), next, o.continued())
 }
 
 // continued returns what to type on each machine when the seed is made.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strconv"
 	"strings"
@@ -54,6 +55,10 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 	f := &follower{recoverOptions: o, app: app, file: o.configs[0]}
 	var err error
 	if f.plan, f.seed, err = reportedPlan(o.next); err != nil {
+		if errors.Is(err, fs.ErrNotExist) {
+			return cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
+				stage.JSONReport+" file next to that directory, to --continue")
+		}
 		return cli.UsageError(err, planHint(err))
 	}
 	verdict, err := readNodeConfig(app, f.file)
@@ -170,13 +175,13 @@ func (f *follower) act(task recovery.Task, m *recovery.Machine) error {
 	switch task {
 	case recovery.PlaceSeed:
 		if info, err := os.Stat(f.seed); err != nil || !info.IsDir() {
-			return cli.UsageError(fmt.Errorf("cannot find the directory %s with the recovered metadata log", f.seed),
+			return cli.UsageError(fmt.Errorf("cannot find the directory %q with the recovered metadata log", f.seed),
 				"copy the directory created by 'kraftctl recover --apply' and its "+stage.JSONReport+" file to this machine")
 		}
 		if err := f.plan.Place(ctx, m, f.seed); err != nil {
 			return err
 		}
-		f.done = append(f.done, "installed the recovered metadata log in "+f.node.MetadataLogDir)
+		f.done = append(f.done, "installed the recovered metadata log in log directory "+f.node.MetadataLogDir)
 	case recovery.SetAside:
 		if err := f.plan.PutAside(m); err != nil {
 			return err

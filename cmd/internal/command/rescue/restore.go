@@ -116,11 +116,11 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	}
 	a, err := cli.OpenArchive(app, file)
 	if err != nil {
-		return fmt.Errorf("nothing was written: %w", err)
+		return stage.NothingWritten(err)
 	}
 	defer func() { err = errors.Join(err, a.Close()) }()
 	if err := a.Expect(flags.digest); err != nil {
-		return fmt.Errorf("nothing was written: %w", err)
+		return stage.NothingWritten(err)
 	}
 	switch of, err := backup.ParseDetails(&a.Manifest); {
 	case err == nil && flags.ClusterID != "" && of.ClusterID != "":
@@ -136,7 +136,7 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		err = validLog(a)
 	}
 	if err != nil {
-		return fmt.Errorf("nothing was written: %w", err)
+		return stage.NothingWritten(err)
 	}
 	return carryOut(app, plan, flags)
 }
@@ -182,7 +182,7 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 		return cli.Verdict(app.Print(plan, cli.Text(plan.Text())), plan.Newer() == nil)
 	}
 	if err := plan.Newer(); err != nil {
-		return fmt.Errorf("nothing was written: %w", err)
+		return stage.NothingWritten(err)
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()

@@ -42,7 +42,7 @@ func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
 	return plan.CheckRunningQuorum(running)
 }
 
-const doNotStart = "do not start this node while a controller with newer metadata is running"
+const doNotStart = "do not start the restored node while a controller with newer metadata is running"
 
 func warnQuorumUnchecked(app *cli.App, reason, hint string) {
 	fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n", text.Escape(reason))
