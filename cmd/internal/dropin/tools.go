@@ -38,7 +38,7 @@ import (
 //
 // Source: kafka.tools.StorageTool.
 func (s *standIn) storage() *cobra.Command {
-	root := &cobra.Command{Use: "kafka-storage", Short: "Format the log directories of a node, and show what they are."}
+	root := &cobra.Command{Use: "kafka-storage", Short: "Format and inspect the log directories of a node."}
 	root.AddCommand(s.info(), s.format(), &cobra.Command{
 		Use: "random-uuid", Short: "Print a random UUID.",
 		RunE: func(*cobra.Command, []string) error {
@@ -89,7 +89,7 @@ func (s *standIn) withConfig(cmd *cobra.Command, run func(node *config.Node) err
 }
 
 func (s *standIn) info() *cobra.Command {
-	cmd := &cobra.Command{Use: "info", Short: "Print whose log directories a node has, and what is wrong with them."}
+	cmd := &cobra.Command{Use: "info", Short: "Show the cluster ID and node ID in each log directory, and report problems."}
 	return s.withConfig(cmd, func(node *config.Node) error {
 		info, err := metaprops.Inspect(node.Disk, s.release, node.Roles != config.Roles{}, node.Directories())
 		if err != nil {
@@ -144,7 +144,7 @@ const (
 //
 // Source: kafka.tools.DumpLogSegments, since 4.3 org.apache.kafka.tools.DumpLogSegments.
 func (s *standIn) dumpLog() *cobra.Command {
-	cmd := &cobra.Command{Use: "kafka-dump-log", Short: "Print the records of log segments, and what indexes hold."}
+	cmd := &cobra.Command{Use: "kafka-dump-log", Short: "Print the contents of log segments and index files."}
 	opts := compat.DumpLog{Release: s.release, MaxBytes: math.MaxInt32, FS: osFile, Out: s.Out, Err: s.Err, Workers: min(runtime.GOMAXPROCS(0), maxDumpWorkers)}
 	f := cmd.Flags()
 	files := f.String("files", "", "the segments, snapshots and indexes to print, as `FILE,…`")
@@ -221,7 +221,7 @@ func osFile(path string) (fs.FS, string) {
 func (s *standIn) shell() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "kafka-metadata-shell [COMMAND [PATH ...]]",
-		Short: "Walk through the state of a cluster as through a file system. Commands: cat, find, ls, tree; " +
+		Short: "Browse the cluster metadata like a file system. Commands: cat, find, ls, tree; " +
 			"without one, they are read from the input.",
 	}
 	file := cmd.Flags().StringP("snapshot", "s", "", "the snapshot or log segment `file` to read")
@@ -276,7 +276,7 @@ type quorumTool struct {
 // Source: org.apache.kafka.tools.MetadataQuorumCommand.
 func (s *standIn) metadataQuorum() *cobra.Command {
 	q := &quorumTool{standIn: s}
-	root := &cobra.Command{Use: "kafka-metadata-quorum", Short: "Show the controllers of a running cluster, and change which of them vote."}
+	root := &cobra.Command{Use: "kafka-metadata-quorum", Short: "Describe the controller quorum of a running cluster, and add or remove voters."}
 	f := root.Flags()
 	f.StringSliceVar(&q.brokers, "bootstrap-server", nil, "brokers, as `HOST:PORT,…`")
 	f.StringSliceVar(&q.controllers, "bootstrap-controller", nil, "controllers, as `HOST:PORT,…`")
@@ -311,7 +311,7 @@ func (q *quorumTool) ask() (*remote.Cluster, *quorum.Status, error) {
 }
 
 func (q *quorumTool) describe() *cobra.Command {
-	cmd := &cobra.Command{Use: "describe", Short: "Show the controllers as their leader sees them."}
+	cmd := &cobra.Command{Use: "describe", Short: "Describe the controller quorum, as reported by its leader."}
 	f := cmd.Flags()
 	f.Bool("status", false, "leader, high watermark and voters")
 	replication := f.Bool("replication", false, "a line for each node that follows")
@@ -336,7 +336,7 @@ func (q *quorumTool) describe() *cobra.Command {
 }
 
 func (q *quorumTool) addController() *cobra.Command {
-	cmd := &cobra.Command{Use: "add-controller", Short: "Make the controller of --command-config a voter."}
+	cmd := &cobra.Command{Use: "add-controller", Short: "Add the controller that --command-config describes as a voter."}
 	dryRun := cmd.Flags().Bool("dry-run", false, "say what would be done, and ask no server")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if q.config == "" {

@@ -311,8 +311,8 @@ func (r *restartRound) look() (next *impact.Next, err error) {
 			return err
 		}
 		if began, err := cli.ParsePoint(r.since, r.app.Now()); err == nil && began.IsTime && began.N > status.Now+restartPause.Milliseconds() {
-			return cli.UsageError(fmt.Errorf("--since %s is in the future; the controllers' clock shows %s", r.since, image.Time(status.Now)),
-				"check the clocks of this machine and the controllers, then pass a --since time in the past")
+			return cli.UsageError(fmt.Errorf("--from %s is in the future; the controllers' clock shows %s", r.since, image.Time(status.Now)),
+				"check the clocks of this machine and the controllers, then pass a --from time in the past")
 		}
 		registered := map[int32]bool{}
 		if r.began != nil {
