@@ -48,13 +48,19 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 	// The later arguments of inspect are names, which may contain a colon, as in User:1000.
 	takesNames := strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" inspect ")
 
+	// The source is the first argument, except in export, where it follows the object type.
+	sourceIndex := 0
+	if cmd.Name() == "export" {
+		sourceIndex = 1
+	}
+
 	type hook = func(*cobra.Command, []string) error
 	withAddresses := func(next hook) hook {
 		if next == nil {
 			return nil
 		}
 		return func(cmd *cobra.Command, args []string) error {
-			return next(cmd, normalizeAddresses(args, cmp.Or(controllers, servers), takesNames))
+			return next(cmd, normalizeAddresses(args, cmp.Or(controllers, servers), sourceIndex, takesNames))
 		}
 	}
 	cmd.Args = withAddresses(cmd.Args)
@@ -63,14 +69,14 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 }
 
 // normalizeAddresses returns args with every address in the kafka:// form. bootstrap, the
-// value of a --bootstrap flag, becomes the first argument. An existing file takes
-// precedence over an address of the same name.
-func normalizeAddresses(args []string, bootstrap string, onlyFirst bool) []string {
+// value of a --bootstrap flag, is inserted at sourceIndex, or appended if there are fewer
+// arguments. An existing file takes precedence over an address of the same name.
+func normalizeAddresses(args []string, bootstrap string, sourceIndex int, onlyFirst bool) []string {
 	if bootstrap != "" {
 		if !cli.IsCluster(bootstrap) {
 			bootstrap = remote.Scheme + bootstrap
 		}
-		return append([]string{bootstrap}, args...)
+		return slices.Insert(slices.Clone(args), min(sourceIndex, len(args)), bootstrap)
 	}
 
 	args = slices.Clone(args)

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -445,11 +446,24 @@ func CompletePath(_ *cobra.Command, _ []string, typed string) ([]string, cobra.S
 	return []string{remote.Scheme + "\tHOST:PORT of a controller, for a running cluster"}, cobra.ShellCompDirectiveNoSpace
 }
 
+// FlagFileError returns the error for a failure to read or write (verb) the file that a flag
+// names. If err is about that file, only its cause is kept, so that the path appears once.
+func FlagFileError(verb, flag, file string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Path == file {
+		err = pathErr.Err
+	}
+	return fmt.Errorf("cannot %s %s file %s: %w", verb, flag, file, err)
+}
+
 // ClientProperties reads the settings of a Kafka client. read is for the files that they name: it has the rights of whoever owns the settings.
 func (app *App) ClientProperties(file string) (properties map[string]string, read func(string) ([]byte, error), err error) {
 	settings, err := app.ReadConfig(file)
 	if err != nil {
-		return nil, nil, UsageError(fmt.Errorf("--command-config: %w", err), "")
+		hint := "pass the path of a client properties file to --command-config"
+		if errors.Is(err, fs.ErrPermission) {
+			hint = fsx.PermissionHint
+		}
+		return nil, nil, UsageError(FlagFileError("read", "--command-config", file, err), hint)
 	}
 	properties, err = config.Client(settings.Text, settings.Options(release.Newest()))
 	return properties, settings.options.ReadFile, err

@@ -380,8 +380,8 @@ func writeFixes(fixes []validate.Fix) error {
 func applyBaseline(app *cli.App, name string, report *validate.Report) error {
 	data, err := app.ReadFile(name)
 	if err != nil {
-		return cli.UsageError(fmt.Errorf("cannot read the --baseline file: %w", err), "create a baseline with "+
-			"--write-baseline")
+		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err),
+			"create a baseline with --write-baseline")
 	}
 	baseline, err := validate.ParseBaseline(data)
 	if err != nil {
@@ -419,7 +419,7 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 		err = stage.Replace(fsx.OS{}, path, before, report.Baseline())
 	}
 	if err != nil {
-		return fmt.Errorf("cannot write the --baseline file: %w", err)
+		return cli.FlagFileError("write", "--baseline", name, err)
 	}
 	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",
 		text.Count(len(report.Findings), "finding"), name)
