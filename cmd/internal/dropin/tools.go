@@ -67,7 +67,7 @@ func (s *standIn) lookUp(l setup.Lookup) *cobra.Command {
 
 // withConfig adds the flag that names the node's configuration, which is read before run.
 func (s *standIn) withConfig(cmd *cobra.Command, run func(node *config.Node) error) *cobra.Command {
-	file := cmd.Flags().StringP("config", "c", "", "the node's server.properties `file`")
+	file := cmd.Flags().StringP("config", "c", "", "path to the node's server.properties `file`")
 	_ = cmd.MarkFlagRequired("config") // the flag is there
 	cmd.RunE = func(*cobra.Command, []string) error {
 		read, err := s.ReadConfig(*file)
@@ -105,7 +105,7 @@ func (s *standIn) format() *cobra.Command {
 	req := format.Request{Release: s.release, Exact: true}
 	setup.RegisterRequest(cmd, &req)
 	cmd.Flags().BoolVarP(&req.IgnoreFormatted, "ignore-formatted", "g", false,
-		"leave directories alone that are formatted, and format the others")
+		"skip directories that are already formatted instead of failing")
 	return s.withConfig(cmd, func(node *config.Node) error {
 		req.Node, req.Now, req.Rand = node, s.Now(), s.Rand
 		plan, err := format.NewPlan(req)
@@ -147,27 +147,27 @@ func (s *standIn) dumpLog() *cobra.Command {
 	cmd := &cobra.Command{Use: "kafka-dump-log", Short: "Print the contents of log segments and index files."}
 	opts := compat.DumpLog{Release: s.release, MaxBytes: math.MaxInt32, FS: osFile, Out: s.Out, Err: s.Err, Workers: min(runtime.GOMAXPROCS(0), maxDumpWorkers)}
 	f := cmd.Flags()
-	files := f.String("files", "", "the segments, snapshots and indexes to print, as `FILE,…`")
+	files := f.String("files", "", "comma-separated list of log segment, snapshot and index `files` to print")
 	f.BoolVar(&opts.PrintData, "print-data-log", false, "print the keys and values of records")
-	f.BoolVar(&opts.Deep, "deep-iteration", false, "print every record, not only batches")
-	f.BoolVar(&opts.SkipRecordMetadata, "skip-record-metadata", false, "print the payload of records only")
+	f.BoolVar(&opts.Deep, "deep-iteration", false, "print each record in addition to the batch headers")
+	f.BoolVar(&opts.SkipRecordMetadata, "skip-record-metadata", false, "omit record metadata, such as offsets and timestamps")
 	for _, d := range topicDecoders {
 		if d.since <= s.release {
-			f.Bool(d.flag, false, "read the records of "+d.topic)
+			f.Bool(d.flag, false, "decode the records as "+d.topic+" records")
 		}
 	}
 	classes := []*string{
-		f.String("value-decoder-class", textDecoder, "a `class` that reads values"),
-		f.String("key-decoder-class", textDecoder, "a `class` that reads keys"),
+		f.String("value-decoder-class", textDecoder, "decoder `class` for record values"),
+		f.String("key-decoder-class", textDecoder, "decoder `class` for record keys"),
 	}
 	for _, name := range []string{"value-decoder-class", "key-decoder-class"} {
 		f.Lookup(name).NoOptDefVal = textDecoder
 	}
-	f.BoolVar(&opts.IndexSanityCheck, "index-sanity-check", false, "only say whether indexes are valid")
-	f.BoolVar(&opts.VerifyIndexOnly, "verify-index-only", false, "check indexes without printing them")
-	f.Int32Var(&opts.MaxBytes, "max-bytes", opts.MaxBytes, "how many bytes of each segment to read")
-	f.Int32("max-message-size", 5242880, "of no use here; the size of a record is not limited")
-	version := f.Bool("version", false, "print the Kafka release")
+	f.BoolVar(&opts.IndexSanityCheck, "index-sanity-check", false, "run only a basic sanity check on index files")
+	f.BoolVar(&opts.VerifyIndexOnly, "verify-index-only", false, "verify index files without printing their entries")
+	f.Int32Var(&opts.MaxBytes, "max-bytes", opts.MaxBytes, "maximum number of bytes to read from each log segment")
+	f.Int32("max-message-size", 5242880, "ignored; accepted for compatibility with Kafka's tool")
+	version := f.Bool("version", false, "print the Kafka version")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		switch {
 		case *version:
@@ -176,7 +176,7 @@ func (s *standIn) dumpLog() *cobra.Command {
 		case !f.Changed("files"):
 			return errors.New("kafka-dump-log: --files is missing")
 		case opts.MaxBytes < 0:
-			return fmt.Errorf("--max-bytes %d is not a number of bytes", opts.MaxBytes)
+			return fmt.Errorf("invalid value %d for --max-bytes: must not be negative", opts.MaxBytes)
 		}
 		// Whoever names a decoder wants the data printed.
 		opts.PrintData = opts.PrintData || f.Changed("value-decoder-class") || f.Changed("key-decoder-class")
@@ -221,10 +221,10 @@ func osFile(path string) (fs.FS, string) {
 func (s *standIn) shell() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "kafka-metadata-shell [COMMAND [PATH ...]]",
-		Short: "Browse the cluster metadata like a file system. Commands: cat, find, ls, tree; " +
-			"without one, they are read from the input.",
+		Short: "Browse the cluster metadata like a file system. COMMAND is cat, find, ls or tree. " +
+			"If COMMAND is omitted, commands are read from standard input.",
 	}
-	file := cmd.Flags().StringP("snapshot", "s", "", "the snapshot or log segment `file` to read")
+	file := cmd.Flags().StringP("snapshot", "s", "", "snapshot or log segment `file` to read")
 	_ = cmd.MarkFlagRequired("snapshot") // the flag is there
 	cmd.RunE = func(_ *cobra.Command, words []string) error {
 		session, err := s.openShell(*file)
@@ -278,9 +278,10 @@ func (s *standIn) metadataQuorum() *cobra.Command {
 	q := &quorumTool{standIn: s}
 	root := &cobra.Command{Use: "kafka-metadata-quorum", Short: "Describe the controller quorum of a running cluster, and add or remove voters."}
 	f := root.Flags()
-	f.StringSliceVar(&q.brokers, "bootstrap-server", nil, "brokers, as `HOST:PORT,…`")
-	f.StringSliceVar(&q.controllers, "bootstrap-controller", nil, "controllers, as `HOST:PORT,…`")
-	f.StringVar(&q.config, "command-config", "", "the client's settings `file`; for add-controller also the controller's configuration")
+	f.StringSliceVar(&q.brokers, "bootstrap-server", nil, "connect to the brokers at `HOST:PORT,...`")
+	f.StringSliceVar(&q.controllers, "bootstrap-controller", nil, "connect to the controllers at `HOST:PORT,...`")
+	f.StringVar(&q.config, "command-config", "",
+		"client properties `file`; for add-controller, the new controller's configuration file")
 	root.MarkFlagsOneRequired("bootstrap-server", "bootstrap-controller")
 	root.MarkFlagsMutuallyExclusive("bootstrap-server", "bootstrap-controller")
 	root.AddCommand(q.describe(), q.addController(), q.removeController())
@@ -301,7 +302,7 @@ func (q *quorumTool) ask() (*remote.Cluster, *quorum.Status, error) {
 	if err == nil {
 		var broker bool
 		if broker, err = c.IsBroker(context.Background(), c.Servers()[0]); err == nil && broker != (q.brokers != nil) {
-			err = errors.New("brokers are for --bootstrap-server, controllers for --bootstrap-controller")
+			err = errors.New("wrong node type: use --bootstrap-server for brokers and --bootstrap-controller for controllers")
 		}
 	}
 	if err != nil {
@@ -313,9 +314,9 @@ func (q *quorumTool) ask() (*remote.Cluster, *quorum.Status, error) {
 func (q *quorumTool) describe() *cobra.Command {
 	cmd := &cobra.Command{Use: "describe", Short: "Describe the controller quorum, as reported by its leader."}
 	f := cmd.Flags()
-	f.Bool("status", false, "leader, high watermark and voters")
-	replication := f.Bool("replication", false, "a line for each node that follows")
-	human := f.Bool("human-readable", false, "with --replication: ages in place of times")
+	f.Bool("status", false, "show the quorum leader, high watermark and voters")
+	replication := f.Bool("replication", false, "show the replication status of each voter and observer")
+	human := f.Bool("human-readable", false, "show elapsed times instead of timestamps (requires --replication)")
 	cmd.MarkFlagsOneRequired("status", "replication")
 	cmd.MarkFlagsMutuallyExclusive("status", "replication")
 	cmd.MarkFlagsMutuallyExclusive("status", "human-readable")
@@ -336,18 +337,18 @@ func (q *quorumTool) describe() *cobra.Command {
 }
 
 func (q *quorumTool) addController() *cobra.Command {
-	cmd := &cobra.Command{Use: "add-controller", Short: "Add the controller that --command-config describes as a voter."}
-	dryRun := cmd.Flags().Bool("dry-run", false, "say what would be done, and ask no server")
+	cmd := &cobra.Command{Use: "add-controller", Short: "Add a controller as a voter. Pass its configuration file with --command-config."}
+	dryRun := cmd.Flags().Bool("dry-run", false, "print the change without connecting to the cluster")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if q.config == "" {
-			return errors.New("--command-config names the configuration of the controller to add")
+			return errors.New("missing --command-config: pass the configuration file of the controller to add")
 		}
 		node, err := (&cli.ConfigOptions{File: q.config}).Node(q.App, q.release)
 		if err != nil {
 			return err
 		}
 		if !node.IsController() {
-			return fmt.Errorf("%s: process.roles has no controller, and only controllers vote", q.config)
+			return fmt.Errorf("cannot add the node as a voter: process.roles in %s does not include controller", q.config)
 		}
 		m, err := quorum.MemberOf(node, "localhost")
 		if err != nil {
@@ -372,9 +373,9 @@ func (q *quorumTool) addController() *cobra.Command {
 
 func (q *quorumTool) removeController() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove-controller", Short: "Remove a voter."}
-	id := cmd.Flags().Int32P("controller-id", "i", 0, "the `ID` of the controller")
-	directory := cmd.Flags().StringP("controller-directory-id", "d", "", "the `ID` of the disk with which it votes")
-	dryRun := cmd.Flags().Bool("dry-run", false, "say what would be done, and ask no server")
+	id := cmd.Flags().Int32P("controller-id", "i", 0, "node `ID` of the controller to remove")
+	directory := cmd.Flags().StringP("controller-directory-id", "d", "", "directory `ID` of the controller to remove")
+	dryRun := cmd.Flags().Bool("dry-run", false, "print the change without connecting to the cluster")
 	var unregister bool
 	if compat.UnregistersControllers.Contains(q.release) {
 		cmd.Flags().BoolVar(&unregister, "unregister", false, "also unregister the controller; stop the controller first")
@@ -383,7 +384,7 @@ func (q *quorumTool) removeController() *cobra.Command {
 	cmd.RunE = func(*cobra.Command, []string) error {
 		disk, err := clusterid.Parse(*directory)
 		if err != nil || *id < 0 {
-			return cmp.Or(err, fmt.Errorf("--controller-id %d is not the ID of a node", *id))
+			return cmp.Or(err, fmt.Errorf("invalid value %d for --controller-id: must not be negative", *id))
 		}
 		if !*dryRun {
 			return q.remove(*id, disk, unregister)
