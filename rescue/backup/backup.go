@@ -111,14 +111,33 @@ func (c changed) Error() string { return string(c) }
 
 // damaged returns the error for damage before the end of the log. end is the offset up to which a backup can be taken, -1 when none can.
 func damaged(d *metalog.Damage, end int64) error {
+	headline := fmt.Sprintf("the metadata log is corrupt after offset %d", end-1)
+	hint := "back up another node, or pass --until-damage to back up only the valid records"
 	if end < 0 {
-		return fault.New(fault.Findings, "back up another node; to list the problems in this node's metadata log, "+
-			"run 'kraftctl inspect verify' on its log directory",
-			"cannot create a backup: %w", d)
+		headline = "cannot create a backup because the metadata log is corrupt"
+		hint = "back up another node; to list the problems in this node's metadata log, " +
+			"run 'kraftctl inspect verify' on its log directory"
 	}
-	return fault.New(fault.Findings, "back up another node, or pass --until-damage to back up only the valid records",
-		"the metadata log is corrupt after offset %d: %w", end-1, d)
+	return &fault.Error{Code: fault.Findings, Err: corruptionError{headline, d}, Details: []string{describeDamage(d)}, Hint: hint}
 }
+
+// describeDamage returns a clause that locates the damage. A missing segment has no corrupt
+// bytes, so no byte position is given for it.
+func describeDamage(d *metalog.Damage) string {
+	if d.Position == 0 && d.Length == 0 {
+		return fmt.Sprintf("%s: %v", d.File, d.Err)
+	}
+	return d.Describe()
+}
+
+// corruptionError wraps the damage without repeating it in the message.
+type corruptionError struct {
+	headline string
+	damage   *metalog.Damage
+}
+
+func (e corruptionError) Error() string { return e.headline }
+func (e corruptionError) Unwrap() error { return e.damage }
 
 // unusable returns the error for what no backup can be taken of. The hint says what to give instead.
 func unusable(path, hint string, err error) error {
@@ -180,7 +199,7 @@ func (f *Findings) log(log *metalog.Log) (int64, error) {
 	if len(f.Problems) > 0 {
 		return end, nil
 	}
-	_, err := image.Load(log, image.End, func(d *metalog.Damage) { f.problem("%v", d) })
+	_, err := image.Load(log, image.End, func(d *metalog.Damage) { f.problem("%s", describeDamage(d)) })
 	return end, err
 }
 

@@ -105,7 +105,7 @@ func TestNoSnapshot(t *testing.T) {
 	if older.Offset >= log.Segments[len(log.Segments)-1].Offset {
 		t.Skip("the older snapshot is young enough")
 	}
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), fmt.Sprintf("is corrupt after offset %d:", older.Offset-1)) {
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), fmt.Sprintf("is corrupt after offset %d", older.Offset-1)) {
 		t.Errorf("a gap after the snapshot: %v", err)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -141,7 +141,7 @@ func TestDamageBeforeSnapshotsEnd(t *testing.T) {
 	name := path.Join(dir, lastSegment)
 	spoil(fsys, name, positions(fsys[name].Data)[2]+70)
 	var damage *metalog.Damage
-	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.Contains(err.Error(), "is corrupt after offset 1779:") {
+	if _, err := take(t, fsys, dir, backup.Options{}); !errors.As(err, &damage) || !strings.HasSuffix(err.Error(), "is corrupt after offset 1779") {
 		t.Fatalf("%v", err)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -220,7 +220,7 @@ func TestCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(refusal.Error(), fmt.Sprintf("is corrupt after offset %d:", b.BaseOffset-1)) {
+	if !strings.HasSuffix(refusal.Error(), fmt.Sprintf("is corrupt after offset %d", b.BaseOffset-1)) {
 		t.Errorf("%v: want the end offset %d", refusal, b.BaseOffset)
 	}
 	got, err := take(t, fsys, dir, backup.Options{UntilDamage: true})
@@ -308,10 +308,19 @@ func TestNothingToTake(t *testing.T) {
 			changed[name] = file
 		}
 		c.change(changed)
-		if _, err := take(t, changed, dir, backup.Options{}); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %s", name, err, c.want)
+		if _, err := take(t, changed, dir, backup.Options{}); !strings.Contains(withDetails(err), c.want) {
+			t.Errorf("%s: %s, want %s", name, withDetails(err), c.want)
 		}
 	}
+}
+
+// withDetails returns the message of err and the lines that are printed below it.
+func withDetails(err error) string {
+	message := fmt.Sprint(err)
+	if explained, ok := errors.AsType[*fault.Error](err); ok {
+		message += "\n" + strings.Join(explained.Details, "\n")
+	}
+	return message
 }
 
 // denying is a file system that does not let one file be opened.

@@ -128,7 +128,7 @@ func (d *Details) Lines() []string {
 	}
 	lines = append(lines, "contains "+d.Objects.String())
 	if c := d.Cut; c != nil {
-		lines = append(lines, fmt.Sprintf("the backup omits the last %s of the metadata log: %s",
+		lines = append(lines, fmt.Sprintf("the backup omits the last %s of the metadata log; %s",
 			text.Count(c.Bytes, "byte"), c.Message))
 	}
 	for _, w := range d.Warnings {

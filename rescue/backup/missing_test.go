@@ -15,7 +15,7 @@ func TestNewestSegmentDeleted(t *testing.T) {
 	fsys[path.Join(dir, strings.TrimSuffix(lastSegment, ".log")+".index")] = &fstest.MapFile{Mode: 0o644}
 
 	_, err := take(t, fsys, dir, backup.Options{})
-	if err == nil || !strings.Contains(err.Error(), "segment is missing") {
+	if !strings.Contains(withDetails(err), "segment is missing") {
 		t.Errorf("got error %v, want a missing segment", err)
 	}
 

@@ -187,10 +187,9 @@ func (p *Plan) cut() error {
 		p.warn("only the snapshot is included, because the log (%d bytes) does not continue from the end of the "+
 			"snapshot at offset %d", c.Prefix.Cut, c.End)
 	} else if c.Prefix.Cut > 0 {
-		p.Details.Cut = &Cut{Reason: Unfinished, Bytes: c.Prefix.Cut, Message: "an incomplete batch that was still " +
-			"being written"}
+		p.Details.Cut = &Cut{Reason: Unfinished, Bytes: c.Prefix.Cut, Message: "the last batch was still being written"}
 		if damage != nil {
-			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Prefix.Cut, Message: damage.Error()}
+			p.Details.Cut = &Cut{Reason: Damaged, Bytes: c.Prefix.Cut, Message: describeDamage(damage)}
 		}
 	}
 	return nil
@@ -208,7 +207,7 @@ func (p *Plan) checkMissingSegments(end int64) error {
 	case !p.opts.UntilDamage:
 		return damaged(missing, end)
 	}
-	p.warn("the backup ends at offset %d because the log is corrupt: %v", end-1, missing)
+	p.warn("the backup ends at offset %d because the log is corrupt; %s", end-1, describeDamage(missing))
 	return nil
 }
 
@@ -269,7 +268,7 @@ func replay(c *copies.Copy) (*image.Image, error) {
 	case first.Kind == metalog.Undecodable:
 		return nil, damaged(first, -1)
 	}
-	return nil, changed(first.Error())
+	return nil, changed(describeDamage(first))
 }
 
 func (p *Plan) path(name string) string { return path.Join(p.shown, name) }
