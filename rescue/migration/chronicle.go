@@ -90,7 +90,7 @@ func readLog(log *metalog.Log, rel release.Release) (*chronicle, error) {
 		switch {
 		case errors.As(err, &damage):
 			if !damage.Tail {
-				c.problems = append(c.problems, fmt.Sprintf("damage: %v", damage))
+				c.problems = append(c.problems, damage.Describe())
 			}
 		case err != nil:
 			return nil, err

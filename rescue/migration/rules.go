@@ -17,7 +17,8 @@ type rule struct {
 }
 
 // adder takes a finding of a rule; node is below 0 when it is about the cluster.
-type adder func(node int32, where finding.Place, what, do string)
+// Each item of evidence is printed on its own line below the headline.
+type adder func(node int32, where finding.Place, what, do string, evidence ...string)
 
 var (
 	before  = []Stage{None, PreMigration}
@@ -33,11 +34,11 @@ func (f *facts) check() (blockers, warnings []finding.Finding) {
 	blockers, warnings = []finding.Finding{}, []finding.Finding{}
 	for _, r := range rules() {
 		if slices.Contains(r.in, f.stage) {
-			r.look(f, func(node int32, where finding.Place, what, do string) {
+			r.look(f, func(node int32, where finding.Place, what, do string, evidence ...string) {
 				if r.blocks {
-					blockers = append(blockers, found(r.name, finding.Error, node, where, what, do))
+					blockers = append(blockers, found(r.name, finding.Error, node, where, what, do, evidence...))
 				} else {
-					warnings = append(warnings, found(r.name, finding.Warning, node, where, what, do))
+					warnings = append(warnings, found(r.name, finding.Warning, node, where, what, do, evidence...))
 				}
 			})
 		}
@@ -45,8 +46,11 @@ func (f *facts) check() (blockers, warnings []finding.Finding) {
 	return blockers, warnings
 }
 
-func found(rule string, severity finding.Severity, node int32, where finding.Place, what, do string) finding.Finding {
+func found(rule string, severity finding.Severity, node int32, where finding.Place, what, do string,
+	evidence ...string,
+) finding.Finding {
 	f := finding.Of(rule, where, "%s", what)
+	f.Evidence = evidence
 	f.Severity, f.Fix = severity, do
 	if node >= 0 {
 		f.NodeID = &node
@@ -491,10 +495,9 @@ var controllerRules = []rule{
 			case c.value(encoderKey) == broker.value(encoderKey), unresolved(c.value(encoderKey)), unresolved(broker.value(encoderKey)):
 				continue
 			}
-			add(c.ID, c.at(encoderKey), fmt.Sprintf(
-				"password.encoder.secret %s %s, so the controller cannot decrypt sensitive dynamic configurations",
-				what, broker.at(encoderKey)),
-				"set password.encoder.secret to the brokers' value before the migration")
+			add(c.ID, c.at(encoderKey), fmt.Sprintf("password.encoder.secret %s %s", what, broker.at(encoderKey)),
+				"set password.encoder.secret to the brokers' value before the migration",
+				"the controller cannot decrypt sensitive dynamic configurations")
 		}
 	}},
 	{"controller-authorizer-missing", notLeft, false, func(f *facts, add adder) {

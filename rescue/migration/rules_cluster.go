@@ -30,11 +30,10 @@ var clusterRules = []rule{
 		for _, c := range f.in.Configs {
 			if c.Mode == Guiding {
 				add(c.ID, c.at(flagKey),
-					"the controllers cannot migrate because they first started without the migration enabled; "+
-						"Kafka fails with "+
-						"\"Should not have ZK migrations enabled on a cluster that was created in KRaft mode\"",
+					"the controllers cannot migrate because they first started without the migration enabled",
 					"if the controllers are not in use yet, reformat them with the same cluster ID and set "+
-						""+flagKey+"=true before their first start; otherwise remove that setting")
+						flagKey+"=true before their first start; otherwise remove that setting",
+					`Kafka fails with "Should not have ZK migrations enabled on a cluster that was created in KRaft mode"`)
 			}
 			if c.onZooKeeper() {
 				add(c.ID, c.at(rolesKey), fmt.Sprintf(
@@ -179,10 +178,11 @@ var brokerRules = []rule{
 			}
 			v, _ := c.protocol(f.in.Release)
 			add(c.ID, c.at(ibpKey), fmt.Sprintf(
-				"inter.broker.protocol.version %s differs from metadata.version %s, so the broker cannot register",
+				"inter.broker.protocol.version %s differs from metadata.version %s",
 				v.Name, versionName(f.level)),
 				"set inter.broker.protocol.version="+versionName(f.level)+" on all brokers in a separate rolling "+
-					"restart, or reformat the controllers with metadata.version "+v.Name)
+					"restart, or reformat the controllers with metadata.version "+v.Name,
+				"the broker cannot register with the controllers until the versions match")
 		}
 	}},
 	{"jbod", before, true, func(f *facts, add adder) {
@@ -235,10 +235,11 @@ var brokerRules = []rule{
 		for _, c := range f.configured(Migrating) {
 			for _, name := range c.node().List(namesKey) {
 				if !c.mapsListener(name) {
-					add(c.ID, c.at(mapKey), fmt.Sprintf(
-						"listener.security.protocol.map has no entry for controller listener %s; the broker will "+
-							"fail with \"No enum constant org.apache.kafka.common.security.auth.SecurityProtocol.%s\"", name, strings.ToUpper(name)), "add "+name+":PLAINTEXT (or the protocol "+
-						"that the controllers use) to listener.security.protocol.map")
+					add(c.ID, c.at(mapKey),
+						"listener.security.protocol.map has no entry for controller listener "+name,
+						"add "+name+":PLAINTEXT (or the protocol that the controllers use) to listener.security.protocol.map",
+						`the broker will fail with "No enum constant org.apache.kafka.common.security.auth.SecurityProtocol.`+
+							strings.ToUpper(name)+`"`)
 				}
 			}
 		}
@@ -275,10 +276,11 @@ var brokerRules = []rule{
 	}},
 	{"broker-too-early", []Stage{PreMigration}, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return c.Broker && !c.Controller && c.Mode == KRaft }) {
-			add(c.ID, c.at(rolesKey), "a KRaft broker cannot register until the metadata has been copied: "+
-				"\"Controller is in pre-migration mode and cannot register KRaft brokers until the metadata migration is complete\"",
+			add(c.ID, c.at(rolesKey), "a KRaft broker cannot register until the metadata has been copied",
 				"keep the broker in ZooKeeper mode with "+flagKey+"=true until the migration reaches the "+
-					"dual-write stage")
+					"dual-write stage",
+				`Kafka fails with "Controller is in pre-migration mode and cannot register KRaft brokers until the `+
+					`metadata migration is complete"`)
 		}
 	}},
 	{"broker-on-zookeeper", []Stage{DualWrite}, true, func(f *facts, add adder) {

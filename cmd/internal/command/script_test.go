@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	run := func() {
 		app := cli.System()
 		app.Executable = executable
-		os.Exit(runNotingKeys(os.Args, app))
+		os.Exit(runNotingHeadlines(os.Args, app))
 	}
 	entries := make(map[string]func(), len(programs))
 	for _, name := range programs {
