@@ -174,6 +174,9 @@ func (r *Report) writeElection(out io.Writer) {
 	unpredictable := false
 	for _, c := range r.Election {
 		why := text.Nodes("node", c.Grants) + " would vote for it"
+		if c.Chance == copies.Cannot {
+			why = fmt.Sprintf("too few votes (%d needed); only %s", r.Majority, why)
+		}
 		if len(c.Refuses) > 0 {
 			why += fmt.Sprintf("; %s would not (more recent log)", text.Nodes("node", c.Refuses))
 		}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/fatih/color"
@@ -170,7 +171,7 @@ func (h highlighter) Write(b []byte) (int, error) {
 	done := 0
 	for _, at := range trouble().FindAllSubmatchIndex(b, -1) {
 		for group, severity := range []finding.Severity{finding.Error, finding.Warning} {
-			if from, to := at[2*group+2], at[2*group+3]; from >= 0 {
+			if from, to := at[2*group+2], at[2*group+3]; from >= 0 && !isPartOfName(b, from, to) {
 				marked = append(append(marked, b[done:from]...), h.colors.severity[severity](string(b[from:to]))...)
 				done = to
 			}
@@ -178,6 +179,23 @@ func (h highlighter) Write(b []byte) (int, error) {
 	}
 	_, err := h.out.Write(append(marked, b[done:]...))
 	return len(b), err
+}
+
+// isPartOfName reports whether the word line[from:to] belongs to a longer name, such as the
+// path damaged/meta.properties or the file damaged.tar.zst. A period that ends a sentence
+// does not make the word a name.
+func isPartOfName(line []byte, from, to int) bool {
+	const separators = `/\.-`
+	if from > 0 && strings.IndexByte(separators, line[from-1]) >= 0 {
+		return true
+	}
+
+	rest := line[to:]
+	if after, ok := bytes.CutPrefix(rest, []byte(".")); ok {
+		next, _ := utf8.DecodeRune(after)
+		return unicode.IsLetter(next) || unicode.IsDigit(next)
+	}
+	return len(rest) > 0 && strings.IndexByte(separators, rest[0]) >= 0
 }
 
 // Diff returns a unified diff with its lines coloured when asked for.
