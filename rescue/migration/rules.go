@@ -94,9 +94,9 @@ var evidenceRules = []rule{
 		for _, c := range f.in.Configs {
 			for _, p := range c.verdict.Problems {
 				if c.elsewhere(p.Key) {
-					add(c.ID, c.at(p.Key), p.Key+" uses an unresolved config provider reference, so checks that "+
-						"need its value were skipped",
-						"run kraftctl on the node, or set "+p.Key+" to the actual value in a copy of the file")
+					add(c.ID, c.at(p.Key), p.Key+" uses an unresolved config provider reference",
+						"run kraftctl on the node, or set "+p.Key+" to the actual value in a copy of the file",
+						"the checks that need this value were skipped")
 				}
 			}
 		}
