@@ -16,6 +16,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -50,24 +51,23 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			node, authority := certificates(t, test.host, test.hours*time.Hour, test.use)
-			files, facts := fstest.MapFS{"node.pem": node, "ca.pem": authority}, forecast.Facts{Release: release.V4_3}
+			files := fstest.MapFS{"node.pem": node, "ca.pem": authority}
+			var configs []*collect.Config
 			for id := 1; id <= 2; id++ {
 				dir := fmt.Sprintf("d%d", id)
 				files[dir+"/meta.properties"] = &fstest.MapFile{Data: fmt.Appendf(nil, "version=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\nnode.id=%d\ndirectory.id=%s\n", id, strings.Repeat("AB"[id-1:id], 21)+"A")}
 				text := fmt.Sprintf("process.roles=controller\nnode.id=%d\nlisteners=CONTROLLER://:909%[1]d\ncontroller.listener.names=CONTROLLER\n"+
 					"listener.security.protocol.map=CONTROLLER:SSL\ncontroller.quorum.voters=1@kafka:9091,2@kafka:9092\nlog.dirs=/%s\n"+
 					"ssl.keystore.type=PEM\nssl.keystore.location=/node.pem\nssl.truststore.type=PEM\nssl.truststore.location=/ca.pem\n%s", id, dir, test.more)
-				verdict := config.Check([]byte(text), config.Options{File: dir + ".properties", Release: release.V4_3, Disk: memory{files: files}})
-				facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: verdict})
+				options := config.Options{File: dir + ".properties", Release: release.V4_3, Disk: memory{files: files}}
+				configs = append(configs, collect.ParseConfig([]byte(text), options))
 			}
-			r, err := forecast.Of(facts)
-			if err != nil {
-				t.Fatal(err)
-			}
-			says := func(r *forecast.Forecast, what string) bool {
+			cluster := collectFacts(release.V4_3, configs...)
+			r := forecast.Run(cluster, forecast.Preflight)
+			says := func(r *forecast.Report, what string) bool {
 				return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return strings.Contains(f.MessageWithEvidence(), what) })
 			}
-			if r.Fine() != (test.want == "") || test.want != "" && !says(r, test.want) {
+			if r.OK() != (test.want == "") || test.want != "" && !says(r, test.want) {
 				t.Errorf("want %q, got %+v", test.want, r.Findings)
 			}
 			want := cmp.Or(test.want, "expires on")
@@ -77,7 +77,11 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 			if strings.Contains(want, "will deny") {
 				return // that is no fault of the certificates
 			}
-			if of := forecast.Certificates(facts.Nodes, time.Now()); !says(of, want) {
+			cluster.Time = time.Now()
+			for _, running := range cluster.Nodes {
+				running.Ready = true
+			}
+			if of := forecast.Run(cluster, forecast.Doctor); !says(of, want) {
 				t.Errorf("want %q of the certificates alone, got %+v", want, of.Findings)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -37,18 +38,15 @@ func TestSafeStartsInModel(t *testing.T) {
 					for _, id := range start.IDs() {
 						snapshots[id] = q.Snapshot(rt, int(id))
 					}
-					r, err := forecast.Of(modelFacts(q, start, snapshots))
-					if err != nil {
-						rt.Fatal(err)
-					}
+					r := forecast.Run(modelFacts(q, start, snapshots), forecast.Preflight)
 					lost := ""
 					for _, id := range start.IDs() {
 						if wins(q, start, int(id)) {
 							lost += lacks(q, start, id, snapshots[id])
 						}
 					}
-					count[fmt.Sprintf("fine %t, lost %t", r.Fine(), lost != "")]++
-					if r.Fine() && lost != "" {
+					count[fmt.Sprintf("fine %t, lost %t", r.OK(), lost != "")]++
+					if r.OK() && lost != "" {
 						rt.Fatalf("the nodes %v may start, it is said; %s", start.IDs(), lost)
 					}
 				})
@@ -67,14 +65,13 @@ func TestTopicInSnapshotOnly(t *testing.T) {
 	q.Nodes[1].Log = []raft.Entry{{Epoch: 1, Leader: 1, Granted: 7}, {Epoch: 1, Leader: 1}}
 	q.Nodes[0].Log = []raft.Entry{{Epoch: 1, Granted: 5}, {Epoch: 1}, {Epoch: 2, Granted: 7}}
 	q.Nodes[2].Log = q.Nodes[0].Log
-	r, err := forecast.Of(modelFacts(q, 7, map[int32]int{1: 2}))
-	if err != nil || r.Fine() {
-		t.Errorf("nothing is lost, it is said: %v", err)
+	if r := forecast.Run(modelFacts(q, 7, map[int32]int{1: 2}), forecast.Preflight); r.OK() {
+		t.Errorf("got no error about the lost topic; findings: %+v", r.Findings)
 	}
 }
 
 // modelFacts are the nodes that start, with their disks, on which logs begin after a snapshot.
-func modelFacts(q *raft.Quorum, start raft.Set, snapshots map[int32]int) forecast.Facts {
+func modelFacts(q *raft.Quorum, start raft.Set, snapshots map[int32]int) *collect.Cluster {
 	var voters, servers []string
 	for _, id := range q.First.IDs() {
 		servers = append(servers, fmt.Sprintf("c%d:9093", id))
@@ -84,7 +81,8 @@ func modelFacts(q *raft.Quorum, start raft.Set, snapshots map[int32]int) forecas
 	if q.InLog {
 		quorum = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 	}
-	files, facts := fstest.MapFS{}, forecast.Facts{Release: release.V4_1}
+	files := fstest.MapFS{}
+	var configs []*collect.Config
 	for _, id := range start.IDs() {
 		role, listener := "controller", "CONTROLLER"
 		if !q.InLog && !q.First.Has(int(id)) {
@@ -93,9 +91,9 @@ func modelFacts(q *raft.Quorum, start raft.Set, snapshots map[int32]int) forecas
 		n := q.Disk(int(id), snapshots[id])
 		maps.Copy(files, n.Files())
 		text := fmt.Sprintf("process.roles=%s\nnode.id=%d\nlisteners=%s://c%d:9093\ncontroller.listener.names=CONTROLLER\nlog.dirs=/%s\n%s\n", role, id, listener, id, n.Dir(), quorum)
-		facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: config.Check([]byte(text), config.Options{File: fmt.Sprint(id), Release: facts.Release, Disk: memory{files: files}})})
+		configs = append(configs, collect.ParseConfig([]byte(text), config.Options{File: fmt.Sprint(id), Release: release.V4_1, Disk: memory{files: files}}))
 	}
-	return facts
+	return collectFacts(release.V4_1, configs...)
 }
 
 // wins reports whether a node can win the first election, in some order of starts.

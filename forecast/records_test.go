@@ -3,6 +3,7 @@ package forecast_test
 import (
 	"testing"
 
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -24,8 +25,13 @@ func TestUntiered(t *testing.T) {
 	} {
 		b := image.NewBuilder(image.Options{})
 		b.Apply(&metalog.Record{Record: &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "orders", Name: "remote.storage.enable", Value: metadata.Str(c.topic)}})
-		start := forecast.Start{Verdict: config.Check([]byte(c.config), config.Options{File: "broker.properties", Release: release.Newest()})}
-		if found := forecast.Untiered([]forecast.Start{start}, b.Image()); len(found) != c.found {
+		parsed := collect.ParseConfig([]byte(c.config), config.Options{File: "broker.properties", Release: release.Newest()})
+		cluster := &collect.Cluster{
+			Version:      collect.Observe(release.Newest()),
+			Nodes:        []*collect.Node{{Config: collect.Observe(parsed), Ready: true}},
+			LiveMetadata: collect.Observe(&collect.Metadata{Image: b.Image()}),
+		}
+		if found := forecast.Run(cluster, forecast.Doctor).Findings; len(found) != c.found {
 			t.Errorf("%s, topic %s: %+v", c.config, c.topic, found)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -30,11 +31,8 @@ func TestStarts(t *testing.T) {
 	for _, s := range situations {
 		t.Run(s.ID, func(t *testing.T) {
 			t.Parallel()
-			r, err := forecast.Of(facts(t, s, bases))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if fine := s.Outcome == "starts"; r.Fine() != fine && s.Free == "" && byChance[s.ID] == "" {
+			r := forecast.Run(facts(t, s, bases), forecast.Preflight)
+			if fine := s.Outcome == "starts"; r.OK() != fine && s.Free == "" && byChance[s.ID] == "" {
 				t.Errorf("%s starts what %s wrote; %s\n Kafka: %s: %s\n forecast: %+v %+v", s.Release, s.Base, strings.Join(s.Changes, "; "), s.Outcome, s.Message, r.Nodes, r.Findings)
 			}
 		})
@@ -42,17 +40,31 @@ func TestStarts(t *testing.T) {
 }
 
 // facts lays a situation out in memory.
-func facts(t *testing.T, s *starts.Situation, bases starts.Bases) forecast.Facts {
+func facts(t *testing.T, s *starts.Situation, bases starts.Bases) *collect.Cluster {
 	r, err := release.Parse(s.Release)
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts, files := forecast.Facts{Release: r}, s.Files(bases)
+	files := s.Files(bases)
+	var configs []*collect.Config
 	for _, n := range s.Nodes {
 		text := bytes.ReplaceAll(files[n+".properties"].Data, []byte("@DIR@"), nil)
-		facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: config.Check(text, config.Options{File: n + ".properties", Release: r, Disk: memory{files: files}})})
+		configs = append(configs, collect.ParseConfig(text, config.Options{File: n + ".properties", Release: r, Disk: memory{files: files}}))
 	}
-	return facts
+	return collectFacts(r, configs...)
+}
+
+// collectFacts collects what preflight would, apart from the state of the network.
+func collectFacts(version release.Release, configs ...*collect.Config) *collect.Cluster {
+	request := collect.Request{
+		Kinds:             forecast.Needs(forecast.Preflight) &^ collect.KindNetwork,
+		Version:           collect.Observe(version),
+		VerifyAllSegments: true,
+	}
+	for _, c := range configs {
+		request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(c), UsesJAASFile: collect.Observe(false)})
+	}
+	return collect.Collect(request)
 }
 
 // memory is a disk whose files are only read.
@@ -78,11 +90,11 @@ func TestTopicIDAgain(t *testing.T) {
 			continue
 		}
 		tried++
-		r, err := forecast.Of(facts(t, s, bases))
-		if err != nil || !slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		r := forecast.Run(facts(t, s, bases), forecast.Preflight)
+		if !slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
 			return f.Rule == "replica-put-aside" && strings.Contains(f.Fix, `printf 'version: 0\ntopic_id: `) && strings.HasSuffix(f.Fix, "/partition.metadata")
 		}) {
-			t.Errorf("%s: %v %+v", s.ID, err, r.Findings)
+			t.Errorf("%s: no finding says how to write partition.metadata: %+v", s.ID, r.Findings)
 		}
 	}
 	if tried == 0 {

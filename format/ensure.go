@@ -1,7 +1,6 @@
 package format
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -51,8 +50,7 @@ type File struct {
 type Assessment struct {
 	Directories []Directory
 	// Plan formats the unformatted directories; nil when there are none, or when there is a conflict.
-	Plan     *Plan
-	Warnings []string // what a person should know although it stops nothing; those of the plan come on top
+	Plan *Plan
 }
 
 // Conflicts lists the directories that forbid the work.
@@ -78,8 +76,8 @@ func Ensure(req Request) (*Assessment, error) {
 	conflicts := ensemble.Conflicts(p.ClusterID, p.Node.NodeID)
 	for _, dir := range ensemble {
 		f := p.assess(dir, conflicts[dir.Path])
-		if dir.Path == p.Node.MetadataLogDir {
-			p.assessLog(&f, a, len(ensemble.In(metaprops.Formatted)) > 0)
+		if dir.Path == p.Node.MetadataLogDir && len(ensemble.In(metaprops.Formatted)) > 0 {
+			p.refuseSecondBootstrap(&f)
 		}
 		a.Directories = append(a.Directories, f)
 	}
@@ -94,16 +92,6 @@ func Ensure(req Request) (*Assessment, error) {
 	plan, err := p.plan()
 	a.Plan, p.Node.Disk = plan, req.Node.Disk // it is applied to the disk as it is
 	return a, err
-}
-
-// Refuse makes conflicts of the directories that are to be formatted, and leaves out the plan.
-func (a *Assessment) Refuse(reason string) {
-	for i := range a.Directories {
-		if f := &a.Directories[i]; f.State == StateUnformatted {
-			f.State, f.Reason = StateConflict, reason
-		}
-	}
-	a.Plan = nil
 }
 
 func (p *planner) assess(dir metaprops.Directory, mismatch string) Directory {
@@ -160,13 +148,11 @@ func diskFailed(err error) bool {
 	return ok && !errors.Is(err, fs.ErrPermission) && !slices.Contains(otherCauses, errno)
 }
 
-// withoutFailed takes the directories on failed disks out of log.dirs, and says so.
+// withoutFailed takes the directories on failed disks out of log.dirs.
 func (a *Assessment) withoutFailed(node *config.Node) {
 	for _, f := range a.Directories {
 		if f.State == StateFailed {
 			node.LogDirs = slices.DeleteFunc(slices.Clone(node.LogDirs), func(dir string) bool { return dir == f.Path })
-			a.Warnings = append(a.Warnings, fmt.Sprintf(
-				"the disk of log directory %s has failed (%s); the node will start without this directory", f.Path, f.Reason))
 		}
 	}
 }
@@ -188,27 +174,20 @@ func (p *planner) assessEmpty(f Directory) Directory {
 	return f
 }
 
-// assessLog looks at the metadata directory. It is a conflict where the node was to found its quorum and only this directory is empty, and
-// where this Kafka cannot load the log: the node would die on it.
-func (p *planner) assessLog(f *Directory, a *Assessment, others bool) {
-	m, err := recall(p.Node.Disk, f.Path, false)
-	founds := p.Standalone || p.InitialControllers != nil
-	_, known := p.Release.MetadataVersionAt(m.level())
-	switch {
-	case f.State == StateUnformatted && founds && others && err == nil && !m.begun:
-		f.State = StateConflict
-		f.Reason = "the metadata log directory is empty, but the node's other log directories are formatted. " +
-			"Bootstrapping the quorum again would cause a split brain; use --no-initial-controllers, then " +
-			"run 'kraftctl quorum join'"
-	case f.State == StateFormatted && err != nil:
-		a.Warnings = append(a.Warnings,
-			fmt.Sprintf("cannot check whether Kafka %s can load the metadata log in %s: %v", p.Release, f.Path, err))
-	case f.State == StateFormatted && m.level() > 0 && !known:
-		f.State = StateConflict
-		f.Reason = fmt.Sprintf("metadata.version is %s, which Kafka %s does not support; the node would fail to start",
-			cmp.Or(release.MetadataVersionName(m.level()), fmt.Sprintf("level %d", m.level())), p.Release)
-		f.Hint = "run a Kafka version that supports this metadata.version, and pass that version to --kafka-version"
+// refuseSecondBootstrap makes the metadata log directory a conflict if formatting it would
+// bootstrap the quorum again. The node's other directories prove that it has run before.
+func (p *planner) refuseSecondBootstrap(dir *Directory) {
+	bootstraps := p.Standalone || p.InitialControllers != nil
+	if dir.State != StateUnformatted || !bootstraps {
+		return
 	}
+	if log, err := recall(p.Node.Disk, dir.Path, false); err != nil || log.begun {
+		return
+	}
+	dir.State = StateConflict
+	dir.Reason = "the metadata log directory is empty, but the node's other log directories are formatted. " +
+		"Bootstrapping the quorum again would cause a split brain; use --no-initial-controllers, then " +
+		"run 'kraftctl quorum join'"
 }
 
 // Level returns the metadata.version in the log of a metadata directory, or that it was formatted with; 0 when it has none.

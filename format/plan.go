@@ -37,6 +37,19 @@ type Plan struct {
 	Directories     []stage.Work // the work, the metadata directory first; empty when every directory is formatted
 	Again           []string     // the same directories under other names, which Kafka's tool formats again
 	Warnings        []string     // what a person should know although it stops nothing
+
+	properties map[string]metaprops.Properties // the planned meta.properties, by directory
+}
+
+// PropertiesOf returns the meta.properties that the plan writes to a directory, under any
+// of the directory's names.
+func (p *Plan) PropertiesOf(dir string) (metaprops.Properties, bool) {
+	for planned, properties := range p.properties {
+		if metaprops.JavaPath(planned) == metaprops.JavaPath(dir) || fsx.Same(p.Node.Disk, planned, dir) {
+			return properties, true
+		}
+	}
+	return metaprops.Properties{}, false
 }
 
 // Lines returns what there is to say when the plan is carried out.
@@ -146,6 +159,10 @@ func (p *planner) work(dir string) (stage.Work, error) {
 	if p.in(release.DirectoryIDs) {
 		properties.DirectoryID, err = p.directoryID(dir, before.id)
 	}
+	if p.properties == nil {
+		p.properties = map[string]metaprops.Properties{}
+	}
+	p.properties[dir] = properties
 	work.Files = append(work.Files, file(metaprops.Name, modeFile, properties.Marshal(p.Release, p.Now)))
 	return work, err
 }

@@ -21,7 +21,7 @@ var catalogue = []*Rule{
 	{Rule: warning("null-value"), file: nullValue},
 	{Rule: failure("host-check-unknown"), file: hostCheckUnknown},
 	{Rule: failure("login-unreadable"), file: loginUnreadable},
-	{Rule: failure("refused-at-start"), file: refusedAtStart},
+	RefusedAtStart,
 	{Rule: warning("listener-prefix-case"), file: listenerPrefixCase},
 	{Rule: warning("listener-prefix-unknown"), file: listenerPrefixUnknown},
 	// keys the release does not read
@@ -32,7 +32,7 @@ var catalogue = []*Rule{
 	{Rule: advice("deprecated-key"), file: deprecatedKey},
 	{Rule: warning("zookeeper-leftover"), file: zookeeperLeftover},
 	// what Kafka refuses, and what else keeps a node from starting
-	{Rule: failure("kafka-rejects")},
+	KafkaRejects,
 	{Rule: failure("broker-id-mismatch")},
 	{Rule: failure("zookeeper-authorizer"), file: zookeeperAuthorizer},
 	{Rule: failure("migration-ibp-too-low"), Range: release.Migrating},
@@ -58,7 +58,7 @@ var catalogue = []*Rule{
 	{Rule: advice("several-controller-listeners"), file: severalControllerListeners},
 	{Rule: failure("ssl-keystore-missing"), file: sslKeystoreMissing},
 	{Rule: warning("jbod-unsupported"), Range: release.Until(release.V3_6), file: jbodUnsupported},
-	{Rule: failure("log-dir-overlap"), file: logDirOverlap},
+	LogDirOverlap,
 	{Rule: warning("log-dir-in-tmp"), file: logDirInTmp},
 	{Rule: warning("log-dir-relative"), file: logDirRelative},
 	// good practice
@@ -87,7 +87,7 @@ var catalogue = []*Rule{
 	{Rule: failure("voter-endpoint-mismatch"), cluster: voterEndpointMismatch},
 	{Rule: failure("voter-not-a-controller"), cluster: voterNotAController},
 	{Rule: failure("process-roles-missing"), cluster: processRolesMissing},
-	{Rule: failure("controller-listener-name-differs"), cluster: controllerListenerNameDiffers},
+	ControllerListenerNameDiffers,
 	{Rule: failure("bootstrap-endpoint-mismatch"), Range: release.Since(release.V3_9), cluster: bootstrapEndpointMismatch},
 	{Rule: advice("bootstrap-servers-differ"), Range: release.Since(release.V3_9), cluster: bootstrapServersDiffer},
 	// protocols and mechanisms that have to agree
@@ -96,15 +96,15 @@ var catalogue = []*Rule{
 	{Rule: failure("scram-between-controllers"), file: scramBetweenControllers},
 	// node and cluster IDs
 	{Rule: failure("duplicate-node-id"), cluster: duplicateNodeID},
-	{Rule: failure("cluster-id-differs"), cluster: clusterIDDiffers},
-	{Rule: failure("meta-node-id-differs"), cluster: metaNodeIDDiffers},
-	{Rule: failure("directory-id-duplicate"), Range: release.Since(release.V3_7), cluster: directoryIDDuplicate},
+	ClusterIDDiffers,
+	MetaNodeIDDiffers,
+	DirectoryIDDuplicate,
 	// what brokers advertise, and what two processes on one machine cannot share
-	{Rule: failure("advertised-collision"), cluster: advertisedCollision},
+	AdvertisedCollision,
 	{Rule: failure("advertised-localhost"), cluster: advertisedLocalhost},
 	{Rule: advice("advertised-missing"), cluster: advertisedMissing},
 	{Rule: failure("inter-broker-listener-differs"), cluster: interBrokerListenerDiffers},
-	{Rule: failure("port-conflict"), cluster: portConflict},
+	PortConflict,
 	{Rule: failure("data-dir-shared"), cluster: dataDirShared},
 	// replication factors against the brokers and racks there are
 	{Rule: warning("replication-factor-exceeds-brokers"), cluster: replicationFactorExceedsBrokers},

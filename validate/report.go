@@ -32,7 +32,7 @@ func (n *node) refusals() {
 		if !saidBetter(p, findings) && (i == 0 || !broken || p.Single) {
 			rule, own := Lookup(string(p.Code))
 			if !own {
-				rule, _ = Lookup("kafka-rejects")
+				rule = KafkaRejects
 			}
 			rule.refusal(n, p, i > 0)
 		}

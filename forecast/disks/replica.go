@@ -36,7 +36,7 @@ func Expiring(dir Dir, replicas []metalog.Partition, state *image.Image) *findin
 	if len(names) == 0 {
 		return nil
 	}
-	f := untrimmedIndex.At(finding.Place{File: dir.Name}, "retention will delete the newest records of %s because of "+
+	f := UntrimmedIndex.At(finding.Place{File: dir.Name}, "retention will delete the newest records of %s because of "+
 		"an invalid time index", text.Count(len(names), "partition"))
 	f = f.WithEvidence("partitions: " + text.Some(names))
 	f.Fix = "Before you start the broker, delete the index files so that Kafka rebuilds them: rm -f " + strings.Join(text.Each(files, text.ShellQuote), " ")
@@ -82,7 +82,8 @@ func LastEpoch(fsys fs.FS, partition string) int32 {
 	return -1
 }
 
-var untrimmedIndex = finding.Register(finding.Rule{
+// UntrimmedIndex is the rule for a time index that makes retention delete recent records.
+var UntrimmedIndex = finding.Register(finding.Rule{
 	Slug: "time-index-untrimmed", Severity: finding.Error,
 	What: "The time index (.timeindex file) of a partition's last segment ends in zeros, and the broker will not " +
 		"rebuild it because its last shutdown was clean. This happens when a partition directory is copied from a " +

@@ -242,7 +242,8 @@ var (
 		Fix: "If the controller is down, start it. Otherwise, make sure that its controller listener uses the " +
 			"reported host and port.",
 	})
-	secondCluster = finding.Register(finding.Rule{
+	// SecondCluster is the rule for controllers that belong to, or would form, another cluster.
+	SecondCluster = finding.Register(finding.Rule{
 		Slug: "second-cluster", Severity: finding.Warning,
 		What: "One of the cluster's controller addresses leads to a controller that belongs to a separate quorum " +
 			"with its own leader.",
@@ -252,7 +253,7 @@ var (
 )
 
 // Rules are the rules of [Findings].
-var Rules = []*finding.Rule{otherDisk, neverVotes, lagging, loading, noSpare, unreachable, secondCluster}
+var Rules = []*finding.Rule{otherDisk, neverVotes, lagging, loading, noSpare, unreachable, SecondCluster}
 
 // Findings returns what is wrong with the controllers: as their leader sees them, and by what answers at the voters' endpoints and at the servers
 // of c. Where a voter follows the leader, an endpoint that does not answer matters only to another node: inside says that c connects as
@@ -362,7 +363,7 @@ func (s *Status) probe(ctx context.Context, c *remote.Cluster) []probed {
 				p.rule, p.problem, p.certain = unreachable, err.Error(), late[server]
 			} else if other, err := ask(ctx, c, server); err == nil && other.Voter(s.LeaderID) == nil {
 				id := clusterOf(ctx, c, server)
-				p.rule, p.problem = secondCluster, fmt.Sprintf(
+				p.rule, p.problem = SecondCluster, fmt.Sprintf(
 					"%s belongs to a second cluster, whose quorum leader is node %d", server, other.LeaderID)
 				p.certain = id != "" && id == s.ClusterID
 			}

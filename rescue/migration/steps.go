@@ -25,7 +25,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/forecast/preflight"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"

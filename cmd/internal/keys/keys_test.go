@@ -12,7 +12,7 @@ import (
 
 // elsewhere are the files whose JSON is no report: formats of Kafka and others, settings, and the page of the timeline.
 var elsewhere = []string{
-	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "forecast/preflight/files.go",
+	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "inspect/preflight/files.go",
 	"validate/report.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
 }
 

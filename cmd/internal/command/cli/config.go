@@ -24,15 +24,16 @@ import (
 type ConfigOptions struct {
 	File         string
 	KafkaVersion string
-	set          []string
+	overrides    Overrides
+
+	file *Configuration // see Read
 }
 
 // Register adds the flags to a command.
 func (o *ConfigOptions) Register(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.File, "config", "c", "",
 		"node configuration `file`, such as server.properties (can also be passed as an argument)")
-	cmd.Flags().StringArrayVar(&o.set, "set", nil,
-		"override a setting in the configuration file, as `key=value` (repeatable)")
+	o.overrides.Register(cmd)
 	RegisterKafkaVersion(cmd, &o.KafkaVersion)
 	_ = cmd.MarkFlagRequired("config") // the flag is there
 	cmd.Args = cobra.MaximumNArgs(1)
@@ -105,39 +106,44 @@ func GivenTwice(configs []string) error {
 		"specify only one configuration file")
 }
 
-func (o *ConfigOptions) overrides() ([]config.Property, error) {
-	var all []config.Property
-	for i, text := range o.set {
-		key, value, found := strings.Cut(text, "=")
-		if !found || key == "" {
-			// The argument is not quoted, because it may be or contain a password.
-			return nil, UsageError(fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value",
-				i+1), "for example, --set node.id=2")
-		}
-		all = append(all, config.Property{Key: key, Value: value})
+// Read returns the configuration file and the overrides. The file is read only once,
+// because it can be a pipe.
+func (o *ConfigOptions) Read(app *App) (*Configuration, []config.Property, error) {
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return nil, nil, err
 	}
-	return all, nil
+	if o.file == nil {
+		if o.file, err = app.ReadConfig(o.File); err != nil {
+			return nil, nil, err
+		}
+	}
+	return o.file, overrides, nil
+}
+
+// UnresolvedError returns the error for a reference whose value a command cannot do without.
+func (o *ConfigOptions) UnresolvedError(reference config.Unresolved) error {
+	return unusableConfig(o.describeUnresolved(reference), reference.Hint+", or pass the value with --set "+reference.Key+"=VALUE")
+}
+
+func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
+	return fmt.Errorf("%s: cannot resolve %s in %s: %s",
+		Located(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
 }
 
 // Node reads the configuration by the rules of a release. The error says which line is to blame. A value that a config provider has to give,
 // and cannot give here, is an error only where it shows what the node is and where its directories are.
 func (o *ConfigOptions) Node(app *App, r release.Release) (*config.Node, error) {
-	overrides, err := o.overrides()
-	if err != nil {
-		return nil, err
-	}
-	file, err := app.ReadConfig(o.File)
+	file, overrides, err := o.Read(app)
 	if err != nil {
 		return nil, err
 	}
 	verdict := file.Check(r, overrides...)
 	for _, reference := range verdict.Unresolved {
-		problem := fmt.Errorf("%[1]s: cannot resolve %[3]s in %[2]s: %[4]s",
-			Located(o.File, reference.Pos.Line), reference.Key, reference.Reference, reference.Reason)
 		if format.Reads(reference.Key) {
-			return nil, unusableConfig(problem, reference.Hint+", or pass the value with --set "+reference.Key+"=VALUE")
+			return nil, o.UnresolvedError(reference)
 		}
-		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n", problem)
+		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n", o.describeUnresolved(reference))
 	}
 	if verdict.Refusal != nil {
 		return nil, refusedConfig(o.File, r, verdict)
@@ -272,13 +278,18 @@ func (app *App) Which(q whichkafka.Question) (whichkafka.Answer, error) {
 	return answer, UsageError(err, "")
 }
 
-// OrNewest takes what Which returns for commands that can do with the newest release, and says so when they have to.
+// OrNewest takes the result of Which for a command that can fall back to the newest version.
 func (app *App) OrNewest(answer whichkafka.Answer, err error) (release.Release, error) {
+	app.NoteAssumedVersion(answer)
+	return answer.Release, err
+}
+
+// NoteAssumedVersion tells the user if the Kafka version is only a guess.
+func (app *App) NoteAssumedVersion(answer whichkafka.Answer) {
 	if answer.Guess != "" {
 		fmt.Fprintf(app.Err, "kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
 			answer.Guess, answer.Release)
 	}
-	return answer.Release, err
 }
 
 // KafkaRelease returns the release that a command acts as which can do with the newest; paths are configurations, or programs of a Kafka.

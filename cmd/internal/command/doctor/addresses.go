@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 type advertiser struct {
@@ -103,7 +104,7 @@ func (c *cluster) sameAddress(a, b *advertiser) {
 	if n := c.withID(a.id); n != nil && n.IsSet("advertised.listeners") { // the others advertise where they listen
 		a, b = b, a
 	}
-	f := finding.Of("advertised-collision", c.advertisedAt(b), "brokers %d and %d both advertise %s", a.id, b.id, b.address)
+	f := validate.AdvertisedCollision.Finding(c.advertisedAt(b), "brokers %d and %d both advertise %s", a.id, b.id, b.address)
 	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d and restart the broker.", b.id)
 	c.add(f)
 }
@@ -111,7 +112,7 @@ func (c *cluster) sameAddress(a, b *advertiser) {
 // refused reports brokers that refuse the login of another one, or that of a person. Where the configurations of both are here, they say who is to
 // blame; otherwise it is the one that is alone.
 func (c *cluster) refused(by *node, refusing []*advertiser, state *image.Image) {
-	if known := forecast.Strangers(starts(c.nodes...), state); len(known) > 0 {
+	if known := c.refusedLogins(state); len(known) > 0 {
 		c.add(known...)
 		return
 	}
@@ -123,14 +124,14 @@ func (c *cluster) refused(by *node, refusing []*advertiser, state *image.Image) 
 	var f finding.Finding
 	switch {
 	case by == nil:
-		f = forecast.LoginRefused.At(c.advertisedAt(first), "authentication failed on %s with credentials that another broker accepts",
+		f = forecast.BrokerLoginRefused.At(c.advertisedAt(first), "authentication failed on %s with credentials that another broker accepts",
 			text.Nodes("broker", ids))
 		f.Fix = "Configure the same users on all brokers, then restart the brokers that you changed."
 	case len(ids) > 1:
-		f = forecast.LoginRefused.At(by.Place("inter.broker.listener.name"), "%s cannot authenticate to %s", by.Title(), text.Nodes("broker", ids))
+		f = forecast.BrokerLoginRefused.At(by.Place("inter.broker.listener.name"), "%s cannot authenticate to %s", by.Title(), text.Nodes("broker", ids))
 		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s and restart the node.", by.Title())
 	default:
-		f = forecast.LoginRefused.At(c.advertisedAt(first), "%s cannot authenticate to broker %d", by.Title(), first.id)
+		f = forecast.BrokerLoginRefused.At(c.advertisedAt(first), "%s cannot authenticate to broker %d", by.Title(), first.id)
 		f.Fix = fmt.Sprintf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, then restart broker %[2]d.",
 			by.Title(), first.id)
 	}
@@ -163,13 +164,8 @@ func (c *cluster) anyBroker() (by *node, asked, direct *remote.Cluster) {
 	return nil, nil, nil
 }
 
-// certificates looks at those of all nodes, whether they run or not.
+// certificates records whether there were any certificates to check.
 func (c *cluster) certificates() {
-	r := forecast.Certificates(starts(c.nodes...), c.app.Now())
-	c.add(r.Findings...)
-	for _, one := range r.NotChecked {
-		c.skip(one.What, errors.New(one.Because))
-	}
 	if slices.ContainsFunc(c.nodes, func(n *node) bool {
 		return slices.ContainsFunc(n.Listeners, func(l config.Endpoint) bool { return strings.HasSuffix(l.Protocol, "SSL") })
 	}) {

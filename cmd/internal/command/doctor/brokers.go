@@ -71,7 +71,6 @@ func (c *cluster) brokers(state *image.Image, name string, live bool) {
 			c.brokerDown(state, name, id, lost[id])
 		}
 	}
-	c.add(forecast.Untiered(starts(c.nodes...), state)...)
 	if f := disks.TakenBack(state); f != nil {
 		f.File = name
 		c.add(*f)
@@ -149,7 +148,7 @@ func (c *cluster) behind(state *image.Image, name string, behind map[int32][]str
 			state, behind = later, notInSync(later, gone)
 		}
 	}
-	refused := forecast.Strangers(starts(c.nodes...), state)
+	refused := c.refusedLogins(state)
 	throttle := throttled(state)
 	for _, id := range slices.Sorted(maps.Keys(behind)) {
 		f := replicasBehind.At(c.placeOf(id, name), "broker %d is running but is not in the ISR of %s", id, text.Count(len(behind[id]), "partition"))
@@ -277,18 +276,15 @@ func (c *cluster) failedDisks(n *node, state *image.Image) {
 		return
 	}
 	seen := false
-	r, err := forecast.Of(forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: state, Nodes: starts(n)})
-	if err == nil {
-		for _, f := range r.Findings {
-			if slices.ContainsFunc(n.LogDirs, func(dir string) bool { return strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") }) {
-				f.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), f.Fix)
-				c.add(f)
-				seen = true
-			}
+	for _, f := range c.simulate(state, func(other *node) bool { return other != n }).Findings {
+		if slices.ContainsFunc(n.LogDirs, func(dir string) bool { return strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") }) {
+			f.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), f.Fix)
+			c.add(f)
+			seen = true
 		}
 	}
-	if rule, ok := finding.Lookup("log-directory-offline"); ok && !seen {
-		f := rule.At(n.Place("log.dirs", "log.dir"), "%s is running with only %d of its %d log directories", n.Title(), len(b.Directories), len(n.LogDirs))
+	if !seen {
+		f := forecast.LogDirectoryOffline.At(n.Place("log.dirs", "log.dir"), "%s is running with only %d of its %d log directories", n.Title(), len(b.Directories), len(n.LogDirs))
 		f.Severity = finding.Warning
 		f.Why = "Replicas in a failed log directory are offline."
 		f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +

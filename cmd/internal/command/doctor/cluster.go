@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -188,7 +189,7 @@ func (c *cluster) controllers() {
 	for _, w := range c.ways {
 		for _, n := range w.nodes {
 			if leads != nil && n.self.ClusterID != "" && leads.status.ClusterID != "" && n.self.ClusterID != leads.status.ClusterID {
-				f := otherCluster.At(finding.Place{File: n.MetadataLogDir}, "%s has cluster ID %s, but its controllers have %s",
+				f := forecast.OtherCluster.At(finding.Place{File: n.MetadataLogDir}, "%s has cluster ID %s, but its controllers have %s",
 					n.Title(), n.self.ClusterID, leads.status.ClusterID)
 				f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.", n.Title())
 				c.add(f)

@@ -212,14 +212,14 @@ func (r *report) text(app *cli.App) error {
 // causes are the rules in the order in which one thing leads to another. nil stands for those of configurations, and of what happens when a node
 // starts.
 var causes = slices.Concat(
-	[]*finding.Rule{disks.LastReplica}, forecast.OfDisks,
-	[]*finding.Rule{otherCluster, forecast.OldLeader, damagedLeader, nil, controllersAddress, forecast.Certificate, nodeStopped}, ofControllers,
+	[]*finding.Rule{disks.LastReplica, forecast.DiskFull, forecast.FileOwner},
+	[]*finding.Rule{forecast.OtherCluster, forecast.StaleLeader, damagedLeader, nil, controllersAddress, forecast.Certificate, nodeStopped}, ofControllers,
 	[]*finding.Rule{nodeLog, notReady, advertised, brokerDown, tooFewBrokers, replicasBehind, edited, overridden, replicas},
 )
 
 var (
 	ofControllers = append([]*finding.Rule{controllers}, quorum.Rules...)
-	leaderless    = append([]*finding.Rule{controllers, forecast.OldLeader}, forecast.Leaderless...)
+	leaderless    = append([]*finding.Rule{controllers, forecast.StaleLeader}, forecast.NoVoters, forecast.NoLeader)
 )
 
 func isAbout(rules []*finding.Rule, rule string) bool {
@@ -286,13 +286,13 @@ func (e *examination) explains(cause, f *finding.Finding) bool {
 	}
 	switch f.Rule {
 	case replicasBehind.Slug:
-		return same || cause.Rule == forecast.LoginRefused.Slug && cause.Cluster == f.Cluster
+		return same || cause.Rule == forecast.BrokerLoginRefused.Slug && cause.Cluster == f.Cluster
 	case nodeStopped.Slug, advertised.Slug:
 		return same
 	case nodeLog.Slug, notReady.Slug:
 		return same || isAbout(leaderless, cause.Rule) && cause.Cluster == f.Cluster
 	case brokerDown.Slug:
-		return same && f.File == failed.File || cause.Rule == advertised.Slug || cause.Rule == forecast.OldLeader.Slug
+		return same && f.File == failed.File || cause.Rule == advertised.Slug || cause.Rule == forecast.StaleLeader.Slug
 	}
 	return false
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -14,7 +15,7 @@ func TestOrder(t *testing.T) {
 		return finding.Finding{Rule: rule.Slug, Severity: severity, Place: finding.Place{File: file}}
 	}
 	want := []finding.Finding{
-		found(otherCluster, finding.Error, "b"), found(notReady, finding.Error, "a"), found(notReady, finding.Error, "b"), found(disks.LastReplica, finding.Warning, "a"),
+		found(forecast.OtherCluster, finding.Error, "b"), found(notReady, finding.Error, "a"), found(notReady, finding.Error, "b"), found(disks.LastReplica, finding.Warning, "a"),
 	}
 	got := slices.Clone(want)
 	slices.Reverse(got)

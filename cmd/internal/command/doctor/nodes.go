@@ -13,11 +13,13 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	asks "github.com/kraftctl/kraftctl/cmd/internal/command/quorum"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -251,32 +253,44 @@ func listens(app *cli.App, n *node) bool {
 	})
 }
 
-// start asks what becomes of the nodes that are not ready, when they start now.
+// start reports what will happen to the nodes that are not ready if they start now.
 func (c *cluster) start() {
-	facts := forecast.Facts{Release: c.release, Quick: true, JavaLogin: true, Running: c.state, Partial: c.state == nil && !forecast.AllControllers(starts(c.nodes...))}
-	for _, n := range c.nodes {
-		if !n.ready && n.NodeID >= 0 { // whose disks are right for a node without an ID?
-			facts.Nodes = append(facts.Nodes, starts(n)...)
-		}
+	report := c.simulate(c.state, func(n *node) bool { return n.ready })
+	if len(report.Nodes) > 0 {
+		c.checked("log directories")
 	}
-	if len(facts.Nodes) == 0 {
-		return
+	c.add(report.Findings...)
+	for _, skipped := range report.NotChecked {
+		c.skip(skipped.What, errors.New(skipped.Because))
 	}
-	r, err := forecast.Of(facts)
-	if err != nil {
-		c.skip("whether "+c.nodes[0].Title()+" can start", err)
-		return
-	}
-	c.checked("log directories")
-	c.add(r.Findings...)
 }
 
-// starts returns the starts of nodes whose configurations Kafka accepts. That it refuses one is found by validate, and that is not all.
-func starts(nodes ...*node) (all []forecast.Start) {
-	for _, n := range nodes {
-		all = append(all, forecast.Start{Verdict: &config.Verdict{Node: n.Node}})
+// simulate runs the checks of package forecast. state is nil if there is no active controller.
+func (c *cluster) simulate(state *image.Image, isReady func(*node) bool) *forecast.Report {
+	request := collect.Request{Kinds: forecast.Needs(forecast.Doctor), Time: c.app.Now(), Version: collect.Observe(c.release)}
+	for _, n := range c.nodes {
+		if n.NodeID < 0 {
+			continue // no disk can be compared with a node that has no ID
+		}
+		request.Nodes = append(request.Nodes, collect.NodeRequest{
+			Config:       collect.Observe(&collect.Config{Verdict: &config.Verdict{Node: n.Node}}),
+			UsesJAASFile: c.app.UsesJAASFile(),
+			Ready:        isReady(n),
+		})
 	}
-	return all
+
+	facts := collect.Collect(request)
+	facts.Partial = state == nil && !facts.HasAllControllers()
+	if state != nil {
+		facts.LiveMetadata = collect.Observe(&collect.Metadata{Image: state})
+	}
+	return forecast.Run(facts, forecast.Doctor)
+}
+
+// refusedLogins returns the findings about brokers that other brokers do not accept.
+func (c *cluster) refusedLogins(state *image.Image) []finding.Finding {
+	findings := c.simulate(state, func(*node) bool { return true }).Findings
+	return slices.DeleteFunc(findings, func(f finding.Finding) bool { return f.Rule != forecast.BrokerLoginRefused.Slug })
 }
 
 // examineNode reports a node that is not ready, with what its log says; and of a broker that is, whether it runs with what is in its file.

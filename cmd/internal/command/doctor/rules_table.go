@@ -3,14 +3,6 @@ package doctor
 import "github.com/kraftctl/kraftctl/internal/finding"
 
 var (
-	otherCluster = finding.Register(finding.Rule{
-		Slug: "other-cluster", Severity: finding.Error,
-		What: "Log directories have different cluster IDs, or a node's cluster ID differs from the cluster ID of " +
-			"its controllers.",
-		Why: "The controllers reject the node with INCONSISTENT_CLUSTER_ID, so it cannot join the cluster.",
-		Fix: "Find the node that has a disk from another cluster and mount the correct disk, or correct the " +
-			"controller addresses in the node's configuration file.",
-	})
 	damagedLeader = finding.Register(finding.Rule{
 		Slug: "damaged-leader", Severity: finding.Error,
 		What: "The active controller returns metadata records that cannot be decoded.",

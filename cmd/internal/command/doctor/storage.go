@@ -9,9 +9,10 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
-	"github.com/kraftctl/kraftctl/forecast/preflight"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -59,14 +60,14 @@ func (e *examination) directories() {
 	for _, n := range e.nodes {
 		e.checked("log directories")
 		for _, dir := range n.Directories() {
-			e.add(forecast.Usable(n.Disk, dir)...)
+			e.add(forecast.DiskProblems(collect.ReadDirectory(n.Disk, dir, false))...)
 		}
 	}
 	if len(e.dirs) == 0 {
 		return
 	}
 	for _, dir := range e.dirs {
-		e.add(forecast.Usable(fsx.OS{}, dir)...)
+		e.add(forecast.DiskProblems(collect.ReadDirectory(fsx.OS{}, dir, false))...)
 	}
 	_, logs, err := cli.Logs(cli.OpenNodeDirs(e.app, e.dirs))
 	if err != nil {
@@ -133,7 +134,7 @@ func (e *examination) differentClusters(clusters map[string][]*metalog.Log) {
 		return
 	}
 	slices.Sort(parts)
-	f := otherCluster.At(finding.Place{File: alone}, "the log directories have different cluster IDs").WithEvidence(parts...)
+	f := forecast.OtherCluster.At(finding.Place{File: alone}, "the log directories have different cluster IDs").WithEvidence(parts...)
 	f.Fix = "If these directories should belong to one cluster, find the disk that belongs to another cluster, " +
 		"and mount the correct disk in its place. Do not format the disk."
 	e.add(f)
@@ -153,7 +154,7 @@ func (e *examination) copies(logs []*metalog.Log) {
 			return
 		}
 		best = answer.Best().Log
-		if f := forecast.Unsafe(answer); f != nil {
+		if f := forecast.UnsafeElection(collect.SummarizeComparison(answer)); f != nil {
 			e.add(*f)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -35,8 +36,6 @@ type validateOptions struct {
 	configs                   []string
 	writeBaseline, fix, write bool
 	disk, listRules, resolve  bool
-
-	unread error // why the disks of a cluster could not be read
 }
 
 // NewValidate builds the command validate.
@@ -154,9 +153,6 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 		return err
 	}
 	report := validate.Check(found.Sources, o.Options)
-	if o.unread != nil {
-		return cli.UsageError(o.unread, "")
-	}
 	report.ReleaseFrom = from
 	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), append(report.NotChecked, found.NotChecked...)
 	if o.writeBaseline {
@@ -278,7 +274,12 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 // configuration: they may be on another machine.
 func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]finding.Finding, []finding.Skipped) {
 	return func(sources []*validate.Source, r release.Release, partial bool) (_ []finding.Finding, skipped []finding.Skipped) {
-		facts := forecast.Facts{Release: r, Now: app.Now(), JavaLogin: true}
+		request := collect.Request{
+			Kinds:             forecast.Needs(forecast.Validate),
+			Time:              app.Now(),
+			Version:           collect.Observe(r),
+			VerifyAllSegments: true,
+		}
 		skip := func(s *validate.Source, because string) {
 			what := "the storage of the node in " + s.Path
 			if s.Path == validate.Stdin {
@@ -299,7 +300,7 @@ func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, relea
 				skip(s, err.Error())
 				continue
 			}
-			switch v := read.Check(r); {
+			switch v := read.Parse(r, nil); {
 			case v.Refusal != nil: // which is a finding
 			case len(metaprops.Load(v.Node.Disk, v.Node.Directories()).In(metaprops.Formatted)) == 0:
 				skip(s, "none of the node's log directories is formatted and readable on this machine")
@@ -308,16 +309,13 @@ func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, relea
 			}):
 				skip(s, "the log directory on this machine belongs to another node")
 			default:
-				facts.Nodes = append(facts.Nodes, forecast.Start{Verdict: v})
+				request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(v), UsesJAASFile: app.UsesJAASFile()})
 			}
 		}
-		facts.Partial = partial || len(facts.Nodes) < len(sources) || !forecast.AllControllers(facts.Nodes)
-		f, err := forecast.Of(facts)
-		if err != nil {
-			o.unread = err
-			return nil, nil
-		}
-		return f.Findings, append(skipped, f.NotChecked...)
+		cluster := collect.Collect(request)
+		cluster.Partial = partial || len(cluster.Nodes) < len(sources) || !cluster.HasAllControllers()
+		report := forecast.Run(cluster, forecast.Validate)
+		return report.Findings, append(skipped, report.NotChecked...)
 	}
 }
 

@@ -1,36 +1,27 @@
 package rescue
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
-	"github.com/kraftctl/kraftctl/forecast/preflight"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -39,6 +30,7 @@ const allReleases = "all"
 type preflightOptions struct {
 	kafkaVersion string
 	configs      []string
+	overrides    cli.Overrides
 }
 
 // NewPreflight builds the command preflight.
@@ -102,6 +94,7 @@ Exit codes:
 		fmt.Sprintf("Kafka `version` to check against: %s to %s, or all (default: auto-detect)",
 			release.Oldest(), release.Newest()))
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "server.properties `file` of a node; can also be passed as an argument (repeatable)")
+	opts.overrides.Register(cmd)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
 	return cmd
@@ -136,7 +129,7 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
 	if err != nil {
 		return err
 	}
-	reports, err := preflightAll(app, logs, releases, opts.configs)
+	reports, err := preflightAll(app, logs, releases, opts)
 	if err != nil {
 		return err
 	}
@@ -148,10 +141,14 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
 	return cli.Verdict(err, well)
 }
 
-func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release, configs []string) (reports []*preflight.Report, err error) {
+func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release, opts *preflightOptions) (reports []*preflight.Report, err error) {
+	overrides, err := opts.overrides.Properties()
+	if err != nil {
+		return nil, err
+	}
 	var read *cli.Configuration
-	if len(configs) > 0 { // there is one at most
-		if read, err = app.ReadConfig(configs[0]); err != nil {
+	if len(opts.configs) > 0 { // there is one at most
+		if read, err = app.ReadConfig(opts.configs[0]); err != nil {
 			return nil, err
 		}
 	}
@@ -159,8 +156,10 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 		verified := verify.Log(log)
 		for _, r := range releases {
 			o := preflight.Options{Release: r, Verified: verified}
+			var parsed *collect.Config
 			if read != nil {
-				o.Config = read.Check(r)
+				parsed = read.Parse(r, overrides)
+				o.Config = parsed.Verdict
 			}
 			report, err := preflight.Check(log, o)
 			if err != nil {
@@ -168,11 +167,13 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 			}
 			own := func(dir string) bool { return fsx.Same(fsx.OS{}, dir, report.Directory) } // it is no copy
 			if read != nil && o.Config.Refusal == nil && slices.ContainsFunc(o.Config.Node.Directories(), own) {
-				f, err := forecast.Of(forecast.Facts{Release: r, Nodes: []forecast.Start{{Verdict: o.Config}}, Partial: true, Quick: true, JavaLogin: true})
-				if err != nil {
-					return nil, err
-				}
-				report.Add(f.Findings)
+				cluster := collect.Collect(collect.Request{
+					Kinds:   forecast.Needs(forecast.Validate),
+					Version: collect.Observe(r),
+					Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
+				})
+				cluster.Partial = true
+				report.Add(forecast.Run(cluster, forecast.Validate).Findings)
 			}
 			reports = append(reports, report)
 		}
@@ -201,145 +202,82 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 		return cli.UsageError(errors.New("--kafka-version all requires a log directory"),
 			"pass a single version with --kafka-version, or pass a log directory to check against all versions")
 	}
-	r, err := app.KafkaRelease(opts.kafkaVersion, opts.configs...)
+	request, err := forecastRequest(app, opts)
 	if err != nil {
 		return err
 	}
-	javaOptions, _ := app.LookupEnv("KAFKA_OPTS")
-	facts := forecast.Facts{
-		Release: r, Now: app.Now(),
-		JavaLogin: strings.Contains(javaOptions, "java.security.auth.login.config"),
+
+	cluster := collect.Collect(request)
+	cluster.QueryOtherControllers(app)
+	report := forecast.Run(cluster, forecast.Preflight)
+	if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
+		report.NotChecked = append(report.NotChecked, finding.Skipped{What: "the other controllers", Because: live.Reason.Message})
 	}
-	named := sync.OnceValue(ownName)
-	for _, file := range opts.configs {
-		read, err := app.ReadConfig(file)
-		if err != nil {
-			return err
-		}
-		if filepath.Base(file) == metaprops.Name || !config.OfNode(read.Text) {
-			return cli.UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", file), "pass the node's server.properties or its log directory")
-		}
-		start := forecast.Start{Verdict: read.Check(r)}
-		if lock, user, err := lockNode(start.Verdict.Node.MetadataLogDir); err == nil && user == "" {
-			start.Listen, start.OwnName = canListen, named()
-			_ = lock.Close() // it was only asked for
-		}
-		facts.Nodes = append(facts.Nodes, start)
-	}
-	var silent error
-	facts.Running, silent = running(app, facts.Nodes)
-	facts.Partial = remote.IsClientError(silent) // The other controllers may well be running.
-	report, err := forecast.Of(facts)
-	if err != nil {
-		return err
-	}
-	if silent != nil {
-		report.NotChecked = append(report.NotChecked, finding.Skipped{What: "the other controllers", Because: silent.Error()})
-	}
-	report.NotChecked = append(report.NotChecked, unknownHosts(facts.Nodes)...)
+
 	err = app.Print(report, cli.Text(forecastText(app, report)))
-	return cli.Verdict(err, report.Fine())
+	return cli.Verdict(err, report.OK())
 }
 
-// unknownHosts returns the controllers whose names this machine does not know. The machines of the nodes may.
-func unknownHosts(nodes []forecast.Start) (unknown []finding.Skipped) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	asked := map[string]bool{}
-	for _, n := range nodes {
-		for _, v := range n.Verdict.Node.Voters {
-			if asked[v.Host] {
-				continue
-			}
-			asked[v.Host] = true
-			if _, err := net.DefaultResolver.LookupHost(ctx, v.Host); err != nil {
-				unknown = append(unknown, finding.Skipped{What: fmt.Sprintf("the host name of controller %d", v.ID), Because: err.Error()})
-			}
-		}
-	}
-	return unknown
-}
-
-// ownName reports why the C library, and so Java, does not know the address of this machine's name; nil when it does, or that is not known.
-func ownName() error {
-	if order, err := (fsx.OS{}).ReadFile("/etc/nsswitch.conf"); err != nil || strings.Contains(string(order), "myhostname") {
-		return nil //nolint:nilerr // without the file the order is not known
-	}
-	name, err := os.Hostname()
-	if err == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		_, err = net.DefaultResolver.LookupHost(ctx, name)
-	}
-	if unknown, ok := errors.AsType[*net.DNSError](err); ok && unknown.IsNotFound {
-		return err
-	}
-	return nil
-}
-
-// canListen reports why this machine cannot listen at an address. It does not take the port: the node may just start.
-func canListen(host string, port int) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, "0"))
+// forecastRequest reads the configuration files of the nodes that are about to start.
+func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, error) {
+	detected, err := app.Which(whichkafka.Question{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
-		return err
+		return collect.Request{}, err
 	}
-	defer listener.Close() //nolint:errcheck // nobody has connected to it
-	if at, ok := listener.Addr().(*net.TCPAddr); ok && at.IP.IsLoopback() && net.ParseIP(host) == nil && !strings.HasPrefix(host, "localhost") {
-		return forecast.OnlyHereError(at.IP.String())
+	overrides, err := opts.overrides.Properties()
+	if err != nil {
+		return collect.Request{}, err
 	}
-	if conn, err := new(net.Dialer).DialContext(ctx, "tcp", remote.Server(host, port)); err == nil {
-		return errors.Join(syscall.EADDRINUSE, conn.Close())
+
+	var files []*cli.Configuration
+	for _, name := range opts.configs {
+		file, err := app.ReadConfig(name)
+		if err != nil {
+			return collect.Request{}, err
+		}
+		if filepath.Base(name) == metaprops.Name || !config.OfNode(file.Text) {
+			return collect.Request{}, cli.UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", name),
+				"pass the node's server.properties or its log directory")
+		}
+		files = append(files, file)
 	}
-	return nil
+
+	request := collect.Request{
+		Kinds:             forecast.Needs(forecast.Preflight),
+		Time:              app.Now(),
+		Version:           cli.VersionFact(detected, files, overrides),
+		VerifyAllSegments: true,
+	}
+	detected.Release = request.Version.Value
+	app.NoteAssumedVersion(detected)
+
+	// preflight is documented to run in Kafka's environment, so an unset KAFKA_OPTS counts.
+	usesJAASFile := collect.Observe(app.UsesJAASFile().Value)
+	for _, file := range files {
+		parsed := file.Parse(request.Version.Value, overrides)
+		request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(parsed), UsesJAASFile: usesJAASFile})
+	}
+	return request, nil
 }
 
-// running returns the state of the cluster, when a controller that is not among the nodes knows it.
-func running(app *cli.App, nodes []forecast.Start) (*image.Image, error) {
-	here, controllers := map[int32]bool{}, 0
-	for _, n := range nodes {
-		if here[n.Verdict.Node.NodeID] = true; n.Verdict.Node.IsController() {
-			controllers++
-		}
-	}
-	for _, n := range nodes {
-		node := n.Verdict.Node
-		if n.Verdict.Refusal != nil || len(node.Voters) > 0 && !slices.ContainsFunc(node.Voters, func(v config.Voter) bool { return !here[v.ID] }) {
-			continue
-		}
-		state, err := cli.StateOf(app, quorum.Controllers(node))
-		if len(node.Voters) > 0 || !node.IsController() {
-			return state, err
-		}
-		if remote.IsLeaderless(err) && len(node.BootstrapServers) <= controllers {
-			return nil, nil // these addresses may all be those of the nodes
-		}
-		if err == nil && !slices.ContainsFunc(slices.Collect(maps.Keys(state.Voters)), func(id int32) bool { return !here[id] }) {
-			return nil, nil
-		}
-		return state, err
-	}
-	return nil, nil
+// outcomeLabels describe the outcomes in the text report. JSON has the values themselves.
+var outcomeLabels = map[forecast.Outcome]string{
+	forecast.Starts:         "will start",
+	forecast.Exits:          "will fail to start",
+	forecast.NeverReady:     "will never become ready",
+	forecast.OutcomeUnknown: "unknown (see below)",
 }
 
-// fateLabels describe the outcomes in the text report. JSON has the Fate values themselves.
-var fateLabels = map[forecast.Fate]string{
-	forecast.Starts:  "will start",
-	forecast.Refuses: "will fail to start",
-	forecast.Waits:   "will never become ready",
-}
-
-func forecastText(app *cli.App, r *forecast.Forecast) string {
+func forecastText(app *cli.App, r *forecast.Report) string {
 	var b strings.Builder
 	b.WriteString(output.Findings(r.Findings, output.Colored(app.Out, app.LookupEnv)))
 	r = text.Escaped(r)
-	text.Table(&b, "", "NODE\tROLES\tON KAFKA "+r.Release.String()+"\tFILE", r.Nodes, func(n forecast.Node) string {
-		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), fateLabels[n.Fate], n.File)
+	text.Table(&b, "", "NODE\tROLES\tON KAFKA "+r.KafkaVersion.String()+"\tFILE", r.Nodes, func(n forecast.NodeOutcome) string {
+		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
 	})
 	for _, n := range r.Nodes {
-		if n.Kafka != "" {
-			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.Kafka)
+		if n.KafkaMessage != "" {
+			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.KafkaMessage)
 		}
 	}
 	if r.Leader != nil {

@@ -232,7 +232,9 @@ func (f *follower) ensure(led bool) error {
 	var out, notes bytes.Buffer
 	quiet := *f.app
 	quiet.Out, quiet.Err = &out, &notes
-	cmd := setup.NewEnsure(&quiet, func(*setup.Start) (unled bool, err error) { return !led, nil })
+	cmd := setup.NewEnsure(&quiet, func(*setup.Start) (setup.Recovery, error) {
+		return setup.Recovery{HasPlan: true, StartsFirst: !led}, nil
+	})
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	cmd.SetArgs(args)
 	if err := cmd.Execute(); err != nil {
@@ -283,14 +285,15 @@ func (f *follower) findOwner() (err error) {
 // NewEnsure builds the command ensure. While a recovery is under way whose plan lies beside the log directory, ensure does what recover --continue
 // does: nobody can type that in an init container.
 func NewEnsure(app *cli.App) *cobra.Command {
-	return setup.NewEnsure(app, func(s *setup.Start) (unled bool, err error) {
+	return setup.NewEnsure(app, func(s *setup.Start) (state setup.Recovery, err error) {
 		f := &follower{recoverOptions: &recoverOptions{wait: s.Wait, dryRun: s.DryRun}, app: app, file: s.Node.File, node: s.Node}
 		f.plan, f.seed, err = findPlan(app, s.Node, s.ClusterID)
 		if err != nil || f.plan == nil {
-			return false, err
+			return state, err
 		}
+		state.HasPlan = true
 		if err := f.findOwner(); err != nil {
-			return false, err
+			return state, err
 		}
 
 		machine, err := f.plan.Look(f.node, f.disk)
@@ -298,12 +301,12 @@ func NewEnsure(app *cli.App) *cobra.Command {
 		case fault.KindOf(err) == fault.Conflict:
 			// The plan does not apply to these directories. For example, they belong to
 			// another cluster. The checks of ensure decide whether the node can start.
-			return false, nil
+			return state, nil
 		case err != nil:
-			return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
+			return state, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
 				f.node.NodeID, f.seed+stage.JSONReport, err)
 		case machine.Runs || machine.Disk == recovery.Recovered:
-			return false, nil
+			return state, nil
 		}
 
 		turn, err := f.untilDone()
@@ -311,9 +314,10 @@ func NewEnsure(app *cli.App) *cobra.Command {
 			fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(done))
 		}
 		if err != nil || turn.Task == recovery.Start {
-			return err == nil && turn.Leader < 0, err
+			state.StartsFirst = err == nil && turn.Leader < 0
+			return state, err
 		}
-		return false, &cli.ExitError{
+		return state, &cli.ExitError{
 			Code: cli.ExitFindings, Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
 				turn.NodeID, strings.Join(turn.Next, " ")),
 			Hint: "retry after that step is complete; if the recovery has already finished, remove " + text.ShellQuote(f.seed+stage.JSONReport),

@@ -4,7 +4,6 @@ package setup
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"os/user"
@@ -81,17 +80,13 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 		return req, err
 	}
 	answer, err := which(app, &o.config)
-	switch req.Release = answer.Release; {
-	case err != nil:
+	if err != nil {
 		return req, err
-	case answer.From == "" && isPortableToAnyVersion(req):
-		fmt.Fprintf(app.Err, "kraftctl: note: no Kafka version was detected; checking the configuration against Kafka %s\n", answer.Release)
-	case answer.Guess != "": // a node does not start on files made for a newer release
-		return req, cli.UsageError(errors.New(answer.Guess),
-			"set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): "+cli.Retyped(cmd, nil)+" --kafka-version VERSION")
-	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
-		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", answer.Release, answer.From)
 	}
+	if err := requireVersion(app, cmd, req, answer); err != nil {
+		return req, err
+	}
+	req.Release = answer.Release
 	if req.Node, err = o.config.Node(app, req.Release); err != nil {
 		return req, err
 	}
@@ -110,25 +105,55 @@ func isPortableToAnyVersion(req format.Request) bool {
 	return req.Portable && (req.ReleaseVersion != nil || slices.ContainsFunc(req.Features, setsMetadataVersion))
 }
 
-// which answers for which Kafka release a node's directories are. They answer it themselves when nothing else does: the oldest
-// release that knows their metadata.version can load them.
+// requireVersion returns an error if the Kafka version is only a guess, because a node does
+// not start on files that were written for a newer version.
+func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, answer whichkafka.Answer) error {
+	switch {
+	case answer.From == "" && isPortableToAnyVersion(req):
+		fmt.Fprintf(app.Err, "kraftctl: note: no Kafka version was detected; checking the configuration against Kafka %s\n", answer.Release)
+	case answer.Guess != "":
+		return cli.UsageError(errors.New(answer.Guess),
+			"set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): "+cli.Retyped(cmd, nil)+" --kafka-version VERSION")
+	case answer.From != whichkafka.Flag && answer.From != whichkafka.Variable:
+		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", answer.Release, answer.From)
+	}
+	return nil
+}
+
+// which returns the Kafka version of a node. As a last resort, it infers the version from
+// the metadata.version on disk.
 func which(app *cli.App, o *cli.ConfigOptions) (whichkafka.Answer, error) {
-	directory := func() whichkafka.Answer {
-		quiet := *app // what it has to say of the configuration comes with the answer
-		quiet.Err = io.Discard
-		node, err := o.Node(&quiet, release.Newest())
+	fromDisk := func() whichkafka.Answer {
+		file, overrides, err := o.Read(app)
 		if err != nil {
+			return whichkafka.Answer{} // reported when the command reads the configuration
+		}
+		node := file.Check(release.Newest(), overrides...).Node
+		level, err := format.Level(node.Disk, node.MetadataLogDir)
+		if err != nil || level <= 0 {
 			return whichkafka.Answer{}
 		}
-		level, err := format.Level(node.Disk, node.MetadataLogDir)
-		for _, r := range release.All() {
-			if _, known := r.MetadataVersionAt(level); known && level > 0 && err == nil {
-				return whichkafka.Answer{Release: r, From: "metadata.version in " + node.MetadataLogDir}
-			}
-		}
+		return versionForLevel(app, o, level, node.MetadataLogDir)
+	}
+	return app.Which(whichkafka.Question{Flag: o.KafkaVersion, Paths: []string{o.File}, Directory: fromDisk})
+}
+
+// versionForLevel returns the oldest Kafka version that accepts the configuration and supports
+// a metadata.version in production. Every later version can read the files that it writes.
+// The answer is empty if there is no such version.
+func versionForLevel(app *cli.App, o *cli.ConfigOptions, level int16, dir string) whichkafka.Answer {
+	file, overrides, err := o.Read(app)
+	if err != nil {
 		return whichkafka.Answer{}
 	}
-	return app.Which(whichkafka.Question{Flag: o.KafkaVersion, Paths: []string{o.File}, Directory: directory})
+	for _, version := range release.All() {
+		metadataVersion, isKnown := version.MetadataVersionAt(level)
+		isSupported := isKnown && (metadataVersion.Stable(version) || version == release.Newest())
+		if isSupported && file.Check(version, overrides...).Refusal == nil {
+			return whichkafka.Answer{Release: version, From: "metadata.version in " + dir}
+		}
+	}
+	return whichkafka.Answer{}
 }
 
 // checkClusterID refuses what a shell variable without a value leaves of -t "$ID" and of -t $ID --dry-run. Kafka since 3.7
@@ -200,7 +225,7 @@ Exit codes:
 			if err != nil {
 				return err
 			}
-			return o.carryOut(app, plan)
+			return o.carryOut(app, plan, func(report planJSON) any { return report })
 		},
 	}
 	o.register(app, cmd)
@@ -209,7 +234,8 @@ Exit codes:
 	return cmd
 }
 
-func (o *formatOptions) carryOut(app *cli.App, plan *format.Plan) error {
+// carryOut applies a plan, or prints it for --dry-run. extend returns the JSON report.
+func (o *formatOptions) carryOut(app *cli.App, plan *format.Plan, extend func(planJSON) any) error {
 	disk, err := o.disk(plan.Node)
 	if err != nil {
 		return err
@@ -218,14 +244,14 @@ func (o *formatOptions) carryOut(app *cli.App, plan *format.Plan) error {
 	o.warnOwner(app, plan)
 	if o.dryRun {
 		report := planReport(plan, false)
-		return app.Print(report, cli.Text(planText(text.Escaped(report))))
+		return app.Print(extend(report), cli.Text(planText(text.Escaped(report))))
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	if err := plan.Apply(ctx, disk); err != nil {
 		return err
 	}
-	return app.Print(planReport(plan, len(plan.Directories) > 0), cli.Lines(plan.Lines()))
+	return app.Print(extend(planReport(plan, len(plan.Directories) > 0)), cli.Lines(plan.Lines()))
 }
 
 func warn(app *cli.App, warnings []string) {

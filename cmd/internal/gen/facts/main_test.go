@@ -41,7 +41,7 @@ func TestNewestRelease(t *testing.T) {
 		"kraft/metadata/schema/README.md":    "Kafka 3.3 … " + r.String(),
 		"kraft/coordinator/schema/README.md": "Kafka 3.8 … " + r.String(),
 		"validate/explain/explain.go":        "Kafka 3.3 to " + r.String(),
-		"forecast/preflight/files.go":        r.Observed(),
+		"inspect/preflight/files.go":         r.Observed(),
 	} {
 		data, err := os.ReadFile(filepath.Join("..", "..", "..", "..", filepath.FromSlash(file)))
 		if err != nil || !bytes.Contains(data, []byte(text)) {

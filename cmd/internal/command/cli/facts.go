@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Overrides holds the values of the --set flag, which corresponds to --override of
+// kafka-server-start.sh.
+type Overrides struct {
+	values []string
+}
+
+// Register adds the flag to a command.
+func (o *Overrides) Register(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&o.values, "set", nil,
+		"override a setting in the configuration file, as `key=value` (repeatable)")
+}
+
+// Properties returns the overrides in the order in which they were passed.
+func (o *Overrides) Properties() ([]config.Property, error) {
+	var properties []config.Property
+	for i, text := range o.values {
+		key, value, found := strings.Cut(text, "=")
+		if !found || key == "" {
+			// The argument is not quoted, because it may be or contain a password.
+			err := fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value", i+1)
+			return nil, UsageError(err, "for example, --set node.id=2")
+		}
+		properties = append(properties, config.Property{Key: key, Value: value})
+	}
+	return properties, nil
+}
+
+// Parse interprets the configuration as a Kafka version does.
+func (c *Configuration) Parse(version release.Release, overrides []config.Property) *collect.Config {
+	return collect.ParseConfig(c.Text, c.Options(version, overrides...))
+}
+
+// VersionFact returns a detected Kafka version as an observed fact. If none was detected, it
+// assumes the newest version that accepts all of the files, or else the newest version.
+func VersionFact(answer whichkafka.Answer, files []*Configuration, overrides []config.Property) collect.Fact[release.Release] {
+	if answer.Guess == "" {
+		return collect.Observe(answer.Release)
+	}
+
+	assumed := release.Newest()
+	for _, version := range slices.Backward(release.All()) {
+		isRejected := func(file *Configuration) bool { return file.Check(version, overrides...).Refusal != nil }
+		if !slices.ContainsFunc(files, isRejected) {
+			assumed = version
+			break
+		}
+	}
+	return collect.Assume(assumed, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", assumed))
+}
+
+// UsesJAASFile reports whether KAFKA_OPTS points Kafka to a JAAS file. If it does not, the
+// answer is unknown, because Kafka may be started with another environment.
+func (app *App) UsesJAASFile() collect.Fact[bool] {
+	if options, _ := app.LookupEnv("KAFKA_OPTS"); strings.Contains(options, "java.security.auth.login.config") {
+		return collect.Observe(true)
+	}
+	return collect.NotKnown[bool](collect.Reason{Cause: collect.NotAvailable, Message: "KAFKA_OPTS does not name a JAAS file"})
+}
+
+// ClusterState implements [collect.Connector].
+func (app *App) ClusterState(controllers remote.Options) (*image.Image, error) {
+	return StateOf(app, controllers)
+}

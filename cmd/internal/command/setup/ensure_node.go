@@ -1,0 +1,97 @@
+package setup
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// ensuredNode is the configuration of the node that ensure prepares.
+//
+// ensure often runs in another container than Kafka, with a command line that was written
+// long ago. It therefore only assumes that it sees the settings and the version that Kafka
+// will run with.
+type ensuredNode struct {
+	config   *collect.Config
+	version  collect.Fact[release.Release]
+	detected whichkafka.Answer
+}
+
+// locationKeys are the settings without which ensure cannot find a node's directories.
+var locationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
+
+// loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
+// because a formatted node must not be kept from starting by a guess.
+func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
+	detected, err := app.Which(whichkafka.Question{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}})
+	if err != nil {
+		return nil, err
+	}
+	file, overrides, err := o.config.Read(app)
+	if err != nil {
+		return nil, err
+	}
+
+	version := cli.VersionFact(detected, []*cli.Configuration{file}, overrides)
+	if version.Certainty == collect.Observed {
+		version = collect.Assume(version.Value, fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, detected.From))
+	}
+
+	options := file.Options(version.Value, overrides...)
+	parsed := collect.ParseConfig(file.Text, options)
+	for _, reference := range parsed.Unresolved {
+		if slices.Contains(locationKeys, reference.Key) {
+			return nil, o.config.UnresolvedError(reference)
+		}
+	}
+
+	// Only Kafka's container may know the node ID, for example through --override.
+	if parsed.Node.NodeID < 0 && parsed.Node.MetadataLogDir != "" {
+		meta := collect.ReadDirectory(parsed.Node.Disk, parsed.Node.MetadataLogDir, false).Meta.Value
+		if meta.NodeID != nil {
+			nodeID := config.Property{Key: "node.id", Value: strconv.Itoa(int(*meta.NodeID))}
+			options.Overrides = append(slices.Clone(overrides), nodeID)
+			parsed = collect.ParseConfig(file.Text, options)
+		}
+	}
+	return &ensuredNode{config: parsed, version: version, detected: detected}, nil
+}
+
+func (n *ensuredNode) collect(app *cli.App) *collect.Cluster {
+	cluster := collect.Collect(collect.Request{
+		Kinds:   forecast.Needs(forecast.Ensure),
+		Time:    app.Now(),
+		Version: n.version,
+		Nodes: []collect.NodeRequest{{
+			Config:       collect.Assume(n.config, "Kafka is started without other overrides or environment variables"),
+			UsesJAASFile: app.UsesJAASFile(),
+		}},
+	})
+	cluster.Partial = true
+	return cluster
+}
+
+// formattingVersion returns the Kafka version whose file layout to write. If the node has
+// run before, its metadata.version overrules a version that is missing or outdated.
+func (o *ensureOptions) formattingVersion(app *cli.App, cmd *cobra.Command, node *ensuredNode, facts *collect.Node) (release.Release, error) {
+	answer := node.detected
+	if facts.MetadataLog.Known() {
+		level := facts.MetadataLog.Value.State.Features[release.MetadataVersionFeature]
+		_, isSupported := answer.Release.MetadataVersionAt(level)
+		if level > 0 && (answer.Guess != "" || !isSupported) {
+			if fromDisk := versionForLevel(app, &o.config, level, facts.Settings().MetadataLogDir); fromDisk.From != "" {
+				answer = fromDisk
+			}
+		}
+	}
+	return answer.Release, requireVersion(app, cmd, o.req, answer)
+}

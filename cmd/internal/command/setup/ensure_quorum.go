@@ -1,0 +1,111 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+// auto is the value of --quorum and --cluster-id that leaves the choice to ensure.
+const auto = "auto"
+
+func (o *ensureOptions) usesAuto() bool {
+	return o.quorum == auto || o.req.ClusterID == auto
+}
+
+func isDynamicController(node *config.Node) bool {
+	return node.IsController() && len(node.Voters) == 0
+}
+
+// checkAutoFlags rejects uses of "auto" that do not fit the node's configuration.
+func (o *ensureOptions) checkAutoFlags(node *config.Node) error {
+	switch {
+	case o.quorum == auto && o.firstVoter < 0:
+		return cli.UsageError(errors.New("--quorum auto requires --first-voter"),
+			"pass --first-voter with the node ID of the controller that bootstraps the cluster; use the "+
+				"same ID on every node")
+	case o.quorum == auto && len(node.Voters) > 0:
+		return cli.UsageError(errors.New(
+			"--quorum auto requires a dynamic quorum, but controller.quorum.voters configures a static quorum"), "remove --quorum auto")
+	case o.quorum != auto && isDynamicController(node) && !o.req.NoInitialControllers:
+		return cli.UsageError(errors.New(
+			"--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
+			"add --quorum auto, or add --no-initial-controllers to join an existing cluster")
+	case o.firstVoter == node.NodeID && !node.IsController():
+		return cli.UsageError(fmt.Errorf(
+			"invalid --first-voter: node %d does not have the controller role in process.roles",
+			o.firstVoter), "set --first-voter to the node ID of a controller")
+	case o.firstVoter >= 0 && len(node.Voters) > 1:
+		return cli.UsageError(errors.New(
+			"--cluster-id auto cannot bootstrap a static quorum that has more than one voter"), newClusterID)
+	}
+	return nil
+}
+
+// resolveAuto replaces "auto" in a request: it sets the cluster ID, and whether the node
+// bootstraps a new cluster or joins one. It returns a sentence that explains the choice.
+func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanation string, err error) {
+	node := req.Node
+	if err := o.checkAutoFlags(node); err != nil {
+		return "", err
+	}
+
+	newcomer := quorum.Newcomer{ID: node.NodeID, FirstVoter: o.firstVoter, Until: o.until}
+	newcomer.ClusterID, newcomer.Blank = format.Holds(node)
+	if o.req.ClusterID != auto {
+		newcomer.ClusterID = o.req.ClusterID
+	}
+	decision, err := o.decideBootstrap(app, node, newcomer)
+	if err != nil {
+		return "", err
+	}
+
+	req.ClusterID = decision.ClusterID
+	if req.ClusterID == "" {
+		id, err := clusterid.New(app.Rand)
+		if err != nil {
+			return "", err
+		}
+		req.ClusterID = id.String()
+	}
+	req.Standalone = isDynamicController(node) && decision.Found
+	req.NoInitialControllers = isDynamicController(node) && !decision.Found
+
+	action := "join the cluster"
+	if decision.Found {
+		action = "bootstrap a new cluster"
+	}
+	return fmt.Sprintf("node %d will %s: %s", node.NodeID, action, decision.Reason), nil
+}
+
+// decideBootstrap queries the other controllers if the decision depends on them. It repeats
+// the query for the duration of --wait as long as waiting may help.
+func (o *ensureOptions) decideBootstrap(app *cli.App, node *config.Node, newcomer quorum.Newcomer) (quorum.Decision, error) {
+	if decision, err := newcomer.Decide(nil); err == nil && !decision.Found {
+		return decision, nil
+	}
+
+	cluster, err := app.Connect(quorum.Controllers(node))
+	if err != nil {
+		return quorum.Decision{}, err
+	}
+	defer cluster.Close()
+
+	deadline := app.Now().Add(o.wait)
+	for {
+		peers := quorum.Peers(context.Background(), cluster)
+		newcomer.Now = app.Now()
+		decision, err := newcomer.Decide(peers)
+		if cli.ExitCode(err) != int(cli.ExitFindings) || !newcomer.Now.Before(deadline) {
+			return decision, err
+		}
+		time.Sleep(queryInterval)
+	}
+}

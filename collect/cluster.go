@@ -1,0 +1,228 @@
+package collect
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Cluster holds everything that is known about some nodes of one cluster.
+type Cluster struct {
+	// Time is when the facts were collected. If it is zero, checks that depend on the
+	// date, such as the expiry of certificates, find nothing.
+	Time time.Time `json:"time,omitzero"`
+
+	// Version is the Kafka version that the nodes run, or are about to run.
+	Version Fact[release.Release] `json:"kafkaVersion,omitzero"`
+
+	Nodes []*Node `json:"nodes"`
+
+	// Partial is true if the cluster may have other nodes that are running or starting,
+	// and nothing is known about them.
+	Partial bool `json:"partial,omitempty"`
+
+	// LiveMetadata is the cluster metadata according to the active controller.
+	LiveMetadata Fact[*Metadata] `json:"liveMetadata,omitzero"`
+
+	// LogComparison compares the metadata logs of the nodes. Its value is nil if fewer
+	// than two nodes have a metadata log.
+	LogComparison Fact[*LogComparison] `json:"logComparison,omitzero"`
+
+	Intent Intent `json:"intent,omitzero"`
+}
+
+// Intent is what the operator has stated about the cluster on the command line of ensure.
+type Intent struct {
+	// ClusterID is the cluster that the nodes must belong to. It is empty if any will do.
+	ClusterID string `json:"clusterId,omitempty"`
+
+	// FirstDeploymentUntil is the time after which the cluster is known to exist, so that
+	// unreachable controllers mean an outage. It is zero if the operator did not state it.
+	FirstDeploymentUntil time.Time `json:"firstDeploymentUntil,omitzero"`
+
+	// InitialVoters are the voters of the dynamic quorum that formatting will bootstrap.
+	InitialVoters []int32 `json:"initialVoters,omitempty"`
+
+	// StartsRecovery is true if a recovery plan requires the nodes to start before the
+	// quorum has a leader.
+	StartsRecovery bool `json:"startsRecovery,omitempty"`
+}
+
+// IsDeployed reports whether the operator has stated that the cluster exists by now.
+func (c *Cluster) IsDeployed() bool {
+	deadline := c.Intent.FirstDeploymentUntil
+	return !deadline.IsZero() && !c.Time.Before(deadline)
+}
+
+// AssumeFormatted changes the facts about a node to those that will hold once a plan has
+// been applied. This lets checks examine the result of formatting before anything is written.
+func (c *Cluster) AssumeFormatted(node *Node, plan *format.Plan) {
+	c.Intent.ClusterID = plan.ClusterID
+	for _, dir := range node.Directories {
+		properties, isPlanned := plan.PropertiesOf(dir.Path)
+		if !isPlanned {
+			continue
+		}
+		dir.Meta = Observe(metaOf(properties))
+		dir.WillBeFormatted = true
+
+		if dir.Path == node.Settings().MetadataLogDir {
+			for _, voter := range plan.Voters {
+				c.Intent.InitialVoters = append(c.Intent.InitialVoters, voter.ID)
+			}
+		}
+	}
+}
+
+// Node holds the facts about one node.
+type Node struct {
+	// Config is never unknown. It is assumed if Kafka may be started with overrides or
+	// environment variables that kraftctl does not see. The settings that identify the
+	// node, its log directories and the voters are relied on even then.
+	Config Fact[*Config] `json:"config"`
+
+	// Ready is true if the node is running and serves all of its roles. All other nodes
+	// are treated as about to start.
+	Ready bool `json:"ready,omitempty"`
+
+	// UsesJAASFile says whether Kafka is started with java.security.auth.login.config.
+	// That file can contain credentials that the configuration file does not show.
+	UsesJAASFile Fact[bool] `json:"usesJaasFile,omitzero"`
+
+	// Directories are the log directories, including metadata.log.dir. They are sorted
+	// by path, which is the order in which Kafka examines them.
+	Directories []*Directory `json:"directories,omitempty"`
+
+	MetadataLog Fact[*MetadataLog] `json:"metadataLog,omitzero"`
+
+	// Stores has an entry for each listener that uses TLS, keyed by the listener's name
+	// in upper case.
+	Stores map[string]Fact[Stores] `json:"stores,omitempty"`
+
+	// Network says whether the node can open its listeners on this machine.
+	Network Fact[*NodeNetwork] `json:"network,omitzero"`
+}
+
+// Settings returns the settings in the node's configuration file. If Kafka rejects the
+// file, they are the settings that could be read.
+func (n *Node) Settings() *config.Node {
+	return n.Config.Value.Node
+}
+
+// Directory returns the node's log directory with the given path, or nil.
+func (n *Node) Directory(path string) *Directory {
+	index := slices.IndexFunc(n.Directories, func(dir *Directory) bool { return dir.Path == path })
+	if index < 0 {
+		return nil
+	}
+	return n.Directories[index]
+}
+
+// ClusterID returns the first cluster ID in the node's directories, or "".
+func (n *Node) ClusterID() string {
+	for _, dir := range n.Directories {
+		if id := dir.Meta.Value.ClusterID; id != "" {
+			return id
+		}
+	}
+	return ""
+}
+
+// Config is a node's configuration file as a Kafka version interprets it. It contains
+// secrets.
+type Config struct {
+	*config.Verdict
+
+	Text      []byte            // the content of the file
+	Overrides []config.Property // the settings that take precedence over the file
+}
+
+// ParseConfig interprets the text of a configuration file.
+func ParseConfig(text []byte, options config.Options) *Config {
+	return &Config{
+		Verdict:   config.Check(text, options),
+		Text:      text,
+		Overrides: options.Overrides,
+	}
+}
+
+// Metadata is the state of the cluster at one offset of the metadata log.
+type Metadata struct {
+	*image.Image
+}
+
+// Stores is the result of opening the key store and the truststore of a listener.
+// Exactly one of its fields is set.
+type Stores struct {
+	Opened *remote.Stores `json:"opened,omitempty"`
+	// Failure is an error that Kafka will also encounter.
+	Failure *Reason `json:"failure,omitempty"`
+}
+
+// Kinds is a set of kinds of facts. A check states which kinds it needs, and [Collect]
+// reads only the kinds that some check needs.
+type Kinds uint32
+
+const (
+	// KindVersion is [Cluster.Version].
+	KindVersion Kinds = 1 << iota
+	// KindConfig is [Node.Config], apart from the settings that are always relied on.
+	KindConfig
+	// KindDirectories is [Node.Directories], apart from [Directory.Contents].
+	KindDirectories
+	// KindReplicas is [Directory.Contents], for brokers.
+	KindReplicas
+	// KindMetadataLog is [Node.MetadataLog].
+	KindMetadataLog
+	// KindLogComparison is [Cluster.LogComparison].
+	KindLogComparison
+	// KindStores is [Node.Stores].
+	KindStores
+	// KindNetwork is [Node.Network].
+	KindNetwork
+)
+
+// Has reports whether the set includes all of the given kinds.
+func (k Kinds) Has(kinds Kinds) bool {
+	return k&kinds == kinds
+}
+
+// Certainty returns the lowest certainty among the given kinds of facts about a node,
+// and the reason for it. If node is nil, only facts about the whole cluster count.
+func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
+	lowest := Observed
+	var lowestReason Reason
+	consider := func(kind Kinds, certainty Certainty, reason Reason) {
+		if kinds.Has(kind) && certainty < lowest {
+			lowest = certainty
+			lowestReason = reason
+		}
+	}
+
+	consider(KindVersion, c.Version.Certainty, c.Version.Reason)
+	consider(KindLogComparison, c.LogComparison.Certainty, c.LogComparison.Reason)
+	if node == nil {
+		return lowest, lowestReason
+	}
+
+	consider(KindConfig, node.Config.Certainty, node.Config.Reason)
+	consider(KindMetadataLog, node.MetadataLog.Certainty, node.MetadataLog.Reason)
+	consider(KindNetwork, node.Network.Certainty, node.Network.Reason)
+	for _, dir := range node.Directories {
+		consider(KindDirectories, dir.Meta.Certainty, dir.Meta.Reason)
+		if holdsReplicas(node.Settings(), dir.Path) {
+			consider(KindReplicas, dir.Contents.Certainty, dir.Contents.Reason)
+		}
+	}
+	return lowest, lowestReason
+}
+
+// holdsReplicas reports whether Kafka looks for partitions in one of a node's directories.
+func holdsReplicas(settings *config.Node, dir string) bool {
+	return settings.IsBroker() && slices.Contains(settings.LogDirs, dir)
+}

@@ -1,0 +1,188 @@
+package collect
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// Contents is what a broker finds in a log directory when it loads its logs
+// (kafka.log.LogManager.loadLogs).
+type Contents struct {
+	Replicas []*Replica `json:"replicas,omitempty"` // sorted by name
+
+	// Inactive are the replicas that are deleted, stray, or being moved from another
+	// log directory.
+	Inactive []InactiveReplica `json:"inactive,omitempty"`
+
+	// Checkpoints are keyed by TOPIC-PARTITION. They can include partitions whose
+	// directories no longer exist.
+	Checkpoints map[string]Checkpoint `json:"checkpoints,omitempty"`
+
+	// ForeignDirectories are the names of the subdirectories that are not partitions.
+	ForeignDirectories []string `json:"foreignDirectories,omitempty"`
+
+	BadFiles []BadFile `json:"badFiles,omitempty"`
+}
+
+// InactiveReplica is a partition directory that a broker does not serve.
+type InactiveReplica struct {
+	Directory string `json:"directory"`      // the name of the directory
+	Partition string `json:"topicPartition"` // TOPIC-PARTITION
+	Suffix    string `json:"suffix"`         // "delete", "stray" or "future"
+}
+
+// BadFile is a file in a log directory that Kafka will fail to load.
+type BadFile struct {
+	Path  string    `json:"path"`
+	Fault FileFault `json:"fault"`
+	Error string    `json:"error,omitempty"`
+	Topic string    `json:"topic,omitempty"` // set for the files of a partition
+}
+
+// FileFault says what is wrong with a [BadFile]. Kafka's reaction depends on it.
+type FileFault string
+
+const (
+	ReadFailed            FileFault = "read-failed"           // the disk returned an error
+	CorruptCheckpoint     FileFault = "corrupt-checkpoint"    // a checkpoint file is malformed
+	NonNumericLeaderEpoch FileFault = "non-numeric-epoch"     // leader-epoch-checkpoint has text for a number
+	EmptyTopicIDFile      FileFault = "empty-topic-id-file"   // partition.metadata is empty
+	CorruptTopicIDFile    FileFault = "corrupt-topic-id-file" // partition.metadata is malformed
+	InvalidSegmentName    FileFault = "invalid-segment-name"  // a *.log file is not named after an offset
+)
+
+const (
+	lostAndFound = "lost+found"
+
+	// remoteIndexCache is created by tiered storage. Kafka skips it when it loads logs.
+	remoteIndexCache = "remote-log-index-cache"
+)
+
+// unreadableContents returns the contents of a directory that cannot be listed.
+func unreadableContents(path string, err error) (*Contents, error) {
+	if isOwnLimitation(err) {
+		return nil, err
+	}
+	return &Contents{BadFiles: []BadFile{{Path: path, Fault: ReadFailed, Error: err.Error()}}}, nil
+}
+
+// contentsReader reads the contents of one log directory.
+type contentsReader struct {
+	files fs.FS // the log directory
+	dir   *Directory
+
+	// onListing receives the entries of each partition directory, so that the caller
+	// does not have to list the directory again.
+	onListing func(partition string, entries []fs.DirEntry)
+
+	contents Contents
+}
+
+// read returns an error only if kraftctl cannot read something that Kafka may be able to.
+func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
+	if err := r.readCheckpoints(); err != nil {
+		return nil, err
+	}
+
+	for _, entry := range entries {
+		name := entry.Name()
+		if name == metalog.PartitionDir || name == remoteIndexCache || !isDirectory(r.files, entry) {
+			continue
+		}
+
+		parsed, ok := parsePartitionDirectory(name)
+		if !ok {
+			r.contents.ForeignDirectories = append(r.contents.ForeignDirectories, name)
+			continue
+		}
+		if parsed.suffix != "" {
+			inactive := InactiveReplica{Directory: name, Partition: parsed.partition, Suffix: parsed.suffix}
+			r.contents.Inactive = append(r.contents.Inactive, inactive)
+			continue
+		}
+
+		replica, err := r.readReplica(parsed)
+		if err != nil {
+			return nil, err
+		}
+		r.contents.Replicas = append(r.contents.Replicas, replica)
+	}
+	return &r.contents, nil
+}
+
+// addBadFile records a problem with a file, whose name is relative to the log directory.
+func (r *contentsReader) addBadFile(name, topic string, fault FileFault, err error) {
+	bad := BadFile{Path: filepath.Join(r.dir.Path, name), Fault: fault, Topic: topic}
+	if err != nil {
+		bad.Error = err.Error()
+	}
+	r.contents.BadFiles = append(r.contents.BadFiles, bad)
+}
+
+// readOptionalFile returns the content of a file that Kafka can do without. If the file
+// does not exist, or the disk has failed, found is false.
+func (r *contentsReader) readOptionalFile(name string) (data []byte, found bool, err error) {
+	data, err = fs.ReadFile(r.files, name)
+	if err != nil {
+		return nil, false, r.handleReadError(name, err)
+	}
+	return data, true, nil
+}
+
+// handleReadError records a failure of the disk and returns nil. It returns an error if
+// the failure is a limitation of this process.
+func (r *contentsReader) handleReadError(name string, err error) error {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case isOwnLimitation(err):
+		if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+			return &fs.PathError{Op: pathErr.Op, Path: filepath.Join(r.dir.Path, name), Err: pathErr.Err}
+		}
+		return err
+	default:
+		r.addBadFile(name, "", ReadFailed, err)
+		return nil
+	}
+}
+
+// partitionDirectory is the parsed name of a partition's directory.
+type partitionDirectory struct {
+	partition string // TOPIC-PARTITION
+	topic     string
+	number    int32
+	suffix    string // "delete", "stray" or "future"; empty for an active replica
+}
+
+var inactiveDirectoryPattern = text.LazyRegexp(`^(\S+-\S+)\.\S+-(delete|stray|future)$`)
+
+// parsePartitionDirectory parses a name as UnifiedLog.parseTopicPartitionName does.
+func parsePartitionDirectory(name string) (partitionDirectory, bool) {
+	parsed := partitionDirectory{partition: name}
+
+	// Most names end in a digit, and do not need the regular expression.
+	if last := name[len(name)-1]; last < '0' || last > '9' {
+		if match := inactiveDirectoryPattern().FindStringSubmatch(name); match != nil {
+			parsed.partition = match[1]
+			parsed.suffix = match[2]
+		}
+	}
+
+	separator := strings.LastIndexByte(parsed.partition, '-')
+	if separator <= 0 {
+		return partitionDirectory{}, false
+	}
+	number, err := strconv.ParseInt(parsed.partition[separator+1:], 10, 32)
+	if err != nil {
+		return partitionDirectory{}, false
+	}
+	parsed.topic = parsed.partition[:separator]
+	parsed.number = int32(number)
+	return parsed, true
+}

@@ -1,0 +1,178 @@
+package collect
+
+import (
+	"errors"
+	"io/fs"
+	"syscall"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// Directory holds the facts about one log directory.
+type Directory struct {
+	Path string     `json:"path"`
+	Meta Fact[Meta] `json:"meta,omitzero"`
+
+	// Absent is true if the directory does not exist.
+	Absent bool `json:"absent,omitempty"`
+	// ModTime is when an entry was last added to or removed from the directory.
+	ModTime time.Time `json:"modTime,omitzero"`
+
+	// HasData is true if the directory has any subdirectory other than lost+found.
+	HasData bool `json:"hasData,omitempty"`
+	// HasMetadataLog is true if the directory contains __cluster_metadata-0.
+	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
+	// UsedByBroker is true if the directory contains partitions or the checkpoint files
+	// that a broker creates at startup. It is false for a new disk.
+	UsedByBroker bool `json:"usedByBroker,omitempty"`
+	// CleanShutdown is true if the broker flushed all of its logs before it stopped.
+	CleanShutdown bool `json:"cleanShutdown,omitempty"`
+
+	ReadOnly bool `json:"readOnly,omitempty"`
+	// FreeBytes and TotalBytes describe the file system. Both are 0 if they are unknown.
+	FreeBytes  uint64 `json:"freeBytes,omitempty"`
+	TotalBytes uint64 `json:"totalBytes,omitempty"`
+
+	// InaccessibleFile is the first file found that Kafka's user cannot use, or nil.
+	InaccessibleFile *InaccessibleFile `json:"inaccessibleFile,omitempty"`
+
+	Contents Fact[*Contents] `json:"contents,omitzero"`
+
+	// WillBeFormatted is true if Meta describes a meta.properties file that has been
+	// planned but not yet written; see [Cluster.AssumeFormatted].
+	WillBeFormatted bool `json:"willBeFormatted,omitempty"`
+}
+
+// Meta is what Kafka will find when it reads a directory's meta.properties.
+type Meta struct {
+	State MetaState `json:"state"`
+
+	// ClusterID, NodeID and DirectoryID are set only in the state [Formatted], and only
+	// if the file has them. Kafka 3.6 and earlier do not write a directory ID.
+	ClusterID   string        `json:"clusterId,omitempty"`
+	NodeID      *int32        `json:"nodeId,omitempty"`
+	DirectoryID *clusterid.ID `json:"directoryId,omitempty"`
+
+	// Error says why the file cannot be read, in the states [Unreadable] and [Recovering].
+	Error string `json:"error,omitempty"`
+}
+
+// MetaState is the state of a meta.properties file.
+type MetaState string
+
+const (
+	Unformatted MetaState = "unformatted" // the file does not exist
+	Formatted   MetaState = "formatted"   // the file can be parsed, although it may be empty
+	Unreadable  MetaState = "unreadable"  // the file is corrupt, or the disk has failed
+	Recovering  MetaState = "recovering"  // an unfinished recovery has renamed the file
+)
+
+// cleanShutdownFile is written by a broker after it has flushed and closed all logs
+// (org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler).
+const cleanShutdownFile = ".kafka_cleanshutdown"
+
+// NeedsFormatting reports whether the directory has no meta.properties, or one that
+// identifies neither a node nor a cluster. A power failure can leave such a file.
+func (d *Directory) NeedsFormatting() bool {
+	meta := d.Meta.Value
+	isBlank := meta.State == Formatted && meta.NodeID == nil && meta.ClusterID == ""
+	return meta.State == Unformatted || isBlank
+}
+
+// ReadDirectory returns the facts about a log directory. It lists the replicas only if
+// withReplicas is true.
+func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
+	dir := &Directory{Path: path, Meta: readMeta(disk, path)}
+
+	if info, err := disk.Stat(path); err == nil {
+		dir.ModTime = info.ModTime().UTC()
+	}
+	if free, total, err := fsx.Space(path); err == nil {
+		dir.FreeBytes = free
+		dir.TotalBytes = total
+	}
+	dir.ReadOnly = errors.Is(disk.Writable(path), syscall.EROFS)
+
+	entries, listErr := disk.ReadDir(path)
+	if errors.Is(listErr, fs.ErrNotExist) {
+		dir.Absent = true
+		listErr = nil
+	}
+	files := fsx.Dir(disk, path)
+	dir.summarize(files, entries)
+
+	owners := newOwnershipScan(disk, path, entries)
+	if withReplicas {
+		dir.Contents = gather(func() (*Contents, error) {
+			if listErr != nil {
+				return unreadableContents(path, listErr)
+			}
+			reader := contentsReader{files: files, dir: dir, onListing: owners.examine}
+			return reader.read(entries)
+		})
+	}
+	dir.InaccessibleFile = owners.finish()
+	return dir
+}
+
+// summarize sets the facts that follow from the names of the directory's entries.
+func (d *Directory) summarize(files fs.FS, entries []fs.DirEntry) {
+	for _, entry := range entries {
+		name := entry.Name()
+		switch {
+		case name == cleanShutdownFile:
+			d.CleanShutdown = true
+		case name == recoveryPointFile, name == highWatermarkFile:
+			d.UsedByBroker = true
+		case name == lostAndFound, !isDirectory(files, entry):
+		case name == metalog.PartitionDir:
+			d.HasData = true
+			d.HasMetadataLog = true
+		default:
+			d.HasData = true
+			_, isPartition := parsePartitionDirectory(name)
+			d.UsedByBroker = d.UsedByBroker || isPartition
+		}
+	}
+}
+
+// isDirectory reports whether an entry is a directory or a symbolic link to one. Kafka
+// follows such links.
+func isDirectory(files fs.FS, entry fs.DirEntry) bool {
+	if entry.Type()&fs.ModeSymlink == 0 {
+		return entry.IsDir()
+	}
+	info, err := fs.Stat(files, entry.Name())
+	return err == nil && info.IsDir()
+}
+
+func readMeta(disk fsx.FS, path string) Fact[Meta] {
+	loaded := metaprops.Load(disk, []string{path})[0]
+	switch {
+	case loaded.State == metaprops.Empty:
+		return Observe(Meta{State: Unformatted})
+	case loaded.State == metaprops.Formatted:
+		return Observe(metaOf(loaded.Properties))
+	case errors.Is(loaded.Err, metaprops.ErrRecoveryUnfinished):
+		return Observe(Meta{State: Recovering, Error: loaded.Err.Error()})
+	case isOwnLimitation(loaded.Err):
+		return NotKnown[Meta](fileErrorReason(loaded.Err))
+	default:
+		return Observe(Meta{State: Unreadable, Error: loaded.Err.Error()})
+	}
+}
+
+func metaOf(properties metaprops.Properties) Meta {
+	meta := Meta{State: Formatted, DirectoryID: properties.DirectoryID}
+	if !properties.NoClusterID {
+		meta.ClusterID = properties.ClusterID
+	}
+	if !properties.NoNodeID {
+		meta.NodeID = &properties.NodeID
+	}
+	return meta
+}

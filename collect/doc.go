@@ -1,0 +1,25 @@
+// Package collect gathers the facts that kraftctl needs to diagnose Kafka nodes. It does
+// all of the I/O for that purpose: it reads configuration files, log directories, metadata
+// logs and key stores, and it queries running clusters.
+//
+// The result is a [Cluster], a plain value that package forecast examines without any
+// further I/O:
+//
+//	files, network ──► collect.Cluster ──► forecast.Run ──► findings ──► forecast.DecideStart
+//
+// # Observed, assumed and unknown facts
+//
+// Collection does not fail. Whatever could not be determined is a [Fact] that is unknown,
+// with a [Reason]. The distinction matters: "connection refused" is evidence that no
+// controller is running, whereas "authentication failed" and "cannot create a temporary
+// file" are not evidence of anything.
+//
+// A fact is assumed if it is probably true but was not seen. Examples are a Kafka version
+// that was inferred from metadata.version, and a broker's own copy of the cluster
+// metadata, which may be stale.
+//
+// # Cost
+//
+// [Collect] reads only the [Kinds] of facts that the caller requests. Of a replica's
+// topic records, it reads only the end of the last segment.
+package collect

@@ -1,0 +1,152 @@
+package collect
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// Certainty says how well a fact is established. A greater value is more certain.
+type Certainty int8
+
+const (
+	Unknown  Certainty = iota // the fact could not be determined, or was not requested
+	Assumed                   // the fact is probably true, but was not seen
+	Observed                  // the fact was read from a disk or a server, or stated by the user
+)
+
+// Fact is a value together with its certainty. The zero Fact is unknown because it was
+// not collected.
+type Fact[T any] struct {
+	Value     T // meaningless if the fact is unknown
+	Certainty Certainty
+	Reason    Reason // why the fact is unknown, or what is being assumed
+}
+
+// Observe returns an observed fact.
+func Observe[T any](value T) Fact[T] {
+	return Fact[T]{Value: value, Certainty: Observed}
+}
+
+// Assume returns an assumed fact. The assumption is a clause that completes the sentence
+// "This assumes that ...".
+func Assume[T any](value T, assumption string) Fact[T] {
+	return Fact[T]{Value: value, Certainty: Assumed, Reason: Reason{Message: assumption}}
+}
+
+// NotKnown returns an unknown fact.
+func NotKnown[T any](reason Reason) Fact[T] {
+	return Fact[T]{Reason: reason}
+}
+
+// Known reports whether the fact is observed or assumed.
+func (f Fact[T]) Known() bool {
+	return f.Certainty != Unknown
+}
+
+// Reason explains why a fact is unknown.
+type Reason struct {
+	Cause   Cause    `json:"cause,omitempty"`
+	Message string   `json:"message,omitempty"` // a lowercase clause, such as the text of an error
+	Details []string `json:"details,omitempty"`
+	Hint    string   `json:"hint,omitempty"` // what the user can do about it; may be empty
+}
+
+// Cause classifies a [Reason], so that decisions do not depend on the wording of errors.
+type Cause string
+
+const (
+	// NotCollected means that the fact was not requested.
+	NotCollected Cause = ""
+
+	// Unreachable means that every controller either cannot be reached or has never had
+	// a leader. A new cluster looks like this, but so does a cluster that is down.
+	Unreachable Cause = "unreachable"
+	// NoLeader means that a controller belongs to an existing cluster, but no controller
+	// is the leader.
+	NoLeader Cause = "no-leader"
+	// NoAnswer means that a server accepted the connection but gave no usable answer.
+	NoAnswer Cause = "no-answer"
+	// ClientSettings means that kraftctl could not connect with the security settings
+	// that it has. For example, authentication failed.
+	ClientSettings Cause = "client-settings"
+
+	// NotAvailable means that Kafka may have access to something that kraftctl lacks,
+	// such as a secret that only Kafka's container mounts.
+	NotAvailable Cause = "not-available"
+	// PermissionDenied means that kraftctl is not allowed to read a file.
+	PermissionDenied Cause = "permission-denied"
+	// LocalError means that an operation on this machine failed, such as reading a file
+	// or creating a temporary file.
+	LocalError Cause = "local-error"
+	// InternalError means that kraftctl itself has a bug.
+	InternalError Cause = "internal-error"
+)
+
+// String returns the message, followed by the hint if there is one.
+func (r Reason) String() string {
+	if r.Hint == "" {
+		return r.Message
+	}
+	return r.Message + "; " + r.Hint
+}
+
+// ReasonOf returns a reason with the text, details and hint of err.
+func ReasonOf(cause Cause, err error) Reason {
+	reason := Reason{Cause: cause, Message: err.Error()}
+	if explained, ok := errors.AsType[*fault.Error](err); ok {
+		reason.Details = explained.Details
+		reason.Hint = explained.Hint
+	}
+	return reason
+}
+
+// fileErrorReason classifies an error that occurred while reading local files.
+func fileErrorReason(err error) Reason {
+	if !errors.Is(err, fs.ErrPermission) {
+		return ReasonOf(LocalError, err)
+	}
+	reason := ReasonOf(PermissionDenied, err)
+	if reason.Hint == "" {
+		reason.Hint = fsx.PermissionHint
+	}
+	return reason
+}
+
+// isOwnLimitation reports whether err is caused by the permissions or the resource limits
+// of this process. Such an error says nothing about what Kafka will be able to read.
+func isOwnLimitation(err error) bool {
+	return errors.Is(err, fs.ErrPermission) ||
+		errors.Is(err, syscall.EMFILE) ||
+		errors.Is(err, syscall.ENFILE) ||
+		errors.Is(err, syscall.ENOMEM)
+}
+
+// gather calls read and returns its result as a fact. An error or a panic makes the fact
+// unknown, so that one unreadable or hostile file does not prevent all other checks.
+func gather[T any](read func() (T, error)) (fact Fact[T]) {
+	defer func() {
+		if problem := recover(); problem != nil {
+			fact = NotKnown[T](PanicReason(problem))
+		}
+	}()
+
+	value, err := read()
+	if err != nil {
+		return NotKnown[T](fileErrorReason(err))
+	}
+	return Observe(value)
+}
+
+// PanicReason returns the reason for a value that was recovered from a panic.
+func PanicReason(problem any) Reason {
+	return Reason{
+		Cause:   InternalError,
+		Message: fmt.Sprintf("internal error: %v", problem),
+		Hint:    "please report this as a bug in kraftctl",
+	}
+}

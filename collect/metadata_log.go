@@ -1,0 +1,220 @@
+package collect
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// MetadataLog is a node's own copy of the metadata log, as the node will load it at
+// startup. A node that has never run has an empty log.
+type MetadataLog struct {
+	// EndOffset is the offset at which the log continues after Kafka has truncated any
+	// corrupt batches. EndEpoch is the epoch of the last batch, or -1 if there is none.
+	EndOffset int64 `json:"endOffset"`
+	EndEpoch  int32 `json:"endEpoch"`
+
+	// State is the cluster metadata at EndOffset. It is never nil.
+	State *Metadata `json:"state"`
+
+	// QuorumState is nil if the quorum-state file is missing or corrupt.
+	QuorumState *metalog.Quorum `json:"quorumState,omitempty"`
+
+	// Failures are the reasons why the node will fail to load the log, in the order in
+	// which Kafka encounters them.
+	Failures []LoadFailure `json:"failures,omitempty"`
+
+	// Corruption lists the corrupt files that do not keep the node from starting.
+	Corruption []finding.Finding `json:"corruption,omitempty"`
+
+	// DeletedTopics are the topics that the log shows to have been deleted. The list is
+	// limited to topics that still have a replica in one of the node's log directories.
+	DeletedTopics []clusterid.ID `json:"deletedTopics,omitempty"`
+
+	// EarlierTopics lists the topics that existed at earlier offsets, keyed by offset. It
+	// covers the offsets at which the logs of other nodes end with a topic that State
+	// lacks, as far as this log reaches back. It is part of [KindLogComparison].
+	EarlierTopics map[int64][]clusterid.ID `json:"earlierTopics,omitempty"`
+}
+
+// End returns the position by which voters compare their logs.
+func (l *MetadataLog) End() metalog.OffsetAndEpoch {
+	return metalog.OffsetAndEpoch{Offset: l.EndOffset, Epoch: l.EndEpoch}
+}
+
+// LoadFailure is a reason why a node will exit while it loads its metadata log.
+type LoadFailure struct {
+	Finding      finding.Finding `json:"finding"`
+	KafkaMessage string          `json:"kafkaMessage,omitempty"`
+
+	// Corrupt is true if a file is corrupt. Otherwise, the files are intact, but the
+	// Kafka version does not support their content.
+	Corrupt bool `json:"corrupt,omitempty"`
+}
+
+// openMetadataLog returns nil if the node's metadata log directory does not exist.
+func openMetadataLog(node *Node) (*metalog.Log, error) {
+	settings := node.Settings()
+	files := fsx.Dir(settings.Disk, settings.MetadataLogDir)
+
+	// A node that has never run may have only bootstrap.checkpoint, in the directory itself.
+	for _, name := range []string{metalog.PartitionDir, "."} {
+		log, err := metalog.OpenLog(files, name, path.Join(filepath.ToSlash(settings.MetadataLogDir), name))
+		if !errors.Is(err, fs.ErrNotExist) {
+			return log, err
+		}
+	}
+	return nil, nil //nolint:nilnil // documented above
+}
+
+func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*MetadataLog, error) {
+	if log == nil {
+		return &MetadataLog{EndEpoch: -1, State: &Metadata{image.New()}}, nil
+	}
+
+	end, err := log.End()
+	if err != nil {
+		return nil, err
+	}
+	result := &MetadataLog{EndOffset: end.Offset, EndEpoch: end.Epoch}
+
+	quorumState, quorumErr := log.Quorum()
+	if quorumErr == nil {
+		result.QuorumState = &quorumState
+	}
+	smallFilesAreValid := (quorumErr == nil || errors.Is(quorumErr, fs.ErrNotExist)) && hasValidSmallFiles(log)
+
+	// Verifying a log reads all of its segments. That is avoided if the files that Kafka
+	// loads are intact.
+	verified := &verify.Report{Valid: true}
+	isFatal := false
+	if !verifyAllSegments && smallFilesAreValid {
+		result.State = loadIntactState(log)
+	}
+	if result.State == nil {
+		verified = verify.Log(log)
+		startup, err := verify.Forecast(log, verified.Files)
+		if err != nil {
+			return nil, err
+		}
+		result.State = &Metadata{cmp.Or(startup.State, image.New())}
+		result.EndOffset = startup.End
+		isFatal = startup.Stops != ""
+	}
+
+	if err := result.addLoadProblems(node, log, verified, isFatal); err != nil {
+		return nil, err
+	}
+	if result.DeletedTopics, err = findDeletedTopics(log, unknownTopicIDs(node, result.State)); err != nil {
+		return nil, err
+	}
+	return result, nil
+}
+
+// hasValidSmallFiles reports whether partition.metadata and leader-epoch-checkpoint are
+// valid or absent. A power failure can leave them empty or filled with zeros.
+func hasValidSmallFiles(log *metalog.Log) bool {
+	topicID, err := log.ReadFile(topicIDFile)
+	if err == nil {
+		_, err = metalog.ParsePartitionMetadata(topicID)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+
+	epochs, err := log.ReadFile(leaderEpochFile)
+	if err == nil {
+		_, err = metalog.ParseEpochs(epochs)
+	}
+	return err == nil || errors.Is(err, fs.ErrNotExist)
+}
+
+// loadIntactState returns the state at the end of a log, or nil if loading it reveals
+// any problem.
+func loadIntactState(log *metalog.Log) *Metadata {
+	isCorrupt := false
+	state, err := image.Load(log, image.End, func(*metalog.Damage) { isCorrupt = true })
+	if err != nil || isCorrupt {
+		return nil
+	}
+	return &Metadata{state}
+}
+
+// addLoadProblems sets Failures and Corruption for the node's Kafka version. corruptionIsFatal
+// says whether Kafka will exit because of the corruption in verified.
+func (l *MetadataLog) addLoadProblems(node *Node, log *metalog.Log, verified *verify.Report, corruptionIsFatal bool) error {
+	report, err := preflight.Check(log, preflight.Options{
+		Release:      node.Settings().Release,
+		Config:       node.Config.Value.Verdict,
+		Verified:     verified,
+		LogFilesOnly: true,
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, found := range report.Findings {
+		f := found.WithLocation()
+		isCorrupt := found.Effect == preflight.Breaks
+		switch {
+		case isCorrupt && !corruptionIsFatal:
+			f.Severity = finding.Warning
+			l.Corruption = append(l.Corruption, f.WithEvidence(found.Details...))
+		case isCorrupt, found.Effect == preflight.Stops:
+			f.Severity = finding.Error
+			l.Failures = append(l.Failures, LoadFailure{Finding: f, KafkaMessage: cmp.Or(found.Log...), Corrupt: isCorrupt})
+		}
+	}
+	return nil
+}
+
+// unknownTopicIDs returns the IDs of the topics that have a replica on the node but do
+// not exist in state.
+func unknownTopicIDs(node *Node, state *Metadata) map[clusterid.ID]bool {
+	unknown := map[clusterid.ID]bool{}
+	for _, dir := range node.Directories {
+		if !dir.Contents.Known() {
+			continue
+		}
+		for _, replica := range dir.Contents.Value.Replicas {
+			if replica.TopicID != clusterid.Zero && state.Topics.ByID(replica.TopicID) == nil {
+				unknown[replica.TopicID] = true
+			}
+		}
+	}
+	return unknown
+}
+
+// findDeletedTopics returns the candidates for which the log has a RemoveTopicRecord. It
+// searches all segments, because a snapshot does not record deletions.
+func findDeletedTopics(log *metalog.Log, candidates map[clusterid.ID]bool) ([]clusterid.ID, error) {
+	if len(candidates) == 0 || len(log.Segments) == 0 {
+		return nil, nil
+	}
+
+	var deleted []clusterid.ID
+	span := metalog.Span{From: log.Segments[0].Offset, To: metalog.End, Known: true, Skip: metadata.OfPartition}
+	for record, err := range log.Records(span) {
+		if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
+			continue // reported by verify
+		}
+		if err != nil {
+			return nil, err
+		}
+		if removal, ok := record.Record.(*metadata.RemoveTopicRecord); ok && candidates[removal.TopicId] {
+			deleted = append(deleted, removal.TopicId)
+		}
+	}
+	return deleted, nil
+}

@@ -1,0 +1,143 @@
+package collect
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// NodeNetwork describes how a stopped node's addresses behave on this machine.
+type NodeNetwork struct {
+	// Listeners is keyed by listener name.
+	Listeners map[string]Fact[Bind] `json:"listeners,omitempty"`
+
+	// HostNameError says why this machine cannot resolve its own host name. It is empty
+	// if the name resolves, or if that cannot be determined.
+	HostNameError string `json:"hostNameError,omitempty"`
+
+	// UnresolvedVoters maps the IDs of voters to the error from looking up their hosts.
+	UnresolvedVoters map[int32]string `json:"unresolvedVoters,omitempty"`
+}
+
+// Bind is the result of trying to listen on an address.
+type Bind struct {
+	Result BindResult `json:"result"`
+	// Detail is the loopback address for [BindsToLoopback], and the error for a failure.
+	Detail string `json:"detail,omitempty"`
+}
+
+// BindResult classifies a [Bind].
+type BindResult string
+
+const (
+	Binds            BindResult = "binds"
+	BindsToLoopback  BindResult = "loopback" // a host name other than localhost resolves to a loopback address
+	PortInUse        BindResult = "port-in-use"
+	AddressNotLocal  BindResult = "address-not-local"
+	HostUnresolvable BindResult = "host-unresolvable"
+)
+
+const (
+	lookupTimeout = time.Second
+	bindTimeout   = 2 * time.Second
+)
+
+func probeNetwork(settings *config.Node) Fact[*NodeNetwork] {
+	network := &NodeNetwork{UnresolvedVoters: findUnresolvedVoters(settings)}
+	if isRunning(settings) {
+		return Observe(network) // the node itself holds its ports
+	}
+
+	network.HostNameError = lookUpOwnHostName()
+	network.Listeners = map[string]Fact[Bind]{}
+	for _, listener := range settings.Listeners {
+		network.Listeners[listener.Name] = probeBind(listener.Host, listener.Port)
+	}
+	return Observe(network)
+}
+
+// isRunning reports whether a Kafka process holds the lock on the node's metadata log directory.
+func isRunning(settings *config.Node) bool {
+	lock, err := fsx.OS{}.LockNode(settings.MetadataLogDir)
+	if err == nil {
+		_ = lock.Close() // nothing was written
+	}
+	_, isHeld := errors.AsType[*fsx.HeldError](err)
+	return isHeld
+}
+
+// probeBind tests an address without taking its port, because the node may be starting.
+func probeBind(host string, port int) Fact[Bind] {
+	ctx, cancel := context.WithTimeout(context.Background(), bindTimeout)
+	defer cancel()
+
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, "0"))
+	switch {
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return Observe(Bind{Result: AddressNotLocal, Detail: err.Error()})
+	case isHostNotFound(err):
+		return Observe(Bind{Result: HostUnresolvable, Detail: err.Error()})
+	case err != nil:
+		return NotKnown[Bind](ReasonOf(LocalError, err))
+	}
+	defer listener.Close() //nolint:errcheck // no connection was accepted
+
+	// Debian maps the machine's host name to 127.0.1.1 in /etc/hosts.
+	isHostName := net.ParseIP(host) == nil && !strings.HasPrefix(host, "localhost")
+	if address, ok := listener.Addr().(*net.TCPAddr); ok && address.IP.IsLoopback() && isHostName {
+		return Observe(Bind{Result: BindsToLoopback, Detail: address.IP.String()})
+	}
+
+	if conn, err := new(net.Dialer).DialContext(ctx, "tcp", remote.Server(host, port)); err == nil {
+		_ = conn.Close() // nothing was written
+		return Observe(Bind{Result: PortInUse})
+	}
+	return Observe(Bind{Result: Binds})
+}
+
+// lookUpOwnHostName returns the value of [NodeNetwork.HostNameError].
+func lookUpOwnHostName() string {
+	// Java resolves names through the C library. Its myhostname module resolves the
+	// machine's name in a way that Go's resolver does not.
+	sources, err := fsx.OS{}.ReadFile("/etc/nsswitch.conf")
+	if err != nil || strings.Contains(string(sources), "myhostname") {
+		return ""
+	}
+	name, err := os.Hostname()
+	if err != nil {
+		return ""
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	if _, err := net.DefaultResolver.LookupHost(ctx, name); isHostNotFound(err) {
+		return err.Error()
+	}
+	return ""
+}
+
+func findUnresolvedVoters(settings *config.Node) map[int32]string {
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+
+	unresolved := map[int32]string{}
+	for _, voter := range settings.Voters {
+		if _, err := net.DefaultResolver.LookupHost(ctx, voter.Host); err != nil {
+			unresolved[voter.ID] = err.Error()
+		}
+	}
+	return unresolved
+}
+
+func isHostNotFound(err error) bool {
+	lookup, ok := errors.AsType[*net.DNSError](err)
+	return ok && lookup.IsNotFound
+}

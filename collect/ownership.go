@@ -1,0 +1,159 @@
+package collect
+
+import (
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// InaccessibleFile is a file that Kafka's user cannot read or write as Kafka requires.
+// Kafka's user is taken to be the user who owns most of Kafka's files in the directory.
+type InaccessibleFile struct {
+	Path      string `json:"path"`
+	KafkaUser string `json:"kafkaUser"` // a user name or a numeric ID
+
+	// SharedDirectory is true if other programs also keep data in the log directory.
+	SharedDirectory bool `json:"sharedDirectory,omitempty"`
+}
+
+// maxOwnershipChecks bounds the number of files whose owner is examined in one log directory.
+const maxOwnershipChecks = 50_000
+
+// ownershipScan looks for an [InaccessibleFile] in a log directory.
+type ownershipScan struct {
+	disk    fsx.FS
+	path    string
+	entries []fs.DirEntry
+	user    fsx.User
+
+	examined  map[string]bool // the subdirectories whose files have been examined
+	remaining int             // the number of files that may still be examined
+	found     *InaccessibleFile
+}
+
+func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershipScan {
+	// A broker may have no metadata log in this directory.
+	metadataFiles, _ := disk.ReadDir(filepath.Join(path, metalog.PartitionDir))
+	kafkaEntries := slices.DeleteFunc(slices.Clone(entries), func(entry fs.DirEntry) bool {
+		return !isCreatedByKafka(entry)
+	})
+
+	scan := &ownershipScan{
+		disk:      disk,
+		path:      path,
+		entries:   entries,
+		user:      mostCommonOwner(slices.Concat(kafkaEntries, metadataFiles)),
+		examined:  map[string]bool{},
+		remaining: maxOwnershipChecks,
+	}
+	scan.examine("", slices.DeleteFunc(slices.Clone(entries), isForeignDirectory))
+	scan.examine(metalog.PartitionDir, metadataFiles)
+	return scan
+}
+
+func (s *ownershipScan) isDone() bool {
+	const root = 0 // root can access every file
+	return s.found != nil || s.remaining <= 0 || s.user.UID == root
+}
+
+// examine checks the entries of a subdirectory, or of the log directory itself if
+// subdirectory is empty.
+func (s *ownershipScan) examine(subdirectory string, entries []fs.DirEntry) {
+	s.examined[subdirectory] = true
+	for _, entry := range entries {
+		if s.isDone() {
+			return
+		}
+		s.remaining--
+
+		info, err := entry.Info()
+		if err != nil || entry.Name() == lostAndFound {
+			continue
+		}
+		if owner, _ := fsx.OwnerOf(info); owner == s.user.UID || s.user.May(info, isWrittenInPlace(info)) {
+			continue
+		}
+		s.found = &InaccessibleFile{
+			Path:            filepath.Join(s.path, subdirectory, entry.Name()),
+			KafkaUser:       strings.TrimPrefix(s.user.String(), "user "),
+			SharedDirectory: slices.ContainsFunc(s.entries, isForeignDirectory),
+		}
+	}
+}
+
+// finish examines the partitions that have not been passed to examine, and returns the result.
+func (s *ownershipScan) finish() *InaccessibleFile {
+	for _, entry := range s.entries {
+		if s.isDone() {
+			break
+		}
+		if entry.IsDir() && isCreatedByKafka(entry) && !s.examined[entry.Name()] {
+			// If the directory cannot be listed, its own permissions have been examined already.
+			files, _ := s.disk.ReadDir(filepath.Join(s.path, entry.Name()))
+			s.examine(entry.Name(), files)
+		}
+	}
+	return s.found
+}
+
+// mostCommonOwner returns the user who owns most of the entries. A tie goes to the lower
+// user ID, and the result is root if there are no entries.
+//
+// A container often has no account database, so the groups of the user's files are added
+// to the user's groups.
+func mostCommonOwner(entries []fs.DirEntry) fsx.User {
+	fileGroups := map[int][]int{} // for each user ID, the group of each file
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err != nil {
+			continue
+		}
+		if uid, ok := fsx.OwnerOf(info); ok {
+			fileGroups[uid] = append(fileGroups[uid], fsx.GroupOf(info))
+		}
+	}
+
+	best := 0
+	for uid, groups := range fileGroups {
+		lead := len(groups) - len(fileGroups[best])
+		if lead > 0 || lead == 0 && uid < best {
+			best = uid
+		}
+	}
+
+	user := fsx.UserWithID(best)
+	user.Groups = append(user.Groups, slices.Compact(slices.Sorted(slices.Values(fileGroups[best])))...)
+	return user
+}
+
+// isCreatedByKafka reports whether an entry of a log directory is a partition, the metadata
+// log or meta.properties.
+func isCreatedByKafka(entry fs.DirEntry) bool {
+	if entry.Name() == metaprops.Name {
+		return true
+	}
+	_, isPartition := parsePartitionDirectory(entry.Name())
+	return isPartition && entry.IsDir()
+}
+
+// isForeignDirectory reports whether an entry of a log directory is a subdirectory that
+// neither Kafka nor mkfs created.
+func isForeignDirectory(entry fs.DirEntry) bool {
+	name := entry.Name()
+	return entry.IsDir() && !isCreatedByKafka(entry) && name != remoteIndexCache && name != lostAndFound
+}
+
+// isWrittenInPlace reports whether Kafka writes to an existing file or directory. Kafka
+// replaces all other files, which requires only read permission (seen on 4.3.1).
+func isWrittenInPlace(info fs.FileInfo) bool {
+	switch filepath.Ext(info.Name()) {
+	case ".log", ".index", ".timeindex", ".txnindex":
+		return true
+	}
+	return info.IsDir() || info.Name() == fsx.NodeLockName
+}

@@ -1,0 +1,198 @@
+package collect
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// Replica is the directory of one partition in a broker's log directory.
+type Replica struct {
+	Name      string `json:"topicPartition"` // TOPIC-PARTITION, the name of the directory
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+
+	// TopicID is read from partition.metadata. It is zero if that file is missing or corrupt.
+	TopicID clusterid.ID `json:"topicId,omitzero"`
+
+	// EndOffset is the offset of the next record that the broker would append.
+	EndOffset int64 `json:"endOffset,omitempty"`
+	// HasRecords is false if the replica has no record batch at all.
+	HasRecords bool `json:"hasRecords,omitempty"`
+	// LastBatchEpoch is the leader epoch of the last record batch, if HasRecords is true.
+	LastBatchEpoch int32 `json:"lastBatchEpoch,omitempty"`
+	// LatestEpoch is the latest epoch in leader-epoch-checkpoint, or 0 if there is none.
+	LatestEpoch int32 `json:"latestEpoch,omitempty"`
+
+	// UntrimmedSegment is the name, without its extension, of the last segment if its
+	// time index ends in zeros although the broker was shut down cleanly.
+	UntrimmedSegment string `json:"untrimmedSegment,omitempty"`
+}
+
+const (
+	topicIDFile      = "partition.metadata"
+	leaderEpochFile  = "leader-epoch-checkpoint"
+	segmentExtension = ".log"
+)
+
+func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, error) {
+	replica := &Replica{Name: parsed.partition, Topic: parsed.topic, Partition: parsed.number}
+
+	entries, err := fs.ReadDir(r.files, replica.Name)
+	if err != nil {
+		return replica, r.handleReadError(replica.Name, err)
+	}
+	r.onListing(replica.Name, entries)
+
+	if err := r.readTopicID(replica); err != nil {
+		return nil, err
+	}
+	if err := r.readLeaderEpochs(replica); err != nil {
+		return nil, err
+	}
+	if err := r.readEnd(replica, r.listSegments(replica, entries)); err != nil {
+		return nil, err
+	}
+	return replica, nil
+}
+
+func (r *contentsReader) readTopicID(replica *Replica) error {
+	name := path.Join(replica.Name, topicIDFile)
+	data, found, err := r.readOptionalFile(name)
+	if !found {
+		return err
+	}
+	if len(data) == 0 {
+		r.addBadFile(name, replica.Topic, EmptyTopicIDFile, nil)
+		return nil
+	}
+
+	if id, parseErr := metalog.ParsePartitionMetadata(data); parseErr != nil {
+		r.addBadFile(name, replica.Topic, CorruptTopicIDFile, parseErr)
+	} else {
+		replica.TopicID = id
+	}
+	return nil
+}
+
+func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
+	name := path.Join(replica.Name, leaderEpochFile)
+	data, found, err := r.readOptionalFile(name)
+	if !found {
+		return err
+	}
+
+	startOffsets, parseErr := parseCheckpoint(data, epochCheckpointFields)
+	switch {
+	case errors.Is(parseErr, errNotANumber):
+		r.addBadFile(name, replica.Topic, NonNumericLeaderEpoch, parseErr)
+	case parseErr != nil:
+		r.addBadFile(name, replica.Topic, CorruptCheckpoint, parseErr)
+	}
+	for key := range startOffsets {
+		if epoch, err := strconv.ParseInt(key, 10, 32); err == nil {
+			replica.LatestEpoch = max(replica.LatestEpoch, int32(epoch))
+		}
+	}
+	return nil
+}
+
+// listSegments returns a replica's segments in the order of their base offsets. It records
+// the other files that Kafka will mistake for segments.
+func (r *contentsReader) listSegments(replica *Replica, entries []fs.DirEntry) []metalog.Name {
+	var segments []metalog.Name
+	for _, entry := range entries {
+		if entry.IsDir() || !strings.HasSuffix(entry.Name(), segmentExtension) {
+			continue
+		}
+		if name := metalog.ParseName(entry.Name()); name.Kind == metalog.Segment {
+			// The entries are sorted by name, and offsets are padded with zeros.
+			segments = append(segments, name)
+			continue
+		}
+
+		// Kafka parses the text before the first dot as the base offset
+		// (LogFileUtils.offsetFromFileName).
+		prefix, _, _ := strings.Cut(entry.Name(), ".")
+		if _, err := strconv.ParseInt(prefix, 10, 64); err != nil {
+			r.addBadFile(path.Join(replica.Name, entry.Name()), replica.Topic, InvalidSegmentName, nil)
+		}
+	}
+	return segments
+}
+
+// readEnd finds the last record batch of a replica.
+func (r *contentsReader) readEnd(replica *Replica, segments []metalog.Name) error {
+	if len(segments) == 0 {
+		return nil
+	}
+
+	// The active segment is empty after it has been rolled, or after retention has
+	// deleted all records. The log then continues at its base offset.
+	active := segments[len(segments)-1]
+	replica.EndOffset = active.Offset
+
+	for _, segment := range slices.Backward(segments) {
+		name := path.Join(replica.Name, segment.Base)
+		end, found, err := readSegmentEnd(r.files, name)
+		if err != nil {
+			return r.handleReadError(name, err)
+		}
+		if !found {
+			continue
+		}
+
+		replica.HasRecords = true
+		replica.LastBatchEpoch = end.Epoch
+		replica.EndOffset = max(replica.EndOffset, end.Offset)
+		if segment == active && r.dir.CleanShutdown {
+			stem := strings.TrimSuffix(segment.Base, segmentExtension)
+			if endsInZeros(r.files, path.Join(replica.Name, stem+".timeindex")) {
+				replica.UntrimmedSegment = stem
+			}
+		}
+		break
+	}
+	return nil
+}
+
+func readSegmentEnd(files fs.FS, name string) (end metalog.OffsetAndEpoch, found bool, err error) {
+	segment, err := metalog.OpenFile(files, name, name)
+	if err != nil {
+		return end, false, err
+	}
+	defer segment.Close()
+
+	segment.OfTopic = true
+	return segment.End()
+}
+
+// endsInZeros reports whether the last entry of a time index consists of zeros.
+func endsInZeros(files fs.FS, timeIndex string) bool {
+	file, err := files.Open(timeIndex)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+
+	// A single entry can be that of a record with timestamp 0.
+	last := make([]byte, metalog.TimeIndex.EntrySize())
+	info, err := file.Stat()
+	if err != nil || info.Size() < 2*int64(len(last)) {
+		return false
+	}
+
+	reader, ok := file.(io.ReaderAt)
+	if !ok {
+		return false
+	}
+	n, _ := reader.ReadAt(last, info.Size()-int64(len(last))) // a short read is detected by n
+	return n == len(last) && slices.Max(last) == 0
+}

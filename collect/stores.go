@@ -1,0 +1,58 @@
+package collect
+
+import (
+	"errors"
+	"io/fs"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// openStores opens the key store and truststore of each listener that uses TLS, including
+// the controller listener that a broker only connects to.
+func openStores(configuration Fact[*Config]) map[string]Fact[Stores] {
+	settings := configuration.Value.Node
+	names := []string{settings.ControllerListenerName()}
+	for _, listener := range settings.Listeners {
+		names = append(names, listener.Name)
+	}
+
+	stores := map[string]Fact[Stores]{}
+	for _, name := range names {
+		name = strings.ToUpper(name)
+		_, isOpen := stores[name]
+		if !isOpen && strings.HasSuffix(settings.ProtocolMap[name], "SSL") {
+			stores[name] = openListenerStores(configuration, name)
+		}
+	}
+	return stores
+}
+
+func openListenerStores(configuration Fact[*Config], listener string) Fact[Stores] {
+	settings := configuration.Value.Node
+	for _, key := range []string{"ssl.engine.factory.class", "security.providers"} {
+		if settings.IsSet(key) {
+			return NotKnown[Stores](Reason{Cause: NotAvailable, Message: "kraftctl cannot run the plugin in " + key})
+		}
+	}
+
+	properties, err := settings.ClientProperties(listener)
+	if err != nil {
+		return NotKnown[Stores](Reason{Cause: NotAvailable, Message: err.Error()})
+	}
+
+	opened, err := remote.OpenStores(properties, settings.ReadFile)
+	if err == nil {
+		return Observe(Stores{Opened: opened})
+	}
+
+	// Kafka may be able to read a store that kraftctl cannot.
+	isUnsupported := errors.Is(err, remote.ErrEncryptedPEMKey) && properties["ssl.key.password"] != ""
+	isForbidden := errors.Is(err, fsx.ErrSharedConfig) || isOwnLimitation(err)
+	mayBeMountedElsewhere := errors.Is(err, fs.ErrNotExist) && configuration.Certainty == Assumed
+	if isUnsupported || isForbidden || mayBeMountedElsewhere {
+		return NotKnown[Stores](Reason{Cause: NotAvailable, Message: err.Error()})
+	}
+	return Observe(Stores{Failure: new(ReasonOf(LocalError, err))})
+}

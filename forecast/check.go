@@ -1,0 +1,129 @@
+package forecast
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/kraftctl/kraftctl/collect"
+)
+
+// Command is a set of the kraftctl commands that run checks.
+type Command uint8
+
+const (
+	Ensure Command = 1 << iota
+	Preflight
+	Validate
+	Doctor
+)
+
+// stage is a step in the start of a cluster. Checks run in the order of their stages, and
+// only the first problem that makes a node exit is reported, because Kafka gets no further.
+type stage int
+
+const (
+	stageConfiguration stage = iota
+	stageDiskAccess
+	stageIdentity
+	stageMetadataLocation
+	stageFormatting
+	stageMetadataLog
+	stageSecurity
+	stagePortConflicts
+	stageListeners
+	stageAuthorization
+
+	// The checks from here to stageElected run only if the cluster has no active controller.
+	stageQuorumState
+	stageVoters
+
+	// The election is simulated between stageVoters and stageElected. Later stages can
+	// use pass.election and pass.metadata.
+	stageElected
+
+	stageJoin
+	stageLoadLogs
+	stageOfflineDirectories
+	stageReplicas
+)
+
+// metadataNeed says which cluster metadata a check requires.
+type metadataNeed int
+
+const (
+	noMetadata metadataNeed = iota
+	// anyMetadata accepts a node's own copy of the metadata. The check itself must allow
+	// for the copy being stale.
+	anyMetadata
+	// currentMetadata treats a node's own copy as an assumption.
+	currentMetadata
+)
+
+// check detects one kind of problem. Exactly one of eachNode and cluster is set.
+type check struct {
+	// subject is a noun phrase for the list of checks that could not run, such as
+	// "the certificates". For eachNode, the framework appends "of node 1".
+	subject string
+	stage   stage
+
+	needs    collect.Kinds
+	metadata metadataNeed
+
+	// commands restricts the check to some commands. The zero value means all of them.
+	commands Command
+
+	// findsHazards is true if the check calls pass.hazard. If such a check fails to run,
+	// ensure starts the node only if its directories are known to be in order.
+	findsHazards bool
+
+	// By default, eachNode is called for every node that is about to start and that no
+	// earlier check has predicted to exit. These fields change that selection.
+	brokersOnly   bool
+	includeFailed bool // also the nodes that will exit
+	includeReady  bool // also the nodes that are already running
+
+	eachNode func(*pass, *node)
+	cluster  func(*pass)
+}
+
+var registered []*check
+
+// register adds a check to those that [Run] performs. Call it from the init function of
+// the check's file.
+func register(c check) {
+	registered = append(registered, &c)
+}
+
+// orderedChecks returns all checks in the order in which they run.
+var orderedChecks = sync.OnceValue(func() []*check {
+	return slices.SortedStableFunc(slices.Values(registered), func(a, b *check) int {
+		return cmp.Compare(a.stage, b.stage)
+	})
+})
+
+func (c *check) runsIn(command Command) bool {
+	return c.commands == 0 || c.commands&command != 0
+}
+
+func (c *check) appliesTo(n *node) bool {
+	switch {
+	case c.brokersOnly && !n.IsBroker():
+		return false
+	case n.facts.Ready:
+		return c.includeReady
+	default:
+		return c.includeFailed || !n.exits()
+	}
+}
+
+// Needs returns the kinds of facts that the checks of a command require.
+func Needs(command Command) collect.Kinds {
+	var kinds collect.Kinds
+	for _, c := range registered {
+		if c.runsIn(command) {
+			kinds |= c.needs
+		}
+	}
+	return kinds
+}

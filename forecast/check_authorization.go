@@ -1,0 +1,127 @@
+package forecast
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+var notAuthorized = finding.Register(finding.Rule{
+	Slug:     "not-authorized",
+	Severity: finding.Error,
+	What: "A controller's authorizer denies requests from other nodes, because their principal is not in " +
+		"super.users and no ACL grants it ClusterAction.",
+	Why: "A denied controller cannot take part in elections, and a denied broker exits or never becomes ready.",
+	Fix: "Add the nodes' principals to super.users on every node. If the principal is User:ANONYMOUS, first " +
+		"enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required).",
+})
+
+func init() {
+	register(check{subject: "the authorizer", stage: stageAuthorization, needs: collect.KindConfig, eachNode: checkAuthorization})
+}
+
+const anonymous = "User:ANONYMOUS"
+
+// checkAuthorization finds the nodes whose requests a voter's authorizer will deny.
+func checkAuthorization(p *pass, controller *node) {
+	class, _ := controller.Text("authorizer.class.name")
+	if !controller.isVoter() || !strings.HasSuffix(class, ".StandardAuthorizer") {
+		return
+	}
+	if controller.IsSet("principal.builder.class") || controller.Unresolved("super.users") {
+		return // the principals are not known
+	}
+
+	for _, client := range p.nodes {
+		// A controller connects to itself only for its broker role.
+		if client.exits() || client == controller && !client.IsBroker() {
+			continue
+		}
+		principal, isKnown := principalOf(client, controller)
+		if !isKnown || allowsClusterAction(controller, principal) {
+			continue
+		}
+
+		f := deniedFinding(client, controller, principal)
+		if client == controller || client.isVoterFor(controller) {
+			p.neverReady(client, f)
+		} else {
+			p.exit(client, f, "Received cluster authorization error in response")
+		}
+	}
+}
+
+func deniedFinding(client, controller *node, principal string) finding.Finding {
+	requests := "requests from " + client.Title()
+	if client == controller {
+		requests = "the node's own requests"
+	}
+	f := notAuthorized.At(controller.Place("super.users", "authorizer.class.name"),
+		"the authorizer on %s will deny %s (principal %s)", controller.Title(), requests, principal)
+	f.Key = "super.users"
+	f.Fix = fmt.Sprintf("Add %s to super.users on every node.", principal)
+	if principal == anonymous {
+		f.Fix = "Enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required), " +
+			"and add the nodes' principals to super.users on every node. Alternatively, remove " +
+			"authorizer.class.name. Adding User:ANONYMOUS to super.users would give every unauthenticated " +
+			"client full access."
+	}
+	return f
+}
+
+// principalOf returns the principal with which a node connects to a controller.
+func principalOf(client, controller *node) (principal string, isKnown bool) {
+	listener := client.ControllerListenerName()
+	settings, err := client.ClientProperties(listener)
+	if err != nil || listener == "" {
+		return "", false
+	}
+
+	switch protocol := settings["security.protocol"]; {
+	case strings.HasPrefix(protocol, "SASL"):
+		login, err := config.ParseLogin(settings["sasl.jaas.config"])
+		if err != nil || login.Options["username"] == "" {
+			return "", false
+		}
+		return "User:" + login.PrintableUsername(), true
+
+	case protocol == "SSL" && controller.clientAuth(controller.ControllerListenerName()) != "none":
+		stores := client.stores(listener)
+		if stores == nil || controller.IsSet("ssl.principal.mapping.rules") {
+			return "", false
+		}
+		return stores.User(), stores.User() != ""
+
+	default:
+		return anonymous, true
+	}
+}
+
+// allowsClusterAction follows StandardAuthorizerData.authorize, without DENY rules.
+func allowsClusterAction(controller *node, principal string) bool {
+	superUsers, _ := controller.Given("super.users")
+	for user := range strings.SplitSeq(superUsers, ";") {
+		if strings.TrimSpace(user) == principal {
+			return true
+		}
+	}
+
+	hasClusterACL := false
+	for _, acl := range controller.log.State.ACLs {
+		if acl.ResourceType != "CLUSTER" || acl.PatternType != "LITERAL" {
+			continue
+		}
+		hasClusterACL = true
+		coversOperation := acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
+		coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
+		if acl.Permission == "ALLOW" && coversOperation && coversPrincipal {
+			return true
+		}
+	}
+
+	allowEveryone, _ := controller.Given("allow.everyone.if.no.acl.found")
+	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
+}

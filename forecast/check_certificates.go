@@ -1,0 +1,206 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Certificate is the rule for a certificate that a node cannot load, or that others reject.
+var Certificate = finding.Register(finding.Rule{
+	Slug:     "certificate",
+	Severity: finding.Error,
+	What: "A listener's TLS certificate is missing, unreadable, expired or about to expire, does not match the " +
+		"host name, or is not trusted by other nodes.",
+	Why: "A node that cannot load its certificate fails to start. Connections that reject a certificate fail " +
+		"with \"SSL handshake failed\".",
+	Fix: "Correct the keystore or its settings, renew the certificate, or add the signing CA to the truststore.",
+})
+
+func init() {
+	register(check{
+		subject:       "the certificates",
+		stage:         stageSecurity,
+		needs:         collect.KindConfig | collect.KindStores,
+		includeFailed: true,
+		includeReady:  true,
+		eachNode:      checkCertificates,
+	})
+	// For nodes that are about to start, the simulation reports the consequences of a
+	// rejected certificate instead.
+	register(check{
+		subject:  "whether the nodes trust each other's certificates",
+		stage:    stageSecurity,
+		needs:    collect.KindConfig | collect.KindStores,
+		commands: Doctor,
+		cluster:  checkMutualTrust,
+	})
+}
+
+const (
+	keystoreKey = "ssl.keystore.location"
+
+	handshakeFailsWhy = "Connections that verify the certificate will fail with \"SSL handshake failed\"."
+	failsToStartWhy   = "The node will fail to start."
+
+	// expiryWarningPeriod is how long before its expiry a certificate is reported.
+	expiryWarningPeriod = 30 * 24 * time.Hour
+)
+
+func checkCertificates(p *pass, n *node) {
+	for _, listener := range n.Listeners {
+		stores := loadedStores(p, n, listener.Name)
+		if stores == nil {
+			continue
+		}
+
+		// Kafka tests the inter-broker listener at startup by connecting to itself
+		// (SslFactory.configure). It does not test the other listeners.
+		isTested := n.IsBroker() && strings.EqualFold(listener.Name, n.InterBrokerListenerName)
+		if len(stores.Own) == 0 {
+			reportMissingCertificate(p, n, listener.Name, isTested)
+			continue
+		}
+		if isTested {
+			if failure := handshakeFailure(brokerLink(n, n)); failure != nil {
+				p.exit(n, rejectedCertificateFinding(n, listener.Name, failure), "A client SSLEngine created with the "+
+					"provided settings can't connect to a server SSLEngine created with those settings.")
+				continue
+			}
+		}
+		checkValidityPeriod(p, n, listener.Name, stores)
+		checkAdvertisedHosts(p, n, listener.Name, stores)
+	}
+
+	// A broker uses the controller listener only as a client.
+	if listener := n.ControllerListenerName(); !n.IsController() && listener != "" {
+		if stores := loadedStores(p, n, listener); stores != nil {
+			checkValidityPeriod(p, n, listener, stores)
+		}
+	}
+}
+
+// loadedStores returns the stores of a listener. If they could not be opened, it reports
+// the reason and returns nil.
+func loadedStores(p *pass, n *node, listener string) *remote.Stores {
+	fact, usesTLS := n.facts.Stores[strings.ToUpper(listener)]
+	if !usesTLS {
+		return nil
+	}
+	if !fact.Known() {
+		p.skip(fmt.Sprintf("the certificate for listener %s on %s", listener, n.Title()), fact.Reason.String())
+		return nil
+	}
+
+	if failure := fact.Value.Failure; failure != nil {
+		f := Certificate.At(keystorePlace(n, listener), "cannot load the keystore or truststore of listener %s", listener)
+		f = f.WithEvidence(failure.Message)
+		f.Why = failsToStartWhy
+		f.Fix = cmp.Or(failure.Hint, f.Fix)
+		p.exit(n, f, "Failed to load SSL keystore")
+	}
+	return fact.Value.Opened
+}
+
+func keystorePlace(n *node, listener string) finding.Place {
+	return n.Place(listenerPrefix(listener)+keystoreKey, keystoreKey, "listeners")
+}
+
+func rejectedCertificateFinding(owner *node, listener string, failure *connectionFailure) finding.Finding {
+	f := failure.finding(Certificate, keystorePlace(owner, listener), "the certificate of listener "+listener+" is not accepted")
+	f.Why = handshakeFailsWhy
+	return f
+}
+
+func reportMissingCertificate(p *pass, n *node, listener string, isTested bool) {
+	f := Certificate.At(keystorePlace(n, listener), "listener %s has no certificate because %s is not set", listener, keystoreKey)
+	f.Fix = fmt.Sprintf("Set %s to a keystore that contains the certificate for listener %s.", keystoreKey, listener)
+	if isTested {
+		f.Why = failsToStartWhy
+		p.exit(n, f, "No available authentication scheme")
+		return
+	}
+	f.Severity = finding.Warning
+	f.Why = "Clients will be unable to connect to listener " + listener + "."
+	p.report(f)
+}
+
+func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Stores) {
+	now := p.cluster.Time
+	if now.IsZero() {
+		return
+	}
+
+	for _, certificate := range stores.Own {
+		expiry := certificate.NotAfter.UTC().Format(time.DateOnly)
+		f := Certificate.At(keystorePlace(n, listener), "the certificate of listener %s expired on %s", listener, expiry)
+		f = f.WithEvidence("subject: " + certificate.Subject.String())
+		f.Why = handshakeFailsWhy
+		f.Fix = "Renew the certificate and restart " + n.Title() + "."
+
+		switch {
+		case now.After(certificate.NotAfter):
+			if stores.Holds(certificate) {
+				f.Severity = finding.Warning
+				f.Why = "Kafka still accepts the certificate, but only because the certificate itself is in the truststore."
+			}
+		case now.Before(certificate.NotBefore):
+			f.Message = fmt.Sprintf("the certificate of listener %s is not valid until %s",
+				listener, certificate.NotBefore.UTC().Format(time.DateOnly))
+			f.Fix = "Check the system clock on this machine."
+		case now.Add(expiryWarningPeriod).After(certificate.NotAfter):
+			f.Severity = finding.Warning
+			f.Message = fmt.Sprintf("the certificate of listener %s expires on %s", listener, expiry)
+			f.Why = "After that date, connections that verify the certificate will fail."
+		default:
+			continue
+		}
+		p.report(f)
+	}
+}
+
+func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stores) {
+	if stores.AnyName {
+		return
+	}
+	for _, endpoint := range slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners) {
+		if endpoint.Host == "" || !strings.EqualFold(endpoint.Name, listener) || stores.Names(endpoint.Host) {
+			continue
+		}
+		f := Certificate.At(keystorePlace(n, listener),
+			"the certificate of listener %s does not match the advertised host %s", listener, endpoint.Host)
+		f.Why = handshakeFailsWhy
+		f.Fix = fmt.Sprintf("Reissue the certificate with %s as a subject alternative name, or advertise a host that "+
+			"the certificate covers.", endpoint.Host)
+		p.report(f)
+	}
+}
+
+// checkMutualTrust reports each certificate that another node rejects, once per server.
+func checkMutualTrust(p *pass) {
+	for _, server := range p.allNodes {
+		reported := map[*node]bool{}
+		for _, client := range p.allNodes {
+			var failure *connectionFailure
+			if server.IsController() {
+				failure = controllerHandshakeFailure(controllerLink(client, server))
+			}
+			if failure == nil && server.IsBroker() && client.IsBroker() {
+				failure = handshakeFailure(brokerLink(client, server))
+			}
+
+			// checkValidityPeriod reports an expired certificate.
+			if failure == nil || failure.rejected == nil || failure.rejected.isExpired || reported[failure.rejected.owner] {
+				continue
+			}
+			reported[failure.rejected.owner] = true
+			p.report(rejectedCertificateFinding(failure.rejected.owner, failure.rejected.listener, failure))
+		}
+	}
+}

@@ -1,0 +1,142 @@
+package forecast
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var emptyDisk = finding.Register(finding.Rule{
+	Slug:     "empty-disk",
+	Severity: finding.Error,
+	What: "A node has an empty disk that may replace a lost one, and no active controller is available to confirm " +
+		"that the node can safely start without its data.",
+	Why: "A broker with an empty disk can become a partition's leader, and the other replicas then delete their " +
+		"records. A controller with an empty disk can help to elect a leader that lacks committed metadata.",
+	Fix: "Start the nodes that still have their data, then run 'kraftctl ensure' again.",
+})
+
+func init() {
+	register(check{
+		subject:      "the log directories",
+		stage:        stageReplicas,
+		needs:        collect.KindDirectories,
+		commands:     Ensure,
+		findsHazards: true,
+		// Formatting cannot be undone, even if the node then fails to start.
+		includeFailed: true,
+		eachNode:      checkEmptyDisk,
+	})
+}
+
+// checkEmptyDisk makes a node that may have lost its data wait for the cluster. Once the
+// cluster's metadata is available, checkLastReplicas decides whether the node is needed.
+func checkEmptyDisk(p *pass, n *node) {
+	intent := p.cluster.Intent
+	live := p.cluster.LiveMetadata
+
+	// The only controller has no cluster to wait for; see checkEmptyLogElection.
+	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.election.leader == n
+	if live.Known() || intent.StartsRecovery || isOwnQuorum || len(n.offline) > 0 || n.hasAllData() {
+		return
+	}
+
+	formatsEmptyDisk := slices.ContainsFunc(n.facts.Directories, func(dir *collect.Directory) bool {
+		return dir.WillBeFormatted && !dir.HasData
+	})
+	startsOnEmptyDisk := n.IsBroker() && !n.exits() && !n.hasMetadataRecords() && n.hasUnusedFirstDisk()
+	if !formatsEmptyDisk && !startsOnEmptyDisk || !n.IsBroker() && !p.cluster.IsDeployed() {
+		return
+	}
+
+	p.askControllers()
+	cause := live.Reason.Cause
+	if cause == collect.NotCollected {
+		return
+	}
+
+	hasDeadline := !intent.FirstDeploymentUntil.IsZero()
+	clusterWasSeen := cause == collect.NoLeader || cause == collect.NoAnswer
+	mustWait := p.cluster.IsDeployed() ||
+		formatsEmptyDisk && cause != collect.Unreachable ||
+		// Before the deadline, a formatted node must be able to restart in a new cluster.
+		!hasDeadline && clusterWasSeen
+
+	subject := "whether " + n.Title() + " is missing topic records"
+	switch {
+	case mustWait:
+		p.hazard(Hazard{Finding: emptyDiskFinding(n, live.Reason), Remedy: WaitOrOverride, Cause: cause})
+	case cause != collect.Unreachable:
+		p.skip(subject, "the controllers could not be queried ("+live.Reason.Message+")")
+	case !hasDeadline:
+		p.skip(subject, "no active controller was found ("+live.Reason.Message+"), which is normal for a new cluster. "+
+			"If this is an existing cluster, first start the nodes that still have their data")
+	}
+}
+
+func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
+	f := emptyDisk.At(finding.Place{File: n.File}, "%s has an empty disk and must wait until the cluster is running", n.Title())
+	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
+	f.Why = "A broker with an empty disk can become a partition's leader, and the other replicas then delete their records."
+	if !n.IsBroker() {
+		f.Why = "A controller with an empty disk can help to elect a leader that lacks committed metadata."
+	}
+	f.Fix = "Start the nodes that still have their data, then run this command again."
+
+	switch reason.Cause {
+	case collect.Unreachable:
+		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+	case collect.ClientSettings:
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
+		f.Fix = "To connect with other client settings, pass --command-config FILE."
+		if reason.Hint != "" {
+			f = f.WithEvidence(reason.Hint)
+		}
+	case collect.LocalError, collect.InternalError:
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
+		f.Fix = cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again.")
+	}
+	return f
+}
+
+// hasAllData reports whether the node has its metadata log and, according to that log,
+// every log directory that it used before. Any other directory is then an additional disk.
+func (n *node) hasAllData() bool {
+	if !n.hasMetadataRecords() {
+		return false
+	}
+	if !n.IsBroker() {
+		return true
+	}
+	if registration := n.log.State.Brokers[n.NodeID]; registration != nil && len(registration.Directories) > 0 {
+		return n.hasDirectories(registration.Directories)
+	}
+	// Before metadata.version 3.7-IV2, brokers do not register their directories.
+	return n.hasAssignedReplicas(n.log.State.Image)
+}
+
+func (n *node) hasAssignedReplicas(metadata *image.Image) bool {
+	for topic, partition := range metadata.Topics.All() {
+		if !slices.Contains(partition.Replicas, n.NodeID) {
+			continue
+		}
+		if _, ok := n.replicas()[partitionName(topic, &partition)]; !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// hasUnusedFirstDisk reports whether a broker has never run with the log directory that
+// holds its metadata log. If that is a separate disk, it reports whether the broker has
+// never run with any of its log directories.
+func (n *node) hasUnusedFirstDisk() bool {
+	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
+		return !n.metadataDirectory().UsedByBroker
+	}
+	return !slices.ContainsFunc(n.dataDirectories(), func(dir *collect.Directory) bool { return dir.UsedByBroker })
+}

@@ -1,0 +1,73 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+func init() {
+	register(check{
+		subject:      "the metadata log",
+		stage:        stageElected,
+		needs:        collect.KindDirectories | collect.KindMetadataLog,
+		findsHazards: true,
+		eachNode:     checkEmptyLogElection,
+	})
+}
+
+// checkEmptyLogElection finds the only voter of an existing cluster whose metadata log is
+// empty. It elects itself at once, and the cluster continues without any of its metadata.
+func checkEmptyLogElection(p *pass, n *node) {
+	intent := p.cluster.Intent
+	self := []int32{n.NodeID}
+	isSoleVoter := slices.Equal(n.voterIDs(), self) || slices.Equal(intent.InitialVoters, self)
+	if !n.IsController() || n.hasMetadataRecords() || intent.StartsRecovery {
+		return
+	}
+	if !isSoleVoter {
+		warnAboutEmptyController(p, n)
+		return
+	}
+
+	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir},
+		"%s is the only voter and would start the cluster with an empty metadata log", n.Title())
+	f.Why = "The cluster would lose all of its topics, users and ACLs, and brokers would mark their replicas as stray."
+	f.Fix = "Mount the node's original disk. If the metadata log is permanently lost, use 'kraftctl recover' with " +
+		"a broker's log directory, or 'kraftctl restore' with a backup."
+
+	state := n.log.QuorumState
+	switch {
+	case state != nil && state.LeaderID >= 0:
+		f = f.WithEvidence(fmt.Sprintf("the quorum-state file shows that the cluster already had a leader in epoch %d",
+			state.LeaderEpoch))
+
+	// A formatted node with both roles may be a whole new cluster that starts late. If it
+	// has replicas, checkStrayReplicas protects them.
+	case p.cluster.IsDeployed() && (n.metadataDirectory().WillBeFormatted || !n.IsBroker()):
+		f = f.WithEvidence(fmt.Sprintf("the cluster should already exist, because --first-deployment-until (%s) has passed",
+			intent.FirstDeploymentUntil.UTC().Format(time.RFC3339)))
+		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+
+	default:
+		return
+	}
+	p.hazard(Hazard{Finding: f})
+}
+
+// warnAboutEmptyController covers a formatted controller that is one of several. Its empty log
+// is harmless unless other voters have lost their logs too, which one node cannot see.
+func warnAboutEmptyController(p *pass, n *node) {
+	if !p.cluster.IsDeployed() || n.metadataDirectory().WillBeFormatted {
+		return // see checkEmptyDisk
+	}
+	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir}, "%s will start with an empty metadata log", n.Title())
+	f.Severity = finding.Warning
+	f.Why = "The controller will copy the log from the quorum leader. If a majority of the voters have empty logs, " +
+		"they could instead elect a leader that has no metadata."
+	f.Fix = "Make sure that the other controllers still have their metadata logs, and start them first."
+	p.report(f)
+}

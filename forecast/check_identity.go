@@ -1,0 +1,113 @@
+package forecast
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// OtherCluster is the rule for a log directory that belongs to another cluster.
+var OtherCluster = finding.Register(finding.Rule{
+	Slug:     "other-cluster",
+	Severity: finding.Error,
+	What: "A log directory belongs to another cluster. Its cluster ID differs from that of the other nodes, of " +
+		"the controllers, or of the --cluster-id flag.",
+	Why: "The controllers reject the node with INCONSISTENT_CLUSTER_ID, so it cannot join the cluster.",
+	Fix: "Find the node that has a disk from another cluster and mount the correct disk, or correct the " +
+		"controller addresses in the node's configuration file.",
+})
+
+func init() {
+	// A directory of another cluster or node must be reported even if another directory
+	// cannot be read, so this check does not need collect.KindDirectories.
+	register(check{
+		subject:       "the log directories",
+		stage:         stageIdentity,
+		findsHazards:  true,
+		includeFailed: true,
+		eachNode:      checkDirectoryOwners,
+	})
+	register(check{
+		subject:  "the log directories",
+		stage:    stageIdentity,
+		needs:    collect.KindDirectories,
+		eachNode: checkDirectoryIDs,
+	})
+}
+
+// checkDirectoryOwners compares each meta.properties with the configuration and with the
+// node's other directories (MetaPropertiesEnsemble.verify).
+func checkDirectoryOwners(p *pass, n *node) {
+	reject := func(f finding.Finding, kafkaMessage string) {
+		p.hazard(Hazard{Finding: f, Remedy: FixOnly})
+		p.exit(n, f, kafkaMessage)
+	}
+
+	expected := p.cluster.Intent.ClusterID
+	for _, dir := range n.facts.Directories {
+		meta := dir.Meta.Value
+		file := metaprops.FileIn(dir.Path)
+		place := finding.Place{File: file}
+
+		switch {
+		case meta.ClusterID == "":
+		case expected != "" && meta.ClusterID != expected:
+			f := OtherCluster.At(place, "the log directory belongs to another cluster")
+			f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s", meta.ClusterID, expected))
+			f.Why = "The node would not join the intended cluster."
+			f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs. To see the IDs on disk, run: " +
+				"kraftctl info -c " + text.ShellQuote(n.File)
+			reject(f, "")
+		case expected == "" && meta.ClusterID != n.facts.ClusterID():
+			f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
+			f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
+				dir.Path, meta.ClusterID, n.facts.ClusterID()))
+			reject(f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s", file, n.facts.ClusterID(), meta.ClusterID))
+		}
+
+		if meta.NodeID != nil && n.NodeID >= 0 && *meta.NodeID != n.NodeID {
+			f := validate.MetaNodeIDDiffers.Finding(place, "the log directory belongs to node %d, but %s has node.id=%d",
+				*meta.NodeID, n.File, n.NodeID)
+			f.Fix = fmt.Sprintf("Mount the disk of node %d, or correct node.id. If Kafka is started with "+
+				"--override node.id=%d, pass --set node.id=%[2]d to kraftctl.", n.NodeID, *meta.NodeID)
+			reject(f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.", *meta.NodeID, n.NodeID, file))
+		}
+	}
+}
+
+// checkDirectoryIDs finds directories that are copies of each other (KIP-858).
+func checkDirectoryIDs(p *pass, n *node) {
+	if p.version < release.V3_7 {
+		return
+	}
+
+	paths := map[clusterid.ID]string{}
+	for _, dir := range n.facts.Directories {
+		id := dir.Meta.Value.DirectoryID
+		if id == nil {
+			continue
+		}
+		if other, isTaken := paths[*id]; isTaken {
+			place := finding.Place{File: metaprops.FileIn(dir.Path)}
+			f := validate.DirectoryIDDuplicate.Finding(place, "directory.id=%s is also used by log directory %s", id, other)
+			p.exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s", id, dir.Path, other))
+		}
+		paths[*id] = dir.Path
+	}
+}
+
+// HasForeignDirectory reports whether one of the nodes has a log directory that belongs to
+// another cluster or node.
+func HasForeignDirectory(cluster *collect.Cluster) bool {
+	p := newPass(cluster)
+	for _, n := range p.nodes {
+		checkDirectoryOwners(p, n)
+	}
+	return len(p.hazards) > 0
+}

@@ -1,0 +1,76 @@
+package forecast
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+var loginMissing = finding.Register(finding.Rule{
+	Slug:     "login-missing",
+	Severity: finding.Error,
+	What: "A SASL listener has no valid JAAS configuration, either in the configuration file or in the file " +
+		"named by java.security.auth.login.config.",
+	Why: "The node will fail to start.",
+	Fix: "Set listener.name.NAME.MECHANISM.sasl.jaas.config. If KAFKA_OPTS points Kafka to a JAAS file, run " +
+		"kraftctl with the same KAFKA_OPTS.",
+})
+
+func init() {
+	register(check{subject: "the SASL credentials", stage: stageSecurity, needs: collect.KindConfig, eachNode: checkJAAS})
+}
+
+// checkJAAS verifies that each mechanism of each SASL listener has a JAAS entry
+// (JaasContext.loadServerContext).
+func checkJAAS(p *pass, n *node) {
+	for _, listener := range n.Listeners {
+		if !strings.HasPrefix(listener.Protocol, "SASL") {
+			continue
+		}
+		mechanisms := n.List("sasl.enabled.mechanisms")
+		if own, ok := n.Given(listenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
+			mechanisms = strings.Split(own, ",")
+		}
+		for _, mechanism := range mechanisms {
+			checkJAASEntry(p, n, listener.Name, strings.TrimSpace(mechanism))
+		}
+	}
+}
+
+func checkJAASEntry(p *pass, n *node, listener, mechanism string) {
+	subject := "the SASL credentials of " + n.Title()
+	key := mechanismPrefix(listener, mechanism) + "sasl.jaas.config"
+	entry, isSet := n.Given(key)
+	jaasFile := n.facts.UsesJAASFile
+
+	switch {
+	case n.Unresolved(key):
+		p.skip(subject, "cannot resolve the config provider reference in "+key)
+
+	case isSet:
+		if _, err := config.ParseLogin(entry); err != nil {
+			f := loginMissing.At(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
+			f.Key = key
+			f.Fix = `Write the JAAS entry as MODULE required username="..." password="..."; including the semicolon. ` +
+				`Escape quotation marks in a value as \".`
+			p.exit(n, f, err.Error())
+		}
+
+	case !jaasFile.Known():
+		p.skip(subject, key+" is not set, so Kafka must be started with a JAAS file (java.security.auth.login.config)")
+
+	case jaasFile.Value:
+		p.skip(subject, "the credentials are in the JAAS file that KAFKA_OPTS points to")
+
+	default:
+		f := loginMissing.At(n.Place("listener.security.protocol.map", "listeners"),
+			"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
+		f.Key = key
+		f.Fix = "Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, run kraftctl with the same KAFKA_OPTS."
+		p.exit(n, f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. "+
+			"System property 'java.security.auth.login.config' is not set", strings.ToLower(listener)))
+	}
+}

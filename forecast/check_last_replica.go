@@ -1,0 +1,178 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var unflushedRecords = finding.Register(finding.Rule{
+	Slug:     "unflushed-records-lost",
+	Severity: finding.Warning,
+	What: "After an unclean shutdown, a broker's log of a partition ends before the high watermark. Kafka does not " +
+		"flush records when it acknowledges them, so this is normal after a power failure.",
+	Why: "The broker copies the missing records from the partition's leader. If the broker itself becomes the " +
+		"leader, those records are lost.",
+	Fix: "If some brokers did not lose power, start them first. Otherwise, no action is needed.",
+})
+
+func init() {
+	register(check{
+		subject:     "the replicas",
+		stage:       stageReplicas,
+		needs:       collect.KindDirectories | collect.KindReplicas,
+		metadata:    anyMetadata,
+		brokersOnly: true,
+		// The operator of a node with an unformatted disk is about to format it.
+		includeFailed: true,
+		findsHazards:  true,
+		eachNode:      checkLastReplicas,
+	})
+}
+
+// leadershipRisk says what happens if a broker starts without all records of a partition.
+// Kafka elects an in-sync replica as leader without looking at its log, and the followers
+// then truncate their logs to match (seen on 3.9.2 and 4.3.1).
+type leadershipRisk int
+
+const (
+	noRisk          leadershipRisk = iota
+	unflushedTail                  // only records that were never flushed are missing
+	onlyReplica                    // the records are already lost, and no other replica exists
+	erasesOthers                   // the broker becomes leader, and other replicas delete their records
+	notFencedYet                   // the controllers do not know yet that the broker has stopped
+	leaderIfFirstUp                // another eligible replica exists, but may start later
+)
+
+func checkLastReplicas(p *pass, n *node) {
+	// A broker with a failed disk does not recreate the replicas that it cannot find.
+	if n.outcome != Starts && !n.isUnformatted || len(n.offline) > 0 {
+		return
+	}
+
+	partitions := map[leadershipRisk][]string{}
+	for topic, partition := range p.metadata.Topics.All() {
+		if slices.Contains(partition.Replicas, n.NodeID) && slices.Contains(partition.Candidates(), n.NodeID) {
+			risk := p.leadershipRiskOf(n, topic, &partition)
+			if risk != noRisk {
+				partitions[risk] = append(partitions[risk], partitionName(topic, &partition))
+			}
+		}
+	}
+
+	for risk := unflushedTail; risk <= leaderIfFirstUp; risk++ {
+		if names := partitions[risk]; len(names) > 0 {
+			reportLeadershipRisk(p, n, risk, names)
+		}
+	}
+}
+
+func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Partition) leadershipRisk {
+	gap := p.findRecordGap(n, topic, partition)
+	if gap == noGap {
+		return noRisk
+	}
+
+	others := slices.DeleteFunc(slices.Clone(partition.Candidates()), func(id int32) bool { return id == n.NodeID })
+	registration := p.metadata.Brokers[n.NodeID]
+	isFenced := registration == nil || registration.Fenced
+	allAreKnown := !p.isPartial && p.metadataSource != fromLiveCluster
+
+	// After an outage, the controllers consider every broker alive until its session expires.
+	// A broker that registers before then stays in the ISR (seen on 3.9.2).
+	if gap == diskLost && len(others) > 0 && !isFenced && !allAreKnown {
+		return notFencedYet
+	}
+
+	switch {
+	case p.hasRunningCandidate(n, partition):
+		return noRisk
+	case gap == tailNotFlushed:
+		return unflushedTail
+	case len(partition.Replicas) == 1:
+		return onlyReplica
+	case len(others) > 0 && !allAreKnown:
+		return leaderIfFirstUp
+	default:
+		return erasesOthers
+	}
+}
+
+// hasRunningCandidate reports whether a broker other than n is running and can lead a
+// partition without losing records.
+func (p *pass) hasRunningCandidate(n *node, partition *image.Partition) bool {
+	if p.metadataSource != fromLiveCluster {
+		return false
+	}
+	return slices.ContainsFunc(partition.Candidates(), func(id int32) bool {
+		isStarting := slices.ContainsFunc(p.nodes, func(other *node) bool { return other.NodeID == id })
+		broker := p.metadata.Brokers[id]
+		return id != n.NodeID && !isStarting && broker != nil && !broker.Fenced
+	})
+}
+
+func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []string) {
+	count := text.Count(len(partitions), "partition")
+	place := finding.Place{File: n.File}
+	evidence := "partitions: " + text.Some(partitions)
+
+	switch risk {
+	case unflushedTail:
+		f := unflushedRecords.At(place, "%s lost the latest records of %s in an unclean shutdown", n.Title(), count)
+		p.report(f.WithEvidence(evidence))
+
+	case onlyReplica:
+		f := disks.LastReplica.At(place, "%s is missing committed topic records of %s and has the only replica", n.Title(), count)
+		f.Why = "No other broker has a replica, so Kafka will continue without the missing records."
+		f.Fix = fmt.Sprintf("Before you start %s, look for its missing topic records on another disk, in a *-stray "+
+			"directory or in a backup. If you cannot find the records, starting the broker causes no further loss.", n.Title())
+		p.report(f.WithEvidence(evidence))
+
+	case leaderIfFirstUp:
+		f := disks.LastReplica.At(place, "%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
+		f.Severity = finding.Warning
+		f.Fix = "Start the other brokers before " + n.Title() + "."
+		p.report(f.WithEvidence(evidence))
+
+	case notFencedYet:
+		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has their records", n.Title(), count)
+		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, it could become " +
+			"leader with an empty log, and the other replicas would delete their records."
+		f.Fix = keepRecordsFix(p, n, partitions, true)
+		p.askControllers()
+		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Remedy: WaitOrOverride, Affected: partitions})
+
+	case erasesOthers:
+		f := disks.LastReplica.At(place, "%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
+		f.Fix = keepRecordsFix(p, n, partitions, false)
+		p.askControllers()
+		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Affected: partitions})
+	}
+}
+
+// keepRecordsFix returns advice on how to get another replica of the partitions elected.
+func keepRecordsFix(p *pass, n *node, partitions []string, isUnfenced bool) string {
+	action := "start"
+	if n.isUnformatted {
+		action = "format or start"
+	}
+	fix := fmt.Sprintf("Do not %s %s yet.", action, n.Title())
+
+	missing := map[string]bool{}
+	for _, name := range partitions {
+		missing[name] = true
+	}
+	isPresent := func(_ *image.Partition, name string) bool { return !missing[name] }
+
+	// Another replica can be elected only in a running cluster that has fenced this broker.
+	mustStartOthers := isUnfenced || p.metadataSource != fromLiveCluster
+	if erasure := disks.Without(n.NodeID, mustStartOthers, p.metadata, isPresent); erasure != nil {
+		fix += " To keep the records, " + erasure.Fix
+	}
+	return fix
+}

@@ -1,0 +1,148 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var cannotListen = finding.Register(finding.Rule{
+	Slug:     "cannot-listen",
+	Severity: finding.Error,
+	What: "A node cannot use an address in listeners. The port is in use, the address does not belong to this " +
+		"machine, or the host name resolves to a loopback address.",
+	Why: "The node exits when it tries to bind the port. With a loopback address, the node starts but " +
+		"other machines cannot connect to it.",
+	Fix: "If the port is in use, stop the process that is using it or choose another port. If the host is " +
+		"wrong, write the listener as NAME://:PORT to bind to all interfaces, and put the address that " +
+		"clients use in advertised.listeners.",
+})
+
+func init() {
+	register(check{subject: "the ports", stage: stagePortConflicts, needs: collect.KindConfig, eachNode: checkPortConflicts})
+
+	// Only preflight is known to run on the network that the node will use.
+	register(check{
+		subject:  "the listeners",
+		stage:    stageListeners,
+		needs:    collect.KindConfig | collect.KindNetwork,
+		commands: Preflight,
+		eachNode: checkListeners,
+	})
+}
+
+// The errors that Java reports when it cannot bind to an address.
+const (
+	addressInUse      = "Address already in use"
+	addressNotLocal   = "Cannot assign requested address"
+	addressUnresolved = "Unresolved address"
+)
+
+func bindErrorMessage(listener config.Endpoint, javaError string) string {
+	address := remote.Server(cmp.Or(listener.Host, "0.0.0.0"), listener.Port)
+	return fmt.Sprintf("Socket server failed to bind to %s: %s.", address, javaError)
+}
+
+// checkPortConflicts finds a node that uses the address of an earlier node. The nodes
+// share a machine, because their disks are on it.
+func checkPortConflicts(p *pass, n *node) {
+	for _, earlier := range p.nodes[:slices.Index(p.nodes, n)] {
+		index := slices.IndexFunc(n.Listeners, earlier.bindsTo)
+		if index < 0 || earlier.exits() {
+			continue
+		}
+		listener := n.Listeners[index]
+		f := validate.PortConflict.Finding(n.Place("listeners"), "%s and %s both listen on port %d",
+			earlier.Title(), n.Title(), listener.Port)
+		p.exit(n, f, bindErrorMessage(listener, addressInUse))
+	}
+}
+
+// bindsTo reports whether one of the node's listeners occupies the address of other.
+func (n *node) bindsTo(other config.Endpoint) bool {
+	return other.Port > 0 && slices.ContainsFunc(n.Listeners, func(own config.Endpoint) bool {
+		sameHost := strings.EqualFold(own.Host, other.Host) || config.IsWildcard(own.Host) || config.IsWildcard(other.Host)
+		return own.Port == other.Port && sameHost
+	})
+}
+
+func checkListeners(p *pass, n *node) {
+	network := n.facts.Network.Value
+
+	// The machines of the other nodes may be able to resolve names that this one cannot.
+	for _, id := range slices.Sorted(maps.Keys(network.UnresolvedVoters)) {
+		p.skip(fmt.Sprintf("the host name of controller %d", id), network.UnresolvedVoters[id])
+	}
+
+	advertised := slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners)
+	advertisesHostName := slices.ContainsFunc(advertised, func(e config.Endpoint) bool { return e.Host == "" })
+	if advertisesHostName && network.HostNameError != "" {
+		f := cannotListen.At(n.Place("advertised.listeners", "listeners"),
+			"%s advertises this machine's host name, which cannot be resolved", n.Title())
+		f = f.WithEvidence(network.HostNameError)
+		f.Why = "The node will exit with an UnknownHostException."
+		f.Fix = "Add the host name to /etc/hosts, or set a resolvable host in advertised.listeners."
+		p.exit(n, f, "java.net.UnknownHostException")
+	}
+
+	for _, listener := range n.Listeners {
+		if bind, wasProbed := network.Listeners[listener.Name]; wasProbed && !n.exits() {
+			checkBind(p, n, listener, bind)
+		}
+	}
+}
+
+func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[collect.Bind]) {
+	subject := fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), listener.Host, listener.Port)
+	if !bind.Known() {
+		p.skip(subject, bind.Reason.String())
+		return
+	}
+
+	f := cannotListen.At(n.Place("listeners"), "")
+	f.Fix = fmt.Sprintf("In listeners, use %s://:%d to bind to all interfaces. Put the address that clients use in "+
+		"advertised.listeners.", listener.Name, listener.Port)
+
+	var javaError string
+	switch bind.Value.Result {
+	case collect.Binds:
+		return
+	case collect.BindsToLoopback:
+		f.Message = fmt.Sprintf("listener %s on %s binds to %s, which resolves to loopback address %s",
+			listener.Name, n.Title(), listener.Host, bind.Value.Detail)
+		f.Why = "The node will start, but connections from other machines will be refused."
+		if len(n.controllerAddresses()) < 2 {
+			f.Severity = finding.Warning
+		}
+		p.report(f)
+		return
+	case collect.PortInUse:
+		javaError = addressInUse
+		f.Why = "The node will exit when it tries to bind the port."
+		f.Fix = fmt.Sprintf("Stop the process that is using port %d, or choose another port in listeners. "+
+			"To find the process, run: ss -ltnp 'sport = :%[1]d'", listener.Port)
+	case collect.AddressNotLocal:
+		javaError = addressNotLocal
+		f.Why = listener.Host + " is not an address of this machine, so the node will exit at startup."
+	case collect.HostUnresolvable:
+		javaError = addressUnresolved
+		f.Why = "The host name " + listener.Host + " cannot be resolved, so the node will exit at startup."
+	}
+
+	// The disks of several nodes may be copies from machines with other addresses.
+	if len(p.nodes) > 1 && bind.Value.Result != collect.PortInUse {
+		p.skip(subject, fmt.Sprintf("this machine cannot bind to %s (%s), which is expected if %s runs on another machine",
+			listener.Host, strings.ToLower(javaError), n.Title()))
+		return
+	}
+	f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s", n.Title(), listener.Host, listener.Port, strings.ToLower(javaError))
+	p.exit(n, f, bindErrorMessage(listener, javaError))
+}

@@ -1,0 +1,186 @@
+package forecast
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// LogDirectoryOffline is the rule for a log directory that Kafka treats as a failed disk.
+var LogDirectoryOffline = finding.Register(finding.Rule{
+	Slug:     "log-directory-offline",
+	Severity: finding.Error,
+	What:     "A broker cannot read a required file in a log directory, so it takes the whole directory offline.",
+	Why: "The replicas in the directory go offline. The broker shuts down if the directory is its only log " +
+		"directory or contains the metadata log.",
+	Fix: "Rename the corrupt file. Kafka recreates missing checkpoint files.",
+})
+
+var foreignDirectory = finding.Register(finding.Rule{
+	Slug:     "foreign-directory",
+	Severity: finding.Error,
+	What: "A broker's log directory contains a subdirectory that is not a partition, such as lost+found, " +
+		".snapshot or a manual copy.",
+	Why: "A broker exits at startup if a log directory has a subdirectory that is not a partition.",
+	Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
+		"subdirectory of the disk instead.",
+})
+
+var foreignSegment = finding.Register(finding.Rule{
+	Slug:     "foreign-segment",
+	Severity: finding.Error,
+	What: "A partition's directory contains a file whose name ends in .log but is not an offset, such as the " +
+		"saved output of a tool.",
+	Why: "The broker mistakes the file for a log segment and exits with a NumberFormatException that does not " +
+		"name the partition.",
+	Fix: "Move the file out of the partition's directory.",
+})
+
+var partitionTwice = finding.Register(finding.Rule{
+	Slug:     "partition-twice",
+	Severity: finding.Error,
+	What: "The same partition exists in two log directories of a broker. This can happen when a failed disk " +
+		"comes back.",
+	Why: "The broker will fail to start. Kafka's error suggests deleting one of the two partition " +
+		"directories, but that directory may be the one with the records.",
+	Fix: "Compare the sizes of the two partition directories and move the smaller one out of the log " +
+		"directory. Keep it until you have confirmed that the partition is complete.",
+})
+
+var partitionFileDamaged = finding.Register(finding.Rule{
+	Slug:     "partition-file-damaged",
+	Severity: finding.Error,
+	What: "A partition's partition.metadata or leader-epoch-checkpoint file is empty or corrupt. This can " +
+		"happen after a power failure.",
+	Why: "The broker will exit when it loads the partition.",
+	Fix: "If partition.metadata is corrupt, rewrite it with the command that 'kraftctl preflight' prints. " +
+		"If leader-epoch-checkpoint is corrupt, rename it so that Kafka recreates it.",
+})
+
+func init() {
+	register(check{
+		subject:     "the replicas",
+		stage:       stageLoadLogs,
+		needs:       collect.KindReplicas,
+		brokersOnly: true,
+		// The checks for hazards rely on the replicas having been read.
+		findsHazards: true,
+		eachNode:     checkLoadLogs,
+	})
+	register(check{
+		subject:     "the replicas",
+		stage:       stageOfflineDirectories,
+		brokersOnly: true,
+		eachNode:    checkOfflineDirectories,
+	})
+}
+
+// checkLoadLogs follows kafka.log.LogManager.loadLogs, which a broker runs after it has
+// registered with the active controller.
+func checkLoadLogs(p *pass, n *node) {
+	locations := map[string]string{}
+	for _, dir := range n.loadedDirectories() {
+		contents := dir.Contents.Value
+
+		for _, name := range contents.ForeignDirectories {
+			path := filepath.Join(dir.Path, name)
+			f := foreignDirectory.At(finding.Place{File: path}, "subdirectory %s is not a partition directory", name)
+			p.exit(n, f, fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or "+
+				"topic-partition.uniqueId-delete (if marked for deletion).", path, name))
+		}
+
+		for _, file := range contents.BadFiles {
+			reportBadFile(p, n, dir, file)
+		}
+
+		for _, r := range contents.Replicas {
+			if other, isDuplicate := locations[r.Name]; isDuplicate {
+				path := filepath.Join(dir.Path, r.Name)
+				f := partitionTwice.At(finding.Place{File: path}, "partition %s also exists in log directory %s", r.Name, other)
+				p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
+					r.Name, filepath.Join(other, r.Name), path))
+			}
+			locations[r.Name] = dir.Path
+		}
+	}
+}
+
+// reportBadFile predicts how Kafka reacts to a file. An IOException takes the log directory
+// offline, whereas any other exception makes the broker exit.
+func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFile) {
+	place := finding.Place{File: file.Path}
+	renameFix := "Rename the corrupt file so that Kafka recreates it: " + text.Aside(file.Path)
+
+	switch file.Fault {
+	case collect.ReadFailed:
+		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, "Check dmesg for disk errors, and repair or replace the disk.")
+	case collect.CorruptCheckpoint:
+		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, renameFix)
+	case collect.CorruptTopicIDFile:
+		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, p.writeTopicIDFix(file.Path, file.Topic))
+
+	case collect.EmptyTopicIDFile:
+		f := partitionFileDamaged.At(place, "partition.metadata is empty")
+		f.Fix = p.writeTopicIDFix(file.Path, file.Topic)
+		p.exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
+	case collect.NonNumericLeaderEpoch:
+		f := partitionFileDamaged.At(place, "%s", file.Error)
+		f.Fix = renameFix
+		p.exit(n, f, "NumberFormatException")
+	case collect.InvalidSegmentName:
+		name := filepath.Base(file.Path)
+		prefix, _, _ := strings.Cut(name, ".")
+		f := foreignSegment.At(place, "file %s in a partition's directory is not a log segment", name)
+		f.Fix = "Rename the file so that Kafka ignores it: " + text.Aside(file.Path)
+		p.exit(n, f, fmt.Sprintf("NumberFormatException: For input string: %q", prefix))
+	}
+}
+
+func offlineFinding(path, message, fix string) finding.Finding {
+	f := LogDirectoryOffline.At(finding.Place{File: path}, "%s", message)
+	f.Fix = fix
+	return f
+}
+
+// writeTopicIDFix returns advice to recreate a partition.metadata file.
+func (p *pass) writeTopicIDFix(file, topicName string) string {
+	id := "TOPIC_ID"
+	if p.metadata != nil {
+		if topic := p.metadata.Topics.ByName(topicName); topic != nil {
+			id = topic.ID.String()
+		}
+	}
+	return fmt.Sprintf(`Write the topic ID to partition.metadata: printf 'version: 0\ntopic_id: %s\n' > %s`,
+		id, text.ShellQuote(file))
+}
+
+// checkOfflineDirectories predicts whether a broker survives the log directories that
+// earlier checks found unusable.
+func checkOfflineDirectories(p *pass, n *node) {
+	var causes []finding.Finding
+	for _, path := range n.LogDirs {
+		if cause, isOffline := n.offline[path]; isOffline {
+			causes = append(causes, cause)
+		}
+	}
+
+	switch {
+	case len(causes) == 0:
+	case len(causes) == len(n.LogDirs):
+		p.exit(n, causes[len(causes)-1],
+			fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))
+	case n.isOffline(n.MetadataLogDir):
+		p.exit(n, n.offline[n.MetadataLogDir],
+			fmt.Sprintf("Shutdown broker because the metadata log dir %s has failed", n.MetadataLogDir))
+	default:
+		for _, f := range causes {
+			f.Severity = finding.Warning
+			f.Why = "The broker will start without this log directory, and its replicas will be offline."
+			p.report(f)
+		}
+	}
+}

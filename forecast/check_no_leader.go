@@ -1,0 +1,212 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+// NoLeader is the rule for controllers that cannot elect a leader.
+var NoLeader = finding.Register(finding.Rule{
+	Slug:     "no-leader",
+	Severity: finding.Error,
+	What:     "The controllers that are being started cannot elect a leader.",
+	Why:      "Without an active controller, brokers cannot start and cluster metadata cannot change.",
+	Fix:      "Start a majority of the voters and make sure that they can connect to each other.",
+})
+
+// NoVoters is the rule for a quorum whose voters are not defined anywhere.
+var NoVoters = finding.Register(finding.Rule{
+	Slug:     "quorum-without-voters",
+	Severity: finding.Error,
+	What: "A static quorum has no voters, because controller.quorum.voters is not set. " +
+		"controller.quorum.bootstrap.servers only lists addresses to contact; it does not define voters.",
+	Why: "No leader will be elected and brokers will not open their ports, but Kafka will not log an error.",
+	Fix: "Set controller.quorum.voters on every node.",
+})
+
+func init() {
+	register(check{subject: "the election", stage: stageElected, cluster: checkLeaderExists})
+}
+
+// checkLeaderExists reports why no leader can be elected. All running nodes then wait.
+func checkLeaderExists(p *pass) {
+	if p.election.leader != nil || p.isPartial && !slices.ContainsFunc(p.nodes, p.isWholeQuorum) {
+		return
+	}
+	if reportReplacedDisks(p) || reportMissingDisks(p) {
+		return
+	}
+
+	for _, n := range p.nodes {
+		if n.outcome != Starts {
+			continue
+		}
+		voters := n.voterIDs()
+		switch {
+		case len(voters) == 0:
+			f := NoVoters.At(n.quorumPlace(),
+				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
+			f.Key = "controller.quorum.voters"
+			f.Fix = setVotersFix(p.nodes)
+			p.neverReady(n, f)
+		case p.election.firstFailure != nil:
+			p.neverReady(n, p.election.firstFailure.finding(NoLeader, n.quorumPlace(), "no leader can be elected"))
+		default:
+			f := NoLeader.At(n.quorumPlace(), "no leader can be elected: a majority of the voters is not available")
+			p.neverReady(n, f.WithEvidence(describeAvailableVoters(p.nodes, voters)))
+		}
+	}
+}
+
+// isWholeQuorum reports whether a node is a controller without voters that has no other
+// controller to turn to, so that nodes that are not known here cannot provide a leader.
+func (p *pass) isWholeQuorum(n *node) bool {
+	if !n.IsController() || n.exits() || !n.facts.MetadataLog.Known() || len(n.voterIDs()) > 0 {
+		return false
+	}
+	if state := n.log.QuorumState; state != nil && slices.Equal(state.Voters, []int32{n.NodeID}) {
+		return true
+	}
+	return quorum.IsOnlyController(n.Node) && len(p.cluster.Intent.InitialVoters) == 0
+}
+
+// reportReplacedDisks reports whether a dynamic quorum has lost its majority because
+// voters have disks with other directory IDs.
+func reportReplacedDisks(p *pass) bool {
+	reference := mostUpToDate(p.nodes, (*node).hasDynamicQuorum)
+	if reference == nil {
+		return false
+	}
+
+	voters := reference.log.State.Voters
+	var replaced []int32
+	var place finding.Place
+	for _, n := range p.nodes {
+		if voter, ok := voters[n.NodeID]; ok && n.IsController() && !n.hasDirectoryOf(voter) {
+			replaced = append(replaced, n.NodeID)
+			place.File = n.MetadataLogDir
+		}
+	}
+	if isMajority(len(voters)-len(replaced), len(voters)) {
+		return false
+	}
+
+	controllers := text.Nodes("controller", replaced)
+	var f finding.Finding
+	if reference.hasMetadataRecords() {
+		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
+		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
+		f.Fix = "If the original disks are permanently lost, recover the quorum. " + recoverFromNodes(p.nodes, replaced, true)
+	} else {
+		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
+		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
+			"directory ID for %s", reference.Title(), controllers))
+		f.Fix = "No controller has run yet, so empty the controllers' log directories and format them all with the " +
+			"same --initial-controllers list, including the directory IDs."
+	}
+	for _, n := range p.nodes {
+		p.neverReady(n, f)
+	}
+	return true
+}
+
+// reportMissingDisks reports whether too many voters have unformatted disks, while another
+// node still has the metadata. Formatting those disks would bootstrap an empty cluster.
+func reportMissingDisks(p *pass) bool {
+	reference := mostUpToDate(p.nodes, (*node).hasUsableLog)
+	if reference == nil {
+		return false
+	}
+
+	voters := reference.voterIDs()
+	var missing []int32
+	for _, n := range p.nodes {
+		if n.isUnformatted && !n.metadataDirectory().HasMetadataLog && slices.Contains(voters, n.NodeID) {
+			missing = append(missing, n.NodeID)
+		}
+	}
+	if len(missing) == 0 || isMajority(len(voters)-len(missing), len(voters)) {
+		return false
+	}
+
+	f := NoLeader.At(finding.Place{}, "no leader can be elected: the metadata log is missing on %s",
+		text.Nodes("controller", missing))
+	f.Fix = "Mount the controllers' original disks. Do not format new disks, because that would bootstrap an " +
+		"empty cluster. If the original disks are permanently lost, recover the quorum. " +
+		recoverFromNodes(p.nodes, missing, reference.hasDynamicQuorum())
+
+	for _, n := range p.nodes {
+		if !slices.Contains(missing, n.NodeID) {
+			f.File = n.MetadataLogDir
+			p.neverReady(n, f)
+			continue
+		}
+		// The earlier finding about this node advises formatting, which would be harmful.
+		for i := range p.findings {
+			if earlier := &p.findings[i]; earlier.Rule == notFormatted.Slug && earlier.File == n.MetadataLogDir {
+				earlier.Fix = f.Fix
+			}
+		}
+	}
+	return true
+}
+
+// recoverFromNodes returns advice to recover the quorum from the logs of the surviving nodes.
+func recoverFromNodes(nodes []*node, lost []int32, isDynamic bool) string {
+	var paths []string
+	hasSurvivingVoter := false
+	for _, n := range nodes {
+		if n.hasUsableLog() && !slices.Contains(lost, n.NodeID) {
+			paths = append(paths, n.MetadataLogDir)
+			hasSurvivingVoter = hasSurvivingVoter || slices.Contains(n.voterIDs(), n.NodeID)
+		}
+	}
+	return recoverAdvice(paths, lost, hasSurvivingVoter, isDynamic)
+}
+
+// recoverAdvice returns a sentence with the command that plans a recovery. If no voter
+// survives, the first lost voter is recreated.
+func recoverAdvice(paths []string, lost []int32, hasSurvivingVoter, isDynamic bool) string {
+	args := slices.Concat([]string{"kraftctl", "recover"}, text.Each(paths, text.ShellQuote))
+	args = append(args, "--dead", strings.Join(text.Strings(lost), ","))
+	if !hasSurvivingVoter {
+		args = append(args, "--as-node", fmt.Sprint(lost[0]))
+	}
+	if isDynamic {
+		args = append(args, "--force-standalone")
+	}
+	return "Follow the plan printed by: " + strings.Join(args, " ")
+}
+
+func describeAvailableVoters(nodes []*node, voters []int32) string {
+	var available []int32
+	for _, n := range nodes {
+		if !n.exits() && slices.Contains(voters, n.NodeID) {
+			available = append(available, n.NodeID)
+		}
+	}
+	if len(available) == 0 {
+		return fmt.Sprintf("none of the voters %s is reachable or about to start", text.IDList(voters))
+	}
+	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start and no other voter is reachable",
+		len(voters)/2+1, text.IDList(voters), text.Nodes("node", available))
+}
+
+// setVotersFix returns advice to make the controllers among nodes a static quorum.
+func setVotersFix(nodes []*node) string {
+	var voters []string
+	for _, n := range nodes {
+		for _, listener := range n.Listeners {
+			if n.IsController() && n.isControllerListener(listener.Name) {
+				voters = append(voters, fmt.Sprintf("%d@%s:%d", n.NodeID, listener.Host, listener.Port))
+			}
+		}
+	}
+	return "Set controller.quorum.voters=" + strings.Join(voters, ",") +
+		" on every node. A static quorum does not get its voters from controller.quorum.bootstrap.servers."
+}

@@ -1,0 +1,73 @@
+package forecast
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+var quorumStateContradicts = finding.Register(finding.Rule{
+	Slug:     "quorum-state-contradicts",
+	Severity: finding.Error,
+	What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
+		"The file was deleted, edited or restored from an older copy.",
+	Why: "The controller will exit as soon as it contacts the other controllers.",
+	Fix: "Start the other controllers first and wait until they elect a leader. Then start the controller " +
+		"that has the conflicting quorum-state file.",
+})
+
+func init() {
+	register(check{
+		subject:  "the metadata log",
+		stage:    stageQuorumState,
+		needs:    collect.KindMetadataLog,
+		eachNode: checkQuorumState,
+	})
+}
+
+// checkQuorumState finds a controller that exits when another voter tells it who led an
+// epoch (KafkaRaftClient.maybeHandleCommonResponse; seen on 3.9.2, 4.1.2 and 4.3.1).
+func checkQuorumState(p *pass, n *node) {
+	for _, other := range p.nodes {
+		theirs := other.log.QuorumState
+		if other == n || !n.isVoterFor(other) || !other.isVoter() || theirs == nil || theirs.LeaderID < 0 {
+			continue
+		}
+		if !contradictsLeader(n, theirs) {
+			continue
+		}
+
+		place := finding.Place{File: filepath.Join(n.MetadataLogDir, metalog.PartitionDir, "quorum-state")}
+		f := quorumStateContradicts.At(place,
+			"the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
+			n.Title(), other.Title(), theirs.LeaderID, theirs.LeaderEpoch)
+		p.exit(n, f, fmt.Sprintf(
+			"Received request or response with leader OptionalInt[%d] and epoch %d which is inconsistent with current leader",
+			theirs.LeaderID, theirs.LeaderEpoch))
+	}
+}
+
+// contradictsLeader reports whether a node cannot accept the leader in another node's
+// quorum-state.
+func contradictsLeader(n *node, theirs *metalog.Quorum) bool {
+	own := metalog.Quorum{LeaderID: -1, LeaderEpoch: n.log.EndEpoch}
+	if state := n.log.QuorumState; state != nil && state.LeaderEpoch >= n.log.EndEpoch {
+		own = *state
+	}
+	sameEpoch := own.LeaderEpoch == theirs.LeaderEpoch
+
+	// The node cannot become leader of an epoch by being told that it is.
+	if theirs.LeaderID == n.NodeID {
+		return theirs.LeaderEpoch > own.LeaderEpoch || sameEpoch && own.LeaderID != n.NodeID
+	}
+	if !sameEpoch || own.LeaderID < 0 || own.LeaderID == theirs.LeaderID {
+		return false
+	}
+
+	// The two files name different leaders for one epoch. The log shows which is wrong.
+	logged := n.log.State.Leader
+	return logged.Epoch != own.LeaderEpoch || logged.ID != own.LeaderID
+}

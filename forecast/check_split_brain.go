@@ -1,0 +1,72 @@
+package forecast
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+func init() {
+	register(check{subject: "the election", stage: stageElected, cluster: checkSeparateQuorums})
+	register(check{
+		subject:      "the initial voters",
+		stage:        stageJoin,
+		commands:     Ensure,
+		findsHazards: true,
+		eachNode:     checkStandaloneBootstrap,
+	})
+}
+
+const splitBrainWhy = "Each broker joins the quorum that it reaches first and marks replicas that are unknown to that " +
+	"quorum as stray."
+
+// checkSeparateQuorums finds controllers that each lead a quorum of their own, because each
+// was formatted as the only voter (seen on 4.3.1).
+func checkSeparateQuorums(p *pass) {
+	candidates := p.election.candidates
+	for i, c := range candidates {
+		index := slices.IndexFunc(candidates[:i], func(other candidate) bool {
+			return !c.isVoterFor(other.node) && !other.isVoterFor(c.node)
+		})
+		if index < 0 {
+			continue
+		}
+
+		f := quorum.SecondCluster.At(finding.Place{File: c.MetadataLogDir},
+			"%s and %s will each lead a separate quorum (split brain)", candidates[index].Title(), c.Title())
+		f.Severity = finding.Error
+		f.Why = splitBrainWhy
+		f.Fix = fmt.Sprintf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
+			"which one has your topics. The other controller must discard its metadata log. If that is %s, run: "+
+			"mv %s /var/tmp/; then start both controllers and run: kraftctl quorum join -c %s",
+			c.Title(), text.ShellQuote(filepath.Join(c.MetadataLogDir, metalog.PartitionDir)), text.ShellQuote(c.File))
+		p.report(f)
+	}
+}
+
+// checkStandaloneBootstrap finds a controller that is about to be formatted as the only
+// voter of a new quorum, although the cluster already has a leader.
+func checkStandaloneBootstrap(p *pass, n *node) {
+	isStandalone := slices.Equal(p.cluster.Intent.InitialVoters, []int32{n.NodeID})
+	if !isStandalone || n.hasMetadataRecords() || quorum.IsOnlyController(n.Node) {
+		return
+	}
+	p.askControllers()
+
+	live := p.cluster.LiveMetadata
+	if !live.Known() && live.Reason.Cause != collect.NoLeader {
+		return
+	}
+	f := quorum.SecondCluster.At(n.quorumPlace(), "formatting %s as a standalone voter would bootstrap a second cluster", n.Title())
+	f = f.WithEvidence("the controllers in the node's configuration already belong to a cluster")
+	f.Severity = finding.Error
+	f.Why = splitBrainWhy
+	f.Fix = "Format the node with --no-initial-controllers or --quorum auto, so that it joins the existing cluster."
+	p.hazard(Hazard{Finding: f})
+}

@@ -1,0 +1,212 @@
+package forecast
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var strayReplica = finding.Register(finding.Rule{
+	Slug:     "replica-put-aside",
+	Severity: finding.Error,
+	What: "A broker's log directory contains a replica that does not match the cluster metadata, and the metadata " +
+		"does not show that the topic was deleted or that the replica was reassigned.",
+	Why: "At startup, the broker renames the replica's directory to *-stray (Kafka 3.6 and earlier deletes it). " +
+		"If no other replica has the records, the partition starts empty.",
+	Fix: "Do not start the broker until you know the cause. Run 'kraftctl inspect disks' to compare the topic " +
+		"IDs. Before you rename a *-stray directory back, read docs/runbooks/stray-replicas.md.",
+})
+
+func init() {
+	register(check{
+		subject:      "the replicas",
+		stage:        stageReplicas,
+		needs:        collect.KindDirectories | collect.KindReplicas,
+		metadata:     anyMetadata,
+		brokersOnly:  true,
+		findsHazards: true,
+		eachNode:     checkStrayReplicas,
+	})
+}
+
+// strayCause says why a broker will mark a replica as stray
+// (kafka.log.LogManager.isStrayKraftReplica).
+type strayCause int
+
+const (
+	// notStray includes the replicas that Kafka is right to discard, and those that the
+	// node's own copy of the metadata is merely too old to know.
+	notStray strayCause = iota
+
+	missingTopicID   // partition.metadata is missing
+	differentTopicID // a topic of the same name has another ID
+	unknownPartition // the metadata has no such topic or partition
+	otherBrokersDisk // the replica is on a disk that another broker has registered
+	staleAssignment  // the replica is newer than the metadata that assigns it elsewhere
+)
+
+var strayEvidence = map[strayCause]string{
+	missingTopicID:   "partition.metadata is missing",
+	differentTopicID: "the topic ID differs from the cluster metadata",
+	unknownPartition: "not in the cluster metadata",
+	otherBrokersDisk: "assigned to another broker, which this disk belonged to",
+	staleAssignment:  "newer than the cluster metadata, which assigns the replica to other brokers",
+}
+
+func checkStrayReplicas(p *pass, n *node) {
+	var lastCopies, others []strayFinding
+	for _, dir := range n.loadedDirectories() {
+		for _, r := range dir.Contents.Value.Replicas {
+			stray := strayFinding{replica: replica{Replica: r, dir: dir}}
+			stray.cause = p.strayCauseOf(n, stray.replica)
+			switch {
+			case stray.cause == notStray:
+			case p.mayBeLastCopy(n, stray):
+				lastCopies = append(lastCopies, stray)
+			default:
+				others = append(others, stray)
+			}
+		}
+	}
+
+	if len(lastCopies) > 0 {
+		p.askControllers()
+		names := text.Each(lastCopies, func(s strayFinding) string { return s.Name })
+		p.hazard(Hazard{Finding: p.describeStrays(n, lastCopies, "will"), Affected: names})
+	}
+
+	if len(others) > 0 {
+		p.askControllers()
+		verb := "will"
+		why := "The broker will rename each directory to *-stray and copy the records from the partition's leader."
+		if p.metadataSource == fromOwnCopy {
+			verb = "may"
+			why = "If the topic was recreated just before the broker's unclean shutdown, nothing is wrong. Otherwise, " +
+				"the broker will rename each directory to *-stray."
+		}
+		f := p.describeStrays(n, others, verb)
+		f.Severity = finding.Warning
+		f.Why = why
+		f.Fix = "After the broker has started, run 'kraftctl inspect disks' to list any stray replicas."
+		p.report(f)
+	}
+}
+
+type strayFinding struct {
+	replica
+	cause strayCause
+}
+
+func (p *pass) strayCauseOf(n *node, r replica) strayCause {
+	if !r.HasRecords {
+		return notStray // nothing can be lost
+	}
+	if r.TopicID == clusterid.Zero {
+		return missingTopicID
+	}
+	isCurrent := p.metadataSource != fromOwnCopy
+
+	topic := p.metadata.Topics.ByID(r.TopicID)
+	if topic == nil {
+		switch {
+		case p.wasDeleted(n, r.TopicID):
+			return notStray
+		case p.metadata.Topics.ByName(r.Topic) != nil:
+			return differentTopicID
+		case isCurrent:
+			return unknownPartition
+		default:
+			return notStray // the topic may be newer than the node's own copy
+		}
+	}
+
+	partition, exists := topic.Partition(r.Partition)
+	switch {
+	case !exists && (isCurrent || topic.Name != r.Topic):
+		return unknownPartition
+	case !exists, slices.Contains(partition.Replicas, n.NodeID):
+		return notStray
+	case p.wasOnOtherBroker(n, r.dir, &partition):
+		return otherBrokersDisk
+	case isCurrent && r.LatestEpoch > partition.LeaderEpoch:
+		return staleAssignment
+	default:
+		return notStray // the replica was reassigned
+	}
+}
+
+// wasDeleted reports whether the metadata shows that a topic was deleted.
+func (p *pass) wasDeleted(n *node, topicID clusterid.ID) bool {
+	if slices.Contains(n.log.DeletedTopics, topicID) {
+		return true
+	}
+
+	// Otherwise, the topic must have existed in the node's own copy, and the current
+	// metadata must be a later state of that copy. A quorum that has lost its log does not
+	// know the broker's registration.
+	own := n.log.State
+	ownRegistration := own.Brokers[n.NodeID]
+	registration := p.metadata.Brokers[n.NodeID]
+	return own.Topics.ByID(topicID) != nil &&
+		p.metadata.Provenance.Offset >= n.log.EndOffset &&
+		ownRegistration != nil && registration != nil && registration.Epoch >= ownRegistration.Epoch
+}
+
+// wasOnOtherBroker reports whether a log directory belonged to one of the brokers that a
+// partition is assigned to. That is the case if the directory's node ID was edited.
+func (p *pass) wasOnOtherBroker(n *node, dir *collect.Directory, partition *image.Partition) bool {
+	id := dir.Meta.Value.DirectoryID
+	return slices.ContainsFunc(partition.Replicas, func(brokerID int32) bool {
+		broker := p.metadata.Brokers[brokerID]
+		if broker == nil {
+			return false
+		}
+		if id == nil || len(broker.Directories) == 0 {
+			// Without directory IDs, the only sign is that this node has never registered.
+			return p.metadata.Brokers[n.NodeID] == nil
+		}
+		return slices.Contains(broker.Directories, *id)
+	})
+}
+
+// mayBeLastCopy reports whether marking a replica as stray is likely to lose records.
+func (p *pass) mayBeLastCopy(n *node, stray strayFinding) bool {
+	// A broker does not flush its own copy of the metadata log. After an unclean shutdown,
+	// the copy can therefore lack the recreation of a topic.
+	if p.metadataSource == fromOwnCopy {
+		return stray.cause != differentTopicID || stray.dir.CleanShutdown
+	}
+
+	partition, exists := p.metadata.Topics.ByName(stray.Topic).Partition(stray.Partition)
+	return !exists || stray.cause != missingTopicID || !p.hasRunningCandidate(n, &partition)
+}
+
+// describeStrays returns a finding about some replicas. verb is "will" or "may".
+func (p *pass) describeStrays(n *node, strays []strayFinding, verb string) finding.Finding {
+	f := strayReplica.At(finding.Place{File: n.File}, "%s %s mark %s as stray", n.Title(), verb, text.Count(len(strays), "replica"))
+
+	names := map[strayCause][]string{}
+	for _, stray := range strays {
+		names[stray.cause] = append(names[stray.cause], stray.Name)
+	}
+	for cause := missingTopicID; cause <= staleAssignment; cause++ {
+		if len(names[cause]) > 0 {
+			f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.Some(names[cause])))
+		}
+	}
+
+	first := strays[0]
+	if len(names[missingTopicID]) == len(strays) && p.metadata.Topics.ByName(first.Topic) != nil {
+		f.Fix = p.writeTopicIDFix(filepath.Join(first.dir.Path, first.Name, "partition.metadata"), first.Topic)
+		if len(strays) > 1 {
+			f.Fix = "Repeat this step for each partition. " + f.Fix
+		}
+	}
+	return f
+}

@@ -1,0 +1,55 @@
+package forecast
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var tieredStorageOff = finding.Register(finding.Rule{
+	Slug:     "tiered-storage-off",
+	Severity: finding.Error,
+	What:     "Tiered storage is disabled on a broker, but some topics have remote.storage.enable=true.",
+	Why: "If the broker becomes a partition's leader, the log start offset moves to its oldest local record. " +
+		"Other brokers then delete the older data from remote storage.",
+	Fix: "Stop the broker if it is running. Set remote.log.storage.system.enable=true and copy the other " +
+		"remote.log.* settings from the other brokers.",
+})
+
+func init() {
+	register(check{
+		subject:      "the replicas",
+		stage:        stageReplicas,
+		needs:        collect.KindConfig,
+		metadata:     anyMetadata,
+		brokersOnly:  true,
+		includeReady: true,
+		eachNode:     checkTieredStorage,
+	})
+}
+
+func checkTieredStorage(p *pass, n *node) {
+	const brokerKey, topicKey = "remote.log.storage.system.enable", "remote.storage.enable"
+	if n.Bool(brokerKey) {
+		return
+	}
+
+	var topics []string
+	for resource, values := range p.metadata.Configs {
+		if resource.Type == image.TopicConfig && values[topicKey] == "true" {
+			topics = append(topics, resource.Name)
+		}
+	}
+	if len(topics) == 0 {
+		return
+	}
+	slices.Sort(topics)
+
+	f := tieredStorageOff.At(n.Place(brokerKey, "process.roles"),
+		"%s is not true on %s, but tiered storage is enabled for %s", brokerKey, n.Title(), text.Count(len(topics), "topic"))
+	f.Key = brokerKey
+	p.report(f.WithEvidence("topics: " + text.Some(topics)))
+}

@@ -1,0 +1,99 @@
+package forecast
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// The voters' endpoints in the metadata log of a dynamic quorum can be outdated even
+// though all configuration files agree.
+func init() {
+	register(check{
+		subject:  "the metadata log",
+		stage:    stageVoters,
+		needs:    collect.KindConfig | collect.KindMetadataLog,
+		eachNode: checkRecordedListenerName,
+	})
+	register(check{
+		subject: "the controllers' host names",
+		stage:   stageElected,
+		needs:   collect.KindConfig,
+		cluster: checkRecordedHosts,
+	})
+}
+
+// checkRecordedListenerName finds a controller whose listener has a different name than in
+// the metadata log. It exits when it first contacts another voter (seen on 4.3.1).
+func checkRecordedListenerName(p *pass, n *node) {
+	if !n.IsController() || !n.hasDynamicQuorum() {
+		return
+	}
+	for _, id := range n.voterIDs() {
+		endpoints := n.log.State.Voters[id].Endpoints
+		if _, hasAddress := n.recordedAddress(id); hasAddress || id == n.NodeID || len(endpoints) == 0 {
+			continue
+		}
+
+		configured, recorded := n.ControllerListenerName(), endpoints[0].Name
+		f := validate.ControllerListenerNameDiffers.Finding(n.Place("controller.listener.names"),
+			"controller.listener.names is %s on %s, but the metadata log has %s", configured, n.Title(), recorded)
+		f.Why = "The node will exit as soon as it tries to contact another controller."
+		f.Fix = "Rename the controller listener back to " + recorded + "."
+		p.exit(n, f, fmt.Sprintf("Unknown endpoint for voter id %d for listener name ListenerName(%s)", id, configured))
+		return
+	}
+}
+
+// checkRecordedHosts warns if every candidate depends on a voter whose host was renamed.
+// The old name may still resolve, so the election is not certain to fail.
+func checkRecordedHosts(p *pass) {
+	var first *finding.Finding
+	for _, c := range p.election.candidates {
+		var outdated []config.Voter
+		for _, voter := range c.supporters {
+			if address, ok := c.recordedAddress(voter.NodeID); ok && voter != c.node && wasRenamed(voter, address.Host) {
+				outdated = append(outdated, address)
+			}
+		}
+		if isMajority(len(c.supporters)-len(outdated), len(c.voterIDs())) {
+			return
+		}
+
+		if first == nil {
+			f := NoLeader.At(finding.Place{File: c.MetadataLogDir},
+				"no leader can be elected unless node %d is still reachable at its old address %s",
+				outdated[0].ID, outdated[0].HostPort)
+			f.Severity = finding.Warning
+			f.Fix = restoreAddressesFix
+			first = &f
+		}
+	}
+	if first != nil {
+		p.report(*first)
+	}
+}
+
+// wasRenamed reports whether a controller advertises only host names that differ from
+// oldHost. A short name matches its fully qualified form, and any name may match an address.
+func wasRenamed(n *node, oldHost string) bool {
+	if !isHostName(oldHost) {
+		return false
+	}
+	old := strings.ToLower(oldHost) + "."
+	return !slices.ContainsFunc(n.AdvertisedControllerListeners, func(endpoint config.Endpoint) bool {
+		current := strings.ToLower(endpoint.Host) + "."
+		return !isHostName(endpoint.Host) || strings.HasPrefix(current, old) || strings.HasPrefix(old, current)
+	})
+}
+
+func isHostName(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err != nil && !config.IsWildcard(host) && host != "localhost"
+}

@@ -1,0 +1,62 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+func init() {
+	register(check{
+		subject:      "the metadata log",
+		stage:        stageVoters,
+		needs:        collect.KindMetadataLog,
+		findsHazards: true,
+		eachNode:     checkStaticVoters,
+	})
+}
+
+// checkStaticVoters compares controller.quorum.voters with the voters that a controller last
+// ran with. Kafka 3.7 and earlier exits if they differ, which checkMetadataLogIsSupported
+// reports. Later versions do not compare them.
+func checkStaticVoters(p *pass, n *node) {
+	state := n.log.QuorumState
+	configured := n.voterIDs()
+	if !n.IsController() || n.hasDynamicQuorum() || state == nil || len(state.Voters) == 0 || len(configured) == 0 {
+		return
+	}
+	recorded := slices.Sorted(slices.Values(state.Voters))
+	if slices.Equal(configured, recorded) {
+		return
+	}
+
+	const key = "controller.quorum.voters"
+	f := preflight.VotersChanged.At(n.Place(key), "%s lists voters %s, but the quorum-state of %s has %s",
+		key, text.IDList(configured), n.Title(), text.IDList(recorded))
+	f.Key = key
+
+	// If the new voters form a majority, they can elect one of themselves with an empty
+	// log. When all disks are known, checkElectedLog decides whether that can happen.
+	added := slices.DeleteFunc(slices.Clone(configured), func(id int32) bool { return slices.Contains(recorded, id) })
+	othersAreMajority := isMajority(len(added), len(configured)) && !slices.Contains(added, n.NodeID)
+	if p.isPartial && othersAreMajority {
+		f.Severity = finding.Error
+		p.askControllers()
+		p.hazard(Hazard{Finding: f, Affected: text.Strings(configured)})
+		return
+	}
+
+	// A sole voter elects itself before it tells anyone about the former leader.
+	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
+	if !isSoleVoter && state.LeaderID >= 0 && !slices.Contains(configured, state.LeaderID) {
+		f.Severity = finding.Error
+		f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the leader. "+
+			"Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".", state.LeaderID, n.Title())
+		f.Fix = "Start the controllers first. Start the other nodes after 'kraftctl ready' reports a quorum leader."
+	}
+	p.report(f)
+}

@@ -1,0 +1,161 @@
+package forecast
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// Run performs the checks of a command. It does not modify cluster.
+func Run(cluster *collect.Cluster, command Command) *Report {
+	return runChecks(cluster, command, orderedChecks())
+}
+
+func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Report {
+	p := newPass(cluster)
+	hasElected := false
+	for _, c := range checks {
+		if c.stage >= stageElected && !hasElected {
+			hasElected = true
+			p.runProtected(electionStep, "the election", p.simulateElection)
+		}
+
+		concernsElection := c.stage >= stageQuorumState && c.stage <= stageElected
+		if !c.runsIn(command) || concernsElection && cluster.LiveMetadata.Known() {
+			continue
+		}
+		if c.cluster != nil {
+			p.runClusterCheck(c)
+			continue
+		}
+		for _, n := range p.allNodes {
+			if c.appliesTo(n) {
+				p.runNodeCheck(c, n)
+			}
+		}
+	}
+	return p.buildReport()
+}
+
+// electionStep stands in for a check while the election is simulated. The checks for
+// hazards depend on its result.
+var electionStep = &check{findsHazards: true}
+
+func (p *pass) runNodeCheck(c *check, n *node) {
+	certainty, reason := p.cluster.Certainty(n.facts, c.needs)
+	if metadataCertainty, metadataReason := p.metadataCertainty(c.metadata, n); metadataCertainty < certainty {
+		certainty = metadataCertainty
+		reason = metadataReason
+	}
+	p.runWithCertainty(c, c.subject+" of "+n.Title(), certainty, reason, func() { c.eachNode(p, n) })
+}
+
+func (p *pass) runClusterCheck(c *check) {
+	certainty, reason := p.cluster.Certainty(nil, c.needs)
+	for _, n := range p.nodes {
+		if nodeCertainty, nodeReason := p.cluster.Certainty(n.facts, c.needs); nodeCertainty < certainty {
+			certainty = nodeCertainty
+			reason = nodeReason
+		}
+	}
+	if metadataCertainty, metadataReason := p.metadataCertainty(c.metadata, nil); metadataCertainty < certainty {
+		certainty = metadataCertainty
+		reason = metadataReason
+	}
+	p.runWithCertainty(c, c.subject, certainty, reason, func() { c.cluster(p) })
+}
+
+// runWithCertainty calls run unless the facts that the check needs are unknown.
+func (p *pass) runWithCertainty(c *check, subject string, certainty collect.Certainty, reason collect.Reason, run func()) {
+	if certainty == collect.Unknown {
+		p.recordSkip(c, subject, reason)
+		return
+	}
+
+	p.assumption = ""
+	if certainty == collect.Assumed {
+		p.assumption = cmp.Or(reason.Message, "facts that were not observed are true")
+	}
+	p.runProtected(c, subject, run)
+}
+
+// runProtected calls run, and records the check as skipped if it panics.
+func (p *pass) runProtected(c *check, subject string, run func()) {
+	defer func() {
+		if problem := recover(); problem != nil {
+			p.recordSkip(c, subject, collect.PanicReason(problem))
+		}
+	}()
+	run()
+}
+
+func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
+	if reason.Cause == collect.NotCollected {
+		return
+	}
+	p.skip(subject, reason.String())
+
+	switch reason.Cause {
+	case collect.InternalError, collect.LocalError, collect.PermissionDenied:
+		if c.findsHazards {
+			p.failedGuards = append(p.failedGuards, FailedGuard{Subject: subject, Reason: reason})
+		}
+	}
+}
+
+// metadataCertainty returns the certainty of the cluster metadata for a check. n is nil
+// for a check of the whole cluster.
+func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty, collect.Reason) {
+	switch {
+	case need == noMetadata:
+		return collect.Observed, collect.Reason{}
+	case p.metadata == nil && n != nil && p.isPartial && len(n.replicas()) > 0:
+		const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
+		return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
+	case p.metadata == nil:
+		// There is nothing to compare, or a finding already says why there is no leader.
+		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
+	case need == currentMetadata && p.metadataSource == fromOwnCopy:
+		return collect.Assumed, collect.Reason{Message: "the node's own copy of the cluster metadata is up to date"}
+	default:
+		return collect.Observed, collect.Reason{}
+	}
+}
+
+func (p *pass) buildReport() *Report {
+	report := &Report{
+		Version:          1,
+		KafkaVersion:     p.version,
+		Nodes:            []NodeOutcome{},
+		Findings:         append([]finding.Finding{}, p.findings...),
+		NotChecked:       append([]finding.Skipped{}, p.notChecked...),
+		Hazards:          p.hazards,
+		FailedGuards:     p.failedGuards,
+		NeedsControllers: p.needsControllers,
+	}
+	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
+		return cmp.Compare(b.Severity, a.Severity)
+	})
+
+	for _, n := range p.nodes {
+		outcome := n.outcome
+		certainty, reason := p.cluster.Certainty(n.facts, collect.KindDirectories|collect.KindReplicas|collect.KindMetadataLog)
+		if outcome == Starts && certainty == collect.Unknown && reason.Cause != collect.NotCollected {
+			outcome = OutcomeUnknown
+		}
+		report.Nodes = append(report.Nodes, NodeOutcome{
+			File:         n.File,
+			NodeID:       n.NodeID,
+			Roles:        n.Roles.Names(),
+			Outcome:      outcome,
+			Empty:        n.log.EndOffset == 0 && len(n.replicas()) == 0,
+			KafkaMessage: n.kafkaMessage,
+		})
+	}
+	if leader := p.election.leader; leader != nil {
+		report.Leader = &Leader{NodeID: leader.NodeID, EndOffset: leader.log.EndOffset}
+	}
+	return report
+}
