@@ -153,11 +153,26 @@ linters:
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
         # What Kafka will do rests on what inspect finds; only rescue and cmd ask for it.
+        collect:
+          list-mode: lax
+          files: ["${base-path}/collect/**", "!${base-path}/cmd/**", "!$test"]
+          allow:
+            - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/inspect
+            - github.com/kraftctl/kraftctl/validate
+            - github.com/kraftctl/kraftctl/format
+            - github.com/kraftctl/kraftctl/clusterid
+            - github.com/kraftctl/kraftctl/kraft
+            - github.com/kraftctl/kraftctl/metaprops
+            - github.com/kraftctl/kraftctl/internal
+          deny: *ours
         forecast:
           list-mode: lax
           files: ["${base-path}/forecast/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/forecast
+            - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/inspect
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/kraft
@@ -171,6 +186,7 @@ linters:
           allow:
             - github.com/kraftctl/kraftctl/rescue
             - github.com/kraftctl/kraftctl/forecast
+            - github.com/kraftctl/kraftctl/collect
             - github.com/kraftctl/kraftctl/inspect
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/kraft

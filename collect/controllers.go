@@ -61,7 +61,7 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 		}
 		reason := ReasonOf(Unreachable, err)
 		reason.Message = "no controller is reachable, and kraftctl cannot use the security settings (" + err.Error() + ")"
-		reason.Hint = "to connect with other client settings, pass --command-config FILE"
+		reason.HasUnusableSettings = true
 		return NotKnown[*Metadata](reason)
 	}
 	defer cluster.Close()

@@ -54,6 +54,10 @@ type Reason struct {
 	Message string   `json:"message,omitempty"` // a lowercase clause, such as the text of an error
 	Details []string `json:"details,omitempty"`
 	Hint    string   `json:"hint,omitempty"` // what the user can do about it; may be empty
+
+	// HasUnusableSettings is true if the cause is [Unreachable], and kraftctl also could
+	// not have connected with the security settings that it has.
+	HasUnusableSettings bool `json:"hasUnusableSettings,omitempty"`
 }
 
 // Cause classifies a [Reason], so that decisions do not depend on the wording of errors.

@@ -72,7 +72,7 @@ func checkEmptyDisk(p *pass, n *node) {
 		p.hazard(Hazard{Finding: emptyDiskFinding(n, live.Reason), Remedy: WaitOrOverride, Cause: cause})
 	case cause != collect.Unreachable:
 		p.skip(subject, "the controllers could not be queried ("+live.Reason.Message+")")
-	case !hasDeadline:
+	case !hasDeadline || live.Reason.HasUnusableSettings:
 		p.skip(subject, "no active controller was found ("+live.Reason.Message+"), which is normal for a new cluster. "+
 			"If this is an existing cluster, first start the nodes that still have their data")
 	}
@@ -90,6 +90,9 @@ func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
 	switch reason.Cause {
 	case collect.Unreachable:
 		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+		if reason.HasUnusableSettings {
+			f.Fix += " To connect with other client settings, pass --command-config FILE."
+		}
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
 		f.Fix = "To connect with other client settings, pass --command-config FILE."

@@ -84,8 +84,10 @@ func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Pa
 	allAreKnown := !p.isPartial && p.metadataSource != fromLiveCluster
 
 	// After an outage, the controllers consider every broker alive until its session expires.
-	// A broker that registers before then stays in the ISR (seen on 3.9.2).
-	if gap == diskLost && len(others) > 0 && !isFenced && !allAreKnown {
+	// A broker that registers before then stays in the ISR (seen on 3.9.2). A running cluster
+	// also cannot elect another replica until it has fenced the leader.
+	canBeReplaced := len(others) > 0 || p.metadataSource == fromLiveCluster && len(partition.Replicas) > 1
+	if gap == diskLost && canBeReplaced && !isFenced && !allAreKnown {
 		return notFencedYet
 	}
 
@@ -140,7 +142,7 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 		p.report(f.WithEvidence(evidence))
 
 	case notFencedYet:
-		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has their records", n.Title(), count)
+		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
 		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, it could become " +
 			"leader with an empty log, and the other replicas would delete their records."
 		f.Fix = keepRecordsFix(p, n, partitions, true)

@@ -45,6 +45,8 @@ func (p *pass) findRecordGap(n *node, topic *image.Topic, partition *image.Parti
 			return noGap // the metadata or the checkpoints are older than the deletion
 		case committed > 0, checkpoint.RecoveryPoint > 0, p.metadataSource == fromLiveCluster:
 			return recordsLost
+		case !p.isPartial && len(partition.Replicas) == 1:
+			return recordsLost // no other broker could show that the partition had records
 		default:
 			return noGap // the broker stopped before it had created the replica
 		}

@@ -165,7 +165,7 @@ func TestEnsureWithoutAFailedDisk(t *testing.T) {
 				continue
 			}
 			if a.Plan == nil || len(a.Plan.Directories) != 1 || a.Plan.Directories[0].Dir != root+"/c" ||
-				!strings.Contains(strings.Join(a.Warnings, "\n"), "the disk of log directory "+root+"/b has failed") {
+				a.Directories[1].State != format.StateFailed {
 				t.Errorf("%s %s: %+v", r, failed, a)
 			}
 		}

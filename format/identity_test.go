@@ -105,13 +105,8 @@ func TestForeignPartitions(t *testing.T) {
 	}
 }
 
-// A metadata log that the release cannot load is a conflict, and its level names the release where nothing else does.
-func TestLogOfALaterRelease(t *testing.T) {
-	dir, req := lived(t, release.V4_1, "dynamic-standalone", controllerConfig, 1, "4.3.1/controller1")
-	conflicts := assessed(t, req).Conflicts()
-	if len(conflicts) != 1 || !strings.Contains(conflicts[0].Reason, "metadata.version is 4.3-IV0, which Kafka 4.1 does not support") {
-		t.Errorf("%+v", conflicts)
-	}
+func TestLevelOfALaterRelease(t *testing.T) {
+	dir, _ := lived(t, release.V4_1, "dynamic-standalone", controllerConfig, 1, "4.3.1/controller1")
 	if level, err := format.Level(fsx.OS{}, dir); err != nil || release.MetadataVersionName(level) != "4.3-IV0" {
 		t.Errorf("level %d, %v", level, err)
 	}

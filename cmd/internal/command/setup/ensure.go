@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -197,8 +198,11 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 		if len(formatting.Conflicts()) > 0 {
 			return refuseConflicts(app, cluster, formatting.Assessment)
 		}
-	} else if cluster.Intent.ClusterID == "" {
-		cluster.Intent.ClusterID = facts.ClusterID()
+	} else if o.usesAuto() {
+		cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, facts.ClusterID())
+		if err := o.checkAutoFlags(facts.Settings()); err != nil {
+			warn(app, []string{err.Error() + ". This will become an error when a log directory has to be formatted"})
+		}
 	}
 
 	policy := forecast.Policy{Strict: o.strict, Allow: o.allowedTokens(app), HasRecoveryPlan: recovery.HasPlan}

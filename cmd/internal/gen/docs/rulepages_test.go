@@ -53,19 +53,23 @@ var reporters = []struct {
 		[]string{
 			"advertised-address", "broker-down", "broker-for-controller", "controllers", "damaged-leader",
 			"edited-configuration", "endless-move", "internal-topic-needs-brokers", "node-log", "node-stopped",
-			"not-ready", "other-cluster", "overridden-configuration", "replicas", "replicas-not-in-sync",
+			"not-ready", "overridden-configuration", "replicas", "replicas-not-in-sync",
 		},
 	},
 	{
-		"`kraftctl preflight`, before you start a node, and `kraftctl doctor`",
+		"`kraftctl preflight` and `kraftctl ensure`, before you start a node, and `kraftctl doctor`",
 		[]string{
 			"broker-login-refused", "certificate", "directory-not-formatted", "disk-full", "file-owner",
 			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
 			"log-directory-offline", "login-missing", "meta-properties-damaged", "metadata-log-elsewhere",
 			"never-joins", "no-leader", "not-authorized", "partition-file-damaged", "partition-twice",
 			"quorum-state-contradicts", "quorum-without-voters", "replica-put-aside", "tiered-storage-off",
-			"time-index-untrimmed", "voters-changed",
+			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost", "other-cluster",
 		},
+	},
+	{
+		"`kraftctl ensure`, before a node starts",
+		[]string{"check-failed", "empty-disk"},
 	},
 	{
 		"`kraftctl preflight`, before you start a node",
