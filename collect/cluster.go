@@ -98,6 +98,10 @@ type Node struct {
 	// by path, which is the order in which Kafka examines them.
 	Directories []*Directory `json:"directories,omitempty"`
 
+	// MayHaveOtherDirectories is true if the user listed the directories, and the node's
+	// configuration file is not available; see [FromDirectories].
+	MayHaveOtherDirectories bool `json:"mayHaveOtherDirectories,omitempty"`
+
 	MetadataLog Fact[*MetadataLog] `json:"metadataLog,omitzero"`
 
 	// Stores has an entry for each listener that uses TLS, keyed by the listener's name

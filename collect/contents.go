@@ -35,6 +35,9 @@ type InactiveReplica struct {
 	Directory string `json:"directory"`      // the name of the directory
 	Partition string `json:"topicPartition"` // TOPIC-PARTITION
 	Suffix    string `json:"suffix"`         // "delete", "stray" or "future"
+
+	// Bytes is the total size of the files in the directory, as far as they can be listed.
+	Bytes int64 `json:"size,omitempty"`
 }
 
 // BadFile is a file in a log directory that Kafka will fail to load.
@@ -102,8 +105,7 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 			continue
 		}
 		if parsed.suffix != "" {
-			inactive := InactiveReplica{Directory: name, Partition: parsed.partition, Suffix: parsed.suffix}
-			r.contents.Inactive = append(r.contents.Inactive, inactive)
+			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(name, parsed))
 			continue
 		}
 
@@ -114,6 +116,20 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 		r.contents.Replicas = append(r.contents.Replicas, replica)
 	}
 	return &r.contents, nil
+}
+
+func (r *contentsReader) readInactiveReplica(name string, parsed partitionDirectory) InactiveReplica {
+	replica := InactiveReplica{Directory: name, Partition: parsed.partition, Suffix: parsed.suffix}
+
+	// The size is only displayed, and a running broker may be deleting the directory.
+	entries, _ := fs.ReadDir(r.files, name)
+	r.onListing(name, entries)
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil {
+			replica.Bytes += info.Size()
+		}
+	}
+	return replica
 }
 
 // addBadFile records a problem with a file, whose name is relative to the log directory.

@@ -24,6 +24,9 @@ type Replica struct {
 
 	// EndOffset is the offset of the next record that the broker would append.
 	EndOffset int64 `json:"endOffset,omitempty"`
+	// TrailingGap is the number of offsets between the last record batch and EndOffset. It
+	// is 0 unless the segment before an empty active segment has lost its end.
+	TrailingGap int64 `json:"trailingGap,omitempty"`
 	// HasRecords is false if the replica has no record batch at all.
 	HasRecords bool `json:"hasRecords,omitempty"`
 	// LastBatchEpoch is the leader epoch of the last record batch, if HasRecords is true.
@@ -152,6 +155,7 @@ func (r *contentsReader) readEnd(replica *Replica, segments []metalog.Name) erro
 		replica.HasRecords = true
 		replica.LastBatchEpoch = end.Epoch
 		replica.EndOffset = max(replica.EndOffset, end.Offset)
+		replica.TrailingGap = replica.EndOffset - end.Offset
 		if segment == active && r.dir.CleanShutdown {
 			stem := strings.TrimSuffix(segment.Base, segmentExtension)
 			if endsInZeros(r.files, path.Join(replica.Name, stem+".timeindex")) {

@@ -16,6 +16,12 @@ const (
 	Preflight
 	Validate
 	Doctor
+
+	// Disks is inspect disks, which may have only log directories to examine.
+	Disks
+	// VersionChange is preflight with both a log directory and a configuration file. It
+	// examines one node, which may still be running another Kafka version.
+	VersionChange
 )
 
 // stage is a step in the start of a cluster. Checks run in the order of their stages, and
@@ -70,7 +76,8 @@ type check struct {
 	needs    collect.Kinds
 	metadata metadataNeed
 
-	// commands restricts the check to some commands. The zero value means all of them.
+	// commands restricts the check to some commands. The zero value means all of them,
+	// as far as the check is meaningful there; see runsIn.
 	commands Command
 
 	// findsHazards is true if the check calls pass.hazard. If such a check fails to run,
@@ -103,7 +110,29 @@ var orderedChecks = sync.OnceValue(func() []*check {
 })
 
 func (c *check) runsIn(command Command) bool {
-	return c.commands == 0 || c.commands&command != 0
+	if c.commands != 0 {
+		return c.commands&command != 0
+	}
+
+	switch command {
+	case Disks:
+		return c.examinesOnlyDisks()
+	case VersionChange:
+		// Package preflight has already examined the metadata log, and one node cannot show
+		// how an election will end.
+		return c.stage != stageMetadataLog && c.stage != stageElected
+	default:
+		return true
+	}
+}
+
+// examinesOnlyDisks reports whether a check can run on the log directories of a broker
+// without its configuration. The directories may be read-only copies on another machine,
+// so their owner and their free space do not count.
+func (c *check) examinesOnlyDisks() bool {
+	const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+	isBeforeNetwork := c.stage >= stageIdentity && c.stage <= stageMetadataLog
+	return diskFacts.Has(c.needs) && (isBeforeNetwork || c.stage >= stageLoadLogs)
 }
 
 func (c *check) appliesTo(n *node) bool {

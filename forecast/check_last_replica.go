@@ -54,6 +54,9 @@ func checkLastReplicas(p *pass, n *node) {
 	if n.outcome != Starts && !n.isUnformatted || len(n.offline) > 0 {
 		return
 	}
+	if p.listingIsIncomplete(n) {
+		return
+	}
 
 	partitions := map[leadershipRisk][]string{}
 	for topic, partition := range p.metadata.Topics.All() {
@@ -158,6 +161,7 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 }
 
 // keepRecordsFix returns advice on how to get another replica of the partitions elected.
+// It also records the partitions in p.erasures.
 func keepRecordsFix(p *pass, n *node, partitions []string, isUnfenced bool) string {
 	action := "start"
 	if n.isUnformatted {
@@ -169,11 +173,12 @@ func keepRecordsFix(p *pass, n *node, partitions []string, isUnfenced bool) stri
 	for _, name := range partitions {
 		missing[name] = true
 	}
-	isPresent := func(_ *image.Partition, name string) bool { return !missing[name] }
+	isLost := func(_ *image.Partition, name string) bool { return missing[name] }
 
 	// Another replica can be elected only in a running cluster that has fenced this broker.
 	mustStartOthers := isUnfenced || p.metadataSource != fromLiveCluster
-	if erasure := disks.Without(n.NodeID, mustStartOthers, p.metadata, isPresent); erasure != nil {
+	if erasure := disks.PredictErasure(n.NodeID, mustStartOthers, p.metadata, isLost); erasure != nil {
+		p.erasures = append(p.erasures, erasure)
 		fix += " To keep the records, " + erasure.Fix
 	}
 	return fix

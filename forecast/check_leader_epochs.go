@@ -29,9 +29,9 @@ func checkLeaderEpochs(p *pass, n *node) {
 	for _, dir := range n.loadedDirectories() {
 		var ahead []string
 		for _, r := range dir.Contents.Value.Replicas {
-			if partition := p.assignedPartition(n, r); partition != nil && r.LatestEpoch > partition.LeaderEpoch {
+			if mismatch := disks.CompareReplica(r, n.NodeID, p.metadata); mismatch.Danger == disks.LaterLeaderEpoch {
 				ahead = append(ahead, fmt.Sprintf("%s (epoch %d on disk, epoch %d in the metadata)",
-					r.Name, r.LatestEpoch, partition.LeaderEpoch))
+					r.Name, mismatch.LeaderEpoch, mismatch.KnownLeaderEpoch))
 			}
 		}
 		if len(ahead) > 0 {

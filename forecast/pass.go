@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -33,6 +34,7 @@ type pass struct {
 
 	findings         []finding.Finding
 	hazards          []Hazard
+	erasures         []*disks.Erasure
 	notChecked       []finding.Skipped
 	failedGuards     []FailedGuard
 	needsControllers bool

@@ -14,6 +14,11 @@ func Run(cluster *collect.Cluster, command Command) *Report {
 }
 
 func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Report {
+	return simulate(cluster, command, checks).buildReport()
+}
+
+// simulate runs the checks of a command in order, and returns the final state.
+func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass {
 	p := newPass(cluster)
 	hasElected := false
 	for _, c := range checks {
@@ -36,7 +41,7 @@ func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Repo
 			}
 		}
 	}
-	return p.buildReport()
+	return p
 }
 
 // electionStep stands in for a check while the election is simulated. The checks for

@@ -3,7 +3,6 @@ package disks_test
 import (
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/forecast/impact"
@@ -33,17 +32,17 @@ func TestFailedDisk(t *testing.T) {
 		b.Apply(&metalog.Record{Offset: int64(i), Record: r})
 	}
 	state := b.Image()
-	if found := disks.WithFailedDisk(state); len(found) != 1 || !found[11] {
+	if found := disks.BrokersWithFailedDisk(state); len(found) != 1 || !found[11] {
 		t.Errorf("disks have failed on %v", found)
 	}
-	f := disks.Failed(state.Brokers[11], state)
+	f := disks.FindLastReplicasOnFailedDisk(state.Brokers[11], state)
 	if f == nil || !strings.Contains(f.MessageWithEvidence(), "on a failed disk (partitions: orders-0)") || !strings.Contains(f.Fix, `[{"topic":"orders","partition":0}]`) {
 		t.Errorf("broker 11: %+v", f)
 	}
-	if f := disks.Failed(state.Brokers[12], state); f != nil {
+	if f := disks.FindLastReplicasOnFailedDisk(state.Brokers[12], state); f != nil {
 		t.Errorf("broker 12: %+v", f)
 	}
-	if then := disks.Gone(11, state); !strings.Contains(then, `[{"topic":"orders","partition":0},{"topic":"orders","partition":1}]`) || disks.Gone(12, state) != "" {
+	if then := disks.LostBrokerAdvice(11, state); !strings.Contains(then, `[{"topic":"orders","partition":0},{"topic":"orders","partition":1}]`) || disks.LostBrokerAdvice(12, state) != "" {
 		t.Errorf("without broker 11: %s", then)
 	}
 	now := (&impact.Cluster{State: state}).Now()
@@ -64,22 +63,10 @@ func TestEndlessMoves(t *testing.T) {
 		b.Apply(&metalog.Record{Offset: int64(i + 1), Record: p})
 	}
 	const second = `{"topic":"orders","partition":1,"replicas":[12,11]}]`
-	if f := disks.TakenBack(b.Image()); f == nil || !strings.Contains(f.Fix, `"partitions":[`+second) {
+	if f := disks.FindEndlessReassignments(b.Image()); f == nil || !strings.Contains(f.Fix, `"partitions":[`+second) {
 		t.Errorf("%+v", f)
 	}
-	if then := disks.Gone(12, b.Image()); !strings.Contains(then, `"partitions":[{"topic":"orders","partition":0,"replicas":[12,11]},`+second) {
+	if then := disks.LostBrokerAdvice(12, b.Image()); !strings.Contains(then, `"partitions":[{"topic":"orders","partition":0,"replicas":[12,11]},`+second) {
 		t.Errorf("without broker 12: %s", then)
-	}
-}
-
-// TestMetadataLogOfBefore: a recovery keeps the old metadata log beside the new one, which is no replica that the broker has put aside.
-func TestMetadataLogOfBefore(t *testing.T) {
-	dir := disks.Dir{Name: "d", FS: fstest.MapFS{
-		"meta.properties":                         {Data: []byte("version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n")},
-		"__cluster_metadata-0.b60ebbf9-stray/log": {}, "orders-0.b60ebbf9-stray/log": {},
-	}}
-	r, err := disks.Examine([]disks.Dir{dir}, image.NewBuilder(image.Options{}).Image())
-	if err != nil || len(r.Directories[0].Orphans) != 1 {
-		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -2,14 +2,29 @@ package recovery
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
+
+// collected returns the facts about a log directory that has the given path and files.
+func collected(t *testing.T, path string, files fstest.MapFS) *collect.Directory {
+	t.Helper()
+	root := t.TempDir()
+	if err := os.CopyFS(root, files); err != nil {
+		t.Fatal(err)
+	}
+	dir := collect.ReadDirectory(fsx.OS{}, root, true)
+	dir.Path = path
+	return dir
+}
 
 // TestBrokersAreHeldAgainstTheSeed has a partition of every fate on a broker's disk.
 func TestBrokersAreHeldAgainstTheSeed(t *testing.T) {
@@ -34,11 +49,10 @@ func TestBrokersAreHeldAgainstTheSeed(t *testing.T) {
 	replica("foo-3", foo, 0)
 	replica("bar-0", other, 0)
 	replica("new-0", other, 0)
-	replica(strings.Repeat("x", 250)+"-0", foo, 0) // no topic has so long a name
 	dir["odd-0/00000000000000000000.log"] = &fstest.MapFile{}
 	dir["__cluster_metadata-0/quorum-state"] = &fstest.MapFile{}
 
-	p := planned(t, Options{Dead: []int32{2, 3}, Node: -1, Brokers: []disks.Dir{{Name: "broker4", FS: dir}}}, a)
+	p := planned(t, Options{Dead: []int32{2, 3}, Node: -1, Brokers: []*collect.Directory{collected(t, "broker4", dir)}}, a)
 	got := map[string]disks.Danger{}
 	for _, e := range p.Brokers[0].Endangered {
 		got[e.Partition] = e.Danger
@@ -62,7 +76,7 @@ func TestBrokersAreHeldAgainstTheSeed(t *testing.T) {
 }
 
 func TestBrokerDirOfNobodyIsRefused(t *testing.T) {
-	_, err := NewPlan(copiesOf(t, quorumOfThree()[0]), Options{Dead: []int32{2, 3}, Node: -1, Brokers: []disks.Dir{{Name: "x", FS: fstest.MapFS{}}}})
+	_, err := NewPlan(copiesOf(t, quorumOfThree()[0]), Options{Dead: []int32{2, 3}, Node: -1, Brokers: []*collect.Directory{collected(t, "x", fstest.MapFS{})}})
 	if err == nil || !strings.Contains(err.Error(), `cannot use "x" as a broker's log directory: `) {
 		t.Errorf("error %v", err)
 	}

@@ -39,7 +39,7 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	}
 	p := &planner{opts: opts, answer: answer, plan: &Plan{
 		Version: planVersion, HashVersion: currentHashVersion, Out: opts.Out, ClusterID: answer.ClusterID,
-		Warnings: []string{}, Brokers: []disks.Check{}, Nodes: []Node{}, Steps: []Step{},
+		Warnings: []string{}, Brokers: []disks.Comparison{}, Nodes: []Node{}, Steps: []Step{},
 	}}
 	for _, step := range []func() error{
 		p.choose, p.load, p.knowDead, p.decideMode, p.decideNode, p.assessLoss, p.checkBrokers, p.makeSeed, p.chooseStale, p.findNodes,

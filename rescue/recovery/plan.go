@@ -25,6 +25,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -54,21 +55,21 @@ type Plan struct {
 	// HashVersion selects the fields that Hash covers. It is absent from the oldest plans.
 	HashVersion int `json:"hashVersion,omitzero"`
 
-	Mode      Mode          `json:"quorumKind"`
-	Out       string        `json:"out"` // the directory to be made, as given; empty when none was
-	ClusterID string        `json:"clusterId"`
-	CopyOf    string        `json:"copyOf,omitempty"` // the cluster that the seed is a copy of, when it begins a cluster of its own
-	Quorum    Quorum        `json:"quorum"`
-	Copies    []RankedCopy  `json:"copies"` // the copies by rank, best first
-	Chosen    Chosen        `json:"chosen"`
-	Loss      Loss          `json:"loss"`
-	Seed      Seed          `json:"seed"`
-	Advance   Advance       `json:"advance,omitzero"` // omitted when zero, so that plans without it keep their hash
-	Replicas  Replicas      `json:"replicaLosses"`    // what becomes of the partitions' replicas
-	Files     []stage.File  `json:"files"`            // the files of the seed
-	Brokers   []disks.Check `json:"brokers"`
-	Warnings  []string      `json:"warnings"`
-	Nodes     []Node        `json:"nodes"`
+	Mode      Mode               `json:"quorumKind"`
+	Out       string             `json:"out"` // the directory to be made, as given; empty when none was
+	ClusterID string             `json:"clusterId"`
+	CopyOf    string             `json:"copyOf,omitempty"` // the cluster that the seed is a copy of, when it begins a cluster of its own
+	Quorum    Quorum             `json:"quorum"`
+	Copies    []RankedCopy       `json:"copies"` // the copies by rank, best first
+	Chosen    Chosen             `json:"chosen"`
+	Loss      Loss               `json:"loss"`
+	Seed      Seed               `json:"seed"`
+	Advance   Advance            `json:"advance,omitzero"` // omitted when zero, so that plans without it keep their hash
+	Replicas  Replicas           `json:"replicaLosses"`    // what becomes of the partitions' replicas
+	Files     []stage.File       `json:"files"`            // the files of the seed
+	Brokers   []disks.Comparison `json:"brokers"`
+	Warnings  []string           `json:"warnings"`
+	Nodes     []Node             `json:"nodes"`
 	// InSync are the in-sync replicas before the recovery, of each topic by the number of the partition.
 	InSync map[string][][]int32 `json:"isrBefore"`
 	Steps  []Step               `json:"steps"`
@@ -168,7 +169,7 @@ type Options struct {
 	From            string                // the copy to take instead of the best: a name, or a node ID
 	Node            int32                 // the node to make the seed for, -1 for the owner of the chosen copy
 	Configs         map[int32]config.Node // the configurations of nodes, by ID, for the steps
-	Brokers         []disks.Dir           // directories of brokers to be held against the seed
+	Brokers         []*collect.Directory  // log directories of brokers, with their replicas, to compare with the seed
 	Out             string                // the directory to be made; DefaultOut when it is empty
 	Command         string                // the command line that asks for this plan, for the steps; it may be empty
 }

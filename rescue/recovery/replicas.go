@@ -104,11 +104,11 @@ type Replicas struct {
 
 // StalePartition is a partition whose surviving replicas were not in sync.
 type StalePartition struct {
-	Partition string        `json:"topicPartition"`
-	InSync    []int32       `json:"isr"`
-	Surviving []int32       `json:"survivingNodeIds"`
-	Reaches   []disks.Reach `json:"replicaEnds"` // those of them whose logs were given, the one that goes furthest first
-	Leader    int32         `json:"leader"`      // the surviving replica that the seed makes the leader, -1 for none
+	Partition string             `json:"topicPartition"`
+	InSync    []int32            `json:"isr"`
+	Surviving []int32            `json:"survivingNodeIds"`
+	Ends      []disks.ReplicaEnd `json:"replicaEnds"` // the survivors whose logs were passed, most up to date first
+	Leader    int32              `json:"leader"`      // the surviving replica that the seed makes the leader, -1 for none
 }
 
 // elrFeature is the feature with which Kafka keeps eligible leader replicas (KIP-966).
@@ -267,13 +267,13 @@ func (p *planner) runs(broker int32) bool { return p.unfenced(broker) && !p.rest
 // that is known.
 func (p *planner) stale(name string, part *image.Partition, left []int32) StalePartition {
 	s := StalePartition{Partition: name, InSync: part.InSync(), Surviving: left, Leader: image.NoLeader}
-	s.Reaches = disks.Reaches(p.opts.Brokers, name, left)
+	s.Ends = disks.RankReplicas(p.opts.Brokers, name, left)
 	switch {
 	case !p.opts.AcceptLoss:
 	case len(left) == 1:
 		s.Leader = left[0]
-	case len(s.Reaches) == len(left):
-		s.Leader = s.Reaches[0].Broker
+	case len(s.Ends) == len(left):
+		s.Leader = s.Ends[0].Broker
 	}
 	return s
 }

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -118,14 +119,14 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 	part := metadata.NewPartitionRecord()
 	part.TopicId, part.PartitionId, part.Replicas, part.Isr, part.Leader = topic, 0, []int32{2, 4, 5, 1}, []int32{2}, 2
 	n.add(1, part).heard(1, 1, -1)
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, AcceptLoss: true, Brokers: []disks.Dir{{Name: "1", FS: replicasOf(1)}, {Name: "4", FS: replicasOf(4)}}}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, AcceptLoss: true, Brokers: []*collect.Directory{collected(t, "1", replicasOf(1)), collected(t, "4", replicasOf(4))}}
 	var refusal *fault.Error
 	if _, err := NewPlan(copiesOf(t, n), opts); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "t-0 has the most recent records (brokers [4,5,1])") {
 		t.Errorf("replica 5 may go further: %v", err)
 	}
-	opts.Brokers = append(opts.Brokers, disks.Dir{Name: "5", FS: replicasOf(5)})
+	opts.Brokers = append(opts.Brokers, collected(t, "5", replicasOf(5)))
 	p := planned(t, opts, n)
-	if got := p.Replicas.Stale[0]; got.Leader != 5 || got.Reaches[0] != (disks.Reach{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) || got.Reaches[2].Broker != 4 || !p.LosesData() {
+	if got := p.Replicas.Stale[0]; got.Leader != 5 || got.Ends[0] != (disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) || got.Ends[2].Broker != 4 || !p.LosesData() {
 		t.Errorf("%+v", got)
 	}
 	if text := Text(p); !strings.Contains(text, "THE LATEST RECORDS ARE LOST") || !strings.Contains(text, "most recent: broker 5 (last offset 11, leader epoch 3)") {
@@ -136,6 +137,10 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 // TestNoLostReplicaLeads draws clusters and disasters. In the metadata of the seed no replica that is lost may become a leader while one
 // survives: Kafka would truncate the survivor to the empty one.
 func TestNoLostReplicaLeads(t *testing.T) {
+	var dirs []*collect.Directory
+	for id := int32(1); id <= 5; id++ {
+		dirs = append(dirs, collected(t, fmt.Sprint(id), replicasOf(id)))
+	}
 	seen := map[string]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		brokers := int32(rapid.IntRange(3, 5).Draw(rt, "brokers"))
@@ -147,9 +152,7 @@ func TestNoLostReplicaLeads(t *testing.T) {
 		if rapid.Bool().Draw(rt, "a disk dies") {
 			opts.DeadDirectories = []clusterid.ID{diskOf(1, 0)}
 		}
-		for id := int32(1); id <= brokers; id++ {
-			opts.Brokers = append(opts.Brokers, disks.Dir{Name: fmt.Sprint(id), FS: replicasOf(id)})
-		}
+		opts.Brokers = dirs[:brokers]
 		plan, err := NewPlan(copiesOf(t, n), opts)
 		if err != nil {
 			rt.Fatal(err)
@@ -232,8 +235,8 @@ func TestDirectoryOfDeadNode(t *testing.T) {
 		n.newest(1, part)
 	}
 	properties := fmt.Sprintf("version=1\nnode.id=2\ncluster.id=%s\ndirectory.id=%s\n", copiesOf(t, n)[0].ClusterID, diskOf(2, 1))
-	left := disks.Dir{Name: "left", FS: fstest.MapFS{"meta.properties": {Data: []byte(properties)}}}
-	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Brokers: []disks.Dir{left}}, n)
+	left := collected(t, "left", fstest.MapFS{"meta.properties": {Data: []byte(properties)}})
+	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Brokers: []*collect.Directory{left}}, n)
 	is, _ := load(t, madeLog(t, p)).Topics.ByName("t").Partition(1)
 	if len(p.Replicas.Stale) != 1 || p.Replicas.Stale[0].Partition != "t-0" || !slices.Equal(is.ISR, []int32{2}) || p.Nodes[1].Dead || !p.Nodes[2].Dead {
 		t.Errorf("%+v, %+v, %+v", p.Replicas, is, p.Nodes)

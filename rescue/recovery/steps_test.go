@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -171,7 +171,7 @@ func TestNewDisk(t *testing.T) {
 	broker := metadata.NewRegisterBrokerRecord()
 	broker.BrokerId, broker.LogDirs = 9, []metadata.UUID{diskOf(9, 0), diskOf(9, 1)}
 	fresh := newNode(9)
-	opts := Options{Dead: []int32{2, 3}, Node: -1, Brokers: []disks.Dir{{Name: "new", FS: fresh.files}}}
+	opts := Options{Dead: []int32{2, 3}, Node: -1, Brokers: []*collect.Directory{collected(t, "new", fresh.files)}}
 	_, err := NewPlan(copiesOf(t, quorumOfThree()[0].newest(1, broker)), opts)
 	lost := diskOf(9, 0).String() + "," + diskOf(9, 1).String()
 	if known, ok := errors.AsType[*fault.Error](err); !ok || !strings.Contains(known.Hint, "--dead 2,3,"+lost) {

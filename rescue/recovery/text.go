@@ -160,8 +160,8 @@ func (w *writer) replicas(r *Replicas) {
 
 func (s *StalePartition) String() string {
 	words := s.Partition + " (survives on " + text.Nodes("broker", s.Surviving)
-	if len(s.Reaches) > 0 {
-		words += "; most recent: " + s.Reaches[0].String()
+	if len(s.Ends) > 0 {
+		words += "; most recent: " + s.Ends[0].String()
 	}
 	return words + ")"
 }

@@ -24,7 +24,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -47,14 +46,14 @@ const (
 
 // Options say what to restore.
 type Options struct {
-	File        string          // how messages call the backup
-	Dir         string          // the log directory to make
-	Node        int32           // the ID of the node it is for, or SameNode
-	DirectoryID string          // Keep, New, or an ID; "" is Keep for the node of the backup and New for another
-	ClusterID   string          // the ID of the cluster, for a backup that does not say of which cluster it is
-	Brokers     []disks.Dir     // log directories of brokers of the cluster, to compare the backup with
-	Release     release.Release // the one whose form meta.properties gets
-	Report      string          // the prefix of the reports; "" is Dir
+	File        string            // how messages call the backup
+	Dir         string            // the log directory to make
+	Node        int32             // the ID of the node it is for, or SameNode
+	DirectoryID string            // Keep, New, or an ID; "" is Keep for the node of the backup and New for another
+	ClusterID   string            // the ID of the cluster, for a backup that does not say of which cluster it is
+	Brokers     []BrokerDirectory // log directories of brokers of the cluster, to compare the backup with
+	Release     release.Release   // the one whose form meta.properties gets
+	Report      string            // the prefix of the reports; "" is Dir
 	Tool        string
 	Now         time.Time
 	Rand        io.Reader // where a new directory ID comes from

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -154,9 +155,16 @@ func (p *Plan) otherVoters() []int32 {
 	return ids
 }
 
+// BrokerDirectory is a broker's log directory to compare the backup with.
+type BrokerDirectory struct {
+	*collect.Directory // including the replicas
+
+	Files fs.FS // the directory itself, from which the metadata log is read
+}
+
 // Broker is a log directory of a broker, compared with the backup.
 type Broker struct {
-	disks.Check
+	disks.Comparison
 	// EndOffset is the offset after the last record of its metadata log, LastEpoch that record's leader epoch and LastTime when it was
 	// written; -1, -1 and empty without a log.
 	EndOffset int64  `json:"endOffset"`
@@ -192,15 +200,15 @@ func (p *Plan) compareBrokers() error {
 }
 
 // readBroker compares a log directory of a broker with a state, and finds out how far its metadata log goes; that may be in another one.
-func (p *Plan) readBroker(dir disks.Dir, state *image.Image) (to Broker, err error) {
+func (p *Plan) readBroker(dir BrokerDirectory, state *image.Image) (to Broker, err error) {
 	to.EndOffset, to.LastEpoch = -1, -1
-	if to.Check, err = disks.Compare(dir, state); err != nil {
+	if to.Comparison, err = disks.Compare(dir.Directory, state); err != nil {
 		return to, err
 	}
-	if _, err := fs.Stat(dir.FS, metalog.PartitionDir); errors.Is(err, fs.ErrNotExist) {
+	if !dir.HasMetadataLog {
 		return to, nil
 	}
-	log, err := metalog.OpenLog(dir.FS, metalog.PartitionDir, path.Join(dir.Name, metalog.PartitionDir))
+	log, err := metalog.OpenLog(dir.Files, metalog.PartitionDir, path.Join(dir.Path, metalog.PartitionDir))
 	if err != nil {
 		return to, err
 	}
@@ -212,7 +220,7 @@ func (p *Plan) readBroker(dir disks.Dir, state *image.Image) (to Broker, err err
 	if c.ClusterID != "" && c.ClusterID != p.props.ClusterID {
 		return to, refuse("pass only log directories from the same cluster as the backup to --broker-dir",
 			"--broker-dir %s belongs to cluster %s, but the backup is from cluster %s",
-			dir.Name, c.ClusterID, p.props.ClusterID)
+			dir.Path, c.ClusterID, p.props.ClusterID)
 	}
 	to.EndOffset, to.LastEpoch, to.LastTime = c.End, c.LastEpoch, image.Time(c.LastTime)
 	to.Newer = to.logEnd().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // Overrides holds the values of the --set flag, which corresponds to --override of
@@ -40,6 +42,27 @@ func (o *Overrides) Properties() ([]config.Property, error) {
 		properties = append(properties, config.Property{Key: key, Value: value})
 	}
 	return properties, nil
+}
+
+// LocationKeys are the settings that locate a node's log directories.
+var LocationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
+
+// ReadNodeConfigs reads the configuration files of some nodes. It returns an error for a
+// file of any other kind.
+func (app *App) ReadNodeConfigs(names []string) ([]*Configuration, error) {
+	var files []*Configuration
+	for _, name := range names {
+		file, err := app.ReadConfig(name)
+		if err != nil {
+			return nil, err
+		}
+		if filepath.Base(name) == metaprops.Name || !config.OfNode(file.Text) {
+			return nil, UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", name),
+				"pass the node's server.properties or its log directory")
+		}
+		files = append(files, file)
+	}
+	return files, nil
 }
 
 // Parse interprets the configuration as a Kafka version does.

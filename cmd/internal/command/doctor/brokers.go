@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -47,11 +49,11 @@ func (c *cluster) brokers(state *image.Image, name string, live bool) {
 			lost[id] = nil
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(disks.WithFailedDisk(state))) {
+	for _, id := range slices.Sorted(maps.Keys(disks.BrokersWithFailedDisk(state))) {
 		if gone(id) {
 			continue
 		}
-		if f := disks.Failed(state.Brokers[id], state); f != nil {
+		if f := disks.FindLastReplicasOnFailedDisk(state.Brokers[id], state); f != nil {
 			f.Place = c.placeOf(id, name)
 			c.add(*f)
 		}
@@ -71,7 +73,7 @@ func (c *cluster) brokers(state *image.Image, name string, live bool) {
 			c.brokerDown(state, name, id, lost[id])
 		}
 	}
-	if f := disks.TakenBack(state); f != nil {
+	if f := disks.FindEndlessReassignments(state); f != nil {
 		f.File = name
 		c.add(*f)
 	}
@@ -100,7 +102,7 @@ func (c *cluster) brokerDown(state *image.Image, name string, id int32, lost []i
 		gone = fmt.Sprintf("reassign its partitions, then run: kafka-cluster.sh unregister --bootstrap-server %s --id %d",
 			disks.BootstrapServer(state, "--config"), id)
 	}
-	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, cmp.Or(disks.Gone(id, state), gone))
+	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, cmp.Or(disks.LostBrokerAdvice(id, state), gone))
 	if hurt := losses(lost); len(hurt) > 0 {
 		f = f.WithEvidence(hurt...)
 		if lost[0].Effect > impact.LastCopy {
@@ -233,14 +235,15 @@ func (c *cluster) internalTopics(state *image.Image) {
 // disks compares the log directories of brokers that run with the metadata. A broker needs time for many new partitions: what changes while one
 // looks is no finding.
 func (c *cluster) disks(state *image.Image) {
-	var dirs []disks.Dir
+	var dirs []logDirectory
 	var found [][]string
 	for _, n := range c.nodes {
 		if !n.IsBroker() || !n.ready {
 			continue
 		}
 		c.failedDisks(n, state)
-		for _, dir := range disks.Open(n.Disk, n.LogDirs...) {
+		for _, path := range n.LogDirs {
+			dir := logDirectory{disk: n.Disk, path: path}
 			if wrong := c.compareDisk(dir, state); len(wrong) > 0 {
 				dirs, found = append(dirs, dir), append(found, wrong)
 			}
@@ -259,11 +262,11 @@ func (c *cluster) disks(state *image.Image) {
 		}
 		for _, message := range found[i] {
 			headline, details, hasDetails := strings.Cut(message, ". ")
-			f := replicas.At(finding.Place{File: dir.Name}, "%s", headline)
+			f := replicas.At(finding.Place{File: dir.path}, "%s", headline)
 			if hasDetails {
 				f = f.WithEvidence(details)
 			}
-			f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.Name)
+			f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.path)
 			c.add(f)
 		}
 	}
@@ -293,13 +296,18 @@ func (c *cluster) failedDisks(n *node, state *image.Image) {
 	}
 }
 
-func (e *examination) compareDisk(dir disks.Dir, state *image.Image) (wrong []string) {
-	r, err := disks.Examine([]disks.Dir{dir}, state)
+// logDirectory locates a log directory, so that it can be read more than once.
+type logDirectory struct {
+	disk fsx.FS
+	path string
+}
+
+func (e *examination) compareDisk(dir logDirectory, state *image.Image) (wrong []string) {
+	d, err := disks.TakeInventory(collect.ReadDirectory(dir.disk, dir.path, true), state)
 	if err != nil {
-		e.skip("the replicas in "+dir.Name, err)
+		e.skip("the replicas in "+dir.path, err)
 		return nil
 	}
-	d := r.Directories[0]
 	var strays []string
 	for _, one := range d.Orphans {
 		if one.Kind == "stray" {

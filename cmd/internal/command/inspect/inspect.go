@@ -2,11 +2,9 @@
 package inspect
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,12 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/shell"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // NewInspect builds the command inspect.
@@ -77,54 +72,6 @@ func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
 		cmd.GroupID = title
 		parent.AddCommand(cmd)
 	}
-}
-
-func newInspectDisks(app *cli.App) *cobra.Command {
-	var from string
-	cmd := &cobra.Command{
-		Use:   "disks DIR...",
-		Short: "Compare the replicas in broker log directories with the cluster metadata",
-		Long: `Compare the replicas in broker log directories with the cluster metadata. Use this command before
-you start a broker on those directories. It reports:
-  - replicas that the broker would mark as stray or replace with empty replicas
-  - replicas that the metadata assigns to the broker but that are missing on disk
-  - leftover replica directories (*-stray, *-delete and *-future) and their size
-  - the most up-to-date replica of each offline partition
-
-DIR is a broker's log directory. You can pass the directories of several brokers. The command is
-read-only, so the brokers can be running.
-
-By default, the cluster metadata is read from the first DIR that contains a metadata log. If that
-broker has been down for a long time, its metadata is stale. To use current metadata, pass a
-controller's log directory or address with --metadata.
-
-The exit code is 1 if the disks differ from the metadata.`,
-		Example: `  kraftctl inspect disks /var/lib/kafka/data
-  kraftctl inspect disks /mnt/disk1 /mnt/disk2 --metadata kafka://controller1:9093`,
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
-			for _, name := range args {
-				if _, err := os.Stat(filepath.Join(name, metalog.PartitionDir)); from == "" && err == nil {
-					from = name
-				}
-			}
-			if from == "" {
-				return cli.UsageError(errors.New("no metadata log found in the specified directories"),
-					"pass a controller's log directory or kafka://HOST:PORT to --metadata")
-			}
-			return withState(app, from, &stateFlags{}, func(_ *Chronicle, img *image.Image) error {
-				r, err := disks.Examine(disks.Open(fsx.OS{}, args...), img)
-				if err != nil {
-					return err
-				}
-				return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.HasFindings())
-			})
-		},
-	}
-	cmd.Flags().StringVar(&from, "metadata", "",
-		"read the cluster metadata from this `source`: a controller's log directory or kafka://HOST:PORT")
-	app.RegisterOutput(cmd)
-	return cmd
 }
 
 // patience is how long a person waits for words after pressing Tab.

@@ -3,7 +3,6 @@ package rescue
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,10 +18,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 const allReleases = "all"
@@ -168,12 +165,12 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 			own := func(dir string) bool { return fsx.Same(fsx.OS{}, dir, report.Directory) } // it is no copy
 			if read != nil && o.Config.Refusal == nil && slices.ContainsFunc(o.Config.Node.Directories(), own) {
 				cluster := collect.Collect(collect.Request{
-					Kinds:   forecast.Needs(forecast.Validate),
+					Kinds:   forecast.Needs(forecast.VersionChange),
 					Version: collect.Observe(r),
 					Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
 				})
 				cluster.Partial = true
-				report.Add(forecast.Run(cluster, forecast.Validate).Findings)
+				report.Add(forecast.Run(cluster, forecast.VersionChange).Findings)
 			}
 			reports = append(reports, report)
 		}
@@ -229,17 +226,9 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 		return collect.Request{}, err
 	}
 
-	var files []*cli.Configuration
-	for _, name := range opts.configs {
-		file, err := app.ReadConfig(name)
-		if err != nil {
-			return collect.Request{}, err
-		}
-		if filepath.Base(name) == metaprops.Name || !config.OfNode(file.Text) {
-			return collect.Request{}, cli.UsageError(fmt.Errorf("file %s is not a Kafka server configuration file", name),
-				"pass the node's server.properties or its log directory")
-		}
-		files = append(files, file)
+	files, err := app.ReadNodeConfigs(opts.configs)
+	if err != nil {
+		return collect.Request{}, err
 	}
 
 	request := collect.Request{

@@ -20,7 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
-	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -242,8 +242,17 @@ func (o *recoverOptions) parse(app *cli.App) error {
 		}
 		o.Configs[verdict.Node.NodeID] = *verdict.Node
 	}
-	o.Brokers, o.Out = disks.Open(fsx.OS{}, o.brokers...), o.out
+	o.Brokers = nil
+	for _, path := range o.brokers {
+		o.Brokers = append(o.Brokers, readBrokerDirectory(path))
+	}
+	o.Out = o.out
 	return nil
+}
+
+// readBrokerDirectory returns the facts about a directory that was passed with --broker-dir.
+func readBrokerDirectory(path string) *collect.Directory {
+	return collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
 }
 
 // withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.

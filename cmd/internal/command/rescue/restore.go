@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -129,7 +128,13 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		return cli.UsageError(errors.New("--set-endpoint requires --cluster-id"),
 			"to change the voter addresses of an existing cluster, use 'kraftctl recover --set-endpoint'")
 	}
-	flags.File, flags.Dir, flags.Report, flags.Brokers = file, dir, strings.TrimRight(flags.Report, "/"), disks.Open(fsx.OS{}, flags.brokers...)
+	flags.File = file
+	flags.Dir = dir
+	flags.Report = strings.TrimRight(flags.Report, "/")
+	for _, path := range flags.brokers {
+		broker := restore.BrokerDirectory{Directory: readBrokerDirectory(path), Files: fsx.Dir(fsx.OS{}, path)}
+		flags.Brokers = append(flags.Brokers, broker)
+	}
 	flags.Tool, flags.Now, flags.Rand = "kraftctl "+cli.VersionText(), app.Now(), app.Rand
 	plan, err := restore.NewPlan(a, flags.Options)
 	if err == nil {

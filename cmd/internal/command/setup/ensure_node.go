@@ -26,9 +26,6 @@ type ensuredNode struct {
 	detected whichkafka.Answer
 }
 
-// locationKeys are the settings without which ensure cannot find a node's directories.
-var locationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
-
 // loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
 // because a formatted node must not be kept from starting by a guess.
 func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
@@ -49,7 +46,7 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 	options := file.Options(version.Value, overrides...)
 	parsed := collect.ParseConfig(file.Text, options)
 	for _, reference := range parsed.Unresolved {
-		if slices.Contains(locationKeys, reference.Key) {
+		if slices.Contains(cli.LocationKeys, reference.Key) {
 			return nil, o.config.UnresolvedError(reference)
 		}
 	}

@@ -1,0 +1,81 @@
+package disks
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// toolPartition is a partition in the JSON input of Kafka's tools. Only
+// kafka-reassign-partitions.sh needs the replicas.
+type toolPartition struct {
+	Topic     string  `json:"topic"`
+	Partition int32   `json:"partition"`
+	Replicas  []int32 `json:"replicas,omitempty"`
+}
+
+func (p toolPartition) String() string {
+	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+}
+
+func partitionName(topic *image.Topic, partition *image.Partition) string {
+	return toolPartition{Topic: topic.Name, Partition: partition.ID}.String()
+}
+
+func selectPartitions(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
+	var selected []toolPartition
+	for topic, p := range metadata.Topics.All() {
+		if include(&p) {
+			selected = append(selected, toolPartition{Topic: topic.Name, Partition: p.ID, Replicas: p.Replicas})
+		}
+	}
+	return selected
+}
+
+func uncleanElectionCommand(partitions []toolPartition, metadata *image.Image) string {
+	return fmt.Sprintf("%s | kafka-leader-election.sh --election-type unclean --bootstrap-server %s "+
+		"--path-to-json-file /dev/stdin",
+		echoJSON(map[string]any{"partitions": partitions}), BootstrapServer(metadata, "--admin.config"))
+}
+
+// cancelReassignmentCommand preserves the throttles. To clear them, the tool would wait a
+// minute for any dead broker and then fail.
+func cancelReassignmentCommand(partitions []toolPartition, metadata *image.Image) string {
+	input := map[string]any{"version": 1, "partitions": partitions}
+	return fmt.Sprintf("%s | kafka-reassign-partitions.sh --cancel --preserve-throttles --bootstrap-server %s "+
+		"--reassignment-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--command-config"))
+}
+
+func echoJSON(value map[string]any) string {
+	encoded, _ := json.Marshal(value) //nolint:errcheck // strings and integers can always be encoded
+	return "echo " + text.ShellQuote(string(encoded))
+}
+
+// BootstrapServer returns the argument for the --bootstrap-server flag of a Kafka tool: the
+// address of a running broker. If the listener is secured, configFlag and a placeholder for
+// the client properties file follow the address.
+func BootstrapServer(metadata *image.Image, configFlag string) string {
+	const plaintext = 0 // SecurityProtocol.PLAINTEXT
+	isPlaintext := func(endpoint image.Endpoint) bool { return endpoint.Protocol == plaintext }
+
+	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
+		broker := metadata.Brokers[id]
+		if broker.Fenced || len(broker.Endpoints) == 0 {
+			continue
+		}
+
+		endpoint := broker.Endpoints[max(0, slices.IndexFunc(broker.Endpoints, isPlaintext))]
+		server := config.Address(remote.Server(endpoint.Host, endpoint.Port), fmt.Sprintf("BROKER%d:PORT", id))
+		if !isPlaintext(endpoint) {
+			server += " " + configFlag + " client.properties"
+		}
+		return server
+	}
+	return "BROKER:9092"
+}

@@ -1,0 +1,101 @@
+package disks
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// Inventory extends a [Comparison] with the replicas that a log directory does not serve.
+type Inventory struct {
+	Comparison
+
+	// Missing are the partitions that the metadata assigns to the directory, but that none
+	// of the broker's known directories has.
+	Missing []string `json:"missing"`
+	Orphans []Orphan `json:"orphaned"`
+}
+
+// Orphan is the directory of a replica that the broker does not serve.
+type Orphan struct {
+	Name  string `json:"name"`
+	Kind  string `json:"kind"` // "stray", "delete" or "future"
+	Bytes int64  `json:"size"`
+}
+
+// TakeInventory is like [Compare], but also lists the missing and inactive replicas.
+func TakeInventory(dir *collect.Directory, metadata *image.Image, siblings ...*collect.Directory) (Inventory, error) {
+	comparison, err := Compare(dir, metadata, siblings...)
+	if err != nil {
+		return Inventory{}, err
+	}
+	inventory := Inventory{Comparison: comparison, Missing: []string{}, Orphans: []Orphan{}}
+
+	// A broker serves a replica from whichever directory has it (seen on 4.3.1).
+	present := replicaNames(append([]*collect.Directory{dir}, siblings...))
+	for topic, partition := range metadata.Topics.All() {
+		if !isAssignedTo(dir, &partition, metadata) {
+			continue
+		}
+		if name := partitionName(topic, &partition); !present[name] {
+			inventory.Missing = append(inventory.Missing, name)
+		}
+	}
+
+	for _, replica := range dir.Contents.Value.Inactive {
+		// A recovery keeps the old metadata log under such a name.
+		if !strings.HasPrefix(replica.Directory, metalog.PartitionDir) {
+			orphan := Orphan{Name: replica.Directory, Kind: replica.Suffix, Bytes: replica.Bytes}
+			inventory.Orphans = append(inventory.Orphans, orphan)
+		}
+	}
+	return inventory, nil
+}
+
+// isAssignedTo reports whether the metadata places a replica of a partition in a directory.
+func isAssignedTo(dir *collect.Directory, partition *image.Partition, metadata *image.Image) bool {
+	meta := dir.Meta.Value
+	index := slices.Index(partition.Replicas, *meta.NodeID)
+	if index < 0 {
+		return false
+	}
+	if index < len(partition.Directories) && partition.Directories[index] != clusterid.Zero {
+		return meta.DirectoryID != nil && partition.Directories[index] == *meta.DirectoryID
+	}
+
+	// A broker with a single log directory does not need to assign its replicas.
+	registration := metadata.Brokers[*meta.NodeID]
+	return registration != nil && len(registration.Directories) == 1
+}
+
+// MatchesMetadata reports whether the directory has exactly the replicas that it should.
+func (i *Inventory) MatchesMetadata() bool {
+	differences := len(i.Endangered) + len(i.Unreadable) + len(i.Missing) + len(i.Orphans)
+	return i.Registered && differences == 0
+}
+
+// OfflinePartition is a partition without a leader.
+type OfflinePartition struct {
+	Partition string       `json:"topicPartition"`
+	InSync    []int32      `json:"isr"`         // the brokers that can become leader without losing records
+	Replicas  []ReplicaEnd `json:"replicaEnds"` // see [RankReplicas]
+}
+
+// FindOfflinePartitions returns the partitions without a leader that have a replica in dirs.
+func FindOfflinePartitions(dirs []*collect.Directory, metadata *image.Image) []OfflinePartition {
+	offline := []OfflinePartition{}
+	for topic, partition := range metadata.Topics.All() {
+		if !partition.Offline() {
+			continue
+		}
+		name := partitionName(topic, &partition)
+		if ends := RankReplicas(dirs, name, partition.Replicas); len(ends) > 0 {
+			offline = append(offline, OfflinePartition{Partition: name, InSync: partition.InSync(), Replicas: ends})
+		}
+	}
+	return offline
+}
