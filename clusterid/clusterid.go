@@ -55,6 +55,15 @@ func NewDirectory(random io.Reader) (ID, error) {
 // String is the base64url text without padding, 22 characters.
 func (id ID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
+// MarshalText returns the same text as [ID.String].
+func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
+
+// UnmarshalText accepts the same text as [Parse].
+func (id *ID) UnmarshalText(text []byte) (err error) {
+	*id, err = Parse(string(text))
+	return err
+}
+
 // ReservedDirectory reports whether Kafka keeps the value from being a directory's ID: high half zero and
 // low half, as a signed number, below 100 (org.apache.kafka.common.DirectoryId.reserved).
 func (id ID) ReservedDirectory() bool {

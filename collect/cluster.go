@@ -144,6 +144,8 @@ type Config struct {
 
 	Text      []byte            // the content of the file
 	Overrides []config.Property // the settings that take precedence over the file
+
+	options config.Options // needed to parse Text again after decoding
 }
 
 // ParseConfig interprets the text of a configuration file.
@@ -152,6 +154,7 @@ func ParseConfig(text []byte, options config.Options) *Config {
 		Verdict:   config.Check(text, options),
 		Text:      text,
 		Overrides: options.Overrides,
+		options:   options,
 	}
 }
 
@@ -163,9 +166,9 @@ type Metadata struct {
 // Stores is the result of opening the key store and the truststore of a listener.
 // Exactly one of its fields is set.
 type Stores struct {
-	Opened *remote.Stores `json:"opened,omitempty"`
+	Opened *remote.Stores
 	// Failure is an error that Kafka will also encounter.
-	Failure *Reason `json:"failure,omitempty"`
+	Failure *Reason
 }
 
 // Kinds is a set of kinds of facts. A check states which kinds it needs, and [Collect]

@@ -18,6 +18,13 @@
 // that was inferred from metadata.version, and a broker's own copy of the cluster
 // metadata, which may be stale.
 //
+// # JSON
+//
+// A Cluster can be encoded as JSON and decoded on another machine, where the checks give
+// the same results. The JSON contains secrets: the configuration files, the values of their
+// config provider references, dynamic configurations and the stored keys of SCRAM users.
+// Key stores contribute only their certificates.
+//
 // # Cost
 //
 // [Collect] reads only the [Kinds] of facts that the caller requests. Of a replica's

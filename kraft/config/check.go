@@ -80,6 +80,8 @@ type config struct {
 	Node
 	hasAdvert           bool // whether Advertised are those of advertised.listeners
 	interBrokerProtocol string
+
+	lookups map[string]Lookup // see Verdict.Lookups
 }
 
 func newConfig(props *java.Properties, opts Options) *config {
@@ -177,7 +179,7 @@ func (c *config) placeOf(key string, at int) Position {
 }
 
 func (c *config) verdict() *Verdict {
-	v := &Verdict{Problems: c.problems, Unresolved: c.unresolved, Resolved: c.resolved}
+	v := &Verdict{Problems: c.problems, Unresolved: c.unresolved, Resolved: c.resolved, Lookups: c.lookups}
 	for _, p := range c.problems {
 		v.Refusal = cmp.Or(v.Refusal, p)
 

@@ -50,6 +50,10 @@ type Options struct {
 	// Shared is true if root owns the configuration but other users can write it, so that
 	// Env and ReadFile do not have root's permissions.
 	Shared bool
+
+	// Lookups, if not nil, replaces the config providers. It is the [Verdict.Lookups] of an
+	// earlier check, possibly on another machine.
+	Lookups map[string]Lookup
 }
 
 // Verdict is everything found in one file.
@@ -64,6 +68,8 @@ type Verdict struct {
 	Unresolved []Unresolved
 	// Resolved are the values that were found for references, each with its reference: what is shown to people should be the latter.
 	Resolved map[string]string
+	// Lookups holds what the config providers returned, keyed by reference. It contains secrets.
+	Lookups map[string]Lookup
 }
 
 // ProblemOf returns the first error about a key; nil when there is none.

@@ -52,6 +52,35 @@ func (c *config) resolveProviders() {
 	}
 }
 
+// Lookup is what a config provider returned for a reference: a value, or an error that
+// makes Kafka reject the configuration.
+type Lookup struct {
+	Value string
+	Error string
+	Hint  string // how to fix Error
+}
+
+// lookUp is like provide, but honors [Options.Lookups] and records the result.
+func (c *config) lookUp(class string, r reference) (value string, found bool, problem *Problem) {
+	if c.opts.Lookups == nil {
+		value, found, problem = c.provide(class, r)
+	} else if earlier, ok := c.opts.Lookups[r.text]; ok && earlier.Error != "" {
+		problem = thrown(earlier.Error, earlier.Hint)
+	} else {
+		value, found = earlier.Value, ok
+	}
+
+	if c.lookups == nil {
+		c.lookups = map[string]Lookup{}
+	}
+	if problem != nil {
+		c.lookups[r.text] = Lookup{Error: problem.Message, Hint: problem.Hint}
+	} else if found {
+		c.lookups[r.text] = Lookup{Value: value}
+	}
+	return value, found, problem
+}
+
 // provide returns what a provider has for a reference; a problem is what it throws. Nobody knows what classes of somebody else's have.
 func (c *config) provide(class string, r reference) (value string, found bool, problem *Problem) {
 	param := providersKey + "." + r.provider + ".param."
@@ -133,7 +162,7 @@ func (c *config) replace(e java.Entry, classes map[string]string) string {
 	for _, m := range referencePattern().FindAllStringSubmatchIndex(value, -1) {
 		r := reference{value[m[2]:m[3]], value[max(m[4], 0):max(m[5], 0)], value[m[6]:m[7]], value[m[0]:m[1]]}
 		class := classes[r.provider]
-		text, ok, problem := c.provide(class, r)
+		text, ok, problem := c.lookUp(class, r)
 		if !ok && class != "" {
 			c.missing[key] = r.text
 		}

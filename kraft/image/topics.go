@@ -78,6 +78,28 @@ func (t *Topics) add(id metadata.UUID, name string) {
 	t.byID[id], t.byName[name] = topic, topic
 }
 
+// Put adds a topic to an image that is not being built from records. No other topic may
+// have the same ID.
+func (t *Topics) Put(id metadata.UUID, name string, partitions []Partition) {
+	t.add(id, name)
+	topic := t.byID[id]
+	for _, p := range partitions {
+		*topic.put(p.ID) = t.lists.made(&metadata.PartitionRecord{
+			Leader:                 p.Leader,
+			LeaderEpoch:            p.LeaderEpoch,
+			PartitionEpoch:         p.Epoch,
+			LeaderRecoveryState:    p.Recovery,
+			Replicas:               p.Replicas,
+			Isr:                    p.ISR,
+			RemovingReplicas:       p.Removing,
+			AddingReplicas:         p.Adding,
+			EligibleLeaderReplicas: p.ELR,
+			LastKnownElr:           p.LastKnownELR,
+			Directories:            p.Directories,
+		})
+	}
+}
+
 // remove takes a topic away. The name stays when another topic has taken it over.
 func (t *Topics) remove(topic *Topic) {
 	if topic.dense != nil {

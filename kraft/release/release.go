@@ -68,6 +68,12 @@ func (r Release) String() string { return lines[r].name }
 // MarshalText returns the line's name.
 func (r Release) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
+// UnmarshalText accepts the same text as [Parse].
+func (r *Release) UnmarshalText(text []byte) (err error) {
+	*r, err = Parse(string(text))
+	return err
+}
+
 // Observed returns the patch release whose behaviour the tables record, such as "3.9.2".
 func (r Release) Observed() string { return lines[r].observed }
 

@@ -198,6 +198,15 @@ func OpenStores(properties map[string]string, read func(name string) ([]byte, er
 	return found, nil
 }
 
+// NewStores returns the stores with the given certificates. Without a truststore, the
+// certificate authorities of this machine are trusted.
+func NewStores(own, anchors []*x509.Certificate, hasTruststore, anyName bool) *Stores {
+	return &Stores{Own: own, trust: trust{anchors: anchors, own: hasTruststore, AnyName: anyName}}
+}
+
+// Truststore returns the certificates in the truststore, and whether there is a truststore.
+func (s *Stores) Truststore() (anchors []*x509.Certificate, exists bool) { return s.anchors, s.own }
+
 // Names reports whether the node's certificate is for a host.
 func (s *Stores) Names(host string) bool { return isFor(s.Own[0], host) }
 
