@@ -11,6 +11,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files with what is printed now; read what changed")
 
+// Updating reports whether -update was passed. It is for tests whose expected output is
+// only a part of a file.
+func Updating() bool { return *update }
+
 // Check compares got with the file called name in testdata.
 func Check(tb testing.TB, name, got string) {
 	tb.Helper()

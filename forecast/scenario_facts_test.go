@@ -1,0 +1,357 @@
+package forecast
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/collect"
+)
+
+// This file expands the facts.yaml of a scenario into the JSON form of collect.Cluster.
+// docs/contributing/new-check.md describes the defaults and the shorthands.
+
+type object = map[string]any
+
+const defaultCluster = `
+time: "2026-06-01T12:00:00Z"
+kafkaVersion: "4.3"
+voters: [1, 2, 3]
+logComparison: {paths: [/data/1, /data/2, /data/3], voters: [1, 2, 3]}
+metadata:
+  provenance: {offset: 99, epoch: 5}
+  leader: {id: 1, epoch: 5, offset: 50}
+  brokers:
+    1: {epoch: 11, directories: [$data-1]}
+    2: {epoch: 12, directories: [$data-2]}
+    3: {epoch: 13, directories: [$data-3]}
+  topics:
+    orders:
+      id: $orders
+      partitions:
+        0: {leader: 1, leaderEpoch: 2, replicas: [1, 2, 3], isr: [1, 2, 3]}
+`
+
+// diskTemplates are the values of a directory's "disk" key. The arguments are the node ID and the
+// directory ID.
+var diskTemplates = map[string]string{
+	"used": `{meta: {state: formatted, clusterId: $cluster, nodeId: %d, directoryId: %s}, hasData: true,
+  cleanShutdown: true, contents: {}}`,
+	"formatted": `{meta: {state: formatted, clusterId: $cluster, nodeId: %d, directoryId: %s-new}, contents: {}}`,
+	"planned": `{meta: {state: formatted, clusterId: $cluster, nodeId: %d, directoryId: %s-new}, contents: {},
+  willBeFormatted: true}`,
+	"empty": `{meta: {state: unformatted}, contents: {}} # node %d, %s`,
+}
+
+// facts returns the cluster that a command sees in the scenario.
+func (s *scenario) facts(t testing.TB, command Command) *collect.Cluster {
+	t.Helper()
+	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, s.files["facts.yaml"])).(object)
+	nodes, _ := take(cluster, "nodes").(object)
+	voters, _ := take(cluster, "voters").([]any)
+	metadata := take(cluster, "metadata")
+	if live, ok := cluster["liveMetadata"]; ok {
+		cluster["liveMetadata"] = merge(metadata, live)
+	}
+
+	version := cluster["kafkaVersion"]
+	if assumed, ok := version.(object); ok {
+		version = assumed["assumed"]
+	}
+
+	var ids []int
+	for key := range nodes {
+		id, err := strconv.Atoi(key)
+		if err != nil {
+			t.Fatalf("nodes must be keyed by node ID: %v", err)
+		}
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+
+	var list []any
+	for _, id := range ids {
+		given, _ := nodes[strconv.Itoa(id)].(object)
+		list = append(list, s.expandNode(t, id, given, voters, version, metadata))
+	}
+	cluster["nodes"] = list
+
+	var facts collect.Cluster
+	convert(t, cluster, &facts)
+	if command == Ensure {
+		limitToEnsure(&facts)
+	}
+	return &facts
+}
+
+// limitToEnsure leaves what ensure knows: one node, whose overrides and version it cannot see.
+func limitToEnsure(cluster *collect.Cluster) {
+	cluster.Nodes = cluster.Nodes[:1]
+	cluster.Partial = true
+	cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, namedID("cluster"))
+
+	first := cluster.Nodes[0]
+	first.Config = collect.Assume(first.Config.Value, "Kafka is started without other overrides or environment variables")
+	if version := cluster.Version; version.Certainty == collect.Observed {
+		cluster.Version = collect.Assume(version.Value, "the node runs Kafka "+version.Value.String())
+	}
+}
+
+func (s *scenario) expandNode(t testing.TB, id int, given object, voters []any, version, metadata any) any {
+	given = merge(object{}, given).(object)
+	roles, _ := take(given, "roles").(string)
+	if roles == "" {
+		roles = "broker"
+		if slices.Contains(voters, any(id)) {
+			roles = "broker,controller"
+		}
+	}
+
+	file := fmt.Sprintf("node%d.properties", id)
+	text := configText(id, roles, voters, s.files["all.properties"]+s.files[file])
+	configuration := merge(object{"file": file, "kafkaVersion": version, "text": text}, take(given, "config"))
+	var parsed collect.Fact[*collect.Config]
+	convert(t, configuration, &parsed)
+	settings := parsed.Value.Node
+
+	nodeDisk, _ := take(given, "disk").(string)
+	givenDirectories, _ := take(given, "directories").(object)
+	hasLog := false
+	var directories []any
+	for _, path := range slices.Sorted(slices.Values(settings.Directories())) {
+		changes := merge(object{}, take(givenDirectories, path)).(object)
+		disk, _ := take(changes, "disk").(string)
+		disk = cmp.Or(disk, nodeDisk, "used")
+		if diskTemplates[disk] == "" {
+			t.Fatalf("invalid disk %q: must be used, formatted, planned or empty", disk)
+		}
+
+		directoryID := "$" + strings.ReplaceAll(strings.Trim(path, "/"), "/", "-")
+		dir := parseYAML(t, fmt.Sprintf(diskTemplates[disk], id, directoryID))
+		dir["path"] = path
+		if disk == "used" {
+			dir["hasMetadataLog"] = path == settings.MetadataLogDir
+			dir["usedByBroker"] = settings.IsBroker() && slices.Contains(settings.LogDirs, path)
+			hasLog = hasLog || path == settings.MetadataLogDir
+		}
+		if disk == "used" && settings.IsBroker() && path == settings.LogDirs[0] {
+			dir["contents"] = parseYAML(t, "{replicas: {orders-0: {}}, checkpoints: {orders-0: {highWatermark: 1000}}}")
+		}
+
+		dir = merge(dir, changes).(object)
+		expandReplicas(dir["contents"])
+		directories = append(directories, dir)
+	}
+	if len(givenDirectories) > 0 {
+		t.Fatalf("%s does not configure the directories %v", file, slices.Sorted(maps.Keys(givenDirectories)))
+	}
+
+	log := object{"endOffset": 0, "endEpoch": -1, "state": object{}}
+	if hasLog {
+		log = object{"endOffset": 100, "endEpoch": 5, "state": metadata}
+	}
+	return merge(object{
+		"config":       configuration,
+		"usesJaasFile": false,
+		"directories":  directories,
+		"metadataLog":  log,
+		"network":      object{},
+	}, given)
+}
+
+// expandReplicas turns the replicas of a directory, keyed by TOPIC-PARTITION, into a list.
+func expandReplicas(value any) {
+	contents, _ := value.(object)
+	replicas, _ := take(contents, "replicas").(object)
+	var list []any
+	for _, name := range slices.Sorted(maps.Keys(replicas)) {
+		separator := strings.LastIndexByte(name, '-')
+		list = append(list, merge(object{
+			"topicPartition": name,
+			"topic":          name[:separator],
+			"partition":      json.Number(name[separator+1:]),
+			"topicId":        "$" + name[:separator],
+			"endOffset":      1000,
+			"hasRecords":     true,
+			"lastBatchEpoch": 2,
+			"latestEpoch":    2,
+		}, replicas[name]))
+	}
+	if list != nil {
+		contents["replicas"] = list
+	}
+}
+
+// configText returns the scenario's settings, followed by the defaults of the keys that
+// they neither set nor remove with "# unset KEY".
+func configText(id int, roles string, voters []any, settings string) string {
+	var addresses, listeners []string
+	for _, voter := range voters {
+		addresses = append(addresses, fmt.Sprintf("%v@kafka%[1]v:9093", voter))
+	}
+	if strings.Contains(roles, "broker") {
+		listeners = append(listeners, "PLAINTEXT://kafka$ID:9092")
+	}
+	if strings.Contains(roles, "controller") {
+		listeners = append(listeners, "CONTROLLER://kafka$ID:9093")
+	}
+
+	for _, line := range []string{
+		"process.roles=" + roles,
+		"node.id=$ID",
+		"controller.quorum.voters=" + strings.Join(addresses, ","),
+		"controller.listener.names=CONTROLLER",
+		"listeners=" + strings.Join(listeners, ","),
+		"log.dirs=/data/$ID",
+	} {
+		key, _, _ := strings.Cut(line, "=")
+		if !strings.Contains("\n"+settings, "\n"+key+"=") && !strings.Contains(settings, "# unset "+key+"\n") {
+			settings += line + "\n"
+		}
+	}
+	return strings.ReplaceAll(settings, "$ID", strconv.Itoa(id))
+}
+
+func parseYAML(t testing.TB, text string) object {
+	t.Helper()
+	var value any
+	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatal(err)
+	}
+	parsed, _ := withStringKeys(value).(object)
+	return parsed
+}
+
+func withStringKeys(value any) any {
+	converted := object{}
+	switch value := value.(type) {
+	case map[any]any:
+		for key, element := range value {
+			converted[fmt.Sprint(key)] = withStringKeys(element)
+		}
+	case object:
+		for key, element := range value {
+			converted[key] = withStringKeys(element)
+		}
+	default:
+		return value
+	}
+	return converted
+}
+
+// take removes a key from an object and returns its value.
+func take(from object, key string) any {
+	value := from[key]
+	delete(from, key)
+	return value
+}
+
+// merge returns defaults with changes applied. Objects are merged key by key, null removes
+// a key of defaults, and all other values replace the default.
+func merge(defaults, changes any) any {
+	if changes == nil {
+		return defaults
+	}
+	changed, isObject := changes.(object)
+	if !isObject || changed["unknown"] != nil {
+		return changes
+	}
+	if assumed, ok := changed["assumed"]; ok {
+		return object{"assumed": merge(defaults, assumed), "assumption": changed["assumption"]}
+	}
+
+	base, _ := defaults.(object)
+	merged := object{}
+	maps.Copy(merged, base)
+	for key, value := range changed {
+		if _, exists := base[key]; exists && value == nil {
+			delete(merged, key)
+		} else {
+			merged[key] = merge(base[key], value)
+		}
+	}
+	return merged
+}
+
+// convert decodes a YAML value as if it were JSON.
+func convert(t testing.TB, value, target any) {
+	t.Helper()
+	data, err := json.Marshal(expandNames(t, value))
+	if err == nil {
+		err = json.Unmarshal(data, target)
+	}
+	if err != nil {
+		t.Fatalf("invalid facts: %v", err)
+	}
+}
+
+// expandNames replaces "$certificate HOST [EXPIRY]" with a certificate, and "$NAME" with a UUID.
+func expandNames(t testing.TB, value any) any {
+	switch value := value.(type) {
+	case object:
+		expanded := object{}
+		for key, element := range value {
+			expanded[key] = expandNames(t, element)
+		}
+		return expanded
+	case []any:
+		expanded := []any{}
+		for _, element := range value {
+			expanded = append(expanded, expandNames(t, element))
+		}
+		return expanded
+	case string:
+		if arguments, ok := strings.CutPrefix(value, "$certificate "); ok {
+			host, expiry, _ := strings.Cut(arguments, " ")
+			return namedCertificate(t, host, cmp.Or(expiry, "2999-01-01"))
+		}
+		if name, ok := strings.CutPrefix(value, "$"); ok && !strings.ContainsAny(name, "{\n") {
+			return namedID(name)
+		}
+	}
+	return value
+}
+
+// namedID returns a UUID whose text starts with name.
+func namedID(name string) string {
+	return (name + strings.Repeat("_", 21))[:21] + "A"
+}
+
+// namedCertificate returns a certificate for a host, signed by the certificate for "ca".
+// The result is the same on every call.
+func namedCertificate(t testing.TB, host, expiry string) []byte {
+	notAfter, err := time.Parse(time.DateOnly, expiry)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: host},
+		DNSNames:              []string{host},
+		NotBefore:             time.Unix(0, 0),
+		NotAfter:              notAfter,
+		IsCA:                  host == "ca",
+		BasicConstraintsValid: true,
+	}
+	issuer := &x509.Certificate{Subject: pkix.Name{CommonName: "ca"}}
+
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	der, err := x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return der
+}
