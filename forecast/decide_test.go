@@ -1,0 +1,199 @@
+package forecast
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// healthyNode returns the facts about one node of a healthy cluster.
+func healthyNode(t *testing.T, command Command) *collect.Cluster {
+	s := scenario{files: map[string]string{"facts.yaml": "nodes: {1: {}}"}}
+	return s.facts(t, command)
+}
+
+func hazardReport(rule *finding.Rule, remedy Remedy, affected ...string) Report {
+	f := rule.At(finding.Place{}, "harm")
+	return Report{Findings: []finding.Finding{f}, Hazards: []Hazard{{Finding: f, Remedy: remedy, Affected: affected}}}
+}
+
+func TestDecideStart(t *testing.T) {
+	failure := Report{Findings: []finding.Finding{NoLeader.At(finding.Place{}, "failure")}}
+	advice := Report{Findings: []finding.Finding{{Severity: finding.Info}}}
+	stray := hazardReport(strayReplica, FixOrOverride, "orders-0")
+	waiting := hazardReport(emptyDisk, WaitOrOverride)
+	foreign := hazardReport(OtherCluster, FixOnly)
+	both := Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
+	unguarded := Report{FailedGuards: []FailedGuard{{Subject: "the replicas"}}}
+
+	// The tokens are issued for the healthy node, before a test changes the facts.
+	allow := func(report Report) Policy {
+		cluster := healthyNode(t, Ensure)
+		return Policy{Allow: []string{overrideToken(cluster, report.Hazards[0], cluster.Time)}}
+	}
+	printed := Policy{Allow: []string{DecideStart(healthyNode(t, Ensure), &stray, Policy{}).Blockers[0].Token}}
+
+	type change func(*collect.Cluster, *collect.Directory)
+	planned := func(_ *collect.Cluster, dir *collect.Directory) { dir.WillBeFormatted = true }
+	daysLater := func(days time.Duration) change {
+		return func(c *collect.Cluster, _ *collect.Directory) { c.Time = c.Time.Add(days * 24 * time.Hour) }
+	}
+	otherNode := func(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].Settings().NodeID = 2 }
+	otherCluster := func(c *collect.Cluster, _ *collect.Directory) { c.Intent.ClusterID = namedID("other") }
+	hasRun := func(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].MetadataLog.Value.EndOffset++ }
+	otherDisk := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Value.DirectoryID = &clusterid.ID{1} }
+	unreadable := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Certainty = collect.Unknown }
+	noLog := func(_ *collect.Cluster, dir *collect.Directory) { dir.HasMetadataLog = false }
+
+	for _, test := range []struct {
+		name     string
+		report   Report
+		policy   Policy
+		change   change
+		want     Action
+		warnings int
+		tokens   int
+	}{
+		{name: "healthy", want: Start},
+		{name: "empty disk", change: planned, want: Format},
+		{name: "Kafka merely fails", report: failure, want: Start, warnings: 1},
+		{name: "strict", report: failure, policy: Policy{Strict: true}, want: Refuse},
+		{name: "strict ignores advice", report: advice, policy: Policy{Strict: true}, want: Start},
+		{name: "hazard", report: stray, want: Refuse, tokens: 1},
+		{name: "waiting prevents formatting", report: waiting, change: planned, want: Wait, tokens: 1},
+		{name: "refusal outranks waiting", report: both, want: Refuse, tokens: 2},
+
+		{name: "token today", report: stray, policy: printed, want: Start, warnings: 1},
+		{name: "token tomorrow", report: stray, policy: printed, change: daysLater(1), want: Start, warnings: 1},
+		{name: "token with strict", report: stray, policy: Policy{Strict: true, Allow: printed.Allow}, want: Start, warnings: 1},
+		{name: "token ends waiting", report: waiting, policy: allow(waiting), want: Start, warnings: 1},
+		{name: "token for one of two hazards", report: both, policy: printed, want: Wait, warnings: 1, tokens: 1},
+		{name: "token after two days", report: stray, policy: printed, change: daysLater(2), want: Refuse, tokens: 1},
+		{name: "token of another node", report: stray, policy: printed, change: otherNode, want: Refuse, tokens: 1},
+		{name: "token of another cluster", report: stray, policy: printed, change: otherCluster, want: Refuse, tokens: 1},
+		{name: "token of another rule", report: stray, policy: allow(waiting), want: Refuse, tokens: 1},
+		{
+			name:   "token of another partition",
+			report: hazardReport(strayReplica, FixOrOverride, "orders-1"), policy: printed, want: Refuse, tokens: 1,
+		},
+		{name: "token after the node has run", report: stray, policy: printed, change: hasRun, want: Refuse, tokens: 1},
+		{name: "token of another disk", report: stray, policy: printed, change: otherDisk, want: Refuse, tokens: 1},
+		{name: "forged token for FixOnly", report: foreign, policy: allow(foreign), want: Refuse},
+
+		{name: "failed guard", report: unguarded, want: Start, warnings: 1},
+		{name: "failed guard, strict", report: unguarded, policy: Policy{Strict: true}, want: Refuse},
+		{name: "failed guard, recovery", report: unguarded, policy: Policy{HasRecoveryPlan: true}, want: Refuse, tokens: 1},
+		{name: "failed guard, unreadable", report: unguarded, change: unreadable, want: Refuse, tokens: 1},
+		{name: "failed guard, other node", report: unguarded, change: otherNode, want: Refuse, tokens: 1},
+		{name: "failed guard, other cluster", report: unguarded, change: otherCluster, want: Refuse, tokens: 1},
+		{name: "failed guard, empty disk", report: unguarded, change: planned, want: Refuse, tokens: 1},
+		{name: "failed guard, no metadata log", report: unguarded, change: noLog, want: Refuse, tokens: 1},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			cluster := healthyNode(t, Ensure)
+			if test.change != nil {
+				test.change(cluster, cluster.Nodes[0].Directories[0])
+			}
+
+			got := DecideStart(cluster, &test.report, test.policy)
+			description := describeDecision(got)
+			tokens := strings.Count(description, "--allow")
+			if got.Action != test.want || len(got.Warnings) != test.warnings || tokens != test.tokens {
+				t.Errorf("got %swant %s with %d warnings and %d tokens", description, test.want, test.warnings, test.tokens)
+			}
+		})
+	}
+}
+
+func TestFrameworkHandlesUncertainty(t *testing.T) {
+	harm := func(p *pass, n *node) {
+		f := strayReplica.At(finding.Place{}, "harm")
+		p.hazard(Hazard{Finding: f})
+		p.exit(n, f, "")
+	}
+	type result struct {
+		errors, warnings, hazards, skipped, failedGuards int
+		outcome                                          Outcome
+	}
+
+	for _, test := range []struct {
+		name      string
+		certainty collect.Certainty
+		cause     collect.Cause
+		run       func(*pass, *node)
+		want      result
+	}{
+		{"observed", collect.Observed, "", harm, result{errors: 1, hazards: 1, outcome: Exits}},
+		{"assumed", collect.Assumed, "", harm, result{warnings: 1, outcome: Starts}},
+		{"unknown", collect.Unknown, collect.NotAvailable, harm, result{skipped: 1, outcome: Starts}},
+		{"read error", collect.Unknown, collect.LocalError, harm, result{skipped: 1, failedGuards: 1, outcome: Starts}},
+		{"not collected", collect.Unknown, collect.NotCollected, harm, result{outcome: Starts}},
+		{"panic", collect.Observed, "", func(*pass, *node) { panic("bug") }, result{skipped: 1, failedGuards: 1, outcome: Starts}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			cluster := healthyNode(t, Preflight)
+			cluster.Version.Certainty = test.certainty
+			cluster.Version.Reason.Cause = test.cause
+
+			// A later check must run in every case, without inheriting the assumption.
+			laterCheckRan := false
+			report := runChecks(cluster, Preflight, []*check{
+				{needs: collect.KindVersion, findsHazards: true, eachNode: test.run},
+				{cluster: func(p *pass) { laterCheckRan = p.assumption == "" }},
+			})
+
+			got := result{
+				hazards:      len(report.Hazards),
+				skipped:      len(report.NotChecked),
+				failedGuards: len(report.FailedGuards),
+				outcome:      report.Nodes[0].Outcome,
+			}
+			for _, f := range report.Findings {
+				if f.Severity == finding.Error {
+					got.errors++
+				} else {
+					got.warnings++
+				}
+			}
+			if got != test.want || !laterCheckRan {
+				t.Errorf("got %+v (later check ran: %t), want %+v", got, laterCheckRan, test.want)
+			}
+		})
+	}
+}
+
+// FuzzRunOnJSON verifies that whatever decodes can be checked and encoded again.
+func FuzzRunOnJSON(f *testing.F) {
+	for _, s := range loadScenarios(f) {
+		data, err := json.Marshal(s.facts(f, Preflight))
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(data)
+	}
+	f.Add([]byte(`{"nodes":[{"config":{"kafkaVersion":"4.3"}}]}`))
+
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var cluster collect.Cluster
+		if json.Unmarshal(data, &cluster) != nil {
+			return
+		}
+		for _, command := range scenarioCommands {
+			for _, skipped := range Run(&cluster, command).NotChecked {
+				// Run recovers from a panic in a check. The input can also contain this text.
+				if strings.Contains(skipped.Because, "runtime error") && !strings.Contains(string(data), "runtime error") {
+					t.Errorf("the check of %s panicked: %s", skipped.What, skipped.Because)
+				}
+			}
+		}
+		if _, err := json.Marshal(&cluster); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -1,0 +1,37 @@
+package forecast_test
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/internal/testkit/starts"
+)
+
+func TestReportsSurviveJSON(t *testing.T) {
+	bases, situations := starts.Load(t, "../testdata/starts")
+	for _, s := range situations {
+		t.Run(s.ID, func(t *testing.T) {
+			t.Parallel()
+			original := facts(t, s, bases)
+			data, err := json.Marshal(original)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var decoded collect.Cluster
+			if err := json.Unmarshal(data, &decoded); err != nil {
+				t.Fatal(err)
+			}
+
+			for _, command := range []forecast.Command{forecast.Preflight, forecast.Ensure} {
+				got := forecast.Run(&decoded, command)
+				want := forecast.Run(original, command)
+				if !reflect.DeepEqual(got, want) {
+					t.Errorf("after a round trip, the report is\n%+v\nwant\n%+v", got, want)
+				}
+			}
+		})
+	}
+}
