@@ -58,11 +58,11 @@ func handshakeFailure(l link) *connectionFailure {
 		}
 	}
 
-	if err := clientStores.Trust(serverStores, x509.ExtKeyUsageServerAuth); err != nil {
+	if err := clientStores.Trust(serverStores, x509.ExtKeyUsageServerAuth, l.client.now); err != nil {
 		return untrustedCertificate(err, l.client, l.server, l.serverListener, "server")
 	}
 	if clientAuth != "none" && len(clientStores.Own) > 0 {
-		if err := serverStores.Trust(clientStores, x509.ExtKeyUsageClientAuth); err != nil {
+		if err := serverStores.Trust(clientStores, x509.ExtKeyUsageClientAuth, l.server.now); err != nil {
 			return untrustedCertificate(err, l.server, l.client, l.clientListener, "client")
 		}
 	}

@@ -3,6 +3,7 @@ package forecast
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
@@ -19,6 +20,7 @@ type node struct {
 	*config.Node
 	facts   *collect.Node
 	version release.Release
+	now     time.Time // when the facts were collected
 
 	// log is the node's metadata log. It is empty, not nil, if the log is unknown.
 	log *collect.MetadataLog

@@ -53,6 +53,7 @@ func newPass(cluster *collect.Cluster) *pass {
 	p := &pass{cluster: cluster, version: cluster.Version.Value, isPartial: cluster.Partial}
 	for _, facts := range cluster.Nodes {
 		n := newNode(facts, p.version)
+		n.now = cluster.Time
 		p.allNodes = append(p.allNodes, n)
 		if facts.Ready {
 			continue

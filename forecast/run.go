@@ -116,7 +116,7 @@ func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty,
 	switch {
 	case need == noMetadata:
 		return collect.Observed, collect.Reason{}
-	case p.metadata == nil && n != nil && p.isPartial && len(n.replicas()) > 0:
+	case p.metadata == nil && n != nil && p.isPartial && len(n.replicas()) > 0 && (!n.exits() || n.isUnformatted):
 		const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
 		return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
 	case p.metadata == nil:

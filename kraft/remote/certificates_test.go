@@ -29,10 +29,10 @@ func TestCertificates(t *testing.T) {
 	must(t, err)
 	other, err := open(old, old)
 	must(t, err)
-	if err := node.Trust(other, x509.ExtKeyUsageServerAuth); err != nil {
+	if err := node.Trust(other, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
 		t.Errorf("an old certificate is trusted when it is in the truststore itself: %v", err)
 	}
-	if node.Trust(node, x509.ExtKeyUsageServerAuth) == nil {
+	if node.Trust(node, x509.ExtKeyUsageServerAuth, time.Time{}) == nil {
 		t.Error("the node trusts an authority that is not in its truststore")
 	}
 	for host, want := range map[string]bool{"127.0.0.1": true, "10.0.0.1": false, "node": true, "broker1": false} {

@@ -211,8 +211,9 @@ func (s *Stores) Truststore() (anchors []*x509.Certificate, exists bool) { retur
 func (s *Stores) Names(host string) bool { return isFor(s.Own[0], host) }
 
 // Trust returns why the node refuses the certificate that another shows as a server or as a client, whatever its names; nil if it does not.
-func (s *Stores) Trust(other *Stores, as x509.ExtKeyUsage) error {
-	return s.check(other.Own, as)
+// Validity periods are compared with now, or with the system clock if now is zero.
+func (s *Stores) Trust(other *Stores, as x509.ExtKeyUsage, now time.Time) error {
+	return s.check(other.Own, as, now)
 }
 
 // User returns the user that a node is to others by its certificate, unless they have rules for that: the subject as Java writes it. It is empty where Java
@@ -236,7 +237,7 @@ func (t *trust) Holds(cert *x509.Certificate) bool { return slices.ContainsFunc(
 
 // verify checks the certificate that a server shows, which has those of its issuers after it.
 func (t *trust) verify(chain []*x509.Certificate, host string) error {
-	if err := t.check(chain, x509.ExtKeyUsageServerAuth); err != nil {
+	if err := t.check(chain, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
 		return err
 	}
 	if !t.AnyName && !isFor(chain[0], host) {
@@ -246,12 +247,13 @@ func (t *trust) verify(chain []*x509.Certificate, host string) error {
 }
 
 // check checks a certificate for everything but its names (sun.security.validator.PKIXValidator and EndEntityChecker).
-func (t *trust) check(chain []*x509.Certificate, as x509.ExtKeyUsage) error {
+func (t *trust) check(chain []*x509.Certificate, as x509.ExtKeyUsage, now time.Time) error {
 	leaf := chain[0]
 	if t.Holds(leaf) {
 		return nil
 	}
 	o := x509.VerifyOptions{Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	o.CurrentTime = now
 	for _, cert := range chain[1:] {
 		o.Intermediates.AddCert(cert)
 	}
