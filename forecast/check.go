@@ -35,6 +35,7 @@ const (
 	stageMetadataLocation
 	stageFormatting
 	stageMetadataLog
+	stageComponentSettings // Kafka validates the TLS settings before it opens a key store
 	stageSecurity
 	stagePortConflicts
 	stageListeners

@@ -32,7 +32,7 @@ func init() {
 	})
 	register(check{
 		subject:  "the configuration",
-		stage:    stageSecurity,
+		stage:    stageComponentSettings,
 		needs:    collect.KindConfig,
 		eachNode: checkSettingsRejectedLater,
 	})
