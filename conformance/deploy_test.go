@@ -58,6 +58,12 @@ func python(t *testing.T, packages ...string) string {
 	return filepath.Join(dir, "bin")
 }
 
+// withNearDeadline replaces the example value of --first-deployment-until with a time one hour
+// from now, as the page tells its reader to do.
+func withNearDeadline(text string) string {
+	return regexp.MustCompile(`20\d\d-\S+Z`).ReplaceAllString(text, time.Now().Add(time.Hour).Format(time.RFC3339))
+}
+
 // ensureAt runs an ensure command of the page on a node's configuration below dir, and reports whether it changed something.
 func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	t.Helper()
@@ -70,6 +76,8 @@ func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	for i, word := range args {
 		if strings.HasSuffix(word, "/server.properties") {
 			args[i] = conf
+		} else {
+			args[i] = withNearDeadline(word)
 		}
 	}
 	r := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...).mustSucceed(t, strings.Join(args, " "))
@@ -119,7 +127,6 @@ func TestDeployKubernetes(t *testing.T) {
 			"node.id=0", fmt.Sprintf("node.id=%d", n.id), "//:9092", fmt.Sprintf("//127.0.0.1:%d", n.broker), "//:9093", fmt.Sprintf("//127.0.0.1:%d", n.control),
 		}, hosts...)...).Replace(configs.Data["server.properties"]) + light
 		args := strings.Join(set.Spec.Template.Spec.InitContainers[0].Args, "\n")
-		args = regexp.MustCompile(`20\S+Z`).ReplaceAllString(args, time.Now().Add(time.Hour).Format(time.RFC3339))
 		words := strings.Split(strings.ReplaceAll(args, "$(NODE_ID)", fmt.Sprint(n.id)), "\n")
 		if !ensureAt(t, n.dir, config, append(words, "--wait", "60s")) || ensureAt(t, n.dir, config, words) {
 			t.Errorf("node %d is not formatted by the first run alone", n.id)
@@ -246,7 +253,7 @@ func TestDeployAnsible(t *testing.T) {
 	play := "- hosts: localhost\n  gather_facts: false\n  vars:\n    kafka_config: " + n.conf + "\n    kafka_cluster_id: 4L6g3nShT-eMCtK--X86sw\n    kafka_version: '4.3'\n    kafka_first_deployment_until: '2026-01-31T12:00:00Z'\n" +
 		"  tasks:\n    " + strings.Replace(task, "[kraftctl,", "["+kraftctl(t)+",", 1) + "\n"
 	file := filepath.Join(n.dir, "play.yaml")
-	if err := os.WriteFile(file, []byte(play), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(withNearDeadline(play)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	programs := python(t, "ansible-core==2.18.*")

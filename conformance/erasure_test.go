@@ -92,6 +92,7 @@ func (e *emptied) elect(t *testing.T, said result) {
 	if said.code != 3 || !ok || exists(e.lost) {
 		t.Fatalf("ensure: exit %d: %s", said.code, said.stderr)
 	}
+	command, _, _ = strings.Cut(command, "\n")
 	replay(t, e.kafka, "echo "+command, "")
 	e.ensure(t).mustSucceed(t, "ensure, when another replica leads")
 }
@@ -156,22 +157,34 @@ func TestEmptyDiskAfterOutage(t *testing.T) {
 	if said.code != 1 || exists(e.lost) {
 		t.Fatalf("ensure without a cluster: exit %d\n%s", said.code, said.stderr)
 	}
+
 	again := newHost(t, e.kafka)
 	again.start(t, e.controller)
-	eventually(t, "a controller answers", func() error {
-		if said = e.ensure(t); said.code == 1 {
+
+	// The restarted controller still has broker 13 in the ISR. Either the broker is not fenced
+	// yet (exit code 1), or it was fenced last (exit code 3).
+	eventually(t, "ensure gets the metadata from the controller", func() error {
+		if said = e.ensure(t); strings.Contains(said.stderr, "[empty-disk]") {
 			return errors.New(said.stderr)
 		}
 		return nil
 	})
 	t.Logf("ensure: exit %d\n%s", said.code, said.stderr)
-	asksForOthers := strings.Contains(said.stderr, "make sure that brokers 11 and 12 are running") ||
-		strings.Contains(said.stderr, "first start brokers 11 and 12")
-	if said.code != 3 || !asksForOthers {
-		t.Fatal("ensure does not ask for the other brokers first")
+
+	waits := said.code == 1 && strings.Contains(said.stderr, "make sure that brokers 11 and 12 are running")
+	refuses := said.code == 3 && strings.Contains(said.stderr, "first start brokers 11 and 12")
+	if !waits && !refuses || exists(e.lost) {
+		t.Fatal("ensure did not ask for brokers 11 and 12 to be started before it formats the disk")
 	}
+
 	e.startOthers(t, again)
-	if said = e.ensure(t); said.code != 0 { // the broker was the last in sync
+	eventually(t, "the controller fences broker 13", func() error {
+		if said = e.ensure(t); said.code == 1 {
+			return errors.New(said.stderr)
+		}
+		return nil
+	})
+	if said.code != 0 { // the broker was the last in-sync replica
 		e.elect(t, said)
 	}
 	e.mustBeWhole(t)
