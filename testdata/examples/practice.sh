@@ -22,4 +22,14 @@ touch -r static/controller2/__cluster_metadata-0/00000000000000000000.log damage
 mkdir dynamic/broker21/orders-0
 printf 'version: 0\ntopic_id: k8XrMgTeR5mYqMbAcoxgjw' >dynamic/broker21/orders-0/partition.metadata
 : >dynamic/broker21/orders-0/00000000000000000000.log
+
+# The configuration of static/controller1 for docs/guides/ensure.md. No controller listens on these ports.
+cat >controller1.properties <<'END'
+process.roles=controller
+node.id=1
+controller.quorum.voters=1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3
+controller.listener.names=CONTROLLER
+listeners=CONTROLLER://127.0.0.1:1
+log.dirs=static/controller1
+END
 chmod -R go= .

@@ -21,6 +21,9 @@ const exitCodesHelp = `kraftctl commands use these exit codes:
   3  The request conflicts with the current state, such as the data on disk. Nothing was changed.
   4  The command could not finish, for example because of an I/O error or an interrupt.
 
+'kraftctl ensure' exits with code 0 even if it warns that Kafka will fail to start. With --strict, any
+warning causes exit code 3.
+
 Run 'kraftctl help COMMAND' for details about one command.
 
 When kraftctl is run under the name of a Kafka tool, such as kafka-storage, it uses that tool's exit codes.
@@ -32,7 +35,10 @@ Kafka installation:
   KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides .kraftctl.yaml. --kafka-version overrides both.
   KAFKA_HOME              Kafka installation directory. Used to detect the Kafka version and find Kafka's scripts.
   PATH                    Searched for kafka-server-start.sh if KAFKA_HOME does not identify an installation.
-  KAFKA_OPTS              JVM options of the node. preflight checks them for java.security.auth.login.config.
+  KAFKA_OPTS              JVM options of the node. Checked for java.security.auth.login.config.
+
+Starting a node:
+  KRAFTCTL_ALLOW          Comma-separated tokens that override a refusal by 'kraftctl ensure'. Adds to --allow.
 
 Output:
   NO_COLOR                Set to any non-empty value to disable color. Overrides CLICOLOR_FORCE.

@@ -51,6 +51,7 @@ It blocks the start only in these cases:
   - The broker would discard topic records that may exist nowhere else.
   - A disk is empty, and the controllers cannot confirm that the node's data is not needed.
   - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
+  - A check for these cases failed, and the node's directories cannot be verified.
   - A recovery plan from 'kraftctl recover' requires other nodes to start first.
 
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
