@@ -16,7 +16,12 @@ import (
 )
 
 // sayBetter are rules that make a refusal about the same key needless when they report it as an error.
-var sayBetter = map[string]bool{"inline-comment": true, "ipv6-unbracketed": true, "quoted-value": true, "trailing-backslash": true}
+var sayBetter = map[string]bool{
+	inlineCommentRule.Slug:     true,
+	ipv6UnbracketedRule.Slug:   true,
+	quotedValueRule.Slug:       true,
+	trailingBackslashRule.Slug: true,
+}
 
 // structural are the keys that Kafka holds against one another: what is wrong with one may be reported of another.
 var structural = []string{

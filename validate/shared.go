@@ -23,6 +23,38 @@ var (
 	}
 )
 
+// These rules also apply during a ZooKeeper migration; see package migration.
+var (
+	ListenerUnmapped    = &Rule{Rule: failure("listener-unmapped")}
+	ZooKeeperAuthorizer = &Rule{Rule: failure("zookeeper-authorizer"), file: zookeeperAuthorizer}
+	ZooKeeperLeftover   = &Rule{Rule: warning("zookeeper-leftover"), file: zookeeperLeftover}
+)
+
+// Package scaffold has its own advice for these rules.
+var (
+	EvenQuorum        = &Rule{Rule: warning("even-quorum"), cluster: evenQuorum}
+	QuorumTooLarge    = &Rule{Rule: advice("quorum-too-large"), cluster: quorumTooLarge}
+	RackUnbalanced    = &Rule{Rule: advice("rack-unbalanced"), cluster: rackUnbalanced}
+	LogDirInTmp       = &Rule{Rule: warning("log-dir-in-tmp"), file: logDirInTmp}
+	MetadataDirShared = &Rule{
+		Rule:    advice("metadata-dir-shared"),
+		Profile: Production,
+		file:    metadataDirShared,
+	}
+)
+
+// These rules explain a syntax error better than Kafka's own message does.
+var (
+	inlineCommentRule     = &Rule{Rule: warning("inline-comment"), Textual: true, file: inlineComment}
+	ipv6UnbracketedRule   = &Rule{Rule: warning("ipv6-unbracketed"), file: ipv6Unbracketed}
+	quotedValueRule       = &Rule{Rule: warning("quoted-value"), Textual: true, file: quotedValue}
+	trailingBackslashRule = &Rule{
+		Rule:    warning("trailing-backslash"),
+		Textual: true,
+		file:    trailingBackslash,
+	}
+)
+
 // Finding returns a finding of the rule, for use outside the linter. Unlike At, it first
 // loads the rule's description, which is otherwise read only when the linter runs.
 func (r *Rule) Finding(place finding.Place, format string, args ...any) finding.Finding {

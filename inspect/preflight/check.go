@@ -314,6 +314,12 @@ var VotersChanged = finding.Register(finding.Rule{
 		"'kraftctl quorum status' shows no lag, then restart the existing voters with the new configuration.",
 })
 
+// These rules are also used by package migration.
+var (
+	ConfigRefused  = configRefused.Rule
+	MetaProperties = metaProperties.Rule
+)
+
 // The rules of findings. Only some have advice that always holds.
 var (
 	configRefused = newRule(Stops, AnyRole, atDirectory, "configuration-refused",

@@ -323,9 +323,10 @@ func (r Reads) text() string {
 
 // endsWhom says for which roles a finding is the end.
 var endsWhom = map[string]string{
-	"feature-level": "A controller or combined node will exit. A broker-only node will log a fault and never become ready.",
-	"bootstrap-level": "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that join " +
-		"an existing cluster do not use this file. Pass --config to check which applies.",
+	featureLevel.Slug: "A controller or combined node will exit. A broker-only node will log a fault and never " +
+		"become ready.",
+	bootstrapLevel.Slug: "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that " +
+		"join an existing cluster do not use this file. Pass --config to check which applies.",
 }
 
 func (r *Report) findings(b *strings.Builder) {

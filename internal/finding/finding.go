@@ -149,15 +149,6 @@ func (r *Rule) At(place Place, format string, args ...any) Finding {
 
 var catalogue []func() []*Rule
 
-// Of returns a finding of a rule that another package explains; see [Rule.At].
-func Of(slug string, place Place, format string, args ...any) Finding {
-	rule, known := Lookup(slug)
-	if !known { // in the tests of a package alone
-		rule = &Rule{Slug: slug, Severity: Error}
-	}
-	return rule.At(place, format, args...)
-}
-
 // Register adds a rule to the catalogue. Call it for a variable beside the code that finds it, and that is all a new rule takes:
 //
 //	var diskFull = finding.Register(finding.Rule{Slug: "disk-full", Severity: finding.Error, What: "…", Why: "…", Fix: "…"})
@@ -181,7 +172,8 @@ func Rules() []*Rule {
 	return all
 }
 
-// Lookup finds a rule by its name.
+// Lookup finds a rule by a name that a user, a file or a finding supplies. Code that means a
+// particular rule refers to its variable instead.
 func Lookup(slug string) (*Rule, bool) {
 	all := Rules()
 	i, ok := slices.BinarySearchFunc(all, slug, func(r *Rule, slug string) int { return cmp.Compare(r.Slug, slug) })

@@ -1,5 +1,7 @@
 package migration
 
+import "github.com/kraftctl/kraftctl/internal/finding"
+
 // RuleFact is what a test has to know of a rule.
 type RuleFact struct {
 	In     []Stage
@@ -10,7 +12,7 @@ type RuleFact struct {
 func RuleFacts() map[string]RuleFact {
 	all := map[string]RuleFact{}
 	for _, r := range rules() {
-		all[r.name] = RuleFact{r.in, r.blocks}
+		all[r.at(finding.Place{}, "").Rule] = RuleFact{r.in, r.blocks}
 	}
 	return all
 }

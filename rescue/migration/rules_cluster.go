@@ -10,10 +10,11 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var clusterRules = []rule{
-	{"release-cannot-migrate", notLeft, true, func(f *facts, add adder) {
+	{releaseCannotMigrateRule.At, notLeft, true, func(f *facts, add adder) {
 		if f.origin != FromZooKeeper || release.Migrating.Contains(f.in.Release) {
 			return
 		}
@@ -22,7 +23,7 @@ var clusterRules = []rule{
 			"run brokers and controllers on Kafka 3.9 until the migration is finalized; if they already run Kafka "+
 				"3.9, pass --kafka-version 3.9")
 	}},
-	{"born-in-kraft", []Stage{None}, true, func(f *facts, add adder) {
+	{bornInKRaftRule.At, []Stage{None}, true, func(f *facts, add adder) {
 		if f.origin != FromKRaft || f.log == nil {
 			return
 		}
@@ -44,14 +45,14 @@ var clusterRules = []rule{
 			}
 		}
 	}},
-	{"metadata-version-too-low", before, true, func(f *facts, add adder) {
+	{metadataVersionTooLowRule.At, before, true, func(f *facts, add adder) {
 		if level := f.level; level > 0 && level < release.LevelMigration && f.origin == FromZooKeeper {
 			add(-1, f.feature.place(), fmt.Sprintf(
 				"metadata.version is %s, but the migration requires 3.4-IV0 or later", versionName(level)),
 				"reformat the controllers with the latest metadata.version (kraftctl format --kafka-version 3.9)")
 		}
 	}},
-	{"cluster-id-differs", notLeft, true, func(f *facts, add adder) {
+	{validate.ClusterIDDiffers.Finding, notLeft, true, func(f *facts, add adder) {
 		for _, d := range f.metas {
 			if id := d.Properties.ClusterID; id != "" && id != f.cluster {
 				add(nodeOf(d), finding.Place{File: d.Path}, fmt.Sprintf("cluster.id is %s, but %s has %s",
@@ -62,7 +63,7 @@ var clusterRules = []rule{
 		}
 	}},
 	// In KRaft brokers and controllers share one set of IDs.
-	{"node-id-taken", notLeft, true, func(f *facts, add adder) {
+	{nodeIDTakenRule.At, notLeft, true, func(f *facts, add adder) {
 		controllers := slices.Clone(f.voters) // those that are not reported yet
 		for _, c := range f.configs(func(c *Config) bool { return c.Controller && !c.Broker }) {
 			controllers = append(controllers, c.ID)
@@ -86,7 +87,7 @@ var clusterRules = []rule{
 			}
 		}
 	}},
-	{"zookeeper-differs", notLeft, true, func(f *facts, add adder) {
+	{zookeeperDiffersRule.At, notLeft, true, func(f *facts, add adder) {
 		var first *Config
 		for _, c := range f.configured(ZooKeeper, Migrating, Guiding) {
 			switch {
@@ -100,7 +101,7 @@ var clusterRules = []rule{
 			}
 		}
 	}},
-	{"copy-unfinished", []Stage{PreMigration}, false, func(f *facts, add adder) {
+	{copyUnfinishedRule.At, []Stage{PreMigration}, false, func(f *facts, add adder) {
 		if t := f.transfer; t != nil && t.Transaction && t.End == nil {
 			add(-1, t.Begin.place(), fmt.Sprintf("the metadata copy from ZooKeeper has not finished (%s so far)",
 				text.Count(t.Records, "record")),
@@ -109,7 +110,7 @@ var clusterRules = []rule{
 		}
 	}},
 	// The copy waits for brokers that hold replicas and never registered, or they are gone.
-	{"replicas-on-unknown-broker", during, false, func(f *facts, add adder) {
+	{replicasOnUnknownBrokerRule.At, during, false, func(f *facts, add adder) {
 		unknown := map[int32]int{}
 		for _, name := range f.img.Topics.Names() {
 			for p := range f.img.Topics.ByName(name).Partitions() {
@@ -149,7 +150,7 @@ const (
 )
 
 var brokerRules = []rule{
-	{"broker-id-generated", before, true, func(f *facts, add adder) {
+	{brokerIDGeneratedRule.At, before, true, func(f *facts, add adder) {
 		for _, c := range f.configs((*Config).onZooKeeper) {
 			if c.ID < 0 && c.verdict.Refusal == nil {
 				add(-1, c.at(brokerIDKey),
@@ -159,7 +160,7 @@ var brokerRules = []rule{
 		}
 	}},
 	// Kafka itself refuses brokers that have the flag.
-	{"ibp-too-low", before, true, func(f *facts, add adder) {
+	{ibpTooLowRule.At, before, true, func(f *facts, add adder) {
 		for _, c := range f.configured(ZooKeeper) {
 			if v, ok := c.protocol(f.in.Release); ok && v.Level < release.LevelMigration {
 				add(c.ID, c.at(ibpKey), fmt.Sprintf(
@@ -171,7 +172,7 @@ var brokerRules = []rule{
 	}},
 	// A broker on ZooKeeper registers with its own inter.broker.protocol.version as the only metadata.version it supports
 	// (kafka.server.KafkaServer).
-	{"ibp-differs", during, true, func(f *facts, add adder) {
+	{ibpDiffersRule.At, during, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return c.Mode == Migrating || f.stage == PreMigration && c.Mode == ZooKeeper }) {
 			if !f.otherProtocol(c) {
 				continue
@@ -185,7 +186,7 @@ var brokerRules = []rule{
 				"the broker cannot register with the controllers until the versions match")
 		}
 	}},
-	{"jbod", before, true, func(f *facts, add adder) {
+	{jbodRule.At, before, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return c.Mode == ZooKeeper && len(c.node().LogDirs) > 1 }) {
 			v, ok := c.protocol(f.in.Release)
 			switch {
@@ -200,7 +201,7 @@ var brokerRules = []rule{
 			}
 		}
 	}},
-	{"broker-not-prepared", []Stage{PreMigration, DualWrite}, true, func(f *facts, add adder) {
+	{brokerNotPreparedRule.At, []Stage{PreMigration, DualWrite}, true, func(f *facts, add adder) {
 		var listeners []string // of the controllers, as the configuration of one has them
 		if controllers := f.configs(func(c *Config) bool { return c.Controller }); len(controllers) > 0 {
 			listeners = controllers[0].node().List(namesKey)
@@ -231,7 +232,7 @@ var brokerRules = []rule{
 				"add these settings and restart the broker: "+strings.Join(missing, ", "))
 		}
 	}},
-	{"listener-unmapped", during, true, func(f *facts, add adder) {
+	{validate.ListenerUnmapped.Finding, during, true, func(f *facts, add adder) {
 		for _, c := range f.configured(Migrating) {
 			for _, name := range c.node().List(namesKey) {
 				if !c.mapsListener(name) {
@@ -244,7 +245,7 @@ var brokerRules = []rule{
 			}
 		}
 	}},
-	{"broker-not-registered", []Stage{PreMigration, DualWrite}, true, func(f *facts, add adder) {
+	{brokerNotRegisteredRule.At, []Stage{PreMigration, DualWrite}, true, func(f *facts, add adder) {
 		if f.log == nil {
 			return
 		}
@@ -274,7 +275,7 @@ var brokerRules = []rule{
 			}
 		}
 	}},
-	{"broker-too-early", []Stage{PreMigration}, true, func(f *facts, add adder) {
+	{brokerTooEarlyRule.At, []Stage{PreMigration}, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return c.Broker && !c.Controller && c.Mode == KRaft }) {
 			add(c.ID, c.at(rolesKey), "a KRaft broker cannot register until the metadata has been copied",
 				"keep the broker in ZooKeeper mode with "+flagKey+"=true until the migration reaches the "+
@@ -283,7 +284,7 @@ var brokerRules = []rule{
 					`metadata migration is complete"`)
 		}
 	}},
-	{"broker-on-zookeeper", []Stage{DualWrite}, true, func(f *facts, add adder) {
+	{brokerOnZooKeeperRule.At, []Stage{DualWrite}, true, func(f *facts, add adder) {
 		for _, id := range f.remaining() {
 			c := f.config(id, false)
 			do := "restart the broker in KRaft mode: " + f.conversion(c)
@@ -293,14 +294,14 @@ var brokerRules = []rule{
 			add(id, f.brokerPlace(id), "the broker is still running in ZooKeeper mode", do)
 		}
 	}},
-	{"broker-left-behind", []Stage{Finalised}, true, func(f *facts, add adder) {
+	{brokerLeftBehindRule.At, []Stage{Finalised}, true, func(f *facts, add adder) {
 		for _, id := range f.remaining() {
 			add(id, f.brokerPlace(id),
 				"the broker no longer receives metadata, because the migration was finalized while it used ZooKeeper",
 				"restart the broker in KRaft mode: "+f.conversion(f.config(id, false)))
 		}
 	}},
-	{"config-on-zookeeper", after, true, func(f *facts, add adder) {
+	{configOnZooKeeperRule.At, after, true, func(f *facts, add adder) {
 		for _, c := range f.configs((*Config).onZooKeeper) {
 			b := f.img.Brokers[c.ID]
 			switch {
@@ -316,14 +317,14 @@ var brokerRules = []rule{
 			}
 		}
 	}},
-	{"zookeeper-authorizer", []Stage{PreMigration, DualWrite, Finalised}, true, func(f *facts, add adder) {
+	{validate.ZooKeeperAuthorizer.Finding, []Stage{PreMigration, DualWrite, Finalised}, true, func(f *facts, add adder) {
 		for _, c := range f.configs(func(c *Config) bool { return !c.onZooKeeper() && c.value(authorizerKey) == zookeeperAuthorizer }) {
 			add(c.ID, c.at(authorizerKey),
 				"AclAuthorizer reads ACLs from ZooKeeper, but KRaft stores ACLs in the metadata log",
 				"set authorizer.class.name="+kraftAuthorizer)
 		}
 	}},
-	{"broker-fenced", after, false, func(f *facts, add adder) {
+	{brokerFencedRule.At, after, false, func(f *facts, add adder) {
 		for _, n := range f.nodes() {
 			if n.Fenced {
 				add(n.ID, f.brokerPlace(n.ID), "the broker is fenced because it is down or has not caught up with "+

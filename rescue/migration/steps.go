@@ -193,13 +193,13 @@ type Readiness struct {
 // what 4.0 refuses of the configurations.
 func (f *facts) kafka4(blockers int) (Readiness, error) {
 	r := Readiness{Reached: f.past4() && f.done(), Obstacles: []finding.Finding{}}
-	add := func(rule string, node int32, where finding.Place, what, do string) {
-		r.Obstacles = append(r.Obstacles, found(rule, finding.Error, node, where, what, do))
+	add := func(at newFinding, node int32, where finding.Place, what, do string) {
+		r.Obstacles = append(r.Obstacles, found(at, finding.Error, node, where, what, do))
 	}
 	switch {
 	case r.Reached:
 	case f.stage == None && f.origin == FromZooKeeper:
-		add("not-migrated", -1, f.clusterPlace(),
+		add(notMigratedRule.At, -1, f.clusterPlace(),
 			"the cluster runs in ZooKeeper mode, which Kafka 4 does not support",
 			"migrate to KRaft on Kafka 3.9 first")
 	case f.log != nil && !f.empty():
@@ -208,11 +208,11 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 			return r, err
 		}
 		for _, one := range report.Findings {
-			if one.Effect != preflight.Note && one.Rule != "meta-properties" {
-				where := finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset}
-				fix := cmp.Or(one.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details")
-				obstacle := found(one.Rule, finding.Error, -1, where, one.Message, fix)
-				obstacle.Evidence = one.Evidence
+			if one.Effect != preflight.Note && one.Rule != preflight.MetaProperties.Slug {
+				obstacle := one.Finding
+				obstacle.Severity = finding.Error
+				obstacle.Place = finding.Place{File: cmp.Or(one.File, f.logPlace().File), Offset: one.Offset}
+				obstacle.Fix = cmp.Or(one.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details")
 				r.Obstacles = append(r.Obstacles, obstacle)
 			}
 		}
@@ -221,11 +221,11 @@ func (f *facts) kafka4(blockers int) (Readiness, error) {
 		switch p := c.later.Refusal; {
 		case r.Reached:
 		case c.onZooKeeper():
-			add("config-on-zookeeper", c.ID, c.at(rolesKey), "the broker is configured for ZooKeeper, which Kafka 4 "+
+			add(configOnZooKeeperRule.At, c.ID, c.at(rolesKey), "the broker is configured for ZooKeeper, which Kafka 4 "+
 				"does not support",
 				"migrate the broker to KRaft on Kafka 3.9")
 		case p != nil:
-			add("configuration-refused", c.ID, finding.Place{File: c.File, Line: p.Pos.Line},
+			add(preflight.ConfigRefused.At, c.ID, finding.Place{File: c.File, Line: p.Pos.Line},
 				"Kafka 4.0 rejects the configuration: "+p.Message, p.Hint)
 		}
 	}

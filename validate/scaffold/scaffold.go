@@ -294,10 +294,10 @@ func (p page) ShareGroups() bool { return p.Release >= release.V4_0 }
 // flagHints replaces the fix of a finding in the generated files, which names
 // configuration keys, with a hint that names the flags of init.
 var flagHints = map[string]string{
-	"even-quorum":         "pass --controllers 3 or --controllers 5",
-	"quorum-too-large":    "pass --controllers 3 or --controllers 5",
-	"rack-unbalanced":     "list at least 3 racks in --racks, each only once, or omit --racks",
-	"log-dir-in-tmp":      "set --log-dir and --metadata-dir to directories on persistent storage",
-	"log-dir-overlap":     "set --log-dir and --metadata-dir so that neither is inside the other",
-	"metadata-dir-shared": "set --log-dir and --metadata-dir to different directories",
+	validate.EvenQuorum.Slug:        "pass --controllers 3 or --controllers 5",
+	validate.QuorumTooLarge.Slug:    "pass --controllers 3 or --controllers 5",
+	validate.RackUnbalanced.Slug:    "list at least 3 racks in --racks, each only once, or omit --racks",
+	validate.LogDirInTmp.Slug:       "set --log-dir and --metadata-dir to directories on persistent storage",
+	validate.LogDirOverlap.Slug:     "set --log-dir and --metadata-dir so that neither is inside the other",
+	validate.MetadataDirShared.Slug: "set --log-dir and --metadata-dir to different directories",
 }

@@ -1,0 +1,342 @@
+package migration
+
+import "github.com/kraftctl/kraftctl/internal/finding"
+
+// This file describes the rules that only a migration has. The other rules in the tables
+// are those of packages validate and preflight.
+
+var logDamagedRule = finding.Register(finding.Rule{
+	Slug:     "log-damaged",
+	Severity: finding.Error,
+	What: "The metadata log that 'kraftctl migrate' read to determine the progress of a ZooKeeper " +
+		"migration is corrupt.",
+	Why: "The reported migration stage and next steps may be wrong or incomplete.",
+	Fix: "Run 'kraftctl migrate' again with the log directory of another node. To locate the corruption, " +
+		"run 'kraftctl inspect verify' on the corrupt log directory.",
+})
+
+var copiesDisagreeRule = finding.Register(finding.Rule{
+	Slug:     "copies-disagree",
+	Severity: finding.Error,
+	What: "You passed the log directories of several nodes to 'kraftctl migrate', and their metadata logs " +
+		"have diverged or one of the logs is corrupt.",
+	Why: "The migration report is based on only one of the metadata logs, so it may not be true for the " +
+		"other nodes.",
+	Fix: "Before you continue the ZooKeeper migration, run 'kraftctl inspect compare' on the same log " +
+		"directories to see which node differs and from which offset.",
+})
+
+var configUnresolvedRule = finding.Register(finding.Rule{
+	Slug:     "config-unresolved",
+	Severity: finding.Warning,
+	What: "A setting in a node's configuration file refers to a config provider, as in ${file:...}, and " +
+		"'kraftctl migrate' cannot resolve the reference on this machine.",
+	Why: "The ZooKeeper migration checks that depend on the setting were skipped, so the report may miss " +
+		"a problem.",
+	Fix: "Run 'kraftctl migrate' on the node that uses the configuration file. Alternatively, pass a copy " +
+		"of the file in which you have replaced the reference with its value.",
+})
+
+var copyGivenUpRule = finding.Register(finding.Rule{
+	Slug:     "copy-given-up",
+	Severity: finding.Warning,
+	What: "During a ZooKeeper migration, the active controller started to copy the metadata from " +
+		"ZooKeeper to the KRaft metadata log, but the attempt was aborted.",
+	Why: "The records of an aborted attempt are discarded. The migration cannot continue until a later " +
+		"attempt succeeds.",
+	Fix: "No action is needed if a later attempt succeeds; the active controller retries automatically. " +
+		"If the attempts keep failing, look for the cause in the active controller's server log.",
+})
+
+var brokerIDGeneratedRule = finding.Register(finding.Rule{
+	Slug:     "broker-id-generated",
+	Severity: finding.Error,
+	What: "A broker that you plan to migrate from ZooKeeper does not set broker.id, so it uses an " +
+		"automatically generated ID.",
+	Why: "The broker cannot be migrated until its configuration file sets broker.id.",
+	Fix: "Look up broker.id in the meta.properties file in the broker's log directory, and set broker.id " +
+		"to that value in the configuration file.",
+})
+
+var ibpTooLowRule = finding.Register(finding.Rule{
+	Slug:     "ibp-too-low",
+	Severity: finding.Error,
+	What: "A broker that you plan to migrate from ZooKeeper has an inter.broker.protocol.version below " +
+		"3.4.",
+	Why: "The broker cannot register with the KRaft controllers, so the migration cannot start.",
+	Fix: "Before the migration, upgrade all brokers, preferably to Kafka 3.9. Then set " +
+		"inter.broker.protocol.version on every broker to the metadata.version of the controllers, which " +
+		"must be 3.4 or later.",
+})
+
+var ibpDiffersRule = finding.Register(finding.Rule{
+	Slug:     "ibp-differs",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, a broker's inter.broker.protocol.version differs from the " +
+		"metadata.version of the KRaft controllers.",
+	Why: "The controllers will reject the broker's registration, which blocks the migration.",
+	Fix: "Set inter.broker.protocol.version on all brokers to the controllers' metadata.version. Apply " +
+		"this change in its own rolling restart, before any other migration step.",
+})
+
+var jbodRule = finding.Register(finding.Rule{
+	Slug:     "jbod",
+	Severity: finding.Error,
+	What: "A broker that you plan to migrate from ZooKeeper has multiple log directories (JBOD), but its " +
+		"Kafka version or its inter.broker.protocol.version is below 3.7.",
+	Why: "Migrating a broker with multiple log directories requires version 3.7 or later, so the broker " +
+		"cannot register with the KRaft controllers.",
+	Fix: "Before the migration, upgrade the broker to Kafka 3.9 and set inter.broker.protocol.version to " +
+		"3.7 or later.",
+})
+
+var brokerNotPreparedRule = finding.Register(finding.Rule{
+	Slug:     "broker-not-prepared",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, a broker in ZooKeeper mode does not have the migration enabled " +
+		"in its configuration file.",
+	Why: "The broker does not register with the KRaft controllers. The controllers do not start copying " +
+		"the metadata from ZooKeeper until every broker has registered.",
+	Fix: "Add zookeeper.metadata.migration.enable=true, controller.quorum.voters and " +
+		"controller.listener.names, and add the controller listener to listener.security.protocol.map. " +
+		"Then restart the broker. If the metadata has already been copied from ZooKeeper, restart the " +
+		"broker in KRaft mode instead.",
+})
+
+var brokerNotRegisteredRule = finding.Register(finding.Rule{
+	Slug:     "broker-not-registered",
+	Severity: finding.Error,
+	What:     "During a ZooKeeper migration, a broker has not registered with the KRaft controllers.",
+	Why:      "The migration cannot continue until every broker has registered.",
+	Fix: "Make sure that the broker's configuration file has the migration settings, and restart the " +
+		"broker to apply them. If the broker still does not register, look for connection or registration " +
+		"errors in its server log.",
+})
+
+var brokerTooEarlyRule = finding.Register(finding.Rule{
+	Slug:     "broker-too-early",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, a broker is configured for KRaft mode (process.roles=broker) " +
+		"before the controllers have copied the metadata from ZooKeeper.",
+	Why: "The broker cannot register, because the controllers reject KRaft brokers until they have copied " +
+		"the metadata from ZooKeeper.",
+	Fix: "Keep the broker in ZooKeeper mode with zookeeper.metadata.migration.enable=true. Switch it to " +
+		"KRaft mode only after 'kraftctl migrate' reports the dual-write stage, which begins when the " +
+		"metadata has been copied.",
+})
+
+var brokerOnZooKeeperRule = finding.Register(finding.Rule{
+	Slug:     "broker-on-zookeeper",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, the metadata has been copied to the KRaft controllers (the " +
+		"dual-write stage), but a broker is still running in ZooKeeper mode. This is expected until you " +
+		"have restarted every broker in KRaft mode.",
+	Why: "You must not finalize the migration until all brokers run in KRaft mode. A broker that is still " +
+		"in ZooKeeper mode would stop receiving metadata.",
+	Fix: "Restart the broker with a KRaft configuration. To convert the configuration, add " +
+		"process.roles=broker, rename broker.id to node.id, and remove the zookeeper.* keys and " +
+		"inter.broker.protocol.version.",
+})
+
+var brokerLeftBehindRule = finding.Register(finding.Rule{
+	Slug:     "broker-left-behind",
+	Severity: finding.Error,
+	What:     "A ZooKeeper migration was finalized while a broker was still running in ZooKeeper mode.",
+	Why:      "The broker no longer receives metadata updates and cannot rejoin the cluster in ZooKeeper mode.",
+	Fix: "Restart the broker with a KRaft configuration. To convert the configuration, add " +
+		"process.roles=broker, rename broker.id to node.id, and remove the zookeeper.* keys and " +
+		"inter.broker.protocol.version.",
+})
+
+var configOnZooKeeperRule = finding.Register(finding.Rule{
+	Slug:     "config-on-zookeeper",
+	Severity: finding.Error,
+	What: "A broker's configuration file is still set up for ZooKeeper mode, but the broker needs KRaft " +
+		"mode. Either the broker already runs in KRaft mode, the ZooKeeper migration is finalized, or you " +
+		"plan to upgrade to Kafka 4.",
+	Why: "If the broker restarts with this file during the migration, it will return to ZooKeeper mode. " +
+		"After the migration is finalized, or on Kafka 4, it cannot join the cluster.",
+	Fix: "If the cluster has not been migrated yet, migrate it on Kafka 3.9 first. Otherwise, convert the " +
+		"configuration file to KRaft mode: add process.roles=broker, rename broker.id to node.id, and " +
+		"remove the zookeeper.* keys and inter.broker.protocol.version.",
+})
+
+var brokerFencedRule = finding.Register(finding.Rule{
+	Slug:     "broker-fenced",
+	Severity: finding.Warning,
+	What: "During or after a ZooKeeper migration, a broker is fenced because it is down or has not caught " +
+		"up with the metadata log.",
+	Why: "A fenced broker cannot lead partitions, so restarting another broker for the migration can make " +
+		"partitions unavailable.",
+	Fix: "Start the broker if it is down. If it is running and stays fenced, look for errors in its " +
+		"server log. Continue the migration after the broker is unfenced.",
+})
+
+var releaseCannotMigrateRule = finding.Register(finding.Rule{
+	Slug:     "release-cannot-migrate",
+	Severity: finding.Error,
+	What: "A cluster still depends on ZooKeeper, but the Kafka version that 'kraftctl migrate' detected " +
+		"or was given with --kafka-version cannot migrate to KRaft.",
+	Why: "Only Kafka 3.4 to 3.9 can migrate a cluster from ZooKeeper to KRaft.",
+	Fix: "Run brokers and controllers on Kafka 3.9 until the migration is finalized. If they already run " +
+		"Kafka 3.9, pass --kafka-version 3.9.",
+})
+
+var bornInKRaftRule = finding.Register(finding.Rule{
+	Slug:     "born-in-kraft",
+	Severity: finding.Error,
+	What: "The KRaft controllers that are meant to take over a ZooKeeper cluster were first started " +
+		"without zookeeper.metadata.migration.enable=true.",
+	Why: "The controllers bootstrapped a new KRaft cluster, which can never import metadata from " +
+		"ZooKeeper. Enabling the migration afterward does not help.",
+	Fix: "If the controllers hold no metadata that you need, reformat them with the cluster ID of the " +
+		"ZooKeeper cluster. Set zookeeper.metadata.migration.enable=true before you start them again.",
+})
+
+var metadataVersionTooLowRule = finding.Register(finding.Rule{
+	Slug:     "metadata-version-too-low",
+	Severity: finding.Error,
+	What:     "The KRaft controllers for a ZooKeeper migration have a metadata.version below 3.4.",
+	Why:      "The migration cannot start, because it requires metadata.version 3.4-IV0 or later.",
+	Fix: "Before the migration, reformat the controllers with a later metadata.version, for example with " +
+		"'kraftctl format --kafka-version 3.9'.",
+})
+
+var nodeIDTakenRule = finding.Register(finding.Rule{
+	Slug:     "node-id-taken",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, the node.id of a KRaft controller is the same as the broker.id " +
+		"of an existing broker.",
+	Why: "The broker cannot be migrated, because brokers and controllers must not share an ID in KRaft " +
+		"mode.",
+	Fix: "Give the controllers node IDs that no broker uses, and reformat the controllers before the " +
+		"migration starts. Do not change the IDs of the brokers.",
+})
+
+var zookeeperDiffersRule = finding.Register(finding.Rule{
+	Slug:     "zookeeper-differs",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, the brokers and controllers do not all have the same servers and " +
+		"chroot path in zookeeper.connect.",
+	Why: "The controllers could copy the metadata of a different cluster.",
+	Fix: "Set zookeeper.connect to the same ensemble and chroot path on all brokers and controllers.",
+})
+
+var copyUnfinishedRule = finding.Register(finding.Rule{
+	Slug:     "copy-unfinished",
+	Severity: finding.Warning,
+	What: "During a ZooKeeper migration, the active controller has started to copy the metadata from " +
+		"ZooKeeper to the KRaft metadata log, but has not finished.",
+	Why: "The migration cannot continue until the controllers have all of the metadata from ZooKeeper.",
+	Fix: "If the controllers are running, wait and then run 'kraftctl migrate' again. If there is no " +
+		"active controller, start the controllers; copying then restarts automatically.",
+})
+
+var replicasOnUnknownBrokerRule = finding.Register(finding.Rule{
+	Slug:     "replicas-on-unknown-broker",
+	Severity: finding.Warning,
+	What: "During a ZooKeeper migration, partitions have replicas on a broker that is not registered with " +
+		"the KRaft controllers.",
+	Why: "The migration may be waiting for the broker to register. If the broker no longer exists, its " +
+		"replicas stay offline.",
+	Fix: "If the broker still exists, start it. Otherwise, move its replicas to other brokers with " +
+		"kafka-reassign-partitions.sh.",
+})
+
+var controllerFlagMissingRule = finding.Register(finding.Rule{
+	Slug:     "controller-flag-missing",
+	Severity: finding.Error,
+	What: "A KRaft controller that is meant to take over a ZooKeeper cluster does not set " +
+		"zookeeper.metadata.migration.enable=true in its configuration file.",
+	Why: "The metadata is not copied from ZooKeeper until all controllers have the migration enabled. If " +
+		"the controllers start for the first time without the setting, they bootstrap a new cluster that " +
+		"can never be migrated to.",
+	Fix: "Add zookeeper.metadata.migration.enable=true and zookeeper.connect to the controller's " +
+		"configuration file before you start the controller.",
+})
+
+var controllerCombinedRule = finding.Register(finding.Rule{
+	Slug:     "controller-combined",
+	Severity: finding.Error,
+	What: "A controller for a ZooKeeper migration also has the broker role " +
+		"(process.roles=broker,controller).",
+	Why: "The migration requires dedicated controllers, because a KRaft broker cannot register until the " +
+		"metadata has been copied from ZooKeeper.",
+	Fix: "Set process.roles=controller on the node.",
+})
+
+var controllerNotRegisteredRule = finding.Register(finding.Rule{
+	Slug:     "controller-not-registered",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, a controller that is a voter in the quorum has not registered " +
+		"with the active controller.",
+	Why: "The metadata is not copied from ZooKeeper until all voters have registered.",
+	Fix: "Set zookeeper.metadata.migration.enable=true and zookeeper.connect on the unregistered " +
+		"controller, and start or restart it. If it still does not register, look for errors in its " +
+		"server log.",
+})
+
+var controllerNotReadyRule = finding.Register(finding.Rule{
+	Slug:     "controller-not-ready",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, a controller that is a voter in the quorum was started without " +
+		"the migration enabled. Its registration shows zkMigrationReady=false.",
+	Why: "The metadata is not copied from ZooKeeper until all voters have the migration enabled.",
+	Fix: "Set zookeeper.metadata.migration.enable=true and zookeeper.connect on the controller, and " +
+		"restart it.",
+})
+
+var controllerWouldFinaliseRule = finding.Register(finding.Rule{
+	Slug:     "controller-would-finalise",
+	Severity: finding.Error,
+	What: "During a ZooKeeper migration, a controller no longer has " +
+		"zookeeper.metadata.migration.enable=true, although some brokers still run in ZooKeeper mode.",
+	Why: "If this controller becomes the active controller, it will finalize the migration, which cannot " +
+		"be undone. The brokers in ZooKeeper mode will then stop receiving metadata.",
+	Fix: "Set zookeeper.metadata.migration.enable=true on the controller again, and restart the " +
+		"controller. Keep the setting until all brokers run in KRaft mode.",
+})
+
+var finalisingHasBegunRule = finding.Register(finding.Rule{
+	Slug:     "finalising-has-begun",
+	Severity: finding.Warning,
+	What: "In the last step of a ZooKeeper migration, all brokers run in KRaft mode and a controller no " +
+		"longer has zookeeper.metadata.migration.enable=true. This is expected if you are finalizing the " +
+		"migration.",
+	Why: "If this controller becomes the active controller, it will finalize the migration. After that, " +
+		"you cannot roll back to ZooKeeper.",
+	Fix: "If you intend to finalize the migration now, no action is needed. Otherwise, set " +
+		"zookeeper.metadata.migration.enable=true on the controller again, and restart the controller.",
+})
+
+var encoderSecretMissingRule = finding.Register(finding.Rule{
+	Slug:     "encoder-secret-missing",
+	Severity: finding.Warning,
+	What: "During a ZooKeeper migration, the brokers set password.encoder.secret, but a KRaft controller " +
+		"does not set it or has a different value.",
+	Why: "Brokers use this secret to encrypt the passwords in their dynamic configurations. The " +
+		"controller cannot decrypt those passwords when it copies them from ZooKeeper.",
+	Fix: "Before the migration, set password.encoder.secret on every controller to the same value as on " +
+		"the brokers.",
+})
+
+var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
+	Slug:     "controller-authorizer-missing",
+	Severity: finding.Warning,
+	What: "During a ZooKeeper migration, the brokers set authorizer.class.name, but a KRaft controller " +
+		"does not.",
+	Why: "The controller does not enforce ACLs, so it allows every request from any principal.",
+	Fix: "On the controller, set " +
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and set " +
+		"super.users to the same value as on the brokers.",
+})
+
+var notMigratedRule = finding.Register(finding.Rule{
+	Slug:     "not-migrated",
+	Severity: finding.Error,
+	What: "The cluster still runs in ZooKeeper mode and has not started a migration to KRaft. 'kraftctl " +
+		"migrate' reports this when it checks whether the cluster is ready for Kafka 4.",
+	Why: "You cannot upgrade the cluster to Kafka 4, which does not support ZooKeeper.",
+	Fix: "Migrate the cluster to KRaft on Kafka 3.9 before you upgrade to Kafka 4. 'kraftctl migrate' " +
+		"lists the steps.",
+})
