@@ -127,11 +127,30 @@ func (f *exportFlags) check(app *cli.App, word string) (release.Release, error) 
 		return 0, cli.UsageError(fmt.Errorf("cannot export %s for specific topics",
 			word), "to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
 	}
-	if f.form != formCommands && (f.Bootstrap != "" || f.CommandConfig != "" || f.FactorOnly || f.Internal) {
-		return 0, cli.UsageError(errors.New("--bootstrap-server, --command-config, --replication-factor-only and --include-internal require --output commands"),
-			"add --output commands, or remove these flags")
+	if f.form != formCommands {
+		if err := f.rejectScriptFlags(); err != nil {
+			return 0, err
+		}
 	}
 	return app.ReleaseOr(f.kafka, release.Newest())
+}
+
+// rejectScriptFlags returns an error if a flag is set that affects only a generated script.
+func (f *exportFlags) rejectScriptFlags() error {
+	const hint = "add --output commands, or remove the flag"
+	const clusterHint = hint + "; to export from a running cluster, pass kafka://HOST:PORT instead of a directory"
+	switch {
+	case f.Bootstrap != "":
+		return cli.UsageError(errors.New("--bootstrap-server requires --output commands"), clusterHint)
+	case f.CommandConfig != "":
+		return cli.UsageError(errors.New("--command-config requires --output commands or a running cluster"), clusterHint)
+	case f.FactorOnly:
+		return cli.UsageError(errors.New("--replication-factor-only requires --output commands"), hint)
+	case f.Internal:
+		return cli.UsageError(errors.New("--include-internal requires --output commands"), hint)
+	default:
+		return nil
+	}
 }
 
 func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
