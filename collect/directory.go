@@ -86,7 +86,7 @@ func (d *Directory) NeedsFormatting() bool {
 // ReadDirectory returns the facts about a log directory. It lists the replicas only if
 // withReplicas is true.
 func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
-	dir := &Directory{Path: path, Meta: readMeta(disk, path)}
+	dir := &Directory{Path: path, Meta: ReadMeta(disk, path)}
 
 	if info, err := disk.Stat(path); err == nil {
 		dir.ModTime = info.ModTime().UTC()
@@ -150,7 +150,8 @@ func isDirectory(files fs.FS, entry fs.DirEntry) bool {
 	return err == nil && info.IsDir()
 }
 
-func readMeta(disk fsx.FS, path string) Fact[Meta] {
+// ReadMeta reads only the meta.properties file of a log directory.
+func ReadMeta(disk fsx.FS, path string) Fact[Meta] {
 	loaded := metaprops.Load(disk, []string{path})[0]
 	switch {
 	case loaded.State == metaprops.Empty:

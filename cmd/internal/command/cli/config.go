@@ -7,16 +7,19 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -119,6 +122,44 @@ func (o *ConfigOptions) Read(app *App) (*Configuration, []config.Property, error
 		}
 	}
 	return o.file, overrides, nil
+}
+
+// UseStoredNodeID overrides the node ID in the configuration file with the one in
+// meta.properties, and prints a note if they differ. Kafka does not start unless they
+// match, so a running node must have been given the stored ID in another way, such as
+// --override. An ID that the user passed with --set takes precedence.
+func (o *ConfigOptions) UseStoredNodeID(app *App, version release.Release) error {
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return err
+	}
+	isNodeID := func(p config.Property) bool { return p.Key == "node.id" || p.Key == "broker.id" }
+	if slices.ContainsFunc(overrides, isNodeID) {
+		return nil
+	}
+
+	node := file.Check(version, overrides...).Node
+	if node.MetadataLogDir == "" {
+		return nil
+	}
+	stored := collect.ReadMeta(node.Disk, node.MetadataLogDir).Value.NodeID
+	if stored == nil || *stored == node.NodeID {
+		return nil
+	}
+
+	o.overrides.values = append(o.overrides.values, fmt.Sprintf("node.id=%d", *stored))
+	if _, hasBrokerID := node.Props.Lookup("broker.id"); hasBrokerID {
+		// Kafka rejects a broker.id that differs from node.id.
+		o.overrides.values = append(o.overrides.values, fmt.Sprintf("broker.id=%d", *stored))
+	}
+
+	configured := "has no valid node.id"
+	if node.NodeID >= 0 {
+		configured = fmt.Sprintf("has node.id=%d", node.NodeID)
+	}
+	fmt.Fprintf(app.Err, "kraftctl: note: using node ID %d from %s (%s %s); to use another ID, pass --set node.id=ID\n",
+		*stored, metaprops.FileIn(node.MetadataLogDir), o.File, configured)
+	return nil
 }
 
 // UnresolvedError returns the error for a reference whose value a command cannot do without.

@@ -242,6 +242,9 @@ func (f *changeFlags) run(app *cli.App, change func(context.Context, *remote.Clu
 // target is what a command is for: the node of a configuration, or in its place the address of a running cluster.
 type target struct {
 	cli.ConfigOptions
+
+	// usesStoredNodeID makes the node ID in meta.properties overrule the configuration file.
+	usesStoredNodeID bool
 }
 
 func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
@@ -257,9 +260,15 @@ func (t *target) read(app *cli.App) (node *config.Node, at remote.Options, err e
 		return nil, at, err
 	}
 	r, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)
-	if err == nil {
-		node, err = t.Node(app, r)
+	if err != nil {
+		return nil, at, err
 	}
+	if t.usesStoredNodeID {
+		if err := t.UseStoredNodeID(app, r); err != nil {
+			return nil, at, err
+		}
+	}
+	node, err = t.Node(app, r)
 	return node, at, err
 }
 

@@ -30,7 +30,7 @@ type readyJSON struct {
 
 // NewReady builds the command ready.
 func NewReady(app *cli.App) *cobra.Command {
-	t := &target{}
+	t := &target{usesStoredNodeID: true}
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "ready -c FILE | kafka://HOST:PORT",
@@ -43,6 +43,9 @@ Select the node in one of two ways:
   -c FILE            the node on this machine, using the addresses and security settings in FILE
   kafka://HOST:PORT  the node at this address. If you list more addresses, separated by commas,
                      they are used only to find the quorum leader.
+
+If the node ID in meta.properties differs from the one in FILE, for example because Kafka is started
+with --override node.id, the command uses the ID in meta.properties and prints a note.
 
 Use this command as a startup or readiness probe, never as a liveness probe. A controller is not
 ready while it waits for other controllers, and restarting it only delays the election.

@@ -53,7 +53,7 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 
 	// Only Kafka's container may know the node ID, for example through --override.
 	if parsed.Node.NodeID < 0 && parsed.Node.MetadataLogDir != "" {
-		meta := collect.ReadDirectory(parsed.Node.Disk, parsed.Node.MetadataLogDir, false).Meta.Value
+		meta := collect.ReadMeta(parsed.Node.Disk, parsed.Node.MetadataLogDir).Value
 		if meta.NodeID != nil {
 			nodeID := config.Property{Key: "node.id", Value: strconv.Itoa(int(*meta.NodeID))}
 			options.Overrides = append(slices.Clone(overrides), nodeID)
