@@ -29,8 +29,9 @@ func FromDirectories(dirs []*Directory, version Fact[release.Release], overrides
 	cluster := &Cluster{Version: version, Partial: true}
 	for _, id := range nodeIDs {
 		own := dirsByNode[id]
+		settings := defaultConfig(id, own, version.Value, overrides)
 		node := &Node{
-			Config:                  Assume(defaultConfig(id, own, version.Value, overrides), "the broker has the default settings"),
+			Config:                  Assume(settings, "the broker has the default settings"),
 			Directories:             slices.SortedFunc(slices.Values(own), compareByPath),
 			MayHaveOtherDirectories: true,
 		}

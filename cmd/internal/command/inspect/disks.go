@@ -58,9 +58,12 @@ The exit code is 1 if a problem was found, or if the disks differ from the metad
 		RunE: func(_ *cobra.Command, args []string) error {
 			var dirs []string
 			for _, arg := range args {
-				if cli.IsConfig(arg) {
+				switch {
+				case cli.IsCluster(arg) && opts.metadata == "": // as from --bootstrap-controller
+					opts.metadata = arg
+				case cli.IsConfig(arg):
 					opts.configs = append(opts.configs, arg)
-				} else {
+				default:
 					dirs = append(dirs, arg)
 				}
 			}
@@ -145,7 +148,9 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 	return collect.Collect(request), nil
 }
 
-func collectDirectories(paths []string, detected whichkafka.Answer, overrides []config.Property) (*collect.Cluster, error) {
+func collectDirectories(
+	paths []string, detected whichkafka.Answer, overrides []config.Property,
+) (*collect.Cluster, error) {
 	for _, override := range overrides {
 		if override.Key == "process.roles" || slices.Contains(cli.LocationKeys, override.Key) {
 			return nil, cli.UsageError(fmt.Errorf("--set %s requires a configuration file", override.Key),

@@ -15,8 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
-	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -24,7 +22,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -36,6 +33,9 @@ type validateOptions struct {
 	configs                   []string
 	writeBaseline, fix, write bool
 	disk, listRules, resolve  bool
+	overrides                 cli.Overrides
+
+	detected whichkafka.Answer // set by findRelease
 }
 
 // NewValidate builds the command validate.
@@ -62,6 +62,9 @@ To treat all nodes as one cluster, pass --cluster.
 
 By default, only the files under PATH are read. If the configurations refer to environment
 variables, config providers or other local files, pass --resolve to read those too.
+
+If you start Kafka with --override, pass the same settings with --set. They apply to every
+.properties file.
 
 To suppress the findings of a rule, do one of the following:
   - Add the comment "# kraftctl:ignore RULE reason" anywhere in the configuration file.
@@ -119,6 +122,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 		"record the current findings in the --baseline file instead of reporting them")
 	flags.BoolVar(&o.disk, "disk", false,
 		"also read the log directories on this machine and predict whether the nodes will start")
+	o.overrides.Register(cmd)
 	flags.BoolVar(&o.OneCluster, "cluster", false, "treat all files as one cluster")
 	flags.BoolVar(&o.resolve, "resolve", false,
 		"resolve references to local environment variables, config providers and files outside PATH")
@@ -210,6 +214,15 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 		}
 		o.Reading = func(path string) config.Options { return options[path] }
 	}
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return "", err
+	}
+	if len(overrides) > 0 {
+		if err := o.applyOverrides(overrides, found); err != nil {
+			return "", err
+		}
+	}
 	o.Partial, o.Metas = o.Partial || found.Partial, found.Metas
 	if !given("profile") && o.Settings != nil {
 		o.profile = o.Settings.Profile
@@ -234,9 +247,32 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 	}
 	if o.disk {
 		o.Metas = append(o.Metas, validate.OnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
-		o.Forecast = o.withDisks(app)
+		checker := &diskChecker{app: app, detected: o.detected, overrides: overrides, metas: o.Metas}
+		o.Forecast = checker.check
 	}
 	return from, nil
+}
+
+// applyOverrides makes the linter read every .properties file with the values of --set.
+func (o *validateOptions) applyOverrides(overrides []config.Property, found *validate.Found) error {
+	if o.fix {
+		return cli.UsageError(errors.New("--fix cannot be used with --set"),
+			"remove --set, so that the fixes are based only on the content of the files")
+	}
+	if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Container.Lines != nil }) {
+		found.Notes = append(found.Notes, "--set applies only to .properties files, not to Compose files or manifests")
+	}
+
+	withoutOverrides := o.Reading
+	o.Reading = func(path string) config.Options {
+		var options config.Options
+		if withoutOverrides != nil {
+			options = withoutOverrides(path)
+		}
+		options.Overrides = overrides
+		return options
+	}
+	return nil
 }
 
 // findRelease finds the release whose rules apply, and says where it was read; "" for the flag, or when nothing names one.
@@ -247,7 +283,9 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 		q.Settings, q.SettingsName = o.Settings.KafkaVersion, validate.SettingsName
 	}
 	answer, err := app.FindKafkaVersion(q)
-	switch o.Release = answer.Release; {
+	o.detected = answer
+	o.Release = answer.Release
+	switch {
 	case answer.Guess != "":
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
 			found.Notes = append(found.Notes,
@@ -268,55 +306,6 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 		return "", nil
 	}
 	return answer.From, nil
-}
-
-// withDisks returns the forecast by the log directories of this machine. Directories that are not formatted here are no mistake of a
-// configuration: they may be on another machine.
-func (o *validateOptions) withDisks(app *cli.App) func([]*validate.Source, release.Release, bool) ([]finding.Finding, []finding.Skipped) {
-	return func(sources []*validate.Source, r release.Release, partial bool) (_ []finding.Finding, skipped []finding.Skipped) {
-		request := collect.Request{
-			Kinds:             forecast.Needs(forecast.Validate),
-			Time:              app.Now(),
-			Version:           collect.Observe(r),
-			VerifyAllSegments: true,
-		}
-		skip := func(s *validate.Source, because string) {
-			what := "the storage of the node in " + s.Path
-			if s.Path == validate.Stdin {
-				what = "the storage of the node in standard input"
-			}
-			skipped = append(skipped, finding.Skipped{File: s.Path, What: what, Because: because})
-		}
-		for _, s := range sources {
-			if s.Container.Lines != nil {
-				continue
-			}
-			if s.Path == validate.Stdin { // it cannot be read again
-				skip(s, "--disk cannot be used with a configuration from standard input")
-				continue
-			}
-			read, err := app.ReadConfig(s.Path)
-			if err != nil {
-				skip(s, err.Error())
-				continue
-			}
-			switch v := read.Parse(r, nil); {
-			case v.Refusal != nil: // which is a finding
-			case len(metaprops.Load(v.Node.Disk, v.Node.Directories()).In(metaprops.Formatted)) == 0:
-				skip(s, "none of the node's log directories is formatted and readable on this machine")
-			case slices.ContainsFunc(o.Metas, func(m validate.Meta) bool {
-				return m.Path == metaprops.FileIn(v.Node.MetadataLogDir) && m.Owner != "" && m.Owner != s.Path
-			}):
-				skip(s, "the log directory on this machine belongs to another node")
-			default:
-				request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(v), UsesJAASFile: app.UsesJAASFile()})
-			}
-		}
-		cluster := collect.Collect(request)
-		cluster.Partial = partial || len(cluster.Nodes) < len(sources) || !cluster.HasAllControllers()
-		report := forecast.Run(cluster, forecast.Validate)
-		return report.Findings, append(skipped, report.NotChecked...)
-	}
 }
 
 // fixFiles shows what can be fixed, and writes it when asked. The result is the report of what is left.
