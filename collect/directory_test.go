@@ -1,0 +1,234 @@
+package collect
+
+import (
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// testDisk holds the log directory /data. It counts how often each file is opened.
+type testDisk struct {
+	fsx.FS
+	files    fstest.MapFS
+	failures map[string]error
+	opened   map[string]int
+}
+
+func newTestDisk(files map[string]string) *testDisk {
+	disk := &testDisk{files: fstest.MapFS{}, failures: map[string]error{}, opened: map[string]int{}}
+	for name, content := range files {
+		disk.files["data/"+name] = &fstest.MapFile{Data: []byte(content)}
+	}
+	return disk
+}
+
+func openWith[T any](d *testDisk, name string, open func(string) (T, error)) (T, error) {
+	d.opened[name]++
+	if err := d.failures[name]; err != nil {
+		var none T
+		return none, &fs.PathError{Op: "open", Path: name, Err: err}
+	}
+	return open(name[1:])
+}
+
+func (d *testDisk) Writable(string) error                   { return nil }
+func (d *testDisk) Stat(name string) (fs.FileInfo, error)   { return d.files.Stat(name[1:]) }
+func (d *testDisk) ReadFile(name string) ([]byte, error)    { return openWith(d, name, d.files.ReadFile) }
+func (d *testDisk) Open(name string) (io.ReadCloser, error) { return openWith(d, name, d.files.Open) }
+func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
+	return openWith(d, name, d.files.ReadDir)
+}
+
+// batch returns a version 2 record batch with one record, whose value is shorter than 50 bytes.
+func batch(offset uint64, epoch uint32, value []byte) string {
+	record := slices.Concat([]byte{0, 0, 0, 1, byte(2 * len(value))}, value, []byte{0})
+	data := slices.Concat(make([]byte, 61), []byte{byte(2 * len(record))}, record)
+
+	binary.BigEndian.PutUint64(data, offset)
+	binary.BigEndian.PutUint32(data[8:], uint32(len(data)-12))
+	binary.BigEndian.PutUint32(data[12:], epoch)
+	data[16] = 2 // the version
+	data[60] = 1 // the number of records
+	binary.BigEndian.PutUint32(data[17:], crc32.Checksum(data[21:], crc32.MakeTable(crc32.Castagnoli)))
+	return string(data)
+}
+
+var ordersID = clusterid.ID{1, 2, 3}
+
+const firstSegment = "00000000000000000000"
+
+// brokerFiles returns the files of a broker that was shut down cleanly.
+func brokerFiles() map[string]string {
+	return map[string]string{
+		"meta.properties":                         "version=1\nnode.id=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n",
+		cleanShutdownFile:                         "",
+		recoveryPointFile:                         "0\n1\norders 0 1\n",
+		highWatermarkFile:                         "0\n1\norders 0 2\n",
+		"orders-0/" + topicIDFile:                 "version: 0\ntopic_id: " + ordersID.String(),
+		"orders-0/" + leaderEpochFile:             "0\n2\n3 0\n4 2\n",
+		"orders-0/" + firstSegment + ".log":       batch(0, 3, nil) + batch(1, 3, nil),
+		"orders-0/" + firstSegment + ".timeindex": "",
+	}
+}
+
+func TestReadDirectory(t *testing.T) {
+	files := brokerFiles()
+	files["lost+found/x"] = ""
+	files["old-0.0123-delete/x"] = ""
+	disk := newTestDisk(files)
+
+	dir := ReadDirectory(disk, "/data", true)
+	if dir.NeedsFormatting() || !dir.UsedByBroker || !dir.CleanShutdown || dir.HasMetadataLog {
+		t.Errorf("got %+v, want a formatted, used and clean directory without a metadata log", dir)
+	}
+
+	want := &Contents{
+		Replicas: []*Replica{{
+			Name: "orders-0", Topic: "orders", TopicID: ordersID,
+			EndOffset: 2, HasRecords: true, LastBatchEpoch: 3, LatestEpoch: 4,
+		}},
+		Inactive:           []InactiveReplica{{Directory: "old-0.0123-delete", Partition: "old-0", Suffix: "delete"}},
+		Checkpoints:        map[string]Checkpoint{"orders-0": {RecoveryPoint: 1, HighWatermark: 2}},
+		ForeignDirectories: []string{"lost+found"},
+	}
+	if got := dir.Contents.Value; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+
+	for name := range brokerFiles() {
+		if count := disk.opened["/data/"+name]; count != 1 && name != cleanShutdownFile {
+			t.Errorf("%s was opened %d times, want 1", name, count)
+		}
+	}
+	if count := disk.opened["/data/orders-0"]; count != 1 {
+		t.Errorf("the partition was listed %d times, want 1", count)
+	}
+}
+
+func TestReadAbsentDirectory(t *testing.T) {
+	dir := ReadDirectory(newTestDisk(nil), "/data", true)
+	if !dir.Absent || !dir.NeedsFormatting() || !dir.Contents.Known() {
+		t.Errorf("got %+v, want an absent directory that is known to be empty", dir)
+	}
+}
+
+func TestBadFiles(t *testing.T) {
+	for _, test := range []struct {
+		file, content string
+		want          FileFault
+	}{
+		{highWatermarkFile, "0\n2\norders 0 2\n", CorruptCheckpoint},
+		{"orders-0/" + topicIDFile, "", EmptyTopicIDFile},
+		{"orders-0/" + topicIDFile, "\x00\x00", CorruptTopicIDFile},
+		{"orders-0/" + leaderEpochFile, "0\n1\nx 0\n", NonNumericLeaderEpoch},
+		{"orders-0/dump.log", "text", InvalidSegmentName},
+	} {
+		files := brokerFiles()
+		files[test.file] = test.content
+		got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.BadFiles
+		if len(got) != 1 || got[0].Fault != test.want || got[0].Path != "/data/"+test.file {
+			t.Errorf("%s with %q: got %+v, want %s", test.file, test.content, got, test.want)
+		}
+	}
+}
+
+func TestReadErrors(t *testing.T) {
+	const name = "/data/orders-0/" + topicIDFile
+	disk := newTestDisk(brokerFiles())
+
+	disk.failures[name] = syscall.EIO
+	got := ReadDirectory(disk, "/data", true).Contents
+	if !got.Known() || len(got.Value.BadFiles) != 1 || got.Value.BadFiles[0].Fault != ReadFailed {
+		t.Errorf("EIO: got %+v, want an observed disk failure", got)
+	}
+
+	// Kafka may have permissions that kraftctl lacks.
+	disk.failures[name] = fs.ErrPermission
+	if got := ReadDirectory(disk, "/data", true).Contents; got.Known() || got.Reason.Cause != PermissionDenied {
+		t.Errorf("EACCES: got %+v, want an unknown fact", got)
+	}
+}
+
+func TestEndOfReplica(t *testing.T) {
+	for _, test := range []struct {
+		name, file, content string
+		wantEnd             int64
+		wantRecords         bool
+		wantUntrimmed       string
+	}{
+		{"rolled segment", "00000000000000000007.log", "", 7, true, ""},
+		{"no records", firstSegment + ".log", "", 0, false, ""},
+		{"torn batch", firstSegment + ".log", batch(0, 3, nil) + batch(1, 3, nil)[:30], 1, true, ""},
+		{"untrimmed index", firstSegment + ".timeindex", strings.Repeat("\x00", 24), 2, true, firstSegment},
+	} {
+		files := brokerFiles()
+		files["orders-0/"+test.file] = test.content
+		got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.Replicas[0]
+		if got.EndOffset != test.wantEnd || got.HasRecords != test.wantRecords || got.UntrimmedSegment != test.wantUntrimmed {
+			t.Errorf("%s: got %+v, want end offset %d, records %t and untrimmed segment %q",
+				test.name, got, test.wantEnd, test.wantRecords, test.wantUntrimmed)
+		}
+	}
+}
+
+func TestFindDeletedTopics(t *testing.T) {
+	removal := func(id clusterid.ID) []byte {
+		const frameVersion, removeTopicRecord = 1, 9
+		return slices.Concat([]byte{frameVersion, removeTopicRecord, 0}, id[:], []byte{0})
+	}
+	segment := batch(0, 1, removal(clusterid.ID{8})) + batch(1, 1, removal(ordersID))
+	files := fstest.MapFS{metalog.PartitionDir + "/" + firstSegment + ".log": {Data: []byte(segment)}}
+	log, err := metalog.OpenLog(files, metalog.PartitionDir, metalog.PartitionDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := findDeletedTopics(log, map[metadata.UUID]bool{ordersID: true, {9}: true})
+	if err != nil || !slices.Equal(got, []clusterid.ID{ordersID}) {
+		t.Errorf("got %v (error: %v), want [%v]", got, err, ordersID)
+	}
+}
+
+func TestParseCheckpoint(t *testing.T) {
+	for input, want := range map[string]map[string]int64{
+		"":                   {},
+		"0\n":                {},
+		"0\n1\na-b 3 17\n":   {"a-b-3": 17},
+		"1\n0\n":             nil,
+		"\x00\x00\x00":       nil,
+		"0\n1\norders 3\n":   nil,
+		"0\n2\norders 3 1\n": nil,
+	} {
+		got, err := parseCheckpoint([]byte(input), offsetCheckpointFields)
+		if !maps.Equal(got, want) || (err != nil) != (want == nil) || errors.Is(err, errNotANumber) {
+			t.Errorf("parseCheckpoint(%q) = %v, %v; want %v", input, got, err, want)
+		}
+	}
+}
+
+func FuzzParseCheckpoint(f *testing.F) {
+	f.Add("0\n1\norders 0 2\n")
+	f.Add("0\n2\n3 0\n4 2\n")
+	f.Fuzz(func(t *testing.T, input string) {
+		for _, fields := range []int{offsetCheckpointFields, epochCheckpointFields} {
+			offsets, err := parseCheckpoint([]byte(input), fields)
+			if (err == nil) == (offsets == nil) || len(offsets) > strings.Count(input, "\n") {
+				t.Errorf("parseCheckpoint(%q, %d) = %v, %v", input, fields, offsets, err)
+			}
+		}
+	})
+}
