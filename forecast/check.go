@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // Command is a set of the kraftctl commands that run checks.
@@ -73,6 +74,10 @@ type check struct {
 	// "the certificates". For eachNode, the framework appends "of node 1".
 	subject string
 	stage   stage
+
+	// rules lists the rules that only checks report. Their pages in docs/rules name the
+	// commands that run the check.
+	rules []*finding.Rule
 
 	needs    collect.Kinds
 	metadata metadataNeed
@@ -145,6 +150,13 @@ func (c *check) appliesTo(n *node) bool {
 	default:
 		return c.includeFailed || !n.exits()
 	}
+}
+
+// Reports reports whether a command runs a check that lists the rule with the given slug.
+func Reports(command Command, slug string) bool {
+	return slices.ContainsFunc(registered, func(c *check) bool {
+		return c.runsIn(command) && slices.ContainsFunc(c.rules, func(r *finding.Rule) bool { return r.Slug == slug })
+	})
 }
 
 // Needs returns the kinds of facts that the checks of a command require.

@@ -23,6 +23,7 @@ var emptyDisk = finding.Register(finding.Rule{
 func init() {
 	register(check{
 		subject:      "the log directories",
+		rules:        []*finding.Rule{emptyDisk},
 		stage:        stageReplicas,
 		needs:        collect.KindDirectories,
 		commands:     Ensure,

@@ -32,6 +32,7 @@ func init() {
 	// Only preflight is known to run on the network that the node will use.
 	register(check{
 		subject:  "the listeners",
+		rules:    []*finding.Rule{cannotListen},
 		stage:    stageListeners,
 		needs:    collect.KindConfig | collect.KindNetwork,
 		commands: Preflight,

@@ -22,6 +22,7 @@ var tieredStorageOff = finding.Register(finding.Rule{
 func init() {
 	register(check{
 		subject:      "the replicas",
+		rules:        []*finding.Rule{tieredStorageOff},
 		stage:        stageReplicas,
 		needs:        collect.KindConfig,
 		metadata:     anyMetadata,

@@ -11,13 +11,14 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
 // reporters says which commands report the rules outside package validate, and when.
-// A rule that is missing here fails the generation of its page.
+// A rule must be listed either here or in the rules field of a check in package forecast.
 var reporters = []struct {
 	commands string
 	rules    []string
@@ -63,17 +64,13 @@ var reporters = []struct {
 			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
 			"log-directory-offline", "login-missing", "meta-properties-damaged", "metadata-log-elsewhere",
 			"never-joins", "no-leader", "not-authorized", "partition-file-damaged", "partition-twice",
-			"quorum-state-contradicts", "quorum-without-voters", "replica-put-aside", "tiered-storage-off",
+			"quorum-state-contradicts", "quorum-without-voters", "replica-put-aside",
 			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost", "other-cluster",
 		},
 	},
 	{
 		"`kraftctl ensure`, before a node starts",
-		[]string{"check-failed", "empty-disk"},
-	},
-	{
-		"`kraftctl preflight`, before you start a node",
-		[]string{"cannot-listen"},
+		[]string{"check-failed"},
 	},
 	{
 		"`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
@@ -102,7 +99,7 @@ func reportedBy(r output.RuleInfo) (string, error) {
 				return reporter.commands + ".", nil
 			}
 		}
-		return "", fmt.Errorf("rule %s is missing from reporters", r.Slug)
+		return reportedByChecks(r.Slug)
 	}
 
 	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
@@ -120,6 +117,28 @@ func reportedBy(r output.RuleInfo) (string, error) {
 		text += fmt.Sprintf(" The rule applies to Kafka %s and later.", r.Since)
 	}
 	return text, nil
+}
+
+// reportedByChecks is like reportedBy, for a rule that a check in package forecast lists.
+func reportedByChecks(slug string) (string, error) {
+	var beforeStart, phrases []string
+	if forecast.Reports(forecast.Preflight, slug) {
+		beforeStart = append(beforeStart, "`kraftctl preflight`")
+	}
+	if forecast.Reports(forecast.Ensure, slug) {
+		beforeStart = append(beforeStart, "`kraftctl ensure`")
+	}
+	if len(beforeStart) > 0 {
+		phrases = append(phrases, strings.Join(beforeStart, " and ")+", before you start a node")
+	}
+	if forecast.Reports(forecast.Doctor, slug) {
+		phrases = append(phrases, "`kraftctl doctor`")
+	}
+
+	if len(phrases) == 0 {
+		return "", fmt.Errorf("rule %s is missing from reporters and from the rules of the checks", slug)
+	}
+	return strings.Join(phrases, ", and ") + ".", nil
 }
 
 // ruleExample is the example on a rule's page.
