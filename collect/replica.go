@@ -168,13 +168,12 @@ func (r *contentsReader) readEnd(replica *Replica, segments []metalog.Name) erro
 }
 
 func readSegmentEnd(files fs.FS, name string) (end metalog.OffsetAndEpoch, found bool, err error) {
-	segment, err := metalog.OpenFile(files, name, name)
+	segment, err := metalog.OpenTopicSegment(files, name, name)
 	if err != nil {
 		return end, false, err
 	}
 	defer segment.Close()
 
-	segment.OfTopic = true
 	return segment.End()
 }
 

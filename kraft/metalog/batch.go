@@ -60,6 +60,16 @@ func (f *File) ReadAt(p []byte, pos int64) (int, error) { return f.r.ReadAt(p, p
 // OpenFile opens the file called name in fsys; messages will call it path. The files of fsys must be [io.ReaderAt], as those
 // of package source are.
 func OpenFile(fsys fs.FS, name, path string) (*File, error) {
+	file, err := OpenTopicSegment(fsys, name, path)
+	if err == nil {
+		file.OfTopic = ofTopic(fsys, fspath.Dir(name))
+	}
+	return file, err
+}
+
+// OpenTopicSegment is like [OpenFile] for a file that is known to hold topic records. It
+// does not read partition.metadata to find that out.
+func OpenTopicSegment(fsys fs.FS, name, path string) (*File, error) {
 	if err := regular(fsys, name, path, largest); err != nil {
 		return nil, err
 	}
@@ -72,7 +82,7 @@ func OpenFile(fsys fs.FS, name, path string) (*File, error) {
 		_ = file.Close()
 		return nil, &fs.PathError{Op: "read at a position", Path: path, Err: fs.ErrInvalid}
 	}
-	return &File{Name: ParseName(name), Path: path, file: file, r: r, fsys: fsys, name: name, OfTopic: ofTopic(fsys, fspath.Dir(name))}, nil
+	return &File{Name: ParseName(name), Path: path, file: file, r: r, fsys: fsys, name: name, OfTopic: true}, nil
 }
 
 // largest is the size of the largest file that Kafka opens, in bytes (FileRecords.open).
