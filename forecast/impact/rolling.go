@@ -265,7 +265,7 @@ func (r *Report) lines() []string {
 		}
 		lines = append(lines, text.Count(n, "partition")+" "+effectWords[rest[0].Effect])
 		for _, p := range rest[:min(n, shown)] {
-			lines = append(lines, "  "+p.line())
+			lines = append(lines, "  "+p.line(r.Down))
 		}
 		if n > shown {
 			lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", n-shown))
@@ -295,11 +295,17 @@ var effectWords = [...]string{
 	Offline:       "will go offline",
 }
 
-func (p *Partition) line() string {
+// line describes the effect on the partition while the nodes in down are stopped.
+func (p *Partition) line(down []int32) string {
 	name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 	switch p.Effect {
 	case Offline:
-		return fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
+		line := fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
+		others := slices.DeleteFunc(slices.Clone(p.WaitsFor), func(id int32) bool { return slices.Contains(down, id) })
+		if len(others) > 0 {
+			line += fmt.Sprintf(" (%s already unavailable)", nodesAre(others))
+		}
+		return line
 	case RefusesWrites:
 		return fmt.Sprintf("%s: only %s (%s); %s is %d", name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), MinISR, p.MinISR)
 	}

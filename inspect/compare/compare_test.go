@@ -242,7 +242,7 @@ func TestLostMajority(t *testing.T) {
 	if r.Committed.Certain != 4 || !strings.Contains(r.Committed.Why, "snapshot") {
 		t.Errorf("committed %+v", r.Committed)
 	}
-	mustSay(t, r, "Do not start the surviving voters: the metadata log is incomplete on node 2,")
+	mustSay(t, r, "Do not start nodes 2 and 3: the metadata log is incomplete on node 2,")
 }
 
 // TestObserverAhead: a broker has a record that no voter at hand has.

@@ -226,12 +226,7 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		}
 	}
 	if a.Conflict == nil {
-		how := "Use the metadata log of %s. It ends at offset %d in epoch %d, and no other log is more recent."
-		if !v.Complete {
-			how = "The most recent metadata log is from %s and ends at offset %d in epoch %d. Before you rely on " +
-				"that log, look for a complete log from a voter whose log is missing or incomplete."
-		}
-		v.say(how, best.Title(), best.End-1, best.LastEpoch)
+		v.say("%s", recommendLog(a))
 		if c := a.Committed; c.Possible > c.Certain {
 			v.say("Offsets %d to %d may be committed. Later offsets are not committed, assuming that all logs were "+
 				"captured at the same time.", c.Certain, c.Possible-1)
@@ -250,6 +245,26 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 	}
 	v.say("%s", a.SayStart())
 	return v
+}
+
+// recommendLog returns which metadata log to use. If that log may lack committed records,
+// the result also names the voters that could still have them.
+func recommendLog(a *copies.Assessment) string {
+	best := a.Best()
+	if a.Complete {
+		return fmt.Sprintf("Use the metadata log of %s. It ends at offset %d in epoch %d, and no other log is more recent.",
+			best.Title(), best.End-1, best.LastEpoch)
+	}
+
+	latest := fmt.Sprintf("The most recent metadata log is from %s and ends at offset %d in epoch %d.",
+		best.Title(), best.End-1, best.LastEpoch)
+	missing := slices.Concat(a.Missing, a.EarlierMissing)
+	if len(missing) == 0 {
+		return latest + " Even that log may lack committed records."
+	}
+	slices.Sort(missing)
+	return fmt.Sprintf("%s Before you rely on that log, check whether you can still retrieve a complete metadata log from %s.",
+		latest, text.Nodes("node", slices.Compact(missing)))
 }
 
 func (v *Verdict) say(format string, args ...any) {

@@ -441,21 +441,29 @@ func (a *Assessment) sayLost() []string {
 // SayStart says who of the surviving voters can be started now, and what to do with the others.
 func (a *Assessment) SayStart() string {
 	n := len(a.Voters)
+	survivors := "any voter"
+	if len(a.Surviving) > 0 {
+		survivors = text.Nodes("node", a.Surviving)
+	}
+
 	switch {
 	case a.Conflict != nil:
-		return "Do not start the surviving voters. Their metadata logs have diverged, and more than one version of " +
-			"the log may contain committed records."
+		return fmt.Sprintf("Do not start %s. The metadata logs have diverged, and more than one version of "+
+			"the log may contain committed records.", survivors)
 	case len(a.Surviving) < a.Majority:
 		return fmt.Sprintf("No leader can be elected: only %d of %s survived, and a majority requires %d.",
 			len(a.Surviving), text.Count(n, "voter"), a.Majority)
 	case len(a.Start) == 0 && len(a.Surviving)-len(a.Hold) >= a.Majority:
-		return fmt.Sprintf("Do not start the surviving voters: %s. They could elect a leader that lacks committed "+
-			"records, and the followers would then delete those records.", a.unseenVote())
+		return fmt.Sprintf("Do not start %s: %s. The elected leader could lack committed "+
+			"records, and the followers would then delete those records.", survivors, a.unseenVote())
+	case len(a.Start) == 0 && n == 1:
+		return fmt.Sprintf("Do not start %[1]s: its metadata log is incomplete. As the only voter, %[1]s would "+
+			"become the leader even if it lacks committed records.", survivors)
 	case len(a.Start) == 0:
-		return fmt.Sprintf("Do not start the surviving voters: the metadata log is incomplete on %s, and a safe "+
+		return fmt.Sprintf("Do not start %s: the metadata log is incomplete on %s, and a safe "+
 			"election requires %s. The voters could elect a leader that lacks committed records, and the followers "+
 			"would then delete those records.",
-			text.Nodes("node", a.Hold), text.Count(a.Majority, "complete log"))
+			survivors, text.Nodes("node", a.Hold), text.Count(a.Majority, "complete log"))
 	}
 	words := fmt.Sprintf("It is safe to start %s. Whichever node is elected leader will have every committed record.",
 		text.Nodes("node", a.Start))

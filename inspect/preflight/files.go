@@ -177,9 +177,9 @@ func (c *checker) zeroUse() (use, why string) {
 	case begins && c.empty():
 		return read, c.beginsLog()
 	case begins:
-		return ignored, "only the voters are used; the log already has metadata records"
+		return read, "only the voters are used; the log already has metadata records"
 	case zeroSkipped.Contains(c.rel):
-		return ignored, fmt.Sprintf("only the voters are used; Kafka %s skips metadata records in a bootstrap snapshot", c.rel)
+		return read, fmt.Sprintf("only the voters are used; Kafka %s skips metadata records in a bootstrap snapshot", c.rel)
 	case logFirst.Contains(c.rel):
 		return ignored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel)
 	}

@@ -46,7 +46,7 @@ var fileCases = []struct {
 		"ignored bootstrap.checkpoint: the bootstrap snapshot contains the initial metadata records", "read 00000000000000000000-0000000000.checkpoint: provides the initial metadata records",
 	}},
 	{"the same on 4.3", "4.3", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
-		"read bootstrap.checkpoint: provides the initial metadata records", "ignored 00000000000000000000-0000000000.checkpoint: only the voters are used; Kafka 4.3 skips metadata records in a bootstrap snapshot",
+		"read bootstrap.checkpoint: provides the initial metadata records", "read 00000000000000000000-0000000000.checkpoint: only the voters are used; Kafka 4.3 skips metadata records in a bootstrap snapshot",
 	}},
 	{"the same on 4.2", "3.6 4.2", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
 		"read bootstrap.checkpoint: not applied; the log already has metadata records", "read 00000000000000000000-0000000000.checkpoint: loading starts from this snapshot",
@@ -55,7 +55,7 @@ var fileCases = []struct {
 		"read bootstrap.checkpoint: provides the initial metadata records", "ignored 00000000000000000000-0000000000.checkpoint: Kafka % replays the log from offset 0 instead",
 	}},
 	{"a 0-0 snapshot with a log", "4.4", made(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, mv(7))), []string{
-		"ignored 00000000000000000000-0000000000.checkpoint: only the voters are used; the log already has metadata records", "read 00000000000000000000.log: starting at offset 0",
+		"read 00000000000000000000-0000000000.checkpoint: only the voters are used; the log already has metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
 	{"a 0-0 snapshot of voters", "4.3 4.4", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(7))), []string{
 		"read 00000000000000000000-0000000000.checkpoint: provides the voters; contains no metadata records", "read 00000000000000000000.log: starting at offset 0",

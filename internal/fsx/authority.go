@@ -18,9 +18,10 @@ import (
 // The zero value stands for the permissions of the current process. It applies when
 // kraftctl does not run as root, and to a file that only root can write.
 type Authority struct {
-	owner  int  // the user who owns the file, or a symbolic link in its path
-	shared bool // root owns the file, but other users can write it
-	group  int  // for a shared file, a group that all of those users belong to
+	owner  int    // the user who owns the file, or a symbolic link in its path
+	reason string // why owner was chosen; see User.Reason
+	shared bool   // root owns the file, but other users can write it
+	group  int    // for a shared file, a group that all of those users belong to
 }
 
 // ErrSharedConfig reports that root did not read a file because other users can write
@@ -54,7 +55,7 @@ func (a Authority) Disk() (OS, error) {
 	if a.owner == 0 {
 		return OS{}, nil
 	}
-	return As(UserWithID(a.owner))
+	return As(UserWithID(a.owner).Who(a.reason))
 }
 
 // ReadFile reads a file that the configuration refers to. For a shared configuration, it
@@ -137,9 +138,9 @@ func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
 	case os.Geteuid() != 0 || !hasOwner:
 		return Authority{}
 	case opener.as != nil:
-		return Authority{owner: opener.as.user.UID}
+		return Authority{owner: opener.as.user.UID, reason: "controls the path to the configuration file"}
 	case owner != 0:
-		return Authority{owner: owner}
+		return Authority{owner: owner, reason: "owns the configuration file"}
 	case mode&(groupWrite|otherWrite) == 0:
 		return Authority{}
 	case mode&otherWrite != 0 || hasACL(file):

@@ -131,6 +131,10 @@ type draft struct{ *os.File }
 type User struct {
 	UID, GID int
 	Groups   []int // the groups besides GID
+
+	// Reason explains in errors why root acts as this user. It completes the phrase
+	// "that user, who ...", as in "owns the configuration file".
+	Reason string
 }
 
 // nobody is the ID of the user and the group that have no permissions of their own.
@@ -152,6 +156,12 @@ func UserWithID(uid int) User {
 			u.Groups = append(u.Groups, gid)
 		}
 	}
+	return u
+}
+
+// Who returns u with the given Reason.
+func (u User) Who(reason string) User {
+	u.Reason = reason
 	return u
 }
 
@@ -200,14 +210,31 @@ type DeniedError struct {
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("%v for %s (kraftctl was started as root, but accesses this path as that user)", e.Err, e.User)
+	who := "that user"
+	if e.User.Reason != "" {
+		who += ", who " + e.User.Reason
+	}
+	return fmt.Sprintf("%v for %s (when run as root, kraftctl uses the permissions of %s)", e.Err, e.User, who)
+}
+
+func (e *DeniedError) hint() string {
+	return fmt.Sprintf("give %[1]s access to the path and its parent directories, or use a path that %[1]s can access", e.User)
 }
 
 func (e *DeniedError) Unwrap() error { return e.Err }
 
 // As makes the error a failure with a hint; see [fault.As].
 func (e *DeniedError) As(target any) bool {
-	return fault.As(target, fault.Failure, e, fmt.Sprintf("use a path that %s can access", e.User))
+	return fault.As(target, fault.Failure, e, e.hint())
+}
+
+// PermissionHintFor returns the advice for the permission error err. If root already acted
+// as another user, running the command as that user would not help.
+func PermissionHintFor(err error) string {
+	if denied, ok := errors.AsType[*DeniedError](err); ok {
+		return denied.hint()
+	}
+	return PermissionHint
 }
 
 // As returns the file system of the machine with the rights of a user. Only root can act for others; for anybody else it is OS{}, as for root

@@ -67,7 +67,7 @@ var (
 func workerFor(u User) (*worker, error) {
 	workersMu.Lock()
 	defer workersMu.Unlock()
-	key := fmt.Sprint(u.UID, u.GID, u.Groups)
+	key := fmt.Sprint(u.UID, u.GID, u.Groups, u.Reason)
 	if workers[key] != nil {
 		return workers[key], nil
 	}

@@ -160,7 +160,7 @@ func (o OS) openAs(name string, flag int, perm fs.FileMode) (file *os.File, as O
 		})
 	})
 	if foreign, ok := errors.AsType[*ForeignLinkError](err); ok && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
-		other, err := As(UserWithID(foreign.UID))
+		other, err := As(UserWithID(foreign.UID).Who("owns a symbolic link in the path"))
 		if err == nil {
 			return other.openAs(name, flag, perm)
 		}

@@ -257,7 +257,7 @@ func TestBornInKRaft(t *testing.T) {
 func TestDone(t *testing.T) {
 	fsys := real(t)
 	later := readConfig(t, fsys, kraft, release.V3_9, "group.coordinator.rebalance.protocols=classic,consumer,streams", "log.segment.bytes=1")
-	for name, log := range map[string]*lab{"none": newLog(t).bootstrap(27, -1), "finalised": newLog(t).bootstrap(21, 2).state(1).state(3).bootstrap(27, -1)} {
+	for name, log := range map[string]*lab{"none": newLog(t).bootstrap(27, -1), "finalized": newLog(t).bootstrap(21, 2).state(1).state(3).bootstrap(27, -1)} {
 		r := examine(t, migration.Input{Logs: log.logs(), Configs: []*migration.Config{later}})
 		text := textOf(t, r)
 		if string(r.Stage) != name || !r.Done || !r.Valid() || len(r.Warnings) != 0 || r.Next.Possible || !r.Kafka4.Ready || !r.Kafka4.Reached ||

@@ -24,7 +24,7 @@ func WriteText(w io.Writer, r *Report) error {
 		if s.AtOrBefore {
 			since = "at or before"
 		}
-		return fmt.Sprintf("  %s\t%s\toffset %d\tepoch %d\t%s\t%s", s.Stage, since, s.Offset, s.LeaderEpoch, s.Time, s.State)
+		return fmt.Sprintf("  %s\t%s\toffset %d\tepoch %d\t%s\t%s", s.Stage.label(), since, s.Offset, s.LeaderEpoch, s.Time, s.State)
 	})
 	r.transfer(out)
 	const header = "  ID\tROLE\tRUNNING AS\tREGISTERED AT\tCONFIGURED AS\tMETA.PROPERTIES\tCONFIGURATION FILE"
@@ -58,20 +58,29 @@ func list[T any](out io.Writer, title, indent string, all []T, line func(T) stri
 	}
 }
 
+// label returns the name of the stage in text output. The JSON value of the last stage
+// keeps its British spelling, because scripts compare it.
+func (s Stage) label() string {
+	if s == Finalised {
+		return "finalized"
+	}
+	return string(s)
+}
+
 func (r *Report) head(out io.Writer) {
 	switch {
 	case r.Hybrid:
-		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", r.Stage)
+		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", r.Stage.label())
 	case r.Done && r.Stage == None:
 		fmt.Fprintln(out, "Migration stage: none (nothing to migrate)")
 	case r.Done:
-		fmt.Fprintf(out, "Migration stage: %s (the migration is complete)\n", r.Stage)
+		fmt.Fprintf(out, "Migration stage: %s (the migration is complete)\n", r.Stage.label())
 	default:
-		fmt.Fprintf(out, "Migration stage: %s\n", r.Stage)
+		fmt.Fprintf(out, "Migration stage: %s\n", r.Stage.label())
 	}
 	if !r.Done || r.Stage != None {
-		way := " none → pre-migration → dual-write → finalised "
-		fmt.Fprintln(out, " "+strings.TrimRight(strings.Replace(way, " "+string(r.Stage)+" ", " ["+string(r.Stage)+"] ", 1), " "))
+		way := " none → pre-migration → dual-write → finalized "
+		fmt.Fprintln(out, " "+strings.TrimRight(strings.Replace(way, " "+r.Stage.label()+" ", " ["+r.Stage.label()+"] ", 1), " "))
 	}
 	fmt.Fprintf(out, "  %s\n", r.Why)
 	if r.ClusterID != "" || r.MetadataVersion != "" {
@@ -203,7 +212,7 @@ func (r *Readiness) text(out io.Writer) {
 
 func (c *Comparison) text(out io.Writer) {
 	fmt.Fprintf(out, "\nCHANGES SINCE THE BACKUP %s (last offset %d, %s, stage %s)\n", c.Backup, c.LastOffset,
-		cmp.Or(c.Time, "none"), c.Stage)
+		cmp.Or(c.Time, "none"), c.Stage.label())
 	if c.Younger {
 		fmt.Fprint(out, "  ! the backup is newer than the metadata log; you may have swapped DIR and the "+
 			"--compare value\n")

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -74,7 +75,7 @@ func Main(argv []string, app *cli.App) int {
 	cmd, err := root.ExecuteC()
 	app.Progress.Stop()
 	err = cli.InPlainWords(cmd, err)
-	report(app, err)
+	report(app, err, typedAliases(cmd, args))
 	return cli.ExitCode(err)
 }
 
@@ -138,24 +139,24 @@ func newRoot(app *cli.App) *cobra.Command {
 }
 
 // report writes an error as [cli.InPlainWords] returns it, with its details and its hint, the one way all commands share: a line each,
-// whatever names they hold.
-func report(app *cli.App, err error) {
+// whatever names they hold. Flags are spelled as the user typed them.
+func report(app *cli.App, err error, aliases flagAliases) {
 	exit, _ := errors.AsType[*cli.ExitError](err)
 	if err == nil || exit.Err == nil {
 		return
 	}
 	for _, message := range messages(err) {
-		fmt.Fprintf(app.Err, "kraftctl: %s\n", message)
+		fmt.Fprintf(app.Err, "kraftctl: %s\n", aliases.respell(message))
 	}
 	for _, line := range exit.Details {
-		fmt.Fprintf(app.Err, "  %s\n", text.Escape(line))
+		fmt.Fprintf(app.Err, "  %s\n", text.Escape(aliases.respell(line)))
 	}
 	hint := exit.Hint
 	if hint == "" && errors.Is(err, fs.ErrPermission) {
-		hint = fsx.PermissionHint
+		hint = fsx.PermissionHintFor(err)
 	}
 	if hint != "" {
-		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(hint))
+		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(aliases.respell(hint)))
 	}
 }
 
@@ -318,6 +319,32 @@ var otherNames = map[string]string{"since": "from", "until": "to", "offset": "at
 
 func known(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(cmp.Or(otherNames[name], name))
+}
+
+// flagAliases maps a flag, such as "--from", to the alias that the user typed for it.
+type flagAliases map[string]string
+
+// typedAliases returns the aliases in args that stand for flags of cmd.
+func typedAliases(cmd *cobra.Command, args []string) flagAliases {
+	aliases := flagAliases{}
+	for _, arg := range args {
+		typed, _, _ := strings.Cut(arg, "=")
+		alias, isFlag := strings.CutPrefix(typed, "--")
+		if name, ok := otherNames[alias]; isFlag && ok && cmd.Flags().Lookup(name) != nil {
+			aliases["--"+name] = typed
+		}
+	}
+	return aliases
+}
+
+// respell replaces each flag in message with the alias that the user typed.
+func (a flagAliases) respell(message string) string {
+	if len(a) == 0 {
+		return message
+	}
+	return regexp.MustCompile(`--[a-z-]+`).ReplaceAllStringFunc(message, func(flag string) string {
+		return cmp.Or(a[flag], flag)
+	})
 }
 
 var flagWords = map[string]func() []string{

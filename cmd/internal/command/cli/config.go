@@ -294,7 +294,7 @@ func (c *Configuration) Check(r release.Release, overrides ...config.Property) *
 func UnreadableConfig(err error) error {
 	hint := "pass the path of the node's server.properties to --config"
 	if errors.Is(err, fs.ErrPermission) {
-		hint = fsx.PermissionHint
+		hint = fsx.PermissionHintFor(err)
 	}
 	return unusableConfig(fmt.Errorf("cannot read the configuration file: %w", err), hint)
 }

@@ -461,7 +461,7 @@ func (app *App) ClientProperties(file string) (properties map[string]string, rea
 	if err != nil {
 		hint := "pass the path of a client properties file to --command-config"
 		if errors.Is(err, fs.ErrPermission) {
-			hint = fsx.PermissionHint
+			hint = fsx.PermissionHintFor(err)
 		}
 		return nil, nil, UsageError(FlagFileError("read", "--command-config", file, err), hint)
 	}

@@ -180,7 +180,7 @@ func readConfig(app *cli.App, file string, running []process, named bool) (*cli.
 			read, err := app.ReadConfig(file)
 			return read, &running[i], err
 		}
-		user, err := fsx.As(p.user)
+		user, err := fsx.As(p.user.Who("runs the Kafka process"))
 		if err != nil {
 			return nil, nil, err
 		}

@@ -141,9 +141,10 @@ cluster with the same cluster ID.
 
 Pass a node's configuration file with -c, or the address of any broker or controller. The choice
 affects how the command reports a controller that it cannot reach:
-  - With -c, the unreachable controller is a problem.
-  - With an address, the controller is only listed as "not checked" if the leader reports that it
-    has caught up. Your machine may simply have no access to that controller.
+  - With -c, the command reports the unreachable controller as a problem.
+  - With an address, your machine may simply have no access to that controller, so the command
+    relies on the leader. If the leader reports that the controller has caught up, the controller is
+    listed as "not checked" and does not count as a problem. Otherwise, it counts as a problem.
 
 To print Prometheus metrics, for example for the node_exporter textfile collector, pass --output
 openmetrics.

@@ -27,6 +27,9 @@ const maxPlanSize = 1 << 30
 // defaultPlanName is the name of the plan file unless --out or --report changed it.
 const defaultPlanName = recovery.DefaultOut + stage.JSONReport
 
+// errBrokenLink reports that the plan file is a symbolic link whose target does not exist.
+var errBrokenLink = errors.New("a broken symbolic link")
+
 // reportedPlan reads and verifies a plan. name is either the plan file or the seed
 // directory next to it. The result seed is the path of that directory, which need not exist.
 func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
@@ -37,6 +40,9 @@ func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
 
 	file, err := fsx.OS{}.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
+		if target, linkErr := os.Readlink(name); linkErr == nil {
+			return nil, "", fmt.Errorf("the recovery plan %s is %w to %q", name, errBrokenLink, target)
+		}
 		return nil, "", fmt.Errorf("cannot read the recovery plan: %w", err)
 	}
 	if err != nil {
@@ -59,6 +65,8 @@ func planHint(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return "give the user who runs kraftctl permission to read the file"
+	case errors.Is(err, errBrokenLink):
+		return "restore the link's target, or replace the link with a copy of the plan"
 	case errors.Is(err, recovery.ErrUnsupportedPlan):
 		return "use the version of kraftctl that wrote the plan"
 	default:
@@ -89,7 +97,11 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 			continue
 		}
 		if err != nil {
-			hint := planHint(err) + "; if no recovery is in progress, move " + text.ShellQuote(file) + " to another directory"
+			dismiss := "move " + text.ShellQuote(file) + " to another directory"
+			if errors.Is(err, errBrokenLink) {
+				dismiss = "remove the link " + text.ShellQuote(file)
+			}
+			hint := planHint(err) + "; if no recovery is in progress, " + dismiss
 			return nil, "", fault.New(fault.Usage, hint, "cannot check whether node %d is part of a recovery: %w", node.NodeID, err)
 		}
 

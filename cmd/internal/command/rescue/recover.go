@@ -46,7 +46,7 @@ type recoverOptions struct {
 func NewRecover(app *cli.App) *cobra.Command {
 	o := &recoverOptions{}
 	cmd := &cobra.Command{
-		Use:   "recover COPY... [CONFIG...] --dead IDS [--apply HASH] | --continue SEED -c CONFIG",
+		Use:   "recover LOG... [CONFIG...] --dead IDS [--apply HASH] | --continue SEED -c CONFIG",
 		Short: "Recover a controller quorum that has permanently lost its majority",
 		Long: `Rebuild a controller quorum after a majority of its voters is permanently lost. The command compares
 the surviving metadata logs, reports which committed metadata records may be lost, and prints a
@@ -54,7 +54,7 @@ recovery plan. If a majority of the voters survives, the command refuses to reco
 second quorum would cause a split brain.
 
 Arguments:
-  COPY    one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
+  LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
           If it has no meta.properties, put the node ID in front, as in 3=PATH.
   CONFIG  a node's server.properties, from which the plan takes paths and addresses
   SEED    the new log directory that step 2 creates. It contains the recovered metadata log.

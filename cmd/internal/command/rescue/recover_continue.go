@@ -269,7 +269,7 @@ func (f *follower) findOwner() (err error) {
 	}
 	if uid, _ := fsx.OwnerOf(info); uid != 0 {
 		f.owner = strconv.Itoa(uid)
-		f.disk, err = fsx.As(fsx.UserWithID(uid))
+		f.disk, err = fsx.As(fsx.UserWithID(uid).Who("owns directory " + dir))
 		return err
 	}
 	for _, name := range []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.Held} {
