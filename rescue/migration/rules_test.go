@@ -257,11 +257,12 @@ func TestBornInKRaft(t *testing.T) {
 func TestDone(t *testing.T) {
 	fsys := real(t)
 	later := readConfig(t, fsys, kraft, release.V3_9, "group.coordinator.rebalance.protocols=classic,consumer,streams", "log.segment.bytes=1")
-	for name, log := range map[string]*lab{"none": newLog(t).bootstrap(27, -1), "finalized": newLog(t).bootstrap(21, 2).state(1).state(3).bootstrap(27, -1)} {
+	for name, log := range map[string]*lab{"none": newLog(t).bootstrap(27, -1), "finalised": newLog(t).bootstrap(21, 2).state(1).state(3).bootstrap(27, -1)} {
 		r := examine(t, migration.Input{Logs: log.logs(), Configs: []*migration.Config{later}})
 		text := textOf(t, r)
+		label := strings.Replace(name, "finalised", "finalized", 1) // only the JSON value has the British spelling
 		if string(r.Stage) != name || !r.Done || !r.Valid() || len(r.Warnings) != 0 || r.Next.Possible || !r.Kafka4.Ready || !r.Kafka4.Reached ||
-			!strings.Contains(text, "Migration stage: "+name+" (") || !strings.Contains(text, "KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4") {
+			!strings.Contains(text, "Migration stage: "+label+" (") || !strings.Contains(text, "KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4") {
 			t.Errorf("%s: %+v\n%s", name, r, text)
 		}
 	}
