@@ -49,6 +49,7 @@ func (d *testDisk) Writable(string) error                   { return nil }
 func (d *testDisk) Stat(name string) (fs.FileInfo, error)   { return d.files.Stat(name[1:]) }
 func (d *testDisk) ReadFile(name string) ([]byte, error)    { return openWith(d, name, d.files.ReadFile) }
 func (d *testDisk) Open(name string) (io.ReadCloser, error) { return openWith(d, name, d.files.Open) }
+
 func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
 	return openWith(d, name, d.files.ReadDir)
 }
