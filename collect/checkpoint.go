@@ -72,7 +72,8 @@ func parseCheckpoint(data []byte, fieldsPerLine int) (map[string]int64, error) {
 		return offsets, nil
 	}
 
-	lines := strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
+	content := strings.ReplaceAll(string(data), "\r\n", "\n")
+	lines := strings.Split(strings.TrimSuffix(content, "\n"), "\n")
 	if lines[0] != "0" {
 		return nil, fmt.Errorf("invalid checkpoint version %.40q on the first line: expected 0", lines[0])
 	}

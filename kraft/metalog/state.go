@@ -114,7 +114,8 @@ func ParseEpochs(data []byte) ([]EpochStart, error) {
 	if len(data) == 0 {
 		return nil, nil // as CheckpointFile.read has it
 	}
-	lines := strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
+	content := strings.ReplaceAll(string(data), "\r\n", "\n")
+	lines := strings.Split(strings.TrimSuffix(content, "\n"), "\n")
 	if lines[0] != "0" {
 		return nil, fmt.Errorf("line 1: unsupported version %q (expected 0)", lines[0])
 	}
@@ -193,7 +194,10 @@ func ParseProducerState(data []byte) ([]ProducerStateEntry, error) {
 // ParsePartitionMetadata reads a partition.metadata: the ID of the topic, 1 for the metadata log
 // (org.apache.kafka.storage.internals.checkpoint.PartitionMetadataFile).
 func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
-	version, rest, _ := strings.Cut(string(data), "\n")
+	// Kafka accepts the line endings and the byte order mark that a Windows editor leaves.
+	content := strings.ReplaceAll(strings.TrimPrefix(string(data), "\ufeff"), "\r\n", "\n")
+
+	version, rest, _ := strings.Cut(content, "\n")
 	if version != "version: 0" {
 		return clusterid.ID{}, fmt.Errorf("line 1: expected \"version: 0\", found %q", version)
 	}
