@@ -108,6 +108,9 @@ type Node struct {
 	// in upper case.
 	Stores map[string]Fact[Stores] `json:"stores,omitempty"`
 
+	// Plugins are the classes in the configuration that are not part of Kafka.
+	Plugins []Plugin `json:"plugins,omitempty"`
+
 	// Network says whether the node can open its listeners on this machine.
 	Network Fact[*NodeNetwork] `json:"network,omitzero"`
 }
@@ -192,6 +195,8 @@ const (
 	KindStores
 	// KindNetwork is [Node.Network].
 	KindNetwork
+	// KindPlugins is [Node.Plugins].
+	KindPlugins
 )
 
 // Has reports whether the set includes all of the given kinds.

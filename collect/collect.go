@@ -26,6 +26,9 @@ type NodeRequest struct {
 	Config       Fact[*Config]
 	UsesJAASFile Fact[bool]
 
+	// ClassPath lists the entries of Kafka's class path, in Java's notation.
+	ClassPath Fact[[]string]
+
 	// Ready is copied to [Node.Ready]. The metadata log of a ready node is not read.
 	Ready bool
 }
@@ -70,6 +73,9 @@ func collectNode(request NodeRequest, kinds Kinds) *Node {
 	}
 	if kinds.Has(KindStores) {
 		node.Stores = openStores(request.Config)
+	}
+	if kinds.Has(KindPlugins) {
+		node.Plugins = findPlugins(settings, request.ClassPath)
 	}
 	if kinds.Has(KindNetwork) {
 		node.Network = probeNetwork(settings)

@@ -57,11 +57,13 @@ const (
 	NonNumericLeaderEpoch FileFault = "non-numeric-epoch"     // leader-epoch-checkpoint has text for a number
 	EmptyTopicIDFile      FileFault = "empty-topic-id-file"   // partition.metadata is empty
 	CorruptTopicIDFile    FileFault = "corrupt-topic-id-file" // partition.metadata is malformed
-	InvalidSegmentName    FileFault = "invalid-segment-name"  // a *.log file is not named after an offset
+	InvalidSegmentName    FileFault = "invalid-segment-name"  // a segment or index is not named after an offset
+	MisnamedSegment       FileFault = "misnamed-segment"      // a file such as 5.log makes Kafka create a segment
 )
 
 const (
-	lostAndFound = "lost+found"
+	lostAndFound  = "lost+found"
+	metadataTopic = "__cluster_metadata"
 
 	// remoteIndexCache is created by tiered storage. Kafka skips it when it loads logs.
 	remoteIndexCache = "remote-log-index-cache"
@@ -104,7 +106,13 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 			r.contents.ForeignDirectories = append(r.contents.ForeignDirectories, name)
 			continue
 		}
+		if parsed.topic == metadataTopic {
+			continue // LogManager.loadLogs skips every partition of this topic
+		}
 		if parsed.suffix != "" {
+			if err := r.examineInactive(name, parsed.topic); err != nil {
+				return nil, err
+			}
 			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(name, parsed))
 			continue
 		}
@@ -130,6 +138,29 @@ func (r *contentsReader) readInactiveReplica(name string, parsed partitionDirect
 		}
 	}
 	return replica
+}
+
+// examineInactive checks the file names of a deleted, stray or future replica, which Kafka
+// loads like any other replica.
+func (r *contentsReader) examineInactive(directory, topic string) error {
+	entries, err := fs.ReadDir(r.files, directory)
+	if isOwnLimitation(err) {
+		return nil // these records are not served, so they must not make the other replicas unknown
+	}
+	if err != nil {
+		return r.handleReadError(directory, err)
+	}
+	r.findInvalidNames(directory, topic, entries)
+	return nil
+}
+
+// findInvalidNames records the files in a partition's directory whose names Kafka cannot parse.
+func (r *contentsReader) findInvalidNames(directory, topic string, entries []fs.DirEntry) {
+	for _, entry := range entries {
+		if !entry.IsDir() && hasInvalidOffset(entry.Name()) {
+			r.addBadFile(filepath.Join(directory, entry.Name()), topic, InvalidSegmentName, nil)
+		}
+	}
 }
 
 // addBadFile records a problem with a file, whose name is relative to the log directory.

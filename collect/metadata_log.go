@@ -35,6 +35,10 @@ type MetadataLog struct {
 	// which Kafka encounters them.
 	Failures []LoadFailure `json:"failures,omitempty"`
 
+	// ForeignFiles are the paths of the files in the log's directory whose names Kafka
+	// will fail to parse.
+	ForeignFiles []string `json:"foreignFiles,omitempty"`
+
 	// Corruption lists the corrupt files that do not keep the node from starting.
 	Corruption []finding.Finding `json:"corruption,omitempty"`
 
@@ -87,7 +91,7 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if err != nil {
 		return nil, err
 	}
-	result := &MetadataLog{EndOffset: end.Offset, EndEpoch: end.Epoch}
+	result := &MetadataLog{EndOffset: end.Offset, EndEpoch: end.Epoch, ForeignFiles: findForeignFiles(log)}
 
 	quorumState, quorumErr := log.Quorum()
 	if quorumErr == nil {
@@ -120,6 +124,20 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		return nil, err
 	}
 	return result, nil
+}
+
+func findForeignFiles(log *metalog.Log) []string {
+	if log.Dir != metalog.PartitionDir {
+		return nil // the node has never run, and log is the log directory itself
+	}
+
+	var paths []string
+	for _, file := range log.Files {
+		if hasInvalidOffset(file.Base) || hasInvalidSnapshotID(file.Base) {
+			paths = append(paths, log.Path(file.Base))
+		}
+	}
+	return paths
 }
 
 // hasValidSmallFiles reports whether partition.metadata and leader-epoch-checkpoint are

@@ -29,6 +29,8 @@ type Replica struct {
 	TrailingGap int64 `json:"trailingGap,omitempty"`
 	// HasRecords is false if the replica has no record batch at all.
 	HasRecords bool `json:"hasRecords,omitempty"`
+	// HasNoSegment is true if the directory does not even have an empty segment.
+	HasNoSegment bool `json:"hasNoSegment,omitempty"`
 	// LastBatchEpoch is the leader epoch of the last record batch, if HasRecords is true.
 	LastBatchEpoch int32 `json:"lastBatchEpoch,omitempty"`
 	// LatestEpoch is the latest epoch in leader-epoch-checkpoint, or 0 if there is none.
@@ -60,8 +62,17 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, error
 	if err := r.readLeaderEpochs(replica); err != nil {
 		return nil, err
 	}
-	if err := r.readEnd(replica, r.listSegments(replica, entries)); err != nil {
+
+	r.findInvalidNames(replica.Name, replica.Topic, entries)
+	segments, emptyFrom := r.listSegments(replica, entries)
+	replica.HasNoSegment = len(segments) == 0
+	if err := r.readEnd(replica, segments); err != nil {
 		return nil, err
+	}
+
+	// If the empty segment becomes the active one, the log ends where that segment begins.
+	if len(segments) > 0 && emptyFrom > segments[len(segments)-1].Offset {
+		replica.EndOffset = emptyFrom
 	}
 	return replica, nil
 }
@@ -107,28 +118,37 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 	return nil
 }
 
-// listSegments returns a replica's segments in the order of their base offsets. It records
-// the other files that Kafka will mistake for segments.
-func (r *contentsReader) listSegments(replica *Replica, entries []fs.DirEntry) []metalog.Name {
-	var segments []metalog.Name
+// listSegments returns a replica's segments in the order of their base offsets.
+//
+// Kafka takes only the offset from the name of a *.log file, and then opens the segment with
+// the standard name for that offset. For a file such as 5.log, it therefore creates an empty
+// segment (seen on 3.9.2 and 4.3.1). emptyFrom is the highest such offset, or -1.
+func (r *contentsReader) listSegments(replica *Replica, entries []fs.DirEntry) (segments []metalog.Name, emptyFrom int64) {
+	const standardLength = len("00000000000000000000.log")
+
+	var misnamed []string
 	for _, entry := range entries {
 		if entry.IsDir() || !strings.HasSuffix(entry.Name(), segmentExtension) {
 			continue
 		}
-		if name := metalog.ParseName(entry.Name()); name.Kind == metalog.Segment {
+		if name := metalog.ParseName(entry.Name()); name.Kind == metalog.Segment && len(name.Base) == standardLength {
 			// The entries are sorted by name, and offsets are padded with zeros.
 			segments = append(segments, name)
-			continue
-		}
-
-		// Kafka parses the text before the first dot as the base offset
-		// (LogFileUtils.offsetFromFileName).
-		prefix, _, _ := strings.Cut(entry.Name(), ".")
-		if _, err := strconv.ParseInt(prefix, 10, 64); err != nil {
-			r.addBadFile(path.Join(replica.Name, entry.Name()), replica.Topic, InvalidSegmentName, nil)
+		} else {
+			misnamed = append(misnamed, entry.Name())
 		}
 	}
-	return segments
+
+	emptyFrom = -1
+	for _, name := range misnamed {
+		offset, isValid := offsetInFileName(name)
+		exists := slices.ContainsFunc(segments, func(segment metalog.Name) bool { return segment.Offset == offset })
+		if isValid && !exists {
+			r.addBadFile(path.Join(replica.Name, name), replica.Topic, MisnamedSegment, nil)
+			emptyFrom = max(emptyFrom, offset)
+		}
+	}
+	return segments, emptyFrom
 }
 
 // readEnd finds the last record batch of a replica.

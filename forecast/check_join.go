@@ -29,7 +29,7 @@ func checkJoin(p *pass, n *node) {
 	}
 	if leader != nil {
 		if failure := p.controllerFailure(n, leader, p.metadata); failure != nil {
-			p.neverReady(n, failure.finding(neverJoins, n.quorumPlace(), n.Title()+" will not join the cluster"))
+			reportJoinFailure(p, n, leader, failure)
 			return
 		}
 	}
@@ -47,4 +47,18 @@ func checkJoin(p *pass, n *node) {
 			p.report(failure.finding(neverJoins, n.quorumPlace(), headline))
 		}
 	}
+}
+
+func reportJoinFailure(p *pass, n, leader *node, failure *connectionFailure) {
+	// A dedicated controller that the leader can still connect to starts and learns of the
+	// leader, although it cannot fetch the log (seen on 3.9.2 and 4.3.1). The cluster works,
+	// as it does with one failed disk.
+	if !n.IsBroker() && n.isVoterFor(leader) && p.voteRequestFailure(leader, n) == nil {
+		f := failure.finding(neverJoins, n.quorumPlace(), n.Title()+" will not replicate the metadata log")
+		f.Severity = finding.Warning
+		f.Why = "The cluster will start, but the controller will fall behind, so the quorum will tolerate one failure less."
+		p.report(f)
+		return
+	}
+	p.neverReady(n, failure.finding(neverJoins, n.quorumPlace(), n.Title()+" will not join the cluster"))
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -25,7 +26,8 @@ var foreignDirectory = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "A broker's log directory contains a subdirectory that is not a partition, such as lost+found, " +
 		".snapshot or a manual copy.",
-	Why: "A broker exits at startup if a log directory has a subdirectory that is not a partition.",
+	Why: "A broker exits at startup if a log directory has a subdirectory that is not a partition. If the name " +
+		"ends in a hyphen and a number, the broker instead renames the subdirectory to *-stray.",
 	Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
 		"subdirectory of the disk instead.",
 })
@@ -33,10 +35,12 @@ var foreignDirectory = finding.Register(finding.Rule{
 var foreignSegment = finding.Register(finding.Rule{
 	Slug:     "foreign-segment",
 	Severity: finding.Error,
-	What: "A partition's directory contains a file whose name ends in .log but is not an offset, such as the " +
-		"saved output of a tool.",
-	Why: "The broker mistakes the file for a log segment and exits with a NumberFormatException that does not " +
-		"name the partition.",
+	What: "A partition's directory contains a file that Kafka did not create, but that has one of Kafka's " +
+		"extensions: .log, .index, .timeindex, .txnindex, .snapshot, .swap or .cleaned. In the metadata log's " +
+		"directory, .checkpoint also counts.",
+	Why: "Kafka parses the file name as an offset, and exits with an exception that does not name the partition. " +
+		"If the name is a number, as in 5.log, Kafka instead creates an empty segment at that offset, which can " +
+		"hide existing records.",
 	Fix: "Move the file out of the partition's directory.",
 })
 
@@ -98,15 +102,30 @@ func checkLoadLogs(p *pass, n *node) {
 		}
 
 		for _, r := range contents.Replicas {
-			if other, isDuplicate := locations[r.Name]; isDuplicate {
-				path := filepath.Join(dir.Path, r.Name)
-				f := partitionTwice.At(finding.Place{File: path}, "partition %s also exists in log directory %s", r.Name, other)
-				p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
-					r.Name, filepath.Join(other, r.Name), path))
+			// Kafka parses the number, so t-00 is the same partition as t-0.
+			partition := fmt.Sprintf("%s-%d", r.Topic, r.Partition)
+			path := filepath.Join(dir.Path, r.Name)
+			if other, isDuplicate := locations[partition]; isDuplicate {
+				f := partitionTwice.At(finding.Place{File: path}, "partition %s also exists in log directory %s",
+					partition, filepath.Dir(other))
+				p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.", partition, other, path))
 			}
-			locations[r.Name] = dir.Path
+			locations[partition] = path
+
+			if p.isMistakenForPartition(r) {
+				f := foreignDirectory.At(finding.Place{File: path}, "Kafka will mistake subdirectory %s for a partition", r.Name)
+				f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will create a segment " +
+					"in the subdirectory and rename it to *-stray."
+				p.report(f)
+			}
 		}
 	}
+}
+
+// isMistakenForPartition reports whether a directory only has the name of a partition, like
+// backup-20260101 or ZooKeeper's version-2 (seen on 3.9.2 and 4.3.1).
+func (p *pass) isMistakenForPartition(r *collect.Replica) bool {
+	return r.HasNoSegment && r.TopicID == clusterid.Zero && p.metadata != nil && p.metadata.Topics.ByName(r.Topic) == nil
 }
 
 // reportBadFile predicts how Kafka reacts to a file. An IOException takes the log directory
@@ -132,12 +151,31 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 		f.Fix = renameFix
 		p.exit(n, f, "NumberFormatException")
 	case collect.InvalidSegmentName:
-		name := filepath.Base(file.Path)
-		prefix, _, _ := strings.Cut(name, ".")
-		f := foreignSegment.At(place, "file %s in a partition's directory is not a log segment", name)
-		f.Fix = "Rename the file so that Kafka ignores it: " + text.Aside(file.Path)
-		p.exit(n, f, fmt.Sprintf("NumberFormatException: For input string: %q", prefix))
+		exitOnForeignFile(p, n, file.Path)
+	case collect.MisnamedSegment:
+		f := foreignSegment.At(place, "Kafka will mistake file %s for a log segment", filepath.Base(file.Path))
+		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
+		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
+			"offset on can become unreadable."
+		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " + text.Aside(file.Path)
+		p.report(f)
 	}
+}
+
+// exitOnForeignFile reports a file in a partition's directory whose name Kafka cannot parse.
+func exitOnForeignFile(p *pass, n *node, path string) {
+	name := filepath.Base(path)
+	f := foreignSegment.At(finding.Place{File: path}, "Kafka will mistake file %s for one of its own files", name)
+	f.Why = "The node will exit because it cannot parse the file name as an offset."
+	f.Fix = "Rename the file so that Kafka ignores it: " + text.Aside(path)
+
+	// The exception for a snapshot depends on the length of the name.
+	var kafkaMessage string
+	if !strings.Contains(name, ".checkpoint") {
+		prefix, _, _ := strings.Cut(name, ".")
+		kafkaMessage = fmt.Sprintf("NumberFormatException: For input string: %q", prefix)
+	}
+	p.exit(n, f, kafkaMessage)
 }
 
 func offlineFinding(path, message, fix string) finding.Finding {

@@ -31,6 +31,9 @@ func checkMetadataLogIsSupported(p *pass, n *node) {
 }
 
 func checkMetadataLogIsIntact(p *pass, n *node) {
+	for _, path := range n.log.ForeignFiles {
+		exitOnForeignFile(p, n, path)
+	}
 	for _, f := range n.log.Corruption {
 		p.report(f)
 	}

@@ -85,11 +85,15 @@ func reportReplacedDisks(p *pass) bool {
 
 	voters := reference.log.State.Voters
 	var replaced []int32
+	var missingIDFixes []string
 	var place finding.Place
 	for _, n := range p.nodes {
 		if voter, ok := voters[n.NodeID]; ok && n.IsController() && !n.hasDirectoryOf(voter) {
 			replaced = append(replaced, n.NodeID)
 			place.File = n.MetadataLogDir
+			if n.lacksDirectoryID() && n.hasDynamicQuorum() {
+				missingIDFixes = append(missingIDFixes, addDirectoryIDFix(n, voter))
+			}
 		}
 	}
 	if isMajority(len(voters)-len(replaced), len(voters)) {
@@ -98,11 +102,15 @@ func reportReplacedDisks(p *pass) bool {
 
 	controllers := text.Nodes("controller", replaced)
 	var f finding.Finding
-	if reference.hasMetadataRecords() {
+	switch {
+	case len(missingIDFixes) > 0:
+		f = NoLeader.At(place, "no leader can be elected: the directory ID is missing or wrong on %s", controllers)
+		f.Fix = strings.Join(missingIDFixes, " ")
+	case reference.hasMetadataRecords():
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
 		f.Fix = "If the original disks are permanently lost, recover the quorum. " + recoverFromNodes(p.nodes, replaced, true)
-	} else {
+	default:
 		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
 		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
 			"directory ID for %s", reference.Title(), controllers))

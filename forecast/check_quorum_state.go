@@ -33,10 +33,13 @@ func init() {
 func checkQuorumState(p *pass, n *node) {
 	for _, other := range p.nodes {
 		theirs := other.log.QuorumState
-		if other == n || !n.isVoterFor(other) || !other.isVoter() || theirs == nil || theirs.LeaderID < 0 {
+		if other == n || !other.isVoter() || theirs == nil || theirs.LeaderID < 0 {
 			continue
 		}
-		if !contradictsLeader(n, theirs) {
+
+		// The former leader is affected even if a new disk has cost it its vote.
+		wasLeader := n.IsController() && theirs.LeaderID == n.NodeID
+		if !n.isVoterFor(other) && !wasLeader || !contradictsLeader(n, theirs) {
 			continue
 		}
 

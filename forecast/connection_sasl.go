@@ -145,6 +145,9 @@ func plainFailure(l link, login *config.Login, serverEntry string) *connectionFa
 	if !isDefined {
 		return rejectedCredentials(fmt.Sprintf("%s authenticates as user %s, which is not defined on %s", client, user, server), fix)
 	}
+	if password != login.Options["password"] && l.client == l.server {
+		return rejectedCredentials(fmt.Sprintf("the options password and user_%s differ in the JAAS entry of %s", user, client), fix)
+	}
 	if password != login.Options["password"] {
 		return rejectedCredentials(fmt.Sprintf("%s and %s have different passwords for user %s", client, server, user), fix)
 	}

@@ -93,9 +93,9 @@ var catalogue = []*Rule{
 	// protocols and mechanisms that have to agree
 	{Rule: failure("security-protocol-differs"), cluster: securityProtocolDiffers},
 	{Rule: failure("sasl-mechanism-differs"), cluster: saslMechanismDiffers},
-	{Rule: failure("scram-between-controllers"), file: scramBetweenControllers},
+	SCRAMBetweenControllers,
 	// node and cluster IDs
-	{Rule: failure("duplicate-node-id"), cluster: duplicateNodeID},
+	DuplicateNodeID,
 	ClusterIDDiffers,
 	MetaNodeIDDiffers,
 	DirectoryIDDuplicate,

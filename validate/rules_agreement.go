@@ -102,7 +102,7 @@ func duplicateNodeID(c *cluster, r *Rule) {
 				label = "both nodes take their ID from this line"
 			}
 			r.at(n, n.idKey(), "%s %d is also used by %s", n.idKey(), n.id, first.src.Path).
-				because(effectOfSharedID(n, first)).see(first, first.idKey(), "%s", label)
+				because(EffectOfSharedID(n.Roles, first.Roles)).see(first, first.idKey(), "%s", label)
 		}
 	}
 }
@@ -321,12 +321,12 @@ func quorumTimeoutsDiffer(c *cluster, r *Rule) {
 	r.settingsDiffer(c.controllers, quorumTimeouts, "controllers")
 }
 
-// effectOfSharedID says what happens when two nodes have the same ID.
-func effectOfSharedID(a, b *node) string {
+// EffectOfSharedID says what happens when two nodes with the given roles have the same ID.
+func EffectOfSharedID(a, b config.Roles) string {
 	switch {
-	case a.controller && b.controller:
+	case a.Controller && b.Controller:
 		return "Two controllers with the same ID count as one voter."
-	case a.controller && !a.broker, b.controller && !b.broker:
+	case a.Controller && !a.Broker, b.Controller && !b.Broker:
 		return "Node IDs must be unique across brokers and controllers."
 	}
 	return "The broker that starts second will be rejected with DUPLICATE_BROKER_REGISTRATION."

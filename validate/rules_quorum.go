@@ -171,10 +171,16 @@ func migrationBridge(c *cluster, r *Rule) {
 
 const standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
+// ZooKeeperAuthorizerName returns the simple name of an authorizer class, and reports whether
+// the class is one of Kafka's authorizers that store ACLs in ZooKeeper.
+func ZooKeeperAuthorizerName(class string) (name string, needsZooKeeper bool) {
+	name = class[strings.LastIndexByte(class, '.')+1:]
+	isKafkaClass := strings.HasPrefix(class, "kafka.security.auth")
+	return name, isKafkaClass && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer")
+}
+
 func zookeeperAuthorizer(n *node, r *Rule) {
-	class := n.text(authorizerKey)
-	name := class[strings.LastIndexByte(class, '.')+1:]
-	if n.kraft && strings.HasPrefix(class, "kafka.security.auth") && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer") {
+	if name, needsZooKeeper := ZooKeeperAuthorizerName(n.text(authorizerKey)); n.kraft && needsZooKeeper {
 		r.at(n, authorizerKey, "%s stores ACLs in ZooKeeper and does not work on a KRaft node", name).
 			edit(finding.SetValue, authorizerKey, standardAuthorizer)
 	}
@@ -275,9 +281,12 @@ func processRolesMissing(c *cluster, r *Rule) {
 
 func controllerListenerNameDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
+		// In a static quorum, the name matters only between controllers, and only since KIP-853.
+		exits := n.controller && n.Release >= release.V3_9 && !slices.Contains(ref.ControllerListenerNames, n.controllerName())
 		r.at(n, controllerKey, "controller.listener.names is %s on this node but %s on the controllers",
 			n.controllerName(), ref.controllerName()).
-			asIf(len(n.voters) > 0, finding.Info).see(ref, controllerKey, "the controllers' listener name is set here")
+			asIf(len(n.voters) > 0 && !exits, finding.Info).
+			see(ref, controllerKey, "the controllers' listener name is set here")
 	})
 }
 

@@ -10,11 +10,13 @@ var (
 	AdvertisedCollision           = &Rule{Rule: failure("advertised-collision"), cluster: advertisedCollision}
 	ClusterIDDiffers              = &Rule{Rule: failure("cluster-id-differs"), cluster: clusterIDDiffers}
 	ControllerListenerNameDiffers = &Rule{Rule: failure("controller-listener-name-differs"), cluster: controllerListenerNameDiffers}
+	DuplicateNodeID               = &Rule{Rule: failure("duplicate-node-id"), cluster: duplicateNodeID}
 	KafkaRejects                  = &Rule{Rule: failure("kafka-rejects")}
 	LogDirOverlap                 = &Rule{Rule: failure("log-dir-overlap"), file: logDirOverlap}
 	MetaNodeIDDiffers             = &Rule{Rule: failure("meta-node-id-differs"), cluster: metaNodeIDDiffers}
 	PortConflict                  = &Rule{Rule: failure("port-conflict"), cluster: portConflict}
 	RefusedAtStart                = &Rule{Rule: failure("refused-at-start"), file: refusedAtStart}
+	SCRAMBetweenControllers       = &Rule{Rule: failure("scram-between-controllers"), file: scramBetweenControllers}
 
 	DirectoryIDDuplicate = &Rule{
 		Rule:    failure("directory-id-duplicate"),

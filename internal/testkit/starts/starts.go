@@ -47,7 +47,18 @@ func Load(tb testing.TB, dir string) (Bases, []*Situation) {
 		}
 		bases[base][rest] = file
 	}
-	data, err := os.ReadFile(filepath.Join(dir, "cases.jsonl.gz"))
+	return bases, readSituations(tb, filepath.Join(dir, "cases.jsonl.gz"))
+}
+
+// LoadHandMade reads the situations that were chosen by hand. They use the bases of [Load].
+func LoadHandMade(tb testing.TB, dir string) []*Situation {
+	tb.Helper()
+	return readSituations(tb, filepath.Join(dir, "handmade.jsonl.gz"))
+}
+
+func readSituations(tb testing.TB, file string) []*Situation {
+	tb.Helper()
+	data, err := os.ReadFile(file)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -60,7 +71,7 @@ func Load(tb testing.TB, dir string) (Bases, []*Situation) {
 		s := &Situation{}
 		switch err := lines.Decode(s); {
 		case errors.Is(err, io.EOF):
-			return bases, all
+			return all
 		case err != nil:
 			tb.Fatal(err)
 		}

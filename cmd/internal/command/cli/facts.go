@@ -97,6 +97,20 @@ func (app *App) UsesJAASFile() collect.Fact[bool] {
 	return collect.NotKnown[bool](collect.Reason{Cause: collect.NotAvailable, Message: "KAFKA_OPTS does not name a JAAS file"})
 }
 
+// ClassPath returns the class path of the Kafka installation that a configuration file
+// belongs to, or that the environment points to.
+func (app *App) ClassPath(configFile string, version release.Release) collect.Fact[[]string] {
+	question := whichkafka.Question{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
+	if entries := question.ClassPath(version); entries != nil {
+		return collect.Observe(entries)
+	}
+	return collect.NotKnown[[]string](collect.Reason{
+		Cause:   collect.NotAvailable,
+		Message: fmt.Sprintf("cannot find the libs directory of Apache Kafka %s", version),
+		Hint:    "set KAFKA_HOME to the Kafka installation",
+	})
+}
+
 // ClusterState implements [collect.Connector].
 func (app *App) ClusterState(controllers remote.Options) (*image.Image, error) {
 	return StateOf(app, controllers)

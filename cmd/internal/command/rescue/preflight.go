@@ -244,7 +244,11 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 	usesJAASFile := collect.Observe(app.UsesJAASFile().Value)
 	for _, file := range files {
 		parsed := file.Parse(request.Version.Value, overrides)
-		request.Nodes = append(request.Nodes, collect.NodeRequest{Config: collect.Observe(parsed), UsesJAASFile: usesJAASFile})
+		request.Nodes = append(request.Nodes, collect.NodeRequest{
+			Config:       collect.Observe(parsed),
+			UsesJAASFile: usesJAASFile,
+			ClassPath:    app.ClassPath(parsed.Node.File, request.Version.Value),
+		})
 	}
 	return request, nil
 }

@@ -71,6 +71,7 @@ func (n *ensuredNode) collect(app *cli.App) *collect.Cluster {
 		Nodes: []collect.NodeRequest{{
 			Config:       collect.Assume(n.config, "Kafka is started without other overrides or environment variables"),
 			UsesJAASFile: app.UsesJAASFile(),
+			ClassPath:    app.ClassPath(n.config.Node.File, n.version.Value),
 		}},
 	})
 	cluster.Partial = true

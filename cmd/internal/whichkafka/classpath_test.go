@@ -1,0 +1,40 @@
+package whichkafka_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+func TestClassPath(t *testing.T) {
+	apache, confluent := t.TempDir(), t.TempDir()
+	for _, libs := range []string{filepath.Join(apache, "libs"), filepath.Join(confluent, "share", "java", "kafka")} {
+		if err := os.MkdirAll(libs, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(libs, "kafka-clients-4.3.1.jar"), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, test := range []struct {
+		home    string
+		version release.Release
+		want    []string
+	}{
+		{home: apache, version: release.V4_3, want: []string{filepath.Join(apache, "libs", "*"), "plugin.jar", "agent.jar"}},
+		{home: apache, version: release.V4_4}, // another installation will run
+		{home: confluent, version: release.V4_3},
+		{home: "", version: release.V4_3},
+	} {
+		env := map[string]string{"KAFKA_HOME": test.home, "CLASSPATH": "plugin.jar", "KAFKA_OPTS": "-Da=b -javaagent:agent.jar=7071"}
+		question := whichkafka.Question{LookupEnv: func(key string) (string, bool) { return env[key], env[key] != "" }}
+		if got := question.ClassPath(test.version); !slices.Equal(got, test.want) {
+			t.Errorf("KAFKA_HOME=%s, Kafka %s: got %q, want %q", test.home, test.version, got, test.want)
+		}
+	}
+}

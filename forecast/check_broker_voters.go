@@ -1,0 +1,42 @@
+package forecast
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+func init() {
+	register(check{
+		subject:     "the controller addresses",
+		stage:       stageJoin,
+		needs:       collect.KindConfig,
+		metadata:    currentMetadata,
+		brokersOnly: true,
+		eachNode:    checkBrokerKnowsVoters,
+	})
+}
+
+// checkBrokerKnowsVoters finds a broker that has only bootstrap servers although the quorum
+// is static. The broker replicates the metadata log, but it looks up the address at which to
+// register in its set of voters, which stays empty (seen on 3.9.2 and 4.3.1).
+func checkBrokerKnowsVoters(p *pass, n *node) {
+	if n.outcome != Starts || len(n.Voters) > 0 || len(n.BootstrapServers) == 0 || len(p.metadata.Voters) > 0 {
+		return
+	}
+
+	const key = "controller.quorum.voters"
+	f := NoVoters.At(n.quorumPlace(), "%s is not set on %s, but the quorum is static", key, n.Title())
+	f.Key = key
+	f.Why = "The broker will replicate the metadata log but will never register with the controllers. " +
+		"controller.quorum.bootstrap.servers is sufficient only for a dynamic quorum."
+	f.Fix = fmt.Sprintf("Copy %s from a controller's configuration file to %s.", key, n.File)
+	if leader := p.election.leader; leader != nil {
+		entries := text.Each(leader.Voters, func(voter config.Voter) string { return fmt.Sprintf("%d@%s", voter.ID, voter.HostPort) })
+		f.Fix = fmt.Sprintf("Set %s=%s in %s.", key, strings.Join(entries, ","), n.File)
+	}
+	p.neverReady(n, f)
+}

@@ -1,0 +1,107 @@
+package forecast
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// Since KIP-853, a node finds the leader's address by looking up the name of its own first
+// controller listener among the leader's listeners. It exits if the leader has no listener
+// of that name (seen on 3.9.2 and 4.3.1). Only brokers in a static quorum can use any name.
+func init() {
+	register(check{
+		subject: "the controller listener names",
+		stage:   stageVoters,
+		needs:   collect.KindConfig | collect.KindVersion,
+		// validate and doctor run the whole linter, which includes these findings.
+		commands: Ensure | Preflight,
+		cluster:  checkVoterListenerNames,
+	})
+	register(check{
+		subject:     "the controller listener name",
+		stage:       stageJoin,
+		needs:       collect.KindConfig,
+		metadata:    currentMetadata,
+		brokersOnly: true,
+		eachNode:    checkBrokerListenerName,
+	})
+}
+
+// checkVoterListenerNames blames the voters whose listener name is unknown to the most
+// other voters, because renaming their listeners is the smallest change.
+func checkVoterListenerNames(p *pass) {
+	if p.version < release.V3_9 {
+		return
+	}
+
+	unknownTo := map[*node][]int32{}
+	most := 0
+	for _, n := range p.nodes {
+		for _, other := range p.nodes {
+			if n.isVoter() && other.isVoterFor(n) && !other.isControllerListener(n.ControllerListenerName()) {
+				unknownTo[n] = append(unknownTo[n], other.NodeID)
+				most = max(most, len(unknownTo[n]))
+			}
+		}
+	}
+
+	for _, n := range p.nodes {
+		if most == 0 || len(unknownTo[n]) < most {
+			continue
+		}
+		f := unknownListenerFinding(n, unknownTo[n])
+		f.Why = "A controller exits if the quorum leader has no listener with the name that the controller uses."
+		p.exit(n, f, unknownEndpointMessage(unknownTo[n][0], n))
+	}
+}
+
+func checkBrokerListenerName(p *pass, n *node) {
+	voters := p.metadata.Voters
+	if n.IsController() || len(voters) == 0 {
+		return
+	}
+
+	var recorded string
+	ids := slices.Sorted(maps.Keys(voters))
+	for _, id := range ids {
+		for _, endpoint := range voters[id].Endpoints {
+			if strings.EqualFold(endpoint.Name, n.ControllerListenerName()) {
+				return
+			}
+			recorded = endpoint.Name
+		}
+	}
+
+	// A controller updates its recorded listeners once it runs.
+	isAboutToBeRecorded := slices.ContainsFunc(p.nodes, func(other *node) bool {
+		return other.isVoter() && other.isControllerListener(n.ControllerListenerName())
+	})
+	if recorded == "" || isAboutToBeRecorded {
+		return
+	}
+
+	f := unknownListenerFinding(n, ids)
+	f.Why = "In a dynamic quorum, a broker that uses another name than the controllers exits or never registers."
+	f.Fix = fmt.Sprintf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.", recorded)
+	p.exit(n, f, unknownEndpointMessage(ids[0], n))
+}
+
+func unknownListenerFinding(n *node, controllers []int32) finding.Finding {
+	const key = "controller.listener.names"
+	f := validate.ControllerListenerNameDiffers.Finding(n.Place(key), "%s uses controller listener %s, which does not exist on %s",
+		n.Title(), n.ControllerListenerName(), text.Nodes("controller", controllers))
+	f.Key = key
+	return f
+}
+
+func unknownEndpointMessage(leaderID int32, n *node) string {
+	return fmt.Sprintf("Unknown endpoint for leader %d and listener ListenerName(%s)", leaderID, n.ControllerListenerName())
+}
