@@ -61,14 +61,15 @@ func checkSCRAMBetweenVoters(p *pass, n *node) {
 }
 
 // checkOwnPLAINLogin finds a controller whose listener rejects the credentials in its own
-// JAAS entry. Its broker role connects to that listener whenever the node is the leader, and
-// the other controllers usually define the same users.
+// JAAS entry. The other controllers usually define the same users.
 func checkOwnPLAINLogin(p *pass, n *node) {
 	hasOtherVoters := len(n.voterIDs()) > 1
 	if p.election.leader != nil || n.outcome != Starts || !n.IsController() || !hasOtherVoters {
 		return
 	}
-	if n.controllerMechanism() != "PLAIN" {
+
+	// A broker role connects to the node's own listener, which checkJoin examines.
+	if n.controllerMechanism() != "PLAIN" || n.IsBroker() && p.metadata != nil {
 		return
 	}
 

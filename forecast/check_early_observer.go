@@ -23,6 +23,7 @@ func init() {
 		stage:    stageVoters,
 		needs:    collect.KindConfig | collect.KindMetadataLog,
 		eachNode: checkEarlyObserver,
+		rules:    []*finding.Rule{startedBeforeLeader},
 	})
 }
 

@@ -45,8 +45,12 @@ func checkVoterListenerNames(p *pass) {
 	unknownTo := map[*node][]int32{}
 	most := 0
 	for _, n := range p.nodes {
+		name := n.ControllerListenerName()
+		if name == "" || !n.isVoter() {
+			continue
+		}
 		for _, other := range p.nodes {
-			if n.isVoter() && other.isVoterFor(n) && !other.isControllerListener(n.ControllerListenerName()) {
+			if other.isVoterFor(n) && !other.isControllerListener(name) {
 				unknownTo[n] = append(unknownTo[n], other.NodeID)
 				most = max(most, len(unknownTo[n]))
 			}
@@ -65,7 +69,7 @@ func checkVoterListenerNames(p *pass) {
 
 func checkBrokerListenerName(p *pass, n *node) {
 	voters := p.metadata.Voters
-	if n.IsController() || len(voters) == 0 {
+	if n.IsController() || len(voters) == 0 || n.ControllerListenerName() == "" {
 		return
 	}
 

@@ -23,6 +23,7 @@ func init() {
 		needs:    collect.KindConfig | collect.KindPlugins,
 		commands: Ensure | Preflight,
 		eachNode: checkPlugins,
+		rules:    []*finding.Rule{pluginMissing},
 	})
 }
 

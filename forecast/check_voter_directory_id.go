@@ -26,6 +26,7 @@ func init() {
 		stage:    stageAuthorization,
 		needs:    collect.KindDirectories | collect.KindMetadataLog,
 		eachNode: checkVoterDirectoryID,
+		rules:    []*finding.Rule{voterDirectoryIDMissing},
 	})
 }
 

@@ -21,6 +21,7 @@ func init() {
 		stage:    stageAuthorization,
 		needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVersion,
 		eachNode: checkMigrationFlag,
+		rules:    []*finding.Rule{migrationNotPossible},
 	})
 }
 

@@ -138,7 +138,7 @@ func plainFailure(l link, login *config.Login, serverEntry string) *connectionFa
 	client, server, user := l.client.Title(), l.server.Title(), login.PrintableUsername()
 	fix := fmt.Sprintf("Set the same user and password in sasl.jaas.config on %s and %s.", client, server)
 	if l.client == l.server {
-		fix = fmt.Sprintf("In sasl.jaas.config on %s, set the option user_%s to the same value as the password.", client, user)
+		fix = fmt.Sprintf("In sasl.jaas.config on %s, set the options password and user_%s to the same value.", client, user)
 	}
 
 	password, isDefined := serverLogin.Options["user_"+login.Options["username"]]
