@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -27,6 +28,16 @@ func checkJoin(p *pass, n *node) {
 	if p.metadata == nil || n == leader && !n.IsBroker() {
 		return
 	}
+
+	// A port can be forwarded to a controller's listener, and no file shows that. Only preflight
+	// is documented to run where the addresses in the configuration apply unchanged.
+	listsOwnAddress := n.hasDynamicQuorum() || slices.ContainsFunc(n.controllerAddresses(), n.mayListenAt)
+	if n.IsController() && !listsOwnAddress && n.facts.Config.Certainty == collect.Assumed {
+		p.skip("the controller address of "+n.Title(), "none of the controller addresses in "+n.File+
+			" matches the node's own listener, which is correct only if a port is forwarded to that listener")
+		return
+	}
+
 	if leader != nil {
 		if failure := p.controllerFailure(n, leader, p.metadata); failure != nil {
 			reportJoinFailure(p, n, leader, failure)
