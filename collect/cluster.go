@@ -34,6 +34,8 @@ type Cluster struct {
 	LogComparison Fact[*LogComparison] `json:"logComparison,omitzero"`
 
 	Intent Intent `json:"intent,omitzero"`
+
+	ClusterSurvey
 }
 
 // Intent is what the operator has stated about the cluster on the command line of ensure.
@@ -113,6 +115,8 @@ type Node struct {
 
 	// Network says whether the node can open its listeners on this machine.
 	Network Fact[*NodeNetwork] `json:"network,omitzero"`
+
+	NodeSurvey
 }
 
 // Settings returns the settings in the node's configuration file. If Kafka rejects the
@@ -197,6 +201,14 @@ const (
 	KindNetwork
 	// KindPlugins is [Node.Plugins].
 	KindPlugins
+	// KindLint is [ClusterSurvey.Lint].
+	KindLint
+	// KindAdvertised is [ClusterSurvey.Advertised].
+	KindAdvertised
+	// KindReadiness is [NodeSurvey.Readiness].
+	KindReadiness
+	// KindRunningConfig is [NodeSurvey.RunningConfig].
+	KindRunningConfig
 )
 
 // Has reports whether the set includes all of the given kinds.
@@ -218,10 +230,14 @@ func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
 
 	consider(KindVersion, c.Version.Certainty, c.Version.Reason)
 	consider(KindLogComparison, c.LogComparison.Certainty, c.LogComparison.Reason)
+	consider(KindLint, c.Lint.Certainty, c.Lint.Reason)
+	consider(KindAdvertised, c.Advertised.Certainty, c.Advertised.Reason)
 	if node == nil {
 		return lowest, lowestReason
 	}
 
+	consider(KindReadiness, node.Readiness.Certainty, node.Readiness.Reason)
+	consider(KindRunningConfig, node.RunningConfig.Certainty, node.RunningConfig.Reason)
 	consider(KindConfig, node.Config.Certainty, node.Config.Reason)
 	consider(KindMetadataLog, node.MetadataLog.Certainty, node.MetadataLog.Reason)
 	consider(KindNetwork, node.Network.Certainty, node.Network.Reason)

@@ -36,8 +36,8 @@ type LogComparison struct {
 	DivergenceEvidence []string `json:"divergenceEvidence,omitempty"`
 }
 
-// SummarizeComparison returns the facts in an assessment.
-func SummarizeComparison(assessment *copies.Assessment) *LogComparison {
+// summarizeComparison returns the facts in an assessment.
+func summarizeComparison(assessment *copies.Assessment) *LogComparison {
 	comparison := &LogComparison{
 		Voters:        assessment.Voters,
 		DynamicQuorum: assessment.InLog,
@@ -91,7 +91,7 @@ func compareNodeLogs(nodes []*Node, logs map[*Node]*metalog.Log) Fact[*LogCompar
 		if err != nil {
 			return nil, err
 		}
-		return SummarizeComparison(assessment), nil
+		return summarizeComparison(assessment), nil
 	})
 }
 

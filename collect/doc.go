@@ -25,6 +25,13 @@
 // config provider references, dynamic configurations and the stored keys of SCRAM users.
 // Key stores contribute only their certificates.
 //
+// # Surveys
+//
+// [Collect] covers nodes that are about to start. A [Survey] adds what doctor needs: the
+// Kafka processes on this machine, server logs, the readiness of each node, the state of
+// the quorum, and log directories without a configuration. Its inputs can belong to
+// several clusters, so it yields one [Cluster] for each.
+//
 // # Cost
 //
 // [Collect] reads only the [Kinds] of facts that the caller requests. Of a replica's

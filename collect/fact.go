@@ -78,6 +78,17 @@ const (
 	// ClientSettings means that kraftctl could not connect with the security settings
 	// that it has. For example, authentication failed.
 	ClientSettings Cause = "client-settings"
+	// LoginRefused means that a server rejected the credentials.
+	LoginRefused Cause = "login-refused"
+	// ConnectionClosed means that a server closed the connection without an answer, as it
+	// does if it expects another security protocol.
+	ConnectionClosed Cause = "connection-closed"
+	// UnknownHost means that a host name cannot be resolved on this machine.
+	UnknownHost Cause = "unknown-host"
+	// TimedOut means that kraftctl's own time limit ended a request.
+	TimedOut Cause = "timed-out"
+	// CorruptMetadata means that the active controller sent records that cannot be decoded.
+	CorruptMetadata Cause = "corrupt-metadata"
 
 	// NotAvailable means that Kafka may have access to something that kraftctl lacks,
 	// such as a secret that only Kafka's container mounts.

@@ -54,6 +54,11 @@ const (
 	stageLoadLogs
 	stageOfflineDirectories
 	stageReplicas
+
+	// The remaining stages diagnose the present state, and can build on the findings of the
+	// simulation; see registerDiagnosis.
+	stageDiagnosis
+	stageLint
 )
 
 // metadataNeed says which cluster metadata a check requires.

@@ -98,6 +98,7 @@ func loadedStores(p *pass, n *node, listener string) *remote.Stores {
 		return nil
 	}
 
+	p.markChecked(areaCertificates)
 	if failure := fact.Value.Failure; failure != nil {
 		f := Certificate.At(keystorePlace(n, listener), "cannot load the keystore or truststore of listener %s", listener)
 		f = f.WithEvidence(failure.Message)

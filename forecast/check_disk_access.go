@@ -52,19 +52,6 @@ func checkDiskAccess(p *pass, n *node) {
 	}
 }
 
-// DiskProblems returns the reasons why Kafka cannot write to a log directory. It does not
-// require the configuration of a node.
-func DiskProblems(dir *collect.Directory) []finding.Finding {
-	var problems []finding.Finding
-	if f, isFull := fullDiskFinding(dir); isFull {
-		problems = append(problems, f)
-	}
-	if f, isUnusable := unusableDirectoryFinding(dir); isUnusable {
-		problems = append(problems, f)
-	}
-	return problems
-}
-
 func fullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
 	const mebibyte, gibibyte = 1 << 20, 1 << 30
 	if dir.FreeBytes >= dir.TotalBytes/100 || dir.FreeBytes >= gibibyte {

@@ -36,7 +36,7 @@ func init() {
 // checkElectedLog compares the logs of the controllers that can be elected with the logs
 // of all other nodes.
 func checkElectedLog(p *pass) {
-	if f := UnsafeElection(p.cluster.LogComparison.Value); f != nil {
+	if f := unsafeElection(p.cluster.LogComparison.Value); f != nil {
 		p.report(*f)
 		if f.Severity == finding.Error {
 			return
@@ -82,9 +82,9 @@ func topicsNeverSeen(controller, other *node) []string {
 	return names
 }
 
-// UnsafeElection returns a finding if starting all voters could elect a leader that lacks
+// unsafeElection returns a finding if starting all voters could elect a leader that lacks
 // committed records. It returns nil if starting them is safe, or if comparison is nil.
-func UnsafeElection(comparison *collect.LogComparison) *finding.Finding {
+func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
 	if comparison == nil || !comparison.Diverged && !comparison.HasIncompleteVoter {
 		return nil
 	}

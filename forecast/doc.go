@@ -25,6 +25,12 @@
 // A finding that predicts irreversible harm is also recorded as a [Hazard]. Only hazards
 // make [DecideStart] block a node.
 //
+// # Diagnosis
+//
+// Further checks, which only doctor runs, examine what is wrong with running or stopped nodes
+// now. [Diagnose] runs all checks on the clusters of a [collect.Survey], and groups each
+// finding under the finding that causes it.
+//
 // The predicted behavior was observed on released Kafka versions, or read in the Kafka
 // class that a comment names. docs/contributing/new-check.md explains how to add a check.
 package forecast

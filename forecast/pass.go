@@ -19,6 +19,9 @@ type pass struct {
 	nodes    []*node // the nodes that are about to start
 	allNodes []*node // nodes, and those that are already running
 
+	// givenNodes are allNodes, and those that doctor cannot simulate.
+	givenNodes []*node
+
 	// isPartial is true if nodes about which too little is known may also take part.
 	isPartial bool
 
@@ -38,6 +41,8 @@ type pass struct {
 	notChecked       []finding.Skipped
 	failedGuards     []FailedGuard
 	needsControllers bool
+	needsSecondLook  bool
+	checked          []Area
 }
 
 // metadataSource says where pass.metadata comes from.
@@ -55,6 +60,7 @@ func newPass(cluster *collect.Cluster) *pass {
 		n := newNode(facts, p.version)
 		n.now = cluster.Time
 		p.allNodes = append(p.allNodes, n)
+		p.givenNodes = append(p.givenNodes, n)
 		if facts.Ready {
 			continue
 		}

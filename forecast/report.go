@@ -31,6 +31,10 @@ type Report struct {
 	// NeedsControllers is true if the nodes' own files do not settle whether a start is
 	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
 	NeedsControllers bool `json:"-"`
+
+	// These fields are passed on to the [Diagnosis].
+	checked         []Area
+	needsSecondLook bool
 }
 
 // OK reports whether all nodes will start and no error was found.

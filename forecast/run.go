@@ -20,6 +20,10 @@ func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Repo
 // simulate runs the checks of a command in order, and returns the final state.
 func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass {
 	p := newPass(cluster)
+	if command == Doctor {
+		p.excludeUnidentifiedNodes()
+	}
+
 	hasElected := false
 	for _, c := range checks {
 		if c.stage >= stageElected && !hasElected {
@@ -35,7 +39,7 @@ func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass 
 			p.runClusterCheck(c)
 			continue
 		}
-		for _, n := range p.allNodes {
+		for _, n := range p.nodesFor(c) {
 			if c.appliesTo(n) {
 				p.runNodeCheck(c, n)
 			}
@@ -139,6 +143,8 @@ func (p *pass) buildReport() *Report {
 		Hazards:          p.hazards,
 		FailedGuards:     p.failedGuards,
 		NeedsControllers: p.needsControllers,
+		needsSecondLook:  p.needsSecondLook,
+		checked:          p.checked,
 	}
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
 		return cmp.Compare(b.Severity, a.Severity)

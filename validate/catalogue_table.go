@@ -52,7 +52,7 @@ var catalogue = []*Rule{
 	{Rule: failure("inter-broker-listener-missing")},
 	{Rule: failure("sasl-mechanism-not-enabled")},
 	// addresses
-	{Rule: failure("advertised-unroutable"), file: advertisedUnroutable},
+	AdvertisedUnroutable,
 	{Rule: failure("port-out-of-range"), file: portOutOfRange},
 	ipv6UnbracketedRule,
 	{Rule: advice("several-controller-listeners"), file: severalControllerListeners},
@@ -101,8 +101,8 @@ var catalogue = []*Rule{
 	DirectoryIDDuplicate,
 	// what brokers advertise, and what two processes on one machine cannot share
 	AdvertisedCollision,
-	{Rule: failure("advertised-localhost"), cluster: advertisedLocalhost},
-	{Rule: advice("advertised-missing"), cluster: advertisedMissing},
+	AdvertisedLocalhost,
+	AdvertisedMissing,
 	{Rule: failure("inter-broker-listener-differs"), cluster: interBrokerListenerDiffers},
 	PortConflict,
 	{Rule: failure("data-dir-shared"), cluster: dataDirShared},

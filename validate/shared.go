@@ -7,6 +7,9 @@ import (
 
 // These rules describe faults that package forecast also detects, from other evidence.
 var (
+	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: advertisedUnroutable}
+	AdvertisedLocalhost           = &Rule{Rule: failure("advertised-localhost"), cluster: advertisedLocalhost}
+	AdvertisedMissing             = &Rule{Rule: advice("advertised-missing"), cluster: advertisedMissing}
 	AdvertisedCollision           = &Rule{Rule: failure("advertised-collision"), cluster: advertisedCollision}
 	ClusterIDDiffers              = &Rule{Rule: failure("cluster-id-differs"), cluster: clusterIDDiffers}
 	ControllerListenerNameDiffers = &Rule{Rule: failure("controller-listener-name-differs"), cluster: controllerListenerNameDiffers}

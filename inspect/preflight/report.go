@@ -112,6 +112,13 @@ type Finding struct {
 	batch          int64
 }
 
+// DependsOnVersion reports whether another Kafka version might not have the problem.
+func (f Finding) DependsOnVersion() bool {
+	isCorrupt := f.Effect == Breaks || f.rule == bootstrapDamaged
+	lacksIdentity := f.rule == metaProperties && !f.isAboutVersion
+	return !isCorrupt && !lacksIdentity
+}
+
 // FileUse is what the release makes of a file.
 type FileUse struct {
 	File string `json:"file"`

@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -255,66 +253,6 @@ var (
 // Rules are the rules of [Findings].
 var Rules = []*finding.Rule{otherDisk, neverVotes, lagging, loading, noSpare, unreachable, SecondCluster}
 
-// Findings returns what is wrong with the controllers: as their leader sees them, and by what answers at the voters' endpoints and at the servers
-// of c. Where a voter follows the leader, an endpoint that does not answer matters only to another node: inside says that c connects as
-// one does. Elsewhere the endpoint may have no meaning, or want another login. It is then skipped.
-func Findings(ctx context.Context, c *remote.Cluster, s *Status, inside bool) (findings []Finding, skipped []Skipped) {
-	findings, skipped = []Finding{}, []Skipped{}
-	add := func(rule *finding.Rule, format string, args ...any) *finding.Finding {
-		findings = append(findings, rule.At(finding.Place{File: remote.Scheme + c.Servers()[0]}, format, args...))
-		return &findings[len(findings)-1]
-	}
-	for i := range s.Voters {
-		voter := &s.Voters[i]
-		switch other := s.Follower(voter.ID); {
-		case voter.Follows():
-		case other != nil && other.DirectoryID != "":
-			add(otherDisk, "node %d has directory ID %s, but the voter set has %s",
-				voter.ID, other.DirectoryID, voter.DirectoryID).NodeID = &voter.ID
-		case voter.CaughtUpAgo < 0:
-			add(lagging, "voter %d has not contacted the current quorum leader", voter.ID).NodeID = &voter.ID
-		default:
-			add(lagging, "voter %d is %d records behind and last caught up %s ago",
-				voter.ID, voter.Lag, (time.Duration(voter.CaughtUpAgo) * time.Millisecond).Round(time.Second)).NodeID = &voter.ID
-		}
-	}
-	if s.Dynamic() {
-		for _, node := range s.others(ctx, c, false) {
-			if find(s.Observers, node.NodeID, "") != nil {
-				add(neverVotes, "controller %d is an observer, not a voter", node.NodeID).NodeID = &node.NodeID
-			}
-		}
-	}
-	if len(s.Voters) > 2 && s.Spare() <= 0 {
-		add(noSpare, "the quorum will lose its majority if one more voter fails")
-	}
-	serves := make(chan bool, 1)
-	go func() {
-		is, err := Serves(ctx, c, s)
-		serves <- is || err != nil // who does not answer any more is another matter
-	}()
-	elsewhere := map[string][]string{} // by what is wrong with them from here
-	for _, p := range s.probe(ctx, c) {
-		switch {
-		case p.problem == "":
-		case p.rule != nil && (inside || p.certain):
-			add(p.rule, "%s", p.problem)
-		default:
-			reason := strings.TrimPrefix(p.problem, p.server)
-			elsewhere[reason] = append(elsewhere[reason], p.server)
-		}
-	}
-	if !<-serves {
-		add(loading, "the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
-			s.LeaderID).NodeID = &s.LeaderID
-	}
-	for _, reason := range slices.Sorted(maps.Keys(elsewhere)) {
-		servers := elsewhere[reason]
-		skipped = append(skipped, finding.Skipped{What: "the controllers at " + text.Some(servers), Because: servers[0] + reason})
-	}
-	return findings, skipped
-}
-
 // others returns the brokers, or the controllers, that do not vote. Only a server of their kind knows them: nil when another one has answered.
 func (s *Status) others(ctx context.Context, c *remote.Cluster, brokers bool) []kmsg.DescribeClusterResponseBroker {
 	if broker, err := c.IsBroker(ctx, s.Answered); err != nil || broker != brokers {
@@ -325,50 +263,4 @@ func (s *Status) others(ctx context.Context, c *remote.Cluster, brokers bool) []
 		return nil
 	}
 	return slices.DeleteFunc(cluster.Brokers, func(node kmsg.DescribeClusterResponseBroker) bool { return s.Voter(node.NodeID) != nil })
-}
-
-// probed is what is wrong at a server, if anything. It is certain when it does not depend on where one asks. Without a rule it is not known.
-type probed struct {
-	rule            *finding.Rule
-	server, problem string
-	certain         bool
-}
-
-// mostProbed is at how many endpoints to ask: a server can name any number.
-const mostProbed = 100
-
-func (s *Status) probe(ctx context.Context, c *remote.Cluster) []probed {
-	late := map[string]bool{}
-	for i := range s.Voters {
-		for _, server := range s.Voters[i].servers() {
-			late[server] = !s.Voters[i].Follows()
-		}
-	}
-	servers := slices.Sorted(maps.Keys(late))
-	for _, server := range c.Servers() {
-		if _, known := late[server]; !known {
-			servers = append(servers, server)
-		}
-	}
-	servers = servers[:min(len(servers), mostProbed)]
-	found := make([]probed, len(servers))
-	var all sync.WaitGroup
-	for i, server := range servers {
-		all.Go(func() {
-			p := &found[i]
-			p.server = server
-			if _, err := c.Versions(ctx, server); remote.IsLate(err) || remote.IsLocal(err) {
-				p.problem = strings.TrimPrefix(err.Error(), server)
-			} else if err != nil {
-				p.rule, p.problem, p.certain = unreachable, err.Error(), late[server]
-			} else if other, err := ask(ctx, c, server); err == nil && other.Voter(s.LeaderID) == nil {
-				id := clusterOf(ctx, c, server)
-				p.rule, p.problem = SecondCluster, fmt.Sprintf(
-					"%s belongs to a second cluster, whose quorum leader is node %d", server, other.LeaderID)
-				p.certain = id != "" && id == s.ClusterID
-			}
-		})
-	}
-	all.Wait()
-	return found
 }

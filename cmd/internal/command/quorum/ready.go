@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"text/tabwriter"
 	"text/template"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -79,7 +78,7 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 	report := readyJSON{Version: 1}
 	for end := app.Now().Add(wait); ; time.Sleep(pause) {
 		app.EndInTime()
-		if report.Checks, err = Check(app, listeners); err != nil {
+		if report.Checks, err = collect.CheckListeners(app, listeners); err != nil {
 			return err
 		}
 		report.Ready = !slices.ContainsFunc(report.Checks, func(c quorum.Check) bool { return c.State == quorum.NotReady })
@@ -95,27 +94,6 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 		}
 	}
 	return cli.Verdict(app.Print(report, cli.Lines(lines)), report.Ready)
-}
-
-// Check checks whether a node serves its roles now, one for each of its listeners.
-func Check(app *cli.App, listeners []quorum.Listener) ([]quorum.Check, error) {
-	checks, errs := make([]quorum.Check, len(listeners)), make([]error, len(listeners))
-	var all sync.WaitGroup
-	for i, l := range listeners {
-		all.Go(func() {
-			c, err := app.Connect(l.Options)
-			if err == nil {
-				checks[i], err = quorum.CheckListener(context.Background(), c, l.Role, l.Self)
-				err = errors.Join(err, c.Close())
-			}
-			errs[i] = err
-		})
-	}
-	all.Wait()
-	if err := cmp.Or(errs...); err != nil {
-		return nil, err
-	}
-	return checks, nil
 }
 
 const pause = 500 * time.Millisecond

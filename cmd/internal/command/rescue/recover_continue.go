@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/doctor"
 	voters "github.com/kraftctl/kraftctl/cmd/internal/command/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -105,7 +105,7 @@ func (f *follower) untilDone() (*recovery.Turn, error) {
 		if err != nil {
 			return nil, err
 		}
-		m.Runs = m.Runs || doctor.Runs(f.file, f.node.MetadataLogDir)
+		m.Runs = m.Runs || collect.HasProcess(f.file, f.node.MetadataLogDir)
 		turn, err := f.plan.Turn(m, f.cluster, f.waiting)
 		if err != nil {
 			return nil, err

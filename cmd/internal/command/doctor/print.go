@@ -1,0 +1,56 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+const (
+	maxDetailedFindings = 6  // findings that are printed with their reason and fix
+	maxListedFindings   = 18 // findings that are printed at all
+)
+
+func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
+	var b strings.Builder
+	findings := diagnosis.Findings
+	listed := findings[:min(maxListedFindings, len(findings))]
+
+	detailed := slices.Clone(listed[:min(maxDetailedFindings, len(listed))])
+	for i, f := range detailed {
+		if len(f.Related) > 0 {
+			detailed[i] = f.WithEvidence("related to this problem:")
+		}
+	}
+	b.WriteString(output.Findings(detailed, output.Colored(app.Out, app.LookupEnv)))
+
+	for _, f := range listed[len(detailed):] {
+		fmt.Fprintf(&b, "%s: %s: %s [%s]\n", text.Escape(f.File), f.Severity, text.Escape(f.Message), f.Rule)
+		for _, line := range f.Evidence {
+			fmt.Fprintf(&b, "  %s\n", text.Escape(line))
+		}
+	}
+	if omitted := len(findings) - len(listed); omitted > 0 {
+		fmt.Fprintf(&b, "... and %d more; use --output json to list all findings\n", omitted)
+	}
+
+	for _, skipped := range text.Escaped(diagnosis.NotChecked) {
+		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
+	}
+
+	summary := "No problems found"
+	if len(findings) > 0 {
+		summary = "Found " + text.Count(len(findings), "problem")
+	}
+	if len(findings) > 1 {
+		summary += ", listed root cause first"
+	}
+	checked := text.Each(diagnosis.Checked, func(area forecast.Area) string { return string(area) })
+	fmt.Fprintf(&b, "%s (checked: %s)\n", summary, strings.Join(checked, ", "))
+	return cli.Text(b.String())(app.Out)
+}

@@ -1,0 +1,131 @@
+package collect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Advertised is the result of connecting to the brokers at their advertised addresses, as
+// clients and other brokers do.
+type Advertised struct {
+	// ClientID is the local broker whose inter-broker settings were used. It is nil if the
+	// user's own client settings were used.
+	ClientID *int32 `json:"clientId,omitempty"`
+
+	Brokers []*AdvertisedBroker `json:"brokers,omitempty"`
+}
+
+// AdvertisedBroker is a broker that the cluster lists as live.
+type AdvertisedBroker struct {
+	NodeID  int32  `json:"nodeId"`
+	Address string `json:"address"`
+
+	// Failure says why the broker did not answer. It is also nil if no connection was
+	// attempted, because the broker is a local node that is not ready, or because an
+	// earlier broker has the same address.
+	Failure *Reason `json:"failure,omitempty"`
+}
+
+// probeAdvertised returns a fact that is not collected if no broker is available to list
+// the addresses.
+func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] {
+	options, clientID, found := c.findBroker(connector)
+	if !found {
+		return Fact[Advertised]{}
+	}
+	brokers, err := listBrokers(connector, options)
+	if err != nil {
+		return NotKnown[Advertised](ReasonOf(classifyQueryError(err), err))
+	}
+
+	// A local broker is reached at the address that it listens on. Other machines do not
+	// have that shortcut.
+	options.Resolve = nil
+	conn, err := connector.Connect(options)
+	if err != nil {
+		return NotKnown[Advertised](ReasonOf(classifyQueryError(err), err))
+	}
+	defer conn.Close()
+
+	var targets []*AdvertisedBroker
+	for _, broker := range brokers {
+		isUnready := slices.ContainsFunc(c.nodes, func(n *surveyedNode) bool {
+			return n.member.ID == broker.NodeID && !n.ready
+		})
+		isDuplicate := slices.ContainsFunc(targets, func(other *AdvertisedBroker) bool {
+			return other.Address == broker.Address
+		})
+		if !isUnready && !isDuplicate {
+			targets = append(targets, broker)
+		}
+	}
+	forEach(targets, func(broker *AdvertisedBroker) {
+		if _, err := conn.Versions(context.Background(), broker.Address); err != nil {
+			broker.Failure = new(ReasonOf(classifyConnectionError(err), err))
+		}
+	})
+	return Observe(Advertised{ClientID: clientID, Brokers: brokers})
+}
+
+// findBroker returns the way to a ready local broker, or else to a broker whose address
+// the user passed.
+func (c *surveyedCluster) findBroker(connector Connector) (options remote.Options, clientID *int32, found bool) {
+	for _, node := range c.nodes {
+		if node.isReadyBroker() {
+			return node.listeners[0].Options, new(node.member.ID), true
+		}
+	}
+	for _, r := range c.routes {
+		if r.Address != "" && isBrokerListener(connector, r.options) {
+			return r.options, nil, true
+		}
+	}
+	return remote.Options{}, nil, false
+}
+
+func isBrokerListener(connector Connector, options remote.Options) bool {
+	conn, err := connector.Connect(options)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+
+	isBroker, err := conn.IsBroker(context.Background(), options.Servers[0])
+	return err == nil && isBroker
+}
+
+func listBrokers(connector Connector, options remote.Options) ([]*AdvertisedBroker, error) {
+	conn, err := connector.Connect(options)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+
+	described, err := conn.DescribeCluster(context.Background(), conn.Servers()[0])
+	if err != nil {
+		return nil, err
+	}
+	var brokers []*AdvertisedBroker
+	for _, broker := range described.Brokers {
+		address := remote.Server(broker.Host, broker.Port)
+		brokers = append(brokers, &AdvertisedBroker{NodeID: broker.NodeID, Address: address})
+	}
+	return brokers, nil
+}
+
+func classifyConnectionError(err error) Cause {
+	switch {
+	case remote.IsLate(err):
+		return TimedOut
+	case remote.IsLocal(err):
+		return LocalError
+	case remote.RefusesLogin(err):
+		return LoginRefused
+	case remote.IsUnknownHost(err):
+		return UnknownHost
+	default:
+		return NoAnswer
+	}
+}

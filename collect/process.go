@@ -1,0 +1,167 @@
+package collect
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// Process is a Kafka server process on this machine. Any user can start a process that
+// only looks like one, so the files that it names must be read with the permissions of User.
+type Process struct {
+	User       fsx.User
+	ConfigFile string
+	Overrides  []config.Property
+	Env        map[string]string // contains secrets
+
+	// LogFile is the server log, and ClientsJar is the kafka-clients JAR on the class
+	// path. Each is empty if it is unknown.
+	LogFile    string
+	ClientsJar string
+}
+
+// findProcesses returns the Kafka processes on a system that has /proc. They are sorted
+// by user ID, so that system accounts take precedence over personal ones.
+func findProcesses() []*Process {
+	var processes []*Process
+	commandLines, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is valid
+	for _, name := range commandLines {
+		commandLine, err := fsx.OS{}.ReadFile(name)
+		if err != nil {
+			continue // the process has exited
+		}
+		args := strings.Split(strings.TrimRight(string(commandLine), "\x00"), "\x00")
+		if process := readProcess(filepath.Dir(name), args); process != nil {
+			processes = append(processes, process)
+		}
+	}
+	slices.SortStableFunc(processes, func(a, b *Process) int { return cmp.Compare(a.User.UID, b.User.UID) })
+	return processes
+}
+
+// HasProcess reports whether a Kafka process uses a configuration file and may write to
+// dir. Unlike the lock in the directory, this also detects a node that is still starting.
+func HasProcess(configFile, dir string) bool {
+	info, err := os.Stat(dir)
+	return err == nil && slices.ContainsFunc(findProcesses(), func(process *Process) bool {
+		return process.User.May(info, true) && process.uses(configFile)
+	})
+}
+
+func (p *Process) uses(configFile string) bool {
+	return fsx.Same(fsx.OS{}, p.ConfigFile, configFile)
+}
+
+// readProcess returns nil unless args have the form
+//
+//	java [OPTION]... kafka.Kafka FILE [--override KEY=VALUE]...
+func readProcess(procDir string, args []string) *Process {
+	mainClass := slices.Index(args, "kafka.Kafka")
+	if mainClass < 0 || mainClass+1 == len(args) {
+		return nil
+	}
+	user := readProcessUser(procDir)
+	if user.UID < 0 || !mayBeJava(procDir, user) {
+		return nil
+	}
+
+	workingDir, _ := os.Readlink(filepath.Join(procDir, "cwd")) // hidden for other users
+	absolute := func(name string) string {
+		if filepath.IsAbs(name) {
+			return name
+		}
+		return filepath.Join(workingDir, name)
+	}
+	process := &Process{
+		User:       user,
+		ConfigFile: absolute(args[mainClass+1]),
+		Overrides:  parseOverrides(args[mainClass+2:]),
+		Env:        readProcessEnv(procDir),
+	}
+
+	if stdout, err := os.Readlink(filepath.Join(procDir, "fd", "1")); err == nil && isRegularFile(stdout) {
+		process.LogFile = stdout
+	}
+	for _, option := range args[:mainClass] {
+		if dir, ok := strings.CutPrefix(option, "-Dkafka.logs.dir="); ok {
+			if name := filepath.Join(absolute(dir), serverLogName); isRegularFile(name) {
+				process.LogFile = name
+			}
+		}
+		for _, jar := range filepath.SplitList(option) {
+			if strings.HasPrefix(filepath.Base(jar), "kafka-clients-") {
+				process.ClientsJar = absolute(jar)
+			}
+		}
+	}
+	return process
+}
+
+// mayBeJava excludes programs such as sudo, which run as root with arguments that another
+// user has chosen.
+func mayBeJava(procDir string, user fsx.User) bool {
+	program, err := os.Readlink(filepath.Join(procDir, "exe"))
+	if err != nil {
+		return user.UID != 0 || os.Geteuid() != 0
+	}
+	return strings.HasPrefix(filepath.Base(program), "java")
+}
+
+func parseOverrides(args []string) []config.Property {
+	var overrides []config.Property
+	for i := 1; i < len(args); i++ {
+		if key, value, ok := strings.Cut(args[i], "="); ok && args[i-1] == "--override" {
+			overrides = append(overrides, config.Property{Key: key, Value: value})
+		}
+	}
+	return overrides
+}
+
+func readProcessEnv(procDir string) map[string]string {
+	env := map[string]string{}
+	data, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "environ")) // hidden for other users
+	for variable := range strings.SplitSeq(string(data), "\x00") {
+		if key, value, ok := strings.Cut(variable, "="); ok {
+			env[key] = value
+		}
+	}
+	return env
+}
+
+// readProcessUser returns the real user of a process, or the user ID -1 if the process has
+// exited. The owner of procDir is not reliable, because it is root for some processes.
+func readProcessUser(procDir string) fsx.User {
+	user := fsx.User{UID: -1, GID: -1}
+	status, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "status"))
+	for line := range strings.Lines(string(status)) {
+		name, values, _ := strings.Cut(line, ":")
+		var ids []int
+		for field := range strings.FieldsSeq(values) {
+			if id, err := strconv.Atoi(field); err == nil {
+				ids = append(ids, id)
+			}
+		}
+
+		switch {
+		case len(ids) == 0:
+		case name == "Uid":
+			user.UID = ids[0]
+		case name == "Gid":
+			user.GID = ids[0]
+		case name == "Groups":
+			user.Groups = ids
+		}
+	}
+	return user
+}
+
+func isRegularFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
+}

@@ -1,0 +1,131 @@
+package collect
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// QuorumQuery is the result of asking some servers for the state of the controller quorum.
+type QuorumQuery struct {
+	// Either the user passed Address, or the servers are those in ConfigFiles. In the
+	// second case, the query used the security settings in the first file.
+	Address     string   `json:"address,omitempty"`
+	ConfigFiles []string `json:"configFiles,omitempty"`
+
+	Status Fact[*quorum.Status] `json:"status,omitzero"`
+
+	// BrokerListeners are the servers in ConfigFiles that turned out to be brokers.
+	BrokerListeners []string `json:"brokerListeners,omitempty"`
+
+	// Probes are set only for [Cluster.LeaderQuery].
+	Probes quorum.Probes `json:"probes,omitzero"`
+
+	// MetadataFailure says why the leader did not provide [Cluster.LiveMetadata].
+	MetadataFailure *Reason `json:"metadataFailure,omitempty"`
+}
+
+// route is a way to reach the controllers, together with its results.
+type route struct {
+	*QuorumQuery
+	options remote.Options
+}
+
+// addRoute adds the controllers in a node's configuration, unless another node has the same.
+func (c *surveyedCluster) addRoute(settings *config.Node) {
+	options := quorum.Controllers(settings)
+	for _, r := range c.routes {
+		if len(options.Servers) > 0 && slices.Equal(r.options.Servers, options.Servers) {
+			r.ConfigFiles = append(r.ConfigFiles, settings.File)
+			return
+		}
+	}
+	query := &QuorumQuery{ConfigFiles: []string{settings.File}}
+	c.routes = append(c.routes, &route{QuorumQuery: query, options: options})
+}
+
+// leaderRoute returns the route of [Cluster.LeaderQuery], or nil.
+func (c *surveyedCluster) leaderRoute() *route {
+	for _, r := range c.routes {
+		if r.Status.Known() {
+			return r
+		}
+	}
+	return nil
+}
+
+func describeQuorum(connector Connector, options remote.Options) Fact[*quorum.Status] {
+	if len(options.Servers) == 0 {
+		return NotKnown[*quorum.Status](ReasonOf(ClientSettings, options.Unusable))
+	}
+	conn, err := connector.Connect(options)
+	if err != nil {
+		return NotKnown[*quorum.Status](quorumErrorReason(err))
+	}
+	defer conn.Close()
+
+	status, err := quorum.Describe(context.Background(), conn, conn.Servers()...)
+	if err != nil {
+		return NotKnown[*quorum.Status](quorumErrorReason(err))
+	}
+	return Observe(status)
+}
+
+func quorumErrorReason(err error) Reason {
+	explained, isExplained := errors.AsType[*fault.Error](err)
+	switch {
+	case remote.RefusesLogin(err):
+		return ReasonOf(LoginRefused, err)
+	case !isExplained, remote.IsClientError(err):
+		return ReasonOf(classifyQueryError(err), err)
+	case remote.Closed(err):
+		return ReasonOf(ConnectionClosed, err)
+	default:
+		reason := ReasonOf(NoLeader, explained)
+		slices.Sort(reason.Details) // the servers answer in any order
+		return reason
+	}
+}
+
+// probe sets BrokerListeners and, for the route to the leader, Probes.
+func (r *route) probe(connector Connector, isLeaderRoute bool) {
+	if !r.Status.Known() {
+		return
+	}
+	conn, err := connector.Connect(r.options)
+	if err != nil {
+		r.Probes.Endpoints = []quorum.EndpointProbe{{Server: r.options.Servers[0], Error: err.Error(), Inconclusive: true}}
+		return
+	}
+	defer conn.Close()
+
+	// A broker forwards DescribeQuorum to the leader, so the status does not reveal it.
+	ctx := context.Background()
+	if len(r.ConfigFiles) > 0 {
+		for _, server := range r.options.Servers {
+			if isBroker, err := conn.IsBroker(ctx, server); err == nil && isBroker {
+				r.BrokerListeners = append(r.BrokerListeners, server)
+			}
+		}
+	}
+	if isLeaderRoute {
+		r.Probes = quorum.Probe(ctx, conn, r.Status.Value)
+	}
+}
+
+func fetchMetadata(connector Connector, options remote.Options) Fact[*Metadata] {
+	state, err := connector.ClusterState(options)
+	switch {
+	case err == nil:
+		return Observe(&Metadata{state})
+	case errors.Is(err, remote.ErrDamaged):
+		return NotKnown[*Metadata](ReasonOf(CorruptMetadata, err))
+	default:
+		return NotKnown[*Metadata](ReasonOf(classifyQueryError(err), err))
+	}
+}

@@ -1,0 +1,137 @@
+package collect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Readiness is the result of connecting to a node's own listeners.
+type Readiness struct {
+	// Listening is true if any of the listeners accepts connections.
+	Listening bool `json:"listening,omitempty"`
+
+	// UnreadyRoles are the roles that the node does not serve, each with the reason.
+	UnreadyRoles []quorum.Check `json:"unreadyRoles,omitempty"`
+
+	// LoginError is set if the node rejects the credentials in its own configuration.
+	LoginError string `json:"loginError,omitempty"`
+}
+
+// CheckListeners checks the listeners of a node concurrently. It returns an error only if
+// waiting will not help.
+func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.Check, error) {
+	checks := make([]quorum.Check, len(listeners))
+	errs := make([]error, len(listeners))
+
+	var group sync.WaitGroup
+	for i, listener := range listeners {
+		group.Go(func() {
+			conn, err := connector.Connect(listener.Options)
+			if err != nil {
+				errs[i] = err
+				return
+			}
+			checks[i], err = quorum.CheckListener(context.Background(), conn, listener.Role, listener.Self)
+			errs[i] = errors.Join(err, conn.Close())
+		})
+	}
+	group.Wait()
+
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	return checks, nil
+}
+
+// queryReadiness sets the node's listeners, Readiness and ready. A node that accepts
+// connections may have just started, so it gets some time to become ready.
+func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time) {
+	var err error
+	if n.listeners, err = quorum.Listeners(n.settings()); err != nil {
+		n.Readiness = NotKnown[Readiness](ReasonOf(ClientSettings, err))
+		return
+	}
+	if len(n.listeners) == 0 {
+		const message = "the configuration has no role with a listener to connect to"
+		n.Readiness = NotKnown[Readiness](Reason{Cause: ClientSettings, Message: message})
+		return
+	}
+
+	deadline := now().Add(settlingTime)
+	for {
+		n.Readiness = readReadiness(connector, n.listeners)
+		readiness := n.Readiness.Value
+		if !readiness.Listening || readiness.LoginError != "" {
+			return
+		}
+		n.ready = len(readiness.UnreadyRoles) == 0
+		if n.ready || now().After(deadline) {
+			return
+		}
+		time.Sleep(settlingTime / 4)
+	}
+}
+
+func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readiness] {
+	checks, err := CheckListeners(connector, listeners)
+	if remote.RefusesLogin(err) {
+		return Observe(Readiness{Listening: true, LoginError: err.Error()})
+	}
+	if err != nil {
+		return NotKnown[Readiness](ReasonOf(classifyQueryError(err), err))
+	}
+
+	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return check.State != quorum.NotReady })
+	isListening := len(unready) == 0 || slices.ContainsFunc(listeners, func(listener quorum.Listener) bool {
+		return acceptsConnections(connector, listener)
+	})
+	return Observe(Readiness{Listening: isListening, UnreadyRoles: unready})
+}
+
+func acceptsConnections(connector Connector, listener quorum.Listener) bool {
+	conn, err := connector.Connect(listener.Options)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+
+	_, err = conn.Versions(context.Background(), conn.Servers()[0])
+	return !remote.IsUnreachable(err)
+}
+
+// noteObserver sets IsObserver. An observer counts as ready unless its broker role is not,
+// because the missing vote is a problem of the quorum.
+func (n *surveyedNode) noteObserver(status *quorum.Status) {
+	isThisNode := func(replica quorum.Replica) bool {
+		hasSameDisk := n.member.DirectoryID == "" || replica.DirectoryID == n.member.DirectoryID
+		return replica.ID == n.member.ID && hasSameDisk && replica.Follows()
+	}
+	n.IsObserver = n.settings().IsController() && slices.ContainsFunc(status.Observers, isThisNode)
+
+	isBrokerRole := func(check quorum.Check) bool { return check.Role == "broker" }
+	if n.IsObserver && !slices.ContainsFunc(n.Readiness.Value.UnreadyRoles, isBrokerRole) {
+		n.ready = true
+	}
+}
+
+// queryRunningConfig returns [NodeSurvey.RunningConfig] for a ready broker.
+func (n *surveyedNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
+	conn, err := connector.Connect(n.listeners[0].Options)
+	if err != nil {
+		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
+	}
+	defer conn.Close()
+
+	running, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], []int32{n.member.ID})
+	if err != nil {
+		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
+	}
+	return Observe(running)
+}

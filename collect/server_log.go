@@ -1,0 +1,154 @@
+package collect
+
+import (
+	"io"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate/explain"
+)
+
+// ServerLog is the application log of one or more Kafka servers.
+type ServerLog struct {
+	Path string `json:"path"`
+
+	// Errors are the most significant errors since the last start. For a ready node, they
+	// are collected only by [Survey.LookAgain].
+	Errors Fact[[]LogError] `json:"errors,omitzero"`
+}
+
+// LogError is an error in a server log.
+type LogError struct {
+	// Source names the container, if the log combines the output of several.
+	Source string `json:"source,omitempty"`
+	// Message is the logged line and its exception. Secrets are redacted.
+	Message string `json:"message"`
+
+	// Cause and Fix are empty unless package explain recognizes the message.
+	Cause string `json:"cause,omitempty"`
+	Fix   string `json:"fix,omitempty"`
+	// Harmless is true if only the log level suggests a problem.
+	Harmless bool `json:"harmless,omitempty"`
+}
+
+const (
+	serverLogName = "server.log"
+	logTailBytes  = 1 << 20
+)
+
+// logFile is a server log whose end is read at most once, when it is first needed.
+type logFile struct {
+	disk fsx.FS
+	path string
+
+	isRead bool
+	tail   string
+	err    error
+}
+
+func (l *logFile) read() (string, error) {
+	if !l.isRead {
+		l.isRead = true
+		l.tail, l.err = readTail(l.disk, l.path)
+	}
+	return l.tail, l.err
+}
+
+func readTail(disk fsx.FS, path string) (string, error) {
+	file, err := disk.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+
+	if seeker, ok := file.(io.Seeker); ok {
+		_, _ = seeker.Seek(-logTailBytes, io.SeekEnd) // fails for a shorter file, which is read from its start
+	}
+	data, err := io.ReadAll(io.LimitReader(file, logTailBytes))
+	return string(data), err
+}
+
+// isServerLog recognizes a log by its content, because users save logs under any name.
+func (l *logFile) isServerLog() bool {
+	tail, err := l.read()
+	if err != nil || strings.Contains(tail[:min(512, len(tail))], "\x00") {
+		return false
+	}
+	_, isLog := explain.ReadLog(tail)
+	return isLog
+}
+
+// loggedNodeID matches the prefix with which a node logs, such as [BrokerServer id=12].
+var loggedNodeID = text.LazyRegexp(`\b(?:id|nodeId)=(\d+)\]`)
+
+// findServerLog returns the log of a node, or nil. process is nil for a stopped node.
+func findServerLog(settings *config.Node, process *Process) *logFile {
+	if process != nil {
+		if process.LogFile == "" {
+			return nil
+		}
+		return &logFile{disk: settings.Disk, path: process.LogFile}
+	}
+
+	// These are the locations that Kafka's archive and the Linux packages use.
+	configDir := filepath.Dir(settings.File)
+	for _, dir := range []string{configDir + "/../logs", configDir + "/../../logs", "/var/log/kafka"} {
+		log := &logFile{disk: settings.Disk, path: filepath.Join(dir, serverLogName)}
+		if !isRegularFile(log.path) {
+			continue
+		}
+
+		// Several nodes can share an installation. A read error is reported later.
+		tail, _ := log.read()
+		if match := loggedNodeID().FindStringSubmatch(tail); match != nil && match[1] != strconv.Itoa(int(settings.NodeID)) {
+			return nil
+		}
+		return log
+	}
+	return nil
+}
+
+func (s *Survey) findErrors(log *logFile) Fact[[]LogError] {
+	return gather(func() ([]LogError, error) {
+		tail, err := log.read()
+		if err != nil {
+			return nil, err
+		}
+
+		// kraftctl's own requests make a controller without metadata log errors.
+		blames, _ := explain.ReadLog(tail, remote.ClientID)
+		var logged []LogError
+		for _, blame := range blames {
+			entry := LogError{Source: blame.Source, Message: s.redact(blame.Said), Harmless: blame.Harmless}
+			if blame.Known != nil {
+				entry.Cause = blame.Known.Cause
+				entry.Fix = blame.Known.Fix
+			}
+			logged = append(logged, entry)
+		}
+		return logged, nil
+	})
+}
+
+// redact removes the secrets of all nodes from a message, and anything else that looks
+// like a secret. Kafka does not log secrets, but plugins may.
+func (s *Survey) redact(message string) string {
+	// Shorter values are likely to occur by chance.
+	const minSecretLength = 6
+
+	for _, node := range s.nodes {
+		for _, entry := range node.settings().Props.Deciding() {
+			value, ok := node.settings().Text(entry.Key)
+			if ok && len(value) >= minSecretLength && release.Sensitive(entry.Key) {
+				message = strings.ReplaceAll(message, value, release.Redacted)
+			}
+		}
+	}
+	return release.HideSecrets(message)
+}

@@ -1,0 +1,356 @@
+package collect
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// settlingTime is how long a running node may take to become ready, and how long a
+// replica may take to catch up, before that counts as a problem.
+const settlingTime = 2 * time.Second
+
+// SurveyRequest describes what a [Survey] examines.
+type SurveyRequest struct {
+	Kinds   Kinds // the kinds of facts to collect from the files of each node
+	Version Fact[release.Release]
+	Targets *Targets
+
+	// Configs are the files of Targets.Configs that could be read.
+	Configs []ConfigFile
+	// Overrides apply to every configuration, after those of its process.
+	Overrides    []config.Property
+	UsesJAASFile Fact[bool]
+	LintSettings *validate.Settings // may be nil
+
+	Now       func() time.Time
+	Connector Connector
+	// HalfTime returns a connector that uses at most half of the remaining time. A server
+	// that hangs then leaves time for the other queries.
+	HalfTime func() Connector
+	// OpenLogs opens the metadata logs in log directories and archives.
+	OpenLogs func(paths []string) ([]*metalog.Log, error)
+}
+
+// ConfigFile is the configuration file of a node on this machine.
+type ConfigFile struct {
+	Text    []byte
+	Options config.Options // its Disk must be set
+	Process *Process       // the process that uses the file, or nil
+}
+
+// Survey collects the facts about whatever the user passed to doctor.
+type Survey struct {
+	// Clusters has an entry for each cluster, and one for the inputs that cannot be
+	// attributed to a cluster.
+	Clusters []*Cluster
+
+	request SurveyRequest
+	nodes   []*surveyedNode
+	live    []*surveyedCluster
+}
+
+// surveyedCluster holds the means to query a cluster, which are not part of its facts.
+type surveyedCluster struct {
+	name     string
+	nodes    []*surveyedNode
+	routes   []*route
+	metadata Fact[*Metadata]
+	facts    *Cluster
+}
+
+// surveyedNode holds the means to query a node, and the facts that were collected so far.
+type surveyedNode struct {
+	NodeSurvey
+	config    *Config
+	log       *logFile // nil if the server log was not found
+	member    quorum.Member
+	listeners []quorum.Listener
+	ready     bool
+}
+
+func (n *surveyedNode) settings() *config.Node {
+	return n.config.Node
+}
+
+func (n *surveyedNode) isReadyBroker() bool {
+	return n.ready && n.settings().IsBroker() && len(n.listeners) > 0
+}
+
+// NewSurvey reads the files and queries the clusters of a request. Failures are recorded
+// as unknown facts.
+func NewSurvey(request SurveyRequest) *Survey {
+	s := &Survey{request: request}
+	rest := s.newCluster()
+	rest.UnusableInputs = slices.Clone(request.Targets.Unusable)
+
+	logs := s.addNodes()
+	lint := s.runLinter()
+	s.live = s.groupNodes(lint.Value)
+	for _, address := range request.Targets.Addresses {
+		servers, err := remote.ParseAddress(address)
+		if err != nil {
+			rest.addUnusable(address, ReasonOf(ClientSettings, err))
+			continue
+		}
+		only := &route{options: remote.Options{Servers: servers}, QuorumQuery: &QuorumQuery{Address: address}}
+		s.live = append(s.live, &surveyedCluster{routes: []*route{only}})
+	}
+
+	var group sync.WaitGroup
+	var detached []*Cluster
+	group.Go(func() { detached = s.readDetached(rest) })
+	group.Go(func() {
+		for _, log := range logs {
+			rest.ServerLogs = append(rest.ServerLogs, &ServerLog{Path: log.path, Errors: s.findErrors(log)})
+		}
+	})
+
+	firstRound := request.HalfTime()
+	forEach(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
+	s.live = mergeAddresses(s.live)
+	forEach(s.live, s.examine)
+	group.Wait()
+
+	for _, c := range s.live {
+		s.Clusters = append(s.Clusters, c.facts)
+	}
+	s.Clusters = slices.Concat(s.Clusters, []*Cluster{rest}, detached)
+	distributeLint(lint, s.Clusters, rest)
+	return s
+}
+
+// newCluster returns a cluster without nodes.
+func (s *Survey) newCluster() *Cluster {
+	return &Cluster{Time: s.request.Now(), Version: s.request.Version, Partial: true}
+}
+
+func (c *Cluster) addUnusable(name string, reason Reason) {
+	c.UnusableInputs = append(c.UnusableInputs, UnusableInput{Name: name, Reason: reason})
+}
+
+// optionsOf returns the options with which Kafka interprets a configuration file.
+func (s *Survey) optionsOf(file ConfigFile) config.Options {
+	options := file.Options
+	options.Release = s.request.Version.Value
+	options.Overrides = s.request.Overrides
+	if file.Process != nil {
+		options.Overrides = slices.Concat(file.Process.Overrides, s.request.Overrides)
+	}
+	return options
+}
+
+// addNodes sets s.nodes. It returns the server logs that belong to none of the nodes.
+func (s *Survey) addNodes() []*logFile {
+	for _, file := range s.request.Configs {
+		options := s.optionsOf(file)
+		options.Disk = newMetaCache(options.Disk)
+		parsed := ParseConfig(file.Text, options)
+
+		// A file that Kafka rejects is still useful if it says where the directories are.
+		settings := parsed.Node
+		if parsed.Refusal != nil && !settings.IsSet("log.dirs") && !settings.IsSet("log.dir") {
+			continue
+		}
+		node := &surveyedNode{config: parsed}
+		node.HasProcess = file.Process != nil
+		node.log = findServerLog(settings, file.Process)
+
+		// Without a meta.properties, the member is identified by its node ID alone.
+		node.member, _ = quorum.MemberOf(settings, "")
+		s.nodes = append(s.nodes, node)
+	}
+
+	logs := s.request.Targets.logs
+	if len(s.nodes) == 1 && len(logs) == 1 {
+		s.nodes[0].log = logs[0]
+		return nil
+	}
+	return logs
+}
+
+// groupNodes returns the clusters that the linter has recognized among the nodes.
+func (s *Survey) groupNodes(lint *validate.Report) []*surveyedCluster {
+	clusterOfFile := map[string]string{}
+	if lint != nil {
+		for _, file := range lint.Files {
+			clusterOfFile[file.Path] = file.Cluster
+		}
+	}
+
+	var clusters []*surveyedCluster
+	for _, node := range s.nodes {
+		name := clusterOfFile[node.settings().File]
+		index := slices.IndexFunc(clusters, func(c *surveyedCluster) bool { return c.name == name })
+		if index < 0 {
+			index = len(clusters)
+			clusters = append(clusters, &surveyedCluster{name: name})
+		}
+		clusters[index].nodes = append(clusters[index].nodes, node)
+		clusters[index].addRoute(node.settings())
+	}
+	return clusters
+}
+
+// contact determines which nodes are ready and which controller is the leader, and
+// fetches the cluster metadata.
+func (s *Survey) contact(c *surveyedCluster, firstRound Connector) {
+	var group sync.WaitGroup
+	group.Go(func() { forEach(c.routes, func(r *route) { r.Status = describeQuorum(firstRound, r.options) }) })
+	forEach(c.nodes, func(node *surveyedNode) { node.queryReadiness(firstRound, s.request.Now) })
+	group.Wait()
+
+	leader := c.leaderRoute()
+	if leader == nil {
+		return
+	}
+	for _, node := range c.nodes {
+		node.noteObserver(leader.Status.Value)
+	}
+	if metadata := fetchMetadata(s.request.Connector, leader.options); metadata.Known() {
+		c.metadata = metadata
+	} else {
+		leader.MetadataFailure = &metadata.Reason
+	}
+}
+
+// mergeAddresses attaches each address that the user passed to the cluster that answers there.
+func mergeAddresses(clusters []*surveyedCluster) []*surveyedCluster {
+	var merged []*surveyedCluster
+	for _, c := range clusters {
+		id := c.clusterID()
+		index := slices.IndexFunc(merged, func(other *surveyedCluster) bool { return other.clusterID() == id })
+		if len(c.nodes) > 0 || id == "" || index < 0 {
+			merged = append(merged, c)
+			continue
+		}
+
+		target := merged[index]
+		target.routes = append(target.routes, c.routes...)
+		if !target.metadata.Known() {
+			target.metadata = c.metadata
+		}
+	}
+	return merged
+}
+
+// clusterID returns the ID that the leader reports, or else the ID that most nodes are
+// formatted with. It returns "" if there is neither.
+func (c *surveyedCluster) clusterID() string {
+	if leader := c.leaderRoute(); leader != nil && leader.Status.Value.ClusterID != "" {
+		return leader.Status.Value.ClusterID
+	}
+
+	counts := map[string]int{}
+	mostCommon := ""
+	for _, node := range c.nodes {
+		if id := node.member.ClusterID; id != "" {
+			counts[id]++
+			if counts[id] > counts[mostCommon] {
+				mostCommon = id
+			}
+		}
+	}
+	return mostCommon
+}
+
+// examine collects the remaining facts about a cluster, and sets c.facts.
+func (s *Survey) examine(c *surveyedCluster) {
+	connector := s.request.Connector
+	var advertised Fact[Advertised]
+
+	var group sync.WaitGroup
+	group.Go(func() { forEach(c.routes, func(r *route) { r.probe(connector, r == c.leaderRoute()) }) })
+	group.Go(func() { forEach(c.nodes, s.examineNode) })
+	if c.metadata.Known() {
+		group.Go(func() { advertised = c.probeAdvertised(connector) })
+	}
+
+	request := Request{Kinds: s.request.Kinds, Time: s.request.Now(), Version: s.request.Version}
+	for _, node := range c.nodes {
+		request.Nodes = append(request.Nodes, NodeRequest{
+			Config:       Observe(node.config),
+			UsesJAASFile: s.request.UsesJAASFile,
+			Ready:        node.ready,
+		})
+	}
+	c.facts = Collect(request)
+	group.Wait()
+
+	c.facts.Name = c.name
+	c.facts.LiveMetadata = c.metadata
+	c.facts.Partial = !c.metadata.Known() && !c.facts.HasAllControllers()
+	c.facts.Advertised = advertised
+	for i, node := range c.nodes {
+		c.facts.Nodes[i].NodeSurvey = node.NodeSurvey
+	}
+	for _, r := range c.routes {
+		c.facts.Quorums = append(c.facts.Quorums, r.QuorumQuery)
+	}
+}
+
+func (s *Survey) examineNode(node *surveyedNode) {
+	if node.isReadyBroker() {
+		node.RunningConfig = node.queryRunningConfig(s.request.Connector)
+	}
+	if node.log == nil {
+		return
+	}
+
+	// Searching a log is expensive, and the errors of a ready node matter only if the
+	// second look confirms a problem.
+	node.ServerLog = &ServerLog{Path: node.log.path}
+	if !node.ready {
+		node.ServerLog.Errors = s.findErrors(node.log)
+	}
+}
+
+// LookAgain pauses, and then sets [ClusterSurvey.SecondLook] for each running cluster. It
+// also searches the server logs of the ready brokers.
+func (s *Survey) LookAgain() {
+	time.Sleep(settlingTime)
+	forEach(s.live, func(c *surveyedCluster) {
+		leader := c.leaderRoute()
+		if leader == nil {
+			return
+		}
+
+		look := &SecondLook{Metadata: fetchMetadata(s.request.Connector, leader.options)}
+		if status := describeQuorum(s.request.Connector, leader.options); status.Known() {
+			for _, broker := range c.facts.Advertised.Value.Brokers {
+				if !status.Value.Silent(broker.NodeID) {
+					look.ActiveBrokers = append(look.ActiveBrokers, broker.NodeID)
+				}
+			}
+		}
+
+		for _, node := range c.nodes {
+			if !node.isReadyBroker() {
+				continue
+			}
+			for _, path := range node.settings().LogDirs {
+				look.Directories = append(look.Directories, ReadDirectory(node.settings().Disk, path, true))
+			}
+			if node.log != nil {
+				node.ServerLog.Errors = s.findErrors(node.log)
+			}
+		}
+		c.facts.SecondLook = look
+	})
+}
+
+// forEach calls visit for all items concurrently, and waits for the calls to return.
+func forEach[T any](items []T, visit func(T)) {
+	var group sync.WaitGroup
+	for _, item := range items {
+		group.Go(func() { visit(item) })
+	}
+	group.Wait()
+}

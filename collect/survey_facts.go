@@ -1,0 +1,111 @@
+package collect
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// ClusterSurvey holds the facts about a cluster that only a [Survey] collects.
+type ClusterSurvey struct {
+	// Name distinguishes the cluster from others on this machine. It is empty if the
+	// configuration files describe only one cluster.
+	Name string `json:"name,omitempty"`
+
+	Lint Fact[Lint] `json:"lint,omitzero"`
+
+	// Quorums has an entry for each distinct list of controllers in the configurations of
+	// the nodes, and for each address of the cluster that the user passed.
+	Quorums []*QuorumQuery `json:"quorums,omitempty"`
+
+	Advertised Fact[Advertised] `json:"advertised,omitzero"`
+
+	// SecondLook is nil unless [Survey.LookAgain] was called.
+	SecondLook *SecondLook `json:"secondLook,omitempty"`
+
+	// ServerLogs are the server logs that cannot be attributed to a node.
+	ServerLogs []*ServerLog `json:"serverLogs,omitempty"`
+
+	// DetachedDirectories are the log directories that the user passed without a
+	// configuration, and DetachedLogs are the metadata logs in them or below them.
+	DetachedDirectories []*Directory   `json:"detachedDirectories,omitempty"`
+	DetachedLogs        []*DetachedLog `json:"detachedLogs,omitempty"`
+
+	// StoredMetadata is the cluster metadata in the most up-to-date of the detached logs.
+	StoredMetadata Fact[StoredMetadata] `json:"storedMetadata,omitzero"`
+
+	// UnusableInputs are the files and addresses about which nothing could be collected.
+	UnusableInputs []UnusableInput `json:"unusableInputs,omitempty"`
+}
+
+// NodeSurvey holds the facts about a node that only a [Survey] collects.
+type NodeSurvey struct {
+	// HasProcess is true if a Kafka process on this machine uses the node's configuration.
+	HasProcess bool `json:"hasProcess,omitempty"`
+
+	Readiness Fact[Readiness] `json:"readiness,omitzero"`
+
+	// IsObserver is true if the node is a controller that replicates the metadata log but
+	// is not a voter.
+	IsObserver bool `json:"isObserver,omitempty"`
+
+	// RunningConfig is the configuration that a ready broker reports, by key.
+	RunningConfig Fact[map[string]remote.BrokerConfig] `json:"runningConfig,omitzero"`
+
+	// ServerLog is nil if the node's server log was not found.
+	ServerLog *ServerLog `json:"serverLog,omitempty"`
+}
+
+// SecondLook holds facts that were collected again after a pause. They distinguish a
+// problem from a change in progress, such as a replica that is catching up.
+type SecondLook struct {
+	Metadata Fact[*Metadata] `json:"metadata,omitzero"`
+
+	// ActiveBrokers are the brokers from which the quorum leader has just heard.
+	ActiveBrokers []int32 `json:"activeBrokers,omitempty"`
+
+	// Directories are the log directories of the ready brokers.
+	Directories []*Directory `json:"directories,omitempty"`
+}
+
+// UnusableInput is a file or an address that could not be examined.
+type UnusableInput struct {
+	Name   string `json:"name"`
+	Reason Reason `json:"reason"`
+}
+
+// Lint is the linter's result for some configuration files.
+type Lint struct {
+	Files      []string          `json:"files,omitempty"` // the files that could be read
+	Findings   []finding.Finding `json:"findings,omitempty"`
+	NotChecked []finding.Skipped `json:"notChecked,omitempty"`
+}
+
+// Owns reports whether a path is the node's configuration file, its server log, or in
+// one of its log directories.
+func (n *Node) Owns(path string) bool {
+	if path == n.Settings().File || n.ServerLog != nil && path == n.ServerLog.Path {
+		return true
+	}
+	return slices.ContainsFunc(n.Settings().Directories(), func(dir string) bool {
+		return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
+	})
+}
+
+// IsDown reports whether none of the node's listeners accepts connections. It is false if
+// that could not be determined.
+func (n *Node) IsDown() bool {
+	return n.Readiness.Known() && !n.Readiness.Value.Listening
+}
+
+// LeaderQuery returns the first query that the quorum leader answered, or nil.
+func (c *Cluster) LeaderQuery() *QuorumQuery {
+	for _, query := range c.Quorums {
+		if query.Status.Known() {
+			return query
+		}
+	}
+	return nil
+}

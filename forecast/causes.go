@@ -1,0 +1,138 @@
+package forecast
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var (
+	quorumRules     = append([]*finding.Rule{controllersUnavailable}, quorum.Rules...)
+	leaderlessRules = []*finding.Rule{controllersUnavailable, StaleLeader, NoVoters, NoLeader}
+
+	// rootCauseRules and symptomRules list rules in the order in which one problem leads to
+	// another. All other rules, which concern configurations and starts, rank between them.
+	rootCauseRules = []*finding.Rule{disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader}
+	symptomRules   = slices.Concat(
+		[]*finding.Rule{brokerForController, Certificate, nodeStopped},
+		quorumRules,
+		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
+		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
+	)
+)
+
+// causeAnalysis relates findings to each other through the nodes that they concern.
+type causeAnalysis struct {
+	nodes []*collect.Node
+}
+
+// groupByCause sorts findings, and attaches each finding that another one explains to
+// that finding's Related list.
+func groupByCause(findings []finding.Finding, nodes []*collect.Node) []finding.Finding {
+	analysis := causeAnalysis{nodes: nodes}
+	causes := []finding.Finding{}
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), analysis.compare) {
+		if slices.ContainsFunc(causes, func(cause finding.Finding) bool { return isLessPreciseCopy(f, cause) }) {
+			continue
+		}
+
+		index := slices.IndexFunc(causes, func(cause finding.Finding) bool { return analysis.explains(cause, f) })
+		if index < 0 {
+			causes = append(causes, f)
+			continue
+		}
+
+		cause := &causes[index]
+		if cause.Place == f.Place {
+			f.Excerpt = ""
+		}
+		effect := finding.Related{Place: f.Place, Message: f.MessageWithEvidence()}
+		cause.Related = slices.Concat(cause.Related, []finding.Related{effect}, f.Related)
+	}
+	return causes
+}
+
+// isLessPreciseCopy detects a fault that both the linter and a check have reported.
+func isLessPreciseCopy(f, other finding.Finding) bool {
+	lacksLine := f.Line == 0 && other.Line > 0
+	lacksExcerpt := f.Line == other.Line && f.Excerpt == "" && other.Excerpt != ""
+	return f.Rule == other.Rule && f.File == other.File && (lacksLine || lacksExcerpt)
+}
+
+// compare orders findings by severity, and then causes before their effects. Of two copies
+// of a finding, the more precise one comes first.
+func (a causeAnalysis) compare(x, y finding.Finding) int {
+	return cmp.Or(
+		cmp.Compare(y.Severity, x.Severity),
+		cmp.Compare(a.rank(x), a.rank(y)),
+		cmp.Compare(x.File, y.File),
+		cmp.Compare(x.Rule, y.Rule),
+		cmp.Compare(min(y.Line, 1), min(x.Line, 1)),
+		cmp.Compare(min(len(y.Excerpt), 1), min(len(x.Excerpt), 1)),
+	)
+}
+
+func (a causeAnalysis) rank(f finding.Finding) int {
+	isRuleOfFinding := func(rule *finding.Rule) bool { return hasRule(f, rule) }
+	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
+		return index
+	}
+	if index := slices.IndexFunc(symptomRules, isRuleOfFinding); index >= 0 {
+		return len(rootCauseRules) + 1 + index
+	}
+
+	// Kafka does not touch a disk until it has accepted the configuration.
+	if n := a.ownerOf(f); n != nil && n.Config.Value.Refusal != nil && f.File == n.Settings().File {
+		return 0
+	}
+	return len(rootCauseRules)
+}
+
+func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
+	for _, n := range a.nodes {
+		if n.Owns(f.File) {
+			return n
+		}
+	}
+	return nil
+}
+
+// explains reports whether f repeats cause or follows from it.
+func (a causeAnalysis) explains(cause, f finding.Finding) bool {
+	failedNode := a.ownerOf(cause)
+	onSameNode := failedNode != nil && failedNode == a.ownerOf(f)
+	inSameCluster := cause.Cluster == f.Cluster
+
+	hasSameMessage := cause.MessageWithEvidence() == f.MessageWithEvidence()
+	isRepetition := cause.Rule == f.Rule && (hasSameMessage || cause.Place == f.Place && f.Line > 0)
+	hasSameEffect := cause.Why == f.Why && (onSameNode || cause.File == f.File)
+	needsOwnFix := cause.Rule == f.Rule && cause.Fix != f.Fix
+
+	switch {
+	case isRepetition, hasSameEffect && !needsOwnFix:
+		return true
+	case hasRule(cause, quorumRules...) && hasRule(f, quorumRules...):
+		return cause.File == f.File
+	case cause.Severity < finding.Error:
+		return false
+	case hasRule(cause, disks.LastReplica) && onSameNode:
+		// Fixing the node's other problems first would let it start and erase records.
+		return true
+	case hasRule(f, quorumRules...):
+		return failedNode != nil && failedNode.Settings().IsController()
+	case hasRule(f, replicasNotInSync):
+		return onSameNode || hasRule(cause, BrokerLoginRefused) && inSameCluster
+	case hasRule(f, nodeStopped, advertisedAddress):
+		return onSameNode
+	case hasRule(f, nodeLog, notReady):
+		return onSameNode || hasRule(cause, leaderlessRules...) && inSameCluster
+	case hasRule(f, brokerDown):
+		return onSameNode && f.File == failedNode.Settings().File || hasRule(cause, advertisedAddress, StaleLeader)
+	default:
+		return false
+	}
+}

@@ -1,0 +1,151 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var advertisedAddress = finding.Register(finding.Rule{
+	Slug:     "advertised-address",
+	Severity: finding.Error,
+	What:     "A broker is unreachable at the address in its advertised.listeners.",
+	Why: "After bootstrapping, clients connect to the address in advertised.listeners. Clients that cannot " +
+		"reach that address cannot use the broker.",
+	Fix: "Correct advertised.listeners on the broker, or fix name resolution on the machine that cannot reach it.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "advertised broker addresses",
+		needs:   collect.KindAdvertised,
+		cluster: checkAdvertisedAddresses,
+	})
+}
+
+// addressState is what the connection to a broker's advertised address shows.
+type addressState int
+
+const (
+	addressWorks addressState = iota
+	addressNotChecked
+	addressRejectsLogin
+	addressNotRouted  // the broker is running, but kraftctl may be behind a port-forward
+	addressBrokerDown // nothing shows that the broker is running
+	addressWrong
+)
+
+func (p *pass) stateOfAddress(broker *collect.AdvertisedBroker) addressState {
+	if broker.Failure == nil {
+		return addressWorks
+	}
+	switch broker.Failure.Cause {
+	case collect.TimedOut, collect.LocalError:
+		return addressNotChecked
+	case collect.LoginRefused:
+		return addressRejectsLogin
+	}
+
+	// Without a local node, this machine may be outside the cluster's network. A broker
+	// that has just died is silent by the second look.
+	if len(p.givenNodes) == 0 {
+		if look := p.secondLook(); look != nil && slices.Contains(look.ActiveBrokers, broker.NodeID) {
+			return addressNotRouted
+		}
+	}
+	if p.localNode(broker.NodeID) == nil && broker.Failure.Cause != collect.UnknownHost {
+		return addressBrokerDown
+	}
+	return addressWrong
+}
+
+func (p *pass) advertisedPlace(broker *collect.AdvertisedBroker) finding.Place {
+	address := finding.Place{File: remote.Scheme + broker.Address}
+	return p.placeOfNode(broker.NodeID, address, "advertised.listeners", "listeners")
+}
+
+func checkAdvertisedAddresses(p *pass) {
+	var rejecting []*collect.AdvertisedBroker
+	firstAt := map[string]*collect.AdvertisedBroker{}
+
+	for _, broker := range p.cluster.Advertised.Value.Brokers {
+		if first := firstAt[broker.Address]; first != nil {
+			reportSharedAddress(p, first, broker)
+			continue
+		}
+		if n := p.localNode(broker.NodeID); n != nil && !n.facts.Ready {
+			continue // reported by checkReadiness
+		}
+		firstAt[broker.Address] = broker
+
+		id := broker.NodeID
+		subject := fmt.Sprintf("the advertised address of broker %d", id)
+		switch p.stateOfAddress(broker) {
+		case addressNotChecked:
+			p.skip(subject, broker.Failure.String())
+		case addressNotRouted:
+			p.skip(subject, broker.Failure.Message+". The broker is running. This is expected if you connect "+
+				"through a port-forward; otherwise, clients on this machine cannot reach the broker")
+		case addressRejectsLogin:
+			rejecting = append(rejecting, broker)
+		case addressBrokerDown:
+			f := brokerDown.At(p.advertisedPlace(broker), "broker %d is unreachable", id)
+			f.Severity = finding.Error
+			f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners and any firewall.", id)
+			p.report(f.WithEvidence(broker.Failure.Message))
+		case addressWrong:
+			f := advertisedAddress.At(p.advertisedPlace(broker), "%s is unreachable from this machine", subject)
+			f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, or fix name resolution on this machine.", id)
+			p.report(f.WithEvidence(broker.Failure.Message))
+		}
+	}
+
+	// If the configurations show whose credentials are wrong, that finding is more precise.
+	if len(rejecting) > 0 && p.findingOf(BrokerLoginRefused) == nil {
+		reportRejectedLogins(p, rejecting)
+	}
+}
+
+func reportSharedAddress(p *pass, other, culprit *collect.AdvertisedBroker) {
+	// A broker without advertised.listeners advertises the address that it listens on.
+	if n := p.localNode(other.NodeID); n != nil && n.IsSet("advertised.listeners") {
+		other, culprit = culprit, other
+	}
+	f := validate.AdvertisedCollision.Finding(p.advertisedPlace(culprit),
+		"brokers %d and %d both advertise %s", other.NodeID, culprit.NodeID, culprit.Address)
+	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d and restart the broker.", culprit.NodeID)
+	p.report(f)
+}
+
+// reportRejectedLogins blames the client if several brokers reject it, and otherwise the server.
+func reportRejectedLogins(p *pass, rejecting []*collect.AdvertisedBroker) {
+	var ids []int32
+	for _, broker := range rejecting {
+		ids = append(ids, broker.NodeID)
+	}
+	first := rejecting[0]
+
+	var f finding.Finding
+	switch clientID := p.cluster.Advertised.Value.ClientID; {
+	case clientID == nil:
+		f = BrokerLoginRefused.At(p.advertisedPlace(first),
+			"authentication failed on %s with credentials that another broker accepts", text.Nodes("broker", ids))
+		f.Fix = "Configure the same users on all brokers, then restart the brokers that you changed."
+	case len(ids) > 1:
+		client := p.localNode(*clientID)
+		f = BrokerLoginRefused.At(client.Place("inter.broker.listener.name"),
+			"%s cannot authenticate to %s", client.Title(), text.Nodes("broker", ids))
+		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s and restart the node.", client.Title())
+	default:
+		client := p.localNode(*clientID)
+		f = BrokerLoginRefused.At(p.advertisedPlace(first), "%s cannot authenticate to broker %d", client.Title(), first.NodeID)
+		f.Fix = fmt.Sprintf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, "+
+			"then restart broker %[2]d.", client.Title(), first.NodeID)
+	}
+	p.report(f.WithEvidence(first.Failure.Message))
+}

@@ -1,0 +1,242 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var brokerDown = finding.Register(finding.Rule{
+	Slug:     "broker-down",
+	Severity: finding.Warning,
+	What:     "A broker is unreachable, fenced or not registered, so its replicas are unavailable.",
+	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
+		"with acks=all.",
+	Fix: "Start the broker, or reassign its partitions to other brokers.",
+})
+
+var replicasNotInSync = finding.Register(finding.Rule{
+	Slug:     "replicas-not-in-sync",
+	Severity: finding.Warning,
+	What:     "A broker is running, but some of its replicas are not catching up with their leaders.",
+	Why:      "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
+	Fix:      "If the broker has just started, wait. Otherwise, check its server log for disk and authentication errors.",
+})
+
+func init() {
+	registerDiagnosis(check{subject: string(areaPartitions), cluster: checkBrokers})
+}
+
+// brokerHealth holds what the checks of brokers and their partitions have in common.
+type brokerHealth struct {
+	metadata *image.Image
+	source   finding.Place // where the metadata comes from
+
+	// unreachable are the brokers that another check reports as not responding. The
+	// controller may not have fenced them yet.
+	unreachable map[int32]bool
+
+	// affected are the partitions that are offline or at risk, the worst first.
+	affected []impact.Partition
+}
+
+func (h *brokerHealth) isDown(id int32) bool {
+	broker := h.metadata.Brokers[id]
+	return broker == nil || broker.Fenced || h.unreachable[id]
+}
+
+func checkBrokers(p *pass) {
+	metadata, source := p.observedMetadata()
+	if metadata == nil {
+		if reason := p.cluster.StoredMetadata.Reason; reason.Cause != collect.NotCollected {
+			p.skip(string(areaPartitions), reason.String())
+		}
+		return
+	}
+
+	health := &brokerHealth{metadata: metadata, source: source, unreachable: map[int32]bool{}}
+	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
+	for _, n := range p.givenNodes {
+		model.Configure(n.Node)
+		health.unreachable[n.NodeID] = n.facts.IsDown()
+	}
+	for _, broker := range p.cluster.Advertised.Value.Brokers {
+		if p.stateOfAddress(broker) == addressBrokerDown {
+			health.unreachable[broker.NodeID] = true
+		}
+	}
+	health.affected = model.Now()
+
+	reportFailedDisks(p, health)
+	reportDownBrokers(p, health)
+	reportLaggingReplicas(p, health)
+	if f := disks.FindEndlessReassignments(metadata); f != nil {
+		f.Place = source
+		p.report(*f)
+	}
+	p.markChecked(areaPartitions)
+}
+
+func reportFailedDisks(p *pass, health *brokerHealth) {
+	for _, id := range slices.Sorted(maps.Keys(disks.BrokersWithFailedDisk(health.metadata))) {
+		if health.isDown(id) {
+			continue
+		}
+		if f := disks.FindLastReplicasOnFailedDisk(health.metadata.Brokers[id], health.metadata); f != nil {
+			f.Place = p.placeOfNode(id, health.source)
+			p.report(*f)
+		}
+	}
+}
+
+func reportDownBrokers(p *pass, health *brokerHealth) {
+	affectedBy := map[int32][]impact.Partition{}
+	for id := range health.metadata.Brokers {
+		if health.isDown(id) {
+			affectedBy[id] = nil
+		}
+	}
+	for _, affected := range health.affected {
+		partition, _ := health.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		for _, id := range partition.Replicas {
+			if health.isDown(id) {
+				affectedBy[id] = append(affectedBy[id], affected)
+			}
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(affectedBy)) {
+		if !health.unreachable[id] {
+			p.report(downBrokerFinding(id, p.placeOfNode(id, health.source), affectedBy[id], health.metadata))
+		}
+	}
+}
+
+func downBrokerFinding(id int32, place finding.Place, affected []impact.Partition, metadata *image.Image) finding.Finding {
+	f := brokerDown.At(place, "broker %d is not registered", id)
+	ifLost := "reassign its partitions to other brokers."
+	if metadata.Brokers[id] != nil {
+		f = brokerDown.At(place, "broker %d is down", id)
+		ifLost = fmt.Sprintf("reassign its partitions, then run: kafka-cluster.sh unregister --bootstrap-server %s --id %d",
+			disks.BootstrapServer(metadata, "--config"), id)
+	}
+
+	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
+		id, metadata.Provenance.Offset, image.Time(metadata.Provenance.Timestamp))
+	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s",
+		id, cmp.Or(disks.LostBrokerAdvice(id, metadata), ifLost))
+	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
+		f.Severity = finding.Error
+	}
+	return f.WithEvidence(describeEffects(affected)...)
+}
+
+// effectDescriptions are sorted with the worst effect first.
+var effectDescriptions = []struct {
+	effect      impact.Effect
+	description string
+}{
+	{impact.Offline, "without a leader"},
+	{impact.LosesRecords, "at risk of losing records"},
+	{impact.RefusesWrites, "below min.insync.replicas"},
+	{impact.LastCopy, "with only 1 in-sync replica"},
+}
+
+// describeEffects returns one line for each effect that some of the partitions have.
+func describeEffects(partitions []impact.Partition) []string {
+	var lines []string
+	for _, row := range effectDescriptions {
+		var names []string
+		for _, partition := range partitions {
+			if partition.Effect == row.effect {
+				names = append(names, fmt.Sprintf("%s-%d", partition.Topic, partition.Partition))
+			}
+		}
+		if len(names) > 0 {
+			lines = append(lines, fmt.Sprintf("%s %s (%s)", text.Count(len(names), "partition"), row.description, text.Some(names)))
+		}
+	}
+	return lines
+}
+
+// reportLaggingReplicas reports running brokers whose replicas do not catch up.
+func reportLaggingReplicas(p *pass, health *brokerHealth) {
+	if len(findLaggingReplicas(health.metadata, health.isDown)) == 0 {
+		return
+	}
+
+	// A broker that has just started catches up within moments.
+	metadata := p.settledMetadata(health.metadata)
+	lagging := findLaggingReplicas(metadata, health.isDown)
+	removeThrottle := leftoverThrottleCommand(metadata)
+	rejectedLogin := p.findingOf(BrokerLoginRefused)
+
+	for _, id := range slices.Sorted(maps.Keys(lagging)) {
+		f := replicasNotInSync.At(p.placeOfNode(id, health.source),
+			"broker %d is running but is not in the ISR of %s", id, text.Count(len(lagging[id]), "partition"))
+		f = f.WithEvidence("partitions: " + text.Some(lagging[id]))
+		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
+			"authentication errors.", id)
+
+		waiting := slices.DeleteFunc(slices.Clone(health.affected), func(partition impact.Partition) bool {
+			return partition.Effect != impact.Offline || !slices.Contains(partition.WaitsFor, id)
+		})
+		if len(waiting) > 0 {
+			f = f.WithEvidence(describeEffects(waiting)...)
+			f.Severity = finding.Error
+			f.Why = brokerDown.Why
+		}
+
+		switch n := p.localNode(id); {
+		case removeThrottle != "":
+			f.Why = "A replication throttle is still set, although no reassignment is in progress."
+			f.Fix = "Remove the replication throttle: " + removeThrottle
+		case rejectedLogin != nil:
+			f.Place = rejectedLogin.Place
+			f.Why = rejectedLogin.MessageWithEvidence()
+			f.Fix = rejectedLogin.Fix
+		case n != nil && n.facts.ServerLog != nil:
+			reportLogErrors(p, nodeLog, n.facts.ServerLog, n.Title())
+		}
+		p.report(f)
+	}
+}
+
+// findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it.
+func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32][]string {
+	lagging := map[int32][]string{}
+	for topic, partition := range metadata.Topics.All() {
+		for _, id := range partition.Replicas {
+			// A replica that a reassignment is adding is expected to lag.
+			if slices.Contains(partition.ISR, id) || slices.Contains(partition.Adding, id) || isDown(id) {
+				continue
+			}
+			// Without a leader, a replica has nothing to catch up with.
+			if !partition.Offline() || slices.Contains(partition.Candidates(), id) {
+				lagging[id] = append(lagging[id], partitionName(topic, &partition))
+			}
+		}
+	}
+	return lagging
+}
+
+// leftoverThrottleCommand returns a command that removes the replication throttles. It
+// returns "" if there are none, or if a reassignment still needs them.
+func leftoverThrottleCommand(metadata *image.Image) string {
+	for _, partition := range metadata.Topics.All() {
+		if partition.Reassigning() {
+			return ""
+		}
+	}
+	anyEntity := func(string) bool { return true }
+	return deleteBrokerConfigsCommand(metadata, anyEntity,
+		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
+}

@@ -1,0 +1,178 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var controllersUnavailable = finding.Register(finding.Rule{
+	Slug:     "controllers",
+	Severity: finding.Error,
+	What:     "The controller quorum has no leader, or some controllers are unreachable or lagging.",
+	Why:      "Without an active controller, cluster metadata cannot change and brokers cannot start.",
+	Fix:      "Start the controllers that are down. Run 'kraftctl quorum status' to see the state of each controller.",
+})
+
+var brokerForController = finding.Register(finding.Rule{
+	Slug:     "broker-for-controller",
+	Severity: finding.Error,
+	What:     "A controller address in a node's configuration file points to a broker listener.",
+	Why:      "A node cannot join the cluster through a broker listener, so it will never become ready.",
+	Fix: "Set controller.quorum.bootstrap.servers to the addresses of the controllers. They usually listen on " +
+		"port 9093.",
+})
+
+var damagedLeader = finding.Register(finding.Rule{
+	Slug:     "damaged-leader",
+	Severity: finding.Error,
+	What:     "The active controller returns metadata records that cannot be decoded.",
+	Why:      "The controller may fail to restart, and a controller with a new disk may be unable to catch up.",
+	Fix: "Run 'kraftctl inspect verify' on the log directory of each controller. Replace the corrupt disk " +
+		"only after you have found an intact metadata log on another node or in a backup.",
+})
+
+func init() {
+	registerDiagnosis(check{subject: "the controllers", cluster: checkControllersRespond})
+	registerDiagnosis(check{subject: "the controller quorum", cluster: checkQuorumHealth})
+	registerDiagnosis(check{subject: "the cluster ID", eachNode: checkClusterIDOfLeader})
+	registerDiagnosis(check{subject: "the metadata log of the active controller", cluster: checkLeaderMetadata})
+}
+
+// clientOf returns the node whose settings a query used, or nil if the user passed the address.
+func (p *pass) clientOf(query *collect.QuorumQuery) *node {
+	for _, n := range p.givenNodes {
+		if slices.Contains(query.ConfigFiles, n.File) {
+			return n
+		}
+	}
+	return nil
+}
+
+func (p *pass) placeOfQuery(query *collect.QuorumQuery) finding.Place {
+	if client := p.clientOf(query); client != nil {
+		return client.quorumPlace()
+	}
+	return finding.Place{File: query.Address}
+}
+
+func checkControllersRespond(p *pass) {
+	for _, query := range p.cluster.Quorums {
+		client := p.clientOf(query)
+		reason := query.Status.Reason
+
+		// If the user passed the address, a rejected login or a closed connection only
+		// shows that kraftctl's client settings are wrong.
+		switch {
+		case query.Status.Known():
+			reportBrokerListeners(p, query)
+		case reason.Cause == collect.LoginRefused && client != nil:
+			p.markChecked(areaControllers)
+			f := controllersUnavailable.At(client.quorumPlace(), "%s cannot authenticate to the controllers", client.Title())
+			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
+			f.Fix = reason.Hint
+			p.report(f.WithEvidence(reason.Message))
+		case reason.Cause == collect.NoLeader, reason.Cause == collect.ConnectionClosed && client != nil:
+			p.markChecked(areaControllers)
+			reportMissingLeader(p, query)
+		default:
+			p.skip("the controllers", reason.String())
+		}
+	}
+}
+
+func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
+	var down []int32
+	for _, n := range p.allNodes {
+		if n.IsController() && n.facts.IsDown() {
+			down = append(down, n.NodeID)
+		}
+	}
+	toStart := "the controllers that are down"
+	if len(down) > 0 {
+		toStart = text.Nodes("node", down)
+	}
+
+	reason := query.Status.Reason
+	f := controllersUnavailable.At(p.placeOfQuery(query), "%s", reason.Message)
+	f.Fix = fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
+		"have lost their disks, see: kraftctl recover --help", toStart, reason.Hint)
+	p.report(f.WithEvidence(reason.Details...))
+}
+
+func reportBrokerListeners(p *pass, query *collect.QuorumQuery) {
+	for _, server := range query.BrokerListeners {
+		f := brokerForController.At(p.placeOfQuery(query),
+			"%s expects a controller at %s, but that address is a broker listener", p.clientOf(query).Title(), server)
+		f.Fix = "Configure the addresses of the controllers instead. Controllers usually listen on port 9093."
+		if servers := query.Status.Value.BootstrapServers(); servers != "" {
+			f.Fix = "Configure the addresses of the controllers instead: controller.quorum.bootstrap.servers=" + servers
+		}
+		p.report(f)
+	}
+}
+
+func checkQuorumHealth(p *pass) {
+	leader := p.cluster.LeaderQuery()
+	if leader == nil {
+		return // reported by checkControllersRespond
+	}
+	p.markChecked(areaControllers)
+
+	asNode := len(leader.ConfigFiles) > 0
+	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, p.placeOfQuery(leader), asNode)
+	for _, skipped := range notChecked {
+		p.skip(skipped.What, skipped.Because)
+	}
+	for _, f := range findings {
+		if f.NodeID != nil {
+			f.Place = p.placeOfNode(*f.NodeID, f.Place)
+			if n := p.localNode(*f.NodeID); n != nil && n.facts.IsObserver {
+				f.Fix = fmt.Sprintf("kraftctl quorum join -c %s --kafka-version %s", text.ShellQuote(n.File), p.version)
+			}
+		}
+		p.report(f)
+	}
+}
+
+func checkClusterIDOfLeader(p *pass, n *node) {
+	leader := p.cluster.LeaderQuery()
+	if leader == nil {
+		return
+	}
+	own := n.metadataDirectory().Meta.Value.ClusterID
+	expected := leader.Status.Value.ClusterID
+	if own == "" || expected == "" || own == expected {
+		return
+	}
+
+	f := OtherCluster.At(finding.Place{File: n.MetadataLogDir},
+		"%s has cluster ID %s, but its controllers have %s", n.Title(), own, expected)
+	f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.", n.Title())
+	p.report(f)
+}
+
+func checkLeaderMetadata(p *pass) {
+	for _, query := range p.cluster.Quorums {
+		failure := query.MetadataFailure
+		if failure == nil {
+			continue
+		}
+
+		because := failure.String()
+		if failure.Cause == collect.CorruptMetadata {
+			server, problem, _ := strings.Cut(failure.Message, ": ")
+			f := damagedLeader.At(finding.Place{File: server}, "the active controller's metadata log is corrupt")
+			p.report(f.WithEvidence(problem))
+			because = "the active controller's metadata log is corrupt, and no other metadata log is available"
+		}
+		if !p.cluster.LiveMetadata.Known() {
+			p.skip(string(areaPartitions), because)
+		}
+	}
+}

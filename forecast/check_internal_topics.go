@@ -1,0 +1,55 @@
+package forecast
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var tooFewBrokers = finding.Register(finding.Rule{
+	Slug:     "internal-topic-needs-brokers",
+	Severity: finding.Error,
+	What: "The replication factor for __consumer_offsets or __transaction_state is higher than the number of " +
+		"brokers, so Kafka cannot create the topic.",
+	Why: "Clients that use consumer groups or transactions wait indefinitely.",
+	Fix: "Lower offsets.topic.replication.factor and transaction.state.log.replication.factor, or add more " +
+		"brokers.",
+})
+
+func init() {
+	registerDiagnosis(check{subject: "the internal topics", cluster: checkInternalTopics})
+}
+
+// internalTopics are created when a client first uses their feature.
+var internalTopics = []struct{ name, factorKey, feature string }{
+	{"__consumer_offsets", "offsets.topic.replication.factor", "Consumer groups"},
+	{"__transaction_state", "transaction.state.log.replication.factor", "Transactions"},
+}
+
+func checkInternalTopics(p *pass) {
+	metadata, _ := p.observedMetadata()
+	if metadata == nil || len(metadata.Brokers) == 0 {
+		return
+	}
+	brokers := len(metadata.Brokers)
+
+	for _, topic := range internalTopics {
+		if metadata.Topics.ByName(topic.name) != nil {
+			continue
+		}
+		for _, n := range p.givenNodes {
+			factor, ok := n.Int(topic.factorKey)
+			if !ok || !n.IsBroker() || int(factor) <= brokers {
+				continue
+			}
+			f := tooFewBrokers.At(n.Place(topic.factorKey),
+				"%s is %d, but the cluster has only %s", topic.factorKey, factor, text.Count(brokers, "broker"))
+			f.Key = topic.factorKey
+			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
+			f.Fix = fmt.Sprintf("Set %s=%d on all brokers and restart them, or add more brokers.", topic.factorKey, brokers)
+			p.report(f)
+			break // the fix covers all brokers
+		}
+	}
+}

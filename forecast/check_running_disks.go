@@ -1,0 +1,134 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var replicasDiffer = finding.Register(finding.Rule{
+	Slug:     "replicas",
+	Severity: finding.Warning,
+	What:     "The replicas in a broker's log directories do not match the assignments in the cluster metadata.",
+	Why:      "A broker serves only the replicas that the cluster metadata assigns to it.",
+	Fix:      "Run 'kraftctl inspect disks' on the log directory to list the affected replicas.",
+})
+
+func init() {
+	registerDiagnosis(check{subject: "the replicas", brokersOnly: true, eachNode: checkRunningReplicas})
+	registerDiagnosis(check{subject: "the log directories", brokersOnly: true, eachNode: checkDroppedDirectories})
+}
+
+// checkRunningReplicas compares the log directories of a ready broker with the metadata.
+func checkRunningReplicas(p *pass, n *node) {
+	if !n.facts.Ready || !p.cluster.LiveMetadata.Known() {
+		return
+	}
+	metadata := p.cluster.LiveMetadata.Value.Image
+
+	for _, dir := range n.dataDirectories() {
+		mismatches := findReplicaMismatches(p, dir, metadata)
+		if len(mismatches) == 0 {
+			continue
+		}
+
+		// A broker needs time to create or delete many partitions, so only a mismatch
+		// that stays the same is a problem.
+		if look := p.secondLook(); look != nil {
+			later := dir
+			if i := slices.IndexFunc(look.Directories, func(d *collect.Directory) bool { return d.Path == dir.Path }); i >= 0 {
+				later = look.Directories[i]
+			}
+			if !slices.Equal(findReplicaMismatches(p, later, p.settledMetadata(metadata)), mismatches) {
+				continue
+			}
+		}
+
+		for _, mismatch := range mismatches {
+			headline, details, hasDetails := strings.Cut(mismatch, ". ")
+			f := replicasDiffer.At(finding.Place{File: dir.Path}, "%s", headline)
+			if hasDetails {
+				f = f.WithEvidence(details)
+			}
+			f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.Path)
+			p.report(f)
+		}
+	}
+}
+
+// findReplicaMismatches returns a text for each kind of mismatch. Its first sentence is the headline.
+func findReplicaMismatches(p *pass, dir *collect.Directory, metadata *image.Image) []string {
+	inventory, err := disks.TakeInventory(dir, metadata)
+	if err != nil {
+		p.skip("the replicas in "+dir.Path, err.Error())
+		return nil
+	}
+
+	mismatches := inventory.Warnings()
+	if missing := inventory.Missing; len(missing) > 0 {
+		mismatches = append(mismatches,
+			text.Are("assigned replica", len(missing))+" missing from this log directory. Missing: "+text.Some(missing))
+	}
+
+	var strays []string
+	for _, orphan := range inventory.Orphans {
+		if orphan.Kind == "stray" {
+			strays = append(strays, orphan.Name)
+		}
+	}
+	if len(strays) > 0 {
+		mismatches = append(mismatches, text.Are("replica", len(strays))+
+			" marked as stray. These may be the only replicas that have the records: "+text.Some(strays))
+	}
+	return mismatches
+}
+
+// checkDroppedDirectories reports a broker that runs without some of its log directories.
+func checkDroppedDirectories(p *pass, n *node) {
+	if !n.facts.Ready || !p.cluster.LiveMetadata.Known() {
+		return
+	}
+	broker := p.cluster.LiveMetadata.Value.Brokers[n.NodeID]
+	if broker == nil || len(broker.Directories) == 0 || len(broker.Directories) >= len(n.LogDirs) {
+		return
+	}
+
+	// If the cause is still on the disk, a simulated restart runs into it again.
+	foundCause := false
+	for _, f := range simulateRestart(p.cluster, n.facts).Findings {
+		isInside := func(dir string) bool { return strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") }
+		if slices.ContainsFunc(n.LogDirs, isInside) {
+			f.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), f.Fix)
+			p.replace(f)
+			foundCause = true
+		}
+	}
+	if foundCause {
+		return
+	}
+
+	f := LogDirectoryOffline.At(n.Place("log.dirs", "log.dir"),
+		"%s is running with only %d of its %d log directories", n.Title(), len(broker.Directories), len(n.LogDirs))
+	f.Severity = finding.Warning
+	f.Why = "Replicas in a failed log directory are offline."
+	f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +
+		"usable. A replacement disk starts empty."
+	p.report(f)
+}
+
+// simulateRestart predicts what happens if a running node is restarted.
+func simulateRestart(cluster *collect.Cluster, running *collect.Node) *Report {
+	stopped := *running
+	stopped.Ready = false
+	alone := *cluster
+	alone.Nodes = []*collect.Node{&stopped}
+
+	startChecks := slices.DeleteFunc(slices.Clone(orderedChecks()), func(c *check) bool { return c.stage >= stageDiagnosis })
+	return runChecks(&alone, Doctor, startChecks)
+}

@@ -1,0 +1,180 @@
+package forecast
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Area is a group of checks in the summary of doctor.
+type Area string
+
+const (
+	areaDirectories    Area = "log directories"
+	areaConfigurations Area = "configurations"
+	areaCertificates   Area = "certificates"
+	areaNodes          Area = "running nodes"
+	areaControllers    Area = "controllers"
+	areaPartitions     Area = "partitions"
+	areaLogs           Area = "logs"
+)
+
+// areas is the order in which areas are listed.
+var areas = []Area{
+	areaDirectories, areaConfigurations, areaCertificates, areaNodes, areaControllers, areaPartitions, areaLogs,
+}
+
+// Diagnosis is the report of doctor. Its JSON form is stable at Version 1.
+type Diagnosis struct {
+	Version int `json:"version"`
+
+	// Findings are sorted by severity, and then with each cause before its effects.
+	Findings []finding.Finding `json:"findings"`
+
+	// Checked are the areas in which at least one check had the facts that it needs.
+	Checked    []Area            `json:"checked"`
+	NotChecked []finding.Skipped `json:"notChecked"`
+
+	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
+	// call [collect.Survey.LookAgain], and then [Diagnose] again.
+	NeedsSecondLook bool `json:"-"`
+}
+
+// Diagnose runs the checks of doctor on each cluster, and combines the results.
+func Diagnose(clusters []*collect.Cluster) *Diagnosis {
+	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
+	var findings []finding.Finding
+	var nodes []*collect.Node
+	var checked []Area
+
+	for _, cluster := range clusters {
+		report := Run(cluster, Doctor)
+		nodes = append(nodes, cluster.Nodes...)
+		checked = append(checked, report.checked...)
+		diagnosis.NeedsSecondLook = diagnosis.NeedsSecondLook || report.needsSecondLook
+
+		for _, f := range report.Findings {
+			f.Cluster = cmp.Or(f.Cluster, cluster.Name)
+			if !slices.ContainsFunc(findings, f.Duplicates) {
+				findings = append(findings, f)
+			}
+		}
+		for _, input := range cluster.UnusableInputs {
+			report.NotChecked = append(report.NotChecked, finding.Skipped{What: input.Name, Because: input.Reason.String()})
+		}
+		for _, skipped := range report.NotChecked {
+			skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
+			diagnosis.NotChecked = append(diagnosis.NotChecked, skipped)
+		}
+	}
+
+	diagnosis.Findings = groupByCause(findings, nodes)
+	for _, area := range areas {
+		if slices.Contains(checked, area) {
+			diagnosis.Checked = append(diagnosis.Checked, area)
+		}
+	}
+	slices.SortFunc(diagnosis.NotChecked, func(a, b finding.Skipped) int {
+		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
+	})
+	diagnosis.NotChecked = slices.Compact(diagnosis.NotChecked)
+	return diagnosis
+}
+
+// registerDiagnosis adds a check of what is wrong now, as opposed to what will happen at
+// the next start. Only doctor runs such a check, and it applies to nodes in any state.
+func registerDiagnosis(c check) {
+	c.stage = cmp.Or(c.stage, stageDiagnosis)
+	c.commands = Doctor
+	c.includeReady = true
+	c.includeFailed = true
+	register(c)
+}
+
+// excludeUnidentifiedNodes removes the nodes without a valid node.id from the simulation,
+// because no disk can be compared with them. The linter reports their configuration.
+func (p *pass) excludeUnidentifiedNodes() {
+	isUnidentified := func(n *node) bool { return n.NodeID < 0 }
+	p.nodes = slices.DeleteFunc(slices.Clone(p.nodes), isUnidentified)
+	p.allNodes = slices.DeleteFunc(slices.Clone(p.allNodes), isUnidentified)
+}
+
+// nodesFor returns the nodes that a check may apply to.
+func (p *pass) nodesFor(c *check) []*node {
+	if c.stage >= stageDiagnosis {
+		return p.givenNodes
+	}
+	return p.allNodes
+}
+
+// markChecked records that a check of an area had the facts that it needs.
+func (p *pass) markChecked(area Area) {
+	p.checked = append(p.checked, area)
+}
+
+// secondLook returns the facts that were collected after a pause. If there are none yet,
+// it requests them and returns nil.
+func (p *pass) secondLook() *collect.SecondLook {
+	if p.cluster.SecondLook == nil && p.cluster.LiveMetadata.Known() {
+		p.needsSecondLook = true
+	}
+	return p.cluster.SecondLook
+}
+
+// settledMetadata returns the metadata of the second look, or else first.
+func (p *pass) settledMetadata(first *image.Image) *image.Image {
+	if look := p.secondLook(); look != nil && look.Metadata.Known() {
+		return look.Metadata.Value.Image
+	}
+	return first
+}
+
+// observedMetadata returns the metadata of the running cluster or of the detached log
+// directories, and where it comes from. Unlike pass.metadata, it is never the result of a
+// simulated election. It is nil if there is none.
+func (p *pass) observedMetadata() (*image.Image, finding.Place) {
+	if stored := p.cluster.StoredMetadata; stored.Known() {
+		return stored.Value.State.Image, finding.Place{File: stored.Value.Directory}
+	}
+	if live, leader := p.cluster.LiveMetadata, p.cluster.LeaderQuery(); live.Known() && leader != nil {
+		return live.Value.Image, finding.Place{File: remote.Scheme + leader.Status.Value.Answered}
+	}
+	return nil, finding.Place{}
+}
+
+// localNode returns the node with an ID if its configuration is known, and otherwise nil.
+func (p *pass) localNode(id int32) *node {
+	for _, n := range p.allNodes {
+		if n.NodeID == id {
+			return n
+		}
+	}
+	return nil
+}
+
+// placeOfNode returns the configuration file of a node if it is known, or else fallback.
+func (p *pass) placeOfNode(id int32, fallback finding.Place, keys ...string) finding.Place {
+	if n := p.localNode(id); n != nil {
+		return n.Place(keys...)
+	}
+	return fallback
+}
+
+// findingOf returns the first finding of a rule that an earlier check reported, or nil.
+func (p *pass) findingOf(rule *finding.Rule) *finding.Finding {
+	for _, f := range p.findings {
+		if hasRule(f, rule) {
+			return &f
+		}
+	}
+	return nil
+}
+
+func hasRule(f finding.Finding, rules ...*finding.Rule) bool {
+	return slices.ContainsFunc(rules, func(rule *finding.Rule) bool { return rule.Slug == f.Rule })
+}

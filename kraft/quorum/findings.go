@@ -1,0 +1,189 @@
+package quorum
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Probes holds what [Probe] learned about a quorum in addition to its [Status].
+type Probes struct {
+	// NonVoters are the registered controllers of a dynamic quorum that are not voters.
+	NonVoters []int32 `json:"nonVoters,omitempty"`
+
+	// LeaderIsLoading is true if the leader does not serve requests yet; see [Serves].
+	LeaderIsLoading bool `json:"leaderIsLoading,omitempty"`
+
+	// Endpoints has the endpoints of the voters, followed by the bootstrap servers.
+	Endpoints []EndpointProbe `json:"endpoints,omitempty"`
+}
+
+// EndpointProbe is the result of connecting to one address of a controller.
+type EndpointProbe struct {
+	Server string `json:"server"`
+
+	// Error says why the server did not answer. Inconclusive is true if the cause is a
+	// time limit or a lack of resources on this machine.
+	Error        string `json:"error,omitempty"`
+	Inconclusive bool   `json:"inconclusive,omitempty"`
+
+	// OtherLeaderID is set if the server belongs to a quorum that does not include the
+	// leader. OtherClusterID is the cluster ID of that quorum, if the server reports it.
+	OtherLeaderID  *int32 `json:"otherLeaderId,omitempty"`
+	OtherClusterID string `json:"otherClusterId,omitempty"`
+}
+
+// maxProbedEndpoints limits the connections, because a server can name any number of voters.
+const maxProbedEndpoints = 100
+
+// Findings probes a quorum and returns its problems; see [Probe] and [Assess].
+func Findings(ctx context.Context, c *remote.Cluster, s *Status, asNode bool) ([]Finding, []Skipped) {
+	return Assess(s, Probe(ctx, c, s), finding.Place{File: remote.Scheme + c.Servers()[0]}, asNode)
+}
+
+// Probe connects to the endpoints of the voters and to the servers of c.
+func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
+	var probes Probes
+	if s.Dynamic() {
+		for _, node := range s.others(ctx, c, false) {
+			probes.NonVoters = append(probes.NonVoters, node.NodeID)
+		}
+	}
+
+	var servers []string
+	for _, voter := range s.Voters {
+		servers = append(servers, voter.servers()...)
+	}
+	slices.Sort(servers)
+	servers = slices.Compact(servers)
+	for _, server := range c.Servers() {
+		if !slices.Contains(servers, server) {
+			servers = append(servers, server)
+		}
+	}
+
+	var group sync.WaitGroup
+	group.Go(func() {
+		// A leader that has stopped answering is a different problem.
+		serves, err := Serves(ctx, c, s)
+		probes.LeaderIsLoading = err == nil && !serves
+	})
+	probes.Endpoints = make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
+	for i := range probes.Endpoints {
+		group.Go(func() { probes.Endpoints[i] = probeEndpoint(ctx, c, servers[i], s.LeaderID) })
+	}
+	group.Wait()
+	return probes
+}
+
+func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leaderID int32) EndpointProbe {
+	probe := EndpointProbe{Server: server}
+	if _, err := c.Versions(ctx, server); err != nil {
+		probe.Error = err.Error()
+		probe.Inconclusive = remote.IsLate(err) || remote.IsLocal(err)
+		return probe
+	}
+
+	if other, err := ask(ctx, c, server); err == nil && other.Voter(leaderID) == nil {
+		probe.OtherLeaderID = &other.LeaderID
+		probe.OtherClusterID = clusterOf(ctx, c, server)
+	}
+	return probe
+}
+
+// Assess returns the problems of a quorum, located at place. It performs no I/O.
+//
+// asNode says that the probes used a node's own settings. Otherwise, an endpoint may be
+// unreachable from this machine only, or may require other credentials. If its voter is
+// caught up, such an endpoint is returned as skipped.
+func Assess(s *Status, probes Probes, place finding.Place, asNode bool) ([]Finding, []Skipped) {
+	findings := []Finding{}
+	for _, voter := range s.Voters {
+		if !voter.Follows() {
+			findings = append(findings, aboutNode(voter.ID, laggingVoterFinding(s, voter, place)))
+		}
+	}
+	for _, id := range probes.NonVoters {
+		if find(s.Observers, id, "") != nil {
+			f := neverVotes.At(place, "controller %d is an observer, not a voter", id)
+			findings = append(findings, aboutNode(id, f))
+		}
+	}
+	if len(s.Voters) > 2 && s.Spare() <= 0 {
+		findings = append(findings, noSpare.At(place, "the quorum will lose its majority if one more voter fails"))
+	}
+
+	endpointFindings, skipped := assessEndpoints(s, probes.Endpoints, place, asNode)
+	findings = append(findings, endpointFindings...)
+
+	if probes.LeaderIsLoading {
+		f := loading.At(place,
+			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet", s.LeaderID)
+		findings = append(findings, aboutNode(s.LeaderID, f))
+	}
+	return findings, skipped
+}
+
+func aboutNode(id int32, f Finding) Finding {
+	f.NodeID = &id
+	return f
+}
+
+func laggingVoterFinding(s *Status, voter Replica, place finding.Place) Finding {
+	if other := s.Follower(voter.ID); other != nil && other.DirectoryID != "" {
+		return otherDisk.At(place, "node %d has directory ID %s, but the voter set has %s",
+			voter.ID, other.DirectoryID, voter.DirectoryID)
+	}
+	if voter.CaughtUpAgo < 0 {
+		return lagging.At(place, "voter %d has not contacted the current quorum leader", voter.ID)
+	}
+	ago := (time.Duration(voter.CaughtUpAgo) * time.Millisecond).Round(time.Second)
+	return lagging.At(place, "voter %d is %d records behind and last caught up %s ago", voter.ID, voter.Lag, ago)
+}
+
+func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asNode bool) ([]Finding, []Skipped) {
+	var findings []Finding
+	serversByProblem := map[string][]string{}
+	for _, probe := range probes {
+		var f Finding
+		var isCertain bool
+		switch {
+		case probe.Error != "":
+			f = unreachable.At(place, "%s", probe.Error)
+			isCertain = !probe.Inconclusive && (asNode || s.hasLaggingVoterAt(probe.Server))
+		case probe.OtherLeaderID != nil:
+			f = SecondCluster.At(place, "%s belongs to a second cluster, whose quorum leader is node %d",
+				probe.Server, *probe.OtherLeaderID)
+			isCertain = asNode || probe.OtherClusterID != "" && probe.OtherClusterID == s.ClusterID
+		default:
+			continue
+		}
+
+		if isCertain {
+			findings = append(findings, f)
+			continue
+		}
+		problem := strings.TrimPrefix(f.Message, probe.Server)
+		serversByProblem[problem] = append(serversByProblem[problem], probe.Server)
+	}
+
+	skipped := []Skipped{}
+	for _, problem := range slices.Sorted(maps.Keys(serversByProblem)) {
+		servers := serversByProblem[problem]
+		skipped = append(skipped, Skipped{What: "the controllers at " + text.Some(servers), Because: servers[0] + problem})
+	}
+	return findings, skipped
+}
+
+func (s *Status) hasLaggingVoterAt(server string) bool {
+	return slices.ContainsFunc(s.Voters, func(voter Replica) bool {
+		return !voter.Follows() && slices.Contains(voter.servers(), server)
+	})
+}
