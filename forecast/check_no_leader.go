@@ -30,7 +30,13 @@ var NoVoters = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check{subject: "the election", stage: stageElected, cluster: checkLeaderExists})
+	register(check{
+		subject: "the election",
+		stage:   stageElected,
+		// A single node is enough to show that a quorum has no voters.
+		commands: Ensure | Preflight | Validate | Doctor | VersionChange,
+		cluster:  checkLeaderExists,
+	})
 }
 
 // checkLeaderExists reports why no leader can be elected. All running nodes then wait.
