@@ -112,7 +112,8 @@ func (s *Survey) readStoredCluster(logs []*metalog.Log) *Cluster {
 	cluster := s.newCluster()
 	logs = slices.DeleteFunc(slices.Clone(logs), func(log *metalog.Log) bool { return !log.LogDir().HasMetadata() })
 	if len(logs) == 0 {
-		cluster.StoredMetadata = NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no metadata log was found"})
+		reason := Reason{Cause: NotAvailable, Message: "no metadata log was found"}
+		cluster.StoredMetadata = NotKnown[StoredMetadata](reason)
 		return cluster
 	}
 

@@ -24,7 +24,8 @@ func (s *Survey) runLinter() Fact[*validate.Report] {
 	for _, file := range s.request.Configs {
 		path := file.Options.File
 		optionsByPath[path] = s.optionsOf(file)
-		found.Sources = slices.DeleteFunc(found.Sources, func(source validate.Source) bool { return source.Path == path })
+		isSameFile := func(source validate.Source) bool { return source.Path == path }
+		found.Sources = slices.DeleteFunc(found.Sources, isSameFile)
 		found.Sources = append(found.Sources, validate.Source{Path: path, Text: file.Text})
 	}
 	if len(found.Sources) == 0 {

@@ -99,7 +99,8 @@ func (r *route) probe(connector Connector, isLeaderRoute bool) {
 	}
 	conn, err := connector.Connect(r.options)
 	if err != nil {
-		r.Probes.Endpoints = []quorum.EndpointProbe{{Server: r.options.Servers[0], Error: err.Error(), Inconclusive: true}}
+		failed := quorum.EndpointProbe{Server: r.options.Servers[0], Error: err.Error(), Inconclusive: true}
+		r.Probes.Endpoints = []quorum.EndpointProbe{failed}
 		return
 	}
 	defer conn.Close()

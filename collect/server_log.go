@@ -106,7 +106,8 @@ func findServerLog(settings *config.Node, process *Process) *logFile {
 
 		// Several nodes can share an installation. A read error is reported later.
 		tail, _ := log.read()
-		if match := loggedNodeID().FindStringSubmatch(tail); match != nil && match[1] != strconv.Itoa(int(settings.NodeID)) {
+		match := loggedNodeID().FindStringSubmatch(tail)
+		if match != nil && match[1] != strconv.Itoa(int(settings.NodeID)) {
 			return nil
 		}
 		return log

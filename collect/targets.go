@@ -151,7 +151,8 @@ func (t *Targets) addPath(path string, isTextFile func(string) bool) error {
 		}
 		t.lintPaths = append(t.lintPaths, path)
 	case !info.Mode().IsRegular():
-		return fault.New(fault.Usage, "save the input to a regular file and pass that file", "%w", notRegularError(path))
+		return fault.New(fault.Usage, "save the input to a regular file and pass that file",
+			"%w", notRegularError(path))
 	case strings.HasSuffix(path, ".properties"):
 		t.Configs = append(t.Configs, path)
 	case log.isServerLog():

@@ -96,11 +96,13 @@ func checkAdvertisedAddresses(p *pass) {
 		case addressBrokerDown:
 			f := brokerDown.At(p.advertisedPlace(broker), "broker %d is unreachable", id)
 			f.Severity = finding.Error
-			f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners and any firewall.", id)
+			f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners "+
+				"and any firewall.", id)
 			p.report(f.WithEvidence(broker.Failure.Message))
 		case addressWrong:
 			f := advertisedAddress.At(p.advertisedPlace(broker), "%s is unreachable from this machine", subject)
-			f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, or fix name resolution on this machine.", id)
+			f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, "+
+				"or fix name resolution on this machine.", id)
 			p.report(f.WithEvidence(broker.Failure.Message))
 		}
 	}
@@ -140,10 +142,12 @@ func reportRejectedLogins(p *pass, rejecting []*collect.AdvertisedBroker) {
 		client := p.localNode(*clientID)
 		f = BrokerLoginRefused.At(client.Place("inter.broker.listener.name"),
 			"%s cannot authenticate to %s", client.Title(), text.Nodes("broker", ids))
-		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s and restart the node.", client.Title())
+		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s "+
+			"and restart the node.", client.Title())
 	default:
 		client := p.localNode(*clientID)
-		f = BrokerLoginRefused.At(p.advertisedPlace(first), "%s cannot authenticate to broker %d", client.Title(), first.NodeID)
+		f = BrokerLoginRefused.At(p.advertisedPlace(first),
+			"%s cannot authenticate to broker %d", client.Title(), first.NodeID)
 		f.Fix = fmt.Sprintf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, "+
 			"then restart broker %[2]d.", client.Title(), first.NodeID)
 	}

@@ -28,7 +28,8 @@ var replicasNotInSync = finding.Register(finding.Rule{
 	Severity: finding.Warning,
 	What:     "A broker is running, but some of its replicas are not catching up with their leaders.",
 	Why:      "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
-	Fix:      "If the broker has just started, wait. Otherwise, check its server log for disk and authentication errors.",
+	Fix: "If the broker has just started, wait. Otherwise, check its server log for disk and " +
+		"authentication errors.",
 })
 
 func init() {
@@ -120,12 +121,15 @@ func reportDownBrokers(p *pass, health *brokerHealth) {
 	}
 }
 
-func downBrokerFinding(id int32, place finding.Place, affected []impact.Partition, metadata *image.Image) finding.Finding {
+func downBrokerFinding(
+	id int32, place finding.Place, affected []impact.Partition, metadata *image.Image,
+) finding.Finding {
 	f := brokerDown.At(place, "broker %d is not registered", id)
 	ifLost := "reassign its partitions to other brokers."
 	if metadata.Brokers[id] != nil {
 		f = brokerDown.At(place, "broker %d is down", id)
-		ifLost = fmt.Sprintf("reassign its partitions, then run: kafka-cluster.sh unregister --bootstrap-server %s --id %d",
+		ifLost = fmt.Sprintf("reassign its partitions, then run: "+
+			"kafka-cluster.sh unregister --bootstrap-server %s --id %d",
 			disks.BootstrapServer(metadata, "--config"), id)
 	}
 
@@ -161,7 +165,8 @@ func describeEffects(partitions []impact.Partition) []string {
 			}
 		}
 		if len(names) > 0 {
-			lines = append(lines, fmt.Sprintf("%s %s (%s)", text.Count(len(names), "partition"), row.description, text.Some(names)))
+			count := text.Count(len(names), "partition")
+			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.Some(names)))
 		}
 	}
 	return lines

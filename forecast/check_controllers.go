@@ -73,7 +73,8 @@ func checkControllersRespond(p *pass) {
 			reportBrokerListeners(p, query)
 		case reason.Cause == collect.LoginRefused && client != nil:
 			p.markChecked(areaControllers)
-			f := controllersUnavailable.At(client.quorumPlace(), "%s cannot authenticate to the controllers", client.Title())
+			f := controllersUnavailable.At(client.quorumPlace(),
+				"%s cannot authenticate to the controllers", client.Title())
 			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
 			f.Fix = reason.Hint
 			p.report(f.WithEvidence(reason.Message))
@@ -153,7 +154,8 @@ func checkClusterIDOfLeader(p *pass, n *node) {
 
 	f := OtherCluster.At(finding.Place{File: n.MetadataLogDir},
 		"%s has cluster ID %s, but its controllers have %s", n.Title(), own, expected)
-	f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.", n.Title())
+	f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
+		n.Title())
 	p.report(f)
 }
 

@@ -46,8 +46,10 @@ func checkInternalTopics(p *pass) {
 			f := tooFewBrokers.At(n.Place(topic.factorKey),
 				"%s is %d, but the cluster has only %s", topic.factorKey, factor, text.Count(brokers, "broker"))
 			f.Key = topic.factorKey
-			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
-			f.Fix = fmt.Sprintf("Set %s=%d on all brokers and restart them, or add more brokers.", topic.factorKey, brokers)
+			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.",
+				topic.feature, topic.name)
+			f.Fix = fmt.Sprintf("Set %s=%d on all brokers and restart them, or add more brokers.",
+				topic.factorKey, brokers)
 			p.report(f)
 			break // the fix covers all brokers
 		}

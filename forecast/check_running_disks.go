@@ -42,7 +42,8 @@ func checkRunningReplicas(p *pass, n *node) {
 		// that stays the same is a problem.
 		if look := p.secondLook(); look != nil {
 			later := dir
-			if i := slices.IndexFunc(look.Directories, func(d *collect.Directory) bool { return d.Path == dir.Path }); i >= 0 {
+			hasSamePath := func(other *collect.Directory) bool { return other.Path == dir.Path }
+			if i := slices.IndexFunc(look.Directories, hasSamePath); i >= 0 {
 				later = look.Directories[i]
 			}
 			if !slices.Equal(findReplicaMismatches(p, later, p.settledMetadata(metadata)), mismatches) {
@@ -129,6 +130,7 @@ func simulateRestart(cluster *collect.Cluster, running *collect.Node) *Report {
 	alone := *cluster
 	alone.Nodes = []*collect.Node{&stopped}
 
-	startChecks := slices.DeleteFunc(slices.Clone(orderedChecks()), func(c *check) bool { return c.stage >= stageDiagnosis })
+	isDiagnosis := func(c *check) bool { return c.stage >= stageDiagnosis }
+	startChecks := slices.DeleteFunc(slices.Clone(orderedChecks()), isDiagnosis)
 	return runChecks(&alone, Doctor, startChecks)
 }

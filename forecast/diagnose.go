@@ -65,7 +65,8 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			}
 		}
 		for _, input := range cluster.UnusableInputs {
-			report.NotChecked = append(report.NotChecked, finding.Skipped{What: input.Name, Because: input.Reason.String()})
+			skipped := finding.Skipped{What: input.Name, Because: input.Reason.String()}
+			report.NotChecked = append(report.NotChecked, skipped)
 		}
 		for _, skipped := range report.NotChecked {
 			skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")

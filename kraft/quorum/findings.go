@@ -177,7 +177,8 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 	skipped := []Skipped{}
 	for _, problem := range slices.Sorted(maps.Keys(serversByProblem)) {
 		servers := serversByProblem[problem]
-		skipped = append(skipped, Skipped{What: "the controllers at " + text.Some(servers), Because: servers[0] + problem})
+		what := "the controllers at " + text.Some(servers)
+		skipped = append(skipped, Skipped{What: what, Because: servers[0] + problem})
 	}
 	return findings, skipped
 }

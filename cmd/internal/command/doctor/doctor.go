@@ -189,7 +189,11 @@ func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Confi
 }
 
 func nothingCheckedError(diagnosis *forecast.Diagnosis) error {
-	err := &cli.ExitError{Code: cli.ExitUsage, Err: errors.New("none of the checks could run"), Hint: collect.TargetsHint}
+	err := &cli.ExitError{
+		Code: cli.ExitUsage,
+		Err:  errors.New("none of the checks could run"),
+		Hint: collect.TargetsHint,
+	}
 	for _, skipped := range diagnosis.NotChecked {
 		err.Details = append(err.Details, skipped.What+": "+skipped.Because)
 	}
