@@ -60,7 +60,9 @@ func findPlugins(settings *config.Node, classPath Fact[[]string]) []Plugin {
 			plugin := Plugin{Key: key, Class: class, IsInstalled: NotKnown[bool](classPath.Reason)}
 			if classPath.Known() {
 				classFile := strings.ReplaceAll(class, ".", "/") + ".class"
-				plugin.IsInstalled = gather(func() (bool, error) { return hasClass(settings.Disk, classPath.Value, classFile) })
+				plugin.IsInstalled = gather(func() (bool, error) {
+					return hasClass(settings.Disk, classPath.Value, classFile)
+				})
 			}
 			plugins = append(plugins, plugin)
 		}

@@ -29,7 +29,8 @@ func TestPlugins(t *testing.T) {
 		}
 	}
 
-	const settings = "process.roles=broker\nmetric.reporters=org.apache.kafka.common.metrics.JmxReporter, com.example.Reporter\n"
+	const settings = "process.roles=broker\n" +
+		"metric.reporters=org.apache.kafka.common.metrics.JmxReporter, com.example.Reporter\n"
 	parsed := collect.ParseConfig([]byte(settings), config.Options{Release: release.V4_3})
 
 	for _, test := range []struct {
@@ -51,8 +52,10 @@ func TestPlugins(t *testing.T) {
 			node.ClassPath = collect.Observe(append(node.ClassPath.Value, filepath.Join(root, entry)))
 		}
 
-		plugins := collect.Collect(collect.Request{Kinds: collect.KindPlugins, Nodes: []collect.NodeRequest{node}}).Nodes[0].Plugins
-		if len(plugins) != 1 || plugins[0].IsInstalled.Known() != test.isKnown || plugins[0].IsInstalled.Value != test.isInstalled {
+		request := collect.Request{Kinds: collect.KindPlugins, Nodes: []collect.NodeRequest{node}}
+		plugins := collect.Collect(request).Nodes[0].Plugins
+		if len(plugins) != 1 || plugins[0].IsInstalled.Known() != test.isKnown ||
+			plugins[0].IsInstalled.Value != test.isInstalled {
 			t.Errorf("class path %q: got %+v, want one plugin with known=%t, installed=%t",
 				test.classPath, plugins, test.isKnown, test.isInstalled)
 		}

@@ -123,7 +123,9 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 // Kafka takes only the offset from the name of a *.log file, and then opens the segment with
 // the standard name for that offset. For a file such as 5.log, it therefore creates an empty
 // segment (seen on 3.9.2 and 4.3.1). emptyFrom is the highest such offset, or -1.
-func (r *contentsReader) listSegments(replica *Replica, entries []fs.DirEntry) (segments []metalog.Name, emptyFrom int64) {
+func (r *contentsReader) listSegments(
+	replica *Replica, entries []fs.DirEntry,
+) (segments []metalog.Name, emptyFrom int64) {
 	const standardLength = len("00000000000000000000.log")
 
 	var misnamed []string

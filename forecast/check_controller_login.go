@@ -20,7 +20,12 @@ func init() {
 		commands: Ensure | Preflight,
 		eachNode: checkSCRAMBetweenVoters,
 	})
-	register(check{subject: "the SASL credentials", stage: stageJoin, needs: collect.KindConfig, eachNode: checkOwnPLAINLogin})
+	register(check{
+		subject:  "the SASL credentials",
+		stage:    stageJoin,
+		needs:    collect.KindConfig,
+		eachNode: checkOwnPLAINLogin,
+	})
 	register(check{
 		subject:     "the SASL credentials",
 		stage:       stageJoin,

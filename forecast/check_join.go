@@ -67,7 +67,8 @@ func reportJoinFailure(p *pass, n, leader *node, failure *connectionFailure) {
 	if !n.IsBroker() && n.isVoterFor(leader) && p.voteRequestFailure(leader, n) == nil {
 		f := failure.finding(neverJoins, n.quorumPlace(), n.Title()+" will not replicate the metadata log")
 		f.Severity = finding.Warning
-		f.Why = "The cluster will start, but the controller will fall behind, so the quorum will tolerate one failure less."
+		f.Why = "The cluster will start, but the controller will fall behind. The quorum will then " +
+			"tolerate one fewer controller failure."
 		p.report(f)
 		return
 	}

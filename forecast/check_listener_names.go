@@ -94,18 +94,21 @@ func checkBrokerListenerName(p *pass, n *node) {
 
 	f := unknownListenerFinding(n, ids)
 	f.Why = "In a dynamic quorum, a broker that uses another name than the controllers exits or never registers."
-	f.Fix = fmt.Sprintf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.", recorded)
+	f.Fix = fmt.Sprintf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.",
+		recorded)
 	p.exit(n, f, unknownEndpointMessage(ids[0], n))
 }
 
 func unknownListenerFinding(n *node, controllers []int32) finding.Finding {
 	const key = "controller.listener.names"
-	f := validate.ControllerListenerNameDiffers.Finding(n.Place(key), "%s uses controller listener %s, which does not exist on %s",
+	f := validate.ControllerListenerNameDiffers.Finding(n.Place(key),
+		"%s uses controller listener %s, which does not exist on %s",
 		n.Title(), n.ControllerListenerName(), text.Nodes("controller", controllers))
 	f.Key = key
 	return f
 }
 
 func unknownEndpointMessage(leaderID int32, n *node) string {
-	return fmt.Sprintf("Unknown endpoint for leader %d and listener ListenerName(%s)", leaderID, n.ControllerListenerName())
+	return fmt.Sprintf("Unknown endpoint for leader %d and listener ListenerName(%s)",
+		leaderID, n.ControllerListenerName())
 }

@@ -108,14 +108,16 @@ func checkLoadLogs(p *pass, n *node) {
 			if other, isDuplicate := locations[partition]; isDuplicate {
 				f := partitionTwice.At(finding.Place{File: path}, "partition %s also exists in log directory %s",
 					partition, filepath.Dir(other))
-				p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.", partition, other, path))
+				p.exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
+					partition, other, path))
 			}
 			locations[partition] = path
 
 			if p.isMistakenForPartition(r) {
-				f := foreignDirectory.At(finding.Place{File: path}, "Kafka will mistake subdirectory %s for a partition", r.Name)
-				f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will create a segment " +
-					"in the subdirectory and rename it to *-stray."
+				f := foreignDirectory.At(finding.Place{File: path},
+					"Kafka will mistake subdirectory %s for a partition", r.Name)
+				f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will " +
+					"create a segment in the subdirectory and rename it to *-stray."
 				p.report(f)
 			}
 		}
@@ -125,7 +127,8 @@ func checkLoadLogs(p *pass, n *node) {
 // isMistakenForPartition reports whether a directory only has the name of a partition, like
 // backup-20260101 or ZooKeeper's version-2 (seen on 3.9.2 and 4.3.1).
 func (p *pass) isMistakenForPartition(r *collect.Replica) bool {
-	return r.HasNoSegment && r.TopicID == clusterid.Zero && p.metadata != nil && p.metadata.Topics.ByName(r.Topic) == nil
+	return r.HasNoSegment && r.TopicID == clusterid.Zero &&
+		p.metadata != nil && p.metadata.Topics.ByName(r.Topic) == nil
 }
 
 // reportBadFile predicts how Kafka reacts to a file. An IOException takes the log directory

@@ -138,7 +138,8 @@ func plainFailure(l link, login *config.Login, serverEntry string) *connectionFa
 	client, server, user := l.client.Title(), l.server.Title(), login.PrintableUsername()
 	fix := fmt.Sprintf("Set the same user and password in sasl.jaas.config on %s and %s.", client, server)
 	if l.client == l.server {
-		fix = fmt.Sprintf("In sasl.jaas.config on %s, set the options password and user_%s to the same value.", client, user)
+		fix = fmt.Sprintf("In sasl.jaas.config on %s, set the options password and user_%s to the same value.",
+			client, user)
 	}
 
 	password, isDefined := serverLogin.Options["user_"+login.Options["username"]]
@@ -146,7 +147,8 @@ func plainFailure(l link, login *config.Login, serverEntry string) *connectionFa
 		return rejectedCredentials(fmt.Sprintf("%s authenticates as user %s, which is not defined on %s", client, user, server), fix)
 	}
 	if password != login.Options["password"] && l.client == l.server {
-		return rejectedCredentials(fmt.Sprintf("the options password and user_%s differ in the JAAS entry of %s", user, client), fix)
+		detail := fmt.Sprintf("the options password and user_%s differ in the JAAS entry of %s", user, client)
+		return rejectedCredentials(detail, fix)
 	}
 	if password != login.Options["password"] {
 		return rejectedCredentials(fmt.Sprintf("%s and %s have different passwords for user %s", client, server, user), fix)

@@ -282,7 +282,8 @@ func processRolesMissing(c *cluster, r *Rule) {
 func controllerListenerNameDiffers(c *cluster, r *Rule) {
 	deviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
 		// In a static quorum, the name matters only between controllers, and only since KIP-853.
-		exits := n.controller && n.Release >= release.V3_9 && !slices.Contains(ref.ControllerListenerNames, n.controllerName())
+		exits := n.controller && n.Release >= release.V3_9 &&
+			!slices.Contains(ref.ControllerListenerNames, n.controllerName())
 		r.at(n, controllerKey, "controller.listener.names is %s on this node but %s on the controllers",
 			n.controllerName(), ref.controllerName()).
 			asIf(len(n.voters) > 0 && !exits, finding.Info).

@@ -26,12 +26,20 @@ func TestClassPath(t *testing.T) {
 		version release.Release
 		want    []string
 	}{
-		{home: apache, version: release.V4_3, want: []string{filepath.Join(apache, "libs", "*"), "plugin.jar", "agent.jar"}},
+		{
+			home:    apache,
+			version: release.V4_3,
+			want:    []string{filepath.Join(apache, "libs", "*"), "plugin.jar", "agent.jar"},
+		},
 		{home: apache, version: release.V4_4}, // another installation will run
 		{home: confluent, version: release.V4_3},
 		{home: "", version: release.V4_3},
 	} {
-		env := map[string]string{"KAFKA_HOME": test.home, "CLASSPATH": "plugin.jar", "KAFKA_OPTS": "-Da=b -javaagent:agent.jar=7071"}
+		env := map[string]string{
+			"KAFKA_HOME": test.home,
+			"CLASSPATH":  "plugin.jar",
+			"KAFKA_OPTS": "-Da=b -javaagent:agent.jar=7071",
+		}
 		question := whichkafka.Question{LookupEnv: func(key string) (string, bool) { return env[key], env[key] != "" }}
 		if got := question.ClassPath(test.version); !slices.Equal(got, test.want) {
 			t.Errorf("KAFKA_HOME=%s, Kafka %s: got %q, want %q", test.home, test.version, got, test.want)
