@@ -100,7 +100,8 @@ func TestReadDirectory(t *testing.T) {
 	want := &Contents{
 		Replicas: []*Replica{{
 			Name: "orders-0", Topic: "orders", TopicID: ordersID,
-			EndOffset: 2, HasRecords: true, LastBatchEpoch: 3, LatestEpoch: 4,
+			EndOffset: 2, HasRecords: true,
+			HasNoIndex: true, LastBatchEpoch: 3, LatestEpoch: 4,
 		}},
 		Inactive:           []InactiveReplica{{Directory: "old-0.0123-delete", Partition: "old-0", Suffix: "delete"}},
 		Checkpoints:        map[string]Checkpoint{"orders-0": {RecoveryPoint: 1, HighWatermark: 2}},

@@ -31,6 +31,8 @@ type Replica struct {
 	HasRecords bool `json:"hasRecords,omitempty"`
 	// HasNoSegment is true if the directory does not even have an empty segment.
 	HasNoSegment bool `json:"hasNoSegment,omitempty"`
+	// HasNoIndex is true if the directory has no offset index.
+	HasNoIndex bool `json:"hasNoIndex,omitempty"`
 	// LastBatchEpoch is the leader epoch of the last record batch, if HasRecords is true.
 	LastBatchEpoch int32 `json:"lastBatchEpoch,omitempty"`
 	// LatestEpoch is the latest epoch in leader-epoch-checkpoint, or 0 if there is none.
@@ -66,6 +68,9 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, error
 	r.findInvalidNames(replica.Name, replica.Topic, entries)
 	segments, emptyFrom := r.listSegments(replica, entries)
 	replica.HasNoSegment = len(segments) == 0
+	replica.HasNoIndex = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		return strings.HasSuffix(entry.Name(), ".index")
+	})
 	if err := r.readEnd(replica, segments); err != nil {
 		return nil, err
 	}

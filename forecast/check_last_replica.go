@@ -58,9 +58,18 @@ func checkLastReplicas(p *pass, n *node) {
 		return
 	}
 
+	isExtract := p.mayBeExtract(n)
+	if isExtract {
+		p.skip("the topic records of "+n.Title(), "no partition directory has any segment or index file, as in a copy "+
+			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' before you start it")
+	}
+
 	partitions := map[leadershipRisk][]string{}
 	for topic, partition := range p.metadata.Topics.All() {
 		if slices.Contains(partition.Replicas, n.NodeID) && slices.Contains(partition.Candidates(), n.NodeID) {
+			if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && isExtract {
+				continue
+			}
 			risk := p.leadershipRiskOf(n, topic, &partition)
 			if risk != noRisk {
 				partitions[risk] = append(partitions[risk], partitionName(topic, &partition))
@@ -73,6 +82,21 @@ func checkLastReplicas(p *pass, n *node) {
 			reportLeadershipRisk(p, n, risk, names)
 		}
 	}
+}
+
+// mayBeExtract reports whether a broker's directories may be a copy that was made for diagnosis,
+// without the topic data. Only doctor is run on such copies, away from their cluster. A job that
+// deletes *.log files leaves the indexes behind.
+func (p *pass) mayBeExtract(n *node) bool {
+	if p.command != Doctor || p.metadataSource != fromOwnCopy || len(n.replicas()) == 0 {
+		return false
+	}
+	for _, r := range n.replicas() {
+		if !r.HasNoSegment || !r.HasNoIndex {
+			return false
+		}
+	}
+	return true
 }
 
 func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Partition) leadershipRisk {

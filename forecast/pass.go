@@ -15,6 +15,7 @@ import (
 type pass struct {
 	cluster *collect.Cluster
 	version release.Release
+	command Command
 
 	nodes    []*node // the nodes that are about to start
 	allNodes []*node // nodes, and those that are already running

@@ -20,6 +20,7 @@ func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Repo
 // simulate runs the checks of a command in order, and returns the final state.
 func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass {
 	p := newPass(cluster)
+	p.command = command
 	if command == Doctor {
 		p.excludeUnidentifiedNodes()
 	}
