@@ -12,7 +12,10 @@
 //
 //	go test -tags conformance ./conformance -run 'TestStarts$' -v -seed 1000 -n 100
 //
-// They need java (17 or newer) and mvn on the PATH and nothing else. Maven resolves each release's class path with
+// TestLifecycle runs ensure before every start of a node while a cluster goes through random operations and failures.
+// CONTRIBUTING.md describes how to run it.
+//
+// The tests need java (17 or newer) and mvn on the PATH and nothing else. Maven resolves each release's class path with
 // pom/pom.xml; the result is kept in $KRAFTCTL_CONFORMANCE_CACHE, else in kraftctl-conformance under the user's cache
 // directory. Servers listen on 127.0.0.1 only, at most two clusters run at a time, and every server is stopped by its
 // process ID. With KRAFTCTL_CONFORMANCE_FORMATTER=kafka the directories are formatted by Kafka's own StorageTool

@@ -27,6 +27,25 @@ type process struct {
 // start starts the node's server and returns at once; ready waits for it.
 func (n *node) start(t *testing.T) {
 	t.Helper()
+	p := n.launch(t)
+	t.Cleanup(func() {
+		p.stop(10 * time.Second)
+		if t.Failed() {
+			n.printLog(t, p)
+		}
+	})
+}
+
+// printLog prints the warnings, the errors and the last lines that a process of the node logged.
+func (n *node) printLog(t *testing.T, p *process) {
+	t.Helper()
+	t.Logf("%s (node %d, Kafka %s), its complaints:\n%s\nand its end:\n%s",
+		p.log, n.id, n.kafka.version, complaints(p.log, 40), tail(p.log, 30))
+}
+
+// launch is like start, but the caller is responsible for stopping the process.
+func (n *node) launch(t *testing.T) *process {
+	t.Helper()
 	n.starts++
 	logFile := filepath.Join(n.dir, fmt.Sprintf("server-%d.log", n.starts))
 	out, err := os.Create(logFile)
@@ -46,12 +65,7 @@ func (n *node) start(t *testing.T) {
 		close(p.exited)
 	}()
 	n.proc = p
-	t.Cleanup(func() {
-		p.stop(10 * time.Second)
-		if t.Failed() {
-			t.Logf("%s (node %d, Kafka %s), its complaints:\n%s\nand its end:\n%s", p.log, n.id, n.kafka.version, complaints(p.log, 40), tail(p.log, 30))
-		}
-	})
+	return p
 }
 
 // stop ends the node's server as an administrator would and waits until it is gone.
