@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -174,6 +175,11 @@ func (p *planner) identify(dir string) (identity, error) {
 // identify finds the directory ID by the partitions in a directory.
 func (m *memory) identify(dir string, node int32, partitions []metalog.Partition) (identity, error) {
 	found := identity{}
+	if owner, ok := m.otherOwner(node, partitions); ok {
+		return found, conflict("mount the disk of this node, or correct node.id",
+			"log directory %s has no meta.properties, and its partitions are assigned to broker %d, not to node %d",
+			dir, owner, node)
+	}
 	for _, one := range partitions {
 		topic := m.Topics.ByID(one.TopicID)
 		if topic == nil {
@@ -205,6 +211,30 @@ func (m *memory) identify(dir string, node int32, partitions []metalog.Partition
 			dir, partitions[0].Name, node)
 	}
 	return found, nil
+}
+
+// otherOwner returns a broker that is assigned all of the known partitions, if node is not. Two
+// brokers can share many partitions, so a few matches do not prove that a disk is the node's.
+func (m *memory) otherOwner(node int32, partitions []metalog.Partition) (int32, bool) {
+	known := 0
+	assigned := map[int32]int{}
+	for _, one := range partitions {
+		partition, exists := m.Topics.ByID(one.TopicID).Partition(one.Number)
+		if !exists {
+			continue
+		}
+		known++
+		for _, broker := range partition.Replicas {
+			assigned[broker]++
+		}
+	}
+
+	for _, broker := range slices.Sorted(maps.Keys(assigned)) {
+		if assigned[broker] == known && assigned[node] < known {
+			return broker, true
+		}
+	}
+	return 0, false
 }
 
 // memory is what the metadata log in a node's own directory remembers of the cluster.

@@ -99,7 +99,7 @@ func TestForeignPartitions(t *testing.T) {
 		"ensure": func() error { _, err := format.Ensure(seeded(req)); return err },
 	} {
 		var refused *fault.Error
-		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "contains partitions") {
+		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "assigned to broker 12") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

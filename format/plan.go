@@ -196,6 +196,11 @@ func file(name string, mode fs.FileMode, data []byte) stage.File {
 // random one that no other directory of the node has.
 func (p *planner) directoryID(dir string, known *clusterid.ID) (*clusterid.ID, error) {
 	if known != nil {
+		if p.taken[*known] {
+			return nil, conflict("mount the disks of this node, or move the copied partitions out of the directory",
+				"log directory %s has no meta.properties, and its partitions belong to another log directory (ID %s)", dir, known)
+		}
+		p.taken[*known] = true
 		return known, nil
 	}
 	if i := p.voter(); i >= 0 && dir == p.Node.MetadataLogDir {
