@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Start describes a node that is about to start.
@@ -200,8 +201,10 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 			return refuseConflicts(app, cluster, formatting.Assessment)
 		}
 	} else if o.usesAuto() {
-		cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, facts.ClusterID())
-		if err := o.checkAutoFlags(facts.Settings()); err != nil {
+		if !forecast.HasForeignDirectory(cluster) {
+			cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, facts.ClusterID())
+		}
+		if err := o.checkAutoFlags(facts.Settings(), o.req.NoInitialControllers); err != nil {
 			warn(app, []string{err.Error() + ". This will become an error when a log directory has to be formatted"})
 		}
 	}
@@ -281,6 +284,15 @@ func (o *ensureOptions) planFormatting(app *cli.App, cmd *cobra.Command, node *e
 	}
 	if req.Node, err = o.config.Node(app, req.Release); err != nil {
 		return plannedFormatting{}, err
+	}
+
+	// A controller that has its metadata log is only getting another disk, so it does not need
+	// to be told how its quorum was bootstrapped.
+	hasLog := facts.MetadataLog.Known() && facts.MetadataLog.Value.EndOffset > 0
+	if hasLog && isDynamicController(req.Node) && req.Release >= release.V3_9 {
+		req.Standalone = false
+		req.InitialControllers = nil
+		req.NoInitialControllers = true
 	}
 
 	var result plannedFormatting

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,16 +52,50 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 		}
 	}
 
-	// Only Kafka's container may know the node ID, for example through --override.
-	if parsed.Node.NodeID < 0 && parsed.Node.MetadataLogDir != "" {
-		meta := collect.ReadMeta(parsed.Node.Disk, parsed.Node.MetadataLogDir).Value
-		if meta.NodeID != nil {
-			nodeID := config.Property{Key: "node.id", Value: strconv.Itoa(int(*meta.NodeID))}
-			options.Overrides = append(slices.Clone(overrides), nodeID)
-			parsed = collect.ParseConfig(file.Text, options)
+	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 {
+		for _, property := range inferred {
+			warn(app, []string{fmt.Sprintf("%s does not set %s; assuming %[2]s=%s, based on the log directories",
+				o.config.File, property.Key, property.Value)})
 		}
+		options.Overrides = slices.Concat(overrides, inferred)
+		parsed = collect.ParseConfig(file.Text, options)
 	}
 	return &ensuredNode{config: parsed, version: version, detected: detected}, nil
+}
+
+// inferFromDisk returns the node ID and the broker role if the configuration lacks them. Only
+// Kafka's container may have them, for example through --override, but the checks of the
+// replicas depend on both.
+func inferFromDisk(settings *config.Node) []config.Property {
+	lacksID := settings.NodeID < 0
+	lacksRoles := !settings.IsBroker() && !settings.IsController()
+	if !lacksID && !lacksRoles {
+		return nil
+	}
+
+	var inferred []config.Property
+	for _, path := range settings.Directories() {
+		dir := collect.ReadDirectory(settings.Disk, path, false)
+		if id := dir.Meta.Value.NodeID; lacksID && id != nil {
+			inferred = append(inferred, config.Property{Key: "node.id", Value: strconv.Itoa(int(*id))})
+			lacksID = false
+		}
+		if lacksRoles && dir.UsedByBroker {
+			roles := "broker"
+			if listensAsController(settings) {
+				roles = "broker,controller"
+			}
+			inferred = append(inferred, config.Property{Key: "process.roles", Value: roles})
+			lacksRoles = false
+		}
+	}
+	return inferred
+}
+
+func listensAsController(settings *config.Node) bool {
+	return slices.ContainsFunc(settings.Listeners, func(listener config.Endpoint) bool {
+		return strings.EqualFold(listener.Name, settings.ControllerListenerName())
+	})
 }
 
 func (n *ensuredNode) collect(app *cli.App) *collect.Cluster {

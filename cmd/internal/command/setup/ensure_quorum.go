@@ -25,7 +25,7 @@ func isDynamicController(node *config.Node) bool {
 }
 
 // checkAutoFlags rejects uses of "auto" that do not fit the node's configuration.
-func (o *ensureOptions) checkAutoFlags(node *config.Node) error {
+func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 	switch {
 	case o.quorum == auto && o.firstVoter < 0:
 		return cli.UsageError(errors.New("--quorum auto requires --first-voter"),
@@ -34,7 +34,7 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node) error {
 	case o.quorum == auto && len(node.Voters) > 0:
 		return cli.UsageError(errors.New(
 			"--quorum auto requires a dynamic quorum, but controller.quorum.voters configures a static quorum"), "remove --quorum auto")
-	case o.quorum != auto && isDynamicController(node) && !o.req.NoInitialControllers:
+	case o.quorum != auto && isDynamicController(node) && !joinsQuorum:
 		return cli.UsageError(errors.New(
 			"--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
 			"add --quorum auto, or add --no-initial-controllers to join an existing cluster")
@@ -53,7 +53,7 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node) error {
 // bootstraps a new cluster or joins one. It returns a sentence that explains the choice.
 func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanation string, err error) {
 	node := req.Node
-	if err := o.checkAutoFlags(node); err != nil {
+	if err := o.checkAutoFlags(node, req.NoInitialControllers); err != nil {
 		return "", err
 	}
 

@@ -140,20 +140,26 @@ func which(app *cli.App, o *cli.ConfigOptions) (whichkafka.Answer, error) {
 
 // versionForLevel returns the oldest Kafka version that accepts the configuration and supports
 // a metadata.version in production. Every later version can read the files that it writes.
-// The answer is empty if there is no such version.
+// If all versions reject the configuration, it returns the newest, so that the caller reports why.
 func versionForLevel(app *cli.App, o *cli.ConfigOptions, level int16, dir string) whichkafka.Answer {
 	file, overrides, err := o.Read(app)
 	if err != nil {
 		return whichkafka.Answer{}
 	}
+
+	var answer whichkafka.Answer
 	for _, version := range release.All() {
 		metadataVersion, isKnown := version.MetadataVersionAt(level)
 		isSupported := isKnown && (metadataVersion.Stable(version) || version == release.Newest())
-		if isSupported && file.Check(version, overrides...).Refusal == nil {
-			return whichkafka.Answer{Release: version, From: "metadata.version in " + dir}
+		if !isSupported {
+			continue
+		}
+		answer = whichkafka.Answer{Release: version, From: "metadata.version in " + dir}
+		if file.Check(version, overrides...).Refusal == nil {
+			break
 		}
 	}
-	return whichkafka.Answer{}
+	return answer
 }
 
 // checkClusterID refuses what a shell variable without a value leaves of -t "$ID" and of -t $ID --dry-run. Kafka since 3.7
