@@ -25,6 +25,9 @@ type MetadataLog struct {
 	EndOffset int64 `json:"endOffset"`
 	EndEpoch  int32 `json:"endEpoch"`
 
+	// LastEpochStart is the offset at which the last epoch in leader-epoch-checkpoint begins.
+	LastEpochStart int64 `json:"lastEpochStart,omitempty"`
+
 	// State is the cluster metadata at EndOffset. It is never nil.
 	State *Metadata `json:"state"`
 
@@ -93,6 +96,8 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	}
 	result := &MetadataLog{EndOffset: end.Offset, EndEpoch: end.Epoch, ForeignFiles: findForeignFiles(log)}
 
+	result.LastEpochStart = lastEpochStart(log)
+
 	quorumState, quorumErr := log.Quorum()
 	if quorumErr == nil {
 		result.QuorumState = &quorumState
@@ -156,6 +161,19 @@ func hasValidSmallFiles(log *metalog.Log) bool {
 		_, err = metalog.ParseEpochs(epochs)
 	}
 	return err == nil || errors.Is(err, fs.ErrNotExist)
+}
+
+// lastEpochStart returns 0 if leader-epoch-checkpoint is missing, empty, or corrupt.
+func lastEpochStart(log *metalog.Log) int64 {
+	data, err := log.ReadFile(leaderEpochFile)
+	if err != nil {
+		return 0
+	}
+	epochs, err := metalog.ParseEpochs(data)
+	if err != nil || len(epochs) == 0 {
+		return 0
+	}
+	return epochs[len(epochs)-1].Offset
 }
 
 // loadIntactState returns the state at the end of a log, or nil if loading it reveals

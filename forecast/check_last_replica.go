@@ -50,8 +50,7 @@ const (
 )
 
 func checkLastReplicas(p *pass, n *node) {
-	// A broker with a failed disk does not recreate the replicas that it cannot find.
-	if n.outcome != Starts && !n.isUnformatted || len(n.offline) > 0 {
+	if n.outcome != Starts && !n.isUnformatted {
 		return
 	}
 	if p.listingIsIncomplete(n) {

@@ -1,6 +1,20 @@
 package forecast
 
-import "github.com/kraftctl/kraftctl/collect"
+import (
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+var metadataLogShortened = finding.Register(finding.Rule{
+	Slug:     "metadata-log-shortened",
+	Severity: finding.Warning,
+	What: "A controller's metadata log ends before the last epoch in its leader-epoch-checkpoint file begins. " +
+		"Segments may have been deleted or truncated, or the controller stopped while it was truncating its log.",
+	Why: "The controller copies the missing records from the leader. If it is the only voter, " +
+		"those records are lost, and brokers will set aside the replicas of the topics that they defined.",
+	Fix: "If another controller has a complete log, start that controller first. Otherwise, compare the log " +
+		"with the brokers' copies by running 'kraftctl inspect compare' before you start this controller.",
+})
 
 // The rules of these checks are in package preflight, which simulates how each Kafka
 // version loads a metadata log.
@@ -17,16 +31,24 @@ func init() {
 		needs:   collect.KindMetadataLog,
 		// The checks for hazards compare the disks with this log.
 		findsHazards: true,
+		rules:        []*finding.Rule{metadataLogShortened},
 		eachNode:     checkMetadataLogIsIntact,
 	})
 }
 
 func checkMetadataLogIsSupported(p *pass, n *node) {
 	for _, failure := range n.log.Failures {
-		if !failure.Corrupt {
-			p.exit(n, failure.Finding, failure.KafkaMessage)
-			return
+		if failure.Corrupt {
+			continue
 		}
+
+		// A version that was pinned in a manifest is easily forgotten during an upgrade.
+		f := failure.Finding
+		if p.cluster.Version.Certainty == collect.Assumed {
+			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version and ignore the following advice. " + f.Fix
+		}
+		p.exit(n, f, failure.KafkaMessage)
+		return
 	}
 }
 
@@ -42,5 +64,12 @@ func checkMetadataLogIsIntact(p *pass, n *node) {
 			p.exit(n, failure.Finding, failure.KafkaMessage)
 			return
 		}
+	}
+
+	// Kafka updates the checkpoint in the background after a truncation, so this is no proof of a loss.
+	if n.IsController() && n.log.LastEpochStart > n.log.EndOffset {
+		p.report(metadataLogShortened.At(finding.Place{File: n.MetadataLogDir},
+			"the metadata log of %s ends at offset %d, but it once reached offset %d",
+			n.Title(), n.log.EndOffset, n.log.LastEpochStart))
 	}
 }

@@ -50,6 +50,18 @@ func checkStaticVoters(p *pass, n *node) {
 		return
 	}
 
+	// If the removed voters are a majority of the old quorum, they can keep a leader of their own.
+	removed := slices.DeleteFunc(slices.Clone(recorded), func(id int32) bool { return slices.Contains(configured, id) })
+	if p.isPartial && isMajority(len(removed), len(recorded)) && !p.cluster.Intent.StartsRecovery {
+		f.Severity = finding.Error
+		f.Why = fmt.Sprintf("If %s still run with the old list, they will form a second quorum (split brain). "+
+			"They may also have committed metadata records that %s lacks.", text.Nodes("controller", removed), n.Title())
+		f.Fix = "Restore the previous controller.quorum.voters. If the other controllers are permanently lost, " +
+			"use 'kraftctl recover'."
+		p.hazard(Hazard{Finding: f, Affected: text.Strings(configured)})
+		return
+	}
+
 	// A sole voter elects itself before it tells anyone about the former leader.
 	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
 	if !isSoleVoter && state.LeaderID >= 0 && !slices.Contains(configured, state.LeaderID) {

@@ -23,6 +23,12 @@ const (
 func (p *pass) findRecordGap(n *node, topic *image.Topic, partition *image.Partition) recordGap {
 	name := partitionName(topic, partition)
 	own, isPresent := n.replicas()[name]
+
+	// A broker does not serve the replicas on a failed disk. While it has such a disk, it also
+	// does not recreate the replicas that it cannot find.
+	if isPresent && n.isOffline(own.dir.Path) || !isPresent && len(n.offline) > 0 {
+		return noGap
+	}
 	if isPresent && own.TopicID != topic.ID && own.HasRecords {
 		return noGap // checkStrayReplicas covers this replica
 	}
@@ -64,6 +70,8 @@ func (p *pass) findRecordGap(n *node, topic *image.Topic, partition *image.Parti
 	switch {
 	case own.EndOffset < flushed, own.EndOffset < min(committed, longest):
 		return recordsLost
+	case own.HasNoSegment && committed > 0:
+		return recordsLost // a power failure can empty a segment, but does not remove it
 	case own.EndOffset < committed:
 		return tailNotFlushed
 	default:
