@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -37,6 +38,8 @@ type Replica struct {
 	LastBatchEpoch int32 `json:"lastBatchEpoch,omitempty"`
 	// LatestEpoch is the latest epoch in leader-epoch-checkpoint, or 0 if there is none.
 	LatestEpoch int32 `json:"latestEpoch,omitempty"`
+	// Epochs is the content of leader-epoch-checkpoint, in ascending order.
+	Epochs []metalog.EpochStart `json:"epochs,omitempty"`
 
 	// UntrimmedSegment is the name, without its extension, of the last segment if its
 	// time index ends in zeros although the broker was shut down cleanly.
@@ -115,11 +118,13 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 	case parseErr != nil:
 		r.addBadFile(name, replica.Topic, CorruptCheckpoint, parseErr)
 	}
-	for key := range startOffsets {
+	for key, offset := range startOffsets {
 		if epoch, err := strconv.ParseInt(key, 10, 32); err == nil {
 			replica.LatestEpoch = max(replica.LatestEpoch, int32(epoch))
+			replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: int32(epoch), Offset: offset})
 		}
 	}
+	slices.SortFunc(replica.Epochs, func(a, b metalog.EpochStart) int { return cmp.Compare(a.Epoch, b.Epoch) })
 	return nil
 }
 

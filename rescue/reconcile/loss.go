@@ -1,0 +1,93 @@
+package reconcile
+
+// Level says how certain it is that something is lost.
+type Level string
+
+const (
+	None     Level = "none"
+	Possible Level = "possible"
+	Certain  Level = "certain"
+)
+
+// Cause is a reason why a partition may lack topic records after the recovery.
+type Cause string
+
+const (
+	// NoReplica means that no replica survives. The partition will be empty.
+	NoReplica Cause = "no-replica"
+	// Diverged means that a surviving replica has records that the best replica lacks. It
+	// will delete them.
+	Diverged Cause = "diverged"
+	// CommittedRecordsMissing means that the best replica ends before a high watermark.
+	CommittedRecordsMissing Cause = "committed-records-missing"
+
+	// OutOfSync means that all in-sync replicas are lost, and another replica will lead.
+	OutOfSync Cause = "out-of-sync"
+	// Undecided is like OutOfSync, but the best survivor is unknown because a disk was not
+	// examined. Such a plan must not be applied.
+	Undecided Cause = "undecided"
+	// RunningBrokerBehind means that a running broker remains in the ISR although it
+	// lacked committed records that a stopped broker has.
+	RunningBrokerBehind Cause = "running-broker-behind"
+
+	// LeftISRAtShutdown means that the new leader was in sync until its broker was stopped.
+	LeftISRAtShutdown Cause = "left-isr-at-shutdown"
+	// NotOnAnyDisk means that no replica was found, but the topic may have been deleted
+	// after the end of the recovered log.
+	NotOnAnyDisk Cause = "not-on-any-disk"
+	// NewerOnLostDisks means that the recovered ISR may be outdated, so a lost replica may
+	// have had records that no survivor has.
+	NewerOnLostDisks Cause = "newer-on-lost-disks"
+	// NotExamined means that the recovered ISR may be outdated, and a replica's disk was
+	// not examined.
+	NotExamined Cause = "not-examined"
+)
+
+// Causes lists all causes, the most serious first.
+var Causes = []Cause{
+	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, Undecided, RunningBrokerBehind,
+	LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined,
+}
+
+// Level returns how certain the loss is.
+func (c Cause) Level() Level {
+	switch c {
+	case NoReplica, Diverged, CommittedRecordsMissing:
+		return Certain
+	default:
+		return Possible
+	}
+}
+
+// RequiresConsent reports whether the operator must accept the loss explicitly. That is the
+// case if the loss is certain, or if the recovery itself chooses a replica that is behind.
+func (c Cause) RequiresConsent() bool {
+	return c.Level() == Certain || c == OutOfSync || c == RunningBrokerBehind
+}
+
+// maxListedPartitions bounds [Loss.Partitions] for causes that can affect every partition
+// of a large cluster.
+const maxListedPartitions = 1000
+
+// Loss lists the partitions that may lack records for one cause.
+type Loss struct {
+	Cause Cause `json:"cause"`
+	Level Level `json:"lossLevel"`
+	Count int   `json:"partitionCount"`
+
+	// Partitions has the form TOPIC-PARTITION. It is complete if the cause requires consent,
+	// and otherwise limited to the first 1,000.
+	Partitions []string `json:"topicPartitions"`
+}
+
+// LevelOf returns the highest level among losses.
+func LevelOf(losses []Loss) Level {
+	level := None
+	for _, loss := range losses {
+		if loss.Level == Certain {
+			return Certain
+		}
+		level = Possible
+	}
+	return level
+}

@@ -1,0 +1,233 @@
+package reconcile_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+var modelTopicID = clusterid.ID{0: 7}
+
+const modelBrokers = 4
+
+// partitionModel simulates the replication of one partition. A log is the list of the leader
+// epochs of its records. An epoch has one leader, so offset and epoch identify a record.
+type partitionModel struct {
+	logs           map[int32][]int32
+	highWatermarks map[int32]int
+
+	current metadata.PartitionRecord
+	history []metadata.PartitionRecord // every state that the metadata has had
+}
+
+func newPartitionModel() *partitionModel {
+	m := &partitionModel{
+		logs:           map[int32][]int32{0: nil, 1: nil, 2: nil},
+		highWatermarks: map[int32]int{},
+		current:        metadata.PartitionRecord{TopicId: modelTopicID, Replicas: []int32{0, 1, 2}, Isr: []int32{0, 1, 2}},
+	}
+	m.history = append(m.history, m.current)
+	return m
+}
+
+// step performs a random operation that a healthy cluster could perform.
+func (m *partitionModel) step(t *rapid.T) {
+	state := &m.current
+	broker := rapid.Int32Range(0, modelBrokers-1).Draw(t, "broker")
+	isFollower := broker != state.Leader && slices.Contains(state.Replicas, broker)
+
+	switch rapid.SampledFrom([]string{"produce", "produce", "fetch", "fetch", "shrink", "elect", "move"}).Draw(t, "operation") {
+	case "produce":
+		m.logs[state.Leader] = append(slices.Clone(m.logs[state.Leader]), state.LeaderEpoch)
+	case "fetch":
+		if isFollower {
+			m.logs[broker] = m.logs[state.Leader]
+			state.Isr = append(without(state.Isr, broker), broker)
+		}
+	case "shrink":
+		if isFollower {
+			state.Isr = without(state.Isr, broker)
+		}
+	case "elect":
+		if isFollower && slices.Contains(state.Isr, broker) {
+			state.Leader = broker
+			state.LeaderEpoch++
+		}
+	case "move":
+		if removed := state.Replicas[0]; !slices.Contains(state.Replicas, broker) && removed != state.Leader {
+			m.logs[broker] = m.logs[state.Leader]
+			delete(m.logs, removed)
+			delete(m.highWatermarks, removed)
+			state.Replicas = append(without(state.Replicas, removed), broker)
+			state.Isr = append(without(state.Isr, removed), broker)
+			state.LeaderEpoch++
+		}
+	}
+
+	committed := len(m.logs[state.Leader])
+	for _, id := range state.Isr {
+		committed = min(committed, commonPrefix(m.logs[id], m.logs[state.Leader]))
+	}
+	for _, id := range state.Isr {
+		m.highWatermarks[id] = committed
+	}
+	m.history = append(m.history, *state)
+}
+
+func without(ids []int32, id int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(ids), func(other int32) bool { return other == id })
+}
+
+func commonPrefix(a, b []int32) int {
+	length := 0
+	for length < min(len(a), len(b)) && a[length] == b[length] {
+		length++
+	}
+	return length
+}
+
+// inventory returns what the disk of a stopped broker shows.
+func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
+	contents := &collect.Contents{}
+	if log, ok := m.logs[broker]; ok {
+		replica := &collect.Replica{Name: "t-0", Topic: "t", TopicID: modelTopicID, EndOffset: int64(len(log))}
+		for offset, epoch := range log {
+			if offset == 0 || epoch != log[offset-1] {
+				replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: epoch, Offset: int64(offset)})
+			}
+			replica.HasRecords = true
+			replica.LastBatchEpoch = epoch
+			replica.LatestEpoch = epoch
+		}
+		contents.Replicas = []*collect.Replica{replica}
+		contents.Checkpoints = map[string]collect.Checkpoint{"t-0": {HighWatermark: int64(m.highWatermarks[broker])}}
+	}
+	return reconcile.Inventory{
+		BrokerID:          broker,
+		HasAllDirectories: true,
+		Directories:       []*collect.Directory{{Contents: collect.Observe(contents)}},
+	}
+}
+
+// metadataAt returns the metadata after a number of steps. At -1, the topic does not exist yet.
+func (m *partitionModel) metadataAt(step int, hasELR bool) *image.Image {
+	var records []metadata.Record
+	if hasELR {
+		records = append(records, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
+	}
+	for id := range int32(modelBrokers) {
+		records = append(records, &metadata.RegisterBrokerRecord{BrokerId: id})
+	}
+	if step >= 0 {
+		records = append(records, &metadata.TopicRecord{Name: "t", TopicId: modelTopicID}, &m.history[step])
+	}
+
+	builder := image.NewBuilder(image.Options{})
+	for _, record := range records {
+		builder.Apply(&metalog.Record{Record: record})
+	}
+	return builder.Image()
+}
+
+// TestModel recovers a partition from metadata of random age, after random disks were lost
+// and random replicas lost their tails.
+func TestModel(t *testing.T) {
+	seen := map[reconcile.Cause]int{}
+	for range 50 {
+		rapid.Check(t, func(t *rapid.T) {
+			m := newPartitionModel()
+			for range rapid.IntRange(1, 40).Draw(t, "steps") {
+				m.step(t)
+			}
+
+			age := rapid.IntRange(0, len(m.history)).Draw(t, "age")
+			in := &reconcile.Input{
+				Metadata:           m.metadataAt(len(m.history)-1-age, rapid.Bool().Draw(t, "elr")),
+				MetadataIsComplete: age == 0 && rapid.Bool().Draw(t, "complete"),
+			}
+			for broker := range int32(modelBrokers) {
+				switch rapid.SampledFrom([]string{"intact", "intact", "truncated", "dead"}).Draw(t, "disk") {
+				case "dead":
+					delete(m.logs, broker)
+					in.DeadNodes = append(in.DeadNodes, broker)
+					continue
+				case "truncated":
+					if log, ok := m.logs[broker]; ok {
+						m.logs[broker] = log[:rapid.IntRange(0, len(log)).Draw(t, "length")]
+					}
+				}
+				in.Inventories = append(in.Inventories, m.inventory(broker))
+			}
+
+			result, err := reconcile.Reconcile(in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			partitions := slices.Collect(result.Partitions())
+			if len(partitions) == 0 {
+				if len(m.logs) > 0 {
+					t.Fatalf("the partition was not adopted from the logs %v", m.logs)
+				}
+				return
+			}
+			seen[partitions[0].Loss]++
+			if err := m.verify(&partitions[0]); err != nil {
+				t.Fatalf("%v\nlogs: %v\ndead: %v\nresult: %+v", err, m.logs, in.DeadNodes, partitions[0])
+			}
+		})
+	}
+
+	for _, cause := range []reconcile.Cause{"", reconcile.Diverged, reconcile.OutOfSync, reconcile.CommittedRecordsMissing} {
+		if seen[cause] == 0 {
+			t.Errorf("no generated case had the cause %q; got %v", cause, seen)
+		}
+	}
+}
+
+// verify checks the new state of the partition against the surviving logs.
+func (m *partitionModel) verify(partition *reconcile.Partition) error {
+	if len(partition.Candidates()) == 0 {
+		return errors.New("no replica can become leader")
+	}
+
+	for _, leader := range partition.Candidates() {
+		if !slices.Contains(partition.Replicas, leader) {
+			return fmt.Errorf("broker %d can lead but is not a replica", leader)
+		}
+		own := m.logs[leader]
+		for other, log := range m.logs {
+			shared := commonPrefix(own, log)
+			switch {
+			case len(log) > 0 && log[len(log)-1] > partition.LeaderEpoch:
+				return fmt.Errorf("broker %d has a later leader epoch than the result", other)
+			case shared == len(log):
+				// The leader has all records of the other log.
+			case shared == len(own):
+				return fmt.Errorf("broker %d can lead but lacks records that broker %d has on the same history", leader, other)
+			case partition.Loss != reconcile.Diverged:
+				return fmt.Errorf("the logs of brokers %d and %d have diverged, but this is not reported", leader, other)
+			}
+		}
+	}
+
+	if partition.Loss == reconcile.Diverged {
+		leaderLog := m.logs[partition.Candidates()[0]]
+		for _, log := range m.logs {
+			if commonPrefix(leaderLog, log) < len(log) {
+				return nil
+			}
+		}
+		return errors.New("a divergence is reported, but every log is a prefix of the leader's")
+	}
+	return nil
+}

@@ -1,0 +1,265 @@
+package reconcile
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// elrFeature enables eligible leader replicas (KIP-966).
+const elrFeature = "eligible.leader.replicas.version"
+
+// cluster is an [Input] with the indexes that the decisions need.
+type cluster struct {
+	in      *Input
+	brokers map[int32]*broker
+	index   map[PartitionID][]foundReplica
+	hasELR  bool
+
+	// hasLostDisks is true if any broker or log directory is dead.
+	hasLostDisks bool
+}
+
+var unknownBroker = &broker{}
+
+func (c *cluster) broker(id int32) *broker {
+	if b := c.brokers[id]; b != nil {
+		return b
+	}
+	return unknownBroker
+}
+
+// keepsRunning reports whether the metadata lets a broker lead as soon as the log is recovered.
+func (c *cluster) keepsRunning(id int32) bool {
+	registration := c.in.Metadata.Brokers[id]
+	return registration != nil && !registration.Fenced && !c.broker(id).restarts && !c.broker(id).isDead
+}
+
+func (c *cluster) isShuttingDown(id int32) bool {
+	registration := c.in.Metadata.Brokers[id]
+	return registration != nil && !registration.Fenced && registration.InControlledShutdown
+}
+
+// Result is the outcome of [Reconcile].
+type Result struct {
+	Adoptions []Adoption
+	// Losses are ordered like [Causes]. Each partition is listed under one cause at most.
+	Losses []Loss
+
+	// ShrunkCount is the number of partitions in which a replica is no longer eligible.
+	ShrunkCount int
+	// OutdatedCount is the number of partitions in the metadata that have a later leader
+	// epoch on disk. Like an adoption, it proves that metadata records are missing.
+	OutdatedCount int
+
+	// UnseenBrokers survive and may hold replicas, but have no complete inventory.
+	UnseenBrokers []int32
+	// LeadingBrokers hold a replica that can become leader. The cluster needs no other
+	// broker to bring all partitions online.
+	LeadingBrokers []int32
+
+	// Ends maps TOPIC-PARTITION to the end of the best replica, if that replica is on a
+	// stopped broker and has data. The recovered partition must not end earlier.
+	Ends map[string]Position
+
+	cluster *cluster
+	adopted []adoptedTopic
+}
+
+// Partition is the new state of a partition.
+type Partition struct {
+	Topic   string
+	TopicID clusterid.ID
+
+	// The leader epoch is at least every epoch on disk. The caller must increase it, and the
+	// partition epoch, before it writes the state to the log.
+	image.Partition
+
+	// Loss is why the partition may lack records, or empty.
+	Loss Cause
+	// Changed is false if the state is that in the metadata, apart from the leader epoch.
+	Changed bool
+}
+
+// Name returns TOPIC-PARTITION.
+func (p *Partition) Name() string {
+	return fmt.Sprintf("%s-%d", p.Topic, p.ID)
+}
+
+// Reconcile decides the state of every partition. The error is a *fault.Error if the disks
+// contradict each other in a way that only the operator can resolve.
+func Reconcile(in *Input) (*Result, error) {
+	c := &cluster{
+		in:      in,
+		brokers: describeBrokers(in),
+		index:   indexReplicas(in),
+		hasELR:  in.Metadata.Features[elrFeature] > 0,
+	}
+	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
+		return in.Metadata.Brokers[id] != nil
+	})
+
+	adopted, err := c.findAdoptions()
+	if err != nil {
+		return nil, err
+	}
+	result := &Result{cluster: c, adopted: adopted, Ends: map[string]Position{}}
+	for _, topic := range adopted {
+		result.Adoptions = append(result.Adoptions, topic.Adoption)
+	}
+	result.summarize()
+	return result, nil
+}
+
+// cases yields the evidence about each partition, with the name of its topic.
+func (r *Result) cases(yield func(topic string, pc *partitionCase) bool) {
+	replaced := map[*image.Topic]bool{}
+	for _, topic := range r.adopted {
+		replaced[topic.replaces] = true
+	}
+
+	for topic, partition := range r.cluster.in.Metadata.Topics.All() {
+		if replaced[topic] {
+			continue
+		}
+		if pc := r.cluster.newCase(topic.ID, &partition); !yield(topic.Name, &pc) {
+			return
+		}
+	}
+	for _, topic := range r.adopted {
+		for i := range topic.partitions {
+			if pc := r.cluster.newCase(topic.id, &topic.partitions[i]); !yield(topic.Topic, &pc) {
+				return
+			}
+		}
+	}
+}
+
+// Partitions yields the new state of all partitions: first those in the metadata, by topic
+// name, and then the adopted ones. The states are computed on each call, because there may be
+// a million. Their slices must not be modified.
+func (r *Result) Partitions() iter.Seq[Partition] {
+	return func(yield func(Partition) bool) {
+		for topic, pc := range r.cases {
+			if !yield(newPartition(topic, pc, pc.decide())) {
+				return
+			}
+		}
+	}
+}
+
+func newPartition(topic string, pc *partitionCase, decided decision) Partition {
+	next, old := &decided.partition, pc.old
+	isAdopted := old.LeaderEpoch < 0
+	next.LeaderEpoch = max(next.LeaderEpoch, 0)
+
+	changed := isAdopted || decided.removedFromISR || next.Leader != old.Leader ||
+		!slices.Equal(next.Replicas, old.Replicas) || !slices.Equal(next.Directories, old.Directories)
+	return Partition{Topic: topic, TopicID: pc.id.Topic, Partition: *next, Loss: decided.loss, Changed: changed}
+}
+
+// summarize fills in the exported fields of r.
+func (r *Result) summarize() {
+	losses := map[Cause]*Loss{}
+	assigned := map[int32]bool{}
+	leading := map[int32]bool{}
+
+	for topic, pc := range r.cases {
+		decided := pc.decide()
+		partition := newPartition(topic, pc, decided)
+
+		if decided.removedFromISR {
+			r.ShrunkCount++
+		}
+		if pc.isOutdated && pc.old.LeaderEpoch >= 0 {
+			r.OutdatedCount++
+		}
+		for _, id := range partition.Replicas {
+			assigned[id] = true
+		}
+		for _, id := range partition.Candidates() {
+			leading[id] = true
+		}
+
+		if pc.hasData() && !pc.replicas[0].isRunning && slices.ContainsFunc(partition.InSync(), pc.isBest) {
+			r.Ends[partition.Name()] = PositionOf(pc.replicas[0].Replica)
+		}
+		if partition.Loss != "" {
+			addLoss(losses, &partition)
+		}
+	}
+
+	for _, cause := range Causes {
+		if loss := losses[cause]; loss != nil {
+			r.Losses = append(r.Losses, *loss)
+		}
+	}
+	r.LeadingBrokers = slices.Sorted(maps.Keys(leading))
+	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)
+}
+
+func addLoss(losses map[Cause]*Loss, partition *Partition) {
+	cause := partition.Loss
+	if losses[cause] == nil {
+		losses[cause] = &Loss{Cause: cause, Level: cause.Level()}
+	}
+	loss := losses[cause]
+	loss.Count++
+	if cause.RequiresConsent() || len(loss.Partitions) < maxListedPartitions {
+		loss.Partitions = append(loss.Partitions, partition.Name())
+	}
+}
+
+// unseenBrokers returns the value of [Result.UnseenBrokers]. assigned are the brokers to which
+// some partition is assigned.
+func (c *cluster) unseenBrokers(assigned map[int32]bool) []int32 {
+	mayHoldReplicas := maps.Clone(assigned)
+	for id, registration := range c.in.Metadata.Brokers {
+		// A broker that was running may have received partitions that the metadata lacks.
+		// A fenced broker without replicas was decommissioned.
+		if !registration.Fenced && !c.in.MetadataIsComplete {
+			mayHoldReplicas[id] = true
+		}
+	}
+	return filter(slices.Sorted(maps.Keys(mayHoldReplicas)), func(id int32) bool {
+		return !c.broker(id).isDead && !c.broker(id).isInventoried
+	})
+}
+
+// TopicRecords returns the records that create the adopted topics. They must precede the
+// records of the partitions.
+func (r *Result) TopicRecords() []metadata.Record {
+	var records []metadata.Record
+	for _, topic := range r.adopted {
+		if topic.PreviousCount > 0 {
+			continue
+		}
+		if topic.replaces != nil {
+			records = append(records, &metadata.RemoveTopicRecord{TopicId: topic.replaces.ID})
+		}
+		records = append(records, &metadata.TopicRecord{Name: topic.Topic, TopicId: topic.id})
+
+		configs := adoptedConfigs(&topic.Adoption)
+		for _, key := range slices.Sorted(maps.Keys(configs)) {
+			records = append(records, &metadata.ConfigRecord{
+				ResourceType: image.TopicConfig,
+				ResourceName: topic.Topic,
+				Name:         key,
+				Value:        metadata.Str(configs[key]),
+			})
+		}
+	}
+	return records
+}
+
+// MustFence reports whether the recovered log has to fence a broker. The new active controller
+// otherwise assumes that the broker's old process is running until its session expires.
+func (r *Result) MustFence(brokerID int32) bool {
+	b := r.cluster.broker(brokerID)
+	return b.isDead || b.restarts
+}
