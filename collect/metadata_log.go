@@ -125,7 +125,7 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if err := result.addLoadProblems(node, log, verified, isFatal); err != nil {
 		return nil, err
 	}
-	if result.DeletedTopics, err = findDeletedTopics(log, unknownTopicIDs(node, result.State)); err != nil {
+	if result.DeletedTopics, err = FindDeletedTopics(log, UnknownTopicIDs(node.Directories, result.State.Image)); err != nil {
 		return nil, err
 	}
 	return result, nil
@@ -215,11 +215,11 @@ func (l *MetadataLog) addLoadProblems(node *Node, log *metalog.Log, verified *ve
 	return nil
 }
 
-// unknownTopicIDs returns the IDs of the topics that have a replica on the node but do
-// not exist in state.
-func unknownTopicIDs(node *Node, state *Metadata) map[clusterid.ID]bool {
+// UnknownTopicIDs returns the IDs of the topics that have a replica in one of the
+// directories but do not exist in state.
+func UnknownTopicIDs(dirs []*Directory, state *image.Image) map[clusterid.ID]bool {
 	unknown := map[clusterid.ID]bool{}
-	for _, dir := range node.Directories {
+	for _, dir := range dirs {
 		if !dir.Contents.Known() {
 			continue
 		}
@@ -232,9 +232,9 @@ func unknownTopicIDs(node *Node, state *Metadata) map[clusterid.ID]bool {
 	return unknown
 }
 
-// findDeletedTopics returns the candidates for which the log has a RemoveTopicRecord. It
+// FindDeletedTopics returns the candidates for which the log has a RemoveTopicRecord. It
 // searches all segments, because a snapshot does not record deletions.
-func findDeletedTopics(log *metalog.Log, candidates map[clusterid.ID]bool) ([]clusterid.ID, error) {
+func FindDeletedTopics(log *metalog.Log, candidates map[clusterid.ID]bool) ([]clusterid.ID, error) {
 	if len(candidates) == 0 || len(log.Segments) == 0 {
 		return nil, nil
 	}

@@ -54,6 +54,33 @@ type Inventory struct {
 	Directories []*collect.Directory
 }
 
+// AddDirectory adds a log directory to the inventory of its broker, and returns the updated
+// list. A broker counts as running if any of its directories was in use. A directory that is
+// already listed is ignored.
+func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) []Inventory {
+	brokerID := int32(-1) // an unformatted directory, which the caller rejects
+	if id := dir.Meta.Value.NodeID; id != nil {
+		brokerID = *id
+	}
+
+	index := slices.IndexFunc(inventories, func(inventory Inventory) bool { return inventory.BrokerID == brokerID })
+	if index < 0 {
+		index = len(inventories)
+		inventories = append(inventories, Inventory{BrokerID: brokerID})
+	}
+	inventory := &inventories[index]
+	inventory.Running = inventory.Running || inUse
+
+	isListed := slices.ContainsFunc(inventory.Directories, func(other *collect.Directory) bool {
+		id, otherID := dir.Meta.Value.DirectoryID, other.Meta.Value.DirectoryID
+		return other.Path == dir.Path || id != nil && otherID != nil && *id == *otherID
+	})
+	if !isListed {
+		inventory.Directories = append(inventory.Directories, dir)
+	}
+	return inventories
+}
+
 // broker is what is known about one broker.
 type broker struct {
 	isDead bool

@@ -74,8 +74,8 @@ func (pc *partitionCase) decide() decision {
 			result.loss = pc.replaceISR(&next)
 		}
 	}
-	if result.loss == "" || pc.lossOnDisks(&next) == Diverged {
-		result.loss = pc.lossOnDisks(&next)
+	if onDisks := pc.lossOnDisks(&next); result.loss == "" || onDisks == Diverged && result.loss != Undecided {
+		result.loss = onDisks
 	}
 
 	if result.removedFromISR || pc.broker(next.Leader).restarts {
@@ -206,10 +206,14 @@ func (pc *partitionCase) eligibility() func(int32) bool {
 	}
 }
 
+func (pc *partitionCase) survivors(partition *image.Partition) []int32 {
+	return filter(partition.Replicas, func(id int32) bool { return pc.stateOf(id) != lost })
+}
+
 // replaceISR chooses new in-sync replicas after all former ones became ineligible. It
 // returns why they may lack records.
 func (pc *partitionCase) replaceISR(next *image.Partition) Cause {
-	survivors := filter(next.Replicas, func(id int32) bool { return pc.stateOf(id) != lost })
+	survivors := pc.survivors(next)
 	if len(survivors) == 0 {
 		// There is nothing to truncate, so the first broker to return starts with an empty
 		// log. With eligible leader replicas, Kafka would wait for all of them.

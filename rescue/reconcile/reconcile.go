@@ -62,6 +62,8 @@ type Result struct {
 	// LeadingBrokers hold a replica that can become leader. The cluster needs no other
 	// broker to bring all partitions online.
 	LeadingBrokers []int32
+	// AssignedBrokers are assigned a replica of some partition.
+	AssignedBrokers []int32
 
 	// Ends maps TOPIC-PARTITION to the end of the best replica, if that replica is on a
 	// stopped broker and has data. The recovered partition must not end earlier.
@@ -84,6 +86,17 @@ type Partition struct {
 	Loss Cause
 	// Changed is false if the state is that in the metadata, apart from the leader epoch.
 	Changed bool
+
+	// Survivors are the brokers whose replica is not lost, and Ranking lists the replicas that
+	// were found, best first. Both are set only for the causes [OutOfSync] and [Undecided].
+	Survivors []int32
+	Ranking   []ReplicaEnd
+}
+
+// ReplicaEnd is the end of one broker's replica.
+type ReplicaEnd struct {
+	BrokerID int32
+	Position
 }
 
 // Name returns TOPIC-PARTITION.
@@ -160,7 +173,15 @@ func newPartition(topic string, pc *partitionCase, decided decision) Partition {
 
 	changed := isAdopted || decided.removedFromISR || next.Leader != old.Leader ||
 		!slices.Equal(next.Replicas, old.Replicas) || !slices.Equal(next.Directories, old.Directories)
-	return Partition{Topic: topic, TopicID: pc.id.Topic, Partition: *next, Loss: decided.loss, Changed: changed}
+	partition := Partition{Topic: topic, TopicID: pc.id.Topic, Partition: *next, Loss: decided.loss, Changed: changed}
+
+	if decided.loss == OutOfSync || decided.loss == Undecided {
+		partition.Survivors = pc.survivors(next)
+		for _, replica := range pc.replicas {
+			partition.Ranking = append(partition.Ranking, ReplicaEnd{BrokerID: replica.brokerID, Position: PositionOf(replica.Replica)})
+		}
+	}
+	return partition
 }
 
 // summarize fills in the exported fields of r.
@@ -200,6 +221,7 @@ func (r *Result) summarize() {
 		}
 	}
 	r.LeadingBrokers = slices.Sorted(maps.Keys(leading))
+	r.AssignedBrokers = slices.Sorted(maps.Keys(assigned))
 	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)
 }
 

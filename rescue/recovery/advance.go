@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // A recovered log can be older than the topic data on the brokers, so its counters can be
@@ -61,7 +62,7 @@ func (a Advance) Warnings() []string {
 
 // planAdvance decides how far to advance the counters of state, which is the end of a log
 // in Raft epoch lastEpoch that continues in newEpoch.
-func planAdvance(state *image.Image, lastEpoch, newEpoch int32) Advance {
+func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], lastEpoch, newEpoch int32) Advance {
 	// A controller writes the bootstrap records only to a log without metadata records,
 	// so such a log must stay empty.
 	if len(state.Features) == 0 && len(state.Brokers) == 0 && state.Topics.Len() == 0 && state.ProducerIDs == nil {
@@ -71,7 +72,7 @@ func planAdvance(state *image.Image, lastEpoch, newEpoch int32) Advance {
 	// Each recovery moves the Raft epoch to another multiple of epochStep. If this log
 	// predates recoveries that other copies have seen, their margins are in use too.
 	recoveries := int64(newEpoch/epochStep - lastEpoch/epochStep)
-	a := Advance{EpochMargin: recoveries * epochMargin, Partitions: state.Topics.Partitions()}
+	a := Advance{EpochMargin: recoveries * epochMargin}
 
 	current := nextProducerID(state)
 	a.NextProducerID = addMargin(current, recoveries*producerIDMargin, math.MaxInt64)
@@ -79,7 +80,8 @@ func planAdvance(state *image.Image, lastEpoch, newEpoch int32) Advance {
 		a.Limited++
 	}
 
-	for _, part := range state.Topics.All() {
+	for part := range partitions {
+		a.Partitions++
 		for _, epoch := range [...]int32{part.LeaderEpoch, part.Epoch} {
 			if int64(a.advanceEpoch(epoch))-int64(epoch) < a.EpochMargin {
 				a.Limited++
@@ -108,13 +110,10 @@ func (a Advance) advanceEpoch(epoch int32) int32 {
 	return int32(addMargin(int64(epoch), a.EpochMargin, math.MaxInt32)) //nolint:gosec // addMargin stays within the limit
 }
 
-// records yields the framed metadata records that apply the advance to state.
-func (a Advance) records(state *image.Image) iter.Seq[[]byte] {
+// records yields the framed metadata records that advance the producer IDs of state, and that
+// replace each partition with its new state and advanced epochs.
+func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Partition]) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		if a == (Advance{}) {
-			return
-		}
-
 		// A controller fails on a ProducerIdsRecord that does not increase the next ID.
 		// Broker -1 is what Kafka writes in snapshots.
 		if a.NextProducerID > nextProducerID(state) {
@@ -124,11 +123,17 @@ func (a Advance) records(state *image.Image) iter.Seq[[]byte] {
 			}
 		}
 
-		for topic, part := range state.Topics.All() {
-			r, version := partitionRecord(topic.ID, &part)
-			r.LeaderEpoch = a.advanceEpoch(part.LeaderEpoch)
-			r.PartitionEpoch = a.advanceEpoch(part.Epoch)
-			changed := r.LeaderEpoch != part.LeaderEpoch || r.PartitionEpoch != part.Epoch
+		// Without an advance, a partition's epochs still have to increase when it changes.
+		step := a
+		step.EpochMargin = max(a.EpochMargin, 1)
+		for part := range partitions {
+			if a.EpochMargin == 0 && !part.Changed {
+				continue
+			}
+			r, version := partitionRecord(part.TopicID, &part.Partition)
+			r.LeaderEpoch = step.advanceEpoch(part.LeaderEpoch)
+			r.PartitionEpoch = step.advanceEpoch(part.Epoch)
+			changed := part.Changed || r.LeaderEpoch != part.LeaderEpoch || r.PartitionEpoch != part.Epoch
 			if changed && !yield(metadata.AppendFramed(nil, r, version)) {
 				return
 			}

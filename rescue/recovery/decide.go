@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 type planner struct {
@@ -21,10 +22,7 @@ type planner struct {
 	chosen *copies.Copy
 	valid  *metalog.Log // the part of the chosen copy that the seed is made of
 	*replayed
-	// restarts are the brokers that stop for the recovery, because they are controllers, too. The seed fences them: otherwise the new leader takes the
-	// old process for running, and refuses the new one until broker.session.timeout.ms is over.
-	restarts map[int32]bool
-	kept     map[metadata.UUID]bool // the log directories that are left of dead brokers
+	reconciled *reconcile.Result
 
 	seed *copies.Copy // the copy that belongs to the seed's node; nil when there is none
 	plan *Plan
@@ -42,7 +40,7 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 		Warnings: []string{}, Brokers: []disks.Comparison{}, Nodes: []Node{}, Steps: []Step{},
 	}}
 	for _, step := range []func() error{
-		p.choose, p.load, p.knowDead, p.decideMode, p.decideNode, p.assessLoss, p.checkBrokers, p.makeSeed, p.chooseStale, p.findNodes,
+		p.choose, p.load, p.knowDead, p.decideMode, p.decideNode, p.assessLoss, p.reconcileDisks, p.makeSeed, p.findNodes,
 		p.refuseNewDisks,
 	} {
 		if err := step(); err != nil {

@@ -9,9 +9,10 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // Endpoint is the address of one listener of a voter.
@@ -61,7 +62,7 @@ type Node struct {
 }
 
 func (p *planner) findNodes() error {
-	for _, id := range union([]int32{p.plan.Seed.NodeID}, p.plan.Quorum.Voters, sortedKeys(p.state.Brokers), sortedKeys(p.opts.Configs)) {
+	for _, id := range union([]int32{p.plan.Seed.NodeID}, p.plan.Quorum.Voters, sortedKeys(p.state.Brokers), sortedKeys(p.opts.Configs), p.reconciled.AssignedBrokers) {
 		n := Node{ID: id, Roles: p.roles(id), Dead: slices.Contains(p.opts.Dead, id) && !p.keeps(id), Unseen: p.unseen(id), voter: p.voter(id)}
 		for _, c := range p.answer.Ranked {
 			if c.NodeID == id {
@@ -87,14 +88,30 @@ func (p *planner) task(n *Node) string {
 		return "must stay stopped until its recovery step, then rejoins without its old metadata log"
 	case n.ahead:
 		return "has newer metadata than the recovered log; stop it, and start it after a leader is elected"
+	case p.isDecommissioned(n.ID):
+		return "is fenced and has no replicas, so the recovery does not need it"
+	case slices.Contains(p.plan.TopicData.StoppedBrokers, n.ID):
+		return "must stay stopped until a leader is elected, then starts with its data"
 	}
 	return "keeps running; start it if it is stopped"
 }
 
-// keeps reports whether a log directory of a dead broker is left.
+// isDecommissioned reports whether a broker is registered only because Kafka never removes
+// a registration by itself.
+func (p *planner) isDecommissioned(id int32) bool {
+	broker := p.state.Brokers[id]
+	return broker != nil && broker.Fenced && !slices.Contains(p.reconciled.AssignedBrokers, id)
+}
+
+// keeps reports whether a dead broker has a surviving log directory that it had registered.
 func (p *planner) keeps(broker int32) bool {
-	b := p.state.Brokers[broker]
-	return b != nil && slices.ContainsFunc(b.Directories, func(dir metadata.UUID) bool { return p.kept[dir] })
+	return slices.ContainsFunc(directoriesOf(p.opts.Inventories), func(dir *collect.Directory) bool {
+		meta := dir.Meta.Value
+		if *meta.NodeID != broker {
+			return false
+		}
+		return len(dir.Contents.Value.Replicas) > 0 || meta.DirectoryID != nil && p.ownerOf(*meta.DirectoryID) == broker
+	})
 }
 
 // roles returns those of a node. A recovery that was not finished has taken votes away, so that the configuration counts for more than the metadata.
@@ -102,7 +119,8 @@ func (p *planner) roles(id int32) (roles []string) {
 	if own := p.opts.Configs[id].Roles.Names(); len(own) > 0 {
 		return own
 	}
-	if p.state.Brokers[id] != nil {
+	hasInventory := slices.ContainsFunc(p.opts.Inventories, func(i reconcile.Inventory) bool { return i.BrokerID == id })
+	if p.state.Brokers[id] != nil || hasInventory {
 		roles = append(roles, roleBroker)
 	}
 	if roles == nil || p.voter(id) || id == p.plan.Seed.NodeID || p.state.Controllers[id] != nil {

@@ -25,13 +25,13 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // Mode is the kind of recovery.
@@ -66,7 +66,8 @@ type Plan struct {
 	Seed      Seed               `json:"seed"`
 	Advance   Advance            `json:"advance,omitzero"` // omitted when zero, so that plans without it keep their hash
 	Replicas  Replicas           `json:"replicaLosses"`    // what becomes of the partitions' replicas
-	Files     []stage.File       `json:"files"`            // the files of the seed
+	TopicData TopicData          `json:"topicData,omitzero"`
+	Files     []stage.File       `json:"files"` // the files of the seed
 	Brokers   []disks.Comparison `json:"brokers"`
 	Warnings  []string           `json:"warnings"`
 	Nodes     []Node             `json:"nodes"`
@@ -162,21 +163,20 @@ func misused(hint, format string, args ...any) *fault.Error {
 type Options struct {
 	Dead            []int32
 	DeadDirectories []clusterid.ID
-	AcceptLoss      bool                  // makes a surviving replica the leader where only lost ones were in sync
 	Standalone      bool                  // makes the seed's node the only voter
 	ClusterID       string                // the ID of a cluster of its own that the seed is to begin; "" for the cluster of the copies
 	Endpoints       []Endpoint            // new addresses
 	From            string                // the copy to take instead of the best: a name, or a node ID
 	Node            int32                 // the node to make the seed for, -1 for the owner of the chosen copy
 	Configs         map[int32]config.Node // the configurations of nodes, by ID, for the steps
-	Brokers         []*collect.Directory  // log directories of brokers, with their replicas, to compare with the seed
+	Inventories     []reconcile.Inventory // the disks of the surviving brokers
 	Out             string                // the directory to be made; DefaultOut when it is empty
 	Command         string                // the command line that asks for this plan, for the steps; it may be empty
 }
 
 // LosesData reports whether anything that was committed, metadata or records of topics, may be missing afterwards.
 func (p *Plan) LosesData() bool {
-	return !p.Loss.Safe || len(p.Replicas.Stale)+len(p.Replicas.Lost) > 0
+	return !p.Loss.Safe || len(p.TopicData.Losses) > 0
 }
 
 // withDetails adds lines that are printed below the message of err.
@@ -185,19 +185,59 @@ func withDetails(err *fault.Error, details ...string) error {
 	return err
 }
 
-// Agree refuses to carry out another plan than the one with a hash, and one that rests on what is not certain.
-func (p *Plan) Agree(hash string) error {
+// Consent holds the risks that the operator has accepted. It does not affect the plan.
+type Consent struct {
+	DataLoss      bool // --accept-data-loss
+	UnseenBrokers bool // --allow-unseen-brokers
+}
+
+// Flags returns the command-line flags that express the consent.
+func (c Consent) Flags() []string {
+	var flags []string
+	if c.DataLoss {
+		flags = append(flags, "--accept-data-loss")
+	}
+	if c.UnseenBrokers {
+		flags = append(flags, "--allow-unseen-brokers")
+	}
+	return flags
+}
+
+// RequiredConsent returns the risks that the operator must accept to apply the plan.
+func (p *Plan) RequiredConsent() Consent {
+	return Consent{
+		DataLoss: p.TopicData.RequiresLossConsent(),
+		// Changing addresses is not a disaster, so the replicas are as the metadata says.
+		UnseenBrokers: len(p.TopicData.UnseenBrokers) > 0 && p.Mode != Endpoints,
+	}
+}
+
+// Agree returns an error unless the plan has the given hash, can be applied, and has the
+// consent that it requires.
+func (p *Plan) Agree(hash string, given Consent) error {
+	required := p.RequiredConsent()
+	undecided := p.TopicData.undecided()
 	switch running := p.Running(); {
 	case len(running) > 0:
 		return refuse("stop the controller, then run the same command without --apply to create a new plan",
 			"cannot apply the recovery plan while a controller is running (%s); nothing was written", text.And(running))
 	case p.Hash != hash:
 		return refuse("run the same command without --apply to review the new plan",
-			"the plan hash changed from %.16s... to %.16s... because the metadata logs or the arguments changed; "+
+			"the plan hash changed from %.16s... to %.16s... because the disks or the arguments changed; "+
 				"nothing was written", hash, p.Hash)
 	case p.Chosen.Undecided:
 		return refuse("run the same command without --apply to review the diverged logs, then select one with --copy NODE",
 			"the metadata logs have diverged, so you must select one with --copy; nothing was written")
+	case undecided != nil:
+		return refuse("pass the disks of the surviving brokers, and run the same command without --apply",
+			"cannot choose a leader for %s without the disks of all surviving replicas; nothing was written",
+			text.Count(undecided.Count, "partition"))
+	case required.DataLoss && !given.DataLoss:
+		return refuse("review the section \"Topic records\" of the plan; to proceed, add --accept-data-loss",
+			"the recovery can lose topic records; nothing was written")
+	case required.UnseenBrokers && !given.UnseenBrokers:
+		return refuse("pass these disks and create a new plan, or add --allow-unseen-brokers to proceed without them",
+			"the plan was created without the disks of %s; nothing was written", text.Nodes("broker", p.TopicData.UnseenBrokers))
 	}
 	return nil
 }

@@ -21,9 +21,12 @@ const planVersion = 3
 const (
 	// legacyHashVersion does not cover the node list or the in-sync replicas.
 	legacyHashVersion = 0
-	// currentHashVersion covers both. It also covers HashVersion itself, so removing that
+	// Version 1 covers both. It also covers HashVersion itself, so removing that
 	// field does not turn a modified plan into a valid legacy plan.
-	currentHashVersion = 1
+	//
+	// Version 2 adds Plan.TopicData. An earlier build would drop that field and report the
+	// plan as modified, instead of as unsupported.
+	currentHashVersion = 2
 )
 
 var (
@@ -92,7 +95,7 @@ func checkPlanFormat(data []byte) error {
 		return fmt.Errorf("invalid recovery plan: %w", err)
 	case header.Version != planVersion:
 		return fmt.Errorf("%w (plan version %d, expected %d)", ErrUnsupportedPlan, header.Version, planVersion)
-	case header.HashVersion != legacyHashVersion && header.HashVersion != currentHashVersion:
+	case header.HashVersion < legacyHashVersion || header.HashVersion > currentHashVersion:
 		return fmt.Errorf("%w (hash version %d, expected %d)", ErrUnsupportedPlan, header.HashVersion, currentHashVersion)
 	}
 	return nil

@@ -2,86 +2,20 @@ package recovery
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
-
-// replayed is the state at the end of a log: what a node that starts from the seed loads.
-type replayed struct {
-	state *image.Image
-	open  int64 // the offset at which a transaction begins that does not end, -1 for none
-	// left are the brokers that were the last to leave the in-sync replicas of a partition because they were being stopped.
-	left        map[partitionKey]int32
-	stopping    []int32 // the brokers that are being stopped
-	undecodable int     // counts records that cannot be read, although the batch checks out
-}
-
-type partitionKey struct {
-	topic metadata.UUID
-	id    int32
-}
-
-// replay applies the records of a log: those of its newest snapshot, and what follows.
-func replay(log *metalog.Log) (*replayed, error) {
-	out := &replayed{open: -1, left: map[partitionKey]int32{}}
-	b := image.NewBuilder(image.Options{})
-	for s, err := range log.Replay(metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.Repeated}) {
-		if err != nil {
-			d, ok := errors.AsType[*metalog.Damage](err)
-			if !ok {
-				return nil, err
-			}
-			if d.Kind == metalog.Undecodable {
-				out.undecodable++
-			}
-			continue
-		}
-		if change, ok := s.Record.Record.(*metadata.PartitionChangeRecord); ok && change.Isr != nil && len(out.stopping) > 0 {
-			out.watchShutdown(b.Image(), change)
-		}
-		b.Step(s)
-		switch s.Record.Record.(type) {
-		case *metadata.RegisterBrokerRecord, *metadata.UnregisterBrokerRecord, *metadata.BrokerRegistrationChangeRecord:
-			out.stopping = out.stopping[:0]
-			for id, broker := range b.Image().Brokers {
-				if broker.InControlledShutdown {
-					out.stopping = append(out.stopping, id)
-				}
-			}
-		}
-	}
-	if at, ok := b.InTransaction(); ok {
-		out.open = at
-	}
-	b.Finish()
-	out.state = b.Image()
-	return out, nil
-}
-
-// watchShutdown notes who leaves the in-sync replicas of a partition while it is being stopped.
-func (out *replayed) watchShutdown(state *image.Image, change *metadata.PartitionChangeRecord) {
-	topic := state.Topics.ByID(change.TopicId)
-	if topic == nil {
-		return
-	}
-	part, _ := topic.Partition(change.PartitionId)
-	for _, id := range part.ISR {
-		if slices.Contains(out.stopping, id) && !slices.Contains(change.Isr, id) {
-			out.left[partitionKey{change.TopicId, change.PartitionId}] = id
-		}
-	}
-}
 
 // Replicas is what the seed's metadata says of the replicas that are lost. Without it Kafka believes that all brokers run, fences
 // one after the other, and ends with the last one as the only in-sync replica of each partition: if that one returns with an
@@ -111,227 +45,346 @@ type StalePartition struct {
 	Leader    int32              `json:"leader"`      // the surviving replica that the seed makes the leader, -1 for none
 }
 
-// elrFeature is the feature with which Kafka keeps eligible leader replicas (KIP-966).
-const elrFeature = "eligible.leader.replicas.version"
+// TopicData describes what the brokers' disks showed, and what the recovery does about it.
+// It is zero in a plan for a new cluster (--cluster-id), and in plans of earlier builds.
+type TopicData struct {
+	// MetadataLoss says whether committed metadata changes are lost, and RecordLoss whether
+	// topic records are.
+	MetadataLoss reconcile.Level `json:"metadataLoss"`
+	RecordLoss   reconcile.Level `json:"recordLoss"`
 
-// lost reports whether a replica of a partition is in a lost log directory, or on a dead broker and not in a directory that is left of it.
-func (p *planner) lost(part *image.Partition, broker int32) bool {
-	if i := slices.Index(part.Replicas, broker); i >= 0 && i < len(part.Directories) {
-		switch dir := part.Directories[i]; {
-		case slices.Contains(p.opts.DeadDirectories, dir):
-			return true
-		case p.kept[dir]:
-			return false
-		}
-	}
-	return slices.Contains(p.opts.Dead, broker)
+	Losses    []reconcile.Loss     `json:"recordLosses,omitempty"`
+	Adoptions []reconcile.Adoption `json:"adoptions,omitempty"`
+
+	// OutdatedCount is the number of partitions that have a later leader epoch on disk than
+	// in the source log.
+	OutdatedCount int `json:"outdatedPartitionCount,omitempty"`
+
+	// StoppedBrokers and RunningBrokers have an inventory. UnseenBrokers survive and may hold
+	// replicas, but at least one of their log directories was not examined.
+	StoppedBrokers []int32 `json:"stoppedNodeIds,omitempty"`
+	RunningBrokers []int32 `json:"runningNodeIds,omitempty"`
+	UnseenBrokers  []int32 `json:"unseenNodeIds,omitempty"`
+	// LeadingBrokers hold a replica that can become leader.
+	LeadingBrokers []int32 `json:"leadingNodeIds,omitempty"`
+
+	// Ends maps TOPIC-PARTITION to the end of its best replica, if that is on a stopped broker.
+	Ends map[string]reconcile.Position `json:"partitionEnds,omitempty"`
 }
 
-// fencing returns the records that an active controller writes when it fences the dead brokers and hears of the lost directories.
-func (p *planner) fencing() (values [][]byte) {
-	out := &p.plan.Replicas
-	*out = Replicas{DeadBrokers: []int32{}, DeadDirectories: []string{}, Stopped: []string{}, Stale: []StalePartition{}, Lost: []string{}}
-	p.restarts = map[int32]bool{}
-	for id := range p.state.Brokers {
-		p.restarts[id] = !p.apart() && slices.Contains(p.roles(id), roleController)
-	}
-	for topic, part := range p.state.Topics.All() {
-		if r := p.change(topic, &part); r != nil {
-			values = append(values, framed(r, r.EligibleLeaderReplicas != nil || r.LastKnownElr != nil))
-		}
-	}
-	for _, id := range sortedKeys(p.state.Brokers) {
-		if r := p.registration(p.state.Brokers[id]); r != nil {
-			values = append(values, framed(r, len(r.LogDirs) > 0))
-		}
-	}
-	if len(values) > 0 {
-		values = append(values, p.forbidUnclean()...)
-	}
-	return values
+// RequiresLossConsent reports whether applying the plan requires --accept-data-loss.
+func (d *TopicData) RequiresLossConsent() bool {
+	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause.RequiresConsent() })
 }
 
-// framed returns a record in the oldest version that has all its fields: 0, or 2 for those that came later.
-func framed(r metadata.Record, later bool) []byte {
-	if later {
-		return metadata.AppendFramed(nil, r, 2)
-	}
-	return metadata.AppendFramed(nil, r, 0)
-}
-
-// forbidUnclean returns the records that forbid unclean elections where they are allowed. Otherwise a replica on an empty disk leads if its broker is
-// back before those that have the records.
-func (p *planner) forbidUnclean() (values [][]byte) {
-	resources := slices.SortedFunc(maps.Keys(p.state.Configs), func(a, b image.Resource) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name)) })
-	for _, r := range resources {
-		if !strings.EqualFold(p.state.Configs[r][impact.Unclean], "true") {
-			continue
-		}
-		record := &metadata.ConfigRecord{ResourceType: r.Type, ResourceName: r.Name, Name: impact.Unclean, Value: metadata.Str("false")}
-		values = append(values, metadata.AppendFramed(nil, record, 0))
-		entity := "--topic " + text.ShellQuote(r.Name)
-		if r.Type == image.BrokerConfig {
-			entity = "--broker " + r.Name
-		}
-		if r.Name == "" {
-			entity = "--broker-defaults"
-		}
-		p.plan.Replicas.Unclean = append(p.plan.Replicas.Unclean, entity)
-	}
-	return values
-}
-
-// change returns the record that takes the lost replicas of a partition out of sync; nil when none is.
-func (p *planner) change(topic *image.Topic, part *image.Partition) *metadata.PartitionChangeRecord {
-	lost := func(id int32) bool { return p.lost(part, id) }
-	if !p.restarts[part.Leader] && !slices.ContainsFunc(part.Replicas, lost) {
-		return nil
-	}
-	now := *part
-	for _, list := range []*[]int32{&now.ISR, &now.ELR, &now.LastKnownELR} {
-		*list = slices.DeleteFunc(append([]int32{}, *list...), lost)
-	}
-	if len(now.Candidates()) < len(part.Candidates()) || p.lost(part, part.Leader) {
-		p.plan.Replicas.Changed++
-	} else if !p.restarts[part.Leader] {
-		return nil
-	}
-	r := metadata.NewPartitionChangeRecord()
-	r.TopicId, r.PartitionId = topic.ID, part.ID
-	if len(now.InSync()) == 0 && p.replace(topic, part, &now) {
-		r.LeaderRecoveryState = image.Recovering
-	}
-	p.elect(&now)
-	r.Leader, r.Isr = now.Leader, now.ISR
-	if p.hasELR() || len(part.ELR)+len(part.LastKnownELR) > 0 {
-		r.EligibleLeaderReplicas, r.LastKnownElr = now.ELR, now.LastKnownELR
-	}
-	return r
-}
-
-func (p *planner) hasELR() bool { return p.state.Features[elrFeature] > 0 }
-
-// replace finds who is in sync from now on, where only lost replicas were, and reports whether that one may lack records.
-func (p *planner) replace(topic *image.Topic, part, now *image.Partition) (stale bool) {
-	out, name := &p.plan.Replicas, fmt.Sprintf("%s-%d", topic.Name, part.ID)
-	left := slices.DeleteFunc(slices.Clone(part.Replicas), func(id int32) bool { return p.lost(part, id) })
-	// The last one in sync, but for the dead, may have left only because its broker was being stopped. That was not finished: those who had to
-	// confirm it were gone.
-	if id, ok := p.left[partitionKey{topic.ID, part.ID}]; ok && p.unfenced(id) && p.state.Brokers[id].InControlledShutdown && !p.lost(part, id) {
-		now.ISR = []int32{id}
-		out.Stopped = append(out.Stopped, name)
-	} else if len(left) == 0 { // whoever returns first starts again; there is nothing that it could truncate
-		if now.ISR = part.InSync(); p.hasELR() { // all of them would have to return
-			now.ISR = now.ISR[:min(1, len(now.ISR))]
-		}
-		out.Lost = append(out.Lost, name)
-	} else {
-		one := p.stale(name, part, left)
-		if stale = one.Leader >= 0; stale {
-			now.ISR = []int32{one.Leader}
-		}
-		out.Stale = append(out.Stale, one)
-	}
-	return stale
-}
-
-// elect lets a replica in sync lead whose broker runs, as Kafka does: an eligible one is the only one in sync then. If none runs, all wait, and with
-// eligible replicas the last leader leads should all have been killed.
-func (p *planner) elect(now *image.Partition) {
-	before, inSync, running := now.Leader, now.InSync(), *now
-	running.ISR = slices.DeleteFunc(slices.Clone(now.ISR), func(id int32) bool { return p.restarts[id] || p.lost(now, id) })
-	now.Leader = running.Elect(p.runs)
-	switch {
-	case now.Leader >= 0:
-		now.LastKnownELR = []int32{}
-		if !slices.Contains(now.ISR, now.Leader) {
-			now.ISR, now.ELR = []int32{now.Leader}, slices.DeleteFunc(inSync, func(id int32) bool { return id == now.Leader })
-		}
-	case p.hasELR() && len(inSync) > 0:
-		if now.ISR, now.ELR, now.LastKnownELR = []int32{}, inSync, inSync[:1]; slices.Contains(inSync, before) {
-			now.LastKnownELR = []int32{before}
-		}
-	}
-}
-
-// unfenced reports whether the metadata takes a broker for running.
-func (p *planner) unfenced(broker int32) bool {
-	b := p.state.Brokers[broker]
-	return b != nil && !b.Fenced
-}
-
-// runs reports whether a broker keeps running during the recovery, as far as the metadata knows.
-func (p *planner) runs(broker int32) bool { return p.unfenced(broker) && !p.restarts[broker] }
-
-// stale returns a partition whose surviving replicas were not in sync. If a loss is accepted, the one that goes furthest leads, as far as
-// that is known.
-func (p *planner) stale(name string, part *image.Partition, left []int32) StalePartition {
-	s := StalePartition{Partition: name, InSync: part.InSync(), Surviving: left, Leader: image.NoLeader}
-	s.Ends = disks.RankReplicas(p.opts.Brokers, name, left)
-	switch {
-	case !p.opts.AcceptLoss:
-	case len(left) == 1:
-		s.Leader = left[0]
-	case len(s.Ends) == len(left):
-		s.Leader = s.Ends[0].Broker
-	}
-	return s
-}
-
-// registration returns the record that fences a broker that does not run, or takes away its lost log directories; nil when there is nothing to change.
-func (p *planner) registration(b *image.Broker) *metadata.BrokerRegistrationChangeRecord {
-	r, out := metadata.NewBrokerRegistrationChangeRecord(), &p.plan.Replicas
-	r.BrokerId, r.BrokerEpoch = b.ID, b.Epoch
-	dead := slices.Contains(p.opts.Dead, b.ID)
-	if !b.Fenced && (dead || p.restarts[b.ID]) {
-		r.Fenced = 1
-	}
-	if dead {
-		out.DeadBrokers = append(out.DeadBrokers, b.ID)
-	} else {
-		for _, dir := range b.Directories {
-			if slices.Contains(p.opts.DeadDirectories, dir) {
-				out.DeadDirectories = append(out.DeadDirectories, dir.String())
-			} else {
-				r.LogDirs = append(r.LogDirs, dir)
-			}
-		}
-	}
-	if len(r.LogDirs) == len(b.Directories) {
-		r.LogDirs = nil
-	}
-	if r.Fenced == 0 && len(r.LogDirs) == 0 {
-		return nil
-	}
-	return r
-}
-
-// checkBrokers compares the partitions on brokers' disks with the recovered state, and finds the log directories that are left of dead brokers.
-func (p *planner) checkBrokers() error {
-	p.kept = map[metadata.UUID]bool{}
-	for _, dir := range p.opts.Brokers {
-		check, err := disks.Compare(dir, p.state)
-		if err != nil {
-			return err
-		}
-		p.plan.Brokers = append(p.plan.Brokers, check)
-		if id, err := clusterid.Parse(check.DirectoryID); err == nil && slices.Contains(p.opts.Dead, check.NodeID) && p.ownerOf(id) == check.NodeID {
-			p.kept[id] = true
+// undecided returns the partitions for which no leader can be chosen, or nil.
+func (d *TopicData) undecided() *reconcile.Loss {
+	for i := range d.Losses {
+		if d.Losses[i].Cause == reconcile.Undecided {
+			return &d.Losses[i]
 		}
 	}
 	return nil
 }
 
-// chooseStale refuses to make a replica the leader while another survivor may go further.
-func (p *planner) chooseStale() error {
-	for _, one := range p.plan.Replicas.Stale {
-		if one.Leader < 0 && p.opts.AcceptLoss {
-			return refuse("pass the log directories of these brokers (or copies of the directories that contain the "+
-				"partition) with --broker-dir, or remove --accept-data-loss to leave the partition offline and "+
-				"unchanged",
-				"cannot determine which surviving replica of %s has the most recent records (brokers %s)",
-				one.Partition, text.IDList(one.Surviving))
+// directoriesOf returns the log directories in all inventories.
+func directoriesOf(inventories []reconcile.Inventory) []*collect.Directory {
+	var dirs []*collect.Directory
+	for _, inventory := range inventories {
+		dirs = append(dirs, inventory.Directories...)
+	}
+	return dirs
+}
+
+// checkInventories refuses a directory that cannot be read or belongs to another cluster.
+// Its replicas would otherwise be overlooked, or be adopted into the wrong cluster.
+func checkInventories(inventories []reconcile.Inventory, clusterID string) error {
+	for _, dir := range directoriesOf(inventories) {
+		if err := disks.CheckComparable(dir); err != nil {
+			return err
 		}
+		if own := dir.Meta.Value.ClusterID; clusterID != "" && own != clusterID {
+			return misused("pass only log directories of the cluster that you are recovering",
+				"log directory %q belongs to cluster %s, but the metadata logs belong to cluster %s", dir.Path, own, clusterID)
+		}
+	}
+	return nil
+}
+
+// findDeletedTopics returns the topics that have replicas in the inventories and are absent
+// from state because they were deleted. state is the end of the log chosen.
+func findDeletedTopics(
+	inventories []reconcile.Inventory, state *image.Image, chosen *copies.Copy, logs []*copies.Copy,
+) (map[clusterid.ID]bool, error) {
+	unknown := collect.UnknownTopicIDs(directoriesOf(inventories), state)
+	deleted := map[clusterid.ID]bool{}
+
+	for _, log := range logs {
+		if len(deleted) == len(unknown) {
+			break
+		}
+		if log.Prefix == nil {
+			continue
+		}
+		valid, err := log.Valid()
+		if err != nil {
+			return nil, err
+		}
+		removed, err := collect.FindDeletedTopics(valid, unknown)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range removed {
+			deleted[id] = true
+		}
+
+		// The record of the deletion may have been replaced by a snapshot. A topic that exists
+		// in an earlier state of the same log must have been deleted too.
+		if copies.Further(chosen, log) <= 0 || copies.Agree(chosen, log).Diverged {
+			continue
+		}
+		states := image.States{Log: valid, Skip: metadata.OfPartition}
+		earlier, err := states.Before(image.End)
+		if err != nil {
+			return nil, err
+		}
+		for id := range unknown {
+			if earlier.Topics.ByID(id) != nil {
+				deleted[id] = true
+			}
+		}
+	}
+	return deleted, nil
+}
+
+// describeTopicData summarizes a reconciliation. logLoss is what comparing the metadata logs
+// has shown.
+func describeTopicData(result *reconcile.Result, inventories []reconcile.Inventory, logLoss *Loss) TopicData {
+	data := TopicData{
+		MetadataLoss:   reconcile.Possible,
+		RecordLoss:     reconcile.LevelOf(result.Losses),
+		Losses:         result.Losses,
+		Adoptions:      result.Adoptions,
+		OutdatedCount:  result.OutdatedCount,
+		UnseenBrokers:  result.UnseenBrokers,
+		LeadingBrokers: result.LeadingBrokers,
+		Ends:           result.Ends,
+	}
+
+	// Brokers act only on committed metadata, so newer replicas prove that some is missing.
+	skipsCommitted := logLoss.From >= 0 && logLoss.From < logLoss.CertainEnd && logLoss.Kept < logLoss.CertainEnd
+	switch {
+	case len(result.Adoptions) > 0, result.OutdatedCount > 0, skipsCommitted:
+		data.MetadataLoss = reconcile.Certain
+	case logLoss.Safe:
+		data.MetadataLoss = reconcile.None
+	}
+
+	for _, inventory := range inventories {
+		if inventory.Running {
+			data.RunningBrokers = union(data.RunningBrokers, []int32{inventory.BrokerID})
+		} else {
+			data.StoppedBrokers = union(data.StoppedBrokers, []int32{inventory.BrokerID})
+		}
+	}
+	return data
+}
+
+// describeReplicas lists the lost replicas, and the partitions that lose all in-sync replicas.
+func describeReplicas(result *reconcile.Result, state *image.Image, opts *Options) Replicas {
+	replicas := Replicas{
+		DeadBrokers:     []int32{},
+		DeadDirectories: []string{},
+		Changed:         result.ShrunkCount,
+		Stopped:         []string{},
+		Stale:           []StalePartition{},
+		Lost:            []string{},
+	}
+
+	for _, id := range sortedKeys(state.Brokers) {
+		if slices.Contains(opts.Dead, id) {
+			replicas.DeadBrokers = append(replicas.DeadBrokers, id)
+			continue
+		}
+		for _, dir := range state.Brokers[id].Directories {
+			if slices.Contains(opts.DeadDirectories, dir) {
+				replicas.DeadDirectories = append(replicas.DeadDirectories, dir.String())
+			}
+		}
+	}
+
+	for partition := range result.Partitions() {
+		switch partition.Loss {
+		case reconcile.NoReplica:
+			replicas.Lost = append(replicas.Lost, partition.Name())
+		case reconcile.LeftISRAtShutdown:
+			replicas.Stopped = append(replicas.Stopped, partition.Name())
+		case reconcile.OutOfSync, reconcile.Undecided:
+			replicas.Stale = append(replicas.Stale, describeStale(&partition, state))
+		}
+	}
+	return replicas
+}
+
+func describeStale(partition *reconcile.Partition, state *image.Image) StalePartition {
+	old, _ := state.Topics.ByID(partition.TopicID).Partition(partition.ID)
+	stale := StalePartition{
+		Partition: partition.Name(),
+		InSync:    old.InSync(),
+		Surviving: partition.Survivors,
+		Ends:      []disks.ReplicaEnd{},
+		Leader:    image.NoLeader,
+	}
+	for _, end := range partition.Ranking {
+		stale.Ends = append(stale.Ends, disks.ReplicaEnd{Broker: end.BrokerID, LeaderEpoch: end.LeaderEpoch, EndOffset: end.EndOffset})
+	}
+	if inSync := partition.InSync(); len(inSync) > 0 {
+		stale.Leader = inSync[0]
+	}
+	return stale
+}
+
+// compareDirectories returns the replicas that do not match the recovered metadata, although
+// it has been reconciled with the disks. Kafka will mark them as stray.
+func compareDirectories(inventories []reconcile.Inventory, state *image.Image, result *reconcile.Result) ([]disks.Comparison, error) {
+	comparisons := []disks.Comparison{}
+	recovered := map[string]*reconcile.Partition{}
+	for _, inventory := range inventories {
+		for _, dir := range inventory.Directories {
+			comparison, err := disks.Compare(dir, state, inventory.Directories...)
+			if err != nil {
+				return nil, err
+			}
+			comparisons = append(comparisons, comparison)
+			for _, replica := range comparison.Endangered {
+				recovered[replica.Partition] = nil
+			}
+		}
+	}
+	if len(recovered) == 0 {
+		return comparisons, nil
+	}
+
+	for partition := range result.Partitions() {
+		if _, isWanted := recovered[partition.Name()]; isWanted {
+			recovered[partition.Name()] = &partition
+		}
+	}
+	for i := range comparisons {
+		comparison := &comparisons[i]
+		comparison.Endangered = slices.DeleteFunc(comparison.Endangered, func(replica disks.Endangered) bool {
+			partition := recovered[replica.Partition]
+			return replica.Danger != disks.InTwoDirectories && partition != nil &&
+				partition.TopicID.String() == replica.TopicID && slices.Contains(partition.Replicas, comparison.NodeID)
+		})
+	}
+	return comparisons, nil
+}
+
+// brokerRecords returns the records that fence the brokers that are not running, and that
+// remove the lost log directories from the registrations.
+func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) [][]byte {
+	// Version 2 of the record adds the log directories (KIP-858).
+	const versionWithDirectories = 2
+	const fence = 1
+
+	var records [][]byte
+	for _, id := range sortedKeys(state.Brokers) {
+		broker := state.Brokers[id]
+		change := metadata.NewBrokerRegistrationChangeRecord()
+		change.BrokerId = id
+		change.BrokerEpoch = broker.Epoch
+		if !broker.Fenced && result.MustFence(id) {
+			change.Fenced = fence
+		}
+
+		remaining := slices.DeleteFunc(slices.Clone(broker.Directories), func(dir clusterid.ID) bool {
+			return slices.Contains(opts.DeadDirectories, dir)
+		})
+		losesSome := len(remaining) > 0 && len(remaining) < len(broker.Directories)
+		switch {
+		case losesSome && !slices.Contains(opts.Dead, id):
+			change.LogDirs = remaining
+			records = append(records, metadata.AppendFramed(nil, change, versionWithDirectories))
+		case change.Fenced == fence:
+			records = append(records, metadata.AppendFramed(nil, change, 0))
+		}
+	}
+	return records
+}
+
+// disableUncleanElections returns the records that turn off unclean leader election wherever
+// it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
+// replica on an empty disk would become leader if its broker returned first.
+func disableUncleanElections(state *image.Image, adoptions []reconcile.Adoption) (records [][]byte, entities []string) {
+	resources := slices.SortedFunc(maps.Keys(state.Configs), func(a, b image.Resource) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
+	})
+	for _, resource := range resources {
+		isReplaced := resource.Type == image.TopicConfig && slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool {
+			return a.ReplacesID != "" && a.Topic == resource.Name
+		})
+		if !strings.EqualFold(state.Configs[resource][impact.Unclean], "true") || isReplaced {
+			continue
+		}
+
+		records = append(records, metadata.AppendFramed(nil, &metadata.ConfigRecord{
+			ResourceType: resource.Type,
+			ResourceName: resource.Name,
+			Name:         impact.Unclean,
+			Value:        metadata.Str("false"),
+		}, 0))
+
+		switch {
+		case resource.Name == "":
+			entities = append(entities, "--broker-defaults")
+		case resource.Type == image.BrokerConfig:
+			entities = append(entities, "--broker "+text.ShellQuote(resource.Name))
+		default:
+			entities = append(entities, "--topic "+text.ShellQuote(resource.Name))
+		}
+	}
+	return records, entities
+}
+
+// reconcileDisks decides the new state of the partitions and records the result in the plan.
+func (p *planner) reconcileDisks() error {
+	if p.apart() {
+		p.opts.Inventories = nil // a new cluster has no topic data
+	}
+	inventories := p.opts.Inventories
+	if err := checkInventories(inventories, p.plan.ClusterID); err != nil {
+		return err
+	}
+
+	in := &reconcile.Input{
+		Metadata:           p.state,
+		MetadataIsComplete: p.plan.Loss.Safe,
+		LastToLeaveISR:     p.left,
+		Inventories:        inventories,
+		DeadNodes:          p.opts.Dead,
+		DeadDirectories:    p.opts.DeadDirectories,
+	}
+	for _, id := range sortedKeys(p.state.Brokers) {
+		if !p.apart() && slices.Contains(p.roles(id), roleController) {
+			in.RestartingBrokers = append(in.RestartingBrokers, id)
+		}
+	}
+
+	var err error
+	if in.DeletedTopics, err = findDeletedTopics(inventories, p.state, p.chosen, p.answer.Ranked); err != nil {
+		return err
+	}
+	if p.reconciled, err = reconcile.Reconcile(in); err != nil {
+		return err
+	}
+	if p.plan.Brokers, err = compareDirectories(inventories, p.state, p.reconciled); err != nil {
+		return err
+	}
+
+	p.plan.Replicas = describeReplicas(p.reconciled, p.state, &p.opts)
+	if !p.apart() {
+		p.plan.TopicData = describeTopicData(p.reconciled, inventories, &p.plan.Loss)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (p *planner) makeSeed() error {
 
 	// A copy with its own cluster ID has no brokers whose data could be ahead of it.
 	if !p.apart() {
-		p.plan.Advance = planAdvance(p.state, c.LastEpoch, s.Epoch)
+		p.plan.Advance = planAdvance(p.state, p.reconciled.Partitions(), c.LastEpoch, s.Epoch)
 	}
 	tail := p.seedTail()
 	var tailSize int64
@@ -182,6 +182,13 @@ func (p *planner) seedTail() *Tail {
 		control = append(control, set)
 	}
 
+	changes := brokerRecords(p.state, p.reconciled, &p.opts)
+	if len(changes) > 0 || p.reconciled.ShrunkCount > 0 {
+		var records [][]byte
+		records, p.plan.Replicas.Unclean = disableUncleanElections(p.state, p.reconciled.Adoptions)
+		changes = append(changes, records...)
+	}
+
 	return &Tail{
 		Offset:  p.chosen.End,
 		Epoch:   s.Epoch,
@@ -189,7 +196,10 @@ func (p *planner) seedTail() *Tail {
 		time:    max(p.chosen.LastTime, 0),
 		control: control,
 		base:    p.replayed,
-		changes: p.fencing(),
+
+		topics:     p.reconciled.TopicRecords(),
+		partitions: p.reconciled.Partitions(),
+		changes:    changes,
 	}
 }
 

@@ -50,7 +50,7 @@ func (p *planner) sayWhatToDo() {
 			"The command below writes the log to the --out directory. "+
 				"It fails if the source logs have changed since this plan was created. "+
 				"If the command is interrupted, run it again.",
-			Command{home, p.command() + " --apply " + p.plan.Hash})
+			Command{home, strings.Join(slices.Concat([]string{p.command()}, p.plan.RequiredConsent().Flags(), []string{"--apply", p.plan.Hash}), " ")})
 	}
 	if p.apart() {
 		makeIt()
@@ -63,6 +63,18 @@ func (p *planner) sayWhatToDo() {
 			"The recovered metadata log would lack any records that a running controller writes. "+
 				"The other brokers can keep running. "+whyKill, stopThem(running)...)
 		p.step("Create the plan again", "The new plan lists the remaining steps.", Command{home, p.command()})
+		return
+	}
+	if p.plan.Chosen.Undecided {
+		p.step("Select a metadata log", "Compare the diverged logs with 'kraftctl inspect compare', and replace NODE "+
+			"with the node whose log you want to keep.", Command{home, p.command() + " --copy NODE"})
+		return
+	}
+	if undecided := p.plan.TopicData.undecided(); undecided != nil {
+		p.step("Create the plan again with the brokers' disks",
+			fmt.Sprintf("kraftctl must compare the surviving replicas of %s before it can choose a leader. "+
+				"Stop %s. %s If one of these brokers is permanently lost, add it to --dead instead.",
+				text.Count(undecided.Count, "partition"), text.Nodes("broker", p.plan.TopicData.UnseenBrokers), howToPassDisks))
 		return
 	}
 	p.keepDown()
@@ -85,7 +97,14 @@ func (p *planner) keepDown() {
 		detail += fmt.Sprintf(" Disable the Kafka service on %s until a later step tells you to start Kafka there.",
 			text.Nodes("node", others))
 	}
-	if _, brokers := p.those(func(n *Node) bool { return !n.voter && !n.Dead && n.ID != p.plan.Seed.NodeID }); len(brokers) > 0 {
+	isOtherBroker := func(n *Node) bool {
+		return !n.voter && !n.Dead && n.ID != p.plan.Seed.NodeID && !p.isDecommissioned(n.ID)
+	}
+	isStopped := func(n *Node) bool { return slices.Contains(p.plan.TopicData.StoppedBrokers, n.ID) }
+	if _, stopped := p.those(func(n *Node) bool { return isOtherBroker(n) && isStopped(n) }); len(stopped) > 0 {
+		detail += fmt.Sprintf(" Also keep %s stopped until then.", text.Nodes("broker", stopped))
+	}
+	if _, brokers := p.those(func(n *Node) bool { return isOtherBroker(n) && !isStopped(n) }); len(brokers) > 0 {
 		detail += " The other brokers can keep running, so their partitions stay available."
 	}
 	ahead, ids := p.those(func(n *Node) bool { return n.ahead })
@@ -104,7 +123,7 @@ func (p *planner) continueSteps() {
 		n := &p.plan.Nodes[i]
 		if n.ID == p.plan.Seed.NodeID {
 			first = append(first, Command{n.ID, p.continueWith("", p.file(n))})
-		} else if n.Dead || n.voter || slices.Contains(n.Roles, roleController) {
+		} else if n.Dead || n.voter || slices.Contains(n.Roles, roleController) || slices.Contains(p.plan.TopicData.StoppedBrokers, n.ID) {
 			rest, ids = append(rest, Command{n.ID, p.continueWith(stage.JSONReport, p.file(n))}), append(ids, n.ID)
 		}
 	}
@@ -283,13 +302,6 @@ func (p *planner) warn() {
 	if allowed := p.plan.Replicas.Unclean; len(allowed) > 0 {
 		p.warnf("The recovery disables unclean leader election, because a replica on an empty disk could be elected "+
 			"leader. After all nodes have rejoined, enable it again with: %s", allowUnclean(allowed))
-	}
-	if !p.plan.Loss.Safe && len(p.plan.Brokers) == 0 {
-		p.warnf("If committed metadata records are missing, partitions may revert to earlier replica assignments and " +
-			"leaders. Brokers remove replicas that are not in the recovered metadata. " +
-			"Kafka 3.7 and later mark those replicas as stray (directory suffix -stray); earlier versions delete " +
-			"them within a minute. To list the affected replicas, pass the brokers' log directories with " +
-			"--broker-dir.")
 	}
 	for _, n := range p.plan.Nodes {
 		if len(n.Unseen) > 0 {

@@ -11,9 +11,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // A batch ends at whichever of these limits it reaches first. Kafka accepts metadata
@@ -34,7 +36,10 @@ type Tail struct {
 	time    int64              // the timestamp of every record, in ms since 1970
 	control []metadata.Control // the first batch, which starts the epoch
 	base    *replayed          // the state before Offset
-	changes [][]byte           // framed metadata records that follow the advance
+
+	topics     []metadata.Record             // the records that create adopted topics
+	partitions iter.Seq[reconcile.Partition] // the new state of all partitions, before the advance
+	changes    [][]byte                      // framed metadata records that follow the partitions
 }
 
 // nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
@@ -79,7 +84,7 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %v", backup.End, backup.LastEpoch, backup.LastTime, voters))
 	epoch += 1 + int32(binary.BigEndian.Uint32(sum[:])%(epochStep/2))
 
-	advance := planAdvance(base.state, backup.LastEpoch, epoch)
+	advance := planAdvance(base.state, unchangedPartitions(base.state), backup.LastEpoch, epoch)
 	if advance == (Advance{}) {
 		return nil, nil
 	}
@@ -90,6 +95,8 @@ func RestoreTail(backup *copies.Copy, voters []int32) (*Tail, error) {
 		time:    max(backup.LastTime, 0),
 		control: []metadata.Control{leaderChange(voters[0], voters)},
 		base:    base,
+
+		partitions: unchangedPartitions(base.state),
 	}, nil
 }
 
@@ -109,7 +116,23 @@ func (t *Tail) advanceRecords(yield func([]byte) bool) {
 	if t.base.open >= 0 && hasRecords && !yield(metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0)) {
 		return
 	}
-	t.Advance.records(t.base.state)(yield)
+	for _, topicRecord := range t.topics {
+		if !yield(metadata.AppendFramed(nil, topicRecord, 0)) {
+			return
+		}
+	}
+	t.Advance.records(t.base.state, t.partitions)(yield)
+}
+
+// unchangedPartitions yields the partitions as they are in state.
+func unchangedPartitions(state *image.Image) iter.Seq[reconcile.Partition] {
+	return func(yield func(reconcile.Partition) bool) {
+		for topic, partition := range state.Topics.All() {
+			if !yield(reconcile.Partition{Topic: topic.Name, TopicID: topic.ID, Partition: partition}) {
+				return
+			}
+		}
+	}
 }
 
 // batches yields the encoded batches. Each is valid until the next one is yielded.
@@ -120,8 +143,6 @@ func (t *Tail) batches(yield func([]byte) bool) {
 		return
 	}
 
-	// The advance restates each partition as it was, so the changes must follow it. They
-	// start a new batch, so that a seed without changes is a prefix of a seed with them.
 	for _, records := range []iter.Seq[[]byte]{t.advanceRecords, slices.Values(t.changes)} {
 		for values := range groupIntoBatches(records) {
 			out.Data = out.Data[:0]

@@ -16,18 +16,23 @@ import (
 // Text returns the plan for people.
 func Text(p *Plan) string {
 	shown := *p
+	shown.TopicData.Ends = nil
 	shown.InSync = nil // the text does not have them, and there may be a million
 	p = text.Escaped(&shown)
 	var b strings.Builder
 	w := &writer{tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)}
 	w.head(p)
 	w.copies(p)
-	w.section("Possible metadata loss")
+	w.section("Metadata changes")
+	w.metadataEvidence(&p.TopicData)
 	for _, s := range p.Loss.Words {
 		w.item("%s", s)
 	}
-	w.replicas(&p.Replicas)
-	w.section("Warnings")
+	w.adoptions(p.TopicData.Adoptions)
+	w.topicRecords(p)
+	if len(p.Warnings) > 0 {
+		w.section("Warnings")
+	}
 	for _, s := range p.Warnings {
 		w.item("%s", s)
 	}
@@ -65,15 +70,10 @@ func (w *writer) head(p *Plan) {
 	fmt.Fprintf(w, "Source   metadata log in %s: %s\n", p.Chosen.Name, p.Chosen.Why)
 	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
 		s.NodeID, cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
-	safe := "no committed metadata records are missing"
-	if !p.Loss.Safe {
-		safe = fmt.Sprintf("COMMITTED METADATA RECORDS MAY BE MISSING; the source log ends at offset %d (written %s)",
-			p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
-		if p.Loss.From > 0 {
-			safe += fmt.Sprintf("\n         all committed records before offset %d are present", p.Loss.From)
-		}
+	if p.CopyOf == "" {
+		fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
+		fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
 	}
-	fmt.Fprintf(w, "Loss     %s\n", safe)
 	if p.Advance != (Advance{}) {
 		fmt.Fprintf(w, "Counters %s\n", p.Advance)
 	}
@@ -107,63 +107,6 @@ func (w *writer) copies(p *Plan) {
 			w.item("%s", trouble)
 		}
 	}
-}
-
-func (w *writer) replicas(r *Replicas) {
-	if len(r.DeadBrokers)+len(r.DeadDirectories)+r.Changed == 0 {
-		return
-	}
-	w.section("Topic data")
-	if len(r.DeadBrokers) > 0 {
-		w.item("The recovery fences %s and removes the lost replicas from the ISRs. "+
-			"A broker that rejoins with empty disks copies its data from the surviving replicas.",
-			text.Nodes("broker", r.DeadBrokers))
-	}
-	if len(r.DeadDirectories) > 0 {
-		w.item("The recovery removes the replicas in these lost log directories from the ISRs: %s.",
-			text.And(r.DeadDirectories))
-	}
-	if n := len(r.Stopped); n > 0 {
-		w.item("In %s, the new leader is a surviving replica that was in sync until its broker was stopped (the dead "+
-			"nodes never confirmed its removal from the ISR). Any records that the dead brokers acknowledged after "+
-			"the stop are lost. Affected: %s.",
-			text.Count(n, "partition"), text.Some(r.Stopped))
-	}
-	if n := r.Changed - len(r.Stopped) - len(r.Stale) - len(r.Lost); n > 0 {
-		w.item("In %s, some in-sync replicas were lost but at least one survived, so no acknowledged record is missing.",
-			text.Count(n, "partition"))
-	}
-	var waiting, led []string
-	for _, one := range r.Stale {
-		if one.Leader < 0 {
-			waiting = append(waiting, one.String())
-		} else {
-			led = append(led, fmt.Sprintf("%s with broker %d as leader", one.String(), one.Leader))
-		}
-	}
-	if len(waiting) > 0 {
-		w.item("THE LATEST RECORDS ARE LOST in %s whose in-sync replicas are all dead. "+
-			"The surviving out-of-sync replicas stay offline and unchanged. "+
-			"To elect the most recent surviving replica as leader, pass --accept-data-loss. Affected: %s.",
-			text.Count(len(waiting), "partition"), text.Some(waiting))
-	}
-	if len(led) > 0 {
-		w.item("THE LATEST RECORDS ARE LOST in %s whose in-sync replicas are all dead. "+
-			"Because you passed --accept-data-loss, a surviving replica becomes the leader. Affected: %s.",
-			text.Count(len(led), "partition"), text.Some(led))
-	}
-	if len(r.Lost) > 0 {
-		w.item("ALL RECORDS ARE LOST in %s with no surviving replica. These partitions will be empty: %s.",
-			text.Count(len(r.Lost), "partition"), text.Some(r.Lost))
-	}
-}
-
-func (s *StalePartition) String() string {
-	words := s.Partition + " (survives on " + text.Nodes("broker", s.Surviving)
-	if len(s.Ends) > 0 {
-		words += "; most recent: " + s.Ends[0].String()
-	}
-	return words + ")"
 }
 
 func (w *writer) steps(p *Plan) {

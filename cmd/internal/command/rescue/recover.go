@@ -2,6 +2,7 @@
 package rescue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
@@ -35,6 +37,8 @@ type recoverOptions struct {
 	recovery.Options
 	// What is to be parsed.
 	dead, endpoints, configs, brokers []string
+
+	consent recovery.Consent
 
 	apply  string
 	next   string // the seed with which a recovery goes on
@@ -118,7 +122,7 @@ Exit codes for step 3 (--continue):
 				o.configs = append(o.configs, args...)
 				return o.runContinue(app)
 			}
-			o.Command = cli.Retyped(cmd, args, "apply", "out", "output", "report")
+			o.Command = cli.Retyped(cmd, args, "apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
 			return runRecover(app, args, o)
 		},
 	}
@@ -131,9 +135,9 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringSliceVar(&o.dead, "dead", nil,
 		"`IDs` of permanently lost controllers and brokers, such as 2,3; for a single lost disk, pass its "+
 			"directory ID")
-	f.BoolVar(&o.AcceptLoss, "accept-data-loss", false,
-		"if a partition has lost all in-sync replicas, make an out-of-sync replica its leader (may lose topic "+
-			"records)")
+	f.BoolVar(&o.consent.DataLoss, "accept-data-loss", false, "apply a plan that loses topic records, or is likely to")
+	f.BoolVar(&o.consent.UnseenBrokers, "allow-unseen-brokers", false,
+		"apply a plan that was created without the disks of some surviving brokers")
 	f.BoolVar(&o.Standalone, "force-standalone", false,
 		"make the first recovered controller the only voter (dynamic quorum only)")
 	cli.RegisterClusterID(cmd, &o.ClusterID)
@@ -242,10 +246,6 @@ func (o *recoverOptions) parse(app *cli.App) error {
 		}
 		o.Configs[verdict.Node.NodeID] = *verdict.Node
 	}
-	o.Brokers = nil
-	for _, path := range o.brokers {
-		o.Brokers = append(o.Brokers, readBrokerDirectory(path))
-	}
 	o.Out = o.out
 	return nil
 }
@@ -253,6 +253,43 @@ func (o *recoverOptions) parse(app *cli.App) error {
 // readBrokerDirectory returns the facts about a directory that was passed with --broker-dir.
 func readBrokerDirectory(path string) *collect.Directory {
 	return collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
+}
+
+// readInventories lists the replicas in the directories that were passed with --broker-dir, and
+// in the log directories of logs that have any. inUse says which of logs a node holds.
+func readInventories(logs []*metalog.Log, brokerDirs, inUse []string) ([]reconcile.Inventory, error) {
+	var inventories []reconcile.Inventory
+	var known []string
+	for i, log := range logs {
+		path := filepath.FromSlash(log.LogDir().Path)
+
+		// An archive, or a directory into which only the metadata log was copied, says nothing
+		// about the broker's replicas.
+		dir := readBrokerDirectory(path)
+		isBrokerDir := slices.ContainsFunc(brokerDirs, func(other string) bool { return fsx.Same(fsx.OS{}, path, other) })
+		hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0 && dir.Meta.Value.NodeID != nil
+		if hasReplicas || isBrokerDir {
+			inventories = reconcile.AddDirectory(inventories, dir, inUse[i] != "")
+			known = append(known, path)
+		}
+	}
+
+	for _, path := range brokerDirs {
+		if slices.ContainsFunc(known, func(other string) bool { return fsx.Same(fsx.OS{}, path, other) }) {
+			continue
+		}
+		lock, user, err := lockNode(path)
+		if err != nil {
+			return nil, err
+		}
+		if err := lock.Close(); err != nil {
+			return nil, err
+		}
+		inventories = reconcile.AddDirectory(inventories, readBrokerDirectory(path), user != "")
+	}
+
+	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
+	return inventories, nil
 }
 
 // withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.
@@ -293,6 +330,9 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	}
 	for i, c := range copies {
 		c.InUse = inUse[i]
+	}
+	if o.Inventories, err = readInventories(logs, o.brokers, inUse); err != nil {
+		return err
 	}
 	plan, err := recovery.NewPlan(copies, o.Options)
 	if err != nil {
@@ -339,7 +379,7 @@ func brokerCopies(args, dirs []string) []string {
 }
 
 func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
-	if err := plan.Agree(o.apply); err != nil {
+	if err := plan.Agree(o.apply, o.consent); err != nil {
 		return err
 	}
 	ctx, stop := cli.Interruptible()

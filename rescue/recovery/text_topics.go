@@ -1,0 +1,185 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+const howToPassDisks = "Pass each broker's log directories with --broker-dir, or as ssh://HOST/PATH, or as a file " +
+	"written by 'kraftctl collect'."
+
+func describeMetadataLoss(p *Plan) string {
+	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
+		p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
+
+	switch p.TopicData.MetadataLoss {
+	case reconcile.None:
+		return "none"
+	case reconcile.Certain:
+		return "CERTAIN; " + sourceEnd
+	default:
+		return "possible; " + sourceEnd
+	}
+}
+
+func describeRecordLoss(data *TopicData) string {
+	counts := map[reconcile.Level]int{}
+	for _, loss := range data.Losses {
+		counts[loss.Level] += loss.Count
+	}
+
+	var parts []string
+	if count := counts[reconcile.Certain]; count > 0 {
+		parts = append(parts, "CERTAIN in "+text.Count(count, "partition"))
+	}
+	if count := counts[reconcile.Possible]; count > 0 {
+		parts = append(parts, "possible in "+text.Count(count, "partition"))
+	}
+	if len(parts) > 0 {
+		return strings.Join(parts, ", ")
+	}
+	if len(data.UnseenBrokers) > 0 {
+		return "none, if the disks that were not examined are intact"
+	}
+	return "none"
+}
+
+func (w *writer) metadataEvidence(data *TopicData) {
+	if data.OutdatedCount > 0 {
+		w.item("The brokers' disks are newer than the source log: %s had a leader election that the log does not "+
+			"contain. Any later changes to users, ACLs, quotas and configurations are lost.",
+			text.Count(data.OutdatedCount, "partition"))
+	} else if len(data.Adoptions) > 0 {
+		w.item("The brokers' disks are newer than the source log: they have partitions that the log does not " +
+			"contain. Any later changes to users, ACLs, quotas and configurations are lost.")
+	}
+}
+
+// maxListedAdoptions bounds the table of adopted topics. The JSON report lists all of them.
+const maxListedAdoptions = 50
+
+func (w *writer) adoptions(adoptions []reconcile.Adoption) {
+	if len(adoptions) == 0 {
+		return
+	}
+
+	w.section("Topics and partitions that are added to the metadata from the brokers' disks")
+	fmt.Fprintln(w, "  TOPIC\tTOPIC ID\tPARTITIONS\tREPLICAS\tCHANGE")
+	for _, adoption := range adoptions[:min(len(adoptions), maxListedAdoptions)] {
+		change := "new topic"
+		switch {
+		case adoption.PreviousCount > 0:
+			change = "had " + text.Count(adoption.PreviousCount, "partition")
+		case adoption.ReplacesID != "":
+			change = "replaces the deleted topic with ID " + adoption.ReplacesID
+		}
+		fmt.Fprintf(w, "  %s\t%s\t%d\t%d\t%s\n", adoption.Topic, adoption.TopicID, adoption.Count, adoption.ReplicationFactor, change)
+	}
+	if more := len(adoptions) - maxListedAdoptions; more > 0 {
+		fmt.Fprintf(w, "  ... and %d more; use --output json to list all\n", more)
+	}
+
+	w.item("Check the partition counts, because they are inferred from the directories that were found. If a count " +
+		"is too low, producers will send keys to different partitions than before. In that case, add the missing " +
+		"partitions before you let producers connect.")
+	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return a.PreviousCount == 0 }) {
+		w.item("The configuration of the new topics is lost. They get unlimited retention and no compaction until you " +
+			"set their configuration again. Kafka's internal topics get their standard settings.")
+	}
+}
+
+// lossExplanations complete the sentence "Loss is certain in 3 partitions: ...".
+var lossExplanations = map[reconcile.Cause]string{
+	reconcile.NoReplica: "no replica survives, so the partitions will be empty.",
+	reconcile.Diverged: "the surviving replicas have different records at the same offsets. The replica with the " +
+		"latest leader epoch becomes the leader, and the others delete their conflicting records. To keep those " +
+		"records, back up the partition directories before you start the brokers.",
+	reconcile.CommittedRecordsMissing: "even the longest surviving replica lacks some acknowledged records. This " +
+		"happens when brokers lose power.",
+	reconcile.OutOfSync: "all in-sync replicas are lost. An out-of-sync replica becomes the leader, and it may lack " +
+		"the latest records.",
+	reconcile.Undecided: "all in-sync replicas are lost. Several out-of-sync replicas survive, and kraftctl needs " +
+		"their disks to choose the best one.",
+	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +
+		"can still become the leader. To prevent this loss, stop all brokers and create the plan again.",
+	reconcile.LeftISRAtShutdown: "the new leader was in sync until its broker began to shut down. It lacks any records " +
+		"that the lost brokers acknowledged after that.",
+	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +
+		"the topics were deleted after the end of the source log.",
+	reconcile.NewerOnLostDisks: "a replica was lost. If the surviving replicas fell out of sync after the end of the " +
+		"source log, the lost replica had newer records.",
+	reconcile.NotExamined: "a replica's disk was not examined. If that replica fell out of sync after the end of the " +
+		"source log, it could become the leader, and the others would delete their newer records.",
+}
+
+func (w *writer) topicRecords(p *Plan) {
+	if p.CopyOf != "" {
+		return
+	}
+	data := &p.TopicData
+	w.section("Topic records")
+
+	for _, loss := range data.Losses {
+		level := "possible"
+		if loss.Level == reconcile.Certain {
+			level = "CERTAIN"
+		}
+		w.item("Loss is %s in %s: %s Affected: %s.", level, text.Count(loss.Count, "partition"),
+			lossExplanations[loss.Cause], affectedPartitions(&loss, p.Replicas.Stale))
+	}
+
+	if examined := union(data.StoppedBrokers, data.RunningBrokers); len(examined) > 0 {
+		w.item("kraftctl compared the replicas on %s. Of the replicas on stopped brokers, only the most up-to-date "+
+			"ones can become leader.", text.Nodes("broker", examined))
+	}
+	if len(data.UnseenBrokers) > 0 {
+		risk := "If such a broker lost records in a power failure, it could become a leader and make the other replicas " +
+			"delete those records."
+		if !p.Loss.Safe {
+			risk = "Such a broker could become a leader although it lacks records, and it would mark any topic that " +
+				"the source log lacks as stray (Kafka 3.6 and earlier deletes it)."
+		}
+		w.item("The disks of %s were not examined. %s %s", text.Nodes("broker", data.UnseenBrokers), risk, howToPassDisks)
+	}
+
+	if dead := p.Replicas.DeadBrokers; len(dead) > 0 {
+		w.item("The recovery fences %s and removes the lost replicas from the ISRs. A broker that rejoins with empty "+
+			"disks copies its data from the surviving replicas.", text.Nodes("broker", dead))
+	}
+	if dead := p.Replicas.DeadDirectories; len(dead) > 0 {
+		w.item("The recovery removes the replicas in these lost log directories from the ISRs: %s.", text.And(dead))
+	}
+	if len(data.Losses)+len(data.StoppedBrokers)+len(data.RunningBrokers)+len(data.UnseenBrokers)+len(p.Replicas.DeadBrokers) == 0 {
+		w.item("No broker has any replicas.")
+	}
+}
+
+// affectedPartitions lists some of the partitions of a loss, with their new leader if the
+// recovery chooses an out-of-sync replica.
+func affectedPartitions(loss *reconcile.Loss, stale []StalePartition) string {
+	const listed = 10
+	names := slices.Clone(loss.Partitions[:min(listed, len(loss.Partitions))])
+
+	for i, name := range names {
+		index := slices.IndexFunc(stale, func(s StalePartition) bool { return s.Partition == name })
+		switch {
+		case index < 0:
+		case stale[index].Leader >= 0:
+			names[i] += fmt.Sprintf(" (new leader: broker %d)", stale[index].Leader)
+		default:
+			names[i] += fmt.Sprintf(" (survives on %s)", text.Nodes("broker", stale[index].Surviving))
+		}
+	}
+
+	list := strings.Join(names, ", ")
+	if more := loss.Count - len(names); more > 0 {
+		list += fmt.Sprintf(" and %d more", more)
+	}
+	return list
+}
