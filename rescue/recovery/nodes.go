@@ -120,7 +120,7 @@ func (p *planner) roles(id int32) (roles []string) {
 		return own
 	}
 	hasInventory := slices.ContainsFunc(p.opts.Inventories, func(i reconcile.Inventory) bool { return i.BrokerID == id })
-	if p.state.Brokers[id] != nil || hasInventory {
+	if p.state.Brokers[id] != nil || hasInventory || p.reconciled != nil && slices.Contains(p.reconciled.AssignedBrokers, id) {
 		roles = append(roles, roleBroker)
 	}
 	if roles == nil || p.voter(id) || id == p.plan.Seed.NodeID || p.state.Controllers[id] != nil {

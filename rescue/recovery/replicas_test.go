@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,11 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // newest appends records as the newest release writes them.
@@ -29,6 +28,9 @@ func (n *node) newest(epoch int32, records ...metadata.Record) *node {
 	}
 	return n.batch(epoch, 0, out...)
 }
+
+// labTopicID is the ID of the topic t.
+var labTopicID = metadata.UUID{0: 1, 15: 77}
 
 // diskOf is the ID of a log directory of a broker.
 func diskOf(broker int32, disk int) metadata.UUID {
@@ -45,7 +47,7 @@ func aCluster(t *rapid.T, brokers int32, dynamic, elr bool) *node {
 	}
 	n.add(1, &metadata.FeatureLevelRecord{Name: image.MetadataVersionFeature, FeatureLevel: release.Newest().LatestMetadataVersion().Level})
 	if elr {
-		n.add(1, &metadata.FeatureLevelRecord{Name: elrFeature, FeatureLevel: 1})
+		n.add(1, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
 	}
 	var all []int32
 	for id := int32(1); id <= brokers; id++ {
@@ -55,7 +57,7 @@ func aCluster(t *rapid.T, brokers int32, dynamic, elr bool) *node {
 		r.Fenced = rapid.IntRange(0, 5).Draw(t, "fenced") == 0
 		n.newest(1, r)
 	}
-	topic := metadata.UUID{0: 1, 15: 77}
+	topic := labTopicID
 	n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
 	for i := range rapid.IntRange(1, 12).Draw(t, "partitions") {
 		n.newest(1, aPartition(t, topic, int32(i), all, elr))
@@ -91,19 +93,24 @@ func aPartition(t *rapid.T, topic metadata.UUID, id int32, brokers []int32, elr 
 }
 
 // replicasOf is a log directory of a broker. The replicas on later brokers go further, but those of broker 4 end in an earlier epoch.
-func replicasOf(broker int32) fstest.MapFS {
+func replicasOf(broker int32, partitions int) fstest.MapFS {
 	files := newNode(broker).files
 	epoch := int32(3)
 	if broker == 4 {
 		epoch = 2
 	}
-	for part := range 12 {
+	for part := range partitions {
 		log := &node{next: 7}
 		log.noop(epoch, int(broker))
+		files[fmt.Sprintf("t-%d/partition.metadata", part)] = topicIDFile(labTopicID)
 		files[fmt.Sprintf("t-%d/%020d.log", part, 0)] = &fstest.MapFile{Data: (&node{}).noop(1, 7).log}
 		files[fmt.Sprintf("t-%d/%020d.log", part, 7)] = &fstest.MapFile{Data: append(log.log, "torn"...)}
 	}
 	return files
+}
+
+func topicIDFile(id clusterid.ID) *fstest.MapFile {
+	return &fstest.MapFile{Data: []byte("version: 0\ntopic_id: " + id.String())}
 }
 
 // TestFurthestSurvivorLeads has replicas that were not in sync: the one that goes furthest leads, or none.
@@ -114,50 +121,85 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 		r.BrokerId, r.Fenced = id, false
 		n.newest(1, r)
 	}
-	topic := metadata.UUID{15: 5}
+	topic := labTopicID
 	n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
 	part := metadata.NewPartitionRecord()
 	part.TopicId, part.PartitionId, part.Replicas, part.Isr, part.Leader = topic, 0, []int32{2, 4, 5, 1}, []int32{2}, 2
+	part.LeaderEpoch = 3
 	n.add(1, part).heard(1, 1, -1)
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, AcceptLoss: true, Brokers: []*collect.Directory{collected(t, "1", replicasOf(1)), collected(t, "4", replicasOf(4))}}
-	var refusal *fault.Error
-	if _, err := NewPlan(copiesOf(t, n), opts); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "t-0 has the most recent records (brokers [4,5,1])") {
-		t.Errorf("replica 5 may go further: %v", err)
-	}
-	opts.Brokers = append(opts.Brokers, collected(t, "5", replicasOf(5)))
+
+	dirs := []*collect.Directory{collected(t, "1", replicasOf(1, 1)), collected(t, "4", replicasOf(4, 1))}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Inventories: inventoriesOf(dirs...)}
 	p := planned(t, opts, n)
-	if got := p.Replicas.Stale[0]; got.Leader != 5 || got.Ends[0] != (disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) || got.Ends[2].Broker != 4 || !p.LosesData() {
-		t.Errorf("%+v", got)
+	err := p.Agree(p.Hash, Consent{DataLoss: true, UnseenBrokers: true})
+	if err == nil || !strings.Contains(Text(p), "t-0 (survives on brokers 4, 5 and 1)") {
+		t.Errorf("replica 5 may go further, but got error %v and the plan:\n%s", err, Text(p))
 	}
-	if text := Text(p); !strings.Contains(text, "THE LATEST RECORDS ARE LOST") || !strings.Contains(text, "most recent: broker 5 (last offset 11, leader epoch 3)") {
-		t.Error(text)
+
+	opts.Inventories = inventoriesOf(append(dirs, collected(t, "5", replicasOf(5, 1)))...)
+	p = planned(t, opts, n)
+	got := p.Replicas.Stale[0]
+	if got.Leader != 5 || got.Ends[0] != (disks.ReplicaEnd{Broker: 5, LeaderEpoch: 3, EndOffset: 12}) || got.Ends[2].Broker != 4 {
+		t.Errorf("got %+v, want broker 5 first and broker 4 last", got)
 	}
+	if !p.LosesData() || !p.RequiredConsent().DataLoss || !strings.Contains(Text(p), "t-0 (new leader: broker 5)") {
+		t.Errorf("the plan does not report the loss:\n%s", Text(p))
+	}
+}
+
+// equalReplicas returns the inventories of the surviving brokers of topic t. Every replica that
+// is not lost is a clone of one in template, so none is ahead of another.
+func equalReplicas(template *collect.Directory, state *image.Image, opts *Options, running bool) []reconcile.Inventory {
+	var inventories []reconcile.Inventory
+	for _, id := range sortedKeys(state.Brokers) {
+		for _, directoryID := range state.Brokers[id].Directories {
+			if slices.Contains(opts.Dead, id) || slices.Contains(opts.DeadDirectories, directoryID) {
+				continue
+			}
+
+			contents := &collect.Contents{}
+			for _, replica := range template.Contents.Value.Replicas {
+				partition, exists := state.Topics.ByName("t").Partition(replica.Partition)
+				if exists && slices.Contains(partition.Directories, directoryID) {
+					contents.Replicas = append(contents.Replicas, replica)
+				}
+			}
+
+			dir := *template
+			dir.Path = directoryID.String()
+			dir.Meta.Value.NodeID = &id
+			dir.Meta.Value.DirectoryID = &directoryID
+			dir.Contents = collect.Observe(contents)
+			inventories = reconcile.AddDirectory(inventories, &dir, running)
+		}
+	}
+	return inventories
 }
 
 // TestNoLostReplicaLeads draws clusters and disasters. In the metadata of the seed no replica that is lost may become a leader while one
 // survives: Kafka would truncate the survivor to the empty one.
 func TestNoLostReplicaLeads(t *testing.T) {
-	var dirs []*collect.Directory
-	for id := int32(1); id <= 5; id++ {
-		dirs = append(dirs, collected(t, fmt.Sprint(id), replicasOf(id)))
-	}
+	template := collected(t, "template", replicasOf(1, 12))
 	seen := map[string]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		brokers := int32(rapid.IntRange(3, 5).Draw(rt, "brokers"))
 		n := aCluster(rt, brokers, rapid.Bool().Draw(rt, "dynamic"), rapid.Bool().Draw(rt, "elr"))
-		opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, AcceptLoss: rapid.Bool().Draw(rt, "accept")}
+		opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}
 		if brokers > 4 && rapid.Bool().Draw(rt, "a broker dies") {
 			opts.Dead = append(opts.Dead, 5)
 		}
 		if rapid.Bool().Draw(rt, "a disk dies") {
 			opts.DeadDirectories = []clusterid.ID{diskOf(1, 0)}
 		}
-		opts.Brokers = dirs[:brokers]
+		before := load(t, n.open(t))
+		if rapid.Bool().Draw(rt, "disks are examined") {
+			opts.Inventories = equalReplicas(template, before, &opts, rapid.Bool().Draw(rt, "running"))
+		}
 		plan, err := NewPlan(copiesOf(t, n), opts)
 		if err != nil {
 			rt.Fatal(err)
 		}
-		before, after := load(t, n.open(t)), load(t, madeLog(t, plan))
+		after := load(t, madeLog(t, plan))
 		for _, id := range opts.Dead {
 			if !after.Brokers[id].Fenced {
 				rt.Fatalf("dead broker %d is not fenced", id)
@@ -166,7 +208,7 @@ func TestNoLostReplicaLeads(t *testing.T) {
 		old := before.Topics.ByName("t")
 		for part := range after.Topics.ByName("t").Partitions() {
 			was, _ := old.Partition(part.ID)
-			seen[checkReplicas(rt, opts, &was, &part)]++
+			seen[checkReplicas(rt, opts, plan.RequiredConsent(), &was, &part)]++
 		}
 	})
 	for _, one := range []string{"untouched", "in sync", "eligible", "stale", "stale leads", "lost"} {
@@ -177,7 +219,7 @@ func TestNoLostReplicaLeads(t *testing.T) {
 }
 
 // checkReplicas fails unless the partition of the seed is what the surviving replicas allow, and names the case.
-func checkReplicas(t *rapid.T, opts Options, was, is *image.Partition) string {
+func checkReplicas(t *rapid.T, opts Options, required Consent, was, is *image.Partition) string {
 	gone := func(id int32) bool {
 		i := slices.Index(was.Replicas, id)
 		return slices.Contains(opts.Dead, id) || slices.Contains(opts.DeadDirectories, was.Directories[i])
@@ -199,7 +241,7 @@ func checkReplicas(t *rapid.T, opts Options, was, is *image.Partition) string {
 	}
 	trusted := alive(was.InSync())
 	for _, id := range is.InSync() {
-		if !slices.Contains(trusted, id) && (len(trusted) > 0 || !opts.AcceptLoss) {
+		if !slices.Contains(trusted, id) && (len(trusted) > 0 || !required.DataLoss) {
 			t.Fatalf("replica %d was not in sync: %s", id, state)
 		}
 	}
@@ -212,7 +254,7 @@ func checkReplicas(t *rapid.T, opts Options, was, is *image.Partition) string {
 		return "in sync"
 	case len(trusted) > 0:
 		return "eligible"
-	case is.Leader >= 0:
+	case len(is.InSync()) > 0:
 		return "stale leads"
 	}
 	return "stale"
@@ -226,7 +268,7 @@ func TestDirectoryOfDeadNode(t *testing.T) {
 		r.BrokerId, r.Fenced, r.LogDirs = id, false, []metadata.UUID{diskOf(id, 0), diskOf(id, 1)}
 		n.newest(1, r)
 	}
-	topic := metadata.UUID{15: 5}
+	topic := labTopicID
 	n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
 	for disk := range 2 {
 		part := metadata.NewPartitionRecord()
@@ -235,8 +277,12 @@ func TestDirectoryOfDeadNode(t *testing.T) {
 		n.newest(1, part)
 	}
 	properties := fmt.Sprintf("version=1\nnode.id=2\ncluster.id=%s\ndirectory.id=%s\n", copiesOf(t, n)[0].ClusterID, diskOf(2, 1))
-	left := collected(t, "left", fstest.MapFS{"meta.properties": {Data: []byte(properties)}})
-	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Brokers: []*collect.Directory{left}}, n)
+	left := collected(t, "left", fstest.MapFS{
+		"meta.properties":              {Data: []byte(properties)},
+		"t-1/partition.metadata":       topicIDFile(topic),
+		"t-1/00000000000000000000.log": {Data: (&node{}).noop(0, 7).log},
+	})
+	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1, Inventories: inventoriesOf(left)}, n)
 	is, _ := load(t, madeLog(t, p)).Topics.ByName("t").Partition(1)
 	if len(p.Replicas.Stale) != 1 || p.Replicas.Stale[0].Partition != "t-0" || !slices.Equal(is.ISR, []int32{2}) || p.Nodes[1].Dead || !p.Nodes[2].Dead {
 		t.Errorf("%+v, %+v, %+v", p.Replicas, is, p.Nodes)
@@ -253,7 +299,7 @@ func TestStoppedSurvivorLeads(t *testing.T) {
 			r.BrokerId, r.BrokerEpoch, r.Fenced = id, 5, false
 			n.newest(1, r)
 		}
-		topic := metadata.UUID{15: 5}
+		topic := labTopicID
 		n.add(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
 		part := metadata.NewPartitionRecord()
 		part.TopicId, part.PartitionId, part.Replicas, part.Isr, part.Leader = topic, 0, []int32{1, 2, 3}, []int32{1, 2, 3}, 1
@@ -270,8 +316,11 @@ func TestStoppedSurvivorLeads(t *testing.T) {
 		}
 		p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, n.heard(1, 1, -1))
 		is, _ := load(t, madeLog(t, p)).Topics.ByName("t").Partition(0)
-		if confirmed && (len(p.Replicas.Stale) != 1 || is.Leader >= 0 || len(is.ISR) > 0) {
-			t.Errorf("a replica that was not in sync leads: %+v, %+v", p.Replicas, is)
+		if p.RequiredConsent().DataLoss != confirmed {
+			t.Errorf("confirmed is %v, but the plan requires %+v", confirmed, p.RequiredConsent())
+		}
+		if confirmed && (len(p.Replicas.Stale) != 1 || is.Recovery != image.Recovering) {
+			t.Errorf("the election of an out-of-sync replica is not marked as unclean: %+v, %+v", p.Replicas, is)
 		}
 		if !confirmed && (len(p.Replicas.Stopped) != 1 || is.Leader >= 0 || !slices.Equal(is.ISR, []int32{1})) {
 			t.Errorf("the replica that was stopped will not lead: %+v, %+v", p.Replicas, is)

@@ -9,7 +9,6 @@ import (
 	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -141,10 +140,8 @@ func TestWarningsAboutThisCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	words := strings.Join(p.Warnings, "\n")
-	for _, text := range []string{"If nodes 2 and 3 ever start with their old", "--broker-dir"} {
-		if !strings.Contains(words, text) {
-			t.Errorf("%q is not said: %s", text, words)
-		}
+	if want := "If nodes 2 and 3 ever start with their old"; !strings.Contains(words, want) {
+		t.Errorf("the warnings lack %q: %s", want, words)
 	}
 	sources[0].InUse = "by process 7"
 	if again, err := NewPlan(sources, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}); err != nil || again.Hash != p.Hash {
@@ -171,7 +168,7 @@ func TestNewDisk(t *testing.T) {
 	broker := metadata.NewRegisterBrokerRecord()
 	broker.BrokerId, broker.LogDirs = 9, []metadata.UUID{diskOf(9, 0), diskOf(9, 1)}
 	fresh := newNode(9)
-	opts := Options{Dead: []int32{2, 3}, Node: -1, Brokers: []*collect.Directory{collected(t, "new", fresh.files)}}
+	opts := Options{Dead: []int32{2, 3}, Node: -1, Inventories: inventoriesOf(collected(t, "new", fresh.files))}
 	_, err := NewPlan(copiesOf(t, quorumOfThree()[0].newest(1, broker)), opts)
 	lost := diskOf(9, 0).String() + "," + diskOf(9, 1).String()
 	if known, ok := errors.AsType[*fault.Error](err); !ok || !strings.Contains(known.Hint, "--dead 2,3,"+lost) {

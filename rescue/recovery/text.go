@@ -25,6 +25,9 @@ func Text(p *Plan) string {
 	w.copies(p)
 	w.section("Metadata changes")
 	w.metadataEvidence(&p.TopicData)
+	if p.Loss.From > 0 {
+		w.item("All committed records before offset %d are present.", p.Loss.From)
+	}
 	for _, s := range p.Loss.Words {
 		w.item("%s", s)
 	}
