@@ -92,9 +92,12 @@ func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[in
 	return ids
 }
 
-// recoverFromBackup follows the plan of a recovery whose only copy is the backup.
+// recoverFromBackup follows the plan of a recovery whose only metadata log is the backup. The plan
+// does not see the brokers' disks, so only its safety margins prevent the reuse of old values.
 func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	t.Helper()
+	r.destroyMetadataLogs(t, 4, 5, 6)
+
 	args := []string{archive, "--dead", "1,2,3", "--as-node", "1", "--out", filepath.Join(r.nodes[1].dir, "seed")}
 	for _, id := range sortedIDs(r.nodes) {
 		args = append(args, "--config", r.nodes[id].conf)
@@ -102,7 +105,9 @@ func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	if r.kafka.major() != "3" {
 		args = append(args, "--force-standalone")
 	}
-	r.carryOut(t, r.planned(t, args))
+	plan := r.planned(t, args)
+	mustRequireConsent(t, plan, allowUnseenBrokers)
+	r.carryOut(t, plan)
 }
 
 // restoreEveryVoter restores controllers 1, 2 and 3 from the backup of controller 1 and starts

@@ -26,12 +26,8 @@ type recoveryPlan struct {
 	Mode   string `json:"quorumKind"`
 	Loss   struct{ Safe bool }
 	Chosen struct{ Name string }
-	// Replicas are the partitions of which only dead brokers had the last records.
-	Replicas struct {
-		Stale []struct{} `json:"stalePartitions"`
-	} `json:"replicaLosses"`
-	Seed  struct{ NodeID int }
-	Nodes []struct {
+	Seed   struct{ NodeID int }
+	Nodes  []struct {
 		ID                int `json:"nodeId"`
 		UnseenDirectories []string
 	}
@@ -54,13 +50,14 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// carryOut runs the commands of a plan as they stand. What goes on with the recovery is typed on one machine after the other, over and over, by
-// somebody who does what it asks for, until it says that everything is as before.
+// carryOut runs the commands of a plan as they are printed. It then runs --continue on one node
+// after the other and follows the instructions, until kraftctl reports that the recovery is complete.
 func (r *rescue) carryOut(t *testing.T, plan recoveryPlan) {
 	t.Helper()
 	last := r.prepare(t, plan)
 	for _, n := range plan.Nodes {
-		if !slices.ContainsFunc(last, func(c nodeCommand) bool { return c.Node == n.ID }) {
+		isDecommissioned := r.nodes[n.ID] == nil
+		if !isDecommissioned && !slices.ContainsFunc(last, func(c nodeCommand) bool { return c.Node == n.ID }) {
 			last = append(last, nodeCommand{n.ID, "kraftctl recover --continue " + plan.Out + ".report.json -c " + r.nodes[n.ID].conf})
 		}
 	}

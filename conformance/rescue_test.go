@@ -376,9 +376,13 @@ func (r *rescue) follow(t *testing.T, c *disasterCase) {
 			return nil
 		})
 	}
-	if len(plan.Replicas.Stale) > 0 { // before 3.7, a leader without a majority goes on, and takes itself out of sync when it is stopped
-		plan = r.planned(t, append(args, "--accept-data-loss"))
+
+	// Before Kafka 3.7, a leader without a majority keeps appending metadata records, and can
+	// remove its own broker from the ISRs. On later versions, no row puts topic records at risk.
+	if line := applyCommand(t, plan).Line; r.kafka.atLeast("3.7") && strings.Contains(line, acceptDataLoss) {
+		t.Errorf("the plan requires %s, although no topic records are lost: %s", acceptDataLoss, line)
 	}
+
 	if c.pods {
 		r.startPods(t, plan)
 		return

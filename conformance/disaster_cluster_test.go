@@ -1,0 +1,449 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+const (
+	// mainTopic exists before every disaster. The consumer group and the producers use it.
+	mainTopic     = "precious"
+	consumerGroup = "billing"
+
+	replicationFactor = 3
+)
+
+// disasterSettings replicate the internal topics, so that consumer offsets and transactions
+// can survive, and shorten the waits of a restart.
+var disasterSettings = map[string]string{
+	"offsets.topic.replication.factor":              "3",
+	"transaction.state.log.replication.factor":      "3",
+	"transaction.state.log.min.isr":                 "2",
+	"min.insync.replicas":                           "2",
+	"auto.create.topics.enable":                     "false",
+	"broker.heartbeat.interval.ms":                  "500",
+	"replica.fetch.backoff.ms":                      "200",
+	"replica.high.watermark.checkpoint.interval.ms": "1000",
+	"authorizer.class.name":                         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+	"super.users":                                   "User:ANONYMOUS",
+}
+
+// layout describes the cluster that a disaster strikes.
+type layout struct {
+	roles map[int]string
+	// twoDisks are the nodes with a second log directory. The first one has the metadata log.
+	twoDisks []int
+	// brokersOutlive puts the brokers in their own JVM, so that the controllers can crash alone.
+	brokersOutlive bool
+}
+
+// disasterCluster is a cluster together with what its clients expect to find in it.
+type disasterCluster struct {
+	*rescue
+
+	// consumed is the number of records in each partition of mainTopic that the consumer
+	// group has committed.
+	consumed map[int32]int
+	// sequence makes the values of all records distinct.
+	sequence int
+}
+
+// newDisasterCluster starts a cluster, and has producers, a transaction and a consumer group
+// use it. The quorum is static on Kafka 3.x and dynamic on later versions.
+func newDisasterCluster(t *testing.T, k *kafka, l layout) *disasterCluster {
+	t.Helper()
+	c := &disasterCluster{
+		rescue: &rescue{
+			kafka:   k,
+			nodes:   map[int]*node{},
+			hosts:   map[int]*host{},
+			dir:     t.TempDir(),
+			struck:  time.Now(),
+			written: map[string]map[int32][]string{},
+		},
+		consumed: map[int32]int{},
+	}
+
+	controllerHost := newHost(t, k)
+	brokerHost := controllerHost
+	if l.brokersOutlive {
+		brokerHost = newHost(t, k)
+	}
+	for id, roles := range l.roles {
+		n := newDisasterNode(t, k, id, roles)
+		if slices.Contains(l.twoDisks, id) {
+			n.set("log.dirs", n.logDir+","+secondDisk(n))
+		}
+		c.nodes[id] = n
+		c.hosts[id] = brokerHost
+		if n.isController() {
+			c.hosts[id] = controllerHost
+		}
+	}
+	c.writeConfigs(t)
+	c.writeScripts(t)
+
+	for _, n := range c.sortedNodes() {
+		if n.isController() && k.major() != "3" {
+			n.format(t, "--initial-controllers", initialControllers(c.controllers()...))
+		} else {
+			n.format(t)
+		}
+	}
+	c.startNodes(t, c.sortedNodes()...)
+
+	c.createTopic(t, mainTopic, 3)
+	c.mustHaveFullISRs(t)
+	c.produce(t, mainTopic, 2000)
+	c.commitTransaction(t)
+	c.mustResumeGroup(t)
+	c.produce(t, mainTopic, 100)
+	c.mustHaveFullISRs(t)
+	c.logPhase(t, "the cluster is in use")
+	return c
+}
+
+func newDisasterNode(t *testing.T, k *kafka, id int, roles string) *node {
+	t.Helper()
+	n := newNode(t, k, id, roles)
+	for key, value := range disasterSettings {
+		n.set(key, value)
+	}
+	return n
+}
+
+func secondDisk(n *node) string {
+	return n.logDir + "-2"
+}
+
+func (c *disasterCluster) logPhase(t *testing.T, phase string) {
+	t.Helper()
+	t.Logf("PHASE after %v: %s", time.Since(c.struck).Round(time.Second), phase)
+}
+
+func (c *disasterCluster) sortedNodes() []*node {
+	var nodes []*node
+	for _, id := range sortedIDs(c.nodes) {
+		nodes = append(nodes, c.nodes[id])
+	}
+	return nodes
+}
+
+func (c *disasterCluster) controllers() []*node {
+	return slices.DeleteFunc(c.sortedNodes(), func(n *node) bool { return !n.isController() })
+}
+
+func (c *disasterCluster) writeConfigs(t *testing.T) {
+	t.Helper()
+	if c.kafka.major() == "3" {
+		staticQuorum(t, c.sortedNodes()...)
+	} else {
+		dynamicQuorum(t, c.sortedNodes()...)
+	}
+}
+
+// startNodes starts nodes, and waits until the brokers among them are unfenced.
+func (c *disasterCluster) startNodes(t *testing.T, nodes ...*node) {
+	t.Helper()
+	for _, n := range nodes {
+		c.hosts[n.id].start(t, n)
+	}
+	for _, n := range nodes {
+		if n.isBroker() {
+			eventually(t, fmt.Sprintf("broker %d answers", n.id), func() error { return answers(n.address()) })
+		}
+	}
+}
+
+// stopNode shuts a node down gracefully.
+func (c *disasterCluster) stopNode(t *testing.T, id int) {
+	t.Helper()
+	c.hosts[id].ask(t, fmt.Sprintf("stop %d", id))
+}
+
+// cutPower kills all nodes at the same moment.
+func (c *disasterCluster) cutPower() {
+	for _, h := range c.allHosts() {
+		h.proc.stop(0)
+	}
+}
+
+// destroyFirstDisks deletes the log directory that has the metadata log. For most nodes, it is
+// the only one.
+func (c *disasterCluster) destroyFirstDisks(t *testing.T, ids ...int) {
+	t.Helper()
+	for _, id := range ids {
+		if err := os.RemoveAll(c.nodes[id].logDir); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// destroyMetadataLogs deletes the metadata logs of nodes, and keeps their topic data.
+func (r *rescue) destroyMetadataLogs(t *testing.T, ids ...int) {
+	t.Helper()
+	for _, id := range ids {
+		if err := os.RemoveAll(filepath.Join(r.nodes[id].logDir, metalog.PartitionDir)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// client connects to the brokers. It notices a new leader sooner than a default client does.
+func (c *disasterCluster) client(t *testing.T, options ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	defaults := []kgo.Opt{
+		c.brokers(),
+		kgo.MetadataMinAge(200 * time.Millisecond),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 200 * time.Millisecond }),
+		kgo.RequestRetries(150),
+		kgo.UnknownTopicRetries(-1),
+		kgo.FetchMaxWait(500 * time.Millisecond),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	}
+	return connect(t, "", append(defaults, options...)...)
+}
+
+func (c *disasterCluster) admin(t *testing.T) *kadm.Client {
+	t.Helper()
+	return kadm.NewClient(c.client(t))
+}
+
+func (c *disasterCluster) createTopic(t *testing.T, topic string, partitions int32) {
+	t.Helper()
+	admin := c.admin(t)
+	eventually(t, "topic "+topic+" is created", func() error {
+		_, err := admin.CreateTopic(limited(t), partitions, replicationFactor, nil, topic)
+		if errors.Is(err, kerr.TopicAlreadyExists) {
+			return nil
+		}
+		return err
+	})
+	c.expectPartitions(t, topic, partitions)
+}
+
+// addPartition gives mainTopic one more partition.
+func (c *disasterCluster) addPartition(t *testing.T) {
+	t.Helper()
+	count := len(c.written[mainTopic]) + 1
+	responses, err := c.admin(t).UpdatePartitions(limited(t), count, mainTopic)
+	if err := errors.Join(err, responses.Error()); err != nil {
+		t.Fatalf("add a partition to %s: %v", mainTopic, err)
+	}
+	c.expectPartitions(t, mainTopic, int32(count))
+}
+
+// expectPartitions records that a topic has count partitions, and waits until clients see them.
+func (c *disasterCluster) expectPartitions(t *testing.T, topic string, count int32) {
+	t.Helper()
+	if c.written[topic] == nil {
+		c.written[topic] = map[int32][]string{}
+	}
+	for partition := range count {
+		if c.written[topic][partition] == nil {
+			c.written[topic][partition] = []string{}
+		}
+	}
+
+	// Listing the end offsets asks the leader of each partition.
+	admin := c.admin(t)
+	eventually(t, "the partitions of "+topic+" have leaders", func() error {
+		ends, err := admin.ListEndOffsets(limited(t), topic)
+		if err == nil && len(ends[topic]) != int(count) {
+			return fmt.Errorf("got %d partitions, want %d", len(ends[topic]), count)
+		}
+		return errors.Join(err, ends.Error())
+	})
+}
+
+// produce has a new idempotent producer write count records to each partition of a topic.
+func (c *disasterCluster) produce(t *testing.T, topic string, count int) {
+	t.Helper()
+	client := c.client(t, kgo.ProducerBatchMaxBytes(4096))
+	defer client.Close()
+	c.produceWith(t, client, topic, count)
+}
+
+func (c *disasterCluster) produceWith(t *testing.T, client *kgo.Client, topic string, count int) {
+	t.Helper()
+	var records []*kgo.Record
+	for partition := range c.written[topic] {
+		for range count {
+			c.sequence++
+			value := fmt.Sprintf("record %d", c.sequence)
+			records = append(records, &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)})
+			c.written[topic][partition] = append(c.written[topic][partition], value)
+		}
+	}
+	if err := client.ProduceSync(limited(t), records...).FirstErr(); err != nil {
+		t.Fatalf("produce to %s: %v", topic, err)
+	}
+}
+
+// commitTransaction writes one record to each partition of mainTopic in a transaction. The
+// transactional ID is always the same, so the coordinator continues from its stored state.
+func (c *disasterCluster) commitTransaction(t *testing.T) {
+	t.Helper()
+	client := c.client(t, kgo.TransactionalID("payments"))
+	defer client.Close()
+
+	if err := client.BeginTransaction(); err != nil {
+		t.Fatalf("begin a transaction: %v", err)
+	}
+	c.produceWith(t, client, mainTopic, 1)
+	if err := client.EndTransaction(limited(t), kgo.TryCommit); err != nil {
+		t.Fatalf("commit a transaction: %v", err)
+	}
+}
+
+// mustBeRecovered checks that the cluster has all of its data and is fully usable, both now
+// and after a rolling restart.
+func (c *disasterCluster) mustBeRecovered(t *testing.T) {
+	t.Helper()
+	c.logPhase(t, "kraftctl reports that the recovery is complete")
+	c.mustWork(t)
+	c.logPhase(t, "the recovered cluster works")
+
+	for _, n := range c.sortedNodes() {
+		c.stopNode(t, n.id)
+		c.startNodes(t, n)
+		c.mustHaveFullISRs(t)
+		c.mustHaveAllVoters(t)
+	}
+	c.mustWork(t)
+	c.logPhase(t, "the cluster works after a rolling restart")
+}
+
+func (c *disasterCluster) mustWork(t *testing.T) {
+	t.Helper()
+	c.mustHaveFullISRs(t)
+	c.mustHaveAllVoters(t)
+
+	// A broker acknowledges and drops the first batch of a producer whose ID was used before.
+	// Only reading the records afterwards shows that.
+	for range 12 {
+		c.produce(t, mainTopic, 1)
+	}
+	c.commitTransaction(t)
+
+	for topic, want := range c.written {
+		client := c.client(t, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		mustRead(t, client, "topic "+topic, want)
+		client.Close()
+	}
+	c.mustResumeGroup(t)
+}
+
+func (c *disasterCluster) mustHaveAllVoters(t *testing.T) {
+	t.Helper()
+	var ids []int32
+	for _, n := range c.controllers() {
+		ids = append(ids, int32(n.id))
+	}
+	client := c.client(t)
+	defer client.Close()
+	mustHaveVotersOf(t, client, ids...)
+}
+
+// mustHaveFullISRs waits until every partition, including the internal ones, has a leader and
+// all of its replicas are in sync.
+func (c *disasterCluster) mustHaveFullISRs(t *testing.T) {
+	t.Helper()
+	admin := c.admin(t)
+	defer admin.Close()
+
+	eventually(t, "all ISRs are full", func() error {
+		topics, err := admin.ListTopicsWithInternal(limited(t))
+		if err != nil {
+			return err
+		}
+		for topic, partitions := range c.written {
+			if got := len(topics[topic].Partitions); got != len(partitions) {
+				return fmt.Errorf("topic %s has %d partitions, want %d", topic, got, len(partitions))
+			}
+		}
+
+		for _, topic := range topics {
+			want := replicationFactor
+			if topic.Topic == unreplicatedTopic {
+				want = 1
+			}
+			for _, p := range topic.Partitions {
+				if p.Leader < 0 || len(p.Replicas) != want || len(p.ISR) != want {
+					return fmt.Errorf("%s-%d has leader %d, replicas %v and ISR %v; want %d in-sync replicas",
+						p.Topic, p.Partition, p.Leader, p.Replicas, p.ISR, want)
+				}
+			}
+		}
+		return topics.Error()
+	})
+}
+
+// mustResumeGroup checks that the consumer group receives exactly the records after its last
+// commit, and commits them. A group that has lost its offsets starts at the first record.
+func (c *disasterCluster) mustResumeGroup(t *testing.T) {
+	t.Helper()
+	want := map[int32][]string{}
+	for partition, values := range c.written[mainTopic] {
+		want[partition] = values[c.consumed[partition]:]
+		c.consumed[partition] = len(values)
+	}
+
+	client := c.client(t,
+		kgo.ConsumerGroup(consumerGroup),
+		kgo.ConsumeTopics(mainTopic),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.DisableAutoCommit(),
+	)
+	defer client.Close()
+
+	mustRead(t, client, "consumer group "+consumerGroup, want)
+	if err := client.CommitUncommittedOffsets(limited(t)); err != nil {
+		t.Fatalf("commit the offsets of group %s: %v", consumerGroup, err)
+	}
+}
+
+// mustRead checks that a consumer receives exactly the given values from each partition, in order.
+func mustRead(t *testing.T, client *kgo.Client, what string, want map[int32][]string) {
+	t.Helper()
+	remaining := maps.Clone(want)
+	isDone := func(_ int32, values []string) bool { return len(values) == 0 }
+	maps.DeleteFunc(remaining, isDone)
+
+	ctx := limited(t)
+	for len(remaining) > 0 {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			var missing []string
+			for partition, values := range remaining {
+				missing = append(missing, fmt.Sprintf("%d in partition %d", len(values), partition))
+			}
+			t.Fatalf("LOST: %s: %v; records not received: %s", what, err, strings.Join(missing, ", "))
+		}
+
+		for _, record := range fetches.Records() {
+			values := remaining[record.Partition]
+			if len(values) == 0 || values[0] != string(record.Value) {
+				t.Fatalf("LOST: %s: partition %d has %q at offset %d, want %q",
+					what, record.Partition, record.Value, record.Offset, values[:min(1, len(values))])
+			}
+			remaining[record.Partition] = values[1:]
+		}
+		maps.DeleteFunc(remaining, isDone)
+	}
+}

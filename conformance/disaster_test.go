@@ -1,0 +1,351 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+const (
+	acceptDataLoss     = "--accept-data-loss"
+	allowUnseenBrokers = "--allow-unseen-brokers"
+
+	unreplicatedTopic = "unreplicated"
+)
+
+// disasters are the cases in which the surviving metadata does not describe the brokers' disks.
+// docs/contributing/recovery-proof.md lists them.
+var disasters = []struct {
+	name   string
+	layout layout
+	// run causes the disaster and recovers from it.
+	run func(*testing.T, *disasterCluster)
+	// defaultVersion is the Kafka version on which the disaster runs in 'make conformance'.
+	defaultVersion string
+}{
+	{name: "unflushed data", layout: layout{roles: apart}, run: loseUnflushedData, defaultVersion: "4.3.1"},
+	{name: "old backup", layout: layout{roles: apart}, run: loseAllButOldBackup, defaultVersion: "4.3.1"},
+	{name: "stale controller", layout: layout{roles: apart, brokersOutlive: true}, run: loseAllButStaleController},
+	{name: "postponed consent", layout: layout{roles: apart}, run: loseAllInSyncReplicas},
+	{name: "decommissioned broker", layout: layout{roles: together}, run: loseNodesAfterDecommissioning},
+	{name: "first disks", layout: layout{roles: together, twoDisks: []int{2, 3}}, run: loseFirstDisks},
+}
+
+// TestDisasters recovers from each disaster with the commands that kraftctl prints, and checks
+// that every record that a surviving disk held is still readable.
+func TestDisasters(t *testing.T) {
+	for _, version := range []string{"4.3.1", "3.9.2"} {
+		for _, disaster := range disasters {
+			t.Run(version+" "+disaster.name, func(t *testing.T) {
+				if version != disaster.defaultVersion {
+					onlyInFull(t)
+				}
+				begin(t)
+
+				c := newDisasterCluster(t, theKafka(t, version), disaster.layout)
+				disaster.run(t, c)
+				c.mustBeRecovered(t)
+			})
+		}
+	}
+}
+
+// loseUnflushedData is a power failure that destroys two controllers. According to the metadata,
+// all replicas are in sync, but only broker 6 had flushed its logs. It starts last.
+func loseUnflushedData(t *testing.T, c *disasterCluster) {
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3)
+	truncateSegments(t, c.nodes[4], 0)
+	truncateSegments(t, c.nodes[5], 50)
+
+	plan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3",
+		c.nodes[4].logDir, c.nodes[5].logDir, c.nodes[6].logDir)
+	mustRequireConsent(t, plan)
+	c.carryOut(t, plan)
+}
+
+// truncateSegments simulates a lost page cache. It keeps the given percentage of each segment
+// of a broker's topic data.
+func truncateSegments(t *testing.T, broker *node, percent int64) {
+	t.Helper()
+	segments, err := filepath.Glob(filepath.Join(broker.logDir, "*", "*.log"))
+	if err != nil || len(segments) < 2 {
+		t.Fatalf("broker %d has the segments %v (error: %v)", broker.id, segments, err)
+	}
+
+	for _, segment := range segments {
+		if filepath.Base(filepath.Dir(segment)) == metalog.PartitionDir {
+			continue
+		}
+		info, err := os.Stat(segment)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Truncate(segment, info.Size()*percent/100); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// loseAllButOldBackup destroys every metadata log. In the backup, broker 4 is in sync, but it has
+// been down ever since, and it starts first. The backup also lacks a topic and a partition.
+func loseAllButOldBackup(t *testing.T, c *disasterCluster) {
+	archive := backUp(t, c.nodes[1])
+	c.createTopic(t, "late", 2)
+	c.addPartition(t)
+	c.mustHaveFullISRs(t)
+
+	c.stopNode(t, 4)
+	c.produce(t, "late", 300)
+	c.produce(t, mainTopic, 1000)
+	c.commitTransaction(t)
+	c.mustResumeGroup(t)
+	c.produce(t, mainTopic, 100)
+
+	c.cutPower()
+	c.destroyFirstDisks(t, 1, 2, 3)
+	c.destroyMetadataLogs(t, 4, 5, 6)
+
+	plan := c.plan(t, slices.Concat([]string{archive, "--dead", "1,2,3", "--as-node", "1"}, c.brokerDirs(4, 5, 6))...)
+	mustRequireConsent(t, plan)
+	c.carryOut(t, plan)
+}
+
+// loseAllButStaleController destroys two controllers while the brokers keep running. The third
+// controller has missed a topic, a partition, a user and an ACL. At first, the operator passes
+// only that controller's log.
+func loseAllButStaleController(t *testing.T, c *disasterCluster) {
+	c.stopNode(t, 1)
+	c.createTopic(t, "late", 2)
+	c.addPartition(t)
+	createUserWithACL(t, c)
+	c.produce(t, "late", 300)
+	c.produce(t, mainTopic, 100)
+	c.mustHaveFullISRs(t)
+
+	c.hosts[2].proc.stop(0)
+	c.destroyFirstDisks(t, 2, 3)
+
+	args := []string{c.nodes[1].logDir, "--dead", "2,3"}
+	blind := c.plan(t, args...)
+	mustRequireConsent(t, blind, allowUnseenBrokers)
+	c.mustRefuseWithout(t, blind, allowUnseenBrokers)
+
+	plan := c.plan(t, slices.Concat(args, c.brokerDirs(4, 5, 6))...)
+	mustRequireConsent(t, plan)
+	c.carryOut(t, plan)
+	mustHaveUserWithACL(t, c)
+}
+
+const lateUser = "alice"
+
+func lateACL() *kadm.ACLBuilder {
+	return kadm.NewACLs().Allow("User:" + lateUser).AllowHosts("*").Topics("late").
+		ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpRead)
+}
+
+func createUserWithACL(t *testing.T, c *disasterCluster) {
+	t.Helper()
+	admin := c.admin(t)
+	user := kadm.UpsertSCRAM{User: lateUser, Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "secret"}
+	altered, err := admin.AlterUserSCRAMs(limited(t), nil, []kadm.UpsertSCRAM{user})
+	if err := errors.Join(err, altered.Error()); err != nil {
+		t.Fatalf("create user %s: %v", lateUser, err)
+	}
+	if _, err := admin.CreateACLs(limited(t), lateACL()); err != nil {
+		t.Fatalf("create an ACL: %v", err)
+	}
+	mustHaveUserWithACL(t, c)
+}
+
+// mustHaveUserWithACL describes a topic as the user, which requires both the password and the ACL.
+func mustHaveUserWithACL(t *testing.T, c *disasterCluster) {
+	t.Helper()
+	client := connect(t, "127.0.0.1:"+strconv.Itoa(c.nodes[4].secure), scramLogin(lateUser, "secret"))
+	defer client.Close()
+
+	eventually(t, "user "+lateUser+" can describe its topic", func() error {
+		request := kmsg.NewPtrMetadataRequest()
+		request.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr("late")}}
+		response, err := client.SeedBrokers()[0].Request(limited(t), request)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(response.(*kmsg.MetadataResponse).Topics[0].ErrorCode)
+	})
+}
+
+// loseAllInSyncReplicas destroys two controllers and the two brokers that are in sync. The
+// operator first tries to recover without accepting the loss of their latest records.
+func loseAllInSyncReplicas(t *testing.T, c *disasterCluster) {
+	c.stopNode(t, 4)
+	onBroker4 := maps.Clone(c.written[mainTopic])
+	c.produce(t, mainTopic, 100)
+	c.written[mainTopic] = onBroker4
+
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3, 5, 6)
+
+	plan := c.plan(t, slices.Concat([]string{c.nodes[1].logDir, "--dead", "2,3,5,6"}, c.brokerDirs(4))...)
+	mustRequireConsent(t, plan, acceptDataLoss)
+	c.mustRefuseWithout(t, plan, acceptDataLoss)
+	c.carryOut(t, plan)
+}
+
+// loseNodesAfterDecommissioning destroys two of three nodes. A fourth broker was removed earlier,
+// but Kafka keeps its registration. The operator does not mention it.
+func loseNodesAfterDecommissioning(t *testing.T, c *disasterCluster) {
+	const id = 7
+	broker := newDisasterNode(t, c.kafka, id, "broker")
+	c.nodes[id] = broker
+	c.hosts[id] = c.hosts[1]
+	c.writeConfigs(t)
+	broker.format(t)
+	c.startNodes(t, broker)
+
+	c.stopNode(t, id)
+	delete(c.nodes, id)
+	delete(c.hosts, id)
+	c.produce(t, mainTopic, 100)
+
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3)
+
+	plan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3")
+	mustRequireConsent(t, plan)
+	c.carryOut(t, plan)
+}
+
+// loseFirstDisks destroys the first of two disks on nodes 2 and 3. All partitions of an
+// unreplicated topic are on their second disks, but the metadata has some on the first.
+func loseFirstDisks(t *testing.T, c *disasterCluster) {
+	createUnreplicatedTopic(t, c, 2, 2, 3, 3)
+	c.produce(t, unreplicatedTopic, 100)
+	c.cutPower()
+
+	for _, n := range []*node{c.nodes[2], c.nodes[3]} {
+		replicas, err := filepath.Glob(filepath.Join(n.logDir, unreplicatedTopic+"-*"))
+		if err != nil || len(replicas) == 0 {
+			t.Fatalf("the first disk of node %d has no replica of topic %s (error: %v)", n.id, unreplicatedTopic, err)
+		}
+		for _, replica := range replicas {
+			if err := os.Rename(replica, filepath.Join(secondDisk(n), filepath.Base(replica))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	c.destroyFirstDisks(t, 2, 3)
+
+	plan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3",
+		"--broker-dir", secondDisk(c.nodes[2]), "--broker-dir", secondDisk(c.nodes[3]))
+	mustRequireConsent(t, plan)
+	c.carryOut(t, plan)
+}
+
+// createUnreplicatedTopic creates one partition for each of the given brokers. A broker puts a
+// new replica on the disk that has the fewest.
+func createUnreplicatedTopic(t *testing.T, c *disasterCluster, brokers ...int32) {
+	t.Helper()
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic = unreplicatedTopic
+	topic.NumPartitions = -1
+	topic.ReplicationFactor = -1
+	topic.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: kmsg.StringPtr("1")}}
+	for partition, broker := range brokers {
+		topic.ReplicaAssignment = append(topic.ReplicaAssignment,
+			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: []int32{broker}})
+	}
+
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = append(request.Topics, topic)
+	response, err := request.RequestWith(limited(t), c.client(t))
+	if err == nil {
+		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
+	}
+	if err != nil {
+		t.Fatalf("create topic %s: %v", unreplicatedTopic, err)
+	}
+	c.expectPartitions(t, unreplicatedTopic, int32(len(brokers)))
+}
+
+// brokerDirs returns the arguments that pass the log directories of brokers.
+func (r *rescue) brokerDirs(ids ...int) []string {
+	var args []string
+	for _, id := range ids {
+		args = append(args, "--broker-dir", r.nodes[id].logDir)
+	}
+	return args
+}
+
+// plan creates a recovery plan from args and the configuration files of all nodes.
+func (c *disasterCluster) plan(t *testing.T, args ...string) recoveryPlan {
+	t.Helper()
+	args = slices.Clone(args)
+	for _, n := range c.sortedNodes() {
+		args = append(args, "--config", n.conf)
+	}
+	if c.kafka.major() != "3" {
+		args = append(args, "--force-standalone")
+	}
+
+	// The text is for whoever reads the log of a failed test.
+	t.Log(runCommand(t, c.dir, kraftctl(t), append([]string{"recover"}, args...)...).stdout)
+	return c.planned(t, args)
+}
+
+// applyCommand returns the one command of a plan that applies it.
+func applyCommand(t *testing.T, plan recoveryPlan) nodeCommand {
+	t.Helper()
+	var commands []nodeCommand
+	for _, step := range plan.Steps {
+		for _, command := range step.Commands {
+			if strings.Contains(command.Line, " --apply ") {
+				commands = append(commands, command)
+			}
+		}
+	}
+	if len(commands) != 1 {
+		t.Fatalf("the plan has %d commands with --apply, want 1: %+v", len(commands), plan.Steps)
+	}
+	return commands[0]
+}
+
+// mustRequireConsent checks that the plan's --apply command has exactly the given consent flags.
+func mustRequireConsent(t *testing.T, plan recoveryPlan, want ...string) {
+	t.Helper()
+	line := applyCommand(t, plan).Line
+	got := slices.DeleteFunc(strings.Fields(line), func(word string) bool {
+		return word != acceptDataLoss && word != allowUnseenBrokers
+	})
+	if !slices.Equal(got, want) {
+		t.Errorf("the --apply command has the consent flags %v, want %v: %s", got, want, line)
+	}
+}
+
+// mustRefuseWithout checks that the plan's --apply command writes nothing if a flag is left out.
+func (c *disasterCluster) mustRefuseWithout(t *testing.T, plan recoveryPlan, flag string) {
+	t.Helper()
+	command := applyCommand(t, plan)
+	command.Line = strings.Replace(command.Line, " "+flag, "", 1)
+
+	output, code := c.sh(t, command)
+	if code != 3 || !strings.Contains(string(output), flag) {
+		t.Fatalf("--apply without %s: exit %d, want exit 3 and a message that names the flag", flag, code)
+	}
+	if exists(filepath.Join(c.dir, plan.Out)) {
+		t.Fatalf("--apply without %s created %s", flag, plan.Out)
+	}
+}
