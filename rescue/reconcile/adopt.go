@@ -200,6 +200,11 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 	return err
 }
 
+// IsInternalTopic reports whether Kafka itself creates and configures a topic.
+func IsInternalTopic(name string) bool {
+	return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state"
+}
+
 // adoptedConfigs returns the configuration of an adopted topic.
 //
 // The real configuration is lost, so an ordinary topic must not delete or compact anything

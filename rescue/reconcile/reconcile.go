@@ -68,6 +68,8 @@ type Result struct {
 	// Ends maps TOPIC-PARTITION to the end of the best replica, if that replica is on a
 	// stopped broker and has data. The recovered partition must not end earlier.
 	Ends map[string]Position
+	// PossibleLeaders has the brokers that can become leader, for the partitions in Ends.
+	PossibleLeaders map[string][]int32
 
 	cluster *cluster
 	adopted []adoptedTopic
@@ -121,7 +123,7 @@ func Reconcile(in *Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{cluster: c, adopted: adopted, Ends: map[string]Position{}}
+	result := &Result{cluster: c, adopted: adopted, Ends: map[string]Position{}, PossibleLeaders: map[string][]int32{}}
 	for _, topic := range adopted {
 		result.Adoptions = append(result.Adoptions, topic.Adoption)
 	}
@@ -208,7 +210,9 @@ func (r *Result) summarize() {
 		}
 
 		if pc.hasData() && !pc.replicas[0].isRunning && slices.ContainsFunc(partition.InSync(), pc.isBest) {
-			r.Ends[partition.Name()] = PositionOf(pc.replicas[0].Replica)
+			name := partition.Name()
+			r.Ends[name] = PositionOf(pc.replicas[0].Replica)
+			r.PossibleLeaders[name] = partition.Candidates()
 		}
 		if partition.Loss != "" {
 			addLoss(losses, &partition)
@@ -277,6 +281,20 @@ func (r *Result) TopicRecords() []metadata.Record {
 		}
 	}
 	return records
+}
+
+// TopicIDs maps the name of each topic, including the adopted ones, to its ID.
+func (r *Result) TopicIDs() map[string]string {
+	topics := &r.cluster.in.Metadata.Topics
+
+	ids := map[string]string{}
+	for id := range topics.IDs() {
+		ids[topics.ByID(id).Name] = id.String()
+	}
+	for _, adoption := range r.Adoptions {
+		ids[adoption.Topic] = adoption.TopicID
+	}
+	return ids
 }
 
 // MustFence reports whether the recovered log has to fence a broker. The new active controller

@@ -196,7 +196,7 @@ func TestTailBatchesAreBounded(t *testing.T) {
 					t.Errorf("the batch at offset %d has %d records and %d bytes", b.BaseOffset, b.Count, b.Size())
 				}
 			}
-			if same, err := p.goesOn(seed); !same || err != nil {
+			if same, err := p.continuesSeed(seed); !same || err != nil {
 				t.Errorf("goesOn(seed) = %t, %v; want true", same, err)
 			}
 			for _, part := range loadStrictly(t, seed).Topics.All() {

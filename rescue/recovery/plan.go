@@ -74,6 +74,9 @@ type Plan struct {
 	// InSync are the in-sync replicas before the recovery, of each topic by the number of the partition.
 	InSync map[string][][]int32 `json:"isrBefore"`
 	Steps  []Step               `json:"steps"`
+
+	// AbandonedEpochs are the seed epochs of the earlier recoveries that this plan replaces.
+	AbandonedEpochs []int32 `json:"abandonedEpochs,omitempty"`
 }
 
 // Quorum is the quorum as the chosen copy has it.
@@ -172,6 +175,10 @@ type Options struct {
 	Inventories     []reconcile.Inventory // the disks of the surviving brokers
 	Out             string                // the directory to be made; DefaultOut when it is empty
 	Command         string                // the command line that asks for this plan, for the steps; it may be empty
+
+	// AbandonedEpochs are the seed epochs of earlier recoveries to replace. The logs that are
+	// passed to NewPlan must end before those recoveries; see [FindEpochStart].
+	AbandonedEpochs []int32
 }
 
 // LosesData reports whether anything that was committed, metadata or records of topics, may be missing afterwards.

@@ -1,6 +1,10 @@
 package recovery
 
-import "github.com/kraftctl/kraftctl/internal/fault"
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
 
 // TakenSteps is the set of steps that one run has completed on a node. [Plan.Turn] decides
 // from the current state alone, so it would return a step that had no effect forever.
@@ -27,8 +31,11 @@ func (s TakenSteps) PreventRepeat(turn *Turn, machine *Machine) (*Turn, error) {
 	// A voter counts only once the leader reports that it follows, which can take a moment.
 	if turn.Task == Join {
 		waiting := *turn
-		waiting.Next = nil
-		waiting.next(Wait, "Node %d was added as a voter, but the leader does not report it as an active voter yet.", turn.NodeID)
+		waiting.Task = Wait
+		waiting.Reason = VoterNotReported
+		waiting.Continue = false
+		waiting.Next = []string{fmt.Sprintf(
+			"Node %d was added as a voter, but the leader does not report it as an active voter yet.", turn.NodeID)}
 		return &waiting, nil
 	}
 

@@ -70,6 +70,10 @@ type TopicData struct {
 
 	// Ends maps TOPIC-PARTITION to the end of its best replica, if that is on a stopped broker.
 	Ends map[string]reconcile.Position `json:"partitionEnds,omitempty"`
+	// PossibleLeaders has the brokers that can become leader, for the partitions in Ends.
+	PossibleLeaders map[string][]int32 `json:"possibleLeaders,omitempty"`
+	// TopicIDs maps the name of each topic in the recovered metadata to its ID.
+	TopicIDs map[string]string `json:"topicIdsByName,omitempty"`
 }
 
 // RequiresLossConsent reports whether applying the plan requires --accept-data-loss.
@@ -169,6 +173,9 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,
 		Ends:           result.Ends,
+
+		PossibleLeaders: result.PossibleLeaders,
+		TopicIDs:        result.TopicIDs(),
 	}
 
 	// Brokers act only on committed metadata, so newer replicas prove that some is missing.

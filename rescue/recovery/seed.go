@@ -33,11 +33,12 @@ func (p *planner) makeSeed() error {
 		p.plan.CopyOf, p.plan.ClusterID = p.plan.ClusterID, p.opts.ClusterID
 	}
 	c, s := p.chosen, &p.plan.Seed
-	epoch, err := nextSeedEpoch(max(p.answer.CurrentEpoch(), c.LastEpoch))
+	epoch, err := nextSeedEpoch(max(p.answer.CurrentEpoch(), c.LastEpoch, p.opts.latestAbandonedEpoch()))
 	if err != nil {
 		return err
 	}
 	s.Epoch = epoch
+	p.plan.AbandonedEpochs = p.opts.AbandonedEpochs
 	s.StartOffset = c.Start
 	properties, err := p.properties()
 	if err != nil {

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,323 +8,391 @@ import (
 
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // Task is what comes next for a node.
 type Task string
 
-// The tasks. The first ones are kraftctl's, the others those of a person.
+// The tasks that kraftctl performs.
 const (
-	// PlaceSeed puts the seed in the place of the metadata log.
-	PlaceSeed Task = "place-seed"
-	// SetAside puts the metadata log of before the recovery aside.
-	SetAside Task = "set-aside"
-	Join     Task = "join" // makes the controller a voter
-
-	Stop  Task = "stop"
-	Start Task = "start"
-	// Restart starts a controller again that leads alone, because a person gave it no other voters for the time being.
-	Restart  Task = "restart"
-	Wait     Task = "wait"     // it is not the node's turn yet, or it has something to do that takes time
-	Continue Task = "continue" // this node is done, and others are not
-	Finished Task = "finished" // everything is as it was before the disaster
+	PlaceSeed    Task = "place-seed"    // replace the metadata log with the seed
+	SetAside     Task = "set-aside"     // rename the old metadata log
+	Join         Task = "join"          // add the controller as a voter
+	CheckOffsets Task = "check-offsets" // fill in Cluster.EndOffsets
 )
 
-// Turn is where a node stands in a recovery, and what comes next. Its JSON form is stable at Version 1.
+// The tasks of the operator.
+const (
+	Stop     Task = "stop"
+	Start    Task = "start"
+	Restart  Task = "restart"
+	Wait     Task = "wait"
+	Continue Task = "continue" // this node is done, but others are not
+)
+
+// The outcomes of a recovery.
+const (
+	Finished       Task = "finished"        // all checks have passed
+	Unverified     Task = "unverified"      // some end offsets could not be queried
+	RecordsMissing Task = "records-missing" // a partition ends earlier than a surviving disk did
+)
+
+// refuseNode is never the task of a Turn, because [Plan.Turn] returns an error instead.
+const refuseNode Task = "refuse"
+
+// Turn is the state of a node in a recovery, and its next step. The JSON form is stable at
+// Version 1.
 type Turn struct {
-	Version  int      `json:"version"`
-	NodeID   int32    `json:"nodeId"`
-	Task     Task     `json:"task"`
-	Continue bool     `json:"continue"` // Next can be done now; otherwise it says what to wait for
-	Done     []string `json:"actions"`  // what was done for the node by this run
-	Next     []string `json:"next"`
-	Commands []string `json:"commands"` // what a person runs for it on this machine
+	Version int    `json:"version"`
+	NodeID  int32  `json:"nodeId"`
+	Task    Task   `json:"task"`
+	Reason  Reason `json:"reason"`
+
+	// Continue is false if the node cannot proceed, or the recovery has failed a check.
+	Continue bool     `json:"continue"`
+	Done     []string `json:"actions"`  // what this run has done
+	Next     []string `json:"next"`     // the task and its reason, as sentences
+	Commands []string `json:"commands"` // what the operator runs on this machine
 	Others   []int32  `json:"nodeIds"`  // the nodes that come next
-	// Leader and Epoch are those of the controllers, -1 when there is none.
+
+	// Leader and Epoch describe the quorum. Both are -1 if it has no leader.
 	Leader int32   `json:"leaderId"`
 	Epoch  int32   `json:"epoch"`
 	Voters []int32 `json:"voterIds"`
-	// Partitions is how many there are. Offline are those without a leader, Behind those with fewer in-sync replicas than before the disaster.
-	Partitions int      `json:"partitionCount"`
-	Offline    []string `json:"offlinePartitions"`
-	Behind     []string `json:"underReplicatedPartitions"`
+
+	// Offline partitions have no leader. In those that are Behind, a replica on a surviving
+	// or rejoined broker is not in sync.
+	Partitions int              `json:"partitionCount"`
+	Offline    []string         `json:"offlinePartitions"`
+	Behind     []string         `json:"underReplicatedPartitions"`
+	Short      []ShortPartition `json:"shortPartitions,omitempty"`
 }
 
-func (t *Turn) next(task Task, format string, args ...any) {
-	t.Task, t.Continue = task, task != Wait && task != Stop
-	t.Next = append(t.Next, fmt.Sprintf(format, args...))
+// ChangesNode reports whether kraftctl performs the task, and changes something by doing so.
+func (t *Turn) ChangesNode() bool {
+	return t.Task == PlaceSeed || t.Task == SetAside || t.Task == Join
 }
 
-// Ours reports whether the task is one of kraftctl, and not of a person.
-func (t *Turn) Ours() bool { return slices.Contains([]Task{PlaceSeed, SetAside, Join}, t.Task) }
+// Turn returns the next step for a node, or an error if the node must not take part.
+//
+// cluster is nil while the quorum has no leader. In that case, seedIsRunning says whether a
+// controller has reached the epoch of the seed. The step depends only on the arguments, so
+// no progress has to be stored.
+func (p *Plan) Turn(machine *Machine, cluster *Cluster, seedIsRunning bool) (*Turn, error) {
+	s := newSituation(p, machine, cluster, seedIsRunning)
+	step := s.decide()
+	if step.task == refuseNode {
+		return nil, s.explainRefusal(&step)
+	}
 
-// Turn returns what comes next for a node. c is nil while no controller leads; waiting means that the seed's node then runs, and waits for others.
-// The next step follows from what is there alone, so that nothing has to be remembered between two steps.
-func (p *Plan) Turn(m *Machine, c *Cluster, waiting bool) (*Turn, error) {
-	i := slices.IndexFunc(p.Nodes, func(n Node) bool { return n.ID == m.Node.NodeID })
-	if i < 0 {
-		return nil, refuse("pass the configuration file of a node in the recovery plan with -c",
-			"the recovery plan covers nodes %s, but %s configures node %d",
-			text.IDs(idsOf(p.Nodes, func(n Node) int32 { return n.ID })), m.Node.File, m.Node.NodeID)
+	turn := &Turn{
+		Version:    1,
+		NodeID:     machine.Node.NodeID,
+		Task:       step.task,
+		Reason:     step.reason,
+		Continue:   !slices.Contains([]Task{Wait, Stop, Unverified, RecordsMissing}, step.task),
+		Done:       []string{},
+		Next:       s.explain(&step),
+		Commands:   []string{},
+		Others:     append([]int32{}, step.nodes...),
+		Leader:     -1,
+		Epoch:      -1,
+		Voters:     []int32{},
+		Partitions: s.health.count,
+		Offline:    append([]string{}, s.health.offline...),
+		Behind:     append([]string{}, s.health.outOfSync...),
+		Short:      step.offsets.short,
 	}
-	n := &p.Nodes[i]
-	t := &Turn{
-		Version: 1, NodeID: n.ID, Done: []string{}, Next: []string{}, Commands: []string{}, Others: []int32{}, Leader: -1, Epoch: -1, Voters: []int32{}, Offline: []string{}, Behind: []string{},
+	if cluster != nil {
+		turn.Leader = cluster.LeaderID
+		turn.Epoch = cluster.LeaderEpoch
+		turn.Voters = idsOf(cluster.Voters, func(voter quorum.Replica) int32 { return voter.ID })
 	}
-	seed := n.ID == p.Seed.NodeID
-	if m.Disk == Unfinished && !seed {
-		return nil, refuse("run 'kraftctl recover --continue' with the --out directory of the interrupted recovery",
-			"a different recovery was interrupted while it was replacing the metadata log in %s", m.Node.MetadataLogDir)
-	}
-	if m.Bare && !n.Dead && m.Node.IsBroker() && p.CopyOf == "" {
-		return nil, refuse(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new plan with "+
-			"node %d added to --dead", n.ID),
-			"directory %s is empty, but the plan expects node %d to have its data; "+
-				"starting the broker with an empty disk could cause Kafka to delete topic records",
-			m.Node.MetadataLogDir, n.ID)
-	}
-	if c != nil {
-		t.Leader, t.Epoch, t.Voters = c.LeaderID, c.LeaderEpoch, idsOf(c.Voters, func(v quorum.Replica) int32 { return v.ID })
-		p.compare(c, t)
-	}
-	switch controller := m.Node.IsController(); {
-	case seed && c == nil && m.Disk != Recovered, m.Disk == Unfinished:
-		return t, p.placeSeed(t, m, waiting)
-	case m.Runs && c != nil && (p.back(c, n) || m.Disk != Before || !controller):
-		p.follow(t, m, c, n)
-	case m.Runs && seed:
-		p.waitForOthers(t, m)
-	case m.Runs && controller && (m.Disk != Before || p.Mode == Endpoints):
-		t.next(Wait, "Node %d is running, but no leader has been elected yet. "+
-			"If this takes more than a minute, check the server log of node %d.", n.ID, p.Seed.NodeID)
-	case m.Runs && controller:
-		t.next(Stop, "Stop Kafka on this node. The node was started too early and still uses its old metadata log.")
-	case m.Runs:
-		t.next(Continue, "Broker %d can keep running.", n.ID)
-		t.Others = append(t.Others, p.Seed.NodeID)
-	case seed && c == nil || p.mayStart(t, m, c, waiting):
-		p.start(t, m)
-	}
-	return t, nil
+	return turn, nil
 }
 
 func idsOf[T any](nodes []T, id func(T) int32) []int32 {
 	ids := []int32{}
-	for _, n := range nodes {
-		ids = append(ids, id(n))
+	for _, node := range nodes {
+		ids = append(ids, id(node))
 	}
 	return ids
 }
 
-// placeSeed decides the turn of the seed's node before the seed is in place. The voters in the log name its directory ID.
-func (p *Plan) placeSeed(t *Turn, m *Machine, waiting bool) error {
-	hint := "if the log directory contains no other data, empty it and run the same command again"
-	if m.Disk == Before {
-		hint = "create a new recovery plan, and include this node's log directory in the arguments of 'kraftctl " +
-			"recover'"
-	}
-	switch {
-	case p.Mode != Static && m.DirectoryID != "" && m.DirectoryID != p.Seed.DirectoryID:
-		return refuse(hint, "log directory %s has directory ID %s, but the recovery plan expects %s, so the node "+
-			"would not be a voter",
-			m.Node.MetadataLogDir, m.DirectoryID, p.Seed.DirectoryID)
-	case m.Runs:
-		t.next(Stop, "Stop Kafka on this node. "+whyKill)
-	case waiting && m.Disk != Unfinished:
+func (s *situation) explainRefusal(step *nextStep) error {
+	node := s.machine.Node
+
+	switch step.reason {
+	case NotInPlan:
+		planned := idsOf(s.plan.Nodes, func(other Node) int32 { return other.ID })
+		return refuse("pass the configuration file of a node in the recovery plan with -c; to add a new node, "+
+			"finish the recovery first and then run 'kraftctl ensure' on the node",
+			"the recovery plan covers nodes %s, but %s configures node %d", text.IDs(planned), node.File, node.NodeID)
+
+	case OtherRecoveryUnfinished:
+		return refuse("run 'kraftctl recover --continue' with the --out directory of the interrupted recovery",
+			"a different recovery was interrupted while it was replacing the metadata log in %s", node.MetadataLogDir)
+
+	case DiskNotMounted:
+		return refuse(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new plan with "+
+			"node %d added to --dead", node.NodeID),
+			"directory %s is empty, but the plan expects node %d to have its data; "+
+				"starting the broker with an empty disk could cause Kafka to delete topic records",
+			node.MetadataLogDir, node.NodeID)
+
+	case WrongDirectoryID:
+		hint := "if the log directory contains no other data, empty it and run the same command again"
+		if s.machine.Disk == Before {
+			hint = s.plan.replanHint(s.machine)
+		}
+		return refuse(hint,
+			"log directory %s has directory ID %s, but the recovery plan expects %s, so the node would not be a voter",
+			node.MetadataLogDir, s.machine.DirectoryID, s.plan.Seed.DirectoryID)
+
+	case DiskRolledBack:
 		return refuse("create a new recovery plan from the metadata logs of all controllers and brokers",
 			"log directory %s was rolled back to an older state: another controller has already seen the epoch of "+
-				"the recovered metadata log",
-			m.Node.MetadataLogDir)
+				"the recovered metadata log", node.MetadataLogDir)
+
 	default:
-		t.next(PlaceSeed, "The next step replaces this node's metadata log with the recovered metadata log.")
+		return s.plan.refuseDisks(s.machine, step.contradiction)
 	}
-	return nil
 }
 
-// start is the turn of a node that may start now. A controller leaves its old metadata log behind, unless it keeps its vote.
-func (p *Plan) start(t *Turn, m *Machine) {
-	if m.Disk == Before && m.Node.IsController() && p.Mode != Endpoints {
-		t.next(SetAside, "The next step moves the old metadata log aside so that this node fetches the log from the "+
-			"leader.")
-		return
-	}
-	if m.Node.IsController() && m.Node.Bool(impact.Unclean) {
-		t.next(Wait, "Set %s=false in %s until all nodes have rejoined. "+
-			"Otherwise a replica on an empty disk could be elected leader.", impact.Unclean, m.Node.File)
-		return
-	}
-	t.next(Start, "Start Kafka on this node.")
-}
-
-func (p *Plan) waitForOthers(t *Turn, m *Machine) {
-	others := p.first(configured(m))
-	if p.Mode == Endpoints {
-		others = slices.DeleteFunc(slices.Clone(p.Quorum.Voters), func(id int32) bool { return id == p.Seed.NodeID })
-	}
-	if len(others) == 0 {
-		t.next(Wait, "Node %d is starting and will become the leader. "+
-			"If this takes more than a minute, check its server log.", t.NodeID)
-		return
-	}
-	t.next(Continue, "Node %d is running but needs more votes to become the leader. Continue the recovery on %s.",
-		t.NodeID, text.Nodes("node", others))
-	t.Others = others
-}
-
-// first returns the other voters of a static quorum that return first: one less than a majority. Without the seed's node they cannot elect
-// anybody, with whatever disks they begin. Those that survive come before those that do not.
-func (p *Plan) first(voters []int32) []int32 {
-	ids := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool { return id == p.Seed.NodeID })
-	dead := func(id int32) int { return map[bool]int{true: 1}[slices.Contains(p.Quorum.Dead, id)] }
-	slices.SortFunc(ids, func(a, b int32) int { return cmp.Or(cmp.Compare(dead(a), dead(b)), cmp.Compare(a, b)) })
-	return ids[:min(len(voters)/2, len(ids))]
-}
-
-func configured(m *Machine) []int32 {
-	return idsOf(m.Node.Voters, func(v config.Voter) int32 { return v.ID })
-}
-
-// mayStart reports whether a node may start that is not the seed's, and else says what has to come before.
-func (p *Plan) mayStart(t *Turn, m *Machine, c *Cluster, waiting bool) bool {
-	first := p.first(configured(m))
-	turn := !m.Node.IsController() || p.Mode != Static || slices.Contains(first, t.NodeID) ||
-		c != nil && !slices.ContainsFunc(first, func(id int32) bool { return c.Follower(id) == nil })
-	switch {
-	case c == nil && !waiting, c == nil && !m.Node.IsController():
-		t.next(Wait, "The quorum has no leader. Recover node %d first.", p.Seed.NodeID)
-		t.Others = append(t.Others, p.Seed.NodeID)
-		if named := m.Node.BootstrapServers; len(named) > 0 && !slices.ContainsFunc(p.servers(), func(server string) bool { return slices.Contains(named, server) }) {
-			t.next(Wait, "If that node is already running, update the controller addresses in %s: %s=%s.",
-				m.Node.File, serversKey, strings.Join(p.servers(), ","))
-		}
-	case !turn:
-		t.next(Wait, "Recover %s first. Otherwise voters with empty disks could elect one of themselves as leader.",
-			text.Nodes("node", first))
-		t.Others = first
-	case c == nil:
-		return p.decided(t, m)
-	case m.Node.IsBroker() && p.Mode != Endpoints:
-		for _, reason := range p.unsettled(c, t.NodeID, session(m.Node)) {
-			t.next(Wait, "%s.", upper(reason))
-		}
-		return t.Task == ""
+// explain returns the paragraphs that describe a step.
+func (s *situation) explain(step *nextStep) []string {
+	switch step.reason {
+	case NoQuorumLeader:
+		return s.explainMissingLeader()
+	case OffsetsNeedBroker, OffsetQueryFailed, OffsetsBelowPlan, OnlyFollowersLeft, RecoveryIsVerified:
+		return slices.Concat(s.explainOutcome(step), s.plan.remainingWork())
 	default:
-		return true
+		return []string{s.explainProgress(step)}
 	}
-	return false
 }
 
-// decided reports whether a node may return before a controller leads. Not if it is a broker that had the last in-sync replica of a partition:
-// it would lead with an empty log.
-func (p *Plan) decided(t *Turn, m *Machine) bool {
-	var last []string
-	for _, one := range p.Replicas.Stale {
-		if m.Node.IsBroker() && one.Leader < 0 && slices.Contains(one.InSync, t.NodeID) {
-			last = append(last, one.Partition)
-		}
+func (s *situation) explainMissingLeader() []string {
+	paragraphs := []string{fmt.Sprintf("The quorum has no leader. Recover node %d first.", s.plan.Seed.NodeID)}
+
+	configured := s.machine.Node.BootstrapServers
+	planned := s.plan.servers()
+	isConfigured := func(server string) bool { return slices.Contains(configured, server) }
+	if len(configured) > 0 && !slices.ContainsFunc(planned, isConfigured) {
+		paragraphs = append(paragraphs,
+			fmt.Sprintf("If that node is already running, update the controller addresses in %s: %s=%s.",
+				s.machine.Node.File, serversKey, strings.Join(planned, ",")))
 	}
-	if len(last) > 0 {
-		t.next(Wait, "Starting node %d would erase %s for which it was the only in-sync replica: %s. "+
-			"Create a new plan with --accept-data-loss so that a surviving replica becomes the leader.",
-			t.NodeID, text.Count(len(last), "partition"), text.Some(last))
-	}
-	return len(last) == 0
+	return paragraphs
 }
 
-// session returns how long the controllers may take to notice that a broker does not run.
-func session(node *config.Node) time.Duration {
-	ms, ok := node.Int("broker.session.timeout.ms")
-	if !ok {
-		ms = 9000
-	}
-	return time.Duration(ms) * time.Millisecond
-}
+// explainProgress describes a step that precedes the outcome of the recovery.
+func (s *situation) explainProgress(step *nextStep) string {
+	const setAside = "The next step moves the old metadata log aside so that this node fetches the log from the leader."
+	id := s.node.ID
+	nodes := text.Nodes("node", step.nodes)
 
-func (p *Plan) follow(t *Turn, m *Machine, c *Cluster, n *Node) {
-	voters := idsOf(p.Seed.Voters, func(v Voter) int32 { return v.ID })
-	static, first := p.Mode == Static, slices.DeleteFunc(p.first(voters), func(id int32) bool { return c.Follower(id) != nil })
-	switch {
-	case c.Follower(n.ID) == nil:
-		t.next(Wait, "Node %d is running but has not caught up with the leader (node %d).", n.ID, c.LeaderID)
-		return
-	case static && m.Node.IsController() && len(c.Voters) < len(voters): // a person gave the leader no other voters for the time being
-		if len(first) == 0 && n.ID == c.LeaderID {
-			t.next(Restart, "List all voters in controller.quorum.voters, then restart Kafka on this node.")
-			return
+	switch step.reason {
+	case SeedNotInstalled:
+		if step.task == Stop {
+			return "Stop Kafka on this node. " + whyKill
 		}
-		if t.Others = first; len(first) == 0 {
-			t.Others = []int32{c.LeaderID}
+		return "The next step replaces this node's metadata log with the recovered metadata log."
+	case StaleMetadataLog:
+		if step.task == Stop {
+			return "Stop Kafka on this node. The node was started too early and still uses its old metadata log."
 		}
-		t.next(Continue, "Node %d is the leader, but not all voters are configured on it yet. "+
-			"Continue the recovery on %s.", c.LeaderID, text.Nodes("node", t.Others))
-		return
-	case !static && m.Node.IsController() && p.voted(n) && !c.votes(n.ID):
-		t.next(Join, "The next step adds node %d as a voter.", n.ID)
-		return
-	}
-	p.others(t, m, c, n)
-}
+		return setAside
+	case AbandonedMetadataLog:
+		if step.task == Stop {
+			return "Stop Kafka on this node. The node still uses the metadata log of the abandoned recovery."
+		}
+		return setAside
+	case UncleanElectionEnabled:
+		return fmt.Sprintf("Set %s=false in %s until all nodes have rejoined. "+
+			"Otherwise a replica on an empty disk could be elected leader.", impact.Unclean, s.machine.Node.File)
+	case OtherVotersFirst:
+		return fmt.Sprintf("Recover %s first. Otherwise voters with empty disks could elect one of themselves as "+
+			"leader.", nodes)
+	case OtherBrokersFirst:
+		return fmt.Sprintf("Start %s first, so that replicas that still have their data become the partition leaders.",
+			text.Nodes("broker", step.nodes))
+	case WouldErasePartitions:
+		return fmt.Sprintf("Starting node %d would erase %s for which it was the only in-sync replica: %s. "+
+			"Create a new plan with the disks of the surviving brokers, so that a surviving replica becomes the leader.",
+			id, text.Count(len(step.partitions), "partition"), text.Some(step.partitions))
+	case LeaderJustElected:
+		return fmt.Sprintf("Node %d was just elected leader and needs up to %v to detect which brokers are running.",
+			s.cluster.LeaderID, step.delay.Round(time.Second)+time.Second)
+	case ReadyToStart:
+		return "Start Kafka on this node."
 
-// others says who comes next when this node runs. While the broker of the seed's node reads its logs, others can start.
-func (p *Plan) others(t *Turn, m *Machine, c *Cluster, self *Node) {
-	if !p.back(c, self) && (self.ID != p.Seed.NodeID || !p.registered(c, self.ID)) {
-		t.next(Wait, "Broker %d is running but has not registered with the active controller.", self.ID)
-		return
-	}
-	var reasons []string
-	for i := range p.Nodes {
-		n := &p.Nodes[i]
-		if n == self || p.back(c, n) {
-			continue
+	case ElectingItself:
+		return fmt.Sprintf("Node %d is starting and will become the leader. "+
+			"If this takes more than a minute, check its server log.", id)
+	case NeedsVotes:
+		return fmt.Sprintf("Node %d is running but needs more votes to become the leader. Continue the recovery on %s.",
+			id, nodes)
+	case ElectionPending:
+		return fmt.Sprintf("Node %d is running, but no leader has been elected yet. "+
+			"If this takes more than a minute, check the server log of node %d.", id, s.plan.Seed.NodeID)
+	case BrokerKeepsRunning:
+		return fmt.Sprintf("Broker %d can keep running.", id)
+	case CatchingUp:
+		return fmt.Sprintf("Node %d is running but has not caught up with the leader (node %d).", id, s.cluster.LeaderID)
+	case VotersNotConfigured:
+		if step.task == Restart {
+			return "List all voters in controller.quorum.voters, then restart Kafka on this node."
 		}
-		before := p.unsettled(c, n.ID, session(m.Node))
-		if len(before) == 0 || !slices.Contains(n.Roles, roleBroker) {
-			t.Others = append(t.Others, n.ID)
-		}
-		reasons = before
-	}
-	young := c.young(session(m.Node))
-	switch {
-	case len(t.Others) > 0:
-		t.next(Continue, "Node %d is running. Continue the recovery on %s.", t.NodeID, text.Nodes("node", t.Others))
-	case !p.back(c, self):
-		t.next(Wait, "Broker %d has registered and is still loading its logs.", self.ID)
-	case len(reasons) > 0:
-		for _, reason := range reasons {
-			t.next(Wait, "%s.", upper(reason))
-		}
-	case len(t.Offline) > 0:
-		t.next(Wait, "%s offline because only lost brokers had the latest records: %s. "+
-			"First stop the nodes that rejoined with empty disks, because Kafka could elect them as leaders. "+
-			"Then run 'kraftctl doctor %s' to see how to elect a surviving replica.",
-			text.Are("partition", len(t.Offline)), text.Some(t.Offline), text.ShellQuote(m.Node.File))
-	case len(t.Behind) > 0:
-		t.next(Wait, "%s still being replicated to the nodes that rejoined.", text.Are("partition", len(t.Behind)))
-	case young != "":
-		t.next(Wait, "%s.", upper(young))
+		return fmt.Sprintf("Node %d is the leader, but not all voters are configured on it yet. "+
+			"Continue the recovery on %s.", s.cluster.LeaderID, nodes)
+	case NotAVoter:
+		return fmt.Sprintf("The next step adds node %d as a voter.", id)
+	case NotRegistered:
+		return fmt.Sprintf("Broker %d is running but has not registered with the active controller.", id)
+	case LoadingLogs:
+		return fmt.Sprintf("Broker %d has registered and is still loading its logs.", id)
+	case OtherNodesPending:
+		return fmt.Sprintf("Node %d is running. Continue the recovery on %s.", id, nodes)
+
+	case PartitionsOffline:
+		return fmt.Sprintf("%s offline: %s. If this lasts more than a minute, only lost brokers had the latest "+
+			"records. In that case, stop the nodes that rejoined with empty disks, because Kafka could elect them as "+
+			"leaders. Then run 'kraftctl doctor %s' to see how to elect a surviving replica.",
+			text.Are("partition", len(step.partitions)), text.Some(step.partitions), text.ShellQuote(s.machine.Node.File))
+	case ReplicasOutOfSync:
+		return fmt.Sprintf("Some replicas of %s are still catching up with their leader: %s.",
+			text.Count(len(step.partitions), "partition"), text.Some(step.partitions))
+	case OffsetsNotQueried:
+		return "The next step asks the partition leaders for their end offsets."
 	default:
-		t.next(Finished, "The recovery is complete. Create a backup now.")
-		if allowed := p.Replicas.Unclean; len(allowed) > 0 {
-			t.next(Finished, "Unclean leader election is still disabled. To enable it again, run: %s",
-				allowUnclean(allowed))
-		}
+		return string(step.reason)
 	}
 }
 
-// Text returns the turn for people.
+// explainOutcome describes what the verification has shown, and what it could not check.
+func (s *situation) explainOutcome(step *nextStep) []string {
+	const healthy = "Every partition has a leader, and all replicas are in sync."
+
+	switch step.reason {
+	case OffsetsBelowPlan:
+		return explainShortPartitions(step.offsets.short)
+	case OnlyFollowersLeft:
+		brokers := text.Nodes("broker", step.nodes)
+		return []string{
+			fmt.Sprintf("Every partition has a leader, so clients can use the cluster. The replicas on %s are still "+
+				"offline. To complete the recovery, continue on %s, or reassign those replicas to other brokers.",
+				brokers, brokers),
+			s.explainOffsets(&step.offsets),
+		}
+	case RecoveryIsVerified:
+		if s.health.count == 0 || s.plan.CopyOf != "" {
+			return []string{"The recovery is complete. Create a backup now."}
+		}
+		return []string{"The recovery is complete. Create a backup now.", healthy, s.explainOffsets(&step.offsets)}
+	default:
+		return []string{healthy, s.explainOffsets(&step.offsets)}
+	}
+}
+
+func (s *situation) explainOffsets(check *offsetCheck) string {
+	unchecked := text.Count(len(check.unchecked), "partition")
+
+	switch {
+	case len(check.unchecked) > 0 && !s.machine.Node.IsBroker():
+		return fmt.Sprintf("The end offsets of %s were NOT checked, because node %d is not a broker. "+
+			"To check that no topic records were lost, run this command on a broker.", unchecked, s.node.ID)
+	case len(check.unchecked) > 0:
+		return fmt.Sprintf("The end offsets of %s were NOT checked (%s). The query failed: %s. "+
+			"To check that no topic records were lost, run this command again, or compare the output of "+
+			"kafka-get-offsets.sh with \"partitionEnds\" in the plan's JSON report.",
+			unchecked, text.Some(check.unchecked), s.cluster.EndOffsets.Failure)
+	case check.passedCount == 0:
+		return "The end offsets were not checked, because the plan has no end offsets to compare them with."
+	case check.passedCount < s.health.count:
+		return fmt.Sprintf("The plan recorded the end offsets of %d of %s from the disks of stopped brokers. "+
+			"None of those partitions ends at a lower offset now.",
+			check.passedCount, text.Count(s.health.count, "partition"))
+	default:
+		return "No partition ends at a lower offset than it did on the surviving disks."
+	}
+}
+
+func explainShortPartitions(short []ShortPartition) []string {
+	const listed = 10
+
+	lines := []string{fmt.Sprintf("TOPIC RECORDS WERE LOST: %s now shorter than on the surviving disks.",
+		text.Are("partition", len(short)))}
+	for _, partition := range short[:min(listed, len(short))] {
+		lines = append(lines, fmt.Sprintf("  %s: end offset %d, expected at least %d",
+			partition.Partition, partition.EndOffset, partition.Expected))
+	}
+	if more := len(short) - listed; more > 0 {
+		lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", more))
+	}
+	return append(lines, "Stop the producers of these partitions. A broker that has not been started since the "+
+		"disaster may still have the records, so back up its log directories before you start it.")
+}
+
+// remainingWork repeats the losses that the plan announced, and the settings that the
+// operator has to restore.
+func (p *Plan) remainingWork() []string {
+	data := &p.TopicData
+	var paragraphs []string
+	add := func(format string, args ...any) { paragraphs = append(paragraphs, fmt.Sprintf(format, args...)) }
+
+	const checkMetadata = "Check your topics, users, ACLs, quotas and configurations."
+	switch {
+	case p.CopyOf != "":
+	case data.MetadataLoss == reconcile.Certain:
+		add("As the plan reported, metadata changes were lost. %s", checkMetadata)
+	case !p.Loss.Safe:
+		add("As the plan reported, the latest metadata changes may have been lost. %s", checkMetadata)
+	}
+
+	for _, loss := range data.Losses {
+		verb := "may have been lost"
+		if loss.Level == reconcile.Certain {
+			verb = "were lost"
+		}
+		add("As the plan reported, topic records %s in %s: %s.",
+			verb, text.Count(loss.Count, "partition"), affectedPartitions(&loss, nil))
+	}
+
+	// Kafka's internal topics were adopted with their standard settings.
+	var unconfigured []string
+	for _, adoption := range data.Adoptions {
+		if adoption.PreviousCount == 0 && !reconcile.IsInternalTopic(adoption.Topic) {
+			unconfigured = append(unconfigured, adoption.Topic)
+		}
+	}
+	if len(unconfigured) > 0 {
+		add("Restore the configuration of %s that the recovery found only on the brokers' disks: %s. "+
+			"Until you do, retention is unlimited and compaction is off.",
+			text.Count(len(unconfigured), "topic"), text.Some(unconfigured))
+	}
+
+	if entities := p.Replicas.Unclean; len(entities) > 0 {
+		add("Unclean leader election is still disabled. To enable it again, run: %s", allowUnclean(entities))
+	}
+	return paragraphs
+}
+
+// Text returns the turn as text for the terminal.
 func (t *Turn) Text() string {
 	t = text.Escaped(t)
+
 	var b strings.Builder
 	for _, done := range t.Done {
 		fmt.Fprintf(&b, "done: %s\n", done)
 	}
 	if t.Leader >= 0 {
 		fmt.Fprintf(&b, "Leader      node %d, epoch %d\nVoters      %s\n", t.Leader, t.Epoch, text.IDList(t.Voters))
-		fmt.Fprintf(&b, "Partitions  %d total, %d offline, %d with fewer in-sync replicas than before the failure\n",
+		fmt.Fprintf(&b, "Partitions  %d total, %d offline, %d with out-of-sync replicas\n",
 			t.Partitions, len(t.Offline), len(t.Behind))
 	}
+
 	for _, next := range t.Next {
 		if t.Task == Wait {
 			b.WriteString("Waiting: ")

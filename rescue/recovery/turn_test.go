@@ -50,6 +50,13 @@ func ledBy(t *testing.T, p *Plan, leader int32, voters, observers []int32) *Clus
 	return c
 }
 
+// addReplicatedTopic appends a topic with one partition whose replicas are all in sync.
+func addReplicatedTopic(log *node, brokers ...int32) {
+	id := metadata.UUID{0: 1}
+	log.add(1, &metadata.TopicRecord{Name: "orders", TopicId: id},
+		&metadata.PartitionRecord{TopicId: id, Replicas: brokers, Isr: brokers, Leader: brokers[0]})
+}
+
 // TestTurnsOfBrokers has brokers that all failed at once. Those with their disks start at any time, and the one without waits for them.
 func TestTurnsOfBrokers(t *testing.T) {
 	log := quorumOfThree()[0]
@@ -58,6 +65,7 @@ func TestTurnsOfBrokers(t *testing.T) {
 		broker.BrokerId, broker.Fenced = id, true
 		log.newest(1, broker)
 	}
+	addReplicatedTopic(log, 4, 5, 6)
 	p := planned(t, Options{Dead: []int32{2, 3, 5}, Node: -1}, log)
 	c := ledBy(t, p, 1, []int32{1, 2, 3}, nil)
 	for id, want := range map[string]Task{"4": Start, "5": Wait, "6": Start} {
@@ -71,7 +79,7 @@ func TestTurnsOfBrokers(t *testing.T) {
 		}
 	}
 	turn, err := p.Turn(machineOf(t, "5", roleBroker, Blank, false), c, false)
-	if err != nil || !slices.Equal(turn.Next, []string{"Broker 4 must start first because it still has its data.", "Broker 6 must start first because it still has its data."}) {
+	if err != nil || turn.Reason != OtherBrokersFirst || !slices.Equal(turn.Others, []int32{4, 6}) {
 		t.Errorf("%q, %v", turn.Next, err)
 	}
 	// Who waited on the machine of node 1 would wait without end.
@@ -89,6 +97,7 @@ func TestBrokersThatTheLeaderTakesForRunning(t *testing.T) {
 		broker.BrokerId, broker.Fenced = id, false
 		nodes[0].add(1, broker)
 	}
+	addReplicatedTopic(nodes[0], 4, 5, 6)
 	p := planned(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: -1}, nodes[0])
 	c := ledBy(t, p, 1, []int32{1}, []int32{4})
 	turn, err := p.Turn(machineOf(t, "4", roleBroker, Recovered, true), c, false)
@@ -106,6 +115,7 @@ func TestBrokersThatCopyTheLog(t *testing.T) {
 		broker.BrokerId, broker.Fenced = id, false
 		log.newest(1, broker)
 	}
+	addReplicatedTopic(log, 4, 5, 6)
 	p := planned(t, Options{Dead: []int32{2, 3, 5}, Node: -1}, log)
 	c := ledBy(t, p, 1, []int32{1, 2, 3}, []int32{4, 6})
 	c.Since = time.Second

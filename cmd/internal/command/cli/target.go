@@ -153,6 +153,27 @@ func goBack(app *App, src *source.Source, dirs []metalog.LogDir, point string) (
 	return metalog.Find(src.FS, src.Dir, src.Shown)
 }
 
+// Rewind replaces log, which belongs to the target t.List[index], with a view of the log as it
+// was before an offset. Unlike DIR@POINT, it does not change the name of the target.
+func (t *Targets) Rewind(index int, log *metalog.Log, offset int64) error {
+	target := &t.List[index]
+	earlier, err := log.Earlier(target.Src.FS, offset)
+	if err != nil {
+		return err
+	}
+	t.app.keep(earlier)
+	target.Src.FS = earlier
+	target.Earlier = true
+
+	dirs, err := metalog.Find(target.Src.FS, target.Src.Dir, target.Src.Shown)
+	for _, dir := range dirs {
+		if dir.Log.Dir == log.Dir {
+			target.Logs[slices.Index(target.Logs, log)] = dir.Log
+		}
+	}
+	return err
+}
+
 const whatPath = "specify a log directory, its " + metalog.PartitionDir + " directory, a log file, an archive (backup.tar.zst) " +
 	"or a running cluster (kafka://CONTROLLER:9093)"
 

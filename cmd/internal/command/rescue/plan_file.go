@@ -106,7 +106,11 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 		}
 
 		isSameCluster := clusterID == "" || clusterID == plan.ClusterID
-		if !isSameCluster || !plan.HasNode(node.NodeID) {
+
+		// A plan lacks the brokers that joined after the end of its source log, but their
+		// disks can still contradict it.
+		isUnlistedBroker := node.IsBroker() && clusterID == plan.ClusterID
+		if !isSameCluster || !plan.HasNode(node.NodeID) && !isUnlistedBroker {
 			continue
 		}
 		if err := checkPlanOwner(file, node.MetadataLogDir); err != nil {

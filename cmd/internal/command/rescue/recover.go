@@ -95,8 +95,8 @@ Exit codes for steps 1 and 2:
 
 Exit codes for step 3 (--continue):
   0  the command succeeded; follow the printed instructions
-  1  this node cannot proceed yet
-  3  the command refused to change this node
+  1  this node cannot proceed yet, or the final check of the end offsets did not pass
+  3  the command refused to change this node, for example because its disks contradict the plan
   4  the command failed; run it again`,
 		Example: `  # Controllers 2 and 3 of a dynamic quorum are lost. Plan, apply, then continue on each node.
   kraftctl recover controller1/ broker4/ --dead 2,3 --force-standalone
@@ -152,6 +152,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"configuration `file` of a node; can also be passed as an argument (repeatable)")
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker to check against the plan (repeatable)")
+	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
+		"start over, ignoring the metadata written since the recovery that began in this Raft `epoch` (repeatable)")
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
 	f.StringVar(&o.apply, "apply", "", "apply the reviewed plan; pass the `HASH` that was printed with the plan")
 	f.StringVar(&o.report, "report", "",
@@ -306,6 +308,9 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 		return cli.UsageError(fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
 			"earlier point in it", paths[i]),
 			"remove the @ suffix from the path; to save an earlier state as a backup, run 'kraftctl backup DIR@POINT'")
+	}
+	if t, logs, err = cli.Logs(t, hideAbandonedRecords(t, o.AbandonedEpochs)); err != nil {
+		return err
 	}
 	inUse := make([]string, len(logs))
 	for i, log := range logs {

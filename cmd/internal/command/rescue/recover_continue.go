@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +25,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -30,53 +33,39 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// follower takes the steps of a recovery on the machine of one node.
+// follower performs the steps of a recovery on the machine of one node.
 type follower struct {
 	*recoverOptions
-	app        *cli.App
-	plan       *recovery.Plan
-	seed, file string
-	node       *config.Node
-	disk       fsx.FS
-	owner      string // whom new files belong to where root makes them; "" when nothing shows it, or root does not run this
-	done       []string
+	app  *cli.App
+	plan *recovery.Plan
+	seed string // the directory of the recovered log, which exists only on the first node
+	file string // the node's configuration file
+	node *config.Node
+	disk fsx.FS
 
-	// What the controllers said. What is done on the disk of this machine changes nothing of it, and those that are gone take long to ask.
-	asked, waiting bool
-	cluster        *recovery.Cluster
+	// owner is the user ID for the files that root creates. It is empty if the user is unknown,
+	// or if the command does not run as root.
+	owner string
+	done  []string
+
+	// The answer of the controllers is reused after a step that changes only the local disk,
+	// because querying lost controllers takes a long time.
+	asked         bool
+	cluster       *recovery.Cluster
+	seedIsRunning bool
 }
 
-// runContinue does what comes next for a node, and says what a person has to do then.
+// runContinue performs a node's next steps, and prints what the operator has to do then.
 func (o *recoverOptions) runContinue(app *cli.App) error {
-	if len(o.configs) != 1 {
-		return cli.UsageError(errors.New("--continue requires exactly one configuration file"),
-			"pass this node's configuration file, for example -c server.properties")
-	}
-	f := &follower{recoverOptions: o, app: app, file: o.configs[0]}
-	var err error
-	if f.plan, f.seed, err = reportedPlan(o.next); err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
-			return cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
-				stage.JSONReport+" file next to that directory, to --continue")
-		}
-		return cli.UsageError(err, planHint(err))
-	}
-	verdict, err := readNodeConfig(app, f.file)
-	if err == nil && verdict.Refusal != nil {
-		err = fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
-			cli.Located(f.file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
-	}
+	f, err := o.newFollower(app)
 	if err != nil {
-		return cli.UsageError(err, "")
-	}
-	f.node = verdict.Node
-	if err = f.findOwner(); err != nil {
 		return err
 	}
 	turn, err := f.untilDone()
 	if err != nil {
 		return err
 	}
+
 	if turn.Task == recovery.Start && !f.dryRun {
 		if err := f.ensure(turn.Leader >= 0); err != nil {
 			return err
@@ -86,161 +75,285 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 				"their owner with chown -R before you start Kafka.")
 		}
 	}
+
 	turn.Done = append(turn.Done, f.done...)
-	start, stop := "kafka-server-start.sh -daemon "+text.ShellQuote(f.file), "kafka-server-stop.sh"
-	commands := map[recovery.Task][]string{recovery.Stop: {"SIGNAL=KILL " + stop}, recovery.Start: {start}, recovery.Restart: {stop, start}}
-	turn.Commands = append(turn.Commands, commands[turn.Task]...)
+	turn.Commands = append(turn.Commands, operatorCommands(turn.Task, f.file)...)
 	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.Continue)
 }
 
-// untilDone takes step after step, until there is something that a person has to do. As long as --wait lasts, it waits for what takes time.
-func (f *follower) untilDone() (*recovery.Turn, error) {
-	taken := recovery.TakenSteps{}
-	for end := f.app.Now().Add(f.wait); ; {
-		begun := f.app.Now()
-		m, err := f.plan.Look(f.node, f.disk)
-		if err == nil && !f.asked {
-			err = f.ask()
-		}
-		if err != nil {
-			return nil, err
-		}
-		m.Runs = m.Runs || collect.HasProcess(f.file, f.node.MetadataLogDir)
-		turn, err := f.plan.Turn(m, f.cluster, f.waiting)
-		if err != nil {
-			return nil, err
-		}
-		if turn, err = taken.PreventRepeat(turn, m); err != nil {
-			return nil, err
-		}
+// newFollower reads the plan and the configuration file that were passed to --continue.
+func (o *recoverOptions) newFollower(app *cli.App) (*follower, error) {
+	if len(o.configs) != 1 {
+		return nil, cli.UsageError(errors.New("--continue requires exactly one configuration file"),
+			"pass this node's configuration file, for example -c server.properties")
+	}
+	file := o.configs[0]
 
-		switch {
-		case turn.Ours() && !f.dryRun:
-			if err := f.act(turn.Task, m); err != nil {
-				return nil, err
-			}
-			taken.Add(turn.Task, m)
-			f.asked = turn.Task != recovery.Join
-			continue
-		case turn.Task == recovery.Wait && f.app.Now().Before(end):
-			f.asked = false
-			time.Sleep(max(f.app.Now().Sub(begun), 200*time.Millisecond)) // it reads the whole log of the leader
-			continue
-		}
-		return turn, nil
+	plan, seed, err := reportedPlan(o.next)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
+			stage.JSONReport+" file next to that directory, to --continue")
+	}
+	if err != nil {
+		return nil, cli.UsageError(err, planHint(err))
+	}
+
+	verdict, err := readNodeConfig(app, file)
+	if err == nil && verdict.Refusal != nil {
+		err = fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
+			cli.Located(file, verdict.Refusal.Pos.Line), verdict.Refusal.Message)
+	}
+	if err != nil {
+		return nil, cli.UsageError(err, "")
+	}
+
+	f := &follower{recoverOptions: o, app: app, plan: plan, seed: seed, file: file, node: verdict.Node}
+	return f, f.findOwner()
+}
+
+// operatorCommands returns the shell commands for a task that kraftctl does not perform.
+func operatorCommands(task recovery.Task, configFile string) []string {
+	const stop = "kafka-server-stop.sh"
+	start := "kafka-server-start.sh -daemon " + text.ShellQuote(configFile)
+
+	switch task {
+	case recovery.Stop:
+		return []string{"SIGNAL=KILL " + stop}
+	case recovery.Start:
+		return []string{start}
+	case recovery.Restart:
+		return []string{stop, start}
+	default:
+		return nil
 	}
 }
 
-// ask asks the controllers in the configuration of the node. When none leads, waiting says whether one runs that has the seed.
-func (f *follower) ask() error {
-	f.cluster, f.waiting = nil, false
-	controllers := quorum.Controllers(f.node)
-	c, err := f.app.Connect(controllers)
-	if err != nil {
-		return err
+// untilDone performs steps until the operator has to act, or until --wait has elapsed.
+func (f *follower) untilDone() (*recovery.Turn, error) {
+	const minPause = 200 * time.Millisecond
+	deadline := f.app.Now().Add(f.wait)
+	taken := recovery.TakenSteps{}
+
+	for {
+		started := f.app.Now()
+		machine, turn, err := f.nextTurn()
+		if err != nil {
+			return nil, err
+		}
+		if turn, err = taken.PreventRepeat(turn, machine); err != nil {
+			return nil, err
+		}
+
+		mayResolveItself := turn.Task == recovery.Wait || turn.Task == recovery.Unverified
+		switch {
+		case turn.Task == recovery.CheckOffsets:
+			if f.cluster.EndOffsets, err = f.queryEndOffsets(); err != nil {
+				return nil, err
+			}
+		case turn.ChangesNode() && !f.dryRun:
+			if err := f.act(turn.Task, machine); err != nil {
+				return nil, err
+			}
+			taken.Add(turn.Task, machine)
+			f.asked = turn.Task != recovery.Join
+		case mayResolveItself && f.app.Now().Before(deadline):
+			// Each attempt reads the leader's entire log, so a slow one earns a longer pause.
+			f.asked = false
+			time.Sleep(max(f.app.Now().Sub(started), minPause))
+		default:
+			return turn, nil
+		}
 	}
-	defer c.Close()
+}
+
+// nextTurn examines the machine and the cluster, and returns the node's next step.
+func (f *follower) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
+	machine, err := f.plan.Look(f.node, f.disk)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !f.asked {
+		if f.cluster, f.seedIsRunning, err = f.queryControllers(); err != nil {
+			return nil, nil, err
+		}
+		f.asked = true
+	}
+
+	// Kafka locks its directories only some seconds after its process has started.
+	machine.Runs = machine.Runs || collect.HasProcess(f.file, f.node.MetadataLogDir)
+
+	turn, err := f.plan.Turn(machine, f.cluster, f.seedIsRunning)
+	return machine, turn, err
+}
+
+// queryControllers asks the controllers in the node's configuration. If there is no leader,
+// cluster is nil, and seedIsRunning says whether a controller has reached the seed's epoch.
+func (f *follower) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
+	controllers := quorum.Controllers(f.node)
+	client, err := f.app.Connect(controllers)
+	if err != nil {
+		return nil, false, err
+	}
+	defer client.Close()
 	ctx, stop := cli.Interruptible()
 	defer stop()
-	status, err := quorum.Describe(ctx, c, c.Servers()...)
+
+	status, err := quorum.Describe(ctx, client, client.Servers()...)
 	if remote.IsClientError(err) || errors.Is(err, context.Canceled) {
-		return err
+		return nil, false, err
 	}
 	if err != nil {
-		for _, server := range c.Connected() {
-			epoch, err := c.CurrentEpoch(ctx, server)
-			if remote.IsClientError(err) {
-				return err
-			}
-			if err == nil && epoch >= f.plan.Seed.Epoch {
-				f.waiting = true
-				break
-			}
-		}
-		return nil
+		seedIsRunning, err = anyHasReachedEpoch(ctx, client, f.plan.Seed.Epoch)
+		return nil, seedIsRunning, err
 	}
+
 	app, end := f.app.Scope()
 	defer end()
 	log, err := cli.OpenCluster(app, controllers)
 	if err != nil {
-		return err
+		return nil, false, err
 	}
-	f.cluster, err = f.plan.See(status, log)
-	return err
+	cluster, err = f.plan.See(status, log)
+	return cluster, false, err
 }
 
-func (f *follower) act(task recovery.Task, m *recovery.Machine) error {
+func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch int32) (bool, error) {
+	for _, server := range controllers.Connected() {
+		current, err := controllers.CurrentEpoch(ctx, server)
+		if remote.IsClientError(err) {
+			return false, err
+		}
+		if err == nil && current >= epoch {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// queryEndOffsets asks the partition leaders for the end offsets that the plan has to check.
+// A failed query is part of the result. The error is set only if the command is interrupted.
+func (f *follower) queryEndOffsets() (*recovery.EndOffsets, error) {
+	byLeader := map[int32][]remote.TopicPartition{}
+	for _, query := range f.plan.OffsetQueries(f.cluster) {
+		partition := remote.TopicPartition{Topic: query.Topic, Partition: query.Partition}
+		byLeader[query.Leader] = append(byLeader[query.Leader], partition)
+	}
+
 	ctx, stop := cli.Interruptible()
 	defer stop()
+
+	result := &recovery.EndOffsets{ByPartition: map[string]int64{}}
+	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
+		offsets, err := f.queryLeader(ctx, f.cluster.State.Brokers[leader], byLeader[leader])
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if err != nil && result.Failure == "" {
+			result.Failure = err.Error()
+		}
+		for partition, offset := range offsets {
+			result.ByPartition[fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)] = offset
+		}
+	}
+	return result, nil
+}
+
+// queryLeader connects to a broker as this node would, on the inter-broker listener.
+func (f *follower) queryLeader(
+	ctx context.Context, broker *image.Broker, partitions []remote.TopicPartition,
+) (map[remote.TopicPartition]int64, error) {
+	listener := f.node.InterBrokerListenerName
+	index := slices.IndexFunc(broker.Endpoints, func(e image.Endpoint) bool { return strings.EqualFold(e.Name, listener) })
+	if index < 0 {
+		return nil, fmt.Errorf("broker %d has no listener named %s", broker.ID, listener)
+	}
+	server := remote.Server(broker.Endpoints[index].Host, broker.Endpoints[index].Port)
+
+	options := remote.Options{Servers: []string{server}, ReadFile: f.node.ReadFile}
+	options.Properties, options.Unusable = f.node.ClientProperties(listener)
+	client, err := f.app.Connect(options)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+
+	return client.LogEndOffsets(ctx, server, f.node.NodeID, partitions)
+}
+
+// act performs a task that changes the node.
+func (f *follower) act(task recovery.Task, machine *recovery.Machine) error {
+	ctx, stop := cli.Interruptible()
+	defer stop()
+
 	switch task {
 	case recovery.PlaceSeed:
 		if info, err := os.Stat(f.seed); err != nil || !info.IsDir() {
 			return cli.UsageError(fmt.Errorf("cannot find the directory %q with the recovered metadata log", f.seed),
 				"copy the directory created by 'kraftctl recover --apply' and its "+stage.JSONReport+" file to this machine")
 		}
-		if err := f.plan.Place(ctx, m, f.seed); err != nil {
+		if err := f.plan.Place(ctx, machine, f.seed); err != nil {
 			return err
 		}
 		f.done = append(f.done, "installed the recovered metadata log in log directory "+f.node.MetadataLogDir)
+
 	case recovery.SetAside:
-		if err := f.plan.PutAside(m); err != nil {
+		if err := f.plan.PutAside(machine); err != nil {
 			return err
 		}
-		f.done = append(f.done, "moved the old metadata log to "+f.plan.Kept(m))
+		f.done = append(f.done, "moved the old metadata log to "+f.plan.Kept(machine))
+
 	case recovery.Join:
 		return f.join(ctx)
 	}
 	return nil
 }
 
+// join adds the node to the voters of a dynamic quorum.
 func (f *follower) join(ctx context.Context) error {
-	c, err := f.app.Connect(quorum.Controllers(f.node))
+	client, err := f.app.Connect(quorum.Controllers(f.node))
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	defer client.Close()
+
 	member, err := voters.Member(f.node)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, max(f.wait, time.Minute))
 	defer cancel()
-	change, err := quorum.Join(ctx, c, member, false)
+	change, err := quorum.Join(ctx, client, member, false)
 	if change != nil {
 		f.done = append(f.done, change.Steps...)
 	}
 	return err
 }
 
-// ensure formats what is not formatted yet, and predicts what becomes of the node, as the command ensure does. With a leader, silence of the
-// controllers does not mean that the cluster is new.
-func (f *follower) ensure(led bool) error {
-	r, err := f.app.ReleaseOr("", f.plan.FormatRelease(), f.file)
+// ensure runs the ensure command, which formats the node's empty directories and checks that
+// the node can start.
+func (f *follower) ensure(hasLeader bool) error {
+	args, err := f.ensureArguments(hasLeader)
 	if err != nil {
 		return err
 	}
-	args := []string{"--config", f.file, "--cluster-id", f.plan.ClusterID, "--kafka-version", r.String(), "--output", "json", "--command-config", f.app.CommandConfig()}
-	if f.plan.Mode != recovery.Static && f.node.IsController() {
-		args = append(args, "--no-initial-controllers")
-	}
-	if led {
-		args = append(args, "--first-deployment-until", "2000-01-01T00:00:00Z")
-	}
-	if f.owner != "" {
-		args = append(args, "--owner", f.owner)
-	}
+
 	var out, notes bytes.Buffer
 	quiet := *f.app
-	quiet.Out, quiet.Err = &out, &notes
+	quiet.Out = &out
+	quiet.Err = &notes
+
 	cmd := setup.NewEnsure(&quiet, func(*setup.Start) (setup.Recovery, error) {
-		return setup.Recovery{HasPlan: true, StartsFirst: !led}, nil
+		return setup.Recovery{HasPlan: true, StartsFirst: !hasLeader}, nil
 	})
-	cmd.SilenceErrors, cmd.SilenceUsage = true, true
+	cmd.SilenceErrors = true
+	cmd.SilenceUsage = true
 	cmd.SetArgs(args)
 	if err := cmd.Execute(); err != nil {
-		_, _ = f.app.Err.Write(notes.Bytes()) // what it says besides; the error counts
+		_, _ = f.app.Err.Write(notes.Bytes()) // the notes only add context to the error
 		return err
 	}
+
 	var report struct{ Changed bool }
 	if err := json.Unmarshal(out.Bytes(), &report); err != nil {
 		return err
@@ -251,13 +364,42 @@ func (f *follower) ensure(led bool) error {
 	return nil
 }
 
-// findOwner finds out whom the files of the node belong to where root makes them: the owner of its log directory. Where root has that, as on a
-// volume of Kubernetes, it is the owner of what is in it.
-func (f *follower) findOwner() (err error) {
+func (f *follower) ensureArguments(hasLeader bool) ([]string, error) {
+	version, err := f.app.ReleaseOr("", f.plan.FormatRelease(), f.file)
+	if err != nil {
+		return nil, err
+	}
+
+	args := []string{
+		"--config", f.file,
+		"--cluster-id", f.plan.ClusterID,
+		"--kafka-version", version.String(),
+		"--output", "json",
+		"--command-config", f.app.CommandConfig(),
+	}
+	if f.plan.Mode != recovery.Static && f.node.IsController() {
+		args = append(args, "--no-initial-controllers")
+	}
+	if hasLeader {
+		// If the controllers stop answering now, that must not count as a new cluster.
+		args = append(args, "--first-deployment-until", "2000-01-01T00:00:00Z")
+	}
+	if f.owner != "" {
+		args = append(args, "--owner", f.owner)
+	}
+	return args, nil
+}
+
+// findOwner sets f.disk and f.owner, so that the files that root creates belong to the owner
+// of the node's log directory. If root owns that directory, as on a Kubernetes volume, the
+// owner of its contents is used.
+func (f *follower) findOwner() error {
 	f.disk = f.node.Disk
 	if os.Geteuid() != 0 || f.disk != (fsx.OS{}) {
 		return nil
 	}
+
+	// The directory of a new disk may not exist yet.
 	dir := f.node.MetadataLogDir
 	info, err := os.Stat(dir)
 	for err != nil && dir != fsx.Parent(dir) {
@@ -272,55 +414,79 @@ func (f *follower) findOwner() (err error) {
 		f.disk, err = fsx.As(fsx.UserWithID(uid).Who("owns directory " + dir))
 		return err
 	}
+
 	for _, name := range []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.Held} {
 		if info, err := os.Lstat(fsx.Join(f.node.MetadataLogDir, name)); err == nil {
 			uid, _ := fsx.OwnerOf(info)
-			f.owner, f.disk = strconv.Itoa(uid), fsx.Owned{UID: uid, GID: -1}
+			f.owner = strconv.Itoa(uid)
+			f.disk = fsx.Owned{UID: uid, GID: -1}
 			return nil
 		}
 	}
 	return nil
 }
 
-// NewEnsure builds the command ensure. While a recovery is under way whose plan lies beside the log directory, ensure does what recover --continue
-// does: nobody can type that in an init container.
+// NewEnsure builds the ensure command. If a recovery plan is next to the log directory, ensure
+// performs the steps of recover --continue, which nobody can run in an init container.
 func NewEnsure(app *cli.App) *cobra.Command {
-	return setup.NewEnsure(app, func(s *setup.Start) (state setup.Recovery, err error) {
-		f := &follower{recoverOptions: &recoverOptions{wait: s.Wait, dryRun: s.DryRun}, app: app, file: s.Node.File, node: s.Node}
-		f.plan, f.seed, err = findPlan(app, s.Node, s.ClusterID)
-		if err != nil || f.plan == nil {
-			return state, err
-		}
-		state.HasPlan = true
-		if err := f.findOwner(); err != nil {
-			return state, err
+	return setup.NewEnsure(app, func(start *setup.Start) (setup.Recovery, error) {
+		plan, seed, err := findPlan(app, start.Node, start.ClusterID)
+		if err != nil || plan == nil {
+			return setup.Recovery{}, err
 		}
 
-		machine, err := f.plan.Look(f.node, f.disk)
-		switch {
-		case fault.KindOf(err) == fault.Conflict:
-			// The plan does not apply to these directories. For example, they belong to
-			// another cluster. The checks of ensure decide whether the node can start.
-			return state, nil
-		case err != nil:
-			return state, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
-				f.node.NodeID, f.seed+stage.JSONReport, err)
-		case machine.Runs || machine.Disk == recovery.Recovered:
-			return state, nil
+		f := &follower{
+			recoverOptions: &recoverOptions{wait: start.Wait, dryRun: start.DryRun},
+			app:            app,
+			plan:           plan,
+			seed:           seed,
+			file:           start.Node.File,
+			node:           start.Node,
 		}
-
-		turn, err := f.untilDone()
-		for _, done := range f.done {
-			fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(done))
-		}
-		if err != nil || turn.Task == recovery.Start {
-			state.StartsFirst = err == nil && turn.Leader < 0
-			return state, err
-		}
-		return state, &cli.ExitError{
-			Code: cli.ExitFindings, Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
-				turn.NodeID, strings.Join(turn.Next, " ")),
-			Hint: "retry after that step is complete; if the recovery has already finished, remove " + text.ShellQuote(f.seed+stage.JSONReport),
-		}
+		startsFirst, err := f.prepareStart()
+		return setup.Recovery{HasPlan: plan.HasNode(f.node.NodeID), StartsFirst: startsFirst}, err
 	})
+}
+
+// prepareStart performs the steps that precede the start of the node, and returns an error
+// unless the node may start now. startsFirst is true if it starts before a leader is elected.
+func (f *follower) prepareStart() (startsFirst bool, err error) {
+	if err := f.findOwner(); err != nil {
+		return false, err
+	}
+
+	machine, err := f.plan.Look(f.node, f.disk)
+	switch {
+	case fault.KindOf(err) == fault.Conflict:
+		// The plan does not apply to these directories. For example, they belong to
+		// another cluster. The checks of ensure decide whether the node can start.
+		return false, nil
+	case err != nil:
+		return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
+			f.node.NodeID, f.seed+stage.JSONReport, err)
+	case machine.Runs:
+		return false, nil
+	case machine.Disk == recovery.Recovered, !f.plan.HasNode(f.node.NodeID):
+		// The node has no steps to take, but it may have exited because of its newer log.
+		return false, f.plan.CheckDisks(machine)
+	}
+
+	turn, err := f.untilDone()
+	for _, done := range f.done {
+		fmt.Fprintf(f.app.Err, "kraftctl: note: %s\n", text.Escape(done))
+	}
+	if err != nil {
+		return false, err
+	}
+	if turn.Task == recovery.Start {
+		return turn.Leader < 0, nil
+	}
+
+	return false, &cli.ExitError{
+		Code: cli.ExitFindings,
+		Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
+			turn.NodeID, strings.Join(turn.Next, " ")),
+		Hint: "retry after that step is complete; if the recovery has already finished, remove " +
+			text.ShellQuote(f.seed+stage.JSONReport),
+	}
 }

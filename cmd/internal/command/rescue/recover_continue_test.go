@@ -24,8 +24,8 @@ func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// With an epoch above the seed's real epoch, the seed never counts as installed.
-	plan.Seed.Epoch++
+	// With a wrong checksum, the seed never counts as installed.
+	plan.Seed.CRC++
 
 	logDir := filepath.Join(dir, "controller3")
 	f := &follower{

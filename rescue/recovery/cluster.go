@@ -1,0 +1,169 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+// Cluster is the running cluster as the quorum leader sees it.
+type Cluster struct {
+	*quorum.Status
+	State *image.Image
+
+	// Since is how long ago the leader was elected, by its own clock. It is a day if the
+	// election is no longer in the log.
+	Since time.Duration
+
+	// EndOffsets is nil until the task [CheckOffsets] has been performed.
+	EndOffsets *EndOffsets
+}
+
+// See reads the log of the quorum leader. It refuses a leader whose log does not continue
+// the seed, because a node that follows that leader deletes the recovered records.
+func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
+	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
+		return nil, refuse("pass the configuration file of a node in the recovered cluster with -c",
+			"the running controllers belong to cluster %s, but the recovery plan is for cluster %s",
+			status.ClusterID, p.ClusterID)
+	}
+
+	state, err := image.Load(log, image.End, nil)
+	if err != nil {
+		return nil, err
+	}
+	lastSourceBatch, sourceErr := batchAt(log, p.Loss.Kept-1)
+	hasSeedBatches, seedErr := p.continuesSeed(log)
+	election, electionErr := batchAt(log, state.Leader.Offset)
+	if err := errors.Join(sourceErr, seedErr, electionErr); err != nil {
+		return nil, err
+	}
+
+	// A snapshot does not name the leader, so the epoch may be known only from its name.
+	epoch := max(state.Leader.Epoch, state.Provenance.Epoch)
+	if epoch <= p.Seed.Epoch || state.Provenance.Offset < p.Seed.EndOffset || !hasSeedBatches {
+		hasSourceLog := lastSourceBatch != nil && lastSourceBatch.LeaderEpoch == p.chosen().LastEpoch
+		return nil, p.refuseLeader(status.LeaderID, epoch, state.Provenance.Offset, hasSourceLog)
+	}
+
+	cluster := &Cluster{Status: status, State: state, Since: 24 * time.Hour}
+	if election != nil && status.Now > 0 {
+		cluster.Since = time.Duration(status.Now-election.MaxTimestamp) * time.Millisecond
+	}
+	return cluster, nil
+}
+
+// refuseLeader explains why a leader whose log ends at the given epoch and offset must not
+// be followed.
+func (p *Plan) refuseLeader(leader, epoch int32, offset int64, hasSourceLog bool) error {
+	switch {
+	case leader != p.Seed.NodeID && hasSourceLog && !p.isAbandoned(epoch):
+		return refuse(fmt.Sprintf("abandon this recovery and start node %d with its old metadata log; "+
+			"if the recovered log is already installed, first roll it back as described in the recovery runbook",
+			p.Seed.NodeID),
+			"recovery is no longer needed: the original quorum is running again, with node %d as its leader", leader)
+	case epoch > p.Seed.Epoch:
+		return refuse("continue with the plan of the other recovery, or stop all controllers and create a "+
+			"new plan from their metadata logs",
+			"the quorum leader (node %d) uses the metadata log of a different recovery", leader)
+	default:
+		return refuse(fmt.Sprintf("stop node %d and all other controllers immediately, then run this command on "+
+			"node %d", leader, p.Seed.NodeID),
+			"node %d was elected leader without the recovered metadata log (its log ends in epoch %d at offset %d)",
+			leader, epoch, offset)
+	}
+}
+
+// batchAt returns the batch that contains an offset, or nil if the log has none.
+func batchAt(log *metalog.Log, offset int64) (*metalog.Batch, error) {
+	for batch, err := range log.Batches(offset) {
+		if err != nil || batch.BaseOffset > offset {
+			return nil, err
+		}
+		return &batch, nil
+	}
+	return nil, nil
+}
+
+func (c *Cluster) isActiveVoter(id int32) bool {
+	voter := c.Voter(id)
+	return voter != nil && voter.Follows()
+}
+
+// isFenced is also true for a broker that has never registered.
+func (c *Cluster) isFenced(id int32) bool {
+	broker := c.State.Brokers[id]
+	return broker == nil || broker.Fenced
+}
+
+// hasRegisteredSince reports whether a broker has registered at or after a metadata offset.
+// A broker's epoch is the offset of its registration.
+func (c *Cluster) hasRegisteredSince(id int32, offset int64) bool {
+	broker := c.State.Brokers[id]
+	return broker != nil && broker.Epoch >= offset
+}
+
+// livenessDelay returns how much longer the leader may mistake a stopped broker for a running
+// one, or 0. session is broker.session.timeout.ms.
+//
+// The leader is right at once if all unfenced brokers have registered since its election.
+// Fetching the log proves less: a restarted broker fetches too, but cannot register until the
+// leader has fenced its old process.
+func (c *Cluster) livenessDelay(session time.Duration) time.Duration {
+	for id := range c.State.Brokers {
+		if !c.isFenced(id) && !c.hasRegisteredSince(id, c.State.Leader.Offset) {
+			return max(session-c.Since, 0)
+		}
+	}
+	return 0
+}
+
+// partitionHealth summarizes the partitions of the running cluster.
+type partitionHealth struct {
+	count int
+	// offline have no leader, and outOfSync have a replica on a surviving or rejoined broker
+	// that is not in the ISR. Both have the form TOPIC-PARTITION.
+	offline   []string
+	outOfSync []string
+	// assigned are the brokers that have a replica.
+	assigned map[int32]bool
+}
+
+func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
+	// A lost broker that has not been replaced cannot catch up.
+	mustBeInSync := map[int32]bool{}
+	for _, id := range p.TopicData.StoppedBrokers {
+		mustBeInSync[id] = true
+	}
+	for id := range cluster.State.Brokers {
+		node := p.findNode(id)
+		mustBeInSync[id] = node == nil || !node.Dead || cluster.hasRegisteredSince(id, p.Seed.EndOffset)
+	}
+
+	health := partitionHealth{offline: []string{}, outOfSync: []string{}, assigned: map[int32]bool{}}
+	for topic, partition := range cluster.State.Topics.All() {
+		health.count++
+		if partition.Offline() || cluster.isFenced(partition.Leader) {
+			health.offline = append(health.offline, joinPartitionName(topic.Name, partition.ID))
+		}
+
+		isOutOfSync := false
+		for _, id := range partition.Replicas {
+			health.assigned[id] = true
+			isOutOfSync = isOutOfSync || mustBeInSync[id] && !slices.Contains(partition.ISR, id)
+		}
+		if isOutOfSync {
+			health.outOfSync = append(health.outOfSync, joinPartitionName(topic.Name, partition.ID))
+		}
+	}
+	return health
+}
+
+func joinPartitionName(topic string, partition int32) string {
+	return fmt.Sprintf("%s-%d", topic, partition)
+}

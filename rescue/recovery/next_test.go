@@ -1,0 +1,238 @@
+package recovery
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var updateTurns = flag.Bool("update-turns", false, "rewrite the expected results in testdata/turns")
+
+// TestTurnScenarios runs the files in testdata/turns. The first section of a file is a plan as
+// JSON. Each further section lists facts, then a line "----", and then the expected result:
+//
+//	plan JSON                             fields that replace those of the plan
+//	node ID ROLES DISK running|stopped    the machine; must precede log and replica
+//	log EPOCH END                         the end of its metadata log
+//	replica PARTITION TOPIC EPOCH END     a replica on its disk; TOPIC numbers the topic ID
+//	seed-is-running                       a controller has the seed's epoch, but none leads
+//	leader ID VOTERS OBSERVERS            the quorum; must precede the facts below
+//	just-elected                          the leader was elected a second ago
+//	brokers IDS registered|old|fenced     "old" is unfenced since before the recovery
+//	partition PARTITION TOPIC REPLICAS ISR   the first in-sync replica is the leader
+//	offsets [PARTITION=END]...            what the partition leaders reported
+//
+// Lists of IDs are separated by commas, and "-" is the empty list.
+func TestTurnScenarios(t *testing.T) {
+	files, err := filepath.Glob(filepath.Join("testdata", "turns", "*.txtar"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no scenarios found: %v", err)
+	}
+
+	for _, file := range files {
+		archive, err := txtar.ParseFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for i := 1; i < len(archive.Files); i++ {
+			section := &archive.Files[i]
+			t.Run(filepath.Base(file)+"/"+section.Name, func(t *testing.T) {
+				facts, want, _ := strings.Cut(string(section.Data), "----\n")
+				got := parseTurnScenario(t, archive.Files[0].Data, facts).run()
+				if *updateTurns {
+					section.Data = []byte(facts + "----\n" + got + "\n")
+				} else if strings.TrimSpace(got) != strings.TrimSpace(want) {
+					t.Errorf("facts:\n%s\ngot:\n%s\nwant:\n%s", facts, got, want)
+				}
+			})
+		}
+
+		if *updateTurns {
+			if err := os.WriteFile(file, txtar.Format(archive), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+type turnScenario struct {
+	t             *testing.T
+	plan          Plan
+	machine       *Machine
+	cluster       *Cluster
+	seedIsRunning bool
+	state         *image.Builder
+}
+
+func parseTurnScenario(t *testing.T, plan []byte, facts string) *turnScenario {
+	s := &turnScenario{t: t, state: image.NewBuilder(image.Options{})}
+	s.decodePlan(string(plan))
+
+	for line := range strings.Lines(facts) {
+		keyword, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if keyword == "plan" {
+			s.decodePlan(rest)
+		} else {
+			s.addFact(keyword, strings.Fields(rest))
+		}
+	}
+	return s
+}
+
+func (s *turnScenario) decodePlan(text string) {
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&s.plan); err != nil {
+		s.t.Fatalf("invalid plan %s: %v", text, err)
+	}
+}
+
+func (s *turnScenario) addFact(keyword string, args []string) {
+	switch keyword {
+	case "node":
+		s.machine = machineOf(s.t, args[0], args[1], Disk(args[2]), args[3] == "running")
+		if s.machine.Node.IsBroker() {
+			s.machine.LogDirs = []*collect.Directory{{
+				Path:     "/data",
+				Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &s.machine.Node.NodeID}),
+				Contents: collect.Observe(&collect.Contents{}),
+			}}
+		}
+	case "log":
+		s.machine.LogEnd = metalog.OffsetAndEpoch{Epoch: s.number(args[0]), Offset: int64(s.number(args[1]))}
+	case "replica":
+		s.addReplica(args)
+	case "seed-is-running":
+		s.seedIsRunning = true
+	case "leader":
+		s.addLeader(args)
+	case "just-elected":
+		s.cluster.Since = time.Second
+	case "brokers":
+		for _, id := range s.ids(args[0]) {
+			broker := &image.Broker{ID: id, Fenced: args[1] == "fenced"}
+			if args[1] == "registered" {
+				broker.Epoch = s.plan.Seed.EndOffset + 1
+			}
+			s.cluster.State.Brokers[id] = broker
+		}
+	case "partition":
+		s.addPartition(args)
+	case "offsets":
+		s.cluster.EndOffsets = &EndOffsets{ByPartition: map[string]int64{}, Failure: "connection refused"}
+		for _, arg := range args {
+			name, offset, _ := strings.Cut(arg, "=")
+			s.cluster.EndOffsets.ByPartition[name] = int64(s.number(offset))
+		}
+	default:
+		s.t.Fatalf("unknown fact %q", keyword)
+	}
+}
+
+func (s *turnScenario) addReplica(args []string) {
+	topic, partition, _ := strings.Cut(args[0], "-")
+	contents := s.machine.LogDirs[0].Contents.Value
+	contents.Replicas = append(contents.Replicas, &collect.Replica{
+		Name:           args[0],
+		Topic:          topic,
+		Partition:      s.number(partition),
+		TopicID:        s.topicID(args[1]),
+		LastBatchEpoch: s.number(args[2]),
+		EndOffset:      int64(s.number(args[3])),
+		HasRecords:     args[3] != "0",
+	})
+}
+
+func (s *turnScenario) addLeader(args []string) {
+	status := &quorum.Status{LeaderID: s.number(args[0]), LeaderEpoch: s.plan.Seed.Epoch + 1}
+	for _, id := range s.ids(args[1]) {
+		status.Voters = append(status.Voters, quorum.Replica{ID: id})
+	}
+	for _, id := range s.ids(args[2]) {
+		status.Observers = append(status.Observers, quorum.Replica{ID: id})
+	}
+
+	s.cluster = &Cluster{Status: status, State: s.state.Image(), Since: time.Hour}
+	s.cluster.State.Leader.Offset = s.plan.Seed.EndOffset
+}
+
+func (s *turnScenario) addPartition(args []string) {
+	topic, partition, _ := strings.Cut(args[0], "-")
+	id := s.topicID(args[1])
+	if s.cluster.State.Topics.ByID(id) == nil {
+		s.state.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: topic, TopicId: id}})
+	}
+
+	record := &metadata.PartitionRecord{
+		TopicId:     id,
+		PartitionId: s.number(partition),
+		Replicas:    s.ids(args[2]),
+		Isr:         s.ids(args[3]),
+		Leader:      image.NoLeader,
+	}
+	if len(record.Isr) > 0 {
+		record.Leader = record.Isr[0]
+	}
+	s.state.Apply(&metalog.Record{Record: record})
+}
+
+func (s *turnScenario) number(text string) int32 {
+	number, err := strconv.ParseInt(text, 10, 32)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return int32(number)
+}
+
+func (s *turnScenario) ids(list string) []int32 {
+	var ids []int32
+	for text := range strings.SplitSeq(list, ",") {
+		if text != "-" {
+			ids = append(ids, s.number(text))
+		}
+	}
+	return ids
+}
+
+// topicID returns the ID that is spelled "topic" and the digit, followed by the letter A.
+func (s *turnScenario) topicID(digit string) clusterid.ID {
+	id, err := clusterid.Parse("topic" + digit + strings.Repeat("A", 16))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return id
+}
+
+// run returns the task, the reason and the text that the operator would see.
+func (s *turnScenario) run() string {
+	step := newSituation(&s.plan, s.machine, s.cluster, s.seedIsRunning).decide()
+	lines := []string{fmt.Sprintf("%s (%s)", step.task, step.reason)}
+
+	turn, err := s.plan.Turn(s.machine, s.cluster, s.seedIsRunning)
+	if refusal, ok := errors.AsType[*fault.Error](err); ok {
+		lines = append(lines, refusal.Error())
+		lines = append(lines, refusal.Details...)
+		lines = append(lines, "hint: "+refusal.Hint)
+	} else {
+		lines = append(lines, turn.Next...)
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
