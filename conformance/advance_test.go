@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -21,6 +23,8 @@ func TestOldBackupOverNewerData(t *testing.T) {
 	commands := map[string]func(*rescue, *testing.T, string){
 		"recover": (*rescue).recoverFromBackup,
 		"restore": (*rescue).restoreEveryVoter,
+
+		"restore with broker directories": (*rescue).followRestoreRefusal,
 	}
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
 		for name, rebuild := range commands {
@@ -110,8 +114,36 @@ func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	r.carryOut(t, plan)
 }
 
+// followRestoreRefusal passes the brokers' directories to restore, and runs the recover command
+// that it prints. The brokers' metadata logs are deleted first, so that the backup is the only one.
+func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
+	t.Helper()
+	args := []string{"restore", archive, r.nodes[1].logDir}
+	var configs []string
+	for _, id := range sortedIDs(r.nodes) {
+		n := r.nodes[id]
+		configs = append(configs, "--config", n.conf)
+		if n.isBroker() {
+			args = append(args, "--broker-dir", n.logDir)
+			if err := os.RemoveAll(filepath.Join(n.logDir, "__cluster_metadata-0")); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+
+	refusal := runCommand(t, r.dir, kraftctl(t), args...)
+	_, command, found := strings.Cut(refusal.stderr, ": kraftctl recover ")
+	if refusal.code != 3 || !found || exists(r.nodes[1].logDir) {
+		t.Fatalf("restore: exit code %d, want a refusal with a recover command:\n%s", refusal.code, refusal.stderr)
+	}
+
+	out := []string{"--out", filepath.Join(r.nodes[1].dir, "seed")}
+	r.carryOut(t, r.planned(t, slices.Concat(strings.Fields(command), configs, out)))
+}
+
 // restoreEveryVoter restores controllers 1, 2 and 3 from the backup of controller 1 and starts
 // the cluster. Controllers 2 and 3 elect a leader first, to show that any majority will do.
+// The operator ignores the warning that restore is only for a cluster without topic data.
 func (r *rescue) restoreEveryVoter(t *testing.T, archive string) {
 	t.Helper()
 	restored(t, archive, r.nodes[1])

@@ -75,7 +75,7 @@ func topicsOf(t *testing.T, n *node) []string {
 	return topics.Names()
 }
 
-// All controllers are gone, and the backup is older than what the broker has. Restore says so and writes nothing; the command it prints
+// All controllers are gone, and the backup is older than what the broker has. Restore writes nothing, and the command that it prints
 // loses nothing.
 func TestRestoreAsksTheBrokersFirst(t *testing.T) {
 	begin(t)
@@ -91,8 +91,8 @@ func TestRestoreAsksTheBrokersFirst(t *testing.T) {
 	destroy(t, controller)
 
 	said := runCommand(t, controller.dir, kraftctl(t), "restore", archive, controller.logDir, "--broker-dir", broker.logDir)
-	found := regexp.MustCompile(`kraftctl (recover [^;]*);`).FindStringSubmatch(said.stderr)
-	if said.code != 3 || !strings.Contains(said.stderr, "broker 2 has newer metadata than the backup") || found == nil || exists(filepath.Join(controller.logDir, "meta.properties")) {
+	found := regexp.MustCompile(`kraftctl (recover .* --dead .*)`).FindStringSubmatch(said.stderr)
+	if said.code != 3 || !strings.Contains(said.stderr, "over existing broker data") || found == nil || exists(filepath.Join(controller.logDir, "meta.properties")) {
 		t.Fatalf("exit %d: %s", said.code, said.stderr)
 	}
 	args := append(strings.Fields(found[1]), "--out", controller.logDir)

@@ -3,7 +3,8 @@
 // The segments and snapshots of the backup are restored unchanged, and meta.properties is
 // written with the requested IDs.
 //
-// The brokers' data is usually newer than the backup. A voter therefore gets one more segment,
+// A restore is for a cluster without topic data; package recovery combines a backup with the
+// brokers' disks. A restore cannot see those disks, though, so a voter gets one more segment,
 // which starts a new Raft epoch and advances producer IDs, leader epochs and partition epochs
 // (see [recovery.RestoreTail]). That segment is identical for every voter that is restored from
 // the same backup. The voter's quorum-state is in the new epoch, without a leader or a vote.
@@ -46,14 +47,13 @@ const (
 
 // Options say what to restore.
 type Options struct {
-	File        string            // how messages call the backup
-	Dir         string            // the log directory to make
-	Node        int32             // the ID of the node it is for, or SameNode
-	DirectoryID string            // Keep, New, or an ID; "" is Keep for the node of the backup and New for another
-	ClusterID   string            // the ID of the cluster, for a backup that does not say of which cluster it is
-	Brokers     []BrokerDirectory // log directories of brokers of the cluster, to compare the backup with
-	Release     release.Release   // the one whose form meta.properties gets
-	Report      string            // the prefix of the reports; "" is Dir
+	File        string          // how messages call the backup
+	Dir         string          // the log directory to make
+	Node        int32           // the ID of the node it is for, or SameNode
+	DirectoryID string          // Keep, New, or an ID; "" is Keep for the node of the backup and New for another
+	ClusterID   string          // the ID of the cluster, for a backup that does not say of which cluster it is
+	Release     release.Release // the one whose form meta.properties gets
+	Report      string          // the prefix of the reports; "" is Dir
 	Tool        string
 	Now         time.Time
 	Rand        io.Reader // where a new directory ID comes from
@@ -82,8 +82,7 @@ type Plan struct {
 	// QuorumState is the origin of the quorum-state file: "kept", "next epoch", "new epoch",
 	// or "none" if the backup has no such file.
 	QuorumState string   `json:"quorumStateOrigin"`
-	Files       []File   `json:"files"`   // what the directory will hold
-	Brokers     []Broker `json:"brokers"` // the log directories of brokers that the backup was compared with
+	Files       []File   `json:"files"` // what the directory will hold
 	Warnings    []string `json:"warnings"`
 	Steps       []Step   `json:"steps"`
 
@@ -124,10 +123,10 @@ const quorumStateName = metalog.PartitionDir + "/quorum-state"
 func NewPlan(a *archive.Archive, o Options) (*Plan, error) {
 	p := &Plan{
 		Version: 1, Tool: o.Tool, Time: o.Now.UTC().Format(time.RFC3339), Directory: o.Dir,
-		Brokers: []Broker{}, Warnings: []string{}, Steps: []Step{}, opts: o, archive: a,
+		Warnings: []string{}, Steps: []Step{}, opts: o, archive: a,
 	}
 	for _, step := range []func() error{
-		p.readBackup, p.decideDirectoryID, p.decideRole, p.planAdvance, p.decideQuorumState, p.listFiles, p.compareBrokers,
+		p.readBackup, p.decideDirectoryID, p.decideRole, p.planAdvance, p.decideQuorumState, p.listFiles,
 	} {
 		if err := step(); err != nil {
 			return nil, err

@@ -170,7 +170,7 @@ func TestTheSameNodeComesBackAsItWas(t *testing.T) {
 		if err := json.Unmarshal([]byte(got["/data.report.json"]), &report); err != nil || !report.Restored || report.DirectoryID != first {
 			t.Errorf("the report is %+v, %v", report, err)
 		}
-		if text := got["/data.report.txt"]; !strings.HasPrefix(text, "Restored into /data\n\n") {
+		if text := got["/data.report.txt"]; !strings.Contains(text, "\n\nRestored into /data\n\n") {
 			t.Errorf("the report is %s", text)
 		}
 	}
@@ -281,8 +281,8 @@ func TestChoices(t *testing.T) {
 func ownWarnings(t *testing.T, p *restore.Plan) []string {
 	t.Helper()
 	list := p.Warnings
-	if votes := p.Role == restore.StaticVoter || p.Role == restore.DynamicVoter || p.Role == restore.Unknown; votes {
-		if len(list) == 0 || !strings.HasPrefix(list[0], "THE BROKERS PROBABLY HAVE NEWER METADATA") {
+	if p.Role != restore.Observer {
+		if len(list) == 0 || !strings.HasPrefix(list[0], "USE THIS RESTORE ONLY IF NO BROKER HAS TOPIC DATA") {
 			t.Fatalf("brokers are not the first to be warned of: %q", list)
 		}
 		list = list[1:]

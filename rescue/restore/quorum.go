@@ -1,24 +1,15 @@
 package restore
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast/disks"
-	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -153,100 +144,4 @@ func (p *Plan) otherVoters() []int32 {
 	}
 	slices.Sort(ids)
 	return ids
-}
-
-// BrokerDirectory is a broker's log directory to compare the backup with.
-type BrokerDirectory struct {
-	*collect.Directory // including the replicas
-
-	Files fs.FS // the directory itself, from which the metadata log is read
-}
-
-// Broker is a log directory of a broker, compared with the backup.
-type Broker struct {
-	disks.Comparison
-	// EndOffset is the offset after the last record of its metadata log, LastEpoch that record's leader epoch and LastTime when it was
-	// written; -1, -1 and empty without a log.
-	EndOffset int64  `json:"endOffset"`
-	LastEpoch int32  `json:"lastEpoch"`
-	LastTime  string `json:"lastTime"`
-	Newer     bool   `json:"newer"` // its log goes further than the backup
-}
-
-func (b *Broker) logEnd() metalog.OffsetAndEpoch {
-	return metalog.OffsetAndEpoch{Offset: b.EndOffset, Epoch: b.LastEpoch}
-}
-
-func (p *Plan) compareBrokers() error {
-	if len(p.opts.Brokers) == 0 {
-		return nil
-	}
-	log, err := p.openLog()
-	if err != nil {
-		return err
-	}
-	state, err := image.Load(log, image.End, nil)
-	if err != nil {
-		return err
-	}
-	for _, dir := range p.opts.Brokers {
-		one, err := p.readBroker(dir, state)
-		if err != nil {
-			return err
-		}
-		p.Brokers = append(p.Brokers, one)
-	}
-	return nil
-}
-
-// readBroker compares a log directory of a broker with a state, and finds out how far its metadata log goes; that may be in another one.
-func (p *Plan) readBroker(dir BrokerDirectory, state *image.Image) (to Broker, err error) {
-	to.EndOffset, to.LastEpoch = -1, -1
-	if to.Comparison, err = disks.Compare(dir.Directory, state); err != nil {
-		return to, err
-	}
-	if !dir.HasMetadataLog {
-		return to, nil
-	}
-	log, err := metalog.OpenLog(dir.Files, metalog.PartitionDir, path.Join(dir.Path, metalog.PartitionDir))
-	if err != nil {
-		return to, err
-	}
-	all, err := copies.Read([]*metalog.Log{log})
-	if err != nil {
-		return to, err
-	}
-	c := all[0]
-	if c.ClusterID != "" && c.ClusterID != p.props.ClusterID {
-		return to, refuse("pass only log directories from the same cluster as the backup to --broker-dir",
-			"--broker-dir %s belongs to cluster %s, but the backup is from cluster %s",
-			dir.Path, c.ClusterID, p.props.ClusterID)
-	}
-	to.EndOffset, to.LastEpoch, to.LastTime = c.End, c.LastEpoch, image.Time(c.LastTime)
-	to.Newer = to.logEnd().Compare(metalog.OffsetAndEpoch{Offset: p.details.EndOffset, Epoch: p.details.LastEpoch}) > 0
-	return to, nil
-}
-
-// Newer returns the reason not to restore: a broker has newer metadata. It is nil where none has.
-func (p *Plan) Newer() *fault.Error {
-	if !slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Newer }) {
-		return nil
-	}
-	b := slices.MaxFunc(p.Brokers, func(a, b Broker) int { return a.logEnd().Compare(b.logEnd()) })
-	ids := text.Each(p.details.Voters, func(v backup.Voter) string { return fmt.Sprint(v.ID) })
-	// That makes a quorum of one from a copy when all its voters are lost.
-	command := fmt.Sprintf("kraftctl recover %s --dead %s --as-node %d", text.ShellQuote(b.Directory), strings.Join(ids, ","), p.NodeID)
-	if p.dynamic() {
-		command += " --force-standalone"
-	}
-	hint := "recover the quorum from the broker's metadata log: " + command +
-		"; to restore the backup anyway and lose all later changes, remove --broker-dir"
-	err := fault.New(fault.Conflict, hint, "broker %d has newer metadata than the backup", b.NodeID)
-	err.Details = []string{
-		fmt.Sprintf("the metadata log in %s ends at offset %d (epoch %d, %s)",
-			b.Directory, b.EndOffset-1, b.LastEpoch, cmp.Or(b.LastTime, "unknown")),
-		fmt.Sprintf("the backup ends at offset %d (epoch %d, %s)",
-			p.details.EndOffset-1, p.details.LastEpoch, cmp.Or(p.details.LastTime, "unknown")),
-	}
-	return err
 }

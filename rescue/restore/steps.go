@@ -100,6 +100,13 @@ func (p *Plan) Text() string {
 		verb = "Restored into"
 	}
 	d := p.details
+
+	// The first warning decides whether the rest applies, so it precedes everything else.
+	warnings := p.Warnings
+	if p.Role != Observer {
+		fmt.Fprintf(out, "%s\n\n", warnings[0])
+		warnings = warnings[1:]
+	}
 	fmt.Fprintf(out, "%s %s\n\nbackup\t%s\n", verb, p.Directory, p.Backup.File)
 	fmt.Fprintf(out, "\tcreated %s from node %d, digest %s\n", p.Backup.Created, d.NodeID, p.Backup.Digest)
 	fmt.Fprintf(out, "\tlog end offset %d, leader epoch %d, metadata.version %s, kraft.version %d\n",
@@ -126,10 +133,10 @@ func (p *Plan) Text() string {
 		}
 		fmt.Fprintln(out)
 	}
-	if len(p.Warnings) > 0 {
+	if len(warnings) > 0 {
 		fmt.Fprintln(out, "\nwarnings")
 	}
-	for _, text := range p.Warnings {
+	for _, text := range warnings {
 		fmt.Fprintf(out, "  - %s\n", text)
 	}
 	fmt.Fprintln(out, "\nnext steps")
@@ -193,21 +200,10 @@ func (p *Plan) warnf(format string, args ...any) {
 }
 
 func (p *Plan) warn() {
-	if found := p.Newer(); found != nil {
-		p.warnf("DO NOT RESTORE THIS BACKUP: %v (%s). Instead, %s", found, strings.Join(found.Details, "; "), found.Hint)
-	}
-	for i := range p.Brokers {
-		p.Warnings = append(p.Warnings, p.Brokers[i].Warnings()...)
+	if warning := p.topicDataWarning(); warning != "" {
+		p.Warnings = append(p.Warnings, warning)
 	}
 	d := p.details
-	if len(p.Brokers) == 0 && (p.votes() || p.Role == Unknown) {
-		p.warnf("THE BROKERS PROBABLY HAVE NEWER METADATA than this backup, which ends at %s. "+
-			"All newer metadata will be lost when the restored node becomes the leader. "+
-			"Brokers will mark newer topics as stray and may truncate replicas. "+
-			"Before you start any node, compare the backup with a broker's metadata log: kraftctl restore %s %s "+
-			"--dry-run --broker-dir LOG-DIR-OF-A-BROKER",
-			cmp.Or(d.LastTime, "unknown"), text.ShellQuote(p.opts.File), text.ShellQuote(p.Directory))
-	}
 	p.warnOfQuorum()
 	if p.advances() {
 		p.warnf("Take a new backup as soon as the cluster is running. " +

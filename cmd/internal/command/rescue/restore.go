@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -27,17 +29,19 @@ type restoreFlags struct {
 	dryRun               bool
 }
 
-const restoreLong = `Restore a node's metadata from the backup archive FILE into the log directory DIR. Use this command
-when the entire controller quorum is lost. DIR must be empty or not exist. Pass - as FILE to read
-standard input.
+const restoreLong = `Restore a node's metadata from a backup, for a cluster that has no topic data left or for a clone.
+If any broker's disk survives, use 'kraftctl recover FILE --broker-dir DIR' instead, which combines
+the backup with the brokers' data. With the backup alone, Kafka could delete newer topic records.
+
+FILE is the backup archive, or - for standard input. DIR is the log directory to create, and must be
+empty or not exist.
 
 Before you restore:
   - If a majority of the voters survives, do not restore. Format the node and let it replicate
     from the leader. A restored voter starts a new Raft epoch, so its log would overwrite the logs
     of the surviving voters.
-  - Check the brokers. Every broker has a copy of the metadata log, usually newer than the backup.
-    Pass their log directories with --broker-dir. If a broker's copy is newer, restore writes nothing
-    and shows how to recover from that copy instead.
+  - If you pass --broker-dir, or if DIR contains partitions, restore writes nothing and prints the
+    'kraftctl recover' command to run instead.
   - Use the same backup for every voter.
 
 Restoring a voter advances producer IDs, leader epochs and partition epochs, so that values already
@@ -54,9 +58,8 @@ If the command is interrupted, run it again to finish.
 
 Exit codes:
   0  the backup was restored, or the dry run succeeded
-  1  the dry run found a broker with newer metadata
   2  invalid arguments or an unusable backup
-  3  DIR is not empty or is in use, the quorum is running, or a broker has newer metadata
+  3  DIR is not empty or is in use, the quorum is running, or a broker's data survives
   4  reading or writing failed or was interrupted`
 
 // NewRestore builds the command restore.
@@ -68,7 +71,6 @@ func NewRestore(app *cli.App) *cobra.Command {
 		Long:  restoreLong,
 		Example: `  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --dry-run
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --digest 5f0c...
-  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --broker-dir /mnt/broker4/data
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --as-node 2
   kraftctl restore node1.tar.zst staging --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093`,
 		Args: cobra.ExactArgs(2),
@@ -86,8 +88,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 		"directory `ID` for DIR: a UUID, \"new\", or \"keep\" for the ID in the backup (default: \"keep\" for the "+
 			"node that was backed up, otherwise \"new\")")
 	f.StringArrayVar(&flags.brokers, "broker-dir", nil,
-		"broker log `directory` to check for newer metadata and for replicas that Kafka would mark as stray "+
-			"(repeatable)")
+		"log `directory` of a surviving broker; prints the 'kraftctl recover' command to use instead (repeatable)")
 	cli.RegisterClusterID(cmd, &flags.ClusterID)
 	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil,
 		"controller address of the clone, as `ID=LISTENER://host:port` (requires --cluster-id)")
@@ -131,19 +132,34 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 	flags.File = file
 	flags.Dir = dir
 	flags.Report = strings.TrimRight(flags.Report, "/")
-	for _, path := range flags.brokers {
-		broker := restore.BrokerDirectory{Directory: readBrokerDirectory(path), Files: fsx.Dir(fsx.OS{}, path)}
-		flags.Brokers = append(flags.Brokers, broker)
-	}
 	flags.Tool, flags.Now, flags.Rand = "kraftctl "+cli.VersionText(), app.Now(), app.Rand
 	plan, err := restore.NewPlan(a, flags.Options)
 	if err == nil {
 		err = validLog(a)
 	}
+	if err == nil {
+		err = checkNoTopicData(plan, dir, flags.brokers)
+	}
 	if err != nil {
 		return stage.NothingWritten(err)
 	}
 	return carryOut(app, plan, flags)
+}
+
+// checkNoTopicData refuses to restore if a broker's log directory was passed, or if the target
+// directory is one.
+func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) error {
+	// A target that cannot be read is reported when the restore checks that it is empty.
+	partitions, _ := metalog.Partitions(fsx.Dir(fsx.OS{}, target))
+	isListed := slices.ContainsFunc(brokerDirs, func(dir string) bool { return fsx.Same(fsx.OS{}, dir, target) })
+	if len(partitions) > 0 && !isListed {
+		brokerDirs = append([]string{target}, brokerDirs...)
+	}
+
+	if len(brokerDirs) == 0 {
+		return nil
+	}
+	return plan.TopicDataError(brokerDirs)
 }
 
 // restoreCopy makes a copy with an identity of its own, which is the work of recover.
@@ -164,8 +180,16 @@ func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
 		Options: recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node}, endpoints: flags.endpoints,
 	}
 	return o.withPlan(app, []string{file}, func(plan *recovery.Plan) error {
+		// This command creates the directory itself, so there is no 'recover --apply' to run.
+		plan.Steps = slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {
+			return slices.ContainsFunc(step.Commands, func(c recovery.Command) bool {
+				return strings.Contains(c.Line, "--apply "+plan.Hash)
+			})
+		})
 		if flags.dryRun {
-			return app.Print(plan, cli.Text(recovery.Text(plan)))
+			const next = "Nothing was written. To create the clone, run the command without --dry-run, and then " +
+				"follow the steps above.\n"
+			return app.Print(plan, cli.Text(recovery.Text(plan)+next))
 		}
 		o.apply = plan.Hash
 		return o.carryOut(app, plan)
@@ -184,10 +208,7 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 		return err
 	}
 	if flags.dryRun {
-		return cli.Verdict(app.Print(plan, cli.Text(plan.Text())), plan.Newer() == nil)
-	}
-	if err := plan.Newer(); err != nil {
-		return stage.NothingWritten(err)
+		return app.Print(plan, cli.Text(plan.Text()))
 	}
 	ctx, stop := cli.Interruptible()
 	defer stop()

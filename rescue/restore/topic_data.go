@@ -1,0 +1,71 @@
+package restore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/backup"
+)
+
+// TopicDataError returns the error for a restore although the log directories brokerDirs
+// survive. Only a recovery can make the backup agree with the replicas in them.
+func (p *Plan) TopicDataError(brokerDirs []string) error {
+	hint := "if the metadata logs of all controllers are lost, create a recovery plan with one --broker-dir for " +
+		"each log directory of each surviving broker: "
+	if p.opts.File == source.Stdin {
+		hint = "save the backup to a file; " + hint
+	}
+
+	err := fault.New(fault.Conflict, hint+p.recoverCommand(brokerDirs),
+		"cannot restore the backup over existing broker data in %s; use 'kraftctl recover' instead", text.And(brokerDirs))
+	err.Details = []string{
+		"With the backup alone, Kafka could elect outdated replicas and delete newer topic records.",
+		"'kraftctl recover' combines the backup with the data on the brokers' disks.",
+	}
+	return err
+}
+
+// topicDataWarning says when a restore is the wrong procedure. It is empty for a node outside
+// the quorum, whose restored log never replaces the metadata of other nodes.
+func (p *Plan) topicDataWarning() string {
+	if p.Role == Observer {
+		return ""
+	}
+	return "USE THIS RESTORE ONLY IF NO BROKER HAS TOPIC DATA. Otherwise, Kafka could elect outdated replicas and " +
+		"delete newer topic records. If any broker's disk survives, do not start the restored node. Instead, run " +
+		"the following command, with one --broker-dir for each surviving log directory: " +
+		p.recoverCommand([]string{"BROKER-DIR"})
+}
+
+// recoverCommand returns the command that plans a recovery from the backup with all voters dead.
+func (p *Plan) recoverCommand(brokerDirs []string) string {
+	file := p.opts.File
+	if file == source.Stdin {
+		file = "BACKUP-FILE"
+	}
+	words := []string{"kraftctl", "recover", text.ShellQuote(file)}
+	for _, dir := range brokerDirs {
+		words = append(words, "--broker-dir", text.ShellQuote(dir))
+	}
+
+	voters := p.details.Voters
+	if len(voters) == 0 {
+		return strings.Join(append(words, "--dead", "CONTROLLER-IDS", "--as-node", "CONTROLLER-ID"), " ")
+	}
+
+	// The backup can be that of a broker, but the recovered log is for a controller.
+	first := p.NodeID
+	if !slices.ContainsFunc(voters, func(v backup.Voter) bool { return v.ID == first }) {
+		first = voters[0].ID
+	}
+	dead := text.Each(voters, func(v backup.Voter) string { return fmt.Sprint(v.ID) })
+	words = append(words, "--dead", strings.Join(dead, ","), "--as-node", fmt.Sprint(first))
+	if p.dynamic() {
+		words = append(words, "--force-standalone")
+	}
+	return strings.Join(words, " ")
+}
