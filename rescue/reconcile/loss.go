@@ -80,6 +80,14 @@ type Loss struct {
 	Partitions []string `json:"topicPartitions"`
 }
 
+// Add counts a partition, given as TOPIC-PARTITION, and lists it unless the list is full.
+func (l *Loss) Add(partition string) {
+	l.Count++
+	if l.Cause.RequiresConsent() || len(l.Partitions) < maxListedPartitions {
+		l.Partitions = append(l.Partitions, partition)
+	}
+}
+
 // LevelOf returns the highest level among losses.
 func LevelOf(losses []Loss) Level {
 	level := None

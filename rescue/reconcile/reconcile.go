@@ -234,11 +234,7 @@ func addLoss(losses map[Cause]*Loss, partition *Partition) {
 	if losses[cause] == nil {
 		losses[cause] = &Loss{Cause: cause, Level: cause.Level()}
 	}
-	loss := losses[cause]
-	loss.Count++
-	if cause.RequiresConsent() || len(loss.Partitions) < maxListedPartitions {
-		loss.Partitions = append(loss.Partitions, partition.Name())
-	}
+	losses[cause].Add(partition.Name())
 }
 
 // unseenBrokers returns the value of [Result.UnseenBrokers]. assigned are the brokers to which

@@ -55,6 +55,8 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 		p.keepInSync()
 	}
 
+	opts.rebuild.amend(p.plan)
+
 	// The steps quote the hash, so they are the only part that is added after it.
 	if p.plan.Hash, err = p.plan.computeHash(); err != nil {
 		return nil, err
@@ -68,8 +70,7 @@ func (p *planner) voter(id int32) bool { return slices.Contains(p.answer.Voters,
 func (p *planner) choose() error {
 	best := p.answer.Best()
 	if best.Prefix == nil {
-		return misused("pass a log directory or backup archive that contains a metadata log or a complete snapshot",
-			"none of the given paths contains a usable metadata log or snapshot")
+		return NoMetadataError()
 	}
 	p.chosen = best
 	if p.opts.From != "" {

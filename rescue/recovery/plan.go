@@ -67,7 +67,8 @@ type Plan struct {
 	Advance   Advance            `json:"advance,omitzero"` // omitted when zero, so that plans without it keep their hash
 	Replicas  Replicas           `json:"replicaLosses"`    // what becomes of the partitions' replicas
 	TopicData TopicData          `json:"topicData,omitzero"`
-	Files     []stage.File       `json:"files"` // the files of the seed
+	Rebuild   *Rebuild           `json:"withoutMetadata,omitzero"` // nil if a metadata log survived
+	Files     []stage.File       `json:"files"`                    // the files of the seed
 	Brokers   []disks.Comparison `json:"brokers"`
 	Warnings  []string           `json:"warnings"`
 	Nodes     []Node             `json:"nodes"`
@@ -179,6 +180,7 @@ type Options struct {
 	// AbandonedEpochs are the seed epochs of earlier recoveries to replace. The logs that are
 	// passed to NewPlan must end before those recoveries; see [FindEpochStart].
 	AbandonedEpochs []int32
+	rebuild         *Rebuild // set by NewPlanWithoutMetadata
 }
 
 // LosesData reports whether anything that was committed, metadata or records of topics, may be missing afterwards.

@@ -48,7 +48,7 @@ func (p *planner) sayWhatToDo() {
 	makeIt := func() {
 		p.step("Create the recovered metadata log",
 			"The command below writes the log to the --out directory. "+
-				"It fails if the source logs have changed since this plan was created. "+
+				"It fails if the given disks have changed since this plan was created. "+
 				"If the command is interrupted, run it again.",
 			Command{home, strings.Join(slices.Concat([]string{p.command()}, p.plan.RequiredConsent().Flags(), []string{"--apply", p.plan.Hash}), " ")})
 	}

@@ -22,9 +22,13 @@ func Text(p *Plan) string {
 	var b strings.Builder
 	w := &writer{tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)}
 	w.head(p)
-	w.copies(p)
-	w.section("Metadata changes")
-	w.metadataEvidence(&p.TopicData)
+	if p.Rebuild == nil {
+		w.copies(p)
+		w.section("Metadata changes")
+		w.metadataEvidence(&p.TopicData)
+	} else {
+		w.section("Lost metadata")
+	}
 	if p.Loss.From > 0 {
 		w.item("All committed records before offset %d are present.", p.Loss.From)
 	}
@@ -70,7 +74,7 @@ func (w *writer) head(p *Plan) {
 		text.IDList(q.Voters), lost, q.Majority)
 	fmt.Fprintf(w, "Quorum   %s\n", modeWords[p.Mode])
 	s := &p.Seed
-	fmt.Fprintf(w, "Source   metadata log in %s: %s\n", p.Chosen.Name, p.Chosen.Why)
+	fmt.Fprintf(w, "Source   %s\n", describeSource(p))
 	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
 		s.NodeID, cmp.Or(s.DirectoryID, "none"), copies.Span(s.StartOffset, s.EndOffset), s.Epoch)
 	if p.CopyOf == "" {

@@ -15,6 +15,9 @@ const howToPassDisks = "Pass each broker's log directories with --broker-dir, or
 	"written by 'kraftctl collect'."
 
 func describeMetadataLoss(p *Plan) string {
+	if p.Rebuild != nil {
+		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
+	}
 	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
 		p.Loss.Kept-1, cmp.Or(image.Time(int64(p.chosen().LastTime)), "at an unknown time"))
 
@@ -131,7 +134,7 @@ func (w *writer) topicRecords(p *Plan) {
 			level = "CERTAIN"
 		}
 		w.item("Loss is %s in %s: %s Affected: %s.", level, text.Count(loss.Count, "partition"),
-			lossExplanations[loss.Cause], affectedPartitions(&loss, p.Replicas.Stale))
+			explainLoss(p, loss.Cause), affectedPartitions(&loss, p.Replicas.Stale))
 	}
 
 	if examined := union(data.StoppedBrokers, data.RunningBrokers); len(examined) > 0 {

@@ -39,6 +39,7 @@ type recoverOptions struct {
 	dead, endpoints, configs, brokers []string
 
 	consent recovery.Consent
+	rebuild rebuildFlags
 
 	apply  string
 	next   string // the seed with which a recovery goes on
@@ -82,6 +83,10 @@ lost only its metadata disk, list it in --dead and pass its remaining directorie
 For a dynamic quorum, pass --force-standalone to make the first recovered controller the only voter.
 A static quorum keeps its voters.
 
+If no metadata log and no backup survives, pass --without-metadata, the log directories of all
+surviving brokers, and the controllers' configuration files. All topics on those disks are recovered,
+but users, ACLs, quotas and topic settings are lost.
+
 The command has two other uses:
   - To change the controller addresses of a dynamic quorum, pass --set-endpoint.
   - To clone a cluster, for example for staging, pass --cluster-id and --set-endpoint.
@@ -106,6 +111,9 @@ Exit codes for step 3 (--continue):
   # All controllers are lost. Rebuild controller 1 from a broker's metadata log.
   kraftctl recover broker4/ --dead 1,2,3 --as-node 1 --set-endpoint 1=CONTROLLER://new:9093 --force-standalone
 
+  # Only topic data is left. Rebuild the metadata from the brokers' disks.
+  kraftctl recover --without-metadata --broker-dir broker4/ --broker-dir broker5/ -c controller1.properties --dead 1,2,3
+
   # Change the address of controller 2.
   kraftctl recover controller1/ controller2/ controller3/ --set-endpoint 2=CONTROLLER://10.0.0.2:9093
 
@@ -114,6 +122,9 @@ Exit codes for step 3 (--continue):
 		Args: func(cmd *cobra.Command, args []string) error {
 			if o.next != "" {
 				return cobra.MaximumNArgs(1)(cmd, args)
+			}
+			if len(o.brokers) > 0 {
+				return nil
 			}
 			return cobra.MinimumNArgs(1)(cmd, args)
 		},
@@ -162,6 +173,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"run this node's next recovery step; pass the `SEED` directory that --apply created, or SEED.report.json")
 	f.DurationVar(&o.wait, "wait", 0, "maximum time that --continue waits for elections and replication")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the next step of --continue without changing anything")
+	o.rebuild.register(cmd)
 	app.RegisterRemote(f)
 	app.RegisterOutput(cmd)
 	cmd.MarkFlagsMutuallyExclusive("continue", "apply")
@@ -170,11 +182,18 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 }
 
 func runRecover(app *cli.App, args []string, o *recoverOptions) error {
-	args, configs, err := cli.SplitConfigs(args)
-	if err != nil {
-		return err
+	if len(o.brokers) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !cli.IsConfig(arg) }) {
+		// All logs, if there are any, are in the --broker-dir directories.
+		o.configs = append(o.configs, args...)
+		args = nil
+	} else {
+		paths, configs, err := cli.SplitConfigs(args)
+		if err != nil {
+			return err
+		}
+		o.configs = append(o.configs, configs...)
+		args = paths
 	}
-	o.configs = append(o.configs, configs...)
 	return o.withPlan(app, args, func(plan *recovery.Plan) error {
 		if o.apply != "" {
 			return o.carryOut(app, plan)
@@ -299,8 +318,8 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if err := o.parse(app); err != nil {
 		return err
 	}
-	paths, nodes := inspect.Owners(slices.Concat(args, brokerCopies(args, o.brokers)))
-	t, logs, err := cli.Logs(cli.OpenTargets(app, paths))
+	paths, nodes := inspect.Owners(slices.Concat(args, brokerCopies(args, o.brokers, o.rebuild.withoutMetadata)))
+	t, logs, err := o.rebuild.openLogs(app, paths)
 	if err != nil {
 		return o.begun(err)
 	}
@@ -339,7 +358,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if o.Inventories, err = readInventories(logs, o.brokers, inUse); err != nil {
 		return err
 	}
-	plan, err := recovery.NewPlan(copies, o.Options)
+	plan, err := o.rebuild.newPlan(copies, o.Options)
 	if err != nil {
 		return err
 	}
@@ -376,10 +395,11 @@ func lockNode(dir string) (lock io.Closer, user string, err error) {
 }
 
 // brokerCopies returns the broker directories with a metadata log that are no arguments already.
-func brokerCopies(args, dirs []string) []string {
+// With includeAll, it also returns those without a metadata log.
+func brokerCopies(args, dirs []string, includeAll bool) []string {
 	return slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
 		_, err := os.Stat(filepath.Join(dir, metalog.PartitionDir))
-		return err != nil || slices.ContainsFunc(args, func(a string) bool { return filepath.Clean(a) == filepath.Clean(dir) })
+		return err != nil && !includeAll || slices.ContainsFunc(args, func(a string) bool { return filepath.Clean(a) == filepath.Clean(dir) })
 	})
 }
 

@@ -1,0 +1,384 @@
+package recovery
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// Rebuild describes a recovery for which no metadata log survived.
+//
+// Such a recovery generates the log of an empty cluster and plans from it as from any other
+// log. That log lacks every topic, so all topics on the brokers' disks are adopted.
+type Rebuild struct {
+	// FeatureSource is the path of the bootstrap.checkpoint file that FeatureLevels were read
+	// from. It is empty if they are the defaults of --release-version.
+	FeatureSource string           `json:"featureSource,omitempty"`
+	FeatureLevels map[string]int16 `json:"featureLevels"`
+
+	// LostBrokers are dead, and none of their topic data was passed.
+	LostBrokers []int32 `json:"deadNodeIds,omitempty"`
+
+	warnings []string
+}
+
+// NoMetadataError returns the error for a recovery without any usable metadata log.
+func NoMetadataError() error {
+	return misused("pass the metadata log directory of any controller or broker, or a backup archive; if none "+
+		"survives, add --without-metadata to rebuild the metadata from the brokers' topic data",
+		"none of the given paths contains a usable metadata log or snapshot")
+}
+
+// NewPlanWithoutMetadata plans a recovery from opts.Inventories alone. logs are what the given
+// directories have in place of a metadata log, and none of them may be usable. releaseVersion
+// is the value of --release-version, or empty.
+func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion string) (*Plan, error) {
+	if err := checkNoMetadataSurvives(logs, opts.Inventories); err != nil {
+		return nil, err
+	}
+	clusterID, err := clusterOfInventories(opts.Inventories)
+	if err != nil {
+		return nil, err
+	}
+	quorum, err := configuredQuorum(&opts)
+	if err != nil {
+		return nil, err
+	}
+
+	rebuild, err := chooseFeatures(logs, releaseVersion)
+	if err != nil {
+		return nil, err
+	}
+	if err := rebuild.checkMetadataVersion(quorum.isDynamic, &opts); err != nil {
+		return nil, err
+	}
+	rebuild.warnings = append(rebuild.warnings, quorum.warnings...)
+
+	empty, err := emptyClusterLog(quorum, rebuild.FeatureLevels, logs, opts.Inventories)
+	if err != nil {
+		return nil, err
+	}
+	empty.ClusterID = clusterID
+	if id := directoriesOf(opts.Inventories)[0].Meta.Value.DirectoryID; id != nil {
+		// This tells the planner that the cluster's Kafka version supports directory IDs.
+		empty.DirectoryID = id.String()
+	}
+
+	// No log lists the brokers, so any other dead node is assumed to have been one.
+	opts.Configs = maps.Collect(maps.All(opts.Configs))
+	for _, id := range union(opts.Dead) {
+		if _, isConfigured := opts.Configs[id]; !isConfigured && !slices.Contains(quorum.voters, id) {
+			opts.Configs[id] = config.Node{NodeID: id, Roles: config.Roles{Broker: true}}
+		}
+		node, isConfigured := opts.Configs[id]
+		if !isConfigured {
+			node = opts.Configs[quorum.first] // the voters usually have the same roles
+		}
+		if node.IsBroker() && !hasInventory(opts.Inventories, id) {
+			rebuild.LostBrokers = append(rebuild.LostBrokers, id)
+		}
+	}
+
+	opts.Node = quorum.first
+	opts.Standalone = quorum.isDynamic
+	opts.rebuild = rebuild
+
+	// The first controller keeps its meta.properties if only the log in that directory is lost.
+	sources := []*copies.Copy{empty}
+	if own := findMetadataDirectory(logs, opts.Configs[quorum.first]); own != nil {
+		sources = append(sources, own)
+	}
+	return NewPlan(sources, opts)
+}
+
+// checkNoMetadataSurvives refuses to discard metadata that still exists.
+func checkNoMetadataSurvives(logs []*copies.Copy, inventories []reconcile.Inventory) error {
+	for _, log := range logs {
+		if log.Prefix != nil {
+			return refuse("remove --without-metadata to recover from that log; topics that it lacks are still added "+
+				"from the brokers' disks",
+				"cannot use --without-metadata because %s contains a usable metadata log", log.Name)
+		}
+	}
+	for _, inventory := range inventories {
+		if inventory.Running {
+			return refuse("pass the broker's metadata.log.dir and remove --without-metadata; if that directory is "+
+				"lost, stop the broker and run the command again",
+				"cannot use --without-metadata because broker %d is running, so it still has the cluster's metadata",
+				inventory.BrokerID)
+		}
+	}
+	return nil
+}
+
+// clusterOfInventories returns the cluster ID that all directories have in meta.properties.
+func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
+	dirs := directoriesOf(inventories)
+	if len(dirs) == 0 {
+		return "", misused(howToPassDisks, "--without-metadata requires the log directories of the surviving brokers")
+	}
+	if err := checkInventories(inventories, ""); err != nil {
+		return "", err
+	}
+
+	first := dirs[0]
+	for _, dir := range dirs {
+		if dir.Meta.Value.ClusterID != first.Meta.Value.ClusterID {
+			return "", misused("pass only log directories of the cluster that you are recovering",
+				"log directory %q belongs to cluster %s, but %q belongs to cluster %s",
+				dir.Path, dir.Meta.Value.ClusterID, first.Path, first.Meta.Value.ClusterID)
+		}
+	}
+	return first.Meta.Value.ClusterID, nil
+}
+
+func hasInventory(inventories []reconcile.Inventory, brokerID int32) bool {
+	return slices.ContainsFunc(inventories, func(i reconcile.Inventory) bool { return i.BrokerID == brokerID })
+}
+
+// findMetadataDirectory returns the entry of logs that is a node's metadata.log.dir, or nil. The
+// node's other directories have other directory IDs, which the recovered log must not take.
+func findMetadataDirectory(logs []*copies.Copy, node config.Node) *copies.Copy {
+	for _, log := range logs {
+		dir := log.Log.LogDir()
+		isMetadataDir := dir.Nested || len(node.Directories()) == 1 || path.Clean(node.MetadataLogDir) == dir.Path
+		if log.NodeID == node.NodeID && isMetadataDir {
+			return log
+		}
+	}
+	return nil
+}
+
+// lostQuorum is the quorum that the configuration files describe.
+type lostQuorum struct {
+	isDynamic bool
+	voters    []int32
+
+	// first receives the recovered log. endpoints are its addresses in a dynamic quorum.
+	first     int32
+	endpoints []metadata.VoterEndpoint
+
+	warnings []string
+}
+
+// configuredQuorum determines the voters from the controllers' configurations, and checks that
+// the operator has accounted for every node that the configurations name.
+func configuredQuorum(opts *Options) (*lostQuorum, error) {
+	var controllers []int32
+	for _, id := range sortedKeys(opts.Configs) {
+		node := opts.Configs[id]
+		if node.IsController() {
+			controllers = append(controllers, id)
+		}
+		if node.IsBroker() && !hasInventory(opts.Inventories, id) && !slices.Contains(opts.Dead, id) {
+			return nil, refuse("pass its log directories with --broker-dir, or add it to --dead if its disks are lost",
+				"missing the log directories of broker %d, which %s configures", id, node.File)
+		}
+	}
+
+	switch {
+	case len(controllers) == 0:
+		return nil, misused("pass the configuration file of each controller with -c",
+			"--without-metadata requires a controller's configuration file to determine the quorum voters")
+	case opts.Node >= 0 && !slices.Contains(controllers, opts.Node):
+		return nil, misused("pass that controller's configuration file with -c",
+			"missing the configuration of controller %d, which --as-node selects", opts.Node)
+	}
+
+	quorum := &lostQuorum{first: opts.Node}
+	if quorum.first < 0 {
+		quorum.first = controllers[0]
+	}
+	node := opts.Configs[quorum.first]
+	quorum.voters = union(node.VoterIDs())
+	if len(quorum.voters) == 0 {
+		if err := quorum.makeDynamic(controllers, opts); err != nil {
+			return nil, err
+		}
+	}
+
+	alive := slices.DeleteFunc(slices.Clone(quorum.voters), func(id int32) bool { return slices.Contains(opts.Dead, id) })
+	if len(alive) > 0 {
+		return nil, refuse("if the metadata logs of all controllers are permanently lost, pass --dead "+
+			commas(union(opts.Dead, alive))+"; otherwise pass a surviving log and remove --without-metadata",
+			"--without-metadata requires every controller in --dead, but %s may still have a metadata log",
+			text.Nodes("controller", alive))
+	}
+	return quorum, nil
+}
+
+// makeDynamic determines the voters of a dynamic quorum. Its configuration lists their
+// addresses in controller.quorum.bootstrap.servers, but not their IDs.
+func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
+	node := opts.Configs[q.first]
+	q.isDynamic = true
+	q.voters = controllers
+
+	unconfigured := slices.DeleteFunc(union(opts.Dead), func(id int32) bool {
+		_, isConfigured := opts.Configs[id]
+		return isConfigured
+	})
+	switch missing := len(node.BootstrapServers) - len(controllers); {
+	case missing <= 0:
+	case missing == len(unconfigured):
+		q.voters = union(controllers, unconfigured)
+	case len(unconfigured) > 0:
+		return misused("pass the configuration file of each controller with -c",
+			"cannot determine the quorum voters: %s in --dead could be controllers or brokers",
+			text.Nodes("node", unconfigured))
+	default:
+		q.warnings = append(q.warnings, "The plan includes only "+text.Nodes("controller", controllers)+", but "+
+			serversKey+" lists more addresses. To recover the other controllers too, add them to --dead and pass "+
+			"their configuration files with -c.")
+	}
+
+	for _, listener := range node.AdvertisedControllerListeners {
+		// A listener without a host binds every interface. Its address needs --set-endpoint.
+		if listener.Host != "" && listener.Port > 0 && listener.Port <= math.MaxUint16 {
+			port := uint16(listener.Port)
+			q.endpoints = append(q.endpoints, metadata.VoterEndpoint{Name: listener.Name, Host: listener.Host, Port: port})
+		}
+	}
+	return nil
+}
+
+// rebuiltProducerIDs is above every producer ID of a cluster that has always had its metadata,
+// even after the 2,000 recoveries that the margins allow.
+const rebuiltProducerIDs = 4000 * producerIDMargin
+
+// countEarlierRecoveries returns how many margins earlier recoveries have added to the producer
+// IDs. Each of them also added a margin to all leader epochs, and brokers store those on disk.
+func countEarlierRecoveries(inventories []reconcile.Inventory) int32 {
+	highest := int32(0)
+	for _, dir := range directoriesOf(inventories) {
+		for _, replica := range dir.Contents.Value.Replicas {
+			highest = max(highest, replica.LatestEpoch, replica.LastBatchEpoch)
+		}
+	}
+	return highest / epochMargin
+}
+
+// emptyClusterLog generates the metadata log of a cluster that has no topics or brokers yet.
+func emptyClusterLog(
+	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, inventories []reconcile.Inventory,
+) (*copies.Copy, error) {
+	recoveries := countEarlierRecoveries(inventories)
+
+	// The first epoch is later than any in a lost log. A node that still has part of such a log
+	// then truncates all of it. A recovery uses up to two steps; the limit prevents overflow.
+	latest := 2 * epochStep * min(recoveries, 500)
+	for _, log := range unusable {
+		latest = max(latest, log.CurrentEpoch())
+	}
+	epoch, err := nextSeedEpoch(latest)
+	if err != nil {
+		return nil, err
+	}
+
+	control := []metadata.Control{leaderChange(quorum.first, quorum.voters)}
+	if quorum.isDynamic {
+		// The recovery replaces this voter set with one that has the directory ID.
+		voter := metadata.Voter{
+			VoterId:             quorum.first,
+			Endpoints:           quorum.endpoints,
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+		}
+		control = append(control,
+			&metadata.KRaftVersionRecord{KRaftVersion: 1}, &metadata.VotersRecord{Voters: []metadata.Voter{voter}})
+	}
+
+	// Kafka needs metadata.version before it can apply any other record.
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(features)), func(name string) bool {
+		return name == release.MetadataVersionFeature
+	})
+	var values [][]byte
+	for _, name := range slices.Insert(names, 0, release.MetadataVersionFeature) {
+		level := &metadata.FeatureLevelRecord{Name: name, FeatureLevel: features[name]}
+		values = append(values, metadata.AppendFramed(nil, level, 0))
+	}
+	producerIDs := &metadata.ProducerIdsRecord{
+		BrokerId:       -1,
+		BrokerEpoch:    -1,
+		NextProducerId: rebuiltProducerIDs + int64(recoveries)*producerIDMargin,
+	}
+	values = append(values, metadata.AppendFramed(nil, producerIDs, 0))
+
+	// The timestamps are fixed, because --apply must compute the same plan hash later.
+	batches := metalog.Batches{Epoch: epoch}
+	batches.Control(0, control...)
+	batches.Values(0, values...)
+
+	files := source.Files(map[string]source.Content{
+		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
+	})
+	log, err := metalog.OpenLog(files, metalog.PartitionDir, path.Join("generated", metalog.PartitionDir))
+	if err != nil {
+		return nil, err
+	}
+	read, err := copies.Read([]*metalog.Log{log})
+	if err != nil {
+		return nil, err
+	}
+	read[0].Voters = quorum.voters
+	return read[0], nil
+}
+
+// amend removes the generated log from a plan, because it is no evidence of what the cluster
+// contained. It does nothing if r is nil.
+func (r *Rebuild) amend(plan *Plan) {
+	if r == nil {
+		return
+	}
+	plan.Rebuild = r
+	plan.Copies = []RankedCopy{}
+	plan.Chosen = Chosen{Why: "no metadata log survived"}
+	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
+
+	// No broker is registered, which is harmless because all of their replicas are adopted.
+	for _, broker := range plan.Brokers {
+		unregistered := &disks.Comparison{NodeID: broker.NodeID, Directory: broker.Directory}
+		plan.Warnings = slices.DeleteFunc(plan.Warnings, func(warning string) bool {
+			return slices.Contains(unregistered.Warnings(), warning)
+		})
+	}
+	plan.Warnings = slices.Concat(rebuildWarnings, r.warnings, plan.Warnings)
+
+	data := &plan.TopicData
+	data.MetadataLoss = reconcile.Certain
+	if len(r.LostBrokers) == 0 {
+		return
+	}
+
+	// Nothing says which replicas the lost brokers had, or whether the others were in sync.
+	listed := map[string]bool{}
+	for _, loss := range data.Losses {
+		for _, name := range loss.Partitions {
+			listed[name] = true
+		}
+	}
+	loss := reconcile.Loss{Cause: reconcile.NewerOnLostDisks, Level: reconcile.Possible}
+	for _, topic := range data.Adoptions {
+		for number := range topic.Count {
+			if name := fmt.Sprintf("%s-%d", topic.Topic, number); !listed[name] {
+				loss.Add(name)
+			}
+		}
+	}
+	if loss.Count > 0 {
+		data.Losses = append(data.Losses, loss)
+	}
+	data.RecordLoss = reconcile.LevelOf(data.Losses)
+}

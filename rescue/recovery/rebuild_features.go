@@ -1,0 +1,146 @@
+package recovery
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const (
+	elrFeature = "eligible.leader.replicas.version"
+
+	passReleaseVersion = "pass the Kafka version that the cluster was running, for example --release-version 3.9"
+)
+
+// chooseFeatures returns a Rebuild with the feature levels of the recovered cluster: the
+// defaults of releaseVersion, or else the levels with which the given directories were formatted.
+func chooseFeatures(logs []*copies.Copy, releaseVersion string) (*Rebuild, error) {
+	var rebuild *Rebuild
+	var err error
+	if releaseVersion != "" {
+		rebuild, err = defaultFeatures(releaseVersion)
+	} else {
+		rebuild, err = bootstrapFeatures(logs)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	// Eligible leader replicas depend on a cluster-wide min.insync.replicas, which is lost. The
+	// controller sets it when the operator enables the feature (KIP-966).
+	if level := rebuild.FeatureLevels[elrFeature]; level > 0 {
+		delete(rebuild.FeatureLevels, elrFeature)
+		rebuild.warnings = append(rebuild.warnings, fmt.Sprintf("Eligible leader replicas will be disabled. To enable "+
+			"them after the recovery, run: kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature %s=%d",
+			elrFeature, level))
+	}
+	return rebuild, nil
+}
+
+// defaultFeatures returns the levels that 'kafka-storage format --release-version' selects.
+func defaultFeatures(releaseVersion string) (*Rebuild, error) {
+	newest := release.Newest()
+	version, ok := newest.ParseMetadataVersion(releaseVersion)
+	if !ok || !version.Stable(newest) {
+		return nil, misused(passReleaseVersion,
+			"invalid value %q for --release-version: must be a Kafka version from 3.3 to %s", releaseVersion, newest)
+	}
+
+	levels := map[string]int16{release.MetadataVersionFeature: version.Level}
+	for _, feature := range newest.Features() {
+		// kraft.version is a control record, and it follows from the kind of quorum.
+		if level := feature.Default(newest, version.Level); level > 0 && feature.Name != release.KRaftVersionFeature {
+			levels[feature.Name] = level
+		}
+	}
+	return &Rebuild{FeatureLevels: levels}, nil
+}
+
+// bootstrapFeatures returns the levels in the bootstrap.checkpoint with the highest
+// metadata.version. That directory was formatted last, so it is closest to the lost state.
+func bootstrapFeatures(logs []*copies.Copy) (*Rebuild, error) {
+	best := &Rebuild{}
+	for _, log := range logs {
+		levels, err := readBootstrapLevels(log.Log)
+		if err != nil {
+			return nil, err
+		}
+		if levels[release.MetadataVersionFeature] > best.FeatureLevels[release.MetadataVersionFeature] {
+			best = &Rebuild{FeatureSource: path.Join(log.Name, metalog.BootstrapName), FeatureLevels: levels}
+		}
+	}
+	if best.FeatureSource == "" {
+		return nil, misused(passReleaseVersion,
+			"cannot determine metadata.version because no given directory has a valid %s file", metalog.BootstrapName)
+	}
+
+	best.warnings = []string{"The feature levels come from " + best.FeatureSource + ", which was written when that " +
+		"directory was formatted. " +
+		"If you have upgraded Kafka since then, create the plan again with --release-version. Otherwise, clients " +
+		"that need newer features, such as the consumer group protocol of Kafka 4.0, will fail."}
+	return best, nil
+}
+
+// readBootstrapLevels returns the feature levels in a log's bootstrap.checkpoint. The result is
+// nil if the file is missing or corrupt.
+func readBootstrapLevels(log *metalog.Log) (map[string]int16, error) {
+	if log.Bootstrap.Kind != metalog.Bootstrap {
+		return nil, nil
+	}
+	file, err := log.Open(log.Bootstrap)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	levels := map[string]int16{}
+	for record, err := range file.Records(0) {
+		if _, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		feature, ok := record.Record.(*metadata.FeatureLevelRecord)
+		if ok && feature.FeatureLevel > 0 && feature.Name != release.KRaftVersionFeature {
+			levels[strings.Clone(feature.Name)] = feature.FeatureLevel // the name aliases the read buffer
+		}
+	}
+	return levels, nil
+}
+
+// checkMetadataVersion refuses a metadata.version that the cluster cannot have been using.
+func (r *Rebuild) checkMetadataVersion(isDynamicQuorum bool, opts *Options) error {
+	level := r.FeatureLevels[release.MetadataVersionFeature]
+	require := func(name, reason string) error {
+		if minimum, _ := release.Newest().ParseMetadataVersion(name); level >= minimum.Level {
+			return nil
+		}
+		return misused(passReleaseVersion, "metadata.version %s from %s is too old: %s requires %s or later",
+			release.MetadataVersionName(level), cmp.Or(r.FeatureSource, "--release-version"), reason, name)
+	}
+
+	if isDynamicQuorum {
+		return require("3.9-IV0", "a dynamic quorum")
+	}
+	for _, inventory := range opts.Inventories {
+		// A separate metadata.log.dir does not count, so only directories with topics do.
+		used := 0
+		for _, dir := range inventory.Directories {
+			if len(dir.Contents.Value.Replicas) > 0 {
+				used++
+			}
+		}
+		if used > 1 || len(opts.Configs[inventory.BrokerID].LogDirs) > 1 {
+			return require("3.7-IV2", fmt.Sprintf("broker %d has several log directories, which", inventory.BrokerID))
+		}
+	}
+	return nil
+}

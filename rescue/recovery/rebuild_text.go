@@ -1,0 +1,65 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// lostWithMetadata lists what only the metadata log stores.
+var lostWithMetadata = []string{
+	"All SCRAM users and delegation tokens are lost. Clients that authenticate with them cannot connect until you " +
+		"create them again. If the brokers authenticate to each other with SCRAM, they cannot replicate until then.",
+	"All ACLs are lost. If the cluster uses an authorizer, add the principals of the brokers and controllers to " +
+		"super.users before you start any node, and create the ACLs again. With allow.everyone.if.no.acl.found=true, " +
+		"every client has full access until then.",
+	"All client quotas, topic settings and dynamic broker settings are lost.",
+	"Consumer group offsets and transaction state are kept, because Kafka stores them in topics.",
+}
+
+var rebuildWarnings = []string{
+	"Do not apply this plan if a metadata log survives anywhere: on a controller, in a broker's metadata.log.dir, or " +
+		"in a backup. Even an old log has users, ACLs and settings. To use it, pass it and remove --without-metadata.",
+	"Check that you passed every log directory of every surviving broker, because kraftctl cannot tell whether one is " +
+		"missing. A broker will mark replicas that the plan does not include as stray (Kafka 3.6 and earlier deletes " +
+		"them).",
+	"A topic that was deleted while a broker was down will exist again if that broker still has its directories.",
+}
+
+// rebuildLossExplanations replace the entries of lossExplanations that refer to a source log.
+var rebuildLossExplanations = map[reconcile.Cause]string{
+	reconcile.NotOnAnyDisk: "none of the given directories has a replica, so the partitions will be empty.",
+	reconcile.NewerOnLostDisks: "a lost broker may have had newer records than the surviving replicas. Topics that " +
+		"were only on lost brokers are gone, and kraftctl cannot list them.",
+}
+
+// explainLoss completes the sentence "Loss is certain in 3 partitions: ...".
+func explainLoss(p *Plan, cause reconcile.Cause) string {
+	if p.Rebuild != nil {
+		return cmp.Or(rebuildLossExplanations[cause], lossExplanations[cause])
+	}
+	return lossExplanations[cause]
+}
+
+// describeSource says what the recovered log is built from.
+func describeSource(p *Plan) string {
+	if p.Rebuild == nil {
+		return fmt.Sprintf("metadata log in %s: %s", p.Chosen.Name, p.Chosen.Why)
+	}
+
+	levels := []string{release.MetadataVersionFeature + " " + p.Quorum.MetadataVersion}
+	for _, name := range slices.Sorted(maps.Keys(p.Rebuild.FeatureLevels)) {
+		if name != release.MetadataVersionFeature {
+			levels = append(levels, fmt.Sprintf("%s %d", name, p.Rebuild.FeatureLevels[name]))
+		}
+	}
+	return fmt.Sprintf("topic data on %s; no metadata log survived\nFeatures %s (from %s)",
+		text.Nodes("broker", p.TopicData.StoppedBrokers), strings.Join(levels, ", "),
+		cmp.Or(p.Rebuild.FeatureSource, "--release-version"))
+}
