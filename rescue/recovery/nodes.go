@@ -1,216 +1,205 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// Endpoint is the address of one listener of a voter.
-type Endpoint struct {
-	Voter    int32  `json:"-"`        // its node ID
-	Listener string `json:"listener"` // the listener's name, in upper case
-	Host     string `json:"host"`
-	Port     uint16 `json:"port"`
-}
-
-// Address is host:port.
-func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
-
-func (e Endpoint) String() string { return e.Listener + "://" + e.Address() }
-
-// endpointSyntax is ID=LISTENER://host:port, the host being an IPv6 address in brackets or a name.
-var endpointSyntax = text.LazyRegexp(`^(\d{1,9})=([A-Za-z0-9_.-]+)://(\[[0-9A-Fa-f:.%]+\]|[0-9A-Za-z%._-]+):(\d{1,5})$`)
-
-// ParseEndpoint reads ID=LISTENER://host:port.
-func ParseEndpoint(text string) (Endpoint, error) {
-	m := endpointSyntax().FindStringSubmatch(text)
-	if m == nil {
-		return Endpoint{}, fmt.Errorf("invalid endpoint %q for --set-endpoint: must have the form "+
-			"ID=LISTENER://host:port", text)
-	}
-	id, _ := strconv.Atoi(m[1]) // nine digits at most
-	port, err := strconv.ParseUint(m[4], 10, 16)
-	if err != nil || port == 0 {
-		return Endpoint{}, fmt.Errorf("invalid endpoint %q for --set-endpoint: port %s is not between 1 and 65535",
-			text, m[4])
-	}
-	return Endpoint{Voter: int32(id), Listener: strings.ToUpper(m[2]), Host: strings.Trim(m[3], "[]"), Port: uint16(port)}, nil
-}
-
-// Node is a node of the cluster and what becomes of it.
+// Node is a node of the cluster and its part in the recovery.
 type Node struct {
-	ID      int32    `json:"nodeId"`
-	Roles   []string `json:"roles"` // "broker", "controller" or both, as the configuration says, or else the metadata
-	Dead    bool     `json:"dead"`
-	Running bool     `json:"running"` // a process holds its directory
-	// Unseen are the IDs of its log directories that were not given, although others of them were: they may be lost.
+	ID int32 `json:"nodeId"`
+	// Roles has "broker", "controller" or both.
+	Roles []string `json:"roles"`
+	Dead  bool     `json:"dead"`
+	// Running is true if a process holds the lock of the node's log directory.
+	Running bool `json:"running"`
+	// Unseen are the IDs of the log directories that were not passed, although others of the
+	// same broker were. They may be lost.
 	Unseen []string `json:"unseenDirectories"`
 	Task   string   `json:"task"`
 
-	voter bool // it voted so far
-	ahead bool // a broker whose metadata log has something that the seed has not: while it runs, it cannot follow it
+	// voter is true if the node was a voter before the recovery.
+	voter bool
+	// ahead is true for a broker whose metadata log has records that the seed lacks. It cannot
+	// follow the new leader without a restart.
+	ahead bool
+	// decommissioned is true for a broker that is registered only because Kafka never removes a
+	// registration by itself.
+	decommissioned bool
 }
 
-func (p *planner) findNodes() error {
-	for _, id := range union([]int32{p.plan.Seed.NodeID}, p.plan.Quorum.Voters, sortedKeys(p.state.Brokers), sortedKeys(p.opts.Configs), p.reconciled.AssignedBrokers) {
-		n := Node{ID: id, Roles: p.roles(id), Dead: slices.Contains(p.opts.Dead, id) && !p.keeps(id), Unseen: p.unseen(id), voter: p.voter(id)}
-		for _, c := range p.answer.Ranked {
-			if c.NodeID == id {
-				n.Running = n.Running || c.InUse != ""
-				n.ahead = n.ahead || !n.voter && !n.Dead && c != p.chosen && c.Prefix != nil && copies.Agree(p.chosen, c).Until < c.End
+// listNodes returns all nodes of the recovered cluster, by ID. assigned are the brokers to which
+// a partition is assigned.
+func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []disks.Comparison) []Node {
+	ids := []int32{quorum.seedNode}
+	if !e.opts.isClone() {
+		ids = union(ids, e.logs.Voters, sortedKeys(e.state.Brokers), sortedKeys(e.opts.Configs), assigned)
+	}
+
+	var nodes []Node
+	for _, id := range ids {
+		registration := e.state.Brokers[id]
+		node := Node{
+			ID:             id,
+			Roles:          rolesOf(e, id, quorum.seedNode, assigned),
+			Dead:           slices.Contains(e.opts.Dead, id) && !hasSurvivingDirectory(e, id),
+			Unseen:         unseenDirectories(e, id, comparisons),
+			voter:          e.isVoter(id),
+			decommissioned: registration != nil && registration.Fenced && !slices.Contains(assigned, id),
+		}
+
+		for _, log := range e.logs.Ranked {
+			if log.NodeID != id {
+				continue
+			}
+			node.Running = node.Running || log.InUse != ""
+			if !node.voter && !node.Dead && log != e.source && log.Prefix != nil {
+				node.ahead = node.ahead || copies.Agree(e.source, log).Until < log.End
 			}
 		}
-		n.Task = p.task(&n)
-		p.plan.Nodes = append(p.plan.Nodes, n)
+
+		isStopped := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
+			return inventory.BrokerID == id && !inventory.Running
+		})
+		node.Task = describeTask(&node, quorum, isStopped)
+		nodes = append(nodes, node)
 	}
-	return nil
+	return nodes
 }
 
-func (p *planner) task(n *Node) string {
+func describeTask(node *Node, quorum newQuorum, isStoppedBroker bool) string {
 	switch {
-	case n.ID == p.plan.Seed.NodeID:
+	case node.ID == quorum.seedNode:
 		return "receives the recovered metadata log and becomes the quorum leader"
-	case p.plan.Mode == Endpoints && n.voter:
+	case quorum.mode == Endpoints && node.voter:
 		return "keeps its log directory and fetches the new addresses from the leader"
-	case n.Dead:
+	case node.Dead:
 		return "must stay stopped until its recovery step, then rejoins with empty disks"
-	case n.voter:
+	case node.voter:
 		return "must stay stopped until its recovery step, then rejoins without its old metadata log"
-	case n.ahead:
+	case node.ahead:
 		return "has newer metadata than the recovered log; stop it, and start it after a leader is elected"
-	case p.isDecommissioned(n.ID):
+	case node.decommissioned:
 		return "is fenced and has no replicas, so the recovery does not need it"
-	case slices.Contains(p.plan.TopicData.StoppedBrokers, n.ID):
+	case isStoppedBroker:
 		return "must stay stopped until a leader is elected, then starts with its data"
+	default:
+		return "keeps running; start it if it is stopped"
 	}
-	return "keeps running; start it if it is stopped"
 }
 
-// isDecommissioned reports whether a broker is registered only because Kafka never removes
-// a registration by itself.
-func (p *planner) isDecommissioned(id int32) bool {
-	broker := p.state.Brokers[id]
-	return broker != nil && broker.Fenced && !slices.Contains(p.reconciled.AssignedBrokers, id)
+// rolesOf returns a node's roles. Its configuration takes precedence over the metadata, because
+// an unfinished earlier recovery may have removed the node from the voters.
+func rolesOf(e *evidence, id, seedNode int32, assigned []int32) []string {
+	if configured := e.opts.Configs[id].Roles.Names(); len(configured) > 0 {
+		return configured
+	}
+
+	isInventoried := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
+		return inventory.BrokerID == id
+	})
+	isBroker := e.state.Brokers[id] != nil || isInventoried || slices.Contains(assigned, id)
+	isController := e.isVoter(id) || id == seedNode || e.state.Controllers[id] != nil
+
+	switch {
+	case isBroker && isController:
+		return []string{roleBroker, roleController}
+	case isBroker:
+		return []string{roleBroker}
+	default:
+		return []string{roleController}
+	}
 }
 
-// keeps reports whether a dead broker has a surviving log directory that it had registered.
-func (p *planner) keeps(broker int32) bool {
-	return slices.ContainsFunc(directoriesOf(p.opts.Inventories), func(dir *collect.Directory) bool {
+// hasSurvivingDirectory reports whether the operator passed a log directory that a broker used
+// before the disaster. A node in --dead that has one has lost only its other disks.
+func hasSurvivingDirectory(e *evidence, brokerID int32) bool {
+	return slices.ContainsFunc(directoriesOf(e.opts.Inventories), func(dir *collect.Directory) bool {
 		meta := dir.Meta.Value
-		if *meta.NodeID != broker {
+		if *meta.NodeID != brokerID {
 			return false
 		}
-		return len(dir.Contents.Value.Replicas) > 0 || meta.DirectoryID != nil && p.ownerOf(*meta.DirectoryID) == broker
+		isRegistered := meta.DirectoryID != nil && ownerOfDirectory(e.state, *meta.DirectoryID) == brokerID
+		return isRegistered || len(dir.Contents.Value.Replicas) > 0
 	})
 }
 
-// roles returns those of a node. A recovery that was not finished has taken votes away, so that the configuration counts for more than the metadata.
-func (p *planner) roles(id int32) (roles []string) {
-	if own := p.opts.Configs[id].Roles.Names(); len(own) > 0 {
-		return own
-	}
-	hasInventory := slices.ContainsFunc(p.opts.Inventories, func(i reconcile.Inventory) bool { return i.BrokerID == id })
-	if p.state.Brokers[id] != nil || hasInventory || p.reconciled != nil && slices.Contains(p.reconciled.AssignedBrokers, id) {
-		roles = append(roles, roleBroker)
-	}
-	if roles == nil || p.voter(id) || id == p.plan.Seed.NodeID || p.state.Controllers[id] != nil {
-		roles = append(roles, roleController)
-	}
-	return roles
-}
-
-// file returns the configuration of a node, as a word of a command. The only one that was given is likely to be at the same place on nodes with the same
-// roles, unless its path has the ID of a node.
-func (p *planner) file(n *Node) string {
-	file := cmp.Or(p.opts.Configs[n.ID].File, "server.properties")
-	for id, c := range p.opts.Configs {
-		if len(p.opts.Configs) == 1 && slices.Equal(c.Roles.Names(), n.Roles) && !strings.Contains(c.File, fmt.Sprint(id)) {
-			file = c.File
+// unseenDirectories returns the value of [Node.Unseen].
+func unseenDirectories(e *evidence, brokerID int32, comparisons []disks.Comparison) []string {
+	seen := map[string]bool{}
+	for _, comparison := range comparisons {
+		if comparison.NodeID == brokerID && comparison.DirectoryID != "" {
+			seen[comparison.DirectoryID] = true
 		}
 	}
-	return text.ShellQuote(file)
-}
 
-func (p *planner) those(have func(n *Node) bool) (list []*Node, ids []int32) {
-	for i := range p.plan.Nodes {
-		if n := &p.plan.Nodes[i]; have(n) {
-			list, ids = append(list, n), append(ids, n.ID)
+	unseen := []string{}
+	registration := e.state.Brokers[brokerID]
+	if registration == nil || len(seen) == 0 || slices.Contains(e.opts.Dead, brokerID) {
+		return unseen
+	}
+	for _, dir := range registration.Directories {
+		if !seen[dir.String()] && !slices.Contains(e.opts.DeadDirectories, dir) {
+			unseen = append(unseen, dir.String())
 		}
 	}
-	return list, ids
+	return unseen
 }
 
-func (p *planner) others() (ids []int32) {
-	_, ids = p.those(func(n *Node) bool { return n.voter && n.ID != p.plan.Seed.NodeID })
-	return ids
-}
+// checkNoNewDisks refuses a replacement disk that was passed as if it had survived. The broker
+// would remain in the ISRs of the lost disk's partitions, and could lead them with empty logs.
+func checkNoNewDisks(e *evidence, comparisons []disks.Comparison) error {
+	for _, comparison := range comparisons {
+		id, err := clusterid.Parse(comparison.DirectoryID)
+		isNew := err == nil && comparison.Partitions == 0 && ownerOfDirectory(e.state, id) < 0
+		unseen := unseenDirectories(e, comparison.NodeID, comparisons)
+		if !isNew || len(unseen) == 0 {
+			continue
+		}
 
-func (p *planner) keepInSync() {
-	p.plan.InSync = map[string][][]int32{}
-	for id := range p.state.Topics.IDs() {
-		topic := p.state.Topics.ByID(id)
-		replicas := make([][]int32, 0, topic.Len())
-		for part := range topic.Partitions() {
-			if part.ISR == nil {
-				part.ISR = []int32{} // in JSON a list stays one
-			}
-			replicas = append(replicas, part.ISR)
-		}
-		p.plan.InSync[topic.Name] = replicas
-	}
-}
-
-// unseen returns the log directories of a broker that are registered and not said to be lost, and of which --broker-dir names only others.
-func (p *planner) unseen(id int32) []string {
-	out, seen := []string{}, map[string]bool{}
-	for _, b := range p.plan.Brokers {
-		if b.NodeID == id && b.DirectoryID != "" {
-			seen[b.DirectoryID] = true
-		}
-	}
-	if b := p.state.Brokers[id]; b != nil && len(seen) > 0 && !slices.Contains(p.opts.Dead, id) {
-		for _, dir := range b.Directories {
-			if name := dir.String(); !seen[name] && !slices.Contains(p.opts.DeadDirectories, dir) {
-				out = append(out, name)
-			}
-		}
-	}
-	return out
-}
-
-// refuseNewDisks refuses log directories that a broker has not registered and that have no replica: they are on new disks, whoever formatted them.
-// A broker that starts on one leads with empty logs where it counts as in sync.
-func (p *planner) refuseNewDisks() error {
-	for _, b := range p.plan.Brokers {
-		lost := strings.Join(p.unseen(b.NodeID), ",")
-		if dir, err := clusterid.Parse(b.DirectoryID); err == nil && lost != "" && b.Partitions == 0 && p.ownerOf(dir) < 0 {
-			dead := strings.Join(slices.Concat(text.Strings(p.opts.Dead), text.Strings(p.opts.DeadDirectories), []string{lost}), ",")
-			return refuse(fmt.Sprintf("if log directory %s of broker %d is permanently lost, use --dead %s; "+
-				"otherwise also pass that directory with --broker-dir", lost, b.NodeID, dead),
-				"directory %s is a new disk: it contains no replicas, and broker %d has not registered it",
-				b.Directory, b.NodeID)
-		}
+		dead := slices.Concat(text.Strings(e.opts.Dead), text.Strings(e.opts.DeadDirectories), unseen)
+		hint := fmt.Sprintf("if log directory %s of broker %d is permanently lost, use --dead %s; "+
+			"otherwise also pass that directory with --broker-dir",
+			strings.Join(unseen, ","), comparison.NodeID, strings.Join(dead, ","))
+		return refuse(hint, "directory %s is a new disk: it contains no replicas, and broker %d has not registered it",
+			comparison.Directory, comparison.NodeID)
 	}
 	return nil
 }
 
-// Running returns the copies of controllers that a running node may change; while there are any, the seed cannot be made.
-func (p *Plan) Running() []string {
-	var out []string
-	for _, c := range p.Copies {
-		if c.InUse != "" && (c.Voter || c.NodeID != nil && *c.NodeID == p.Seed.NodeID) {
-			out = append(out, fmt.Sprintf("%s is in use %s", c.Name, c.InUse))
+// selectNodes returns the IDs of the nodes that satisfy a condition.
+func selectNodes(nodes []Node, satisfies func(*Node) bool) []int32 {
+	var ids []int32
+	for i := range nodes {
+		if satisfies(&nodes[i]) {
+			ids = append(ids, nodes[i].ID)
 		}
 	}
-	return out
+	return ids
+}
+
+// otherOldVoters returns the voters from before the recovery, except for the seed node.
+func otherOldVoters(plan *Plan) []int32 {
+	return selectNodes(plan.Nodes, func(node *Node) bool { return node.voter && node.ID != plan.Seed.NodeID })
+}
+
+// Running describes the controllers' metadata logs that are in use. The plan cannot be applied
+// while there are any, because they can still grow.
+func (p *Plan) Running() []string {
+	var inUse []string
+	for _, log := range p.Copies {
+		isController := log.Voter || log.NodeID != nil && *log.NodeID == p.Seed.NodeID
+		if log.InUse != "" && isController {
+			inUse = append(inUse, fmt.Sprintf("%s is in use %s", log.Name, log.InUse))
+		}
+	}
+	return inUse
 }

@@ -183,6 +183,11 @@ type Options struct {
 	rebuild         *Rebuild // set by NewPlanWithoutMetadata
 }
 
+// isClone reports whether the seed starts a separate cluster, for example for staging.
+func (o *Options) isClone() bool {
+	return o.ClusterID != ""
+}
+
 // LosesData reports whether anything that was committed, metadata or records of topics, may be missing afterwards.
 func (p *Plan) LosesData() bool {
 	return !p.Loss.Safe || len(p.TopicData.Losses) > 0

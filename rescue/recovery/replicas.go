@@ -1,19 +1,12 @@
 package recovery
 
 import (
-	"cmp"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
-	"github.com/kraftctl/kraftctl/forecast/impact"
-	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -115,50 +108,27 @@ func checkInventories(inventories []reconcile.Inventory, clusterID string) error
 	return nil
 }
 
-// findDeletedTopics returns the topics that have replicas in the inventories and are absent
-// from state because they were deleted. state is the end of the log chosen.
-func findDeletedTopics(
-	inventories []reconcile.Inventory, state *image.Image, chosen *copies.Copy, logs []*copies.Copy,
-) (map[clusterid.ID]bool, error) {
-	unknown := collect.UnknownTopicIDs(directoriesOf(inventories), state)
-	deleted := map[clusterid.ID]bool{}
+// reconcileInput returns what the new state of the partitions is decided from.
+func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusterid.ID]bool) *reconcile.Input {
+	in := &reconcile.Input{
+		Metadata:           e.state,
+		MetadataIsComplete: loss.Safe,
+		DeletedTopics:      deleted,
+		LastToLeaveISR:     e.left,
+		Inventories:        e.opts.Inventories,
+		DeadNodes:          e.opts.Dead,
+		DeadDirectories:    e.opts.DeadDirectories,
+	}
+	if e.opts.isClone() {
+		return in
+	}
 
-	for _, log := range logs {
-		if len(deleted) == len(unknown) {
-			break
-		}
-		if log.Prefix == nil {
-			continue
-		}
-		valid, err := log.Valid()
-		if err != nil {
-			return nil, err
-		}
-		removed, err := collect.FindDeletedTopics(valid, unknown)
-		if err != nil {
-			return nil, err
-		}
-		for _, id := range removed {
-			deleted[id] = true
-		}
-
-		// The record of the deletion may have been replaced by a snapshot. A topic that exists
-		// in an earlier state of the same log must have been deleted too.
-		if copies.Further(chosen, log) <= 0 || copies.Agree(chosen, log).Diverged {
-			continue
-		}
-		states := image.States{Log: valid, Skip: metadata.OfPartition}
-		earlier, err := states.Before(image.End)
-		if err != nil {
-			return nil, err
-		}
-		for id := range unknown {
-			if earlier.Topics.ByID(id) != nil {
-				deleted[id] = true
-			}
+	for _, id := range sortedKeys(e.state.Brokers) {
+		if slices.Contains(rolesOf(e, id, seedNode, nil), roleController) {
+			in.RestartingBrokers = append(in.RestartingBrokers, id)
 		}
 	}
-	return deleted, nil
+	return in
 }
 
 // describeTopicData summarizes a reconciliation. logLoss is what comparing the metadata logs
@@ -288,110 +258,19 @@ func compareDirectories(inventories []reconcile.Inventory, state *image.Image, r
 	return comparisons, nil
 }
 
-// brokerRecords returns the records that fence the brokers that are not running, and that
-// remove the lost log directories from the registrations.
-func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) [][]byte {
-	// Version 2 of the record adds the log directories (KIP-858).
-	const versionWithDirectories = 2
-	const fence = 1
-
-	var records [][]byte
-	for _, id := range sortedKeys(state.Brokers) {
-		broker := state.Brokers[id]
-		change := metadata.NewBrokerRegistrationChangeRecord()
-		change.BrokerId = id
-		change.BrokerEpoch = broker.Epoch
-		if !broker.Fenced && result.MustFence(id) {
-			change.Fenced = fence
+// listISRs returns the value of [Plan.InSync].
+func listISRs(state *image.Image) map[string][][]int32 {
+	byTopic := map[string][][]int32{}
+	for id := range state.Topics.IDs() {
+		topic := state.Topics.ByID(id)
+		isrs := make([][]int32, 0, topic.Len())
+		for partition := range topic.Partitions() {
+			if partition.ISR == nil {
+				partition.ISR = []int32{} // an empty JSON list, not null
+			}
+			isrs = append(isrs, partition.ISR)
 		}
-
-		remaining := slices.DeleteFunc(slices.Clone(broker.Directories), func(dir clusterid.ID) bool {
-			return slices.Contains(opts.DeadDirectories, dir)
-		})
-		losesSome := len(remaining) > 0 && len(remaining) < len(broker.Directories)
-		switch {
-		case losesSome && !slices.Contains(opts.Dead, id):
-			change.LogDirs = remaining
-			records = append(records, metadata.AppendFramed(nil, change, versionWithDirectories))
-		case change.Fenced == fence:
-			records = append(records, metadata.AppendFramed(nil, change, 0))
-		}
+		byTopic[topic.Name] = isrs
 	}
-	return records
-}
-
-// disableUncleanElections returns the records that turn off unclean leader election wherever
-// it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
-// replica on an empty disk would become leader if its broker returned first.
-func disableUncleanElections(state *image.Image, adoptions []reconcile.Adoption) (records [][]byte, entities []string) {
-	resources := slices.SortedFunc(maps.Keys(state.Configs), func(a, b image.Resource) int {
-		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
-	})
-	for _, resource := range resources {
-		isReplaced := resource.Type == image.TopicConfig && slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool {
-			return a.ReplacesID != "" && a.Topic == resource.Name
-		})
-		if !strings.EqualFold(state.Configs[resource][impact.Unclean], "true") || isReplaced {
-			continue
-		}
-
-		records = append(records, metadata.AppendFramed(nil, &metadata.ConfigRecord{
-			ResourceType: resource.Type,
-			ResourceName: resource.Name,
-			Name:         impact.Unclean,
-			Value:        metadata.Str("false"),
-		}, 0))
-
-		switch {
-		case resource.Name == "":
-			entities = append(entities, "--broker-defaults")
-		case resource.Type == image.BrokerConfig:
-			entities = append(entities, "--broker "+text.ShellQuote(resource.Name))
-		default:
-			entities = append(entities, "--topic "+text.ShellQuote(resource.Name))
-		}
-	}
-	return records, entities
-}
-
-// reconcileDisks decides the new state of the partitions and records the result in the plan.
-func (p *planner) reconcileDisks() error {
-	if p.apart() {
-		p.opts.Inventories = nil // a new cluster has no topic data
-	}
-	inventories := p.opts.Inventories
-	if err := checkInventories(inventories, p.plan.ClusterID); err != nil {
-		return err
-	}
-
-	in := &reconcile.Input{
-		Metadata:           p.state,
-		MetadataIsComplete: p.plan.Loss.Safe,
-		LastToLeaveISR:     p.left,
-		Inventories:        inventories,
-		DeadNodes:          p.opts.Dead,
-		DeadDirectories:    p.opts.DeadDirectories,
-	}
-	for _, id := range sortedKeys(p.state.Brokers) {
-		if !p.apart() && slices.Contains(p.roles(id), roleController) {
-			in.RestartingBrokers = append(in.RestartingBrokers, id)
-		}
-	}
-
-	var err error
-	if in.DeletedTopics, err = findDeletedTopics(inventories, p.state, p.chosen, p.answer.Ranked); err != nil {
-		return err
-	}
-	if p.reconciled, err = reconcile.Reconcile(in); err != nil {
-		return err
-	}
-	if p.plan.Brokers, err = compareDirectories(inventories, p.state, p.reconciled); err != nil {
-		return err
-	}
-
-	p.plan.Replicas = describeReplicas(p.reconciled, p.state, &p.opts)
-	if !p.apart() {
-		p.plan.TopicData = describeTopicData(p.reconciled, inventories, &p.plan.Loss)
-	}
-	return nil
+	return byTopic
 }

@@ -167,6 +167,9 @@ func (n *Node) fate() string {
 	return strings.Join(n.Roles, ",") + "\t" + state + "\t" + n.Task
 }
 
+// upper capitalizes the first letter of s, which must be ASCII.
+func upper(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
 // commas lists node IDs as flags take them: "1,2,3".
 func commas(list []int32) string { return strings.Join(text.Strings(list), ",") }
 

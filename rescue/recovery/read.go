@@ -1,0 +1,216 @@
+package recovery
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// This file and replay.go contain everything that the planner reads from disk.
+
+// readSourceLog returns the valid part of the source log, and the state at its end.
+func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
+	valid, err := source.Valid()
+	if err != nil {
+		return nil, nil, err
+	}
+	end, err := replay(valid)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if secret := end.state.Redacted(); secret != "" {
+		return nil, nil, misused("pass the node's log directory or a backup archive instead",
+			"cannot recover from %s because it is an incident bundle whose secrets were removed (%s)",
+			source.Name, secret)
+	}
+	return valid, end, nil
+}
+
+// findDeletedTopics returns the topics that have replicas in the inventories and are absent
+// from state because they were deleted. state is the end of the log chosen.
+func findDeletedTopics(
+	inventories []reconcile.Inventory, state *image.Image, chosen *copies.Copy, logs []*copies.Copy,
+) (map[clusterid.ID]bool, error) {
+	unknown := collect.UnknownTopicIDs(directoriesOf(inventories), state)
+	deleted := map[clusterid.ID]bool{}
+
+	for _, log := range logs {
+		if len(deleted) == len(unknown) {
+			break
+		}
+		if log.Prefix == nil {
+			continue
+		}
+		valid, err := log.Valid()
+		if err != nil {
+			return nil, err
+		}
+		removed, err := collect.FindDeletedTopics(valid, unknown)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range removed {
+			deleted[id] = true
+		}
+
+		// The record of the deletion may have been replaced by a snapshot. A topic that exists
+		// in an earlier state of the same log must have been deleted too.
+		if copies.Further(chosen, log) <= 0 || copies.Agree(chosen, log).Diverged {
+			continue
+		}
+		states := image.States{Log: valid, Skip: metadata.OfPartition}
+		earlier, err := states.Before(image.End)
+		if err != nil {
+			return nil, err
+		}
+		for id := range unknown {
+			if earlier.Topics.ByID(id) != nil {
+				deleted[id] = true
+			}
+		}
+	}
+	return deleted, nil
+}
+
+// nodeFiles are the existing files that the seed reuses.
+type nodeFiles struct {
+	// properties is the seed node's meta.properties, or nil if a new one is needed.
+	properties []byte
+	// propertiesError says why the file in the log directory of propertiesOwner is unusable.
+	propertiesError error
+	propertiesOwner string
+
+	// bootstrap has bootstrap.checkpoint, if that file exists.
+	bootstrap []stage.File
+}
+
+func readNodeFiles(source *copies.Copy, quorum newQuorum, isClone bool) (nodeFiles, error) {
+	var files nodeFiles
+	own := quorum.seedNodeLog
+	if own != nil && !isClone {
+		files.properties, files.propertiesError = readProperties(own, quorum.seedNode)
+		files.propertiesOwner = own.Title()
+	}
+
+	// The bootstrap snapshot is the same on all nodes of a cluster.
+	for _, log := range []*copies.Copy{own, source} {
+		if log == nil || log.Log.Bootstrap.Kind != metalog.Bootstrap {
+			continue
+		}
+		data, err := log.Log.LogDir().ReadFile(metalog.BootstrapName)
+		files.bootstrap = []stage.File{stage.Bytes(metalog.BootstrapName, stage.Secret, data)}
+		return files, err
+	}
+	return files, nil
+}
+
+// readProperties returns the meta.properties next to log. It returns nil if the file does not
+// exist or belongs to another node.
+func readProperties(log *copies.Copy, nodeID int32) ([]byte, error) {
+	data, err := log.Log.LogDir().ReadFile(metaprops.Name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	properties, err := metaprops.Parse(data)
+	if err != nil || properties.NodeID != nodeID {
+		return nil, err
+	}
+	return data, nil
+}
+
+// readLogFiles returns the snapshots and segments of the seed, with their checksums. They are
+// the valid part of the source log, followed by the tail.
+func readLogFiles(valid *metalog.Log, tail *Tail, tailSize int64) ([]stage.File, error) {
+	var files []stage.File
+	for _, name := range slices.Concat(valid.Snapshots, valid.Segments) {
+		info, err := valid.Stat(name.Base)
+		if err != nil {
+			return nil, err
+		}
+
+		size := info.Size()
+		open := logFileOpener(valid, name, size)
+		if name.Kind == metalog.Segment && name == valid.Segments[len(valid.Segments)-1] {
+			open = withTail(open, tail)
+			size += tailSize
+		}
+		file, err := checksumLogFile(valid, name.Base, size, open)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file)
+	}
+	if len(valid.Segments) > 0 {
+		return files, nil
+	}
+
+	// The source log has only a snapshot, so the tail is the first segment.
+	openTail := func() (io.ReadCloser, error) { return tail.Open(), nil }
+	file, err := checksumLogFile(valid, metalog.SegmentName(tail.Offset), tailSize, openTail)
+	return append(files, file), err
+}
+
+// An opener opens the content of a file of the seed.
+type opener = func() (io.ReadCloser, error)
+
+// checksumLogFile reads a file of the seed once to compute its checksum.
+func checksumLogFile(log *metalog.Log, name string, size int64, open opener) (stage.File, error) {
+	read, sum, err := stage.Copy(io.Discard, open)
+	if err != nil {
+		return stage.File{}, err
+	}
+	if read != size {
+		return stage.File{}, fmt.Errorf("%s was truncated while it was being read", log.Path(name))
+	}
+	return stage.File{Path: metadataFolder + name, Size: size, SHA256: sum, Mode: stage.Secret, Open: open}, nil
+}
+
+type readCloser struct {
+	io.Reader
+	close func() error
+}
+
+func (r readCloser) Close() error { return r.close() }
+
+// logFileOpener returns an opener of the first size bytes of a file of log.
+func logFileOpener(log *metalog.Log, n metalog.Name, size int64) opener {
+	return func() (io.ReadCloser, error) {
+		f, err := log.Open(n)
+		if err != nil {
+			return nil, err
+		}
+		buffered := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 1<<20)))
+		return readCloser{Reader: buffered, close: f.Close}, nil
+	}
+}
+
+// withTail returns an opener of a segment followed by tail.
+func withTail(open opener, tail *Tail) opener {
+	return func() (io.ReadCloser, error) {
+		segment, err := open()
+		if err != nil {
+			return nil, err
+		}
+		batches := tail.Open()
+		closeBoth := func() error { return errors.Join(segment.Close(), batches.Close()) }
+		return readCloser{Reader: io.MultiReader(segment, batches), close: closeBoth}, nil
+	}
+}

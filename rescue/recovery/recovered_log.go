@@ -1,0 +1,248 @@
+package recovery
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// epochStep is the distance between the Raft epochs of successive seeds, which are multiples of
+// it. The lost voters may have reached epochs that no surviving log shows, and their records must
+// not be mistaken for the seed's. Up to Kafka 3.9, a voter without a majority starts a new epoch
+// every second.
+const epochStep = 1_000_000
+
+const metadataFolder = metalog.PartitionDir + "/"
+
+// recoveredLog is what the seed adds to the files of the source log.
+type recoveredLog struct {
+	seed     Seed
+	tail     *Tail
+	tailSize int64
+
+	// smallFiles end with meta.properties, which must be written last.
+	smallFiles []stage.File
+	// uncleanDisabled is the value of [Replicas.Unclean].
+	uncleanDisabled []string
+}
+
+// buildRecoveredLog decides the content of the seed. Its tail elects the seed node in a new
+// epoch, replaces the voters of a dynamic quorum, and applies the result of the reconciliation.
+func buildRecoveredLog(
+	e *evidence, quorum newQuorum, reconciled *reconcile.Result, existing nodeFiles,
+) (*recoveredLog, error) {
+	epoch, err := nextSeedEpoch(max(e.logs.CurrentEpoch(), e.source.LastEpoch, e.opts.latestAbandonedEpoch()))
+	if err != nil {
+		return nil, err
+	}
+	seed := Seed{NodeID: quorum.seedNode, StartOffset: e.source.Start, Epoch: epoch}
+
+	properties := existing.properties
+	if properties != nil {
+		seed.DirectoryID = quorum.seedNodeLog.DirectoryID
+	} else {
+		seed.NewDirectoryID = true
+		if properties, seed.DirectoryID, err = generateProperties(e, seed.NodeID, epoch); err != nil {
+			return nil, err
+		}
+	}
+	if seed.Voters, err = decideVoters(e, quorum, seed.DirectoryID); err != nil {
+		return nil, err
+	}
+
+	tail := &Tail{
+		Offset:     e.source.End,
+		Epoch:      epoch,
+		time:       max(e.source.LastTime, 0),
+		control:    electionRecords(&seed, quorum.mode, e.state),
+		base:       e.replayed,
+		topics:     reconciled.TopicRecords(),
+		partitions: reconciled.Partitions(),
+		changes:    brokerRecords(e.state, reconciled, &e.opts),
+	}
+	// A clone has no brokers whose data could be ahead of its metadata.
+	if !e.opts.isClone() {
+		tail.Advance = planAdvance(e.state, reconciled.Partitions(), e.source.LastEpoch, epoch)
+	}
+
+	log := &recoveredLog{tail: tail}
+	if len(tail.changes) > 0 || reconciled.ShrunkCount > 0 {
+		records, entities := disableUncleanElections(e.state, reconciled.Adoptions)
+		tail.changes = append(tail.changes, records...)
+		log.uncleanDisabled = entities
+	}
+
+	seed.EndOffset, log.tailSize, seed.CRC = tail.measure()
+	log.seed = seed
+	log.smallFiles = slices.Concat(
+		raftStateFiles(e.source, epoch, quorum.mode),
+		existing.bootstrap,
+		[]stage.File{stage.Bytes(metaprops.Name, stage.Secret, properties)},
+	)
+	return log, nil
+}
+
+// generateProperties returns a new meta.properties for the seed node. The directory ID is
+// derived from the source log, so that --apply computes the same plan as the review did.
+func generateProperties(e *evidence, nodeID, epoch int32) (data []byte, directoryID string, err error) {
+	clusterID := cmp.Or(e.opts.ClusterID, e.logs.ClusterID)
+	if clusterID == "" {
+		return nil, "", misused("pass a log directory that includes its meta.properties file",
+			"cannot create meta.properties because none of the given paths contains the cluster ID")
+	}
+	properties := metaprops.Properties{Version: 1, ClusterID: clusterID, NodeID: nodeID}
+	written := time.UnixMilli(max(e.source.LastTime, 0)).UTC()
+
+	// Kafka writes directory IDs since 3.7.
+	hasDirectoryID := func(log *copies.Copy) bool { return log.DirectoryID != "" }
+	if e.state.KRaftVersion == 0 && !slices.ContainsFunc(e.logs.Ranked, hasDirectoryID) {
+		return properties.Marshal(release.V3_6, written), "", nil
+	}
+
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d %d %d", clusterID, nodeID, epoch, e.source.End, e.source.LastTime))
+	id, err := clusterid.NewDirectory(rand.NewChaCha8(sum)) //nolint:gosec // the ID must be unique, not secret
+	if err != nil {
+		return nil, "", err
+	}
+	properties.DirectoryID = &id
+	return properties.Marshal(release.Newest(), written), id.String(), nil
+}
+
+// electionRecords returns the control records that start the seed's epoch.
+func electionRecords(seed *Seed, mode Mode, state *image.Image) []metadata.Control {
+	var ids []int32
+	voterSet := &metadata.VotersRecord{}
+	for _, voter := range seed.Voters {
+		ids = append(ids, voter.ID)
+		voterSet.Voters = append(voterSet.Voters, voterRecord(voter, state))
+	}
+
+	records := []metadata.Control{leaderChange(seed.NodeID, ids)}
+	if mode != Static {
+		records = append(records, voterSet)
+	}
+	return records
+}
+
+func voterRecord(voter Voter, state *image.Image) metadata.Voter {
+	entry := metadata.Voter{
+		VoterId:             voter.ID,
+		KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+	}
+	if id, err := clusterid.Parse(voter.DirectoryID); err == nil {
+		entry.VoterDirectoryId = id
+	}
+	if old := state.Voters[voter.ID]; old != nil {
+		entry.KRaftVersionFeature = metadata.KRaftVersionFeature{
+			MinSupportedVersion: old.Versions.Min,
+			MaxSupportedVersion: old.Versions.Max,
+		}
+	}
+
+	for _, endpoint := range voter.Endpoints {
+		entry.Endpoints = append(entry.Endpoints,
+			metadata.VoterEndpoint{Name: endpoint.Listener, Host: endpoint.Host, Port: endpoint.Port})
+	}
+	return entry
+}
+
+// raftStateFiles returns the files in __cluster_metadata-0 other than segments and snapshots.
+func raftStateFiles(source *copies.Copy, epoch int32, mode Mode) []stage.File {
+	epochs := append(source.EpochStarts(), metalog.EpochStart{Epoch: epoch, Offset: source.End})
+
+	// quorum-state lists no voters, because Kafka up to 3.7 compares them with its configuration.
+	quorumState := metalog.Quorum{LeaderID: -1, LeaderEpoch: epoch, VotedID: -1}
+	if mode != Static {
+		quorumState.DataVersion = 1
+	}
+
+	topicID := []byte("version: 0\ntopic_id: " + clusterid.One.String())
+	return []stage.File{
+		stage.Bytes(metadataFolder+"leader-epoch-checkpoint", stage.Secret, metalog.MarshalEpochs(epochs)),
+		stage.Bytes(metadataFolder+"quorum-state", stage.Secret, quorumState.Marshal()),
+		stage.Bytes(metadataFolder+"partition.metadata", stage.Secret, topicID),
+	}
+}
+
+// brokerRecords returns the records that fence the brokers that are not running, and that
+// remove the lost log directories from the registrations.
+func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) [][]byte {
+	// Version 2 of the record adds the log directories (KIP-858).
+	const versionWithDirectories = 2
+	const fence = 1
+
+	var records [][]byte
+	for _, id := range sortedKeys(state.Brokers) {
+		broker := state.Brokers[id]
+		change := metadata.NewBrokerRegistrationChangeRecord()
+		change.BrokerId = id
+		change.BrokerEpoch = broker.Epoch
+		if !broker.Fenced && result.MustFence(id) {
+			change.Fenced = fence
+		}
+
+		remaining := slices.DeleteFunc(slices.Clone(broker.Directories), func(dir clusterid.ID) bool {
+			return slices.Contains(opts.DeadDirectories, dir)
+		})
+		losesSome := len(remaining) > 0 && len(remaining) < len(broker.Directories)
+		switch {
+		case losesSome && !slices.Contains(opts.Dead, id):
+			change.LogDirs = remaining
+			records = append(records, metadata.AppendFramed(nil, change, versionWithDirectories))
+		case change.Fenced == fence:
+			records = append(records, metadata.AppendFramed(nil, change, 0))
+		}
+	}
+	return records
+}
+
+// disableUncleanElections returns the records that turn off unclean leader election wherever
+// it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
+// replica on an empty disk would become leader if its broker returned first.
+func disableUncleanElections(state *image.Image, adoptions []reconcile.Adoption) (records [][]byte, entities []string) {
+	resources := slices.SortedFunc(maps.Keys(state.Configs), func(a, b image.Resource) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
+	})
+	for _, resource := range resources {
+		isReplaced := resource.Type == image.TopicConfig && slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool {
+			return a.ReplacesID != "" && a.Topic == resource.Name
+		})
+		if !strings.EqualFold(state.Configs[resource][impact.Unclean], "true") || isReplaced {
+			continue
+		}
+
+		records = append(records, metadata.AppendFramed(nil, &metadata.ConfigRecord{
+			ResourceType: resource.Type,
+			ResourceName: resource.Name,
+			Name:         impact.Unclean,
+			Value:        metadata.Str("false"),
+		}, 0))
+
+		switch {
+		case resource.Name == "":
+			entities = append(entities, "--broker-defaults")
+		case resource.Type == image.BrokerConfig:
+			entities = append(entities, "--broker "+text.ShellQuote(resource.Name))
+		default:
+			entities = append(entities, "--topic "+text.ShellQuote(resource.Name))
+		}
+	}
+	return records, entities
+}

@@ -1,0 +1,112 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// chooseSourceLog returns the metadata log that the seed is built from: the one that selector
+// (the value of --copy) names, or else the most recent one.
+func chooseSourceLog(logs *copies.Assessment, selector string) (*copies.Copy, Chosen, error) {
+	source := logs.Best()
+	if source.Prefix == nil {
+		return nil, Chosen{}, NoMetadataError()
+	}
+	if selector != "" {
+		var err error
+		if source, err = findSelectedLog(logs.Ranked, selector); err != nil {
+			return nil, Chosen{}, err
+		}
+	}
+
+	chosen := Chosen{
+		Name:       source.Name,
+		Overridden: copies.Further(logs.Best(), source) != 0,
+		Undecided:  logs.Conflict != nil && selector == "",
+	}
+	chosen.Why = explainChoice(logs, source, chosen)
+	return source, chosen, nil
+}
+
+// findSelectedLog returns the log whose path or node ID is selector.
+func findSelectedLog(logs []*copies.Copy, selector string) (*copies.Copy, error) {
+	nodeID, err := strconv.ParseInt(selector, 10, 32)
+	isNodeID := err == nil
+
+	var found []*copies.Copy
+	for _, log := range logs {
+		if log.Name == selector || isNodeID && int64(log.NodeID) == nodeID {
+			found = append(found, log)
+		}
+	}
+
+	switch {
+	case len(found) == 0:
+		return nil, misused("pass a value from the NODE or PATH column of the recovery plan; to print the plan, run "+
+			"the command without --copy",
+			"invalid value %q for --copy: must be the node ID or path of one of the given metadata logs", selector)
+	case len(found) > 1 && found[0].Name != selector:
+		return nil, misused("pass the path of one of these logs to --copy",
+			"--copy %s is ambiguous: %d metadata logs belong to node %s", selector, len(found), selector)
+	case found[0].Prefix == nil:
+		return nil, misused("select the metadata log of another node with --copy",
+			"--copy %s selects a path that has no usable metadata log or snapshot", selector)
+	}
+	return found[0], nil
+}
+
+func explainChoice(logs *copies.Assessment, source *copies.Copy, chosen Chosen) string {
+	best := logs.Best()
+	switch {
+	case chosen.Undecided:
+		return fmt.Sprintf("the most recent of %d diverged logs (epoch %d, offset %d), but not necessarily the "+
+			"correct one; you must select a log with --copy NODE",
+			len(logs.Conflict.Histories), source.LastEpoch, source.End-1)
+	case chosen.Overridden:
+		return fmt.Sprintf("selected with --copy, although the metadata log of %s is more recent (epoch %d, offset %d)",
+			best.Title(), best.LastEpoch, best.End-1)
+	case len(logs.Ranked) > 1 && copies.Further(best, logs.Ranked[1]) > 0:
+		return fmt.Sprintf("the most recent of the given logs (epoch %d, offset %d)", source.LastEpoch, source.End-1)
+	default:
+		return fmt.Sprintf("no other given log is more recent (epoch %d, offset %d)", source.LastEpoch, source.End-1)
+	}
+}
+
+// describeLogs returns the value of [Plan.Copies].
+func describeLogs(logs *copies.Assessment) []RankedCopy {
+	var described []RankedCopy
+	for _, log := range logs.Ranked {
+		ranked := RankedCopy{
+			Name:         log.Name,
+			Voter:        slices.Contains(logs.Voters, log.NodeID),
+			Dead:         slices.Contains(logs.Dead, log.NodeID),
+			StartOffset:  -1,
+			EndOffset:    -1,
+			LastEpoch:    -1,
+			LastTime:     -1,
+			CurrentEpoch: log.CurrentEpoch(),
+			InUse:        log.InUse,
+			Troubles:     append([]string{}, log.Notes...),
+		}
+		if log.NodeID >= 0 {
+			ranked.NodeID = &log.NodeID
+		}
+		for _, finding := range log.Findings {
+			ranked.Troubles = append(ranked.Troubles, "incomplete: "+finding.MessageWithEvidence())
+		}
+
+		if log.Prefix != nil {
+			ranked.StartOffset = log.Start
+			ranked.EndOffset = log.End
+			ranked.LastEpoch = log.LastEpoch
+			ranked.LastTime = image.Timestamp(log.LastTime)
+			ranked.Cut = log.Prefix.Cut
+		}
+		described = append(described, ranked)
+	}
+	return described
+}

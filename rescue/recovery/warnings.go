@@ -1,0 +1,164 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// sentences is a list of items for one section of the plan.
+type sentences []string
+
+func (s *sentences) addf(format string, args ...any) {
+	*s = append(*s, fmt.Sprintf(format, args...))
+}
+
+// listWarnings returns the risks that the operator should know before applying plan.
+func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
+	warnings := sentences{}
+	if e.undecodable > 0 {
+		warnings.addf("The metadata log contains %s that cannot be decoded, although the batch checksums are valid. "+
+			"A Kafka node stops when it reaches a record that it cannot decode. "+
+			"Run 'kraftctl inspect verify' for details.",
+			text.Count(e.undecodable, "record"))
+	}
+	if existing.propertiesError != nil {
+		warnings.addf("The meta.properties file of %s is unusable (%v), so the recovery generates a new file.",
+			existing.propertiesOwner, existing.propertiesError)
+	}
+	if e.opts.isClone() {
+		return append(warnings, cloneWarnings(plan)...)
+	}
+
+	warnings = append(warnings, slices.Concat(
+		splitBrainWarnings(plan),
+		seedNodeWarnings(e, &plan.Seed),
+		endpointWarnings(e.opts.Endpoints, plan.Mode, e.state),
+		plan.Advance.Warnings(),
+		replicaWarnings(plan),
+	)...)
+	if e.open >= 0 {
+		warnings.addf("The metadata transaction that begins at offset %d is incomplete, so the recovery aborts it. "+
+			"Repeat the interrupted operation (for example, creating a topic with many partitions) after the recovery.",
+			e.open)
+	}
+	return warnings
+}
+
+func cloneWarnings(plan *Plan) sentences {
+	var warnings sentences
+	warnings.addf("This plan creates a separate clone of cluster %s. The clone has cluster ID %s, directory ID %s, "+
+		"and node %d as its only voter. Nodes of the two clusters reject each other's requests.",
+		cmp.Or(plan.CopyOf, "unknown"), plan.ClusterID, cmp.Or(plan.Seed.DirectoryID, "none"), plan.Seed.NodeID)
+	warnings.addf("The clone contains the SCRAM users, ACLs and secret configuration values of the original cluster. " +
+		"Its topics exist but contain no records.")
+	return warnings
+}
+
+// splitBrainWarnings describe how the old quorum could continue next to the new one.
+func splitBrainWarnings(plan *Plan) sentences {
+	var warnings sentences
+	for _, log := range plan.Copies {
+		if log.InUse != "" && log.Dead {
+			warnings.addf("Node %d is listed in --dead, but its log directory %s is in use %s. "+
+				"If the node is still running, remove it from --dead.", *log.NodeID, log.Name, log.InUse)
+		}
+	}
+
+	others := otherOldVoters(plan)
+	majority := plan.Quorum.Majority
+	switch {
+	case plan.Mode == Endpoints:
+		warnings.addf("Stop all voters before you copy their logs, and keep them stopped until the node with the " +
+			"recovered metadata log starts. Otherwise the recovered log will lack any records committed in the " +
+			"meantime, and the other voters will delete those records.")
+	case len(others) >= majority:
+		who := text.Nodes("node", others)
+		if len(others) > majority {
+			who = fmt.Sprintf("any %d of %s", majority, who)
+		}
+		warnings.addf("If %s ever start with their old metadata logs and cannot reach node %d, they will elect their "+
+			"own leader. The result is a split brain: two clusters whose metadata cannot be merged. "+
+			"Move the old logs (__cluster_metadata-0) away, or make sure that these nodes never start.",
+			who, plan.Seed.NodeID)
+	}
+	return warnings
+}
+
+func seedNodeWarnings(e *evidence, seed *Seed) sentences {
+	var warnings sentences
+	id := seed.NodeID
+	old := e.state.Voters[id]
+
+	switch {
+	case seed.NewDirectoryID:
+		warnings.addf("None of the given paths contains the meta.properties file of node %d, so the recovery "+
+			"generates a new file with directory ID %s. Never start node %d with its old log directory again.",
+			id, cmp.Or(seed.DirectoryID, "none"), id)
+	case old != nil && seed.DirectoryID != "" && old.Directory.String() != seed.DirectoryID:
+		warnings.addf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties "+
+			"contains %s. The recovery uses the ID from meta.properties.", id, old.Directory, seed.DirectoryID)
+	}
+
+	if e.state.Brokers[id] != nil && !e.isVoter(id) {
+		warnings.addf("Node %d is registered as a broker, so it can become a controller only in combined mode "+
+			"(process.roles=broker,controller). A dedicated controller needs a different node ID.", id)
+	}
+	return warnings
+}
+
+func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sentences {
+	var warnings sentences
+	if mode == Static && len(endpoints) > 0 {
+		warnings.addf("--set-endpoint has no effect on a static quorum. Set the new addresses in %s on every node.",
+			votersKey)
+		return warnings
+	}
+
+	for _, endpoint := range endpoints {
+		previous := recordedEndpoints(state, endpoint.Voter)
+		isKnown := slices.ContainsFunc(previous, func(old Endpoint) bool { return old.Listener == endpoint.Listener })
+		if len(previous) > 0 && !isKnown {
+			warnings.addf("--set-endpoint gives node %d the new listener name %s (previous endpoint: %s). "+
+				"Other nodes can reach that listener only if it is in controller.listener.names on every node.",
+				endpoint.Voter, endpoint.Listener, previous[0])
+		}
+	}
+	return warnings
+}
+
+func replicaWarnings(plan *Plan) sentences {
+	var warnings sentences
+	if entities := plan.Replicas.Unclean; len(entities) > 0 {
+		warnings.addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
+			"elected leader. After all nodes have rejoined, enable it again with: %s", allowUnclean(entities))
+	}
+
+	for _, node := range plan.Nodes {
+		if len(node.Unseen) > 0 {
+			warnings.addf("Broker %d has log directories that were not passed with --broker-dir (IDs: %s). "+
+				"If any of these directories is lost, add its ID to --dead. "+
+				"Otherwise an empty replica could be elected leader and erase its partition.",
+				node.ID, text.And(node.Unseen))
+		}
+	}
+
+	for i := range plan.Brokers {
+		warnings = append(warnings, plan.Brokers[i].Warnings()...)
+	}
+	return warnings
+}
+
+// allowUnclean returns the command that enables unclean leader election for entities again.
+func allowUnclean(entities []string) string {
+	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s",
+		impact.Unclean, entities[0])
+	if len(entities) > 1 {
+		command += "; repeat the command with " + text.Some(entities[1:])
+	}
+	return command
+}
