@@ -125,9 +125,7 @@ func (r *rescue) followRestoreRefusal(t *testing.T, archive string) {
 		configs = append(configs, "--config", n.conf)
 		if n.isBroker() {
 			args = append(args, "--broker-dir", n.logDir)
-			if err := os.RemoveAll(filepath.Join(n.logDir, "__cluster_metadata-0")); err != nil {
-				t.Fatal(err)
-			}
+			r.destroyMetadataLogs(t, id)
 		}
 	}
 

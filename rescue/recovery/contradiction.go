@@ -220,8 +220,8 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 	var err *fault.Error
 	switch found.reason {
 	case NewerMetadataLog:
-		err = refuse(hint, "the metadata log of node %d is more recent than the log that the recovery plan uses",
-			node.NodeID)
+		err = refuse(p.useFoundMetadata(hint),
+			"the metadata log of node %d is more recent than the log that the recovery plan uses", node.NodeID)
 		log := filepath.Join(node.MetadataLogDir, metalog.PartitionDir)
 		err.Details = []string{
 			fmt.Sprintf("This node's log ends at offset %d in epoch %d. %s",

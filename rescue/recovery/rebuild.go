@@ -32,7 +32,8 @@ type Rebuild struct {
 	// LostBrokers are dead, and none of their topic data was passed.
 	LostBrokers []int32 `json:"deadNodeIds,omitempty"`
 
-	warnings []string
+	unusableLogs []RankedCopy
+	warnings     []string
 }
 
 // NoMetadataError returns the error for a recovery without any usable metadata log.
@@ -46,6 +47,9 @@ func NoMetadataError() error {
 // directories have in place of a metadata log, and none of them may be usable. releaseVersion
 // is the value of --release-version, or empty.
 func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion string) (*Plan, error) {
+	if len(opts.AbandonedEpochs) > 0 {
+		logs = ignoreGeneratedLogs(logs)
+	}
 	if err := checkNoMetadataSurvives(logs, opts.Inventories); err != nil {
 		return nil, err
 	}
@@ -66,8 +70,9 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 		return nil, err
 	}
 	rebuild.warnings = append(rebuild.warnings, quorum.warnings...)
+	rebuild.noteUnusableLogs(logs, quorum.voters)
 
-	empty, err := emptyClusterLog(quorum, rebuild.FeatureLevels, logs, opts.Inventories)
+	empty, err := emptyClusterLog(quorum, rebuild.FeatureLevels, logs, &opts)
 	if err != nil {
 		return nil, err
 	}
@@ -102,6 +107,47 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 		sources = append(sources, own)
 	}
 	return NewPlan(sources, opts)
+}
+
+// ignoreGeneratedLogs marks the logs as unusable that an abandoned recovery without metadata has
+// installed. With that recovery's records hidden, only its generated records remain.
+func ignoreGeneratedLogs(logs []*copies.Copy) []*copies.Copy {
+	logs = slices.Clone(logs)
+	for i, log := range logs {
+		if log.Prefix != nil && log.LastTime == generatedTime {
+			ignored := *log
+			ignored.Prefix = nil
+			logs[i] = &ignored
+		}
+	}
+	return logs
+}
+
+// noteUnusableLogs records the metadata logs that still have files. The recovery moves a
+// controller's log aside, so --continue must not mistake it for newer metadata.
+func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
+	for _, log := range logs {
+		switch {
+		case len(log.Log.Segments) == 0:
+		case slices.Contains(voters, log.NodeID):
+			r.unusableLogs = append(r.unusableLogs, RankedCopy{
+				Name:         log.Name,
+				NodeID:       &log.NodeID,
+				Voter:        true,
+				Dead:         true,
+				StartOffset:  -1,
+				EndOffset:    -1,
+				LastEpoch:    -1,
+				LastTime:     -1,
+				CurrentEpoch: log.CurrentEpoch(),
+				Troubles:     append([]string{}, log.Notes...),
+			})
+		default:
+			r.warnings = append(r.warnings, fmt.Sprintf("The metadata log of broker %d is unusable. Before you "+
+				"recover that broker, move %s out of the log directory.",
+				log.NodeID, text.ShellQuote(path.Join(log.Name, metalog.PartitionDir))))
+		}
+	}
 }
 
 // checkNoMetadataSurvives refuses to discard metadata that still exists.
@@ -271,15 +317,19 @@ func countEarlierRecoveries(inventories []reconcile.Inventory) int32 {
 	return highest / epochMargin
 }
 
+// generatedTime is the timestamp of all generated records. It is fixed, because --apply must
+// compute the same plan hash later.
+const generatedTime = 0
+
 // emptyClusterLog generates the metadata log of a cluster that has no topics or brokers yet.
 func emptyClusterLog(
-	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, inventories []reconcile.Inventory,
+	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, opts *Options,
 ) (*copies.Copy, error) {
-	recoveries := countEarlierRecoveries(inventories)
+	recoveries := countEarlierRecoveries(opts.Inventories)
 
 	// The first epoch is later than any in a lost log. A node that still has part of such a log
 	// then truncates all of it. A recovery uses up to two steps; the limit prevents overflow.
-	latest := 2 * epochStep * min(recoveries, 500)
+	latest := max(2*epochStep*min(recoveries, 500), opts.latestAbandonedEpoch())
 	for _, log := range unusable {
 		latest = max(latest, log.CurrentEpoch())
 	}
@@ -316,10 +366,9 @@ func emptyClusterLog(
 	}
 	values = append(values, metadata.AppendFramed(nil, producerIDs, 0))
 
-	// The timestamps are fixed, because --apply must compute the same plan hash later.
 	batches := metalog.Batches{Epoch: epoch}
-	batches.Control(0, control...)
-	batches.Values(0, values...)
+	batches.Control(generatedTime, control...)
+	batches.Values(generatedTime, values...)
 
 	files := source.Files(map[string]source.Content{
 		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
@@ -343,7 +392,7 @@ func (r *Rebuild) amend(plan *Plan) {
 		return
 	}
 	plan.Rebuild = r
-	plan.Copies = []RankedCopy{}
+	plan.Copies = append([]RankedCopy{}, r.unusableLogs...)
 	plan.Chosen = Chosen{Why: "no metadata log survived"}
 	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
 

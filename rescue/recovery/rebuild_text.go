@@ -63,3 +63,22 @@ func describeSource(p *Plan) string {
 		text.Nodes("broker", p.TopicData.StoppedBrokers), strings.Join(levels, ", "),
 		cmp.Or(p.Rebuild.FeatureSource, "--release-version"))
 }
+
+var rebuildFlagsPattern = text.LazyRegexp(` --without-metadata| --release-version \S+`)
+
+// useFoundMetadata rewrites the planning command in hint after a metadata log has turned up.
+// It replaces the flags of a recovery without metadata with the flags that they implied.
+func (p *Plan) useFoundMetadata(hint string) string {
+	if p.Rebuild == nil {
+		return hint
+	}
+
+	hint = rebuildFlagsPattern().ReplaceAllString(hint, "")
+	if !strings.Contains(hint, " --as-node ") {
+		hint += fmt.Sprintf(" --as-node %d", p.Seed.NodeID)
+	}
+	if p.Mode == Standalone && !strings.Contains(hint, " --force-standalone") {
+		hint += " --force-standalone"
+	}
+	return hint
+}

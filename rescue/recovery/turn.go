@@ -345,6 +345,8 @@ func (p *Plan) remainingWork() []string {
 	const checkMetadata = "Check your topics, users, ACLs, quotas and configurations."
 	switch {
 	case p.CopyOf != "":
+	case p.Rebuild != nil:
+		add("The cluster has no users, ACLs, quotas or dynamic broker settings. Create them again.")
 	case data.MetadataLoss == reconcile.Certain:
 		add("As the plan reported, metadata changes were lost. %s", checkMetadata)
 	case !p.Loss.Safe:
