@@ -104,6 +104,10 @@ type Node struct {
 	// configuration file is not available; see [FromDirectories].
 	MayHaveOtherDirectories bool `json:"mayHaveOtherDirectories,omitempty"`
 
+	// Running is true if a process held the lock of one of the directories while they were
+	// read. Only kraftctl collect determines this.
+	Running bool `json:"running,omitempty"`
+
 	MetadataLog Fact[*MetadataLog] `json:"metadataLog,omitzero"`
 
 	// Stores has an entry for each listener that uses TLS, keyed by the listener's name

@@ -42,6 +42,9 @@ func (c *Cluster) UnmarshalJSON(data []byte) error {
 		if err := validateNode(node); err != nil {
 			return fmt.Errorf("nodes[%d]: %w", i, err)
 		}
+		if node.MayHaveOtherDirectories && len(node.Directories) > 0 {
+			node.Config.Value.useDirectories(node.Directories)
+		}
 	}
 	*c = decoded
 	return nil

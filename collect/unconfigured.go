@@ -28,13 +28,7 @@ func FromDirectories(dirs []*Directory, version Fact[release.Release], overrides
 
 	cluster := &Cluster{Version: version, Partial: true}
 	for _, id := range nodeIDs {
-		own := dirsByNode[id]
-		settings := defaultConfig(id, own, version.Value, overrides)
-		node := &Node{
-			Config:                  Assume(settings, "the broker has the default settings"),
-			Directories:             slices.SortedFunc(slices.Values(own), compareByPath),
-			MayHaveOtherDirectories: true,
-		}
+		node := NodeOfDirectories(dirsByNode[id], version.Value, overrides)
 		node.MetadataLog = gather(func() (*MetadataLog, error) {
 			log, err := openMetadataLog(node)
 			if err != nil {
@@ -47,28 +41,42 @@ func FromDirectories(dirs []*Directory, version Fact[release.Release], overrides
 	return cluster
 }
 
+// NodeOfDirectories returns a node of [FromDirectories] without reading its metadata log.
+// dirs must not be empty, and must all have the same node ID.
+func NodeOfDirectories(dirs []*Directory, version release.Release, overrides []config.Property) *Node {
+	settings := defaultConfig(*dirs[0].Meta.Value.NodeID, dirs, version, overrides)
+	return &Node{
+		Config:                  Assume(settings, "the broker has the default settings"),
+		Directories:             slices.SortedFunc(slices.Values(dirs), compareByPath),
+		MayHaveOtherDirectories: true,
+	}
+}
+
 func compareByPath(a, b *Directory) int {
 	return strings.Compare(a.Path, b.Path)
 }
 
 // defaultConfig returns the smallest configuration that Kafka accepts for a broker.
 func defaultConfig(nodeID int32, dirs []*Directory, version release.Release, overrides []config.Property) *Config {
-	metadataDir := dirs[max(0, slices.IndexFunc(dirs, func(dir *Directory) bool { return dir.HasMetadataLog }))]
-	paths := make([]string, len(dirs))
-	for i, dir := range dirs {
-		paths[i] = dir.Path
-	}
-
 	// A broker must name a voter other than itself. That voter is never contacted.
 	text := fmt.Sprintf("process.roles=broker\nnode.id=%d\ncontroller.listener.names=CONTROLLER\n"+
 		"controller.quorum.voters=%d@localhost:9093\n", nodeID, nodeID^1)
 
 	// Findings about the node as a whole are located at its first directory.
-	options := config.Options{File: paths[0], Release: version, Disk: fsx.OS{}, Overrides: overrides}
+	options := config.Options{File: dirs[0].Path, Release: version, Disk: fsx.OS{}, Overrides: overrides}
 	parsed := ParseConfig([]byte(text), options)
-
-	// The paths are set directly, because log.dirs cannot express a path with a comma.
-	parsed.Node.LogDirs = paths
-	parsed.Node.MetadataLogDir = metadataDir.Path
+	parsed.useDirectories(dirs)
 	return parsed
+}
+
+// useDirectories makes dirs the log directories of a default configuration. The paths are
+// set directly, because log.dirs cannot express a path with a comma.
+func (c *Config) useDirectories(dirs []*Directory) {
+	c.Node.LogDirs = make([]string, len(dirs))
+	for i, dir := range dirs {
+		c.Node.LogDirs[i] = dir.Path
+	}
+
+	withLog := slices.IndexFunc(dirs, func(dir *Directory) bool { return dir.HasMetadataLog })
+	c.Node.MetadataLogDir = dirs[max(0, withLog)].Path
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"path"
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -40,7 +40,7 @@ func (c *checker) data() bool {
 }
 
 func (c *checker) metaProperties() error {
-	shown := path.Join(c.Directory, metaprops.Name)
+	shown := source.Join(c.Directory, metaprops.Name)
 	bad := metaProperties.at(shown, "")
 	data, err := c.log.LogDir().ReadFile(metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) && c.inner() {

@@ -37,6 +37,7 @@ type Options struct {
 	Stdin       io.Reader // read when the path is "-"
 	TempDir     string    // where to unpack what cannot be read in place; "" is the system's default
 	MaxUnpacked int64     // bounds what is unpacked, in bytes; 0 is 256 GiB
+	MaxEntries  int       // bounds the number of entries in a tar archive; 0 is no limit
 	Part        string    // the name of directories that are opened together with what lies beside them; see [Source.Dir]
 }
 
@@ -60,11 +61,11 @@ func (s *Source) Path(name string) string {
 	case s.Dir == "." && name == s.Name:
 		return s.Shown
 	case s.Dir == ".":
-		return path.Join(shown, name)
+		return Join(shown, name)
 	case within:
-		return path.Join(shown, below)
+		return Join(shown, below)
 	}
-	return path.Join(shown, "..", name)
+	return Join(shown, "..", name)
 }
 
 // Close closes the source and removes what was unpacked.
@@ -93,6 +94,24 @@ func Open(name string, opts Options) (*Source, error) {
 // Read opens what a stream holds; messages will call it shown.
 func Read(r io.Reader, shown string, opts Options) (*Source, error) {
 	return opened(shown, opts, func(s *Source) error { return s.stream(r) })
+}
+
+// ReadSpool opens what a spool holds. The spool must stay open as long as the source.
+func ReadSpool(spool *Spool, shown string, opts Options) (*Source, error) {
+	return opened(shown, opts, func(s *Source) error {
+		return s.read(Content{R: spool, Size: spool.Size()}, "stdin", false)
+	})
+}
+
+// Join is [path.Join] for the names that messages use. It keeps both slashes of an address
+// such as ssh://HOST/PATH.
+func Join(shown string, elements ...string) string {
+	prefix := ""
+	if scheme, rest, found := strings.Cut(shown, "://"); found && !strings.Contains(scheme, "/") {
+		prefix = scheme + "://"
+		shown = rest
+	}
+	return prefix + path.Join(append([]string{shown}, elements...)...)
 }
 
 func opened(shown string, opts Options, open func(*Source) error) (*Source, error) {
@@ -257,6 +276,9 @@ func (s *Source) untar(b Content) error {
 		}
 		if err != nil {
 			return s.broken(err)
+		}
+		if limit := s.opts.MaxEntries; limit > 0 && number > limit {
+			return fmt.Errorf("%s: the archive has more than %d entries", s.Shown, limit)
 		}
 		if h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeGNUSparse {
 			continue

@@ -33,9 +33,9 @@ type LogDir struct {
 // LogDir returns the log directory that the log belongs to.
 func (l *Log) LogDir() LogDir {
 	if l.nested {
-		return LogDir{Path: path.Join(l.shown, ".."), Log: l, Nested: true}
+		return LogDir{Path: source.Join(l.shown, ".."), Log: l, Nested: true}
 	}
-	return LogDir{Path: path.Clean(l.shown), Log: l}
+	return LogDir{Path: source.Join(l.shown), Log: l}
 }
 
 // FileName returns the name of a file of the log directory, such as meta.properties, as [Log.ReadFile] takes it.
@@ -57,7 +57,7 @@ func (d LogDir) Properties() (metaprops.Properties, error) {
 	}
 	p, err := metaprops.Parse(data)
 	if err != nil {
-		err = fmt.Errorf("%s: %w", path.Join(d.Path, metaprops.Name), err)
+		err = fmt.Errorf("%s: %w", source.Join(d.Path, metaprops.Name), err)
 	}
 	return p, err
 }
@@ -206,9 +206,9 @@ func (f *finder) isDir(name string) bool {
 
 func (f *finder) path(dir string) string {
 	if f.root == "." {
-		return path.Join(f.shown, dir)
+		return source.Join(f.shown, dir)
 	}
-	return path.Join(f.shown, dir[len(f.root):])
+	return source.Join(f.shown, dir[len(f.root):])
 }
 
 // shownAs returns an error of a file system with the path as messages call it.

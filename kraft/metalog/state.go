@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/source"
 )
 
 // Quorum is the content of quorum-state: what a node knows of the leader, and for whom it voted
@@ -238,4 +239,4 @@ func (l *Log) ReadFile(base string) ([]byte, error) {
 func (l *Log) Stat(base string) (fs.FileInfo, error) { return fs.Stat(l.fsys, path.Join(l.Dir, base)) }
 
 // Path returns how messages call a file of the log's directory.
-func (l *Log) Path(base string) string { return path.Join(l.shown, base) }
+func (l *Log) Path(base string) string { return source.Join(l.shown, base) }

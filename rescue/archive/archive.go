@@ -1,4 +1,4 @@
-// Package archive is the file format of backups and incident bundles: a tar in zstd with a manifest.
+// Package archive is the file format of backups, collections and incident bundles: a tar in zstd with a manifest.
 //
 //	meta.properties                                the files, in the order they were added
 //	bootstrap.checkpoint
@@ -46,6 +46,8 @@ type Kind string
 const (
 	Backup Kind = "backup" // the metadata of one node
 	Bundle Kind = "bundle" // what is needed to look into an incident, of several nodes, without its secrets
+
+	Collection Kind = "collection" // the metadata log of one node as it is, and the inventory of its replicas
 )
 
 // Entry is a file in an archive. Of one that was not written yet, only the name and the size are known.

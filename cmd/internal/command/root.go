@@ -52,7 +52,7 @@ var families = []struct {
 		"Work with a running cluster:",
 		[]func(app *cli.App) *cobra.Command{quorum.NewReady, quorum.NewQuorum, inspect.NewRestart},
 	},
-	{"Back up and recover:", []func(app *cli.App) *cobra.Command{rescue.NewBackup, rescue.NewRestore, rescue.NewRecover}},
+	{"Back up and recover:", []func(app *cli.App) *cobra.Command{rescue.NewBackup, rescue.NewRestore, rescue.NewCollect, rescue.NewRecover}},
 }
 
 // Main runs the command line argv (program name first) and returns the process's exit code.
@@ -103,6 +103,7 @@ func inspectCommands(app *cli.App) *cobra.Command {
 	bundle.GroupID = inspect.IncidentGroup
 	cmd.AddCommand(bundle)
 	app.RegisterRemote(cmd.PersistentFlags())
+	app.RegisterHosts(cmd.PersistentFlags())
 	return cmd
 }
 

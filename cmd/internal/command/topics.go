@@ -5,6 +5,7 @@ package command
 var helpTopics = map[string]string{
 	"exit-codes":  exitCodesHelp,
 	"environment": environmentHelp,
+	"ssh":         sshHelp,
 }
 
 const rootHelp = `kraftctl formats, validates, inspects and recovers the storage of Apache Kafka nodes that run in
@@ -40,6 +41,9 @@ Kafka installation:
 Starting a node:
   KRAFTCTL_ALLOW          Comma-separated tokens that override a refusal by 'kraftctl ensure'. Adds to --allow.
 
+Other hosts:
+  KRAFTCTL_REMOTE_COMMAND Command that starts kraftctl on ssh:// hosts. --remote-command overrides it.
+
 Output:
   NO_COLOR                Set to any non-empty value to disable color. Overrides CLICOLOR_FORCE.
   CLICOLOR_FORCE          Set to 1 to use color even when the output is not a terminal.
@@ -53,4 +57,32 @@ Temporary files:
 kraftctl also reads the variables that your files refer to, such as ${env:NAME} in a Kafka configuration file,
 and ${NAME} and COMPOSE_PROFILES for a Docker Compose file. 'kraftctl validate' reads those
 variables only if you pass --resolve.
+`
+
+const sshHelp = `'kraftctl recover', 'doctor', 'preflight' and 'inspect' can read the disks of nodes on other hosts.
+Pass an address in place of a log directory:
+
+  ssh://[USER@]HOST[:PORT]/PATH
+
+PATH is the absolute path of the node's server.properties, or of one log directory. Prefer the
+configuration file, because it covers all of the node's log directories.
+
+kraftctl runs 'kraftctl collect PATH' on all hosts in parallel through your ssh program, so your keys,
+jump hosts and other settings in ~/.ssh/config apply. kraftctl must be installed on each host. ssh
+prompts for passwords and new host keys only if you run kraftctl on a terminal, one host at a time.
+
+Flags:
+  --remote-command  Command that starts kraftctl on the hosts, such as 'sudo -u kafka kraftctl'.
+                    The default is $KRAFTCTL_REMOTE_COMMAND, or else kraftctl.
+  --remote-timeout  Maximum time to collect one host (default 5m).
+  --timeout         Maximum time to establish a connection.
+  --verbose         Show the ssh commands.
+
+If a host is unreachable, denies access or does not have kraftctl:
+  doctor            lists the host as not checked
+  recover           prints a warning, and plans without the host's disks
+  other commands    fail with exit code 4
+
+Example:
+  kraftctl doctor ssh://kafka{1,2,3}/etc/kafka/server.properties --remote-command 'sudo -u kafka kraftctl'
 `

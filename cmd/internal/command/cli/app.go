@@ -49,7 +49,9 @@ type App struct {
 	Output   string // the form that --output names
 	Progress *progress
 	remote   remoteFlags
-	opened   *[]io.Closer // the sources and files that are read; see Scope
+	hosts    hostFlags
+	opened   *[]io.Closer              // the sources and files that are read; see Scope
+	archives map[string]*openedArchive // by path or address
 
 	verbose *verboseLog // nil without --verbose
 	rawErr  io.Writer   // Err without the wrapping of PrintSafely, which is not safe for concurrent use
@@ -59,6 +61,7 @@ type App struct {
 func (app *App) Scope() (scope *App, end func()) {
 	scope = new(*app)
 	scope.opened = new([]io.Closer)
+	scope.archives = map[string]*openedArchive{}
 	return scope, func() {
 		for _, c := range slices.Backward(*scope.opened) {
 			_ = c.Close() // it was only read

@@ -157,6 +157,10 @@ func SplitPoint(path string) (dir, point string) {
 	if _, err := os.Lstat(path); err == nil {
 		return path, ""
 	}
+	// In an address, "@" also follows the user, and may be part of a path that cannot be checked here.
+	if _, err := ParsePoint(path[at+1:], time.Time{}); err != nil && IsHost(path) {
+		return path, ""
+	}
 	return path[:at], path[at+1:]
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
 // Target is what one PATH argument of an inspect command means: some logs, or one file.
@@ -35,6 +36,9 @@ type Target struct {
 	Logs    []*metalog.Log // the metadata logs in a directory or archive
 	File    string         // the name of the one file that is meant; "" when there are logs
 	Earlier bool           // the logs are as they were at an earlier point, that of DIR@POINT
+
+	// Collection is nil unless the path is an archive of kraftctl collect, or on another machine.
+	Collection *collection.Collection
 }
 
 // Targets are the PATH arguments of an inspect command. They are open until the end of the [App.Scope].
@@ -76,6 +80,9 @@ func OpenNodeDirs(app *App, paths []string) (*Targets, error) {
 // openTargets opens paths that must have a single file, or a log that is wanted.
 func openTargets(app *App, paths []string, wanted func(*metalog.Log) bool, missing, hint string) (*Targets, error) {
 	t := &Targets{app: app}
+	if err := app.requireHosts(paths); err != nil {
+		return t, err
+	}
 	for _, path := range paths {
 		one, err := OpenTarget(app, path, whatPath)
 		if err != nil {
@@ -111,7 +118,11 @@ func OpenTarget(app *App, path, what string) (Target, error) {
 	case err != nil:
 		return Target{}, err
 	case src.Name == ".":
-		return find(app, src, point)
+		target, err := find(app, src, point)
+		if opened := app.archives[path]; opened != nil {
+			target.Collection = opened.collection
+		}
+		return target, err
 	case point != "":
 		return Target{}, UsageError(fmt.Errorf("path %s is a single file, but @%s requires a log directory",
 			path, point), "specify the directory that contains the file")
@@ -174,8 +185,8 @@ func (t *Targets) Rewind(index int, log *metalog.Log, offset int64) error {
 	return err
 }
 
-const whatPath = "specify a log directory, its " + metalog.PartitionDir + " directory, a log file, an archive (backup.tar.zst) " +
-	"or a running cluster (kafka://CONTROLLER:9093)"
+const whatPath = "specify a log directory, its " + metalog.PartitionDir + " directory, a log file, an archive (backup.tar.zst), " +
+	"a path on another host (ssh://HOST/PATH) or a running cluster (kafka://CONTROLLER:9093)"
 
 // notOpened returns the error for a path that no source was opened of; what says what the path can be.
 func notOpened(path string, err error, what string) error {
@@ -304,23 +315,34 @@ func openSource(app *App, path, what string) (*source.Source, error) {
 		}
 		return openCluster(app, remote.Options{Servers: servers})
 	}
-	src, err := source.Open(path, source.Options{Stdin: app.In, Part: metalog.PartitionDir})
-	if err != nil {
-		return nil, notOpened(path, err, what)
+	if err := app.FetchHosts([]string{path}); err != nil {
+		return nil, err
 	}
-	app.keep(src)
+
+	opened := app.archives[path]
+	if opened == nil {
+		src, err := source.Open(path, source.Options{Stdin: app.In, Part: metalog.PartitionDir})
+		if err != nil {
+			return nil, notOpened(path, err, what)
+		}
+		app.keep(src)
+		opened = verifyArchive(src)
+		if src.Root != nil {
+			app.archives[path] = opened
+		}
+	}
+	if opened.err != nil {
+		return nil, opened.err
+	}
+
 	if app.GivesWay {
 		debug.SetGCPercent(40) // the state of a million partitions fits twice in 256 MiB then
 		time.AfterFunc(longWork, lowerPriority)
 	}
+
+	// The caller may change the source to show an earlier point.
+	src := new(*opened.src)
 	src.FS = app.Progress.count(src.FS)
-	if src.Root != nil {
-		if _, err := fs.Stat(src.Root, archive.ManifestName); err == nil {
-			if _, err := archive.Verify(src.Root, src.Shown); err != nil {
-				return nil, err
-			}
-		}
-	}
 	return src, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -89,6 +90,13 @@ func ReadCopies(t *cli.Targets, logs []*metalog.Log, nodes []int32) ([]*copies.C
 				c.NodeID = nodes[i]
 			}
 			c.Backup = one.Earlier || isBackup(one.Src)
+
+			// The collected log of a stopped node is final. A running voter may have
+			// acknowledged more records since, so its log proves no more than a backup.
+			if one.Collection != nil && one.Collection.Node.Running {
+				c.InUse = "by a running node"
+				c.Backup = c.Backup || slices.Contains(c.Voters, c.NodeID)
+			}
 		}
 		rest = rest[len(one.Logs):]
 	}

@@ -45,6 +45,9 @@ Pass a broker's configuration file with -c to inspect all of its log directories
 have the file, pass each log directory as DIR. In both cases, you can inspect several brokers at
 once. The command is read-only, so the brokers can be running.
 
+For brokers on other machines, pass archives from 'kraftctl collect', or ssh://HOST/PATH (see
+'kraftctl help ssh'). Add the controllers in the same way to compare with their metadata.
+
 The cluster metadata comes from the first of these sources that is available:
   1. the controller's log directory or the address that you pass with --metadata
   2. with -c, the controllers that the configuration file names
@@ -119,7 +122,7 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 		return nil, err
 	}
 	if len(dirs) > 0 {
-		return collectDirectories(dirs, detected, overrides)
+		return collectDirectories(app, dirs, detected, overrides)
 	}
 
 	files, err := app.ReadNodeConfigs(o.configs)
@@ -149,13 +152,21 @@ func (o *disksOptions) collect(app *cli.App, dirs []string) (*collect.Cluster, e
 }
 
 func collectDirectories(
-	paths []string, detected whichkafka.Answer, overrides []config.Property,
+	app *cli.App, paths []string, detected whichkafka.Answer, overrides []config.Property,
 ) (*collect.Cluster, error) {
 	for _, override := range overrides {
 		if override.Key == "process.roles" || slices.Contains(cli.LocationKeys, override.Key) {
 			return nil, cli.UsageError(fmt.Errorf("--set %s requires a configuration file", override.Key),
 				"pass the broker's configuration file with -c instead of its log directories")
 		}
+	}
+
+	collections, err := openCollections(app, paths)
+	if err != nil {
+		return nil, err
+	}
+	if len(collections) > 0 {
+		return cli.CombineCollections(collections, detected, overrides), nil
 	}
 
 	var dirs []*collect.Directory
@@ -171,6 +182,40 @@ func collectDirectories(
 		dirs = append(dirs, dir)
 	}
 	return collect.FromDirectories(dirs, cli.VersionFact(detected, nil, nil), overrides), nil
+}
+
+// openCollections returns the collections that the paths refer to, or nil if they are all
+// directories on this machine.
+func openCollections(app *cli.App, paths []string) ([]*cli.Target, error) {
+	if err := app.FetchHosts(paths); err != nil {
+		return nil, err
+	}
+
+	var collections []*cli.Target
+	var failures []error
+	hasBroker := false
+	for _, path := range paths {
+		target, err := cli.OpenCollection(app, path)
+		if err != nil {
+			failures = append(failures, err)
+		}
+		if target != nil {
+			collections = append(collections, target)
+			hasBroker = hasBroker || len(target.Collection.Node.BrokerDirectories()) > 0
+		}
+	}
+
+	switch {
+	case len(failures) > 0 || len(collections) == 0:
+		return nil, cli.Joined(failures)
+	case len(collections) < len(paths):
+		return nil, cli.UsageError(errors.New("cannot inspect both local log directories and collected nodes"),
+			"run 'kraftctl collect' on the local directories too, or pass a controller's directory with --metadata")
+	case !hasBroker:
+		return nil, cli.UsageError(errors.New("none of the collected nodes is a broker"),
+			"only brokers have replicas; pass the archive or the ssh:// address of a broker")
+	}
+	return collections, nil
 }
 
 func reportDisks(app *cli.App, cluster *collect.Cluster) error {

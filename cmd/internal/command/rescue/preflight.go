@@ -51,8 +51,9 @@ as --kafka-version. The node can keep running. The command reports:
   - if not, the records or feature levels that are the cause, Kafka's error, and the fix
   - which feature levels you can upgrade afterward, and whether you can downgrade them again
 
-DIR can also be a parent of several log directories, an archive, or kafka://HOST:PORT for a running
-cluster. If you pass both DIR and -c, the configuration file is also checked against the target
+DIR can also be a parent of several log directories, an archive, ssh://HOST/PATH for a node on
+another host (see 'kraftctl help ssh'), or kafka://HOST:PORT for a running cluster.
+If you pass both DIR and -c, the configuration file is also checked against the target
 version.
 
 To check DIR against every supported Kafka version, pass --kafka-version all. The command also does
@@ -94,6 +95,7 @@ Exit codes:
 	opts.overrides.Register(cmd)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 

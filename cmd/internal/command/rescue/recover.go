@@ -61,6 +61,8 @@ second quorum would cause a split brain.
 Arguments:
   LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
           If it has no meta.properties, put the node ID in front, as in 3=PATH.
+          A 'kraftctl collect' file or ssh://HOST/PATH also supplies the node's replicas; see
+          'kraftctl help ssh'.
   CONFIG  a node's server.properties, from which the plan takes paths and addresses
   SEED    the new log directory that step 2 creates. It contains the recovered metadata log.
 
@@ -134,6 +136,7 @@ Exit codes for step 3 (--continue):
 				return o.runContinue(app)
 			}
 			o.Command = cli.Retyped(cmd, args, "apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
+			o.Command += app.InheritedHostFlags()
 			return runRecover(app, args, o)
 		},
 	}
@@ -175,6 +178,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the next step of --continue without changing anything")
 	o.rebuild.register(cmd)
 	app.RegisterRemote(f)
+	app.RegisterHosts(f)
 	app.RegisterOutput(cmd)
 	cmd.MarkFlagsMutuallyExclusive("continue", "apply")
 	cmd.MarkFlagsMutuallyExclusive("continue", "dead")
@@ -318,7 +322,17 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if err := o.parse(app); err != nil {
 		return err
 	}
-	paths, nodes := inspect.Owners(slices.Concat(args, brokerCopies(args, o.brokers, o.rebuild.withoutMetadata)))
+	sources, err := openSources(app, args, o.brokers, o.rebuild.withoutMetadata)
+	if err != nil {
+		return o.begun(err)
+	}
+	sources.addConfigs(o.Configs)
+
+	brokerLogs := brokerCopies(args, sources.brokerDirs, o.rebuild.withoutMetadata)
+	paths, nodes := inspect.Owners(slices.Concat(sources.logs, brokerLogs))
+	if len(paths) == 0 && sources.hasFailedHost {
+		return errNoLogs
+	}
 	t, logs, err := o.rebuild.openLogs(app, paths)
 	if err != nil {
 		return o.begun(err)
@@ -353,9 +367,12 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 		return err
 	}
 	for i, c := range copies {
-		c.InUse = inUse[i]
+		c.InUse = cmp.Or(c.InUse, inUse[i])
 	}
-	if o.Inventories, err = readInventories(logs, o.brokers, inUse); err != nil {
+	if o.Inventories, err = readInventories(logs, sources.brokerDirs, inUse); err != nil {
+		return err
+	}
+	if o.Inventories, err = sources.addInventories(app, o.Inventories); err != nil {
 		return err
 	}
 	plan, err := o.rebuild.newPlan(copies, o.Options)

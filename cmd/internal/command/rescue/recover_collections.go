@@ -1,0 +1,131 @@
+package rescue
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// recoverySources are the arguments of recover, sorted by what they contribute to the plan.
+type recoverySources struct {
+	logs        []string      // the arguments that have a metadata log, including collections
+	brokerDirs  []string      // the values of --broker-dir that are not collections
+	collections []*cli.Target // from 'kraftctl collect' or ssh://, positional or not
+
+	hasFailedHost bool
+}
+
+// openSources fetches the hosts among the arguments and the values of --broker-dir. A host
+// that cannot be collected is left out with a warning, because lost hosts are the reason
+// for a recovery. The planner then treats its disks as unseen.
+func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) (*recoverySources, error) {
+	positional, _ := inspect.Owners(args)
+	arguments := slices.Concat(args, brokerDirs)
+	paths := slices.Concat(positional, brokerDirs)
+	if err := app.FetchHosts(paths); err != nil {
+		return nil, err
+	}
+
+	sources := &recoverySources{}
+	for i, path := range paths {
+		if cli.IsHost(path) && slices.Contains(paths[:i], path) {
+			continue
+		}
+		if err := app.HostError(path); err != nil {
+			app.Warn(err, fmt.Sprintf("Continuing without the metadata log and the replicas of %s.", path))
+			sources.hasFailedHost = true
+			continue
+		}
+
+		target, err := cli.OpenCollection(app, path)
+		switch {
+		case err != nil:
+			return nil, err
+		case target == nil && i < len(args):
+			sources.logs = append(sources.logs, arguments[i])
+		case target == nil:
+			sources.brokerDirs = append(sources.brokerDirs, path)
+		case !slices.Contains(paths[:i], path):
+			sources.addCollection(app, arguments[i], target, withoutMetadata)
+		}
+	}
+	return sources, nil
+}
+
+func (s *recoverySources) addCollection(app *cli.App, argument string, target *cli.Target, withoutMetadata bool) {
+	s.collections = append(s.collections, target)
+
+	// A recovery without metadata takes the feature levels from bootstrap.checkpoint.
+	collected := target.Collection
+	if collected.HasMetadataLog() || target.Earlier || withoutMetadata && len(target.Logs) > 0 {
+		s.logs = append(s.logs, argument)
+	}
+	if collected.LogError != "" {
+		app.Warn(fmt.Errorf("%s: cannot read the metadata log: %s", target.Src.Shown, collected.LogError),
+			"Continuing without this metadata log.")
+	}
+}
+
+// errNoLogs is returned if the only metadata logs may be on hosts that could not be collected.
+var errNoLogs = cli.UsageError(errors.New("none of the nodes that could be read has a metadata log"),
+	"pass the log directory, the archive or the ssh:// address of a surviving controller")
+
+// addInventories returns inventories together with those of the collections.
+func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.Inventory) ([]reconcile.Inventory, error) {
+	for _, target := range s.collections {
+		collected := target.Collection.Inventory()
+		for _, unusable := range collected.Unusable {
+			// The hint of the error is about arguments, but this directory is from a configuration.
+			app.Warn(fmt.Errorf("%s: %s", target.Src.Shown, unusable.Error()),
+				"Continuing without this directory. If its disk is only unmounted, mount the disk and collect the node again.")
+		}
+
+		for _, dir := range collected.Directories {
+			// Two states of one disk may differ, and only the operator knows which is current.
+			if isInventoried(inventories, dir) {
+				return nil, cli.UsageError(fmt.Errorf("log directory %q of broker %d is in %s and also in another argument",
+					dir.Path, *dir.Meta.Value.NodeID, target.Src.Shown), "pass only the most recent state of each broker")
+			}
+			inventories = reconcile.AddDirectory(inventories, dir, target.Collection.Node.Running)
+		}
+
+		for i := range inventories {
+			if collected.IsComplete && len(collected.Directories) > 0 && inventories[i].BrokerID == target.Collection.Node.StoredNodeID() {
+				inventories[i].HasAllDirectories = true
+			}
+		}
+	}
+
+	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
+	return inventories, nil
+}
+
+func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bool {
+	meta := dir.Meta.Value
+	isSame := func(other *collect.Directory) bool {
+		otherID := other.Meta.Value.DirectoryID
+		return other.Path == dir.Path || meta.DirectoryID != nil && otherID != nil && *meta.DirectoryID == *otherID
+	}
+	return slices.ContainsFunc(inventories, func(inventory reconcile.Inventory) bool {
+		return inventory.BrokerID == *meta.NodeID && slices.ContainsFunc(inventory.Directories, isSame)
+	})
+}
+
+// addConfigs adds the collected settings of the nodes whose configuration the user did not
+// pass. The plan takes the roles and the paths in its commands from them.
+func (s *recoverySources) addConfigs(configs map[int32]config.Node) {
+	for _, target := range s.collections {
+		node := target.Collection.Node
+		id := node.StoredNodeID()
+		if _, isPassed := configs[id]; id >= 0 && !isPassed && !node.MayHaveOtherDirectories {
+			configs[id] = *node.Settings()
+		}
+	}
+}

@@ -1,0 +1,241 @@
+// Package transport runs kraftctl collect on another machine and returns its output.
+//
+// It starts the user's own client program, such as ssh, which already handles credentials,
+// host keys and jump hosts. An [Endpoint] supplies the command line of that program and
+// interprets its errors. Everything else is common to all transports: the timeout, the
+// limits on the output, and the errors of the remote kraftctl.
+package transport
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+const (
+	// DefaultCommand starts kraftctl on the other machine.
+	DefaultCommand = "kraftctl"
+	// DefaultTimeout leaves time to transfer a metadata log of several GiB.
+	DefaultTimeout = 5 * time.Minute
+
+	// MaxOutput bounds what one machine can send, in bytes, before and after decompression.
+	MaxOutput = 64 << 30
+
+	// Only the end of standard error is kept, because a login banner may precede the error.
+	maxStderrBytes = 4 << 10
+	maxStderrLines = 5
+
+	// pipeDelay is how long to wait for the output to end after the client has exited. A
+	// connection that stays open for reuse (ControlPersist) can hold on to the pipes.
+	pipeDelay = 5 * time.Second
+)
+
+// Options apply to all endpoints.
+type Options struct {
+	// Command starts kraftctl on the other machine. It is interpreted by the remote shell.
+	Command string
+
+	Timeout        time.Duration // for the whole transfer
+	ConnectTimeout time.Duration
+
+	// Interactive lets the client prompt for passwords and confirmations on the terminal.
+	Interactive bool
+}
+
+// Endpoint is a configuration file or log directory on another machine.
+type Endpoint interface {
+	// Machine names the machine in messages, such as "host kafka1".
+	Machine() string
+
+	// CommandLine returns the local program, with its arguments, that writes the archive
+	// of the endpoint to standard output.
+	CommandLine(Options) []string
+
+	// ExplainClientError returns the error if the client program itself has failed, and nil
+	// if the exit code is that of the remote command.
+	ExplainClientError(exitCode int, stderr string) *Error
+}
+
+// IsAddress reports whether an argument refers to another machine. It may still be invalid.
+func IsAddress(argument string) bool {
+	return strings.HasPrefix(argument, sshScheme)
+}
+
+// Parse returns the endpoint of an argument for which [IsAddress] is true.
+func Parse(address string) (Endpoint, error) {
+	return parseSSH(address)
+}
+
+// Problem classifies an [Error].
+type Problem string
+
+const (
+	Unreachable  Problem = "unreachable"   // no connection could be established, or it broke
+	LoginDenied  Problem = "login-denied"  // a prompt on the terminal might resolve this
+	SudoDenied   Problem = "sudo-denied"   // the login worked, but sudo refused the command
+	NotInstalled Problem = "not-installed" // kraftctl is missing or too old on the other machine
+	TimedOut     Problem = "timed-out"
+	Failed       Problem = "failed" // anything else
+)
+
+// Error says why an endpoint could not be collected.
+type Error struct {
+	Problem Problem
+	Message string
+	Hint    string
+	Output  []string // the last lines of standard error
+}
+
+func (e *Error) Error() string {
+	if len(e.Output) == 0 {
+		return e.Message
+	}
+	return fmt.Sprintf("%s (%s)", e.Message, strings.Join(e.Output, "; "))
+}
+
+// As converts the error to a [fault.Error].
+func (e *Error) As(target any) bool { return fault.As(target, fault.Failure, e, e.Hint) }
+
+// Fetch writes the archive of an endpoint to out. The error is an [*Error] unless writing
+// to out has failed.
+func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Writer) error {
+	ctx, cancel := context.WithTimeout(ctx, options.Timeout)
+	defer cancel()
+
+	stdout := &limitedWriter{out: out, remaining: MaxOutput, stop: cancel}
+	stderr := &tailWriter{}
+	words := endpoint.CommandLine(options)
+	client := exec.CommandContext(ctx, words[0], words[1:]...)
+	client.Stdout = stdout
+	client.Stderr = stderr
+	client.WaitDelay = pipeDelay
+
+	err := client.Run()
+	exit, hasExited := errors.AsType[*exec.ExitError](err)
+	switch {
+	case stdout.err != nil:
+		return fmt.Errorf("cannot store the output of %s: %w", endpoint.Machine(), stdout.err)
+	case err == nil, errors.Is(err, exec.ErrWaitDelay):
+		return nil // the archive's checksums show whether it is complete
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return &Error{
+			Problem: TimedOut,
+			Message: fmt.Sprintf("%s did not finish 'kraftctl collect' within %s", endpoint.Machine(), options.Timeout),
+			Hint:    "check the machine for a disk that hangs, or increase --remote-timeout",
+		}
+	case !hasExited:
+		return &Error{
+			Problem: Failed,
+			Message: fmt.Sprintf("cannot run %s on this machine: %v", words[0], err),
+			Hint:    fmt.Sprintf("install %s, or run 'kraftctl collect' on the node and pass the archive instead", words[0]),
+		}
+	}
+
+	explained := endpoint.ExplainClientError(exit.ExitCode(), string(stderr.tail))
+	if explained == nil {
+		explained = explainRemoteError(endpoint.Machine(), exit.ExitCode(), string(stderr.tail))
+	}
+	explained.Output = lastLines(string(stderr.tail))
+	return explained
+}
+
+// explainRemoteError interprets a failure of the remote shell, sudo or kraftctl.
+func explainRemoteError(machine string, exitCode int, stderr string) *Error {
+	const commandNotFound = 127 // POSIX
+
+	sudoRefused := containsAny(stderr,
+		"a password is required", "a terminal is required", "must have a tty", "no tty present",
+		"not in the sudoers file", "is not allowed to execute", "may not run sudo")
+
+	switch {
+	case exitCode == commandNotFound, containsAny(stderr, "command not found", "Command not found"):
+		return &Error{
+			Problem: NotInstalled,
+			Message: "kraftctl was not found on " + machine,
+			Hint:    "install kraftctl there, or pass its location, as in --remote-command /opt/bin/kraftctl",
+		}
+	case strings.Contains(stderr, `unknown command "collect"`):
+		return &Error{
+			Problem: NotInstalled,
+			Message: fmt.Sprintf("kraftctl on %s is too old to have the collect command", machine),
+			Hint:    "install the same kraftctl version there as on this machine",
+		}
+	case sudoRefused:
+		return &Error{
+			Problem: SudoDenied,
+			Message: fmt.Sprintf("sudo on %s refused to run kraftctl", machine),
+			Hint:    "allow the command in sudoers with NOPASSWD, or connect as the user that runs Kafka",
+		}
+	}
+
+	failure := &Error{Problem: Failed, Message: fmt.Sprintf("'kraftctl collect' failed on %s with exit code %d", machine, exitCode)}
+	if strings.Contains(stderr, "permission denied") {
+		failure.Hint = "to read the files as the user that runs Kafka, pass --remote-command 'sudo -u kafka kraftctl'"
+	}
+	return failure
+}
+
+func containsAny(text string, phrases ...string) bool {
+	for _, phrase := range phrases {
+		if strings.Contains(text, phrase) {
+			return true
+		}
+	}
+	return false
+}
+
+// lastLines returns the last lines that are not blank. It omits the hints of the remote
+// kraftctl, which assume that the user ran that command directly.
+func lastLines(text string) []string {
+	var lines []string
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "hint: ") {
+			lines = append(lines, strings.TrimPrefix(line, "kraftctl: "))
+		}
+	}
+	return lines[max(0, len(lines)-maxStderrLines):]
+}
+
+// limitedWriter calls stop when out fails or the limit is exceeded.
+type limitedWriter struct {
+	out       io.Writer
+	remaining int64
+	stop      func()
+	err       error
+}
+
+func (w *limitedWriter) Write(data []byte) (int, error) {
+	w.remaining -= int64(len(data))
+	if w.remaining < 0 {
+		w.err = fmt.Errorf("the output exceeds %d GiB", MaxOutput>>30)
+	} else {
+		_, w.err = w.out.Write(data)
+	}
+
+	if w.err != nil {
+		w.stop()
+		return 0, w.err
+	}
+	return len(data), nil
+}
+
+// tailWriter keeps the last maxStderrBytes that were written to it.
+type tailWriter struct {
+	tail []byte
+}
+
+func (w *tailWriter) Write(data []byte) (int, error) {
+	w.tail = append(w.tail, data...)
+	if excess := len(w.tail) - maxStderrBytes; excess > 0 {
+		w.tail = bytes.Clone(w.tail[excess:])
+	}
+	return len(data), nil
+}

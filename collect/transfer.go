@@ -1,0 +1,216 @@
+package collect
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// storageSettings are the prefixes of the settings that identify a node, locate its
+// directories and its quorum, or decide what it does with its replicas.
+var storageSettings = []string{
+	"process.roles", "node.id", "broker.id",
+	"log.", "metadata.", "remote.log.storage.system.enable",
+	"min.insync.replicas", "unclean.leader.election.enable",
+	"controller.quorum.", "controller.listener.names",
+	"listeners", "advertised.listeners", "listener.security.protocol.map",
+	"inter.broker.", "security.inter.broker.protocol", "unstable.",
+}
+
+// StorageSettings returns the part of a configuration that the checks of disks and the
+// recovery planner need. It has no secrets: it lists what may be kept, because a list of
+// what to remove would miss comments, misspelled keys and the settings of plugins.
+//
+// References to config providers are replaced by their values, and overrides become part
+// of the text. Each setting stays on its line, so that findings point into the real file.
+func (c *Config) StorageSettings() *Config {
+	var text strings.Builder
+	line := 1
+	for _, entry := range c.Node.Props.Deciding() {
+		hasPrefix := func(prefix string) bool { return strings.HasPrefix(entry.Key, prefix) }
+		_, isKnown := release.ConfigKeyReleases(entry.Key)
+		if !isKnown || release.Sensitive(entry.Key) || !slices.ContainsFunc(storageSettings, hasPrefix) {
+			continue
+		}
+		value, isResolved := c.Node.Text(entry.Key)
+		if !isResolved {
+			continue
+		}
+
+		for ; line < entry.KeyPos.Line; line++ {
+			text.WriteString("\n")
+		}
+		fmt.Fprintf(&text, "%s=%s\n", entry.Key, java.EscapeValue(value, java.ToStream))
+		line++
+	}
+	return ParseConfig([]byte(text.String()), config.Options{File: c.Node.File, Release: c.Node.Release})
+}
+
+// CheckInventory returns an error unless a decoded node has directories that
+// [ReadDirectory] could have returned. Their consumers rely on these properties.
+func (n *Node) CheckInventory() error {
+	if len(n.Directories) == 0 {
+		return errors.New("the node has no log directories")
+	}
+	for _, path := range n.Settings().Directories() {
+		if n.Directory(path) == nil {
+			return fmt.Errorf("log directory %q is configured but not listed", path)
+		}
+	}
+
+	for _, dir := range n.Directories {
+		if id := dir.Meta.Value.NodeID; id != nil && dir.Meta.Value.State != Formatted {
+			return fmt.Errorf("log directory %q has a node ID but is not formatted", dir.Path)
+		}
+		if !dir.Contents.Known() {
+			continue
+		}
+		if err := checkReplicas(dir.Contents.Value.Replicas); err != nil {
+			return fmt.Errorf("log directory %q: %w", dir.Path, err)
+		}
+	}
+	return nil
+}
+
+func checkReplicas(replicas []*Replica) error {
+	previous := ""
+	for _, replica := range replicas {
+		if replica.Name <= previous {
+			return fmt.Errorf("replica %q is unnamed, listed twice or out of order", replica.Name)
+		}
+		previous = replica.Name
+
+		parsed, ok := parsePartitionDirectory(replica.Name)
+		isConsistent := ok && parsed.suffix == "" && parsed.topic == replica.Topic && parsed.number == replica.Partition
+		if !isConsistent || strings.ContainsAny(replica.Name, "/\x00") {
+			return fmt.Errorf("replica %q does not match its topic and partition number", replica.Name)
+		}
+
+		byEpoch := func(a, b metalog.EpochStart) int { return cmp.Compare(a.Epoch, b.Epoch) }
+		if !slices.IsSortedFunc(replica.Epochs, byEpoch) {
+			return fmt.Errorf("the leader epochs of replica %q are out of order", replica.Name)
+		}
+	}
+	return nil
+}
+
+// StoredNodeID returns the first node ID in the node's directories, or -1.
+func (n *Node) StoredNodeID() int32 {
+	for _, dir := range n.Directories {
+		if id := dir.Meta.Value.NodeID; id != nil {
+			return *id
+		}
+	}
+	return -1
+}
+
+// BrokerDirectories returns the directories in which the node stores partitions. There are
+// none if the node is only a controller.
+func (n *Node) BrokerDirectories() []*Directory {
+	if !n.MayHaveOtherDirectories {
+		return slices.DeleteFunc(slices.Clone(n.Directories), func(dir *Directory) bool {
+			return !holdsReplicas(n.Settings(), dir.Path)
+		})
+	}
+
+	// Without a configuration, only the files show the node's roles.
+	if !slices.ContainsFunc(n.Directories, func(dir *Directory) bool { return dir.UsedByBroker }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(n.Directories), func(dir *Directory) bool {
+		return dir.HasMetadataLog && !dir.UsedByBroker // a separate metadata.log.dir
+	})
+}
+
+// TransferredNode is a node whose facts were collected on another machine.
+type TransferredNode struct {
+	Node *Node
+	// Log is the node's metadata log. Its value is nil if the node has none.
+	Log Fact[*metalog.Log]
+}
+
+// Combine returns the facts about a cluster whose nodes were collected one by one. It loads
+// and compares their metadata logs, and interprets their settings as version does.
+//
+// The nodes are not modified. Directories of one node that were collected separately are
+// merged, and a directory that was collected twice counts once.
+func Combine(transferred []TransferredNode, version Fact[release.Release], overrides []config.Property) *Cluster {
+	cluster := &Cluster{Version: version}
+	sources := map[*Node]Fact[*metalog.Log]{}
+	for _, one := range transferred {
+		index := slices.IndexFunc(cluster.Nodes, one.Node.isSameNode)
+		if index < 0 {
+			node := new(*one.Node)
+			cluster.Nodes = append(cluster.Nodes, node)
+			sources[node] = one.Log
+			continue
+		}
+
+		node := cluster.Nodes[index]
+		hadLog := slices.ContainsFunc(node.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
+		if !hadLog {
+			sources[node] = one.Log
+		}
+		node.merge(one.Node)
+	}
+
+	logs := map[*Node]*metalog.Log{}
+	for _, node := range cluster.Nodes {
+		node.reinterpret(version.Value, overrides)
+		source := sources[node]
+		if !source.Known() {
+			node.MetadataLog = NotKnown[*MetadataLog](source.Reason)
+			continue
+		}
+		logs[node] = source.Value
+		node.MetadataLog = gather(func() (*MetadataLog, error) { return readMetadataLog(node, source.Value, false) })
+	}
+
+	cluster.LogComparison = compareNodeLogs(cluster.Nodes, logs)
+	cluster.Partial = !cluster.HasAllControllers()
+	return cluster
+}
+
+func (n *Node) isSameNode(other *Node) bool {
+	id := n.StoredNodeID()
+	return id >= 0 && id == other.StoredNodeID() && n.ClusterID() == other.ClusterID()
+}
+
+// merge adds what another collection of the same node has found.
+func (n *Node) merge(other *Node) {
+	running := n.Running || other.Running
+	switch {
+	case !n.MayHaveOtherDirectories:
+	case !other.MayHaveOtherDirectories:
+		*n = *other
+	default:
+		dirs := slices.Clone(n.Directories)
+		for _, dir := range other.Directories {
+			if n.Directory(dir.Path) == nil {
+				dirs = append(dirs, dir)
+			}
+		}
+		slices.SortFunc(dirs, compareByPath)
+		n.Directories = dirs
+	}
+	n.Running = running
+}
+
+// reinterpret parses the node's configuration again, for another version and more overrides.
+func (n *Node) reinterpret(version release.Release, overrides []config.Property) {
+	options := n.Config.Value.options
+	options.Release = version
+	options.Overrides = slices.Concat(options.Overrides, overrides)
+	n.Config.Value = ParseConfig(n.Config.Value.Text, options)
+
+	if n.MayHaveOtherDirectories {
+		n.Config.Value.useDirectories(n.Directories)
+	}
+}

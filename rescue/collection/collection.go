@@ -1,0 +1,143 @@
+// Package collection reads and writes the archives of kraftctl collect. A collection holds
+// what other commands need to know about one node's disks:
+//
+//	meta.properties           of the directory with the metadata log, if it is formatted
+//	bootstrap.checkpoint      if that directory has one
+//	__cluster_metadata-0/…    the metadata log, if the node has one
+//	kraftctl-facts.json       a collect.Cluster with one node: its log directories, their
+//	                          replicas, its storage settings, and whether it was running
+//	kraftctl-manifest.json    see package archive
+//
+// A backup holds only the valid part of a metadata log. A collection holds the files as they
+// are, including corrupt ones, so that every command reaches the same conclusions as it
+// would on the node itself. The cluster state is not part of the facts, because the reader
+// can load it from the log.
+//
+// A collection may come from a compromised machine. [Read] validates the facts, and no path
+// in them is ever opened on the reader's machine.
+package collection
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+)
+
+const (
+	factsName = "kraftctl-facts.json"
+
+	// maxFactsSize, in bytes, is enough for about 200,000 replicas on one node.
+	maxFactsSize = 64 << 20
+)
+
+// Details are the part of the manifest that is specific to a collection.
+type Details struct {
+	// LogError says why the metadata log could not be read. It is empty if the log is in
+	// the archive, or if the node has none.
+	LogError string `json:"error,omitempty"`
+}
+
+// Collection holds the validated facts of an archive.
+type Collection struct {
+	Details
+
+	Time    time.Time
+	Version collect.Fact[release.Release]
+
+	// Node has only the fields Config, Directories, MayHaveOtherDirectories and Running.
+	Node *collect.Node
+}
+
+// Read returns the facts in a verified archive of the kind [archive.Collection].
+func Read(files fs.FS, manifest *archive.Manifest, shown string) (*Collection, error) {
+	collection, err := decode(files, manifest)
+	if err != nil {
+		return nil, fault.New(fault.Usage,
+			"collect the node again, with the same kraftctl version as on this machine",
+			"%s: the archive has an invalid %s: %w", shown, factsName, err)
+	}
+	return collection, nil
+}
+
+func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
+	file, err := files.Open(factsName)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	data, err := io.ReadAll(io.LimitReader(file, maxFactsSize+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > maxFactsSize {
+		return nil, fmt.Errorf("the file is larger than %d MiB", maxFactsSize>>20)
+	}
+
+	var cluster collect.Cluster
+	if err := json.Unmarshal(data, &cluster); err != nil {
+		return nil, err
+	}
+	if len(cluster.Nodes) != 1 {
+		return nil, fmt.Errorf("expected 1 node, but found %d", len(cluster.Nodes))
+	}
+
+	// Other facts are dropped, so that an archive cannot contradict its own metadata log.
+	stored := cluster.Nodes[0]
+	collection := &Collection{
+		Time:    cluster.Time,
+		Version: cluster.Version,
+		Node: &collect.Node{
+			Config:                  stored.Config,
+			Directories:             stored.Directories,
+			MayHaveOtherDirectories: stored.MayHaveOtherDirectories,
+			Running:                 stored.Running,
+		},
+	}
+	return collection, errors.Join(collection.Node.CheckInventory(), json.Unmarshal(manifest.Details, &collection.Details))
+}
+
+// HasMetadataLog reports whether the archive contains __cluster_metadata-0.
+func (c *Collection) HasMetadataLog() bool {
+	dir := c.Node.Directory(c.Node.Settings().MetadataLogDir)
+	return dir != nil && dir.HasMetadataLog && c.LogError == ""
+}
+
+// Inventory is the usable part of a broker's log directories.
+type Inventory struct {
+	Directories []*collect.Directory
+
+	// IsComplete is true if the broker has no other log directories.
+	IsComplete bool
+
+	// Unusable explains each directory that was left out.
+	Unusable []error
+}
+
+// Inventory returns the directories whose replicas are known. A directory that is missing or
+// unformatted is not evidence that its replicas are lost, because its disk may only be
+// unmounted. It therefore makes the inventory incomplete.
+func (c *Collection) Inventory() Inventory {
+	inventory := Inventory{IsComplete: !c.Node.MayHaveOtherDirectories}
+	for _, dir := range c.Node.BrokerDirectories() {
+		if err := disks.CheckComparable(dir); err != nil {
+			inventory.Unusable = append(inventory.Unusable, err)
+			inventory.IsComplete = false
+			continue
+		}
+		if *dir.Meta.Value.NodeID != c.Node.StoredNodeID() {
+			inventory.IsComplete = false // the disk of another broker is mounted here
+		}
+		inventory.Directories = append(inventory.Directories, dir)
+	}
+	return inventory
+}
