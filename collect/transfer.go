@@ -210,7 +210,13 @@ func (n *Node) reinterpret(version release.Release, overrides []config.Property)
 	options.Overrides = slices.Concat(options.Overrides, overrides)
 	n.Config.Value = ParseConfig(n.Config.Value.Text, options)
 
-	if n.MayHaveOtherDirectories {
-		n.Config.Value.useDirectories(n.Directories)
+	if !n.MayHaveOtherDirectories {
+		return
+	}
+	n.Config.Value.useDirectories(n.Directories)
+	if len(n.BrokerDirectories()) == 0 {
+		// The default configuration is that of a broker, but this node only contributes its
+		// metadata log.
+		n.Settings().Roles = config.Roles{}
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 // TestRunbook runs the sessions of the guides for bad days, and compares what they show; -update writes what the commands print now.
 func TestRunbook(t *testing.T) {
-	for _, name := range []string{"guides/backup", "guides/bundle", "guides/ensure", "guides/export", "guides/migrate", "guides/preflight", "runbooks/recovery", "runbooks/recovery-cases", "guides/staging"} {
+	for _, name := range []string{"guides/backup", "guides/bundle", "guides/collect", "guides/ensure", "guides/export", "guides/migrate", "guides/preflight", "runbooks/recovery", "runbooks/recovery-cases", "guides/staging"} {
 		t.Run(name, func(t *testing.T) { compareGuide(t, filepath.Join(practice(t, "."), name+".md")) })
 	}
 }

@@ -132,13 +132,13 @@ func (e *sshEndpoint) ExplainClientError(exitCode int, stderr string) *Error {
 	case strings.Contains(stderr, "Host key verification failed"):
 		return &Error{
 			Problem: LoginDenied,
-			Message: fmt.Sprintf("the SSH host key of %s is unknown or has changed", e.Machine()),
+			Message: fmt.Sprintf("the SSH key of %s is unknown or has changed", e.Machine()),
 			Hint:    fmt.Sprintf("run '%s' and verify the host key", login),
 		}
 	case containsAny(stderr, "Permission denied (", "Permission denied, please", "Too many authentication failures"):
 		return &Error{
 			Problem: LoginDenied,
-			Message: e.Machine() + " denied SSH access",
+			Message: "SSH access to " + e.Machine() + " was denied",
 			Hint:    fmt.Sprintf("make sure that '%s' works, for example by adding your key to the SSH agent", login),
 		}
 	case containsAny(stderr, "Bad configuration option", "bad configuration options", "Bad owner or permissions"):

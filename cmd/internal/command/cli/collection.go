@@ -250,8 +250,7 @@ func CombineCollections(targets []*Target, detected whichkafka.Answer, overrides
 	var nodes []collect.TransferredNode
 	for _, target := range targets {
 		own := target.Collection.Version
-		isFirst := len(nodes) == 0
-		if own.Certainty > version.Certainty || isFirst && own.Certainty == collect.Assumed && version.Certainty == collect.Assumed {
+		if own.Known() && version.Certainty != collect.Observed {
 			version = own
 		}
 

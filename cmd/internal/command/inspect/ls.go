@@ -20,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -98,7 +99,7 @@ func writeList(w io.Writer, files []*listing.Summary, types bool) error {
 	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	dir := ""
 	for i, f := range files {
-		if d := path.Dir(f.Path); i == 0 || d != dir {
+		if d := source.Join(f.Path, ".."); i == 0 || d != dir {
 			if i > 0 {
 				fmt.Fprintln(out)
 			}

@@ -1,0 +1,166 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// sshLab is a directory with an OpenSSH server on loopback, and an ssh program that is
+// configured for it. Every host name leads to that server, except for "down".
+type sshLab struct {
+	dir string
+	env []string
+}
+
+func newSSHLab(t *testing.T) *sshLab {
+	t.Helper()
+	requireKafka(t) // the binary under test is built only then
+	client, _ := exec.LookPath("ssh")
+	onPath, _ := exec.LookPath("sshd")
+	server := cmp.Or(onPath, "/usr/sbin/sshd")
+	if client == "" || !exists(server) {
+		shout("NOT PROVEN WITH REAL SSH: install the OpenSSH client and server. %s is SKIPPED.", t.Name())
+		t.Skip("SKIPPED, NOT PROVEN: ssh or sshd is not installed")
+	}
+	if os.Geteuid() == 0 {
+		// Debian's sshd needs this directory as root, and only its service creates it.
+		if err := os.MkdirAll("/run/sshd", 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	dir := t.TempDir()
+	binary := kraftctl(t)
+	path := strings.Join([]string{dir, filepath.Dir(binary), os.Getenv("PATH")}, string(os.PathListSeparator))
+	lab := &sshLab{dir: dir, env: append(os.Environ(), "PATH="+path, "KRAFTCTL_REMOTE_COMMAND="+binary)}
+
+	port := freePort(t)
+	lab.write(t, "sshd_config", fmt.Sprintf("ListenAddress 127.0.0.1:%d\nHostKey %[2]s/host_key\n"+
+		"AuthorizedKeysFile %[2]s/user_key.pub\nAuthenticationMethods publickey\nStrictModes no\nPidFile none\n", port, dir))
+	lab.write(t, "ssh_config", fmt.Sprintf(`Host down
+  Port %d
+Host denied
+  PubkeyAuthentication no
+Host newkey
+  HostKeyAlias other
+Host *
+  HostName 127.0.0.1
+  Port %d
+  HostKeyAlias lab
+  UserKnownHostsFile %[3]s/known_hosts
+  IdentityFile %[3]s/user_key
+  IdentitiesOnly yes
+  RequestTTY force
+`, freePort(t), port, dir))
+	lab.write(t, "ssh", fmt.Sprintf("#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n", client, dir))
+	lab.run(t, 0, `for key in host_key user_key; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+		echo "lab $(cat host_key.pub)" >known_hosts`)
+
+	sshd := exec.Command(server, "-D", "-f", filepath.Join(dir, "sshd_config"), "-E", filepath.Join(dir, "sshd.log"))
+	sshd.SysProcAttr = dieWithUs()
+	if err := sshd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = sshd.Process.Kill()
+		_ = sshd.Wait()
+		if t.Failed() {
+			t.Logf("sshd:\n%s", tail(filepath.Join(dir, "sshd.log"), 20))
+		}
+	})
+	eventually(t, "sshd listens", func() error {
+		connection, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", port), time.Second)
+		if err != nil {
+			return err
+		}
+		return connection.Close()
+	})
+	return lab
+}
+
+func (l *sshLab) write(t *testing.T, name, content string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(l.dir, name), []byte(content), 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// run runs a shell script, and checks its exit code and that its output has each of the texts.
+func (l *sshLab) run(t *testing.T, wantCode int, script string, wantTexts ...string) string {
+	t.Helper()
+	shell := exec.Command("sh", "-ec", script)
+	shell.Dir = l.dir
+	shell.Env = l.env
+	output, err := shell.CombinedOutput()
+	if _, hasExited := errors.AsType[*exec.ExitError](err); err != nil && !hasExited {
+		t.Fatal(err)
+	}
+
+	if code := shell.ProcessState.ExitCode(); code != wantCode {
+		t.Fatalf("%s\nexited with code %d, want %d:\n%s", script, code, wantCode, output)
+	}
+	for _, text := range wantTexts {
+		if !strings.Contains(string(output), text) {
+			t.Errorf("%s\ndid not print %q:\n%s", script, text, output)
+		}
+	}
+	return string(output)
+}
+
+// TestRecoverOverSSH plans and applies the recovery of six nodes through OpenSSH. Five of
+// them have the disks of a real cluster, and the sixth is a broker that has never started.
+func TestRecoverOverSSH(t *testing.T) {
+	lab := newSSHLab(t)
+	corpus, err := filepath.Abs(filepath.Join("..", "testdata", "corpus", "quorum-3c2b.tar.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lab.run(t, 0, `tar xzf '`+corpus+`' && mv quorum-3c2b/4.3.1 data && cd data
+		sed -e s/broker12/broker13/ -e s/node.id=12/node.id=13/ broker12.properties >broker13.properties
+		for file in *.properties; do sed "s|=data/|=$PWD/|" $file >../$file; done
+		kraftctl format -c ../broker13.properties --kafka-version 4.3 -t "$(sed -n s/^cluster.id=//p broker12/meta.properties)"
+		touch controller1/.lock`)
+
+	command := "kraftctl recover --dead 2,3 --timeout 1m"
+	for _, name := range []string{"controller1", "controller2", "controller3", "broker11", "broker12", "broker13"} {
+		command += fmt.Sprintf(" ssh://%s%s/%[1]s.properties", name, lab.dir)
+	}
+	applyCommand := regexp.MustCompile(`(?m)^ *(kraftctl recover .* --apply ([0-9a-f]{64}))$`)
+
+	plan := lab.run(t, 0, command+" || test $? = 1", "brokers 11, 12 and 13")
+	apply := applyCommand.FindStringSubmatch(plan)
+	if apply == nil || strings.Contains(plan, "warning:") {
+		t.Fatalf("got this plan, want an --apply command and no warning:\n%s", plan)
+	}
+
+	// A controller that was started after the review prevents the recovery.
+	lock, err := fsx.OS{}.LockNode(filepath.Join(lab.dir, "data", "controller1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lab.run(t, 3, apply[1], "while a controller is running")
+	if err := lock.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	lab.run(t, 0, apply[1], "Created the recovered metadata log")
+	lab.run(t, 0, "kraftctl inspect verify seed && cat seed.report.json", apply[2])
+
+	lab.run(t, 4, "kraftctl inspect verify --timeout 1m ssh://down/d ssh://denied/d ssh://newkey/d",
+		"host down is unreachable", "SSH access to host denied was denied", "key of host newkey is unknown")
+	lab.run(t, 4, "kraftctl inspect verify --timeout 1m ssh://up/d --remote-command no-kraftctl",
+		"kraftctl was not found on host up")
+}
