@@ -125,7 +125,11 @@ func (w *writer) steps(p *Plan) {
 		fmt.Fprintf(w, "%2d. %s. %s\n", i+1, s.Title, s.Text)
 		last := int32(-1)
 		for _, c := range s.Commands {
-			if c.Node != last {
+			switch {
+			case strings.Contains(c.Line, "ssh://"):
+				// The nodes themselves may not be able to connect to each other.
+				fmt.Fprintln(w, "      # on the machine where you created this plan")
+			case c.Node != last:
 				fmt.Fprintf(w, "      # on node %d\n", c.Node)
 			}
 			last = c.Node

@@ -372,9 +372,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if o.Inventories, err = readInventories(logs, sources.brokerDirs, inUse); err != nil {
 		return err
 	}
-	if o.Inventories, err = sources.addInventories(app, o.Inventories); err != nil {
-		return err
-	}
+	o.Inventories = sources.addInventories(app, o.Inventories)
 	plan, err := o.rebuild.newPlan(copies, o.Options)
 	if err != nil {
 		return err

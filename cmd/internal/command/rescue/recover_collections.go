@@ -77,34 +77,54 @@ func (s *recoverySources) addCollection(app *cli.App, argument string, target *c
 var errNoLogs = cli.UsageError(errors.New("none of the nodes that could be read has a metadata log"),
 	"pass the log directory, the archive or the ssh:// address of a surviving controller")
 
-// addInventories returns inventories together with those of the collections.
-func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.Inventory) ([]reconcile.Inventory, error) {
-	for _, target := range s.collections {
+// addInventories returns the inventories of the directories on this machine together with
+// those of the collections.
+//
+// The command with which --continue plans again adds a node's directories to the original
+// arguments, so a directory can occur twice. Only its most recent state is used.
+func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.Inventory) []reconcile.Inventory {
+	for _, target := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
+		node := target.Collection.Node
 		collected := target.Collection.Inventory()
 		for _, unusable := range collected.Unusable {
 			// The hint of the error is about arguments, but this directory is from a configuration.
 			app.Warn(fmt.Errorf("%s: %s", target.Src.Shown, unusable.Error()),
-				"Continuing without this directory. If its disk is only unmounted, mount the disk and collect the node again.")
+				"Continuing without this directory. If its disk is only unmounted, mount it and collect the node again.")
 		}
 
 		for _, dir := range collected.Directories {
-			// Two states of one disk may differ, and only the operator knows which is current.
 			if isInventoried(inventories, dir) {
-				return nil, cli.UsageError(fmt.Errorf("log directory %q of broker %d is in %s and also in another argument",
-					dir.Path, *dir.Meta.Value.NodeID, target.Src.Shown), "pass only the most recent state of each broker")
+				app.Warn(fmt.Errorf("log directory %q of broker %d was passed twice", dir.Path, *dir.Meta.Value.NodeID),
+					fmt.Sprintf("Ignoring its replicas in %s, because the other argument is more recent.", target.Src.Shown))
+				continue
 			}
-			inventories = reconcile.AddDirectory(inventories, dir, target.Collection.Node.Running)
+			inventories = reconcile.AddDirectory(inventories, dir, node.Running)
 		}
 
-		for i := range inventories {
-			if collected.IsComplete && len(collected.Directories) > 0 && inventories[i].BrokerID == target.Collection.Node.StoredNodeID() {
-				inventories[i].HasAllDirectories = true
-			}
+		isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == node.StoredNodeID() }
+		if index := slices.IndexFunc(inventories, isOwn); index >= 0 && collected.IsComplete && node.Settings().IsBroker() {
+			inventories[index].HasAllDirectories = true
 		}
 	}
 
 	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
-	return inventories, nil
+	return inventories
+}
+
+// mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
+// plan does not depend on which of them answered first.
+func mostRecentFirst(a, b *cli.Target) int {
+	aIsHost, bIsHost := cli.IsHost(a.Src.Shown), cli.IsHost(b.Src.Shown)
+	switch {
+	case aIsHost && bIsHost:
+		return 0
+	case aIsHost:
+		return -1
+	case bIsHost:
+		return 1
+	default:
+		return b.Collection.Time.Compare(a.Collection.Time)
+	}
 }
 
 func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bool {
