@@ -39,6 +39,7 @@ var disasters = []struct {
 	{name: "unflushed data", layout: layout{roles: apart}, run: loseUnflushedData, defaultVersion: "4.3.1"},
 	{name: "old backup", layout: layout{roles: apart}, run: loseAllButOldBackup, defaultVersion: "4.3.1"},
 	{name: "stale controller", layout: layout{roles: apart, brokersOutlive: true}, run: loseAllButStaleController},
+	{name: "second plan", layout: layout{roles: apart}, run: replanAfterElection},
 	{name: "postponed consent", layout: layout{roles: apart}, run: loseAllInSyncReplicas},
 	{name: "decommissioned broker", layout: layout{roles: together}, run: loseNodesAfterDecommissioning},
 	{name: "first disks", layout: layout{roles: together, twoDisks: []int{2, 3}}, run: loseFirstDisks},
@@ -148,6 +149,42 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 	mustRequireConsent(t, plan)
 	c.carryOut(t, plan)
 	mustHaveUserWithACL(t, c)
+}
+
+// replanAfterElection recovers from a stale controller without the brokers' disks. The operator
+// learns of the brokers' newer metadata only after the recovered quorum has elected a leader.
+func replanAfterElection(t *testing.T, c *disasterCluster) {
+	c.stopNode(t, 1)
+	c.createTopic(t, "late", 2)
+	c.produce(t, "late", 300)
+	c.mustHaveFullISRs(t)
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3)
+
+	first := c.plan(t, c.nodes[1].logDir, "--dead", "2,3")
+	c.prepare(t, first)
+	continueOn := func(id int) nodeCommand {
+		return nodeCommand{id, "kraftctl recover --continue " + first.Out + " -c " + c.nodes[id].conf}
+	}
+	eventually(t, "the first recovery elects a leader", func() error {
+		c.runContinue(t, continueOn(1))
+		c.runContinue(t, continueOn(2))
+		if output, _ := c.sh(t, continueOn(1)); !strings.Contains(string(output), "Leader ") {
+			return errors.New("the quorum has no leader")
+		}
+		return nil
+	})
+
+	refusal, code := c.sh(t, continueOn(4))
+	_, printed, hasCommand := strings.Cut(string(refusal), ": kraftctl recover ")
+	if code != 3 || !hasCommand {
+		t.Fatalf("--continue on broker 4: exit %d, want exit 3 and a command to plan again", code)
+	}
+
+	c.cutPower()
+	second := c.planned(t, slices.Concat(strings.Fields(printed), c.brokerDirs(5, 6)))
+	mustRequireConsent(t, second)
+	c.carryOut(t, second)
 }
 
 const lateUser = "alice"
