@@ -372,7 +372,7 @@ func (p *Plan) remainingWork() []string {
 	if len(unconfigured) > 0 {
 		add("Restore the configuration of %s that the recovery found only on the brokers' disks: %s. "+
 			"Until you do, retention is unlimited and compaction is off.",
-			text.Count(len(unconfigured), "topic"), text.Some(unconfigured))
+			text.Count(len(unconfigured), "topic"), strings.Join(unconfigured, ", "))
 	}
 
 	if entities := p.Replicas.Unclean; len(entities) > 0 {

@@ -263,7 +263,8 @@ func (f *follower) queryLeader(
 	ctx context.Context, broker *image.Broker, partitions []remote.TopicPartition,
 ) (map[remote.TopicPartition]int64, error) {
 	listener := f.node.InterBrokerListenerName
-	index := slices.IndexFunc(broker.Endpoints, func(e image.Endpoint) bool { return strings.EqualFold(e.Name, listener) })
+	isInterBroker := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener) }
+	index := slices.IndexFunc(broker.Endpoints, isInterBroker)
 	if index < 0 {
 		return nil, fmt.Errorf("broker %d has no listener named %s", broker.ID, listener)
 	}
