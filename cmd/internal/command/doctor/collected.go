@@ -1,0 +1,59 @@
+package doctor
+
+import (
+	"os"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// collectedNodes are the arguments that are archives of kraftctl collect, or on other hosts.
+type collectedNodes struct {
+	targets []*cli.Target
+
+	// withLogs are the arguments that can also be examined like a log directory.
+	withLogs []string
+
+	// notChecked has an entry for each host that could not be collected.
+	notChecked []finding.Skipped
+}
+
+// openCollected fetches the hosts and opens the collections among args. It also returns the
+// other arguments.
+func openCollected(app *cli.App, args []string) (*collectedNodes, []string, error) {
+	if err := app.FetchHosts(args); err != nil {
+		return nil, nil, err
+	}
+
+	collected := &collectedNodes{}
+	var others []string
+	for _, arg := range args {
+		if err := app.HostError(arg); err != nil {
+			reason := collect.ReasonOf(collect.NotAvailable, err)
+			collected.notChecked = append(collected.notChecked, finding.Skipped{What: arg, Because: reason.String()})
+			continue
+		}
+
+		// A file that cannot be opened as an archive may be a compressed server log. If it
+		// is not, the error is reported together with those of other files.
+		var target *cli.Target
+		if info, err := os.Stat(arg); cli.IsHost(arg) || err == nil && info.Mode().IsRegular() {
+			target, _ = cli.OpenCollection(app, arg)
+		}
+		if target == nil {
+			others = append(others, arg)
+			continue
+		}
+
+		collected.targets = append(collected.targets, target)
+		if len(target.Logs) > 0 {
+			collected.withLogs = append(collected.withLogs, arg)
+		}
+	}
+	return collected, others, nil
+}
+
+func (c *collectedNodes) isEmpty() bool {
+	return len(c.targets)+len(c.notChecked) == 0
+}
