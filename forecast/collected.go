@@ -24,7 +24,7 @@ func RunCollected(collected *collect.Cluster) *Report {
 
 		log := node.MetadataLog.Value
 		hasLog := node.Settings().IsController() && node.MetadataLog.Known() && log.EndOffset > 0
-		if hasLog && (newest == nil || isFurther(log, newest)) {
+		if hasLog && (newest == nil || log.End().Compare(newest.End()) > 0) {
 			newest = log
 		}
 	}
@@ -47,13 +47,6 @@ func RunCollected(collected *collect.Cluster) *Report {
 		Because: "'kraftctl collect' reads only a node's disks; run 'kraftctl doctor' on the node's host",
 	})
 	return report
-}
-
-func isFurther(log, other *collect.MetadataLog) bool {
-	if log.EndEpoch != other.EndEpoch {
-		return log.EndEpoch > other.EndEpoch
-	}
-	return log.EndOffset > other.EndOffset
 }
 
 // collectedDiskProblems names the node in each finding, because the nodes of a cluster
