@@ -26,6 +26,9 @@ type Cluster struct {
 	// and nothing is known about them.
 	Partial bool `json:"partial,omitempty"`
 
+	// Combined is true if the nodes were collected one by one on other machines; see [Combine].
+	Combined bool `json:"combined,omitempty"`
+
 	// LiveMetadata is the cluster metadata according to the active controller.
 	LiveMetadata Fact[*Metadata] `json:"liveMetadata,omitzero"`
 

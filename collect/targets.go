@@ -33,8 +33,13 @@ var standardConfigFiles = []string{
 
 // TargetRequest holds the arguments of doctor.
 type TargetRequest struct {
-	Args    []string // classified by their content
-	Configs []string // known to be configuration files
+	Args     []string // classified by their content
+	Configs  []string // known to be configuration files
+	Archives []string // known to contain a metadata log
+
+	// HasOtherInputs is true if the caller examines further arguments itself. It is then not
+	// an error if there are no targets, and none are discovered.
+	HasOtherInputs bool
 
 	Stdin      io.Reader
 	LookupEnv  func(key string) (string, bool)
@@ -64,7 +69,8 @@ type Targets struct {
 // processes on this machine, and then for a configuration file in the standard locations.
 func FindTargets(request TargetRequest) (*Targets, error) {
 	t := &Targets{Configs: slices.Clone(request.Configs), processes: findProcesses()}
-	if len(request.Args)+len(request.Configs) == 0 {
+	t.directories = slices.Clone(request.Archives)
+	if len(request.Args)+len(request.Configs) == 0 && !request.HasOtherInputs {
 		if err := t.discover(); err != nil {
 			return nil, err
 		}
@@ -92,7 +98,8 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 	if t.lintSources, err = validate.Find(fsx.OS{}, request.LookupEnv, stdin, t.lintPaths); err != nil {
 		return nil, err
 	}
-	if len(t.Configs)+len(t.lintSources.Sources)+len(t.directories)+len(t.Addresses)+len(t.logs) == 0 {
+	count := len(t.Configs) + len(t.lintSources.Sources) + len(t.directories) + len(t.Addresses) + len(t.logs)
+	if count == 0 && !request.HasOtherInputs {
 		quoted := strings.Join(text.Each(request.Args, strconv.Quote), ", ")
 		return nil, fault.New(fault.Usage, TargetsHint, "no configuration files or log directories found in %s", quoted)
 	}

@@ -142,7 +142,7 @@ type TransferredNode struct {
 // The nodes are not modified. Directories of one node that were collected separately are
 // merged, and a directory that was collected twice counts once.
 func Combine(transferred []TransferredNode, version Fact[release.Release], overrides []config.Property) *Cluster {
-	cluster := &Cluster{Version: version}
+	cluster := &Cluster{Version: version, Combined: true}
 	sources := map[*Node]Fact[*metalog.Log]{}
 	for _, one := range transferred {
 		index := slices.IndexFunc(cluster.Nodes, one.Node.isSameNode)

@@ -7,9 +7,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// RunCollected runs the checks of doctor that are possible for nodes that were collected on
+// runCollected runs the checks of doctor that are possible for nodes that were collected on
 // other machines; see [collect.Combine]. Their facts cover only the disks.
-func RunCollected(collected *collect.Cluster) *Report {
+func runCollected(collected *collect.Cluster) *Report {
 	// A running node is not about to start, and its replicas were changing while they were
 	// read. The log of a running controller is still the best source of the metadata.
 	cluster := *collected

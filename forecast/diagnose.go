@@ -53,7 +53,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	var checked []Area
 
 	for _, cluster := range clusters {
-		report := Run(cluster, Doctor)
+		report := diagnoseCluster(cluster)
 		nodes = append(nodes, cluster.Nodes...)
 		checked = append(checked, report.checked...)
 		diagnosis.NeedsSecondLook = diagnosis.NeedsSecondLook || report.needsSecondLook
@@ -85,6 +85,15 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	})
 	diagnosis.NotChecked = slices.Compact(diagnosis.NotChecked)
 	return diagnosis
+}
+
+func diagnoseCluster(cluster *collect.Cluster) *Report {
+	if !cluster.Combined {
+		return Run(cluster, Doctor)
+	}
+	report := runCollected(cluster)
+	report.checked = append(report.checked, areaDirectories)
+	return report
 }
 
 // registerDiagnosis adds a check of what is wrong now, as opposed to what will happen at

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // collectedNodes are the arguments that are archives of kraftctl collect, or on other hosts.
@@ -15,8 +14,8 @@ type collectedNodes struct {
 	// withLogs are the arguments that can also be examined like a log directory.
 	withLogs []string
 
-	// notChecked has an entry for each host that could not be collected.
-	notChecked []finding.Skipped
+	// unusable has an entry for each host that could not be collected.
+	unusable []collect.UnusableInput
 }
 
 // openCollected fetches the hosts and opens the collections among args. It also returns the
@@ -31,7 +30,7 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 	for _, arg := range args {
 		if err := app.HostError(arg); err != nil {
 			reason := collect.ReasonOf(collect.NotAvailable, err)
-			collected.notChecked = append(collected.notChecked, finding.Skipped{What: arg, Because: reason.String()})
+			collected.unusable = append(collected.unusable, collect.UnusableInput{Name: arg, Reason: reason})
 			continue
 		}
 
@@ -55,5 +54,5 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 }
 
 func (c *collectedNodes) isEmpty() bool {
-	return len(c.targets)+len(c.notChecked) == 0
+	return len(c.targets)+len(c.unusable) == 0
 }

@@ -5,6 +5,7 @@ package doctor
 import (
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -37,6 +38,8 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
                      node's log directories, certificates, server log, process and cluster.
   PATH               a directory of configuration files, a log directory, an archive of a log
                      directory, or a server log such as server.log
+  ssh://HOST/PATH    the disks of a node on another host (see 'kraftctl help ssh'); you can also
+                     pass an archive from 'kraftctl collect'
   kafka://HOST:PORT  a running cluster
 
 Without arguments, doctor looks for a running Kafka process on this machine. If there is none, it
@@ -69,21 +72,35 @@ Exit codes:
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 
 func (o *options) run(app *cli.App, args []string) error {
-	request, err := o.newRequest(app, args)
+	collected, otherArgs, err := openCollected(app, args)
+	if err != nil {
+		return err
+	}
+	request, err := o.newRequest(app, otherArgs, collected)
 	if err != nil {
 		return err
 	}
 
+	var combined []*collect.Cluster
+	if len(collected.targets) > 0 {
+		detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion})
+		if err != nil {
+			return err
+		}
+		combined = append(combined, cli.CombineCollections(collected.targets, detected, request.Overrides))
+	}
+
 	app.EndInTime()
 	survey := collect.NewSurvey(request)
-	diagnosis := forecast.Diagnose(survey.Clusters)
+	diagnosis := forecast.Diagnose(slices.Concat(survey.Clusters, combined))
 	if diagnosis.NeedsSecondLook {
 		survey.LookAgain()
-		diagnosis = forecast.Diagnose(survey.Clusters)
+		diagnosis = forecast.Diagnose(slices.Concat(survey.Clusters, combined))
 	}
 
 	if len(diagnosis.Checked)+len(diagnosis.Findings) == 0 {
@@ -93,7 +110,7 @@ func (o *options) run(app *cli.App, args []string) error {
 	return cli.Verdict(err, len(diagnosis.Findings) == 0)
 }
 
-func (o *options) newRequest(app *cli.App, args []string) (collect.SurveyRequest, error) {
+func (o *options) newRequest(app *cli.App, args []string, collected *collectedNodes) (collect.SurveyRequest, error) {
 	request := collect.SurveyRequest{
 		Kinds:        forecast.Needs(forecast.Doctor),
 		UsesJAASFile: app.UsesJAASFile(),
@@ -111,15 +128,18 @@ func (o *options) newRequest(app *cli.App, args []string) (collect.SurveyRequest
 		return request, err
 	}
 	targets, err := collect.FindTargets(collect.TargetRequest{
-		Args:       args,
-		Configs:    o.configs,
-		Stdin:      app.In,
-		LookupEnv:  app.LookupEnv,
-		IsTextFile: cli.IsConfig,
+		Args:           args,
+		Configs:        o.configs,
+		Archives:       collected.withLogs,
+		HasOtherInputs: !collected.isEmpty(),
+		Stdin:          app.In,
+		LookupEnv:      app.LookupEnv,
+		IsTextFile:     cli.IsConfig,
 	})
 	if err != nil {
 		return request, cli.UsageError(err, "")
 	}
+	targets.Unusable = append(targets.Unusable, collected.unusable...)
 	request.Targets = targets
 
 	if request.LintSettings, err = cli.LoadSettings(""); err != nil {
