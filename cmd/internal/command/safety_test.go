@@ -116,6 +116,7 @@ func TestNothingReachesTheTerminalButText(t *testing.T) {
 		"backup":           {{a, "--out", backup}},
 		"backup ls":        {{backup}},
 		"backup verify":    {{backup}},
+		"collect":          {{a, "--out", filepath.Join(parent, "dir.tar.zst")}, {config, "--out", filepath.Join(parent, "config.tar.zst")}},
 		"ensure":           {{"-c", config, "-t", planted("id"), "--kafka-version", "4.0"}, {"-c", config, "-t", "GZ8gtnAYQ2yTDILTfrCFrg", "--kafka-version", "4.0"}},
 		"explain":          {{planted("No security protocol defined for listener")}},
 		"export":           {{"all", a}, {"all", a, "-o", "json"}},
