@@ -194,6 +194,84 @@ func TestModel(t *testing.T) {
 	}
 }
 
+// TestModelWithUnseenAndRunningBrokers recovers a partition from incomplete evidence. The best
+// leader is then unknown, but the result must not contradict what was seen or hide a risk.
+func TestModelWithUnseenAndRunningBrokers(t *testing.T) {
+	for range 50 {
+		rapid.Check(t, func(t *rapid.T) {
+			m := newPartitionModel()
+			for range rapid.IntRange(1, 40).Draw(t, "steps") {
+				m.step(t)
+			}
+
+			age := rapid.IntRange(0, len(m.history)-1).Draw(t, "age")
+			step := len(m.history) - 1 - age
+			in := &reconcile.Input{
+				Metadata:           m.metadataAt(step, rapid.Bool().Draw(t, "elr")),
+				MetadataIsComplete: age == 0 && rapid.Bool().Draw(t, "complete"),
+			}
+
+			states := map[int32]string{}
+			for broker := range int32(modelBrokers) {
+				states[broker] = rapid.SampledFrom([]string{"stopped", "running", "unseen", "dead"}).Draw(t, "state")
+				switch states[broker] {
+				case "dead":
+					in.DeadNodes = append(in.DeadNodes, broker)
+				case "stopped", "running":
+					inventory := m.inventory(broker)
+					inventory.Running = states[broker] == "running"
+					in.Inventories = append(in.Inventories, inventory)
+				}
+			}
+
+			result, err := reconcile.Reconcile(in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			partition := slices.Collect(result.Partitions())[0]
+			if err := m.verifyPartialEvidence(&partition, result.UnseenBrokers, m.history[step].Isr, states); err != nil {
+				t.Fatalf("%v\nlogs: %v\nbrokers: %v\nresult: %+v", err, m.logs, states, partition)
+			}
+		})
+	}
+}
+
+// verifyPartialEvidence checks a partition whose ISR in the metadata was oldISR.
+func (m *partitionModel) verifyPartialEvidence(
+	partition *reconcile.Partition, unseen, oldISR []int32, states map[int32]string,
+) error {
+	candidates := partition.Candidates()
+	if len(candidates) == 0 && partition.Loss != reconcile.Undecided {
+		return errors.New("no replica can become leader, but the plan can be applied")
+	}
+	for _, id := range oldISR {
+		if states[id] == "running" && !slices.Contains(candidates, id) {
+			return fmt.Errorf("running broker %d was removed from the ISR", id)
+		}
+	}
+
+	for _, leader := range candidates {
+		switch {
+		case states[leader] == "dead" && partition.Loss != reconcile.NoReplica:
+			return fmt.Errorf("dead broker %d can lead", leader)
+		case states[leader] == "unseen" && !slices.Contains(unseen, leader):
+			return fmt.Errorf("broker %d can lead, but is not reported as unseen", leader)
+		case states[leader] != "stopped":
+			continue
+		}
+
+		own := m.logs[leader]
+		for other, log := range m.logs {
+			wasSeen := states[other] == "stopped" || states[other] == "running"
+			isAhead := len(log) > len(own) && commonPrefix(own, log) == len(own)
+			if wasSeen && isAhead && !partition.Loss.RequiresConsent() {
+				return fmt.Errorf("stopped broker %d can lead but lacks records that broker %d has", leader, other)
+			}
+		}
+	}
+	return nil
+}
+
 // verify checks the new state of the partition against the surviving logs.
 func (m *partitionModel) verify(partition *reconcile.Partition) error {
 	if len(partition.Candidates()) == 0 {

@@ -154,12 +154,31 @@ func continueSteps(plan *Plan, opts *Options) []Step {
 			"Kafka. After each action, run the command again, until it names the next nodes to recover or reports "+
 			"that the recovery is complete.", first...)}
 	if len(rest) > 0 {
-		steps = append(steps, newStep("Recover "+text.Nodes("node", ids),
-			fmt.Sprintf("Wait until the command in the previous step tells you to continue on a node. "+
-				"Then copy the file %s to that node and run the command below there. Replacement disks can be empty.",
-				quoteOut(opts, stage.JSONReport)), rest...))
+		detail := fmt.Sprintf("Wait until the command in the previous step tells you to continue on a node. "+
+			"Then copy the file %s to that node and run the command below there.", quoteOut(opts, stage.JSONReport))
+		steps = append(steps, newStep("Recover "+text.Nodes("node", ids), detail+explainDisks(plan, ids), rest...))
 	}
 	return steps
+}
+
+// explainDisks says which of the nodes may have empty disks, and which must keep their data.
+// Each sentence starts with a space.
+func explainDisks(plan *Plan, ids []int32) string {
+	var detail string
+	dead := selectNodes(plan.Nodes, func(node *Node) bool { return node.Dead && slices.Contains(ids, node.ID) })
+	if len(dead) > 0 {
+		detail += fmt.Sprintf(" Give %s empty, unformatted disks.", text.Nodes("node", dead))
+	}
+
+	brokers := selectNodes(plan.Nodes, func(node *Node) bool {
+		return !node.Dead && slices.Contains(node.Roles, roleBroker) && slices.Contains(ids, node.ID)
+	})
+	if len(brokers) > 0 {
+		detail += fmt.Sprintf(" Keep the existing data on %s, and run the command before you start Kafka there. "+
+			"It checks that Kafka will not discard any records that this plan has not seen, and tells you when the "+
+			"broker can start.", text.Nodes("broker", brokers))
+	}
+	return detail
 }
 
 // cloneSteps says how to start a new cluster (--cluster-id) from the seed.

@@ -65,6 +65,9 @@ func (w *writer) head(p *Plan) {
 	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
 	fmt.Fprintf(w, "This plan writes a recovered metadata log to a new directory and installs it on node %d.\n\n",
 		p.Seed.NodeID)
+	if p.CopyOf == "" {
+		fmt.Fprintf(w, "Summary  %s\n", summarizeRisk(p))
+	}
 	q := &p.Quorum
 	lost := "none"
 	if len(q.Dead) > 0 {

@@ -14,6 +14,41 @@ import (
 const howToPassDisks = "Pass each broker's log directories with --broker-dir, or as ssh://HOST/PATH, or as a file " +
 	"written by 'kraftctl collect'."
 
+// summarizeRisk returns the one line that tells a harmless recovery from a harmful one. It uses
+// capitals only if the operator has something to decide.
+func summarizeRisk(p *Plan) string {
+	data := &p.TopicData
+	required := p.RequiredConsent()
+
+	var records string
+	switch {
+	case len(p.Running()) > 0, p.Chosen.Undecided, data.undecided() != nil:
+		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
+	case data.RecordLoss == reconcile.Certain:
+		records = "TOPIC RECORDS WILL BE LOST."
+	case required.DataLoss:
+		records = "TOPIC RECORDS ARE LIKELY TO BE LOST."
+	case required.UnseenBrokers:
+		records = fmt.Sprintf("TOPIC RECORDS ARE NOT VERIFIED without the disks of %s.",
+			text.Nodes("broker", data.UnseenBrokers))
+	case data.RecordLoss == reconcile.Possible:
+		records = "The surviving topic records are kept, but others may be missing."
+	default:
+		records = "No topic records are lost."
+	}
+
+	switch {
+	case p.Rebuild != nil:
+		return records + " ALL METADATA IS LOST."
+	case data.MetadataLoss == reconcile.Certain:
+		return records + " RECENT METADATA CHANGES ARE LOST."
+	case data.MetadataLoss == reconcile.Possible:
+		return records + " Recent metadata changes may be lost."
+	default:
+		return records + " No metadata changes are lost."
+	}
+}
+
 func describeMetadataLoss(p *Plan) string {
 	if p.Rebuild != nil {
 		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"

@@ -54,9 +54,9 @@ func NewRecover(app *cli.App) *cobra.Command {
 		Use:   "recover LOG... [CONFIG...] --dead IDS [--apply HASH] | --continue SEED -c CONFIG",
 		Short: "Recover a controller quorum that has permanently lost its majority",
 		Long: `Rebuild a controller quorum after a majority of its voters is permanently lost. The command compares
-the surviving metadata logs, reports which committed metadata records may be lost, and prints a
-recovery plan. If a majority of the voters survives, the command refuses to recover, because a
-second quorum would cause a split brain.
+the surviving metadata logs with the brokers' disks, reports which metadata changes and topic records
+are lost, and prints a recovery plan. If a majority of the voters survives, the command refuses to
+recover, because a second quorum would cause a split brain.
 
 Arguments:
   LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
@@ -67,20 +67,27 @@ Arguments:
   SEED    the new log directory that step 2 creates. It contains the recovered metadata log.
 
 A recovery has three steps:
-  1. Create the plan. Pass every metadata log that you have, including those of brokers and lost
-     nodes, and list the lost nodes in --dead. This step prints the plan and its hash, and does not
-     write anything.
-  2. Review the plan, then run the same command with --apply HASH. This step creates SEED at the
-     --out path. Your original metadata logs are not modified.
+  1. Create the plan. Pass every metadata log that you have and the disks of all surviving brokers,
+     and list the lost nodes in --dead. This step does not write anything.
+  2. Review the plan, starting with its Summary line. Then run the --apply command that it prints.
+     This step creates SEED at the --out path. Your original metadata logs are not modified.
   3. On each node in turn, run 'kraftctl recover --continue SEED -c server.properties' and follow
      its instructions. Each change is atomic, and the node's old metadata log is kept.
 
 List lost brokers in --dead, not only lost controllers. Otherwise, a broker that rejoins with an
 empty disk can become a partition's leader, which deletes that partition's data.
 
-Pass the log directories of surviving brokers with --broker-dir. The plan then lists the replicas
-that Kafka would mark as stray, and also considers any metadata log in those directories. If a node
-lost only its metadata disk, list it in --dead and pass its remaining directories with --broker-dir.
+Pass each log directory of a surviving broker with --broker-dir. A LOG directory that contains
+partitions counts too, but a backup does not. The plan uses these disks in two ways:
+  - Of the replicas on stopped brokers, only the most up-to-date ones can become leader.
+  - Topics and partitions that the metadata lacks are added to it, with their topic IDs.
+If a node lost only its metadata disk, list it in --dead and pass its remaining directories.
+
+The plan rates the loss of metadata changes and the loss of topic records separately, each as none,
+possible or certain. Two flags accept a risk. They do not change the plan, but --apply refuses to
+run without the ones that the plan needs:
+  --accept-data-loss      topic records will be lost, or a replica that is behind can become leader
+  --allow-unseen-brokers  the disks of a surviving broker were not passed
 
 For a dynamic quorum, pass --force-standalone to make the first recovered controller the only voter.
 A static quorum keeps its voters.
@@ -94,8 +101,8 @@ The command has two other uses:
   - To clone a cluster, for example for staging, pass --cluster-id and --set-endpoint.
 
 Exit codes for steps 1 and 2:
-  0  the plan does not lose any committed metadata records, or the plan was applied
-  1  the plan may lose committed metadata records
+  0  the plan does not lose any metadata changes or topic records, or the plan was applied
+  1  the plan may lose metadata changes or topic records
   2  an argument or a metadata log is invalid
   3  the recovery was refused, and nothing was written
   4  writing failed or was interrupted; run the command again to finish
@@ -165,7 +172,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringArrayVarP(&o.configs, "config", "c", nil,
 		"configuration `file` of a node; can also be passed as an argument (repeatable)")
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
-		"surviving log `directory` of a broker to check against the plan (repeatable)")
+		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
 		"start over, ignoring the metadata written since the recovery that began in this Raft `epoch` (repeatable)")
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")

@@ -1,0 +1,293 @@
+package recovery
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+var updatePlans = flag.Bool("update-plans", false, "rewrite the expected results in testdata/plans")
+
+// TestPlanScenarios plans the recoveries in testdata/plans. Each scenario is a pair of files: the
+// input, and the expected result. The result is read back from the recovered log.
+//
+// Controllers 2 and 3 of the voters [1,2,3] are dead. An input has these lines:
+//
+//	complete                     the source log is certain to have all committed records
+//	elr                          eligible leader replicas are enabled
+//	broker 11 [fenced] [disks=2] a registered broker
+//	topic orders id=A [deleted]  a topic; a letter stands for its ID
+//	partition 0 replicas=11,12 isr=11 [epoch=3] [disk=1]
+//	                             a partition of the preceding topic
+//	dead 12 [disk=0]             a lost broker, or one of its disks
+//	disk 11 [disk=1] [running] [cluster=ID]
+//	                             a log directory that was passed
+//	replica orders-0 id=A log=0:100,3:150 [hw=120] [expired=500]
+//	                             a partition directory on the preceding disk; log lists
+//	                             EPOCH:END_OFFSET, and expired is the start of an empty log
+func TestPlanScenarios(t *testing.T) {
+	paths, err := filepath.Glob("testdata/plans/*.txtar")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("found no scenarios: %v", err)
+	}
+
+	for _, path := range paths {
+		archive, err := txtar.ParseFile(path)
+		if err != nil || len(archive.Files)%2 != 0 {
+			t.Fatalf("%s must consist of pairs of files: %v", path, err)
+		}
+		for i := 0; i < len(archive.Files); i += 2 {
+			input := archive.Files[i]
+			want := &archive.Files[i+1]
+			t.Run(input.Name, func(t *testing.T) {
+				got := runPlanScenario(t, string(input.Data))
+				if *updatePlans {
+					want.Data = []byte(got)
+				}
+				if got != string(want.Data) {
+					t.Errorf("%s\ninput:\n%s\ngot:\n%s\nwant:\n%s", path, input.Data, got, want.Data)
+				}
+			})
+		}
+
+		if *updatePlans {
+			if err := os.WriteFile(path, txtar.Format(archive), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// planLine is one line of an input: KEYWORD [SUBJECT] [KEY[=VALUE]]...
+type planLine struct {
+	t       *testing.T
+	subject string
+	values  map[string]string
+}
+
+func (l planLine) has(key string) bool {
+	_, ok := l.values[key]
+	return ok
+}
+
+// parse returns 0 for an empty value.
+func (l planLine) parse(value string) int32 {
+	number, err := strconv.ParseInt(value, 10, 32)
+	if err != nil && value != "" {
+		l.t.Fatal(err)
+	}
+	return int32(number)
+}
+
+func (l planLine) number(key string) int32 {
+	return l.parse(l.values[key])
+}
+
+func (l planLine) numbers(key string) []int32 {
+	var numbers []int32
+	for value := range strings.SplitSeq(l.values[key], ",") {
+		numbers = append(numbers, l.parse(value))
+	}
+	return numbers
+}
+
+func (l planLine) directoryID(broker int32) clusterid.ID {
+	return diskOf(broker, int(l.number("disk")))
+}
+
+// topicID returns an ID whose last byte is the letter in the line.
+func (l planLine) topicID() clusterid.ID {
+	return clusterid.ID{0: 1, 15: l.values["id"][0]}
+}
+
+// planDisk is a log directory of a scenario.
+type planDisk struct {
+	files          fstest.MapFS
+	isRunning      bool
+	highWatermarks []string
+}
+
+// planScenario is a parsed input.
+type planScenario struct {
+	log        *node
+	isComplete bool
+	opts       Options
+	disks      []*planDisk
+	lastTopic  clusterid.ID
+}
+
+func (s *planScenario) add(keyword string, line planLine) {
+	switch keyword {
+	case "complete":
+		s.isComplete = true
+
+	case "elr":
+		s.log.add(1, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
+
+	case "broker":
+		broker := metadata.NewRegisterBrokerRecord()
+		broker.BrokerId = line.parse(line.subject)
+		broker.Fenced = line.has("fenced")
+		for disk := range max(1, int(line.number("disks"))) {
+			broker.LogDirs = append(broker.LogDirs, diskOf(broker.BrokerId, disk))
+		}
+		s.log.newest(1, broker)
+
+	case "topic":
+		s.lastTopic = line.topicID()
+		s.log.add(1, &metadata.TopicRecord{Name: line.subject, TopicId: s.lastTopic})
+		if line.has("deleted") {
+			s.log.add(1, &metadata.RemoveTopicRecord{TopicId: s.lastTopic})
+		}
+
+	case "partition":
+		partition := metadata.NewPartitionRecord()
+		partition.TopicId = s.lastTopic
+		partition.PartitionId = line.parse(line.subject)
+		partition.Replicas = line.numbers("replicas")
+		partition.Isr = line.numbers("isr")
+		partition.Leader = partition.Isr[0]
+		partition.LeaderEpoch = line.number("epoch")
+		for _, broker := range partition.Replicas {
+			partition.Directories = append(partition.Directories, line.directoryID(broker))
+		}
+		s.log.newest(1, partition)
+
+	case "dead":
+		if broker := line.parse(line.subject); line.has("disk") {
+			s.opts.DeadDirectories = append(s.opts.DeadDirectories, line.directoryID(broker))
+		} else {
+			s.opts.Dead = append(s.opts.Dead, broker)
+		}
+
+	case "disk":
+		cluster := labCluster
+		if line.has("cluster") {
+			cluster = line.values["cluster"]
+		}
+		broker := line.parse(line.subject)
+		properties := fmt.Appendf(nil, "version=1\nnode.id=%d\ncluster.id=%s\ndirectory.id=%s\n",
+			broker, cluster, line.directoryID(broker))
+		s.disks = append(s.disks, &planDisk{
+			files:     fstest.MapFS{"meta.properties": {Data: properties}},
+			isRunning: line.has("running"),
+		})
+
+	case "replica":
+		s.disks[len(s.disks)-1].addReplica(line)
+
+	default:
+		line.t.Fatalf("unknown keyword %q", keyword)
+	}
+}
+
+func (d *planDisk) addReplica(line planLine) {
+	name := line.subject
+	d.files[name+"/partition.metadata"] = topicIDFile(line.topicID())
+	if line.has("hw") {
+		dash := strings.LastIndex(name, "-")
+		d.highWatermarks = append(d.highWatermarks,
+			fmt.Sprintf("%s %s %d\n", name[:dash], name[dash+1:], line.number("hw")))
+	}
+	if line.has("expired") {
+		d.files[name+"/"+metalog.SegmentName(int64(line.number("expired")))] = &fstest.MapFile{}
+		return
+	}
+
+	// Only the last record of each epoch is written, as if the log had been compacted.
+	segment := &node{}
+	var epochs []metalog.EpochStart
+	for run := range strings.SplitSeq(line.values["log"], ",") {
+		epoch, end, _ := strings.Cut(run, ":")
+		epochs = append(epochs, metalog.EpochStart{Epoch: line.parse(epoch), Offset: segment.next})
+		segment.next = int64(line.parse(end)) - 1
+		segment.noop(line.parse(epoch), 1)
+	}
+	d.files[name+"/"+metalog.SegmentName(0)] = &fstest.MapFile{Data: segment.log}
+	d.files[name+"/leader-epoch-checkpoint"] = &fstest.MapFile{Data: metalog.MarshalEpochs(epochs)}
+}
+
+func runPlanScenario(t *testing.T, input string) string {
+	s := &planScenario{log: newNode(1).elect(1, 1, 1, 2, 3), opts: Options{Dead: []int32{2, 3}, Node: -1}}
+	s.log.add(1, &metadata.FeatureLevelRecord{
+		Name:         image.MetadataVersionFeature,
+		FeatureLevel: release.Newest().LatestMetadataVersion().Level,
+	})
+
+	for source := range strings.Lines(input) {
+		words := strings.Fields(source)
+		if len(words) == 0 || words[0] == "#" {
+			continue
+		}
+		line := planLine{t: t, values: map[string]string{}}
+		if len(words) > 1 {
+			line.subject = words[1]
+		}
+		for _, word := range words[min(2, len(words)):] {
+			key, value, _ := strings.Cut(word, "=")
+			line.values[key] = value
+		}
+		s.add(words[0], line)
+	}
+
+	for i, disk := range s.disks {
+		checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(disk.highWatermarks), strings.Join(disk.highWatermarks, ""))
+		disk.files["replication-offset-checkpoint"] = &fstest.MapFile{Data: checkpoint}
+		dir := collected(t, fmt.Sprintf("disk%d", i+1), disk.files)
+		s.opts.Inventories = reconcile.AddDirectory(s.opts.Inventories, dir, disk.isRunning)
+	}
+
+	logs := []*node{s.log.heard(1, 1, -1, 1, 2, 3)}
+	if s.isComplete {
+		logs = append(logs, s.log.clone(2).heard(1, 1, -1, 1, 2, 3))
+	}
+	plan, err := NewPlan(copiesOf(t, logs...), s.opts)
+	if refusal, ok := errors.AsType[*fault.Error](err); ok {
+		return fmt.Sprintf("refused: %v\n", refusal)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return summarizePlan(plan, load(t, madeLog(t, plan)))
+}
+
+// summarizePlan returns the result of a scenario. state is the end of the recovered log.
+func summarizePlan(plan *Plan, state *image.Image) string {
+	var out strings.Builder
+	data := &plan.TopicData
+	fmt.Fprintf(&out, "summary: %s\n", summarizeRisk(plan))
+	fmt.Fprintf(&out, "loss: metadata=%s records=%s\n", data.MetadataLoss, data.RecordLoss)
+	fmt.Fprintf(&out, "consent: %v\n", plan.RequiredConsent().Flags())
+	fmt.Fprintf(&out, "brokers: leading=%v unseen=%v\n", data.LeadingBrokers, data.UnseenBrokers)
+
+	for _, loss := range data.Losses {
+		fmt.Fprintf(&out, "%s: %v\n", loss.Cause, loss.Partitions)
+	}
+	for _, adoption := range data.Adoptions {
+		fmt.Fprintf(&out, "adopted %s: partitions %d -> %d, config %v\n",
+			adoption.Topic, adoption.PreviousCount, adoption.Count,
+			state.Configs[image.Resource{Type: image.TopicConfig, Name: adoption.Topic}])
+	}
+	for topic, partition := range state.Topics.All() {
+		fmt.Fprintf(&out, "%s-%d: id=%c replicas=%v isr=%v elr=%v leader=%d epoch=%d\n",
+			topic.Name, partition.ID, topic.ID[15], partition.Replicas, partition.ISR, partition.ELR,
+			partition.Leader, partition.LeaderEpoch)
+	}
+	return out.String()
+}
