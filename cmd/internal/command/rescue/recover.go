@@ -340,7 +340,7 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if len(paths) == 0 && sources.hasFailedHost {
 		return errNoLogs
 	}
-	t, logs, err := o.rebuild.openLogs(app, paths)
+	t, _, err := o.rebuild.openLogs(app, paths)
 	if err != nil {
 		return o.begun(err)
 	}
@@ -349,9 +349,16 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 			"earlier point in it", paths[i]),
 			"remove the @ suffix from the path; to save an earlier state as a backup, run 'kraftctl backup DIR@POINT'")
 	}
-	if t, logs, err = cli.Logs(t, hideAbandonedRecords(t, o.AbandonedEpochs)); err != nil {
+
+	// Hiding records replaces the logs of the targets, so they are listed afterward.
+	if err := hideAbandonedRecords(t, o.AbandonedEpochs); err != nil {
 		return err
 	}
+	logs, err := t.Logs()
+	if err != nil {
+		return err
+	}
+
 	inUse := make([]string, len(logs))
 	for i, log := range logs {
 		dir := filepath.FromSlash(log.LogDir().Path)
