@@ -216,7 +216,9 @@ func brokerRecords(state *image.Image, result *reconcile.Result, opts *Options) 
 // disableUncleanElections returns the records that turn off unclean leader election wherever
 // it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
 // replica on an empty disk would become leader if its broker returned first.
-func disableUncleanElections(state *image.Image, adoptions []reconcile.Adoption) (records [][]byte, entities []string) {
+func disableUncleanElections(
+	state *image.Image, adoptions []reconcile.Adoption,
+) (records [][]byte, entities []string) {
 	resources := slices.SortedFunc(maps.Keys(state.Configs), func(a, b image.Resource) int {
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 	})

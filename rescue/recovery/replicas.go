@@ -10,17 +10,18 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// Replicas is what the seed's metadata says of the replicas that are lost. Without it Kafka believes that all brokers run, fences
-// one after the other, and ends with the last one as the only in-sync replica of each partition: if that one returns with an
-// empty disk, it becomes the leader, and the replicas that have the data are truncated to nothing.
+// Replicas describes how the seed treats lost replicas. Without these changes, Kafka would assume
+// that all brokers are running, and would fence them one by one until the last is the only in-sync
+// replica. If that broker returned with an empty disk, the other replicas would truncate to match.
 type Replicas struct {
-	// DeadBrokers are the brokers that the seed fences, DeadDirectories the IDs of the lost log directories of other brokers.
+	// DeadBrokers are fenced by the seed. DeadDirectories are the IDs of the lost log directories
+	// of other brokers.
 	DeadBrokers     []int32  `json:"deadNodeIds"`
 	DeadDirectories []string `json:"deadDirectoryIds"`
 	// Changed is how many partitions had a lost replica in sync, and have only surviving ones in the seed.
 	Changed int `json:"changedPartitionCount"`
-	// Stopped are the partitions whose last surviving in-sync replica left because its broker was being stopped when the others were
-	// gone. It leads.
+	// Stopped are the partitions whose new leader left the ISR only because its broker was
+	// shutting down.
 	Stopped []string `json:"stoppedPartitions"`
 	// Stale are the partitions of which only lost replicas were in sync, and others survive.
 	Stale []StalePartition `json:"stalePartitions"`
@@ -34,8 +35,8 @@ type StalePartition struct {
 	Partition string             `json:"topicPartition"`
 	InSync    []int32            `json:"isr"`
 	Surviving []int32            `json:"survivingNodeIds"`
-	Ends      []disks.ReplicaEnd `json:"replicaEnds"` // the survivors whose logs were passed, most up to date first
-	Leader    int32              `json:"leader"`      // the surviving replica that the seed makes the leader, -1 for none
+	Ends      []disks.ReplicaEnd `json:"replicaEnds"` // the examined survivors, best first
+	Leader    int32              `json:"leader"`      // the new leader, or -1
 }
 
 // TopicData describes what the brokers' disks showed, and what the recovery does about it.
@@ -102,7 +103,8 @@ func checkInventories(inventories []reconcile.Inventory, clusterID string) error
 		}
 		if own := dir.Meta.Value.ClusterID; clusterID != "" && own != clusterID {
 			return misused("pass only log directories of the cluster that you are recovering",
-				"log directory %q belongs to cluster %s, but the metadata logs belong to cluster %s", dir.Path, own, clusterID)
+				"log directory %q belongs to cluster %s, but the metadata logs belong to cluster %s",
+				dir.Path, own, clusterID)
 		}
 	}
 	return nil
@@ -213,7 +215,11 @@ func describeStale(partition *reconcile.Partition, state *image.Image) StalePart
 		Leader:    image.NoLeader,
 	}
 	for _, end := range partition.Ranking {
-		stale.Ends = append(stale.Ends, disks.ReplicaEnd{Broker: end.BrokerID, LeaderEpoch: end.LeaderEpoch, EndOffset: end.EndOffset})
+		stale.Ends = append(stale.Ends, disks.ReplicaEnd{
+			Broker:      end.BrokerID,
+			LeaderEpoch: end.LeaderEpoch,
+			EndOffset:   end.EndOffset,
+		})
 	}
 	if inSync := partition.InSync(); len(inSync) > 0 {
 		stale.Leader = inSync[0]
@@ -223,7 +229,9 @@ func describeStale(partition *reconcile.Partition, state *image.Image) StalePart
 
 // compareDirectories returns the replicas that do not match the recovered metadata, although
 // it has been reconciled with the disks. Kafka will mark them as stray.
-func compareDirectories(inventories []reconcile.Inventory, state *image.Image, result *reconcile.Result) ([]disks.Comparison, error) {
+func compareDirectories(
+	inventories []reconcile.Inventory, state *image.Image, result *reconcile.Result,
+) ([]disks.Comparison, error) {
 	comparisons := []disks.Comparison{}
 	recovered := map[string]*reconcile.Partition{}
 	for _, inventory := range inventories {
