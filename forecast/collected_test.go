@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-func TestRunCollectedOnRunningBrokersWithEqualPaths(t *testing.T) {
+func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 	cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
 	for _, id := range []int32{4, 5} {
 		dir := &collect.Directory{
@@ -23,7 +23,8 @@ func TestRunCollectedOnRunningBrokersWithEqualPaths(t *testing.T) {
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
 
-	report := RunCollected(cluster)
+	cluster.Combined = true
+	report := Diagnose([]*collect.Cluster{cluster})
 	if f := report.Findings; len(f) != 2 || f[0].Rule != DiskFull.Slug || f[0].Duplicates(f[1]) {
 		t.Errorf("got %+v, want a distinct finding about the full disk of each broker", f)
 	}
