@@ -49,7 +49,8 @@ func newSSHLab(t *testing.T) *sshLab {
 
 	port := freePort(t)
 	lab.write(t, "sshd_config", fmt.Sprintf("ListenAddress 127.0.0.1:%d\nHostKey %[2]s/host_key\n"+
-		"AuthorizedKeysFile %[2]s/user_key.pub\nAuthenticationMethods publickey\nStrictModes no\nPidFile none\n", port, dir))
+		"AuthorizedKeysFile %[2]s/user_key.pub\nAuthenticationMethods publickey\nStrictModes no\nPidFile none\n",
+		port, dir))
 	lab.write(t, "ssh_config", fmt.Sprintf(`Host down
   Port %d
 Host denied
@@ -131,7 +132,8 @@ func TestRecoverOverSSH(t *testing.T) {
 	lab.run(t, 0, `tar xzf '`+corpus+`' && mv quorum-3c2b/4.3.1 data && cd data
 		sed -e s/broker12/broker13/ -e s/node.id=12/node.id=13/ broker12.properties >broker13.properties
 		for file in *.properties; do sed "s|=data/|=$PWD/|" $file >../$file; done
-		kraftctl format -c ../broker13.properties --kafka-version 4.3 -t "$(sed -n s/^cluster.id=//p broker12/meta.properties)"
+		id=$(sed -n s/^cluster.id=//p broker12/meta.properties)
+		kraftctl format -c ../broker13.properties --kafka-version 4.3 -t "$id"
 		touch controller1/.lock`)
 
 	command := "kraftctl recover --dead 2,3 --timeout 1m"

@@ -37,8 +37,9 @@ func runCollected(collected *collect.Cluster) *Report {
 		report.Findings = append(report.Findings, collectedDiskProblems(node)...)
 		if node.Running && len(node.BrokerDirectories()) > 0 {
 			report.NotChecked = append(report.NotChecked, finding.Skipped{
-				What:    fmt.Sprintf("the replicas of broker %d", node.StoredNodeID()),
-				Because: "the broker was running; to compare its replicas with the running cluster, run 'kraftctl doctor' on its host",
+				What: fmt.Sprintf("the replicas of broker %d", node.StoredNodeID()),
+				Because: "the broker was running; " +
+					"to compare its replicas with the running cluster, run 'kraftctl doctor' on its host",
 			})
 		}
 	}

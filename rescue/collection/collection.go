@@ -19,7 +19,6 @@ package collection
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -103,7 +102,10 @@ func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
 			Running:                 stored.Running,
 		},
 	}
-	return collection, errors.Join(collection.Node.CheckInventory(), json.Unmarshal(manifest.Details, &collection.Details))
+	if err := json.Unmarshal(manifest.Details, &collection.Details); err != nil {
+		return nil, err
+	}
+	return collection, collection.Node.CheckInventory()
 }
 
 // HasMetadataLog reports whether the archive contains __cluster_metadata-0.

@@ -88,9 +88,10 @@ func (d *testDisk) LockNode(string) (io.Closer, error) {
 func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
 	t.Helper()
 	disk := &testDisk{opened: map[string]int{}}
-	value := []byte(fmt.Sprintf("%-950s", topicRecord))
+	value := fmt.Appendf(nil, "%-950s", topicRecord)
 	for i := range batches {
-		disk.segment = record.AppendBatch(disk.segment, record.NewBatch(int64(1000+i), 7, 0), []record.Record{{Value: value}})
+		header := record.NewBatch(int64(1000+i), 7, 0)
+		disk.segment = record.AppendBatch(disk.segment, header, []record.Record{{Value: value}})
 	}
 
 	files := map[string]string{
@@ -192,7 +193,8 @@ func TestRunningNode(t *testing.T) {
 	disk.isLocked = []bool{true, false}
 	collection, opened := roundTrip(t, request)
 	if !collection.Node.Running || strings.Contains(fileNames(opened), ".index") {
-		t.Errorf("got running=%t and %q, want a running node without indexes", collection.Node.Running, fileNames(opened))
+		t.Errorf("got running=%t and %q, want a running node without indexes",
+			collection.Node.Running, fileNames(opened))
 	}
 
 	disk.isLocked = []bool{false, true}
@@ -219,11 +221,12 @@ func TestUnreadableMetadataLog(t *testing.T) {
 
 func configure(disk fsx.FS, text string) Request {
 	const common = "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:9093\n"
+	env := map[string]string{"MS": "1234", "PW": "hunter2"}
 	options := config.Options{
 		File:    "server.properties",
 		Release: release.Newest(),
 		Disk:    disk,
-		Env:     func(name string) (string, bool) { return map[string]string{"MS": "1234", "PW": "hunter2"}[name], true },
+		Env:     func(name string) (string, bool) { return env[name], true },
 	}
 	return Request{Disk: disk, Config: collect.ParseConfig([]byte(common+text), options)}
 }

@@ -114,7 +114,8 @@ func isRunning(disk fsx.FS, dirs []string) (bool, error) {
 		case errors.Is(err, syscall.EIO), errors.Is(err, syscall.EROFS):
 			// Kafka cannot use a failed disk. The facts about the directory show the failure.
 		case errors.Is(err, fs.ErrPermission):
-			return false, fault.New(fault.Usage, fsx.PermissionHintFor(err), "cannot read log directory %q: %w", dir, err)
+			return false, fault.New(fault.Usage, fsx.PermissionHintFor(err),
+				"cannot read log directory %q: %w", dir, err)
 		default:
 			return false, fmt.Errorf("cannot determine whether Kafka is running: %w", err)
 		}
@@ -165,11 +166,13 @@ nextPath:
 		first, meta := dirs[0].Meta.Value, dir.Meta.Value
 		if *first.NodeID != *meta.NodeID || first.ClusterID != meta.ClusterID {
 			return nil, fault.New(fault.Usage, hint,
-				"log directories %q and %q belong to different nodes (node %d of cluster %s, and node %d of cluster %s)",
+				"log directories %q and %q belong to different nodes "+
+					"(node %d of cluster %s, and node %d of cluster %s)",
 				dirs[0].Path, name, *first.NodeID, first.ClusterID, *meta.NodeID, meta.ClusterID)
 		}
 		if dir.HasMetadataLog && withLog != nil {
-			return nil, fault.New(fault.Usage, "pass the node's configuration file with -c, or collect each directory separately",
+			return nil, fault.New(fault.Usage,
+				"pass the node's configuration file with -c, or collect each directory separately",
 				"log directories %q and %q both contain a metadata log", withLog.Path, name)
 		}
 		if dir.HasMetadataLog {
@@ -205,7 +208,8 @@ func checkIdentified(dir *collect.Directory) error {
 	case meta.Error != "":
 		return fault.New(fault.Usage, hint, "cannot identify the node of %q: %s", dir.Path, meta.Error)
 	case meta.NodeID == nil:
-		return fault.New(fault.Usage, hint, "%q is not a Kafka log directory: it has no meta.properties with a node ID", dir.Path)
+		return fault.New(fault.Usage, hint,
+			"%q is not a Kafka log directory: it has no meta.properties with a node ID", dir.Path)
 	}
 	return nil
 }

@@ -10,9 +10,11 @@ import (
 func TestSSHCommandLine(t *testing.T) {
 	options := Options{Command: "sudo -u kafka kraftctl", ConnectTimeout: 1500 * time.Millisecond}
 	for address, want := range map[string][]string{
-		"ssh://kafka1/var/lib/kafka":   {"--", "kafka1", "sudo -u kafka kraftctl collect /var/lib/kafka"},
-		"ssh://a@corp@[::1]:2222/data": {"-l", "a@corp", "-p", "2222", "--", "::1", "sudo -u kafka kraftctl collect /data"},
-		"ssh://h/it's $(id); a":        {"--", "h", `sudo -u kafka kraftctl collect '/it'\''s $(id); a'`},
+		"ssh://kafka1/var/lib/kafka": {"--", "kafka1", "sudo -u kafka kraftctl collect /var/lib/kafka"},
+		"ssh://a@corp@[::1]:2222/data": {
+			"-l", "a@corp", "-p", "2222", "--", "::1", "sudo -u kafka kraftctl collect /data",
+		},
+		"ssh://h/it's $(id); a": {"--", "h", `sudo -u kafka kraftctl collect '/it'\''s $(id); a'`},
 	} {
 		endpoint, err := Parse(address)
 		if err != nil {

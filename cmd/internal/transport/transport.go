@@ -134,7 +134,7 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 		return &Error{
 			Problem: Failed,
 			Message: fmt.Sprintf("cannot run %s on this machine: %v", words[0], err),
-			Hint:    fmt.Sprintf("install %s, or run 'kraftctl collect' on the node and pass the archive instead", words[0]),
+			Hint:    "install " + words[0] + ", or run 'kraftctl collect' on the node and pass the archive",
 		}
 	}
 
@@ -175,7 +175,10 @@ func explainRemoteError(machine string, exitCode int, stderr string) *Error {
 		}
 	}
 
-	failure := &Error{Problem: Failed, Message: fmt.Sprintf("'kraftctl collect' failed on %s with exit code %d", machine, exitCode)}
+	failure := &Error{
+		Problem: Failed,
+		Message: fmt.Sprintf("'kraftctl collect' failed on %s with exit code %d", machine, exitCode),
+	}
 	if strings.Contains(stderr, "permission denied") {
 		failure.Hint = "to read the files as the user that runs Kafka, pass --remote-command 'sudo -u kafka kraftctl'"
 	}

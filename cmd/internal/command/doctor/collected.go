@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"os"
+	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
@@ -37,7 +38,7 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 		// A file that cannot be opened as an archive may be a compressed server log. If it
 		// is not, the error is reported together with those of other files.
 		var target *cli.Target
-		if info, err := os.Stat(arg); cli.IsHost(arg) || err == nil && info.Mode().IsRegular() {
+		if cli.IsHost(arg) || mayBeArchive(arg) {
 			target, _ = cli.OpenCollection(app, arg)
 		}
 		if target == nil {
@@ -51,6 +52,14 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 		}
 	}
 	return collected, others, nil
+}
+
+// mayBeArchive rules out pipes, which can be read only once, and files that are named like
+// a configuration or a server log.
+func mayBeArchive(path string) bool {
+	info, err := os.Stat(path)
+	extension := filepath.Ext(path)
+	return err == nil && info.Mode().IsRegular() && extension != ".properties" && extension != ".log"
 }
 
 func (c *collectedNodes) isEmpty() bool {

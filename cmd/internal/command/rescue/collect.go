@@ -70,7 +70,8 @@ Exit codes:
 	}
 	cmd.Flags().StringArrayVarP(&o.configs, "config", "c", nil,
 		"node configuration `file`, such as server.properties (can also be passed as an argument)")
-	cmd.Flags().StringVar(&o.out, "out", "", "archive `file` to create, such as node1.tar.zst (default: standard output)")
+	cmd.Flags().StringVar(&o.out, "out", "",
+		"archive `file` to create, such as node1.tar.zst (default: standard output)")
 	o.overrides.Register(cmd)
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	return cmd
@@ -91,7 +92,8 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 	toStdout := o.out == "" || o.out == source.Stdin
 	switch {
 	case toStdout && output.Terminal(app.Out):
-		return cli.UsageError(errors.New("refusing to write the archive to a terminal, because it is binary and contains credentials"),
+		return cli.UsageError(
+			errors.New("refusing to write the archive to a terminal, because it is binary and contains credentials"),
 			"pass the file to create, for example --out node1.tar.zst")
 	case toStdout:
 		err = write(app.Data())
@@ -103,7 +105,8 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 	}
 
 	if collected.LogError != "" {
-		app.Warn(errors.New("cannot read the metadata log: "+collected.LogError), "The archive does not include the metadata log.")
+		app.Warn(errors.New("cannot read the metadata log: "+collected.LogError),
+			"The archive does not include the metadata log.")
 	}
 	for _, unusable := range collected.Inventory().Unusable {
 		app.Warn(errors.New(unusable.Error()), "The archive does not list any replicas for this directory.")
@@ -121,7 +124,7 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 		switch {
 		case cli.IsHost(arg), cli.IsCluster(arg):
 			return request, cli.UsageError(errors.New("'kraftctl collect' reads only the files on this machine"),
-				"run the command on the node, or pass the address directly to 'kraftctl recover', 'doctor' or 'inspect'")
+				"run the command on the node, or pass the address directly to recover, doctor or inspect")
 		case cli.IsConfig(arg):
 			configs = append(configs, arg)
 		default:

@@ -89,20 +89,22 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 		for _, unusable := range collected.Unusable {
 			// The hint of the error is about arguments, but this directory is from a configuration.
 			app.Warn(fmt.Errorf("%s: %s", target.Src.Shown, unusable.Error()),
-				"Continuing without this directory. If its disk is only unmounted, mount it and collect the node again.")
+				"Continuing without this directory. "+
+					"If its disk is only unmounted, mount it and collect the node again.")
 		}
 
 		for _, dir := range collected.Directories {
 			if isInventoried(inventories, dir) {
 				app.Warn(fmt.Errorf("log directory %q of broker %d was passed twice", dir.Path, *dir.Meta.Value.NodeID),
-					fmt.Sprintf("Ignoring its replicas in %s, because the other argument is more recent.", target.Src.Shown))
+					"Ignoring its replicas in "+target.Src.Shown+", because the other argument is more recent.")
 				continue
 			}
 			inventories = reconcile.AddDirectory(inventories, dir, node.Running)
 		}
 
 		isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == node.StoredNodeID() }
-		if index := slices.IndexFunc(inventories, isOwn); index >= 0 && collected.IsComplete && node.Settings().IsBroker() {
+		index := slices.IndexFunc(inventories, isOwn)
+		if index >= 0 && collected.IsComplete && node.Settings().IsBroker() {
 			inventories[index].HasAllDirectories = true
 		}
 	}
