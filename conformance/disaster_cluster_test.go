@@ -36,7 +36,6 @@ var disasterSettings = map[string]string{
 	"transaction.state.log.min.isr":                 "2",
 	"min.insync.replicas":                           "2",
 	"auto.create.topics.enable":                     "false",
-	"broker.heartbeat.interval.ms":                  "500",
 	"replica.fetch.backoff.ms":                      "200",
 	"replica.high.watermark.checkpoint.interval.ms": "1000",
 	"authorizer.class.name":                         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -105,7 +104,12 @@ func newDisasterCluster(t *testing.T, k *kafka, l layout) *disasterCluster {
 			n.format(t)
 		}
 	}
-	c.startNodes(t, c.sortedNodes()...)
+
+	// A broker that started long before the first election never registered (4.3.1).
+	controllerHost.start(t, c.controllers()...)
+	eventually(t, "a controller leads", func() error { return leads(controllerHost) })
+	c.startNodes(t, slices.DeleteFunc(c.sortedNodes(), (*node).isController)...)
+	c.waitForBrokers(t, c.sortedNodes()...)
 
 	c.createTopic(t, mainTopic, 3)
 	c.mustHaveFullISRs(t)
@@ -163,6 +167,11 @@ func (c *disasterCluster) startNodes(t *testing.T, nodes ...*node) {
 	for _, n := range nodes {
 		c.hosts[n.id].start(t, n)
 	}
+	c.waitForBrokers(t, nodes...)
+}
+
+func (c *disasterCluster) waitForBrokers(t *testing.T, nodes ...*node) {
+	t.Helper()
 	for _, n := range nodes {
 		if n.isBroker() {
 			eventually(t, fmt.Sprintf("broker %d answers", n.id), func() error { return answers(n.address()) })

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,7 @@ var disasters = []struct {
 	{name: "postponed consent", layout: layout{roles: apart}, run: loseAllInSyncReplicas},
 	{name: "decommissioned broker", layout: layout{roles: together}, run: loseNodesAfterDecommissioning},
 	{name: "first disks", layout: layout{roles: together, twoDisks: []int{2, 3}}, run: loseFirstDisks},
+	{name: "no metadata", layout: layout{roles: apart}, run: loseEveryMetadataLog},
 }
 
 // TestDisasters recovers from each disaster with the commands that kraftctl prints, and checks
@@ -126,8 +128,8 @@ func loseAllButOldBackup(t *testing.T, c *disasterCluster) {
 }
 
 // loseAllButStaleController destroys two controllers while the brokers keep running. The third
-// controller has missed a topic, a partition, a user and an ACL. At first, the operator passes
-// only that controller's log.
+// controller has missed a topic, a partition, a user and an ACL. The operator recovers from that
+// controller's log alone, until --continue refuses a broker's disk.
 func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 	c.stopNode(t, 1)
 	c.createTopic(t, "late", 2)
@@ -140,12 +142,31 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 	c.hosts[2].proc.stop(0)
 	c.destroyFirstDisks(t, 2, 3)
 
-	args := []string{c.nodes[1].logDir, "--dead", "2,3"}
-	blind := c.plan(t, args...)
+	blind := c.plan(t, c.nodes[1].logDir, "--dead", "2,3")
 	mustRequireConsent(t, blind, allowUnseenBrokers)
 	c.mustRefuseWithout(t, blind, allowUnseenBrokers)
 
-	plan := c.plan(t, slices.Concat(args, c.brokerDirs(4, 5, 6))...)
+	if task := c.runContinue(t, c.prepare(t, blind)[0]); task != "start" {
+		t.Fatalf("--continue on controller 1 returned the task %q, want start", task)
+	}
+	eventually(t, "a broker fails because its metadata log is ahead of the leader's", func() error {
+		log, err := os.ReadFile(c.hosts[4].proc.log)
+		if err == nil && !strings.Contains(string(log), "The leader requested truncation") {
+			return errors.New("no broker has logged a truncation request")
+		}
+		return err
+	})
+	c.hosts[4].proc.stop(0)
+
+	refusal, code := c.sh(t, nodeCommand{4, "kraftctl recover --continue seed.report.json -c " + c.nodes[4].conf})
+	replan := regexp.MustCompile(`(?m)kraftctl recover (.* --dead .*)$`).FindSubmatch(refusal)
+	if code != 3 || replan == nil {
+		t.Fatalf("--continue on broker 4: exit %d, want exit 3 and a command that creates a new plan", code)
+	}
+
+	// The refusal tells the operator to stop all nodes. Its command adds the disk of broker 4.
+	c.cutPower()
+	plan := c.planned(t, slices.Concat(strings.Fields(string(replan[1])), c.brokerDirs(5, 6)))
 	mustRequireConsent(t, plan)
 	c.carryOut(t, plan)
 	mustHaveUserWithACL(t, c)
@@ -288,6 +309,21 @@ func loseFirstDisks(t *testing.T, c *disasterCluster) {
 
 	plan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3",
 		"--broker-dir", secondDisk(c.nodes[2]), "--broker-dir", secondDisk(c.nodes[3]))
+	mustRequireConsent(t, plan)
+	c.carryOut(t, plan)
+}
+
+// loseEveryMetadataLog leaves nothing but topic data. Broker 4 is behind, and it starts first.
+func loseEveryMetadataLog(t *testing.T, c *disasterCluster) {
+	c.stopNode(t, 4)
+	c.produce(t, mainTopic, 1000)
+
+	c.cutPower()
+	c.destroyFirstDisks(t, 1, 2, 3)
+	c.destroyMetadataLogs(t, 4, 5, 6)
+
+	args := []string{"--without-metadata", "--dead", "1,2,3", "--release-version", c.kafka.version}
+	plan := c.plan(t, slices.Concat(args, c.brokerDirs(4, 5, 6))...)
 	mustRequireConsent(t, plan)
 	c.carryOut(t, plan)
 }
