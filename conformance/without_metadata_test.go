@@ -30,8 +30,12 @@ func TestRecoveryWithoutMetadata(t *testing.T) {
 		{
 			// A static quorum whose controller loses its disk. Broker 2 has two log directories.
 			version: "3.9.2",
-			cluster: disasterCase{roles: map[int]string{1: "controller", 2: "broker", 3: "broker"}, lost: []int{1, 3}, lostDisk: 2},
-			flags:   []string{"--dead", "1", "--release-version", "3.9"},
+			cluster: disasterCase{
+				roles:    map[int]string{1: "controller", 2: "broker", 3: "broker"},
+				lost:     []int{1, 3},
+				lostDisk: 2,
+			},
+			flags: []string{"--dead", "1", "--release-version", "3.9"},
 		},
 	}
 	for _, test := range tests {
@@ -128,7 +132,8 @@ func (r *rescue) commitGroupOffset(t *testing.T, topic string, offset int64) {
 // mustResumeGroupAt checks where a new member of the group starts to read partition 0 of topic.
 func (r *rescue) mustResumeGroupAt(t *testing.T, topic string, want int64) {
 	t.Helper()
-	client := connect(t, "", r.brokers(), kgo.ConsumerGroup(resumingGroup), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
+	client := connect(t, "", r.brokers(),
+		kgo.ConsumerGroup(resumingGroup), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
 	defer client.LeaveGroup()
 
 	got := int64(-1)

@@ -256,7 +256,9 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 		}
 	}
 
-	alive := slices.DeleteFunc(slices.Clone(quorum.voters), func(id int32) bool { return slices.Contains(opts.Dead, id) })
+	alive := slices.DeleteFunc(slices.Clone(quorum.voters), func(id int32) bool {
+		return slices.Contains(opts.Dead, id)
+	})
 	if len(alive) > 0 {
 		return nil, refuse("if the metadata logs of all controllers are permanently lost, pass --dead "+
 			commas(union(opts.Dead, alive))+"; otherwise pass a surviving log and remove --without-metadata",
@@ -294,8 +296,8 @@ func (q *lostQuorum) makeDynamic(controllers []int32, opts *Options) error {
 	for _, listener := range node.AdvertisedControllerListeners {
 		// A listener without a host binds every interface. Its address needs --set-endpoint.
 		if listener.Host != "" && listener.Port > 0 && listener.Port <= math.MaxUint16 {
-			port := uint16(listener.Port)
-			q.endpoints = append(q.endpoints, metadata.VoterEndpoint{Name: listener.Name, Host: listener.Host, Port: port})
+			endpoint := metadata.VoterEndpoint{Name: listener.Name, Host: listener.Host, Port: uint16(listener.Port)}
+			q.endpoints = append(q.endpoints, endpoint)
 		}
 	}
 	return nil

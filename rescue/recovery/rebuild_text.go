@@ -26,9 +26,9 @@ var lostWithMetadata = []string{
 var rebuildWarnings = []string{
 	"Do not apply this plan if a metadata log survives anywhere: on a controller, in a broker's metadata.log.dir, or " +
 		"in a backup. Even an old log has users, ACLs and settings. To use it, pass it and remove --without-metadata.",
-	"Check that you passed every log directory of every surviving broker, because kraftctl cannot tell whether one is " +
-		"missing. A broker will mark replicas that the plan does not include as stray (Kafka 3.6 and earlier deletes " +
-		"them).",
+	"Check that you passed every log directory of every surviving broker, because kraftctl cannot tell whether one " +
+		"is missing. A broker will mark replicas that the plan does not include as stray (Kafka 3.6 and earlier " +
+		"deletes them).",
 	"A topic that was deleted while a broker was down will exist again if that broker still has its directories.",
 }
 

@@ -21,7 +21,8 @@ func (p *Plan) TopicDataError(brokerDirs []string) error {
 	}
 
 	err := fault.New(fault.Conflict, hint+p.recoverCommand(brokerDirs),
-		"cannot restore the backup over existing broker data in %s; use 'kraftctl recover' instead", text.And(brokerDirs))
+		"cannot restore the backup over existing broker data in %s; use 'kraftctl recover' instead",
+		text.And(brokerDirs))
 	err.Details = []string{
 		"With the backup alone, Kafka could elect outdated replicas and delete newer topic records.",
 		"'kraftctl recover' combines the backup with the data on the brokers' disks.",
