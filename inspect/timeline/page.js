@@ -1,9 +1,9 @@
-// What a search looks at: the words of an event, its kind, epoch, controller, copies and all of its topics.
+// A search covers an event's text, kind, epoch, controller, log copies and topics.
 const hay = events.map((e) => [e[TEXT], kinds[e[KIND]], "e" + e[EPOCH], "c" + e[CONTROLLER], ...e[TOPICS].map((t) => DATA.topics[t]), ...e[COPIES].map((c) => DATA.copies[c])].join(" ").toLowerCase());
 const narrow = matchMedia("(max-width: 720px)");
 const rowHeight = () => narrow.matches ? 44 : 22;
 
-// only names the copies that have an event, when not all have it.
+// only lists the log copies that contain an event, if some copies lack it.
 function only(e) {
   if (!e[COPIES].length) return "";
   const missing = DATA.copies.filter((_, i) => !e[COPIES].includes(i));
@@ -35,7 +35,7 @@ function row(i) {
   return div;
 }
 
-// pick shows one event, and puts a link to it into the address.
+// pick selects an event and stores a link to it in the URL fragment.
 function pick(i, scroll) {
   picked = i;
   const e = events[i];
@@ -48,7 +48,7 @@ function pick(i, scroll) {
   draw();
 }
 
-// follow picks the event that the address names: #offset=493, and &history=1 for one of another history.
+// follow selects the event in the URL fragment, such as #offset=493. For diverged logs, &history=1 selects the log.
 function follow() {
   const wanted = new URLSearchParams(location.hash.slice(1));
   if (!/^\d+$/.test(wanted.get("offset") || "")) return;
@@ -66,7 +66,7 @@ function follow() {
 
 const inRanges = (ranges, n) => ranges.split(",").some((r) => { const [from, to] = r.split("-").map(Number); return n >= from && n <= (to === undefined ? from : to); });
 
-// matcher tests an event for a word of the search: text, an offset within it, a time such as 06:21, or a partition such as orders-17.
+// matcher returns a predicate for one search term: text, an offset, a time (06:21) or a partition (orders-17).
 function matcher(word) {
   const partition = /^(.+)-(\d+)$/.exec(word), offset = /^\d+$/.test(word) ? Number(word) : -1;
   const when = /^[\dt:.z-]*\d[:-]\d[\dt:.z-]*$/.test(word);
@@ -80,7 +80,7 @@ function matcher(word) {
   };
 }
 
-// filter chooses what is shown: every word of the search must be there.
+// filter shows the events that match every search term.
 function filter() {
   const words = $("search").value.toLowerCase().split(/\s+/).filter(Boolean).map(matcher);
   const least = Number($("level").value), node = $("node").value;
@@ -130,7 +130,7 @@ canvas.onmousemove = (m) => {
 };
 let soon = 0;
 canvas.onwheel = (w) => {
-  if (w.offsetX < LEFT) return; // the names scroll
+  if (w.offsetX < LEFT) return; // over the lane labels, the wheel scrolls the page
   w.preventDefault();
   const at = view.from + (w.offsetX - LEFT) / wide() * (view.to - view.from), f = w.deltaY > 0 ? 1.25 : 0.8;
   view = { from: Math.max(all.from, at - (at - view.from) * f), to: Math.min(all.to, at + (view.to - at) * f) };
@@ -140,7 +140,7 @@ canvas.onwheel = (w) => {
   soon = setTimeout(filter, 150);
 };
 
-// nearest picks the event next to a point of the lanes, in its lane if there is one.
+// nearest selects the event closest to a point on the chart, preferring the lane under that point.
 function nearest(px, py) {
   const lane = lanes[Math.floor(py / LANE)];
   let best = -1, far = Infinity;

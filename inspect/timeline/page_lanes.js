@@ -1,11 +1,11 @@
-// An event is an array with these fields. FOR is for how many events it stands.
+// An event is an array with these fields. FOR is the number of events that were merged into it.
 const OFFSET = 0, LAST = 1, TIME = 2, LASTTIME = 3, EPOCH = 4, CONTROLLER = 5, KIND = 6, TEXT = 7, NODES = 8, TOPICS = 9, COUNT = 10, COPIES = 11, HISTORY = 12, PARTITIONS = 13, LEVEL = 14, FOR = 15;
 const LEVELS = ["info", "good", "warn", "bad"], LANE = 20, LEFT = 110, PLOT = 46;
 const $ = (id) => document.getElementById(id);
 const events = EVENTS, kinds = DATA.kinds, terms = DATA.terms.filter((t) => t.from > 0);
 const level = (e) => LEVELS.indexOf(e[LEVEL]);
 
-// There is a lane for each history when copies diverge, then one for each node.
+// The chart has one lane per history if the logs diverge, followed by one lane per node.
 const histories = DATA.histories.length > 1 ? DATA.histories : [];
 const lanes = histories.map((h, i) => ({ id: "history " + i, role: "history", name: i + 1 }))
   .concat(DATA.controllers.map((id) => ({ id, role: "controller", name: id })))
@@ -19,7 +19,7 @@ for (const t of terms) { first = Math.min(first, t.from); last = Math.max(last, 
 if (!(first <= last)) { first = 0; last = 1; }
 if (last - first < 1000) last = first + 1000;
 
-// quietTimes finds stretches without events that would take more than a twelfth of the axis. They are drawn that long.
+// quietTimes finds the idle periods that are longer than 1/12 of the time axis. They are compressed to that length.
 function quietTimes() {
   const times = timed.map((e) => e[TIME]).concat(terms.flatMap((t) => [t.from, t.to]), first, last).sort((a, b) => a - b);
   const gaps = [];
@@ -41,7 +41,7 @@ function quietTimes() {
 }
 const quiet = quietTimes();
 
-// place is where a time lies on the axis, in ms without the quiet stretches; timeAt is the way back.
+// place converts a time to its position on the compressed axis, in milliseconds. timeAt is the inverse.
 function place(ms) {
   let gone = 0;
   for (const q of quiet) {
@@ -77,7 +77,7 @@ const fenced = DATA.fenced.map((f) => ({ ...f, to: f.to || last })).filter((f) =
 const twoLeaders = timed.filter((e) => kinds[e[KIND]] === "two-leaders");
 
 const canvas = $("lanes"), height = lanes.length * LANE + 4 * PLOT + 22 + (quiet.length ? 16 : 0);
-canvas.style.height = height + "px"; // what does not fit on the page is scrolled to
+canvas.style.height = height + "px"; // the page scrolls if the chart is taller than the window
 const wide = () => canvas.clientWidth - LEFT - 10;
 const x = (ms) => LEFT + (place(ms) - view.from) / (view.to - view.from) * wide();
 
@@ -124,7 +124,7 @@ function drawLanes(c, w) {
   histories.forEach((h, i) => {
     inLane("history " + i, i ? h.time : first, h.end, i ? "bad" : "info", 0.35);
     if (!i || !(h.time > 0)) return;
-    const left = h.left > 0 ? h.left : h.time; // where it leaves the first one
+    const left = h.left > 0 ? h.left : h.time; // the time at which it diverges from the first history
     bar(c, left, left, 3, i * LANE + LANE / 2 - 3, colour("bad"), 1);
     bar(c, left, h.time, i * LANE + LANE / 2, 1, colour("bad"), 1);
   });
@@ -133,7 +133,7 @@ function drawLanes(c, w) {
   for (const e of twoLeaders) for (const id of e[NODES]) inLane(id, e[TIME], e[LASTTIME], "bad", 0.9);
 }
 
-// drawEvents draws one tick for each pixel of a lane, of the worst level there, so that many events cost no more than the width.
+// drawEvents draws at most one tick per pixel, with the highest severity, so the cost is bounded by the chart's width.
 function drawEvents(c) {
   const worst = new Map();
   for (const i of shown) {
@@ -154,7 +154,7 @@ function drawEvents(c) {
   }
 }
 
-// highest writes the greatest value of a plot, legible on its bars.
+// highest labels a plot with its maximum value.
 function highest(c, w, y, value) {
   c.strokeStyle = colour("bg");
   c.lineWidth = 4;
@@ -169,7 +169,7 @@ function plot(c, w, y, points, value, fill, until) {
   c.fillStyle = colour("line");
   c.fillRect(LEFT, y + PLOT - 1, w - LEFT, 1);
   c.fillStyle = fill;
-  // A pixel shows the highest value within it, and those without a point the value before them.
+  // Each pixel shows the maximum of its data points. A pixel without data points repeats the previous value.
   const high = new Float64Array(Math.ceil(w)).fill(-1), ends = new Float64Array(Math.ceil(w));
   let now = 0;
   for (const p of points) {
@@ -189,16 +189,16 @@ function plot(c, w, y, points, value, fill, until) {
 function drawPlots(c, w) {
   const top = lanes.length * LANE, main = terms.filter((t) => t.history === 0);
   const most = plot(c, w, top, main.map((t) => ({ time: t.from, epoch: t.epoch })), (p) => p.epoch, colour("info"), main.length ? main[main.length - 1].to : last);
-  for (const t of terms) { // the epochs of the other histories are lines of their own
+  for (const t of terms) { // the epochs of diverged histories are drawn as separate lines
     if (t.history > 0) bar(c, t.from, t.to, top + PLOT - 2 - Math.min(1, t.epoch / most) * (PLOT - 8), 3, colour("bad"), 1);
   }
-  highest(c, w, top, most); // they may cover it
+  highest(c, w, top, most); // redraw the label, because the lines may cover it
   plot(c, w, top + PLOT, DATA.health, (p) => p.underReplicated, colour("warn"), last);
   plot(c, w, top + 2 * PLOT, DATA.health, (p) => p.offline, colour("bad"), last);
   drawDensity(c, w, top + 3 * PLOT);
 }
 
-// drawDensity shows how many events there were in the time of each pixel. Those that one stands for are spread over its time.
+// drawDensity plots the number of events per pixel. Merged events are spread evenly over their time range.
 function drawDensity(c, w, y) {
   const bins = new Float64Array(Math.ceil(w));
   for (const i of shown) {
@@ -231,7 +231,7 @@ function drawAxis(c, w) {
   for (const m of marks) { c.fillRect(m.px, y, 1, 5); c.fillText(m.text, m.px + 3, y + 12); }
 }
 
-// drawQuiet marks the stretches that are shorter than they were.
+// drawQuiet marks the idle periods that are compressed on the time axis.
 function drawQuiet(c) {
   for (const q of quiet) {
     const a = Math.max(LEFT, x(q.from)), b = x(q.to);

@@ -49,7 +49,8 @@ stored on the brokers' disks are not reused.
 
 By default, DIR is restored for the node that was backed up and keeps its directory ID. With
 --as-node, DIR is restored for another node and gets a new directory ID. A dynamic quorum identifies
-voters by node ID and directory ID, so a node with a new directory ID must be added as a voter again.
+voters by node ID and directory ID, so also pass the voter's original ID with --directory-id.
+Otherwise, the node starts as an observer.
 
 To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without these
 flags, the clone would join the original cluster with a duplicate node ID.
