@@ -199,7 +199,7 @@ func TestFindDeletedTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	got, err := findDeletedTopics(log, map[metadata.UUID]bool{ordersID: true, {9}: true})
+	got, err := FindDeletedTopics(log, map[metadata.UUID]bool{ordersID: true, {9}: true})
 	if err != nil || !slices.Equal(got, []clusterid.ID{ordersID}) {
 		t.Errorf("got %v (error: %v), want [%v]", got, err, ordersID)
 	}

@@ -205,6 +205,11 @@ func (n *Node) merge(other *Node) {
 
 // reinterpret parses the node's configuration again, for another version and more overrides.
 func (n *Node) reinterpret(version release.Release, overrides []config.Property) {
+	// The directories have already been read, so an override cannot move them.
+	overrides = slices.DeleteFunc(slices.Clone(overrides), func(override config.Property) bool {
+		return slices.Contains([]string{"log.dirs", "log.dir", "metadata.log.dir"}, override.Key)
+	})
+
 	options := n.Config.Value.options
 	options.Release = version
 	options.Overrides = slices.Concat(options.Overrides, overrides)

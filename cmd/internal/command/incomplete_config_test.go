@@ -22,12 +22,14 @@ import (
 // None of them changes a file. $CONFIG is the file under test, $PEER is the intact
 // configuration of another node, and $LOG is a log directory with metadata records.
 var configCommands = []string{
+	"kraftctl collect -c $CONFIG --kafka-version 4.3",
 	"kraftctl doctor $CONFIG --kafka-version 4.3",
 	"kraftctl doctor $CONFIG $PEER --kafka-version 4.3",
 	"kraftctl ensure -c $CONFIG -t $ID --kafka-version 4.3 --dry-run --timeout 1ms --wait 1ms",
 	"kraftctl format -c $CONFIG -t $ID --kafka-version 4.3 --dry-run --ignore-formatted --standalone",
 	"kraftctl info -c $CONFIG --kafka-version 4.3",
 	"kraftctl inspect bundle $LOG -c $CONFIG --out $LOG.tar.zst --dry-run",
+	"kraftctl inspect disks -c $CONFIG --kafka-version 4.3 --timeout 1ms",
 	"kraftctl inspect impact $LOG -c $CONFIG --rolling",
 	"kraftctl migrate $LOG -c $CONFIG",
 	"kraftctl preflight -c $CONFIG --kafka-version 3.9",
