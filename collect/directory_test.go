@@ -45,9 +45,10 @@ func openWith[T any](d *testDisk, name string, open func(string) (T, error)) (T,
 	return open(name[1:])
 }
 
-func (d *testDisk) Writable(string) error                   { return nil }
-func (d *testDisk) Stat(name string) (fs.FileInfo, error)   { return d.files.Stat(name[1:]) }
-func (d *testDisk) ReadFile(name string) ([]byte, error)    { return openWith(d, name, d.files.ReadFile) }
+func (d *testDisk) Writable(string) error                 { return nil }
+func (d *testDisk) Stat(name string) (fs.FileInfo, error) { return d.files.Stat(name[1:]) }
+func (d *testDisk) ReadFile(name string) ([]byte, error)  { return openWith(d, name, d.files.ReadFile) }
+
 func (d *testDisk) Open(name string) (io.ReadCloser, error) { return openWith(d, name, d.files.Open) }
 
 func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
