@@ -25,8 +25,8 @@ func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 
 	cluster.Combined = true
 	report := Diagnose([]*collect.Cluster{cluster})
-	if f := report.Findings; len(f) != 2 || f[0].Rule != DiskFull.Slug || f[0].Duplicates(f[1]) {
-		t.Errorf("got %+v, want a distinct finding about the full disk of each broker", f)
+	if f := report.Findings; len(f) != 1 || f[0].Rule != DiskFull.Slug || len(f[0].Related) != 1 {
+		t.Errorf("got %+v, want a finding about one full disk, with the other broker's disk related to it", f)
 	}
 	isBroker5 := func(skipped finding.Skipped) bool { return skipped.What == "the replicas of broker 5" }
 	if !slices.ContainsFunc(report.NotChecked, isBroker5) {

@@ -103,7 +103,7 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leader
 // asNode says that the probes used a node's own settings. Otherwise, an endpoint may be
 // unreachable from this machine only, or may require other credentials. If its voter is
 // caught up, such an endpoint is returned as skipped.
-func Assess(s *Status, probes Probes, place finding.Place, asNode bool) ([]Finding, []Skipped) {
+func Assess(s *Status, probes Probes, place Place, asNode bool) ([]Finding, []Skipped) {
 	findings := []Finding{}
 	for _, voter := range s.Voters {
 		if !voter.Follows() {

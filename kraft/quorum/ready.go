@@ -189,6 +189,8 @@ type (
 	Finding = finding.Finding
 	// Skipped is what was not checked.
 	Skipped = finding.Skipped
+	// Place is the file or address that a Finding is about.
+	Place = finding.Place
 )
 
 var (
