@@ -103,6 +103,7 @@ func TestReadDirectory(t *testing.T) {
 			Name: "orders-0", Topic: "orders", TopicID: ordersID,
 			EndOffset: 2, HasRecords: true,
 			HasNoIndex: true, LastBatchEpoch: 3, LatestEpoch: 4,
+			Epochs: []metalog.EpochStart{{Epoch: 3, Offset: 0}, {Epoch: 4, Offset: 2}},
 		}},
 		Inactive:           []InactiveReplica{{Directory: "old-0.0123-delete", Partition: "old-0", Suffix: "delete"}},
 		Checkpoints:        map[string]Checkpoint{"orders-0": {RecoveryPoint: 1, HighWatermark: 2}},

@@ -27,9 +27,13 @@ type Adoption struct {
 	// ReplicationFactor is the highest number of replicas found for one partition.
 	ReplicationFactor int `json:"replicationFactor"`
 
-	// ReplacesID is the ID of a topic of the same name in the metadata, which must have been
-	// deleted and recreated since.
+	// ReplacesID is the ID of a topic of the same name in the metadata, which has no replica
+	// left. It is assumed to have been deleted and recreated.
 	ReplacesID string `json:"replacesTopicId,omitempty"`
+
+	// DeletingBrokers have marked a partition of a new topic for deletion, so the topic may
+	// have been deleted while the brokers that still have it were down.
+	DeletingBrokers []int32 `json:"deletingBrokers,omitempty"`
 }
 
 // adoptedTopic is an [Adoption] together with the initial state of its new partitions.
@@ -99,6 +103,10 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 		}
 		topic.replaces = namesake
 		topic.ReplacesID = namesake.ID.String()
+	}
+
+	if topic.PreviousCount == 0 && topic.replaces == nil {
+		topic.DeletingBrokers = c.brokersDeleting(name, numbers)
 	}
 
 	if missing := topic.Count - topic.PreviousCount - len(numbers); missing > maxMissingPartitions {

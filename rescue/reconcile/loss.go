@@ -41,12 +41,17 @@ const (
 	// NotExamined means that the recovered ISR may be outdated, and a replica's disk was
 	// not examined.
 	NotExamined Cause = "not-examined"
+	// UnknownHistory means that the best replica has no leader epoch history, so a replica
+	// that ends in an earlier epoch may have diverged from it.
+	UnknownHistory Cause = "unknown-history"
+	// SetAside means that records are in a stray or future directory, which is not recovered.
+	SetAside Cause = "set-aside"
 )
 
 // Causes lists all causes, the most serious first.
 var Causes = []Cause{
 	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, Undecided, RunningBrokerBehind,
-	LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined,
+	LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined, UnknownHistory, SetAside,
 }
 
 // Level returns how certain the loss is.

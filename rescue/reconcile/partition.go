@@ -271,11 +271,15 @@ func (pc *partitionCase) lossOnDisks(next *image.Partition) Cause {
 		if slices.ContainsFunc(next.InSync(), pc.isRunningAndBehind) {
 			return RunningBrokerBehind
 		}
+		if slices.ContainsFunc(pc.replicas[1:], func(r foundReplica) bool { return mayHaveDiverged(r.Replica, best.Replica) }) {
+			return UnknownHistory
+		}
 	}
 
 	switch {
 	case len(pc.replicas) == 0 && !slices.ContainsFunc(next.Replicas, mayHaveMore):
-		if pc.in.MetadataIsComplete {
+		// A topic whose other partitions survive was not deleted.
+		if pc.in.MetadataIsComplete || pc.topicsOnDisk[pc.id.Topic] && pc.hasSeenAllBrokers {
 			return NoReplica
 		}
 		return NotOnAnyDisk

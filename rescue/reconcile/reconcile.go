@@ -21,8 +21,35 @@ type cluster struct {
 	index   map[PartitionID][]foundReplica
 	hasELR  bool
 
+	directories []examinedDirectory
+	// topicsOnDisk are the topics of which at least one replica was found.
+	topicsOnDisk map[clusterid.ID]bool
+	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
+	// a complete inventory.
+	hasSeenAllBrokers bool
+
 	// hasLostDisks is true if any broker or log directory is dead.
 	hasLostDisks bool
+}
+
+func newCluster(in *Input) *cluster {
+	c := &cluster{
+		in:           in,
+		brokers:      describeBrokers(in),
+		hasELR:       in.Metadata.Features[elrFeature] > 0,
+		directories:  examinedDirectories(in),
+		topicsOnDisk: map[clusterid.ID]bool{},
+	}
+	c.index = indexReplicas(in, c.directories)
+	for id := range c.index {
+		c.topicsOnDisk[id.Topic] = true
+	}
+
+	c.hasSeenAllBrokers = len(c.unseenBrokers(map[int32]bool{})) == 0
+	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
+		return in.Metadata.Brokers[id] != nil
+	})
+	return c
 }
 
 var unknownBroker = &broker{}
@@ -48,7 +75,8 @@ func (c *cluster) isShuttingDown(id int32) bool {
 // Result is the outcome of [Reconcile].
 type Result struct {
 	Adoptions []Adoption
-	// Losses are ordered like [Causes]. Each partition is listed under one cause at most.
+	// Losses are ordered like [Causes]. Apart from [SetAside], each partition is listed
+	// under one cause at most.
 	Losses []Loss
 
 	// ShrunkCount is the number of partitions in which a replica is no longer eligible.
@@ -109,15 +137,10 @@ func (p *Partition) Name() string {
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
 // contradict each other in a way that only the operator can resolve.
 func Reconcile(in *Input) (*Result, error) {
-	c := &cluster{
-		in:      in,
-		brokers: describeBrokers(in),
-		index:   indexReplicas(in),
-		hasELR:  in.Metadata.Features[elrFeature] > 0,
+	c := newCluster(in)
+	if err := c.checkTopicIDs(); err != nil {
+		return nil, err
 	}
-	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
-		return in.Metadata.Brokers[id] != nil
-	})
 
 	adopted, err := c.findAdoptions()
 	if err != nil {
@@ -216,6 +239,13 @@ func (r *Result) summarize() {
 		}
 		if partition.Loss != "" {
 			addLoss(losses, &partition)
+		}
+	}
+
+	if names := r.cluster.partitionsSetAside(); len(names) > 0 {
+		losses[SetAside] = &Loss{Cause: SetAside, Level: SetAside.Level()}
+		for _, name := range names {
+			losses[SetAside].Add(name)
 		}
 	}
 

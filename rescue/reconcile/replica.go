@@ -42,33 +42,23 @@ type foundReplica struct {
 }
 
 // indexReplicas returns the replicas in the inventories that have a topic ID.
-func indexReplicas(in *Input) map[PartitionID][]foundReplica {
+func indexReplicas(in *Input, directories []examinedDirectory) map[PartitionID][]foundReplica {
 	index := map[PartitionID][]foundReplica{}
-	for _, inventory := range in.Inventories {
-		for _, dir := range inventory.Directories {
-			var directoryID clusterid.ID
-			if id := dir.Meta.Value.DirectoryID; id != nil {
-				directoryID = *id
-			}
-			if !dir.Contents.Known() || slices.Contains(in.DeadDirectories, directoryID) {
+	for _, dir := range directories {
+		for _, replica := range dir.Contents.Value.Replicas {
+			// A directory that was copied by hand has the topic's ID but not its name.
+			topic := in.Metadata.Topics.ByID(replica.TopicID)
+			if replica.TopicID == clusterid.Zero || topic != nil && topic.Name != replica.Topic {
 				continue
 			}
-
-			for _, replica := range dir.Contents.Value.Replicas {
-				// A directory that was copied by hand has the topic's ID but not its name.
-				topic := in.Metadata.Topics.ByID(replica.TopicID)
-				if replica.TopicID == clusterid.Zero || topic != nil && topic.Name != replica.Topic {
-					continue
-				}
-				id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
-				index[id] = append(index[id], foundReplica{
-					Replica:       replica,
-					brokerID:      inventory.BrokerID,
-					directoryID:   directoryID,
-					isRunning:     inventory.Running,
-					highWatermark: dir.Contents.Value.Checkpoints[replica.Name].HighWatermark,
-				})
-			}
+			id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
+			index[id] = append(index[id], foundReplica{
+				Replica:       replica,
+				brokerID:      dir.brokerID,
+				directoryID:   dir.id,
+				isRunning:     dir.isRunning,
+				highWatermark: dir.Contents.Value.Checkpoints[replica.Name].HighWatermark,
+			})
 		}
 	}
 
@@ -134,4 +124,9 @@ func hasDiverged(replica, best *collect.Replica) bool {
 		return replica.EndOffset > epoch.Offset || skippedEpoch && !expired
 	}
 	return false
+}
+
+// mayHaveDiverged reports whether [hasDiverged] lacks the epoch history that it needs.
+func mayHaveDiverged(replica, best *collect.Replica) bool {
+	return replica.HasRecords && best.HasRecords && replica.LastBatchEpoch != best.LastBatchEpoch && len(best.Epochs) == 0
 }

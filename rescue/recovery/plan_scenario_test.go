@@ -38,7 +38,7 @@ var updatePlans = flag.Bool("update-plans", false, "rewrite the expected results
 //	dead 12 [disk=0]             a lost broker, or one of its disks
 //	disk 11 [disk=1] [running] [cluster=ID]
 //	                             a log directory that was passed
-//	replica orders-0 id=A log=0:100,3:150 [hw=120] [expired=500]
+//	replica orders-0 [id=A] log=0:100,3:150 [hw=120] [expired=500] [no-epochs]
 //	                             a partition directory on the preceding disk; log lists
 //	                             EPOCH:END_OFFSET, and expired is the start of an empty log
 func TestPlanScenarios(t *testing.T) {
@@ -199,7 +199,9 @@ func (s *planScenario) add(keyword string, line planLine) {
 
 func (d *planDisk) addReplica(line planLine) {
 	name := line.subject
-	d.files[name+"/partition.metadata"] = topicIDFile(line.topicID())
+	if line.has("id") {
+		d.files[name+"/partition.metadata"] = topicIDFile(line.topicID())
+	}
 	if line.has("hw") {
 		dash := strings.LastIndex(name, "-")
 		d.highWatermarks = append(d.highWatermarks,
@@ -220,7 +222,9 @@ func (d *planDisk) addReplica(line planLine) {
 		segment.noop(line.parse(epoch), 1)
 	}
 	d.files[name+"/"+metalog.SegmentName(0)] = &fstest.MapFile{Data: segment.log}
-	d.files[name+"/leader-epoch-checkpoint"] = &fstest.MapFile{Data: metalog.MarshalEpochs(epochs)}
+	if !line.has("no-epochs") {
+		d.files[name+"/leader-epoch-checkpoint"] = &fstest.MapFile{Data: metalog.MarshalEpochs(epochs)}
+	}
 }
 
 func runPlanScenario(t *testing.T, input string) string {
@@ -283,6 +287,9 @@ func summarizePlan(plan *Plan, state *image.Image) string {
 		fmt.Fprintf(&out, "adopted %s: partitions %d -> %d, config %v\n",
 			adoption.Topic, adoption.PreviousCount, adoption.Count,
 			state.Configs[image.Resource{Type: image.TopicConfig, Name: adoption.Topic}])
+		if len(adoption.DeletingBrokers) > 0 {
+			fmt.Fprintf(&out, "marked for deletion on %v\n", adoption.DeletingBrokers)
+		}
 	}
 	for topic, partition := range state.Topics.All() {
 		fmt.Fprintf(&out, "%s-%d: id=%c replicas=%v isr=%v elr=%v leader=%d epoch=%d\n",

@@ -115,7 +115,9 @@ func (w *writer) adoptions(adoptions []reconcile.Adoption) {
 		case adoption.PreviousCount > 0:
 			change = "had " + text.Count(adoption.PreviousCount, "partition")
 		case adoption.ReplacesID != "":
-			change = "replaces the deleted topic with ID " + adoption.ReplacesID
+			change = "replaces the topic with ID " + adoption.ReplacesID
+		case len(adoption.DeletingBrokers) > 0:
+			change = "new topic, but marked for deletion on " + text.Nodes("broker", adoption.DeletingBrokers)
 		}
 		fmt.Fprintf(w, "  %s\t%s\t%d\t%d\t%s\n", adoption.Topic, adoption.TopicID, adoption.Count, adoption.ReplicationFactor, change)
 	}
@@ -129,6 +131,14 @@ func (w *writer) adoptions(adoptions []reconcile.Adoption) {
 	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return a.PreviousCount == 0 }) {
 		w.item("The configuration of the new topics is lost. They get unlimited retention and no compaction until you " +
 			"set their configuration again. Kafka's internal topics get their standard settings.")
+	}
+	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return a.ReplacesID != "" }) {
+		w.item("A replaced topic has no surviving replica, so kraftctl assumes that it was deleted and recreated. If the " +
+			"directories are instead left over from an older topic, move them away and create the plan again.")
+	}
+	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return len(a.DeletingBrokers) > 0 }) {
+		w.item("A topic that is marked for deletion on some brokers was either deleted or reassigned. If it was deleted, " +
+			"delete it again after the recovery.")
 	}
 }
 
@@ -154,6 +164,10 @@ var lossExplanations = map[reconcile.Cause]string{
 		"source log, the lost replica had newer records.",
 	reconcile.NotExamined: "a replica's disk was not examined. If that replica fell out of sync after the end of the " +
 		"source log, it could become the leader, and the others would delete their newer records.",
+	reconcile.UnknownHistory: "the best replica has no leader-epoch-checkpoint, so kraftctl cannot check whether the " +
+		"other replicas have conflicting records. Back up the partition directories before you start the brokers.",
+	reconcile.SetAside: "a broker has a -stray or -future directory, which the recovery ignores and does not delete. " +
+		"Check whether it has records that the other replicas lack.",
 }
 
 func (w *writer) topicRecords(p *Plan) {
