@@ -188,6 +188,7 @@ linters:
             - github.com/kraftctl/kraftctl/forecast
             - github.com/kraftctl/kraftctl/collect
             - github.com/kraftctl/kraftctl/inspect
+            - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/kraft
             - github.com/kraftctl/kraftctl/metaprops
