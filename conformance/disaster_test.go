@@ -146,10 +146,12 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 	mustRequireConsent(t, blind, allowUnseenBrokers)
 	c.mustRefuseWithout(t, blind, allowUnseenBrokers)
 
-	if task := c.runContinue(t, c.prepare(t, blind)[0]); task != "start" {
-		t.Fatalf("--continue on controller 1 returned the task %q, want start", task)
-	}
+	// A static quorum needs controller 2 as well to elect a leader.
+	continueCommands := c.prepare(t, blind)
 	eventually(t, "a broker fails because its metadata log is ahead of the leader's", func() error {
+		c.runContinue(t, continueCommands[0])
+		c.runContinue(t, continueCommands[1])
+
 		log, err := os.ReadFile(c.hosts[4].proc.log)
 		if err == nil && !strings.Contains(string(log), "The leader requested truncation") {
 			return errors.New("no broker has logged a truncation request")
