@@ -99,6 +99,7 @@ func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
 		"__cluster_metadata-0/" + firstSegment:            "corrupt",
 		"__cluster_metadata-0/00000000000000000000.index": "",
 		"__cluster_metadata-0/notes.txt":                  "",
+		".kafka_cleanshutdown":                            "",
 	}
 	for i := range replicas {
 		files[fmt.Sprintf("orders-%d/%s", i, firstSegment)] = ""
@@ -155,6 +156,22 @@ func readFacts(t *testing.T, opened *archive.Archive) string {
 		t.Fatal(err)
 	}
 	return string(facts)
+}
+
+func TestValidatesLogsAfterUncleanShutdown(t *testing.T) {
+	for isRunning, wantEnd := range map[bool]int64{false: 1001, true: 1003} {
+		disk, dir := newBroker(t, 1, 3)
+		disk.segment[len(disk.segment)/2]++ // in the second batch
+		disk.isLocked = []bool{isRunning, isRunning}
+		if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
+			t.Fatal(err)
+		}
+
+		collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
+		if got := collection.Inventory().Directories[0].Contents.Value.Replicas[0]; got.EndOffset != wantEnd {
+			t.Errorf("running %t: got %+v, want end offset %d", isRunning, got, wantEnd)
+		}
+	}
 }
 
 func TestReadsOnlyTheEndOfEachLog(t *testing.T) {

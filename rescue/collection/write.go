@@ -55,6 +55,11 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 		return nil, err
 	}
 	node.Running = wasRunning
+	if !wasRunning {
+		if err := validateUnflushed(request.Disk, node); err != nil {
+			return nil, err
+		}
+	}
 	collection := &Collection{Time: request.Time.UTC(), Version: request.Version, Node: node}
 
 	facts, err := json.Marshal(&collect.Cluster{
@@ -186,6 +191,17 @@ nextPath:
 		node.Settings().MetadataLogDir = node.Directories[0].Path
 	}
 	return node, nil
+}
+
+// validateUnflushed excludes the records that a stopped broker will truncate when it starts.
+func validateUnflushed(disk fsx.FS, node *collect.Node) error {
+	for _, dir := range node.Directories {
+		dir.ValidateUnflushed(disk)
+		if err := checkReadable(dir); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkReadable rejects a directory that only kraftctl cannot read. Unlike a failed disk,

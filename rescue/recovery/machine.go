@@ -75,7 +75,7 @@ func (p *Plan) Look(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	}
 
 	if node.IsBroker() && machine.LogEnd.Epoch <= p.Seed.Epoch {
-		if machine.LogDirs, err = readLogDirs(machine); err != nil {
+		if machine.LogDirs, err = p.readLogDirs(machine); err != nil {
 			return nil, err
 		}
 	}
@@ -209,10 +209,17 @@ func addCRC(sum uint32, batch *record.Batch) uint32 {
 }
 
 // readLogDirs lists the replicas of a broker.
-func readLogDirs(machine *Machine) ([]*collect.Directory, error) {
+func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
+	// The plan ignores the records after an invalid batch, so they must not make a replica
+	// count as longer. Validating only those replicas keeps a normal start fast.
+	seemsLonger := func(replica *collect.Replica) bool {
+		return !machine.Runs && p.wouldTruncate(machine.Node.NodeID, replica, false)
+	}
+
 	var dirs []*collect.Directory
 	for _, name := range machine.Node.LogDirs {
 		dir := collect.ReadDirectory(machine.FS, name, true)
+		dir.ValidateUnflushedFunc(machine.FS, seemsLonger)
 		switch {
 		case dir.Contents.Known():
 			dirs = append(dirs, dir)

@@ -50,7 +50,8 @@ The archive contains:
 
 The archive never contains topic records, or passwords from the configuration file. The command
 reads only the end of each replica's log, and does not modify the node. For a recovery, stop the
-node first: the logs of a running node can still change.
+node first: the logs of a running node can still change. If a stopped broker was not shut down
+cleanly, the command also validates the unflushed segments, which takes longer.
 
 Protect the archive like a password file, because the metadata log contains SCRAM credentials and
 dynamic configuration values. The file is created with mode 0600. Without --out, the archive is

@@ -283,8 +283,12 @@ func (o *recoverOptions) parse(app *cli.App) error {
 }
 
 // readBrokerDirectory returns the facts about a directory that was passed with --broker-dir.
-func readBrokerDirectory(path string) *collect.Directory {
-	return collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
+func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
+	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
+	if !isRunning {
+		dir.ValidateUnflushed(fsx.OS{})
+	}
+	return dir
 }
 
 // readInventories lists the replicas in the directories that were passed with --broker-dir, and
@@ -297,7 +301,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, inUse []string) ([]reconci
 
 		// An archive, or a directory into which only the metadata log was copied, says nothing
 		// about the broker's replicas.
-		dir := readBrokerDirectory(path)
+		dir := readBrokerDirectory(path, inUse[i] != "")
 		isBrokerDir := slices.ContainsFunc(brokerDirs, func(other string) bool { return fsx.Same(fsx.OS{}, path, other) })
 		hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0 && dir.Meta.Value.NodeID != nil
 		if hasReplicas || isBrokerDir {
@@ -317,7 +321,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, inUse []string) ([]reconci
 		if err := lock.Close(); err != nil {
 			return nil, err
 		}
-		inventories = reconcile.AddDirectory(inventories, readBrokerDirectory(path), user != "")
+		inventories = reconcile.AddDirectory(inventories, readBrokerDirectory(path, user != ""), user != "")
 	}
 
 	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })

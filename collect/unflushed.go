@@ -1,0 +1,153 @@
+package collect
+
+import (
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// ValidateUnflushed corrects the end of each replica to where it will be after Kafka's log
+// recovery. The broker must be stopped. Nothing is read if it was shut down cleanly.
+//
+// [ReadDirectory] reads only the end of each log. After an unclean shutdown, however, Kafka
+// validates the segment that contains the recovery point and all later segments, and truncates
+// the log at the first invalid batch (LogLoader.recoverLog). This method reads the same
+// segments, one batch at a time, so it can take as long as the broker's own log recovery.
+func (d *Directory) ValidateUnflushed(disk fsx.FS) {
+	d.ValidateUnflushedFunc(disk, func(*Replica) bool { return true })
+}
+
+// ValidateUnflushedFunc is like [Directory.ValidateUnflushed], but reads only the replicas for
+// which isSelected returns true.
+func (d *Directory) ValidateUnflushedFunc(disk fsx.FS, isSelected func(*Replica) bool) {
+	if d.CleanShutdown || !d.Contents.Known() {
+		return
+	}
+
+	reader := contentsReader{files: fsx.Dir(disk, d.Path), dir: d, contents: *d.Contents.Value}
+	d.Contents = gather(func() (*Contents, error) {
+		for _, replica := range reader.contents.Replicas {
+			if !replica.HasRecords || !isSelected(replica) {
+				continue
+			}
+			if err := reader.validateUnflushed(replica); err != nil {
+				return nil, err
+			}
+		}
+		return &reader.contents, nil
+	})
+}
+
+func (r *contentsReader) validateUnflushed(replica *Replica) error {
+	entries, err := fs.ReadDir(r.files, replica.Name)
+	if err != nil {
+		return r.handleReadError(replica.Name, err)
+	}
+
+	// A separate reader keeps misnamed segments from being reported a second time.
+	lister := contentsReader{dir: r.dir}
+	segments, _ := lister.listSegments(replica, entries)
+
+	// The recovery point of a partition without a checkpoint is 0.
+	recoveryPoint := r.contents.Checkpoints[replica.Name].RecoveryPoint
+	for i, segment := range segments {
+		if isFlushed := i+1 < len(segments) && segments[i+1].Offset <= recoveryPoint; isFlushed {
+			continue
+		}
+
+		name := path.Join(replica.Name, segment.Base)
+		last, isTruncated, err := findLastValidBatch(r.files, name)
+		if err != nil {
+			return r.handleReadError(name, err)
+		}
+		if isTruncated {
+			return r.truncateReplica(replica, segments[:i], segment, last)
+		}
+	}
+	return nil
+}
+
+// findLastValidBatch returns the end of the last batch that Kafka's log recovery keeps in a
+// segment, or nil if it keeps none. isTruncated is true if invalid data follows.
+func findLastValidBatch(files fs.FS, name string) (last *metalog.OffsetAndEpoch, isTruncated bool, err error) {
+	segment, err := metalog.OpenTopicSegment(files, name, name)
+	if err != nil {
+		return nil, false, err
+	}
+	defer segment.Close()
+
+	var end metalog.OffsetAndEpoch
+	for batch, err := range segment.Batches(0) {
+		damage, isDamage := errors.AsType[*metalog.Damage](err)
+		switch {
+		case isDamage && damage.Truncates() && !isLegacyMessage(segment, damage.Position):
+			return last, true, nil
+		case err != nil && !isDamage:
+			return nil, false, err
+		case batch.Data != nil:
+			end = metalog.OffsetAndEpoch{Offset: batch.NextOffset(), Epoch: batch.LeaderEpoch}
+			last = &end
+		}
+	}
+	return last, false, nil
+}
+
+// isLegacyMessage reports whether a valid message of format v0 or v1 starts at a position.
+// Package metalog reports such messages as damage, but Kafka keeps them in a topic's log.
+func isLegacyMessage(segment io.ReaderAt, position int64) bool {
+	// The offset, size and CRC precede the magic byte. The size includes the CRC.
+	const sizeAt, crcAt, magicAt = 8, 12, 16
+
+	var header [magicAt + 1]byte
+	if _, err := segment.ReadAt(header[:], position); err != nil || header[magicAt] > 1 {
+		return false
+	}
+	size := int64(binary.BigEndian.Uint32(header[sizeAt:])) - crc32.Size
+	if size <= 0 {
+		return false
+	}
+
+	sum := crc32.NewIEEE()
+	_, err := io.CopyN(sum, io.NewSectionReader(segment, position+magicAt, size), size)
+	return err == nil && sum.Sum32() == binary.BigEndian.Uint32(header[crcAt:])
+}
+
+// truncateReplica updates a replica whose log will end in the segment damaged. last is the
+// last valid batch of that segment, or nil, and earlier are the segments before it.
+func (r *contentsReader) truncateReplica(
+	replica *Replica, earlier []metalog.Name, damaged metalog.Name, last *metalog.OffsetAndEpoch,
+) error {
+	// The broker has seen this epoch, so a recovery must still advance beyond it.
+	replica.LatestEpoch = max(replica.LatestEpoch, replica.LastBatchEpoch)
+
+	if last != nil {
+		replica.LastBatchEpoch = last.Epoch
+		replica.EndOffset = last.Offset
+		replica.TrailingGap = 0
+	} else {
+		replica.HasRecords = false
+		replica.LastBatchEpoch = 0
+		replica.TrailingGap = 0
+		if err := r.readEnd(replica, earlier); err != nil {
+			return err
+		}
+
+		// The damaged segment becomes an empty active segment.
+		if replica.HasRecords {
+			replica.TrailingGap += max(0, damaged.Offset-replica.EndOffset)
+		}
+		replica.EndOffset = damaged.Offset
+	}
+
+	replica.Epochs = slices.DeleteFunc(replica.Epochs, func(epoch metalog.EpochStart) bool {
+		return epoch.Offset >= replica.EndOffset
+	})
+	return nil
+}
