@@ -22,6 +22,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -305,6 +306,9 @@ func readInventories(logs []*metalog.Log, brokerDirs, inUse []string) ([]reconci
 		isBrokerDir := slices.ContainsFunc(brokerDirs, func(other string) bool { return fsx.Same(fsx.OS{}, path, other) })
 		hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0 && dir.Meta.Value.NodeID != nil
 		if hasReplicas || isBrokerDir {
+			if err := checkNoDifferingCopy(inventories, dir); err != nil {
+				return nil, err
+			}
 			inventories = reconcile.AddDirectory(inventories, dir, inUse[i] != "")
 			known = append(known, path)
 		}
@@ -321,11 +325,44 @@ func readInventories(logs []*metalog.Log, brokerDirs, inUse []string) ([]reconci
 		if err := lock.Close(); err != nil {
 			return nil, err
 		}
-		inventories = reconcile.AddDirectory(inventories, readBrokerDirectory(path, user != ""), user != "")
+
+		dir := readBrokerDirectory(path, user != "")
+		if err := checkNoDifferingCopy(inventories, dir); err != nil {
+			return nil, err
+		}
+		inventories = reconcile.AddDirectory(inventories, dir, user != "")
 	}
 
 	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
 	return inventories, nil
+}
+
+// checkNoDifferingCopy refuses a directory if the inventories have another path with the same
+// directory ID but different replicas. Only the operator knows which one the broker will use.
+func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Directory) error {
+	id := dir.Meta.Value.DirectoryID
+	if id == nil || !dir.Contents.Known() {
+		return nil
+	}
+
+	isSameReplica := func(a, b *collect.Replica) bool {
+		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(a) == reconcile.PositionOf(b)
+	}
+	for _, inventory := range inventories {
+		for _, other := range inventory.Directories {
+			otherID := other.Meta.Value.DirectoryID
+			isCopy := otherID != nil && *otherID == *id && !fsx.Same(fsx.OS{}, other.Path, dir.Path)
+			if !isCopy || !other.Contents.Known() {
+				continue
+			}
+			if !slices.EqualFunc(other.Contents.Value.Replicas, dir.Contents.Value.Replicas, isSameReplica) {
+				return fault.New(fault.Conflict, "pass only the directory with which the broker will start",
+					"log directories %q and %q have the same directory ID %s, but their replicas differ",
+					other.Path, dir.Path, *id)
+			}
+		}
+	}
+	return nil
 }
 
 // withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.
