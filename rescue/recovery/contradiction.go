@@ -16,11 +16,12 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// contradiction is data on a node's disks that the plan does not know about. Kafka would
-// discard that data when the node joins the recovered cluster.
+// contradiction is a difference between a node's disks and the plan that would make Kafka
+// discard data when the node joins the recovered cluster.
 type contradiction struct {
-	reason Reason // NewerMetadataLog, LongerReplica or UnknownPartition
-	// replicas are the affected replicas, unless the reason is NewerMetadataLog.
+	reason Reason // NewerMetadataLog, LongerReplica, ShorterReplica or UnknownPartition
+	// replicas are the affected replicas, unless the reason is NewerMetadataLog. A missing
+	// replica has only a name, and no directory.
 	replicas []localReplica
 }
 
@@ -70,14 +71,64 @@ func (p *Plan) findContradiction(machine *Machine, cluster *Cluster) *contradict
 		}
 	}
 
+	shorter := p.findShorterReplicas(machine)
+
 	switch {
 	case len(unknown) > 0:
 		return &contradiction{reason: UnknownPartition, replicas: unknown}
 	case len(longer) > 0:
 		return &contradiction{reason: LongerReplica, replicas: longer}
+	case len(shorter) > 0:
+		return &contradiction{reason: ShorterReplica, replicas: shorter}
 	default:
 		return nil
 	}
+}
+
+// findShorterReplicas returns the partitions that a broker can lead although it no longer has
+// the records that the plan found. The broker must not have joined the recovered cluster, in
+// which replicas are legitimately truncated, moved and deleted.
+func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
+	brokerID := machine.Node.NodeID
+	data := &p.TopicData
+
+	// A surviving broker whose disks are all empty is refused as DiskNotMounted.
+	node := p.findNode(brokerID)
+	isUnmounted := machine.Bare && node != nil && !node.Dead
+	if len(machine.LogDirs) == 0 || isUnmounted || !slices.Contains(data.StoppedBrokers, brokerID) {
+		return nil
+	}
+
+	found := map[string]localReplica{}
+	for _, dir := range machine.LogDirs {
+		for _, replica := range dir.Contents.Value.Replicas {
+			best, isDuplicate := found[replica.Name]
+			if !p.hasOtherID(replica.Topic, replica.TopicID) && (!isDuplicate || replica.EndOffset > best.EndOffset) {
+				found[replica.Name] = localReplica{Replica: replica, dir: dir}
+			}
+		}
+	}
+
+	// The plan lets a stopped broker lead only if it has the best replica, or if that replica
+	// may be on a disk that was not examined.
+	isPartlyUnseen := slices.Contains(data.UnseenBrokers, brokerID)
+
+	var shorter []localReplica
+	for name, leaders := range data.PossibleLeaders {
+		if !slices.Contains(leaders, brokerID) || isPartlyUnseen && len(leaders) > 1 {
+			continue
+		}
+
+		// Retention does not lower the end offset, even if it deletes all records.
+		switch replica, exists := found[name]; {
+		case !exists:
+			shorter = append(shorter, localReplica{Replica: &collect.Replica{Name: name}})
+		case replica.EndOffset < data.Ends[name].EndOffset:
+			shorter = append(shorter, replica)
+		}
+	}
+	slices.SortFunc(shorter, func(a, b localReplica) int { return cmp.Compare(a.Name, b.Name) })
+	return shorter
 }
 
 // isUnknownNewerLog reports whether a node's metadata log has records from before the
@@ -120,8 +171,11 @@ func (p *Plan) hasFollowedSeed(machine *Machine, cluster *Cluster) bool {
 
 	// The metadata log may have been removed since, but the advanced leader epochs remain.
 	firstAdvancedEpoch := int64(p.Seed.Epoch/epochStep) * epochMargin
-	return slices.ContainsFunc(p.usableReplicas(machine), func(replica localReplica) bool {
+	hasAdvancedEpoch := func(replica *collect.Replica) bool {
 		return int64(max(replica.LatestEpoch, replica.LastBatchEpoch)) >= firstAdvancedEpoch
+	}
+	return slices.ContainsFunc(machine.LogDirs, func(dir *collect.Directory) bool {
+		return slices.ContainsFunc(dir.Contents.Value.Replicas, hasAdvancedEpoch)
 	})
 }
 
@@ -238,6 +292,15 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 		err.Details = p.describeReplicaContradiction(found,
 			"Kafka would mark these partitions as stray (Kafka 3.6 and earlier deletes them).")
 
+	case ShorterReplica:
+		err = refuse(hint, "broker %d is a planned leader of %s, but has lost records since the plan was created",
+			node.NodeID, text.Count(len(found.replicas), "partition"))
+		err.Details = append(p.listReplicas(found),
+			"If this broker became the leader, the other replicas would delete the records that it lacks.",
+			"If a disk is not mounted, mount it and run this command again.",
+			"If the plan used a 'kraftctl collect' file or a duplicate of this broker's disks, replace that "+
+				"argument with the current disks in the command below.")
+
 	default:
 		err = refuse(hint, "broker %d is ahead of the planned leader in %s",
 			node.NodeID, text.Count(len(found.replicas), "partition"))
@@ -260,16 +323,28 @@ func (p *Plan) describeSourceEnd() string {
 }
 
 func (p *Plan) describeReplicaContradiction(found *contradiction, consequence string) []string {
+	return append(p.listReplicas(found), "If this broker joined the recovered cluster, "+consequence,
+		"To give up those records instead, move these directories out of the log directory and run this command again.")
+}
+
+// listReplicas returns one line for each of the first replicas of a contradiction.
+func (p *Plan) listReplicas(found *contradiction) []string {
 	const listed = 10
 
 	var lines []string
 	for _, replica := range found.replicas[:min(listed, len(found.replicas))] {
-		line := fmt.Sprintf("%s: end offset %d, leader epoch %d",
-			filepath.Join(replica.dir.Path, replica.Name), replica.EndOffset, replica.LastBatchEpoch)
+		line := replica.Name + ": replica is missing"
+		if replica.dir != nil {
+			line = fmt.Sprintf("%s: end offset %d, leader epoch %d",
+				filepath.Join(replica.dir.Path, replica.Name), replica.EndOffset, replica.LastBatchEpoch)
+		}
+
 		expected, hasLeader := p.TopicData.Ends[replica.Name]
 		switch {
 		case found.reason == UnknownPartition:
 			line += ", topic ID " + replica.TopicID.String()
+		case found.reason == ShorterReplica:
+			line += fmt.Sprintf(" (the plan expects end offset %d)", expected.EndOffset)
 		case hasLeader:
 			line += fmt.Sprintf(" (planned leader: end offset %d, leader epoch %d)",
 				expected.EndOffset, expected.LeaderEpoch)
@@ -281,9 +356,7 @@ func (p *Plan) describeReplicaContradiction(found *contradiction, consequence st
 	if more := len(found.replicas) - listed; more > 0 {
 		lines = append(lines, fmt.Sprintf("... and %d more", more))
 	}
-
-	return append(lines, "If this broker joined the recovered cluster, "+consequence,
-		"To give up those records instead, move these directories out of the log directory and run this command again.")
+	return lines
 }
 
 // replanHint returns the instruction to create a plan that includes the disks of a node.

@@ -16,6 +16,7 @@ type Reason string
 const (
 	NewerMetadataLog Reason = "newer-metadata-log"
 	LongerReplica    Reason = "longer-replica"
+	ShorterReplica   Reason = "shorter-replica"
 	UnknownPartition Reason = "unknown-partition"
 
 	NotInPlan               Reason = "not-in-plan"
