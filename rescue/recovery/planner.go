@@ -67,6 +67,9 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(reconciled.Adoptions) > 0 && isUninitialized(e.state) {
+		return nil, refuseUninitializedLog(e)
+	}
 	comparisons, err := compareDirectories(opts.Inventories, e.state, reconciled)
 	if err != nil {
 		return nil, err

@@ -50,6 +50,10 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 	if len(opts.AbandonedEpochs) > 0 {
 		logs = ignoreGeneratedLogs(logs)
 	}
+	logs, err := ignoreUninitializedLogs(logs)
+	if err != nil {
+		return nil, err
+	}
 	if err := checkNoMetadataSurvives(logs, opts.Inventories); err != nil {
 		return nil, err
 	}

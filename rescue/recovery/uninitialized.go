@@ -1,0 +1,62 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// isUninitialized reports whether a state results from a log that has only control records.
+// The first active controller writes metadata.version before any other metadata record, so
+// topics must not be added to such a log.
+func isUninitialized(state *image.Image) bool {
+	return len(state.Features) == 0 && len(state.Brokers) == 0 && state.Topics.Len() == 0
+}
+
+// ignoreUninitializedLogs marks the logs as unusable that have only control records.
+func ignoreUninitializedLogs(logs []*copies.Copy) ([]*copies.Copy, error) {
+	logs = slices.Clone(logs)
+	for i, log := range logs {
+		if log.Prefix == nil {
+			continue
+		}
+		valid, err := log.Valid()
+		if err != nil {
+			return nil, err
+		}
+		end, err := replay(valid)
+		if err != nil {
+			return nil, err
+		}
+
+		if isUninitialized(end.state) {
+			ignored := *log
+			ignored.Prefix = nil
+			logs[i] = &ignored
+		}
+	}
+	return logs, nil
+}
+
+// refuseUninitializedLog returns the error for a source log that has only control records.
+func refuseUninitializedLog(e *evidence) error {
+	logs, err := ignoreUninitializedLogs(e.logs.Ranked)
+	if err != nil {
+		return err
+	}
+
+	var hint string
+	switch usable := slices.IndexFunc(logs, func(log *copies.Copy) bool { return log.Prefix != nil }); {
+	case usable >= 0:
+		hint = "recover from a log that has metadata records, with --copy " + text.ShellQuote(logs[usable].Name)
+	case e.opts.From != "" || e.opts.Command == "":
+		hint = "if no other metadata log or backup survives, run the command with --without-metadata and without --copy"
+	default:
+		hint = "if no other metadata log or backup survives, rebuild the metadata from the brokers' topic data: " +
+			e.opts.Command + " --without-metadata"
+	}
+	return refuse(hint, "cannot recover from %s: its metadata log has only control records and no metadata.version",
+		e.source.Name)
+}
