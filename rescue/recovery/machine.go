@@ -42,6 +42,9 @@ type Machine struct {
 	// metadata log shows that the broker has rejoined.
 	LogDirs []*collect.Directory
 
+	// IsSuperseded is true if the plan's seed was installed, and another plan has replaced it.
+	IsSuperseded bool
+
 	Runs bool // a process has locked one of the directories
 	Bare bool // all directories are empty
 }
@@ -140,12 +143,31 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 		machine.Disk = Unformatted
 		return nil
 	}
-	machine.Disk, err = p.classifyLog(node, log, machine.LogEnd)
-	return err
+	if machine.Disk, err = p.classifyLog(machine, log); err != nil {
+		return err
+	}
+
+	hasOtherSeed := node.NodeID == p.Seed.NodeID && machine.Disk == Before && machine.LogEnd.Epoch == p.Seed.Epoch
+	machine.IsSuperseded = hasOtherSeed && p.wasInstalled(machine)
+	return nil
+}
+
+// wasInstalled reports whether this plan has replaced the node's metadata log before.
+func (p *Plan) wasInstalled(machine *Machine) bool {
+	_, err := machine.FS.Lstat(p.Kept(machine))
+	return err == nil
+}
+
+func refuseSupersededPlan(node *config.Node) error {
+	return refuse("run 'kraftctl recover --continue' with the --out directory of the most recent plan",
+		"this recovery plan was superseded: another plan has replaced its metadata log in log directory %s",
+		node.MetadataLogDir)
 }
 
 // classifyLog returns Empty, Before or Recovered.
-func (p *Plan) classifyLog(node *config.Node, log *metalog.Log, end metalog.OffsetAndEpoch) (Disk, error) {
+func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
+	node := machine.Node
+	end := machine.LogEnd
 	if end.Offset == 0 {
 		return Empty, nil
 	}
@@ -175,6 +197,8 @@ func (p *Plan) classifyLog(node *config.Node, log *metalog.Log, end metalog.Offs
 	case end.Epoch == p.Seed.Epoch:
 		// The seed of another plan has not been started, so it can still be replaced.
 		return Before, nil
+	case p.wasInstalled(machine):
+		return "", refuseSupersededPlan(node)
 	default:
 		return "", refuse(
 			"create a new recovery plan, and include this node's log directory in the arguments of 'kraftctl recover'",

@@ -19,6 +19,7 @@ const (
 	ShorterReplica   Reason = "shorter-replica"
 	UnknownPartition Reason = "unknown-partition"
 
+	PlanSuperseded          Reason = "plan-superseded"
 	NotInPlan               Reason = "not-in-plan"
 	OtherRecoveryUnfinished Reason = "other-recovery-unfinished"
 	DiskNotMounted          Reason = "disk-not-mounted"
@@ -135,7 +136,11 @@ func (s *situation) decide() nextStep {
 
 // checkNode returns a refusal if the node cannot take part in this plan.
 func (s *situation) checkNode() (refusal nextStep, isRefused bool) {
-	// This comes first because it also applies to a broker that is newer than the source
+	if s.machine.IsSuperseded {
+		return nextStep{task: refuseNode, reason: PlanSuperseded}, true
+	}
+
+	// This comes next because it also applies to a broker that is newer than the source
 	// log, and therefore not in the plan.
 	if found := s.plan.findContradiction(s.machine, s.cluster); found != nil {
 		return nextStep{task: refuseNode, reason: found.reason, contradiction: found}, true

@@ -125,6 +125,9 @@ func (s *situation) explainRefusal(step *nextStep) error {
 	node := s.machine.Node
 
 	switch step.reason {
+	case PlanSuperseded:
+		return refuseSupersededPlan(node)
+
 	case NotInPlan:
 		planned := idsOf(s.plan.Nodes, func(other Node) int32 { return other.ID })
 		return refuse("pass the configuration file of a node in the recovery plan with -c; to add a new node, "+
