@@ -31,8 +31,8 @@ type bundleFlags struct {
 const bundleLong = `Create an incident bundle: one archive with the metadata and configuration files of several nodes,
 with secrets redacted. Use it to share data with someone who is investigating an incident.
 
-Every inspect command can read a bundle. For example, FILE/node-1 is the metadata of node 1. The
-bundle also includes the output of verify, timeline and compare.
+Every inspect command can read a bundle. To select one node, append it to the bundle's path, as in
+incident.tar.zst/node-1. The bundle also includes the output of verify, timeline and compare.
 
 SCRAM keys, secret configuration values and passwords are replaced with "(redacted)". Offsets,
 epochs and timestamps are preserved. Data that cannot be checked for secrets, such as corrupt
