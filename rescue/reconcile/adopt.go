@@ -33,7 +33,7 @@ type Adoption struct {
 
 	// DeletingBrokers have marked a partition of a new topic for deletion, so the topic may
 	// have been deleted while the brokers that still have it were down.
-	DeletingBrokers []int32 `json:"deletingBrokers,omitempty"`
+	DeletingBrokers []int32 `json:"deletingNodeIds,omitempty"`
 }
 
 // adoptedTopic is an [Adoption] together with the initial state of its new partitions.

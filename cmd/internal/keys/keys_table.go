@@ -107,6 +107,7 @@ var Table = []Key{
 	{"deadNodeIds", Numbers, "the IDs of permanently lost nodes"},
 	{"decision", Text, "what ensure decided: format, start, wait or refuse"},
 	{"defaults", Objects, "configuration keys whose default value changes"},
+	{"deletingNodeIds", Numbers, "the IDs of the brokers that have marked an adopted topic for deletion"},
 	{"details", Object, "the contents of a backup"},
 	{"difference", Object, "the first batch that differs"},
 	{"digest", Text, "the SHA-256 of an archive's contents"},

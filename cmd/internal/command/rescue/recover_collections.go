@@ -95,8 +95,8 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 
 		for _, dir := range collected.Directories {
 			if isInventoried(inventories, dir) {
-				app.Warn(fmt.Errorf("log directory %q of broker %d was passed twice", dir.Path, *dir.Meta.Value.NodeID),
-					"Ignoring its replicas in "+target.Src.Shown+", because the other argument is more recent.")
+				app.Warn(fmt.Errorf("log directory %q of broker %d is contained in two arguments", dir.Path, *dir.Meta.Value.NodeID),
+					"Ignoring its replicas in "+target.Src.Shown+", because the other argument has a newer state of it.")
 				continue
 			}
 			inventories = reconcile.AddDirectory(inventories, dir, node.Running)

@@ -182,6 +182,9 @@ func (f *follower) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
 	// Kafka locks its directories only some seconds after its process has started.
 	machine.Runs = machine.Runs || collect.HasProcess(f.file, f.node.MetadataLogDir)
 
+	// If this run has installed the log, no other plan can have replaced it.
+	machine.IsSuperseded = machine.IsSuperseded && len(f.done) == 0
+
 	turn, err := f.plan.Turn(machine, f.cluster, f.seedIsRunning)
 	return machine, turn, err
 }
