@@ -34,7 +34,7 @@ func TestRestore(t *testing.T) {
 
 			restored(t, archive, n)
 			startAll(t, n)
-			mustRefuseBrokerData(t, archive, n)
+			mustBeHeld(t, archive, n)
 			if after := describe(t, n.address()); !slices.Equal(before, after) {
 				t.Errorf("before:\n%s\nafter:\n%s", strings.Join(before, "\n"), strings.Join(after, "\n"))
 			}
@@ -289,11 +289,11 @@ func restored(t *testing.T, archive string, n *node, args ...string) {
 	t.Log(said.stdout)
 }
 
-// mustRefuseBrokerData checks that restore refuses the directory of a broker with partitions.
-func mustRefuseBrokerData(t *testing.T, archive string, n *node) {
+// mustBeHeld checks that the directory of the running node is refused.
+func mustBeHeld(t *testing.T, archive string, n *node) {
 	t.Helper()
 	said := runCommand(t, n.dir, kraftctl(t), "restore", archive, n.logDir)
-	if said.code != 3 || !strings.Contains(said.stderr, "cannot restore the backup over existing broker data in "+n.logDir) {
+	if said.code != 3 || !strings.Contains(said.stderr, fmt.Sprintf("%s is locked by a running Kafka node (process %d)", n.logDir, n.proc.cmd.Process.Pid)) {
 		t.Errorf("restore into the directory of a running node: exit %d\n%s", said.code, said.stderr)
 	}
 }

@@ -160,6 +160,15 @@ func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) er
 	if len(brokerDirs) == 0 {
 		return nil
 	}
+
+	// A running node may be healthy, so its operator must not be told to recover the cluster.
+	work, _, err := plan.Work()
+	if err == nil {
+		err = stage.Check(fsx.OS{}, work)
+	}
+	if _, isLocked := errors.AsType[*fsx.HeldError](err); isLocked {
+		return err
+	}
 	return plan.TopicDataError(brokerDirs)
 }
 
