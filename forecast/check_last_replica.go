@@ -131,7 +131,7 @@ func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Pa
 	}
 }
 
-// hasRunningCandidate reports whether a broker other than n is running and can lead a
+// hasRunningCandidate reports whether a broker other than n is running and can become leader of a
 // partition without losing records.
 func (p *pass) hasRunningCandidate(n *node, partition *image.Partition) bool {
 	if p.metadataSource != fromLiveCluster {

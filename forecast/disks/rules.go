@@ -11,7 +11,7 @@ var endlessMove = finding.Register(finding.Rule{
 	Fix: "Run 'kafka-reassign-partitions.sh --cancel', which leaves the partition on its original brokers.",
 })
 
-// LastReplica is the rule for brokers that can lead partitions without their records.
+// LastReplica is the rule for brokers that can become leader of partitions without their records.
 var LastReplica = finding.Register(finding.Rule{
 	Slug:     "last-replica",
 	Severity: finding.Error,

@@ -159,17 +159,25 @@ func readFacts(t *testing.T, opened *archive.Archive) string {
 }
 
 func TestValidatesLogsAfterUncleanShutdown(t *testing.T) {
-	for isRunning, wantEnd := range map[bool]int64{false: 1001, true: 1003} {
+	tests := []struct {
+		isRunning bool
+		wantEnd   int64
+	}{
+		{isRunning: false, wantEnd: 1001},
+		{isRunning: true, wantEnd: 1003},
+	}
+	for _, test := range tests {
 		disk, dir := newBroker(t, 1, 3)
 		disk.segment[len(disk.segment)/2]++ // in the second batch
-		disk.isLocked = []bool{isRunning, isRunning}
+		disk.isLocked = []bool{test.isRunning, test.isRunning}
 		if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
 			t.Fatal(err)
 		}
 
 		collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
-		if got := collection.Inventory().Directories[0].Contents.Value.Replicas[0]; got.EndOffset != wantEnd {
-			t.Errorf("running %t: got %+v, want end offset %d", isRunning, got, wantEnd)
+		got := collection.Inventory().Directories[0].Contents.Value.Replicas[0]
+		if got.EndOffset != test.wantEnd {
+			t.Errorf("running %t: got %+v, want end offset %d", test.isRunning, got, test.wantEnd)
 		}
 	}
 }

@@ -112,12 +112,14 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 	if missing := topic.Count - topic.PreviousCount - len(numbers); missing > maxMissingPartitions {
 		return adoptedTopic{}, fault.New(fault.Conflict,
 			"if that directory is not a real partition, move it out of the log directory and create the plan again",
-			"cannot adopt topic %s: directory %s-%d exists, but %d lower partitions do not", name, name, topic.Count-1, missing)
+			"cannot adopt topic %s: directory %s-%d exists, but %d lower partitions do not",
+			name, name, topic.Count-1, missing)
 	}
 
 	// A partition that has no replica left is recreated on the brokers of the last one.
 	fallback := c.brokersOf(PartitionID{Topic: id, Number: numbers[len(numbers)-1]})
-	for number := int32(topic.PreviousCount); int(number) < topic.Count; number++ { //nolint:gosec // a count of int32 numbers
+	firstNew := int32(topic.PreviousCount) //nolint:gosec // a count of int32 numbers
+	for number := firstNew; int(number) < topic.Count; number++ {
 		brokers := c.brokersOf(PartitionID{Topic: id, Number: number})
 		topic.ReplicationFactor = max(topic.ReplicationFactor, len(brokers))
 		if len(brokers) == 0 {
@@ -141,20 +143,23 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 
 // topicName returns the name under which a topic's partitions are stored.
 func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
-	const hint = "move the directories that are not real partitions out of the log directories, and create the plan again"
+	const hint = "move the directories that are not real partitions out of the log directories, " +
+		"and create the plan again"
 
 	first := c.index[PartitionID{Topic: id, Number: numbers[0]}][0]
 	for _, number := range numbers {
 		for _, replica := range c.index[PartitionID{Topic: id, Number: number}] {
 			if replica.Topic != first.Topic {
 				return "", fault.New(fault.Conflict, hint,
-					"directories %s on broker %d and %s on broker %d have the same topic ID (%s) but different topic names",
+					"directories %s on broker %d and %s on broker %d have the same topic ID (%s) "+
+						"but different topic names",
 					first.Name, first.brokerID, replica.Name, replica.brokerID, id)
 			}
 		}
 	}
 	if !legalTopicName().MatchString(first.Topic) || first.Topic == "." || first.Topic == ".." {
-		return "", fault.New(fault.Conflict, hint, "directory %q on broker %d does not have a valid topic name", first.Name, first.brokerID)
+		return "", fault.New(fault.Conflict, hint,
+			"directory %q on broker %d does not have a valid topic name", first.Name, first.brokerID)
 	}
 	return first.Topic, nil
 }
@@ -197,14 +202,17 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 		}
 
 		if len(brokers) == 0 {
-			err.Details = append(err.Details, fmt.Sprintf("topic ID %s is in the metadata, and may be on a disk that was not examined", id))
-			err.Hint = "stop all brokers and pass the disks of all of them, so that kraftctl can see which topic still exists"
+			err.Details = append(err.Details,
+				fmt.Sprintf("topic ID %s is in the metadata, and may be on a disk that was not examined", id))
+			err.Hint = "stop all brokers and pass the disks of all of them, " +
+				"so that kraftctl can see which topic still exists"
 			continue
 		}
 		err.Details = append(err.Details,
 			fmt.Sprintf("topic ID %s is on %s", id, text.Nodes("broker", slices.Sorted(maps.Keys(brokers)))))
 	}
-	err.Details = append(err.Details, "The topic was deleted and recreated. The file partition.metadata in each directory shows its topic ID.")
+	err.Details = append(err.Details, "The topic was probably deleted and recreated. "+
+		"The file partition.metadata in each directory shows its topic ID.")
 	return err
 }
 
@@ -224,7 +232,11 @@ func adoptedConfigs(topic *Adoption) map[string]string {
 
 	switch topic.Topic {
 	case "__consumer_offsets":
-		return map[string]string{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": segmentBytes}
+		return map[string]string{
+			"cleanup.policy":   "compact",
+			"compression.type": "producer",
+			"segment.bytes":    segmentBytes,
+		}
 	case "__transaction_state":
 		return map[string]string{
 			"cleanup.policy":                 "compact",

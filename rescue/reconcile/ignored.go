@@ -13,7 +13,7 @@ import (
 )
 
 // This file covers the partition directories that cannot be ranked: those without a topic ID,
-// and those that Kafka has renamed. They must not be passed over silently.
+// and those that Kafka has renamed. The plan must not skip them silently.
 
 // examinedDirectory is a log directory whose contents count for the plan.
 type examinedDirectory struct {

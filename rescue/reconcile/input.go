@@ -89,7 +89,7 @@ type broker struct {
 	// isRunning and isStopped are both false if there is no inventory.
 	isRunning bool
 	isStopped bool
-	// restarts is true if the broker must register again before it can lead.
+	// restarts is true if the broker must register again before it can become leader.
 	restarts bool
 
 	directoryIDs []clusterid.ID // the directories in the inventory

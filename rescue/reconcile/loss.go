@@ -23,6 +23,9 @@ const (
 
 	// OutOfSync means that all in-sync replicas are lost, and another replica will lead.
 	OutOfSync Cause = "out-of-sync"
+	// MissingFromTopic means that no replica was found, although other partitions of the
+	// topic were. The topic may have been deleted while their brokers were down.
+	MissingFromTopic Cause = "missing-from-topic"
 	// Undecided is like OutOfSync, but the best survivor is unknown because a disk was not
 	// examined. Such a plan must not be applied.
 	Undecided Cause = "undecided"
@@ -50,7 +53,7 @@ const (
 
 // Causes lists all causes, the most serious first.
 var Causes = []Cause{
-	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, Undecided, RunningBrokerBehind,
+	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, MissingFromTopic, Undecided, RunningBrokerBehind,
 	LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined, UnknownHistory, SetAside,
 }
 
@@ -65,9 +68,9 @@ func (c Cause) Level() Level {
 }
 
 // RequiresConsent reports whether the operator must accept the loss explicitly. That is the
-// case if the loss is certain, or if the recovery itself chooses a replica that is behind.
+// case if the loss is certain or likely, as when the recovery itself chooses a replica that is behind.
 func (c Cause) RequiresConsent() bool {
-	return c.Level() == Certain || c == OutOfSync || c == RunningBrokerBehind
+	return c.Level() == Certain || c == OutOfSync || c == MissingFromTopic || c == RunningBrokerBehind
 }
 
 // maxListedPartitions bounds [Loss.Partitions] for causes that can affect every partition

@@ -253,9 +253,9 @@ func (m *partitionModel) verifyPartialEvidence(
 	for _, leader := range candidates {
 		switch {
 		case states[leader] == "dead" && partition.Loss != reconcile.NoReplica:
-			return fmt.Errorf("dead broker %d can lead", leader)
+			return fmt.Errorf("dead broker %d can become leader", leader)
 		case states[leader] == "unseen" && !slices.Contains(unseen, leader):
-			return fmt.Errorf("broker %d can lead, but is not reported as unseen", leader)
+			return fmt.Errorf("broker %d can become leader, but is not reported as unseen", leader)
 		case states[leader] != "stopped":
 			continue
 		}
@@ -265,7 +265,7 @@ func (m *partitionModel) verifyPartialEvidence(
 			wasSeen := states[other] == "stopped" || states[other] == "running"
 			isAhead := len(log) > len(own) && commonPrefix(own, log) == len(own)
 			if wasSeen && isAhead && !partition.Loss.RequiresConsent() {
-				return fmt.Errorf("stopped broker %d can lead but lacks records that broker %d has", leader, other)
+				return fmt.Errorf("stopped broker %d can become leader but lacks records that broker %d has", leader, other)
 			}
 		}
 	}
@@ -280,7 +280,7 @@ func (m *partitionModel) verify(partition *reconcile.Partition) error {
 
 	for _, leader := range partition.Candidates() {
 		if !slices.Contains(partition.Replicas, leader) {
-			return fmt.Errorf("broker %d can lead but is not a replica", leader)
+			return fmt.Errorf("broker %d can become leader but is not a replica", leader)
 		}
 		own := m.logs[leader]
 		for other, log := range m.logs {
@@ -291,7 +291,7 @@ func (m *partitionModel) verify(partition *reconcile.Partition) error {
 			case shared == len(log):
 				// The leader has all records of the other log.
 			case shared == len(own):
-				return fmt.Errorf("broker %d can lead but lacks records that broker %d has on the same history", leader, other)
+				return fmt.Errorf("broker %d can become leader but lacks records that broker %d has on the same history", leader, other)
 			case partition.Loss != reconcile.Diverged:
 				return fmt.Errorf("the logs of brokers %d and %d have diverged, but this is not reported", leader, other)
 			}

@@ -278,9 +278,11 @@ func (pc *partitionCase) lossOnDisks(next *image.Partition) Cause {
 
 	switch {
 	case len(pc.replicas) == 0 && !slices.ContainsFunc(next.Replicas, mayHaveMore):
-		// A topic whose other partitions survive was not deleted.
-		if pc.in.MetadataIsComplete || pc.topicsOnDisk[pc.id.Topic] && pc.hasSeenAllBrokers {
+		if pc.in.MetadataIsComplete {
 			return NoReplica
+		}
+		if pc.topicsOnDisk[pc.id.Topic] && pc.hasSeenAllBrokers {
+			return MissingFromTopic
 		}
 		return NotOnAnyDisk
 	case pc.in.MetadataIsComplete:

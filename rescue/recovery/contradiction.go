@@ -85,7 +85,7 @@ func (p *Plan) findContradiction(machine *Machine, cluster *Cluster) *contradict
 	}
 }
 
-// findShorterReplicas returns the partitions that a broker can lead although it no longer has
+// findShorterReplicas returns the partitions of which a broker can become leader although it no longer has
 // the records that the plan found. The broker must not have joined the recovered cluster, in
 // which replicas are legitimately truncated, moved and deleted.
 func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
@@ -247,7 +247,7 @@ func (p *Plan) wouldTruncate(brokerID int32, replica *collect.Replica, isExpecte
 
 	if isExpectedEmpty {
 		// A broker that was reported as lost has its disk after all. The records are safe
-		// only if no other broker can lead with an empty log.
+		// only if no other broker can become leader with an empty log.
 		inSync := p.InSync[replica.Topic]
 		return int(replica.Partition) >= len(inSync) || !slices.Equal(inSync[replica.Partition], []int32{brokerID})
 	}

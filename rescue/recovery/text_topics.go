@@ -152,6 +152,8 @@ var lossExplanations = map[reconcile.Cause]string{
 		"happens when brokers lose power.",
 	reconcile.OutOfSync: "all in-sync replicas are lost. An out-of-sync replica becomes the leader, and it may lack " +
 		"the latest records.",
+	reconcile.MissingFromTopic: "no surviving broker has a replica, so the partitions will be empty. Other " +
+		"partitions of the same topics survive, so the topics were probably not deleted.",
 	reconcile.Undecided: "all in-sync replicas are lost. Several out-of-sync replicas survive, and kraftctl needs " +
 		"their disks to choose the best one.",
 	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +

@@ -152,9 +152,11 @@ func (app *App) FetchHosts(arguments []string) error {
 
 func (app *App) download(ctx context.Context, d *download, options transport.Options) {
 	app.verbose.printf("running %s", strings.Join(text.Each(d.endpoint.CommandLine(options), text.ShellQuote), " "))
-	if d.err = d.spool.Reset(); d.err == nil {
-		d.err = transport.Fetch(ctx, d.endpoint, options, d.spool)
+	if err := d.spool.Reset(); err != nil {
+		d.err = err
+		return
 	}
+	d.err = transport.Fetch(ctx, d.endpoint, options, d.spool)
 }
 
 func (app *App) isInteractive() bool {
