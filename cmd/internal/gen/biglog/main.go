@@ -5,6 +5,8 @@
 //
 // OUT becomes a node's log directory, with segments, indexes and the small files beside them; if it ends in .log it is one
 // segment with its indexes. The same size and seed give the same bytes.
+//
+// With --collections DIR, it also writes the archive that 'kraftctl collect' would create on each broker.
 package main
 
 import (
@@ -20,10 +22,19 @@ func main() {
 	size := flag.String("size", "64MiB", "size of the log, such as 64MiB or 1GiB")
 	partitions := flag.Int("partitions", 0, "partitions that the cluster has from the start; the log begins with a snapshot of them")
 	seed := flag.Uint64("seed", 1, "seed of the random generator")
+
+	var collections collectionOptions
+	flag.StringVar(&collections.dir, "collections", "", "directory for a 'kraftctl collect' archive of each broker")
+	flag.IntVar(&collections.logCount, "collected-logs", 2, "number of those archives that include the metadata log")
+	flag.IntVar(&collections.epochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")
 	flag.Parse()
+
 	bytes, err := units.RAMInBytes(*size)
 	if err == nil {
 		err = simulate.Write(flag.Arg(0), simulate.Options{Size: bytes, SegmentSize: 1 << 30, Seed: *seed, Partitions: *partitions})
+	}
+	if err == nil && collections.dir != "" {
+		err = writeCollections(flag.Arg(0), collections)
 	}
 	if err != nil {
 		log.Fatal("biglog: ", err)
