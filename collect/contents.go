@@ -28,6 +28,9 @@ type Contents struct {
 	ForeignDirectories []string `json:"foreignDirectories,omitempty"`
 
 	BadFiles []BadFile `json:"badFiles,omitempty"`
+
+	// spilled is set if Replicas and Checkpoints are not in memory; see [Directory.Spill].
+	spilled *spilledReplicas
 }
 
 // InactiveReplica is a partition directory that a broker does not serve.

@@ -32,7 +32,7 @@ type Members func(add func(key string, value any))
 type Items func(add func(item any))
 
 // Sorted returns the members of a map by their keys, as JSON has them.
-func Sorted(object map[string]any) Members {
+func Sorted[T any](object map[string]T) Members {
 	return func(add func(string, any)) {
 		for _, key := range slices.Sorted(maps.Keys(object)) {
 			add(key, object[key])

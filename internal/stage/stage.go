@@ -84,16 +84,27 @@ const JSONReport, textReport = ".report.json", ".report.txt"
 func ReportPaths(prefix string) []string { return []string{prefix + textReport, prefix + JSONReport} }
 
 // Reports returns the two forms of a report: PREFIX.report.txt holds text, PREFIX.report.json value, indented.
+// An [encode.Members] value is evaluated again when the report is written, and must not change.
 func Reports(prefix, text string, value any) []File {
+	report := File{Path: prefix + JSONReport, Mode: Shared, Open: jsonOpener(value)}
+	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // writing the file fails in the same way
+	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
+}
+
+// jsonOpener returns a function that opens the indented JSON form of a report. That form is
+// never in memory, because it has about 100 MB for a million partitions.
+func jsonOpener(value any) func() (io.ReadCloser, error) {
+	if members, isStreamed := value.(encode.Members); isStreamed {
+		return func() (io.ReadCloser, error) {
+			reader, writer := io.Pipe()
+			go func() { writer.CloseWithError(encode.Indented(writer, members)) }()
+			return reader, nil
+		}
+	}
+
 	var compact bytes.Buffer
 	_ = encode.JSON(&compact, "").Encode(value) // reports are of texts, numbers and lists of them
-
-	// The indented report of a million partitions has 50 MB, so it is not kept in memory.
-	report := File{Path: prefix + JSONReport, Mode: Shared, Open: func() (io.ReadCloser, error) {
-		return io.NopCloser(encode.IndentReader(compact.Bytes())), nil
-	}}
-	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // reading from memory cannot fail
-	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
+	return func() (io.ReadCloser, error) { return io.NopCloser(encode.IndentReader(compact.Bytes())), nil }
 }
 
 // RemoveIfThere removes a file; that it is not there is no error.

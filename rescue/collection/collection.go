@@ -27,6 +27,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
@@ -106,6 +107,16 @@ func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
 		return nil, err
 	}
 	return collection, collection.Node.CheckInventory()
+}
+
+// Spill moves the replicas of all directories out of memory; see [collect.Directory.Spill].
+func (c *Collection) Spill(spool *source.Spool) error {
+	for _, dir := range c.Node.Directories {
+		if err := dir.Spill(spool); err != nil {
+			return fmt.Errorf("cannot store the replicas of log directory %q: %w", dir.Path, err)
+		}
+	}
+	return nil
 }
 
 // HasMetadataLog reports whether the archive contains __cluster_metadata-0.

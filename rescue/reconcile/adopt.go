@@ -36,12 +36,13 @@ type Adoption struct {
 	DeletingBrokers []int32 `json:"deletingNodeIds,omitempty"`
 }
 
-// adoptedTopic is an [Adoption] together with the initial state of its new partitions.
+// adoptedTopic is an [Adoption] together with what is needed to create its new partitions.
 type adoptedTopic struct {
 	Adoption
-	id         clusterid.ID
-	replaces   *image.Topic
-	partitions []image.Partition
+	id       clusterid.ID
+	replaces *image.Topic
+	// lastBrokers have the last partition. A partition that has no replica left is recreated there.
+	lastBrokers []int32
 }
 
 // maxMissingPartitions bounds the gaps between the partition numbers of an adopted topic, so
@@ -58,17 +59,19 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 	}
 
 	newPartitions := map[clusterid.ID][]int32{}
-	for id := range c.index {
-		_, isKnown := c.in.Metadata.Topics.ByID(id.Topic).Partition(id.Number)
-		if !isKnown && !c.in.DeletedTopics[id.Topic] {
-			newPartitions[id.Topic] = append(newPartitions[id.Topic], id.Number)
+	for id := range c.index.topics {
+		known := c.in.Metadata.Topics.ByID(id)
+		for _, number := range c.index.numbersOf(id) {
+			if _, isKnown := known.Partition(number); !isKnown && !c.in.DeletedTopics[id] {
+				newPartitions[id] = append(newPartitions[id], number)
+			}
 		}
 	}
 
 	var topics []adoptedTopic
 	byText := func(a, b clusterid.ID) int { return cmp.Compare(a.String(), b.String()) }
 	for _, id := range slices.SortedFunc(maps.Keys(newPartitions), byText) {
-		topic, err := c.adopt(id, slices.Sorted(slices.Values(newPartitions[id])))
+		topic, err := c.adopt(id, newPartitions[id])
 		if err != nil {
 			return nil, err
 		}
@@ -116,29 +119,41 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 			name, name, topic.Count-1, missing)
 	}
 
-	// A partition that has no replica left is recreated on the brokers of the last one.
-	fallback := c.brokersOf(PartitionID{Topic: id, Number: numbers[len(numbers)-1]})
-	firstNew := int32(topic.PreviousCount) //nolint:gosec // a count of int32 numbers
-	for number := firstNew; int(number) < topic.Count; number++ {
-		brokers := c.brokersOf(PartitionID{Topic: id, Number: number})
-		topic.ReplicationFactor = max(topic.ReplicationFactor, len(brokers))
-		if len(brokers) == 0 {
-			brokers = fallback
-		}
-
-		// The first replica is the preferred leader, so rotating spreads the leaders.
-		first := int(number) % len(brokers)
-		replicas := slices.Concat(brokers[first:], brokers[:first])
-		topic.partitions = append(topic.partitions, image.Partition{
-			ID:          number,
-			Replicas:    replicas,
-			ISR:         replicas,
-			Leader:      replicas[0],
-			Directories: make([]clusterid.ID, len(replicas)),
-			LeaderEpoch: -1, // below every epoch on disk
-		})
+	topic.lastBrokers = c.brokersOf(PartitionID{Topic: id, Number: numbers[len(numbers)-1]})
+	for number := range topic.newNumbers {
+		found := c.index.replicasOf(PartitionID{Topic: id, Number: number})
+		topic.ReplicationFactor = max(topic.ReplicationFactor, len(found))
 	}
 	return topic, nil
+}
+
+// newNumbers yields the numbers of the partitions to create.
+func (t *adoptedTopic) newNumbers(yield func(int32) bool) {
+	for number := t.PreviousCount; number < t.Count; number++ {
+		if !yield(int32(number)) { //nolint:gosec // Count is at most the highest int32 number plus 1
+			return
+		}
+	}
+}
+
+// initialPartition returns the state of an adopted partition before its replicas are ranked.
+func (c *cluster) initialPartition(topic *adoptedTopic, number int32) image.Partition {
+	brokers := c.brokersOf(PartitionID{Topic: topic.id, Number: number})
+	if len(brokers) == 0 {
+		brokers = topic.lastBrokers
+	}
+
+	// The first replica is the preferred leader, so rotating spreads the leaders.
+	first := int(number) % len(brokers)
+	replicas := slices.Concat(brokers[first:], brokers[:first])
+	return image.Partition{
+		ID:          number,
+		Replicas:    replicas,
+		ISR:         replicas,
+		Leader:      replicas[0],
+		Directories: make([]clusterid.ID, len(replicas)),
+		LeaderEpoch: -1, // below every epoch on disk
+	}
 }
 
 // topicName returns the name under which a topic's partitions are stored.
@@ -146,28 +161,28 @@ func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
 	const hint = "move the directories that are not real partitions out of the log directories, " +
 		"and create the plan again"
 
-	first := c.index[PartitionID{Topic: id, Number: numbers[0]}][0]
+	first := c.index.replicasOf(PartitionID{Topic: id, Number: numbers[0]})[0]
 	for _, number := range numbers {
-		for _, replica := range c.index[PartitionID{Topic: id, Number: number}] {
-			if replica.Topic != first.Topic {
+		for _, replica := range c.index.replicasOf(PartitionID{Topic: id, Number: number}) {
+			if replica.topic != first.topic {
 				return "", fault.New(fault.Conflict, hint,
 					"directories %s on broker %d and %s on broker %d have the same topic ID (%s) "+
 						"but different topic names",
-					first.Name, first.brokerID, replica.Name, replica.brokerID, id)
+					first.name(), first.brokerID, replica.name(), replica.brokerID, id)
 			}
 		}
 	}
-	if !legalTopicName().MatchString(first.Topic) || first.Topic == "." || first.Topic == ".." {
+	if !legalTopicName().MatchString(first.topic) || first.topic == "." || first.topic == ".." {
 		return "", fault.New(fault.Conflict, hint,
-			"directory %q on broker %d does not have a valid topic name", first.Name, first.brokerID)
+			"directory %q on broker %d does not have a valid topic name", first.name(), first.brokerID)
 	}
-	return first.Topic, nil
+	return first.topic, nil
 }
 
 // brokersOf returns the brokers on which a partition was found, in ascending order.
 func (c *cluster) brokersOf(id PartitionID) []int32 {
 	var brokers []int32
-	for _, replica := range c.index[id] {
+	for _, replica := range c.index.replicasOf(id) {
 		brokers = append(brokers, replica.brokerID)
 	}
 	slices.Sort(brokers)
@@ -193,11 +208,9 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 
 	for _, id := range []clusterid.ID{first, second} {
 		brokers := map[int32]bool{}
-		for partition, replicas := range c.index {
-			for _, replica := range replicas {
-				if partition.Topic == id {
-					brokers[replica.brokerID] = true
-				}
+		for _, number := range c.index.numbersOf(id) {
+			for _, brokerID := range c.brokersOf(PartitionID{Topic: id, Number: number}) {
+				brokers[brokerID] = true
 			}
 		}
 

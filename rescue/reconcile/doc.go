@@ -1,5 +1,5 @@
 // Package reconcile makes recovered cluster metadata agree with the brokers' disks. It
-// performs no I/O.
+// performs no I/O, other than loading the inventories that the caller has spilled.
 //
 // A recovered metadata log can be wrong about topic data in three ways:
 //

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -18,9 +17,17 @@ import (
 // examinedDirectory is a log directory whose contents count for the plan.
 type examinedDirectory struct {
 	*collect.Directory
-	brokerID  int32
-	id        clusterid.ID // zero if the directory has no ID
-	isRunning bool
+	brokerID    int32
+	directoryID clusterid.ID // zero if the directory has no ID
+	isRunning   bool
+
+	position int // in the list of examined directories
+}
+
+// unidentifiedReplica is a replica without a topic ID.
+type unidentifiedReplica struct {
+	*collect.Replica
+	dir *examinedDirectory
 }
 
 // examinedDirectories returns the readable directories in the inventories that are not dead.
@@ -30,9 +37,10 @@ func examinedDirectories(in *Input) []examinedDirectory {
 		for _, dir := range inventory.Directories {
 			one := examinedDirectory{Directory: dir, brokerID: inventory.BrokerID, isRunning: inventory.Running}
 			if id := dir.Meta.Value.DirectoryID; id != nil {
-				one.id = *id
+				one.directoryID = *id
 			}
-			if dir.Contents.Known() && !slices.Contains(in.DeadDirectories, one.id) {
+			if dir.Contents.Known() && !slices.Contains(in.DeadDirectories, one.directoryID) {
+				one.position = len(examined)
 				examined = append(examined, one)
 			}
 		}
@@ -43,68 +51,95 @@ func examinedDirectories(in *Input) []examinedDirectory {
 // checkTopicIDs refuses a replica that has no topic ID but has more records than every
 // identified replica. Kafka would not serve it, so the plan would lose those records.
 func (c *cluster) checkTopicIDs() error {
-	for _, dir := range c.directories {
-		for _, replica := range dir.Contents.Value.Replicas {
-			if replica.TopicID != clusterid.Zero || !replica.HasRecords || dir.isRunning {
-				continue
-			}
+	bestEnds, err := c.findIdentifiedEnds()
+	if err != nil {
+		return err
+	}
 
-			topic := c.in.Metadata.Topics.ByName(replica.Topic)
-			if topic == nil && c.in.MetadataIsComplete || c.hasReplicaAsLongAs(replica) {
-				continue
-			}
-
-			hint := "copy partition.metadata from another partition of the same topic into that directory"
-			if topic != nil {
-				hint = fmt.Sprintf(`write the lines "version: 0" and "topic_id: %s" to its partition.metadata`, topic.ID)
-			}
-			return fault.New(fault.Conflict,
-				hint+", or move the directory away if you do not need its records; then create the plan again",
-				"%s on broker %d has records that no other replica has, but its partition.metadata is missing or corrupt",
-				path.Join(dir.Path, replica.Name), dir.brokerID)
+	for _, replica := range c.index.unidentified {
+		topic := c.in.Metadata.Topics.ByName(replica.Topic)
+		best := bestEnds[replica.Name]
+		isCovered := best != nil && best.Compare(PositionOf(replica.Replica)) >= 0
+		if topic == nil && c.in.MetadataIsComplete || isCovered {
+			continue
 		}
+
+		hint := "copy partition.metadata from another partition of the same topic into that directory"
+		if topic != nil {
+			hint = fmt.Sprintf(`write the lines "version: 0" and "topic_id: %s" to its partition.metadata`, topic.ID)
+		}
+		return fault.New(fault.Conflict,
+			hint+", or move the directory away if you do not need its records; then create the plan again",
+			"%s on broker %d has records that no other replica has, but its partition.metadata is missing or corrupt",
+			path.Join(replica.dir.Path, replica.Name), replica.dir.brokerID)
 	}
 	return nil
 }
 
-// hasReplicaAsLongAs reports whether a replica with a topic ID has the same name as
-// unidentified, and is at least as up to date.
-func (c *cluster) hasReplicaAsLongAs(unidentified *collect.Replica) bool {
-	for _, dir := range c.directories {
-		replicas := dir.Contents.Value.Replicas
-		index, exists := slices.BinarySearchFunc(replicas, unidentified.Name, func(replica *collect.Replica, name string) int {
-			return cmp.Compare(replica.Name, name)
-		})
-		if !exists || replicas[index].TopicID == clusterid.Zero {
-			continue
+// findIdentifiedEnds maps the name of each unidentified replica to the end of the most
+// up-to-date replica that has the same name and a topic ID, or to nil.
+func (c *cluster) findIdentifiedEnds() (map[string]*Position, error) {
+	if len(c.index.unidentified) == 0 {
+		return nil, nil
+	}
+	ends := map[string]*Position{}
+	for _, replica := range c.index.unidentified {
+		ends[replica.Name] = nil
+	}
+
+	for _, dir := range c.index.directories {
+		loaded, err := dir.Load()
+		if err != nil {
+			return nil, err
 		}
-		if PositionOf(replicas[index]).Compare(PositionOf(unidentified)) >= 0 {
-			return true
+		for _, replica := range loaded.Contents.Value.Replicas {
+			best, isWanted := ends[replica.Name]
+			if isWanted && replica.TopicID != clusterid.Zero && (best == nil || PositionOf(replica).Compare(*best) > 0) {
+				ends[replica.Name] = new(PositionOf(replica))
+			}
 		}
 	}
-	return false
+	return ends, nil
 }
 
 // partitionsSetAside returns the partitions that have a stray directory, or a future directory
 // that is the broker's only copy. The names are sorted.
-func (c *cluster) partitionsSetAside() []string {
-	names := map[string]bool{}
-	for _, dir := range c.directories {
+func (c *cluster) partitionsSetAside() ([]string, error) {
+	var names []string
+	futures := map[int32]map[string]bool{} // by broker
+	for _, dir := range c.index.directories {
 		for _, inactive := range dir.Contents.Value.Inactive {
-			isOnlyCopy := inactive.Suffix == "future" && !c.hasActiveReplica(dir.brokerID, inactive.Partition)
-			if inactive.Suffix == "stray" || isOnlyCopy {
-				names[inactive.Partition] = true
+			switch inactive.Suffix {
+			case "stray":
+				names = append(names, inactive.Partition)
+			case "future":
+				if futures[dir.brokerID] == nil {
+					futures[dir.brokerID] = map[string]bool{}
+				}
+				futures[dir.brokerID][inactive.Partition] = true
 			}
 		}
 	}
-	return slices.Sorted(maps.Keys(names))
-}
 
-func (c *cluster) hasActiveReplica(brokerID int32, name string) bool {
-	hasName := func(replica *collect.Replica) bool { return replica.Name == name }
-	return slices.ContainsFunc(c.directories, func(dir examinedDirectory) bool {
-		return dir.brokerID == brokerID && slices.ContainsFunc(dir.Contents.Value.Replicas, hasName)
-	})
+	// A future directory is not the only copy if the broker also has an active replica.
+	for _, dir := range c.index.directories {
+		if len(futures[dir.brokerID]) == 0 {
+			continue
+		}
+		loaded, err := dir.Load()
+		if err != nil {
+			return nil, err
+		}
+		for _, replica := range loaded.Contents.Value.Replicas {
+			delete(futures[dir.brokerID], replica.Name)
+		}
+	}
+
+	for _, onlyCopies := range futures {
+		names = slices.AppendSeq(names, maps.Keys(onlyCopies))
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
 }
 
 // brokersDeleting returns the brokers that have marked a partition of a topic for deletion.
@@ -116,7 +151,7 @@ func (c *cluster) brokersDeleting(topic string, numbers []int32) []int32 {
 	}
 
 	brokers := map[int32]bool{}
-	for _, dir := range c.directories {
+	for _, dir := range c.index.directories {
 		for _, inactive := range dir.Contents.Value.Inactive {
 			if inactive.Suffix == "delete" && names[inactive.Partition] {
 				brokers[dir.brokerID] = true

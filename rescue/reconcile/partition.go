@@ -24,7 +24,8 @@ type partitionCase struct {
 	old *image.Partition
 
 	// replicas are ranked, best first. They can be on brokers that old does not list.
-	replicas []foundReplica
+	replicas   []foundReplica
+	divergence divergence
 
 	// isOutdated is true if a disk has a later leader epoch than the metadata, which proves
 	// that the ISR in the metadata is not the last one.
@@ -44,23 +45,24 @@ type decision struct {
 
 func (c *cluster) newCase(topicID clusterid.ID, old *image.Partition) partitionCase {
 	id := PartitionID{Topic: topicID, Number: old.ID}
-	pc := partitionCase{cluster: c, id: id, old: old, replicas: c.index[id]}
+	pc := partitionCase{cluster: c, id: id, old: old}
+	if replicas, indexed := c.index.find(id); indexed != nil {
+		pc.replicas = replicas
+		pc.divergence = indexed.divergence
+	}
+
 	for _, replica := range pc.replicas {
-		pc.isOutdated = pc.isOutdated || latestEpoch(replica) > old.LeaderEpoch
+		pc.isOutdated = pc.isOutdated || replica.latestEpoch > old.LeaderEpoch
 		pc.committed = max(pc.committed, replica.highWatermark)
 	}
 	return pc
-}
-
-func latestEpoch(replica foundReplica) int32 {
-	return max(replica.LatestEpoch, replica.LastBatchEpoch)
 }
 
 // decide returns the state of the partition in the recovered log.
 func (pc *partitionCase) decide() decision {
 	next := *pc.old
 	for _, replica := range pc.replicas {
-		next.LeaderEpoch = max(next.LeaderEpoch, latestEpoch(replica))
+		next.LeaderEpoch = max(next.LeaderEpoch, replica.latestEpoch)
 	}
 	pc.assignFoundReplicas(&next)
 
@@ -85,16 +87,18 @@ func (pc *partitionCase) decide() decision {
 	return result
 }
 
-func (pc *partitionCase) find(brokerID int32) (foundReplica, bool) {
-	index := slices.IndexFunc(pc.replicas, func(replica foundReplica) bool { return replica.brokerID == brokerID })
-	if index < 0 {
-		return foundReplica{}, false
+// find returns the replica on a broker, or nil.
+func (pc *partitionCase) find(brokerID int32) *foundReplica {
+	for i := range pc.replicas {
+		if pc.replicas[i].brokerID == brokerID {
+			return &pc.replicas[i]
+		}
 	}
-	return pc.replicas[index], true
+	return nil
 }
 
 func (pc *partitionCase) stateOf(brokerID int32) replicaState {
-	if _, ok := pc.find(brokerID); ok {
+	if pc.find(brokerID) != nil {
 		return found
 	}
 
@@ -118,13 +122,13 @@ func (pc *partitionCase) is(state replicaState) func(int32) bool {
 
 // isBest reports whether a broker has a replica that no other replica is ahead of.
 func (pc *partitionCase) isBest(brokerID int32) bool {
-	replica, ok := pc.find(brokerID)
-	return ok && PositionOf(replica.Replica) == PositionOf(pc.replicas[0].Replica)
+	replica := pc.find(brokerID)
+	return replica != nil && replica.end == pc.replicas[0].end
 }
 
 // hasData reports whether any replica that was found has ever held a record.
 func (pc *partitionCase) hasData() bool {
-	return len(pc.replicas) > 0 && pc.replicas[0].EndOffset > 0
+	return len(pc.replicas) > 0 && pc.replicas[0].end.EndOffset > 0
 }
 
 // assignFoundReplicas makes the assignment include the best replicas. They are on other
@@ -189,7 +193,7 @@ var unassignedDirectory = clusterid.ID{15: 1}
 func (pc *partitionCase) eligibility() func(int32) bool {
 	// If all replicas that were found lack committed records, an in-sync replica that was
 	// not examined is the only one that can have them.
-	lacksCommitted := len(pc.replicas) > 0 && pc.replicas[0].EndOffset < pc.committed
+	lacksCommitted := len(pc.replicas) > 0 && pc.replicas[0].end.EndOffset < pc.committed
 	prefersUnseen := lacksCommitted && !pc.isOutdated && slices.ContainsFunc(pc.old.InSync(), pc.is(unseen))
 
 	return func(brokerID int32) bool {
@@ -261,17 +265,16 @@ func (pc *partitionCase) lossOnDisks(next *image.Partition) Cause {
 	mayHaveMore := func(id int32) bool { return pc.stateOf(id) == unseen }
 
 	if len(pc.replicas) > 0 {
-		best := pc.replicas[0]
-		if slices.ContainsFunc(pc.replicas[1:], func(r foundReplica) bool { return hasDiverged(r.Replica, best.Replica) }) {
+		if pc.divergence == diverged {
 			return Diverged
 		}
-		if best.EndOffset < pc.committed && !slices.ContainsFunc(next.InSync(), mayHaveMore) {
+		if pc.replicas[0].end.EndOffset < pc.committed && !slices.ContainsFunc(next.InSync(), mayHaveMore) {
 			return CommittedRecordsMissing
 		}
 		if slices.ContainsFunc(next.InSync(), pc.isRunningAndBehind) {
 			return RunningBrokerBehind
 		}
-		if slices.ContainsFunc(pc.replicas[1:], func(r foundReplica) bool { return mayHaveDiverged(r.Replica, best.Replica) }) {
+		if pc.divergence == mayHaveDiverged {
 			return UnknownHistory
 		}
 	}
@@ -281,7 +284,7 @@ func (pc *partitionCase) lossOnDisks(next *image.Partition) Cause {
 		if pc.in.MetadataIsComplete {
 			return NoReplica
 		}
-		if pc.topicsOnDisk[pc.id.Topic] && pc.hasSeenAllBrokers {
+		if pc.index.topics[pc.id.Topic] != nil && pc.hasSeenAllBrokers {
 			return MissingFromTopic
 		}
 		return NotOnAnyDisk
@@ -299,12 +302,12 @@ func (pc *partitionCase) lossOnDisks(next *image.Partition) Cause {
 // isRunningAndBehind reports whether a running broker lacked records that a stopped broker
 // has and knew to be committed. The running broker cannot fetch them while the other is down.
 func (pc *partitionCase) isRunningAndBehind(brokerID int32) bool {
-	own, ok := pc.find(brokerID)
-	if !ok || !own.isRunning {
+	own := pc.find(brokerID)
+	if own == nil || !own.isRunning {
 		return false
 	}
 	return slices.ContainsFunc(pc.replicas, func(other foundReplica) bool {
-		return !other.isRunning && own.EndOffset < min(other.EndOffset, other.highWatermark)
+		return !other.isRunning && own.end.EndOffset < min(other.end.EndOffset, other.highWatermark)
 	})
 }
 

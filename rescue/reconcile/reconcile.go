@@ -1,7 +1,7 @@
 package reconcile
 
 import (
-	"fmt"
+	"cmp"
 	"iter"
 	"maps"
 	"slices"
@@ -18,12 +18,9 @@ const elrFeature = "eligible.leader.replicas.version"
 type cluster struct {
 	in      *Input
 	brokers map[int32]*broker
-	index   map[PartitionID][]foundReplica
+	index   *replicaIndex
 	hasELR  bool
 
-	directories []examinedDirectory
-	// topicsOnDisk are the topics of which at least one replica was found.
-	topicsOnDisk map[clusterid.ID]bool
 	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
 	// a complete inventory.
 	hasSeenAllBrokers bool
@@ -32,24 +29,23 @@ type cluster struct {
 	hasLostDisks bool
 }
 
-func newCluster(in *Input) *cluster {
-	c := &cluster{
-		in:           in,
-		brokers:      describeBrokers(in),
-		hasELR:       in.Metadata.Features[elrFeature] > 0,
-		directories:  examinedDirectories(in),
-		topicsOnDisk: map[clusterid.ID]bool{},
+func newCluster(in *Input) (*cluster, error) {
+	index, err := indexReplicas(&in.Metadata.Topics, examinedDirectories(in))
+	if err != nil {
+		return nil, err
 	}
-	c.index = indexReplicas(in, c.directories)
-	for id := range c.index {
-		c.topicsOnDisk[id.Topic] = true
+	c := &cluster{
+		in:      in,
+		brokers: describeBrokers(in),
+		index:   index,
+		hasELR:  in.Metadata.Features[elrFeature] > 0,
 	}
 
 	c.hasSeenAllBrokers = len(c.unseenBrokers(map[int32]bool{})) == 0
 	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
 		return in.Metadata.Brokers[id] != nil
 	})
-	return c
+	return c, nil
 }
 
 var unknownBroker = &broker{}
@@ -93,11 +89,9 @@ type Result struct {
 	// AssignedBrokers are assigned a replica of some partition.
 	AssignedBrokers []int32
 
-	// Ends maps TOPIC-PARTITION to the end of the best replica, if that replica is on a
-	// stopped broker and has data. The recovered partition must not end earlier.
-	Ends map[string]Position
-	// PossibleLeaders has the brokers that can become leader, for the partitions in Ends.
-	PossibleLeaders map[string][]int32
+	// Ends has the partitions whose best replica is on a stopped broker and has data. The
+	// recovered partition must not end earlier than that replica.
+	Ends Ends
 
 	cluster *cluster
 	adopted []adoptedTopic
@@ -131,13 +125,17 @@ type ReplicaEnd struct {
 
 // Name returns TOPIC-PARTITION.
 func (p *Partition) Name() string {
-	return fmt.Sprintf("%s-%d", p.Topic, p.ID)
+	return partitionName(p.Topic, p.ID)
 }
 
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
-// contradict each other in a way that only the operator can resolve.
+// contradict each other in a way that only the operator can resolve. Any other error is
+// that of [collect.Directory.Load].
 func Reconcile(in *Input) (*Result, error) {
-	c := newCluster(in)
+	c, err := newCluster(in)
+	if err != nil {
+		return nil, err
+	}
 	if err := c.checkTopicIDs(); err != nil {
 		return nil, err
 	}
@@ -146,36 +144,79 @@ func Reconcile(in *Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{cluster: c, adopted: adopted, Ends: map[string]Position{}, PossibleLeaders: map[string][]int32{}}
+	setAside, err := c.partitionsSetAside()
+	if err != nil {
+		return nil, err
+	}
+
+	result := &Result{cluster: c, adopted: adopted, Ends: Ends{}}
 	for _, topic := range adopted {
 		result.Adoptions = append(result.Adoptions, topic.Adoption)
 	}
-	result.summarize()
+	result.summarize(setAside)
 	return result, nil
 }
 
-// cases yields the evidence about each partition, with the name of its topic.
+// cases yields the evidence about each partition, with the name of its topic. Each case
+// is valid until the next one is yielded.
 func (r *Result) cases(yield func(topic string, pc *partitionCase) bool) {
 	replaced := map[*image.Topic]bool{}
 	for _, topic := range r.adopted {
 		replaced[topic.replaces] = true
 	}
 
+	// The variables are reused, so that they are not allocated a million times.
+	var old image.Partition
+	var pc partitionCase
+
 	for topic, partition := range r.cluster.in.Metadata.Topics.All() {
 		if replaced[topic] {
 			continue
 		}
-		if pc := r.cluster.newCase(topic.ID, &partition); !yield(topic.Name, &pc) {
+		old = partition
+		pc = r.cluster.newCase(topic.ID, &old)
+		if !yield(topic.Name, &pc) {
 			return
 		}
 	}
 	for _, topic := range r.adopted {
-		for i := range topic.partitions {
-			if pc := r.cluster.newCase(topic.id, &topic.partitions[i]); !yield(topic.Topic, &pc) {
+		for number := range topic.newNumbers {
+			old = r.cluster.initialPartition(&topic, number)
+			pc = r.cluster.newCase(topic.id, &old)
+			if !yield(topic.Topic, &pc) {
 				return
 			}
 		}
 	}
+}
+
+// Partition returns the new state of one partition, if the recovered metadata has it.
+func (r *Result) Partition(topicName string, number int32) (Partition, bool) {
+	topic := r.cluster.in.Metadata.Topics.ByName(topicName)
+	old, exists := topic.Partition(number)
+
+	var topicID clusterid.ID
+	if exists {
+		topicID = topic.ID
+	}
+
+	byName := func(adopted adoptedTopic, name string) int { return cmp.Compare(adopted.Topic, name) }
+	if index, isAdopted := slices.BinarySearchFunc(r.adopted, topicName, byName); isAdopted {
+		switch adopted := &r.adopted[index]; {
+		case int(number) >= adopted.PreviousCount && int(number) < adopted.Count:
+			old = r.cluster.initialPartition(adopted, number)
+			topicID = adopted.id
+			exists = true
+		case adopted.replaces != nil:
+			exists = false
+		}
+	}
+	if !exists {
+		return Partition{}, false
+	}
+
+	pc := r.cluster.newCase(topicID, &old)
+	return newPartition(topicName, &pc, pc.decide()), true
 }
 
 // Partitions yields the new state of all partitions: first those in the metadata, by topic
@@ -203,14 +244,15 @@ func newPartition(topic string, pc *partitionCase, decided decision) Partition {
 	if decided.loss == OutOfSync || decided.loss == Undecided {
 		partition.Survivors = pc.survivors(next)
 		for _, replica := range pc.replicas {
-			partition.Ranking = append(partition.Ranking, ReplicaEnd{BrokerID: replica.brokerID, Position: PositionOf(replica.Replica)})
+			partition.Ranking = append(partition.Ranking, ReplicaEnd{BrokerID: replica.brokerID, Position: replica.end})
 		}
 	}
 	return partition
 }
 
-// summarize fills in the exported fields of r.
-func (r *Result) summarize() {
+// summarize fills in the exported fields of r. setAside are the partitions of the cause [SetAside].
+func (r *Result) summarize(setAside []string) {
+	ends := endsBuilder{ends: r.Ends, leaderLists: map[string]*[]int32{}}
 	losses := map[Cause]*Loss{}
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
@@ -233,18 +275,16 @@ func (r *Result) summarize() {
 		}
 
 		if pc.hasData() && !pc.replicas[0].isRunning && slices.ContainsFunc(partition.InSync(), pc.isBest) {
-			name := partition.Name()
-			r.Ends[name] = PositionOf(pc.replicas[0].Replica)
-			r.PossibleLeaders[name] = partition.Candidates()
+			ends.add(&partition, pc.replicas[0].end, len(pc.index.topics[pc.id.Topic].partitions))
 		}
 		if partition.Loss != "" {
 			addLoss(losses, &partition)
 		}
 	}
 
-	if names := r.cluster.partitionsSetAside(); len(names) > 0 {
+	if len(setAside) > 0 {
 		losses[SetAside] = &Loss{Cause: SetAside, Level: SetAside.Level()}
-		for _, name := range names {
+		for _, name := range setAside {
 			losses[SetAside].Add(name)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Position is the end of a replica's log.
@@ -30,59 +30,21 @@ func (p Position) Compare(other Position) int {
 	return cmp.Or(cmp.Compare(p.LeaderEpoch, other.LeaderEpoch), cmp.Compare(p.EndOffset, other.EndOffset))
 }
 
-// foundReplica is a replica in an inventory.
-type foundReplica struct {
-	*collect.Replica
-	brokerID    int32
-	directoryID clusterid.ID // zero if the directory has no ID
-	isRunning   bool
-
-	// highWatermark is the offset up to which the broker knew the records to be committed.
-	highWatermark int64
-}
-
-// indexReplicas returns the replicas in the inventories that have a topic ID.
-func indexReplicas(in *Input, directories []examinedDirectory) map[PartitionID][]foundReplica {
-	index := map[PartitionID][]foundReplica{}
-	for _, dir := range directories {
-		for _, replica := range dir.Contents.Value.Replicas {
-			// A directory that was copied by hand has the topic's ID but not its name.
-			topic := in.Metadata.Topics.ByID(replica.TopicID)
-			if replica.TopicID == clusterid.Zero || topic != nil && topic.Name != replica.Topic {
-				continue
-			}
-			id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
-			index[id] = append(index[id], foundReplica{
-				Replica:       replica,
-				brokerID:      dir.brokerID,
-				directoryID:   dir.id,
-				isRunning:     dir.isRunning,
-				highWatermark: dir.Contents.Value.Checkpoints[replica.Name].HighWatermark,
-			})
-		}
-	}
-
-	for id, replicas := range index {
-		index[id] = rank(replicas)
-	}
-	return index
-}
-
 // rank sorts the replicas of one partition, best first. If a broker has the partition in
 // two directories, only its better replica is kept.
 func rank(replicas []foundReplica) []foundReplica {
 	furthestRecord := int64(-1)
 	for _, replica := range replicas {
-		if replica.HasRecords {
-			furthestRecord = max(furthestRecord, replica.EndOffset)
+		if replica.hasRecords {
+			furthestRecord = max(furthestRecord, replica.end.EndOffset)
 		}
 	}
 
 	// A log in which all records have expired has no epoch to compare. It is the best log
 	// if it continues after every record that the other logs have.
 	key := func(replica foundReplica) Position {
-		position := PositionOf(replica.Replica)
-		if !replica.HasRecords && replica.EndOffset > furthestRecord {
+		position := replica.end
+		if !replica.hasRecords && position.EndOffset > furthestRecord {
 			position.LeaderEpoch = math.MaxInt32
 		}
 		return position
@@ -99,34 +61,49 @@ func rank(replicas []foundReplica) []foundReplica {
 	})
 }
 
-// hasDiverged reports whether replica has records that best does not have. A follower
-// finds the same point when it truncates its log (KIP-101, KIP-279).
-func hasDiverged(replica, best *collect.Replica) bool {
-	if !replica.HasRecords {
-		return false
-	}
-	if replica.EndOffset > best.EndOffset {
-		return true
-	}
-	if !best.HasRecords || replica.LastBatchEpoch == best.LastBatchEpoch || len(best.Epochs) == 0 {
-		return false
-	}
+// divergence says whether some replica of a partition has records that the best one lacks.
+type divergence int8
 
+const (
+	notDiverged     divergence = iota
+	mayHaveDiverged            // the best replica's leader epoch history is needed to tell
+	diverged
+)
+
+// findDivergence compares ranked replicas with the best one, whose leader epoch history is
+// given. The history is empty if it is unknown.
+func findDivergence(replicas []foundReplica, history []metalog.EpochStart) divergence {
+	best := &replicas[0]
+	result := notDiverged
+	for _, replica := range replicas[1:] {
+		switch {
+		case !replica.hasRecords:
+		case replica.end.EndOffset > best.end.EndOffset:
+			return diverged
+		case !best.hasRecords, replica.end.LeaderEpoch == best.end.LeaderEpoch:
+		case len(history) == 0:
+			result = mayHaveDiverged
+		case leavesHistory(replica.end, history):
+			return diverged
+		}
+	}
+	return result
+}
+
+// leavesHistory reports whether a log that ends at end has records that a log with the given
+// history does not have. A follower finds the same point when it truncates its log (KIP-101,
+// KIP-279).
+func leavesHistory(end Position, history []metalog.EpochStart) bool {
 	// The best log's records of the replica's last epoch end where its next epoch starts.
-	for i, epoch := range best.Epochs {
-		if epoch.Epoch <= replica.LastBatchEpoch {
+	for i, epoch := range history {
+		if epoch.Epoch <= end.LeaderEpoch {
 			continue
 		}
 		// Retention removes the oldest entries, so only a gap after the first entry shows
 		// that the best log never had the epoch.
-		skippedEpoch := i > 0 && best.Epochs[i-1].Epoch != replica.LastBatchEpoch
-		expired := i > 0 && replica.EndOffset <= best.Epochs[0].Offset
-		return replica.EndOffset > epoch.Offset || skippedEpoch && !expired
+		skippedEpoch := i > 0 && history[i-1].Epoch != end.LeaderEpoch
+		expired := i > 0 && end.EndOffset <= history[0].Offset
+		return end.EndOffset > epoch.Offset || skippedEpoch && !expired
 	}
 	return false
-}
-
-// mayHaveDiverged reports whether [hasDiverged] lacks the epoch history that it needs.
-func mayHaveDiverged(replica, best *collect.Replica) bool {
-	return replica.HasRecords && best.HasRecords && replica.LastBatchEpoch != best.LastBatchEpoch && len(best.Epochs) == 0
 }

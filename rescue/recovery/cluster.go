@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -166,4 +168,16 @@ func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
 
 func joinPartitionName(topic string, partition int32) string {
 	return fmt.Sprintf("%s-%d", topic, partition)
+}
+
+// splitPartitionName is the inverse of joinPartitionName. isValid is false for a name that
+// joinPartitionName does not return, such as orders-01.
+func splitPartitionName(name string) (topic string, partition int32, isValid bool) {
+	separator := strings.LastIndexByte(name, '-')
+	digits := name[separator+1:]
+	number, err := strconv.ParseInt(digits, 10, 32)
+	if separator < 0 || err != nil || strconv.FormatInt(number, 10) != digits {
+		return "", 0, false
+	}
+	return name[:separator], int32(number), true
 }

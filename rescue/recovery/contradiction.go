@@ -114,7 +114,8 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 	isPartlyUnseen := slices.Contains(data.UnseenBrokers, brokerID)
 
 	var shorter []localReplica
-	for name, leaders := range data.PossibleLeaders {
+	for name, expected := range data.Ends.All() {
+		leaders := expected.PossibleLeaders()
 		if !slices.Contains(leaders, brokerID) || isPartlyUnseen && len(leaders) > 1 {
 			continue
 		}
@@ -123,7 +124,7 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 		switch replica, exists := found[name]; {
 		case !exists:
 			shorter = append(shorter, localReplica{Replica: &collect.Replica{Name: name}})
-		case replica.EndOffset < data.Ends[name].EndOffset:
+		case replica.EndOffset < expected.Position().EndOffset:
 			shorter = append(shorter, replica)
 		}
 	}
@@ -253,8 +254,9 @@ func (p *Plan) wouldTruncate(brokerID int32, replica *collect.Replica, isExpecte
 	}
 
 	// If a possible leader kept running, the replica may have fetched the records from it.
-	expected, isKnown := data.Ends[replica.Name]
-	leaders := data.PossibleLeaders[replica.Name]
+	end, isKnown := data.endOf(replica.Name)
+	expected := end.Position()
+	leaders := end.PossibleLeaders()
 	if !isKnown || slices.Contains(leaders, brokerID) || slices.ContainsFunc(leaders, keptRunning) {
 		return false
 	}
@@ -339,7 +341,8 @@ func (p *Plan) listReplicas(found *contradiction) []string {
 				filepath.Join(replica.dir.Path, replica.Name), replica.EndOffset, replica.LastBatchEpoch)
 		}
 
-		expected, hasLeader := p.TopicData.Ends[replica.Name]
+		end, hasLeader := p.TopicData.endOf(replica.Name)
+		expected := end.Position()
 		switch {
 		case found.reason == UnknownPartition:
 			line += ", topic ID " + replica.TopicID.String()

@@ -128,7 +128,7 @@ func hasSurvivingDirectory(e *evidence, brokerID int32) bool {
 			return false
 		}
 		isRegistered := meta.DirectoryID != nil && ownerOfDirectory(e.state, *meta.DirectoryID) == brokerID
-		return isRegistered || len(dir.Contents.Value.Replicas) > 0
+		return isRegistered || dir.Contents.Value.ReplicaCount() > 0
 	})
 }
 

@@ -30,7 +30,8 @@ func (p *Plan) OffsetQueries(cluster *Cluster) []OffsetQuery {
 	var queries []OffsetQuery
 	for topic, partition := range cluster.State.Topics.All() {
 		query := OffsetQuery{Topic: topic.Name, Partition: partition.ID, Leader: partition.Leader}
-		if _, isExpected := p.TopicData.Ends[query.Name()]; isExpected && !p.hasOtherID(topic.Name, topic.ID) {
+		_, isExpected := p.TopicData.Ends.Find(topic.Name, partition.ID)
+		if isExpected && !p.hasOtherID(topic.Name, topic.ID) {
 			queries = append(queries, query)
 		}
 	}
@@ -55,7 +56,8 @@ func (p *Plan) compareOffsets(queries []OffsetQuery, reported *EndOffsets) offse
 	var check offsetCheck
 	for _, query := range queries {
 		name := query.Name()
-		expected := p.TopicData.Ends[name].EndOffset
+		end, _ := p.TopicData.Ends.Find(query.Topic, query.Partition)
+		expected := end.Position().EndOffset
 
 		switch actual, isReported := reported.ByPartition[name]; {
 		case !isReported:

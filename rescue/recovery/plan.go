@@ -173,7 +173,7 @@ type Options struct {
 	From            string                // the copy to take instead of the best: a name, or a node ID
 	Node            int32                 // the node to make the seed for, -1 for the owner of the chosen copy
 	Configs         map[int32]config.Node // the configurations of nodes, by ID, for the steps
-	Inventories     []reconcile.Inventory // the disks of the surviving brokers
+	Inventories     []reconcile.Inventory // the disks of the surviving brokers, which may be spilled
 	Out             string                // the directory to be made; DefaultOut when it is empty
 	Command         string                // the command line that asks for this plan, for the steps; it may be empty
 
@@ -261,5 +261,5 @@ func (p *Plan) Agree(hash string, given Consent) error {
 func (p *Plan) Work(out, prefix string) stage.Work {
 	done := fmt.Sprintf("Created directory %q with the recovered metadata log for node %d, following the plan below. "+
 		"The cluster is not recovered until you complete the remaining steps.\n\n", out, p.Seed.NodeID)
-	return stage.Work{Dir: out, Alone: true, Files: p.Files, Reports: stage.Reports(prefix, done+Text(p), p)}
+	return stage.Work{Dir: out, Alone: true, Files: p.Files, Reports: stage.Reports(prefix, done+Text(p), p.Report())}
 }

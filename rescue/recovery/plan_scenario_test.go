@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"fmt"
@@ -14,7 +15,9 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -262,13 +265,60 @@ func runPlanScenario(t *testing.T, input string) string {
 		logs = append(logs, s.log.clone(2).heard(1, 1, -1, 1, 2, 3))
 	}
 	plan, err := NewPlan(copiesOf(t, logs...), s.opts)
+
+	spillInventories(t, s.opts.Inventories)
+	spilled, spilledErr := NewPlan(copiesOf(t, logs...), s.opts)
+	if fmt.Sprint(spilledErr) != fmt.Sprint(err) || !bytes.Equal(encodePlan(t, spilled), encodePlan(t, plan)) {
+		t.Errorf("with spilled inventories, NewPlan() = %s, %v; want %s, %v",
+			encodePlan(t, spilled), spilledErr, encodePlan(t, plan), err)
+	}
+
 	if refusal, ok := errors.AsType[*fault.Error](err); ok {
 		return fmt.Sprintf("refused: %v\n", refusal)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	checkReport(t, plan)
 	return summarizePlan(plan, load(t, madeLog(t, plan)))
+}
+
+func spillInventories(t *testing.T, inventories []reconcile.Inventory) {
+	t.Helper()
+	spool := source.NewSpool(t.TempDir())
+	t.Cleanup(func() { _ = spool.Close() })
+
+	for _, dir := range directoriesOf(inventories) {
+		if err := dir.Spill(spool); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// checkReport checks that the streamed report is the plan's JSON form, and that the hash
+// covers the partition ends in it.
+func checkReport(t *testing.T, plan *Plan) {
+	t.Helper()
+	var got, want bytes.Buffer
+	if err := errors.Join(encode.Indented(&got, plan.Report()), encode.Indented(&want, plan)); err != nil {
+		t.Fatal(err)
+	}
+	if got.String() != want.String() {
+		t.Errorf("Report() =\n%s\nwant:\n%s", &got, &want)
+	}
+
+	parsed, err := ParsePlan(got.Bytes())
+	if err != nil {
+		t.Fatalf("ParsePlan(Report()) = %v, want no error", err)
+	}
+	for topic, ends := range parsed.TopicData.Ends {
+		original := ends[0]
+		ends[0] = reconcile.PartitionEnd{}
+		if _, err := ParsePlan(encodePlan(t, parsed)); !errors.Is(err, ErrModifiedPlan) {
+			t.Errorf("ParsePlan(plan with another end of topic %s) = %v, want %v", topic, err, ErrModifiedPlan)
+		}
+		ends[0] = original
+	}
 }
 
 // summarizePlan returns the result of a scenario. state is the end of the recovered log.

@@ -7,9 +7,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // planVersion is the version of the plan file. Increase it only if an older kraftctl
@@ -24,9 +29,10 @@ const (
 	// Version 1 covers both. It also covers HashVersion itself, so removing that
 	// field does not turn a modified plan into a valid legacy plan.
 	//
-	// Version 2 adds Plan.TopicData. An earlier build would drop that field and report the
-	// plan as modified, instead of as unsupported.
-	currentHashVersion = 2
+	// Version 2 added Plan.TopicData, in a form that is no longer supported.
+	withdrawnHashVersion = 2
+	// Version 3 groups TopicData.Ends by topic, and hashes the data about partitions separately.
+	currentHashVersion = 3
 )
 
 var (
@@ -95,7 +101,8 @@ func checkPlanFormat(data []byte) error {
 		return fmt.Errorf("invalid recovery plan: %w", err)
 	case header.Version != planVersion:
 		return fmt.Errorf("%w (plan version %d, expected %d)", ErrUnsupportedPlan, header.Version, planVersion)
-	case header.HashVersion < legacyHashVersion || header.HashVersion > currentHashVersion:
+	case header.HashVersion < legacyHashVersion || header.HashVersion > currentHashVersion,
+		header.HashVersion == withdrawnHashVersion:
 		return fmt.Errorf("%w (hash version %d, expected %d)", ErrUnsupportedPlan, header.HashVersion, currentHashVersion)
 	}
 	return nil
@@ -131,7 +138,8 @@ func (p *Plan) HasNode(id int32) bool {
 }
 
 // computeHash returns the SHA-256 of the plan's compact JSON form, in hexadecimal. It
-// covers every field that is not cleared here.
+// covers every field that is not cleared here. Since version 3, the data about partitions
+// follows the rest of the plan, one topic at a time, because it can have many megabytes.
 func (p *Plan) computeHash() (string, error) {
 	covered := *p
 
@@ -157,15 +165,66 @@ func (p *Plan) computeHash() (string, error) {
 		covered.InSync = nil
 	}
 
-	data, err := json.Marshal(covered)
+	hash := sha256.New()
+	var err error
+	if p.HashVersion < currentHashVersion {
+		err = hashJSON(hash, covered)
+	} else {
+		err = errors.Join(
+			hashJSON(hash, covered.withoutPartitions()),
+			hashTopics(hash, "isrBefore", p.InSync),
+			hashTopics(hash, "partitionEnds", p.TopicData.Ends),
+		)
+	}
 	if err != nil {
 		return "", fmt.Errorf("cannot encode the recovery plan: %w", err)
+	}
+	return hex.EncodeToString(hash.Sum(nil)), nil
+}
+
+func hashTopics[T any](hash io.Writer, key string, byTopic map[string]T) error {
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		if err := hashJSON(hash, []any{key, topic, byTopic[topic]}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hashJSON(hash io.Writer, value any) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return err
 	}
 
 	// Marshal writes a byte that is not valid UTF-8, as a path may contain, as an escaped
 	// replacement character. Once decoded, the same character is written unescaped.
-	data = bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`))
+	_, err = hash.Write(bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`)))
+	return err
+}
 
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:]), nil
+// withoutPartitions returns a copy of the plan whose JSON form has the same keys, but only a
+// placeholder for the values that have an entry for every partition.
+func (p *Plan) withoutPartitions() *Plan {
+	outline := *p
+	if len(p.InSync) > 0 {
+		outline.InSync = map[string][][]int32{"": nil}
+	}
+	if len(p.TopicData.Ends) > 0 {
+		outline.TopicData.Ends = reconcile.Ends{"": nil}
+	}
+	return &outline
+}
+
+// Report returns a value with the JSON form of the plan. Package encode writes that value one
+// topic at a time, so that the report of a large cluster is never in memory.
+func (p *Plan) Report() encode.Members {
+	replacements := encode.Replacements{}
+	if len(p.InSync) > 0 {
+		replacements["isrBefore"] = encode.Sorted(p.InSync)
+	}
+	if len(p.TopicData.Ends) > 0 {
+		replacements["topicData"] = encode.Replacements{"partitionEnds": encode.Sorted(p.TopicData.Ends)}
+	}
+	return encode.Replace(p.withoutPartitions(), replacements)
 }

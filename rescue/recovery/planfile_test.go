@@ -110,7 +110,8 @@ func TestParsePlanErrors(t *testing.T) {
 	}{
 		{"newer plan version", replace(`"version": 3`, `"version": `+strconv.Itoa(planVersion+1)), ErrUnsupportedPlan},
 		{"newer plan with other types", `{"version": 4, "hash": {}, "nodes": 3}`, ErrUnsupportedPlan},
-		{"newer hash version", replace(`"hashVersion": 1`, `"hashVersion": 3`), ErrUnsupportedPlan},
+		{"newer hash version", replace(`"hashVersion": 1`, `"hashVersion": 4`), ErrUnsupportedPlan},
+		{"withdrawn hash version", replace(`"hashVersion": 1`, `"hashVersion": 2`), ErrUnsupportedPlan},
 		{"hash version removed", replace(`"hashVersion": 1,`, ""), ErrModifiedPlan},
 		{"hash removed", replace(`"hash":`, `"other":`), ErrModifiedPlan},
 		{"another report", `{"version": 1, "restored": true}`, ErrNotPlan},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -45,9 +46,16 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 func findDeletedTopics(
 	inventories []reconcile.Inventory, state *image.Image, chosen *copies.Copy, logs []*copies.Copy,
 ) (map[clusterid.ID]bool, error) {
-	unknown := collect.UnknownTopicIDs(directoriesOf(inventories), state)
-	deleted := map[clusterid.ID]bool{}
+	unknown := map[clusterid.ID]bool{}
+	for _, dir := range directoriesOf(inventories) {
+		loaded, err := dir.Load()
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(unknown, collect.UnknownTopicIDs([]*collect.Directory{loaded}, state))
+	}
 
+	deleted := map[clusterid.ID]bool{}
 	for _, log := range logs {
 		if len(deleted) == len(unknown) {
 			break

@@ -313,14 +313,18 @@ const rebuiltProducerIDs = 4000 * producerIDMargin
 
 // countEarlierRecoveries returns how many margins earlier recoveries have added to the producer
 // IDs. Each of them also added a margin to all leader epochs, and brokers store those on disk.
-func countEarlierRecoveries(inventories []reconcile.Inventory) int32 {
+func countEarlierRecoveries(inventories []reconcile.Inventory) (int32, error) {
 	highest := int32(0)
 	for _, dir := range directoriesOf(inventories) {
-		for _, replica := range dir.Contents.Value.Replicas {
+		loaded, err := dir.Load()
+		if err != nil {
+			return 0, err
+		}
+		for _, replica := range loaded.Contents.Value.Replicas {
 			highest = max(highest, replica.LatestEpoch, replica.LastBatchEpoch)
 		}
 	}
-	return highest / epochMargin
+	return highest / epochMargin, nil
 }
 
 // generatedTime is the timestamp of all generated records. It is fixed, because --apply must
@@ -331,7 +335,10 @@ const generatedTime = 0
 func emptyClusterLog(
 	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, opts *Options,
 ) (*copies.Copy, error) {
-	recoveries := countEarlierRecoveries(opts.Inventories)
+	recoveries, err := countEarlierRecoveries(opts.Inventories)
+	if err != nil {
+		return nil, err
+	}
 
 	// The first epoch is later than any in a lost log. A node that still has part of such a log
 	// then truncates all of it. A recovery uses up to two steps; the limit prevents overflow.

@@ -134,7 +134,7 @@ func (r *Rebuild) checkMetadataVersion(isDynamicQuorum bool, opts *Options) erro
 		// A separate metadata.log.dir does not count, so only directories with topics do.
 		used := 0
 		for _, dir := range inventory.Directories {
-			if len(dir.Contents.Value.Replicas) > 0 {
+			if dir.Contents.Value.ReplicaCount() > 0 {
 				used++
 			}
 		}

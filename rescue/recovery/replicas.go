@@ -62,10 +62,9 @@ type TopicData struct {
 	// LeadingBrokers hold a replica that can become leader.
 	LeadingBrokers []int32 `json:"leadingNodeIds,omitempty"`
 
-	// Ends maps TOPIC-PARTITION to the end of its best replica, if that is on a stopped broker.
-	Ends map[string]reconcile.Position `json:"partitionEnds,omitempty"`
-	// PossibleLeaders has the brokers that can become leader, for the partitions in Ends.
-	PossibleLeaders map[string][]int32 `json:"possibleLeaders,omitempty"`
+	// Ends has the end of each partition's best replica, if that is on a stopped broker, and
+	// the brokers that can become the partition's leader.
+	Ends reconcile.Ends `json:"partitionEnds,omitempty"`
 	// TopicIDs maps the name of each topic in the recovered metadata to its ID.
 	TopicIDs map[string]string `json:"topicIdsByName,omitempty"`
 }
@@ -73,6 +72,15 @@ type TopicData struct {
 // RequiresLossConsent reports whether applying the plan requires --accept-data-loss.
 func (d *TopicData) RequiresLossConsent() bool {
 	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause.RequiresConsent() })
+}
+
+// endOf returns the entry of Ends for TOPIC-PARTITION, if there is one.
+func (d *TopicData) endOf(name string) (reconcile.PartitionEnd, bool) {
+	topic, number, isValid := splitPartitionName(name)
+	if !isValid {
+		return reconcile.PartitionEnd{}, false
+	}
+	return d.Ends.Find(topic, number)
 }
 
 // undecided returns the partitions for which no leader can be chosen, or nil.
@@ -145,9 +153,7 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,
 		Ends:           result.Ends,
-
-		PossibleLeaders: result.PossibleLeaders,
-		TopicIDs:        result.TopicIDs(),
+		TopicIDs:       result.TopicIDs(),
 	}
 
 	// Brokers act only on committed metadata, so newer replicas prove that some is missing.
@@ -192,6 +198,15 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 		}
 	}
 
+	// Deciding all partitions again takes seconds in a large cluster.
+	listed := []reconcile.Cause{
+		reconcile.NoReplica, reconcile.LeftISRAtShutdown, reconcile.OutOfSync, reconcile.Undecided,
+	}
+	isListed := func(loss reconcile.Loss) bool { return slices.Contains(listed, loss.Cause) }
+	if !slices.ContainsFunc(result.Losses, isListed) {
+		return replicas
+	}
+
 	for partition := range result.Partitions() {
 		switch partition.Loss {
 		case reconcile.NoReplica:
@@ -233,37 +248,46 @@ func compareDirectories(
 	inventories []reconcile.Inventory, state *image.Image, result *reconcile.Result,
 ) ([]disks.Comparison, error) {
 	comparisons := []disks.Comparison{}
-	recovered := map[string]*reconcile.Partition{}
 	for _, inventory := range inventories {
+		// Only the replicas of one broker are in memory at a time.
+		var dirs []*collect.Directory
 		for _, dir := range inventory.Directories {
-			comparison, err := disks.Compare(dir, state, inventory.Directories...)
+			loaded, err := dir.Load()
 			if err != nil {
 				return nil, err
 			}
-			comparisons = append(comparisons, comparison)
-			for _, replica := range comparison.Endangered {
-				recovered[replica.Partition] = nil
-			}
+			dirs = append(dirs, loaded)
 		}
-	}
-	if len(recovered) == 0 {
-		return comparisons, nil
-	}
 
-	for partition := range result.Partitions() {
-		if _, isWanted := recovered[partition.Name()]; isWanted {
-			recovered[partition.Name()] = &partition
+		for _, dir := range dirs {
+			comparison, err := disks.Compare(dir, state, dirs...)
+			if err != nil {
+				return nil, err
+			}
+
+			// If the metadata is old, nearly all replicas are dropped here. A new list
+			// releases their memory.
+			remaining := []disks.Endangered{}
+			for _, replica := range comparison.Endangered {
+				if replica.Danger == disks.InTwoDirectories || !isRecovered(result, &replica, comparison.NodeID) {
+					remaining = append(remaining, replica)
+				}
+			}
+			comparison.Endangered = remaining
+			comparisons = append(comparisons, comparison)
 		}
-	}
-	for i := range comparisons {
-		comparison := &comparisons[i]
-		comparison.Endangered = slices.DeleteFunc(comparison.Endangered, func(replica disks.Endangered) bool {
-			partition := recovered[replica.Partition]
-			return replica.Danger != disks.InTwoDirectories && partition != nil &&
-				partition.TopicID.String() == replica.TopicID && slices.Contains(partition.Replicas, comparison.NodeID)
-		})
 	}
 	return comparisons, nil
+}
+
+// isRecovered reports whether the recovered metadata assigns a replica to its broker.
+func isRecovered(result *reconcile.Result, replica *disks.Endangered, brokerID int32) bool {
+	topic, number, isValid := splitPartitionName(replica.Partition)
+	if !isValid {
+		return false
+	}
+	partition, exists := result.Partition(topic, number)
+	return exists && partition.TopicID.String() == replica.TopicID && slices.Contains(partition.Replicas, brokerID)
 }
 
 // listISRs returns the value of [Plan.InSync].

@@ -26,6 +26,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -52,6 +53,8 @@ type App struct {
 	hosts    hostFlags
 	opened   *[]io.Closer              // the sources and files that are read; see Scope
 	archives map[string]*openedArchive // by path or address
+
+	replicaSpool *source.Spool // nil unless SpillReplicas was called
 
 	verbose *verboseLog // nil without --verbose
 	rawErr  io.Writer   // Err without the wrapping of PrintSafely, which is not safe for concurrent use

@@ -176,7 +176,7 @@ func (app *App) unpack(d *download) *openedArchive {
 	}
 	app.keep(src)
 
-	opened := verifyArchive(src)
+	opened := app.verifyArchive(src)
 	if opened.err == nil && opened.collection == nil {
 		opened.err = fault.New(fault.Failure,
 			"make sure that the remote user's shell startup files, such as .bashrc, do not print anything",
@@ -186,7 +186,7 @@ func (app *App) unpack(d *download) *openedArchive {
 }
 
 // verifyArchive checks a source that has a manifest, and reads its facts if it has any.
-func verifyArchive(src *source.Source) *openedArchive {
+func (app *App) verifyArchive(src *source.Source) *openedArchive {
 	opened := &openedArchive{src: src}
 	if src.Root == nil {
 		return opened
@@ -198,6 +198,9 @@ func verifyArchive(src *source.Source) *openedArchive {
 	manifest, err := archive.Verify(src.Root, src.Shown)
 	if err == nil && manifest.Kind == archive.Collection {
 		opened.collection, err = collection.Read(src.Root, manifest, src.Shown)
+	}
+	if err == nil && opened.collection != nil && app.replicaSpool != nil {
+		err = opened.collection.Spill(app.replicaSpool)
 	}
 	opened.err = err
 	return opened

@@ -326,7 +326,7 @@ func openSource(app *App, path, what string) (*source.Source, error) {
 			return nil, notOpened(path, err, what)
 		}
 		app.keep(src)
-		opened = verifyArchive(src)
+		opened = app.verifyArchive(src)
 		if src.Root != nil {
 			app.archives[path] = opened
 		}
@@ -344,6 +344,13 @@ func openSource(app *App, path, what string) (*source.Source, error) {
 	src := new(*opened.src)
 	src.FS = app.Progress.count(src.FS)
 	return src, nil
+}
+
+// SpillReplicas keeps the replicas of the collections that are opened from now on out of memory.
+// The command must call [collect.Directory.Load] to read them.
+func (app *App) SpillReplicas() {
+	app.replicaSpool = source.NewSpool("")
+	app.keep(app.replicaSpool)
 }
 
 // IsCluster reports whether a path is the address of a running cluster.

@@ -210,7 +210,7 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		if o.apply != "" {
 			return o.carryOut(app, plan)
 		}
-		err := app.Print(plan, cli.Text(recovery.Text(plan)+"Nothing was written. To recover the cluster, follow the "+
+		err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+"Nothing was written. To recover the cluster, follow the "+
 			"steps above.\n"))
 		return cli.Verdict(err, !plan.LosesData())
 	})
@@ -486,7 +486,7 @@ func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
 		}
 		return err
 	}
-	return app.Print(plan, cli.Text(o.createdText(plan)))
+	return app.Print(plan.Report(), cli.Text(o.createdText(plan)))
 }
 
 // createdText reports the directory that a plan has created, and the next command to run.

@@ -1,0 +1,74 @@
+package collect
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+	"reflect"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+func newSpillExample(path string) *Directory {
+	return &Directory{Path: path, Contents: Observe(&Contents{
+		Replicas: []*Replica{
+			{
+				Name: path + "-7", Topic: path, Partition: 7, TopicID: clusterid.ID{0: 1, 15: 2},
+				EndOffset: math.MaxInt64, TrailingGap: 3, HasRecords: true, HasNoSegment: true, HasNoIndex: true,
+				LastBatchEpoch: -1, LatestEpoch: math.MaxInt32, UntrimmedSegment: "00000000000000000005",
+				Epochs: []metalog.EpochStart{{Epoch: 1, Offset: 5}, {Epoch: 4, Offset: 9}},
+			},
+			{Name: "t-0", Topic: "t"},
+			{Name: "t-1", Topic: "t", Partition: 1, HasNoIndex: true},
+		},
+		Checkpoints:        map[string]Checkpoint{"t-0": {RecoveryPoint: 1, HighWatermark: 2}, "gone-0": {}},
+		ForeignDirectories: []string{"backup"},
+	})}
+}
+
+func TestSpillExampleSetsEveryField(t *testing.T) {
+	contents := newSpillExample("a").Contents.Value
+	for _, example := range []any{*contents.Replicas[0], contents.Replicas[0].Epochs[0], contents.Checkpoints["t-0"]} {
+		for field, value := range reflect.ValueOf(example).Fields() {
+			if value.IsZero() {
+				t.Errorf("%T.%s is zero; set it in the example, and make Spill store it", example, field.Name)
+			}
+		}
+	}
+}
+
+func TestLoadRestoresSpilledDirectories(t *testing.T) {
+	spool := source.NewSpool(t.TempDir())
+	defer spool.Close()
+
+	dirs := []*Directory{newSpillExample("a"), newSpillExample("longer")}
+	for _, dir := range dirs {
+		if err := dir.Spill(spool); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, dir := range dirs {
+		loaded, err := dir.Load()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := newSpillExample(dir.Path); !reflect.DeepEqual(loaded, want) {
+			t.Errorf("Load(%s) = %+v, want %+v", dir.Path, loaded.Contents.Value, want.Contents.Value)
+		}
+		if left := dir.Contents.Value; left.Replicas != nil || left.Checkpoints != nil || left.ReplicaCount() != 3 {
+			t.Errorf("spilled contents of %s = %+v, want only a count of 3 replicas", dir.Path, left)
+		}
+	}
+
+	// A directory that cannot be loaded must not look empty.
+	if err := spool.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := dirs[0].Load(); !errors.Is(err, fs.ErrClosed) {
+		t.Errorf("Load() from a closed spool = %v, want %v", err, fs.ErrClosed)
+	}
+}

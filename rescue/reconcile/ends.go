@@ -1,0 +1,141 @@
+package reconcile
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Ends maps a topic name to the ends of its partitions, in ascending order of their numbers.
+type Ends map[string][]PartitionEnd
+
+// PartitionEnd is the end of a partition's best replica, and the brokers that can become the
+// partition's leader. Its text form is PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS, such as
+// "0:500:3:4,5".
+type PartitionEnd struct {
+	// The fields are ordered to need 24 bytes, because a plan can have millions of these.
+	number      int32
+	leaderEpoch int32
+	endOffset   int64
+	leaders     *[]int32 // shared by the partitions that have the same list
+}
+
+// Position returns the end of the best replica.
+func (e PartitionEnd) Position() Position {
+	return Position{LeaderEpoch: e.leaderEpoch, EndOffset: e.endOffset}
+}
+
+// PossibleLeaders returns the brokers that can become leader. The list must not be modified.
+func (e PartitionEnd) PossibleLeaders() []int32 {
+	if e.leaders == nil {
+		return nil
+	}
+	return *e.leaders
+}
+
+// MarshalText implements [encoding.TextMarshaler].
+func (e PartitionEnd) MarshalText() ([]byte, error) {
+	text := make([]byte, 0, 48)
+	for _, number := range []int64{int64(e.number), e.endOffset, int64(e.leaderEpoch)} {
+		text = append(strconv.AppendInt(text, number, 10), ':')
+	}
+	return appendIDs(text, e.PossibleLeaders()), nil
+}
+
+func appendIDs(text []byte, ids []int32) []byte {
+	for i, id := range ids {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		text = strconv.AppendInt(text, int64(id), 10)
+	}
+	return text
+}
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (e *PartitionEnd) UnmarshalText(text []byte) error {
+	fields := strings.Split(string(text), ":")
+	isValid := len(fields) == 4
+	parse := func(field string, bits int) int64 {
+		number, err := strconv.ParseInt(field, 10, bits)
+		isValid = isValid && err == nil
+		return number
+	}
+	parse32 := func(field string) int32 { return int32(parse(field, 32)) } //nolint:gosec // parsed as 32 bits
+
+	if isValid {
+		var leaders []int32
+		for id := range strings.FieldsFuncSeq(fields[3], func(r rune) bool { return r == ',' }) {
+			leaders = append(leaders, parse32(id))
+		}
+		*e = PartitionEnd{
+			number:      parse32(fields[0]),
+			endOffset:   parse(fields[1], 64),
+			leaderEpoch: parse32(fields[2]),
+			leaders:     &leaders,
+		}
+	}
+	if !isValid {
+		return fmt.Errorf("invalid partition end %.100q: expected PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS", text)
+	}
+	return nil
+}
+
+// Find returns the end of a partition, if it is known.
+func (e Ends) Find(topic string, number int32) (PartitionEnd, bool) {
+	index, exists := searchEnds(e[topic], number)
+	if !exists {
+		return PartitionEnd{}, false
+	}
+	return e[topic][index], true
+}
+
+func searchEnds(ends []PartitionEnd, number int32) (index int, exists bool) {
+	return slices.BinarySearchFunc(ends, number, func(end PartitionEnd, number int32) int {
+		return cmp.Compare(end.number, number)
+	})
+}
+
+// All yields each end with its TOPIC-PARTITION, in no particular order.
+func (e Ends) All() iter.Seq2[string, PartitionEnd] {
+	return func(yield func(string, PartitionEnd) bool) {
+		for topic, ends := range e {
+			for _, end := range ends {
+				if !yield(partitionName(topic, end.number), end) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// endsBuilder fills an [Ends].
+type endsBuilder struct {
+	ends        Ends
+	leaderLists map[string]*[]int32 // by their text form
+}
+
+// add sets the end of a partition. expectedCount is the capacity for a topic's first end.
+func (b *endsBuilder) add(partition *Partition, end Position, expectedCount int) {
+	leaders := partition.Candidates()
+	key := appendIDs(make([]byte, 0, 32), leaders)
+	shared := b.leaderLists[string(key)]
+	if shared == nil {
+		shared = new(leaders)
+		b.leaderLists[string(key)] = shared
+	}
+	added := PartitionEnd{number: partition.ID, leaderEpoch: end.LeaderEpoch, endOffset: end.EndOffset, leaders: shared}
+
+	ends := b.ends[partition.Topic]
+	if ends == nil {
+		ends = make([]PartitionEnd, 0, expectedCount)
+	}
+	if index, exists := searchEnds(ends, partition.ID); exists {
+		ends[index] = added
+	} else {
+		b.ends[partition.Topic] = slices.Insert(ends, index, added)
+	}
+}
