@@ -93,7 +93,7 @@ conformance: ## run real Kafka on what kraftctl writes, and read what it writes;
 
 conformance-all: export KRAFTCTL_CONFORMANCE_ALL := 1
 conformance-all: ## the same with every case on every release, and a million partitions, which takes hours on a small machine
-	KRAFTCTL_BIG_LOG=1 $(GO) test ./cmd/internal/command -run TestMemoryIsBounded -count=1 -timeout 40m
+	KRAFTCTL_BIG_LOG=1 $(GO) test ./cmd/internal/command -run 'MemoryIsBounded' -count=1 -timeout 40m
 	GO=$(GO) .ci/conformance 6h
 
 facts: ## compare our tables with a released Kafka, and update its configuration keys and messages: make facts KAFKA=4.5.0

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -78,17 +80,7 @@ func TestMemoryIsBounded(t *testing.T) {
 			continue
 		}
 		t.Run(strings.ReplaceAll(r.line, "DIR", ""), func(t *testing.T) {
-			child := exec.Command(kraftctl, strings.Fields(strings.ReplaceAll(r.line, "DIR", dir))...)
-			var errs bytes.Buffer
-			child.Stderr = &errs
-			if err := child.Run(); err != nil && child.ProcessState.ExitCode() != 1 {
-				t.Fatalf("%v: %s", err, errs.Bytes())
-			}
-			used := child.ProcessState.SysUsage().(*syscall.Rusage).Maxrss >> 10
-			t.Logf("%d MiB, %v", used, child.ProcessState.UserTime())
-			if used > 256 {
-				t.Errorf("it took %d MiB", used)
-			}
+			checkMemory(t, exec.Command(kraftctl, strings.Fields(strings.ReplaceAll(r.line, "DIR", dir))...))
 		})
 	}
 	inspect, _, err := command.Tree().Find([]string{"inspect"})
@@ -99,5 +91,69 @@ func TestMemoryIsBounded(t *testing.T) {
 		if name := "inspect " + sub.Name(); !sub.Hidden && !known[name] {
 			t.Errorf("%s is missing here", name)
 		}
+	}
+}
+
+// checkMemory runs a command, and reports an error if its peak memory exceeds 256 MiB.
+func checkMemory(t *testing.T, child *exec.Cmd) {
+	t.Helper()
+	var errs bytes.Buffer
+	child.Stderr = &errs
+	if err := child.Run(); err != nil && child.ProcessState.ExitCode() != 1 {
+		t.Fatalf("%v: %s", err, errs.Bytes())
+	}
+
+	state := child.ProcessState
+	used := state.SysUsage().(*syscall.Rusage).Maxrss >> 10
+	t.Logf("%d MiB, %v", used, state.UserTime()+state.SystemTime())
+	if used > 256 {
+		t.Errorf("peak memory = %d MiB, want at most 256 MiB", used)
+	}
+}
+
+// TestRecoverMemoryIsBounded plans and applies a recovery of a million partitions, with a
+// 'kraftctl collect' archive of each of 60 brokers. It takes several minutes.
+func TestRecoverMemoryIsBounded(t *testing.T) {
+	if os.Getenv("KRAFTCTL_BIG_LOG") == "" {
+		t.Skip("set KRAFTCTL_BIG_LOG=1 to run this test")
+	}
+	kraftctl := filepath.Join(t.TempDir(), "kraftctl")
+	if out, err := exec.Command("go", "build", "-o", kraftctl, "../../kraftctl").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+
+	// After a backup is restored, the replicas have later leader epochs than the metadata.
+	for _, epochsAhead := range []string{"0", "2"} {
+		t.Run("epochs ahead "+epochsAhead, func(t *testing.T) {
+			dir := t.TempDir()
+			node := filepath.Join(dir, "node")
+			generate := exec.Command("go", "run", "../gen/biglog",
+				"--partitions", "1000000", "--collections", dir, "--epochs-ahead", epochsAhead, node)
+			if out, err := generate.CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			archives, err := filepath.Glob(filepath.Join(dir, "*.tar.zst"))
+			if err != nil || len(archives) != 60 {
+				t.Fatalf("found %d archives, want 60: %v", len(archives), err)
+			}
+
+			seed := filepath.Join(dir, "seed")
+			args := slices.Concat([]string{"recover", node}, archives,
+				[]string{"--dead", "100,101,102", "--as-node", "100", "--force-standalone", "--out", seed})
+			var plan bytes.Buffer
+			review := exec.Command(kraftctl, args...)
+			review.Stdout = &plan
+			checkMemory(t, review)
+
+			// Without --allow-unseen-brokers, --apply succeeds only if every archive was used.
+			hash := regexp.MustCompile(`(?m)^Plan (\w+)$`).FindStringSubmatch(plan.String())
+			if hash == nil {
+				t.Fatalf("the plan has no hash:\n%s", &plan)
+			}
+			checkMemory(t, exec.Command(kraftctl, append(args, "--apply", hash[1], "--output", "json")...))
+			if _, err := os.Stat(seed + ".report.json"); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
