@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
@@ -141,10 +142,11 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 		}
 	}
 
-	isSelf := func(other *collect.Directory) bool { return other.Path == dir.Path }
-	elsewhere := replicaNames(slices.DeleteFunc(slices.Clone(siblings), isSelf))
 	for _, replica := range replicas {
-		if elsewhere[replica.Name] {
+		hasDuplicate := func(other *collect.Directory) bool {
+			return other.Path != dir.Path && hasReplica(other, replica.Name)
+		}
+		if slices.ContainsFunc(siblings, hasDuplicate) {
 			result.Endangered = append(result.Endangered, newEndangered(replica, InTwoDirectories))
 		}
 	}
@@ -198,18 +200,15 @@ func newEndangered(replica *collect.Replica, danger Danger) Endangered {
 	}
 }
 
-// replicaNames returns the set of TOPIC-PARTITION names of the replicas in some directories.
-func replicaNames(dirs []*collect.Directory) map[string]bool {
-	names := map[string]bool{}
-	for _, dir := range dirs {
-		if !dir.Contents.Known() {
-			continue
-		}
-		for _, replica := range dir.Contents.Value.Replicas {
-			names[replica.Name] = true
-		}
+// hasReplica reports whether a directory is known to have a replica of TOPIC-PARTITION.
+func hasReplica(dir *collect.Directory, name string) bool {
+	if !dir.Contents.Known() {
+		return false
 	}
-	return names
+	_, found := slices.BinarySearchFunc(dir.Contents.Value.Replicas, name, func(r *collect.Replica, name string) int {
+		return strings.Compare(r.Name, name)
+	})
+	return found
 }
 
 // Warnings describes what will happen to the directory when the broker starts.

@@ -99,3 +99,17 @@ func FindOfflinePartitions(dirs []*collect.Directory, metadata *image.Image) []O
 	}
 	return offline
 }
+
+// replicaNames returns the set of TOPIC-PARTITION names of the replicas in some directories.
+func replicaNames(dirs []*collect.Directory) map[string]bool {
+	names := map[string]bool{}
+	for _, dir := range dirs {
+		if !dir.Contents.Known() {
+			continue
+		}
+		for _, replica := range dir.Contents.Value.Replicas {
+			names[replica.Name] = true
+		}
+	}
+	return names
+}

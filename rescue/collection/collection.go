@@ -83,8 +83,9 @@ func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
 		return nil, fmt.Errorf("the file is larger than %d MiB", maxFactsSize>>20)
 	}
 
+	// json.Unmarshal would scan all replicas twice before it calls this method.
 	var cluster collect.Cluster
-	if err := json.Unmarshal(data, &cluster); err != nil {
+	if err := cluster.UnmarshalJSON(data); err != nil {
 		return nil, err
 	}
 	if len(cluster.Nodes) != 1 {
