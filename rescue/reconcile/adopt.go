@@ -193,7 +193,7 @@ func (c *cluster) brokersOf(id PartitionID) []int32 {
 // that was not examined.
 func (c *cluster) mayHaveReplicas(topic *image.Topic) bool {
 	for partition := range topic.Partitions() {
-		pc := c.newCase(topic.ID, &partition)
+		pc := c.newCase(topic.ID, &partition, nil)
 		if len(pc.replicas) > 0 || slices.ContainsFunc(partition.Replicas, pc.is(unseen)) {
 			return true
 		}

@@ -112,6 +112,27 @@ func (e Ends) All() iter.Seq2[string, PartitionEnd] {
 	}
 }
 
+// Ends returns the partitions whose best replica is on a stopped broker and has data. The
+// recovered partition must not end earlier than that replica. The result is computed on each
+// call, so that it needs no memory before the caller wants it.
+func (r *Result) Ends() Ends {
+	builder := endsBuilder{ends: Ends{}, leaderLists: map[string]*[]int32{}}
+	if len(r.cluster.index.topics) == 0 {
+		return builder.ends
+	}
+
+	for topic, pc := range r.cases {
+		if !pc.hasData() || pc.replicas[0].isRunning {
+			continue
+		}
+		partition := newPartition(topic, pc, pc.decide())
+		if slices.ContainsFunc(partition.InSync(), pc.isBest) {
+			builder.add(&partition, pc.replicas[0].end, len(pc.index.topics[pc.id.Topic].partitions))
+		}
+	}
+	return builder.ends
+}
+
 // endsBuilder fills an [Ends].
 type endsBuilder struct {
 	ends        Ends

@@ -28,15 +28,14 @@ type indexedTopic struct {
 	name string
 	// partitions are sorted by number.
 	partitions []indexedPartition
-	// packed has the replicas in the order of partitions, each partition's best first.
+	// packed has each partition's divergence in one byte, followed by its replicas, best first.
 	packed varint.Writer
 }
 
 type indexedPartition struct {
-	number     int32
-	divergence divergence
-	// end is the position in indexedTopic.packed after the partition's last replica.
-	end int
+	number int32
+	// start is the position in indexedTopic.packed.
+	start uint32
 }
 
 // indexReplicas reads the replicas in some directories.
@@ -93,7 +92,7 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 		}
 		found := newFoundReplica(replica, dir, contents.Checkpoints[replica.Name])
 		topic.packed.Int32(found.number)
-		topic.pack(&found)
+		topic.pack(&found, 0)
 	}
 	return nil
 }
@@ -104,7 +103,7 @@ func (x *replicaIndex) rankPartitions(topic *indexedTopic, needsHistory []bool) 
 	var all []foundReplica
 	for unread := varint.Reader(topic.packed); len(unread) > 0; {
 		number := unread.Int32()
-		all = append(all, x.unpack(&unread, topic, number))
+		all = append(all, x.unpack(&unread, topic, number, 0))
 	}
 	slices.SortStableFunc(all, func(a, b foundReplica) int { return cmp.Compare(a.number, b.number) })
 
@@ -117,17 +116,18 @@ func (x *replicaIndex) rankPartitions(topic *indexedTopic, needsHistory []bool) 
 		replicas := rank(all[:count])
 		all = all[count:]
 
-		for i := range replicas {
-			topic.pack(&replicas[i])
-		}
 		best := &replicas[0]
-		partition := indexedPartition{
-			number:     best.number,
-			divergence: findDivergence(replicas, nil),
-			end:        len(topic.packed),
+		start := uint32(len(topic.packed)) //nolint:gosec // a topic would need 400 million replicas to overflow
+		topic.partitions = append(topic.partitions, indexedPartition{number: best.number, start: start})
+
+		found := findDivergence(replicas, nil)
+		topic.packed = append(topic.packed, byte(found))
+		previousEnd := int64(0)
+		for i := range replicas {
+			topic.pack(&replicas[i], previousEnd)
+			previousEnd = replicas[i].end.EndOffset
 		}
-		topic.partitions = append(topic.partitions, partition)
-		if partition.divergence == mayHaveDiverged {
+		if found == mayHaveDiverged {
 			needsHistory[best.position] = true
 		}
 	}
@@ -145,46 +145,58 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 	}
 
 	for _, replica := range loaded.Contents.Value.Replicas {
-		replicas, partition := x.find(PartitionID{Topic: replica.TopicID, Number: replica.Partition})
-		if partition == nil || partition.divergence != mayHaveDiverged {
-			continue
-		}
-		if best := &replicas[0]; best.examinedDirectory == dir && best.name() == replica.Name {
-			partition.divergence = findDivergence(replicas, replica.Epochs)
+		id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
+		replicas, found := x.find(id, nil)
+		if found == mayHaveDiverged && replicas[0].examinedDirectory == dir && replicas[0].name() == replica.Name {
+			x.topics[id.Topic].packedPartition(id.Number)[0] = byte(findDivergence(replicas, replica.Epochs))
 		}
 	}
 	return nil
 }
 
-// find returns the ranked replicas of a partition. Both results are nil if there are none.
-func (x *replicaIndex) find(id PartitionID) ([]foundReplica, *indexedPartition) {
-	topic := x.topics[id.Topic]
-	if topic == nil {
-		return nil, nil
+// packedPartition returns the part of t.packed that describes a partition. It returns nil if
+// the partition has no replica, or if t is nil.
+func (t *indexedTopic) packedPartition(number int32) []byte {
+	if t == nil {
+		return nil
 	}
-	i, exists := slices.BinarySearchFunc(topic.partitions, id.Number, func(p indexedPartition, number int32) int {
+	i, exists := slices.BinarySearchFunc(t.partitions, number, func(p indexedPartition, number int32) int {
 		return cmp.Compare(p.number, number)
 	})
-	if !exists {
-		return nil, nil
-	}
 
-	start := 0
-	if i > 0 {
-		start = topic.partitions[i-1].end
+	switch {
+	case !exists:
+		return nil
+	case i == len(t.partitions)-1:
+		return t.packed[t.partitions[i].start:]
+	default:
+		return t.packed[t.partitions[i].start:t.partitions[i+1].start]
+	}
+}
+
+// find returns the ranked replicas of a partition. It overwrites buffer, which may be nil.
+func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundReplica, divergence) {
+	replicas := buffer[:0]
+	topic := x.topics[id.Topic]
+	packed := topic.packedPartition(id.Number)
+	if packed == nil {
+		return replicas, notDiverged
 	}
 
 	const usualReplicationFactor = 3
-	replicas := make([]foundReplica, 0, usualReplicationFactor)
-	for unread := varint.Reader(topic.packed[start:topic.partitions[i].end]); len(unread) > 0; {
-		replicas = append(replicas, x.unpack(&unread, topic, id.Number))
+	replicas = slices.Grow(replicas, usualReplicationFactor)
+	previousEnd := int64(0)
+	for unread := varint.Reader(packed[1:]); len(unread) > 0; {
+		replica := x.unpack(&unread, topic, id.Number, previousEnd)
+		replicas = append(replicas, replica)
+		previousEnd = replica.end.EndOffset
 	}
-	return replicas, &topic.partitions[i]
+	return replicas, divergence(packed[0])
 }
 
 // replicasOf returns the ranked replicas of a partition.
 func (x *replicaIndex) replicasOf(id PartitionID) []foundReplica {
-	replicas, _ := x.find(id)
+	replicas, _ := x.find(id, nil)
 	return replicas
 }
 
@@ -202,14 +214,15 @@ func (x *replicaIndex) numbersOf(topicID clusterid.ID) []int32 {
 	return numbers
 }
 
-// pack appends a replica, without its partition number.
-func (t *indexedTopic) pack(replica *foundReplica) {
+// pack appends a replica, without its partition number. Its end offset is stored relative to
+// base, because the replicas of a partition usually end at nearly the same offset.
+func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 	hasOddName := replica.topic != t.name || replica.oddName != ""
 
 	w := &t.packed
 	w.Flags(replica.hasRecords, hasOddName)
 	w.Int(int64(replica.position))
-	w.Int(replica.end.EndOffset)
+	w.Int(replica.end.EndOffset - base)
 	w.Int(replica.end.EndOffset - replica.highWatermark)
 	w.Int32(replica.latestEpoch)
 	w.Int32(replica.latestEpoch - replica.end.LeaderEpoch)
@@ -219,14 +232,14 @@ func (t *indexedTopic) pack(replica *foundReplica) {
 	}
 }
 
-// unpack reads a replica that [indexedTopic.pack] wrote.
-func (x *replicaIndex) unpack(r *varint.Reader, topic *indexedTopic, number int32) foundReplica {
+// unpack reads a replica that [indexedTopic.pack] wrote with the same base.
+func (x *replicaIndex) unpack(r *varint.Reader, topic *indexedTopic, number int32, base int64) foundReplica {
 	replica := foundReplica{topic: topic.name, number: number}
 
 	var hasOddName bool
 	r.Flags(&replica.hasRecords, &hasOddName)
 	replica.examinedDirectory = &x.directories[r.Int()]
-	replica.end.EndOffset = r.Int()
+	replica.end.EndOffset = base + r.Int()
 	replica.highWatermark = replica.end.EndOffset - r.Int()
 	replica.latestEpoch = r.Int32()
 	replica.end.LeaderEpoch = replica.latestEpoch - r.Int32()

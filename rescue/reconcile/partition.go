@@ -43,14 +43,11 @@ type decision struct {
 	removedFromISR bool
 }
 
-func (c *cluster) newCase(topicID clusterid.ID, old *image.Partition) partitionCase {
+// newCase returns the evidence about a partition. It overwrites buffer, which may be nil.
+func (c *cluster) newCase(topicID clusterid.ID, old *image.Partition, buffer []foundReplica) partitionCase {
 	id := PartitionID{Topic: topicID, Number: old.ID}
 	pc := partitionCase{cluster: c, id: id, old: old}
-	if replicas, indexed := c.index.find(id); indexed != nil {
-		pc.replicas = replicas
-		pc.divergence = indexed.divergence
-	}
-
+	pc.replicas, pc.divergence = c.index.find(id, buffer)
 	for _, replica := range pc.replicas {
 		pc.isOutdated = pc.isOutdated || replica.latestEpoch > old.LeaderEpoch
 		pc.committed = max(pc.committed, replica.highWatermark)

@@ -89,10 +89,6 @@ type Result struct {
 	// AssignedBrokers are assigned a replica of some partition.
 	AssignedBrokers []int32
 
-	// Ends has the partitions whose best replica is on a stopped broker and has data. The
-	// recovered partition must not end earlier than that replica.
-	Ends Ends
-
 	cluster *cluster
 	adopted []adoptedTopic
 }
@@ -149,7 +145,7 @@ func Reconcile(in *Input) (*Result, error) {
 		return nil, err
 	}
 
-	result := &Result{cluster: c, adopted: adopted, Ends: Ends{}}
+	result := &Result{cluster: c, adopted: adopted}
 	for _, topic := range adopted {
 		result.Adoptions = append(result.Adoptions, topic.Adoption)
 	}
@@ -165,7 +161,7 @@ func (r *Result) cases(yield func(topic string, pc *partitionCase) bool) {
 		replaced[topic.replaces] = true
 	}
 
-	// The variables are reused, so that they are not allocated a million times.
+	// The variables and the list of replicas are reused, instead of being allocated a million times.
 	var old image.Partition
 	var pc partitionCase
 
@@ -174,7 +170,7 @@ func (r *Result) cases(yield func(topic string, pc *partitionCase) bool) {
 			continue
 		}
 		old = partition
-		pc = r.cluster.newCase(topic.ID, &old)
+		pc = r.cluster.newCase(topic.ID, &old, pc.replicas)
 		if !yield(topic.Name, &pc) {
 			return
 		}
@@ -182,7 +178,7 @@ func (r *Result) cases(yield func(topic string, pc *partitionCase) bool) {
 	for _, topic := range r.adopted {
 		for number := range topic.newNumbers {
 			old = r.cluster.initialPartition(&topic, number)
-			pc = r.cluster.newCase(topic.id, &old)
+			pc = r.cluster.newCase(topic.id, &old, pc.replicas)
 			if !yield(topic.Topic, &pc) {
 				return
 			}
@@ -215,7 +211,7 @@ func (r *Result) Partition(topicName string, number int32) (Partition, bool) {
 		return Partition{}, false
 	}
 
-	pc := r.cluster.newCase(topicID, &old)
+	pc := r.cluster.newCase(topicID, &old, nil)
 	return newPartition(topicName, &pc, pc.decide()), true
 }
 
@@ -252,7 +248,6 @@ func newPartition(topic string, pc *partitionCase, decided decision) Partition {
 
 // summarize fills in the exported fields of r. setAside are the partitions of the cause [SetAside].
 func (r *Result) summarize(setAside []string) {
-	ends := endsBuilder{ends: r.Ends, leaderLists: map[string]*[]int32{}}
 	losses := map[Cause]*Loss{}
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
@@ -274,9 +269,6 @@ func (r *Result) summarize(setAside []string) {
 			leading[id] = true
 		}
 
-		if pc.hasData() && !pc.replicas[0].isRunning && slices.ContainsFunc(partition.InSync(), pc.isBest) {
-			ends.add(&partition, pc.replicas[0].end, len(pc.index.topics[pc.id.Topic].partitions))
-		}
 		if partition.Loss != "" {
 			addLoss(losses, &partition)
 		}

@@ -62,7 +62,7 @@ func rank(replicas []foundReplica) []foundReplica {
 }
 
 // divergence says whether some replica of a partition has records that the best one lacks.
-type divergence int8
+type divergence byte
 
 const (
 	notDiverged     divergence = iota

@@ -198,7 +198,7 @@ func (p *Plan) usableReplicas(machine *Machine) []localReplica {
 
 // hasPartition reports whether the recovered metadata contains the partition of a replica.
 func (p *Plan) hasPartition(replica *collect.Replica) bool {
-	count := len(p.InSync[replica.Topic])
+	count := p.InSync[replica.Topic].Len()
 
 	// The adoptions are sorted by topic.
 	byTopic := func(adoption reconcile.Adoption, topic string) int { return cmp.Compare(adoption.Topic, topic) }
@@ -249,8 +249,7 @@ func (p *Plan) wouldTruncate(brokerID int32, replica *collect.Replica, isExpecte
 	if isExpectedEmpty {
 		// A broker that was reported as lost has its disk after all. The records are safe
 		// only if no other broker can become leader with an empty log.
-		inSync := p.InSync[replica.Topic]
-		return int(replica.Partition) >= len(inSync) || !slices.Equal(inSync[replica.Partition], []int32{brokerID})
+		return !slices.Equal(p.InSync[replica.Topic].Of(replica.Partition), []int32{brokerID})
 	}
 
 	// If a possible leader kept running, the replica may have fetched the records from it.

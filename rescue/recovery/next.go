@@ -517,8 +517,10 @@ func (p *Plan) canLeadPartitions(brokerID int32) bool {
 
 	// Plans of earlier builds have only the ISRs, and the replicas that they chose instead.
 	for _, partitions := range p.InSync {
-		if slices.ContainsFunc(partitions, func(isr []int32) bool { return slices.Contains(isr, brokerID) }) {
-			return true
+		for isr := range partitions.All() {
+			if slices.Contains(isr, brokerID) {
+				return true
+			}
 		}
 	}
 	return slices.ContainsFunc(p.Replicas.Stale, func(stale StalePartition) bool { return stale.Leader == brokerID })

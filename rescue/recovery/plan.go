@@ -73,8 +73,8 @@ type Plan struct {
 	Warnings  []string           `json:"warnings"`
 	Nodes     []Node             `json:"nodes"`
 	// InSync are the in-sync replicas before the recovery, of each topic by the number of the partition.
-	InSync map[string][][]int32 `json:"isrBefore"`
-	Steps  []Step               `json:"steps"`
+	InSync map[string]ISRList `json:"isrBefore"`
+	Steps  []Step             `json:"steps"`
 
 	// AbandonedEpochs are the seed epochs of the earlier recoveries that this plan replaces.
 	AbandonedEpochs []int32 `json:"abandonedEpochs,omitempty"`

@@ -31,7 +31,7 @@ const (
 	//
 	// Version 2 added Plan.TopicData, in a form that is no longer supported.
 	withdrawnHashVersion = 2
-	// Version 3 groups TopicData.Ends by topic, and hashes the data about partitions separately.
+	// Version 3 groups TopicData.Ends by topic, and hashes the data about topics separately.
 	currentHashVersion = 3
 )
 
@@ -138,7 +138,7 @@ func (p *Plan) HasNode(id int32) bool {
 }
 
 // computeHash returns the SHA-256 of the plan's compact JSON form, in hexadecimal. It
-// covers every field that is not cleared here. Since version 3, the data about partitions
+// covers every field that is not cleared here. Since version 3, the data about topics
 // follows the rest of the plan, one topic at a time, because it can have many megabytes.
 func (p *Plan) computeHash() (string, error) {
 	covered := *p
@@ -171,9 +171,10 @@ func (p *Plan) computeHash() (string, error) {
 		err = hashJSON(hash, covered)
 	} else {
 		err = errors.Join(
-			hashJSON(hash, covered.withoutPartitions()),
+			hashJSON(hash, covered.withoutTopics()),
 			hashTopics(hash, "isrBefore", p.InSync),
 			hashTopics(hash, "partitionEnds", p.TopicData.Ends),
+			hashTopics(hash, "topicIdsByName", p.TopicData.TopicIDs),
 		)
 	}
 	if err != nil {
@@ -203,15 +204,18 @@ func hashJSON(hash io.Writer, value any) error {
 	return err
 }
 
-// withoutPartitions returns a copy of the plan whose JSON form has the same keys, but only a
-// placeholder for the values that have an entry for every partition.
-func (p *Plan) withoutPartitions() *Plan {
+// withoutTopics returns a copy of the plan whose JSON form has the same keys, but only a
+// placeholder for the values that have an entry for every topic.
+func (p *Plan) withoutTopics() *Plan {
 	outline := *p
 	if len(p.InSync) > 0 {
-		outline.InSync = map[string][][]int32{"": nil}
+		outline.InSync = map[string]ISRList{"": {}}
 	}
 	if len(p.TopicData.Ends) > 0 {
 		outline.TopicData.Ends = reconcile.Ends{"": nil}
+	}
+	if len(p.TopicData.TopicIDs) > 0 {
+		outline.TopicData.TopicIDs = map[string]string{"": ""}
 	}
 	return &outline
 }
@@ -219,12 +223,17 @@ func (p *Plan) withoutPartitions() *Plan {
 // Report returns a value with the JSON form of the plan. Package encode writes that value one
 // topic at a time, so that the report of a large cluster is never in memory.
 func (p *Plan) Report() encode.Members {
-	replacements := encode.Replacements{}
+	topicData := encode.Replacements{}
+	if len(p.TopicData.Ends) > 0 {
+		topicData["partitionEnds"] = encode.Sorted(p.TopicData.Ends)
+	}
+	if len(p.TopicData.TopicIDs) > 0 {
+		topicData["topicIdsByName"] = encode.Sorted(p.TopicData.TopicIDs)
+	}
+
+	replacements := encode.Replacements{"topicData": topicData}
 	if len(p.InSync) > 0 {
 		replacements["isrBefore"] = encode.Sorted(p.InSync)
 	}
-	if len(p.TopicData.Ends) > 0 {
-		replacements["topicData"] = encode.Replacements{"partitionEnds": encode.Sorted(p.TopicData.Ends)}
-	}
-	return encode.Replace(p.withoutPartitions(), replacements)
+	return encode.Replace(p.withoutTopics(), replacements)
 }

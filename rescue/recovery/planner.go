@@ -83,10 +83,13 @@ func NewPlan(all []*copies.Copy, opts Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	logFiles, err := readLogFiles(valid, recovered.tail, recovered.tailSize)
+	logFiles, extent, err := readLogFiles(valid, recovered.tail)
 	if err != nil {
 		return nil, err
 	}
+	recovered.seed.EndOffset = extent.endOffset
+	recovered.seed.CRC = extent.crc
+
 	if err := checkNoNewDisks(e, comparisons); err != nil {
 		return nil, err
 	}

@@ -2,8 +2,11 @@ package recovery
 
 import (
 	"bufio"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"io/fs"
 	"maps"
@@ -146,49 +149,58 @@ func readProperties(log *copies.Copy, nodeID int32) ([]byte, error) {
 
 // readLogFiles returns the snapshots and segments of the seed, with their checksums. They are
 // the valid part of the source log, followed by the tail.
-func readLogFiles(valid *metalog.Log, tail *Tail, tailSize int64) ([]stage.File, error) {
+func readLogFiles(valid *metalog.Log, tail *Tail) ([]stage.File, tailExtent, error) {
 	var files []stage.File
+	checksum := sha256.New()
 	for _, name := range slices.Concat(valid.Snapshots, valid.Segments) {
-		info, err := valid.Stat(name.Base)
+		checksum.Reset()
+		file, err := checksumLogFile(valid, name, checksum)
 		if err != nil {
-			return nil, err
-		}
-
-		size := info.Size()
-		open := logFileOpener(valid, name, size)
-		if name.Kind == metalog.Segment && name == valid.Segments[len(valid.Segments)-1] {
-			open = withTail(open, tail)
-			size += tailSize
-		}
-		file, err := checksumLogFile(valid, name.Base, size, open)
-		if err != nil {
-			return nil, err
+			return nil, tailExtent{}, err
 		}
 		files = append(files, file)
 	}
-	if len(valid.Segments) > 0 {
-		return files, nil
+
+	// If the source log has only a snapshot, the tail is the first segment.
+	if len(valid.Segments) == 0 {
+		checksum.Reset()
+		files = append(files, stage.Bytes(metadataFolder+metalog.SegmentName(tail.Offset), stage.Secret, nil))
 	}
 
-	// The source log has only a snapshot, so the tail is the first segment.
-	openTail := func() (io.ReadCloser, error) { return tail.Open(), nil }
-	file, err := checksumLogFile(valid, metalog.SegmentName(tail.Offset), tailSize, openTail)
-	return append(files, file), err
+	last := &files[len(files)-1]
+	extent := tail.measure(checksum)
+	last.Size += extent.size
+	last.SHA256 = hex.EncodeToString(checksum.Sum(nil))
+	last.Open = withTail(last.Open, tail)
+	return files, extent, nil
 }
 
 // An opener opens the content of a file of the seed.
 type opener = func() (io.ReadCloser, error)
 
-// checksumLogFile reads a file of the seed once to compute its checksum.
-func checksumLogFile(log *metalog.Log, name string, size int64, open opener) (stage.File, error) {
-	read, sum, err := stage.Copy(io.Discard, open)
+// checksumLogFile reads a file of log into checksum, which must be an empty SHA-256.
+func checksumLogFile(log *metalog.Log, name metalog.Name, checksum hash.Hash) (stage.File, error) {
+	info, err := log.Stat(name.Base)
 	if err != nil {
 		return stage.File{}, err
 	}
-	if read != size {
-		return stage.File{}, fmt.Errorf("%s was truncated while it was being read", log.Path(name))
+	open := logFileOpener(log, name, info.Size())
+	content, err := open()
+	if err != nil {
+		return stage.File{}, err
 	}
-	return stage.File{Path: metadataFolder + name, Size: size, SHA256: sum, Mode: stage.Secret, Open: open}, nil
+	defer content.Close()
+
+	size, err := io.Copy(checksum, content)
+	if err != nil {
+		return stage.File{}, err
+	}
+	if size != info.Size() {
+		return stage.File{}, fmt.Errorf("%s was truncated while it was being read", log.Path(name.Base))
+	}
+
+	sum := hex.EncodeToString(checksum.Sum(nil))
+	return stage.File{Path: metadataFolder + name.Base, Size: size, SHA256: sum, Mode: stage.Secret, Open: open}, nil
 }
 
 type readCloser struct {

@@ -33,9 +33,9 @@ const metadataFolder = metalog.PartitionDir + "/"
 
 // recoveredLog is what the seed adds to the files of the source log.
 type recoveredLog struct {
-	seed     Seed
-	tail     *Tail
-	tailSize int64
+	// seed lacks EndOffset and CRC, which are known only after the tail has been encoded.
+	seed Seed
+	tail *Tail
 
 	// smallFiles end with meta.properties, which must be written last.
 	smallFiles []stage.File
@@ -89,7 +89,6 @@ func buildRecoveredLog(
 		log.uncleanDisabled = entities
 	}
 
-	seed.EndOffset, log.tailSize, seed.CRC = tail.measure()
 	log.seed = seed
 	log.smallFiles = slices.Concat(
 		raftStateFiles(e.source, epoch, quorum.mode),

@@ -152,7 +152,7 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		OutdatedCount:  result.OutdatedCount,
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,
-		Ends:           result.Ends,
+		Ends:           result.Ends(),
 		TopicIDs:       result.TopicIDs(),
 	}
 
@@ -291,8 +291,8 @@ func isRecovered(result *reconcile.Result, replica *disks.Endangered, brokerID i
 }
 
 // listISRs returns the value of [Plan.InSync].
-func listISRs(state *image.Image) map[string][][]int32 {
-	byTopic := map[string][][]int32{}
+func listISRs(state *image.Image) map[string]ISRList {
+	byTopic := map[string]ISRList{}
 	for id := range state.Topics.IDs() {
 		topic := state.Topics.ByID(id)
 		isrs := make([][]int32, 0, topic.Len())
@@ -302,7 +302,7 @@ func listISRs(state *image.Image) map[string][][]int32 {
 			}
 			isrs = append(isrs, partition.ISR)
 		}
-		byTopic[topic.Name] = isrs
+		byTopic[topic.Name] = newISRList(isrs)
 	}
 	return byTopic
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"hash"
 	"io"
 	"iter"
 	"math"
@@ -177,15 +178,25 @@ func groupIntoBatches(records iter.Seq[[]byte]) iter.Seq[[][]byte] {
 	}
 }
 
-// measure returns the offset after the tail, its size in bytes, and its Seed.CRC.
-func (t *Tail) measure() (endOffset, size int64, crc uint32) {
+// tailExtent describes the encoded batches of a tail.
+type tailExtent struct {
+	endOffset int64
+	size      int64  // in bytes
+	crc       uint32 // the value of Seed.CRC
+}
+
+// measure adds the batches to checksum, and returns their extent. It does both at once,
+// because encoding the batches of a large cluster takes seconds.
+func (t *Tail) measure(checksum hash.Hash) tailExtent {
+	var extent tailExtent
 	for data := range t.batches {
+		checksum.Write(data)
 		b, _ := record.ParseHeader(data) // cannot fail: the batch was just encoded
-		endOffset = b.NextOffset()
-		size += int64(len(data))
-		crc = addCRC(crc, &b)
+		extent.endOffset = b.NextOffset()
+		extent.size += int64(len(data))
+		extent.crc = addCRC(extent.crc, &b)
 	}
-	return endOffset, size, crc
+	return extent
 }
 
 // Open returns a reader of the batches, as they appear in a log segment.

@@ -17,6 +17,7 @@ import (
 func Text(p *Plan) string {
 	shown := *p
 	shown.TopicData.Ends = nil
+	shown.TopicData.TopicIDs = nil
 	shown.InSync = nil // the text does not have them, and there may be a million
 	p = text.Escaped(&shown)
 	var b strings.Builder

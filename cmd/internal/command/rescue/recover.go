@@ -370,6 +370,8 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	if err := o.parse(app); err != nil {
 		return err
 	}
+	defer app.LimitMemory()()
+
 	sources, err := openSources(app, args, o.brokers, o.rebuild.withoutMetadata)
 	if err != nil {
 		return o.begun(err)

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+// softMemoryLimit, in bytes, leaves room within 256 MiB for the pages of the executable and for
+// what is allocated while the garbage collector runs.
+const softMemoryLimit = 208 << 20
+
+// LimitMemory makes the garbage collector keep the process within 256 MiB, for as long as the
+// live data allows that. It has no effect if GOMEMLIMIT is set, or if the command does not own
+// the process. The caller must call stop.
+func (app *App) LimitMemory() (stop func()) {
+	if value, _ := app.LookupEnv("GOMEMLIMIT"); value != "" || !app.GivesWay {
+		return func() {}
+	}
+
+	done := make(chan struct{})
+	go func() {
+		previous := debug.SetMemoryLimit(softMemoryLimit)
+		defer debug.SetMemoryLimit(previous)
+
+		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		for ticks := time.Tick(100 * time.Millisecond); ; {
+			select {
+			case <-done:
+				return
+			case <-ticks:
+			}
+
+			// With a fixed limit, the collector would run continuously for a larger cluster.
+			metrics.Read(sample)
+			live := int64(sample[0].Value.Uint64()) //nolint:gosec // a heap size
+			debug.SetMemoryLimit(max(softMemoryLimit, live+live/5))
+		}
+	}()
+	return func() { close(done) }
+}

@@ -1,0 +1,83 @@
+package recovery
+
+import (
+	"encoding/json"
+	"iter"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/varint"
+)
+
+// ISRList holds the ISRs of a topic, by partition number. Its JSON form is a list of lists of
+// broker IDs. In memory it is packed, because a plan can have millions of ISRs.
+type ISRList struct {
+	count int
+	// packed has the length of each ISR, or -1 for nil, followed by its broker IDs.
+	packed varint.Writer
+}
+
+func newISRList(isrs [][]int32) ISRList {
+	var packed varint.Writer
+	for _, isr := range isrs {
+		// The hash of a plan distinguishes null from an empty list.
+		if isr == nil {
+			packed.Int(-1)
+			continue
+		}
+		packed.Int(int64(len(isr)))
+		for _, id := range isr {
+			packed.Int32(id)
+		}
+	}
+	return ISRList{count: len(isrs), packed: slices.Clone(packed)}
+}
+
+// Len returns the number of partitions.
+func (l ISRList) Len() int {
+	return l.count
+}
+
+// All yields the ISR of each partition.
+func (l ISRList) All() iter.Seq[[]int32] {
+	return func(yield func([]int32) bool) {
+		for unread := varint.Reader(l.packed); len(unread) > 0; {
+			var isr []int32
+			if length := unread.Int(); length >= 0 {
+				isr = make([]int32, length)
+			}
+			for i := range isr {
+				isr[i] = unread.Int32()
+			}
+			if !yield(isr) {
+				return
+			}
+		}
+	}
+}
+
+// Of returns the ISR of one partition, or nil if the list has no such partition.
+func (l ISRList) Of(partition int32) []int32 {
+	number := int32(0)
+	for isr := range l.All() {
+		if number == partition {
+			return isr
+		}
+		number++
+	}
+	return nil
+}
+
+// MarshalJSON implements [json.Marshaler].
+func (l ISRList) MarshalJSON() ([]byte, error) {
+	return json.Marshal(slices.AppendSeq(make([][]int32, 0, l.count), l.All()))
+}
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (l *ISRList) UnmarshalJSON(data []byte) error {
+	var isrs [][]int32
+	if err := json.Unmarshal(data, &isrs); err != nil {
+		return err
+	}
+	*l = newISRList(isrs)
+	return nil
+}
