@@ -87,7 +87,7 @@ func ReportPaths(prefix string) []string { return []string{prefix + textReport, 
 // An [encode.Members] value is evaluated again when the report is written, and must not change.
 func Reports(prefix, text string, value any) []File {
 	report := File{Path: prefix + JSONReport, Mode: Shared, Open: jsonOpener(value)}
-	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // writing the file fails in the same way
+	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // writing reports the error
 	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
 }
 

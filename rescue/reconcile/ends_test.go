@@ -17,7 +17,8 @@ func TestPartitionEndText(t *testing.T) {
 	found, exists := reconcile.Ends{"orders": {end}}.Find("orders", 7)
 	want := reconcile.Position{LeaderEpoch: -1, EndOffset: 5_000_000_000}
 	if !exists || found.Position() != want || !slices.Equal(found.PossibleLeaders(), []int32{4, 5}) {
-		t.Errorf("%s has end %v and leaders %v, want %v and [4 5]", text, found.Position(), found.PossibleLeaders(), want)
+		t.Errorf("%s has end %v and leaders %v, want %v and [4 5]",
+			text, found.Position(), found.PossibleLeaders(), want)
 	}
 	if got, err := end.MarshalText(); err != nil || string(got) != text {
 		t.Errorf("MarshalText() = %q, %v; want %q", got, err, text)

@@ -210,8 +210,8 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		if o.apply != "" {
 			return o.carryOut(app, plan)
 		}
-		err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+"Nothing was written. To recover the cluster, follow the "+
-			"steps above.\n"))
+		const next = "Nothing was written. To recover the cluster, follow the steps above.\n"
+		err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+next))
 		return cli.Verdict(err, !plan.LosesData())
 	})
 }
