@@ -91,7 +91,7 @@ func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
 	if info, err := disk.Stat(path); err == nil {
 		dir.ModTime = info.ModTime().UTC()
 	}
-	if free, total, err := fsx.Space(path); err == nil {
+	if free, total, err := fsx.SpaceOf(disk, path); err == nil {
 		dir.FreeBytes = free
 		dir.TotalBytes = total
 	}

@@ -18,6 +18,7 @@ func (s *Survey) runLinter() Fact[*validate.Report] {
 	found.Sources = slices.Clone(found.Sources)
 
 	// Only a directory or a manifest can be expected to describe a whole cluster.
+	// The workloads of a live cluster may be only some of those that form the Kafka cluster.
 	found.Partial = len(targets.lintPaths) == 0 || found.Partial && len(targets.Configs) == 0
 
 	optionsByPath := map[string]config.Options{}

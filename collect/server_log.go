@@ -122,30 +122,40 @@ func (s *Survey) findErrors(log *logFile) Fact[[]LogError] {
 			return nil, err
 		}
 
-		// kraftctl's own requests make a controller without metadata log errors.
-		blames, _ := explain.ReadLog(tail, remote.ClientID)
-		var logged []LogError
-		for _, blame := range blames {
-			entry := LogError{Source: blame.Source, Message: s.redact(blame.Said), Harmless: blame.Harmless}
-			if blame.Known != nil {
-				entry.Cause = blame.Known.Cause
-				entry.Fix = blame.Known.Fix
-			}
-			logged = append(logged, entry)
+		var nodes []*config.Node
+		for _, node := range s.nodes {
+			nodes = append(nodes, node.settings())
 		}
-		return logged, nil
+		return findLogErrors(tail, nodes), nil
 	})
+}
+
+// findLogErrors returns the most significant errors in a log, without the secrets of nodes.
+func findLogErrors(log string, nodes []*config.Node) []LogError {
+	// kraftctl's own requests make a controller without metadata log errors.
+	blames, _ := explain.ReadLog(log, remote.ClientID)
+
+	var logged []LogError
+	for _, blame := range blames {
+		entry := LogError{Source: blame.Source, Message: redact(blame.Said, nodes), Harmless: blame.Harmless}
+		if blame.Known != nil {
+			entry.Cause = blame.Known.Cause
+			entry.Fix = blame.Known.Fix
+		}
+		logged = append(logged, entry)
+	}
+	return logged
 }
 
 // redact removes the secrets of all nodes from a message, and anything else that looks
 // like a secret. Kafka does not log secrets, but plugins may.
-func (s *Survey) redact(message string) string {
+func redact(message string, nodes []*config.Node) string {
 	// Shorter values are likely to occur by chance.
 	const minSecretLength = 6
 
-	for _, node := range s.nodes {
-		for _, entry := range node.settings().Props.Deciding() {
-			value, ok := node.settings().Text(entry.Key)
+	for _, node := range nodes {
+		for _, entry := range node.Props.Deciding() {
+			value, ok := node.Text(entry.Key)
 			if ok && len(value) >= minSecretLength && release.Sensitive(entry.Key) {
 				message = strings.ReplaceAll(message, value, release.Redacted)
 			}

@@ -36,6 +36,9 @@ type ClusterSurvey struct {
 	// StoredMetadata is the cluster metadata in the most up-to-date of the detached logs.
 	StoredMetadata Fact[StoredMetadata] `json:"storedMetadata,omitzero"`
 
+	// Pods is set if the nodes run on Kubernetes. It includes the pods whose volumes are unknown.
+	Pods []*Pod `json:"pods,omitempty"`
+
 	// UnusableInputs are the files and addresses about which nothing could be collected.
 	UnusableInputs []UnusableInput `json:"unusableInputs,omitempty"`
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // TargetsHint tells the user which arguments [FindTargets] accepts.
@@ -36,6 +37,9 @@ type TargetRequest struct {
 	Args     []string // classified by their content
 	Configs  []string // known to be configuration files
 	Archives []string // known to contain a metadata log
+
+	// Manifests are the objects of the workloads that were read from Kubernetes.
+	Manifests []manifest.File
 
 	// HasOtherInputs is true if the caller examines further arguments itself. It is then not
 	// an error if there are no targets, and none are discovered.
@@ -98,6 +102,8 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 	if t.lintSources, err = validate.Find(fsx.OS{}, request.LookupEnv, stdin, t.lintPaths); err != nil {
 		return nil, err
 	}
+	t.lintSources.AddManifests(request.Manifests)
+
 	count := len(t.Configs) + len(t.lintSources.Sources) + len(t.directories) + len(t.Addresses) + len(t.logs)
 	if count == 0 && !request.HasOtherInputs {
 		quoted := strings.Join(text.Each(request.Args, strconv.Quote), ", ")

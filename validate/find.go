@@ -354,6 +354,20 @@ func isTemplate(text []byte) bool {
 	})
 }
 
+// AddManifests adds the nodes in manifests that do not come from files, such as the objects
+// of a running Kubernetes cluster. They cannot refer to anything on this machine.
+func (f *Found) AddManifests(files []manifest.File) {
+	for _, result := range manifest.Read(files, manifest.Surroundings{}) {
+		if result.Err != nil {
+			f.Sources = append(f.Sources, Source{Path: result.File, Err: result.Err})
+		}
+
+		// Other workloads may belong to the same Kafka cluster.
+		result.Scattered = true
+		f.addNodes(result)
+	}
+}
+
 // addNodes makes sources of the Kafka nodes of a Compose file or a manifest. The cluster IDs that containers format their storage with become
 // meta.properties. What is not checked for one reason makes one note.
 func (f *Found) addNodes(result manifest.Result) {

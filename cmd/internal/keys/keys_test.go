@@ -15,6 +15,7 @@ var elsewhere = []string{
 	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "inspect/preflight/files.go",
 	"validate/report.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
 	"collect/", "kraft/quorum/findings.go", "forecast/decide.go", // the input of checks, not a report
+	"cmd/internal/kube/", "internal/fsx/mounted.go", // Kubernetes objects and requests to the agent
 }
 
 // TestTable compares the table with the source: every tag of a report is a row, and every row is in the source. That a key has its type in what

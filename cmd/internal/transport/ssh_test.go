@@ -50,7 +50,7 @@ func TestOutputIsBounded(t *testing.T) {
 		_, _ = stderr.Write([]byte(strings.Repeat("banner\n", 100)))
 	}
 	_, _ = stderr.Write([]byte("the error\n"))
-	lines := lastLines(string(stderr.tail))
+	lines := LastLines(string(stderr.tail))
 	if len(stderr.tail) > maxStderrBytes || len(lines) != maxStderrLines || lines[len(lines)-1] != "the error" {
 		t.Errorf("kept %d bytes and the lines %q, want only the end", len(stderr.tail), lines)
 	}

@@ -109,21 +109,14 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 	ctx, cancel := context.WithTimeout(ctx, options.Timeout)
 	defer cancel()
 
-	stdout := &limitedWriter{out: out, remaining: MaxOutput, stop: cancel}
-	stderr := &tailWriter{}
 	words := endpoint.CommandLine(options)
-	client := exec.CommandContext(ctx, words[0], words[1:]...)
-	client.Stdout = stdout
-	client.Stderr = stderr
-	client.WaitDelay = pipeDelay
-
-	err := client.Run()
+	stderr, err := Run(ctx, words, nil, out)
 	exit, hasExited := errors.AsType[*exec.ExitError](err)
 	switch {
-	case stdout.err != nil:
-		return fmt.Errorf("cannot store the output of %s: %w", endpoint.Machine(), stdout.err)
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
+	case err == nil:
 		return nil // the archive's checksums show whether it is complete
+	case errors.Is(err, errOutput):
+		return fmt.Errorf("%s: %w", endpoint.Machine(), err)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return &Error{
 			Problem: TimedOut,
@@ -138,12 +131,38 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 		}
 	}
 
-	explained := endpoint.ExplainClientError(exit.ExitCode(), string(stderr.tail))
+	explained := endpoint.ExplainClientError(exit.ExitCode(), stderr)
 	if explained == nil {
-		explained = explainRemoteError(endpoint.Machine(), exit.ExitCode(), string(stderr.tail))
+		explained = explainRemoteError(endpoint.Machine(), exit.ExitCode(), stderr)
 	}
-	explained.Output = lastLines(string(stderr.tail))
+	explained.Output = LastLines(stderr)
 	return explained
+}
+
+var errOutput = errors.New("cannot store the output")
+
+// Run runs a client program until it exits or ctx ends, and returns the end of its standard
+// error. stdin may be nil. The program is stopped if it writes more than [MaxOutput].
+func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (stderr string, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	stdout := &limitedWriter{out: out, remaining: MaxOutput, stop: cancel}
+	errorOutput := &tailWriter{}
+	client := exec.CommandContext(ctx, words[0], words[1:]...)
+	client.Stdin = stdin
+	client.Stdout = stdout
+	client.Stderr = errorOutput
+	client.WaitDelay = pipeDelay
+
+	err = client.Run()
+	switch {
+	case stdout.err != nil:
+		err = fmt.Errorf("%w: %w", errOutput, stdout.err)
+	case errors.Is(err, exec.ErrWaitDelay):
+		err = nil
+	}
+	return string(errorOutput.tail), err
 }
 
 // explainRemoteError interprets a failure of the remote shell, sudo or kraftctl.
@@ -194,9 +213,9 @@ func containsAny(text string, phrases ...string) bool {
 	return false
 }
 
-// lastLines returns the last lines that are not blank. It omits the hints of the remote
+// LastLines returns the last lines that are not blank. It omits the hints of the remote
 // kraftctl, which assume that the user ran that command directly.
-func lastLines(text string) []string {
+func LastLines(text string) []string {
 	var lines []string
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)

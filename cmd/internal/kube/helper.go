@@ -1,0 +1,251 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+const (
+	// helperVolumes is the directory under which a helper mounts each volume by its name. The
+	// mounts of Kafka's container cannot be copied, because an ephemeral container may not use
+	// subPath.
+	helperVolumes = "/volumes/"
+
+	// helperStartTimeout includes attaching a volume and pulling the image.
+	helperStartTimeout = 2 * time.Minute
+	// schedulingTimeout is how long a temporary pod may be reported as unschedulable.
+	schedulingTimeout = 20 * time.Second
+	pollInterval      = 500 * time.Millisecond
+)
+
+// helper describes an ephemeral container or the container of a temporary pod.
+type helper struct {
+	container
+	lifetime time.Duration
+}
+
+// isHelper reports whether kraftctl has added the container, possibly in an earlier run.
+func (c *container) isHelper() bool {
+	return len(c.Args) > 1 && c.Args[0] == AgentCommand && c.Args[1] == "idle"
+}
+
+// newHelper returns a container that runs as Kafka's user and mounts the node's volumes.
+func (m *Member) newHelper(name, image string, writable bool, lifetime time.Duration) *helper {
+	h := &helper{lifetime: lifetime}
+	h.Name = name
+	h.Image = image
+	h.Args = []string{AgentCommand, "idle", lifetime.String()}
+
+	own, shared := m.kafka.SecurityContext, m.pod.Spec.SecurityContext
+	h.SecurityContext.RunAsUser = cmp.Or(own.RunAsUser, shared.RunAsUser, m.imageUser())
+	h.SecurityContext.RunAsGroup = cmp.Or(own.RunAsGroup, shared.RunAsGroup)
+
+	for _, mount := range m.dataMounts() {
+		whole := volumeMount{Name: mount.Name, MountPath: helperVolumes + mount.Name, ReadOnly: !writable}
+		if !slices.Contains(h.VolumeMounts, whole) {
+			h.VolumeMounts = append(h.VolumeMounts, whole)
+		}
+	}
+	return h
+}
+
+// imageUser returns the user of Kafka's image if it differs from that of the kraftctl image.
+func (m *Member) imageUser() *int64 {
+	if m.IsStrimzi() || strings.Contains(m.kafka.Image, "bitnami") {
+		return new(int64(1001))
+	}
+	return nil
+}
+
+// securityFields returns a container's securityContext that satisfies the "restricted" Pod
+// Security Standard, unless Kafka itself runs as root.
+func (h *helper) securityFields() map[string]any {
+	user, group := h.SecurityContext.RunAsUser, h.SecurityContext.RunAsGroup
+	fields := map[string]any{
+		"runAsNonRoot":             user == nil || *user != 0,
+		"readOnlyRootFilesystem":   true,
+		"allowPrivilegeEscalation": false,
+		"capabilities":             map[string]any{"drop": []string{"ALL"}},
+		"seccompProfile":           map[string]any{"type": "RuntimeDefault"},
+	}
+	if user != nil {
+		fields["runAsUser"] = *user
+	}
+	if group != nil {
+		fields["runAsGroup"] = *group
+	}
+	return fields
+}
+
+// inheritedPodFields decide where a pod may run and how it accesses its image and volumes.
+var inheritedPodFields = []string{"securityContext", "imagePullSecrets", "nodeSelector", "tolerations"}
+
+// temporaryPod returns the manifest of a pod that runs h. The pod has none of the member's
+// labels, so that no Service routes to it and no StatefulSet adopts it.
+func (m *Member) temporaryPod(name string, h *helper) map[string]any {
+	var volumes []volume
+	for _, mount := range h.VolumeMounts {
+		source := *m.pod.volume(mount.Name).PersistentVolumeClaim
+		source.ReadOnly = mount.ReadOnly // also keeps the kubelet from applying fsGroup to the files
+		volumes = append(volumes, volume{Name: mount.Name, PersistentVolumeClaim: &source})
+	}
+
+	spec := map[string]any{
+		"restartPolicy":                 "Never",
+		"automountServiceAccountToken":  false,
+		"enableServiceLinks":            false,
+		"terminationGracePeriodSeconds": 1,
+		"activeDeadlineSeconds":         int(h.lifetime.Seconds()),
+		"volumes":                       volumes,
+		"containers": []any{map[string]any{
+			"name":            h.Name,
+			"image":           h.Image,
+			"imagePullPolicy": "IfNotPresent",
+			"args":            h.Args,
+			"volumeMounts":    h.VolumeMounts,
+			"securityContext": h.securityFields(),
+
+			// A namespace with a ResourceQuota rejects a pod without these.
+			"resources": map[string]any{
+				"requests": map[string]any{"cpu": "10m", "memory": "64Mi"},
+				"limits":   map[string]any{"cpu": "1", "memory": "512Mi"},
+			},
+		}},
+	}
+	original, _ := decodeObject(m.pod.raw)["spec"].(map[string]any)
+	for _, field := range inheritedPodFields {
+		if value, isSet := original[field]; isSet {
+			spec[field] = value
+		}
+	}
+
+	labels := map[string]string{"app.kubernetes.io/managed-by": "kraftctl"}
+	return map[string]any{
+		"apiVersion": "v1",
+		"kind":       "Pod",
+		"metadata":   objectMeta{Name: name, Labels: labels},
+		"spec":       spec,
+	}
+}
+
+// needsTemporaryPod reports whether no pod has mounted the member's volumes.
+func (m *Member) needsTemporaryPod() bool {
+	hasEnded := m.pod.Status.Phase == "Failed" || m.pod.Status.Phase == "Succeeded"
+	return m.pod.Spec.NodeName == "" || !m.HasPod || hasEnded
+}
+
+// checkHelperCanStart returns why a helper cannot reach the member's volumes, or nil.
+func (m *Member) checkHelperCanStart() error {
+	mounts := m.dataMounts()
+	isNotClaim := func(mount volumeMount) bool { return !m.pod.isClaim(mount) }
+
+	switch {
+	case len(mounts) == 0:
+		return fmt.Errorf("pod %s does not store Kafka's data on a volume", m.Name())
+	case m.IsTerminating():
+		return fault.New(fault.Failure, "run the command again when the pod has stopped",
+			"pod %s is terminating", m.Name())
+	case !m.needsTemporaryPod():
+		return nil
+	case len(m.unboundClaims()) > 0:
+		return fmt.Errorf("pod %s has no volume, because claim %s does not exist or is not bound",
+			m.Name(), text.And(m.unboundClaims()))
+	case slices.ContainsFunc(mounts, isNotClaim):
+		return fmt.Errorf("pod %s is not running, and its data is not on a claim", m.Name())
+	default:
+		return nil
+	}
+}
+
+// DescribeHelper says how reading the member's volumes would change the cluster.
+func (m *Member) DescribeHelper() string {
+	if m.needsTemporaryPod() {
+		return "create a temporary pod that mounts claim " + text.And(m.claimNames())
+	}
+	return "add an ephemeral container to pod " + m.Name()
+}
+
+func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *helper) error {
+	custom, err := json.Marshal(map[string]any{"volumeMounts": h.VolumeMounts, "securityContext": h.securityFields()})
+	if err != nil {
+		return err
+	}
+
+	// kubectl debug takes these fields only from a file.
+	file, err := os.CreateTemp("", "kraftctl-*.json")
+	if err != nil {
+		return fmt.Errorf("cannot create a temporary file for 'kubectl debug': %w", err)
+	}
+	defer os.Remove(file.Name())
+	_, err = file.Write(custom)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+
+	args := []string{
+		"debug", target.Name, "--quiet", "--profile=restricted", "--custom=" + file.Name(),
+		"--container=" + h.Name, "--image=" + h.Image, "--image-pull-policy=IfNotPresent", "--arguments-only", "--",
+	}
+	_, err = c.request(ctx, target.Namespace, nil, append(args, h.Args...)...)
+	return err
+}
+
+// awaitHelper waits until the container h of a pod is running.
+func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper) error {
+	for waited := time.Duration(0); ; waited += pollInterval {
+		p, err := getOne[pod](ctx, c, target.Namespace, "pods", target.Name)
+		switch {
+		case err != nil:
+			return err
+		case p == nil:
+			return fmt.Errorf("pod %s was deleted before its container %s started", target.Name, h.Name)
+		case p.statusOf(h.Name).State.Running != nil:
+			return nil
+		}
+		if err := explainHelperFailure(p, h, waited); err != nil {
+			return err
+		}
+
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// explainHelperFailure returns why a helper that is not running will not start, or nil if it
+// still may.
+func explainHelperFailure(p *pod, h *helper, waited time.Duration) error {
+	const passImage = "pass a kraftctl image that the cluster can pull, of the same version as this kraftctl, with --image"
+	state := p.statusOf(h.Name).State
+	scheduled := p.condition("PodScheduled")
+
+	switch {
+	case state.Waiting != nil && strings.Contains(state.Waiting.Reason, "Image"):
+		// The reasons include ErrImagePull, ImagePullBackOff and InvalidImageName.
+		return fault.New(fault.Failure, passImage, "Kubernetes cannot pull image %s (%s)", h.Image, state.Waiting.Reason)
+	case state.Terminated != nil:
+		return fault.New(fault.Failure, passImage, "image %s cannot run 'kraftctl %s' (exit code %d)",
+			h.Image, AgentCommand, state.Terminated.ExitCode)
+	case state.Waiting != nil && strings.HasSuffix(state.Waiting.Reason, "Error"):
+		return fmt.Errorf("container %s of pod %s cannot start: %s", h.Name, p.Metadata.Name, state.Waiting.Message)
+	case scheduled.Status == "False" && waited >= schedulingTimeout:
+		return fmt.Errorf("the temporary pod %s cannot be scheduled: %s", p.Metadata.Name, scheduled.Message)
+	case waited >= helperStartTimeout:
+		return fault.New(fault.Failure, "look for volumes that fail to attach with 'kubectl get events'",
+			"container %s of pod %s did not start within %s", h.Name, p.Metadata.Name, helperStartTimeout)
+	default:
+		return nil
+	}
+}

@@ -1,0 +1,219 @@
+package kube
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// This file declares the few fields of the Kubernetes API (core/v1 and apps/v1) that kraftctl
+// uses. The official types would add more to the binary than all other dependencies together.
+
+type objectMeta struct {
+	Name        string            `json:"name"`
+	Namespace   string            `json:"namespace,omitempty"`
+	Labels      map[string]string `json:"labels,omitempty"`
+	Annotations map[string]string `json:"annotations,omitempty"`
+
+	// DeletionTimestamp is set while the object is terminating. For a pod, it is the end of
+	// the grace period.
+	DeletionTimestamp *time.Time       `json:"deletionTimestamp,omitempty"`
+	OwnerReferences   []ownerReference `json:"ownerReferences,omitempty"`
+}
+
+type ownerReference struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+}
+
+type pod struct {
+	Metadata objectMeta `json:"metadata"`
+	Spec     podSpec    `json:"spec"`
+	Status   podStatus  `json:"status"`
+
+	// raw is the complete object.
+	raw json.RawMessage
+}
+
+func (p *pod) UnmarshalJSON(data []byte) error {
+	type fields pod // without this method
+	p.raw = slices.Clone(data)
+	return json.Unmarshal(data, (*fields)(p))
+}
+
+type podSpec struct {
+	InitContainers      []container     `json:"initContainers"`
+	Containers          []container     `json:"containers"`
+	EphemeralContainers []container     `json:"ephemeralContainers"`
+	Volumes             []volume        `json:"volumes"`
+	SecurityContext     securityContext `json:"securityContext"`
+	NodeName            string          `json:"nodeName"`
+}
+
+type container struct {
+	Name            string          `json:"name"`
+	Image           string          `json:"image"`
+	Command         []string        `json:"command"`
+	Args            []string        `json:"args"`
+	Env             []variable      `json:"env"`
+	VolumeMounts    []volumeMount   `json:"volumeMounts"`
+	SecurityContext securityContext `json:"securityContext"`
+	StartupProbe    probe           `json:"startupProbe"`
+	ReadinessProbe  probe           `json:"readinessProbe"`
+	LivenessProbe   probe           `json:"livenessProbe"`
+}
+
+type variable struct {
+	Name      string `json:"name"`
+	Value     string `json:"value"`
+	ValueFrom struct {
+		FieldRef struct {
+			FieldPath string `json:"fieldPath"`
+		} `json:"fieldRef"`
+	} `json:"valueFrom"`
+}
+
+type probe struct {
+	Exec struct {
+		Command []string `json:"command"`
+	} `json:"exec"`
+}
+
+type securityContext struct {
+	RunAsUser  *int64 `json:"runAsUser"`
+	RunAsGroup *int64 `json:"runAsGroup"`
+	FSGroup    *int64 `json:"fsGroup"` // only for a pod
+}
+
+type volumeMount struct {
+	Name        string `json:"name"`
+	MountPath   string `json:"mountPath"`
+	SubPath     string `json:"subPath,omitempty"`
+	SubPathExpr string `json:"subPathExpr,omitempty"`
+	ReadOnly    bool   `json:"readOnly,omitempty"`
+}
+
+type volume struct {
+	Name                  string       `json:"name"`
+	PersistentVolumeClaim *claimSource `json:"persistentVolumeClaim,omitempty"`
+	ConfigMap             *reference   `json:"configMap,omitempty"`
+}
+
+type claimSource struct {
+	ClaimName string `json:"claimName"`
+	ReadOnly  bool   `json:"readOnly,omitempty"`
+}
+
+type reference struct {
+	Name string `json:"name"`
+}
+
+type podStatus struct {
+	Phase      string         `json:"phase"`
+	PodIP      string         `json:"podIP"`
+	HostIP     string         `json:"hostIP"`
+	Conditions []podCondition `json:"conditions"`
+
+	InitContainerStatuses      []containerStatus `json:"initContainerStatuses"`
+	ContainerStatuses          []containerStatus `json:"containerStatuses"`
+	EphemeralContainerStatuses []containerStatus `json:"ephemeralContainerStatuses"`
+}
+
+type podCondition struct {
+	Type    string `json:"type"`
+	Status  string `json:"status"` // "True", "False" or "Unknown"
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+}
+
+type containerStatus struct {
+	Name         string         `json:"name"`
+	Ready        bool           `json:"ready"`
+	RestartCount int            `json:"restartCount"`
+	State        containerState `json:"state"`
+	LastState    containerState `json:"lastState"`
+}
+
+// containerState has at most one field that is not nil.
+type containerState struct {
+	Waiting    *stateDetails `json:"waiting"`
+	Running    *stateDetails `json:"running"`
+	Terminated *stateDetails `json:"terminated"`
+}
+
+type stateDetails struct {
+	Reason    string    `json:"reason"`
+	Message   string    `json:"message"`
+	ExitCode  int       `json:"exitCode"`
+	StartedAt time.Time `json:"startedAt"`
+}
+
+// statusOf returns the status of a container. It is zero if the kubelet has not reported one.
+func (p *pod) statusOf(containerName string) containerStatus {
+	s := &p.Status
+	for _, status := range slices.Concat(s.InitContainerStatuses, s.ContainerStatuses, s.EphemeralContainerStatuses) {
+		if status.Name == containerName {
+			return status
+		}
+	}
+	return containerStatus{}
+}
+
+// condition returns the condition of a type, such as "Ready". It is zero if there is none.
+func (p *pod) condition(conditionType string) podCondition {
+	for _, condition := range p.Status.Conditions {
+		if condition.Type == conditionType {
+			return condition
+		}
+	}
+	return podCondition{}
+}
+
+// volume returns the volume with a name. It is zero if there is none.
+func (p *pod) volume(name string) volume {
+	for _, v := range p.Spec.Volumes {
+		if v.Name == name {
+			return v
+		}
+	}
+	return volume{}
+}
+
+type statefulSet struct {
+	Metadata objectMeta `json:"metadata"`
+	Spec     struct {
+		Replicas    int    `json:"replicas"`
+		ServiceName string `json:"serviceName"`
+		Ordinals    struct {
+			Start int `json:"start"`
+		} `json:"ordinals"`
+		Selector struct {
+			MatchLabels map[string]string `json:"matchLabels"`
+		} `json:"selector"`
+		Template             json.RawMessage `json:"template"`
+		VolumeClaimTemplates []struct {
+			Metadata objectMeta `json:"metadata"`
+		} `json:"volumeClaimTemplates"`
+	} `json:"spec"`
+
+	// raw is the complete object.
+	raw json.RawMessage
+}
+
+func (s *statefulSet) UnmarshalJSON(data []byte) error {
+	type fields statefulSet // without this method
+	s.raw = slices.Clone(data)
+	return json.Unmarshal(data, (*fields)(s))
+}
+
+type claim struct {
+	Metadata objectMeta `json:"metadata"`
+	Status   struct {
+		Phase string `json:"phase"` // "Pending", "Bound" or "Lost"
+	} `json:"status"`
+}
+
+type configMap struct {
+	Metadata objectMeta        `json:"metadata"`
+	Data     map[string]string `json:"data"`
+}

@@ -1,0 +1,277 @@
+package kube
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// maxParallelMembers keeps a large cluster from exhausting this machine's processes.
+const maxParallelMembers = 16
+
+// ConsentFlag allows helpers without asking.
+const ConsentFlag = "--allow-helper-containers"
+
+// Session runs the agent on the volumes of members.
+type Session struct {
+	Client *Client
+
+	// Image is the kraftctl image for helpers. If it is empty, the pod's own is used.
+	Image string
+	// Timeout bounds one transfer.
+	Timeout time.Duration
+	// Rand supplies the names of helpers.
+	Rand io.Reader
+
+	// Confirm is called at most once for each [Session.Run], before the cluster is changed.
+	// It receives one line for each change, and returns whether the user allows them.
+	Confirm func(changes []string) bool
+
+	mu            sync.Mutex
+	temporaryPods []Address
+}
+
+// Task is one run of the agent on the volumes of a member.
+type Task struct {
+	Member *Member
+	// Err is the result. [Session.Run] sets it.
+	Err error
+
+	writes bool
+	// prepare returns the agent's arguments and streams for one attempt in container c.
+	prepare func(c *container) (*invocation, error)
+}
+
+type invocation struct {
+	args   []string
+	stdin  io.Reader
+	stdout io.Writer
+}
+
+// Output receives an archive. Reset discards what an earlier attempt has written.
+type Output interface {
+	io.Writer
+	Reset() error
+}
+
+// CollectTask returns a task that writes the member's archive, as kraftctl collect does.
+func CollectTask(member *Member, out Output) *Task {
+	prepare := func(c *container) (*invocation, error) {
+		request, err := member.collectRequest(c)
+		if err != nil {
+			return nil, err
+		}
+		input, err := json.Marshal(request)
+		if err != nil {
+			return nil, err
+		}
+		return &invocation{args: []string{"collect"}, stdin: bytes.NewReader(input), stdout: out}, out.Reset()
+	}
+	return &Task{Member: member, prepare: prepare}
+}
+
+// DeliverTask returns a task that stores files next to the member's metadata log directory.
+// open returns the files as a tar stream, and is called once for each attempt. If
+// mustBeStopped is true, the task fails while Kafka is using the directory.
+func DeliverTask(member *Member, plan PlanLocation, mustBeStopped bool, open func() io.Reader) *Task {
+	prepare := func(c *container) (*invocation, error) {
+		logDir, err := member.logDirectoryIn(c, plan)
+		if err != nil {
+			return nil, err
+		}
+		args := []string{"receive", fmt.Sprintf("--require-stopped=%t", mustBeStopped), logDir}
+		return &invocation{args: args, stdin: open(), stdout: io.Discard}, nil
+	}
+	return &Task{Member: member, writes: true, prepare: prepare}
+}
+
+// errNeedsHelper is the interim result of a task that no existing container could run.
+var errNeedsHelper = errors.New("no running container has kraftctl")
+
+// Run runs tasks in parallel, and sets their Err. It deletes its temporary pods before it
+// returns, even if ctx has ended. The error reports only a failure to do so.
+func (s *Session) Run(ctx context.Context, tasks []*Task) error {
+	forEachTask(tasks, func(task *Task) error { return s.runInExistingContainer(ctx, task) })
+
+	var waiting []*Task
+	var changes []string
+	for _, task := range tasks {
+		if !errors.Is(task.Err, errNeedsHelper) {
+			continue
+		}
+		if task.Err = s.checkHelper(task.Member); task.Err == nil {
+			waiting = append(waiting, task)
+			changes = append(changes, task.Member.DescribeHelper())
+		}
+	}
+	if len(waiting) == 0 {
+		return nil
+	}
+
+	if !s.Confirm(changes) {
+		for _, task := range waiting {
+			task.Err = fault.New(fault.Usage, "to allow that, pass "+ConsentFlag,
+				"to access the volumes of %s, kraftctl must %s", task.Member.Name(), task.Member.DescribeHelper())
+		}
+		return nil
+	}
+
+	forEachTask(waiting, func(task *Task) error { return s.runInHelper(ctx, task) })
+	return s.deleteTemporaryPods(context.WithoutCancel(ctx))
+}
+
+func forEachTask(tasks []*Task, run func(*Task) error) {
+	slots := make(chan struct{}, maxParallelMembers)
+	var group sync.WaitGroup
+	for _, task := range tasks {
+		group.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			task.Err = run(task)
+		})
+	}
+	group.Wait()
+}
+
+func (s *Session) runInExistingContainer(ctx context.Context, task *Task) error {
+	for _, site := range task.Member.existingSites() {
+		if err := s.runAt(ctx, site, task); !errors.Is(err, errUnsuitable) && !isUnusableSite(err) {
+			return err
+		}
+	}
+	return errNeedsHelper
+}
+
+// isUnusableSite reports whether an attempt failed because of its container, which may lack
+// kraftctl, have an older version of it, or have exited in the meantime.
+func isUnusableSite(err error) bool {
+	failure, isReported := errors.AsType[*commandError](err)
+	if !isReported || isDenied(err) {
+		return false
+	}
+	isAgentError := strings.Contains(failure.stderr, "kraftctl: ")
+	return !isAgentError || strings.Contains(failure.stderr, "unknown command")
+}
+
+func (s *Session) runAt(ctx context.Context, at site, task *Task) error {
+	call, err := task.prepare(at.container)
+	if err != nil {
+		return err
+	}
+	if closer, ok := call.stdin.(io.Closer); ok {
+		defer closer.Close()
+	}
+
+	transfer, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+
+	args := []string{"exec", at.pod, "--container=" + at.container.Name, "--stdin", "--", at.executable, AgentCommand}
+	err = s.Client.stream(transfer, task.Member.Address.Namespace, append(args, call.args...), call.stdin, call.stdout)
+	if err != nil && errors.Is(transfer.Err(), context.DeadlineExceeded) {
+		return fault.New(fault.Failure, "check the pod for a volume that hangs, or increase --remote-timeout",
+			"kraftctl did not finish in pod %s within %s", at.pod, s.Timeout)
+	}
+	return err
+}
+
+func (s *Session) imageFor(member *Member) string {
+	return cmp.Or(s.Image, member.KraftctlImage())
+}
+
+func (s *Session) checkHelper(member *Member) error {
+	if err := member.checkHelperCanStart(); err != nil {
+		return err
+	}
+
+	// There is no default image, because whoever controlled its name could read the volumes.
+	if s.imageFor(member) == "" {
+		return fault.New(fault.Usage, "pass a kraftctl image that the cluster can pull with --image",
+			"cannot access the volumes of %s, because the pod has no kraftctl container", member.Name())
+	}
+	return nil
+}
+
+func (s *Session) runInHelper(ctx context.Context, task *Task) error {
+	member := task.Member
+	name, err := s.newHelperName()
+	if err != nil {
+		return err
+	}
+	h := member.newHelper(name, s.imageFor(member), task.writes, helperStartTimeout+s.Timeout)
+
+	target := member.Address
+	if member.needsTemporaryPod() {
+		target.Name = name
+		err = s.createTemporaryPod(ctx, target, member.temporaryPod(name, h))
+	} else {
+		err = s.Client.addEphemeralContainer(ctx, target, h)
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := s.Client.awaitHelper(ctx, target, h); err != nil {
+		return err
+	}
+	return s.runAt(ctx, site{pod: target.Name, container: &h.container, executable: imageExecutable}, task)
+}
+
+func (s *Session) newHelperName() (string, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	var random [4]byte
+	_, err := io.ReadFull(s.Rand, random[:])
+	return "kraftctl-" + hex.EncodeToString(random[:]), err
+}
+
+func (s *Session) createTemporaryPod(ctx context.Context, target Address, manifest map[string]any) error {
+	data, err := json.Marshal(manifest)
+	if err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	// An interrupt must not cancel the request, because the pod could then be created after
+	// it has been deleted. For the same reason, a request that fails may have had an effect.
+	_, err = s.Client.request(context.WithoutCancel(ctx), target.Namespace, data, "create", "--filename=-")
+	if !isDenied(err) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.temporaryPods = append(s.temporaryPods, target)
+	}
+	return err
+}
+
+func (s *Session) deleteTemporaryPods(ctx context.Context) error {
+	byNamespace := map[string][]string{}
+	for _, p := range s.temporaryPods {
+		byNamespace[p.Namespace] = append(byNamespace[p.Namespace], p.Name)
+	}
+	s.temporaryPods = nil
+
+	var failures []error
+	for namespace, names := range byNamespace {
+		args := slices.Concat([]string{"delete", "pods"}, names)
+		_, err := s.Client.request(ctx, namespace, nil, append(args, "--ignore-not-found", "--wait=false")...)
+		if err != nil {
+			failures = append(failures, fault.New(fault.Failure, "run '"+s.Client.Command(namespace, args...)+"'",
+				"cannot delete the temporary pod %s: %s", text.And(names), err.Error()))
+		}
+	}
+	return errors.Join(failures...)
+}

@@ -1,0 +1,144 @@
+package kube
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// crashWindow is how long a restarted container must run before its last failure no longer
+// counts. Without a readiness probe, a container is "ready" during each attempt to start.
+const crashWindow = 30 * time.Second
+
+// Describe returns the facts about a member's pod. If the pod is not ready, they include the
+// end of the log of the container that is holding it up.
+func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) *collect.Pod {
+	facts := member.summarizeStatus(now)
+	namespace := member.Address.Namespace
+
+	facts.DescribeCommand = w.client.Command(namespace, "describe", "pod", member.Name())
+	if facts.State == collect.PodAbsent {
+		setName := member.Name()[:strings.LastIndexByte(member.Name(), '-')]
+		facts.DescribeCommand = w.client.Command(namespace, "describe", "statefulset", setName)
+	}
+
+	status := member.pod.statusOf(facts.Container)
+	isRunning := status.State.Running != nil
+	if facts.State != collect.PodExited && (facts.State != collect.PodStarting || !isRunning) {
+		return facts
+	}
+
+	// The log of a container that has just been restarted does not have the error yet.
+	args := []string{"logs", member.Name(), "--container=" + facts.Container}
+	if facts.State == collect.PodExited && isRunning {
+		args = append(args, "--previous")
+	}
+	facts.LogCommand = w.client.Command(namespace, args...)
+
+	log, err := w.client.request(ctx, namespace, nil, append(args, "--tail=2000")...)
+	if err != nil {
+		facts.Errors = collect.NotKnown[[]collect.LogError](collect.ReasonOf(collect.NotAvailable, err))
+		return facts
+	}
+
+	// The kubelet may have restarted the container since its status was read, or removed
+	// the log. With FallbackToLogsOnError, the status has a copy of the last lines.
+	text := string(log)
+	if strings.TrimSpace(text) == "" || strings.HasPrefix(text, "unable to retrieve container logs") {
+		text = facts.Message
+	}
+	if facts.State == collect.PodExited {
+		facts.Message = "" // unlike the log, it has not been redacted
+	}
+
+	var settings *config.Node
+	if member.Config.Known() {
+		settings = member.Config.Value.Node
+	}
+	facts.SetLog(text, settings)
+	return facts
+}
+
+// summarizeStatus returns the facts that follow from the pod object alone.
+func (m *Member) summarizeStatus(now time.Time) *collect.Pod {
+	facts := &collect.Pod{
+		Name:       m.Name(),
+		Address:    m.Address.String(),
+		HasFSGroup: m.pod.Spec.SecurityContext.FSGroup != nil,
+	}
+	for _, mount := range m.kafka.VolumeMounts {
+		if m.pod.isClaim(mount) {
+			facts.ClaimMounts = append(facts.ClaimMounts, mount.MountPath)
+		}
+	}
+
+	switch scheduled := m.pod.condition("PodScheduled"); {
+	case !m.HasPod:
+		facts.State = collect.PodAbsent
+		return facts
+	case m.IsTerminating():
+		facts.State = collect.PodTerminating
+		return facts
+	case scheduled.Status == "False":
+		facts.State = collect.PodUnscheduled
+		facts.Reason = scheduled.Reason
+		facts.Message = scheduled.Message
+		return facts
+	}
+
+	current := m.currentContainer()
+	facts.Container = current.Name
+	facts.IsInit = current.Name != m.kafka.Name
+	facts.RunsEnsure = current.runsEnsure()
+	facts.PassedCheck = !facts.IsInit && slices.ContainsFunc(m.pod.Spec.InitContainers,
+		func(c container) bool { return c.runsEnsure() })
+
+	state, details := classifyContainer(m.pod.statusOf(current.Name), now)
+	if state == collect.PodReady && facts.IsInit {
+		state = collect.PodStarting
+	}
+	facts.State = state
+	facts.Reason = details.Reason
+	facts.Message = details.Message
+	facts.ExitCode = details.ExitCode
+	return facts
+}
+
+// currentContainer returns the first init container that has not finished, or else Kafka's.
+func (m *Member) currentContainer() *container {
+	if m.HasStartedKafka() {
+		return m.kafka
+	}
+	for _, c := range m.pod.Spec.InitContainers {
+		status := m.pod.statusOf(c.Name)
+		hasFinished := status.State.Terminated != nil && status.State.Terminated.ExitCode == 0
+		isReadySidecar := status.State.Running != nil && status.Ready
+		if !hasFinished && !isReadySidecar {
+			return &c
+		}
+	}
+	return m.kafka
+}
+
+// classifyContainer returns the state of a container, and the status fields that explain it.
+func classifyContainer(status containerStatus, now time.Time) (collect.PodState, stateDetails) {
+	waiting, running := status.State.Waiting, status.State.Running
+	lastExit := status.LastState.Terminated
+
+	switch {
+	case status.State.Terminated != nil:
+		return collect.PodExited, *status.State.Terminated
+	case waiting != nil && (strings.Contains(waiting.Reason, "Image") || strings.HasSuffix(waiting.Reason, "Error")):
+		return collect.PodBlocked, *waiting
+	case running != nil && status.Ready && (lastExit == nil || now.Sub(running.StartedAt) > crashWindow):
+		return collect.PodReady, stateDetails{}
+	case lastExit != nil:
+		return collect.PodExited, *lastExit
+	default:
+		return collect.PodStarting, stateDetails{}
+	}
+}

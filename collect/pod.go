@@ -1,0 +1,87 @@
+package collect
+
+import (
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// Pod holds the facts about the Kubernetes pod of one node.
+type Pod struct {
+	Name    string   `json:"name"`
+	Address string   `json:"address"` // k8s://NAMESPACE/pod/NAME
+	State   PodState `json:"state"`
+
+	// Container is the one to which State applies: Kafka's, or an init container.
+	Container   string `json:"container,omitempty"`
+	IsInit      bool   `json:"isInit,omitempty"`
+	RunsEnsure  bool   `json:"runsEnsure,omitempty"`  // the container runs kraftctl ensure
+	PassedCheck bool   `json:"passedCheck,omitempty"` // ensure has succeeded in an init container
+
+	// Reason is Kubernetes' keyword for the state, such as OOMKilled or ImagePullBackOff, and
+	// Message is its explanation.
+	Reason   string `json:"reason,omitempty"`
+	Message  string `json:"message,omitempty"`
+	ExitCode int    `json:"exitCode,omitempty"` // set in the state [PodExited]
+
+	// LastOutput has the last lines that the container printed, and Errors has those of its
+	// messages that are in the format of a server log. Secrets are redacted.
+	LastOutput []string         `json:"lastOutput,omitempty"`
+	Errors     Fact[[]LogError] `json:"errors,omitzero"`
+
+	HasFSGroup bool `json:"hasFsGroup,omitempty"`
+	// ClaimMounts are the paths at which Kafka's container mounts claims.
+	ClaimMounts []string `json:"claimMounts,omitempty"`
+	// HasEmptyVolume is true if the node's log directories were read, and none is formatted.
+	HasEmptyVolume bool `json:"hasEmptyVolume,omitempty"`
+
+	// LogCommand prints the container's log, and DescribeCommand the events of the pod or, if
+	// it does not exist, of its StatefulSet.
+	LogCommand      string `json:"logCommand,omitempty"`
+	DescribeCommand string `json:"describeCommand,omitempty"`
+}
+
+// PodState summarizes the status of a pod and its containers.
+type PodState string
+
+const (
+	PodAbsent      PodState = "absent"      // the StatefulSet has not created the pod
+	PodUnscheduled PodState = "unscheduled" // no Kubernetes node can run the pod
+	PodBlocked     PodState = "blocked"     // the kubelet cannot create a container
+	PodExited      PodState = "exited"      // a container has failed, and may be restarting
+	PodStarting    PodState = "starting"    // nothing has failed, but Kafka is not ready
+	PodTerminating PodState = "terminating"
+	PodReady       PodState = "ready"
+)
+
+// SetLog sets LastOutput and Errors from the end of the container's log. settings may be nil.
+func (p *Pod) SetLog(log string, settings *config.Node) {
+	const maxLines, maxLineBytes = 12, 400
+
+	var secrets []*config.Node
+	if settings != nil {
+		secrets = append(secrets, settings)
+	}
+	p.Errors = gather(func() ([]LogError, error) { return findLogErrors(log, secrets), nil })
+
+	var lines []string
+	for line := range strings.Lines(log) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	for _, line := range lines[max(0, len(lines)-maxLines):] {
+		line = redact(line, secrets)
+		p.LastOutput = append(p.LastOutput, strings.ToValidUTF8(line[:min(len(line), maxLineBytes)], ""))
+	}
+}
+
+// IsUnformatted reports whether all of a node's directories are known to lack meta.properties.
+func (n *Node) IsUnformatted() bool {
+	for _, dir := range n.Directories {
+		if !dir.Meta.Known() || !dir.NeedsFormatting() || dir.HasData {
+			return false
+		}
+	}
+	return len(n.Directories) > 0
+}

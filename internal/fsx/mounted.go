@@ -1,0 +1,82 @@
+package fsx
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+	"syscall"
+)
+
+// Mount says that the directory which another container sees at Path is at Actual here.
+type Mount struct {
+	Path   string `json:"path"`
+	Actual string `json:"actual"`
+}
+
+// Mounted reads volumes under the paths that another container uses for them. Other paths
+// are not translated, and neither are those of the methods that write.
+type Mounted struct {
+	OS
+	Mounts []Mount
+}
+
+// Actual returns the path at which name is on this machine.
+func (m Mounted) Actual(name string) string {
+	var innermost Mount
+	for _, mount := range m.Mounts {
+		if Within(name, mount.Path) && len(mount.Path) > len(innermost.Path) {
+			innermost = mount
+		}
+	}
+	if innermost.Path == "" {
+		return name
+	}
+	return path.Join(innermost.Actual, strings.TrimPrefix(path.Clean(name), path.Clean(innermost.Path)))
+}
+
+// inMount calls read with the actual path of name. An error names the path that was asked for.
+func inMount[T any](m Mounted, name string, read func(string) (T, error)) (T, error) {
+	result, err := read(m.Actual(name))
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Path == m.Actual(name) {
+		err = &fs.PathError{Op: pathErr.Op, Path: name, Err: pathErr.Err}
+	}
+	return result, err
+}
+
+// Stat implements [FS].
+func (m Mounted) Stat(name string) (fs.FileInfo, error) { return inMount(m, name, m.OS.Stat) }
+
+// Lstat implements [FS].
+func (m Mounted) Lstat(name string) (fs.FileInfo, error) { return inMount(m, name, m.OS.Lstat) }
+
+// ReadFile implements [FS].
+func (m Mounted) ReadFile(name string) ([]byte, error) { return inMount(m, name, m.OS.ReadFile) }
+
+// Open implements [FS].
+func (m Mounted) Open(name string) (io.ReadCloser, error) { return inMount(m, name, m.OS.Open) }
+
+// ReadDir implements [FS].
+func (m Mounted) ReadDir(name string) ([]fs.DirEntry, error) { return inMount(m, name, m.OS.ReadDir) }
+
+// LockNode implements [FS].
+func (m Mounted) LockNode(name string) (io.Closer, error) { return inMount(m, name, m.OS.LockNode) }
+
+// Writable implements [FS]. A read-only mount is not an error, because it says nothing about
+// how the other container has mounted the volume.
+func (m Mounted) Writable(name string) error {
+	err := m.OS.Writable(m.Actual(name))
+	if len(m.Mounts) > 0 && errors.Is(err, syscall.EROFS) {
+		return nil
+	}
+	return err
+}
+
+// SpaceOf is [Space] for a directory of fsys.
+func SpaceOf(fsys FS, dir string) (free, all uint64, err error) {
+	if mounted, ok := fsys.(Mounted); ok {
+		dir = mounted.Actual(dir)
+	}
+	return Space(dir)
+}
