@@ -18,9 +18,9 @@ var (
 	// another. All other rules, which concern configurations and starts, rank between them.
 	rootCauseRules = []*finding.Rule{disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader}
 	symptomRules   = slices.Concat(
-		[]*finding.Rule{brokerForController, Certificate, nodeStopped},
+		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed},
 		quorumRules,
-		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
+		[]*finding.Rule{nodeLog, notReady, podNotReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
 		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
 	)
 )

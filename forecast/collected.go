@@ -16,6 +16,11 @@ func runCollected(collected *collect.Cluster) *Report {
 	cluster.Nodes = nil
 	var newest *collect.MetadataLog
 	for _, node := range collected.Nodes {
+		// In a pod, the image or an init container formats an empty volume.
+		if len(collected.Pods) > 0 && node.IsUnformatted() {
+			cluster.Partial = true
+			continue
+		}
 		if !node.Running {
 			cluster.Nodes = append(cluster.Nodes, node)
 			continue
@@ -35,6 +40,19 @@ func runCollected(collected *collect.Cluster) *Report {
 	report := Run(&cluster, Disks)
 	for _, node := range collected.Nodes {
 		report.Findings = append(report.Findings, collectedDiskProblems(node)...)
+	}
+	if len(collected.Pods) > 0 {
+		findings, notChecked := checkPods(collected.Pods)
+		report.Findings = append(report.Findings, findings...)
+		report.NotChecked = append(report.NotChecked, notChecked...)
+		report.NotChecked = append(report.NotChecked, finding.Skipped{
+			What:    "the certificates of the pods, and the replicas of running brokers",
+			Because: "these checks require running 'kraftctl doctor' inside Kafka's container",
+		})
+		return report
+	}
+
+	for _, node := range collected.Nodes {
 		if node.Running && len(node.BrokerDirectories()) > 0 {
 			report.NotChecked = append(report.NotChecked, finding.Skipped{
 				What: fmt.Sprintf("the replicas of broker %d", node.StoredNodeID()),

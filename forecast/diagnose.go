@@ -18,6 +18,7 @@ const (
 	areaDirectories    Area = "log directories"
 	areaConfigurations Area = "configurations"
 	areaCertificates   Area = "certificates"
+	areaPods           Area = "pods"
 	areaNodes          Area = "running nodes"
 	areaControllers    Area = "controllers"
 	areaPartitions     Area = "partitions"
@@ -26,7 +27,8 @@ const (
 
 // areas is the order in which areas are listed.
 var areas = []Area{
-	areaDirectories, areaConfigurations, areaCertificates, areaNodes, areaControllers, areaPartitions, areaLogs,
+	areaDirectories, areaConfigurations, areaCertificates, areaPods, areaNodes,
+	areaControllers, areaPartitions, areaLogs,
 }
 
 // Diagnosis is the report of doctor. Its JSON form is stable at Version 1.
@@ -92,7 +94,12 @@ func diagnoseCluster(cluster *collect.Cluster) *Report {
 		return Run(cluster, Doctor)
 	}
 	report := runCollected(cluster)
-	report.checked = append(report.checked, areaDirectories)
+	if len(cluster.Nodes) > 0 {
+		report.checked = append(report.checked, areaDirectories)
+	}
+	if len(cluster.Pods) > 0 {
+		report.checked = append(report.checked, areaPods)
+	}
 	return report
 }
 

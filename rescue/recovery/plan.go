@@ -177,6 +177,10 @@ type Options struct {
 	Out             string                // the directory to be made; DefaultOut when it is empty
 	Command         string                // the command line that asks for this plan, for the steps; it may be empty
 
+	// Pods is not nil if the plan will be delivered to Kubernetes pods instead of being
+	// written to Out.
+	Pods Pods
+
 	// AbandonedEpochs are the seed epochs of earlier recoveries to replace. The logs that are
 	// passed to NewPlan must end before those recoveries; see [FindEpochStart].
 	AbandonedEpochs []int32

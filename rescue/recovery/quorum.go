@@ -124,6 +124,9 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 		mode = Standalone
 	case majoritySurvives:
 		mode = Endpoints
+	case opts.Pods != nil:
+		// Pods keep their addresses, so this is the only recovery of a dynamic quorum.
+		mode = Standalone
 	default:
 		return "", refuse(
 			"pass --force-standalone to make one node the only voter; the other controllers can rejoin later",

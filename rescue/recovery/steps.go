@@ -32,7 +32,7 @@ type Step struct {
 
 // Command is a shell command line.
 type Command struct {
-	Node int32  `json:"nodeId"` // the node on whose machine it is run
+	Node int32  `json:"nodeId"` // the node on whose machine it is run, or -1 for any machine
 	Line string `json:"command"`
 }
 
@@ -45,6 +45,9 @@ func newStep(title, detail string, commands ...Command) Step {
 func listSteps(plan *Plan, opts *Options) []Step {
 	if opts.isClone() {
 		return append([]Step{applyStep(plan, opts)}, cloneSteps(plan, opts)...)
+	}
+	if opts.Pods != nil {
+		return listPodSteps(plan, opts)
 	}
 	if steps := replanSteps(plan, opts); len(steps) > 0 {
 		return steps
@@ -122,13 +125,17 @@ func keepStoppedStep(plan *Plan) Step {
 	return newStep("Keep the controllers stopped", detail, killCommands(ahead)...)
 }
 
-func applyStep(plan *Plan, opts *Options) Step {
+func applyCommand(plan *Plan, opts *Options) string {
 	words := slices.Concat([]string{planCommand(opts)}, plan.RequiredConsent().Flags(), []string{"--apply", plan.Hash})
+	return strings.Join(words, " ")
+}
+
+func applyStep(plan *Plan, opts *Options) Step {
 	return newStep("Create the recovered metadata log",
 		"The command below writes the log to the --out directory. "+
 			"It fails if the given disks have changed since this plan was created. "+
 			"If the command is interrupted, run it again.",
-		Command{plan.Seed.NodeID, strings.Join(words, " ")})
+		Command{plan.Seed.NodeID, applyCommand(plan, opts)})
 }
 
 // continueSteps says where to run --continue.
@@ -220,6 +227,9 @@ func killCommands(nodes []int32) []Command {
 
 // planCommand returns the command line that creates the plan.
 func planCommand(opts *Options) string {
+	if opts.Pods != nil {
+		return opts.Command
+	}
 	return fmt.Sprintf("%s --out %s", cmp.Or(opts.Command, "kraftctl recover ..."), quoteOut(opts, ""))
 }
 

@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -125,9 +126,20 @@ func (w *writer) steps(p *Plan) {
 		w.nodes(p.Nodes)
 	}
 	w.section("Steps")
-	for i, s := range p.Steps {
+	writeSteps(w, p.Steps)
+}
+
+// StepsText returns steps as a numbered list.
+func StepsText(steps []Step) string {
+	var b strings.Builder
+	writeSteps(&b, text.Escaped(steps))
+	return b.String()
+}
+
+func writeSteps(w io.Writer, steps []Step) {
+	for i, s := range steps {
 		fmt.Fprintf(w, "%2d. %s. %s\n", i+1, s.Title, s.Text)
-		last := int32(-1)
+		last := int32(anyMachine)
 		for _, c := range s.Commands {
 			switch {
 			case strings.Contains(c.Line, "ssh://"):

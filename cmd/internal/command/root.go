@@ -130,11 +130,12 @@ func newRoot(app *cli.App) *cobra.Command {
 			root.AddCommand(cmd)
 		}
 	}
-	root.AddCommand(newVersion(app))
+	root.AddCommand(newVersion(app), rescue.NewAgent(app))
 	app.RegisterVerbose(root)
 	root.SetGlobalNormalizationFunc(known)
 	helpBriefly(root)
 	distinguish(root)
+	acceptKubernetesAddresses(app, root)
 	acceptKafkaAddresses(root)
 	return root
 }
@@ -179,7 +180,10 @@ func messages(err error) []string {
 // Tree returns the whole command tree with cobra's own help and completion commands in place,
 // for the generator of reference pages. Nothing in it has run.
 func Tree() *cobra.Command {
-	root := newRoot(cli.System())
+	app, end := cli.System().Scope()
+	defer end()
+
+	root := newRoot(app)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return root

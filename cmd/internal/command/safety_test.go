@@ -149,6 +149,10 @@ func TestNothingReachesTheTerminalButText(t *testing.T) {
 	runs["quorum join"] = [][]string{{"-c", config, "--wait", "1ms"}}
 	runs["quorum make-dynamic"] = [][]string{{cluster, "--dry-run"}}
 	runs["quorum leave"] = [][]string{{cluster, "--node", "1"}}
+	runs["agent"] = [][]string{{planted("idle")}}
+	runs["agent idle"] = [][]string{{planted("1s")}}
+	runs["agent collect"] = [][]string{{planted("request")}}
+	runs["agent receive"] = [][]string{{a}}
 	harmless := []string{"completion", "help", "random-uuid", "version", "version-mapping", "feature-dependencies", "init"} // they read no file
 	var visit func(cmd *cobra.Command, path string)
 	visit = func(cmd *cobra.Command, path string) {

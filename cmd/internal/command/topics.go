@@ -6,6 +6,7 @@ var helpTopics = map[string]string{
 	"exit-codes":  exitCodesHelp,
 	"environment": environmentHelp,
 	"ssh":         sshHelp,
+	"kubernetes":  kubernetesHelp,
 }
 
 const rootHelp = `kraftctl formats, validates, inspects and recovers the storage of Apache Kafka nodes that run in
@@ -85,4 +86,45 @@ If a host is unreachable, denies access or does not have kraftctl:
 
 Example:
   kraftctl doctor ssh://kafka{1,2,3}/etc/kafka/server.properties --remote-command 'sudo -u kafka kraftctl'
+`
+
+const kubernetesHelp = `kraftctl can read Kafka nodes that run on Kubernetes, even if their pods fail to start. Pass an
+address in place of a log directory or a cluster address:
+
+  k8s://NAMESPACE/NAME       a StatefulSet, a pod, or a Strimzi cluster
+  k8s://NAMESPACE/pod/NAME   the volumes of one pod
+
+kraftctl runs your kubectl. 'kraftctl doctor' reads the specification, state, logs and volumes of each
+pod. 'recover', 'preflight' and 'inspect compare', 'verify', 'ls', 'disks' and 'bundle' read the
+volumes of all pods.
+
+To read a volume, kraftctl uses a running container of the pod that has kraftctl. If there is none, it
+adds an ephemeral container to the pod, or creates a temporary pod if the claim is not in use. It
+lists these changes first and asks for confirmation. Volumes are mounted read-only, except by
+'kraftctl recover --apply'. Temporary pods are deleted afterward. An ephemeral container exits after a
+few minutes, but Kubernetes lists it until the pod is deleted.
+
+Flags:
+  --context, --kubeconfig    Select the Kubernetes cluster, as in kubectl.
+  --allow-helper-containers  Add ephemeral containers and temporary pods without asking. This flag is
+                             required if kraftctl does not run on a terminal.
+  --image                    kraftctl image for those containers. The default is the kraftctl image
+                             that the pod already uses, for example in an init container.
+  --remote-timeout           Maximum time to read the volumes of one pod (default 5m).
+  --verbose                  Show the kubectl commands.
+
+Required permissions in the namespace:
+  get             statefulsets, configmaps, services, pods/log
+  get, list       pods
+  list            persistentvolumeclaims
+  get, create     pods/exec, pods/portforward
+  patch           pods/ephemeralcontainers (only for ephemeral containers)
+  create, delete  pods (only for temporary pods)
+
+kraftctl never reads Secrets through the Kubernetes API.
+
+Examples:
+  kraftctl doctor k8s://prod/kafka
+  kraftctl inspect compare k8s://prod/kafka
+  kraftctl recover k8s://prod/kafka --dead 1,2
 `

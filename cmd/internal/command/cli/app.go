@@ -55,6 +55,7 @@ type App struct {
 	archives map[string]*openedArchive // by path or address
 
 	replicaSpool *source.Spool // nil unless SpillReplicas was called
+	kubernetes   *kubernetesState
 
 	verbose *verboseLog // nil without --verbose
 	rawErr  io.Writer   // Err without the wrapping of PrintSafely, which is not safe for concurrent use
@@ -65,6 +66,9 @@ func (app *App) Scope() (scope *App, end func()) {
 	scope = new(*app)
 	scope.opened = new([]io.Closer)
 	scope.archives = map[string]*openedArchive{}
+	if scope.kubernetes == nil {
+		scope.kubernetes = &kubernetesState{}
+	}
 	return scope, func() {
 		for _, c := range slices.Backward(*scope.opened) {
 			_ = c.Close() // it was only read

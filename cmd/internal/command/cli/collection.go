@@ -9,12 +9,12 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/transport"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
@@ -53,16 +53,21 @@ type openedArchive struct {
 	err        error
 }
 
-// RegisterHosts adds the flags for ssh:// arguments.
+// RegisterHosts adds the flags for reading the disks of other hosts and the volumes of pods.
 func (app *App) RegisterHosts(flags *pflag.FlagSet) {
+	app.RegisterKubernetes(flags)
+	app.registerHelpers(flags)
 	flags.StringVar(&app.hosts.command, "remote-command", "",
 		"`command` that starts kraftctl on ssh:// hosts, such as 'sudo -u kafka kraftctl' (default: kraftctl)")
 	flags.DurationVar(&app.hosts.timeout, "remote-timeout", transport.DefaultTimeout,
-		"maximum time to collect one ssh:// host")
+		"maximum time to read the disks of one host or pod")
 }
 
-// IsHost reports whether an argument is a path on another machine, such as ssh://HOST/PATH.
-func IsHost(argument string) bool { return transport.IsAddress(argument) }
+// IsHost reports whether an argument is a path on another machine, such as ssh://HOST/PATH, or
+// the volumes of a pod.
+func IsHost(argument string) bool {
+	return transport.IsAddress(argument) || kube.IsPodAddress(argument)
+}
 
 // InheritedHostFlags returns the flags that make a printed command independent of the
 // environment, in which a variable may have been set for only one command. The result is
@@ -87,7 +92,8 @@ func (app *App) transportOptions() transport.Options {
 // download is the transfer of one host's archive.
 type download struct {
 	address  string
-	endpoint transport.Endpoint
+	machine  string             // for messages, such as "host kafka1"
+	endpoint transport.Endpoint // nil for a pod
 	spool    *source.Spool
 	err      error
 }
@@ -95,18 +101,33 @@ type download struct {
 // FetchHosts collects the arguments that are on other machines, in parallel. It fails only
 // if an address is invalid. [App.HostError] reports the result for each host.
 func (app *App) FetchHosts(arguments []string) error {
-	var downloads []*download
+	var hosts, pods []string
 	for _, argument := range arguments {
 		address, _ := SplitPoint(argument)
-		isPending := slices.ContainsFunc(downloads, func(d *download) bool { return d.address == address })
-		if !IsHost(address) || app.archives[address] != nil || isPending {
-			continue
+		switch {
+		case !IsHost(address), app.archives[address] != nil:
+		case slices.Contains(hosts, address), slices.Contains(pods, address):
+		case kube.IsAddress(address):
+			pods = append(pods, address)
+		default:
+			hosts = append(hosts, address)
 		}
+	}
+
+	if err := app.fetchOverSSH(hosts); err != nil || len(pods) == 0 {
+		return err
+	}
+	return app.fetchPods(pods)
+}
+
+func (app *App) fetchOverSSH(addresses []string) error {
+	var downloads []*download
+	for _, address := range addresses {
 		endpoint, err := transport.Parse(address)
 		if err != nil {
 			return err
 		}
-		downloads = append(downloads, &download{address: address, endpoint: endpoint})
+		downloads = append(downloads, &download{address: address, machine: endpoint.Machine(), endpoint: endpoint})
 	}
 	if len(downloads) == 0 {
 		return nil
@@ -151,7 +172,7 @@ func (app *App) FetchHosts(arguments []string) error {
 }
 
 func (app *App) download(ctx context.Context, d *download, options transport.Options) {
-	app.verbose.printf("running %s", strings.Join(text.Each(d.endpoint.CommandLine(options), text.ShellQuote), " "))
+	app.logCommand(d.endpoint.CommandLine(options))
 	if err := d.spool.Reset(); err != nil {
 		d.err = err
 		return
@@ -180,7 +201,7 @@ func (app *App) unpack(d *download) *openedArchive {
 	if opened.err == nil && opened.collection == nil {
 		opened.err = fault.New(fault.Failure,
 			"make sure that the remote user's shell startup files, such as .bashrc, do not print anything",
-			"the output of %s is not an archive of 'kraftctl collect'", d.endpoint.Machine())
+			"the output of %s is not an archive of 'kraftctl collect'", d.machine)
 	}
 	return opened
 }

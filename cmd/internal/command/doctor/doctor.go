@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 type options struct {
@@ -27,7 +28,7 @@ type options struct {
 func NewDoctor(app *cli.App) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
-		Use:   "doctor [FILE | PATH | kafka://HOST:PORT]...",
+		Use:   "doctor [FILE | PATH | kafka://HOST:PORT | k8s://NAMESPACE/NAME]...",
 		Short: "Find out why a node or cluster is not working",
 		Long: `Find out why a node or cluster is not working. The command lists the problems that it finds,
 starting with the root cause, and shows the evidence and a suggested fix for each. It does not
@@ -41,6 +42,9 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
   ssh://HOST/PATH    the disks of a node on another host (see 'kraftctl help ssh'); you can also
                      pass an archive from 'kraftctl collect'
   kafka://HOST:PORT  a running cluster
+  k8s://NAMESPACE/NAME
+                     a StatefulSet, pod or Strimzi cluster. doctor checks the pods' specification,
+                     state, logs and volumes (see 'kraftctl help kubernetes').
 
 Without arguments, doctor looks for a running Kafka process on this machine. If there is none, it
 looks for a configuration file in the standard locations.
@@ -61,6 +65,7 @@ Exit codes:
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
+  kraftctl doctor k8s://prod/kafka
   kraftctl doctor server.properties /var/log/kafka/server.log`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			return o.run(app, args)
@@ -77,22 +82,31 @@ Exit codes:
 }
 
 func (o *options) run(app *cli.App, args []string) error {
+	workloads, args, err := readWorkloads(app, args)
+	if err != nil {
+		return err
+	}
 	collected, otherArgs, err := openCollected(app, args)
 	if err != nil {
 		return err
 	}
-	request, err := o.newRequest(app, otherArgs, collected)
+	workloads.noteEmptyVolumes(app)
+	collected.unusable = append(collected.unusable, workloads.unusable...)
+
+	request, err := o.newRequest(app, otherArgs, collected, workloads.manifests)
 	if err != nil {
 		return err
 	}
 
 	var combined []*collect.Cluster
-	if len(collected.targets) > 0 {
+	if len(collected.targets)+len(workloads.pods) > 0 {
 		detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion})
 		if err != nil {
 			return err
 		}
-		combined = append(combined, cli.CombineCollections(collected.targets, detected, request.Overrides))
+		cluster := cli.CombineCollections(collected.targets, detected, request.Overrides)
+		cluster.Pods = workloads.pods
+		combined = append(combined, cluster)
 	}
 
 	app.EndInTime()
@@ -110,7 +124,9 @@ func (o *options) run(app *cli.App, args []string) error {
 	return cli.Verdict(err, len(diagnosis.Findings) == 0)
 }
 
-func (o *options) newRequest(app *cli.App, args []string, collected *collectedNodes) (collect.SurveyRequest, error) {
+func (o *options) newRequest(
+	app *cli.App, args []string, collected *collectedNodes, manifests []manifest.File,
+) (collect.SurveyRequest, error) {
 	request := collect.SurveyRequest{
 		Kinds:        forecast.Needs(forecast.Doctor),
 		UsesJAASFile: app.UsesJAASFile(),
@@ -131,6 +147,7 @@ func (o *options) newRequest(app *cli.App, args []string, collected *collectedNo
 		Args:           args,
 		Configs:        o.configs,
 		Archives:       collected.withLogs,
+		Manifests:      manifests,
 		HasOtherInputs: !collected.isEmpty(),
 		Stdin:          app.In,
 		LookupEnv:      app.LookupEnv,

@@ -206,7 +206,32 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		o.configs = append(o.configs, configs...)
 		args = paths
 	}
+	if err := o.prepare(app); err != nil {
+		return err
+	}
+
+	pods, args, err := o.openPods(app, args)
+	if err != nil {
+		return err
+	}
+
+	// A clone is a new cluster elsewhere, so its log is written to --out.
+	writesToPods := len(pods) > 0 && o.ClusterID == ""
+	if writesToPods {
+		switch err := pods.checkCanApply(); {
+		case err == nil:
+			o.Pods = pods
+		case o.apply != "":
+			return err
+		default:
+			app.Warn(err, "The plan only shows what a recovery would do.")
+		}
+	}
+
 	return o.withPlan(app, args, func(plan *recovery.Plan) error {
+		if o.apply != "" && writesToPods {
+			return o.applyToPods(app, pods, plan)
+		}
 		if o.apply != "" {
 			return o.carryOut(app, plan)
 		}
@@ -242,7 +267,10 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 
 var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
 
-func (o *recoverOptions) parse(app *cli.App) error {
+// prepare parses the flags and reads the configuration files. It must precede withPlan.
+func (o *recoverOptions) prepare(app *cli.App) error {
+	app.SpillReplicas()
+
 	switch {
 	case o.Node < -1:
 		return cli.UsageError(fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node), "")
@@ -367,9 +395,6 @@ func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Direct
 
 // withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.
 func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) error {
-	if err := o.parse(app); err != nil {
-		return err
-	}
 	defer app.LimitMemory()()
 
 	sources, err := openSources(app, args, o.brokers, o.rebuild.withoutMetadata)

@@ -26,7 +26,6 @@ type recoverySources struct {
 // that cannot be collected is left out with a warning, because lost hosts are the reason
 // for a recovery. The planner then treats its disks as unseen.
 func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) (*recoverySources, error) {
-	app.SpillReplicas()
 	positional, _ := inspect.Owners(args)
 	arguments := slices.Concat(args, brokerDirs)
 	paths := slices.Concat(positional, brokerDirs)

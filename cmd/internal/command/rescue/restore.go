@@ -189,6 +189,9 @@ func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
 		result:  result{dir, flags.Report},
 		Options: recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node}, endpoints: flags.endpoints,
 	}
+	if err := o.prepare(app); err != nil {
+		return err
+	}
 	return o.withPlan(app, []string{file}, func(plan *recovery.Plan) error {
 		// This command creates the directory itself, so there is no 'recover --apply' to run.
 		plan.Steps = slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {

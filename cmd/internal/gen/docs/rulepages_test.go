@@ -36,6 +36,10 @@ var reporters = []struct {
 		},
 	},
 	{
+		"`kraftctl doctor`, when you pass a `k8s://NAMESPACE/NAME` address",
+		[]string{"pod-failed", "pod-not-ready"},
+	},
+	{
 		"`kraftctl inspect compare`, which compares the metadata logs of several nodes, for example after an outage",
 		[]string{
 			"copy-backup", "copy-damaged", "copy-empty", "copy-epoch-unconfirmed", "copy-outdated", "copy-replaced",

@@ -1,0 +1,149 @@
+package rescue
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+// NewAgent returns the hidden command that kraftctl runs inside pods; see package kube.
+func NewAgent(app *cli.App) *cobra.Command {
+	idle := &cobra.Command{
+		Use:   "idle DURATION",
+		Short: "Keep a container running for a limited time",
+		Args:  cobra.ExactArgs(1),
+		RunE:  func(_ *cobra.Command, args []string) error { return idleFor(args[0]) },
+	}
+
+	collectNode := &cobra.Command{
+		Use:   "collect",
+		Short: "Run 'kraftctl collect' as described by the request on standard input",
+		Args:  cobra.NoArgs,
+		RunE:  func(*cobra.Command, []string) error { return collectForAgent(app) },
+	}
+
+	var requireStopped bool
+	receive := &cobra.Command{
+		Use:   "receive LOG_DIR",
+		Short: "Store the recovery files on standard input next to a log directory",
+		Args:  cobra.ExactArgs(1),
+		RunE:  func(_ *cobra.Command, args []string) error { return receivePlan(app, args[0], requireStopped) },
+	}
+	receive.Flags().BoolVar(&requireStopped, "require-stopped", true, "fail if Kafka is using the log directory")
+
+	cmd := &cobra.Command{
+		Use:    kube.AgentCommand,
+		Short:  "Access a pod's volumes on behalf of a k8s:// address",
+		Hidden: true,
+		Args:   cobra.ArbitraryArgs,
+		RunE:   cli.ForCommands,
+	}
+	cmd.AddCommand(idle, collectNode, receive)
+	return cmd
+}
+
+func idleFor(duration string) error {
+	lifetime, err := time.ParseDuration(duration)
+	if err != nil {
+		return cli.UsageError(err, "pass a duration such as 10m")
+	}
+
+	ctx, stop := cli.Interruptible()
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, lifetime)
+	defer cancel()
+
+	<-ctx.Done()
+	return nil
+}
+
+func collectForAgent(app *cli.App) error {
+	if output.Terminal(app.Out) {
+		return cli.UsageError(errors.New("refusing to write the archive to a terminal"), "")
+	}
+
+	var received kube.CollectRequest
+	if err := json.NewDecoder(io.LimitReader(app.In, fsx.MaxRead)).Decode(&received); err != nil {
+		return cli.UsageError(fmt.Errorf("invalid request on standard input: %w", err), "")
+	}
+	request, err := newAgentRequest(&received)
+	if err != nil {
+		return err
+	}
+	request.Time = app.Now()
+	request.Tool = "kraftctl " + cli.VersionText()
+
+	_, err = collection.Write(app.Data(), request)
+	return err
+}
+
+// newAgentRequest decides which directories to collect.
+func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) {
+	// An agent that is older than its caller may not know the caller's version.
+	version, err := release.Parse(received.KafkaVersion)
+	if err != nil {
+		version = release.Newest()
+	}
+	disk := fsx.Mounted{Mounts: received.Mounts}
+	request := collection.Request{
+		Disk:    disk,
+		Version: collect.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version)),
+	}
+
+	// The configuration was derived from the pod's specification, and an unfamiliar image
+	// may use other directories. What the volumes contain takes precedence.
+	found := collection.FindLogDirectories(disk, received.SearchRoots)
+	if received.Config != "" {
+		options := config.Options{File: received.ConfigName, Release: version, Disk: disk}
+		parsed := collect.ParseConfig([]byte(received.Config), options)
+		isConfigured := func(dir string) bool {
+			return slices.ContainsFunc(parsed.Node.Directories(), func(other string) bool { return fsx.Same(disk, dir, other) })
+		}
+		if len(found) == 0 || slices.ContainsFunc(found, isConfigured) {
+			request.Config = parsed
+			return request, nil
+		}
+	}
+
+	if len(found) == 0 {
+		return request, fault.New(fault.Usage, "", "no formatted log directory was found in %s",
+			strings.Join(received.SearchRoots, ", "))
+	}
+	request.Directories = found
+	return request, nil
+}
+
+func receivePlan(app *cli.App, logDir string, requireStopped bool) error {
+	if requireStopped {
+		lock, user, err := lockNode(logDir)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
+		if user != "" {
+			return fault.New(fault.Conflict, "", "Kafka is running on log directory %s; nothing was written", logDir)
+		}
+	}
+
+	ctx, stop := cli.Interruptible()
+	defer stop()
+	return recovery.Receive(ctx, fsx.OS{}, fsx.Parent(logDir), app.In)
+}

@@ -1,0 +1,320 @@
+package rescue
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+// podNode is a node that was passed to recover as part of a k8s:// address.
+type podNode struct {
+	*kube.Member
+	workload *kube.Workload
+
+	id           int32 // -1 if neither the configuration nor the volume shows it
+	isController bool
+	logDir       string // the metadata log directory; empty if it is unknown
+}
+
+// podNodes implements [recovery.Pods].
+type podNodes []*podNode
+
+// openPods reads the volumes of all k8s:// arguments. It returns args with those arguments
+// replaced by the addresses of the pods that have data.
+func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []string, error) {
+	var nodes podNodes
+	var addresses, others []string
+	for _, arg := range args {
+		if !kube.IsAddress(arg) {
+			others = append(others, arg)
+			continue
+		}
+		workload, err := awaitTermination(app, arg)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, member := range workload.Members {
+			if address := member.Address.String(); !slices.Contains(addresses, address) {
+				addresses = append(addresses, address)
+				nodes = append(nodes, &podNode{Member: member, workload: workload, id: -1})
+			}
+		}
+	}
+	if err := app.FetchHosts(addresses); err != nil {
+		return nil, nil, err
+	}
+
+	var withData []string
+	var failures []error
+	for i, node := range nodes {
+		address := addresses[i]
+		if err := node.identify(app); err != nil {
+			return nil, nil, err
+		}
+
+		// A volume that may hold the best log or replica must not be skipped by accident.
+		isDead := node.id >= 0 && slices.Contains(o.Dead, node.id)
+		switch err := app.HostError(address); {
+		case app.IsEmptyPod(address):
+			if !isDead {
+				app.Warn(errors.New(address+" has no formatted volume"), "If its data is lost, add its node ID to --dead.")
+			}
+		case err != nil && !isDead:
+			failures = append(failures, err)
+		default:
+			withData = append(withData, address)
+		}
+	}
+	return nodes, append(withData, others...), cli.Joined(failures)
+}
+
+// awaitTermination returns a workload once none of its pods is terminating. kubectl scale
+// returns immediately, but a node without a quorum uses its whole grace period to stop.
+func awaitTermination(app *cli.App, address string) (*kube.Workload, error) {
+	// The kubelet needs some time to report that it has killed a container.
+	const afterGracePeriod = 30 * time.Second
+
+	workload, err := app.FindWorkload(address)
+	for isFirst := true; err == nil; isFirst = false {
+		names, deadline := workload.Stopping()
+		switch {
+		case len(names) == 0:
+			return workload, nil
+		case !deadline.IsZero() && app.Now().After(deadline.Add(afterGracePeriod)):
+			return workload, nil // its Kubernetes node may be lost; the pod is reported as unreadable
+		case isFirst:
+			fmt.Fprintf(app.Err, "kraftctl: note: waiting for %s to terminate\n", text.And(names))
+		}
+
+		time.Sleep(2 * time.Second)
+		workload, err = app.RefreshWorkload(workload.Address)
+	}
+	return nil, err
+}
+
+// identify sets the node's ID, role and log directory from its configuration and its volume.
+func (n *podNode) identify(app *cli.App) error {
+	if n.Config.Known() {
+		settings := n.Config.Value.Node
+		n.id = settings.NodeID
+		n.isController = settings.IsController()
+		n.logDir = settings.MetadataLogDir
+	}
+
+	address := n.Address.String()
+	if app.HostError(address) != nil {
+		return nil //nolint:nilerr // the caller reports the error
+	}
+	target, err := cli.OpenCollection(app, address)
+	if err != nil {
+		return err
+	}
+
+	collected := target.Collection.Node
+	if id := collected.StoredNodeID(); id >= 0 {
+		n.id = id
+		n.logDir = collected.Settings().MetadataLogDir
+	}
+
+	// Between two crashes, no process holds the lock, but the kubelet is about to start one.
+	mayBeController := n.isController || !n.Config.Known()
+	collected.Running = collected.Running || mayBeController && n.HasStartedKafka()
+	return nil
+}
+
+// canApply reports whether the pods can be stopped with kubectl scale and carry out a plan.
+func (nodes podNodes) canApply() bool {
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n *podNode) bool { return n.workload.Kind != kube.StatefulSet })
+}
+
+// workloadsOf returns the workloads that have any of the given nodes.
+func (nodes podNodes) workloadsOf(nodeIDs []int32) []*kube.Workload {
+	var workloads []*kube.Workload
+	for _, node := range nodes {
+		if slices.Contains(nodeIDs, node.id) && !slices.Contains(workloads, node.workload) {
+			workloads = append(workloads, node.workload)
+		}
+	}
+	return workloads
+}
+
+func (nodes podNodes) StopCommands(nodeIDs []int32) []string {
+	return text.Each(nodes.workloadsOf(nodeIDs), func(workload *kube.Workload) string { return workload.ScaleCommand(0) })
+}
+
+func (nodes podNodes) StartCommands(needed []recovery.Node) []string {
+	var ids []int32
+	for _, node := range needed {
+		ids = append(ids, node.ID)
+	}
+
+	var commands []string
+	for _, workload := range nodes.workloadsOf(ids) {
+		if workload.Replicas() == 0 {
+			commands = append(commands, workload.ScaleCommand(nodes.replicasToRun(workload, needed)))
+		}
+	}
+	return commands
+}
+
+// replicasToRun reconstructs the replica count of a StatefulSet that was scaled to zero.
+// needed is sorted by ID.
+func (nodes podNodes) replicasToRun(workload *kube.Workload, needed []recovery.Node) int {
+	replicas := 0
+	var last recovery.Node // the node in the last pod so far
+	for _, planned := range needed {
+		// A lost node may have no claim left. It is taken to be the next pod if it continues
+		// the IDs and has the same roles.
+		node := nodes.find(planned.ID)
+		isNextPod := node == nil && replicas > 0 && planned.Dead && planned.ID == last.ID+1 &&
+			slices.Contains(planned.Roles, "controller") == slices.Contains(last.Roles, "controller")
+
+		switch {
+		case node != nil && node.workload == workload:
+			replicas = max(replicas, workload.ReplicasToInclude(node.Member))
+			last = planned
+		case isNextPod:
+			replicas++
+			last = planned
+		}
+	}
+	return replicas
+}
+
+func (nodes podNodes) CheckCommand() string {
+	words := []string{"kraftctl", "doctor"}
+	for _, node := range nodes {
+		if address := node.workload.Address.String(); !slices.Contains(words, address) {
+			words = append(words, address)
+		}
+	}
+	return strings.Join(text.Each(append(words, nodes[0].workload.ClusterFlags()...), text.ShellQuote), " ")
+}
+
+func (nodes podNodes) find(id int32) *podNode {
+	index := slices.IndexFunc(nodes, func(node *podNode) bool { return node.id == id })
+	if index < 0 {
+		return nil
+	}
+	return nodes[index]
+}
+
+// checkCanApply returns an error unless --apply can write to the pods.
+func (nodes podNodes) checkCanApply() error {
+	switch {
+	case slices.ContainsFunc(nodes, func(n *podNode) bool { return n.IsStrimzi() }):
+		return fault.New(fault.Usage, "use the plan, 'kraftctl doctor' and 'kraftctl inspect' for diagnosis only",
+			"cannot apply a recovery plan to a Strimzi cluster, because its pods do not run 'kraftctl ensure'")
+	case !nodes.canApply():
+		return fault.New(fault.Usage, "pass the address of the StatefulSet, so that every node receives the plan",
+			"cannot apply a recovery plan to individual pods")
+	default:
+		return nil
+	}
+}
+
+// delivery is the task that writes the plan to one node.
+type delivery struct {
+	*kube.Task
+	isRequired bool // the recovery must not proceed without it
+}
+
+// planDeliveries checks that the plan can be applied, and returns the deliveries for the seed
+// node and for the others. It returns a warning for each node that will not receive the plan.
+func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error, err error) {
+	for _, id := range append([]int32{plan.Seed.NodeID}, plan.Quorum.Surviving...) {
+		if nodes.find(id) == nil {
+			return seed, nil, nil, fault.New(fault.Usage, "also pass the address of that node's StatefulSet",
+				"controller %d needs the plan, but is not one of the pods; nothing was written", id)
+		}
+	}
+
+	files := plan.Delivery()
+	for _, node := range nodes {
+		isSeed := node.id == plan.Seed.NodeID
+		isController := isSeed || node.isController || slices.Contains(plan.Quorum.Voters, node.id)
+		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id)
+		if isController && node.HasStartedKafka() {
+			return seed, nil, nil, fault.New(fault.Conflict, "stop the controllers with: "+node.workload.ScaleCommand(0),
+				"cannot apply the recovery plan while the controller in pod %s is running; nothing was written", node.Name())
+		}
+		if node.HasNoVolume() && !isRequired {
+			continue
+		}
+
+		location, err := node.LocatePlan(node.logDir)
+		switch {
+		case err != nil && isController:
+			return seed, nil, nil, fault.New(fault.Conflict,
+				"see \"Recover on Kubernetes\" in the recovery runbook for what the pods must provide",
+				"cannot apply the recovery plan to pod %s: %w; nothing was written", node.Name(), err)
+		case err != nil:
+			skipped = append(skipped, fmt.Errorf("pod %s will not receive the plan: %w", node.Name(), err))
+			continue
+		}
+
+		task := kube.DeliverTask(node.Member, location, isController, func() io.Reader {
+			reader, writer := io.Pipe()
+			go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
+			return reader
+		})
+		if isSeed {
+			seed = delivery{Task: task, isRequired: true}
+		} else {
+			others = append(others, delivery{Task: task, isRequired: isRequired})
+		}
+	}
+	return seed, others, skipped, nil
+}
+
+// applyToPods writes the plan to the volumes of the pods.
+func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recovery.Plan) error {
+	seed, others, skipped, err := nodes.planDeliveries(plan)
+	if err = cmp.Or(err, plan.Agree(o.apply, o.consent)); err != nil {
+		return err
+	}
+	for _, warning := range skipped {
+		app.Warn(warning, "The broker's disks will not be checked against the plan when it starts.")
+	}
+
+	// The seed comes last. Until it is there, the plan only keeps the other nodes from starting
+	// with their old logs, so an interrupted run cannot result in two quorums.
+	var received []string
+	for _, round := range [][]delivery{others, {seed}} {
+		var tasks []*kube.Task
+		for _, d := range round {
+			tasks = append(tasks, d.Task)
+		}
+		if err := app.RunOnVolumes(tasks); err != nil {
+			return err
+		}
+		for _, d := range round {
+			name := d.Member.Name()
+			switch {
+			case d.Err == nil:
+				received = append(received, name)
+			case d.isRequired:
+				return fmt.Errorf("cannot write the plan to the volume of %s, so do not start the pods yet: %w", name, d.Err)
+			default:
+				app.Warn(fmt.Errorf("cannot write the plan to the volume of %s: %w", name, d.Err),
+					"If this node is in --dead, delete its claim before you start the pods. "+
+						"With its old metadata log, a controller could form a second quorum.")
+			}
+		}
+	}
+
+	slices.Sort(received)
+	summary := fmt.Sprintf("Wrote the recovered metadata log to the volume of %s, and the plan to the volumes of %s.\n",
+		seed.Member.Name(), text.And(received))
+	return app.Print(plan.Report(), cli.Text(summary+recovery.StepsText(plan.Steps[1:])))
+}

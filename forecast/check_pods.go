@@ -1,0 +1,217 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var podFailed = finding.Register(finding.Rule{
+	Slug:     "pod-failed",
+	Severity: finding.Error,
+	What: "A Kubernetes pod cannot be scheduled, or one of its containers cannot be created or has exited. " +
+		"The finding quotes the container's error.",
+	Why: "The node will not run until the cause is fixed.",
+	Fix: "Fix the quoted error. For more details, run 'kubectl describe pod' and 'kubectl logs'.",
+})
+
+var podNotReady = finding.Register(finding.Rule{
+	Slug:     "pod-not-ready",
+	Severity: finding.Warning,
+	What:     "A Kubernetes pod is missing, starting, terminating, or waiting for other nodes.",
+	Why:      "The node is not serving clients. This is normal during a restart.",
+	Fix:      "Fix any other problems first. If the state persists, run 'kubectl describe pod'.",
+})
+
+// podProblem is a finding without the names of the pods that it applies to.
+type podProblem struct {
+	rule     *finding.Rule
+	claim    string // completes "pod kafka-0: "
+	evidence []string
+	why      string
+	fix      string
+}
+
+// checkPods returns one finding for each group of pods that have the same problem.
+func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []finding.Skipped) {
+	type group struct {
+		podProblem
+		first *collect.Pod
+		names []string
+	}
+	var groups []*group
+
+	for _, pod := range pods {
+		if !pod.Errors.Known() && pod.Errors.Reason.Cause != collect.NotCollected {
+			notChecked = append(notChecked,
+				finding.Skipped{What: "the log of pod " + pod.Name, Because: pod.Errors.Reason.String()})
+		}
+		if pod.State == collect.PodReady {
+			continue
+		}
+
+		// The evidence differs in node IDs and times, so only that of the first pod is shown.
+		problem := explainPod(pod)
+		index := slices.IndexFunc(groups, func(g *group) bool { return g.claim == problem.claim && g.why == problem.why })
+		if index < 0 {
+			index = len(groups)
+			groups = append(groups, &group{podProblem: problem, first: pod})
+		}
+		groups[index].names = append(groups[index].names, pod.Name)
+	}
+
+	for _, g := range groups {
+		subject := "pod " + g.names[0]
+		if len(g.names) > 1 {
+			subject = "pods " + text.Some(g.names)
+		}
+		f := g.rule.At(finding.Place{File: g.first.Address}, "%s: %s", subject, g.claim)
+		f.Why = cmp.Or(g.why, f.Why)
+		f.Fix = g.fix
+		findings = append(findings, f.WithEvidence(g.evidence...))
+	}
+	return findings, notChecked
+}
+
+func explainPod(pod *collect.Pod) podProblem {
+	describe := "See the events with: " + pod.DescribeCommand
+
+	switch pod.State {
+	case collect.PodExited:
+		return explainExit(pod)
+	case collect.PodUnscheduled:
+		return podProblem{rule: podFailed, claim: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
+	case collect.PodBlocked:
+		return podProblem{
+			rule:     podFailed,
+			claim:    fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason),
+			evidence: []string{pod.Message},
+			fix:      describe,
+		}
+	case collect.PodAbsent:
+		return podProblem{
+			rule:  podNotReady,
+			claim: "not created by the StatefulSet",
+			why:   "The StatefulSet has too few replicas, is waiting for another pod, or is not allowed to create pods.",
+			fix:   "See the replica count and the events with: " + pod.DescribeCommand,
+		}
+	case collect.PodTerminating:
+		return podProblem{rule: podNotReady, claim: "terminating", fix: "Wait until the pod has been replaced."}
+	default:
+		return explainSlowStart(pod)
+	}
+}
+
+// explainSlowStart describes a pod in which nothing has failed yet.
+func explainSlowStart(pod *collect.Pod) podProblem {
+	problem := podProblem{
+		rule:  podNotReady,
+		claim: fmt.Sprintf("container %s is not ready", pod.Container),
+		fix:   "See the events with: " + pod.DescribeCommand,
+	}
+	if pod.IsInit {
+		problem.claim = fmt.Sprintf("init container %s has not finished", pod.Container)
+	}
+	if pod.HasEmptyVolume {
+		problem.claim += ", and the volume is empty"
+		problem.why = whyEmptyVolumeWaits
+	}
+
+	if logged := firstLogError(pod); logged != nil && logged.Cause != "" && !logged.Harmless {
+		problem.rule = podFailed
+		problem.evidence = []string{logged.Message}
+		problem.why = logged.Cause
+		problem.fix = logged.Fix
+	}
+	return problem
+}
+
+const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controllers have a leader. " +
+	"If a majority of the controllers have lost their volumes, the cluster requires 'kraftctl recover'."
+
+func firstLogError(pod *collect.Pod) *collect.LogError {
+	if len(pod.Errors.Value) == 0 {
+		return nil
+	}
+	return &pod.Errors.Value[0]
+}
+
+// explainExit describes the last failure of a container.
+func explainExit(pod *collect.Pod) podProblem {
+	problem := podProblem{
+		rule:     podFailed,
+		claim:    fmt.Sprintf("container %s exited with code %d", pod.Container, pod.ExitCode),
+		evidence: pod.LastOutput[max(0, len(pod.LastOutput)-3):],
+		fix:      "Read the container's log with: " + cmp.Or(pod.LogCommand, pod.DescribeCommand),
+	}
+
+	logged := firstLogError(pod)
+	ensureError := findEnsureError(pod)
+	switch {
+	case ensureError != nil:
+		problem.evidence = ensureError
+		problem.claim = "'kraftctl ensure' does not allow the node to start"
+		problem.fix = "Follow the quoted advice. The complete message is in: " + pod.LogCommand
+	case logged != nil:
+		problem.evidence = []string{logged.Message}
+		problem.why = logged.Cause
+		problem.fix = cmp.Or(logged.Fix, problem.fix)
+	}
+	reported := strings.Join(problem.evidence, "\n")
+
+	switch {
+	case pod.Reason == "OOMKilled":
+		problem.claim = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
+		problem.evidence = nil
+		problem.why = "The limit must cover the Java heap and the memory that the JVM uses outside of the heap."
+		problem.fix = "Increase resources.limits.memory, or decrease -Xmx in KAFKA_HEAP_OPTS."
+
+	case !pod.HasFSGroup && isDeniedOnClaim(reported, pod.ClaimMounts):
+		problem.claim = "the volume is not writable, and securityContext.fsGroup is missing"
+		problem.why = "A new volume usually belongs to root. Without fsGroup, Kafka's user cannot write to it."
+		problem.fix = "Set securityContext.fsGroup in the pod's spec to the group of Kafka's user, such as 1000. " +
+			"Then delete the failing pods."
+
+	case pod.PassedCheck && strings.Contains(reported, "No readable meta.properties"):
+		problem.claim = "Kafka does not see the log directory that the init container formatted"
+		problem.why = "The two containers use different paths, or a VOLUME of Kafka's image hides the claim."
+		problem.fix = "Use the same log.dirs and mounts in both containers. " +
+			"Mount the claim at the path of the image's VOLUME, usually /var/lib/kafka/data, not above it."
+
+	case ensureError != nil && pod.ExitCode == int(fault.Findings):
+		problem.rule = podNotReady
+		problem.claim = "'kraftctl ensure' is waiting for other nodes"
+		problem.fix = "Fix the problems of the other pods. Kubernetes will then start this node."
+		if pod.HasEmptyVolume {
+			problem.claim = "the volume is empty, and " + problem.claim
+			problem.why = whyEmptyVolumeWaits
+		}
+	}
+	return problem
+}
+
+// findEnsureError returns the error with which kraftctl ensure ended, or nil.
+func findEnsureError(pod *collect.Pod) []string {
+	hasFailed := pod.IsInit || len(pod.Errors.Value) == 0
+	hasMessage := slices.ContainsFunc(pod.LastOutput, func(line string) bool { return strings.HasPrefix(line, "kraftctl: ") })
+	if !pod.RunsEnsure || !hasFailed || !hasMessage {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(pod.LastOutput), func(line string) bool {
+		return strings.HasPrefix(line, "kraftctl: note: ")
+	})
+}
+
+// isDeniedOnClaim reports whether an error is about the permissions of a path on a claim.
+func isDeniedOnClaim(message string, claimMounts []string) bool {
+	isDenied := strings.Contains(strings.ToLower(message), "permission denied") ||
+		strings.Contains(message, "AccessDeniedException") ||
+		strings.Contains(message, "not writable")
+	return isDenied && slices.ContainsFunc(claimMounts, func(path string) bool { return strings.Contains(message, path) })
+}

@@ -1,0 +1,114 @@
+package recovery
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+)
+
+// A delivery carries a plan to a node as a tar stream. For the seed node, the stream also has
+// the seed. The node's next "kraftctl ensure" finds the files and carries out the plan:
+//
+//	recovery-HASH/...           the seed
+//	recovery-HASH.report.txt
+//	recovery-HASH.report.json   the plan; it comes last, because it puts the delivery into effect
+
+// DeliveryPrefix starts the name of every file and directory of a delivery.
+const DeliveryPrefix = "recovery-"
+
+// Delivery holds the files that the nodes receive. It is safe for concurrent use.
+type Delivery struct {
+	seedNode int32
+	seed     stage.Work
+}
+
+// Delivery returns the files of the plan. The logs that the plan was created from must stay
+// open while the result is used.
+func (p *Plan) Delivery() *Delivery {
+	// The name includes the hash, so that a second recovery overwrites nothing.
+	name := fmt.Sprintf("%s%.12s", DeliveryPrefix, p.Hash)
+	return &Delivery{seedNode: p.Seed.NodeID, seed: p.Work(name, name)}
+}
+
+// Write writes the stream for a node to w.
+func (d *Delivery) Write(w io.Writer, nodeID int32) error {
+	archive := tar.NewWriter(w)
+	if nodeID == d.seedNode {
+		for _, file := range d.seed.Files {
+			if err := addToArchive(archive, path.Join(d.seed.Dir, file.Path), file); err != nil {
+				return err
+			}
+		}
+	}
+	for _, report := range d.seed.Reports {
+		if err := addToArchive(archive, report.Path, report); err != nil {
+			return err
+		}
+	}
+	return archive.Close()
+}
+
+func addToArchive(archive *tar.Writer, name string, file stage.File) error {
+	if err := archive.WriteHeader(&tar.Header{Name: name, Size: file.Size, Mode: int64(stage.Secret)}); err != nil {
+		return err
+	}
+	_, _, err := stage.Copy(archive, file.Open)
+	return err
+}
+
+// Receive stores a delivery in dir. Each file appears atomically. A file that already exists
+// is kept, so that an interrupted delivery can be repeated; [Plan.Place] verifies the seed
+// before it is used.
+func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
+	archive := tar.NewReader(r)
+	hasPlan := false
+	for {
+		header, err := archive.Next()
+		switch {
+		case errors.Is(err, io.EOF) && hasPlan:
+			return nil
+		case errors.Is(err, io.EOF):
+			return errors.New("the transfer ended before the recovery plan was received")
+		case err != nil:
+			return fmt.Errorf("cannot receive the recovery files: %w", err)
+		}
+
+		isOwnFile := fs.ValidPath(header.Name) && strings.HasPrefix(header.Name, DeliveryPrefix)
+		if !isOwnFile || header.Typeflag != tar.TypeReg || strings.Contains(header.Name, `\`) {
+			return fmt.Errorf("refusing to store %q, which is not a recovery file", header.Name)
+		}
+		if err := storeOnce(ctx, disk, fsx.Join(dir, header.Name), archive); err != nil {
+			return err
+		}
+		hasPlan = strings.HasSuffix(header.Name, stage.JSONReport)
+	}
+}
+
+func storeOnce(ctx context.Context, disk fsx.FS, name string, content io.Reader) error {
+	if _, err := disk.Lstat(name); err == nil {
+		return nil
+	}
+
+	created, err := fsx.MkdirAll(disk, fsx.Parent(name), 0o700)
+	if err != nil {
+		return err
+	}
+	for _, dir := range created {
+		if err := disk.SyncDir(fsx.Parent(dir)); err != nil {
+			return err
+		}
+	}
+
+	return stage.NewFile(ctx, disk, stage.Result{Path: name, Mode: stage.Secret, Write: func(w io.Writer) error {
+		_, err := io.Copy(w, content)
+		return err
+	}})
+}

@@ -1,0 +1,85 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Pods describes nodes that run in Kubernetes StatefulSets. Their init containers perform the
+// steps of --continue, so the operator only stops and starts the pods.
+type Pods interface {
+	// StopCommands returns the commands that stop the given nodes, among others.
+	StopCommands(nodeIDs []int32) []string
+	// StartCommands returns the commands that start the given nodes after they were stopped.
+	StartCommands(nodes []Node) []string
+	// CheckCommand returns the command that shows the state of the cluster.
+	CheckCommand() string
+}
+
+// anyMachine is the node ID of a command that does not have to run on a particular node.
+const anyMachine = -1
+
+func localCommands(lines ...string) []Command {
+	var commands []Command
+	for _, line := range lines {
+		commands = append(commands, Command{Node: anyMachine, Line: line})
+	}
+	return commands
+}
+
+// listPodSteps is [listSteps] for nodes on Kubernetes.
+func listPodSteps(plan *Plan, opts *Options) []Step {
+	mustStop := selectNodes(plan.Nodes, func(node *Node) bool {
+		return node.Running && (node.voter || node.ahead || node.ID == plan.Seed.NodeID)
+	})
+	if len(mustStop) > 0 {
+		return []Step{
+			newStep("Stop "+text.Nodes("node", mustStop),
+				"The recovered metadata log would lack any records that a running controller writes, and a broker "+
+					"with newer metadata cannot follow it. Scaling down keeps the claims.",
+				localCommands(opts.Pods.StopCommands(mustStop)...)...),
+			newStep("Create the plan again",
+				"The command waits until the pods have stopped. The new plan lists the remaining steps.",
+				localCommands(planCommand(opts))...),
+		}
+	}
+	if steps := replanSteps(plan, opts); len(steps) > 0 {
+		for _, step := range steps {
+			for i := range step.Commands {
+				step.Commands[i].Node = anyMachine
+			}
+		}
+		return steps
+	}
+
+	apply := newStep("Write the plan to the volumes",
+		fmt.Sprintf("The command stores the plan next to each node's metadata log directory, and adds the recovered "+
+			"metadata log on node %d. It does not change existing files. "+
+			"If the command is interrupted, run it again.", plan.Seed.NodeID),
+		localCommands(applyCommand(plan, opts))...)
+	return append([]Step{apply}, podStartSteps(plan, opts.Pods)...)
+}
+
+// podStartSteps returns the steps that follow --apply.
+func podStartSteps(plan *Plan, pods Pods) []Step {
+	// A scale-down leaves a claim behind, whose node must not be started again.
+	needed := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node Node) bool {
+		isActiveBroker := !node.decommissioned && slices.Contains(node.Roles, roleBroker)
+		return !node.voter && !isActiveBroker
+	})
+
+	check := "The recovery is complete when the command reports no problems."
+	if plan.Mode == Standalone {
+		check += " The other controllers become voters again if controller.quorum.auto.join.enable is true. " +
+			"Otherwise, add each of them with 'kraftctl quorum join'."
+	}
+	return []Step{
+		newStep("Start the pods",
+			fmt.Sprintf("In each pod, 'kraftctl ensure' carries out the plan. It starts node %d first, "+
+				"and makes the other nodes wait for their turn.", plan.Seed.NodeID),
+			localCommands(pods.StartCommands(needed)...)...),
+		newStep("Check the cluster", check, localCommands(pods.CheckCommand())...),
+	}
+}
