@@ -40,7 +40,8 @@ var families = []struct {
 	commands []func(app *cli.App) *cobra.Command
 }{
 	{"Set up a node:", []func(app *cli.App) *cobra.Command{
-		setup.NewFormat, rescue.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewVersionMapping, setup.NewFeatureDependencies,
+		setup.NewFormat, rescue.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewInstall,
+		setup.NewVersionMapping, setup.NewFeatureDependencies,
 	}},
 	{"Check configurations:", []func(app *cli.App) *cobra.Command{lint.NewValidate, lint.NewExplain, lint.NewInit}},
 	{

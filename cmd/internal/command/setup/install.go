@@ -1,0 +1,61 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// NewInstall returns the command that copies the running binary to a directory.
+func NewInstall(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "install DIR",
+		Short: "Copy the kraftctl binary to a directory, such as a shared volume",
+		Long: `Copy the running kraftctl binary to DIR/kraftctl. The directory must exist.
+
+The kraftctl image has no shell and no cp. Run this command in an init container to copy kraftctl to a
+volume that Kafka's container also mounts. A readiness probe can then run 'kraftctl ready'.
+
+An existing DIR/kraftctl is replaced atomically, unless it is already identical. You can therefore run
+the command at every start.`,
+		Example: `  kraftctl install /opt/kraftctl`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			return install(app, args[0])
+		},
+	}
+}
+
+func install(app *cli.App, dir string) error {
+	source, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("cannot find the running kraftctl binary: %w", err)
+	}
+	target := fsx.Join(dir, "kraftctl")
+	if runtime.GOOS == "windows" {
+		target += ".exe"
+	}
+
+	disk := fsx.OS{}
+	open := func() (io.ReadCloser, error) { return disk.Open(source) }
+	changed, err := stage.InstallProgram(context.Background(), disk, target, open)
+	if err != nil {
+		return err
+	}
+
+	message := "%s is already up to date.\n"
+	if changed {
+		message = "Installed %s.\n"
+	}
+	_, err = fmt.Fprintf(app.Out, message, text.Escape(target))
+	return err
+}
