@@ -12,6 +12,11 @@ type Pod struct {
 	Address string   `json:"address"` // k8s://NAMESPACE/pod/NAME
 	State   PodState `json:"state"`
 
+	// Workload is the address that the user passed, and ClusterFlags are the flags that select
+	// its Kubernetes cluster. A command that kraftctl suggests needs both.
+	Workload     string   `json:"workload"`
+	ClusterFlags []string `json:"clusterFlags,omitempty"`
+
 	// Container is the one to which State applies: Kafka's, or an init container.
 	Container   string `json:"container,omitempty"`
 	IsInit      bool   `json:"isInit,omitempty"`

@@ -215,3 +215,26 @@ func isDeniedOnClaim(message string, claimMounts []string) bool {
 		strings.Contains(message, "not writable")
 	return isDenied && slices.ContainsFunc(claimMounts, func(path string) bool { return strings.Contains(message, path) })
 }
+
+// recoverSources matches the start of a command from [recoverAdvice].
+var recoverSources = text.LazyRegexp(`kraftctl recover [^-'].*? --dead`)
+
+// adviseRecoveringPods makes the recovery commands in findings refer to the pods' workloads.
+// The paths inside the pods do not exist on the user's machine.
+func adviseRecoveringPods(findings []finding.Finding, pods []*collect.Pod) {
+	if len(pods) == 0 {
+		return
+	}
+
+	words := []string{"kraftctl", "recover"}
+	for _, pod := range pods {
+		if !slices.Contains(words, pod.Workload) {
+			words = append(words, pod.Workload)
+		}
+	}
+	command := strings.Join(text.Each(slices.Concat(words, pods[0].ClusterFlags), text.ShellQuote), " ") + " --dead"
+
+	for i := range findings {
+		findings[i].Fix = recoverSources().ReplaceAllLiteralString(findings[i].Fix, command)
+	}
+}

@@ -52,11 +52,13 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
 	var findings []finding.Finding
 	var nodes []*collect.Node
+	var pods []*collect.Pod
 	var checked []Area
 
 	for _, cluster := range clusters {
 		report := diagnoseCluster(cluster)
 		nodes = append(nodes, cluster.Nodes...)
+		pods = append(pods, cluster.Pods...)
 		checked = append(checked, report.checked...)
 		diagnosis.NeedsSecondLook = diagnosis.NeedsSecondLook || report.needsSecondLook
 
@@ -76,6 +78,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		}
 	}
 
+	adviseRecoveringPods(findings, pods)
 	diagnosis.Findings = groupByCause(findings, nodes)
 	for _, area := range areas {
 		if slices.Contains(checked, area) {

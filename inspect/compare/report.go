@@ -243,8 +243,29 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 			}
 		}
 	}
-	v.say("%s", a.SayStart())
+
+	running := runningNodes(all)
+	if len(running) > 0 {
+		v.say("Kafka was running on %s, so the logs were not captured at the same time and may have grown since.",
+			text.Nodes("node", running))
+	}
+	isStopped := func(id int32) bool { return !slices.Contains(running, id) }
+	if a.Conflict != nil || len(a.Hold) > 0 || len(running) == 0 || slices.ContainsFunc(a.Voters, isStopped) {
+		v.say("%s", a.SayStart())
+	}
 	return v
+}
+
+// runningNodes returns the nodes whose log was read while Kafka was using it, in ascending order.
+func runningNodes(all []*copies.Copy) []int32 {
+	var ids []int32
+	for _, c := range all {
+		if c.InUse != "" && c.NodeID >= 0 {
+			ids = append(ids, c.NodeID)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // recommendLog returns which metadata log to use. If that log may lack committed records,

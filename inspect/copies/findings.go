@@ -150,7 +150,10 @@ func (a *Assessment) checkLog(c *Copy) {
 		c.addEvidence("the batch has epoch %d here, but %s has the same batch in epoch %d",
 			c.EpochAt(at), other.Title(), other.EpochAt(at))
 	}
-	if c.Backup {
+	if c.Backup && c.InUse != "" {
+		c.report(Backup, "the node was running, so the metadata log lacks any records written later")
+		c.addEvidence("stop the node, and read its log directory again")
+	} else if c.Backup {
 		c.report(Backup, "the metadata log is a backup or an earlier state, so it lacks any records written later")
 		c.addEvidence("if the node's disk is readable, pass its log directory as well")
 	}

@@ -75,11 +75,19 @@ func podStartSteps(plan *Plan, pods Pods) []Step {
 		check += " The other controllers become voters again if controller.quorum.auto.join.enable is true. " +
 			"Otherwise, add each of them with 'kraftctl quorum join'."
 	}
+
+	// The pods may already exist, and be held back by their init containers.
+	title := "Start the pods"
+	start := pods.StartCommands(needed)
+	if len(start) == 0 {
+		title = "Wait for the pods to start"
+	}
+
 	return []Step{
-		newStep("Start the pods",
+		newStep(title,
 			fmt.Sprintf("In each pod, 'kraftctl ensure' carries out the plan. It starts node %d first, "+
 				"and makes the other nodes wait for their turn.", plan.Seed.NodeID),
-			localCommands(pods.StartCommands(needed)...)...),
+			localCommands(start...)...),
 		newStep("Check the cluster", check, localCommands(pods.CheckCommand())...),
 	}
 }

@@ -63,7 +63,8 @@ func cloneWarnings(plan *Plan) sentences {
 func splitBrainWarnings(plan *Plan) sentences {
 	var warnings sentences
 	for _, log := range plan.Copies {
-		if log.InUse != "" && log.Dead {
+		// A node that runs on a replacement disk has an empty log, and its old disk is indeed lost.
+		if log.InUse != "" && log.Dead && log.EndOffset > 0 {
 			warnings.addf("Node %d is listed in --dead, but its log directory %s is in use %s. "+
 				"If the node is still running, remove it from --dead.", *log.NodeID, log.Name, log.InUse)
 		}

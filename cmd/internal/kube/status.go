@@ -18,6 +18,8 @@ const crashWindow = 30 * time.Second
 // end of the log of the container that is holding it up.
 func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) *collect.Pod {
 	facts := member.summarizeStatus(now)
+	facts.Workload = w.Address.String()
+	facts.ClusterFlags = w.ClusterFlags()
 	namespace := member.Address.Namespace
 
 	facts.DescribeCommand = w.client.Command(namespace, "describe", "pod", member.Name())

@@ -122,6 +122,16 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	if err != nil {
 		return err
 	}
+
+	// Unlike an archive of a running node, a host that has just been read is not out of date.
+	rest := all
+	for _, target := range t.List {
+		for _, c := range rest[:len(target.Logs)] {
+			c.Backup = c.Backup && (target.Earlier || !cli.IsHost(target.Src.Shown))
+		}
+		rest = rest[len(target.Logs):]
+	}
+
 	report, err := compare.Copies(all, opts)
 	if err != nil {
 		return err
