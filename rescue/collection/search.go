@@ -13,33 +13,46 @@ import (
 // maxSearchDepth covers the layouts of the common images, such as data-0/kafka-log3.
 const maxSearchDepth = 3
 
-// FindLogDirectories returns the formatted log directories in or below roots, in sorted order.
-// It skips directories that it cannot list, and does not follow symbolic links.
-func FindLogDirectories(disk fsx.FS, roots []string) []string {
-	var found []string
-	var search func(dir string, depth int)
-	search = func(dir string, depth int) {
-		if _, err := disk.Lstat(metaprops.FileIn(dir)); err == nil {
-			found = append(found, dir)
-			return
-		}
-		if depth == maxSearchDepth {
-			return
-		}
+// Search is the result of [FindLogDirectories].
+type Search struct {
+	Directories []string // the formatted log directories, sorted
 
-		entries, _ := disk.ReadDir(dir)
-		for _, entry := range entries {
-			// A recovered log has a meta.properties, but Kafka does not use that directory.
-			isSeed := entry.Name() == recovery.DefaultOut || strings.HasPrefix(entry.Name(), recovery.DeliveryPrefix)
-			if entry.IsDir() && !isSeed {
-				search(path.Join(dir, entry.Name()), depth+1)
-			}
-		}
-	}
+	// MayHaveOtherData is true if there are files outside of Directories, or directories that
+	// were not listed.
+	MayHaveOtherData bool
+}
 
+// FindLogDirectories searches roots and the directories below them. It does not follow
+// symbolic links.
+func FindLogDirectories(disk fsx.FS, roots []string) *Search {
+	search := &Search{}
 	for _, root := range roots {
-		search(path.Clean(root), 0)
+		search.visit(disk, path.Clean(root), 0)
 	}
-	slices.Sort(found)
-	return slices.Compact(found)
+	slices.Sort(search.Directories)
+	search.Directories = slices.Compact(search.Directories)
+	return search
+}
+
+func (s *Search) visit(disk fsx.FS, dir string, depth int) {
+	if _, err := disk.Lstat(metaprops.FileIn(dir)); err == nil {
+		s.Directories = append(s.Directories, dir)
+		return
+	}
+
+	entries, err := disk.ReadDir(dir)
+	s.MayHaveOtherData = s.MayHaveOtherData || err != nil
+	for _, entry := range entries {
+		// A recovered log has a meta.properties, but Kafka does not use that directory.
+		name := entry.Name()
+		isRecoveryFile := name == recovery.DefaultOut || strings.HasPrefix(name, recovery.DeliveryPrefix)
+
+		switch {
+		case isRecoveryFile, name == "lost+found":
+		case entry.IsDir() && depth < maxSearchDepth:
+			s.visit(disk, path.Join(dir, name), depth+1)
+		default:
+			s.MayHaveOtherData = true
+		}
+	}
 }

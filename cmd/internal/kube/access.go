@@ -36,6 +36,10 @@ type CollectRequest struct {
 	Mounts []fsx.Mount `json:"mounts,omitempty"`
 }
 
+// ErrEmptyVolume is the result of collecting a node whose configuration is unknown and whose
+// volumes have no files. The agent reports it by its text.
+var ErrEmptyVolume = errors.New("the volumes are empty")
+
 // site is a running container in which the agent can be started.
 type site struct {
 	pod        string

@@ -158,6 +158,16 @@ func isDenied(err error) bool {
 	return ok && deniedRequest().MatchString(failure.stderr)
 }
 
+// isFromAgent reports whether kubectl has started kraftctl, which then failed.
+func (e *commandError) isFromAgent() bool {
+	return strings.HasPrefix(e.stderr, "kraftctl: ") || strings.Contains(e.stderr, "\nkraftctl: ")
+}
+
+// Is recognizes [ErrEmptyVolume].
+func (e *commandError) Is(target error) bool {
+	return target == ErrEmptyVolume && strings.Contains(e.stderr, "kraftctl: "+target.Error())
+}
+
 func (e *commandError) Error() string {
 	message, _, _ := e.explain()
 	return message
@@ -189,6 +199,8 @@ func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 		return "cannot connect to the Kubernetes API server: " + reported, selectCluster, fault.Failure
 	case invalidKubeconfig().MatchString(reported):
 		return "kubectl cannot use its configuration: " + reported, selectCluster, fault.Usage
+	case e.isFromAgent():
+		return reported, "", fault.Failure
 	default:
 		return fmt.Sprintf("'kubectl %s' failed: %s", e.verb, reported), "", fault.Failure
 	}

@@ -161,8 +161,7 @@ func isUnusableSite(err error) bool {
 	if !isReported || isDenied(err) {
 		return false
 	}
-	isAgentError := strings.Contains(failure.stderr, "kraftctl: ")
-	return !isAgentError || strings.Contains(failure.stderr, "unknown command")
+	return !failure.isFromAgent() || strings.Contains(failure.stderr, "unknown command")
 }
 
 func (s *Session) runAt(ctx context.Context, at site, task *Task) error {

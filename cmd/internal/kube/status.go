@@ -10,9 +10,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// crashWindow is how long a restarted container must run before its last failure no longer
-// counts. Without a readiness probe, a container is "ready" during each attempt to start.
-const crashWindow = 30 * time.Second
+// These say how long a restarted container must run before its last failure no longer counts.
+const (
+	// Without a readiness probe, a container is "ready" during each attempt to start.
+	crashWindowIfReady = 30 * time.Second
+	// A broker that cannot register gives up only after a minute.
+	crashWindow = 5 * time.Minute
+)
 
 // Describe returns the facts about a member's pod. If the pod is not ready, they include the
 // end of the log of the container that is holding it up.
@@ -130,16 +134,20 @@ func (m *Member) currentContainer() *container {
 func classifyContainer(status containerStatus, now time.Time) (collect.PodState, stateDetails) {
 	waiting, running := status.State.Waiting, status.State.Running
 	lastExit := status.LastState.Terminated
+	window := crashWindow
+	if status.Ready {
+		window = crashWindowIfReady
+	}
 
 	switch {
 	case status.State.Terminated != nil:
 		return collect.PodExited, *status.State.Terminated
 	case waiting != nil && (strings.Contains(waiting.Reason, "Image") || strings.HasSuffix(waiting.Reason, "Error")):
 		return collect.PodBlocked, *waiting
-	case running != nil && status.Ready && (lastExit == nil || now.Sub(running.StartedAt) > crashWindow):
-		return collect.PodReady, stateDetails{}
-	case lastExit != nil:
+	case lastExit != nil && (running == nil || now.Sub(running.StartedAt) < window):
 		return collect.PodExited, *lastExit
+	case running != nil && status.Ready:
+		return collect.PodReady, stateDetails{}
 	default:
 		return collect.PodStarting, stateDetails{}
 	}

@@ -222,6 +222,9 @@ func (app *App) IsEmptyPod(address string) bool {
 	if opened := app.archives[address]; opened != nil && opened.err == nil {
 		return opened.collection.Node.IsUnformatted()
 	}
+	if errors.Is(app.HostError(address), kube.ErrEmptyVolume) {
+		return true
+	}
 	member, err := app.findMember(address)
 	return err == nil && member.HasNoVolume()
 }

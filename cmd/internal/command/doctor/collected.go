@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
 )
 
@@ -29,6 +30,9 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 	collected := &collectedNodes{}
 	var others []string
 	for _, arg := range args {
+		if kube.IsAddress(arg) && app.HostError(arg) != nil && app.IsEmptyPod(arg) {
+			continue // there is nothing to check, and the pod's finding mentions the empty volume
+		}
 		if err := app.HostError(arg); err != nil {
 			reason := collect.ReasonOf(collect.NotAvailable, err)
 			collected.unusable = append(collected.unusable, collect.UnusableInput{Name: arg, Reason: reason})

@@ -110,7 +110,8 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 
 	// The configuration was derived from the pod's specification, and an unfamiliar image
 	// may use other directories. What the volumes contain takes precedence.
-	found := collection.FindLogDirectories(disk, received.SearchRoots)
+	search := collection.FindLogDirectories(disk, received.SearchRoots)
+	found := search.Directories
 	if received.Config != "" {
 		options := config.Options{File: received.ConfigName, Release: version, Disk: disk}
 		parsed := collect.ParseConfig([]byte(received.Config), options)
@@ -123,6 +124,9 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 		}
 	}
 
+	if len(found) == 0 && !search.MayHaveOtherData {
+		return request, kube.ErrEmptyVolume
+	}
 	if len(found) == 0 {
 		return request, fault.New(fault.Usage, "", "no formatted log directory was found in %s",
 			strings.Join(received.SearchRoots, ", "))
