@@ -3,7 +3,7 @@ version: "2"
 
 run:
   timeout: 15m
-  build-tags: [conformance]
+  build-tags: [conformance, kubernetes]
 
 linters:
   default: none

@@ -23,10 +23,10 @@ BUILD   := $(GO) build -trimpath -buildvcs=$(VCS) -ldflags '-s -w $(STAMPS)'
 export CGO_ENABLED := 0
 
 .DEFAULT_GOAL := build
-.PHONY: help build demo test test-root race lint vuln fmt bench bench-large fuzz conformance conformance-all facts docs generate cross image package clean
+.PHONY: help build demo test test-root race lint vuln fmt bench bench-large fuzz conformance conformance-all conformance-kubernetes facts docs generate cross image package clean
 
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 18
+	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 24
 
 build: ## build ./kraftctl, one static binary
 	$(BUILD) -o kraftctl ./cmd/kraftctl
@@ -57,7 +57,7 @@ race: ## run the tests of the packages that start goroutines under the race dete
 	fi
 
 lint: $(LINTER) ## go vet, then golangci-lint with the layer rules of .golangci.yml
-	$(GO) vet -tags conformance ./...
+	$(GO) vet -tags conformance,kubernetes ./...
 	$(LINTER) run --allow-parallel-runners
 
 vuln: ## look for known vulnerabilities in what the binary calls; needs the database of the Go project, or a copy of it as VULNDB
@@ -95,6 +95,9 @@ conformance-all: export KRAFTCTL_CONFORMANCE_ALL := 1
 conformance-all: ## the same with every case on every release, and a million partitions, which takes hours on a small machine
 	KRAFTCTL_BIG_LOG=1 $(GO) test ./cmd/internal/command -run 'MemoryIsBounded' -count=1 -timeout 40m
 	GO=$(GO) .ci/conformance 6h
+
+conformance-kubernetes: ## run deploy/kubernetes and k8s:// on a real Kubernetes cluster; see conformance/kubernetes/doc.go
+	GO=$(GO) .ci/kubernetes $(TESTFLAGS)
 
 facts: ## compare our tables with a released Kafka, and update its configuration keys and messages: make facts KAFKA=4.5.0
 	mvn -q -B -f conformance/pom/pom.xml -Dkafka.version=$(KAFKA) dependency:build-classpath -Dmdep.outputFile=$(CURDIR)/.bin/classpath

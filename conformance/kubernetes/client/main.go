@@ -1,0 +1,173 @@
+//go:build kubernetes
+
+// Command client writes and checks numbered topic records for the Kubernetes tests. It runs in
+// a pod next to the cluster from deploy/kubernetes/kafka.yaml.
+//
+//	client write FIRST COUNT   write COUNT records with acks=all, numbered from FIRST
+//	client stream FIRST        write records until standard input is closed, and print how many
+//	client count               print the number of distinct records in the topic
+//	client replicated          fail unless every replica of the topic is in sync
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	topic      = "records"
+	partitions = 6
+	replicas   = 3
+
+	// timeout limits each operation, including its retries.
+	timeout = 2 * time.Minute
+)
+
+func main() {
+	log.SetFlags(0)
+	if err := run(os.Args[1], os.Args[2:]); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(command string, args []string) error {
+	var numbers []int
+	for _, arg := range args {
+		number, err := strconv.Atoi(arg)
+		if err != nil {
+			return err
+		}
+		numbers = append(numbers, number)
+	}
+
+	client, err := kgo.NewClient(
+		kgo.SeedBrokers("kafka-0.kafka:9092", "kafka-1.kafka:9092", "kafka-2.kafka:9092"),
+		kgo.DefaultProduceTopic(topic),
+		kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.DialTimeout(2*time.Second),
+		kgo.MetadataMinAge(500*time.Millisecond),
+	)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	switch command {
+	case "write":
+		return write(client, numbers[0], numbers[1])
+	case "stream":
+		return stream(client, numbers[0])
+	case "count":
+		return count(client)
+	case "replicated":
+		return checkReplicated(client)
+	default:
+		return fmt.Errorf("unknown command %q", command)
+	}
+}
+
+// write creates the topic only for the first record, so that a lost topic is not replaced.
+func write(client *kgo.Client, first, count int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+
+	if first == 0 {
+		_, err := kadm.NewClient(client).CreateTopic(ctx, partitions, replicas, nil, topic)
+		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+			return fmt.Errorf("cannot create the topic: %w", err)
+		}
+	}
+
+	var records []*kgo.Record
+	for number := first; number < first+count; number++ {
+		records = append(records, kgo.KeyStringRecord(strconv.Itoa(number), "value"))
+	}
+	return client.ProduceSync(ctx, records...).FirstErr()
+}
+
+// stream prints "started" after the first acknowledgement, and the number of records at the end.
+func stream(client *kgo.Client, first int) error {
+	const batch = 10
+
+	closed := make(chan struct{})
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		close(closed)
+	}()
+
+	for written := 0; ; {
+		if err := write(client, first+written, batch); err != nil {
+			return fmt.Errorf("after %d records: %w", written, err)
+		}
+		if written == 0 {
+			fmt.Println("started")
+		}
+		written += batch
+
+		select {
+		case <-closed:
+			fmt.Println(written)
+			return nil
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+func count(client *kgo.Client) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+
+	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
+	if err := errors.Join(err, ends.Error()); err != nil {
+		return fmt.Errorf("cannot list the end offsets: %w", err)
+	}
+	unread := map[int32]int64{} // the end offset of each partition that has unread records
+	for partition, end := range ends[topic] {
+		if end.Offset > 0 {
+			unread[partition] = end.Offset
+		}
+	}
+
+	keys := map[string]bool{}
+	client.AddConsumeTopics(topic)
+	for len(unread) > 0 {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("after %d records: %w", len(keys), err)
+		}
+		fetches.EachRecord(func(record *kgo.Record) {
+			keys[string(record.Key)] = true
+			if record.Offset+1 >= unread[record.Partition] {
+				delete(unread, record.Partition)
+			}
+		})
+	}
+	fmt.Println(len(keys))
+	return nil
+}
+
+func checkReplicated(client *kgo.Client) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+
+	topics, err := kadm.NewClient(client).ListTopics(ctx, topic)
+	if err := errors.Join(err, topics.Error()); err != nil {
+		return err
+	}
+	for _, partition := range topics[topic].Partitions {
+		if len(partition.ISR) < replicas {
+			return fmt.Errorf("partition %d has ISR %v", partition.Partition, partition.ISR)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,162 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	repositoryRoot = "../.."
+
+	// patience limits each command and each wait. It is generous because CI machines are slow.
+	patience = 5 * time.Minute
+)
+
+var (
+	kraftctlImage  = os.Getenv("KRAFTCTL_KUBERNETES_IMAGE")
+	kraftctlBinary = os.Getenv("KRAFTCTL_KUBERNETES_BINARY")
+	clientBinary   string
+)
+
+func TestMain(m *testing.M) {
+	if err := runTests(m); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func runTests(m *testing.M) error {
+	// Never use the cluster in KUBECONFIG by accident.
+	if kraftctlImage == "" {
+		return fmt.Errorf("run 'make conformance-kubernetes', or set %s to use the cluster in KUBECONFIG",
+			"KRAFTCTL_KUBERNETES_IMAGE")
+	}
+
+	dir, err := os.MkdirTemp("", "kraftctl-kubernetes-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
+	if kraftctlBinary == "" {
+		kraftctlBinary = filepath.Join(dir, "kraftctl")
+		if err := build(kraftctlBinary, repositoryRoot+"/cmd/kraftctl"); err != nil {
+			return err
+		}
+	}
+
+	nodes := exec.Command("kubectl", "get", "nodes", "--output=jsonpath={.items[0].status.nodeInfo.architecture}")
+	nodes.Stderr = os.Stderr
+	architecture, err := nodes.Output()
+	if err != nil {
+		return fmt.Errorf("cannot list the Kubernetes nodes: %w", err)
+	}
+	clientBinary = filepath.Join(dir, "client")
+	if err := build(clientBinary, "./client", "GOOS=linux", "GOARCH="+string(architecture)); err != nil {
+		return err
+	}
+
+	m.Run() // the test binary exits with this result when TestMain returns
+	return nil
+}
+
+func build(binary, pkg string, env ...string) error {
+	cmd := exec.Command(cmp.Or(os.Getenv("GO"), "go"),
+		"build", "-tags=kubernetes", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, pkg)
+	cmd.Env = append(append(os.Environ(), "CGO_ENABLED=0"), env...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("cannot build %s: %w\n%s", pkg, err, out)
+	}
+	return nil
+}
+
+// skipIfShort skips a test that is too slow for the short run in CI.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not part of the short run")
+	}
+}
+
+// result describes a command that has exited.
+type result struct {
+	command        string
+	code           int // -1 if the command could not start or was killed
+	stdout, stderr string
+}
+
+func (r result) String() string {
+	return fmt.Sprintf("%s\nexit code %d\n%s%s", r.command, r.code, r.stdout, r.stderr)
+}
+
+// err returns nil if the command succeeded.
+func (r result) err() error {
+	if r.code != 0 {
+		return fmt.Errorf("%s", r)
+	}
+	return nil
+}
+
+// mustSucceed ends the test if the command failed, and otherwise returns its standard output.
+func (r result) mustSucceed(t *testing.T) string {
+	t.Helper()
+	if r.code != 0 {
+		t.Fatal(r)
+	}
+	return r.stdout
+}
+
+// run runs a command, and kills it if it takes longer than patience.
+func run(cmd *exec.Cmd) result {
+	var stdout, stderr strings.Builder
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	cmd.WaitDelay = time.Second
+
+	if err := cmd.Start(); err != nil {
+		return result{command: cmd.String(), code: -1, stderr: err.Error()}
+	}
+	timer := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+	defer timer.Stop()
+	_ = cmd.Wait() // the exit code describes a failure
+
+	return result{
+		command: cmd.String(),
+		code:    cmd.ProcessState.ExitCode(),
+		stdout:  stdout.String(),
+		stderr:  stderr.String(),
+	}
+}
+
+// kraftctl runs kraftctl outside the cluster, as an operator would on a laptop.
+func kraftctl(args ...string) result {
+	return run(exec.Command(kraftctlBinary, args...))
+}
+
+// eventually repeats check until it returns nil, and ends the test if that takes too long.
+func eventually(t *testing.T, description string, check func() error) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+
+	for {
+		err := check()
+		if err == nil {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			t.Fatalf("timed out waiting until %s: %v", description, err)
+		case <-time.After(time.Second):
+		}
+	}
+}

@@ -1,0 +1,171 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// namespace is a Kubernetes namespace that is deleted at the end of a test.
+type namespace struct {
+	name string
+	dir  string // the working directory of the documented commands; has a copy of deploy/kubernetes
+
+	hasClient bool // whether the pod that writes and reads records exists
+	records   int  // the number of acknowledged topic records
+}
+
+// edit replaces every occurrence of a text in deploy/kubernetes/kafka.yaml.
+type edit struct{ from, to string }
+
+// newNamespace creates an empty namespace that enforces the "restricted" Pod Security Standard.
+func newNamespace(t *testing.T) *namespace {
+	t.Helper()
+	ns := &namespace{name: "kraftctl-test-" + strings.ToLower(rand.Text()[:8]), dir: t.TempDir()}
+	if err := os.CopyFS(filepath.Join(ns.dir, "deploy"), os.DirFS(repositoryRoot+"/deploy")); err != nil {
+		t.Fatal(err)
+	}
+
+	ns.kubectl("create", "namespace", ns.name).mustSucceed(t)
+	t.Cleanup(func() {
+		if t.Failed() {
+			ns.logPods(t)
+		}
+
+		// A Kafka node without a quorum would use its whole grace period and slow down the next test.
+		ns.kubectl("delete", "namespace", ns.name, "--wait=false").mustSucceed(t)
+		ns.kubectl("delete", "pods", "--all", "--now", "--wait=false").mustSucceed(t)
+	})
+	ns.kubectl("label", "namespace", ns.name, "pod-security.kubernetes.io/enforce=restricted").mustSucceed(t)
+	return ns
+}
+
+// deployExample deploys the example to a new namespace with the documented commands. It does
+// not wait for the pods.
+func deployExample(t *testing.T, edits ...edit) *namespace {
+	t.Helper()
+	ns := newNamespace(t)
+	ns.runDocumented(t, "Deploy the cluster", 1)
+	ns.apply(t, edits...)
+	return ns
+}
+
+// startExample is like deployExample, but waits until all three nodes are ready and are voters.
+func startExample(t *testing.T, edits ...edit) *namespace {
+	t.Helper()
+	ns := deployExample(t, edits...)
+	ns.runDocumented(t, "Deploy the cluster", 3)
+	ns.awaitReady(t, 3)
+	return ns
+}
+
+// apply applies the original kafka.yaml with the given edits. Earlier edits are discarded.
+func (ns *namespace) apply(t *testing.T, edits ...edit) {
+	t.Helper()
+	const path = "deploy/kubernetes/kafka.yaml"
+	manifest := readFile(t, filepath.Join(repositoryRoot, path))
+	for _, edit := range edits {
+		if !strings.Contains(manifest, edit.from) {
+			t.Fatalf("%s does not contain %q", path, edit.from)
+		}
+		manifest = strings.ReplaceAll(manifest, edit.from, edit.to)
+	}
+
+	if err := os.WriteFile(filepath.Join(ns.dir, path), []byte(manifest), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ns.runDocumented(t, "Deploy the cluster", 2)
+}
+
+// address returns the k8s:// address of the example's StatefulSet.
+func (ns *namespace) address() string {
+	return "k8s://" + ns.name + "/kafka"
+}
+
+// kubectl runs kubectl in the namespace.
+func (ns *namespace) kubectl(args ...string) result {
+	return run(ns.kubectlCommand(args...))
+}
+
+func (ns *namespace) kubectlCommand(args ...string) *exec.Cmd {
+	return exec.Command("kubectl", append([]string{"--namespace", ns.name}, args...)...)
+}
+
+// kraftctlIn runs kraftctl in Kafka's container of a pod.
+func (ns *namespace) kraftctlIn(pod string, args ...string) result {
+	prefix := []string{"exec", pod, "--container=kafka", "--", "/opt/kraftctl/kraftctl"}
+	return ns.kubectl(append(prefix, args...)...)
+}
+
+// shell runs a script with the variables that the documented commands use.
+func (ns *namespace) shell(script string) result {
+	cmd := exec.Command("sh", "-ec", script)
+	cmd.Dir = ns.dir
+	cmd.Env = append(os.Environ(), "NAMESPACE="+ns.name, "KRAFTCTL_IMAGE="+kraftctlImage)
+	return run(cmd)
+}
+
+// runDocumented runs a block of commands from docs/guides/deploy.md, and returns its output.
+func (ns *namespace) runDocumented(t *testing.T, heading string, number int) string {
+	t.Helper()
+	return ns.shell(documentedCommands(t, heading, number)).mustSucceed(t)
+}
+
+// documentedCommands returns a block of shell commands below a heading of docs/guides/deploy.md.
+// The first block has the number 1.
+func documentedCommands(t *testing.T, heading string, number int) string {
+	t.Helper()
+	page := readFile(t, repositoryRoot+"/docs/guides/deploy.md")
+	_, section, _ := strings.Cut(page, "# "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n#")
+
+	blocks := strings.Split(section, "```sh\n")
+	if number >= len(blocks) {
+		t.Fatalf("docs/guides/deploy.md has no block %d below the heading %q", number, heading)
+	}
+	commands, _, _ := strings.Cut(blocks[number], "```")
+	return commands
+}
+
+// awaitReady waits until the StatefulSet has exactly the given number of pods, all of which are
+// up to date and ready. A node is ready only if it is a voter.
+func (ns *namespace) awaitReady(t *testing.T, replicas int) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("%d pods are ready", replicas), func() error {
+		if err := ns.kubectl("rollout", "status", "statefulset/kafka", "--timeout=30s").err(); err != nil {
+			return err
+		}
+
+		// The status of the StatefulSet lags behind, and a pod stays ready while it terminates.
+		const states = `{range .items[*]}{.status.containerStatuses[0].ready}{.metadata.deletionTimestamp} {end}`
+		pods := ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath="+states)
+		if pods.stdout != strings.Repeat("true ", replicas) {
+			return fmt.Errorf("%s", pods)
+		}
+		return nil
+	})
+}
+
+// logPods logs what is needed to understand a failed test.
+func (ns *namespace) logPods(t *testing.T) {
+	t.Log(ns.kubectl("get", "pods,persistentvolumeclaims"))
+	t.Log(ns.kubectl("get", "events", "--field-selector=type=Warning"))
+	for pod := range strings.FieldsSeq(ns.kubectl("get", "pods", "--output=name").stdout) {
+		t.Log(ns.kubectl("logs", pod, "--all-containers", "--ignore-errors", "--tail=20"))
+	}
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}

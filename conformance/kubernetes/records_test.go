@@ -1,0 +1,134 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// clientPod idles, so that the tests can copy the client into it and run it.
+const clientPod = `
+apiVersion: v1
+kind: Pod
+metadata: {name: client}
+spec:
+  terminationGracePeriodSeconds: 0
+  securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+  containers:
+    - name: client
+      image: busybox
+      command: [sleep, "86400"]
+      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+`
+
+// clientCommand returns a command that runs the program in the client directory in a pod.
+func (ns *namespace) clientCommand(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	if !ns.hasClient {
+		ns.createClient(t)
+		ns.hasClient = true
+	}
+	return ns.kubectlCommand(append([]string{"exec", "--stdin", "client", "--", "/tmp/client"}, args...)...)
+}
+
+func (ns *namespace) createClient(t *testing.T) {
+	t.Helper()
+	create := ns.kubectlCommand("create", "--filename=-")
+	create.Stdin = strings.NewReader(clientPod)
+	run(create).mustSucceed(t)
+	ns.kubectl("wait", "pod/client", "--for=condition=Ready", "--timeout="+patience.String()).mustSucceed(t)
+
+	binary, err := os.Open(clientBinary)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer binary.Close()
+	upload := ns.kubectlCommand("exec", "--stdin", "client", "--", "sh", "-ec", "cat >/tmp/client; chmod +x /tmp/client")
+	upload.Stdin = binary
+	run(upload).mustSucceed(t)
+}
+
+// writeRecords writes more records with acks=all. The first call creates the topic "records"
+// with 6 partitions and 3 replicas.
+func (ns *namespace) writeRecords(t *testing.T, count int) {
+	t.Helper()
+	run(ns.clientCommand(t, "write", strconv.Itoa(ns.records), strconv.Itoa(count))).mustSucceed(t)
+	ns.records += count
+}
+
+// countRecords reads the topic from the beginning, and returns the number of distinct records.
+func (ns *namespace) countRecords(t *testing.T) int {
+	t.Helper()
+	var count int
+	eventually(t, "the topic can be read", func() error {
+		counted := run(ns.clientCommand(t, "count"))
+		if err := counted.err(); err != nil {
+			return err
+		}
+		_, err := fmt.Sscan(counted.stdout, &count)
+		return err
+	})
+	return count
+}
+
+// checkRecords ends the test unless the topic contains every acknowledged record.
+func (ns *namespace) checkRecords(t *testing.T) {
+	t.Helper()
+	if got := ns.countRecords(t); got != ns.records {
+		t.Fatalf("the topic contains %d records, but %d were acknowledged", got, ns.records)
+	}
+	t.Logf("read all %d acknowledged records", ns.records)
+}
+
+// awaitReplicated waits until all replicas of the topic are in sync.
+func (ns *namespace) awaitReplicated(t *testing.T) {
+	t.Helper()
+	eventually(t, "all replicas are in sync", func() error {
+		return run(ns.clientCommand(t, "replicated")).err()
+	})
+}
+
+// whileProducing calls action while a producer writes with acks=all. The test fails if a record
+// is not acknowledged.
+func (ns *namespace) whileProducing(t *testing.T, action func()) {
+	t.Helper()
+	producer := ns.clientCommand(t, "stream", strconv.Itoa(ns.records))
+	producer.Stderr = t.Output()
+	stdin, err := producer.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	stdout, err := producer.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := producer.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		_ = producer.Process.Kill() // it has already exited unless the test failed
+		_ = producer.Wait()
+	}()
+
+	output := bufio.NewReader(stdout)
+	if line, err := output.ReadString('\n'); line != "started\n" {
+		t.Fatalf("the producer did not start: %q, %v", line, err)
+	}
+	action()
+
+	// The producer stops when its standard input is closed.
+	_ = stdin.Close()
+	rest, _ := io.ReadAll(output)
+	written, err := strconv.Atoi(strings.TrimSpace(string(rest)))
+	if err != nil {
+		t.Fatalf("the producer failed: it printed %q instead of a number of records", rest)
+	}
+	ns.records += written
+}
