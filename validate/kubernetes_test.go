@@ -1,6 +1,7 @@
 package validate_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -118,5 +119,26 @@ func TestOwnerOfNewDisk(t *testing.T) {
 		if has(report, "bind-mount-owner") != want {
 			t.Errorf("%q: %+v", spec, report.Findings)
 		}
+	}
+}
+
+func TestDeployExample(t *testing.T) {
+	data, err := os.ReadFile("../deploy/kubernetes/kafka.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	check := func(text string) *validate.Report {
+		return checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: text}}, validate.Options{Release: release.V4_3})
+	}
+
+	report := check(string(data))
+	if problems := findingsOf(report); len(report.Files) != 3 || len(problems) > 0 {
+		t.Errorf("got %d nodes and findings %q, want 3 nodes and no errors or warnings", len(report.Files), problems)
+	}
+
+	// The overrides are part of the checked configuration.
+	report = check(strings.ReplaceAll(string(data), "node.id=$(NODE_ID)", "node.id=0"))
+	if !strings.Contains(strings.Join(findingsOf(report), "\n"), "error ") {
+		t.Errorf("with the same node.id in all pods: got findings %q, want an error", findingsOf(report))
 	}
 }

@@ -71,16 +71,23 @@ func (n *Node) write(title string, at finding.Place, props settings, r *Result) 
 		if p.unknown == "" {
 			continue
 		}
-		props[i].value = "${unknown}"
-		n.Unknown = append(n.Unknown, p.name)
-		if def, known := release.LookupConfigKey(n.rules(), p.name); known && def.Type != release.TypePassword { // few rules ask for others
-			r.Unknown = append(r.Unknown, finding.Skipped{File: r.File, What: p.name + " of " + n.Name, Because: p.unknown})
-		}
+		props[i].value = unknownValue
+		n.markUnknown(p, r)
 	}
 	n.Text = []byte("# " + strings.NewReplacer("\n", " ", "\r", " ").Replace(title) + "\n")
 	n.Lines = append(n.Lines, at)
 	for _, p := range props {
 		n.append(p)
+	}
+}
+
+// markUnknown records that the value of a property is not in the files.
+func (n *Node) markUnknown(p setting, r *Result) {
+	n.Unknown = append(n.Unknown, p.name)
+
+	// Few rules read passwords or the keys of plugins, so these are not worth a note.
+	if def, known := release.LookupConfigKey(n.rules(), p.name); known && def.Type != release.TypePassword {
+		r.Unknown = append(r.Unknown, finding.Skipped{File: r.File, What: p.name + " of " + n.Name, Because: p.unknown})
 	}
 }
 
@@ -120,7 +127,22 @@ func (n *Node) mask() {
 			secrets = append(secrets, value)
 		}
 	}
+
+	// Several overrides can share a line, which must then be hidden for all of them.
+	type fileLine struct {
+		file string
+		line int
+	}
+	hiddenLines := map[fileLine]bool{}
+	for _, p := range n.Lines {
+		if p.Excerpt == "" {
+			hiddenLines[fileLine{p.File, p.Line}] = true
+		}
+	}
 	hide := func(p *finding.Place) {
+		if hiddenLines[fileLine{p.File, p.Line}] {
+			p.Excerpt = ""
+		}
 		for _, secret := range secrets {
 			if len(secret) >= 4 { // a shorter one is masked on its own line only
 				p.Excerpt = strings.ReplaceAll(p.Excerpt, secret, release.Redacted)
@@ -184,14 +206,14 @@ func (c *container) check(props settings) {
 }
 
 var (
-	kafkaTool = text.LazyRegexp(`kafka-[a-z][a-z-]*(\.sh)?\b`)
+	kafkaTool = text.LazyRegexp(`kafka-[a-z][a-z-]*(\.sh)?(\s|$)`)
 	agentPort = text.LazyRegexp(`-javaagent:\S*=\S*\d|jmxremote\.port=\d`)
 )
 
 // blocked finds a health check that cannot succeed: what gives Kafka a port of its own for metrics holds for its tools in the container, too.
 func (c *container) blocked() {
 	command := strings.Join(c.probe, " ")
-	tool := kafkaTool().FindString(command)
+	tool := strings.TrimSpace(kafkaTool().FindString(command))
 	for _, name := range []string{"JMX_PORT", "KAFKA_OPTS", "KAFKA_JMX_OPTS"} {
 		v := c.env.get(name)
 		if tool != "" && v.value != "" && !strings.Contains(command, name) && (name == "JMX_PORT" || agentPort().MatchString(v.value)) {

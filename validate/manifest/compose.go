@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
@@ -225,15 +226,43 @@ func (p *project) script(c *container) {
 	}
 }
 
-// shellLine is a command in one text that gives a shell a script: bash -c "SCRIPT".
-var shellLine = text.LazyRegexp(`(?s)^\s*(\S+)\s+(-\w*c)\s+(.*)$`)
-
-// splitCommand takes a command in one text apart, as far as it matters here.
+// splitCommand splits a command that is given as one string. Compose interprets quotes and
+// backslashes, but does not run a shell.
 func splitCommand(command string) []string {
-	if m := shellLine().FindStringSubmatch(command); m != nil {
-		return []string{m[1], m[2], strings.Trim(strings.TrimSpace(m[3]), `"'`)}
+	var (
+		words   []string
+		word    strings.Builder
+		inWord  bool
+		quote   rune
+		escaped bool
+	)
+	for _, r := range command {
+		switch {
+		case escaped:
+			word.WriteRune(r)
+			escaped = false
+		case r == '\\' && quote != '\'':
+			escaped = true
+		case quote != 0 && r == quote:
+			quote = 0
+		case quote == 0 && (r == '"' || r == '\''):
+			quote = r
+		case quote == 0 && unicode.IsSpace(r):
+			if inWord {
+				words = append(words, word.String())
+			}
+			word.Reset()
+			inWord = false
+			continue
+		default:
+			word.WriteRune(r)
+		}
+		inWord = true
 	}
-	return strings.Fields(command)
+	if inWord {
+		words = append(words, word.String())
+	}
+	return words
 }
 
 // volume reads SOURCE:TARGET:MODE, a TARGET alone, or the fields of the long form.

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -44,7 +42,8 @@ type container struct {
 // add checks whether a container is a Kafka node, and puts it, or why it cannot be checked, in the result.
 func (t *tree) add(r *Result, c container) {
 	c.image = parseImage(c.Image)
-	if c.family, c.known = familyOf(c.image, c.env); c.family == nil || r.Err != nil {
+	c.family, c.known = familyOf(c.image, c.env)
+	if r.Err != nil {
 		return
 	}
 	tooOld := false
@@ -52,22 +51,34 @@ func (t *tree) add(r *Result, c container) {
 		c.Release, tooOld = c.family.releaseOf(c.image.tag)
 		c.certain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
 	}
+
+	cmd := c.interpret(r, c.startsKafka)
 	switch {
+	case len(cmd.starts) > 0 && len(r.Nodes) >= maxNodes:
+		r.Err = errTooLarge
+	case t.addServer(r, c, cmd, tooOld):
+	case c.family == nil:
+		if len(cmd.starts) > 1 {
+			r.leaveOut(c.Name, "the arguments of kafka-server-start depend on a condition in the container")
+		} else if cmd.err != nil && strings.Contains(strings.Join(c.words(), " "), "kafka-server-start") {
+			r.leaveOut(c.Name, "%s", cmd.err)
+		}
 	case c.known && c.pod != nil && c.mounted():
-	case c.known && c.lost == nil && !c.starts(): // a tool run from the image of Kafka
+	case c.known && c.lost == nil && !c.mayStartKafka(cmd): // a tool run from the image of Kafka
 		if c.running && isKRaft(c.env) {
 			r.leaveOut(c.Name, "the container uses an unknown start script")
 		}
 	case len(c.env) > maxVariables || len(r.Nodes) == maxNodes:
 		r.Err = errTooLarge
 	default:
-		t.translate(r, &c, tooOld)
+		t.translate(r, &c, cmd, tooOld)
 	}
 }
 
 // translate makes a node of a container whose properties come from its variables.
-func (t *tree) translate(r *Result, c *container, tooOld bool) {
-	f, changes := c.family, c.run()
+func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
+	f := c.family
+	changes := c.applyCommand(cmd)
 	props := f.translate(c.env, c.imagePlace)
 	if !c.known && props.get("log.dirs").place == c.imagePlace { // not from a variable
 		props.remove("log.dirs")
@@ -104,6 +115,11 @@ func (t *tree) translate(r *Result, c *container, tooOld bool) {
 		title += " (" + c.Image + ")"
 	}
 	c.write(title, c.place, props, r)
+	t.finish(r, c)
+}
+
+// finish checks the storage of a container whose configuration is known, and adds its node.
+func (t *tree) finish(r *Result, c *container) {
 	c.deploy()
 	if c.known {
 		t.owned(c)
@@ -175,159 +191,4 @@ func (c *container) mount(m mount) {
 		return
 	}
 	c.mounts = append(c.mounts, m)
-}
-
-func (c *container) starts() bool {
-	command := strings.Join(c.words(), " ")
-	return command == "" || strings.Contains(command, "kafka-server-start") || c.family.startedBy(command)
-}
-
-// run applies what the command of a container does to its variables before it starts Kafka. The usual one gives each pod its
-// ID: export KAFKA_NODE_ID=${HOSTNAME##*-}. It reports whether the command changes the settings in a way that cannot be followed.
-func (c *container) run() (changes bool) {
-	words := c.words()
-	i := slices.IndexFunc(words, func(word string) bool { return shellOption().MatchString(word) })
-	if i < 0 || i+1 == len(words) {
-		return rewrites(strings.Join(words, " "))
-	}
-	host := setting{name: "HOSTNAME", value: c.hostname}
-	if c.hostname == "" {
-		host.unknown = "the value is the name of the running container"
-	}
-	s := shell{c, settings{host}}
-	for _, statement := range statements(words[i+1]) {
-		switch {
-		case c.family.startedBy(statement) && !rewrites(statement):
-			return false
-		case s.assign(statement), harmless().MatchString(statement):
-		case rewrites(statement):
-			return true
-		default:
-			c.scripted = true
-		}
-	}
-	return false
-}
-
-var (
-	shellOption = text.LazyRegexp(`^-\w*c$`)                          // makes a shell run the next word: bash -ec SCRIPT
-	harmless    = text.LazyRegexp(`^(set|echo|sleep|true|:)\b[^>]*$`) // commands that leave the container as it is
-)
-
-func (f *family) startedBy(statement string) bool {
-	return slices.ContainsFunc(f.scripts, func(script string) bool { return strings.Contains(statement, script) })
-}
-
-// rewriting are texts in commands that may change what the variables say.
-var rewriting = []string{"KAFKA_", "CLUSTER_ID", "--override", ".properties", "/etc/confluent/docker/configure"}
-
-func rewrites(command string) bool {
-	return slices.ContainsFunc(rewriting, func(text string) bool { return strings.Contains(command, text) })
-}
-
-// statement is what a script has up to a line end, ; or && outside of quotes; or a comment, which follows a blank; or &&.
-var statement = text.LazyRegexp(`(?:\\(?s:.)|"(?:\\(?s:.)|[^"\\])*"|'[^']*'|[^\s;&"'\\]#+|[^\\"';&\n#]|&[^&\n])+|#.*|&&`)
-
-func statements(script string) []string {
-	var all []string
-	for _, s := range statement().FindAllString(strings.ReplaceAll(script, "\\\n", " "), -1) {
-		if s = strings.TrimSpace(s); s != "" && s != "&&" && s[0] != '#' {
-			all = append(all, s)
-		}
-	}
-	return all
-}
-
-// shell follows the assignments of a script.
-type shell struct {
-	*container
-	own settings // the variables of the script
-}
-
-const quoted = `"(?:[^"\\]|\\.)*"|'[^']*'`
-
-var (
-	// assignment is NAME=VALUE, whose value is made of parts in quotes, computed values, and plain characters.
-	shellAssignment = text.LazyRegexp(`^([A-Za-z_]\w*)=((?:\$\(\([^()]*\)\)|\$\([^()]*\)|` + quoted + `|[^\s"'` + "`" + `])*)(?:\s+|$)`)
-	quotedPart      = text.LazyRegexp(quoted)
-	// expansion is $((sum)), $(command), ${NAME}, ${NAME##*-}, ${NAME:-default} or $NAME.
-	expansion = text.LazyRegexp(`\$\(\(([^()]*)\)\)|\$\(([^()]*)\)|\$\{(\w+)(##\*-|:-[^}]*)?\}|\$(\w+)`)
-)
-
-// assign carries out a statement that only sets variables, and reports whether it is one.
-func (s *shell) assign(statement string) bool {
-	rest, exported := strings.CutPrefix(statement, "export ")
-	for rest = strings.TrimSpace(rest); rest != ""; {
-		m := shellAssignment().FindStringSubmatch(rest)
-		if m == nil {
-			return false
-		}
-		rest = rest[len(m[0]):]
-		v := setting{name: m[1], place: s.place}
-		v.value, v.unknown = s.expand(m[2])
-		if exported || s.env.has(v.name) {
-			s.env.set(v)
-		}
-		s.own.set(v)
-	}
-	return true
-}
-
-// expand returns the value of a word: what stands in single quotes is taken as it is.
-func (s *shell) expand(word string) (value, unknown string) {
-	var h holes
-	word = quotedPart().ReplaceAllStringFunc(word, func(part string) string {
-		if part[0] == '\'' {
-			return h.add(setting{value: strings.Trim(part, "'")})
-		}
-		return strings.Trim(part, `"`)
-	})
-	word = expansion().ReplaceAllStringFunc(word, func(match string) string {
-		m := expansion().FindStringSubmatch(match)
-		v := s.lookup(m[3] + m[5])
-		switch {
-		case m[1] != "":
-			v = s.sum(m[1])
-		case strings.HasPrefix(m[2], "hostname"):
-			v = s.lookup("HOSTNAME")
-		case m[2] != "":
-			v.unknown = "the value is computed by a command in the container"
-		case strings.HasPrefix(m[4], ":-") && v.value == "" && v.unknown == "":
-			return m[4][len(":-"):]
-		case m[4] == "##*-":
-			v.value = v.value[strings.LastIndexByte(v.value, '-')+1:]
-		}
-		return h.add(v)
-	})
-	return h.fill(strings.ReplaceAll(word, `\`, ""))
-}
-
-func (s *shell) lookup(name string) setting { return cmp.Or(s.own.get(name), s.env.get(name)) }
-
-// sums are terms with signs, of which each is a number or a name.
-var (
-	sums  = text.LazyRegexp(`^\s*(?:[+-]?\s*\w+\s*)+$`)
-	terms = text.LazyRegexp(`([+-]?)\s*(\w+)`)
-)
-
-// sum returns the value of $((text)), of which only + and - are followed.
-func (s *shell) sum(text string) setting {
-	text, unknown := s.expand(text)
-	if !sums().MatchString(text) {
-		return setting{unknown: cmp.Or(unknown, "the value is computed by arithmetic in the container's command")}
-	}
-	total := 0
-	for _, term := range terms().FindAllStringSubmatch(text, -1) {
-		v := s.lookup(term[2])
-		number, err := strconv.Atoi(cmp.Or(v.value, term[2]))
-		if err != nil {
-			return setting{unknown: cmp.Or(unknown, v.unknown, "the value is computed by arithmetic in "+
-				"the container's command")}
-		}
-		if term[1] == "-" {
-			number = -number
-		}
-		total += number
-	}
-	return setting{value: strconv.Itoa(total), unknown: unknown}
 }

@@ -108,7 +108,8 @@ type Result struct {
 	Template bool  // the file is a template of YAML (Helm, Jinja), which has to be rendered first
 	Err      error // says that the file is no YAML, or too large or too deep to be read
 
-	parsed *document // nil for a file that was not read
+	parsed     *document // nil for a file that was not read
+	scriptWork int       // the work spent on the commands of its containers
 }
 
 // IsYAML says by its name whether a file may be for Read.

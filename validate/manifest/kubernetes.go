@@ -156,13 +156,13 @@ func (res resource) workload(kind string, spec *node) {
 				title = fmt.Sprintf("%s[%d]", title, i)
 			}
 			if c.kind == yaml.MappingNode {
-				p.container(c, title)
+				p.add(p.result, p.newContainer(c, title))
 			}
 		}
 	}
 }
 
-func (p pod) container(from *node, title string) {
+func (p pod) newContainer(from *node, title string) container {
 	c := container{
 		Node: Node{Name: title, Image: from.text("image"), InPod: true}, place: from.Place, imagePlace: from.at("image"), pod: &p, spec: from,
 		entrypoint: from.texts("command"), command: from.texts("args"), memory: from.get("resources", "limits", "memory"),
@@ -185,7 +185,7 @@ func (p pod) container(from *node, title string) {
 	for _, e := range from.list("env") {
 		p.env(e, &c)
 	}
-	p.add(p.result, c)
+	return c
 }
 
 // links adds the variables that Kubernetes sets for the Services of the pod's namespace, as far as an image minds them.

@@ -74,12 +74,19 @@ data: {id: "7"}
 		{
 			name: "a script that does more", note: "the container's command modifies the configuration",
 			text: podOf(`          command: [sh, -c]
-          args: ["if true; then export KAFKA_NODE_ID=1; fi; exec /etc/kafka/docker/run"]
+          args: ["sed -i /node/d /opt/kafka/config/server.properties; exec /etc/kafka/docker/run"]
           env: [{name: KAFKA_PROCESS_ROLES, value: broker}]
 `),
 		},
 		{
-			name: "a script that counts from 100", want: []string{"process.roles=broker", "node.id=105", "advertised.listeners=X://pod-ip-kafka-5:9092", "listeners=X://0.0.0.0:9092"},
+			name: "a condition and an unset", want: []string{"process.roles=broker", "node.id=1"},
+			text: podOf(`          command: [sh, -c]
+          args: ["if true; then export KAFKA_NODE_ID=1; fi; unset KAFKA_X; exec /etc/kafka/docker/run"]
+          env: [{name: KAFKA_PROCESS_ROLES, value: broker}, {name: KAFKA_X, value: x}]
+`),
+		},
+		{
+			name: "a script that counts from 100", want: []string{"process.roles=broker", "advertised.listeners=X://pod-ip-kafka-5:9092", "node.id=105", "listeners=X://0.0.0.0:9092"},
 			text: podOf(`          command:
             - bash
             - -ec

@@ -19,6 +19,8 @@ type mount struct {
 	// name is that of a pod's volume; target is the path in the container.
 	name   string
 	target string
+	// subPath is the file or directory of a pod's volume that is mounted; empty for the whole volume.
+	subPath string
 	// source names the volume or the directory outside; empty for one that is gone with the container.
 	source string
 	place  finding.Place
@@ -151,13 +153,19 @@ func (p *pod) replaced(c *container) {
 	}
 }
 
-func (c *container) volumeOf(dir string) Volume {
-	var m mount // the innermost
-	for _, other := range c.mounts {
-		if fsx.Within(dir, other.target) && len(other.target) > len(m.target) {
-			m = other
+// mountOf returns the innermost mount that contains a path, or the zero mount.
+func (c *container) mountOf(name string) mount {
+	var innermost mount
+	for _, m := range c.mounts {
+		if fsx.Within(name, m.target) && len(m.target) > len(innermost.target) {
+			innermost = m
 		}
 	}
+	return innermost
+}
+
+func (c *container) volumeOf(dir string) Volume {
+	m := c.mountOf(dir)
 	if m.source == "" || c.hidden(m.target, dir) != "" {
 		return Volume{Place: m.place}
 	}
@@ -190,7 +198,7 @@ func (f *family) forData(m mount) bool {
 // volume returns what a container mounts. Claims outlive a pod, and so do the directories of the machine it runs on.
 func (p pod) volume(m *node) mount {
 	name := m.text("name")
-	at := mount{name: name, target: m.text("mountPath"), place: m.Place}
+	at := mount{name: name, target: m.text("mountPath"), subPath: m.text("subPath"), place: m.Place}
 	own := p.name + "/" + name // that no other pod has
 	for _, v := range p.spec.list("volumes") {
 		if v.text("name") != name {

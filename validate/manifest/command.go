@@ -1,0 +1,270 @@
+package manifest
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest/shell"
+)
+
+// maxScriptWork limits the [shell.Result.Work] of all containers in a file. A small file
+// can define thousands of containers with replicas and YAML aliases.
+const maxScriptWork = 64 << 20
+
+// command is the interpreted command of a container.
+type command struct {
+	starts []shell.Start
+	err    error
+
+	env      map[string]string  // the variables before the command runs
+	unknowns map[string]setting // what the placeholders stand for
+	// sources are the values in the manifests that the command consists of or has read.
+	sources []*node
+}
+
+// interpret follows the container's command until it starts the program that isTarget selects.
+func (c *container) interpret(r *Result, isTarget func(args []string) bool) *command {
+	cmd := &command{env: map[string]string{}, unknowns: map[string]setting{}}
+	words := c.words()
+	if len(words) == 0 {
+		return cmd
+	}
+	if r.scriptWork > maxScriptWork {
+		cmd.err = shell.ErrTooComplex
+		return cmd
+	}
+
+	for _, v := range c.env {
+		cmd.env[v.name] = cmd.encode(v)
+	}
+	host := setting{name: "HOSTNAME", value: c.hostname}
+	if c.hostname == "" {
+		host.unknown = "the value is the name of the running container"
+	}
+	environment := shell.Container{
+		Env:        cmd.env,
+		HasMoreEnv: c.missing != "",
+		Hostname:   cmd.encode(host),
+		IsTarget:   isTarget,
+	}
+
+	if c.pod != nil {
+		for i, word := range words {
+			words[i] = cmd.expandReferences(word)
+		}
+		cmd.sources = slices.Concat(c.spec.list("command"), c.spec.list("args"))
+		environment.ReadFile = func(name string) (string, bool) {
+			file := c.configMapFile(name)
+			if file != nil && !slices.Contains(cmd.sources, file) {
+				cmd.sources = append(cmd.sources, file)
+			}
+			return file.text(), file != nil
+		}
+	}
+
+	result, err := shell.Interpret(words, environment)
+	r.scriptWork += result.Work
+	cmd.starts = result.Starts
+	cmd.err = err
+	return cmd
+}
+
+// encode returns the value of a variable, or a new placeholder if the value is unknown.
+func (cmd *command) encode(v setting) string {
+	if v.unknown == "" {
+		return v.value
+	}
+	placeholder := shell.Placeholder(len(cmd.unknowns))
+	cmd.unknowns[placeholder] = v
+	return placeholder
+}
+
+// decode converts a text with placeholders to a value, or to the reason why it is unknown.
+func (cmd *command) decode(encoded string) (value, unknown string) {
+	var h holes
+	value, unknownVariable := h.fill(shell.ReplacePlaceholders(encoded, func(placeholder string) string {
+		if v, found := cmd.unknowns[placeholder]; found && len(h) < maxVariables {
+			return h.add(v)
+		}
+		if placeholder == shell.Undefined {
+			unknown = cmp.Or(unknown, "the value uses a variable that is not defined in the given files")
+		}
+		unknown = cmp.Or(unknown, computedInContainer)
+		return ""
+	}))
+	return value, cmp.Or(unknownVariable, unknown)
+}
+
+const computedInContainer = "the value is computed by a command in the container"
+
+var upperCaseName = text.LazyRegexp(`^[A-Z][A-Z0-9_]*$`)
+
+// expandReferences replaces $(NAME) in a word of a command, as Kubernetes does.
+func (cmd *command) expandReferences(word string) string {
+	length := len(word)
+	return reference().ReplaceAllStringFunc(word, func(match string) string {
+		if match == "$$" {
+			return "$"
+		}
+		name := match[len("$(") : len(match)-1]
+		value, defined := cmd.env[name]
+		length += len(value)
+		switch {
+		case length > maxSize:
+			return shell.Computed
+		case defined:
+			return value
+		case upperCaseName().MatchString(name):
+			return shell.Undefined // a Service, a Secret or Kustomize may define it
+		default:
+			return match // a command substitution such as $(hostname)
+		}
+	})
+}
+
+// configMapFile returns the ConfigMap value that is mounted at a path, or nil.
+func (c *container) configMapFile(name string) *node {
+	m := c.mountOf(name)
+	if m.name == "" {
+		return nil
+	}
+	inVolume := strings.TrimPrefix(path.Join("/", m.subPath, strings.TrimPrefix(name, m.target)), "/")
+
+	for _, volume := range c.pod.spec.list("volumes") {
+		if volume.text("name") != m.name {
+			continue
+		}
+		for _, source := range append([]*node{volume}, volume.list("projected", "sources")...) {
+			if file := c.pod.projectedFile(source.get("configMap"), inVolume); file != nil {
+				return file
+			}
+		}
+	}
+	return nil
+}
+
+// projectedFile returns the value that a configMap volume source provides at a relative path.
+func (p pod) projectedFile(source *node, name string) *node {
+	if source == nil {
+		return nil
+	}
+	configMap, _ := p.one("ConfigMap", source.text("name"))
+	items := source.list("items")
+	if len(items) == 0 {
+		return configMap.get("data", name)
+	}
+	for _, item := range items {
+		if path.Clean(item.text("path")) == name {
+			return configMap.get("data", item.text("key"))
+		}
+	}
+	return nil
+}
+
+// placeOf returns the line of the command or its scripts that contains word.
+func (t *tree) placeOf(word string, sources []*node, fallback finding.Place) finding.Place {
+	for _, source := range sources {
+		if indexOfWord(source.value, word) < 0 {
+			continue
+		}
+
+		// A folded or quoted value has more lines in the file than it has line breaks, but
+		// not more than it has words and line breaks.
+		lines := t.lines[source.File]
+		last := source.Line + strings.Count(source.value, " ") + 2*strings.Count(source.value, "\n") + 1
+		for number := source.Line; number <= min(last, len(lines)); number++ {
+			if column := indexOfWord(lines[number-1], word); column >= 0 {
+				at := place(source.File, lines, number, column+1)
+				at.Excerpt = release.HideSecrets(at.Excerpt)
+				return at
+			}
+		}
+		return source.Place
+	}
+	return fallback
+}
+
+// indexOfWord finds "listeners=" without matching the end of "advertised.listeners=".
+func indexOfWord(line, word string) int {
+	for offset := 0; offset < len(line); offset++ {
+		i := strings.Index(line[offset:], word)
+		if i < 0 {
+			break
+		}
+		offset += i
+		if offset == 0 || strings.ContainsRune(" \t\n\"'=,[", rune(line[offset-1])) {
+			return offset
+		}
+	}
+	return -1
+}
+
+// startsKafka reports whether a command is kafka-server-start or a start script of the image.
+func (c *container) startsKafka(args []string) bool {
+	return isServerStart(args) || c.family != nil && c.family.startedBy(args[0])
+}
+
+func (f *family) startedBy(command string) bool {
+	return slices.ContainsFunc(f.scripts, func(script string) bool { return strings.Contains(command, script) })
+}
+
+// mayStartKafka distinguishes a Kafka node from a tool that runs in Kafka's image.
+func (c *container) mayStartKafka(cmd *command) bool {
+	line := strings.Join(c.words(), " ")
+	return len(cmd.starts) > 0 || line == "" || strings.Contains(line, "kafka-server-start") || c.family.startedBy(line)
+}
+
+// applyCommand applies what the command does to the variables before it runs the image's
+// start script, such as export KAFKA_NODE_ID=${HOSTNAME##*-}. It reports whether the command
+// may also change the configuration in a way that cannot be followed.
+func (c *container) applyCommand(cmd *command) (changes bool) {
+	if len(cmd.starts) != 1 {
+		c.scripted = len(c.words()) > 0
+		return len(cmd.starts) > 1 || len(cmd.sources) > len(c.words()) || mayReconfigure(c.words())
+	}
+
+	start := cmd.starts[0]
+	c.applyEnvironment(cmd, start)
+	c.scripted = c.scripted || len(start.Effects) > 0
+	return mayReconfigure(start.Args) || slices.ContainsFunc(start.Effects, mayReconfigure)
+}
+
+// applyEnvironment replaces the container's variables with those that Kafka is started with.
+func (c *container) applyEnvironment(cmd *command, start shell.Start) {
+	c.env = slices.Clone(c.env)
+	c.injected = slices.Clone(c.injected)
+	for _, name := range start.Unset {
+		c.env.remove(name)
+		c.injected.remove(name)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(start.Env)) {
+		encoded := start.Env[name]
+		if before, existed := cmd.env[name]; existed && before == encoded {
+			continue
+		}
+		v := setting{name: name, place: c.place}
+		v.value, v.unknown = cmd.decode(encoded)
+		c.env.set(v)
+
+		// After an unknown condition, the variable may not be set at all.
+		c.scripted = c.scripted || encoded == shell.Computed
+	}
+}
+
+// reconfiguringWords occur in commands that may change the configuration that the variables define.
+var reconfiguringWords = []string{"KAFKA_", "CLUSTER_ID", "--override", ".properties", "/etc/confluent/docker/configure"}
+
+func mayReconfigure(args []string) bool {
+	if len(args) > 0 && args[0] == shell.SetsUnknownVariables {
+		return true
+	}
+	line := strings.Join(args, " ")
+	return slices.ContainsFunc(reconfiguringWords, func(word string) bool { return strings.Contains(line, word) })
+}

@@ -1,0 +1,220 @@
+package manifest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest/shell"
+)
+
+// This file handles containers that bypass the start script of their image and run
+// "kafka-server-start.sh FILE --override KEY=VALUE" themselves.
+
+// unknownValue replaces an unknown value in [Node.Text].
+const unknownValue = "${unknown}"
+
+func isServerStart(args []string) bool {
+	return strings.TrimSuffix(path.Base(args[0]), ".sh") == "kafka-server-start"
+}
+
+// serverArguments are the arguments of kafka-server-start. They may contain placeholders.
+type serverArguments struct {
+	file      string
+	overrides []string // KEY=VALUE
+}
+
+func parseServerArguments(args []string) (serverArguments, error) {
+	if len(args) > 0 && args[0] == "-daemon" {
+		args = args[1:]
+	}
+	if len(args) == 0 {
+		return serverArguments{}, errors.New("kafka-server-start is run without a configuration file")
+	}
+
+	parsed := serverArguments{file: args[0]}
+	for i := 1; i < len(args); i++ {
+		override, ok := strings.CutPrefix(args[i], "--override=")
+		if args[i] == "--override" && i+1 < len(args) {
+			i++
+			override, ok = args[i], true
+		}
+		key, _, _ := strings.Cut(override, "=")
+		if !ok || !shell.IsKnown(key) {
+			return parsed, errors.New("kafka-server-start has an argument that is unknown or is not --override KEY=VALUE")
+		}
+		parsed.overrides = append(parsed.overrides, override)
+	}
+	return parsed, nil
+}
+
+// addServer adds the node of a container that runs kafka-server-start, or the reason why the
+// node cannot be checked. It returns false if the container's configuration must be looked
+// for elsewhere.
+func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool {
+	if len(cmd.starts) != 1 || !isServerStart(cmd.starts[0].Args) {
+		return false
+	}
+	start := cmd.starts[0]
+	args, err := parseServerArguments(start.Args[1:])
+	content := start.ReadFile(args.file)
+
+	isKRaft := strings.Contains(content+strings.Join(args.overrides, " "), "process.roles")
+	switch {
+	case !isKRaft && (c.family != nil || content != shell.Computed):
+		return false
+	case content == shell.Computed:
+		err = errors.New("the content of the file that is passed to kafka-server-start is unknown")
+	case tooOld:
+		err = fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft",
+			c.Image, release.Oldest())
+	}
+
+	var unknown settings
+	if err == nil {
+		unknown, err = t.writeServerConfig(&c, cmd, content, args.overrides)
+	}
+	if err != nil {
+		r.leaveOut(c.Name, "%s", err)
+		return true
+	}
+
+	for _, v := range unknown {
+		c.markUnknown(v, r)
+	}
+	for _, source := range cmd.sources {
+		t.used[source] = true
+	}
+	c.applyEnvironment(cmd, start)
+	c.scripted = true // the requirements of the image's start script do not apply
+	c.readClusterIDOfEnsure(r)
+	if c.known {
+		c.check(nil)
+	} else {
+		c.family = &family{}
+	}
+	t.finish(r, &c)
+	return true
+}
+
+// writeServerConfig sets the node's text to the configuration file followed by the overrides.
+// It returns the settings whose values are unknown.
+func (t *tree) writeServerConfig(c *container, cmd *command, content string, overrides []string) (settings, error) {
+	reasons := map[int]string{} // why a value is unknown, by line number
+	addLine := func(encoded string, at finding.Place) {
+		line, unknown := cmd.decode(encoded)
+		if unknown != "" {
+			line = shell.ReplacePlaceholders(encoded, func(string) string { return unknownValue })
+			reasons[len(c.Lines)+1] = unknown
+		}
+		c.Text = append(c.Text, strings.ReplaceAll(line, "\n", " ")+"\n"...)
+		c.Lines = append(c.Lines, at)
+	}
+
+	if strings.Count(content, "\n")+len(overrides) > 10*maxVariables {
+		return nil, shell.ErrTooComplex
+	}
+	copied := t.placesByLine(cmd.sources)
+	for line := range strings.Lines(content) {
+		line = strings.TrimSuffix(line, "\n")
+		at, found := copied[line]
+		if !found {
+			key, _, _ := strings.Cut(line, "=")
+			at = t.placeOf(key+"=", cmd.sources, c.place)
+		}
+		addLine(line, at)
+	}
+	addLine("", c.place) // ends a last line that has a continuation backslash
+	for _, override := range overrides {
+		key, value, _ := strings.Cut(override, "=")
+		addLine(escapeProperty(key)+"="+escapeProperty(value), t.placeOf(key+"=", cmd.sources, c.place))
+	}
+	return unknownSettings(c.Text, reasons)
+}
+
+// escapeProperty escapes the characters that a properties file would interpret.
+func escapeProperty(text string) string {
+	return strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`).Replace(text)
+}
+
+// placesByLine returns where the lines of multi-line values are. For a repeated line, the
+// last place wins, as the last value does in a properties file.
+func (t *tree) placesByLine(sources []*node) map[string]finding.Place {
+	places := map[string]finding.Place{}
+	for _, source := range sources {
+		lines := strings.Split(source.value, "\n")
+		for i, at := range t.textLines(source) {
+			places[lines[i]] = at
+		}
+	}
+	return places
+}
+
+// unknownSettings returns the effective settings of a configuration whose values are unknown.
+// It returns an error if too little is known to check the node.
+func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
+	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+	_, hasProviders := props.Get("config.providers")
+
+	var unknown settings
+	for _, entry := range props.Deciding() {
+		reason := cmp.Or(reasons[entry.KeyPos.Line], computedInContainer)
+		hole := Hole(entry.Value)
+		switch {
+		case strings.Contains(entry.Key, unknownValue):
+			return nil, errors.New("the container's command adds unknown lines to the configuration")
+		case strings.Contains(entry.Value, unknownValue) && entry.Key == "process.roles":
+			return nil, errors.New("process.roles is unknown because " + reason)
+		case strings.Contains(entry.Value, unknownValue):
+			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
+		case hole != "" && !(hole == "${" && hasProviders) && !release.Sensitive(entry.Key):
+			// A deployment tool may fill in the template before it applies the manifest.
+			unknown = append(unknown, setting{name: entry.Key, unknown: "the value is a template that contains " + hole})
+		}
+	}
+	return unknown, nil
+}
+
+// isEnsure reports whether a command is "kraftctl ensure". In kraftctl's own image, the
+// program is the entry point and does not appear in the manifest.
+func isEnsure(args []string) bool {
+	return args[0] == "ensure" || path.Base(args[0]) == "kraftctl" && slices.Contains(args, "ensure")
+}
+
+// readClusterIDOfEnsure sets the cluster ID to the one with which an init container formats
+// the storage, if the manifest shows it.
+func (c *container) readClusterIDOfEnsure(r *Result) {
+	if c.pod == nil {
+		return
+	}
+	for _, spec := range c.pod.spec.list("initContainers") {
+		initContainer := c.pod.newContainer(spec, c.Name)
+		cmd := initContainer.interpret(r, isEnsure)
+		if len(cmd.starts) != 1 {
+			continue
+		}
+		if id := flagValue(cmd.starts[0].Args, "--cluster-id"); id != "" && id != "auto" && shell.IsKnown(id) && Hole(id) == "" {
+			c.ClusterID = id
+			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
+		}
+	}
+}
+
+// flagValue returns the last value of a flag, given as "--name VALUE" or "--name=VALUE".
+func flagValue(args []string, name string) string {
+	value := ""
+	for i, arg := range args {
+		if inline, ok := strings.CutPrefix(arg, name+"="); ok {
+			value = inline
+		} else if arg == name && i+1 < len(args) {
+			value = args[i+1]
+		}
+	}
+	return value
+}

@@ -1,0 +1,145 @@
+package shell
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+var testFiles = map[string]string{
+	"/config/base":      "a=1\nb=2\n",
+	"/scripts/start.sh": "#!/bin/bash\nexec target \"$@\" \"$EXPORTED\" \"$PRIVATE\"\n",
+	"/scripts/env.sh":   "FROM_FILE=yes\n",
+	"/scripts/loop.sh":  "/scripts/loop.sh\n",
+}
+
+func interpretScript(script string) (Result, error) {
+	return Interpret([]string{"bash", "-ec", script}, Container{
+		Env:      map[string]string{"GIVEN": "given", "SECRET": Placeholder(0)},
+		Hostname: "kafka-2",
+		ReadFile: func(path string) (string, bool) {
+			content, found := testFiles[path]
+			return content, found
+		},
+		IsTarget: func(args []string) bool { return args[0] == "target" },
+	})
+}
+
+// startOf returns the only start of a script.
+func startOf(t *testing.T, script string) Start {
+	t.Helper()
+	result, err := interpretScript(script)
+	if err != nil || len(result.Starts) != 1 {
+		t.Fatalf("script %q: got %d starts and error %v, want 1 start", script, len(result.Starts), err)
+	}
+	return result.Starts[0]
+}
+
+func showUnknown(text string) string {
+	return ReplacePlaceholders(text, func(string) string { return "?" })
+}
+
+var argumentTests = []struct{ script, want string }{
+	{`exec target a "b c" 'd $GIVEN' $GIVEN`, "a|b c|d $GIVEN|given"},
+	{`ID=${HOSTNAME##*-}; target $((ID * 10 + 1)) $(hostname)`, "21|kafka-2"},
+	{`ARGS="a b"; target $ARGS "$ARGS"`, "a|b|a b"},
+	{`target id=$(cat /id) x=$SECRET:1 y=${SECRET##*-} z=$((SECRET + 1)) known`, "id=?|x=?:1|y=?|z=?|known"},
+	{`target $FROM_IMAGE ${MISSING:-default} ${SECRET:-default} ~root`, "?|default|?|?"},
+	{`. /unknown.sh; target ${MISSING:-default}`, "?"},
+	{`. /scripts/env.sh; target $FROM_FILE`, "yes"},
+	{`: ${A:=1}; unset GIVEN; target $A "$GIVEN"`, "1|"},
+	{`A=1; (A=2); A=3 true; echo | A=4; target $A`, "1"},
+	{`if [ "${HOSTNAME##*-}" -lt 3 ]; then R=both; else R=broker; fi; target $R`, "both"},
+	{`if [[ $HOSTNAME == *-1 ]]; then R=1; elif [[ -n $GIVEN ]]; then R=2; fi; target $R`, "2"},
+	{`A=1 B=1; if [ -f /x ]; then A=2; fi; target $A $B`, "?|1"},
+	{`A=1; check || { A=2; exit 1; }; target $A`, "1"},
+	{`check && A=1 && target $A`, "1"},
+	{`A=0; check && A=1; target $A`, "?"},
+	{`case $HOSTNAME in *-1) R=a;; *-2|*-3) R=b;; *) R=c;; esac; target $R`, "b"},
+	{`case $SECRET in a) R=a;; *) R=c;; esac; target $R`, "?"},
+	{`V=; for i in 0 1; do V="$V${V:+,}$i@k-$i"; done; target $V`, "0@k-0,1@k-1"},
+	{`for i in 0 1; do V=$i; break; done; target $V`, "?"},
+	{`A=0 B=0 C=0; until check; do B=$A; A=1; done; target $A $B $C`, "?|?|0"},
+	{`A=0; ((A++)); read B; target $A $B`, "?|?"},
+	{`A=1; f() { local A=2; B=$1$A; }; f x; target $A $B`, "1|x2"},
+	{`A=1; f() { check && return; A=2; }; f; target $A`, "?"},
+	{`export EXPORTED=1; PRIVATE=2; /scripts/start.sh a "b c"`, "a|b c|1|"},
+	{`env EXPORTED=1 PRIVATE=2 sh /scripts/start.sh`, "1|2"},
+	{`target a | tee /log`, "a"},
+}
+
+func TestArguments(t *testing.T) {
+	for _, test := range argumentTests {
+		got := showUnknown(strings.Join(startOf(t, test.script).Args[1:], "|"))
+		if got != test.want {
+			t.Errorf("script %q: got arguments %q, want %q", test.script, got, test.want)
+		}
+	}
+}
+
+var fileTests = []struct{ script, want string }{
+	{"cat > /f <<EOF\nid=${HOSTNAME##*-}\nx=$SECRET \"q\" \\$y\nEOF", "id=2\nx=? \"q\" $y\n"},
+	{"cat <<'EOF' > /f\nid=$GIVEN\nEOF", "id=$GIVEN\n"},
+	{"cat <<-EOF | tee /f\n\ta=1\n\tEOF", "a=1\n"},
+	{`cp /config/base /f; echo "c=$GIVEN" >> /f; echo ignored >&2`, "a=1\nb=2\nc=given\n"},
+	{`cp /config/base /tmp; cd /tmp; { cat base; printf '%s=%d\n' c 3 d $SECRET; } > ../f`, "a=1\nb=2\nc=3\nd=?\n"},
+	{`cp /config/base /f; if check; then echo b=3 >> /f; fi`, "a=1\nb=2\nb=?\n"},
+	{`echo a=1 > /f; (check && exit 0; echo b=2 >> /f)`, "a=1\nb=?\n"},
+	{`cp /config/base /f; chmod 600 /f; kafka-storage.sh format -c /f`, "a=1\nb=2\n"},
+	{`cp /config/base /f; sed -i s/a/b/ /f`, "?"},
+	{`cp /config/base /f; echo c=3 >> $SECRET`, "?"},
+	{`envsubst < /config/base > /f`, "?\n"},
+	{`echo a=1 >> /f`, "?a=1\n"},
+}
+
+func TestFiles(t *testing.T) {
+	for _, test := range fileTests {
+		got := showUnknown(startOf(t, test.script+"\ntarget").ReadFile("/f"))
+		if got != test.want {
+			t.Errorf("script %q: got file %q, want %q", test.script, got, test.want)
+		}
+	}
+}
+
+func TestEnvironment(t *testing.T) {
+	const script = `A=1; export B=2 "C=3"; unset SECRET; GIVEN=changed; set -a; D=4; E=5 target`
+	env := startOf(t, script).Env
+	want := map[string]string{"A": "", "B": "2", "C": "3", "D": "4", "E": "5", "SECRET": "", "GIVEN": "changed"}
+	for name, value := range want {
+		if env[name] != value {
+			t.Errorf("script %q: got %s=%q, want %q", script, name, env[name], value)
+		}
+	}
+}
+
+var hostileTests = map[string]error{
+	`if then`:                   ErrSyntax,
+	`f() { f; f; }; f`:          ErrTooComplex,
+	`/scripts/loop.sh`:          ErrTooComplex,
+	`E='eval $E'; eval $E`:      ErrTooComplex,
+	`echo {1..9999}{1..99}`:     ErrTooComplex,
+	strings.Repeat("a;", 1<<20): ErrTooComplex,
+
+	`A=x; for i in {1..200}; do A=$A$A; echo $A >> /f; cat /f /f >> /f; done`: ErrTooComplex,
+	strings.Repeat("while a; do ", 40) + "b" + strings.Repeat("; done", 40):   ErrTooComplex,
+}
+
+func TestHostileScripts(t *testing.T) {
+	for script, want := range hostileTests {
+		if _, err := interpretScript(script); !errors.Is(err, want) {
+			t.Errorf("script %.80q: got error %v, want %v", script, err, want)
+		}
+	}
+}
+
+func FuzzInterpret(f *testing.F) {
+	for _, test := range append(argumentTests, fileTests...) {
+		f.Add(test.script)
+	}
+	f.Fuzz(func(t *testing.T, script string) {
+		result, err := interpretScript(script)
+		if err == nil && result.Work > maxWork {
+			t.Errorf("script %q: got no error after %d units of work", script, result.Work)
+		}
+	})
+}

@@ -1,0 +1,175 @@
+package shell
+
+import (
+	"maps"
+	"path"
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// variable is a shell variable. The zero value is a variable that is known to be unset.
+type variable struct {
+	value    string
+	set      bool
+	exported bool
+}
+
+// state is everything that a statement can change, on one path through the script.
+type state struct {
+	variables map[string]variable
+	functions map[string]*syntax.Stmt
+	params    []string // $1, $2 and so on
+	dir       string
+	exportAll bool // set -a
+	// hasMoreEnv is true if a variable that is missing from the map may have any value.
+	hasMoreEnv bool
+
+	files  map[string]string // the files that were written, by absolute path
+	stdout string
+	ended  bool // this path has exited or has started the target
+}
+
+func newState(container Container) state {
+	s := state{
+		variables:  map[string]variable{"HOSTNAME": {value: container.Hostname, set: true}},
+		functions:  map[string]*syntax.Stmt{},
+		files:      map[string]string{},
+		hasMoreEnv: container.HasMoreEnv,
+		// The image's working directory is unknown, so it gets a name that no mount has.
+		dir: "/(working directory)",
+	}
+	for name, value := range container.Env {
+		s.variables[name] = variable{value: value, set: true, exported: true}
+	}
+	return s
+}
+
+func (s state) clone() state {
+	s.variables = maps.Clone(s.variables)
+	s.functions = maps.Clone(s.functions)
+	s.files = maps.Clone(s.files)
+	return s
+}
+
+func (s *state) assign(name, value string) {
+	if len(value) > maxValue {
+		value = Computed
+	}
+	s.variables[name] = variable{value: value, set: true, exported: s.exportAll || s.variables[name].exported}
+}
+
+func (s *state) export(name string) {
+	if v, found := s.variables[name]; found {
+		v.exported = true
+		s.variables[name] = v
+	}
+}
+
+func (s state) environment() map[string]string {
+	env := map[string]string{}
+	for name, v := range s.variables {
+		if v.set && v.exported {
+			env[name] = v.value
+		}
+	}
+	return env
+}
+
+func (s state) unexported() []string {
+	var names []string
+	for name, v := range s.variables {
+		if !v.set || !v.exported {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (s state) absolute(name string) string {
+	if path.IsAbs(name) || strings.HasPrefix(name, Undefined) {
+		return path.Clean(name)
+	}
+	return path.Join(s.dir, name)
+}
+
+// readFile returns the content of a file in a state, or Computed if the file is unknown.
+func (c Container) readFile(s state, name string) string {
+	name = s.absolute(name)
+	if content, written := s.files[name]; written {
+		return content
+	}
+	if c.ReadFile != nil {
+		if content, found := c.ReadFile(name); found {
+			return content
+		}
+	}
+	return Computed
+}
+
+// merge returns what is known after either of two paths was taken. It modifies a.
+func (c Container) merge(a, b state) state {
+	if a.ended {
+		return b
+	}
+	if b.ended {
+		return a
+	}
+
+	for name := range keysOfBoth(a.variables, b.variables) {
+		inA, foundInA := a.variables[name]
+		inB, foundInB := b.variables[name]
+		if inA != inB || foundInA != foundInB {
+			a.variables[name] = variable{value: Computed, set: true, exported: inA.exported || inB.exported}
+		}
+	}
+	for name := range keysOfBoth(a.files, b.files) {
+		a.files[name] = mergeText(c.readFile(a, name), c.readFile(b, name))
+	}
+	if a.stdout != b.stdout {
+		a.stdout = mergeText(a.stdout, b.stdout)
+	}
+	if a.dir != b.dir {
+		a.dir = Computed
+	}
+	if strings.Join(a.params, "\x00") != strings.Join(b.params, "\x00") {
+		a.params = []string{Computed}
+	}
+	maps.Copy(a.functions, b.functions)
+	a.hasMoreEnv = a.hasMoreEnv || b.hasMoreEnv
+	return a
+}
+
+func keysOfBoth[V any](a, b map[string]V) map[string]V {
+	both := maps.Clone(a)
+	maps.Copy(both, b)
+	return both
+}
+
+// mergeText keeps the lines with which both texts begin. Of each other KEY=VALUE line it
+// keeps the key, so that a conditional "echo key=value >> file" affects only that key.
+func mergeText(a, b string) string {
+	if a == b {
+		return a
+	}
+	common := 0
+	for line := range strings.Lines(a) {
+		if !strings.HasSuffix(line, "\n") || !strings.HasPrefix(b[common:], line) {
+			break
+		}
+		common += len(line)
+	}
+
+	var merged strings.Builder
+	merged.WriteString(a[:common])
+	for line := range strings.Lines(a[common:] + "\n" + b[common:]) {
+		if line == "\n" {
+			continue
+		}
+		if key, _, isAssignment := strings.Cut(line, "="); isAssignment {
+			merged.WriteString(key + "=")
+		}
+		merged.WriteString(Computed + "\n")
+	}
+	return merged.String()
+}
