@@ -38,6 +38,9 @@ type Options struct {
 	// ReadFile reads the files that Properties name, with the rights of whoever wrote them; nil for one's own.
 	ReadFile func(name string) ([]byte, error)
 	Resolve  map[string]string // gives for an advertised host:port one that can be reached from here
+	// Dial, if it is not nil, opens the connections to all servers that Resolve does not map.
+	// TLS still verifies the name of the server.
+	Dial DialFunc
 	// Timeout is how long a server has to connect and log us in, and then how long it may be silent; 0 is DefaultTimeout.
 	Timeout time.Duration
 	Until   time.Time // when all requests end; zero for no end

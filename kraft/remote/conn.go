@@ -52,7 +52,14 @@ type conn struct {
 // dial opens a TCP connection to a server.
 func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 	address := cmp.Or(c.options.Resolve[server], server)
-	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+
+	var raw net.Conn
+	var err error
+	if c.options.Dial != nil && c.options.Resolve[server] == "" {
+		raw, err = c.options.Dial(ctx, server)
+	} else {
+		raw, err = new(net.Dialer).DialContext(ctx, "tcp", address)
+	}
 	if c.options.OnDial != nil {
 		c.options.OnDial(server, address, err)
 	}
@@ -85,6 +92,14 @@ func (c *Cluster) Probe(ctx context.Context, server string) error {
 
 // open connects, asks which requests the server takes, and logs in.
 func (c *Cluster) open(ctx context.Context, server string) (*conn, error) {
+	opened, err := c.openOnce(ctx, server)
+	if isStaleTunnel(err) {
+		return c.openOnce(ctx, server)
+	}
+	return opened, err
+}
+
+func (c *Cluster) openOnce(ctx context.Context, server string) (*conn, error) {
 	raw, err := c.dial(ctx, server)
 	if err != nil {
 		return nil, err
@@ -301,6 +316,9 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 		return err
 	} else if errors.Is(why, context.Canceled) {
 		return why
+	}
+	if failure, ok := errors.AsType[*TunnelError](err); ok {
+		return failure.explain(server)
 	}
 	known := c.inWords(server, err, why != nil)
 	known.Err = &plainError{known.Error(), err}

@@ -1,6 +1,7 @@
 package remote_test
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -173,6 +174,28 @@ func TestTLSFaults(t *testing.T) {
 	}
 	if _, err := describe(t, remote.Options{}, any); err == nil || !strings.Contains(err.Error(), "closed the connection") {
 		t.Errorf("in plain text: %v", err)
+	}
+}
+
+func TestServerNameThroughTunnel(t *testing.T) {
+	node := newIdentity(t, time.Now().Add(time.Hour))
+	server := node.serveTLS(t, controller, tls.NoClientCert)
+	_, trusted := node.stores(t)
+	o := remote.Options{
+		Properties: map[string]string{
+			"security.protocol":       "SSL",
+			"ssl.truststore.type":     "PEM",
+			"ssl.truststore.location": trusted["PEM"],
+		},
+		Dial: func(context.Context, string) (net.Conn, error) { return net.Dial("tcp", server) },
+	}
+
+	if _, err := describe(t, o, "127.0.0.1:1"); err != nil {
+		t.Errorf("the name in the certificate: got %v, want no error", err)
+	}
+	_, err := describe(t, o, "controller:9093")
+	if err == nil || !strings.Contains(err.Error(), "does not match its host name") {
+		t.Errorf("another name: got %v, want a mismatch of the host name", err)
 	}
 }
 
