@@ -22,5 +22,8 @@
 // consent. A helper's own process only idles, because its output would be stored in the pod's
 // log, and a metadata log contains credentials.
 //
+// A running cluster is reached through a [Forwarder], which manages "kubectl port-forward"
+// processes. [Workload.Dialer] maps each address that Kafka advertises to a pod and a port.
+//
 // The package never reads Secrets.
 package kube

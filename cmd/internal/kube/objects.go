@@ -48,6 +48,7 @@ type podSpec struct {
 	Volumes             []volume        `json:"volumes"`
 	SecurityContext     securityContext `json:"securityContext"`
 	NodeName            string          `json:"nodeName"`
+	Subdomain           string          `json:"subdomain"`
 }
 
 type container struct {
@@ -56,11 +57,17 @@ type container struct {
 	Command         []string        `json:"command"`
 	Args            []string        `json:"args"`
 	Env             []variable      `json:"env"`
+	Ports           []containerPort `json:"ports"`
 	VolumeMounts    []volumeMount   `json:"volumeMounts"`
 	SecurityContext securityContext `json:"securityContext"`
 	StartupProbe    probe           `json:"startupProbe"`
 	ReadinessProbe  probe           `json:"readinessProbe"`
 	LivenessProbe   probe           `json:"livenessProbe"`
+}
+
+type containerPort struct {
+	Name          string `json:"name"`
+	ContainerPort int    `json:"containerPort"`
 }
 
 type variable struct {

@@ -1,0 +1,310 @@
+package kube
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// kubectl port-forward behaves as follows (observed with version 1.34):
+//
+//   - It prints its local port and accepts connections even if nothing listens in the pod.
+//   - If the pod refuses a connection, it logs that, closes the local connection and exits.
+//   - After the pod has been deleted, it may keep running until the next connection fails.
+//
+// A connection that is closed before its first byte is thus explained by kubectl's stderr.
+
+const (
+	// reportDelay is how long kubectl's report of an error may lag behind the closed connection.
+	reportDelay = 500 * time.Millisecond
+
+	// podLookupTimeout bounds the request that distinguishes a stopped pod from a broken tunnel.
+	podLookupTimeout = 3 * time.Second
+
+	// maxForwards bounds the kubectl processes, because a server can advertise any address.
+	maxForwards = 64
+
+	maxForwardOutput = 8 << 10
+)
+
+var (
+	forwardStarted = text.LazyRegexp(`Forwarding from (127\.0\.0\.1:\d+) `)
+	forwardFailed  = text.LazyRegexp(`an error occurred forwarding.*\n`)
+	portRefused    = text.LazyRegexp(`an error occurred forwarding.*[Cc]onnection refused`)
+	podNotFound    = text.LazyRegexp(`\(NotFound\): pods `)
+	podNotRunning  = text.LazyRegexp(`because pod is not running`)
+)
+
+// Forwarder keeps one "kubectl port-forward" process for each port that is in use, and
+// replaces a process that has ended. It is safe for concurrent use.
+type Forwarder struct {
+	client    *Client
+	ctx       context.Context // ends all processes
+	cancel    context.CancelFunc
+	processes sync.WaitGroup
+
+	mu       sync.Mutex
+	forwards map[podPort]*forward
+}
+
+// podPort is the destination of a port-forward.
+type podPort struct {
+	namespace string
+	pod       string
+	port      int
+}
+
+// forward is one kubectl process.
+type forward struct {
+	listening chan struct{}
+	address   string // the local HOST:PORT; set before listening is closed
+
+	broken chan struct{} // closed as soon as the process is unusable
+
+	ended   chan struct{}
+	failure *remote.TunnelError // set before ended is closed
+}
+
+// NewForwarder returns a forwarder that has no processes yet. The caller must close it.
+func (c *Client) NewForwarder() *Forwarder {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Forwarder{client: c, ctx: ctx, cancel: cancel, forwards: map[podPort]*forward{}}
+}
+
+// Close stops all kubectl processes and waits for them to exit.
+func (f *Forwarder) Close() error {
+	f.mu.Lock()
+	f.cancel()
+	f.mu.Unlock()
+
+	f.processes.Wait()
+	return nil
+}
+
+// open returns a forward that is listening. Unless ctx was canceled, the error is a
+// [*remote.TunnelError].
+func (f *Forwarder) open(ctx context.Context, target podPort) (*forward, error) {
+	current, err := f.findOrStart(target)
+	if err != nil {
+		return nil, err
+	}
+
+	select {
+	case <-current.listening:
+		return current, nil
+	case <-current.ended:
+		return nil, current.failure
+	case <-ctx.Done():
+		if errors.Is(context.Cause(ctx), context.Canceled) {
+			return nil, context.Canceled
+		}
+		return nil, tunnelFailure("check the connection to Kubernetes, or increase --timeout",
+			"'kubectl port-forward' to pod %s did not start in time", target.pod)
+	}
+}
+
+func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	for key, known := range f.forwards {
+		select {
+		case <-known.broken:
+			delete(f.forwards, key)
+		default:
+		}
+	}
+
+	switch known := f.forwards[target]; {
+	case f.ctx.Err() != nil:
+		return nil, tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
+	case known != nil:
+		return known, nil
+	case len(f.forwards) >= maxForwards:
+		return nil, tunnelFailure("", "cannot reach pod %s: %d port-forwards are already open", target.pod, maxForwards)
+	}
+
+	started := &forward{listening: make(chan struct{}), broken: make(chan struct{}), ended: make(chan struct{})}
+	f.forwards[target] = started
+	f.processes.Go(func() { f.run(started, target) })
+	return started, nil
+}
+
+// run runs kubectl until it fails or the forwarder is closed.
+func (f *Forwarder) run(current *forward, target podPort) {
+	// On Linux, the process ends with the thread that started it.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+
+	ctx, kill := context.WithCancel(f.ctx)
+	defer kill()
+	markBroken := sync.OnceFunc(func() { close(current.broken) })
+
+	stdout := &outputWatcher{find: forwardStarted().FindStringSubmatch, onMatch: func(match []string) {
+		current.address = match[1]
+		close(current.listening)
+	}}
+	stderr := &outputWatcher{find: forwardFailed().FindStringSubmatch, onMatch: func([]string) {
+		markBroken()
+		kill() // not every version of kubectl exits by itself
+	}}
+
+	words := f.client.commandLine(target.namespace,
+		"port-forward", "--address=127.0.0.1", "pod/"+target.pod, ":"+strconv.Itoa(target.port))
+	if f.client.OnRun != nil {
+		f.client.OnRun(words)
+	}
+	process := exec.CommandContext(ctx, words[0], words[1:]...)
+	process.Stdout = stdout
+	process.Stderr = stderr
+	process.SysProcAttr = endWithParent()
+	process.WaitDelay = reportDelay
+
+	err := process.Run()
+	markBroken()
+
+	if process.ProcessState == nil {
+		current.failure = tunnelFailure("", "cannot run kubectl: %w", err)
+	} else {
+		current.failure = f.explainExit(target, stderr.tail, stdout.hasMatched)
+	}
+	close(current.ended)
+}
+
+// explainExit decides whether kubectl ended because of the pod, or because of a problem on our side.
+func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool) *remote.TunnelError {
+	down := func(format string, args ...any) *remote.TunnelError {
+		hint := "check the pods with '" + f.client.Command(target.namespace, "get", "pods") + "'"
+		return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...), ServerIsDown: true}
+	}
+	reported := &commandError{verb: "port-forward", namespace: target.namespace, stderr: stderr}
+
+	switch {
+	case f.ctx.Err() != nil:
+		return tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
+	case portRefused().MatchString(stderr):
+		return down("pod %s refused the connection on port %d", target.pod, target.port)
+	case podNotFound().MatchString(stderr):
+		return down("pod %s does not exist", target.pod)
+	case podNotRunning().MatchString(stderr):
+		return down("pod %s is not running", target.pod)
+	case !isDenied(reported) && f.isStopped(target):
+		// Each container runtime has its own messages for a pod that is going away.
+		return down("pod %s is not running", target.pod)
+	case wasListening:
+		failure := tunnelFailure(
+			"check the connection to Kubernetes; if the listener requires TLS, pass --command-config",
+			"the port-forward to pod %s was closed", target.pod)
+		failure.IsStale = true
+		return failure
+	default:
+		message, hint, kind := reported.explain()
+		reason := fault.New(kind, hint, "cannot open a port-forward to pod %s: %s", target.pod, message)
+		return &remote.TunnelError{Reason: reason}
+	}
+}
+
+// isStopped reports whether the API server confirms that a pod is not running Kafka.
+func (f *Forwarder) isStopped(target podPort) bool {
+	ctx, cancel := context.WithTimeout(f.ctx, podLookupTimeout)
+	defer cancel()
+
+	p, err := getOne[pod](ctx, f.client, target.namespace, "pods", target.pod)
+	if p == nil {
+		return err == nil
+	}
+	member, err := newMember(p, true)
+	return err == nil && (!member.IsKafkaRunning() || member.IsTerminating())
+}
+
+// tunnelFailure returns an error that says nothing about the state of the server.
+func tunnelFailure(hint, format string, args ...any) *remote.TunnelError {
+	return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...)}
+}
+
+// outputWatcher keeps the end of a process's output, and calls onMatch for the first match.
+type outputWatcher struct {
+	find    func(output string) []string
+	onMatch func(match []string)
+
+	tail       string
+	hasMatched bool
+}
+
+func (w *outputWatcher) Write(data []byte) (int, error) {
+	w.tail += string(data)
+	if !w.hasMatched {
+		if match := w.find(w.tail); match != nil {
+			w.hasMatched = true
+			w.onMatch(match)
+		}
+	}
+	w.tail = w.tail[max(0, len(w.tail)-maxForwardOutput):]
+	return len(data), nil
+}
+
+// dial connects to a port of a pod. translate may replace the errors of the port-forward.
+func (f *Forwarder) dial(ctx context.Context, target podPort, translate func(error) error) (net.Conn, error) {
+	current, err := f.open(ctx, target)
+	if err != nil {
+		return nil, translate(err)
+	}
+
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", current.address)
+	if err != nil {
+		// The local port belongs to kubectl, so a refusal there is not the pod's.
+		fallback := tunnelFailure("", "cannot connect to the port-forward for pod %s: %s", target.pod, err.Error())
+		return nil, translate(current.explain(fallback))
+	}
+	return &forwardedConn{Conn: conn, forward: current, translate: translate}, nil
+}
+
+// explain returns why the forward has failed, or fallback if it has not.
+func (f *forward) explain(fallback error) error {
+	select {
+	case <-f.broken:
+		<-f.ended
+		return f.failure
+	case <-time.After(reportDelay):
+		return fallback
+	}
+}
+
+// forwardedConn reports the failure of its port-forward until the server has sent a byte.
+type forwardedConn struct {
+	net.Conn
+	forward     *forward
+	translate   func(error) error
+	hasReceived atomic.Bool
+}
+
+func (c *forwardedConn) Read(data []byte) (int, error) {
+	n, err := c.Conn.Read(data)
+	if n > 0 {
+		c.hasReceived.Store(true)
+	}
+	return n, c.explain(err)
+}
+
+func (c *forwardedConn) Write(data []byte) (int, error) {
+	n, err := c.Conn.Write(data)
+	return n, c.explain(err)
+}
+
+func (c *forwardedConn) explain(err error) error {
+	if err == nil || c.hasReceived.Load() || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) {
+		return err
+	}
+	return c.translate(c.forward.explain(err))
+}
