@@ -78,7 +78,7 @@ func (c *surveyedCluster) findBroker(connector Connector) (options remote.Option
 		}
 	}
 	for _, r := range c.routes {
-		if r.Address != "" && isBrokerListener(connector, r.options) {
+		if r.Address != "" && !r.IsForwarded && isBrokerListener(connector, r.options) {
 			return r.options, nil, true
 		}
 	}

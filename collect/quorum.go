@@ -20,6 +20,12 @@ type QuorumQuery struct {
 
 	Status Fact[*quorum.Status] `json:"status,omitzero"`
 
+	// Origin is set if Status is known.
+	Origin quorum.Origin `json:"origin,omitzero"`
+
+	// IsForwarded is true if the connections went through port-forwards.
+	IsForwarded bool `json:"forwarded,omitempty"`
+
 	// BrokerListeners are the servers in ConfigFiles that turned out to be brokers.
 	BrokerListeners []string `json:"brokerListeners,omitempty"`
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -35,6 +36,10 @@ type SurveyRequest struct {
 	// HalfTime returns a connector that uses at most half of the remaining time. A server
 	// that hangs then leaves time for the other queries.
 	HalfTime func() Connector
+	// OptionsOf returns the way to one of Targets.Addresses, and OriginOf describes the
+	// quorum there. If they are nil, only kafka:// addresses are supported.
+	OptionsOf func(address string) (remote.Options, error)
+	OriginOf  func(address string, status *quorum.Status) quorum.Origin
 	// OpenLogs opens the metadata logs in log directories and archives.
 	OpenLogs func(paths []string) ([]*metalog.Log, error)
 }
@@ -95,12 +100,13 @@ func NewSurvey(request SurveyRequest) *Survey {
 	lint := s.runLinter()
 	s.live = s.groupNodes(lint.Value)
 	for _, address := range request.Targets.Addresses {
-		servers, err := remote.ParseAddress(address)
+		options, err := s.optionsOfAddress(address)
 		if err != nil {
 			rest.addUnusable(address, ReasonOf(ClientSettings, err))
 			continue
 		}
-		only := &route{options: remote.Options{Servers: servers}, QuorumQuery: &QuorumQuery{Address: address}}
+		query := &QuorumQuery{Address: address, IsForwarded: options.Dial != nil}
+		only := &route{options: options, QuorumQuery: query}
 		s.live = append(s.live, &surveyedCluster{routes: []*route{only}})
 	}
 
@@ -125,6 +131,26 @@ func NewSurvey(request SurveyRequest) *Survey {
 	s.Clusters = slices.Concat(s.Clusters, []*Cluster{rest}, detached)
 	distributeLint(lint, s.Clusters, rest)
 	return s
+}
+
+func (s *Survey) optionsOfAddress(address string) (remote.Options, error) {
+	if s.request.OptionsOf != nil {
+		return s.request.OptionsOf(address)
+	}
+	servers, err := remote.ParseAddress(address)
+	return remote.Options{Servers: servers}, err
+}
+
+// originOf describes the quorum that has answered a query.
+func (s *Survey) originOf(query *QuorumQuery) quorum.Origin {
+	switch {
+	case query.Address == "":
+		return quorum.Origin{Arguments: "-c " + text.ShellQuote(query.ConfigFiles[0])}
+	case s.request.OriginOf == nil:
+		return quorum.Origin{Arguments: text.ShellQuote(query.Address)}
+	default:
+		return s.request.OriginOf(query.Address, query.Status.Value)
+	}
 }
 
 // newCluster returns a cluster without nodes.
@@ -292,6 +318,9 @@ func (s *Survey) examine(c *surveyedCluster) {
 		c.facts.Nodes[i].NodeSurvey = node.NodeSurvey
 	}
 	for _, r := range c.routes {
+		if r.Status.Known() {
+			r.Origin = s.originOf(r.QuorumQuery)
+		}
 		c.facts.Quorums = append(c.facts.Quorums, r.QuorumQuery)
 	}
 }

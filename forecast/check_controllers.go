@@ -126,7 +126,11 @@ func checkQuorumHealth(p *pass) {
 	p.markChecked(areaControllers)
 
 	asNode := len(leader.ConfigFiles) > 0
-	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, p.placeOfQuery(leader), asNode)
+	place := p.placeOfQuery(leader)
+	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, asNode)
+	if leader.IsForwarded && !p.cluster.Advertised.Known() {
+		p.skip("the advertised addresses", "a port-forward bypasses the DNS names and Services that clients use")
+	}
 	for _, skipped := range notChecked {
 		p.skip(skipped.What, skipped.Because)
 	}

@@ -162,6 +162,9 @@ func (p *pass) observedMetadata() (*image.Image, finding.Place) {
 		return stored.Value.State.Image, finding.Place{File: stored.Value.Directory}
 	}
 	if live, leader := p.cluster.LiveMetadata, p.cluster.LeaderQuery(); live.Known() && leader != nil {
+		if leader.IsForwarded {
+			return live.Value.Image, finding.Place{File: leader.Address}
+		}
 		return live.Value.Image, finding.Place{File: remote.Scheme + leader.Status.Value.Answered}
 	}
 	return nil, finding.Place{}

@@ -317,8 +317,14 @@ func nodesAre(ids []int32) string {
 	return text.Nodes("node", ids) + map[bool]string{true: " is", false: " are"}[len(ids) == 1]
 }
 
-// RollingText returns an order of restarts for people. dir is what the state was read from.
-func RollingText(steps []Step, dir string) string {
+// Source is what the state was read from.
+type Source struct {
+	Arguments string // the shell words with which another command reads the same source
+	IsCluster bool
+}
+
+// RollingText returns an order of restarts for people.
+func RollingText(steps []Step, source Source) string {
 	var b strings.Builder
 	b.WriteString("Restart one node at a time, in this order:\n")
 	for i, s := range steps {
@@ -336,12 +342,12 @@ func RollingText(steps []Step, dir string) string {
 			}
 		}
 	}
-	b.WriteString(between(dir))
+	b.WriteString(between(source))
 	return b.String()
 }
 
 // ParallelText returns an order of restarts for people, in which several nodes may restart together.
-func ParallelText(steps []*Next, dir string) string {
+func ParallelText(steps []*Next, source Source) string {
 	var b strings.Builder
 	b.WriteString("Restart the nodes in this order. Nodes in the same step can restart together:\n")
 	for i, s := range steps {
@@ -354,20 +360,20 @@ func ParallelText(steps []*Next, dir string) string {
 			fmt.Fprintf(&b, "       nodes %s\n", text.IDs(s.Nodes))
 		}
 	}
-	b.WriteString(between(dir))
+	b.WriteString(between(source))
 	return b.String()
 }
 
-func between(dir string) string {
-	dir, cluster := text.ShellQuote(dir), remote.Scheme+"HOST:PORT"
-	if strings.HasPrefix(dir, remote.Scheme) {
-		cluster = dir
+func between(source Source) string {
+	cluster := remote.Scheme + "HOST:PORT"
+	if source.IsCluster {
+		cluster = source.Arguments
 	}
 	return fmt.Sprintf(`Before you stop the next node, check that all nodes are back and no partitions are under-replicated:
   kraftctl quorum status %[2]s
   kraftctl inspect partitions %[1]s --under-replicated
 The order can change after each restart. To get the next step from the live cluster, run 'kraftctl restart --next %[2]s'.
-`, dir, cluster)
+`, source.Arguments, cluster)
 }
 
 // Sentence returns the reason in a form that can be printed on its own.

@@ -212,7 +212,7 @@ func (r *Replica) keepsVoters(ctx context.Context, c *remote.Cluster) error {
 	if !r.Follows() {
 		return fmt.Errorf("voter %d is not caught up with the leader; check that it is running", r.ID)
 	}
-	servers := r.servers()
+	servers := r.Servers()
 	if len(servers) == 0 {
 		return fault.New(fault.Usage, "specify the address of a controller",
 			"the cluster does not report an endpoint for controller %d", r.ID)
@@ -255,11 +255,11 @@ func (s *Status) outdated(ctx context.Context, c *remote.Cluster) (steps []strin
 	}
 	for _, voter := range s.Voters {
 		if voter.ID != s.LeaderID {
-			check(voter.ID, voter.servers()...)
+			check(voter.ID, voter.Servers()...)
 		}
 	}
 	if leader := s.Voter(s.LeaderID); leader != nil {
-		check(leader.ID, leader.servers()...)
+		check(leader.ID, leader.Servers()...)
 	}
 	for _, b := range s.others(ctx, c, true) {
 		check(b.NodeID, remote.Server(b.Host, b.Port))

@@ -43,11 +43,6 @@ type EndpointProbe struct {
 // maxProbedEndpoints limits the connections, because a server can name any number of voters.
 const maxProbedEndpoints = 100
 
-// Findings probes a quorum and returns its problems; see [Probe] and [Assess].
-func Findings(ctx context.Context, c *remote.Cluster, s *Status, asNode bool) ([]Finding, []Skipped) {
-	return Assess(s, Probe(ctx, c, s), finding.Place{File: remote.Scheme + c.Servers()[0]}, asNode)
-}
-
 // Probe connects to the endpoints of the voters and to the servers of c.
 func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 	var probes Probes
@@ -59,7 +54,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 
 	var servers []string
 	for _, voter := range s.Voters {
-		servers = append(servers, voter.servers()...)
+		servers = append(servers, voter.Servers()...)
 	}
 	slices.Sort(servers)
 	servers = slices.Compact(servers)
@@ -103,15 +98,27 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leader
 // asNode says that the probes used a node's own settings. Otherwise, an endpoint may be
 // unreachable from this machine only, or may require other credentials. If its voter is
 // caught up, such an endpoint is returned as skipped.
-func Assess(s *Status, probes Probes, place Place, asNode bool) ([]Finding, []Skipped) {
+func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) ([]Finding, []Skipped) {
 	findings := []Finding{}
+	gone := origin.GoneVoters(s)
+	for _, id := range gone {
+		f := lagging.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
+		f.Fix = origin.LeaveAdvice(s)
+		findings = append(findings, aboutNode(id, f))
+	}
 	for _, voter := range s.Voters {
-		if !voter.Follows() {
-			findings = append(findings, aboutNode(voter.ID, laggingVoterFinding(s, voter, place)))
+		if voter.Follows() || slices.Contains(gone, voter.ID) {
+			continue
 		}
+		f := laggingVoterFinding(s, voter, place)
+		if slices.Contains(origin.removableVoters(s), voter.ID) {
+			f.Fix += " " + origin.conditionalLeaveAdvice(voter.ID)
+		}
+		findings = append(findings, aboutNode(voter.ID, f))
 	}
 	for _, id := range probes.NonVoters {
-		if find(s.Observers, id, "") != nil {
+		// The leader lists a removed voter as an observer for some minutes after it has stopped.
+		if observer := find(s.Observers, id, ""); observer != nil && !observer.hasStopped() {
 			f := neverVotes.At(place, "controller %d is an observer, not a voter", id)
 			findings = append(findings, aboutNode(id, f))
 		}
@@ -185,6 +192,6 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 
 func (s *Status) hasLaggingVoterAt(server string) bool {
 	return slices.ContainsFunc(s.Voters, func(voter Replica) bool {
-		return !voter.Follows() && slices.Contains(voter.servers(), server)
+		return !voter.Follows() && slices.Contains(voter.Servers(), server)
 	})
 }

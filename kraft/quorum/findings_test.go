@@ -44,7 +44,8 @@ func TestProblemsFromOutside(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		findings, skipped := quorum.Findings(t.Context(), cluster, status, c.inside)
+		probes := quorum.Probe(t.Context(), cluster, status)
+		findings, skipped := quorum.Assess(status, probes, quorum.Origin{}, quorum.Place{}, c.inside)
 		if len(findings) != c.findings || len(skipped) != c.skipped {
 			t.Errorf("%s: %v, %q", c.name, findings, skipped)
 		}
@@ -82,5 +83,21 @@ func TestUntil(t *testing.T) {
 	}
 	if _, err := remote.OpenView(c, start); err == nil || time.Since(start) > 10*time.Second {
 		t.Error(err, time.Since(start))
+	}
+}
+
+// After "quorum leave", the leader lists the removed controller as an observer.
+func TestStoppedObserverNeedNotJoin(t *testing.T) {
+	for fetchedAgo, want := range map[int64]int{500: 1, 45_000: 0} {
+		status := &quorum.Status{
+			LeaderID:  1,
+			Voters:    []quorum.Replica{{ID: 1, DirectoryID: "a"}},
+			Observers: []quorum.Replica{{ID: 2, DirectoryID: "b", FetchedAgo: fetchedAgo}},
+		}
+		probes := quorum.Probes{NonVoters: []int32{2}}
+		findings, _ := quorum.Assess(status, probes, quorum.Origin{}, quorum.Place{}, false)
+		if len(findings) != want {
+			t.Errorf("last fetch %d ms ago: got %v, want %d findings", fetchedAgo, findings, want)
+		}
 	}
 }

@@ -252,7 +252,7 @@ var (
 	})
 )
 
-// Rules are the rules of [Findings].
+// Rules are the rules of [Assess].
 var Rules = []*finding.Rule{otherDisk, neverVotes, lagging, loading, noSpare, unreachable, SecondCluster}
 
 // others returns the brokers, or the controllers, that do not vote. Only a server of their kind knows them: nil when another one has answered.

@@ -69,7 +69,13 @@ func (s *Status) Silent(id int32) bool {
 	return r == nil || r.FetchedAgo < 0 || r.FetchedAgo > quiet
 }
 
-func (r *Replica) servers() (servers []string) {
+// hasStopped reports whether the replica no longer fetches from the leader, or never did.
+func (r *Replica) hasStopped() bool {
+	return r.FetchedAgo < 0 || r.FetchedAgo > behind
+}
+
+// Servers returns the endpoints of a voter as HOST:PORT. It is empty before Kafka 3.9.
+func (r *Replica) Servers() (servers []string) {
 	for _, endpoint := range r.Endpoints {
 		_, server, _ := strings.Cut(endpoint, "://")
 		servers = append(servers, server)
@@ -81,7 +87,7 @@ func (r *Replica) servers() (servers []string) {
 func (s *Status) BootstrapServers() string {
 	var servers []string
 	for _, voter := range s.Voters {
-		for _, server := range voter.servers() {
+		for _, server := range voter.Servers() {
 			servers = append(servers, config.Address(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
 		}
 	}

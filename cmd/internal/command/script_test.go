@@ -39,6 +39,7 @@ func TestMain(m *testing.M) {
 	for _, name := range programs {
 		entries[name] = run
 	}
+	entries["fake-port-forward"] = fakePortForward
 	if needsZstdFallback() {
 		entries["zstd"] = zstdFallback
 	}
@@ -51,6 +52,7 @@ func TestScripts(t *testing.T) {
 	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, Disk: [16]byte{byte(id)}} }
 	quorum := simulate.Controllers{ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", Leader: 1, Voters: []simulate.Replica{node(1), node(2), node(3)}, Observers: []simulate.Replica{node(4)}}
 	controllers := quorum.Serve(t)
+	scaledDown := serveScaledDownQuorum(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                filepath.Join("..", "..", "..", "testdata", "scripts"),
 		UpdateScripts:      *update,
@@ -60,6 +62,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv(keysLog, noted)
 			env.Setenv("GORACE", os.Getenv("GORACE")) // else each command sleeps a second before it ends
 			env.Setenv("CONTROLLERS", controllers)
+			env.Setenv("SCALED_DOWN", scaledDown)
 			return pointAtExamples(env)
 		},
 		Condition: func(name string) (bool, error) {

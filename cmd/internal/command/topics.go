@@ -98,6 +98,12 @@ kraftctl runs your kubectl. 'kraftctl doctor' reads the specification, state, lo
 pod. 'recover', 'preflight' and 'inspect compare', 'verify', 'ls', 'disks' and 'bundle' read the
 volumes of all pods.
 
+The other commands query the running cluster, as they do for kafka://HOST:PORT, and so does 'doctor' if
+Kafka is running in any pod. kraftctl opens a port-forward to each pod that it needs, reopens it when
+the pod is replaced, and closes it on exit. If the controller listener requires TLS or SASL, as it does
+with Strimzi, pass --command-config. A port-forward cannot reach a listener that is bound only to the
+pod's IP address or host name.
+
 To read a volume, kraftctl uses a running container of the pod that has kraftctl. If there is none, it
 adds an ephemeral container to the pod, or creates a temporary pod if the claim is not in use. It
 lists these changes first and asks for confirmation. Volumes are mounted read-only, except by
@@ -125,6 +131,8 @@ kraftctl never reads Secrets through the Kubernetes API.
 
 Examples:
   kraftctl doctor k8s://prod/kafka
+  kraftctl quorum status k8s://prod/kafka
+  kraftctl backup k8s://prod/kafka --out kafka.tar.zst
   kraftctl inspect compare k8s://prod/kafka
   kraftctl recover k8s://prod/kafka --dead 1,2
 `

@@ -17,6 +17,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -66,12 +67,16 @@ func (app *App) Scope() (scope *App, end func()) {
 	scope = new(*app)
 	scope.opened = new([]io.Closer)
 	scope.archives = map[string]*openedArchive{}
-	if scope.kubernetes == nil {
+	isOutermost := scope.kubernetes == nil
+	if isOutermost {
 		scope.kubernetes = &kubernetesState{}
 	}
 	return scope, func() {
 		for _, c := range slices.Backward(*scope.opened) {
 			_ = c.Close() // it was only read
+		}
+		if isOutermost {
+			scope.kubernetes.closeForwards()
 		}
 	}
 }
@@ -146,7 +151,14 @@ func ExitCode(err error) int { return int(fault.KindOf(err)) }
 // Interruptible returns a context that ends at an interrupt (Ctrl-C) or SIGTERM, so that work under way can undo what it began.
 // Until stop is called, neither ends the process.
 func Interruptible() (ctx context.Context, stop context.CancelFunc) {
-	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	signalHandlers.Add(1)
+	ctx, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	return ctx, sync.OnceFunc(func() {
+		if ctx.Err() == nil {
+			signalHandlers.Add(-1)
+		}
+		release()
+	})
 }
 
 // NewFile writes a file that must not exist, whole or not at all. One with secrets is for its owner alone.

@@ -25,6 +25,10 @@ type kubernetesState struct {
 	allowHelpers bool
 
 	workloads map[kube.Address]*kube.Workload
+
+	forwarder    *kube.Forwarder // nil until a running cluster is queried
+	stopWatching func()          // stops closing the forwarder on a signal
+	prepared     []kube.Address  // the workloads whose first port-forwards have been opened
 }
 
 // RegisterKubernetes adds the flags that select a Kubernetes cluster.

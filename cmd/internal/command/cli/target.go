@@ -309,11 +309,15 @@ func StateOf(app *App, controllers remote.Options) (*image.Image, error) {
 // openSource opens what a path means. An archive of kraftctl's is verified, and refused if it was changed. what says what the path can be.
 func openSource(app *App, path, what string) (*source.Source, error) {
 	if IsCluster(path) {
-		servers, err := remote.ParseAddress(path)
+		options, err := app.ClusterOptions(path)
 		if err != nil {
 			return nil, err
 		}
-		return openCluster(app, remote.Options{Servers: servers})
+		src, err := openCluster(app, options)
+		if err == nil && options.Dial != nil {
+			src.Shown = path // the leader's own address is of no use on this machine
+		}
+		return src, app.suggestVolume(path, err)
 	}
 	if err := app.FetchHosts([]string{path}); err != nil {
 		return nil, err
@@ -352,9 +356,6 @@ func (app *App) SpillReplicas() {
 	app.replicaSpool = source.NewSpool("")
 	app.keep(app.replicaSpool)
 }
-
-// IsCluster reports whether a path is the address of a running cluster.
-func IsCluster(path string) bool { return strings.HasPrefix(path, remote.Scheme) }
 
 // openCluster opens what the leader of a running cluster has of the metadata.
 func openCluster(app *App, o remote.Options) (*source.Source, error) {
@@ -481,11 +482,11 @@ func (app *App) AllUnreachable(servers []string) bool {
 
 // ConnectTo returns the cluster at an address such as kafka://controller1:9093; see Connect.
 func (app *App) ConnectTo(address string) (*remote.Cluster, error) {
-	servers, err := remote.ParseAddress(address)
+	options, err := app.ClusterOptions(address)
 	if err != nil {
 		return nil, err
 	}
-	return app.Connect(remote.Options{Servers: servers})
+	return app.Connect(options)
 }
 
 // CompletePath offers the files that begin as what was typed, or where there is none the address of a cluster.

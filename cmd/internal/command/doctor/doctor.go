@@ -44,7 +44,8 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
   kafka://HOST:PORT  a running cluster
   k8s://NAMESPACE/NAME
                      a StatefulSet, pod or Strimzi cluster. doctor checks the pods' specification,
-                     state, logs and volumes (see 'kraftctl help kubernetes').
+                     state, logs and volumes, and queries the controllers that are running (see
+                     'kraftctl help kubernetes').
 
 Without arguments, doctor looks for a running Kafka process on this machine. If there is none, it
 looks for a configuration file in the standard locations.
@@ -98,6 +99,8 @@ func (o *options) run(app *cli.App, args []string) error {
 		return err
 	}
 
+	workloads.addRunningClusters(app, request.Targets)
+
 	var combined []*collect.Cluster
 	if len(collected.targets)+len(workloads.pods) > 0 {
 		detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion})
@@ -111,6 +114,7 @@ func (o *options) run(app *cli.App, args []string) error {
 
 	app.EndInTime()
 	survey := collect.NewSurvey(request)
+	preferLiveMetadata(app, survey.Clusters)
 	diagnosis := forecast.Diagnose(slices.Concat(survey.Clusters, combined))
 	if diagnosis.NeedsSecondLook {
 		survey.LookAgain()
@@ -133,6 +137,8 @@ func (o *options) newRequest(
 		Now:          app.Now,
 		Connector:    app,
 		HalfTime:     func() collect.Connector { return app.Half() },
+		OptionsOf:    app.ClusterOptions,
+		OriginOf:     app.OriginOf,
 		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
 			_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 			return logs, err

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -15,6 +16,7 @@ type workloadFacts struct {
 	pods      []*collect.Pod
 	manifests []manifest.File
 	unusable  []collect.UnusableInput
+	running   []string // the addresses of the workloads in which Kafka is running
 }
 
 // readWorkloads reads the specifications, states and logs of the pods that args refer to. It
@@ -32,6 +34,9 @@ func readWorkloads(app *cli.App, args []string) (*workloadFacts, []string, error
 			return nil, nil, err
 		}
 		facts.add(app, workload)
+		if cli.IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {
+			facts.running = append(facts.running, arg)
+		}
 		expanded = append(expanded, cli.PodAddresses(workload)...)
 	}
 	return facts, expanded, nil
@@ -65,6 +70,43 @@ func (f *workloadFacts) add(app *cli.App, workload *kube.Workload) {
 			if !slices.ContainsFunc(f.manifests, func(other manifest.File) bool { return other.Name == file.Name }) {
 				f.manifests = append(f.manifests, file)
 			}
+		}
+	}
+}
+
+// addRunningClusters opens the port-forwards to the controllers, and adds the workloads that
+// can be queried to the targets.
+func (f *workloadFacts) addRunningClusters(app *cli.App, targets *collect.Targets) {
+	for _, address := range f.running {
+		if _, err := app.ClusterOptions(address); err != nil {
+			targets.Unusable = append(targets.Unusable, collect.UnusableInput{
+				Name:   "the controllers and partitions of " + address,
+				Reason: collect.ReasonOf(collect.ClientSettings, err),
+			})
+			continue
+		}
+		targets.Addresses = append(targets.Addresses, address)
+	}
+}
+
+// preferLiveMetadata discards the metadata from a workload's volumes if its active controller
+// has provided the current metadata. The older copy would only repeat or contradict the findings.
+func preferLiveMetadata(app *cli.App, clusters []*collect.Cluster) {
+	var pods []string
+	for _, cluster := range clusters {
+		query := cluster.LeaderQuery()
+		if query == nil || !query.IsForwarded || !cluster.LiveMetadata.Known() {
+			continue
+		}
+		if workload, err := app.FindWorkload(query.Address); err == nil {
+			pods = append(pods, cli.PodAddresses(workload)...)
+		}
+	}
+
+	for _, cluster := range clusters {
+		directory := cluster.StoredMetadata.Value.Directory
+		if slices.ContainsFunc(pods, func(pod string) bool { return strings.HasPrefix(directory+"/", pod+"/") }) {
+			cluster.StoredMetadata = collect.Fact[collect.StoredMetadata]{}
 		}
 	}
 }

@@ -42,7 +42,7 @@ func newInspectDump(app *cli.App) *cobra.Command {
 		Aliases: []string{"log", "logs", "records"},
 		Short:   "Print the records of metadata logs and snapshots",
 		Long: `Print the records of KRaft metadata logs and snapshots. PATH is a log directory, a segment or
-snapshot file, an archive, or kafka://HOST:PORT for a running cluster.
+snapshot file, an archive, or a running cluster (kafka://HOST:PORT or k8s://NAMESPACE/NAME).
 
 Choose the format with --output:
   compact  one short line per record, with consecutive no-op records collapsed (default on a terminal)
@@ -308,7 +308,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
 	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing new records as they are appended")
 	flags.BoolVar(&f.uncommitted, "uncommitted", false,
-		"also print records that are not committed yet, and mark them (kafka:// only)")
+		"also print records that are not committed yet, and mark them (running clusters only)")
 }
 
 func (f *dumpFlags) check(app *cli.App) error {

@@ -31,7 +31,8 @@ func newInspectHistory(app *cli.App) *cobra.Command {
 		Long: `Show every change that the metadata log records for one resource, such as a topic, partition or
 broker. Each entry shows the time, the controller that wrote the change, and the old and new values.
 
-DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster.
+DIR is a node's log directory, a backup archive, or a running cluster (kafka://HOST:PORT or
+k8s://NAMESPACE/NAME).
 
 PATH names the resource, in one of these forms:
   topic/NAME    partition/TOPIC-PARTITION    config/TYPE/NAME    feature/NAME
@@ -122,9 +123,9 @@ func newInspectTimeline(app *cli.App) *cobra.Command {
 		Short: "Show a timeline of cluster events, such as elections and ISR changes",
 		Long: `Show the metadata log as a timeline of events. Use this command to reconstruct an incident.
 
-DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster. If you
-pass the directories of several nodes, the timeline marks events that are missing from some of their
-logs.
+DIR is a node's log directory, a backup archive, or a running cluster (kafka://HOST:PORT or
+k8s://NAMESPACE/NAME). If you pass the directories of several nodes, the timeline marks events that
+are missing from some of their logs.
 
 The timeline includes:
   - controller elections, and fenced and restarted brokers

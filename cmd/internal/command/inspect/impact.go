@@ -25,7 +25,7 @@ import (
 )
 
 const brokerConfigUsage = "read static broker settings from this `source`: a server.properties file, " +
-	"or a running broker as kafka://HOST:PORT"
+	"or a running broker as kafka://HOST:PORT or k8s://NAMESPACE/NAME"
 
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags stateFlags
@@ -46,9 +46,9 @@ With --rolling, the command prints the restart order that has the least impact, 
 between restarts. Add --parallel to restart a rack's brokers together where that does not affect
 availability.
 
-DIR is a node's log directory, or kafka://HOST:PORT for a running cluster. The active controller has
-the most recent metadata. The prediction holds only for the current state, so run the command again
-before you stop each node.
+DIR is a node's log directory, or a running cluster as kafka://HOST:PORT or k8s://NAMESPACE/NAME. The
+active controller has the most recent metadata. The prediction holds only for the current state, so
+run the command again before you stop each node.
 
 CONFIG is a broker's server.properties, which you can also pass with --config. The command needs it
 for static settings such as min.insync.replicas, which may not be in the metadata log. Without
@@ -109,7 +109,11 @@ func (h *Chronicle) cluster(img *image.Image, file string) (*impact.Cluster, err
 		return c, nil
 	}
 	if cli.IsCluster(file) {
-		conn, err := h.app.ConnectTo(file)
+		options, err := h.app.BrokerOptions(file)
+		if err != nil {
+			return nil, err
+		}
+		conn, err := h.app.Connect(options)
 		if err != nil {
 			return nil, err
 		}
@@ -161,13 +165,16 @@ func printDown(app *cli.App, c *impact.Cluster, names []string) error {
 	return cli.Verdict(app.Print(r, cli.Text(r.Text())), !r.Loss())
 }
 
-func printOrder[S interface{ Loss() bool }](app *cli.App, steps []S, text func(steps []S, dir string) string, dir string) error {
+func printOrder[S interface{ Loss() bool }](
+	app *cli.App, steps []S, text func([]S, impact.Source) string, dir string,
+) error {
+	source := impact.Source{Arguments: app.Arguments(dir), IsCluster: cli.IsCluster(dir)}
 	items := encode.Items(func(add func(any)) {
 		for _, step := range steps {
 			add(step)
 		}
 	})
-	err := app.Print(encode.Sorted(map[string]any{"version": 1, "steps": items}), cli.Text(text(steps, dir)))
+	err := app.Print(encode.Sorted(map[string]any{"version": 1, "steps": items}), cli.Text(text(steps, source)))
 	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
 }
 
@@ -189,13 +196,17 @@ type restartRound struct {
 	down       map[int32]bool // nodes that were seen down: when they are back, they have restarted
 	said       []int32        // what the last of some looks named
 	looks      int
+
+	mayBeStale  bool   // the pods may have changed since they were last read
+	goneAdvice  string // what to do about the voters that a scale-down has removed, at the last look
+	shownAdvice string // the last goneAdvice that was printed while waiting
 }
 
 // NewRestart builds the command restart.
 func NewRestart(app *cli.App) *cobra.Command {
 	r := &restartRound{app: app, down: map[int32]bool{}}
 	cmd := &cobra.Command{
-		Use:   "restart --next kafka://HOST:PORT[,HOST:PORT] --from TIME",
+		Use:   "restart --next (kafka://HOST:PORT[,HOST:PORT] | k8s://NAMESPACE/NAME) --from TIME",
 		Short: "Print the ID of the next node to restart in a rolling restart",
 		Long: `Print the ID of the next node to restart during a rolling restart or upgrade. The command does not
 restart anything. Call it in a loop, and restart each node that it prints (see the example).
@@ -209,6 +220,8 @@ Each run checks the running cluster. The command does not print a node while any
 
 Otherwise, it prints the node whose restart has the least impact, and leaves the active controller
 for last. If every remaining restart would affect availability, the command still prints a node.
+
+A voter that was removed by a scale-down counts as down until you run 'kraftctl quorum leave'.
 
 On every run, set --from (or its alias --since) to the time when the rolling restart began. A node
 counts as restarted if it has registered with the active controller since that time. Controllers
@@ -233,9 +246,12 @@ Exit codes:
 				return cli.UsageError(errors.New("--next is required: kraftctl does not restart nodes itself"),
 					"run 'kraftctl restart --next kafka://HOST:PORT' to print the next node to restart")
 			}
+			if err := cli.RejectVolumeAddress(args[0]); err != nil {
+				return err
+			}
 			if r.address = args[0]; !cli.IsCluster(r.address) {
 				return cli.UsageError(fmt.Errorf("argument %q is not the address of a running cluster", r.address),
-					"pass a controller address as kafka://HOST:PORT")
+					"pass a controller address as kafka://HOST:PORT, or a StatefulSet as k8s://NAMESPACE/NAME")
 			}
 			return r.run()
 		},
@@ -249,12 +265,14 @@ Exit codes:
 	flags.BoolVar(&r.racks, "rack", false, "print several brokers of one rack, to be restarted together")
 	flags.StringVarP(&r.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)
+	app.RegisterKubernetes(flags)
 	return cmd
 }
 
 func (r *restartRound) run() error {
 	for end := r.app.Now().Add(r.wait); ; time.Sleep(restartPause) {
 		next, err := r.look()
+		r.mayBeStale = err != nil || len(next.Nodes) == 0
 		switch {
 		case cli.ExitCode(err) == int(cli.ExitUsage):
 			return err
@@ -266,6 +284,12 @@ func (r *restartRound) run() error {
 		if ready := next.Done || len(next.Nodes) > 0; ready || !r.app.Now().Before(end) {
 			fmt.Fprintf(r.app.Err, "kraftctl: %s\n", text.Escape(next.Sentence()))
 			return cli.Verdict(r.app.Print(next, cli.Lines(text.Strings(next.Nodes))), ready)
+		}
+
+		// Waiting does not bring such a voter back, so the user must not learn of it only at the end.
+		if r.goneAdvice != r.shownAdvice && r.goneAdvice != "" {
+			fmt.Fprintf(r.app.Err, "kraftctl: still waiting: %s\n", text.Escape(r.goneAdvice))
+			r.shownAdvice = r.goneAdvice
 		}
 	}
 }
@@ -294,6 +318,11 @@ func (r *restartRound) refuses(id int32) bool {
 }
 
 func (r *restartRound) look() (next *impact.Next, err error) {
+	if r.mayBeStale {
+		if err := r.app.RefreshCluster(r.address); err != nil {
+			return nil, err
+		}
+	}
 	if r.began == nil && r.since != "" {
 		then := stateFlags{at: r.since, noPartitions: true}
 		if err := withState(r.app, r.address, &then, func(_ *Chronicle, img *image.Image) error { r.began = img; return nil }); err != nil {
@@ -326,12 +355,29 @@ func (r *restartRound) look() (next *impact.Next, err error) {
 		if next = c.Next(restarted, r.racks); next.Done { // who was only silent for a moment has not restarted
 			next = c.Next(registered, r.racks)
 		}
+		r.adviseOnVoters(next, status)
 		if !serves {
 			next = impact.Wait(fmt.Sprintf("the active controller (node %d) is still loading metadata", img.Leader.ID))
 		}
 		return nil
 	})
 	return next, err
+}
+
+// adviseOnVoters adds to the reason for waiting how to remove a voter that may never return.
+func (r *restartRound) adviseOnVoters(next *impact.Next, status *quorum.Status) {
+	r.goneAdvice = ""
+	origin := r.app.OriginOf(r.address, status)
+	advice := origin.LeaveAdvice(status)
+	if advice == "" || next.Done || len(next.Nodes) > 0 {
+		return
+	}
+
+	if gone := origin.GoneVoters(status); len(gone) > 0 {
+		advice = fmt.Sprintf("A scale-down has removed %s. %s", text.Nodes("node", gone), advice)
+		r.goneAdvice = advice
+	}
+	next.Reason += ". " + advice
 }
 
 // addLive adds which nodes the leader of the controllers hears nothing from, and reports whether it serves already, or still loads the metadata.

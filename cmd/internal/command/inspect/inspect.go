@@ -33,7 +33,7 @@ corrupt.
 DIR is usually a node's log directory. You can also pass:
   - a single file, such as a log segment or snapshot, or - for standard input
   - an archive, or a path inside an archive, such as incident.tar.zst/node-1
-  - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT]`,
+  - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT] or k8s://NAMESPACE/NAME`,
 		Example: `  kraftctl inspect /var/lib/kafka
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,

@@ -34,7 +34,8 @@ func newInspectState(app *cli.App) *cobra.Command {
 		Long: `Show the cluster metadata, such as brokers, topics and configurations. By default, the command shows
 the latest state. To see an earlier state, pass an offset or a time with --at.
 
-DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster.
+DIR is a node's log directory, a backup archive, or a running cluster (kafka://HOST:PORT or
+k8s://NAMESPACE/NAME).
 
 Without PATH, the command prints an overview. PATH selects a part of the metadata:
   /                              everything

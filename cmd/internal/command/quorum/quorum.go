@@ -99,7 +99,7 @@ func newLeave(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	id := int32(-1)
 	cmd := &cobra.Command{
-		Use:   "leave -c FILE | kafka://HOST:PORT --node ID",
+		Use:   "leave -c FILE | (kafka://HOST:PORT | k8s://NAMESPACE/NAME) --node ID",
 		Short: "Remove a controller from the voters of a dynamic quorum",
 		Long: `Remove a controller from the voters of a dynamic quorum. Use this command before you decommission a
 controller, or after one is permanently lost. A removed controller that is still running becomes an
@@ -107,7 +107,8 @@ observer.
 
 Select the controller in one of two ways:
   - Pass the controller's configuration file with -c.
-  - Pass the cluster's address as kafka://HOST:PORT, and the controller's ID with --node.
+  - Pass the cluster's address as kafka://HOST:PORT or k8s://NAMESPACE/NAME, and the controller's
+    ID with --node.
 
 When to stop the controller depends on its controller.quorum.auto.join.enable setting:
   - If it is false (the default), remove the controller first and stop it afterward. Stopping it
@@ -124,7 +125,8 @@ Exit codes:
   2  invalid arguments or configuration
   3  the controller was not removed, because the remaining voters would not form a majority`,
 		Example: `  kraftctl quorum leave -c /etc/kafka/server.properties
-  kraftctl quorum leave kafka://controller1:9093 --node 3`,
+  kraftctl quorum leave kafka://controller1:9093 --node 3
+  kraftctl quorum leave k8s://prod/kafka --node 3`,
 		RunE: func(*cobra.Command, []string) error {
 			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 				if id < 0 {
@@ -147,7 +149,7 @@ func newMakeDynamic(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	yes := false
 	cmd := &cobra.Command{
-		Use:     "make-dynamic -c FILE | kafka://HOST:PORT",
+		Use:     "make-dynamic -c FILE | kafka://HOST:PORT | k8s://NAMESPACE/NAME",
 		Aliases: []string{"upgrade"}, // its old name, which people took for the upgrade of Kafka
 		Short:   "Convert a static quorum to a dynamic quorum",
 		Long: `Convert a static quorum to a dynamic quorum (kraft.version 1), so that you can add and remove voters
@@ -250,13 +252,17 @@ type target struct {
 func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 	t.Register(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterKubernetes(cmd.Flags())
 	app.RegisterOutput(cmd, outputs...)
 }
 
 // read returns the node, or else the way to the address.
 func (t *target) read(app *cli.App) (node *config.Node, at remote.Options, err error) {
 	if cli.IsCluster(t.File) {
-		at.Servers, err = remote.ParseAddress(t.File)
+		at, err = app.ClusterOptions(t.File)
+		return nil, at, err
+	}
+	if err := cli.RejectVolumeAddress(t.File); err != nil {
 		return nil, at, err
 	}
 	r, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)

@@ -15,10 +15,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 type readyJSON struct {
@@ -32,16 +34,19 @@ func NewReady(app *cli.App) *cobra.Command {
 	t := &target{usesStoredNodeID: true}
 	var wait time.Duration
 	cmd := &cobra.Command{
-		Use:   "ready -c FILE | kafka://HOST:PORT",
+		Use:   "ready -c FILE | kafka://HOST:PORT | k8s://NAMESPACE/NAME",
 		Short: "Check whether a running broker or controller is ready",
 		Long: `Check whether a running broker or controller is ready. The check does not start a JVM.
   - A broker is ready when it is unfenced and has caught up with the quorum leader.
   - A controller is ready when it is a voter and has caught up with the quorum leader.
 
-Select the node in one of two ways:
+Select the node in one of these ways:
   -c FILE            the node on this machine, using the addresses and security settings in FILE
   kafka://HOST:PORT  the node at this address. If you list more addresses, separated by commas,
                      they are used only to find the quorum leader.
+  k8s://NAMESPACE/NAME
+                     one pod, or every pod of a StatefulSet or Strimzi cluster (see 'kraftctl help
+                     kubernetes')
 
 If the node ID in meta.properties differs from the one in FILE, for example because Kafka is started
 with --override node.id, the command uses the ID in meta.properties and prints a note.
@@ -67,11 +72,7 @@ Exit codes:
 }
 
 func runReady(app *cli.App, t *target, wait time.Duration) error {
-	node, at, err := t.read(app)
-	listeners := []quorum.Listener{{Self: quorum.Member{ID: -1}, Options: at}}
-	if err == nil && node != nil {
-		listeners, err = quorum.Listeners(node)
-	}
+	listeners, unchecked, err := t.listeners(app)
 	if err != nil {
 		return err
 	}
@@ -81,6 +82,7 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 		if report.Checks, err = collect.CheckListeners(app, listeners); err != nil {
 			return err
 		}
+		report.Checks = append(report.Checks, unchecked...)
 		report.Ready = !slices.ContainsFunc(report.Checks, func(c quorum.Check) bool { return c.State == quorum.NotReady })
 		if report.Ready || !app.Now().Before(end) {
 			break
@@ -94,6 +96,64 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 		}
 	}
 	return cli.Verdict(app.Print(report, cli.Lines(lines)), report.Ready)
+}
+
+// listeners returns the listeners to check, and a result for each role that cannot be checked.
+func (t *target) listeners(app *cli.App) ([]quorum.Listener, []quorum.Check, error) {
+	node, at, err := t.read(app)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case node != nil:
+		listeners, err := quorum.Listeners(node)
+		return listeners, nil, err
+	case !kube.IsAddress(t.File):
+		return []quorum.Listener{{Self: quorum.Member{ID: -1}, Options: at}}, nil, nil
+	}
+
+	workload, err := app.FindWorkload(t.File)
+	if err != nil {
+		return nil, nil, err
+	}
+	listeners, unchecked := listenersOfPods(workload, at)
+	return listeners, unchecked, nil
+}
+
+// listenersOfPods is [target.listeners] for a workload whose controllers are reached with at.
+func listenersOfPods(workload *kube.Workload, at remote.Options) ([]quorum.Listener, []quorum.Check) {
+	var listeners []quorum.Listener
+	var unchecked []quorum.Check
+	add := func(role string, listener kube.Listener) {
+		options := at
+		options.Servers = append([]string{listener.Server}, at.Servers...)
+		listeners = append(listeners,
+			quorum.Listener{Role: role, Self: quorum.Member{ID: listener.NodeID}, Options: options})
+	}
+	skipBroker := func(member *kube.Member, because string) {
+		reason := fmt.Sprintf("pod %s was not checked because %s", member.Name(), because)
+		unchecked = append(unchecked, quorum.Check{Role: "broker", State: quorum.Unclear, Reason: reason})
+	}
+
+	protocol := ""
+	for _, controller := range workload.ControllerListeners() {
+		protocol = cmp.Or(protocol, controller.Protocol)
+		add("controller", controller)
+	}
+
+	// --command-config has the settings for only one security protocol.
+	for _, broker := range workload.BrokerListeners() {
+		if protocol == "" || broker.Protocol == protocol {
+			add("broker", broker)
+		} else {
+			skipBroker(broker.Member, "its broker listener uses "+broker.Protocol+", but the controllers use "+protocol)
+		}
+	}
+	for _, member := range workload.Members {
+		if !member.Config.Known() {
+			skipBroker(member, "its roles and listeners are not known")
+		}
+	}
+	return listeners, unchecked
 }
 
 const pause = 500 * time.Millisecond
@@ -111,7 +171,7 @@ type statusJSON struct {
 func newStatus(app *cli.App) *cobra.Command {
 	t := &target{}
 	cmd := &cobra.Command{
-		Use:   "status -c FILE | kafka://HOST:PORT[,HOST:PORT]",
+		Use:   "status -c FILE | kafka://HOST:PORT[,HOST:PORT] | k8s://NAMESPACE/NAME",
 		Short: "Show the quorum leader, replication lag and fault tolerance",
 		Long: `Show the leader, voters and observers of the controller quorum. The command also reports problems,
 such as a lagging voter, a controller whose directory ID differs from its voter entry, or a second
@@ -124,6 +184,8 @@ affects how the command reports a controller that it cannot reach:
     relies on the leader. If the leader reports that the controller has caught up, the controller is
     listed as "not checked" and does not count as a problem. Otherwise, it counts as a problem.
 
+For a cluster on Kubernetes, pass k8s://NAMESPACE/NAME (see 'kraftctl help kubernetes').
+
 To print Prometheus metrics, for example for the node_exporter textfile collector, pass --output
 openmetrics.
 
@@ -135,6 +197,7 @@ Exit codes:
   2  invalid arguments, configuration or security settings`,
 		Example: `  kraftctl quorum status -c /etc/kafka/server.properties
   kraftctl quorum status kafka://broker1:9092 --command-config client.properties
+  kraftctl quorum status k8s://prod/kafka
   kraftctl quorum status kafka://broker1:9092 --output openmetrics`,
 		RunE: func(*cobra.Command, []string) error { return runStatus(app, t) },
 	}
@@ -143,6 +206,13 @@ Exit codes:
 }
 
 func runStatus(app *cli.App, t *target) error {
+	// Opening port-forwards does not count toward --timeout.
+	if cli.IsCluster(t.File) {
+		if _, err := app.ClusterOptions(t.File); err != nil {
+			return err
+		}
+	}
+
 	app.EndInTime()
 	c, node, err := t.cluster(app)
 	if err != nil {
@@ -158,7 +228,13 @@ func runStatus(app *cli.App, t *target) error {
 		return err
 	}
 	report := statusJSON{Version: 1, Status: status, FaultTolerance: max(0, status.Spare())}
-	report.Findings, report.NotChecked = quorum.Findings(ctx, c, status, node != nil)
+	origin := app.OriginOf(t.File, status)
+	place := finding.Place{File: remote.Scheme + c.Servers()[0]}
+	if kube.IsAddress(t.File) {
+		place.File = t.File
+	}
+	probes := quorum.Probe(ctx, c, status)
+	report.Findings, report.NotChecked = quorum.Assess(status, probes, origin, place, node != nil)
 	if app.Output == openMetrics {
 		err = metrics(app.Out, report)
 	} else {

@@ -34,7 +34,7 @@ type backupFlags struct {
 func NewBackup(app *cli.App) *cobra.Command {
 	var flags backupFlags
 	cmd := &cobra.Command{
-		Use:   "backup (DIR | kafka://HOST:PORT) --out FILE",
+		Use:   "backup (DIR | kafka://HOST:PORT | k8s://NAMESPACE/NAME) --out FILE",
 		Short: "Back up a node's KRaft metadata, even while the node is running",
 		Long: `Back up a node's KRaft metadata to one archive, which you can restore with 'kraftctl restore'. The
 node can keep running, because its files are not locked or modified.
@@ -45,6 +45,8 @@ Pass one of these sources:
   kafka://HOST:PORT  a controller of a running cluster; the metadata is fetched over the network
                      from the quorum leader. This requires the ClusterAction permission, and also
                      Alter and Describe to include the cluster ID and the voters.
+  k8s://NAMESPACE/NAME
+                     a running cluster on Kubernetes (see 'kraftctl help kubernetes')
 
 A backup of DIR contains the latest valid snapshot, all later log segments, quorum-state,
 meta.properties and bootstrap.checkpoint. Backups never contain topic records or configuration
@@ -102,6 +104,7 @@ Exit codes (no archive is written unless the code is 0):
 	app.RegisterOutput(cmd)
 	cmd.AddCommand(newBackupVerify(app), newBackupLs(app))
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 

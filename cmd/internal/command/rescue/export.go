@@ -57,8 +57,8 @@ The optional first argument selects what to export:
   users    SCRAM users and delegation tokens
   all      all of the above
 
-DIR is a node's log directory, a backup archive, or kafka://HOST:PORT for a running cluster. It can
-also be a metadata snapshot file.
+DIR is a node's log directory, a backup archive, or a running cluster (kafka://HOST:PORT or
+k8s://NAMESPACE/NAME). It can also be a metadata snapshot file.
 
 TOPIC limits the export to matching topics. Pass a topic name, a topic ID or a glob such
 as 'orders-*'.
@@ -100,6 +100,7 @@ Exit codes:
 	}
 	flags.register(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 

@@ -37,7 +37,8 @@ The report shows:
 
 Arguments:
   DIR     a controller's or broker's log directory, a directory or archive that contains several
-          log directories, or a backup archive
+          log directories, a backup archive, or a running cluster (kafka://HOST:PORT or
+          k8s://NAMESPACE/NAME)
   CONFIG  a node's server.properties, or a directory of such files
 
 To see which metadata has changed or gone missing since you ran 'kraftctl backup', pass that backup
@@ -64,6 +65,7 @@ Exit codes:
 	flags.StringVar(&o.backup, "compare", "", "show changes since this `BACKUP` (an archive or a directory)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 

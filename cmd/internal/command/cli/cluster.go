@@ -1,0 +1,238 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// IsCluster reports whether an argument is the address of a running cluster:
+// kafka://HOST:PORT or k8s://NAMESPACE/NAME.
+func IsCluster(argument string) bool {
+	return strings.HasPrefix(argument, remote.Scheme) || kube.IsAddress(argument) && !kube.IsPodAddress(argument)
+}
+
+// RejectVolumeAddress returns an error for k8s://NAMESPACE/pod/NAME, for commands that
+// require a running cluster.
+func RejectVolumeAddress(argument string) error {
+	if !kube.IsPodAddress(argument) {
+		return nil
+	}
+	return UsageError(
+		fmt.Errorf("%s refers to the volumes of a pod, but this command requires a running cluster", argument),
+		"use "+strings.Replace(argument, "/pod/", "/", 1)+" to connect to the pod")
+}
+
+// ClusterOptions returns the way to the cluster at an address. For a k8s:// address, the
+// servers are its controllers, and the first call opens their port-forwards. That call must
+// precede [App.EndInTime], and must not run concurrently with another.
+func (app *App) ClusterOptions(address string) (remote.Options, error) {
+	if !kube.IsAddress(address) {
+		servers, err := remote.ParseAddress(address)
+		return remote.Options{Servers: servers}, err
+	}
+
+	workload, err := app.FindWorkload(address)
+	if err != nil {
+		return remote.Options{}, err
+	}
+	servers := workload.ControllerServers()
+	if len(servers) == 0 {
+		return remote.Options{}, UsageError(fmt.Errorf("%s has no controllers", address),
+			"pass the k8s:// address of the StatefulSet that runs the controllers")
+	}
+	return app.ForwardTo(workload, servers)
+}
+
+// BrokerOptions is like [App.ClusterOptions], but selects one running broker of a k8s:// address.
+func (app *App) BrokerOptions(address string) (remote.Options, error) {
+	if !kube.IsAddress(address) {
+		return app.ClusterOptions(address)
+	}
+
+	workload, err := app.FindWorkload(address)
+	if err != nil {
+		return remote.Options{}, err
+	}
+	for _, listener := range workload.BrokerListeners() {
+		if listener.Member.IsKafkaRunning() {
+			return app.ForwardTo(workload, []string{listener.Server})
+		}
+	}
+	return remote.Options{}, fault.New(fault.Failure, "pass a broker's server.properties instead",
+		"%s has no running broker whose listeners are known", address)
+}
+
+// ForwardTo returns the way to some servers of a workload; see [App.ClusterOptions].
+func (app *App) ForwardTo(workload *kube.Workload, servers []string) (remote.Options, error) {
+	if workload.Members[0].IsStrimzi() && app.remote.config == "" {
+		return remote.Options{}, UsageError(
+			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
+			"pass --command-config with a keystore and a truststore that the cluster accepts")
+	}
+
+	state := app.kubernetes
+	if state.forwarder == nil {
+		state.forwarder = state.client.NewForwarder()
+		state.stopWatching = closeOnSignal(state.forwarder)
+	}
+	if !slices.Contains(state.prepared, workload.Address) {
+		if err := workload.Prepare(state.forwarder, servers); err != nil {
+			return remote.Options{}, err
+		}
+		state.prepared = append(state.prepared, workload.Address)
+		app.noteAssumedPort(workload)
+	}
+	return remote.Options{Servers: servers, Dial: workload.Dialer(state.forwarder)}, nil
+}
+
+func (app *App) noteAssumedPort(workload *kube.Workload) {
+	for _, listener := range workload.ControllerListeners() {
+		if listener.Assumption != "" {
+			fmt.Fprintf(app.Err, "kraftctl: note: the listeners of pod %s are not known; assuming that %s\n",
+				listener.Member.Name(), text.Escape(listener.Assumption))
+			return
+		}
+	}
+}
+
+// closeForwards stops the kubectl processes of all port-forwards.
+func (state *kubernetesState) closeForwards() {
+	if state.forwarder != nil {
+		_ = state.forwarder.Close() // never fails
+		state.stopWatching()
+	}
+}
+
+// signalHandlers counts the contexts of [Interruptible] that are active or were interrupted.
+var signalHandlers atomic.Int32
+
+// closeOnSignal closes a forwarder before Ctrl-C or SIGTERM ends the process. If the command
+// handles the signal itself, the forwarder stays open until the command returns.
+func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
+	signals := make(chan os.Signal, 1)
+	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
+		if !signal.Ignored(sig) {
+			signal.Notify(signals, sig)
+		}
+	}
+
+	stopped := make(chan struct{})
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer signal.Stop(signals)
+		select {
+		case <-stopped:
+		case sig := <-signals:
+			if signalHandlers.Load() == 0 {
+				_ = forwarder.Close() // never fails
+				signal.Stop(signals)
+				raise(sig)
+			}
+		}
+	})
+
+	// The command fails as soon as its port-forwards are closed, but must not exit before the
+	// signal has been raised.
+	return func() {
+		close(stopped)
+		watcher.Wait()
+	}
+}
+
+// raise ends the process with a signal, so that a calling shell sees the interrupt.
+func raise(sig os.Signal) {
+	self, err := os.FindProcess(os.Getpid())
+	if err == nil && self.Signal(sig) == nil { // Windows cannot send signals
+		time.Sleep(time.Second) // the signal is delivered asynchronously
+	}
+	os.Exit(int(ExitFailure))
+}
+
+// RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.
+func (app *App) RefreshCluster(address string) error {
+	if !kube.IsAddress(address) {
+		return nil
+	}
+	parsed, err := kube.ParseAddress(address)
+	if err == nil {
+		_, err = app.RefreshWorkload(parsed)
+	}
+	return err
+}
+
+// Arguments returns the shell words with which a printed command reads the same source as
+// this command: the path or address, and the flags that are needed to reach it.
+func (app *App) Arguments(source string) string {
+	words := []string{source}
+	if kube.IsAddress(source) {
+		words = append(words, app.kubernetes.client.Flags()...)
+	}
+	if IsCluster(source) {
+		if app.remote.config != "" {
+			words = append(words, "--command-config", app.remote.config)
+		}
+		for _, mapping := range app.remote.resolve {
+			words = append(words, "--resolve", mapping)
+		}
+	}
+	return strings.Join(text.Each(words, text.ShellQuote), " ")
+}
+
+// OriginOf describes the quorum at an address for which [App.ClusterOptions] has succeeded.
+func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
+	origin := quorum.Origin{Arguments: app.Arguments(address)}
+	if !kube.IsAddress(address) {
+		return origin
+	}
+	workload, err := app.FindWorkload(address)
+	if err != nil {
+		return origin
+	}
+
+	for _, voter := range status.Voters {
+		var fates []kube.PodFate
+		for _, server := range voter.Servers() {
+			fates = append(fates, workload.FateOf(server))
+		}
+		switch {
+		case slices.Contains(fates, kube.FateExpected):
+			origin.Expected = append(origin.Expected, voter.ID)
+		case slices.Contains(fates, kube.FateScaledDown):
+			origin.ScaledDown = append(origin.ScaledDown, voter.ID)
+		}
+	}
+	return origin
+}
+
+// suggestVolume replaces the hint of an error that shows that a workload has no quorum leader.
+func (app *App) suggestVolume(address string, err error) error {
+	if !kube.IsAddress(address) || !remote.IsLeaderless(err) {
+		return err
+	}
+	workload, findErr := app.FindWorkload(address)
+	if findErr != nil {
+		return err
+	}
+
+	member := workload.Members[0]
+	if controllers := workload.ControllerListeners(); len(controllers) > 0 {
+		member = controllers[0].Member
+	}
+	hint := fmt.Sprintf("to read a pod's volume instead, pass %s; to find the cause, run 'kraftctl doctor %s'",
+		member.Address, app.Arguments(address))
+	return &ExitError{Code: ExitFailure, Err: err, Hint: hint}
+}

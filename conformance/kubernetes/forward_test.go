@@ -1,0 +1,110 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestPortForwards runs the commands for a running cluster outside of Kubernetes.
+func TestPortForwards(t *testing.T) {
+	skipIfShort(t)
+	ns := startExample(t)
+	ns.writeRecords(t, 500)
+	ns.awaitReplicated(t)
+
+	t.Run("healthy cluster", func(t *testing.T) { testForwardedQueries(t, ns) })
+	t.Run("denied permission", func(t *testing.T) { testDeniedPortForward(t, ns) })
+	t.Run("scale-down", func(t *testing.T) { testLeaveAfterScaleDown(t, ns) })
+	t.Run("rolling restart", func(t *testing.T) { testForwardedRollingRestart(t, ns) })
+	ns.checkRecords(t)
+}
+
+func testForwardedQueries(t *testing.T, ns *namespace) {
+	archive := filepath.Join(t.TempDir(), "backup.tar.zst")
+	tests := []struct {
+		args []string
+		want string
+	}{
+		{[]string{"ready", ns.address(), "--wait=1m"}, "broker ready: node 2"},
+		{[]string{"ready", ns.address() + "-1", "--wait=1m"}, "controller ready: node 1"},
+		{[]string{"quorum", "status", ns.address()}, "3 (fault tolerance: 1)"},
+		{[]string{"inspect", "brokers", ns.address()}, "kafka-2.kafka." + ns.name},
+		{[]string{"inspect", "impact", ns.address(), "--rolling", "--config", ns.address()}, "the active controller"},
+		{[]string{"backup", ns.address(), "--out", archive}, "backup written and verified"},
+		{[]string{"doctor", ns.address()}, "controllers, partitions"},
+	}
+	for _, test := range tests {
+		if got := kraftctl(test.args...); got.code != 0 || !strings.Contains(got.stdout, test.want) {
+			t.Errorf("%s\nwant exit code 0 and %q", got, test.want)
+		}
+	}
+}
+
+func testDeniedPortForward(t *testing.T, ns *namespace) {
+	ns.kubectl("create", "role", "reader", "--verb=get,list",
+		"--resource=statefulsets,pods,configmaps,persistentvolumeclaims").mustSucceed(t)
+	ns.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader").mustSucceed(t)
+
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	ns.shell(fmt.Sprintf(`kubectl config view --minify --flatten >%[1]q
+		user=$(kubectl --kubeconfig %[1]q config view --output 'jsonpath={.users[0].name}')
+		kubectl --kubeconfig %[1]q config set "users.$user.act-as" reader`, kubeconfig)).mustSucceed(t)
+
+	got := kraftctl("quorum", "status", ns.address(), "--kubeconfig", kubeconfig)
+	if got.code != 2 || !strings.Contains(got.stderr, "pods/portforward") {
+		t.Errorf("%s\nwant exit code 2 and the name of the permission", got)
+	}
+}
+
+func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
+	for _, replicas := range []int{4, 3} {
+		ns.kubectl("scale", "statefulset/kafka", fmt.Sprintf("--replicas=%d", replicas)).mustSucceed(t)
+		ns.awaitReady(t, replicas)
+	}
+
+	leave := regexp.MustCompile(`kraftctl (quorum leave ` + ns.address() + ` --node 3)\n`)
+	var printed []string
+	for _, args := range [][]string{{"restart", "--next", ns.address()}, {"doctor", ns.address()}} {
+		eventually(t, args[0]+" names 'quorum leave'", func() error {
+			got := kraftctl(args...)
+			if printed = leave.FindStringSubmatch(got.stdout + got.stderr); printed == nil || got.code != 1 {
+				return fmt.Errorf("%s", got)
+			}
+			return nil
+		})
+	}
+
+	run(exec.Command(kraftctlBinary, strings.Fields(printed[1])...)).mustSucceed(t)
+	kraftctl("quorum", "status", ns.address()).mustSucceed(t)
+}
+
+// testForwardedRollingRestart does not wait for the replacement of a deleted pod, so each
+// "restart --next" has to cope with a pod that is absent, initializes, and does not listen yet.
+func testForwardedRollingRestart(t *testing.T, ns *namespace) {
+	started := time.Now().UTC().Format(time.RFC3339Nano)
+	var restarted []string
+	for {
+		next := kraftctl("restart", "--next", ns.address(), "--from", started, "--wait=4m")
+		node := strings.TrimSpace(next.mustSucceed(t))
+		if node == "" {
+			break
+		}
+		if slices.Contains(restarted, node) {
+			t.Fatalf("%s\nnodes %v have already been restarted", next, restarted)
+		}
+		restarted = append(restarted, node)
+		ns.kubectl("delete", "pod", "kafka-"+node).mustSucceed(t)
+	}
+
+	if slices.Sort(restarted); !slices.Equal(restarted, []string{"0", "1", "2"}) {
+		t.Errorf("restarted nodes %v, want [0 1 2]", restarted)
+	}
+}
