@@ -141,6 +141,6 @@ var catalogue = []*Rule{
 	{Rule: failure("pods-never-ready"), cluster: podsNeverReady},
 	{Rule: failure("voter-unreachable"), cluster: voterUnreachable},
 	{Rule: warning("data-in-pod"), cluster: dataInPod},
-	{Rule: advice("disk-root-as-log-dir"), file: diskRootAsLogDir},
+	{Rule: warning("disk-root-as-log-dir"), file: diskRootAsLogDir},
 	{Rule: warning("retention-exceeds-disk"), file: retentionExceedsDisk},
 }

@@ -100,6 +100,8 @@ func (n *node) check(profile Profile) {
 	for _, fault := range n.src.Container.Faults {
 		rule, _ := Lookup(fault.Rule)
 		f := rule.add(n, fault.Key, fault.Place, fault.Message)
+		f.Severity = max(fault.Severity, f.Severity)
+		f.Why = cmp.Or(fault.Why, f.Why)
 		f.Fix = cmp.Or(fault.Fix, f.Fix)
 	}
 	if n.src.Container.Hopeless {

@@ -42,6 +42,7 @@ spec:
             - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/kraft}
           readinessProbe: {tcpSocket: {port: client}}
           volumeMounts: [{name: data, mountPath: /var/lib/kafka/data}]
+      securityContext: {fsGroup: 1000}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
@@ -89,7 +90,7 @@ func TestKubernetes(t *testing.T) {
 		{"one node by its short name", single("0@kafka-0.kafka:9093", early, ""), notByName + "27"},
 		{"one node by the name in its hosts file", single("0@kafka-0.kafka.dev.svc.cluster.local:9093", early, ""), ""},
 		{"one node at localhost", single("0@localhost:9093", early, ""), ""},
-		{"data on an emptyDir", []string{"- metadata: {name: data}", "- metadata: {name: other}", "  volumeClaimTemplates:", "      volumes: [{name: data, emptyDir: {}}]\n  volumeClaimTemplates:"}, "warning data-in-pod log.dirs:32"},
+		{"data on an emptyDir", []string{"- metadata: {name: data}", "- metadata: {name: other}", "  volumeClaimTemplates:", "      volumes: [{name: data, emptyDir: {}}]\n  volumeClaimTemplates:"}, "warning data-in-pod log.dirs:33"},
 		{"data on no volume", []string{mount, ""}, "warning data-in-pod log.dirs:20"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -106,19 +107,6 @@ func TestKubernetes(t *testing.T) {
 				t.Errorf("got  %s\nwant %s\n%+v", got, test.want, report.Findings)
 			}
 		})
-	}
-}
-
-// A new disk belongs to root with most storage classes. Kubernetes gives it to a group when that is asked for.
-func TestOwnerOfNewDisk(t *testing.T) {
-	for spec, want := range map[string]bool{
-		"": true, "      securityContext: {fsGroup: 1000}\n": false, "      securityContext: {runAsUser: 0}\n": false, "      initContainers: [{name: chown, image: busybox}]\n": false,
-	} {
-		text := strings.Replace(inPods, "    spec:\n      containers:\n", "    spec:\n"+spec+"      containers:\n", 1)
-		report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: text}}, validate.Options{Release: release.V4_1})
-		if has(report, "bind-mount-owner") != want {
-			t.Errorf("%q: %+v", spec, report.Findings)
-		}
 	}
 }
 

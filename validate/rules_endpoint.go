@@ -371,11 +371,19 @@ func dataInPod(c *cluster, r *Rule) {
 
 func diskRootAsLogDir(n *node, r *Rule) {
 	for _, dir := range n.LogDirs {
-		if n.broker && n.src.Container.Storage[dir].Root {
-			r.at(n, n.given(logDirsKey, logDirKey, logDirsKey),
-				"log directory %s is the root of a volume and may contain lost+found", dir).pointAt(exactEntry(dir)).
-				advise("Set log.dirs to %s, or mount a subPath.", path.Join(dir, "kraft"))
+		volume := n.src.Container.Storage[dir]
+		if !n.broker || !volume.Root {
+			continue
 		}
+
+		verb := "may"
+		if volume.LostAndFound == manifest.Proven {
+			verb = "will"
+		}
+		f := r.at(n, n.given(logDirsKey, logDirKey, logDirsKey),
+			"log directory %s is the root of a volume and %s contain lost+found", dir, verb)
+		f.pointAt(exactEntry(dir)).advise("Set log.dirs to %s, or mount a subPath.", path.Join(dir, "kraft"))
+		f.Severity = volume.LostAndFound.Severity()
 	}
 }
 

@@ -33,6 +33,9 @@ type container struct {
 	pod  *pod
 	spec *node
 
+	// startsDirectly is true if the container runs kafka-server-start and no unknown program before it.
+	startsDirectly bool
+
 	image   image
 	family  *family
 	known   bool // the image is one of the family, which is only guessed otherwise
@@ -121,7 +124,13 @@ func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
 // finish checks the storage of a container whose configuration is known, and adds its node.
 func (t *tree) finish(r *Result, c *container) {
 	c.deploy()
-	if c.known {
+	switch {
+	case c.pod != nil:
+		c.pod.checkOwner(c)
+		if c.known {
+			c.pod.replaced(c)
+		}
+	case c.known:
 		t.owned(c)
 	}
 	for _, v := range c.env {

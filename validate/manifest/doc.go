@@ -41,7 +41,7 @@ type Node struct {
 	JavaOptions    string // what its variables give to Java
 	Prefix         string // what the variables for properties begin with, such as KAFKA_; empty where there are none
 	// Faults are what is wrong with the container rather than with the properties, for rules of package validate to report. Their Key is a
-	// variable or a field.
+	// variable or a field. A Severity above that of the rule replaces it.
 	Faults   []finding.Finding
 	Hopeless bool // Kafka never gets to read the properties, so that nothing else about them matters
 	// Resolved are values that come from the environment, each with its reference: what is shown to people should be the latter.

@@ -93,6 +93,7 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	}
 	c.applyEnvironment(cmd, start)
 	c.scripted = true // the requirements of the image's start script do not apply
+	c.startsDirectly = len(start.Effects) == 0
 	c.readClusterIDOfEnsure(r)
 	if c.known {
 		c.check(nil)

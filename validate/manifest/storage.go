@@ -28,6 +28,8 @@ type mount struct {
 	disk   bool // the whole of a file system is mounted there, which was made for it
 	empty  bool // there is nothing in it when the container starts
 	size   int  // its bytes; 0 when nobody knows
+
+	claim *provisioning // nil unless the volume belongs to a PersistentVolumeClaim
 }
 
 // Volume is where a directory of a container is kept.
@@ -35,6 +37,8 @@ type Volume struct {
 	Source string // names the volume, or the directory outside; empty when the data goes with the container
 	Root   bool   // the directory is the root of a file system
 	Size   int    // the bytes of the disk; 0 when nobody knows
+	// LostAndFound is how likely the directory is to contain lost+found when Kafka starts.
+	LostAndFound Likelihood
 	// Place is where it is mounted; the zero Place when nothing is.
 	finding.Place
 }
@@ -73,6 +77,11 @@ func (c *container) deploy() {
 		c.Storage[dir] = c.volumeOf(dir)
 		kept = kept || c.Storage[dir].Source != ""
 	}
+	hasUnknownDirs := slices.Contains(c.Unknown, "log.dirs") || slices.Contains(c.Unknown, "log.dir")
+	if c.pod != nil && !hasUnknownDirs && c.checkHiddenClaim() {
+		return
+	}
+
 	i := slices.IndexFunc(c.mounts, c.family.forData)
 	if kept || len(node.LogDirs) == 0 || i < 0 {
 		return
@@ -96,11 +105,6 @@ func (c *container) holds(m mount) bool {
 
 // owned reports a directory of the machine for data that the image's user cannot write to. Docker makes one that is not there, as root.
 func (t *tree) owned(c *container) {
-	if c.pod != nil {
-		c.pod.owned(c)
-		c.pod.replaced(c)
-		return
-	}
 	for _, m := range c.mounts {
 		if c.running || c.user != "" || t.around.Owner == nil || !strings.HasPrefix(m.source, ".") || !c.holds(m) {
 			continue
@@ -119,20 +123,6 @@ func (t *tree) owned(c *container) {
 			c.fault(BindMountOwner, "log.dirs", m.place,
 				fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, whose, user), fix)
 		}
-	}
-}
-
-// owned reports a new disk, which belongs to root with most storage classes, when nobody gives it to the image's user.
-func (p *pod) owned(c *container) {
-	given := func(by *node) bool {
-		return by.text("securityContext", "runAsUser") == "0" || by.get("securityContext", "fsGroup") != nil
-	}
-	i := slices.IndexFunc(c.mounts, func(m mount) bool { return m.disk && c.holds(m) })
-	if i >= 0 && !given(p.spec) && !given(c.spec) && len(p.spec.list("initContainers")) == 0 {
-		c.fault(BindMountOwner, "log.dirs", c.mounts[i].place,
-			fmt.Sprintf("a new volume for log.dirs is usually owned by root, but the image runs as user %d",
-				c.family.user),
-			fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec.", c.family.user))
 	}
 }
 
@@ -170,14 +160,21 @@ func (c *container) volumeOf(dir string) Volume {
 		return Volume{Place: m.place}
 	}
 	below := strings.TrimPrefix(path.Clean(dir), m.target)
-	return Volume{Source: m.source + below, Root: m.disk && below == "", Size: m.size, Place: m.place}
+	volume := Volume{Source: m.source + below, Root: m.disk && below == "", Size: m.size, Place: m.place}
+	if volume.Root {
+		volume.LostAndFound = m.claim.lostAndFound
+		if c.mayCleanUp(m) {
+			volume.LostAndFound = min(volume.LostAndFound, Likely)
+		}
+	}
+	return volume
 }
 
-// hidden returns the volume of the image that lies between a mount and a directory; empty when there is none. Docker makes a
-// nameless volume for each that the image declares and nothing is mounted at.
+// hidden returns the volume of the image that lies between a mount and a directory; empty when there is none. Docker and
+// containerd create an anonymous volume for each VOLUME of the image at which nothing is mounted.
 func (c *container) hidden(target, dir string) string {
 	for _, inner := range c.family.volumes {
-		if c.pod == nil && inner != target && fsx.Within(inner, target) && fsx.Within(dir, inner) {
+		if inner != path.Clean(target) && fsx.Within(inner, target) && fsx.Within(dir, inner) {
 			return inner
 		}
 	}
@@ -209,10 +206,12 @@ func (p pod) volume(m *node) mount {
 			at.source, at.disk = "claim "+claim, true
 			resource, _ := p.one("PersistentVolumeClaim", claim)
 			at.size = resource.claimed()
+			at.claim = new(p.provisioningOf(resource.node))
 		case v.get("nfs") != nil:
 			at.source = v.text("nfs", "server") + ":" + v.text("nfs", "path")
 		case v.get("ephemeral") != nil:
 			at.source, at.disk = own, true
+			at.claim = new(p.provisioningOf(v.get("ephemeral", "volumeClaimTemplate")))
 		case v.get("hostPath") != nil, v.get("csi") != nil:
 			at.source = own
 		case v.get("emptyDir") != nil:
@@ -222,6 +221,7 @@ func (p pod) volume(m *node) mount {
 	for _, claim := range p.list("spec", "volumeClaimTemplates") {
 		if claim.text("metadata", "name") == name {
 			at.source, at.disk, at.size = own, true, claim.claimed()
+			at.claim = new(p.provisioningOf(claim))
 		}
 	}
 	if at.volume = at.source != ""; !at.volume {
