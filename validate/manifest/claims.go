@@ -105,14 +105,16 @@ func isKraftctl(container *node) bool { return parseImage(container.text("image"
 
 // initContainersOf returns the init containers that mount a volume.
 func (p pod) initContainersOf(volume string) []*node {
+	mountsVolume := func(m *node) bool { return m.text("name") == volume }
 	return slices.DeleteFunc(slices.Clone(p.spec.list("initContainers")), func(container *node) bool {
-		return !slices.ContainsFunc(container.list("volumeMounts"), func(m *node) bool { return m.text("name") == volume })
+		return !slices.ContainsFunc(container.list("volumeMounts"), mountsVolume)
 	})
 }
 
 // mayCleanUp reports whether a program that we do not know can change a volume before Kafka starts.
 func (c *container) mayCleanUp(m mount) bool {
-	hasUnknownScript := !c.known || c.scripted || c.family.prefix != "KAFKA_"
+	isBitnami := c.family.prefix == "KAFKA_CFG_"
+	hasUnknownScript := !c.known || c.scripted || isBitnami
 	if hasUnknownScript && !c.startsDirectly {
 		return true
 	}

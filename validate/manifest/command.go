@@ -226,7 +226,8 @@ func (c *container) mayStartKafka(cmd *command) bool {
 func (c *container) applyCommand(cmd *command) (changes bool) {
 	if len(cmd.starts) != 1 {
 		c.scripted = len(c.words()) > 0
-		return len(cmd.starts) > 1 || len(cmd.sources) > len(c.words()) || mayReconfigure(c.words())
+		readsConfigMap := len(cmd.sources) > len(c.words())
+		return len(cmd.starts) > 1 || readsConfigMap || mayReconfigure(c.words())
 	}
 
 	start := cmd.starts[0]
@@ -259,7 +260,9 @@ func (c *container) applyEnvironment(cmd *command, start shell.Start) {
 }
 
 // reconfiguringWords occur in commands that may change the configuration that the variables define.
-var reconfiguringWords = []string{"KAFKA_", "CLUSTER_ID", "--override", ".properties", "/etc/confluent/docker/configure"}
+var reconfiguringWords = []string{
+	"KAFKA_", "CLUSTER_ID", "--override", ".properties", "/etc/confluent/docker/configure",
+}
 
 func mayReconfigure(args []string) bool {
 	if len(args) > 0 && args[0] == shell.SetsUnknownVariables {

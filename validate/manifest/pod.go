@@ -3,7 +3,6 @@ package manifest
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -186,10 +185,10 @@ func (n *node) isServerProperties() bool {
 
 // incomplete returns why a properties text is none that a node reads; empty when it may be.
 func (n *Node) incomplete() string {
-	props, _ := java.ParseProperties(n.Text)
-	if !slices.ContainsFunc(props.Entries(), func(e java.Entry) bool { return e.Key == "node.id" || e.Key == "broker.id" }) {
+	if !hasNodeID(n.Text) {
 		return "the file has no node.id, so a script probably completes it"
 	}
+	props, _ := java.ParseProperties(n.Text)
 	for _, e := range props.Deciding() {
 		if hole := Hole(e.Value); hole != "" {
 			return "the file is a template that contains " + hole

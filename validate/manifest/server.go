@@ -47,7 +47,7 @@ func parseServerArguments(args []string) (serverArguments, error) {
 		}
 		key, _, _ := strings.Cut(override, "=")
 		if !ok || !shell.IsKnown(key) {
-			return parsed, errors.New("kafka-server-start has an argument that is unknown or is not --override KEY=VALUE")
+			return parsed, errors.New("kafka-server-start has an argument that is unknown or is not an --override")
 		}
 		parsed.overrides = append(parsed.overrides, override)
 	}
@@ -80,6 +80,9 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	if err == nil {
 		unknown, err = t.writeServerConfig(&c, cmd, content, args.overrides)
 	}
+	if err == nil && runsUnknownProgram(start) && !hasNodeID(c.Text) {
+		err = errors.New("the file has no node.id, so a program in the container probably completes it")
+	}
 	if err != nil {
 		r.leaveOut(c.Name, "%s", err)
 		return true
@@ -93,7 +96,7 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	}
 	c.applyEnvironment(cmd, start)
 	c.scripted = true // the requirements of the image's start script do not apply
-	c.startsDirectly = len(start.Effects) == 0
+	c.startsDirectly = !runsUnknownProgram(start)
 	c.readClusterIDOfEnsure(r)
 	if c.known {
 		c.check(nil)
@@ -102,6 +105,17 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	}
 	t.finish(r, &c)
 	return true
+}
+
+func runsUnknownProgram(start shell.Start) bool {
+	return slices.ContainsFunc(start.Effects, func(effect []string) bool { return effect[0] != shell.WritesFile })
+}
+
+func hasNodeID(text []byte) bool {
+	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+	return slices.ContainsFunc(props.Entries(), func(e java.Entry) bool {
+		return e.Key == "node.id" || e.Key == "broker.id"
+	})
 }
 
 // writeServerConfig sets the node's text to the configuration file followed by the overrides.
@@ -176,7 +190,8 @@ func unknownSettings(text []byte, reasons map[int]string) (settings, error) {
 			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
 		case hole != "" && !(hole == "${" && hasProviders) && !release.Sensitive(entry.Key):
 			// A deployment tool may fill in the template before it applies the manifest.
-			unknown = append(unknown, setting{name: entry.Key, unknown: "the value is a template that contains " + hole})
+			reason = "the value is a template that contains " + hole
+			unknown = append(unknown, setting{name: entry.Key, unknown: reason})
 		}
 	}
 	return unknown, nil
@@ -200,7 +215,8 @@ func (c *container) readClusterIDOfEnsure(r *Result) {
 		if len(cmd.starts) != 1 {
 			continue
 		}
-		if id := flagValue(cmd.starts[0].Args, "--cluster-id"); id != "" && id != "auto" && shell.IsKnown(id) && Hole(id) == "" {
+		id := flagValue(cmd.starts[0].Args, "--cluster-id")
+		if id != "" && id != "auto" && shell.IsKnown(id) && Hole(id) == "" {
 			c.ClusterID = id
 			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
 		}

@@ -67,13 +67,13 @@ func TestServerStart(t *testing.T) {
 		{
 			name:         "known image, whose variables do not apply",
 			command:      directCommand,
-			replacements: []string{"example.com/streaming:1", "confluentinc/cp-kafka:8.0.0", "RACK", "KAFKA_BROKER_RACK"},
+			replacements: []string{"example.com/streaming:1", "confluentinc/cp-kafka:8.0.0", "RACK", "KAFKA_RACK"},
 			want:         base + "node.id=7",
 		},
 		{
 			name:         "subPath",
 			command:      directCommand,
-			replacements: []string{"mountPath: /config}", "mountPath: /k, subPath: kafka.conf}", "/config/kafka.conf", "/k"},
+			replacements: []string{"/config}", "/k, subPath: kafka.conf}", "/config/kafka.conf", "/k"},
 			want:         base + "node.id=7",
 		},
 		{
@@ -112,7 +112,7 @@ func TestServerStart(t *testing.T) {
 				t.Errorf("got settings %q, want %q", got, test.want)
 			}
 			if !slices.Equal(n.Unknown, test.wantUnknown) || len(n.Faults) > 0 {
-				t.Errorf("got unknown keys %q and faults %v, want %q and no faults", n.Unknown, n.Faults, test.wantUnknown)
+				t.Errorf("got unknown keys %q and faults %v, want only %q", n.Unknown, n.Faults, test.wantUnknown)
 			}
 		})
 	}
@@ -120,6 +120,7 @@ func TestServerStart(t *testing.T) {
 
 func TestServerStartNotChecked(t *testing.T) {
 	for script, want := range map[string]string{
+		"cp /config/kafka.conf /k; /prepare; kafka-server-start.sh /k":         "has no node.id",
 		"kafka-server-start.sh /config/missing":                                "content of the file",
 		"kafka-server-start.sh /config/kafka.conf $MORE":                       "argument that is unknown",
 		"kafka-server-start.sh /config/kafka.conf --override process.roles=$R": "process.roles is unknown",
@@ -129,7 +130,7 @@ func TestServerStartNotChecked(t *testing.T) {
 	} {
 		result := readServerPod(t, "[sh, -c, '"+script+"']")
 		if len(result.Nodes) > 0 || !strings.Contains(result.notes(), want) {
-			t.Errorf("script %q: got %d nodes and notes %q, want only %q", script, len(result.Nodes), result.notes(), want)
+			t.Errorf("script %q: got %d nodes and notes %q, want %q", script, len(result.Nodes), result.notes(), want)
 		}
 	}
 }

@@ -10,9 +10,13 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// SetsUnknownVariables is the name of an effect that exports variables whose names are
-// unknown, such as export $(cat FILE).
-const SetsUnknownVariables = "export"
+// The names of the [Start.Effects] that are not programs.
+const (
+	// SetsUnknownVariables exports variables whose names are unknown, as in export $(cat FILE).
+	SetsUnknownVariables = "export"
+	// WritesFile is followed by the path and the text that is written.
+	WritesFile = ">"
+)
 
 // call interprets a command whose words have been expanded.
 func (in *interpreter) call(args []string) status {
@@ -219,7 +223,8 @@ func isShellScript(content string) bool {
 	if !strings.HasPrefix(firstLine, "#!") {
 		return IsKnown(firstLine)
 	}
-	return slices.ContainsFunc(strings.Fields(firstLine), func(word string) bool { return strings.HasSuffix(word, "sh") })
+	isShell := func(word string) bool { return strings.HasSuffix(word, "sh") }
+	return slices.ContainsFunc(strings.Fields(firstLine), isShell)
 }
 
 // childShell interprets a script in a new shell, which inherits only exported variables.
@@ -297,7 +302,7 @@ func (in *interpreter) write(name, text string, appends bool) {
 	if strings.HasPrefix(name, "/dev/") || in.ended {
 		return
 	}
-	in.effects = append(in.effects, []string{">", name, text})
+	in.effects = append(in.effects, []string{WritesFile, name, text})
 
 	if appends {
 		text = in.read(name) + text

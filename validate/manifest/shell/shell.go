@@ -77,7 +77,7 @@ type Start struct {
 	// Unset lists the variables that the program certainly does not get, even if the image sets them.
 	Unset []string
 	// Effects are the earlier commands that may have changed the container in ways that Env
-	// and ReadFile do not show. A write to a file appears as ">", the path and the text.
+	// and ReadFile do not show.
 	Effects [][]string
 	// ReadFile returns a file as the program will see it, or [Computed] if nothing is known.
 	ReadFile func(path string) string
