@@ -243,7 +243,7 @@ func (o *ensureOptions) awaitDecision(app *cli.App, cluster *collect.Cluster, po
 	}
 
 	started := app.Now()
-	for {
+	for isFirstQuery := true; ; isFirstQuery = false {
 		cluster.LiveMetadata = collect.QueryControllers(app, cluster.Nodes[0].Settings())
 		report = forecast.Run(cluster, forecast.Ensure)
 		decision := forecast.DecideStart(cluster, report, policy)
@@ -256,8 +256,16 @@ func (o *ensureOptions) awaitDecision(app *cli.App, cluster *collect.Cluster, po
 		if !waitingMayHelp || app.Now().Sub(started) >= patience {
 			return report, decision
 		}
+		if isFirstQuery && o.wait > 0 {
+			noteWaiting(app, o.wait, decision.Blockers[0].Message)
+		}
 		time.Sleep(queryInterval)
 	}
+}
+
+// noteWaiting explains the start of --wait, during which a container's log would otherwise be empty.
+func noteWaiting(app *cli.App, wait time.Duration, reason string) {
+	fmt.Fprintf(app.Err, "kraftctl: note: waiting up to %s for other nodes (%s)\n", wait, text.Escape(reason))
 }
 
 func (o *ensureOptions) allowedTokens(app *cli.App) []string {

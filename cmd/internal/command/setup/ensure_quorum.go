@@ -99,12 +99,15 @@ func (o *ensureOptions) decideBootstrap(app *cli.App, node *config.Node, newcome
 	defer cluster.Close()
 
 	deadline := app.Now().Add(o.wait)
-	for {
+	for isFirstQuery := true; ; isFirstQuery = false {
 		peers := quorum.Peers(context.Background(), cluster)
 		newcomer.Now = app.Now()
 		decision, err := newcomer.Decide(peers)
 		if cli.ExitCode(err) != int(cli.ExitFindings) || !newcomer.Now.Before(deadline) {
 			return decision, err
+		}
+		if isFirstQuery {
+			noteWaiting(app, o.wait, err.Error())
 		}
 		time.Sleep(queryInterval)
 	}
