@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,14 +18,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// deployment reads a fenced block of docs/guides/deploy.md: the first of a language below a heading.
-func deployment(t *testing.T, heading, language string) string {
-	t.Helper()
-	return deployments(t, heading, language)[0]
-}
-
-// deployments reads all fenced blocks of a language below a heading of docs/guides/deploy.md.
-func deployments(t *testing.T, heading, language string) []string {
+// documented returns the first fenced block of a language below a heading of docs/guides/deploy.md.
+func documented(t *testing.T, heading, language string) string {
 	t.Helper()
 	page, err := os.ReadFile("../docs/guides/deploy.md")
 	if err != nil {
@@ -34,15 +27,29 @@ func deployments(t *testing.T, heading, language string) []string {
 	}
 	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	var blocks []string
-	for _, block := range strings.Split(section, "\n```"+language+"\n")[1:] {
-		block, _, _ = strings.Cut(block, "\n```")
-		blocks = append(blocks, block+"\n")
-	}
-	if len(blocks) == 0 {
+	_, block, found := strings.Cut(section, "```"+language+"\n")
+	if !found {
 		t.Fatalf("docs/guides/deploy.md has no %s below %q", language, heading)
 	}
-	return blocks
+	block, _, _ = strings.Cut(block, "```")
+	return block
+}
+
+// deployFile returns the content of a file in the deploy directory.
+func deployFile(t *testing.T, name string) string {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join("../deploy", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+// unitSetting returns the value of a setting in a systemd unit, or "" if the unit does not set it.
+func unitSetting(unit, key string) string {
+	_, rest, _ := strings.Cut(strings.ReplaceAll(unit, "\\\n", " "), "\n"+key+"=")
+	value, _, _ := strings.Cut(rest, "\n")
+	return value
 }
 
 // python is the directory of programs from PyPI, installed when they are first asked for.
@@ -58,13 +65,12 @@ func python(t *testing.T, packages ...string) string {
 	return filepath.Join(dir, "bin")
 }
 
-// withNearDeadline replaces the example value of --first-deployment-until with a time one hour
-// from now, as the page tells its reader to do.
-func withNearDeadline(text string) string {
-	return regexp.MustCompile(`20\d\d-\S+Z`).ReplaceAllString(text, time.Now().Add(time.Hour).Format(time.RFC3339))
+// nearDeadline returns a value of --first-deployment-until that has not passed.
+func nearDeadline() string {
+	return time.Now().Add(time.Hour).Format(time.RFC3339)
 }
 
-// ensureAt runs an ensure command of the page on a node's configuration below dir, and reports whether it changed something.
+// ensureAt runs an ensure command of an example on a node's configuration below dir, and reports whether it changed something.
 func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	t.Helper()
 	conf := filepath.Join(dir, "server.properties")
@@ -75,9 +81,7 @@ func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	args := slices.Clone(words)
 	for i, word := range args {
 		if strings.HasSuffix(word, "/server.properties") {
-			args[i] = conf
-		} else {
-			args[i] = withNearDeadline(word)
+			args[i] = "--config=" + conf
 		}
 	}
 	r := runCommand(t, dir, kraftctl(t), append(args, "--output", "json")...).mustSucceed(t, strings.Join(args, " "))
@@ -88,15 +92,13 @@ func ensureAt(t *testing.T, dir, config string, words []string) bool {
 	return answer.Changed
 }
 
-// The manifests fit the schemas of Kubernetes, and the init container makes one cluster of three nodes, which node 0 rejoins without its disk.
+// TestDeployKubernetes checks the schemas of the manifests, and that the ensure command creates one cluster of three
+// nodes, which node 0 rejoins without its disk. Unlike the tests in the kubernetes directory, it does not require root.
 func TestDeployKubernetes(t *testing.T) {
 	begin(t)
-	text := deployment(t, "Kubernetes", "yaml")
-	file := filepath.Join(t.TempDir(), "kafka.yaml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	runCommand(t, "", filepath.Join(python(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate"), "--strict", file).mustSucceed(t, "kubernetes-validate")
+	validator := filepath.Join(python(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate")
+	runCommand(t, "../deploy/kubernetes", validator, "--strict", "kafka.yaml", "backup.yaml", "role.yaml").
+		mustSucceed(t, "kubernetes-validate")
 
 	var configs struct{ Data map[string]string }
 	var set struct {
@@ -108,8 +110,8 @@ func TestDeployKubernetes(t *testing.T) {
 			}
 		}
 	}
-	documents := yaml.NewDecoder(strings.NewReader(text))
-	for _, into := range []any{&configs, &struct{}{}, &set} {
+	documents := yaml.NewDecoder(strings.NewReader(deployFile(t, "kubernetes/kafka.yaml")))
+	for _, into := range []any{&configs, &struct{}{}, &struct{}{}, &set} {
 		if err := documents.Decode(into); err != nil {
 			t.Fatal(err)
 		}
@@ -126,9 +128,13 @@ func TestDeployKubernetes(t *testing.T) {
 		config := strings.NewReplacer(append([]string{
 			"node.id=0", fmt.Sprintf("node.id=%d", n.id), "//:9092", fmt.Sprintf("//127.0.0.1:%d", n.broker), "//:9093", fmt.Sprintf("//127.0.0.1:%d", n.control),
 		}, hosts...)...).Replace(configs.Data["server.properties"]) + light
-		args := strings.Join(set.Spec.Template.Spec.InitContainers[0].Args, "\n")
-		words := strings.Split(strings.ReplaceAll(args, "$(NODE_ID)", fmt.Sprint(n.id)), "\n")
-		if !ensureAt(t, n.dir, config, append(words, "--wait", "60s")) || ensureAt(t, n.dir, config, words) {
+		args := strings.NewReplacer(
+			"$(NODE_ID)", fmt.Sprint(n.id),
+			"$(ADVERTISED_LISTENERS)", fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", n.broker, n.control),
+			"$(FIRST_DEPLOYMENT_UNTIL)", nearDeadline(),
+		).Replace(strings.Join(set.Spec.Template.Spec.InitContainers[1].Args, " "))
+		words := strings.Fields(args)
+		if !ensureAt(t, n.dir, config, words) || ensureAt(t, n.dir, config, words) {
 			t.Errorf("node %d is not formatted by the first run alone", n.id)
 		}
 		h.start(t, n)
@@ -152,44 +158,24 @@ func TestDeployKubernetes(t *testing.T) {
 	eventually(t, "node 0 votes again", voters)
 }
 
-// Each way to back up every night makes a second backup the second time.
+// TestDeployBackup checks that the cron entry and the systemd unit each create a new backup at every run.
 func TestDeployBackup(t *testing.T) {
 	begin(t)
-	const heading = "Schedule nightly backups"
-	cron := strings.SplitN(strings.TrimSpace(deployment(t, heading, "cron")), " ", 7)
-	_, unit, _ := strings.Cut(deployment(t, heading, "ini"), "ExecStart=")
-	var job struct {
-		Spec struct {
-			JobTemplate struct {
-				Spec struct {
-					Template struct {
-						Spec struct{ Containers []struct{ Args []string } }
-					}
-				}
-			} `yaml:"jobTemplate"`
-		}
-	}
-	manifest := deployment(t, heading, "yaml")
-	if err := yaml.Unmarshal([]byte(manifest), &job); err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "backup.yaml")
-	if err := os.WriteFile(file, []byte(manifest), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	runCommand(t, "", filepath.Join(python(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate"), "--strict", file).mustSucceed(t, "kubernetes-validate")
+	cron := strings.SplitN(strings.TrimSpace(documented(t, "Schedule nightly backups", "cron")), " ", 7)
+	unit := unitSetting(deployFile(t, "systemd/kafka-backup.service"), "ExecStart")
 
 	k := theKafka(t, "4.3.1")
 	n := newNode(t, k, 1, "broker,controller")
 	dynamicQuorum(t, n)
 	n.format(t, "--standalone")
 	startAll(t, n)
-	for name, command := range map[string]string{
-		"cron": cron[6], "systemd": unit, "Kubernetes": "/usr/bin/kraftctl " + strings.Join(job.Spec.JobTemplate.Spec.Template.Spec.Containers[0].Args, " "),
-	} {
+	for name, command := range map[string]string{"cron": cron[6], "systemd": unit} {
 		dir := t.TempDir()
-		command = strings.NewReplacer("/usr/bin/kraftctl", kraftctl(t), "/var/lib/kafka", n.logDir, "kafka://kafka-0.kafka:9093", cluster(n),
-			"/var/backups/kafka", dir, "/backups", dir).Replace(command)
+		command = strings.NewReplacer(
+			"/usr/bin/kraftctl", kraftctl(t),
+			"/var/lib/kafka", n.logDir,
+			"/var/backups/kafka", dir,
+		).Replace(command)
 		for range 2 {
 			runCommand(t, "", "sh", "-c", command).mustSucceed(t, command)
 			time.Sleep(time.Second) // the time in the name has seconds
@@ -200,13 +186,23 @@ func TestDeployBackup(t *testing.T) {
 	}
 }
 
+// TestDeployCompose creates the .env file as documented, loads the project and runs its ensure command.
 func TestDeployCompose(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(deployment(t, "Compose", "yaml")), 0o600); err != nil {
+	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS("../deploy")); err != nil {
 		t.Fatal(err)
 	}
-	options, err := cli.NewProjectOptions([]string{filepath.Join(dir, "compose.yaml")}, cli.WithName("kafka"))
+	_ = os.Remove(filepath.Join(dir, "deploy/compose/.env")) // exists if the example was run in this checkout
+
+	createEnv := "KRAFTCTL_IMAGE=example.com/kraftctl:1\n" + documented(t, "Compose", "sh")
+	runCommand(t, dir, "sh", "-c", createEnv).mustSucceed(t, createEnv)
+	if again := runCommand(t, dir, "sh", "-c", createEnv); again.code == 0 {
+		t.Error("running the command again overwrote the deadline")
+	}
+
+	options, err := cli.NewProjectOptions([]string{filepath.Join(dir, "deploy/compose/compose.yaml")},
+		cli.WithEnvFiles(), cli.WithDotEnv)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,30 +210,77 @@ func TestDeployCompose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	config := "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\ncontroller.listener.names=CONTROLLER\n" +
-		"listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093\nlog.dirs=/var/lib/kafka/data\n"
-	if words := project.Services["format"].Command; !ensureAt(t, dir, config, words) || ensureAt(t, dir, config, words) {
+
+	// The example's controller is at localhost:9093, where another Kafka could be running.
+	config := strings.ReplaceAll(deployFile(t, "compose/server.properties"), ":9093", ":1")
+	words := project.Services["ensure"].Command
+	if !ensureAt(t, dir, config, words) || ensureAt(t, dir, config, words) {
 		t.Error("the node is not formatted by the first run alone")
 	}
 }
 
-// systemd takes the units; their programs are somewhere else here.
+// TestDeploySystemd runs the ExecStartPre line of kafka.service with the documented environment file.
 func TestDeploySystemd(t *testing.T) {
+	t.Parallel()
+	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	dynamicQuorum(t, n)
+	envFile := filepath.Join(n.dir, "ensure.env")
+	paths := strings.NewReplacer(
+		"/usr/bin/kraftctl", kraftctl(t),
+		"$(kraftctl", "$("+kraftctl(t),
+		"/etc/kafka/server.properties", n.conf,
+		"/etc/kafka/ensure.env", envFile,
+	)
+	createEnv := paths.Replace(documented(t, "systemd", "sh"))
+	runCommand(t, "", "sh", "-c", createEnv).mustSucceed(t, createEnv)
+
+	// The shell expands ${NAME} and $NAME in this line to the same words as systemd. The
+	// variable KRAFTCTL_KAFKA_VERSION stands in for the installation in /opt/kafka.
+	unit := paths.Replace(deployFile(t, "systemd/kafka.service"))
+	_, flags, _ := strings.Cut(strings.TrimSpace(documented(t, "systemd", "ini")), "=")
+	script := func(overrides string) string {
+		return fmt.Sprintf("export KRAFTCTL_KAFKA_VERSION=4.3; . %s; ENSURE_FLAGS='%s'; %s\n%s",
+			unitSetting(unit, "EnvironmentFile"), flags, overrides, unitSetting(unit, "ExecStartPre"))
+	}
+
+	// After the deadline, an empty node must wait, and systemd must keep restarting it.
+	late := runCommand(t, "", "sh", "-c", script("FIRST_DEPLOYMENT_UNTIL=2020-01-01T00:00:00Z")+" --wait 0s")
+	if late.code != 1 {
+		t.Errorf("after the deadline, the exit code is %d, want 1: %s", late.code, late.stderr)
+	}
+	for key, want := range map[string]string{"Restart": "on-failure", "RestartSec": "10s", "StartLimitIntervalSec": "0"} {
+		if got := unitSetting(unit, key); got != want {
+			t.Errorf("%s is %q, want %q", key, got, want)
+		}
+	}
+
+	for _, want := range []string{"Formatting", "already formatted"} {
+		got := runCommand(t, "", "sh", "-c", script("")).mustSucceed(t, "ExecStartPre")
+		if !strings.Contains(got.stdout, want) {
+			t.Errorf("ExecStartPre printed %q, want %q", got.stdout, want)
+		}
+	}
+}
+
+// TestDeploySystemdSyntax verifies the unchanged units in a root directory that has their programs.
+func TestDeploySystemdSyntax(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("systemd-analyze"); err != nil {
 		t.Skip("SKIPPED, NOT CHECKED: no systemd-analyze")
 	}
-	dir, programs := t.TempDir(), regexp.MustCompile(`/usr/bin/kraftctl|/opt/kafka/bin/\S+\.sh`)
-	backup := deployments(t, "Schedule nightly backups", "ini")
-	units := map[string]string{"kafka.service": deployment(t, "systemd", "ini"), "kafka-backup.service": backup[0], "kafka-backup.timer": backup[1]}
-	for name, unit := range units {
-		unit = strings.Replace(programs.ReplaceAllString(unit, "/bin/true"), "User=kafka", "User=root", 1)
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(unit), 0o600); err != nil {
-			t.Fatal(err)
-		}
+	root := t.TempDir()
+	if err := os.CopyFS(filepath.Join(root, "etc/systemd/system"), os.DirFS("../deploy/systemd")); err != nil {
+		t.Fatal(err)
 	}
-	for name := range units {
-		if r := runCommand(t, "", "systemd-analyze", "verify", filepath.Join(dir, name)); r.code != 0 || strings.Contains(r.stderr, "kafka") {
+	prepare := `mkdir -p usr/bin opt/kafka/bin && "$0" install usr/bin &&
+		touch opt/kafka/bin/kafka-server-start.sh && chmod +x opt/kafka/bin/* &&
+		echo '[Unit]' >etc/systemd/system/sysinit.target`
+	runCommand(t, root, "sh", "-c", prepare, kraftctl(t)).mustSucceed(t, prepare)
+
+	// An unknown setting causes a message, but not a failure.
+	for _, name := range []string{"kafka.service", "kafka-backup.service", "kafka-backup.timer"} {
+		r := runCommand(t, "", "systemd-analyze", "verify", "--root", root, name)
+		if r.code != 0 || strings.Contains(r.stderr, "kafka") {
 			t.Errorf("%s: exit %d: %s", name, r.code, r.stderr)
 		}
 	}
@@ -249,11 +292,12 @@ func TestDeployAnsible(t *testing.T) {
 	k := theKafka(t, "4.3.1")
 	n := newNode(t, k, 1, "broker,controller")
 	staticQuorum(t, n)
-	task := strings.ReplaceAll(strings.TrimSpace(deployment(t, "Ansible", "yaml")), "\n", "\n    ")
-	play := "- hosts: localhost\n  gather_facts: false\n  vars:\n    kafka_config: " + n.conf + "\n    kafka_cluster_id: 4L6g3nShT-eMCtK--X86sw\n    kafka_version: '4.3'\n    kafka_first_deployment_until: '2026-01-31T12:00:00Z'\n" +
+	task := strings.ReplaceAll(strings.TrimSpace(documented(t, "Ansible", "yaml")), "\n", "\n    ")
+	play := "- hosts: localhost\n  gather_facts: false\n  vars:\n    kafka_config: " + n.conf + "\n    kafka_cluster_id: 4L6g3nShT-eMCtK--X86sw\n    kafka_version: '4.3'\n" +
+		"    kafka_first_deployment_until: '" + nearDeadline() + "'\n" +
 		"  tasks:\n    " + strings.Replace(task, "[kraftctl,", "["+kraftctl(t)+",", 1) + "\n"
 	file := filepath.Join(n.dir, "play.yaml")
-	if err := os.WriteFile(file, []byte(withNearDeadline(play)), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(play), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	programs := python(t, "ansible-core==2.18.*")
