@@ -2,12 +2,253 @@
 
 package kubernetes
 
-import "testing"
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
 
+// TestExample takes one cluster through the operations in docs/guides/deploy.md. After each
+// operation, all acknowledged records must be readable, and the cluster must accept new ones.
 func TestExample(t *testing.T) {
 	ns := startExample(t)
+	ns.runDocumented(t, "Deploy the cluster", 4)
+	clusterID := ns.awaitVoters(t, 0, 1, 2).ClusterID
 	ns.writeRecords(t, 500)
-	ns.awaitReplicated(t)
-	ns.whileProducing(t, func() { ns.kraftctlIn("kafka-0", "version").mustSucceed(t) })
 	ns.checkRecords(t)
+
+	steps := []struct {
+		name  string
+		short bool
+		run   func(*testing.T, *namespace)
+	}{
+		{"apply again", true, applyAgain},
+		{"back up while one pod is down", true, backUpWhilePodIsDown},
+		{"delete one pod", false, deleteOnePod},
+		{"delete all pods", false, deleteAllPods},
+		{"replace a volume", false, replaceVolume},
+		{"scale up and down", false, scaleUpAndDown},
+		{"change the template", false, changeTemplate},
+	}
+	for _, step := range steps {
+		passed := t.Run(step.name, func(t *testing.T) {
+			if !step.short {
+				skipIfShort(t)
+			}
+			ns.awaitReplicated(t)
+			step.run(t, ns)
+
+			ns.awaitReady(t, 3)
+			if got := ns.awaitVoters(t, 0, 1, 2).ClusterID; got != clusterID {
+				t.Fatalf("the cluster ID changed from %s to %s", clusterID, got)
+			}
+			ns.writeRecords(t, 100)
+			ns.checkRecords(t)
+		})
+		if !passed {
+			return
+		}
+	}
+}
+
+// applyAgain checks that repeating the documented commands changes neither the deadline nor the pods.
+func applyAgain(t *testing.T, ns *namespace) {
+	state := func() string {
+		return ns.kubectl("get", "configmap/kafka-first-deployment", "statefulset/kafka",
+			"--output=jsonpath={.items[0].data.until} {.items[1].metadata.generation}").mustSucceed(t)
+	}
+	before := state()
+
+	if again := ns.shell(documentedCommands(t, "Deploy the cluster", 1)); !strings.Contains(again.stderr, "exists") {
+		t.Errorf("setting the deadline again must fail because the ConfigMap exists:\n%s", again)
+	}
+	ns.apply(t)
+	if after := state(); after != before {
+		t.Errorf("the deadline and the generation changed from %q to %q", before, after)
+	}
+
+	// The remaining steps must work in a cluster that is no longer new.
+	ns.expireDeadline(t)
+}
+
+// verifierPod has the backups in a container with a shell, which expands the file name.
+const verifierPod = `
+apiVersion: v1
+kind: Pod
+metadata: {name: verifier}
+spec:
+  restartPolicy: Never
+  securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+  initContainers:
+    - name: install
+      image: %s
+      args: [install, /tools]
+      securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+      volumeMounts: [{name: tools, mountPath: /tools}]
+  containers:
+    - name: verifier
+      image: busybox
+      command:
+        - sh
+        - -ec
+        - /tools/kraftctl backup verify /backups/*.tar.zst; /tools/kraftctl export /backups/*.tar.zst
+      securityContext: *restricted
+      volumeMounts: [{name: tools, mountPath: /tools}, {name: backups, mountPath: /backups}]
+  volumes:
+    - {name: tools, emptyDir: {}}
+    - {name: backups, persistentVolumeClaim: {claimName: kafka-backups}}
+`
+
+func backUpWhilePodIsDown(t *testing.T, ns *namespace) {
+	// Keep kafka-0, the first address in the CronJob, from being recreated.
+	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":2,"ordinals":{"start":1}}}`).mustSucceed(t)
+	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+patience.String()).mustSucceed(t)
+
+	ns.runDocumented(t, "With a Kubernetes CronJob", 1)
+	t.Log(ns.runDocumented(t, "With a Kubernetes CronJob", 2))
+	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":3,"ordinals":null}}`).mustSucceed(t)
+
+	ns.create(t, fmt.Sprintf(verifierPod, kraftctlImage))
+	var phase string
+	eventually(t, "the verifier has exited", func() error {
+		phase = ns.kubectl("get", "pod/verifier", "--output=jsonpath={.status.phase}").stdout
+		if phase != "Succeeded" && phase != "Failed" {
+			return fmt.Errorf("its phase is %q", phase)
+		}
+		return nil
+	})
+	log := ns.kubectl("logs", "verifier").mustSucceed(t)
+	if phase != "Succeeded" || !strings.Contains(log, "name: records") {
+		t.Fatalf("want a valid backup with the topic \"records\", but the verifier %s:\n%s", phase, log)
+	}
+}
+
+func deleteOnePod(t *testing.T, ns *namespace) {
+	ns.kubectl("delete", "pod", "kafka-1").mustSucceed(t)
+}
+
+func deleteAllPods(t *testing.T, ns *namespace) {
+	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
+}
+
+// replaceVolume replaces the volume of node 0, which must join the cluster instead of bootstrapping another.
+func replaceVolume(t *testing.T, ns *namespace) {
+	before := ns.awaitVoters(t, 0, 1, 2).directoryOf(0)
+	ns.runDocumented(t, "Replace a volume", 1)
+	ns.awaitReady(t, 3)
+	if after := ns.awaitVoters(t, 0, 1, 2).directoryOf(0); after == before {
+		t.Errorf("voter 0 still has the directory ID %q", before)
+	}
+}
+
+func scaleUpAndDown(t *testing.T, ns *namespace) {
+	ns.runDocumented(t, "Add or remove a node", 1)
+	ns.awaitReady(t, 4)
+	ns.awaitVoters(t, 0, 1, 2, 3)
+	ns.checkRecords(t)
+	ns.runDocumented(t, "Add or remove a node", 2)
+}
+
+func changeTemplate(t *testing.T, ns *namespace) {
+	podIDs := func() []string {
+		return strings.Fields(
+			ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath={.items[*].metadata.uid}").mustSucceed(t))
+	}
+	before := podIDs()
+
+	ns.whileProducing(t, func() {
+		ns.apply(t, edit{"-Xmx1g", "-Xmx900m"})
+		ns.awaitReady(t, 3)
+	})
+	for _, id := range podIDs() {
+		if slices.Contains(before, id) {
+			t.Errorf("the pod with UID %s was not replaced", id)
+		}
+	}
+}
+
+// TestEnsureExplainsItself checks that "kubectl describe" shows why ensure does not start a node.
+func TestEnsureExplainsItself(t *testing.T) {
+	skipIfShort(t)
+	singleNode := edit{"replicas: 3", "replicas: 1"}
+	awaitDescription := func(t *testing.T, ns *namespace, want ...string) {
+		var description string
+		eventually(t, "the description has the reason", func() error {
+			description = ns.runDocumented(t, "Find out why a pod does not start", 1)
+			for _, text := range want {
+				if !strings.Contains(description, text) {
+					return fmt.Errorf("%q is missing from:\n%s", text, description)
+				}
+			}
+			return nil
+		})
+	}
+
+	t.Run("refusal", func(t *testing.T) {
+		ns := deployExample(t, singleNode)
+		ns.awaitReady(t, 1)
+
+		ns.apply(t, singleNode, edit{"--cluster-id=auto", "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
+		awaitDescription(t, ns, "Exit Code:    3", "do not start node 0")
+	})
+
+	t.Run("wait", func(t *testing.T) {
+		ns := newNamespace(t)
+		ns.runDocumented(t, "Deploy the cluster", 1)
+		ns.expireDeadline(t)
+
+		ns.apply(t, singleNode, edit{"--wait=2m", "--wait=5s"})
+		awaitDescription(t, ns, "Exit Code:    1", "waiting up to 5s")
+	})
+}
+
+// expireDeadline moves the deadline of the first deployment into the past, for pods that start from now on.
+func (ns *namespace) expireDeadline(t *testing.T) {
+	t.Helper()
+	patch := fmt.Sprintf(`--patch={"data":{"until":%q}}`, time.Now().Add(-time.Hour).UTC().Format(time.RFC3339))
+	ns.kubectl("patch", "configmap/kafka-first-deployment", patch).mustSucceed(t)
+}
+
+// quorumStatus is part of the output of "kraftctl quorum status".
+type quorumStatus struct {
+	ClusterID string
+	Voters    []struct {
+		NodeID      int
+		DirectoryID string
+	}
+}
+
+func (s quorumStatus) directoryOf(nodeID int) string {
+	for _, voter := range s.Voters {
+		if voter.NodeID == nodeID {
+			return voter.DirectoryID
+		}
+	}
+	return ""
+}
+
+// awaitVoters waits until exactly the given nodes, in ascending order, are the voters.
+func (ns *namespace) awaitVoters(t *testing.T, want ...int) quorumStatus {
+	t.Helper()
+	var status quorumStatus
+	eventually(t, fmt.Sprintf("the voters are %v", want), func() error {
+		printed := ns.kraftctlIn("kafka-1", "quorum", "status", "kafka://localhost:9093", "--output=json")
+		if err := json.Unmarshal([]byte(printed.stdout), &status); err != nil {
+			return fmt.Errorf("%s", printed)
+		}
+
+		var got []int
+		for _, voter := range status.Voters {
+			got = append(got, voter.NodeID)
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, want) || status.ClusterID == "" {
+			return fmt.Errorf("%s", printed)
+		}
+		return nil
+	})
+	return status
 }

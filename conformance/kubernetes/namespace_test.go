@@ -97,6 +97,14 @@ func (ns *namespace) kubectlCommand(args ...string) *exec.Cmd {
 	return exec.Command("kubectl", append([]string{"--namespace", ns.name}, args...)...)
 }
 
+// create creates the objects in a manifest.
+func (ns *namespace) create(t *testing.T, manifest string) {
+	t.Helper()
+	cmd := ns.kubectlCommand("create", "--filename=-")
+	cmd.Stdin = strings.NewReader(manifest)
+	run(cmd).mustSucceed(t)
+}
+
 // kraftctlIn runs kraftctl in Kafka's container of a pod.
 func (ns *namespace) kraftctlIn(pod string, args ...string) result {
 	prefix := []string{"exec", pod, "--container=kafka", "--", "/opt/kraftctl/kraftctl"}

@@ -40,9 +40,7 @@ func (ns *namespace) clientCommand(t *testing.T, args ...string) *exec.Cmd {
 
 func (ns *namespace) createClient(t *testing.T) {
 	t.Helper()
-	create := ns.kubectlCommand("create", "--filename=-")
-	create.Stdin = strings.NewReader(clientPod)
-	run(create).mustSucceed(t)
+	ns.create(t, clientPod)
 	ns.kubectl("wait", "pod/client", "--for=condition=Ready", "--timeout="+patience.String()).mustSucceed(t)
 
 	binary, err := os.Open(clientBinary)
