@@ -1,0 +1,176 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+const allowHelpers = "--allow-helper-containers"
+
+// awaitFailure waits until a container of a pod has failed at least once.
+func (ns *namespace) awaitFailure(t *testing.T, pod string) {
+	t.Helper()
+	const exitCodes = "{.status.initContainerStatuses[*].lastState.terminated.exitCode}" +
+		"{.status.containerStatuses[*].lastState.terminated.exitCode}"
+
+	eventually(t, pod+" has failed", func() error {
+		if status := ns.kubectl("get", "pod", pod, "--output=jsonpath="+exitCodes); status.stdout == "" {
+			return fmt.Errorf("%s", status)
+		}
+		return nil
+	})
+}
+
+// checkFirstFinding runs doctor once, and checks its first finding against a pattern.
+func (ns *namespace) checkFirstFinding(t *testing.T, pattern string) {
+	t.Helper()
+	started := time.Now()
+	doctor := kraftctl("doctor", ns.address(), allowHelpers)
+	t.Logf("doctor took %s\n%s", time.Since(started).Round(time.Second/10), doctor)
+
+	first, _, _ := strings.Cut(doctor.stdout, "\n\n")
+	if doctor.code != 1 || !regexp.MustCompile(pattern).MatchString(first) {
+		t.Errorf("doctor exited with code %d and the first finding\n%s\nwant code 1 and %q", doctor.code, first, pattern)
+	}
+}
+
+func TestDoctorOnBrokenDeployments(t *testing.T) {
+	tests := []struct {
+		name    string
+		edit    edit
+		isShort bool
+		want    string
+	}{
+		{
+			name:    "missing fsGroup",
+			edit:    edit{"fsGroup: 1000", ""},
+			isShort: true,
+			want:    `: error: .*fsGroup`,
+		},
+		{
+			name: "hidden claim",
+			edit: edit{"mountPath: /var/lib/kafka/data\n", "mountPath: /var/lib/kafka\n"},
+			want: `(?s): error: .*hides the (claim|volume)`,
+		},
+		{
+			name: "invalid value in the file",
+			edit: edit{"min.insync.replicas=2", "min.insync.replicas=two"},
+			want: `: error: Invalid value two for configuration min.insync.replicas`,
+		},
+		{
+			name: "invalid value in an override",
+			edit: edit{"- node.id=$(NODE_ID)\n", "- node.id=$(NODE_ID)\n            - --override\n            - num.io.threads=0\n"},
+			want: `: error: Invalid value 0 for configuration num.io.threads`,
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if !test.isShort {
+				skipIfShort(t)
+			}
+			ns := deployExample(t, test.edit)
+			ns.awaitFailure(t, "kafka-0")
+			ns.checkFirstFinding(t, test.want)
+		})
+	}
+}
+
+func TestDoctorOnRunningCluster(t *testing.T) {
+	skipIfShort(t)
+	ns := startExample(t)
+	ns.writeRecords(t, 100)
+	ns.awaitReplicated(t)
+
+	// The probe's copy of kraftctl reads the volumes, so no consent is needed.
+	t.Run("healthy", func(t *testing.T) {
+		t.Log(kraftctl("doctor", ns.address()).mustSucceed(t))
+		kraftctl("inspect", "compare", ns.address()).mustSucceed(t)
+		kraftctl("inspect", "verify", ns.address()).mustSucceed(t)
+	})
+
+	t.Run("Strimzi labels", func(t *testing.T) {
+		labels := []string{"label", "pods", "--selector=app=kafka"}
+		ns.kubectl(append(labels, "strimzi.io/cluster=events", "strimzi.io/name=events-kafka")...).mustSucceed(t)
+		defer ns.kubectl(append(labels, "strimzi.io/cluster-", "strimzi.io/name-")...)
+
+		compared := kraftctl("inspect", "compare", "k8s://"+ns.name+"/events").mustSucceed(t)
+		if !strings.Contains(compared, "voters [0,1,2]") {
+			t.Errorf("inspect compare printed\n%s\nwant three voters", compared)
+		}
+	})
+
+	t.Run("wrong cluster ID", func(t *testing.T) {
+		ns.kubectl("exec", "kafka-2", "--container=kafka", "--", "sed", "-i",
+			"s/^cluster.id=.*/cluster.id=b3Nlcy1zdGFnaW5nLTAwMQ/", "/var/lib/kafka/data/kafka-logs/meta.properties",
+		).mustSucceed(t)
+		ns.kubectl("delete", "pod", "kafka-2").mustSucceed(t)
+		ns.awaitFailure(t, "kafka-2")
+		ns.checkFirstFinding(t, `(?s): error: .*b3Nlcy1zdGFnaW5nLTAwMQ`)
+	})
+
+	t.Run("image that cannot be pulled", func(t *testing.T) {
+		ns.kubectl("scale", "statefulset/kafka", "--replicas=2").mustSucceed(t)
+		ns.kubectl("wait", "pod/kafka-2", "--for=delete", "--timeout="+patience.String()).mustSucceed(t)
+
+		got := kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", allowHelpers, "--image=registry.invalid/kraftctl:0")
+		if got.code == 0 || !strings.Contains(got.stderr, "cannot pull image") || !strings.Contains(got.stderr, "--image") {
+			t.Errorf("%s\nwant an error that names the image and --image", got)
+		}
+		ns.awaitNoTemporaryPods(t)
+	})
+
+	t.Run("minimal Role", func(t *testing.T) {
+		asUser := "--kubeconfig=" + ns.impersonate(t, "operator")
+		if got := kraftctl("doctor", ns.address(), asUser); !strings.Contains(got.stderr, "permission to get statefulsets") {
+			t.Errorf("%s\nwant an error that names the permission", got)
+		}
+
+		ns.kubectl("apply", "--filename="+filepath.Join(ns.dir, "deploy/kubernetes/role.yaml")).mustSucceed(t)
+		ns.kubectl("create", "rolebinding", "operator", "--role=kraftctl", "--user=operator").mustSucceed(t)
+		kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", asUser, allowHelpers).mustSucceed(t)
+		if got := kraftctl("doctor", ns.address(), asUser); strings.Contains(got.stdout+got.stderr, "denied the permission") {
+			t.Errorf("%s\nwant no missing permission", got)
+		}
+		ns.awaitNoTemporaryPods(t)
+	})
+}
+
+func (ns *namespace) awaitNoTemporaryPods(t *testing.T) {
+	t.Helper()
+	eventually(t, "kraftctl's pods are gone", func() error {
+		pods := ns.kubectl("get", "pods", "--selector=app.kubernetes.io/managed-by=kraftctl", "--output=name")
+		if pods.code != 0 || pods.stdout != "" {
+			return fmt.Errorf("%s", pods)
+		}
+		return nil
+	})
+}
+
+// impersonate returns the path of a kubeconfig that acts as a user without any permissions.
+func (ns *namespace) impersonate(t *testing.T, user string) string {
+	t.Helper()
+	var config map[string]any
+	current := ns.kubectl("config", "view", "--minify", "--flatten", "--output=json").mustSucceed(t)
+	if err := json.Unmarshal([]byte(current), &config); err != nil {
+		t.Fatal(err)
+	}
+	config["users"].([]any)[0].(map[string]any)["user"].(map[string]any)["as"] = user
+
+	data, err := json.Marshal(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "kubeconfig")
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}

@@ -1,0 +1,82 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// runbookCommands returns the commands in the section "Recover on Kubernetes" of the runbook,
+// for this namespace.
+func (ns *namespace) runbookCommands(t *testing.T) []string {
+	t.Helper()
+	_, section, _ := strings.Cut(readFile(t, repositoryRoot+"/docs/runbooks/recovery.md"), "## Recover on Kubernetes\n")
+	section, _, _ = strings.Cut(section, "\n#")
+
+	var commands []string
+	for _, match := range regexp.MustCompile("```sh\n *(.*)\n").FindAllStringSubmatch(section, -1) {
+		commands = append(commands, strings.ReplaceAll(match[1], "prod", ns.name))
+	}
+	if len(commands) != 3 {
+		t.Fatalf("the runbook has the commands %q, want one each to stop, plan and start", commands)
+	}
+	return commands
+}
+
+// paste runs a command line in which kraftctl is the binary under test.
+func (ns *namespace) paste(t *testing.T, line string) result {
+	t.Helper()
+	binary, err := filepath.Abs(kraftctlBinary)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ns.shell(`kraftctl() { '` + binary + `' "$@"; }; ` + line)
+}
+
+func TestRecoverFromTwoLostVolumes(t *testing.T) {
+	ns := startExample(t)
+	ns.writeRecords(t, 3000)
+	ns.awaitReplicated(t)
+
+	// Kubernetes replaces the claims with empty ones when it recreates the pods.
+	ns.kubectl("delete", "pvc", "data-kafka-1", "data-kafka-2", "--wait=false").mustSucceed(t)
+	ns.kubectl("delete", "pods", "kafka-1", "kafka-2", "--now").mustSucceed(t)
+	if !testing.Short() {
+		ns.kubectl("wait", "pod/kafka-0", "--for=condition=Ready=false", "--timeout="+patience.String()).mustSucceed(t)
+		ns.checkFirstFinding(t, `kraftctl recover `+ns.address()+` --dead 1,2`)
+	}
+
+	commands := ns.runbookCommands(t)
+	ns.paste(t, commands[0]).mustSucceed(t)
+	if testing.Short() {
+		ns.kubectl("delete", "pods", "--selector=app=kafka", "--now") // skips the grace period
+	}
+
+	// The plan's exit code is 1, because recent metadata changes may be lost.
+	plan := ns.paste(t, commands[1]+" "+allowHelpers)
+	t.Log(plan)
+	apply := regexp.MustCompile(`kraftctl recover .* --apply \w+`).FindString(plan.stdout)
+	if apply == "" || strings.Contains(apply, "--accept-data-loss") {
+		t.Fatalf("the plan's --apply command is %q, want one without data loss", apply)
+	}
+	ns.paste(t, apply).mustSucceed(t)
+	ns.paste(t, commands[2]).mustSucceed(t)
+
+	ns.awaitReady(t, 3)
+	ns.awaitReplicated(t)
+	ns.checkRecords(t)
+	ns.writeRecords(t, 100)
+	ns.awaitNoTemporaryPods(t)
+	eventually(t, "doctor reports no problems", func() error { return kraftctl("doctor", ns.address()).err() })
+	if testing.Short() {
+		return
+	}
+
+	// The plan stays on the volumes, and must not get in the way of later starts.
+	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
+	ns.awaitReady(t, 3)
+	ns.checkRecords(t)
+}
