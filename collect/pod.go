@@ -11,6 +11,7 @@ type Pod struct {
 	Name    string   `json:"name"`
 	Address string   `json:"address"` // k8s://NAMESPACE/pod/NAME
 	State   PodState `json:"state"`
+	NodeID  *int32   `json:"nodeId,omitempty"` // nil if the configuration is unknown
 
 	// Workload is the address that the user passed, and ClusterFlags are the flags that select
 	// its Kubernetes cluster. A command that kraftctl suggests needs both.

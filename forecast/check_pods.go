@@ -3,6 +3,7 @@ package forecast
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -123,10 +124,10 @@ func explainSlowStart(pod *collect.Pod) podProblem {
 		problem.why = whyEmptyVolumeWaits
 	}
 
+	// The node has survived the errors in its log, so they may be unrelated.
 	if logged := firstLogError(pod); logged != nil && logged.Cause != "" && !logged.Harmless {
-		problem.rule = podFailed
 		problem.evidence = []string{logged.Message}
-		problem.why = logged.Cause
+		problem.why = "Possible cause: " + logged.Cause
 		problem.fix = logged.Fix
 	}
 	return problem
@@ -214,6 +215,56 @@ func isDeniedOnClaim(message string, claimMounts []string) bool {
 		strings.Contains(message, "AccessDeniedException") ||
 		strings.Contains(message, "not writable")
 	return isDenied && slices.ContainsFunc(claimMounts, func(path string) bool { return strings.Contains(message, path) })
+}
+
+// checkLostVolumes reports a quorum in which too few voters still have a volume.
+func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
+	var newest *collect.Node
+	for _, n := range cluster.Nodes {
+		log := n.MetadataLog.Value
+		if !n.MetadataLog.Known() || log.EndOffset == 0 {
+			continue
+		}
+		if newest == nil || log.End().Compare(newest.MetadataLog.Value.End()) > 0 {
+			newest = n
+		}
+	}
+	if newest == nil {
+		return nil
+	}
+
+	voters := newest.Settings().VoterIDs()
+	if len(voters) == 0 {
+		voters = slices.Sorted(maps.Keys(newest.MetadataLog.Value.State.Voters))
+	}
+	var lost []int32
+	var names []string
+	for _, pod := range cluster.Pods {
+		if pod.HasEmptyVolume && pod.NodeID != nil && slices.Contains(voters, *pod.NodeID) {
+			lost = append(lost, *pod.NodeID)
+			names = append(names, pod.Name)
+		}
+	}
+	if len(lost) == 0 || len(voters)-len(lost) > len(voters)/2 {
+		return nil
+	}
+
+	workload := cluster.Pods[0].Workload
+	f := NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
+		text.Nodes("controller", lost))
+	f.Fix = "If you can restore the original volumes, do so. Otherwise, recover the quorum. " +
+		recoverAdvice([]string{workload}, lost, len(lost) < len(voters), false)
+	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
+}
+
+// removeStoredSymptoms removes the findings about brokers and partitions that were derived
+// from the metadata on a volume. That metadata stopped changing when the quorum failed, and
+// otherwise the running cluster has been queried.
+func removeStoredSymptoms(report *Report) {
+	report.Findings = slices.DeleteFunc(report.Findings, func(f finding.Finding) bool {
+		return hasRule(f, brokerDown, replicasNotInSync)
+	})
+	report.checked = slices.DeleteFunc(report.checked, func(area Area) bool { return area == areaPartitions })
 }
 
 // recoverSources matches the start of a command from [recoverAdvice].

@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -43,7 +44,7 @@ func runCollected(collected *collect.Cluster) *Report {
 	}
 	if len(collected.Pods) > 0 {
 		findings, notChecked := checkPods(collected.Pods)
-		report.Findings = append(report.Findings, findings...)
+		report.Findings = slices.Concat(report.Findings, findings, checkLostVolumes(collected))
 		report.NotChecked = append(report.NotChecked, notChecked...)
 		report.NotChecked = append(report.NotChecked, finding.Skipped{
 			What:    "the certificates of the pods, and the replicas of running brokers",

@@ -52,13 +52,19 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
 	var findings []finding.Finding
 	var nodes []*collect.Node
-	var pods []*collect.Pod
 	var checked []Area
+
+	var pods []*collect.Pod
+	for _, cluster := range clusters {
+		pods = append(pods, cluster.Pods...)
+	}
 
 	for _, cluster := range clusters {
 		report := diagnoseCluster(cluster)
+		if len(pods) > 0 && cluster.StoredMetadata.Known() {
+			removeStoredSymptoms(report)
+		}
 		nodes = append(nodes, cluster.Nodes...)
-		pods = append(pods, cluster.Pods...)
 		checked = append(checked, report.checked...)
 		diagnosis.NeedsSecondLook = diagnosis.NeedsSecondLook || report.needsSecondLook
 

@@ -76,6 +76,9 @@ func (m *Member) summarizeStatus(now time.Time) *collect.Pod {
 		Address:    m.Address.String(),
 		HasFSGroup: m.pod.Spec.SecurityContext.FSGroup != nil,
 	}
+	if m.Config.Known() {
+		facts.NodeID = &m.Config.Value.Node.NodeID
+	}
 	for _, mount := range m.kafka.VolumeMounts {
 		if m.pod.isClaim(mount) {
 			facts.ClaimMounts = append(facts.ClaimMounts, mount.MountPath)
