@@ -96,6 +96,7 @@ const (
 	maxWork     = 4 << 20
 	maxScript   = 128 << 10
 	maxValue    = 64 << 10
+	maxBrackets = 1000
 	maxDepth    = 100
 	workPerStep = 100
 )

@@ -121,6 +121,7 @@ var hostileTests = map[string]error{
 	strings.Repeat("a;", 1<<20): ErrTooComplex,
 
 	`A=x; for i in {1..200}; do A=$A$A; echo $A >> /f; cat /f /f >> /f; done`: ErrTooComplex,
+	strings.Repeat("${a:-", 15000) + strings.Repeat("}", 15000):               ErrTooComplex,
 	strings.Repeat("while a; do ", 40) + "b" + strings.Repeat("; done", 40):   ErrTooComplex,
 }
 

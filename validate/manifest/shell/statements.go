@@ -70,10 +70,12 @@ func (in *interpreter) snapshot() state {
 
 // script interprets the text of a script in the current shell.
 func (in *interpreter) script(text string) status {
-	if len(text) > maxScript {
+	// The time for nested expansions grows with the square of their depth.
+	brackets := strings.Count(text, "(") + strings.Count(text, "{") + strings.Count(text, "$[")
+	if len(text) > maxScript || brackets > maxBrackets {
 		in.err = ErrTooComplex
 	}
-	if !in.spend(len(text)) {
+	if !in.spend(len(text) + brackets*brackets) {
 		return eitherStatus
 	}
 	file, err := syntax.NewParser().Parse(strings.NewReader(text), "")
