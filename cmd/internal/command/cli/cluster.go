@@ -220,7 +220,9 @@ func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
 
 // suggestVolume replaces the hint of an error that shows that a workload has no quorum leader.
 func (app *App) suggestVolume(address string, err error) error {
-	if !kube.IsAddress(address) || !remote.IsLeaderless(err) {
+	// A follower may still name a leader whose pod is down.
+	hasNoLeader := remote.IsLeaderless(err) || remote.IsUnreachable(err)
+	if !kube.IsAddress(address) || !hasNoLeader {
 		return err
 	}
 	workload, findErr := app.FindWorkload(address)
