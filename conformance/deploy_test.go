@@ -128,9 +128,10 @@ func TestDeployKubernetes(t *testing.T) {
 		config := strings.NewReplacer(append([]string{
 			"node.id=0", fmt.Sprintf("node.id=%d", n.id), "//:9092", fmt.Sprintf("//127.0.0.1:%d", n.broker), "//:9093", fmt.Sprintf("//127.0.0.1:%d", n.control),
 		}, hosts...)...).Replace(configs.Data["server.properties"]) + light
+		listeners := fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", n.broker, n.control)
 		args := strings.NewReplacer(
 			"$(NODE_ID)", fmt.Sprint(n.id),
-			"$(ADVERTISED_LISTENERS)", fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", n.broker, n.control),
+			"$(ADVERTISED_LISTENERS)", listeners,
 			"$(FIRST_DEPLOYMENT_UNTIL)", nearDeadline(),
 		).Replace(strings.Join(set.Spec.Template.Spec.InitContainers[1].Args, " "))
 		words := strings.Fields(args)
@@ -248,7 +249,11 @@ func TestDeploySystemd(t *testing.T) {
 	if late.code != 1 {
 		t.Errorf("after the deadline, the exit code is %d, want 1: %s", late.code, late.stderr)
 	}
-	for key, want := range map[string]string{"Restart": "on-failure", "RestartSec": "10s", "StartLimitIntervalSec": "0"} {
+	for key, want := range map[string]string{
+		"Restart":               "on-failure",
+		"RestartSec":            "10s",
+		"StartLimitIntervalSec": "0",
+	} {
 		if got := unitSetting(unit, key); got != want {
 			t.Errorf("%s is %q, want %q", key, got, want)
 		}

@@ -154,8 +154,8 @@ func scaleUpAndDown(t *testing.T, ns *namespace) {
 
 func changeTemplate(t *testing.T, ns *namespace) {
 	podIDs := func() []string {
-		return strings.Fields(
-			ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath={.items[*].metadata.uid}").mustSucceed(t))
+		pods := ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath={.items[*].metadata.uid}")
+		return strings.Fields(pods.mustSucceed(t))
 	}
 	before := podIDs()
 

@@ -4,8 +4,6 @@ package kubernetes
 
 import (
 	"bytes"
-	"errors"
-	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,7 +54,7 @@ func builtInObjects(t *testing.T, manifest []byte) string {
 		var object struct {
 			APIVersion string `yaml:"apiVersion"`
 		}
-		if err := yaml.NewDecoder(strings.NewReader(document)).Decode(&object); err != nil && !errors.Is(err, io.EOF) {
+		if err := yaml.Unmarshal([]byte(document), &object); err != nil {
 			t.Fatalf("%v in:\n%s", err, document)
 		}
 		if !strings.Contains(object.APIVersion, "strimzi.io/") {
@@ -66,7 +64,43 @@ func builtInObjects(t *testing.T, manifest []byte) string {
 	return strings.Join(kept, "\n---\n")
 }
 
-func TestRoleIsAccepted(t *testing.T) {
-	ns := newNamespace(t)
-	ns.kubectl("create", "--validate=strict", "--filename", repositoryRoot+"/deploy/kubernetes/role.yaml").mustSucceed(t)
+// TestRole checks that deploy/kubernetes/role.yaml permits each way in which kraftctl reaches a node.
+func TestRole(t *testing.T) {
+	skipIfShort(t)
+	singleNode := edit{"replicas: 3", "replicas: 1"}
+	ns := deployExample(t, singleNode)
+	ns.awaitReady(t, 1)
+
+	ns.create(t, readFile(t, repositoryRoot+"/deploy/kubernetes/role.yaml"))
+	kubeconfig := filepath.Join(ns.dir, "kubeconfig")
+	ns.shell(`
+		kubectl -n "$NAMESPACE" create serviceaccount operator
+		kubectl -n "$NAMESPACE" create rolebinding kraftctl --role=kraftctl --serviceaccount="$NAMESPACE:operator"
+		token=$(kubectl -n "$NAMESPACE" create token operator)
+		kubectl config view --minify --flatten >kubeconfig
+		kubectl --kubeconfig=kubeconfig config set-credentials role-test --token="$token"
+		kubectl --kubeconfig=kubeconfig config set-context --current --user=role-test
+	`).mustSucceed(t)
+
+	check := func(method string, args ...string) {
+		t.Helper()
+		got := kraftctl(append(args, ns.address(), "--kubeconfig", kubeconfig)...)
+		if got.code != 0 || !strings.Contains(got.stderr, method) {
+			t.Errorf("want a successful command that uses %q:\n%s", method, got)
+		}
+	}
+	check("port-forward", "quorum", "status", "--verbose")
+	check("exec", "inspect", "verify", "--verbose")
+
+	// No container runs while ensure refuses to start the node.
+	ns.apply(t, singleNode, edit{"--cluster-id=auto", "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
+	eventually(t, "ensure has failed", func() error {
+		return ns.kubectl("wait", "pod/kafka-0", "--timeout=10s",
+			"--for=jsonpath={.status.initContainerStatuses[1].lastState.terminated.exitCode}=3").err()
+	})
+	check("ephemeral container", "inspect", "verify", "--allow-helper-containers")
+
+	ns.kubectl("scale", "statefulset/kafka", "--replicas=0").mustSucceed(t)
+	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+patience.String()).mustSucceed(t)
+	check("temporary pod", "inspect", "verify", "--allow-helper-containers")
 }

@@ -48,7 +48,8 @@ func (ns *namespace) createClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer binary.Close()
-	upload := ns.kubectlCommand("exec", "--stdin", "client", "--", "sh", "-ec", "cat >/tmp/client; chmod +x /tmp/client")
+	const save = "cat >/tmp/client; chmod +x /tmp/client"
+	upload := ns.kubectlCommand("exec", "--stdin", "client", "--", "sh", "-ec", save)
 	upload.Stdin = binary
 	run(upload).mustSucceed(t)
 }
