@@ -182,11 +182,11 @@ func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *h
 	}
 
 	// kubectl debug takes these fields only from a file.
-	file, err := os.CreateTemp("", "kraftctl-*.json")
+	file, err := os.CreateTemp("", "kraftctl-*.json") //nolint:forbidigo // a temporary file, not a user's
 	if err != nil {
 		return fmt.Errorf("cannot create a temporary file for 'kubectl debug': %w", err)
 	}
-	defer os.Remove(file.Name())
+	defer os.Remove(file.Name()) //nolint:forbidigo // see above
 	_, err = file.Write(custom)
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
