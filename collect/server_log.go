@@ -35,6 +35,8 @@ type LogError struct {
 	Fix   string `json:"fix,omitempty"`
 	// Harmless is true if only the log level suggests a problem.
 	Harmless bool `json:"harmless,omitempty"`
+	// NonFatal is true if the log does not show that the error stopped the node.
+	NonFatal bool `json:"nonFatal,omitempty"`
 }
 
 const (
@@ -137,14 +139,29 @@ func findLogErrors(log string, nodes []*config.Node) []LogError {
 
 	var logged []LogError
 	for _, blame := range blames {
-		entry := LogError{Source: blame.Source, Message: redact(blame.Said, nodes), Harmless: blame.Harmless}
+		entry := LogError{
+			Source:   blame.Source,
+			Message:  redact(blame.Said, nodes),
+			Harmless: blame.Harmless,
+			NonFatal: !blame.Fatal,
+		}
 		if blame.Known != nil {
 			entry.Cause = blame.Known.Cause
 			entry.Fix = blame.Known.Fix
 		}
 		logged = append(logged, entry)
 	}
-	return logged
+
+	// In a combined log, the errors of running nodes often follow from a node that stopped.
+	var fatal, others []LogError
+	for _, entry := range logged {
+		if entry.NonFatal {
+			others = append(others, entry)
+		} else {
+			fatal = append(fatal, entry)
+		}
+	}
+	return append(fatal, others...)
 }
 
 // redact removes the secrets of all nodes from a message, and anything else that looks

@@ -143,6 +143,12 @@ func firstLogError(pod *collect.Pod) *collect.LogError {
 	return &pod.Errors.Value[0]
 }
 
+// A process that is stopped by a signal exits with 128 plus the signal's number.
+const (
+	exitAfterSIGKILL = 128 + 9
+	exitAfterSIGTERM = 128 + 15
+)
+
 // explainExit describes the last failure of a container.
 func explainExit(pod *collect.Pod) podProblem {
 	problem := podProblem{
@@ -159,10 +165,17 @@ func explainExit(pod *collect.Pod) podProblem {
 		problem.evidence = ensureError
 		problem.claim = "'kraftctl ensure' does not allow the node to start"
 		problem.fix = "Follow the quoted advice. The complete message is in: " + pod.LogCommand
-	case logged != nil:
+	case logged != nil && !logged.NonFatal:
 		problem.evidence = []string{logged.Message}
 		problem.why = logged.Cause
 		problem.fix = cmp.Or(logged.Fix, problem.fix)
+	case logged != nil:
+		problem.evidence = []string{logged.Message}
+		problem.why = whyNoFatalError(*logged)
+		problem.fix = cmp.Or(logged.Fix, problem.fix)
+	case pod.ExitCode == exitAfterSIGKILL, pod.ExitCode == exitAfterSIGTERM:
+		problem.why = "A signal stopped the container. Possible cause: a liveness or startup probe failed."
+		problem.fix = "See the events with: " + pod.DescribeCommand
 	}
 	reported := strings.Join(problem.evidence, "\n")
 

@@ -33,6 +33,8 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		{"hidden claim", kafka, func(p *collect.Pod) { p.PassedCheck = true }, noMetaLogged, "Kafka does not see the log"},
 		{"never formatted", kafka, nil, noMetaLogged, "container kafka exited with code 1"},
 		{"out of memory", kafka, func(p *collect.Pod) { p.Reason = "OOMKilled" }, "", "exceeded its memory limit"},
+		{"probe failed", kafka, func(p *collect.Pod) { p.ExitCode = 143 }, "", "liveness or startup probe"},
+		{"survived error", kafka, nil, "[2026-01-31 12:00:00,000] ERROR Too many open files\n", "Possible cause"},
 		{"start script", kafka, nil, "KAFKA_NODE_ID is required\n", "(KAFKA_NODE_ID is required)"},
 	}
 	for _, test := range tests {
@@ -45,7 +47,7 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		pod.SetLog(test.log, nil)
 
 		findings, _ := checkPods([]*collect.Pod{&pod, {Name: "kafka-1", State: collect.PodReady}})
-		if len(findings) != 1 || !strings.Contains(findings[0].String(), test.want) {
+		if len(findings) != 1 || !strings.Contains(findings[0].String()+findings[0].Why, test.want) {
 			t.Errorf("%s: checkPods() = %v, want one finding with %q", test.name, findings, test.want)
 		}
 	}

@@ -67,9 +67,21 @@ func reportLogErrors(p *pass, rule *finding.Rule, log *collect.ServerLog, owner 
 		f := rule.At(finding.Place{File: log.Path}, "%s reports a problem", subject)
 		f.Why = cmp.Or(logged.Cause, "kraftctl does not recognize this message.")
 		f.Fix = cmp.Or(logged.Fix, "Read the lines that precede this message in the server log.")
+		if rule == nodeStopped && logged.NonFatal {
+			f.Why = whyNoFatalError(logged)
+		}
 		if logged.Harmless && logged.Cause == "" {
 			f.Severity = finding.Warning
 		}
 		p.report(f.WithEvidence(logged.Message))
 	}
+}
+
+// whyNoFatalError explains the last error of a node that stopped without a fatal error.
+func whyNoFatalError(logged collect.LogError) string {
+	why := "The log does not show that this error stopped the node. The process may have been stopped or killed."
+	if logged.Cause != "" {
+		why += " Possible cause: " + logged.Cause
+	}
+	return why
 }

@@ -11,15 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Blame is what the log of a node says is to blame.
-type Blame struct {
-	Source string // names the node where a log has several, as that of docker compose does
-	Said   string // the line of the log, and what the exception with it says
-	// Known explains it; nil when the catalogue does not have it.
-	Known    *Message
-	Harmless bool // nothing but its level says that it is an error
-}
-
 // level is one at which a log entry is written. A greater one is worse.
 type level int
 
@@ -35,9 +26,33 @@ var levels = map[string]level{"TRACE": debug, "DEBUG": debug, "INFO": info, "WAR
 // entry is a message in a log, with the exceptions below it, each without its stack trace.
 type entry struct {
 	level
-	second     int // the time of the day; -1 when it is not known
+	// second is the time of day, or -1 if it is unknown.
+	second     int
 	line       string
-	exceptions []string
+	exceptions []string // from the outermost to the deepest cause
+
+	isFatal   bool // the process exits after this entry
+	isOutside bool // printed by the JVM or the system, which may continue on the next lines
+}
+
+// secondsUntil returns the time from e to a later entry, or 0 if it is unknown.
+func (e entry) secondsUntil(later entry) int {
+	const day = 24 * 60 * 60
+	if e.second < 0 || later.second < 0 {
+		return 0
+	}
+
+	// Threads can write their entries slightly out of order.
+	seconds := (later.second - e.second + day) % day
+	if seconds > day-immediate {
+		return 0
+	}
+	return seconds
+}
+
+// matches reports whether the line or one of the exceptions matches a pattern.
+func (e entry) matches(pattern *regexp.Regexp) bool {
+	return pattern.MatchString(e.line) || slices.ContainsFunc(e.exceptions, pattern.MatchString)
 }
 
 var (
@@ -55,57 +70,139 @@ var (
 	// outside is an error of the start script, of Java itself, or of the system when it kills the node.
 	outside = text.LazyRegexp(`^(Error: |` + noJava + `|Unrecognized (VM )?option|# There is insufficient memory |# A fatal error has been detected by the Java|` +
 		`Terminating due to java|(Memory cgroup o|O)ut of memory: Killed process \d+ \(java\)|.{0,80}killed by the OOM killer|` +
-		`\[\d+\.\d+s\]\[error\]|Classpath is empty|.{0,80}\bjava: (command )?not found|Command \[.* FAILED)`)
-	clock     = text.LazyRegexp(`\b(\d\d):(\d\d):(\d\d)\b`)
-	exception = text.LazyRegexp(`^\t?(Caused by: |Exception in thread "[^"]*" )?[a-z]\w*(\.[\w$]+)*\.[A-Z][\w$]*(Exception|Error|Fault)\b`)
+		`\[\d+\.\d+s\]\[error\]|Classpath is empty|.{0,80}\bjava: (command )?not found|Command \[.* FAILED|` +
+		`Invalid (initial|maximum) heap size|Error opening zip file or JAR|FATAL ERROR in native method)`)
+	// scriptError is a line with which the start script of an image exits.
+	scriptError = text.LazyRegexp(`^(.{0,40} ERROR ==> |\S+: line \d+: |\w+ environment variable not set|` +
+		`/\S* file (not writable|does not exist)|[\w.]+ is deprecated\. Please use KAFKA_ADVERTISED_LISTENERS|` +
+		`KAFKA_\w+ is not supported on a KRaft|error in executing the command: |` +
+		`(mkdir|cp|mv|sed|touch): .*: (Permission denied|Read-only file system))`)
+	// scriptStart is the first line of the start scripts of the Apache, Confluent and Bitnami images.
+	scriptStart = text.LazyRegexp(`^===> User|Welcome to the Bitnami`)
+
+	clock     = text.LazyRegexp(`(?:\b|T)(\d\d):(\d\d):(\d\d)\b`)
+	exception = text.LazyRegexp(`^(Caused by: [a-z]\w*(\.[\w$]+)+|` +
+		`(\t|Exception in thread "[^"]*" )?[a-z]\w*(\.[\w$]+)*\.[A-Z][\w$]*(Exception|Error|Fault|Throwable)\b)`)
 )
 
 const (
-	// start is in the first entry of every start, running in that of a node that is up.
-	start, running = "Log4jController", "Kafka Server started"
-	noJava         = "Error occurred during initialization of VM" // in the line before the one that says why Java does not begin
-	// refused is in an error that Kafka logs as INFO: the controllers do not take the broker.
+	start   = "Log4jController"      // in the first entry of every start
+	running = "Kafka Server started" // in the entry of a node that is up
+
+	// noJava is the line before the reason why the JVM cannot start.
+	noJava = "Error occurred during initialization of VM"
+
+	// Kafka logs a rejected registration as INFO. A later success makes it obsolete.
 	refused    = "because the controller returned error"
-	registered = "Successfully registered broker" // in the entry after which they have taken it
-	// passing begins the advice for what happens now and then in every cluster, as when the controllers elect another leader.
-	passing = "No action is needed if the message stops on its own"
-	// chain is how many seconds after an error the next one may come that follows from it.
-	chain, day = 60, 24 * 60 * 60
+	registered = "Successfully registered broker"
 )
 
-// ReadLog finds what is to blame by the last start in the log of a node, or of several ones. Entries that a client caused with one of some IDs do
-// not count. known reports whether this is a log at all.
-func ReadLog(log string, clients ...string) (blames []Blame, known bool) {
-	entries, order := map[string][]entry{}, []string{}
+// ReadLog returns, for each node in a log, the error that stopped the node after its last
+// start. For a node that has not stopped, it returns the error that still applies at the
+// end of the log, if any. Entries caused by clients with the given IDs are ignored.
+// isLog reports whether the text is a log at all.
+func ReadLog(log string, clients ...string) (blames []Blame, isLog bool) {
+	runs := map[string]*run{}
+	var sources []string
 	for line := range strings.Lines(log) {
-		source, line := plain(line)
-		if _, ok := entries[source]; !ok {
-			entries[source], order = nil, append(order, source)
+		source, lines := plain(line)
+		if runs[source] == nil {
+			runs[source] = &run{}
+			sources = append(sources, source)
 		}
-		if e, ok := parse(line); ok || len(entries[source]) == 0 && exception().MatchString(line) { // somebody pasted only that
-			switch {
-			case strings.Contains(line, start):
-				entries[source] = nil
-			case strings.Contains(line, registered):
-				entries[source] = slices.DeleteFunc(entries[source], func(e entry) bool { return strings.Contains(e.line, refused) })
-			}
-			entries[source] = append(entries[source], e)
-			known = known || !ok || e.second >= 0 || bare().MatchString(line) || outside().MatchString(line)
-		} else if all := entries[source]; len(all) > 0 && (exception().MatchString(line) || line != "" && outside().MatchString(all[len(all)-1].line)) {
-			last := &all[len(all)-1]
-			last.exceptions = append(last.exceptions, strings.TrimPrefix(strings.TrimSpace(line), "Caused by: "))
+		for line := range strings.SplitSeq(lines, "\n") {
+			runs[source].add(line)
 		}
 	}
-	for _, source := range order {
-		own := slices.DeleteFunc(entries[source], func(e entry) bool {
+
+	for _, source := range sources {
+		isLog = isLog || runs[source].isLog
+		entries := slices.DeleteFunc(runs[source].entries, func(e entry) bool {
 			return slices.ContainsFunc(clients, func(id string) bool { return strings.Contains(e.line, "clientId="+id) })
 		})
-		if b, ok := blame(own); ok {
-			b.Source = source
-			blames = append(blames, b)
+		if blame, ok := blameRun(entries); ok {
+			blame.Source = source
+			blames = append(blames, blame)
 		}
 	}
-	return blames, known
+	return blames, isLog
+}
+
+// Pasted explains text that may be a log. If the log shows that nodes stopped, it returns
+// only the reasons for that. Otherwise it is the same as [Explain].
+func Pasted(pasted string) []*Message {
+	if !strings.Contains(pasted, "\n") {
+		return Explain(pasted)
+	}
+
+	var reasons []*Message
+	blames, _ := ReadLog(pasted)
+	for _, blame := range blames {
+		if !blame.Fatal {
+			continue
+		}
+
+		reason := blame.Known
+		if reason == nil {
+			reason = unknownReason(blame)
+		}
+		if reason != nil && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	if len(reasons) == 0 {
+		return Explain(pasted)
+	}
+	return reasons
+}
+
+// unknownReason returns the wrapper of a fatal error with its deepest cause, or nil.
+func unknownReason(blame Blame) *Message {
+	found := Explain(blame.entry.line)
+	if len(found) == 0 {
+		return nil
+	}
+	return found[0].quoting(strings.Join(blame.entry.exceptions, "\n"))
+}
+
+// run collects the entries of one node since its last start.
+type run struct {
+	entries []entry
+	isLog   bool
+}
+
+func (r *run) add(line string) {
+	if scriptStart().MatchString(line) {
+		r.entries = nil
+		return
+	}
+
+	e, beginsEntry := parse(line)
+	isException := exception().MatchString(line)
+	isPastedException := isException && len(r.entries) == 0
+	if !beginsEntry && !isPastedException {
+		if len(r.entries) == 0 {
+			return
+		}
+		if last := &r.entries[len(r.entries)-1]; isException || last.isOutside && line != "" {
+			last.exceptions = append(last.exceptions, strings.TrimPrefix(strings.TrimSpace(line), "Caused by: "))
+		}
+		return
+	}
+
+	switch {
+	case strings.Contains(line, start):
+		r.entries = nil
+	case strings.Contains(line, registered):
+		r.entries = slices.DeleteFunc(r.entries, logs(refused))
+	}
+	r.isLog = r.isLog || isPastedException || e.second >= 0 || e.isOutside || bare().MatchString(line) ||
+		scriptError().MatchString(line)
+
+	if e.second < 0 && len(r.entries) > 0 {
+		e.second = r.entries[len(r.entries)-1].second
+	}
+	r.entries = append(r.entries, e)
 }
 
 // plain returns a line as the node wrote it, and the name of the node if the line begins with one.
@@ -123,43 +220,66 @@ func plain(line string) (source, rest string) {
 	return source, line
 }
 
-// fromJSON returns the line in an entry that Docker wrote, or that Kafka wrote in JSON, with its exceptions but without their stack traces.
+// fromJSON converts an entry that Docker or Kafka wrote in JSON to the lines of a plain
+// log, without stack frames.
 func fromJSON(line string) string {
 	var fields map[string]any
 	if json.Unmarshal([]byte(line), &fields) != nil {
 		return line
 	}
-	thrown, _ := fields["thrown"].(map[string]any)
-	value := func(in map[string]any, name string) string { text, _ := in[name].(string); return text }
-	if said := value(fields, "log"); said != "" {
-		return strings.TrimRight(said, "\r\n")
+	value := func(object map[string]any, name string) string {
+		found, _ := object[name].(string)
+		return found
 	}
-	parts := []string{value(fields, "level"), value(fields, "log.level"), value(fields, "message"), value(thrown, "name"), value(thrown, "message")}
-	for one := range strings.Lines(value(fields, "stack_trace") + value(fields, "error.stack_trace")) {
-		if exception().MatchString(one) {
-			parts = append(parts, one)
+	if logged := value(fields, "log"); logged != "" {
+		return strings.TrimRight(logged, "\r\n")
+	}
+
+	first := cmp.Or(value(fields, "level"), value(fields, "log.level")) + " " + value(fields, "message")
+	if timestamp := cmp.Or(value(fields, "@timestamp"), value(fields, "timestamp")); timestamp != "" {
+		first = "[" + timestamp + "] " + first
+	}
+	lines := []string{strings.Join(strings.Fields(first), " ")}
+
+	for thrown, _ := fields["thrown"].(map[string]any); thrown != nil; thrown, _ = thrown["cause"].(map[string]any) {
+		lines = append(lines, "Caused by: "+value(thrown, "name")+": "+value(thrown, "message"))
+	}
+	for frame := range strings.SplitSeq(value(fields, "stack_trace")+value(fields, "error.stack_trace"), "\n") {
+		if exception().MatchString(frame) {
+			lines = append(lines, frame)
 		}
 	}
-	return strings.Join(strings.Fields(strings.Join(parts, " ")), " ")
+	return strings.Join(lines, "\n")
 }
 
-// parse reads a line with which an entry begins.
+// parse reads a line, and reports whether it begins an entry.
 func parse(line string) (entry, bool) {
-	e := entry{second: -1, line: line}
-	found := begins().FindStringSubmatch(line)
+	e := entry{level: failed, second: -1, line: line}
 	switch {
+	case strings.HasPrefix(line, "\tat "):
+		return e, false
 	case exception().MatchString(line):
-		e.level = failed
+		e.isFatal = strings.HasPrefix(line, `Exception in thread "main"`)
 		return e, strings.HasPrefix(line, "Exception in thread")
 	case outside().MatchString(line):
-		e.level = failed
+		e.isFatal = true
+		e.isOutside = true
 		return e, true
-	case found == nil || strings.HasPrefix(line, "\tat "):
+	case scriptError().MatchString(line):
+		e.isFatal = true
+		return e, true
+	}
+
+	found := begins().FindStringSubmatch(line)
+	if found == nil {
 		return e, false
 	}
-	if e.level = levels[found[1]]; strings.Contains(line, refused) {
-		e.level = failed
+	if !strings.Contains(line, refused) {
+		e.level = levels[found[1]]
 	}
+	e.isFatal = e.level == failed &&
+		(found[1] == "FATAL" || fatalLine().MatchString(line) || dirFailureExit().MatchString(line))
+
 	if at := clock().FindStringSubmatch(line); at != nil {
 		for _, part := range at[1:] {
 			number, _ := strconv.Atoi(part) // it has two digits
@@ -168,82 +288,3 @@ func parse(line string) (entry, bool) {
 	}
 	return e, true
 }
-
-// blame returns the first cause in the last chain of errors. Where a node has none and is not up, its warnings count, and then what it waits for.
-func blame(entries []entry) (Blame, bool) {
-	up := slices.ContainsFunc(entries, func(e entry) bool { return strings.Contains(e.line, running) })
-	for _, least := range []level{failed, warn, info} {
-		if least < failed && up {
-			break
-		}
-		var found Blame
-		best, next := none, -1
-		for _, e := range slices.Backward(entries) {
-			if e.level < least {
-				continue
-			}
-			if e.second >= 0 {
-				if next >= 0 && (next-e.second+day)%day > chain {
-					break
-				}
-				next = e.second
-			}
-			b, worth := e.blame()
-			if up && b.Known != nil && strings.HasPrefix(b.Known.Fix, passing) {
-				continue
-			}
-			if worth >= best && (least == failed || worth == cause) {
-				found, best = b, worth
-			}
-		}
-		if best > none {
-			return found, true
-		}
-	}
-	return Blame{}, false
-}
-
-type worth int
-
-const (
-	none worth = iota
-	// wrapper only says that something failed.
-	wrapper
-	unknown // an error without an exception, which may be harmless
-	cause   // a message that the catalogue explains, or an exception
-)
-
-// blame returns what an entry says: the exception at the end of the chain that the catalogue knows, else the last one.
-func (e entry) blame() (Blame, worth) {
-	own := Explain(e.line)
-	wraps := len(own) > 0 && own[0].Wrapper
-	for _, one := range slices.Backward(e.exceptions) {
-		if known := Explain(one); len(known) > 0 && !known[0].Wrapper {
-			return Blame{Said: e.quote(one, wraps), Known: known[0]}, cause
-		}
-	}
-	switch {
-	case len(own) > 0 && !wraps:
-		with := slices.DeleteFunc(slices.Clone(e.exceptions), func(line string) bool { return !exception().MatchString(line) })
-		return Blame{Said: e.quote(strings.Join(with[max(0, len(with)-1):], ""), false), Known: own[0]}, cause
-	case len(e.exceptions) > 0:
-		return Blame{Said: e.quote(e.exceptions[len(e.exceptions)-1], wraps)}, cause
-	case wraps:
-		return Blame{Said: e.quote("", false), Known: own[0]}, wrapper
-	}
-	return Blame{Said: e.quote("", false), Harmless: true}, unknown
-}
-
-// quote returns the line of the entry and an exception, or the exception alone.
-func (e entry) quote(exception string, alone bool) string {
-	switch {
-	case exception == "":
-		return shortened(e.line)
-	case alone:
-		return shortened(exception)
-	}
-	return strings.TrimSuffix(shortened(e.line), ":") + ": " + shortened(exception)
-}
-
-// shortened returns a line as far as it is quoted.
-func shortened(line string) string { return text.Shortened(line, 400) }

@@ -29,7 +29,9 @@ func NewExplain(app *cli.App) *cobra.Command {
         in brackets after each problem, as in [voters-differ].
 
 For each Kafka message that it recognizes, the command prints the cause, the fix, and the rules that
-detect the problem before a node starts.
+detect the problem before a node starts. If a log shows that the node stopped, the command explains
+only the error that stopped the node. It also recognizes the errors of the start scripts in the
+apache/kafka, Confluent and Bitnami images.
 
 Exit codes:
   0  the message or rule was explained
@@ -67,7 +69,7 @@ func explainText(app *cli.App, text string) error {
 	if rule, ok := finding.Lookup(strings.ToLower(text)); ok {
 		e.Rules = append(e.Rules, output.NewRuleInfo(rule))
 	} else {
-		e.Messages = explain.Explain(text)
+		e.Messages = explain.Pasted(text)
 	}
 	if len(e.Rules)+len(e.Messages) == 0 {
 		return notExplained(text)
