@@ -5,6 +5,12 @@
 // names and stack frames in place: Explain finds the messages in it, the most specific first. Where none is there word for
 // word, Closest ranks messages by the words they share with the text, rare words counting most.
 //
+// A message that reports an error code is explained by that code if the catalogue marks the code as decisive.
+//
+// [ReadLog] selects one entry of a whole log. It starts from the entry with which the node began to exit, and searches
+// earlier errors only if that entry does not contain its cause. In the log of a node that has not exited, an error counts
+// only if it is recent or has a lasting effect.
+//
 // The texts are those of Kafka 3.3 to 4.4: printed by real nodes and tools, or found in the classes of the released jars, some of
 // the JDK and the system below it. … also stands for what differs between releases.
 package explain
@@ -34,6 +40,8 @@ type Message struct {
 	Rules []string `json:"ruleNames,omitempty"` // the slugs of the rules that find the cause in configurations
 	// Wrapper means that it only says that something failed. The message or exception with it says why.
 	Wrapper bool `json:"-"`
+	// isDecisive marks an error code that replaces the explanation of a message that reports it.
+	isDecisive bool
 
 	// pieces are what Text has around …, folded. After the piece with the number level, if there is one, comes a level of metadata.version.
 	// word is one that a text with the message has for certain; "" when there is none.
@@ -65,6 +73,8 @@ var Messages = sync.OnceValue(func() (all []Message) {
 				m.Rules = strings.Fields(value)
 			case "wrapper":
 				m.Wrapper = true
+			case "decisive":
+				m.isDecisive = true
 			case "level":
 				m.level, _ = strconv.Atoi(value) // a test reads them all
 			}
@@ -109,6 +119,7 @@ func Explain(text string) []*Message {
 			}
 		}
 	}
+	spans = withoutFrames(spans, strings.Contains(strings.TrimSpace(text), "\n"))
 	slices.SortStableFunc(spans, func(a, b span) int { return cmp.Compare(b.weight, a.weight) })
 	var found []*Message
 	for i, s := range spans {
@@ -124,6 +135,28 @@ func Explain(text string) []*Message {
 		return slices.DeleteFunc(found, func(m *Message) bool { return m.Wrapper })
 	}
 	return []*Message{found[0].quoting(text)}
+}
+
+// withoutFrames removes each message whose variable part contains a decisive error code.
+// The code is then the better explanation: a heartbeat that fails with
+// BROKER_ID_NOT_REGISTERED has a different cause from one that times out.
+func withoutFrames(spans []span, isMultiline bool) []span {
+	// Folded text has no line breaks, so a distant code may belong to another line.
+	reach := farthest
+	if isMultiline {
+		reach = 40
+	}
+
+	return slices.DeleteFunc(slices.Clone(spans), func(frame span) bool {
+		end := frame.end
+		if strings.HasSuffix(frame.message.Text, "…") {
+			end += reach
+		}
+		return slices.ContainsFunc(spans, func(code span) bool {
+			isInside := code.message.isDecisive && frame.start < code.start && code.start < end
+			return isInside && !strings.Contains(fold(frame.message.Text), fold(code.message.Text))
+		})
+	})
 }
 
 // quoting returns a message that only says that something failed, with the last exception in the text below it, which nobody explains.
