@@ -53,6 +53,10 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 	}
 
 	cluster, err := connector.Connect(controllers)
+	if err == nil {
+		defer cluster.Close()
+		err = cluster.Unusable()
+	}
 	if err != nil {
 		// Kafka supports settings that kraftctl cannot use, such as Kerberos. They make no
 		// difference as long as there is no controller to authenticate with.
@@ -64,7 +68,6 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 		reason.HasUnusableSettings = true
 		return NotKnown[*Metadata](reason)
 	}
-	defer cluster.Close()
 
 	peers := quorum.Peers(context.Background(), cluster)
 	doubt := quorum.CheckClusterMayBeNew(readErr, peers)

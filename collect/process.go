@@ -20,6 +20,9 @@ type Process struct {
 	Overrides  []config.Property
 	Env        map[string]string // contains secrets
 
+	workingDir       string            // empty if it is unknown
+	systemProperties map[string]string // contains secrets
+
 	// LogFile is the server log, and ClientsJar is the kafka-clients JAR on the class
 	// path. Each is empty if it is unknown.
 	LogFile    string
@@ -48,10 +51,26 @@ func findProcesses() []*Process {
 // HasProcess reports whether a Kafka process uses a configuration file and may write to
 // dir. Unlike the lock in the directory, this also detects a node that is still starting.
 func HasProcess(configFile, dir string) bool {
+	return FindProcess(configFile, dir) != nil
+}
+
+// FindProcess returns the process that [HasProcess] detects, or nil.
+func FindProcess(configFile, dir string) *Process {
 	info, err := os.Stat(dir)
-	return err == nil && slices.ContainsFunc(findProcesses(), func(process *Process) bool {
-		return process.User.May(info, true) && process.uses(configFile)
-	})
+	if err != nil {
+		return nil
+	}
+	for _, process := range findProcesses() {
+		if process.User.May(info, true) && process.uses(configFile) {
+			return process
+		}
+	}
+	return nil
+}
+
+// JVM returns how the process was started. Its JAAS file will be read with readFile.
+func (p *Process) JVM(readFile func(name string) ([]byte, error)) config.JVM {
+	return config.JVM{Properties: p.systemProperties, Dir: p.workingDir, ReadFile: readFile}
 }
 
 func (p *Process) uses(configFile string) bool {
@@ -83,7 +102,12 @@ func readProcess(procDir string, args []string) *Process {
 		ConfigFile: absolute(args[mainClass+1]),
 		Overrides:  parseOverrides(args[mainClass+2:]),
 		Env:        readProcessEnv(procDir),
+		workingDir: workingDir,
 	}
+
+	// The JVM puts the options in these variables before those on its command line.
+	implicitOptions := strings.Fields(process.Env["JAVA_TOOL_OPTIONS"] + " " + process.Env["JDK_JAVA_OPTIONS"])
+	process.systemProperties = config.SystemProperties(slices.Concat(implicitOptions, args[:mainClass]))
 
 	if stdout, err := os.Readlink(filepath.Join(procDir, "fd", "1")); err == nil && isRegularFile(stdout) {
 		process.LogFile = stdout

@@ -44,6 +44,18 @@ func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.
 	}
 	group.Wait()
 
+	// A role that is down decides the result, even if kraftctl cannot query the other role.
+	if slices.ContainsFunc(checks, func(check quorum.Check) bool { return check.State == quorum.NotReady }) {
+		for i, err := range errs {
+			if remote.IsUnusable(err) {
+				checks[i].State = quorum.Unclear
+				checks[i].Reason = "the listener accepts connections, but could not be queried: " + err.Error()
+				checks[i].Hint = ReasonOf(ClientSettings, err).Hint
+				errs[i] = nil
+			}
+		}
+	}
+
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}

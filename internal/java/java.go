@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -143,7 +144,10 @@ func HashOrder[K comparable](keys []K, hash func(K) int32, buckets int) []K {
 // Tokenizer splits a text as java.io.StreamTokenizer does when it is set up as Kafka does it for a sasl.jaas.config: with comments of both
 // kinds, and -, _ and $ in words.
 type Tokenizer struct {
-	rest string
+	pattern *regexp.Regexp
+	all     string
+	rest    string
+
 	Type rune   // the kind of the last token: Word, Number, EOF, a quotation mark for a text in quotes, or any other character
 	Text string // the text of a word or of a text in quotes; Java has none for the others
 }
@@ -156,19 +160,40 @@ const (
 )
 
 // NewTokenizer begins at the start of a text.
-func NewTokenizer(s string) *Tokenizer { return &Tokenizer{rest: string([]rune(s))} }
+func NewTokenizer(s string) *Tokenizer { return newTokenizer(s, token()) }
+
+// NewFileTokenizer is like NewTokenizer, but for a JAAS file, in which words can also contain *.
+func NewFileTokenizer(s string) *Tokenizer { return newTokenizer(s, fileToken()) }
+
+func newTokenizer(s string, pattern *regexp.Regexp) *Tokenizer {
+	valid := string([]rune(s))
+	return &Tokenizer{pattern: pattern, all: valid, rest: valid}
+}
+
+// Line returns the number of the line on which the last token ends, starting at 1.
+func (t *Tokenizer) Line() int { return 1 + strings.Count(t.all[:len(t.all)-len(t.rest)], "\n") }
 
 // HasText reports whether the last token has a text; Java's sval is null otherwise, as for numbers.
 func (t *Tokenizer) HasText() bool { return t.Type == Word || t.Type == '"' || t.Type == '\'' }
 
-// token matches blanks and comments, and then a number, a word, a text in quotes, which ends with the line at the latest, or a character.
-// A single slash begins a comment, too: Java then looks for the end of the line behind the character that follows.
-var token = text.LazyRegexp(`(?s)^(?:[\x00- ]+|/\*.*?(?:\*/|\z)|/.?[^\n\r]*)*` +
-	`(?:(-?(?:\d+\.?\d*|\.\d*))|([A-Za-z_$\x{A0}-\x{10FFFF}][\w$.\x{A0}-\x{10FFFF}-]*)|"((?:\\.|[^"\n\r\\])*\\?)"?|'((?:\\.|[^'\n\r\\])*\\?)'?|(.)|\z)`)
+var (
+	token     = text.LazyRegexp(tokenPattern(`_$`))
+	fileToken = text.LazyRegexp(tokenPattern(`_$*`))
+)
+
+// tokenPattern matches blanks and comments, and then a number, a word, a text in quotes, which ends with the line at
+// the latest, or a character. A single slash begins a comment, too: Java then looks for the end of the line behind the
+// character that follows. The symbols count as letters.
+func tokenPattern(symbols string) string {
+	letters := `A-Za-z\x{A0}-\x{10FFFF}` + symbols
+	return `(?s)^(?:[\x00- ]+|/\*.*?(?:\*/|\z)|/.?[^\n\r]*)*` +
+		`(?:(-?(?:\d+\.?\d*|\.\d*))|([` + letters + `][` + letters + `\d.-]*)|` +
+		`"((?:\\.|[^"\n\r\\])*\\?)"?|'((?:\\.|[^'\n\r\\])*\\?)'?|(.)|\z)`
+}
 
 // Next reads a token and returns its type.
 func (t *Tokenizer) Next() rune {
-	m := token().FindStringSubmatchIndex(t.rest)
+	m := t.pattern.FindStringSubmatchIndex(t.rest)
 	group := func(i int) string { return t.rest[m[2*i]:m[2*i+1]] }
 	t.Type, t.Text = EOF, ""
 	switch {

@@ -51,6 +51,10 @@ type Options struct {
 	// Env and ReadFile do not have root's permissions.
 	Shared bool
 
+	// FindJVM, if set, tells how the node is started. It is called only when a connection
+	// needs the credentials in the node's JAAS file.
+	FindJVM func(*Node) JVM
+
 	// Lookups, if not nil, replaces the config providers. It is the [Verdict.Lookups] of an
 	// earlier check, possibly on another machine.
 	Lookups map[string]Lookup

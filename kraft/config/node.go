@@ -85,6 +85,7 @@ type Node struct {
 	missing map[string]string // has for a key the reference in its value that a provider would have to resolve, and did not
 
 	readFile func(name string) ([]byte, error) // see Options.ReadFile
+	findJVM  func(*Node) JVM                   // see Options.FindJVM
 }
 
 // ReadFile reads a file that the configuration refers to, such as a keystore, with the
@@ -110,6 +111,12 @@ func (n *Node) ControllerListenerName() string {
 		return ""
 	}
 	return n.ControllerListenerNames[0]
+}
+
+// IsControllerListener reports whether controller.listener.names includes a listener.
+func (n *Node) IsControllerListener(listener string) bool {
+	isListener := func(name string) bool { return strings.EqualFold(name, listener) }
+	return slices.ContainsFunc(n.ControllerListenerNames, isListener)
 }
 
 // VoterIDs returns the IDs of controller.quorum.voters, sorted, each once.
@@ -172,11 +179,18 @@ func (n *Node) Unresolved(key string) bool { return n.missing[key] != "" }
 //
 // Source: ChannelBuilders.clientChannelBuilder and JaasContext.loadServerContext.
 func (n *Node) ClientProperties(listener string) (map[string]string, error) {
+	properties, _, err := n.clientProperties(listener)
+	return properties, err
+}
+
+// clientProperties also returns the key in the node's configuration for each property.
+func (n *Node) clientProperties(listener string) (found, from map[string]string, err error) {
 	mechanism := "sasl.mechanism.inter.broker.protocol"
-	if slices.ContainsFunc(n.ControllerListenerNames, func(name string) bool { return strings.EqualFold(name, listener) }) {
+	if n.IsControllerListener(listener) {
 		mechanism = "sasl.mechanism.controller.protocol"
 	}
-	found, from := map[string]string{}, map[string]string{}
+	found = map[string]string{}
+	from = map[string]string{}
 	method := n.value(mechanism)
 	prefix := "listener.name." + strings.ToLower(listener) + "."
 	for _, prefix := range []string{"", prefix, prefix + strings.ToLower(method) + "."} { // the last one counts
@@ -190,12 +204,13 @@ func (n *Node) ClientProperties(listener string) (map[string]string, error) {
 	for _, name := range slices.Sorted(maps.Keys(from)) {
 		layer, _, _ := strings.Cut(name, ".")
 		if reference := n.missing[from[name]]; reference != "" && strings.Contains(found["security.protocol"], strings.ToUpper(layer)) {
-			return found, fault.New(fault.Usage,
+			return found, from, fault.New(fault.Usage,
 				"run the command as the Kafka user in the node's environment, or pass --command-config",
 				"%s: %s: cannot resolve %s in this environment", n.File, from[name], reference)
 		}
 	}
-	return found, nil
+	from["sasl.mechanism"] = mechanism
+	return found, from, nil
 }
 
 // Names returns the roles as process.roles has them.
@@ -236,6 +251,7 @@ func (c *config) node() *Node {
 		n.Disk = fsx.OS{}
 	}
 	n.readFile = c.opts.ReadFile
+	n.findJVM = c.opts.FindJVM
 	n.NodeID = -1
 	if id, ok := c.Int("node.id"); ok {
 		n.NodeID = int32(id)

@@ -245,6 +245,8 @@ func ParseLogin(text string) (*Login, error) {
 	return nil, fmt.Errorf("JAAS config property contains %d login modules, should be 1 module", len(all))
 }
 
+var controlFlags = []string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}
+
 func parseLogin(t *java.Tokenizer) (*Login, error) {
 	login := &Login{Module: t.Text, Options: map[string]string{}}
 	if t.Next() == java.EOF {
@@ -253,7 +255,7 @@ func parseLogin(t *java.Tokenizer) (*Login, error) {
 	if !t.HasText() {
 		return nil, errors.New("Login module control flag is not available in the JAAS config") //nolint:staticcheck // Kafka's words
 	}
-	if !slices.Contains([]string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}, strings.ToUpper(t.Text)) {
+	if !slices.Contains(controlFlags, strings.ToUpper(t.Text)) {
 		return nil, errors.New("Invalid login module control flag … in JAAS config") //nolint:staticcheck // Kafka's words
 	}
 	for t.Next() != java.EOF && t.Type != ';' {

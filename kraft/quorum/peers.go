@@ -60,8 +60,7 @@ func Controllers(node *config.Node) remote.Options {
 			"%s does not specify any controllers", node.File)
 		return remote.Options{Unusable: err}
 	}
-	o.Properties, o.Unusable = node.ClientProperties(node.ControllerListenerName())
-	o.ReadFile = node.ReadFile
+	o.UseListener(node, node.ControllerListenerName())
 	return o
 }
 
@@ -140,8 +139,7 @@ func own(node *config.Node, name string, advertised []config.Endpoint, o remote.
 	if reach := bound.HostPort.String(); reach != server {
 		o.Resolve = map[string]string{server: reach}
 	}
-	o.Properties, o.Unusable = node.ClientProperties(name)
-	o.ReadFile = node.ReadFile
+	o.UseListener(node, name)
 	return o, nil
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -33,8 +32,14 @@ const DefaultTimeout = 5 * time.Second
 // Options say how to reach a cluster.
 type Options struct {
 	Servers    []string          // host:port, as given
+	Role       Role              // the kind of listener at Servers, if it is known
 	Properties map[string]string // those of a Java client.properties
 	Unusable   error             // why Properties cannot be used, or there are no Servers; nil if all is well
+	// Origins is set if Properties come from a node's configuration. It has the name under
+	// which the user knows each property, such as a key with a listener prefix.
+	Origins map[string]string
+	// ControllerSettings, if not nil, apply to the controllers that one of the Servers refers to.
+	ControllerSettings *Settings
 	// ReadFile reads the files that Properties name, with the rights of whoever wrote them; nil for one's own.
 	ReadFile func(name string) ([]byte, error)
 	Resolve  map[string]string // gives for an advertised host:port one that can be reached from here
@@ -53,6 +58,9 @@ type Options struct {
 type Cluster struct {
 	options  Options
 	security *security
+
+	controllerSecurity *security // nil without Options.ControllerSettings
+	controllers        sync.Map  // the keys are the controllers' advertised addresses
 
 	mu    sync.Mutex
 	seats map[string]*seat
@@ -93,7 +101,9 @@ func checkServers(servers []string) error {
 	return nil
 }
 
-// Connect checks the settings. It does not use the network yet.
+// Connect checks the addresses and loads the security settings. It does not use the network
+// yet. It returns an error if a client properties file is invalid. Unsupported settings, and
+// those of a node, are not an error until a server accepts a connection; see [IsUnusable].
 func Connect(o Options) (*Cluster, error) {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if len(o.Servers) == 0 {
@@ -103,17 +113,21 @@ func Connect(o Options) (*Cluster, error) {
 	if err := checkServers(o.Servers); err != nil {
 		return nil, err
 	}
-	if o.Unusable != nil {
-		return nil, o.Unusable
-	}
-	if o.ReadFile == nil {
-		o.ReadFile = fsx.OS{}.ReadFile
-	}
-	s, err := newSecurity(o.Properties, o.ReadFile)
-	if err != nil {
+
+	c := &Cluster{options: o, seats: map[string]*seat{}}
+	c.security = loadSecurity(Settings{
+		Properties: o.Properties,
+		Origins:    o.Origins,
+		ReadFile:   o.ReadFile,
+		Unusable:   o.Unusable,
+	})
+	if err := c.security.unusable; err != nil && o.Origins == nil && !errors.Is(err, ErrUnsupported) {
 		return nil, err
 	}
-	return &Cluster{options: o, security: s, seats: map[string]*seat{}}, nil
+	if o.ControllerSettings != nil {
+		c.controllerSecurity = loadSecurity(*o.ControllerSettings)
+	}
+	return c, nil
 }
 
 // Servers returns the servers as given.
@@ -223,6 +237,7 @@ func (c *Cluster) DescribeQuorum(ctx context.Context, server string) (*kmsg.Desc
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
 		return nil, fault.New(fault.Failure, "", "%s returned no information about the quorum", server)
 	}
+	c.noteControllers(answer)
 	return answer, nil
 }
 
@@ -294,7 +309,7 @@ func (s *seat) with(ctx context.Context, do func(*conn) error) (err error) {
 	defer silence.Stop()
 	if s.conn == nil {
 		if s.conn, err = s.cluster.open(ctx, s.server); err != nil {
-			return s.cluster.explain(ctx, s.server, err)
+			return s.cluster.explainOpen(ctx, s.server, err)
 		}
 	}
 	s.conn.heard = func() { silence.Reset(o.Timeout) }

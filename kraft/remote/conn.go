@@ -19,7 +19,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -104,10 +103,16 @@ func (c *Cluster) openOnce(ctx context.Context, server string) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	s := c.securityFor(server)
+	if s.unusable != nil {
+		_ = raw.Close() // nothing was sent
+		return nil, s.unusable
+	}
+
 	one := &conn{Conn: raw, server: server, format: kmsg.NewRequestFormatter(kmsg.FormatterClientID(ClientID)), heard: func() {}}
 	stop := context.AfterFunc(ctx, one.interrupt)
 	defer stop()
-	if err := one.greet(ctx, c.security); err != nil {
+	if err := one.greet(ctx, s); err != nil {
 		_ = raw.Close() // the first error counts
 		return nil, err
 	}
@@ -137,10 +142,11 @@ func (c *conn) greet(ctx context.Context, s *security) error {
 	if s.login == nil {
 		return nil
 	}
-	return c.login(ctx, s.login)
+	return c.login(ctx, s)
 }
 
-func (c *conn) login(ctx context.Context, mechanism sasl.Mechanism) error {
+func (c *conn) login(ctx context.Context, s *security) error {
+	mechanism := s.login
 	hello := kmsg.NewPtrSASLHandshakeRequest()
 	hello.Version, hello.Mechanism = 1, mechanism.Name()
 	resp, err := c.exchange(hello)
@@ -168,7 +174,7 @@ func (c *conn) login(ctx context.Context, mechanism sasl.Mechanism) error {
 		}
 		answer := resp.(*kmsg.SASLAuthenticateResponse)
 		if answer.ErrorCode != 0 {
-			return refusedLogin("check the username and password in sasl.jaas.config",
+			return refusedLogin("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
 				"%s rejected the %s credentials: %s",
 				c.server, hello.Mechanism, cmp.Or(said(answer.ErrorMessage), "no reason given"))
 		}
@@ -309,6 +315,15 @@ func isClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
+// explainOpen is like explain, for an error of [Cluster.open].
+func (c *Cluster) explainOpen(ctx context.Context, server string, err error) error {
+	err = c.explain(ctx, server, err)
+	if fault.KindOf(err) == fault.Usage && !IsUnusable(err) {
+		return c.securityFor(server).settings.blamePlugin(err)
+	}
+	return err
+}
+
 // explain says in plain words why a server could not be asked.
 func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 	why := context.Cause(ctx)
@@ -326,6 +341,7 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 }
 
 func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error {
+	security := c.securityFor(server)
 	if other, ok := c.options.Resolve[server]; ok {
 		server = fmt.Sprintf("%s (reached as %s)", server, other)
 	}
@@ -369,7 +385,7 @@ func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error 
 		return foreign.explain(server)
 	case isAlert && alert.Op == "remote error": // the server checks our certificate when the handshake is over on our side
 		what := "requires a client certificate"
-		if len(c.security.tls.Certificates) > 0 {
+		if len(security.tls.Certificates) > 0 {
 			what = "rejected the client certificate"
 		}
 		return fault.New(fault.Usage,
@@ -378,7 +394,7 @@ func (c *Cluster) inWords(server string, err error, timedOut bool) *fault.Error 
 	case at == securing:
 		return notSecured(server, err)
 	case isClosed(err):
-		return failed(c.security.missing(at), "closed the connection without responding")
+		return failed(security.missing(at), "closed the connection without responding")
 	}
 	return failed("", "could not be queried: %w", err)
 }
@@ -453,10 +469,11 @@ const mostSaid = 500
 
 // denied returns which right we lack and how to get it.
 func (c *Cluster) denied(server, operation string) error {
+	principal := c.securityFor(server).principal
 	command := "kafka-acls.sh --bootstrap-server BROKER:9092 --command-config ADMIN.properties --add --cluster --operation " + operation +
-		" --allow-principal " + text.ShellQuote(c.security.principal)
+		" --allow-principal " + text.ShellQuote(principal)
 	denied := fault.New(fault.Usage, "ask an administrator to run: "+command,
-		"%s: %s lacks the %s permission on the cluster", server, c.security.principal, operation)
+		"%s: %s lacks the %s permission on the cluster", server, principal, operation)
 	if operation == "ClusterAction" {
 		denied.Details = []string{
 			"A principal with ClusterAction can also act as a broker. Revoke the permission after use by running " +

@@ -8,7 +8,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"errors"
-	"fmt"
 	"net"
 	"path"
 	"slices"
@@ -20,13 +19,15 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // security is how connections are protected and who we are.
 type security struct {
+	settings Settings
+	unusable error // if it is not nil, the fields below are incomplete
+
 	tls       *tls.Config
 	trust     trust
 	login     sasl.Mechanism
@@ -34,28 +35,22 @@ type security struct {
 	read      func(name string) ([]byte, error) // reads the files that the settings name; see Options
 }
 
-func newSecurity(properties map[string]string, read func(string) ([]byte, error)) (*security, error) {
-	s := &security{principal: "User:ANONYMOUS", read: read}
+func (s *security) configure(properties map[string]string) error {
 	protocol := cmp.Or(strings.ToUpper(properties["security.protocol"]), "PLAINTEXT")
 	layer, withLogin := strings.CutPrefix(protocol, "SASL_")
 	if layer != "PLAINTEXT" && layer != "SSL" {
-		return nil, unusable("security.protocol",
+		return unusable("security.protocol",
 			"set security.protocol to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", errors.New(protocol+" is not a valid protocol"))
 	}
 	if layer == "SSL" {
 		if err := s.useTLS(properties); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if withLogin {
-		return s, s.useSASL(properties)
+		return s.useSASL(properties)
 	}
-	return s, nil
-}
-
-// unusable returns the error for a setting that cannot be used. It never shows the value.
-func unusable(key, hint string, err error) error {
-	return fault.New(fault.Usage, hint, "%s: %w", key, err)
+	return nil
 }
 
 func (s *security) useTLS(properties map[string]string) error {
@@ -101,38 +96,48 @@ func (s *security) useTLS(properties map[string]string) error {
 
 const exampleLogin = `use the form org.apache.kafka.common.security.scram.ScramLoginModule required username="..." password="...";`
 
+const missingLoginHint = "set sasl.jaas.config, or name a JAAS file with KAFKA_OPTS=-D" +
+	config.JAASFileProperty + "=FILE"
+
 func (s *security) useSASL(properties map[string]string) error {
+	mechanism := cmp.Or(properties["sasl.mechanism"], "GSSAPI")
+	if !slices.Contains(config.SupportedMechanisms, mechanism) {
+		return unsupported("sasl.mechanism", mechanism)
+	}
+
 	jaas := &config.Login{}
 	if text := properties["sasl.jaas.config"]; text != "" {
-		parsed, err := config.ParseLogin(text)
-		if err == nil && !strings.HasPrefix(parsed.Module, "org.apache.kafka.common.security.") {
-			err = fmt.Errorf("kraftctl cannot run the login module %s", parsed.Module)
-		}
-		if err != nil {
+		var err error
+		if jaas, err = config.ParseLogin(text); err != nil {
 			return unusable("sasl.jaas.config", exampleLogin, err)
 		}
-		jaas = parsed
+		if !strings.HasPrefix(jaas.Module, kafkaSecurityPackage) {
+			return unsupported("sasl.jaas.config", "the login module "+jaas.Module)
+		}
 	}
-	options := jaas.Options
-	user, password := options["username"], options["password"]
+	if mechanism == "OAUTHBEARER" {
+		return s.useToken(properties["sasl.oauthbearer.token.endpoint.url"])
+	}
+
+	user := jaas.Options["username"]
+	password := jaas.Options["password"]
+	switch {
+	case jaas.Module == "":
+		return unusable("sasl.jaas.config", missingLoginHint,
+			errors.New("the setting is missing, and no JAAS file was found"))
+	case user == "":
+		return unusable("sasl.jaas.config", exampleLogin, errors.New("the username option is missing"))
+	}
+
 	s.principal = "User:" + jaas.PrintableUsername()
-	login := scram.Auth{User: user, Pass: password, IsToken: options["tokenauth"] == "true"}
-	switch mechanism := cmp.Or(properties["sasl.mechanism"], "GSSAPI"); mechanism {
-	case "PLAIN":
-		s.login = plain.Auth{User: user, Pass: password}.AsMechanism()
+	login := scram.Auth{User: user, Pass: password, IsToken: jaas.Options["tokenauth"] == "true"}
+	switch mechanism {
 	case "SCRAM-SHA-256":
 		s.login = login.AsSha256Mechanism()
 	case "SCRAM-SHA-512":
 		s.login = login.AsSha512Mechanism()
-	case "OAUTHBEARER":
-		return s.useToken(properties["sasl.oauthbearer.token.endpoint.url"])
 	default:
-		return unusable("sasl.mechanism",
-			"set sasl.mechanism to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER",
-			errors.New(mechanism+" is not supported"))
-	}
-	if user == "" {
-		return unusable("sasl.jaas.config", exampleLogin, errors.New("the username option is missing"))
+		s.login = plain.Auth{User: user, Pass: password}.AsMechanism()
 	}
 	return nil
 }

@@ -43,7 +43,8 @@ func (s *security) openStore(properties map[string]string, name string) (*store,
 		return found, nil
 	}
 	if form := cmp.Or(properties[name+".type"], "JKS"); !given.PEM && !strings.EqualFold(form, "JKS") && !strings.EqualFold(form, "PKCS12") {
-		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM", errors.New(form+" is not a supported store type"))
+		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM",
+			fmt.Errorf("the store type %s is %w", form, ErrUnsupported))
 	}
 	var err error
 	if found.data, err = s.read(given.File); err != nil {

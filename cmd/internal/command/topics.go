@@ -37,7 +37,7 @@ Kafka installation:
   KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides .kraftctl.yaml. --kafka-version overrides both.
   KAFKA_HOME              Kafka installation directory. Used to detect the Kafka version and find Kafka's scripts.
   PATH                    Searched for kafka-server-start.sh if KAFKA_HOME does not identify an installation.
-  KAFKA_OPTS              JVM options of the node. Checked for java.security.auth.login.config.
+  KAFKA_OPTS              JVM options of the node. -Djava.security.auth.login.config names its JAAS file.
 
 Starting a node:
   KRAFTCTL_ALLOW          Comma-separated tokens that override a refusal by 'kraftctl ensure'. Adds to --allow.

@@ -292,7 +292,11 @@ func (s *standIn) metadataQuorum() *cobra.Command {
 func (q *quorumTool) ask() (*remote.Cluster, *quorum.Status, error) {
 	o := remote.Options{Servers: slices.Concat(q.brokers, q.controllers)}
 	if q.config != "" {
-		o.Properties, o.ReadFile, o.Unusable = q.ClientProperties(q.config)
+		settings, err := q.ClientSettings(q.config)
+		if err != nil {
+			return nil, nil, err
+		}
+		o.Use(settings)
 	}
 	c, err := q.Connect(o)
 	if err != nil {

@@ -54,7 +54,7 @@ func (app *App) ClusterOptions(address string) (remote.Options, error) {
 		return remote.Options{}, UsageError(fmt.Errorf("%s has no controllers", address),
 			"pass the k8s:// address of the StatefulSet that runs the controllers")
 	}
-	return app.ForwardTo(workload, servers)
+	return app.ForwardTo(workload, remote.Controller, servers)
 }
 
 // BrokerOptions is like [App.ClusterOptions], but selects one running broker of a k8s:// address.
@@ -69,7 +69,7 @@ func (app *App) BrokerOptions(address string) (remote.Options, error) {
 	}
 	for _, listener := range workload.BrokerListeners() {
 		if listener.Member.IsKafkaRunning() {
-			return app.ForwardTo(workload, []string{listener.Server})
+			return app.ForwardTo(workload, remote.Broker, []string{listener.Server})
 		}
 	}
 	return remote.Options{}, fault.New(fault.Failure, "pass a broker's server.properties instead",
@@ -77,8 +77,8 @@ func (app *App) BrokerOptions(address string) (remote.Options, error) {
 }
 
 // ForwardTo returns the way to some servers of a workload; see [App.ClusterOptions].
-func (app *App) ForwardTo(workload *kube.Workload, servers []string) (remote.Options, error) {
-	if workload.Members[0].IsStrimzi() && app.remote.config == "" {
+func (app *App) ForwardTo(workload *kube.Workload, role remote.Role, servers []string) (remote.Options, error) {
+	if workload.Members[0].IsStrimzi() && app.remote.clientFileFor(role).name == "" {
 		return remote.Options{}, UsageError(
 			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
 			"pass --command-config with a keystore and a truststore that the cluster accepts")
@@ -96,7 +96,7 @@ func (app *App) ForwardTo(workload *kube.Workload, servers []string) (remote.Opt
 		state.prepared = append(state.prepared, workload.Address)
 		app.noteAssumedPort(workload)
 	}
-	return remote.Options{Servers: servers, Dial: workload.Dialer(state.forwarder)}, nil
+	return remote.Options{Servers: servers, Role: role, Dial: workload.Dialer(state.forwarder)}, nil
 }
 
 func (app *App) noteAssumedPort(workload *kube.Workload) {

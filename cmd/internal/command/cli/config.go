@@ -223,7 +223,8 @@ type Configuration struct {
 	Text []byte
 	Disk fsx.OS // the file system with the permissions of the node's user
 
-	options config.Options
+	options   config.Options
+	authority fsx.Authority
 }
 
 // ReadFile reads a file that a person has named, which may be a pipe, or "-" for standard input.
@@ -253,7 +254,8 @@ func (app *App) ReadConfig(name string) (*Configuration, error) {
 	options := app.ReferenceOptions(authority)
 	options.File = name
 	options.Disk = disk
-	return &Configuration{Text: text, Disk: disk, options: options}, nil
+	options.FindJVM = app.jvmFinder(authority)
+	return &Configuration{Text: text, Disk: disk, options: options, authority: authority}, nil
 }
 
 // ReferenceOptions returns the options that resolve the references of a configuration
@@ -266,14 +268,16 @@ func (app *App) ReferenceOptions(authority fsx.Authority) config.Options {
 	return options
 }
 
-// ReadConfigAs reads the configuration that a running node has named, as the node's user could, and with the environment of the node.
-func ReadConfigAs(user fsx.OS, env map[string]string, name string) (*Configuration, error) {
+// ReadConfigAs reads the configuration that a running node has named, as the node's user could, and with the
+// environment of the node.
+func ReadConfigAs(user fsx.OS, process *collect.Process, name string) (*Configuration, error) {
 	text, err := user.ReadFile(name)
 	if err != nil {
 		return nil, UnreadableConfig(err)
 	}
-	lookup := func(key string) (string, bool) { value, ok := env[key]; return value, ok }
+	lookup := func(key string) (string, bool) { value, ok := process.Env[key]; return value, ok }
 	options := config.Options{File: name, Env: lookup, Disk: user, User: user.User()}
+	options.FindJVM = func(*config.Node) config.JVM { return process.JVM(user.ReadFile) }
 	return &Configuration{Text: text, Disk: user, options: options}, nil
 }
 

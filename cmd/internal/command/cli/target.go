@@ -19,12 +19,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/source"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/collection"
@@ -407,7 +404,10 @@ func RegisterDigest(cmd *cobra.Command, into *string) {
 }
 
 type remoteFlags struct {
-	config  string
+	config           string
+	brokerConfig     string
+	controllerConfig string
+
 	resolve []string
 	timeout time.Duration
 	until   time.Time
@@ -455,8 +455,10 @@ func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 		}
 		o.Resolve[advertised] = reachable
 	}
-	if app.remote.config != "" && len(o.Servers) > 0 {
-		o.Properties, o.ReadFile, o.Unusable = app.ClientProperties(app.remote.config)
+	if len(o.Servers) > 0 {
+		if err := app.applyClientFiles(&o); err != nil {
+			return nil, err
+		}
 	}
 	return remote.Connect(o)
 }
@@ -466,6 +468,8 @@ func (app *App) Connect(o remote.Options) (*remote.Cluster, error) {
 func (app *App) AllUnreachable(servers []string) bool {
 	plain := *app
 	plain.remote.config = ""
+	plain.remote.brokerConfig = ""
+	plain.remote.controllerConfig = ""
 	cluster, err := plain.Connect(remote.Options{Servers: servers})
 	if err != nil {
 		return false
@@ -504,18 +508,4 @@ func FlagFileError(verb, flag, file string, err error) error {
 		err = pathErr.Err
 	}
 	return fmt.Errorf("cannot %s %s file %s: %w", verb, flag, file, err)
-}
-
-// ClientProperties reads the settings of a Kafka client. read is for the files that they name: it has the rights of whoever owns the settings.
-func (app *App) ClientProperties(file string) (properties map[string]string, read func(string) ([]byte, error), err error) {
-	settings, err := app.ReadConfig(file)
-	if err != nil {
-		hint := "pass the path of a client properties file to --command-config"
-		if errors.Is(err, fs.ErrPermission) {
-			hint = fsx.PermissionHintFor(err)
-		}
-		return nil, nil, UsageError(FlagFileError("read", "--command-config", file, err), hint)
-	}
-	properties, err = config.Client(settings.Text, settings.Options(release.Newest()))
-	return properties, settings.options.ReadFile, err
 }

@@ -78,6 +78,7 @@ Exit codes:
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterRoleConfigs(cmd.Flags())
 	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
@@ -215,7 +216,7 @@ func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Confi
 		if err != nil {
 			return nil, nil, err
 		}
-		file, err := cli.ReadConfigAs(user, process.Env, name)
+		file, err := cli.ReadConfigAs(user, process, name)
 		if err == nil {
 			return file, process, nil
 		}

@@ -252,6 +252,7 @@ type target struct {
 func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 	t.Register(cmd)
 	app.RegisterRemote(cmd.Flags())
+	app.RegisterRoleConfigs(cmd.Flags())
 	app.RegisterKubernetes(cmd.Flags())
 	app.RegisterOutput(cmd, outputs...)
 }

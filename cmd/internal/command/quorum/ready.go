@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -72,12 +73,18 @@ Exit codes:
 }
 
 func runReady(app *cli.App, t *target, wait time.Duration) error {
-	listeners, unchecked, err := t.listeners(app)
+	node, at, err := t.read(app)
 	if err != nil {
 		return err
 	}
 	report := readyJSON{Version: 1}
 	for end := app.Now().Add(wait); ; time.Sleep(pause) {
+		// The node's process, which names its JAAS file, may start while the command waits.
+		listeners, unchecked, err := t.listeners(app, node, at)
+		if err != nil {
+			return err
+		}
+
 		app.EndInTime()
 		if report.Checks, err = collect.CheckListeners(app, listeners); err != nil {
 			return err
@@ -99,11 +106,10 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 }
 
 // listeners returns the listeners to check, and a result for each role that cannot be checked.
-func (t *target) listeners(app *cli.App) ([]quorum.Listener, []quorum.Check, error) {
-	node, at, err := t.read(app)
+func (t *target) listeners(
+	app *cli.App, node *config.Node, at remote.Options,
+) ([]quorum.Listener, []quorum.Check, error) {
 	switch {
-	case err != nil:
-		return nil, nil, err
 	case node != nil:
 		listeners, err := quorum.Listeners(node)
 		return listeners, nil, err
@@ -115,16 +121,19 @@ func (t *target) listeners(app *cli.App) ([]quorum.Listener, []quorum.Check, err
 	if err != nil {
 		return nil, nil, err
 	}
-	listeners, unchecked := listenersOfPods(workload, at)
+	listeners, unchecked := listenersOfPods(workload, at, app.HasRoleConfig())
 	return listeners, unchecked, nil
 }
 
 // listenersOfPods is [target.listeners] for a workload whose controllers are reached with at.
-func listenersOfPods(workload *kube.Workload, at remote.Options) ([]quorum.Listener, []quorum.Check) {
+func listenersOfPods(
+	workload *kube.Workload, at remote.Options, hasRoleConfig bool,
+) ([]quorum.Listener, []quorum.Check) {
 	var listeners []quorum.Listener
 	var unchecked []quorum.Check
 	add := func(role string, listener kube.Listener) {
 		options := at
+		options.Role = remote.Role(role)
 		options.Servers = append([]string{listener.Server}, at.Servers...)
 		listeners = append(listeners,
 			quorum.Listener{Role: role, Self: quorum.Member{ID: listener.NodeID}, Options: options})
@@ -142,7 +151,7 @@ func listenersOfPods(workload *kube.Workload, at remote.Options) ([]quorum.Liste
 
 	// --command-config has the settings for only one security protocol.
 	for _, broker := range workload.BrokerListeners() {
-		if protocol == "" || broker.Protocol == protocol {
+		if hasRoleConfig || protocol == "" || broker.Protocol == protocol {
 			add("broker", broker)
 		} else {
 			skipBroker(broker.Member, "its broker listener uses "+broker.Protocol+", but the controllers use "+protocol)

@@ -273,8 +273,8 @@ func (f *follower) queryLeader(
 	}
 	server := remote.Server(broker.Endpoints[index].Host, broker.Endpoints[index].Port)
 
-	options := remote.Options{Servers: []string{server}, ReadFile: f.node.ReadFile}
-	options.Properties, options.Unusable = f.node.ClientProperties(listener)
+	options := remote.Options{Servers: []string{server}}
+	options.UseListener(f.node, listener)
 	client, err := f.app.Connect(options)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+const (
+	commonConfigFlag     = "--command-config"
+	brokerConfigFlag     = "--broker-command-config"
+	controllerConfigFlag = "--controller-command-config"
+)
+
+// RegisterRoleConfigs adds the flags of a command that connects to both brokers and controllers.
+func (app *App) RegisterRoleConfigs(flags *pflag.FlagSet) {
+	flags.StringVar(&app.remote.brokerConfig, "broker-command-config", "",
+		"client properties `file` for broker listeners only (overrides --command-config)")
+	flags.StringVar(&app.remote.controllerConfig, "controller-command-config", "",
+		"client properties `file` for controller listeners only (overrides --command-config)")
+}
+
+// HasRoleConfig reports whether brokers and controllers have separate client settings.
+func (app *App) HasRoleConfig() bool {
+	return app.remote.brokerConfig != "" || app.remote.controllerConfig != ""
+}
+
+// clientFile is a client properties file and the flag that names it.
+type clientFile struct{ flag, name string }
+
+// clientFileFor returns the file for a kind of listener, or the zero value if there is none.
+func (f *remoteFlags) clientFileFor(role remote.Role) clientFile {
+	given := func(flag, name string) clientFile {
+		if name == "" {
+			return clientFile{}
+		}
+		return clientFile{flag: flag, name: name}
+	}
+	common := given(commonConfigFlag, f.config)
+	broker := given(brokerConfigFlag, f.brokerConfig)
+	controller := given(controllerConfigFlag, f.controllerConfig)
+
+	switch role {
+	case remote.Broker:
+		return cmp.Or(broker, common)
+	case remote.Controller:
+		return cmp.Or(controller, common)
+	default:
+		return cmp.Or(common, broker, controller)
+	}
+}
+
+// applyClientFiles replaces the security settings with those that the flags select.
+func (app *App) applyClientFiles(o *remote.Options) error {
+	own := app.remote.clientFileFor(o.Role)
+	if own.name != "" {
+		settings, err := app.readClientFile(own)
+		if err != nil {
+			return err
+		}
+		o.Use(settings)
+	}
+
+	// A broker refers to the controllers, whose listener can have other settings.
+	controllers := app.remote.clientFileFor(remote.Controller)
+	if controllers.name != "" && controllers != own {
+		settings, err := app.readClientFile(controllers)
+		if err != nil {
+			return err
+		}
+		o.ControllerSettings = &settings
+	}
+	return nil
+}
+
+// ClientSettings reads the file of --command-config.
+func (app *App) ClientSettings(file string) (remote.Settings, error) {
+	return app.readClientFile(clientFile{flag: commonConfigFlag, name: file})
+}
+
+// readClientFile reads the settings of a Kafka client. The files that they name, including
+// the JAAS file, are read with the permissions of the user who owns the settings.
+func (app *App) readClientFile(file clientFile) (remote.Settings, error) {
+	content, err := app.ReadConfig(file.name)
+	if err != nil {
+		hint := "pass the path of a client properties file to " + file.flag
+		if errors.Is(err, fs.ErrPermission) {
+			hint = fsx.PermissionHintFor(err)
+		}
+		return remote.Settings{}, UsageError(FlagFileError("read", file.flag, file.name, err), hint)
+	}
+
+	options := content.Options(release.Newest())
+	properties, err := config.Client(content.Text, options)
+	if err != nil {
+		return remote.Settings{}, err
+	}
+	err = app.jvmFromEnvironment(content.authority).AddClientLogin(properties)
+	return remote.Settings{Properties: properties, ReadFile: options.ReadFile, Unusable: err}, nil
+}
+
+// jvmFromEnvironment returns the JVM that Kafka's scripts would start with KAFKA_OPTS, for a
+// configuration with the given authority.
+func (app *App) jvmFromEnvironment(authority fsx.Authority) config.JVM {
+	options, _ := app.LookupEnv("KAFKA_OPTS")
+	properties := config.SystemProperties(strings.Fields(options))
+	if authority.Restricted() {
+		// Another user's JAAS file could refer to secrets among root's system properties.
+		properties = map[string]string{config.JAASFileProperty: properties[config.JAASFileProperty]}
+	}
+	return config.JVM{Properties: properties, ReadFile: authority.ReadFile}
+}
+
+// jvmFinder returns [config.Options.FindJVM]. A running node knows best which JAAS file it
+// uses: start scripts and systemd units set a KAFKA_OPTS that kraftctl does not inherit.
+func (app *App) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
+	return func(node *config.Node) config.JVM {
+		if process := collect.FindProcess(node.File, node.MetadataLogDir); process != nil {
+			if jvm := jvmOfProcess(process, authority); jvm.Properties[config.JAASFileProperty] != "" {
+				return jvm
+			}
+		}
+		return app.jvmFromEnvironment(authority)
+	}
+}
+
+func jvmOfProcess(process *collect.Process, authority fsx.Authority) config.JVM {
+	// Whoever can write the configuration chooses the servers that receive the credentials,
+	// so that user's permissions apply even if root runs the node.
+	if process.User.UID == 0 {
+		return process.JVM(authority.ReadFile)
+	}
+
+	return process.JVM(func(name string) ([]byte, error) {
+		disk, err := fsx.As(process.User.Who("runs the Kafka process"))
+		if err != nil {
+			return nil, err
+		}
+		return disk.ReadFile(name)
+	})
+}

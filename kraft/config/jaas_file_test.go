@@ -1,0 +1,137 @@
+package config
+
+import (
+	"io/fs"
+	"maps"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const saslBroker = `process.roles=broker
+node.id=1
+controller.listener.names=CONTROLLER
+controller.quorum.voters=2@localhost:9093
+listeners=INTERNAL://:9092
+inter.broker.listener.name=INTERNAL
+listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT
+sasl.enabled.mechanisms=PLAIN
+sasl.mechanism.controller.protocol=PLAIN
+sasl.mechanism.inter.broker.protocol=PLAIN
+`
+
+func TestConnectionProperties(t *testing.T) {
+	module := func(user string) string { return plainModule + ` required username="` + user + `" password="x";` }
+	section := func(name, modules string) string { return name + " {\n" + modules + "\n};\n" }
+	global := section("KafkaServer", module("global"))
+
+	tests := []struct {
+		name, option, settings, file string
+		want                         string // the username, or the error
+	}{
+		{name: "KafkaServer", file: section("KafkaClient", module("client")) + global, want: "global"},
+		{name: "own listener", file: global + section("internal.KafkaServer", module("own")), want: "own"},
+		{name: "other listener", file: global + section("controller.KafkaServer", module("other")), want: "global"},
+		{name: "empty section", file: global + section("internal.KafkaServer", ""), want: "global"},
+		{
+			name:     "prefixed setting",
+			settings: "listener.name.internal.plain.sasl.jaas.config=" + module("inline"),
+			file:     "not parsed",
+			want:     "inline",
+		},
+		{name: "setting without a prefix", settings: "sasl.jaas.config=" + module("x"), file: global, want: "global"},
+		{
+			name: "first module with a username",
+			file: section("KafkaServer", "a.B required principal=*; "+scramModule+" required; "+module("third")),
+			want: "third",
+		},
+		{name: "escapes", file: section("KafkaServer", module(`a\"\\\nb`)), want: "a\"\\\nb"},
+		{name: "system property", file: section("KafkaServer", module("${who}${{x}}${")), want: "me${{x}}${"},
+		{name: "file URL", option: "=file:///etc/jaas.conf", file: global, want: "global"},
+		{name: "relative path", option: "jaas.conf", file: global, want: "global"},
+		{
+			name:   "remote URL",
+			option: "https://me:secret@host/jaas.conf",
+			want:   "java.security.auth.login.config: only local files are supported",
+		},
+		{name: "missing file", option: "/other", want: "cannot read the JAAS file: file does not exist"},
+		{
+			name: "missing section",
+			file: section("KafkaClient", module("client")),
+			want: "JAAS file /etc/jaas.conf has no internal.KafkaServer or KafkaServer section",
+		},
+		{
+			name: "unknown system property",
+			file: section("KafkaServer", module("${secret}")),
+			want: "section KafkaServer of JAAS file /etc/jaas.conf: a value refers to a Java system property " +
+				"that is not set with -D",
+		},
+		{
+			name: "misplaced quotation mark",
+			file: section("KafkaServer", module(`a"secret`)),
+			want: "invalid JAAS file /etc/jaas.conf: line 2: expected '=' after the option name",
+		},
+		{
+			name: "duplicate section",
+			file: global + global,
+			want: "invalid JAAS file /etc/jaas.conf: line 4: expected a section name that is not used yet",
+		},
+	}
+	for _, test := range tests {
+		jvm := JVM{Properties: map[string]string{JAASFileProperty: "/etc/jaas.conf", "who": "me"}, Dir: "/etc"}
+		if test.option != "" {
+			jvm.Properties[JAASFileProperty] = test.option
+		}
+		jvm.ReadFile = func(name string) ([]byte, error) {
+			if strings.ReplaceAll(name, `\`, "/") != "/etc/jaas.conf" {
+				return nil, fs.ErrNotExist
+			}
+			return []byte(test.file), nil
+		}
+		options := Options{Release: release.Newest(), FindJVM: func(*Node) JVM { return jvm }}
+		node := Check([]byte(saslBroker+test.settings), options).Node
+
+		if got := usernameOrError(node); got != test.want {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func usernameOrError(node *Node) string {
+	properties, _, err := node.ConnectionProperties("INTERNAL")
+	if err != nil {
+		return err.Error()
+	}
+	login, err := ParseLogin(properties[jaasKey])
+	if err != nil {
+		return err.Error()
+	}
+	return login.Options["username"]
+}
+
+// FuzzJAASFile checks that errors contain nothing from the file, and that the options of a
+// module survive the conversion to sasl.jaas.config.
+func FuzzJAASFile(f *testing.F) {
+	f.Add(`KafkaServer { a.B required username="a\"b" principal=* /* c */; c.D optional; }; // end`)
+	f.Add("a.KafkaServer {\n a.B required password=\"x\"y\";\n};")
+	fixedText := regexp.MustCompile(`^line \d+: expected (a section name that is not used yet|'[{};=]'( after ` +
+		`('}'|the (section|option) name))?|a login module or '}'|required, requisite, sufficient or optional|` +
+		`an option or ';'|a value in double quotes)$`)
+
+	f.Fuzz(func(t *testing.T, content string) {
+		sections, err := parseJAASFile(content)
+		if err != nil && len(content) <= maxJAASFileSize && !fixedText.MatchString(err.Error()) {
+			t.Fatalf("%q: got the error %q, want one of the fixed texts", content, err)
+		}
+		for _, section := range sections {
+			for _, login := range section {
+				parsed, err := ParseLogin(login.format())
+				if login.Module != "" && (err != nil || !maps.Equal(parsed.Options, login.Options)) {
+					t.Fatalf("%q: got %v and error %v after formatting, want %v", content, parsed, err, login)
+				}
+			}
+		}
+	})
+}
