@@ -119,7 +119,7 @@ func classifyConnectionError(err error) Cause {
 	switch {
 	case remote.IsLate(err):
 		return TimedOut
-	case remote.IsLocal(err):
+	case remote.IsLocal(err), remote.IsUnusable(err):
 		return LocalError
 	case remote.RefusesLogin(err):
 		return LoginRefused

@@ -48,7 +48,7 @@ func openListenerStores(configuration Fact[*Config], listener string) Fact[Store
 	}
 
 	// Kafka may be able to read a store that kraftctl cannot.
-	isUnsupported := errors.Is(err, remote.ErrEncryptedPEMKey) && properties["ssl.key.password"] != ""
+	isUnsupported := errors.Is(err, remote.ErrUnsupported) || errors.Is(err, remote.ErrDependsOnJava)
 	isForbidden := errors.Is(err, fsx.ErrSharedConfig) || isOwnLimitation(err)
 	mayBeMountedElsewhere := errors.Is(err, fs.ErrNotExist) && configuration.Certainty == Assumed
 	if isUnsupported || isForbidden || mayBeMountedElsewhere {

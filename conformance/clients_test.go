@@ -89,9 +89,9 @@ var clients = []client{
 	{"a key in PEM without a type", "MUTUAL", overTLS + "\nssl.keystore.location=client.key.pem", ""},
 	{"a key in the file", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.key=$KEY\nssl.keystore.certificate.chain=$CLIENT", ""},
 	{"a key in the file without its certificate", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.key=$KEY", ""},
-	{"an encrypted key in PEM", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.encrypted.pem\nssl.key.password=" + storePassword, ""},
+	{"an encrypted key in PEM", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.encrypted.pem\nssl.key.password=" + storePassword, "PBES2 on Java 17"},
 	{"an encrypted key without its password", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.encrypted.pem", ""},
-	{"an encrypted key in PEM (3DES)", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.3des.pem\nssl.key.password=" + storePassword, "an encrypted key in PEM"},
+	{"an encrypted key in PEM (3DES)", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.3des.pem\nssl.key.password=" + storePassword, ""},
 	{"a key that is not encrypted, with a password", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.key.pem\nssl.key.password=" + storePassword, ""},
 	{"a key of OpenSSL's own form", "MUTUAL", overTLS + "\nssl.keystore.type=PEM\nssl.keystore.location=client.traditional.pem", ""},
 
@@ -117,7 +117,7 @@ var clients = []client{
 	{"SCRAM with a wrong password", "SASL", asScram + scramModule + `username="alice" password="Wonderland";`, ""},
 	{"SCRAM over TLS", "BOTH", strings.Replace(asScram, "PLAINTEXT", "SSL", 1) + scramModule + `username="alice" password="wonderland";` + trusted, ""},
 	{"an unsecured token", "SASL", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n" +
-		`sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="bob";`, "a token that is not in a file"},
+		`sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="bob";`, "an unsecured token"},
 
 	{"a reference to a file", "SASL", "$PROVIDERS\n" + asPlain + plainModule + `username="bob" password="${file:secrets.properties:password}";`, ""},
 	{"a reference to a directory", "SASL", "$PROVIDERS\n" + asPlain + plainModule + `username="bob" password="${dir:secrets:password}";`, ""},

@@ -32,9 +32,9 @@ func checkReadiness(p *pass, n *node) {
 	switch {
 	case readiness.LoginError != "":
 		f = notReady.At(n.Place("sasl.jaas.config", "listeners"),
-			"%s rejects the credentials in its own configuration file", n.Title())
+			"%s rejects the credentials in its own configuration", n.Title())
 		f = f.WithEvidence(readiness.LoginError)
-		f.Fix = fmt.Sprintf("Make the username and password in sasl.jaas.config match a user that the "+
+		f.Fix = fmt.Sprintf("Make the credentials in sasl.jaas.config or in the JAAS file match a user that the "+
 			"listener of %s accepts.", n.Title())
 	case !readiness.Listening && !n.facts.HasProcess:
 		f = notReady.At(n.Place(), "%s is not running", n.Title())

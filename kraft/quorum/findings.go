@@ -45,6 +45,15 @@ const maxProbedEndpoints = 100
 
 // Probe connects to the endpoints of the voters and to the servers of c.
 func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
+	// The status may have come through another connection.
+	var servers []string
+	for _, voter := range s.Voters {
+		for _, server := range voter.Servers() {
+			c.NoteController(server)
+			servers = append(servers, server)
+		}
+	}
+
 	var probes Probes
 	if s.Dynamic() {
 		for _, node := range s.others(ctx, c, false) {
@@ -52,10 +61,6 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 		}
 	}
 
-	var servers []string
-	for _, voter := range s.Voters {
-		servers = append(servers, voter.Servers()...)
-	}
 	slices.Sort(servers)
 	servers = slices.Compact(servers)
 	for _, server := range c.Servers() {
@@ -82,7 +87,7 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leader
 	probe := EndpointProbe{Server: server}
 	if _, err := c.Versions(ctx, server); err != nil {
 		probe.Error = err.Error()
-		probe.Inconclusive = remote.IsLate(err) || remote.IsLocal(err)
+		probe.Inconclusive = remote.IsLate(err) || remote.IsLocal(err) || remote.IsUnusable(err)
 		return probe
 	}
 

@@ -122,11 +122,8 @@ func (c *Cluster) openOnce(ctx context.Context, server string) (*conn, error) {
 // greet does all that comes before the first request.
 func (c *conn) greet(ctx context.Context, s *security) error {
 	if s.tls != nil {
-		config := s.tls.Clone()
 		host, _, _ := net.SplitHostPort(c.server) // Connect checked it
-		config.ServerName = host
-		config.VerifyConnection = func(state tls.ConnectionState) error { return s.trust.verify(state.PeerCertificates, host) }
-		secure := tls.Client(c.Conn, config)
+		secure := tls.Client(c.Conn, s.tlsConfigFor(host))
 		if err := secure.HandshakeContext(ctx); err != nil {
 			return &stageError{securing, cancellationCause(ctx, err)}
 		}
@@ -173,6 +170,12 @@ func (c *conn) login(ctx context.Context, s *security) error {
 			break
 		}
 		answer := resp.(*kmsg.SASLAuthenticateResponse)
+
+		// Kafka rejects a token with a challenge instead of an error code (RFC 7628, section 3.2.2).
+		if hello.Mechanism == "OAUTHBEARER" && len(answer.SASLAuthBytes) > 0 {
+			return refusedLogin("check that the token has not expired, and has the issuer, audience and scope that "+
+				"the listener expects", "%s rejected the OAUTHBEARER token", c.server)
+		}
 		if answer.ErrorCode != 0 {
 			return refusedLogin("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
 				"%s rejected the %s credentials: %s",

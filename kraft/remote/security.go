@@ -2,7 +2,6 @@ package remote
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -15,7 +14,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -28,11 +26,12 @@ type security struct {
 	settings Settings
 	unusable error // if it is not nil, the fields below are incomplete
 
-	tls       *tls.Config
-	trust     trust
-	login     sasl.Mechanism
-	principal string
-	read      func(name string) ([]byte, error) // reads the files that the settings name; see Options
+	tls         *tls.Config
+	trust       trust
+	hasPBES2Key bool // see ErrDependsOnJava
+	login       sasl.Mechanism
+	principal   string
+	read        func(name string) ([]byte, error) // reads the files that the settings name; see Options
 }
 
 func (s *security) configure(properties map[string]string) error {
@@ -80,6 +79,7 @@ func (s *security) useTLS(properties map[string]string) error {
 			return unusable(own.key, "check that the keystore is valid and that ssl.keystore.password and "+
 				"ssl.key.password are correct", err)
 		}
+		s.hasPBES2Key = own.hasPBES2Key()
 		s.tls.Certificates = []tls.Certificate{cert}
 		s.principal = "User:" + cert.Leaf.Subject.String()
 	}
@@ -116,7 +116,7 @@ func (s *security) useSASL(properties map[string]string) error {
 		}
 	}
 	if mechanism == "OAUTHBEARER" {
-		return s.useToken(properties["sasl.oauthbearer.token.endpoint.url"])
+		return s.useOAuth(properties, jaas.Options)
 	}
 
 	user := jaas.Options["username"]
@@ -142,23 +142,14 @@ func (s *security) useSASL(properties map[string]string) error {
 	return nil
 }
 
-// useToken takes the token from a file, at each login, because tokens are renewed.
-func (s *security) useToken(url string) error {
-	const key = "sasl.oauthbearer.token.endpoint.url"
-	file, ok := strings.CutPrefix(url, "file://")
-	if !ok {
-		return unusable(key, "write the token to a file and set "+key+"=file:///PATH", errors.New(
-			"kraftctl can only read tokens from files"))
+// tlsConfigFor returns the TLS configuration that verifies a server as Java does.
+func (s *security) tlsConfigFor(host string) *tls.Config {
+	config := s.tls.Clone()
+	config.ServerName = host
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		return s.trust.verify(state.PeerCertificates, host)
 	}
-	s.principal = "User:NAME"
-	s.login = oauth.Oauth(func(context.Context) (oauth.Auth, error) {
-		token, err := s.read(file)
-		if err != nil {
-			return oauth.Auth{}, unusable(key, "", err)
-		}
-		return oauth.Auth{Token: strings.TrimSpace(string(token))}, nil
-	})
-	return nil
+	return config
 }
 
 // missing returns what a server that closes the connection may have wanted.
@@ -191,6 +182,9 @@ func OpenStores(properties map[string]string, read func(name string) ([]byte, er
 	s := &security{read: read}
 	if err := s.useTLS(properties); err != nil {
 		return nil, err
+	}
+	if s.hasPBES2Key {
+		return nil, ErrDependsOnJava
 	}
 	found := &Stores{trust: s.trust}
 	for _, pair := range s.tls.Certificates {

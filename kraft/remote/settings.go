@@ -59,11 +59,15 @@ func loadSecurity(settings Settings) *security {
 	return s
 }
 
+// NoteController records that a server is a controller, so that [Options.ControllerSettings]
+// apply to it.
+func (c *Cluster) NoteController(server string) { c.controllers.Store(server, true) }
+
 // noteControllers records the controllers' endpoints in a DescribeQuorum response.
 func (c *Cluster) noteControllers(answer *kmsg.DescribeQuorumResponse) {
 	for _, node := range answer.Nodes {
 		for _, listener := range node.Listeners {
-			c.controllers.Store(Server(listener.Host, listener.Port), true)
+			c.NoteController(Server(listener.Host, listener.Port))
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (s *security) openStore(properties map[string]string, name string) (*store,
 	}
 	if form := cmp.Or(properties[name+".type"], "JKS"); !given.PEM && !strings.EqualFold(form, "JKS") && !strings.EqualFold(form, "PKCS12") {
 		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM",
-			fmt.Errorf("the store type %s is %w", form, ErrUnsupported))
+			errors.New(form+" is not a supported store type"))
 	}
 	var err error
 	if found.data, err = s.read(given.File); err != nil {
@@ -158,30 +158,56 @@ func entriesOf(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
 	return found, nil
 }
 
-// ErrEncryptedPEMKey reports a limitation of kraftctl. Kafka can read such a key if
-// ssl.key.password is set.
-var ErrEncryptedPEMKey = errors.New("kraftctl cannot read encrypted private keys in PEM format; " +
-	"convert the file to PKCS12 with 'openssl pkcs12 -export -in FILE -out FILE.p12'")
+// ErrDependsOnJava is returned by [OpenStores] for a key that kraftctl can use, but that
+// Kafka fails to load on older Java versions such as 17.
+var ErrDependsOnJava = errors.New("the private key is encrypted with PBES2, which Kafka can read only on recent " +
+	"Java versions")
+
+func (s *store) hasPBES2Key() bool {
+	if !s.isPEM {
+		return false
+	}
+	keys, err := entriesOf(s.data, keyPattern())
+	if err != nil || len(keys) == 0 {
+		return false
+	}
+	key := parseEncryptedKey(keys[0])
+	return key != nil && key.usesPBES2()
+}
 
 func pemPair(pem []byte, password string) (found tls.Certificate, err error) {
 	keys, err := entriesOf(pem, keyPattern())
 	if err != nil {
 		return found, err
 	}
-	switch {
-	case len(keys) != 1:
+	if len(keys) != 1 {
 		return found, fmt.Errorf("found %s, expected exactly one", text.Count(len(keys), "private key"))
-	case bytes.Contains(pem, []byte("ENCRYPTED")):
-		return found, ErrEncryptedPEMKey
-	case password != "":
-		return found, errors.New("the private key is not encrypted; remove ssl.key.password")
 	}
-	if found.PrivateKey, err = x509.ParsePKCS8PrivateKey(keys[0]); err != nil {
-		return found, fmt.Errorf(
-			"the private key is not in PKCS#8 format (convert it with 'openssl pkcs8 -topk8 -nocrypt -in FILE'): %w", err)
+	if found.PrivateKey, err = parsePrivateKey(keys[0], password); err != nil {
+		return found, err
 	}
 	found.Certificate, err = entriesOf(pem, certificatePattern())
 	return found, err
+}
+
+// parsePrivateKey reads a PKCS#8 key. Kafka expects it to be encrypted if there is a password.
+func parsePrivateKey(der []byte, password string) (any, error) {
+	if encrypted := parseEncryptedKey(der); encrypted != nil {
+		if password == "" {
+			return nil, errors.New("the private key is encrypted, but ssl.key.password is not set")
+		}
+		return encrypted.decrypt(password)
+	}
+
+	key, err := x509.ParsePKCS8PrivateKey(der)
+	if err != nil {
+		return nil, fmt.Errorf(
+			"the private key is not in PKCS#8 format (convert it with 'openssl pkcs8 -topk8 -nocrypt -in FILE'): %w", err)
+	}
+	if password != "" {
+		return nil, errors.New("the private key is not encrypted; remove ssl.key.password")
+	}
+	return key, nil
 }
 
 func jksPair(data []byte, password, keyPassword string) (found tls.Certificate, err error) {

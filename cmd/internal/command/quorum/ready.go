@@ -52,6 +52,11 @@ Select the node in one of these ways:
 If the node ID in meta.properties differs from the one in FILE, for example because Kafka is started
 with --override node.id, the command uses the ID in meta.properties and prints a note.
 
+If FILE has no SASL credentials, the command reads the JAAS file that the node's process or
+KAFKA_OPTS names. To use other credentials, pass --command-config, or --broker-command-config and
+--controller-command-config if the listeners differ. A node that refuses connections is reported as
+not ready even if kraftctl does not support its security settings.
+
 Use this command as a startup or readiness probe, never as a liveness probe. A controller is not
 ready while it waits for other controllers, and restarting it only delays the election.
 

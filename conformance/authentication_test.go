@@ -1,0 +1,218 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The first module with a username supplies the credentials, although its mechanism is not
+// the one that the node uses. Kafka would not start otherwise, and the same goes for the
+// precedence of the section with the listener's name.
+const nodeJAASFile = `/* Credentials of the node. */
+KafkaServer {
+  org.apache.kafka.common.security.plain.PlainLoginModule required username="unknown" password="wrong";
+};
+controller.KafkaServer {
+  org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="hun\"ter2";
+  org.apache.kafka.common.security.plain.PlainLoginModule required
+    username=unknown password=wrong // not used
+    user_node="hun\"ter2" user_admin="hunter3";
+};
+oauth.KafkaServer {
+  org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required
+    clientId="node" clientSecret="hunter+4" scope="kafka";
+};
+KafkaClient {
+  org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="hunter3";
+};
+`
+
+// TestAuthentication runs a node whose controller listener uses PLAIN and a client
+// certificate with an encrypted PEM key, and whose broker listener uses OAUTHBEARER. All
+// credentials are in a JAAS file.
+func TestAuthentication(t *testing.T) {
+	begin(t)
+	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
+	write := func(name string, lines ...string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(n.dir, name), []byte(strings.Join(lines, "\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("jaas.conf", nodeJAASFile)
+	const jaasOption = "-Djava.security.auth.login.config=jaas.conf"
+	provider := startIdentityProvider(t)
+	n.jvm = []string{
+		jaasOption,
+		fmt.Sprintf("-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=%s/token,%[1]s/keys", provider.URL),
+	}
+	tlsSettings := configureAuthentication(t, n, provider.URL)
+	dynamicQuorum(t, n)
+	n.format(t, "--standalone")
+	n.start(t)
+
+	const anyCode = -1 // doctor warns if the log directory is under /tmp
+
+	// Every command runs in another directory than the node, unless it has KAFKA_OPTS.
+	expect := func(kafkaOpts string, code int, want string, args ...string) {
+		t.Helper()
+		dir := t.TempDir()
+		if kafkaOpts != "" {
+			dir = n.dir
+		}
+		args = append([]string{"KAFKA_OPTS=" + kafkaOpts, kraftctl(t)}, args...)
+		got := runCommand(t, dir, "env", args...)
+		output := got.stdout + got.stderr
+		t.Logf("%v: exit code %d\n%s", args, got.code, output)
+		if code != anyCode && got.code != code || !strings.Contains(output, want) {
+			t.Errorf("%v: got exit code %d, want %d and %q", args, got.code, code, want)
+		}
+		for _, unwanted := range []string{"hunter", "error:", "not checked: the controllers"} {
+			if strings.Contains(output, unwanted) {
+				t.Errorf("%v: the output contains %q", args, unwanted)
+			}
+		}
+	}
+
+	// The node's process names the JAAS file.
+	expect("", 0, "broker ready", "ready", "-c", n.conf, "--wait", "120s", "--timeout", "20s")
+	expect("", 0, "Leader   node 1", "quorum", "status", "-c", n.conf, "--timeout", "20s")
+	expect("", anyCode, "running nodes, controllers", "doctor", n.conf, "--kafka-version=4.3", "--timeout=20s")
+
+	// KAFKA_OPTS names it for a new broker, which learns the cluster ID from the controller.
+	newBroker := []string{
+		"ensure", "-c", n.conf, "--kafka-version", "4.3", "--cluster-id", "auto", "--timeout", "20s",
+		"--set", "process.roles=broker", "--set", "node.id=2", "--set", "log.dirs=" + filepath.Join(n.dir, "new"),
+		"--set", "listeners=OAUTH://127.0.0.1:1",
+	}
+	expect("", 2, "--command-config", newBroker...)
+	expect(jaasOption, 0, "already a member", newBroker...)
+
+	// The controller's client takes its credentials from the KafkaClient section.
+	write("controller.properties", append(tlsSettings, "security.protocol=SASL_SSL", "sasl.mechanism=PLAIN")...)
+	oauthClient := func(id, secret string) []string {
+		return []string{
+			"security.protocol=SASL_PLAINTEXT",
+			"sasl.mechanism=OAUTHBEARER",
+			"sasl.oauthbearer.token.endpoint.url=" + provider.URL + "/token",
+			"sasl.oauthbearer.client.credentials.client.id=" + id,
+			"sasl.oauthbearer.client.credentials.client.secret=" + secret,
+			"sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
+		}
+	}
+	write("broker.properties", oauthClient("admin", "hunter+4")...)
+	write("expired.properties", oauthClient("expired", "hunter+4")...)
+	write("wrong.properties", oauthClient("admin", "hunter5")...)
+
+	broker := "kafka://" + n.address()
+	both := []string{
+		"--broker-command-config=broker.properties", "--controller-command-config=controller.properties",
+		"--timeout=20s",
+	}
+	expect(jaasOption, 0, "controller ready", append([]string{"ready", "-c", n.conf}, both...)...)
+	expect(jaasOption, 0, "partitions", append([]string{"doctor", broker}, both...)...)
+	expect(jaasOption, 2, "rejected the OAUTHBEARER", "ready", broker, "--command-config=expired.properties")
+	expect(jaasOption, 2, "401 (invalid_client)", "ready", broker, "--command-config=wrong.properties")
+
+	// Without a token, a running node is not reported as dead, and a dead node still is.
+	provider.Close()
+	expect("", 2, "cannot get a token", "ready", "-c", n.conf, "--timeout", "20s")
+	n.stop(t)
+	expect("", 1, "refused the connection", "ready", "-c", n.conf)
+}
+
+// configureAuthentication configures the node's listeners, and returns the TLS settings of
+// the controller listener.
+func configureAuthentication(t *testing.T, n *node, providerURL string) []string {
+	t.Helper()
+	for _, line := range []string{
+		"req -x509 -newkey rsa:2048 -nodes -days 3650 -keyout key -out ca.pem " +
+			"-subj /CN=node -addext subjectAltName=IP:127.0.0.1",
+		"pkcs8 -topk8 -v1 PBE-SHA1-3DES -in key -out node.pem -passout pass:" + storePassword,
+	} {
+		runCommand(t, n.dir, "openssl", strings.Fields(line)...).mustSucceed(t, line)
+	}
+	runCommand(t, n.dir, "sh", "-c", "cat ca.pem >> node.pem").mustSucceed(t, "appending the certificate")
+	tlsSettings := []string{
+		"ssl.keystore.type=PEM",
+		"ssl.keystore.location=" + filepath.Join(n.dir, "node.pem"),
+		"ssl.key.password=" + storePassword,
+		"ssl.truststore.type=PEM",
+		"ssl.truststore.location=" + filepath.Join(n.dir, "ca.pem"),
+	}
+
+	isUnused := func(line string) bool { return strings.HasPrefix(line, "listener.name.sasl_plaintext.") }
+	n.props = append(slices.DeleteFunc(n.props, isUnused), tlsSettings...)
+	n.set("listeners", fmt.Sprintf("OAUTH://%s,CONTROLLER://127.0.0.1:%d", n.address(), n.control))
+	n.set("listener.security.protocol.map", "OAUTH:SASL_PLAINTEXT,CONTROLLER:SASL_SSL")
+	n.set("listener.name.controller.ssl.client.auth", "required")
+	n.set("listener.name.controller.sasl.enabled.mechanisms", "PLAIN")
+	n.set("sasl.mechanism.controller.protocol", "PLAIN")
+
+	const handlers = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
+	n.set("inter.broker.listener.name", "OAUTH")
+	n.set("sasl.enabled.mechanisms", "OAUTHBEARER")
+	n.set("sasl.mechanism.inter.broker.protocol", "OAUTHBEARER")
+	n.set("listener.name.oauth.oauthbearer.sasl.login.callback.handler.class", handlers+"LoginCallbackHandler")
+	n.set("listener.name.oauth.oauthbearer.sasl.server.callback.handler.class", handlers+"ValidatorCallbackHandler")
+	n.set("sasl.oauthbearer.token.endpoint.url", providerURL+"/token")
+	n.set("sasl.oauthbearer.jwks.endpoint.url", providerURL+"/keys")
+	n.set("sasl.oauthbearer.expected.audience", "kafka")
+	n.set("sasl.oauthbearer.expected.issuer", "test")
+	return tlsSettings
+}
+
+// startIdentityProvider serves signed tokens at /token, and the public key at /keys. The
+// client "expired" gets a token that has expired.
+func startIdentityProvider(t *testing.T) *httptest.Server {
+	t.Helper()
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	encode := base64.RawURLEncoding.EncodeToString
+
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"keys": [{"kty": "RSA", "kid": "1", "e": "AQAB", "n": %q}]}`, encode(key.N.Bytes()))
+	})
+	mux.HandleFunc("POST /token", func(w http.ResponseWriter, r *http.Request) {
+		id, secret, _ := r.BasicAuth()
+		if secret != "hunter+4" || r.PostFormValue("grant_type") != "client_credentials" {
+			http.Error(w, `{"error": "invalid_client"}`, http.StatusUnauthorized)
+			return
+		}
+
+		issued := time.Now()
+		if id == "expired" {
+			issued = issued.Add(-2 * time.Hour)
+		}
+		claims := fmt.Appendf(nil, `{"sub": %q, "aud": "kafka", "iss": "test", "iat": %d, "exp": %d}`,
+			id, issued.Unix(), issued.Add(time.Hour).Unix())
+		signed := encode([]byte(`{"alg": "RS256", "kid": "1"}`)) + "." + encode(claims)
+		digest := sha256.Sum256([]byte(signed))
+		signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest[:])
+		if err != nil {
+			t.Error(err)
+		}
+		fmt.Fprintf(w, `{"access_token": "%s.%s", "expires_in": 3600}`, signed, encode(signature))
+	})
+
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server
+}

@@ -1,0 +1,214 @@
+package remote
+
+import (
+	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/des"
+	"crypto/pbkdf2"
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/sha512"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"slices"
+	"unicode/utf16"
+)
+
+// This file decrypts PKCS#8 private keys (RFC 5958). Kafka leaves that to the JVM, which
+// supports the PKCS#12 scheme with 3DES in every version, but PBES2, the default of OpenSSL,
+// only in recent versions.
+
+const (
+	oidSHA1And3DES = "1.2.840.113549.1.12.1.3"
+	oidPBES2       = "1.2.840.113549.1.5.13"
+	oidPBKDF2      = "1.2.840.113549.1.5.12"
+
+	// maxIterations limits the processor time that a hostile key can consume.
+	maxIterations = 5_000_000
+)
+
+var errWrongKeyPassword = errors.New("cannot decrypt the private key with ssl.key.password")
+
+// encryptedKey is the ASN.1 type EncryptedPrivateKeyInfo.
+type encryptedKey struct {
+	Scheme pkix.AlgorithmIdentifier
+	Data   []byte
+}
+
+// parseEncryptedKey returns nil if der is not an encrypted key.
+func parseEncryptedKey(der []byte) *encryptedKey {
+	var key encryptedKey
+	if _, err := asn1.Unmarshal(der, &key); err != nil {
+		return nil
+	}
+	return &key
+}
+
+func (k *encryptedKey) usesPBES2() bool { return k.Scheme.Algorithm.String() == oidPBES2 }
+
+// decrypt returns the private key.
+func (k *encryptedKey) decrypt(password string) (any, error) {
+	var block cipher.Block
+	var iv []byte
+	var err error
+	switch k.Scheme.Algorithm.String() {
+	case oidSHA1And3DES:
+		block, iv, err = pkcs12Cipher(k.Scheme.Parameters.FullBytes, password)
+	case oidPBES2:
+		block, iv, err = pbes2Cipher(k.Scheme.Parameters.FullBytes, password)
+	default:
+		err = unsupportedAlgorithm(k.Scheme)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(iv) != block.BlockSize() || len(k.Data)%block.BlockSize() != 0 {
+		return nil, errors.New("the encrypted private key is corrupt")
+	}
+
+	decrypted := make([]byte, len(k.Data))
+	cipher.NewCBCDecrypter(block, iv).CryptBlocks(decrypted, k.Data)
+
+	// The key is one ASN.1 value, which is followed by padding.
+	var value asn1.RawValue
+	if _, err := asn1.Unmarshal(decrypted, &value); err != nil || value.Tag != asn1.TagSequence {
+		return nil, errWrongKeyPassword
+	}
+	key, err := x509.ParsePKCS8PrivateKey(value.FullBytes)
+	if err != nil {
+		return nil, errWrongKeyPassword
+	}
+	return key, nil
+}
+
+func unsupportedAlgorithm(algorithm pkix.AlgorithmIdentifier) error {
+	return fmt.Errorf("the private key is encrypted with algorithm %s, which is %w (convert the key with "+
+		"'openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in FILE')", algorithm.Algorithm, ErrUnsupported)
+}
+
+// derivation holds the parameters of PBKDF2. The PKCS#12 scheme has only the first two.
+type derivation struct {
+	Salt       []byte
+	Iterations int
+	KeyLength  int                      `asn1:"optional"`
+	HMAC       pkix.AlgorithmIdentifier `asn1:"optional"`
+}
+
+func parseDerivation(der []byte) (derivation, error) {
+	var d derivation
+	if _, err := asn1.Unmarshal(der, &d); err != nil || d.Iterations < 1 {
+		return d, errors.New("the encrypted private key has invalid parameters")
+	}
+	if d.Iterations > maxIterations {
+		return d, fmt.Errorf("a private key with more than %d iterations is %w", maxIterations, ErrUnsupported)
+	}
+	return d, nil
+}
+
+// pkcs12Cipher implements pbeWithSHAAnd3-KeyTripleDES-CBC (RFC 7292, appendix C).
+func pkcs12Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
+	d, err := parseDerivation(parameters)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	const forKey, forIV = 1, 2
+	block, err = des.NewTripleDESCipher(derivePKCS12(d, password, forKey, 3*des.BlockSize))
+	return block, derivePKCS12(d, password, forIV, des.BlockSize), err
+}
+
+// derivePKCS12 derives size bytes for a purpose from a password (RFC 7292, appendix B.2).
+func derivePKCS12(d derivation, password string, purpose byte, size int) []byte {
+	var encoded []byte
+	for _, unit := range utf16.Encode([]rune(password + "\x00")) {
+		encoded = binary.BigEndian.AppendUint16(encoded, unit)
+	}
+	input := slices.Concat(repeatToBlocks(d.Salt), repeatToBlocks(encoded))
+
+	var derived []byte
+	for len(derived) < size {
+		digest := sha1.Sum(slices.Concat(repeatToBlocks([]byte{purpose}), input))
+		for range d.Iterations - 1 {
+			digest = sha1.Sum(digest[:])
+		}
+		derived = append(derived, digest[:]...)
+
+		// For the next round, add the digest plus 1 to each block, as big-endian numbers.
+		addend := repeatToBlocks(digest[:])
+		for block := range slices.Chunk(input, sha1.BlockSize) {
+			carry := 1
+			for i := len(block) - 1; i >= 0; i-- {
+				carry += int(block[i]) + int(addend[i])
+				block[i] = byte(carry)
+				carry >>= 8
+			}
+		}
+	}
+	return derived[:size]
+}
+
+// repeatToBlocks repeats data until it fills a whole number of SHA-1 blocks.
+func repeatToBlocks(data []byte) []byte {
+	if len(data) == 0 {
+		return nil
+	}
+	size := (len(data) + sha1.BlockSize - 1) / sha1.BlockSize * sha1.BlockSize
+	return bytes.Repeat(data, size/len(data)+1)[:size]
+}
+
+var pbes2Hashes = map[string]func() hash.Hash{
+	"":                    sha1.New, // the default
+	"1.2.840.113549.2.7":  sha1.New,
+	"1.2.840.113549.2.8":  sha256.New224,
+	"1.2.840.113549.2.9":  sha256.New,
+	"1.2.840.113549.2.10": sha512.New384,
+	"1.2.840.113549.2.11": sha512.New,
+}
+
+// pbes2Ciphers are the block ciphers in CBC mode.
+var pbes2Ciphers = map[string]struct {
+	keySize int
+	create  func(key []byte) (cipher.Block, error)
+}{
+	"2.16.840.1.101.3.4.1.2":  {16, aes.NewCipher},
+	"2.16.840.1.101.3.4.1.22": {24, aes.NewCipher},
+	"2.16.840.1.101.3.4.1.42": {32, aes.NewCipher},
+	"1.2.840.113549.3.7":      {24, des.NewTripleDESCipher},
+}
+
+// pbes2Cipher implements PBES2 with PBKDF2 (RFC 8018, section 6.2).
+func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
+	var scheme struct{ Derivation, Encryption pkix.AlgorithmIdentifier }
+	if _, err := asn1.Unmarshal(parameters, &scheme); err != nil {
+		return nil, nil, errors.New("the encrypted private key has invalid parameters")
+	}
+	if scheme.Derivation.Algorithm.String() != oidPBKDF2 {
+		return nil, nil, unsupportedAlgorithm(scheme.Derivation)
+	}
+	d, err := parseDerivation(scheme.Derivation.Parameters.FullBytes)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	newHash, ok := pbes2Hashes[d.HMAC.Algorithm.String()]
+	if !ok {
+		return nil, nil, unsupportedAlgorithm(d.HMAC)
+	}
+	encryption, ok := pbes2Ciphers[scheme.Encryption.Algorithm.String()]
+	if !ok {
+		return nil, nil, unsupportedAlgorithm(scheme.Encryption)
+	}
+
+	key, err := pbkdf2.Key(newHash, password, d.Salt, d.Iterations, encryption.keySize)
+	if err != nil {
+		return nil, nil, err
+	}
+	block, err = encryption.create(key)
+	return block, scheme.Encryption.Parameters.Bytes, err
+}
