@@ -28,6 +28,9 @@ func ParseProperties(data []byte) (*Properties, error) {
 
 // Add appends an entry, as a later line of the file would.
 func (p *Properties) Add(e Entry) {
+	if p.last == nil {
+		p.last = map[string]int{}
+	}
 	p.last[e.Key] = len(p.entries)
 	p.entries = append(p.entries, e)
 }

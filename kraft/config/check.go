@@ -30,6 +30,11 @@ func Check(text []byte, opts Options) *Verdict {
 			Hint: fmt.Sprintf("%q is not a valid \\uXXXX escape; use two backslashes for a literal backslash", sequence),
 		})
 	}
+	return c.check()
+}
+
+// check performs the steps that follow the loading of the properties.
+func (c *config) check() *Verdict {
 	c.resolveProviders()
 	for key, other := range synonymOf { // Source: KafkaConfig.populateSynonyms
 		if value, ok := c.set[key]; ok && !c.isSet(other) {
@@ -41,7 +46,7 @@ func Check(text []byte, opts Options) *Verdict {
 		p.Single = true
 	}
 	for _, s := range steps() {
-		if !s.in.Contains(opts.Release) || !c.usable(s.needs) || s.who != nil && (c.failed[rolesKey] || !s.who(c)) {
+		if !s.in.Contains(c.Release) || !c.usable(s.needs) || s.who != nil && (c.failed[rolesKey] || !s.who(c)) {
 			continue
 		}
 		before := len(c.problems)
@@ -180,6 +185,7 @@ func (c *config) placeOf(key string, at int) Position {
 
 func (c *config) verdict() *Verdict {
 	v := &Verdict{Problems: c.problems, Unresolved: c.unresolved, Resolved: c.resolved, Lookups: c.lookups}
+	v.unknown = c.opts.Unknown
 	for _, p := range c.problems {
 		v.Refusal = cmp.Or(v.Refusal, p)
 

@@ -74,6 +74,8 @@ type Verdict struct {
 	Resolved map[string]string
 	// Lookups holds what the config providers returned, keyed by reference. It contains secrets.
 	Lookups map[string]Lookup
+
+	unknown []string // see Options.Unknown
 }
 
 // ProblemOf returns the first error about a key; nil when there is none.

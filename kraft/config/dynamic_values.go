@@ -1,0 +1,217 @@
+package config
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// RejectionKind classifies a [Rejection].
+type RejectionKind int
+
+const (
+	InvalidCombination RejectionKind = iota // Kafka would also reject the values in a file
+	ThreadCountJump                         // a thread count is more than doubled or halved
+	UnknownCordon                           // a cordoned directory is not in log.dirs
+	UnusableStore                           // a keystore or truststore cannot be loaded
+)
+
+// Rejection is a value that makes a broker discard a whole change of its dynamic configs.
+type Rejection struct {
+	Kind   RejectionKind
+	Key    string
+	Source Source
+	Reason string // a phrase without secrets
+
+	// For ThreadCountJump, Wanted is the rejected count, and Nearest is the closest count
+	// that the broker accepts.
+	Wanted, Nearest int64
+}
+
+const cordonKey = "cordoned.log.dirs"
+
+// threadCountKeys may be at most doubled or halved in one change.
+//
+// Source: validateReconfiguration in DynamicThreadPool, DataPlaneAcceptor and LogCleaner.
+var threadCountKeys = []string{
+	"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads",
+	"num.recovery.threads.per.data.dir", "num.replica.fetchers",
+}
+
+// RejectedChange returns why a broker will not change from one valid configuration to another,
+// or nil. Each function returns the value of a key. The Source of the result is not set.
+func RejectedChange(current, wanted func(key string) (string, bool)) *Rejection {
+	integer := func(values func(string) (string, bool), key string) (int64, bool) {
+		value, _ := values(key)
+		return parseInteger(java.Trim(value), 32)
+	}
+
+	for _, key := range threadCountKeys {
+		from, hasCurrent := integer(current, key)
+		to, hasWanted := integer(wanted, key)
+		nearest := min(max(to, from/2), from*2)
+		if hasCurrent && hasWanted && from > 0 && nearest != to {
+			reason := fmt.Sprintf("%s cannot change from %d to %d; Kafka at most doubles or halves it", key, from, to)
+			return &Rejection{Kind: ThreadCountJump, Key: key, Reason: reason, Wanted: to, Nearest: nearest}
+		}
+	}
+
+	logDirs, hasLogDirs := wanted(logDirsKey)
+	if !hasLogDirs {
+		logDirs, _ = wanted(logDirKey)
+	}
+	cordoned, _ := wanted(cordonKey)
+	for _, dir := range listItems(cordoned) {
+		isThisDir := func(logDir string) bool { return path.Clean(logDir) == path.Clean(dir) }
+		if dir != "*" && !isOpaque(dir) && !slices.ContainsFunc(listItems(logDirs), isThisDir) {
+			reason := fmt.Sprintf("%s contains %q, which is not in log.dirs", cordonKey, dir)
+			return &Rejection{Kind: UnknownCordon, Key: cordonKey, Reason: reason}
+		}
+	}
+	return nil
+}
+
+func refusalOf(verdict *Verdict) *Rejection {
+	if verdict.Refusal == nil {
+		return nil
+	}
+	return &Rejection{
+		Kind:   InvalidCombination,
+		Key:    verdict.Refusal.Key,
+		Reason: release.HideSecrets(verdict.Refusal.Message),
+	}
+}
+
+func unusableStore(settings map[string]Setting, unusable map[string]string) *Rejection {
+	var rejection *Rejection
+	for _, setting := range sortedSettings(settings) {
+		listener := TLSListenerOf(setting.Key)
+		reason, isUnusable := unusable[listener]
+
+		// Of several settings, the location is the most useful one to name.
+		if isUnusable && (rejection == nil || strings.HasSuffix(setting.Key, ".keystore.location")) {
+			reason = fmt.Sprintf("the keystore or truststore of listener %s cannot be loaded (%s)", listener, reason)
+			rejection = &Rejection{Kind: UnusableStore, Key: setting.Key, Reason: reason}
+		}
+	}
+	return rejection
+}
+
+// TLSListenerOf returns the listener, in upper case, to which a key of the form
+// listener.name.NAME.ssl.* belongs. It returns "" for any other key.
+func TLSListenerOf(key string) string {
+	listener, rest := splitListenerKey(key)
+	if !strings.HasPrefix(rest, "ssl.") {
+		return ""
+	}
+	return strings.ToUpper(listener)
+}
+
+// splitListenerKey returns an empty listener for a key without a listener prefix.
+func splitListenerKey(key string) (listener, rest string) {
+	suffix, hasPrefix := strings.CutPrefix(key, "listener.name.")
+	if !hasPrefix {
+		return "", key
+	}
+	listener, rest, _ = strings.Cut(suffix, ".")
+	return listener, rest
+}
+
+// Definition returns the definition of a key that may have a listener prefix, or nil.
+func Definition(version release.Release, key string) *release.ConfigKey {
+	_, rest := splitListenerKey(key)
+	definition, _ := release.LookupConfigKey(version, rest)
+	return definition
+}
+
+// clusterWideListenerKeys are the only keys with a listener prefix that can be set for all brokers.
+var clusterWideListenerKeys = []string{"max.connections", "max.connection.creation.rate", "num.network.threads"}
+
+// WhyIgnored returns why a broker drops one dynamic value while it applies the others, or "".
+//
+// Source: DynamicBrokerConfig.fromPersistentProps.
+func WhyIgnored(version release.Release, setting Setting) string {
+	listener, rest := splitListenerKey(setting.Key)
+	isClusterWide := setting.Source.IsClusterWide()
+	if listener != "" {
+		if isClusterWide && !slices.Contains(clusterWideListenerKeys, rest) {
+			return "the key can only be set for one broker"
+		}
+		return ""
+	}
+
+	definition := Definition(version, setting.Key)
+	isStoreKey := strings.HasPrefix(rest, "ssl.keystore.") || strings.HasPrefix(rest, "ssl.truststore.") ||
+		rest == "ssl.key.password"
+	switch {
+	case definition == nil:
+		return ""
+	case definition.Mode == release.ReadOnly:
+		return "the key can only be set in the configuration file"
+	case definition.Mode == release.PerBroker && isClusterWide:
+		return "the key can only be set for one broker"
+	case isStoreKey:
+		return "the key needs the prefix listener.name.NAME."
+	default:
+		return whyInvalid(version, setting.Key, setting.Value)
+	}
+}
+
+// whyInvalid returns Kafka's message if the value of a broker key has the wrong type or is
+// out of range, and otherwise "". Secrets and references are not checked.
+func whyInvalid(version release.Release, key, value string) string {
+	definition, isDefined := release.LookupConfigKey(version, key)
+	if !isDefined || isOpaque(value) || release.Sensitive(key) {
+		return ""
+	}
+
+	props := &Properties{}
+	props.Add(java.Entry{Key: key, Value: value})
+	c := newConfig(props, Options{Release: version})
+	if c.parseKey(definition) || len(c.problems) == 0 {
+		return ""
+	}
+	return release.HideSecrets(c.problems[0].Message)
+}
+
+// SameValue reports whether Kafka parses two texts to the same value of a key. A reference to
+// a config provider may stand for any value.
+func SameValue(version release.Release, key, a, b string) bool {
+	a = java.Trim(a)
+	b = java.Trim(b)
+	if a == b || isOpaque(a) || isOpaque(b) {
+		return true
+	}
+
+	definition := Definition(version, key)
+	if definition == nil {
+		return false
+	}
+	switch definition.Type {
+	case release.TypeBoolean:
+		return strings.EqualFold(a, b)
+	case release.TypeInt, release.TypeShort, release.TypeLong:
+		x, isValidA := parseInteger(a, 64)
+		y, isValidB := parseInteger(b, 64)
+		return isValidA && isValidB && x == y
+	case release.TypeDouble:
+		x, errA := strconv.ParseFloat(strings.TrimRight(a, "dDfF"), 64)
+		y, errB := strconv.ParseFloat(strings.TrimRight(b, "dDfF"), 64)
+		return errA == nil && errB == nil && x == y
+	case release.TypeList, release.TypeString: // some keys are lists only in later versions
+		return slices.Equal(listItems(a), listItems(b))
+	default:
+		return false
+	}
+}
+
+// listItems returns the distinct items of a comma-separated list.
+func listItems(list string) []string {
+	items := unique(texts(splitOnCommas(java.Trim(list))))
+	return slices.DeleteFunc(items, func(item string) bool { return item == "" })
+}
