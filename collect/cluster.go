@@ -117,6 +117,10 @@ type Node struct {
 	// in upper case.
 	Stores map[string]Fact[Stores] `json:"stores,omitempty"`
 
+	// DynamicStores is like Stores, for the listeners whose TLS settings are changed by
+	// dynamic configs. A broker opens Stores first, and then replaces them with these.
+	DynamicStores map[string]Fact[Stores] `json:"dynamicStores,omitempty"`
+
 	// Plugins are the classes in the configuration that are not part of Kafka.
 	Plugins []Plugin `json:"plugins,omitempty"`
 
@@ -202,7 +206,7 @@ const (
 	KindMetadataLog
 	// KindLogComparison is [Cluster.LogComparison].
 	KindLogComparison
-	// KindStores is [Node.Stores].
+	// KindStores is [Node.Stores] and [Node.DynamicStores].
 	KindStores
 	// KindNetwork is [Node.Network].
 	KindNetwork

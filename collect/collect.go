@@ -15,6 +15,9 @@ type Request struct {
 	Version Fact[release.Release]
 	Nodes   []NodeRequest
 
+	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
+	LiveMetadata Fact[*Metadata]
+
 	// VerifyAllSegments reads every file of each metadata log. Otherwise, only the part
 	// that Kafka loads at startup is read, unless that part turns out to be corrupt.
 	VerifyAllSegments bool
@@ -36,7 +39,7 @@ type NodeRequest struct {
 // Collect gathers facts from the files on this machine. It does not contact the cluster;
 // see [QueryControllers]. The caller sets [Cluster.Partial] and [Cluster.Intent].
 func Collect(request Request) *Cluster {
-	cluster := &Cluster{Time: request.Time, Version: request.Version}
+	cluster := &Cluster{Time: request.Time, Version: request.Version, LiveMetadata: request.LiveMetadata}
 
 	logs := map[*Node]*metalog.Log{}
 	for _, nodeRequest := range request.Nodes {
@@ -55,6 +58,12 @@ func Collect(request Request) *Cluster {
 		}
 	}
 
+	if request.Kinds.Has(KindStores) {
+		state := cluster.NewestMetadata()
+		for _, node := range cluster.Nodes {
+			node.DynamicStores = openDynamicStores(node, state)
+		}
+	}
 	if request.Kinds.Has(KindLogComparison) {
 		cluster.LogComparison = compareNodeLogs(cluster.Nodes, logs)
 	}

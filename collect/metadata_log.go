@@ -6,12 +6,14 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -30,6 +32,9 @@ type MetadataLog struct {
 
 	// State is the cluster metadata at EndOffset. It is never nil.
 	State *Metadata `json:"state"`
+
+	// SnapshotConfigs are the node's dynamic configs in its newest snapshot.
+	SnapshotConfigs config.Dynamic `json:"snapshotConfigs,omitzero"`
 
 	// QuorumState is nil if the quorum-state file is missing or corrupt.
 	QuorumState *metalog.Quorum `json:"quorumState,omitempty"`
@@ -187,8 +192,8 @@ func loadIntactState(log *metalog.Log) *Metadata {
 	return &Metadata{state}
 }
 
-// addLoadProblems sets Failures and Corruption for the node's Kafka version. corruptionIsFatal
-// says whether Kafka will exit because of the corruption in verified.
+// addLoadProblems sets Failures, Corruption and SnapshotConfigs for the node's Kafka version.
+// corruptionIsFatal says whether Kafka will exit because of the corruption in verified.
 func (l *MetadataLog) addLoadProblems(node *Node, log *metalog.Log, verified *verify.Report, corruptionIsFatal bool) error {
 	report, err := preflight.Check(log, preflight.Options{
 		Release:      node.Settings().Release,
@@ -198,6 +203,11 @@ func (l *MetadataLog) addLoadProblems(node *Node, log *metalog.Log, verified *ve
 	})
 	if err != nil {
 		return err
+	}
+
+	l.SnapshotConfigs = config.Dynamic{
+		Default: report.SnapshotConfigs(""),
+		Broker:  report.SnapshotConfigs(strconv.Itoa(int(node.Settings().NodeID))),
 	}
 
 	for _, found := range report.Findings {

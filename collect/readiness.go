@@ -135,15 +135,5 @@ func (n *surveyedNode) noteObserver(status *quorum.Status) {
 
 // queryRunningConfig returns [NodeSurvey.RunningConfig] for a ready broker.
 func (n *surveyedNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
-	conn, err := connector.Connect(n.listeners[0].Options)
-	if err != nil {
-		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
-	}
-	defer conn.Close()
-
-	running, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], []int32{n.member.ID})
-	if err != nil {
-		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
-	}
-	return Observe(running)
+	return queryBrokerConfig(connector, n.listeners[0].Options, "", n.member.ID)
 }

@@ -307,11 +307,12 @@ func (s *Survey) examine(c *surveyedCluster) {
 			Ready:        node.ready,
 		})
 	}
+	request.LiveMetadata = c.metadata
 	c.facts = Collect(request)
 	group.Wait()
+	c.facts.RemoteConfigs = c.queryRemoteConfigs(s.request.HalfTime(), advertised)
 
 	c.facts.Name = c.name
-	c.facts.LiveMetadata = c.metadata
 	c.facts.Partial = !c.metadata.Known() && !c.facts.HasAllControllers()
 	c.facts.Advertised = advertised
 	for i, node := range c.nodes {
@@ -371,6 +372,7 @@ func (s *Survey) LookAgain() {
 				node.ServerLog.Errors = s.findErrors(node.log)
 			}
 		}
+		look.BrokerConfigs = c.queryAllConfigs(s.request.HalfTime())
 		c.facts.SecondLook = look
 	})
 }

@@ -22,6 +22,9 @@ type ClusterSurvey struct {
 
 	Advertised Fact[Advertised] `json:"advertised,omitzero"`
 
+	// RemoteConfigs covers the running brokers that are not among the nodes.
+	RemoteConfigs BrokerConfigs `json:"remoteConfigs,omitempty"`
+
 	// SecondLook is nil unless [Survey.LookAgain] was called.
 	SecondLook *SecondLook `json:"secondLook,omitempty"`
 
@@ -68,6 +71,9 @@ type SecondLook struct {
 
 	// ActiveBrokers are the brokers from which the quorum leader has just heard.
 	ActiveBrokers []int32 `json:"activeBrokers,omitempty"`
+
+	// BrokerConfigs covers both local and remote brokers.
+	BrokerConfigs BrokerConfigs `json:"brokerConfigs,omitempty"`
 
 	// Directories are the log directories of the ready brokers.
 	Directories []*Directory `json:"directories,omitempty"`

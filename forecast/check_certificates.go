@@ -63,19 +63,34 @@ func checkCertificates(p *pass, n *node) {
 		// Kafka tests the inter-broker listener at startup by connecting to itself
 		// (SslFactory.configure). It does not test the other listeners.
 		isTested := n.IsBroker() && strings.EqualFold(listener.Name, n.InterBrokerListenerName)
+
+		// The stores in the file only have to load, and to pass that test, if dynamic configs
+		// replace them afterward.
+		replaced, isReplaced := n.replacedStores[strings.ToUpper(listener.Name)]
+		if isReplaced {
+			checkReplacedStores(p, n, listener.Name, replaced)
+			if !isTested {
+				continue
+			}
+		}
+
 		if len(stores.Own) == 0 {
 			reportMissingCertificate(p, n, listener.Name, isTested)
 			continue
 		}
 		if isTested {
-			if failure := handshakeFailure(brokerLink(n, n)); failure != nil {
+			starting := *n
+			starting.replacedStores = nil
+			if failure := handshakeFailure(brokerLink(&starting, &starting)); failure != nil {
 				p.exit(n, rejectedCertificateFinding(n, listener.Name, failure), "A client SSLEngine created with the "+
 					"provided settings can't connect to a server SSLEngine created with those settings.")
 				continue
 			}
 		}
 		checkValidityPeriod(p, n, listener.Name, stores)
-		checkAdvertisedHosts(p, n, listener.Name, stores)
+		if !isReplaced {
+			checkAdvertisedHosts(p, n, listener.Name, stores)
+		}
 	}
 
 	// A broker uses the controller listener only as a client.
@@ -83,6 +98,33 @@ func checkCertificates(p *pass, n *node) {
 		if stores := loadedStores(p, n, listener); stores != nil {
 			checkValidityPeriod(p, n, listener, stores)
 		}
+	}
+}
+
+// checkReplacedStores checks the stores that dynamic configs have put into effect.
+func checkReplacedStores(p *pass, n *node, listener string, fact collect.Fact[collect.Stores]) {
+	if !fact.Known() {
+		p.skip(fmt.Sprintf("the dynamic keystore of listener %s on %s", listener, n.Title()), fact.Reason.String())
+		return
+	}
+	if failure := fact.Value.Failure; failure != nil {
+		f := Certificate.At(keystorePlace(n, listener),
+			"cannot load the dynamically configured keystore or truststore of listener %s", listener)
+		f.Severity = finding.Warning
+		f.Why = "After a restart, the broker will discard its dynamic configs and use the keystore in its file."
+		f.Fix = "Restore the file, or correct the dynamic config of " + n.Title() + "."
+		p.report(f.WithEvidence(failure.Message))
+		return
+	}
+
+	dynamic := collect.DynamicConfigs(p.cluster.NewestMetadata(), n.NodeID)
+	origin := "dynamic broker configs override the TLS settings of this listener"
+	if location, ok := dynamic.Broker[listenerPrefix(listener)+keystoreKey]; ok {
+		origin = "a dynamic broker config sets the keystore to " + shownValue(keystoreKey, location)
+	}
+	checkValidityPeriod(p, n, listener, fact.Value.Opened, origin)
+	if len(fact.Value.Opened.Own) > 0 {
+		checkAdvertisedHosts(p, n, listener, fact.Value.Opened, origin)
 	}
 }
 
@@ -132,7 +174,7 @@ func reportMissingCertificate(p *pass, n *node, listener string, isTested bool) 
 	p.report(f)
 }
 
-func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Stores) {
+func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Stores, evidence ...string) {
 	now := p.cluster.Time
 	if now.IsZero() {
 		return
@@ -141,7 +183,7 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 	for _, certificate := range stores.Own {
 		expiry := certificate.NotAfter.UTC().Format(time.DateOnly)
 		f := Certificate.At(keystorePlace(n, listener), "the certificate of listener %s expired on %s", listener, expiry)
-		f = f.WithEvidence("subject: " + certificate.Subject.String())
+		f = f.WithEvidence("subject: " + certificate.Subject.String()).WithEvidence(evidence...)
 		f.Why = handshakeFailsWhy
 		f.Fix = "Renew the certificate and restart " + n.Title() + "."
 
@@ -166,7 +208,7 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 	}
 }
 
-func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stores) {
+func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stores, evidence ...string) {
 	if stores.AnyName {
 		return
 	}
@@ -179,7 +221,7 @@ func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stor
 		f.Why = handshakeFailsWhy
 		f.Fix = fmt.Sprintf("Reissue the certificate with %s as a subject alternative name, or advertise a host that "+
 			"the certificate covers.", endpoint.Host)
-		p.report(f)
+		p.report(f.WithEvidence(evidence...))
 	}
 }
 

@@ -20,6 +20,9 @@ type rejectedCertificate struct {
 // stores returns the key store and truststore of a listener. It returns nil if the listener
 // does not use TLS, or if its stores could not be opened.
 func (n *node) stores(listener string) *remote.Stores {
+	if replaced, ok := n.replacedStores[strings.ToUpper(listener)]; ok {
+		return replaced.Value.Opened
+	}
 	return n.facts.Stores[strings.ToUpper(listener)].Value.Opened
 }
 

@@ -25,6 +25,9 @@ type node struct {
 	// log is the node's metadata log. It is empty, not nil, if the log is unknown.
 	log *collect.MetadataLog
 
+	// replacedStores are the stores that dynamic configs put into effect, by listener.
+	replacedStores map[string]collect.Fact[collect.Stores]
+
 	outcome      Outcome
 	kafkaMessage string
 

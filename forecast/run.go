@@ -128,7 +128,7 @@ func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty,
 		// There is nothing to compare, or a finding already says why there is no leader.
 		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
 	case need == currentMetadata && p.metadataSource == fromOwnCopy:
-		return collect.Assumed, collect.Reason{Message: "the node's own copy of the cluster metadata is up to date"}
+		return collect.Assumed, collect.Reason{Message: ownCopyIsCurrent}
 	default:
 		return collect.Observed, collect.Reason{}
 	}

@@ -137,6 +137,7 @@ var catalogue = []*Rule{
 	{Rule: failure(manifest.YAMLKeyRepeated)},
 	{Rule: warning("clients-sent-to-localhost"), file: clientsSentToLocalhost},
 	{Rule: failure("listener-unreachable"), file: listenerUnreachable},
+	{Rule: failure("internal-topic-segment-too-small"), file: internalTopicSegmentTooSmall},
 	// Kubernetes
 	{Rule: failure("pods-never-ready"), cluster: podsNeverReady},
 	{Rule: failure("voter-unreachable"), cluster: voterUnreachable},

@@ -303,3 +303,25 @@ func authorizerMissing(n *node, r *Rule) {
 		}
 	}
 }
+
+// internalSegmentKeys set the segment.bytes with which Kafka creates its internal topics.
+var internalSegmentKeys = []struct{ key, topic string }{
+	{"offsets.topic.segment.bytes", "__consumer_offsets"},
+	{"transaction.state.log.segment.bytes", "__transaction_state"},
+	{"share.coordinator.state.topic.segment.bytes", "__share_group_state"},
+}
+
+func internalTopicSegmentTooSmall(n *node, r *Rule) {
+	for _, internal := range internalSegmentKeys {
+		size, isValid := n.Int(internal.key)
+		minimum, isBelow := release.TopicMinimum(n.Release, "segment.bytes", strconv.FormatInt(size, 10))
+		if !n.broker || !isValid || !isBelow {
+			continue
+		}
+
+		f := r.at(n, internal.key, "%s is %d, but a topic needs at least %d", internal.key, size, minimum)
+		f.Why = "Kafka cannot create the topic " + internal.topic + ", so clients that depend on it will not work."
+		f.advise("Set %s=%d.", internal.key, minimum)
+		f.edit(finding.SetValue, internal.key, strconv.FormatInt(minimum, 10))
+	}
+}

@@ -38,8 +38,8 @@ type Options struct {
 	Config   *config.Verdict // what it makes of the node's configuration; nil when that is not known
 	Verified *verify.Report  // what verify found out about the files; when it is nil, verify is asked
 
-	// LogFilesOnly omits the findings about meta.properties and about a configuration that
-	// Kafka rejects, for callers that check those themselves.
+	// LogFilesOnly omits the findings about meta.properties, topic configs and a configuration
+	// that Kafka rejects, for callers that check those themselves.
 	LogFilesOnly bool
 }
 
@@ -77,7 +77,10 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 		c.Findings = slices.DeleteFunc(c.Findings, func(f Finding) bool {
 			return f.rule == configRefused || f.rule == metaProperties && !f.isAboutVersion
 		})
+	} else if err := c.checkTopics(); err != nil {
+		return nil, err
 	}
+	c.snapshotConfigs = c.loaded.snapshotConfigs
 	c.features()
 	c.believe()
 	for i := range c.Findings {

@@ -41,6 +41,9 @@ type scan struct {
 	batch   int64
 	passed  bool
 	damaged bool // records may be missing
+
+	sawInvalidTopicConfig bool
+	snapshotConfigs       map[string]map[string]string // see Report.SnapshotConfigs
 }
 
 func (c *checker) newScan() *scan {
@@ -81,6 +84,8 @@ func (s *scan) record(r *metalog.Record) {
 	switch rec := r.Record.(type) {
 	case *metadata.FeatureLevelRecord:
 		s.level(r, rec)
+	case *metadata.ConfigRecord:
+		s.config(r, rec)
 	case *metadata.ZkMigrationStateRecord:
 		s.migration(r, rec.ZkMigrationState)
 	case *metadata.RegisterControllerRecord:

@@ -61,6 +61,14 @@ type Report struct {
 	Files     []FileUse `json:"files"`    // says of each file what the release makes of it
 	Steps     []Step    `json:"steps"`
 	Raises    []Raise   `json:"raises"` // the levels that can be raised once all nodes run the release
+
+	snapshotConfigs map[string]map[string]string
+}
+
+// SnapshotConfigs returns the dynamic broker configs in the snapshot that the release loads.
+// resource is a broker ID, or "" for the cluster-wide defaults. The result contains secrets.
+func (r *Report) SnapshotConfigs(resource string) map[string]string {
+	return r.snapshotConfigs[resource]
 }
 
 // Reads is what a release loads of a directory.
@@ -161,7 +169,9 @@ const (
 	atEnd
 )
 
-var severities = map[Effect]finding.Severity{Stops: finding.Error, Breaks: finding.Error, Hides: finding.Warning, Note: finding.Info}
+var severities = map[Effect]finding.Severity{
+	Stops: finding.Error, Harms: finding.Error, Breaks: finding.Error, Hides: finding.Warning, Note: finding.Info,
+}
 
 // verdicts are what each effect makes of a directory, the worst first.
 var verdicts = []struct {

@@ -137,7 +137,7 @@ func (c *checker) lower() bool {
 func (c *checker) snapshot(lowered bool) {
 	last, ofSnapshot := int64(-1), false
 	for _, f := range c.Findings {
-		if f.Effect == Stops && f.phase >= atScan && f.rule != noVersionSet {
+		if f.Effect == Stops && f.phase >= atScan && f.rule != noVersionSet && f.rule != topicConfig {
 			if f.LastOffset != nil {
 				last = max(last, *f.LastOffset)
 			}

@@ -348,6 +348,16 @@ type BrokerConfig struct {
 	File  *string // what the node's configuration said when it started; nil when it did not have the key, or for a secret
 	// InFile means that the configuration had the key, and Dynamic that a value set in the cluster counts instead.
 	InFile, Dynamic bool
+
+	// First is the synonym with the highest precedence. It differs from Value if the broker
+	// has rejected a change. It is nil for a secret, and if that synonym is another key.
+	First *Synonym
+}
+
+// Synonym is a value that a broker has for a key. Kafka's default counts as [config.FromFile].
+type Synonym struct {
+	Value  string
+	Source config.Source
 }
 
 // BrokerConfigs are some configurations of a running broker, with its defaults; without keys they are all it has. A broker answers for
@@ -381,9 +391,12 @@ func (c *Cluster) BrokerConfigs(ctx context.Context, server string, ids []int32,
 
 func newBrokerConfig(found *kmsg.DescribeConfigsResponseResourceConfig) BrokerConfig {
 	b := BrokerConfig{Value: found.Value}
-	for _, from := range found.ConfigSynonyms {
+	for i, from := range found.ConfigSynonyms {
 		if from.Name != found.Name {
 			continue
+		}
+		if i == 0 && from.Value != nil {
+			b.First = &Synonym{Value: *from.Value, Source: sourceOf(from.Source)}
 		}
 		switch from.Source {
 		case kmsg.ConfigSourceStaticBrokerConfig:
@@ -393,6 +406,17 @@ func newBrokerConfig(found *kmsg.DescribeConfigsResponseResourceConfig) BrokerCo
 		}
 	}
 	return b
+}
+
+func sourceOf(source kmsg.ConfigSource) config.Source {
+	switch source {
+	case kmsg.ConfigSourceDynamicBrokerConfig:
+		return config.FromBroker
+	case kmsg.ConfigSourceDynamicDefaultBrokerConfig:
+		return config.FromDefault
+	default:
+		return config.FromFile
+	}
 }
 
 // Difference is a key of which a node runs with another value than its file has. A secret is not shown.

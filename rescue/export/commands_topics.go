@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -159,7 +160,8 @@ func (s *script) accepted(what string, e entityType, c *configs) []setting {
 	}
 	var list []setting
 	for _, key := range slices.Sorted(maps.Keys(c.Configs)) {
-		if why := e.refuses(s.options.Release, key); why != "" {
+		why := cmp.Or(e.refuses(s.options.Release, key), e.refusesValue(s.options.Release, key, c.Configs[key]))
+		if why != "" {
 			s.lose(lostConfig, what+", "+named("configuration", key), why)
 		} else {
 			list = append(list, setting{key, c.Configs[key]})

@@ -221,5 +221,13 @@ func (e entityType) refuses(rel release.Release, key string) string {
 	return ""
 }
 
+// refusesValue returns why a Kafka version rejects the value of a key that it supports, or "".
+func (e entityType) refusesValue(rel release.Release, key, value string) string {
+	if minimum, isBelow := release.TopicMinimum(rel, key, value); isBelow && e.name == "topics" {
+		return "Kafka " + rel.String() + " requires a value of at least " + strconv.FormatInt(minimum, 10)
+	}
+	return ""
+}
+
 // configName is what kafka-configs.sh accepts as a name (ConfigCommand.validatePropsKey).
 var configName = text.LazyRegexp(`^[a-zA-Z0-9._-]+$`)

@@ -91,7 +91,7 @@ func TestTopicConfigsOfReleases(t *testing.T) {
 		for _, key := range release.ConfigKeys(rel) {
 			for name := range strings.FieldsSeq(key.Topic) {
 				known[name] = true
-				s.config(image.TopicConfig, "t", name, "1")
+				s.config(image.TopicConfig, "t", name, "1048576") // valid for segment.bytes
 			}
 		}
 		if len(known) < 15 {
@@ -99,7 +99,7 @@ func TestTopicConfigsOfReleases(t *testing.T) {
 		}
 		script, _ := at(t, s, rel)
 		for name := range known {
-			if !strings.Contains(script, " --config "+name+"=1") {
+			if !strings.Contains(script, " --config "+name+"=1048576") {
 				t.Errorf("Kafka %s knows %s, and the commands leave it out", rel, name)
 			}
 		}

@@ -54,6 +54,7 @@ If Kafka is started with --override and is not running, pass the same settings w
 
 doctor checks for:
   - configuration errors, and configuration files that were edited after the broker started
+  - dynamic configs that a broker has discarded, and deleted ones that are still in effect
   - problems that would prevent a node from starting
   - replicas on disk that do not match the cluster metadata
   - nodes that are not ready, and problems with the controller quorum or partition availability

@@ -28,7 +28,7 @@ func (v *view) layout(format string, noHeaders bool) tableLayout {
 
 	// Only configuration values have no length limit. Scripts pass --no-headers, and they
 	// need complete values.
-	layout.shortenLast = v.name == "configs" && format != outputWide && !noHeaders
+	layout.shortenLast = strings.HasSuffix(v.name, "configs") && format != outputWide && !noHeaders
 
 	for i, column := range v.columns {
 		heading, _, _ := strings.Cut(column, ":")

@@ -1,0 +1,133 @@
+package inspect
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const effectiveHelp = `
+
+With --effective FILE, the command instead shows the values that the broker with that configuration
+file will use after its next start. Kafka applies the file, then the dynamic configs in the broker's
+own newest snapshot (Kafka 4.1 and later), and then the current dynamic configs, which are read from
+DIR. Kafka's built-in defaults are omitted. Each row has the keys key, source, state and value:
+  source  file, dynamic-default, dynamic-broker, snapshot-default or snapshot-broker
+  state   active; deleted (active, although it was deleted from the cluster);
+          discarded (the broker will reject the whole set); or ignored (invalid or not dynamic)`
+
+// addEffectiveFlag extends inspect configs with --effective.
+func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
+	var file string
+	cmd.Flags().StringVar(&file, "effective", "",
+		"show the effective values of the broker with this configuration `file`, and their sources")
+	cmd.MarkFlagsMutuallyExclusive("effective", "topic")
+	cmd.Long += effectiveHelp
+	cmd.Example += "\n  kraftctl inspect configs kafka://controller1:9093 --effective server.properties 'log.*'"
+
+	listDynamicConfigs := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if file == "" {
+			return listDynamicConfigs(cmd, args)
+		}
+		flags.names = args[1:]
+		flags.noPartitions = true
+		return withState(app, args[0], &flags.stateFlags, func(h *Chronicle, state *image.Image) error {
+			effective, err := resolveBroker(app, file, h.Release, state)
+			if err != nil {
+				return err
+			}
+			return printView(app, state, effectiveView(effective), flags)
+		})
+	}
+}
+
+// resolveBroker reads a broker's file, snapshot and keystores, and prints a warning if the
+// broker will reject its dynamic configs.
+func resolveBroker(app *cli.App, path string, version release.Release, state *image.Image) (*config.Effective, error) {
+	file, err := app.ReadConfig(path)
+	if err != nil {
+		return nil, err
+	}
+	parsed := file.Parse(version, nil)
+	if parsed.Refusal != nil {
+		return nil, cli.UsageError(fmt.Errorf("%s is invalid for Kafka %s: %w", path, version, parsed.Refusal),
+			"run kraftctl validate "+text.ShellQuote(path)+", or pass --kafka-version")
+	}
+	if !parsed.Node.IsBroker() {
+		return nil, cli.UsageError(errors.New(path+" is not the configuration of a broker"),
+			"pass a file whose process.roles contains broker")
+	}
+
+	node := collect.Collect(collect.Request{
+		Kinds:        collect.KindMetadataLog | collect.KindStores,
+		Version:      collect.Observe(version),
+		Nodes:        []collect.NodeRequest{{Config: collect.Observe(parsed)}},
+		LiveMetadata: collect.Observe(&collect.Metadata{Image: state}),
+	}).Nodes[0]
+	if !node.MetadataLog.Known() {
+		fmt.Fprintf(app.Err, "kraftctl: warning: values from the broker's snapshot are not shown: %s\n",
+			text.Escape(node.MetadataLog.Reason.String()))
+	} else if node.MetadataLog.Value.EndOffset == 0 {
+		fmt.Fprintf(app.Err, "kraftctl: note: %s has no metadata log, so the broker is assumed to have no snapshot\n",
+			text.Escape(parsed.Node.MetadataLogDir))
+	}
+
+	effective := node.EffectiveConfig(state)
+	if effective.Rejection != nil {
+		fmt.Fprintf(app.Err, "kraftctl: warning: broker %d will discard its dynamic configs: %s\n",
+			parsed.Node.NodeID, text.Escape(effective.Rejection.Reason))
+	}
+	return effective, nil
+}
+
+func effectiveView(effective *config.Effective) *view {
+	type row struct {
+		config.Setting
+		state string
+	}
+
+	var rows []row
+	for _, setting := range effective.Settings() {
+		state := "active"
+		if slices.Contains(effective.Returned, setting) {
+			state = "deleted"
+		}
+		rows = append(rows, row{setting, state})
+	}
+	for _, setting := range effective.Lost {
+		rows = append(rows, row{setting, "discarded"})
+	}
+	for _, setting := range effective.Ignored {
+		rows = append(rows, row{setting, "ignored"})
+	}
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.Key, b.Key) })
+
+	return &view{
+		name:    "effective-configs",
+		columns: []string{"key", "source", "state", "value"},
+		rows: func(_ *image.Image, flags *viewFlags, add func(...any)) {
+			for _, r := range rows {
+				value := r.Value
+				switch {
+				case flags.secrets:
+				case release.Sensitive(r.Key):
+					value = release.Redacted
+				default:
+					value = release.HideSecrets(value)
+				}
+				add(r.Key, string(r.Source), r.state, value)
+			}
+		},
+	}
+}

@@ -1,0 +1,267 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+var dynamicConfigRejected = finding.Register(finding.Rule{
+	Slug:     "dynamic-config-rejected",
+	Severity: finding.Error,
+	What: "A broker rejects one of its dynamic configs, and therefore discards the others too. Typical causes are a " +
+		"thread count that was raised in several steps, a cordoned directory that is no longer in log.dirs, and " +
+		"a keystore that no longer exists.",
+	Why: "The broker keeps serving clients with its previous values, usually those in its configuration file. If " +
+		"the retention was set dynamically, the broker may delete records that it should keep.",
+	Fix: "Correct the rejected value. For a thread count, write the count into the broker's configuration file.",
+})
+
+var deletedConfigReturns = finding.Register(finding.Rule{
+	Slug:     "deleted-config-returns",
+	Severity: finding.Error,
+	What: "A broker uses a dynamic config that was deleted. Since Kafka 4.1, a broker loads the dynamic configs in " +
+		"its own metadata snapshot at startup. If the last per-broker or the last cluster-wide config was deleted " +
+		"after that snapshot, nothing replaces the loaded values.",
+	Why: "The deleted value is in effect again, and Kafka logs no warning. A short retention deletes records.",
+	Fix: "Set any dynamic config for the same broker, or for all brokers if the deleted config was cluster-wide. " +
+		"Kafka then replaces the values from the snapshot.",
+})
+
+func init() {
+	register(check{
+		subject:     "the dynamic configs",
+		stage:       stageLoadLogs,
+		rules:       []*finding.Rule{dynamicConfigRejected, deletedConfigReturns, overriddenConfiguration},
+		needs:       collect.KindConfig | collect.KindVersion | collect.KindMetadataLog,
+		brokersOnly: true,
+		eachNode:    checkDynamicConfigs,
+	})
+}
+
+const (
+	ownCopyIsCurrent = "the node's own copy of the cluster metadata is up to date"
+
+	// harmlessKey can be set dynamically in every version. Setting it to its present value
+	// makes Kafka apply a set of configs that is otherwise empty.
+	harmlessKey     = "log.cleaner.backoff.ms"
+	harmlessDefault = "15000"
+
+	maxShownValue = 80
+)
+
+// replacedStores returns the stores that a broker uses instead of those in its configuration
+// file, by listener.
+func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]collect.Fact[collect.Stores] {
+	if len(broker.DynamicStores) == 0 {
+		return nil
+	}
+	metadata := cluster.NewestMetadata()
+	if metadata == nil {
+		return nil
+	}
+
+	// A running broker may have accepted, step by step, what it would reject at startup.
+	if broker.Ready {
+		return broker.DynamicStores
+	}
+
+	replaced := map[string]collect.Fact[collect.Stores]{}
+	for key := range broker.EffectiveConfig(metadata).Applied {
+		listener := config.TLSListenerOf(key)
+		if stores, ok := broker.DynamicStores[listener]; ok {
+			replaced[listener] = stores
+		}
+	}
+	return replaced
+}
+
+func checkDynamicConfigs(p *pass, n *node) {
+	if p.metadata == nil {
+		return
+	}
+	if p.metadataSource == fromOwnCopy && p.assumption == "" && p.command != VersionChange {
+		p.assumption = ownCopyIsCurrent
+	}
+
+	effective := n.facts.EffectiveConfig(p.metadata)
+	if effective.Rejection != nil {
+		p.report(predictRejection(p, n, effective))
+	}
+	if len(effective.Returned) > 0 {
+		p.report(predictReturn(n, effective.Returned))
+	}
+	checkDynamicListeners(p, n, effective)
+}
+
+// checkDynamicListeners detects a port that was changed only in the file. The broker then
+// advertises the file's port, because advertised.listeners cannot be set dynamically.
+func checkDynamicListeners(p *pass, n *node, effective *config.Effective) {
+	if _, isDynamic := effective.Applied["listeners"]; !isDynamic {
+		return
+	}
+	for _, inFile := range n.Listeners {
+		for _, listener := range effective.Node.Listeners {
+			if listener.Name != inFile.Name || listener.Port == inFile.Port {
+				continue
+			}
+			f := overriddenConfiguration.At(n.Place("listeners"),
+				"a dynamic config moves listener %s of broker %d from port %d to port %d",
+				listener.Name, n.NodeID, inFile.Port, listener.Port)
+			f.Why = "Clients cannot connect if the broker advertises a port on which it does not listen."
+			f.Fix = "Use the same port in the configuration file and in the dynamic config listeners."
+			p.report(f)
+		}
+	}
+}
+
+func predictRejection(p *pass, n *node, effective *config.Effective) finding.Finding {
+	rejection := effective.Rejection
+	f := dynamicConfigRejected.At(n.Place(rejection.Key),
+		"broker %d will discard its dynamic configs because of %s", n.NodeID, rejection.Key)
+	f.Severity = severityOfSettings(p.version, effective.Lost)
+	f.Why = "The broker will start without these values, and will ignore later changes of its dynamic configs."
+	if f.Severity == finding.Error {
+		f.Why = "The broker will serve topics with other settings than intended, and may delete records or accept " +
+			"writes with too few replicas."
+	}
+
+	f = f.WithEvidence(rejection.Reason)
+	if len(effective.Lost) > 0 {
+		f = f.WithEvidence("not applied: " + describeSettings(p.version, effective.Lost))
+	}
+	if effective.DependsOnOrder {
+		f = f.WithEvidence("some of these values may be applied, depending on the order in which Kafka loads them")
+	}
+
+	alter := alterThroughController(n, rejection.Source)
+	switch {
+	case rejection.Source.IsSnapshot():
+		f.Fix = replaceSnapshotValuesFix(n, rejection.Source)
+	case rejection.Kind == config.ThreadCountJump && !effective.Applied[rejection.Key].Source.IsSnapshot():
+		line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
+		f.Fix = fmt.Sprintf(`Set %s in the configuration file before you start broker %d: printf '\n%s\n' >> %s`,
+			line, n.NodeID, line, text.ShellQuote(n.File))
+	case rejection.Kind == config.ThreadCountJump:
+		// The count in the snapshot takes precedence over the file.
+		f.Fix = fmt.Sprintf("Set a count that broker %d accepts before you start it: %s --add-config %s=%d",
+			n.NodeID, alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
+	case rejection.Kind == config.UnknownCordon:
+		// Deleting the broker's last config would bring the cordon back from the snapshot.
+		f.Fix = fmt.Sprintf("Remove the cordon before you start broker %d: %s --delete-config %s --add-config %s",
+			n.NodeID, alter, rejection.Key, harmlessSetting(n))
+	case rejection.Kind == config.UnusableStore:
+		f.Fix = fmt.Sprintf("Restore the file, or correct the dynamic config %s of broker %d.", rejection.Key, n.NodeID)
+	default:
+		f.Fix = fmt.Sprintf("Change the configuration file of broker %d so that it is valid together with the "+
+			"dynamic configs, or delete the conflicting dynamic config.", n.NodeID)
+	}
+	return f
+}
+
+func predictReturn(n *node, returned []config.Setting) finding.Finding {
+	f := deletedConfigReturns.At(n.Place(), "broker %d will start with the deleted dynamic config %s",
+		n.NodeID, returned[0].Key)
+	f = f.WithEvidence("still in the broker's newest metadata snapshot: " + describeSettings(n.version, returned))
+	f.Severity = severityOfSettings(n.version, returned)
+	f.Why = "The deleted values will be in effect again."
+	if f.Severity == finding.Error {
+		f.Why = "The deleted values will apply to the broker's topics again. A short retention will delete records."
+	}
+	f.Fix = replaceSnapshotValuesFix(n, returned[0].Source)
+	return f
+}
+
+func replaceSnapshotValuesFix(n *node, source config.Source) string {
+	return fmt.Sprintf("Before you start broker %d, set a harmless config so that Kafka replaces the values from "+
+		"the snapshot: %s --add-config %s", n.NodeID, alterThroughController(n, source), harmlessSetting(n))
+}
+
+func harmlessSetting(n *node) string {
+	if value, ok := n.Int(harmlessKey); ok {
+		return fmt.Sprintf("%s=%d", harmlessKey, value)
+	}
+	return harmlessKey + "=" + harmlessDefault
+}
+
+// alterThroughController returns the start of a command that changes the dynamic configs of a
+// stopped broker. With --bootstrap-server, the tool would wait for that broker.
+func alterThroughController(n *node, source config.Source) string {
+	server := "CONTROLLER:9093"
+	if len(n.Voters) > 0 {
+		server = config.Address(n.Voters[0].HostPort.String(), server)
+	} else if len(n.BootstrapServers) > 0 {
+		server = config.Address(n.BootstrapServers[0], server)
+	}
+	if n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())] != "PLAINTEXT" {
+		server += " --command-config client.properties"
+	}
+	return alterBrokerConfigs("--bootstrap-controller "+server, n.NodeID, source)
+}
+
+// alterThroughBroker returns the start of a command that changes the dynamic configs of a
+// running broker. metadata may be nil.
+func alterThroughBroker(metadata *image.Image, brokerID int32, source config.Source) string {
+	if metadata == nil {
+		metadata = image.New()
+	}
+	server := disks.BootstrapServer(metadata, "--command-config")
+	return alterBrokerConfigs("--bootstrap-server "+server, brokerID, source)
+}
+
+func alterBrokerConfigs(connection string, brokerID int32, source config.Source) string {
+	entity := fmt.Sprintf("--entity-name %d", brokerID)
+	if source.IsClusterWide() {
+		entity = "--entity-default"
+	}
+	return fmt.Sprintf("kafka-configs.sh %s --alter --entity-type brokers %s", connection, entity)
+}
+
+// severityOfSettings returns an error only if a wrong value can affect the records of topics.
+func severityOfSettings(version release.Release, settings []config.Setting) finding.Severity {
+	if slices.ContainsFunc(settings, func(s config.Setting) bool { return isTopicDefault(version, s.Key) }) {
+		return finding.Error
+	}
+	return finding.Warning
+}
+
+func isTopicDefault(version release.Release, key string) bool {
+	definition := config.Definition(version, key)
+	return definition != nil && definition.Topic != ""
+}
+
+// topicDefaultsFirst orders keys so that a shortened list keeps the most important ones.
+func topicDefaultsFirst(version release.Release, a, b string) int {
+	switch isFirst := isTopicDefault(version, a); {
+	case isFirst == isTopicDefault(version, b):
+		return strings.Compare(a, b)
+	case isFirst:
+		return -1
+	default:
+		return 1
+	}
+}
+
+func describeSettings(version release.Release, settings []config.Setting) string {
+	sorted := slices.SortedFunc(slices.Values(settings), func(a, b config.Setting) int {
+		return topicDefaultsFirst(version, a.Key, b.Key)
+	})
+	return text.Some(text.Each(sorted, func(s config.Setting) string {
+		return text.Shortened(s.Key, maxShownValue) + "=" + shownValue(s.Key, s.Value)
+	}))
+}
+
+func shownValue(key, value string) string {
+	if release.Sensitive(key) {
+		return release.Redacted
+	}
+	return text.Shortened(release.HideSecrets(value), maxShownValue)
+}

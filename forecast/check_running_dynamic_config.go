@@ -1,0 +1,301 @@
+package forecast
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var dynamicConfigIgnored = finding.Register(finding.Rule{
+	Slug:     "dynamic-config-ignored",
+	Severity: finding.Warning,
+	What: "A running broker does not use a dynamic config that is in the cluster metadata. The value may be " +
+		"invalid for the broker's Kafka version, or the broker may have stopped following the metadata log.",
+	Why: "The broker uses another value than the one that was set.",
+	Fix: "Correct or delete the dynamic config. If the value is valid, look for errors in the broker's server log.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the dynamic configs of the running brokers",
+		rules:   []*finding.Rule{dynamicConfigRejected, deletedConfigReturns, dynamicConfigIgnored},
+		cluster: checkRunningDynamicConfigs,
+	})
+}
+
+// mismatchKind says with what the value of a running broker disagrees.
+type mismatchKind int
+
+const (
+	// differsFromSynonym means that the broker has received a value, but has not applied it.
+	differsFromSynonym mismatchKind = iota
+	// absentFromMetadata means that the broker has a dynamic value that no longer exists.
+	absentFromMetadata
+	// differsFromMetadata means that the broker has not kept or not received a value.
+	differsFromMetadata
+)
+
+// mismatch is a value of a running broker that is not what it should be. Its Setting is the
+// expected value, except for absentFromMetadata, where it is the deleted value.
+type mismatch struct {
+	config.Setting
+	kind    mismatchKind
+	running string // "" if the key has no value
+}
+
+// runningBroker is what is known about the configuration of a running broker.
+type runningBroker struct {
+	id       int32
+	place    finding.Place
+	version  release.Release
+	configs  map[string]remote.BrokerConfig
+	metadata *image.Image // may be nil
+}
+
+func checkRunningDynamicConfigs(p *pass) {
+	configs := collect.BrokerConfigs{}
+	maps.Copy(configs, p.cluster.RemoteConfigs)
+	for _, n := range p.allNodes {
+		if n.facts.RunningConfig.Known() {
+			configs[n.NodeID] = n.facts.RunningConfig
+		}
+	}
+
+	_, clusterPlace := p.observedMetadata()
+	if clusterPlace.File == "" && len(p.cluster.Quorums) > 0 {
+		clusterPlace.File = p.cluster.Quorums[0].Address
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(configs)) {
+		if !configs[id].Known() {
+			p.skip(fmt.Sprintf("the running configuration of broker %d", id), configs[id].Reason.String())
+			continue
+		}
+		broker := runningBroker{
+			id:      id,
+			place:   p.placeOfNode(id, clusterPlace),
+			version: p.version,
+			configs: configs[id].Value,
+		}
+		if live := p.cluster.LiveMetadata; live.Known() {
+			broker.metadata = live.Value.Image
+		}
+
+		byKind := map[mismatchKind][]mismatch{}
+		for _, m := range confirmedMismatches(p, broker) {
+			byKind[m.kind] = append(byKind[m.kind], m)
+		}
+
+		// A rejected key with a listener prefix is missing from the broker's response.
+		if rejected := byKind[differsFromSynonym]; len(rejected) > 0 {
+			p.report(broker.rejectionFinding(slices.Concat(rejected, byKind[differsFromMetadata])))
+		} else if ignored := byKind[differsFromMetadata]; len(ignored) > 0 {
+			p.report(broker.ignoredFinding(ignored))
+		}
+		if returned := byKind[absentFromMetadata]; len(returned) > 0 {
+			p.report(broker.returnFinding(returned))
+		}
+	}
+}
+
+// confirmedMismatches omits the mismatches that may come from a change in progress. The
+// metadata and the broker's values are not read at the same moment.
+func confirmedMismatches(p *pass, broker runningBroker) []mismatch {
+	first := broker.mismatches()
+	if len(first) == 0 {
+		return nil
+	}
+
+	look := p.secondLook()
+	if look == nil || !look.Metadata.Known() || !look.BrokerConfigs[broker.id].Known() {
+		isUnconfirmed := func(m mismatch) bool { return m.kind != differsFromSynonym }
+		if look != nil && slices.ContainsFunc(first, isUnconfirmed) {
+			p.skip(fmt.Sprintf("the dynamic configs of broker %d", broker.id),
+				"they differed from the cluster metadata, and a second query to confirm the difference failed")
+		}
+		return slices.DeleteFunc(first, isUnconfirmed)
+	}
+
+	broker.configs = look.BrokerConfigs[broker.id].Value
+	broker.metadata = look.Metadata.Value.Image
+	second := broker.mismatches()
+	return slices.DeleteFunc(first, func(m mismatch) bool { return !slices.Contains(second, m) })
+}
+
+// mismatches compares each value with its first synonym and with the metadata. Kafka does
+// not return secrets, or the values of keys that it does not define.
+func (b runningBroker) mismatches() []mismatch {
+	var dynamic config.Dynamic
+	if b.metadata != nil {
+		dynamic = collect.DynamicConfigs(b.metadata, b.id)
+	}
+	keys := slices.Collect(maps.Keys(b.configs))
+	for key := range dynamic.Broker {
+		if _, isReported := b.configs[key]; !isReported && strings.HasPrefix(key, "listener.name.") {
+			keys = append(keys, key)
+		}
+	}
+
+	var found []mismatch
+	for _, key := range keys {
+		definition := config.Definition(b.version, key)
+		if definition == nil || definition.Type == release.TypePassword {
+			continue
+		}
+		running, hasValue := b.value(key)
+		differsFrom := func(value string) bool { return !config.SameValue(b.version, key, running, value) }
+
+		synonym, hasSynonym := b.firstSynonym(key)
+		isDynamic := hasSynonym && synonym.Source != config.FromFile
+		canChange := hasSynonym && hasValue && definition.Mode != release.ReadOnly
+		_, isInBrokerSet := dynamic.Broker[key]
+		_, isInDefaultSet := dynamic.Default[key]
+		isInMetadata := isInBrokerSet && synonym.Source == config.FromBroker ||
+			isInDefaultSet && synonym.Source == config.FromDefault
+
+		expected := config.Setting{Key: key, Value: dynamic.Default[key], Source: config.FromDefault}
+		if isInBrokerSet {
+			expected = config.Setting{Key: key, Value: dynamic.Broker[key], Source: config.FromBroker}
+		}
+
+		switch {
+		case (isDynamic || canChange) && differsFrom(synonym.Value):
+			found = append(found, mismatch{Setting: synonym, kind: differsFromSynonym, running: running})
+		case isDynamic && b.metadata != nil && !isInMetadata:
+			found = append(found, mismatch{Setting: synonym, kind: absentFromMetadata, running: running})
+		case (isInBrokerSet || isInDefaultSet) && differsFrom(expected.Value):
+			found = append(found, mismatch{Setting: expected, kind: differsFromMetadata, running: running})
+		}
+	}
+	slices.SortFunc(found, func(x, y mismatch) int { return topicDefaultsFirst(b.version, x.Key, y.Key) })
+	return found
+}
+
+// value returns the value that is in effect.
+func (b runningBroker) value(key string) (string, bool) {
+	if value := b.configs[key].Value; value != nil {
+		return *value, true
+	}
+	return "", false
+}
+
+// firstSynonym returns the value that should be in effect according to the broker itself.
+func (b runningBroker) firstSynonym(key string) (config.Setting, bool) {
+	first := b.configs[key].First
+	if first == nil {
+		return config.Setting{}, false
+	}
+	return config.Setting{Key: key, Value: first.Value, Source: first.Source}, true
+}
+
+// received returns the value that the broker tries to apply.
+func (b runningBroker) received(key string) (string, bool) {
+	if synonym, ok := b.firstSynonym(key); ok {
+		return synonym.Value, true
+	}
+	return b.value(key)
+}
+
+func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
+	f := dynamicConfigRejected.At(b.place, "broker %d has discarded its dynamic configs", b.id)
+	f.Severity = severityOfSettings(b.version, settingsOf(rejected))
+	f.Why = "The broker is running without these values, and ignores further changes of its dynamic configs."
+	if f.Severity == finding.Error {
+		f.Why = "The broker is serving topics with other settings than intended, and may delete records or accept " +
+			"writes with too few replicas."
+	}
+
+	rejection := config.RejectedChange(b.value, b.received)
+	if rejection == nil {
+		f.Fix = fmt.Sprintf(`Search the server log of broker %d for "could not be applied", and correct the value `+
+			"that the exception names.", b.id)
+		return f.WithEvidence(describeMismatches(rejected)...)
+	}
+
+	f.Message += " because of " + rejection.Key
+	alter := alterThroughBroker(b.metadata, b.id, config.FromBroker)
+	if rejection.Kind == config.ThreadCountJump {
+		// A per-broker value hides the rejected one, so the broker applies the rest at once.
+		f.Fix = fmt.Sprintf("Set a count that broker %d accepts, which takes effect without a restart: "+
+			"%s --add-config %s=%d", b.id, alter, rejection.Key, rejection.Nearest)
+	} else {
+		f.Fix = fmt.Sprintf("Remove the cordon of broker %d: %s --delete-config %s --add-config %s",
+			b.id, alter, rejection.Key, b.harmlessSetting())
+	}
+	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
+}
+
+func (b runningBroker) returnFinding(returned []mismatch) finding.Finding {
+	settings := settingsOf(returned)
+	f := deletedConfigReturns.At(b.place, "broker %d is running with the deleted dynamic config %s",
+		b.id, returned[0].Key)
+	f = f.WithEvidence("in effect, but not in the cluster metadata: " + describeSettings(b.version, settings))
+	f.Severity = severityOfSettings(b.version, settings)
+	f.Why = "The deleted values are in effect. Since Kafka 4.1, they can return from a broker's metadata snapshot."
+	if f.Severity == finding.Error {
+		f.Why = "The deleted values apply to the broker's topics. A short retention deletes records."
+	}
+	f.Fix = fmt.Sprintf("Set a harmless config so that broker %d replaces the deleted values: %s --add-config %s",
+		b.id, alterThroughBroker(b.metadata, b.id, returned[0].Source), b.harmlessSetting())
+	return f
+}
+
+func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
+	first := ignored[0]
+	f := dynamicConfigIgnored.At(b.place, "broker %d does not use the dynamic config %s",
+		b.id, text.Shortened(first.Key, maxShownValue))
+	f = f.WithEvidence(describeMismatches(ignored)...)
+	if reason := config.WhyIgnored(b.version, first.Setting); reason != "" {
+		f = f.WithEvidence(text.Shortened(reason, 2*maxShownValue))
+		f.Fix = fmt.Sprintf("Set a valid value, or delete the dynamic config: %s --delete-config %s",
+			alterThroughBroker(b.metadata, b.id, first.Source), text.ShellQuote(first.Key))
+	}
+	return f
+}
+
+// harmlessSetting returns harmlessKey with the value that the broker has without dynamic configs.
+func (b runningBroker) harmlessSetting() string {
+	if file := b.configs[harmlessKey].File; file != nil {
+		if value, err := strconv.ParseInt(strings.TrimSpace(*file), 10, 64); err == nil {
+			return fmt.Sprintf("%s=%d", harmlessKey, value)
+		}
+	}
+	return harmlessKey + "=" + harmlessDefault
+}
+
+func settingsOf(mismatches []mismatch) []config.Setting {
+	var settings []config.Setting
+	for _, m := range mismatches {
+		settings = append(settings, m.Setting)
+	}
+	return settings
+}
+
+// describeMismatches returns one line for each value.
+func describeMismatches(mismatches []mismatch) []string {
+	const maxLines = 20
+
+	var lines []string
+	for _, m := range mismatches[:min(len(mismatches), maxLines)] {
+		running := "no value"
+		if m.running != "" {
+			running = shownValue(m.Key, m.running)
+		}
+		lines = append(lines, fmt.Sprintf("%s should be %s, but the broker has %s",
+			text.Shortened(m.Key, maxShownValue), shownValue(m.Key, m.Value), running))
+	}
+	if len(mismatches) > maxLines {
+		lines = append(lines, "and "+text.Count(len(mismatches)-maxLines, "more value"))
+	}
+	return lines
+}
