@@ -35,6 +35,9 @@ type Pod struct {
 	LastOutput []string         `json:"lastOutput,omitempty"`
 	Errors     Fact[[]LogError] `json:"errors,omitzero"`
 
+	// MissingService is the Service that would give the pods their DNS names, if it does not exist.
+	MissingService string `json:"missingService,omitempty"`
+
 	HasFSGroup bool `json:"hasFsGroup,omitempty"`
 	// ClaimMounts are the paths at which Kafka's container mounts claims.
 	ClaimMounts []string `json:"claimMounts,omitempty"`
@@ -53,7 +56,7 @@ type PodState string
 const (
 	PodAbsent      PodState = "absent"      // the StatefulSet has not created the pod
 	PodUnscheduled PodState = "unscheduled" // no Kubernetes node can run the pod
-	PodBlocked     PodState = "blocked"     // the kubelet cannot create a container
+	PodBlocked     PodState = "blocked"     // the pod or a container cannot be created
 	PodExited      PodState = "exited"      // a container has failed, and may be restarting
 	PodStarting    PodState = "starting"    // nothing has failed, but Kafka is not ready
 	PodTerminating PodState = "terminating"

@@ -16,11 +16,11 @@ var (
 
 	// rootCauseRules and symptomRules list rules in the order in which one problem leads to
 	// another. All other rules, which concern configurations and starts, rank between them.
-	rootCauseRules = []*finding.Rule{disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader}
+	rootCauseRules = []*finding.Rule{serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader}
 	symptomRules   = slices.Concat(
-		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed},
+		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},
 		quorumRules,
-		[]*finding.Rule{nodeLog, notReady, podNotReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
+		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
 		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
 	)
 )

@@ -11,6 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 var podFailed = finding.Register(finding.Rule{
@@ -20,6 +22,14 @@ var podFailed = finding.Register(finding.Rule{
 		"The finding quotes the container's error.",
 	Why: "The node will not run until the cause is fixed.",
 	Fix: "Fix the quoted error. For more details, run 'kubectl describe pod' and 'kubectl logs'.",
+})
+
+var serviceMissing = finding.Register(finding.Rule{
+	Slug:     "service-missing",
+	Severity: finding.Error,
+	What:     "The nodes of a StatefulSet use DNS names under a Kubernetes Service that does not exist.",
+	Why:      "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
+	Fix:      "Create the Service with clusterIP: None and publishNotReadyAddresses: true, or apply its manifest again.",
 })
 
 var podNotReady = finding.Register(finding.Rule{
@@ -51,7 +61,7 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 	for _, pod := range pods {
 		if !pod.Errors.Known() && pod.Errors.Reason.Cause != collect.NotCollected {
 			notChecked = append(notChecked,
-				finding.Skipped{What: "the log of pod " + pod.Name, Because: pod.Errors.Reason.String()})
+				finding.Skipped{What: "the log or the events of pod " + pod.Name, Because: pod.Errors.Reason.String()})
 		}
 		if pod.State == collect.PodReady {
 			continue
@@ -67,6 +77,10 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 		groups[index].names = append(groups[index].names, pod.Name)
 	}
 
+	if index := slices.IndexFunc(pods, func(pod *collect.Pod) bool { return pod.MissingService != "" }); index >= 0 {
+		place := finding.Place{File: pods[index].Workload}
+		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pods[index].MissingService))
+	}
 	for _, g := range groups {
 		subject := "pod " + g.names[0]
 		if len(g.names) > 1 {
@@ -89,12 +103,11 @@ func explainPod(pod *collect.Pod) podProblem {
 	case collect.PodUnscheduled:
 		return podProblem{rule: podFailed, claim: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
 	case collect.PodBlocked:
-		return podProblem{
-			rule:     podFailed,
-			claim:    fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason),
-			evidence: []string{pod.Message},
-			fix:      describe,
+		claim := fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason)
+		if pod.Container == "" {
+			claim = fmt.Sprintf("Kubernetes cannot create the containers (%s)", pod.Reason)
 		}
+		return podProblem{rule: podFailed, claim: claim, evidence: []string{pod.Message}, fix: describe}
 	case collect.PodAbsent:
 		return podProblem{
 			rule:  podNotReady,
@@ -278,6 +291,23 @@ func removeStoredSymptoms(report *Report) {
 		return hasRule(f, brokerDown, replicasNotInSync)
 	})
 	report.checked = slices.DeleteFunc(report.checked, func(area Area) bool { return area == areaPartitions })
+}
+
+// ephemeralDataRules report that Kafka's data is not on a volume.
+var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.Slug, validate.LogDirInTmp.Slug}
+
+// warnAboutEphemeralData amends advice that is harmless for a manifest, but destroys the only
+// copy of the data when it is applied to running pods.
+func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
+	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == collect.PodReady }) {
+		return
+	}
+	for i, f := range findings {
+		if slices.Contains(ephemeralDataRules, f.Rule) && strings.HasPrefix(f.File, "k8s://") {
+			findings[i].Fix = "Save the data first, for example by mirroring the topics to another cluster. " +
+				"Any change to the pod template replaces the running pods and deletes their data. " + f.Fix
+		}
+	}
 }
 
 // recoverSources matches the start of a command from [recoverAdvice].

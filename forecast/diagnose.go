@@ -85,6 +85,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	}
 
 	adviseRecoveringPods(findings, pods)
+	warnAboutEphemeralData(findings, pods)
 	diagnosis.Findings = groupByCause(findings, nodes)
 	for _, area := range areas {
 		if slices.Contains(checked, area) {

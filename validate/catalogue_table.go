@@ -141,7 +141,7 @@ var catalogue = []*Rule{
 	// Kubernetes
 	{Rule: failure("pods-never-ready"), cluster: podsNeverReady},
 	{Rule: failure("voter-unreachable"), cluster: voterUnreachable},
-	{Rule: warning("data-in-pod"), cluster: dataInPod},
+	DataInPod,
 	{Rule: warning("disk-root-as-log-dir"), file: diskRootAsLogDir},
 	{Rule: warning("retention-exceeds-disk"), file: retentionExceedsDisk},
 }

@@ -106,6 +106,9 @@ func (f *finder) path(p string) error {
 	switch {
 	case p == Stdin:
 		f.add(p, true, nil)
+	case strings.HasPrefix(p, "k8s://"):
+		return fmt.Errorf("cannot validate %s: expected a file or directory; "+
+			"to check a running workload, use 'kraftctl doctor'", p)
 	case p == "":
 		return errors.New("PATH must not be empty")
 	case err == nil && info.IsDir():

@@ -66,3 +66,6 @@ func (r *Rule) Finding(place finding.Place, format string, args ...any) finding.
 	allRules()
 	return r.At(place, format, args...)
 }
+
+// DataInPod gets additional advice from package forecast if the pods are already running.
+var DataInPod = &Rule{Rule: warning("data-in-pod"), cluster: dataInPod}

@@ -83,6 +83,24 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 	}
 }
 
+func TestDoctorOnMissingObjects(t *testing.T) {
+	skipIfShort(t)
+	ns := deployExample(t, edit{"configMap:\n            name: kafka\n", "configMap:\n            name: kafka\n" +
+		"        - {name: tls, secret: {secretName: tls-missing}}\n"},
+		edit{"              readOnly: true\n", "              readOnly: true\n            - {name: tls, mountPath: /tls}\n"})
+	eventually(t, "the mount has failed", func() error {
+		if events := ns.kubectl("get", "events", "--field-selector=reason=FailedMount,involvedObject.name=kafka-0"); events.stdout == "" {
+			return fmt.Errorf("%s", events)
+		}
+		return nil
+	})
+	ns.checkFirstFinding(t, `(?s): error: .*secret "tls-missing" not found`)
+
+	ns.kubectl("delete", "service", "kafka").mustSucceed(t)
+	ns.checkFirstFinding(t, `: error: Service kafka does not exist`)
+	ns.awaitNoTemporaryPods(t)
+}
+
 func TestDoctorOnRunningCluster(t *testing.T) {
 	skipIfShort(t)
 	ns := startExample(t)

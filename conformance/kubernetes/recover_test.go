@@ -20,8 +20,8 @@ func (ns *namespace) runbookCommands(t *testing.T) []string {
 	for _, match := range regexp.MustCompile("```sh\n *(.*)\n").FindAllStringSubmatch(section, -1) {
 		commands = append(commands, strings.ReplaceAll(match[1], "prod", ns.name))
 	}
-	if len(commands) != 3 {
-		t.Fatalf("the runbook has the commands %q, want one each to stop, plan and start", commands)
+	if len(commands) != 4 {
+		t.Fatalf("the runbook has the commands %q, want one each to stop, plan, start and clean up", commands)
 	}
 	return commands
 }
@@ -78,5 +78,50 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	// The plan stays on the volumes, and must not get in the way of later starts.
 	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
 	ns.awaitReady(t, 3)
+	ns.awaitReplicated(t)
+	ns.checkRecords(t)
+
+	// Nor may it block the former seed node after that node has lost its log directory.
+	ns.kubectl("exec", "kafka-0", "--container=kafka", "--",
+		"mv", "/var/lib/kafka/data/kafka-logs", "/var/lib/kafka/data/old").mustSucceed(t)
+	ns.kubectl("delete", "pod", "kafka-0", "--now").mustSucceed(t)
+	eventually(t, "Kafka starts in kafka-0", func() error { return ns.kraftctlIn("kafka-0", "version").err() })
+	ns.checkRecords(t)
+
+	ns.paste(t, commands[3]).mustSucceed(t)
+	if left := ns.kubectl("exec", "kafka-0", "--container=kafka", "--", "ls", "/var/lib/kafka/data"); strings.Contains(left.stdout, "recovery-") {
+		t.Errorf("after the cleanup:\n%s\nwant no recovery files", left)
+	}
+}
+
+// TestRecoverWithoutClaims loses the first voter, which would bootstrap a second cluster if it
+// started without the plan before the deadline for the first deployment.
+func TestRecoverWithoutClaims(t *testing.T) {
+	skipIfShort(t)
+	ns := startExample(t)
+	ns.writeRecords(t, 1000)
+	ns.awaitReplicated(t)
+
+	commands := ns.runbookCommands(t)
+	ns.paste(t, commands[0]).mustSucceed(t)
+	ns.kubectl("wait", "pods", "--selector=app=kafka", "--for=delete", "--timeout="+patience.String())
+	ns.kubectl("delete", "pvc", "data-kafka-0", "data-kafka-1").mustSucceed(t)
+
+	if got := kraftctl("recover", ns.address(), "--dead=0", allowHelpers); !strings.Contains(got.stderr, "pass --dead 0,1") {
+		t.Errorf("%s\nwant the advice to add node 1 to --dead", got)
+	}
+
+	plan := kraftctl("recover", ns.address(), "--dead=0,1", allowHelpers)
+	expire := regexp.MustCompile(`kubectl .* patch configmap .*`).FindString(plan.stdout)
+	if expire == "" || strings.Contains(plan.stdout, "--apply") {
+		t.Fatalf("%s\nwant a command that expires the deadline, and no --apply command", plan)
+	}
+	ns.paste(t, expire).mustSucceed(t)
+
+	plan = kraftctl("recover", ns.address(), "--dead=0,1", allowHelpers)
+	applied := ns.paste(t, regexp.MustCompile(`kraftctl recover .* --apply \w+`).FindString(plan.stdout)).mustSucceed(t)
+	ns.paste(t, regexp.MustCompile(`kubectl .* scale .*`).FindString(applied)).mustSucceed(t)
+	ns.awaitReady(t, 3)
+	ns.awaitVoters(t, 0, 1, 2)
 	ns.checkRecords(t)
 }

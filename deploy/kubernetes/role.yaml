@@ -20,7 +20,7 @@ rules:
     resources: [pods]
     verbs: [get, list]
   - apiGroups: [""]
-    resources: [persistentvolumeclaims]
+    resources: [persistentvolumeclaims, events]
     verbs: [list]
   - apiGroups: [""]
     resources: [pods/exec, pods/portforward]

@@ -60,6 +60,13 @@ func (p *Plan) See(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	return cluster, nil
 }
 
+// IsCompleteFor reports whether a broker has already run in the recovered cluster. A broker's
+// epoch is the offset of its registration.
+func (p *Plan) IsCompleteFor(brokerID int32, cluster *Cluster) bool {
+	broker := cluster.State.Brokers[brokerID]
+	return broker != nil && broker.Epoch >= p.Seed.EndOffset
+}
+
 // refuseLeader explains why a leader whose log ends at the given epoch and offset must not
 // be followed.
 func (p *Plan) refuseLeader(leader, epoch int32, offset int64, hasSourceLog bool) error {

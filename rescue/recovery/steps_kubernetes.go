@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -14,6 +15,9 @@ type Pods interface {
 	StopCommands(nodeIDs []int32) []string
 	// StartCommands returns the commands that start the given nodes after they were stopped.
 	StartCommands(nodes []Node) []string
+	// FindObstacle returns why the pods cannot safely carry out a plan, or nil. Its hint says
+	// what to change.
+	FindObstacle(plan *Plan) *fault.Error
 	// CheckCommand returns the command that shows the state of the cluster.
 	CheckCommand() string
 }
@@ -52,6 +56,13 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 			}
 		}
 		return steps
+	}
+
+	if obstacle := opts.Pods.FindObstacle(plan); obstacle != nil {
+		return []Step{
+			newStep("Prepare the pods", fmt.Sprintf("This plan cannot be applied yet: %s. To fix that, %s", obstacle, obstacle.Hint)),
+			newStep("Create the plan again", "The new plan lists the remaining steps.", localCommands(planCommand(opts))...),
+		}
 	}
 
 	apply := newStep("Write the plan to the volumes",

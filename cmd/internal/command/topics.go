@@ -122,7 +122,7 @@ Flags:
 Required permissions in the namespace:
   get             statefulsets, configmaps, services, pods/log
   get, list       pods
-  list            persistentvolumeclaims
+  list            persistentvolumeclaims, events
   get, create     pods/exec, pods/portforward
   patch           pods/ephemeralcontainers (only for ephemeral containers)
   create, delete  pods (only for temporary pods)

@@ -42,11 +42,16 @@ func IsPodAddress(argument string) bool {
 func ParseAddress(argument string) (Address, error) {
 	namespace, rest, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
 	name, isPod := strings.CutPrefix(strings.TrimSuffix(rest, "/"), podSegment)
+	if !isPod {
+		name = strings.TrimPrefix(name, "statefulset/") // as kubectl and the findings spell it
+	}
 
 	var err error
 	switch {
 	case namespace == "" || name == "":
 		err = errors.New("both a namespace and a name are required")
+	case strings.Contains(name, "/"):
+		err = errors.New("it has too many parts")
 	case !objectName().MatchString(namespace), !objectName().MatchString(name):
 		err = errors.New(`the namespace and the name must consist of lowercase letters, digits, "-" and "."`)
 	}

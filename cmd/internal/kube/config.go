@@ -5,13 +5,17 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -211,9 +215,71 @@ func (w *Workload) Manifests(ctx context.Context) ([]manifest.File, error) {
 		Spec     map[string]any `json:"spec"`
 	}
 	if name := w.set.Spec.ServiceName; objectName().MatchString(name) {
-		if found, _ := getOne[service](ctx, w.client, w.Address.Namespace, "services", name); found != nil {
+		found, err := getOne[service](ctx, w.client, w.Address.Namespace, "services", name)
+		w.lacksService = found == nil && err == nil
+		if found != nil {
 			files = append(files, newManifestFile("v1", "Service", found.Metadata, map[string]any{"spec": found.Spec}))
 		}
 	}
 	return files, w.configMapError
+}
+
+// MissingService returns the name of the StatefulSet's Service if it does not exist although a
+// member's configuration uses DNS names under it. [Workload.Manifests] must have been called.
+func (w *Workload) MissingService(member *Member) string {
+	if !w.lacksService || !member.Config.Known() {
+		return ""
+	}
+	name := w.set.Spec.ServiceName
+	podName := regexp.MustCompile(regexp.QuoteMeta(w.Address.Name) + `-\d+\.` + regexp.QuoteMeta(name) + `[.:]`)
+	if !podName.Match(member.Config.Value.StorageSettings().Text) {
+		return ""
+	}
+	return name
+}
+
+var (
+	deadlineFlag      = text.LazyRegexp(`--first-deployment-until[= ]+["']?([^\s"']+)`)
+	wholeVariableName = text.LazyRegexp(`^\$[({]?(\w+)[)}]?$`)
+)
+
+// Deadline is the value of ensure's --first-deployment-until flag.
+type Deadline struct {
+	Time time.Time // zero if the flag is missing or its value is not known
+
+	// ExpireCommand sets the deadline to the past. It is empty unless a ConfigMap has the value.
+	ExpireCommand string
+}
+
+// FirstDeploymentDeadline returns the time until which a member with an empty volume may
+// bootstrap a new cluster.
+func (w *Workload) FirstDeploymentDeadline(member *Member) Deadline {
+	ensure := member.ensureContainer()
+	if ensure == nil {
+		return Deadline{}
+	}
+	flag := deadlineFlag().FindStringSubmatch(strings.Join(slices.Concat(ensure.Command, ensure.Args), " "))
+	if flag == nil {
+		return Deadline{}
+	}
+
+	var deadline Deadline
+	value := flag[1]
+	for _, v := range ensure.Env {
+		if name := wholeVariableName().FindStringSubmatch(flag[1]); name == nil || name[1] != v.Name {
+			continue
+		}
+		value = v.Value
+		source := v.ValueFrom.ConfigMapKeyRef
+		for _, cm := range w.configMaps {
+			if cm.Metadata.Name == source.Name {
+				value = cm.Data[source.Key]
+				patch := fmt.Sprintf(`{"data":{%q:"2000-01-01T00:00:00Z"}}`, source.Key)
+				deadline.ExpireCommand = w.client.Command(w.Address.Namespace, "patch", "configmap", source.Name, "--patch", patch)
+			}
+		}
+	}
+
+	deadline.Time, _ = time.Parse(time.RFC3339, value) // an invalid value is an unknown one
+	return deadline
 }

@@ -21,8 +21,8 @@ const (
 	// subPath.
 	helperVolumes = "/volumes/"
 
-	// helperStartTimeout includes attaching a volume and pulling the image.
-	helperStartTimeout = 2 * time.Minute
+	// DefaultStartTimeout leaves time to attach a volume and to pull the image.
+	DefaultStartTimeout = 2 * time.Minute
 	// schedulingTimeout is how long a temporary pod may be reported as unschedulable.
 	schedulingTimeout = 20 * time.Second
 	pollInterval      = 500 * time.Millisecond
@@ -129,6 +129,11 @@ func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 		}
 	}
 
+	// A ReadWriteOnce volume may already be attached to the node of the member's pod.
+	if m.lacksSandbox() && m.pod.Spec.NodeName != "" {
+		spec["nodeName"] = m.pod.Spec.NodeName
+	}
+
 	labels := map[string]string{"app.kubernetes.io/managed-by": "kraftctl"}
 	return map[string]any{
 		"apiVersion": "v1",
@@ -141,7 +146,13 @@ func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 // needsTemporaryPod reports whether no pod has mounted the member's volumes.
 func (m *Member) needsTemporaryPod() bool {
 	hasEnded := m.pod.Status.Phase == "Failed" || m.pod.Status.Phase == "Succeeded"
-	return m.pod.Spec.NodeName == "" || !m.HasPod || hasEnded
+	return m.pod.Spec.NodeName == "" || !m.HasPod || hasEnded || m.lacksSandbox()
+}
+
+// lacksSandbox reports whether the kubelet cannot start any container of the pod yet, for
+// example because a Secret that the pod mounts does not exist.
+func (m *Member) lacksSandbox() bool {
+	return m.pod.condition("PodReadyToStartContainers").Status == "False"
 }
 
 // checkHelperCanStart returns why a helper cannot reach the member's volumes, or nil.
@@ -201,8 +212,8 @@ func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *h
 }
 
 // awaitHelper waits until the container h of a pod is running.
-func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper) error {
-	for waited := time.Duration(0); ; waited += pollInterval {
+func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper, timeout time.Duration) error {
+	for started := time.Now(); ; {
 		p, err := getOne[pod](ctx, c, target.Namespace, "pods", target.Name)
 		switch {
 		case err != nil:
@@ -212,7 +223,7 @@ func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper) err
 		case p.statusOf(h.Name).State.Running != nil:
 			return nil
 		}
-		if err := explainHelperFailure(p, h, waited); err != nil {
+		if err := explainHelperFailure(p, h, time.Since(started), timeout); err != nil {
 			return err
 		}
 
@@ -226,7 +237,7 @@ func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper) err
 
 // explainHelperFailure returns why a helper that is not running will not start, or nil if it
 // still may.
-func explainHelperFailure(p *pod, h *helper, waited time.Duration) error {
+func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) error {
 	const passImage = "pass a kraftctl image that the cluster can pull, of the same version as this kraftctl, with --image"
 	state := p.statusOf(h.Name).State
 	scheduled := p.condition("PodScheduled")
@@ -242,9 +253,9 @@ func explainHelperFailure(p *pod, h *helper, waited time.Duration) error {
 		return fmt.Errorf("container %s of pod %s cannot start: %s", h.Name, p.Metadata.Name, state.Waiting.Message)
 	case scheduled.Status == "False" && waited >= schedulingTimeout:
 		return fmt.Errorf("the temporary pod %s cannot be scheduled: %s", p.Metadata.Name, scheduled.Message)
-	case waited >= helperStartTimeout:
+	case waited >= timeout:
 		return fault.New(fault.Failure, "look for volumes that fail to attach with 'kubectl get events'",
-			"container %s of pod %s did not start within %s", h.Name, p.Metadata.Name, helperStartTimeout)
+			"container %s of pod %s did not start within %s", h.Name, p.Metadata.Name, timeout)
 	default:
 		return nil
 	}

@@ -135,7 +135,7 @@ func TestClaimsCountAsMembersOnlyWithoutReplicas(t *testing.T) {
 		claims = append(claims, &claim{Metadata: objectMeta{Name: name}})
 	}
 
-	for replicas, want := range map[int][]string{0: {"kafka-0", "kafka-2"}, 2: {"kafka-0", "kafka-1"}} {
+	for replicas, want := range map[int][]string{0: {"kafka-0", "kafka-1", "kafka-2"}, 2: {"kafka-0", "kafka-1"}} {
 		set := decodeYAML[statefulSet](t, `
 metadata: {name: kafka, namespace: prod}
 spec:

@@ -12,18 +12,13 @@ import (
 type objectMeta struct {
 	Name        string            `json:"name"`
 	Namespace   string            `json:"namespace,omitempty"`
+	UID         string            `json:"uid,omitempty"`
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
 
 	// DeletionTimestamp is set while the object is terminating. For a pod, it is the end of
 	// the grace period.
-	DeletionTimestamp *time.Time       `json:"deletionTimestamp,omitempty"`
-	OwnerReferences   []ownerReference `json:"ownerReferences,omitempty"`
-}
-
-type ownerReference struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
+	DeletionTimestamp *time.Time `json:"deletionTimestamp,omitempty"`
 }
 
 type pod struct {
@@ -77,6 +72,10 @@ type variable struct {
 		FieldRef struct {
 			FieldPath string `json:"fieldPath"`
 		} `json:"fieldRef"`
+		ConfigMapKeyRef struct {
+			Name string `json:"name"`
+			Key  string `json:"key"`
+		} `json:"configMapKeyRef"`
 	} `json:"valueFrom"`
 }
 
@@ -223,4 +222,10 @@ type claim struct {
 type configMap struct {
 	Metadata objectMeta        `json:"metadata"`
 	Data     map[string]string `json:"data"`
+}
+
+type event struct {
+	Reason        string    `json:"reason"`
+	Message       string    `json:"message"`
+	LastTimestamp time.Time `json:"lastTimestamp"`
 }

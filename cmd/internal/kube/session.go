@@ -21,6 +21,8 @@ import (
 // maxParallelMembers keeps a large cluster from exhausting this machine's processes.
 const maxParallelMembers = 16
 
+const deleteAttempts = 4
+
 // ConsentFlag allows helpers without asking.
 const ConsentFlag = "--allow-helper-containers"
 
@@ -30,8 +32,8 @@ type Session struct {
 
 	// Image is the kraftctl image for helpers. If it is empty, the pod's own is used.
 	Image string
-	// Timeout bounds one transfer.
-	Timeout time.Duration
+	// StartTimeout bounds the start of a helper, and Timeout bounds one transfer.
+	StartTimeout, Timeout time.Duration
 	// Rand supplies the names of helpers.
 	Rand io.Reader
 
@@ -208,7 +210,7 @@ func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 	if err != nil {
 		return err
 	}
-	h := member.newHelper(name, s.imageFor(member), task.writes, helperStartTimeout+s.Timeout)
+	h := member.newHelper(name, s.imageFor(member), task.writes, s.StartTimeout+s.Timeout)
 
 	target := member.Address
 	if member.needsTemporaryPod() {
@@ -221,7 +223,7 @@ func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 		return err
 	}
 
-	if err := s.Client.awaitHelper(ctx, target, h); err != nil {
+	if err := s.Client.awaitHelper(ctx, target, h, s.StartTimeout); err != nil {
 		return err
 	}
 	return s.runAt(ctx, site{pod: target.Name, container: &h.container, executable: imageExecutable}, task)
@@ -266,7 +268,15 @@ func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 	var failures []error
 	for namespace, names := range byNamespace {
 		args := slices.Concat([]string{"delete", "pods"}, names)
-		_, err := s.Client.request(ctx, namespace, nil, append(args, "--ignore-not-found", "--wait=false")...)
+
+		// A repeated Ctrl-C also reaches kubectl, so one failure does not prove anything.
+		var err error
+		for range deleteAttempts {
+			_, err = s.Client.request(ctx, namespace, nil, slices.Concat(args, []string{"--ignore-not-found", "--wait=false"})...)
+			if err == nil || isDenied(err) {
+				break
+			}
+		}
 		if err != nil {
 			failures = append(failures, fault.New(fault.Failure, "run '"+s.Client.Command(namespace, args...)+"'",
 				"cannot delete the temporary pod %s: %s", text.And(names), err.Error()))

@@ -32,6 +32,10 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 		facts.DescribeCommand = w.client.Command(namespace, "describe", "statefulset", setName)
 	}
 
+	if facts.State == collect.PodAbsent || facts.State == collect.PodStarting && member.lacksSandbox() {
+		w.addBlockingEvent(ctx, member, facts, now)
+	}
+
 	status := member.pod.statusOf(facts.Container)
 	isRunning := status.State.Running != nil
 	if facts.State != collect.PodExited && (facts.State != collect.PodStarting || !isRunning) {
@@ -67,6 +71,41 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 	}
 	facts.SetLog(text, settings)
 	return facts
+}
+
+// blockingReasons are the events that explain why a pod or its sandbox has not been created.
+var blockingReasons = []string{"FailedCreate", "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"}
+
+// addBlockingEvent looks for a recent event that keeps a pod from starting. The status of the
+// pod does not show these failures.
+func (w *Workload) addBlockingEvent(ctx context.Context, member *Member, facts *collect.Pod, now time.Time) {
+	// The controllers retry, and so renew the event, at least this often.
+	const maxAge = 20 * time.Minute
+
+	subject := member.pod.Metadata.UID
+	if !member.HasPod {
+		if w.set == nil || w.set.Spec.Replicas == 0 {
+			return
+		}
+		subject = w.set.Metadata.UID
+	}
+	events, err := getAll[event](ctx, w.client, member.Address.Namespace,
+		"events", "--field-selector=type=Warning,involvedObject.uid="+subject)
+	if err != nil {
+		facts.Errors = collect.NotKnown[[]collect.LogError](collect.ReasonOf(collect.NotAvailable, err))
+		return
+	}
+
+	slices.SortStableFunc(events, func(a, b *event) int { return a.LastTimestamp.Compare(b.LastTimestamp) })
+	for _, e := range events {
+		isAboutPod := member.HasPod || strings.Contains(e.Message, member.Name()+" ")
+		if isAboutPod && slices.Contains(blockingReasons, e.Reason) && now.Sub(e.LastTimestamp) < maxAge {
+			facts.State = collect.PodBlocked
+			facts.Container = ""
+			facts.Reason = e.Reason
+			facts.Message = e.Message
+		}
+	}
 }
 
 // summarizeStatus returns the facts that follow from the pod object alone.

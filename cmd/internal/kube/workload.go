@@ -36,6 +36,9 @@ type Workload struct {
 	set        *statefulSet // nil unless a StatefulSet manages the pods
 	configMaps []*configMap
 
+	// lacksService is true if [Workload.Manifests] has found that the StatefulSet's Service does not exist.
+	lacksService bool
+
 	// configMapError is set if the ConfigMaps could not be read.
 	configMapError error
 }
@@ -115,18 +118,14 @@ func (c *Client) findStatefulSet(ctx context.Context, address Address) (*Workloa
 // claim beyond the replica count was left behind by a scale-down and is not a member.
 func membersOfSet(set *statefulSet, pods []*pod, claims []*claim) ([]*Member, error) {
 	podPrefix := set.Metadata.Name + "-"
-	existing := map[int]*pod{}
-	for i := range min(set.Spec.Replicas, maxReplicas) {
-		existing[set.Spec.Ordinals.Start+i] = nil
+	replicas := set.Spec.Replicas
+	if replicas == 0 {
+		replicas = formerReplicas(set, claims)
 	}
-	if set.Spec.Replicas == 0 {
-		for _, template := range set.Spec.VolumeClaimTemplates {
-			for _, claim := range claims {
-				if ordinal, ok := ordinalOf(claim.Metadata.Name, template.Metadata.Name+"-"+podPrefix); ok {
-					existing[ordinal] = nil
-				}
-			}
-		}
+
+	existing := map[int]*pod{}
+	for i := range min(replicas, maxReplicas) {
+		existing[set.Spec.Ordinals.Start+i] = nil
 	}
 	for _, p := range pods {
 		if ordinal, ok := ordinalOf(p.Metadata.Name, podPrefix); ok {
@@ -143,6 +142,24 @@ func membersOfSet(set *statefulSet, pods []*pod, claims []*claim) ([]*Member, er
 		members = append(members, member)
 	}
 	return members, nil
+}
+
+// formerReplicas estimates the replica count that a StatefulSet had before it was scaled to
+// zero. The claims of the last pods may be lost, so the applied manifest also counts.
+func formerReplicas(set *statefulSet, claims []*claim) int {
+	var applied statefulSet
+	manifest := set.Metadata.Annotations["kubectl.kubernetes.io/last-applied-configuration"]
+	_ = json.Unmarshal([]byte(manifest), &applied) // other tools do not set the annotation
+
+	replicas := applied.Spec.Replicas
+	for _, template := range set.Spec.VolumeClaimTemplates {
+		for _, claim := range claims {
+			if ordinal, ok := ordinalOf(claim.Metadata.Name, template.Metadata.Name+"-"+set.Metadata.Name+"-"); ok {
+				replicas = max(replicas, ordinal-set.Spec.Ordinals.Start+1)
+			}
+		}
+	}
+	return replicas
 }
 
 // memberOfSet returns the member with an ordinal. p is nil if its pod does not exist.

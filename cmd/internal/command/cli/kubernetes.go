@@ -5,8 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -23,6 +27,7 @@ type kubernetesState struct {
 	client       kube.Client
 	image        string
 	allowHelpers bool
+	startTimeout time.Duration // zero for the default
 
 	workloads map[kube.Address]*kube.Workload
 
@@ -102,18 +107,31 @@ func PodAddresses(workload *kube.Workload) []string {
 	return text.Each(workload.Members, func(member *kube.Member) string { return member.Address.String() })
 }
 
+// LimitHelperStart sets how long to wait for a helper container, for a command that is still
+// useful without the volumes.
+func (app *App) LimitHelperStart(timeout time.Duration) {
+	app.kubernetes.startTimeout = timeout
+}
+
 // RunOnVolumes runs tasks on the volumes of pods, and sets their results. If that requires
 // helper containers, it first announces them and obtains the user's consent.
 func (app *App) RunOnVolumes(tasks []*kube.Task) error {
 	ctx, stop := Interruptible()
 	defer stop()
 
+	// Closing the terminal must not leave temporary pods behind either.
+	if hangup := os.Signal(syscall.SIGHUP); !signal.Ignored(hangup) {
+		ctx, stop = signal.NotifyContext(ctx, hangup)
+		defer stop()
+	}
+
 	session := &kube.Session{
-		Client:  &app.kubernetes.client,
-		Image:   app.kubernetes.image,
-		Timeout: cmp.Or(app.hosts.timeout, transport.DefaultTimeout),
-		Rand:    app.Rand,
-		Confirm: func(changes []string) bool { return app.confirmHelpers(ctx.Done(), changes) },
+		StartTimeout: cmp.Or(app.kubernetes.startTimeout, kube.DefaultStartTimeout),
+		Client:       &app.kubernetes.client,
+		Image:        app.kubernetes.image,
+		Timeout:      cmp.Or(app.hosts.timeout, transport.DefaultTimeout),
+		Rand:         app.Rand,
+		Confirm:      func(changes []string) bool { return app.confirmHelpers(ctx.Done(), changes) },
 	}
 	if err := session.Run(ctx, tasks); err != nil {
 		app.Warn(err, "The pod will exit by itself, but remain listed until you delete it.")

@@ -4,12 +4,16 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
+
+// helperStartTimeout keeps doctor quick when a volume cannot be mounted.
+const helperStartTimeout = 15 * time.Second
 
 // workloadFacts are what Kubernetes reports about the k8s:// arguments.
 type workloadFacts struct {
@@ -22,6 +26,8 @@ type workloadFacts struct {
 // readWorkloads reads the specifications, states and logs of the pods that args refer to. It
 // returns args with each k8s:// address replaced by the addresses of the volumes to read.
 func readWorkloads(app *cli.App, args []string) (*workloadFacts, []string, error) {
+	app.LimitHelperStart(helperStartTimeout)
+
 	facts := &workloadFacts{}
 	var expanded []string
 	for _, arg := range args {
@@ -53,6 +59,10 @@ func (f *workloadFacts) add(app *cli.App, workload *kube.Workload) {
 	}
 	manifests, err := workload.Manifests(ctx)
 	group.Wait()
+
+	for i, member := range workload.Members {
+		pods[i].MissingService = workload.MissingService(member)
+	}
 	f.pods = append(f.pods, pods...)
 
 	name := "the configuration of " + workload.Address.String()

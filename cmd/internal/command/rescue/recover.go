@@ -228,7 +228,9 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		}
 	}
 
-	return o.withPlan(app, args, func(plan *recovery.Plan) error {
+	hasPlan := false
+	err = o.withPlan(app, args, func(plan *recovery.Plan) error {
+		hasPlan = true
 		if o.apply != "" && writesToPods {
 			return o.applyToPods(app, pods, plan)
 		}
@@ -239,6 +241,10 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+next))
 		return cli.Verdict(err, !plan.LosesData())
 	})
+	if !hasPlan {
+		return pods.explainUndeclaredLosses(err, o.Dead)
+	}
+	return err
 }
 
 // readNodeConfig reads the configuration of a node, or of standard input for "-".

@@ -448,6 +448,10 @@ func NewEnsure(app *cli.App) *cobra.Command {
 			node:           start.Node,
 		}
 		startsFirst, err := f.prepareStart()
+		if fault.KindOf(err) == fault.Conflict && f.cluster != nil && plan.IsCompleteFor(f.node.NodeID, f.cluster) {
+			// The plan was left on the disk. What has happened since is for the usual checks.
+			return setup.Recovery{}, nil
+		}
 		return setup.Recovery{HasPlan: plan.HasNode(f.node.NodeID), StartsFirst: startsFirst}, err
 	})
 }

@@ -24,6 +24,11 @@ type podNode struct {
 	id           int32 // -1 if neither the configuration nor the volume shows it
 	isController bool
 	logDir       string // the metadata log directory; empty if it is unknown
+	isEmpty      bool   // the node has no volume, or an empty one
+
+	// mayBootstrap is true unless the deadline for the first deployment is known to have passed.
+	mayBootstrap bool
+	deadline     kube.Deadline
 }
 
 // podNodes implements [recovery.Pods].
@@ -65,7 +70,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 		// A volume that may hold the best log or replica must not be skipped by accident.
 		isDead := node.id >= 0 && slices.Contains(o.Dead, node.id)
 		switch err := app.HostError(address); {
-		case app.IsEmptyPod(address):
+		case node.isEmpty:
 			if !isDead {
 				app.Warn(errors.New(address+" has no formatted volume"), "If its data is lost, add its node ID to --dead.")
 			}
@@ -111,7 +116,11 @@ func (n *podNode) identify(app *cli.App) error {
 		n.logDir = settings.MetadataLogDir
 	}
 
+	n.deadline = n.workload.FirstDeploymentDeadline(n.Member)
+	n.mayBootstrap = n.deadline.Time.IsZero() || n.deadline.Time.After(app.Now())
+
 	address := n.Address.String()
+	n.isEmpty = app.IsEmptyPod(address)
 	if app.HostError(address) != nil {
 		return nil //nolint:nilerr // the caller reports the error
 	}
@@ -229,41 +238,92 @@ type delivery struct {
 	isRequired bool // the recovery must not proceed without it
 }
 
-// planDeliveries checks that the plan can be applied, and returns the deliveries for the seed
-// node and for the others. It returns a warning for each node that will not receive the plan.
-func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error, err error) {
+func (n *podNode) isControllerIn(plan *recovery.Plan) bool {
+	return n.isController || n.id == plan.Seed.NodeID || slices.Contains(plan.Quorum.Voters, n.id)
+}
+
+func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 	for _, id := range append([]int32{plan.Seed.NodeID}, plan.Quorum.Surviving...) {
 		if nodes.find(id) == nil {
-			return seed, nil, nil, fault.New(fault.Usage, "also pass the address of that node's StatefulSet",
-				"controller %d needs the plan, but is not one of the pods; nothing was written", id)
+			return fault.New(fault.Usage, "also pass the address of that node's StatefulSet",
+				"controller %d needs the plan, but is not one of the pods", id)
 		}
 	}
 
+	for _, node := range nodes {
+		if !node.isControllerIn(plan) {
+			continue
+		}
+		if node.HasStartedKafka() {
+			return fault.New(fault.Conflict, "stop the controllers with: "+node.workload.ScaleCommand(0),
+				"the controller in pod %s is running", node.Name())
+		}
+		if _, err := node.LocatePlan(node.logDir); err != nil {
+			return fault.New(fault.Conflict,
+				"add an init container that mounts the whole claim and runs 'kraftctl ensure', as in "+
+					"deploy/kubernetes/kafka.yaml, while the StatefulSet has no replicas",
+				"pod %s cannot carry out a plan, because %w", node.Name(), err)
+		}
+	}
+
+	// A controller without a claim cannot receive the plan. If it starts before the recovered
+	// node is reachable, only the deadline tells it that the cluster already exists.
+	seed := nodes.find(plan.Seed.NodeID)
+	for _, id := range plan.Quorum.Voters {
+		node := nodes.find(id)
+		if node != nil && !node.HasNoVolume() {
+			continue
+		}
+		if node = cmp.Or(node, seed); !node.mayBootstrap {
+			continue
+		}
+
+		hint := "set --first-deployment-until in the arguments of 'kraftctl ensure' to a time in the past"
+		if command := node.deadline.ExpireCommand; command != "" {
+			hint = "move the deadline for the first deployment to the past: " + command
+		}
+		return fault.New(fault.Conflict, hint,
+			"controller %d has no claim to store the plan on, and could bootstrap a second cluster", id)
+	}
+	return nil
+}
+
+// explainUndeclaredLosses replaces a refusal that takes controllers without data for survivors.
+func (nodes podNodes) explainUndeclaredLosses(refusal error, dead []int32) error {
+	var lost []int32
+	for _, node := range nodes {
+		if node.isEmpty && node.isController && !slices.Contains(dead, node.id) {
+			lost = append(lost, node.id)
+		}
+	}
+	if len(lost) == 0 || fault.KindOf(refusal) != fault.Conflict {
+		return refusal
+	}
+
+	all := strings.Join(text.Strings(slices.Sorted(slices.Values(slices.Concat(dead, lost)))), ",")
+	return fault.New(fault.Usage, "restore the original volumes if you can; otherwise, pass --dead "+all,
+		"the data of %s is missing, but --dead does not include it", text.Nodes("controller", lost))
+}
+
+// planDeliveries returns the deliveries for the seed node and for the others, and a warning for
+// each broker that will not receive the plan. The plan must have no obstacle.
+func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error) {
 	files := plan.Delivery()
 	for _, node := range nodes {
 		isSeed := node.id == plan.Seed.NodeID
-		isController := isSeed || node.isController || slices.Contains(plan.Quorum.Voters, node.id)
-		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id)
-		if isController && node.HasStartedKafka() {
-			return seed, nil, nil, fault.New(fault.Conflict, "stop the controllers with: "+node.workload.ScaleCommand(0),
-				"cannot apply the recovery plan while the controller in pod %s is running; nothing was written", node.Name())
-		}
+		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id) ||
+			node.isControllerIn(plan) && node.mayBootstrap && !node.HasNoVolume()
 		if node.HasNoVolume() && !isRequired {
 			continue
 		}
 
 		location, err := node.LocatePlan(node.logDir)
-		switch {
-		case err != nil && isController:
-			return seed, nil, nil, fault.New(fault.Conflict,
-				"see \"Recover on Kubernetes\" in the recovery runbook for what the pods must provide",
-				"cannot apply the recovery plan to pod %s: %w; nothing was written", node.Name(), err)
-		case err != nil:
+		if err != nil {
 			skipped = append(skipped, fmt.Errorf("pod %s will not receive the plan: %w", node.Name(), err))
 			continue
 		}
 
-		task := kube.DeliverTask(node.Member, location, isController, func() io.Reader {
+		task := kube.DeliverTask(node.Member, location, node.isControllerIn(plan), func() io.Reader {
 			reader, writer := io.Pipe()
 			go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
 			return reader
@@ -274,15 +334,19 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 			others = append(others, delivery{Task: task, isRequired: isRequired})
 		}
 	}
-	return seed, others, skipped, nil
+	return seed, others, skipped
 }
 
 // applyToPods writes the plan to the volumes of the pods.
 func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recovery.Plan) error {
-	seed, others, skipped, err := nodes.planDeliveries(plan)
-	if err = cmp.Or(err, plan.Agree(o.apply, o.consent)); err != nil {
+	if obstacle := nodes.FindObstacle(plan); obstacle != nil {
+		return fault.New(obstacle.Code, obstacle.Hint, "cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
+	}
+	if err := plan.Agree(o.apply, o.consent); err != nil {
 		return err
 	}
+
+	seed, others, skipped := nodes.planDeliveries(plan)
 	for _, warning := range skipped {
 		app.Warn(warning, "The broker's disks will not be checked against the plan when it starts.")
 	}

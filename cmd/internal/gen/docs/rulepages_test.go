@@ -37,7 +37,7 @@ var reporters = []struct {
 	},
 	{
 		"`kraftctl doctor`, when you pass a `k8s://NAMESPACE/NAME` address",
-		[]string{"pod-failed", "pod-not-ready"},
+		[]string{"pod-failed", "pod-not-ready", "service-missing"},
 	},
 	{
 		"`kraftctl inspect compare`, which compares the metadata logs of several nodes, for example after an outage",
