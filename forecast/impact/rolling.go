@@ -109,7 +109,10 @@ type Next struct {
 	Report *Report `json:"impact,omitempty"` // what does not work until they are back
 }
 
-const waitPrefix = "wait: "
+const (
+	waitPrefix = "wait: "
+	stopPrefix = "stop: "
+)
 
 // Wait returns the answer that no node may restart yet.
 func Wait(reason string) *Next {
@@ -118,6 +121,27 @@ func Wait(reason string) *Next {
 
 // Loss reports whether something does not work meanwhile, or no node may restart.
 func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
+
+// StopOnImpact returns n if its nodes can restart without affecting availability. Otherwise,
+// it returns an answer that has no nodes and explains the impact.
+func (n *Next) StopOnImpact() *Next {
+	if len(n.Nodes) == 0 || !n.Report.Loss() && n.Report.Quorum != nil {
+		return n
+	}
+
+	verb := "would"
+	if !n.Report.Loss() {
+		verb = "could" // the voters are unknown
+	}
+	reason := fmt.Sprintf("restarting %s %s affect availability, and no remaining node is safer: %s",
+		text.Nodes("node", n.Nodes), verb, strings.Join(text.Each(n.Report.lines(), strings.TrimSpace), "; "))
+	return &Next{Version: 1, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
+}
+
+// IsStopped reports whether [Next.StopOnImpact] has rejected the step. Waiting does not help then.
+func (n *Next) IsStopped() bool {
+	return len(n.Nodes) == 0 && n.Report != nil
+}
 
 // Next returns the step of a rolling restart that the state of this moment allows: one node, or with racks the brokers of one. While any node or
 // replica is missing, none may stop. Brokers go first, the active controller last; where every step loses something, the least does.
@@ -182,12 +206,29 @@ func (r *Report) worse(than *Report) int {
 // missed by nobody.
 func (c *Cluster) missing(needed []Step) (reasons []string) {
 	partitions := map[int32]int{}
-	for _, p := range c.State.Topics.All() {
+	var moving []string
+	receivers := map[int32]bool{}
+	for topic, p := range c.State.Topics.All() {
+		isMoving := false
 		for _, id := range p.Replicas {
-			if !slices.Contains(p.ISR, id) {
+			switch {
+			case slices.Contains(p.ISR, id):
+			case slices.Contains(p.Adding, id):
+				isMoving = true
+				receivers[id] = true
+			default:
 				partitions[id]++
 			}
 		}
+		if isMoving {
+			moving = append(moving, fmt.Sprintf("%s-%d", topic.Name, p.ID))
+		}
+	}
+
+	if len(moving) > 0 {
+		reasons = append(reasons, fmt.Sprintf("a reassignment is still copying %s (%s) to %s",
+			text.Count(len(moving), "partition"), text.Some(moving),
+			text.Nodes("broker", slices.Sorted(maps.Keys(receivers)))))
 	}
 	for _, id := range c.Silent {
 		if partitions[id] == 0 && slices.ContainsFunc(needed, func(s Step) bool { return s.Node == id }) {
@@ -380,6 +421,9 @@ The order can change after each restart. To get the next step from the live clus
 func (n *Next) Sentence() string {
 	if reason, waits := strings.CutPrefix(n.Reason, waitPrefix); waits {
 		return "do not restart any node yet: " + reason
+	}
+	if reason, stops := strings.CutPrefix(n.Reason, stopPrefix); stops {
+		return "do not restart any node: " + reason
 	}
 	return n.Reason
 }

@@ -189,6 +189,7 @@ type restartRound struct {
 	app                    *cli.App
 	address, since, config string
 	next, racks            bool
+	stopOnImpact           bool
 	wait                   time.Duration
 
 	// began is the state in which the round began, once it is known, and now that of the last look.
@@ -215,11 +216,14 @@ The node ID goes to standard output, and the reason for the choice goes to stand
 
 Each run checks the running cluster. The command does not print a node while any of these is true:
   - A node is down.
-  - A replica is out of sync.
+  - A replica is out of sync, or a reassignment is still copying a replica.
   - The active controller is still loading metadata.
 
 Otherwise, it prints the node whose restart has the least impact, and leaves the active controller
 for last. If every remaining restart would affect availability, the command still prints a node.
+With --stop-on-impact, it prints no node and exits with code 1 instead, even with --wait. A restart
+affects availability if a partition would go offline, reject writes with acks=all or risk losing
+records, or if the controller quorum would lose its majority.
 
 A voter that was removed by a scale-down counts as down until you run 'kraftctl quorum leave'.
 
@@ -232,7 +236,7 @@ on the cluster.
 
 Exit codes:
   0  a node ID was printed, or all nodes have been restarted (standard output is then empty)
-  1  no node can be restarted yet
+  1  no node can be restarted yet, or --stop-on-impact has stopped the rolling restart
   2  invalid arguments or security settings`,
 		Example: `  started=$(date -u +%FT%TZ)
   while :; do
@@ -262,6 +266,8 @@ Exit codes:
 	flags.StringVar(&r.since, "since", "",
 		"`time` when the rolling restart began: an RFC 3339 time, or an age such as 15m (default: now)")
 	flags.DurationVar(&r.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
+	flags.BoolVar(&r.stopOnImpact, "stop-on-impact", false,
+		"exit with code 1 if the next restart would block writes or cost the quorum its majority")
 	flags.BoolVar(&r.racks, "rack", false, "print several brokers of one rack, to be restarted together")
 	flags.StringVarP(&r.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)
@@ -281,7 +287,10 @@ func (r *restartRound) run() error {
 		case r.hasty(next):
 			continue
 		}
-		if ready := next.Done || len(next.Nodes) > 0; ready || !r.app.Now().Before(end) {
+		if r.stopOnImpact {
+			next = next.StopOnImpact()
+		}
+		if ready := next.Done || len(next.Nodes) > 0; ready || next.IsStopped() || !r.app.Now().Before(end) {
 			fmt.Fprintf(r.app.Err, "kraftctl: %s\n", text.Escape(next.Sentence()))
 			return cli.Verdict(r.app.Print(next, cli.Lines(text.Strings(next.Nodes))), ready)
 		}
@@ -391,8 +400,17 @@ func addLive(app *cli.App, address string, c *impact.Cluster) (status *quorum.St
 	if status, err = quorum.Describe(ctx, conn, conn.Servers()...); err != nil {
 		return nil, false, err
 	}
+
+	// The LeaderChange record that lists static voters may no longer be in the log.
+	if len(c.Voters) == 0 {
+		for _, voter := range status.Voters {
+			c.Voters = append(c.Voters, voter.ID)
+		}
+	}
 	for _, step := range c.Nodes() {
-		if status.Silent(step.Node) {
+		// A voter that came back with a new disk fetches as an observer, and cannot vote.
+		voter := status.Voter(step.Node)
+		if status.Silent(step.Node) || voter != nil && !voter.Follows() {
 			c.Silent = append(c.Silent, step.Node)
 		}
 	}
