@@ -20,6 +20,10 @@ type QuorumQuery struct {
 
 	Status Fact[*quorum.Status] `json:"status,omitzero"`
 
+	// ClockOffsetMillis is how far the leader's clock is ahead of this machine's, at least.
+	// It is negative if the leader's clock is behind.
+	ClockOffsetMillis int64 `json:"clockOffsetMs,omitempty"`
+
 	// Origin is set if Status is known.
 	Origin quorum.Origin `json:"origin,omitzero"`
 

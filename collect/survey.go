@@ -40,6 +40,9 @@ type SurveyRequest struct {
 	// quorum there. If they are nil, only kafka:// addresses are supported.
 	OptionsOf func(address string) (remote.Options, error)
 	OriginOf  func(address string, status *quorum.Status) quorum.Origin
+	// ForwardedBrokers has, for each k8s:// address, the listener of each broker to which a
+	// port-forward is open.
+	ForwardedBrokers map[string]map[int32]string
 	// OpenLogs opens the metadata logs in log directories and archives.
 	OpenLogs func(paths []string) ([]*metalog.Log, error)
 }
@@ -60,6 +63,9 @@ type Survey struct {
 	request SurveyRequest
 	nodes   []*surveyedNode
 	live    []*surveyedCluster
+
+	// examineTime is how long the queries took after the cluster metadata was fetched.
+	examineTime time.Duration
 }
 
 // surveyedCluster holds the means to query a cluster, which are not part of its facts.
@@ -122,7 +128,9 @@ func NewSurvey(request SurveyRequest) *Survey {
 	firstRound := request.HalfTime()
 	forEach(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
 	s.live = mergeAddresses(s.live)
+	fetched := request.Now()
 	forEach(s.live, s.examine)
+	s.examineTime = request.Now().Sub(fetched)
 	group.Wait()
 
 	for _, c := range s.live {
@@ -229,7 +237,7 @@ func (s *Survey) groupNodes(lint *validate.Report) []*surveyedCluster {
 // fetches the cluster metadata.
 func (s *Survey) contact(c *surveyedCluster, firstRound Connector) {
 	var group sync.WaitGroup
-	group.Go(func() { forEach(c.routes, func(r *route) { r.Status = describeQuorum(firstRound, r.options) }) })
+	group.Go(func() { forEach(c.routes, func(r *route) { r.queryStatus(firstRound, s.request.Now) }) })
 	forEach(c.nodes, func(node *surveyedNode) { node.queryReadiness(firstRound, s.request.Now) })
 	group.Wait()
 
@@ -291,13 +299,17 @@ func (c *surveyedCluster) clusterID() string {
 func (s *Survey) examine(c *surveyedCluster) {
 	connector := s.request.Connector
 	var advertised Fact[Advertised]
+	var brokerProbes []*BrokerProbe
+	var tlsListeners []*TLSListener
 
 	var group sync.WaitGroup
 	group.Go(func() { forEach(c.routes, func(r *route) { r.probe(connector, r == c.leaderRoute()) }) })
 	group.Go(func() { forEach(c.nodes, s.examineNode) })
 	if c.metadata.Known() {
 		group.Go(func() { advertised = c.probeAdvertised(connector) })
+		group.Go(func() { brokerProbes = s.probeBrokers(c, s.request.HalfTime(), nil) })
 	}
+	group.Go(func() { tlsListeners = c.probeCertificates(s.request.HalfTime()) })
 
 	request := Request{Kinds: s.request.Kinds, Time: s.request.Now(), Version: s.request.Version}
 	for _, node := range c.nodes {
@@ -315,6 +327,8 @@ func (s *Survey) examine(c *surveyedCluster) {
 	c.facts.Name = c.name
 	c.facts.Partial = !c.metadata.Known() && !c.facts.HasAllControllers()
 	c.facts.Advertised = advertised
+	c.facts.BrokerProbes = brokerProbes
+	c.facts.TLSListeners = tlsListeners
 	for i, node := range c.nodes {
 		c.facts.Nodes[i].NodeSurvey = node.NodeSurvey
 	}
@@ -345,7 +359,14 @@ func (s *Survey) examineNode(node *surveyedNode) {
 // LookAgain pauses, and then sets [ClusterSurvey.SecondLook] for each running cluster. It
 // also searches the server logs of the ready brokers.
 func (s *Survey) LookAgain() {
-	time.Sleep(settlingTime)
+	// A long wait for an unreachable server has already served as a pause, and has used up
+	// much of the timeout.
+	if s.examineTime > settlingTime {
+		time.Sleep(settlingTime / 4)
+	} else {
+		time.Sleep(settlingTime)
+	}
+
 	forEach(s.live, func(c *surveyedCluster) {
 		leader := c.leaderRoute()
 		if leader == nil {
@@ -372,6 +393,7 @@ func (s *Survey) LookAgain() {
 				node.ServerLog.Errors = s.findErrors(node.log)
 			}
 		}
+		look.Brokers = s.probeBrokersAgain(c)
 		look.BrokerConfigs = c.queryAllConfigs(s.request.HalfTime())
 		c.facts.SecondLook = look
 	})

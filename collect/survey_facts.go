@@ -25,6 +25,10 @@ type ClusterSurvey struct {
 	// RemoteConfigs covers the running brokers that are not among the nodes.
 	RemoteConfigs BrokerConfigs `json:"remoteConfigs,omitempty"`
 
+	// BrokerProbes has an entry for each running broker, if the cluster metadata is known.
+	BrokerProbes []*BrokerProbe `json:"brokerProbes,omitempty"`
+	TLSListeners []*TLSListener `json:"tlsListeners,omitempty"`
+
 	// SecondLook is nil unless [Survey.LookAgain] was called.
 	SecondLook *SecondLook `json:"secondLook,omitempty"`
 
@@ -74,6 +78,9 @@ type SecondLook struct {
 
 	// BrokerConfigs covers both local and remote brokers.
 	BrokerConfigs BrokerConfigs `json:"brokerConfigs,omitempty"`
+
+	// Brokers repeats [ClusterSurvey.BrokerProbes] if a transaction or a reassignment was in progress.
+	Brokers []*BrokerProbe `json:"brokers,omitempty"`
 
 	// Directories are the log directories of the ready brokers.
 	Directories []*Directory `json:"directories,omitempty"`

@@ -288,6 +288,7 @@ var toolClasses = map[string][]toolClass{
 	"kafka-topics.sh":              {{"org.apache.kafka.tools.TopicCommand", ""}, {"kafka.admin.TopicCommand", "3.7"}},
 	"kafka-configs.sh":             {{"kafka.admin.ConfigCommand", ""}},
 	"kafka-cluster.sh":             {{"org.apache.kafka.tools.ClusterTool", ""}},
+	"kafka-transactions.sh":        {{"org.apache.kafka.tools.TransactionsCommand", ""}},
 	"kafka-features.sh":            {{"org.apache.kafka.tools.FeatureCommand", ""}},
 	"kafka-acls.sh":                {{"org.apache.kafka.tools.AclCommand", ""}, {"kafka.admin.AclCommand", "4.0"}},
 	"kafka-leader-election.sh":     {{"org.apache.kafka.tools.LeaderElectionCommand", ""}},

@@ -21,6 +21,7 @@ var (
 		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},
 		quorumRules,
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
+		[]*finding.Rule{hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
 		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
 	)
 )

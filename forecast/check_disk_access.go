@@ -13,9 +13,10 @@ import (
 var DiskFull = finding.Register(finding.Rule{
 	Slug:     "disk-full",
 	Severity: finding.Error,
-	What:     "The disk that holds a log directory is almost full. Its free space is below both 1% and 1 GiB.",
-	Why:      "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
-	Fix:      "Free up disk space or reduce retention, then restart the node.",
+	What: "The disk that holds a log directory is almost full. Either a running broker reports that 95% is in use, " +
+		"or the free space is below both 1% and 1 GiB.",
+	Why: "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
+	Fix: "Free up disk space or reduce retention, then restart the node.",
 })
 
 // FileOwner is the rule for a file that Kafka's user cannot access.

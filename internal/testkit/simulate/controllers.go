@@ -4,6 +4,7 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -77,8 +78,14 @@ func (q *Controllers) ServeAs(t testing.TB, broker bool) (server string) {
 	return listener.Addr().String()
 }
 
-// now is the time by the leader's clock, in milliseconds, and end the end of its log.
-const now, end = 1_000_000_000, 90_000
+// end is the end offset of the leader's log.
+const end = 90_000
+
+// leaderTime returns the time by the leader's clock, in milliseconds. It is the real time,
+// because doctor would report any other as clock skew.
+func leaderTime() int64 {
+	return time.Now().UnixMilli() //nolint:forbidigo // a simulated server has no caller to pass a clock
+}
 
 func (q *Controllers) describe(kmsg.Request) kmsg.Response {
 	resp := kmsg.NewPtrDescribeQuorumResponse()
@@ -119,6 +126,7 @@ func (q *Controllers) heartbeat(kmsg.Request) kmsg.Response {
 }
 
 func rows(replicas []Replica) (states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) {
+	now := leaderTime()
 	for _, r := range replicas {
 		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 		state.ReplicaID, state.ReplicaDirectoryID, state.LogEndOffset = r.ID, r.Disk, -1

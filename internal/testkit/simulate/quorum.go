@@ -115,6 +115,7 @@ func (q *Quorum) status(id int32) kmsg.Response {
 		p.ErrorCode = kerr.NotLeaderForPartition.Code
 	}
 	resp := kmsg.NewPtrDescribeQuorumResponse()
+	now := leaderTime()
 	for voter, at := range q.addresses {
 		r, node, endpoint := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState(), kmsg.NewDescribeQuorumResponseNode(), kmsg.NewDescribeQuorumResponseNodeListener()
 		r.ReplicaID, r.LogEndOffset, r.LastFetchTimestamp, r.LastCaughtUpTimestamp = voter, q.Committed, now, now

@@ -99,6 +99,21 @@ func (app *App) ForwardTo(workload *kube.Workload, role remote.Role, servers []s
 	return remote.Options{Servers: servers, Role: role, Dial: workload.Dialer(state.forwarder)}, nil
 }
 
+// ForwardToBrokers opens port-forwards to at most limit running brokers of a workload, and
+// returns their addresses by node ID. [App.ForwardTo] must have succeeded for the workload.
+func (app *App) ForwardToBrokers(workload *kube.Workload, limit int) map[int32]string {
+	addresses := map[int32]string{}
+	var servers []string
+	for _, listener := range workload.BrokerListeners() {
+		if listener.Member.IsKafkaRunning() && len(servers) < limit {
+			addresses[listener.NodeID] = listener.Server
+			servers = append(servers, listener.Server)
+		}
+	}
+	_ = workload.Prepare(app.kubernetes.forwarder, servers) // the first request reports the error
+	return addresses
+}
+
 func (app *App) noteAssumedPort(workload *kube.Workload) {
 	for _, listener := range workload.ControllerListeners() {
 		if listener.Assumption != "" {

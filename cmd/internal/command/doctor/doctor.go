@@ -58,6 +58,9 @@ doctor checks for:
   - problems that would prevent a node from starting
   - replicas on disk that do not match the cluster metadata
   - nodes that are not ready, and problems with the controller quorum or partition availability
+  - brokers with a disk that is nearly full or offline, hanging or old transactions, and
+    reassignments that make no progress
+  - expired certificates that a listener still serves, and clock skew on the active controller
   - known error messages in server logs
 
 Exit codes:
@@ -102,6 +105,7 @@ func (o *options) run(app *cli.App, args []string) error {
 	}
 
 	workloads.addRunningClusters(app, request.Targets)
+	request.ForwardedBrokers = forwardToBrokers(app, request.Targets.Addresses)
 
 	var combined []*collect.Cluster
 	if len(collected.targets)+len(workloads.pods) > 0 {

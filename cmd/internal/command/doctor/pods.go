@@ -99,6 +99,21 @@ func (f *workloadFacts) addRunningClusters(app *cli.App, targets *collect.Target
 	}
 }
 
+// forwardToBrokers opens the port-forwards to the brokers of the k8s:// addresses in advance,
+// so that the start of kubectl does not count toward the timeout.
+func forwardToBrokers(app *cli.App, addresses []string) map[string]map[int32]string {
+	forwarded := map[string]map[int32]string{}
+	for _, address := range addresses {
+		if !kube.IsAddress(address) {
+			continue
+		}
+		if workload, err := app.FindWorkload(address); err == nil {
+			forwarded[address] = app.ForwardToBrokers(workload, collect.MaxForwardedServers)
+		}
+	}
+	return forwarded
+}
+
 // preferLiveMetadata discards the metadata from a workload's volumes if its active controller
 // has provided the current metadata. The older copy would only repeat or contradict the findings.
 func preferLiveMetadata(app *cli.App, clusters []*collect.Cluster) {

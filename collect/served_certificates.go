@@ -1,0 +1,159 @@
+package collect
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+const maxProbedListeners = 600
+
+// TLSListener is a listener of a running node that uses TLS.
+type TLSListener struct {
+	// NodeID is -1 and Name is empty for an address that the user passed, if the cluster
+	// could not be queried there.
+	NodeID  int32  `json:"nodeId"`
+	Name    string `json:"name,omitempty"`
+	Address string `json:"address"`
+
+	Certificate Fact[ServedCertificate] `json:"certificate,omitzero"`
+}
+
+// ServedCertificate describes the certificate that a listener presents to its clients.
+type ServedCertificate struct {
+	Subject     string    `json:"subject"`
+	NotBefore   time.Time `json:"notBefore"`
+	NotAfter    time.Time `json:"notAfter"`
+	Fingerprint string    `json:"fingerprint,omitempty"` // see [Fingerprint]
+}
+
+// Fingerprint returns the SHA-256 hash of a certificate in hexadecimal.
+func Fingerprint(certificate *x509.Certificate) string {
+	sum := sha256.Sum256(certificate.Raw)
+	return hex.EncodeToString(sum[:])
+}
+
+// probeCertificates returns [ClusterSurvey.TLSListeners].
+func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener {
+	var dial remote.DialFunc
+	limit := maxProbedListeners
+	if leader := c.leaderRoute(); leader != nil && leader.IsForwarded {
+		dial = leader.options.Dial
+		limit = MaxForwardedServers
+	}
+
+	listeners := slices.Concat(c.localTLSListeners(), c.registeredTLSListeners())
+	for _, listener := range listeners[min(limit, len(listeners)):] {
+		listener.Certificate = NotKnown[ServedCertificate](*limitReason(limit, "TLS listeners"))
+	}
+	forEachLimited(listeners[:min(limit, len(listeners))], func(listener *TLSListener) {
+		listener.Certificate = readCertificate(connector, listener.Address, dial)
+	})
+
+	// An expired certificate may be the reason why there is no cluster metadata.
+	for _, r := range c.routes {
+		if r.Address == "" || r.Status.Reason.Cause != ClientSettings {
+			continue
+		}
+		if conn, err := connector.Connect(r.options); err != nil || !remote.IsTLS(conn.Protocol()) {
+			continue
+		}
+		for _, server := range r.options.Servers {
+			certificate := readCertificate(connector, server, r.options.Dial)
+			listeners = append(listeners, &TLSListener{NodeID: -1, Address: server, Certificate: certificate})
+		}
+	}
+	return listeners
+}
+
+// localTLSListeners returns the addresses to which the local nodes are bound. It includes the
+// nodes whose readiness is unknown, because a rejected certificate has that effect.
+func (c *surveyedCluster) localTLSListeners() []*TLSListener {
+	var listeners []*TLSListener
+	for _, node := range c.nodes {
+		if node.Readiness.Known() && !node.Readiness.Value.Listening {
+			continue
+		}
+		for _, endpoint := range node.settings().Listeners {
+			if !strings.HasSuffix(endpoint.Protocol, "SSL") {
+				continue
+			}
+			if config.IsWildcard(endpoint.Host) {
+				endpoint.Host = "localhost"
+			}
+			address := endpoint.HostPort.String()
+			listeners = append(listeners, &TLSListener{NodeID: node.member.ID, Name: endpoint.Name, Address: address})
+		}
+	}
+	return listeners
+}
+
+// registeredTLSListeners returns the advertised addresses of the other running nodes.
+func (c *surveyedCluster) registeredTLSListeners() []*TLSListener {
+	if !c.metadata.Known() {
+		return nil
+	}
+	metadata := c.metadata.Value.Image
+	status := c.leaderRoute().Status.Value
+
+	endpoints := map[int32][]image.Endpoint{}
+	for id, broker := range metadata.Brokers {
+		if !broker.Fenced {
+			endpoints[id] = slices.Clone(broker.Endpoints)
+		}
+	}
+	for id, controller := range metadata.Controllers {
+		if !status.Silent(id) {
+			endpoints[id] = append(endpoints[id], controller.Endpoints...)
+		}
+	}
+
+	var listeners []*TLSListener
+	for _, id := range slices.Sorted(maps.Keys(endpoints)) {
+		for _, endpoint := range endpoints[id] {
+			address := remote.Server(endpoint.Host, endpoint.Port)
+
+			// On this machine, another machine's loopback address leads to a different server.
+			isPrivate := isLoopback(address) && !isLoopback(status.Answered)
+			if remote.IsTLS(endpoint.Protocol) && c.localNode(id) == nil && !isPrivate {
+				listeners = append(listeners, &TLSListener{NodeID: id, Name: endpoint.Name, Address: address})
+			}
+		}
+	}
+	slices.SortStableFunc(listeners, func(a, b *TLSListener) int {
+		return cmp.Or(cmp.Compare(a.NodeID, b.NodeID), cmp.Compare(a.Name, b.Name))
+	})
+	return listeners
+}
+
+func readCertificate(connector Connector, server string, dial remote.DialFunc) Fact[ServedCertificate] {
+	const maxSubjectLength = 200
+
+	conn, err := connector.Connect(remote.Options{Servers: []string{server}, Dial: dial})
+	if err != nil {
+		return NotKnown[ServedCertificate](ReasonOf(classifyQueryError(err), err))
+	}
+	defer conn.Close()
+
+	certificate, err := conn.ServedCertificate(context.Background(), server)
+	if err != nil {
+		return NotKnown[ServedCertificate](ReasonOf(classifyConnectionError(err), err))
+	}
+	return Observe(ServedCertificate{
+		Subject:     text.Shortened(certificate.Subject.String(), maxSubjectLength),
+		NotBefore:   certificate.NotBefore,
+		NotAfter:    certificate.NotAfter,
+		Fingerprint: Fingerprint(certificate),
+	})
+}

@@ -1,0 +1,245 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/binary"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math/big"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+)
+
+// TestDoctorProbes causes problems that only the running brokers can report.
+func TestDoctorProbes(t *testing.T) {
+	begin(t)
+	k := theKafka(t, "4.3.1")
+	first := newNode(t, k, 1, "broker,controller")
+	second := newNode(t, k, 2, "broker")
+	nodes := []*node{first, second}
+
+	keystore := filepath.Join(second.dir, "keystore.pem")
+	writePEMKeystore(t, keystore, time.Now().AddDate(0, 0, -2))
+	second.set("listeners", fmt.Sprintf("%s,EXTERNAL://127.0.0.1:%d", second.property("listeners"), freePort(t)))
+	second.set("listener.security.protocol.map", second.property("listener.security.protocol.map")+",EXTERNAL:SSL")
+	second.set("listener.name.external.ssl.keystore.type", "PEM")
+	second.set("listener.name.external.ssl.keystore.location", keystore)
+	first.set("transaction.partition.verification.enable", "false")
+
+	staticQuorum(t, nodes...)
+	h := newHost(t, k)
+	for _, n := range nodes {
+		n.format(t)
+		h.start(t, n)
+		eventually(t, "the broker answers", func() error { return answers(n.address()) })
+	}
+
+	t.Run("an expired certificate that is still served", func(t *testing.T) {
+		writePEMKeystore(t, keystore, time.Now().AddDate(1, 0, 0))
+		diagnoseAndFix(t, nodes, "certificate: listener EXTERNAL of node 2 serves a certificate that expired on")
+	})
+
+	t.Run("a hanging transaction", func(t *testing.T) {
+		createTopicOn(t, first, "hanging", nil)
+		writeOutsideTransaction(t, first, "hanging")
+		diagnoseAndFix(t, nodes, "hanging-transaction: partition hanging-0 has a hanging transaction")
+	})
+
+	t.Run("a throttled reassignment", func(t *testing.T) {
+		onlyInFull(t)
+		createTopicOn(t, first, "moving", map[string]string{"follower.replication.throttled.replicas": "0:2"})
+		produceRandom(t, first, "moving", 20<<20)
+
+		admin := kadm.NewClient(connect(t, first.address()))
+		rate := []kadm.AlterConfig{{Name: "follower.replication.throttled.rate", Value: new("1024")}}
+		if _, err := admin.AlterBrokerConfigs(limited(t), rate, 2); err != nil {
+			t.Fatal(err)
+		}
+		move := kadm.AlterPartitionAssignmentsReq{"moving": {0: {2}}}
+		if _, err := admin.AlterPartitionAssignments(limited(t), move); err != nil {
+			t.Fatal(err)
+		}
+
+		restart := runCommand(t, first.dir, kraftctl(t), "restart", "--next", "kafka://"+controllerAddress(first))
+		if want := "a reassignment is still copying 1 partition (moving-0)"; !strings.Contains(restart.stderr, want) {
+			t.Errorf("restart --next printed %q, want %q", restart.stderr, want)
+		}
+		diagnoseAndFix(t, nodes,
+			"stalled-reassignment: the reassignment to broker 2 is held back by a replication throttle of 1.0 KiB/s")
+	})
+
+	t.Run("a restart that affects availability", func(t *testing.T) {
+		createTopicOn(t, second, "single", nil)
+		r := runCommand(t, first.dir, kraftctl(t),
+			"restart", "--next", "--stop-on-impact", "--wait", "1m", "kafka://"+controllerAddress(first))
+		if r.code != 1 || r.stdout != "" || !strings.Contains(r.stderr, "would affect availability") {
+			t.Errorf("got exit code %d and %q, %q; want it to stop", r.code, r.stdout, r.stderr)
+		}
+	})
+
+	t.Run("an abandoned transaction", func(t *testing.T) {
+		onlyInFull(t)
+		createTopicOn(t, first, "abandoned", nil)
+		producer := connect(t, first.address(), kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(10*time.Minute))
+		if err := producer.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		produce(t, producer, "abandoned", "one")
+		opened := time.Now()
+
+		time.Sleep(10 * time.Second)
+		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
+			t.Errorf("with a young transaction, got %s; not checked: %v", d.first(), d.NotChecked)
+		}
+		time.Sleep(time.Until(opened.Add(time.Minute)))
+		diagnoseAndFix(t, nodes, "old-transaction: a transaction has been open in partition abandoned-0")
+	})
+}
+
+func controllerAddress(n *node) string {
+	return fmt.Sprintf("127.0.0.1:%d", n.control)
+}
+
+// diagnoseAndFix expects a first finding, runs its fix, and then expects a clean result. The
+// first node must have both roles.
+func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
+	t.Helper()
+	var d *diagnosis
+	expect := func(nodes []*node, args ...string) {
+		t.Helper()
+		eventually(t, "doctor names the cause first", func() error {
+			if d = doctor(t, nodes, args...); !strings.HasPrefix(d.first(), want) {
+				return errors.New(d.first())
+			}
+			return nil
+		})
+	}
+	if os.Getenv(everyDisaster) != "" {
+		expect(nil, "kafka://"+nodes[0].address())
+		expect(nil, "kafka://"+controllerAddress(nodes[0]))
+	}
+	expect(nodes)
+
+	command := printedFix.FindStringSubmatch(d.Findings[0].Fix)
+	if command == nil {
+		t.Fatalf("the fix %q has no command", d.Findings[0].Fix)
+	}
+	replay(t, nodes[0].kafka, command[1], "")
+	eventually(t, "doctor finds nothing", func() error {
+		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
+			return fmt.Errorf("%s; not checked: %v", d.first(), d.NotChecked)
+		}
+		return nil
+	})
+}
+
+// writePEMKeystore writes a key and a self-signed certificate for the loopback address.
+func writePEMKeystore(t *testing.T, path string, expiry time.Time) {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(expiry.Unix()),
+		Subject:      pkix.Name{CommonName: "broker"},
+		IPAddresses:  []net.IP{net.IPv4(127, 0, 0, 1)},
+		NotBefore:    time.Now().AddDate(-1, 0, 0),
+		NotAfter:     expiry,
+	}
+	certificate, certificateErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	encodedKey, keyErr := x509.MarshalPKCS8PrivateKey(key)
+	content := slices.Concat(
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encodedKey}),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),
+	)
+	if err := errors.Join(certificateErr, keyErr, os.WriteFile(path, content, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// createTopicOn creates a topic whose only replica is on a broker.
+func createTopicOn(t *testing.T, n *node, name string, configs map[string]string) {
+	t.Helper()
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic = name
+	topic.NumPartitions = -1
+	topic.ReplicationFactor = -1
+	topic.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{int32(n.id)}}}
+	for key, value := range configs {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
+	}
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = append(request.Topics, topic)
+	response, err := request.RequestWith(limited(t), connect(t, n.address()))
+	if err != nil || response.Topics[0].ErrorCode != 0 {
+		t.Fatalf("cannot create topic %s: %v, %+v", name, err, response)
+	}
+}
+
+// produceRandom writes records that cannot be compressed.
+func produceRandom(t *testing.T, n *node, topic string, bytes int) {
+	t.Helper()
+	client := connect(t, n.address())
+	value := make([]byte, 256<<10)
+	_, _ = rand.Read(value) // never fails
+	for range bytes / len(value) {
+		produce(t, client, topic, string(value))
+	}
+}
+
+// writeOutsideTransaction writes a transactional record without adding the partition to a
+// transaction, like a produce request that arrives after the abort marker (KIP-890).
+func writeOutsideTransaction(t *testing.T, n *node, topic string) {
+	t.Helper()
+	const transactionalID, isTransactional = "late", 0x10
+
+	// From version 12 on, a produce request adds the partition to the transaction.
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(int16(kmsg.Produce), 11)
+	client := connect(t, n.address(), kgo.TransactionalID(transactionalID), kgo.MaxVersions(versions))
+	id, epoch, err := client.ProducerID(limited(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	record := kmsg.Record{Value: []byte("late")}
+	record.Length = int32(len(record.AppendTo(nil)) - 1)
+	now := time.Now().UnixMilli()
+	batch := kmsg.RecordBatch{
+		Magic: 2, Attributes: isTransactional, FirstTimestamp: now, MaxTimestamp: now,
+		ProducerID: id, ProducerEpoch: epoch, NumRecords: 1, Records: record.AppendTo(nil),
+	}
+	encoded := batch.AppendTo(nil)
+	binary.BigEndian.PutUint32(encoded[8:], uint32(len(encoded)-12))
+	binary.BigEndian.PutUint32(encoded[17:], crc32.Checksum(encoded[21:], crc32.MakeTable(crc32.Castagnoli)))
+
+	request := kmsg.NewPtrProduceRequest()
+	request.TransactionID = new(transactionalID)
+	request.Acks = -1
+	request.Topics = []kmsg.ProduceRequestTopic{
+		{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: encoded}}},
+	}
+	response, err := request.RequestWith(limited(t), client.Broker(n.id))
+	if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
+		t.Fatalf("cannot produce: %v, %+v", err, response)
+	}
+}

@@ -1,0 +1,211 @@
+package forecast
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var stalledReassignment = finding.Register(finding.Rule{
+	Slug:     "stalled-reassignment",
+	Severity: finding.Warning,
+	What:     "A partition reassignment is making little or no progress, usually because of a replication throttle.",
+	Why:      "The reassignment cannot complete until the new replicas have caught up with their leaders.",
+	Fix:      "Raise the replication throttle, or cancel the reassignment.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the reassignments",
+		rules:   []*finding.Rule{stalledReassignment},
+		cluster: checkReassignments,
+	})
+}
+
+// A throttled follower fetches in bursts, with pauses that can be longer than the time between
+// the two looks. These limits decide whether a throttle is a problem regardless of the timing.
+const (
+	tolerableSeconds = 600       // a move that the throttle allows within this time is never reported
+	crawlingRate     = 100 << 10 // bytes per second; a lower throttle is reported even during a burst
+	suggestedRate    = 50 << 20  // bytes per second; a higher throttle does not explain a pause
+)
+
+// incomingMove sums up the replicas that reassignments are copying to one broker.
+type incomingMove struct {
+	partitions []string
+	remaining  int64 // bytes
+	hasGrown   bool
+	isUnknown  bool // the size of a leader's replica is unknown
+	throttles  []throttle
+}
+
+// throttle is a replication quota that applies to a moving replica.
+type throttle struct {
+	key    string
+	entity string // a broker ID, or "" for the cluster-wide default
+	rate   int64  // bytes per second
+}
+
+func (t throttle) String() string {
+	if t.entity == "" {
+		return fmt.Sprintf("%s=%d on all brokers", t.key, t.rate)
+	}
+	return fmt.Sprintf("%s=%d on broker %s", t.key, t.rate, t.entity)
+}
+
+func checkReassignments(p *pass) {
+	if len(p.cluster.BrokerProbes) == 0 {
+		return
+	}
+	metadata := p.cluster.LiveMetadata.Value.Image
+	before := replicaSizes(p.cluster.BrokerProbes)
+	if len(findIncomingMoves(metadata, before, before)) == 0 {
+		return
+	}
+	look := p.secondLook()
+	if look == nil {
+		return
+	}
+
+	metadata = p.settledMetadata(metadata)
+	after := replicaSizes(look.Brokers)
+	moves := findIncomingMoves(metadata, before, after)
+	for _, id := range slices.Sorted(maps.Keys(moves)) {
+		move := moves[id]
+		if after[id] == nil || move.isUnknown {
+			p.skip(fmt.Sprintf("the progress of the reassignment to broker %d", id),
+				"the brokers did not report the sizes of all moving replicas twice")
+			continue
+		}
+		if f, isStalled := stalledMoveFinding(id, move, metadata); isStalled {
+			f.Place = p.placeOfProbe(findProbe(p.cluster.BrokerProbes, id))
+			p.report(f)
+		}
+	}
+}
+
+// sizesByBroker has an entry for each broker that has reported its log directories.
+type sizesByBroker map[int32]map[remote.TopicPartition]int64
+
+func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
+	sizes := sizesByBroker{}
+	for _, probe := range probes {
+		if !probe.LogDirs.Known() {
+			continue
+		}
+		sizes[probe.NodeID] = map[remote.TopicPartition]int64{}
+		for _, dir := range probe.LogDirs.Value {
+			for _, replica := range dir.Replicas {
+				name := remote.TopicPartition{Topic: replica.Topic, Partition: replica.Partition}
+				sizes[probe.NodeID][name] = replica.Bytes
+			}
+		}
+	}
+	return sizes
+}
+
+// findIncomingMoves groups the moves by the receiving broker, because a broker that is busy
+// with some replicas lets the others wait.
+func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[int32]*incomingMove {
+	moves := map[int32]*incomingMove{}
+	for topic, partition := range metadata.Topics.All() {
+		name := remote.TopicPartition{Topic: topic.Name, Partition: partition.ID}
+		for _, id := range partition.Adding {
+			// Other checks report a missing leader, and a broker that is down.
+			if slices.Contains(partition.ISR, id) || partition.Offline() || before[id] == nil {
+				continue
+			}
+			if moves[id] == nil {
+				moves[id] = &incomingMove{}
+			}
+			move := moves[id]
+
+			leaderSize, isKnown := after[partition.Leader][name]
+			move.isUnknown = move.isUnknown || !isKnown
+			move.hasGrown = move.hasGrown || after[id][name] != before[id][name]
+			move.remaining += max(0, leaderSize-after[id][name])
+			move.partitions = append(move.partitions, name.String())
+			move.addThrottle(metadata, "leader", partition.Leader, name)
+			move.addThrottle(metadata, "follower", id, name)
+		}
+	}
+	return moves
+}
+
+// addThrottle adds the quota of one side of the replication if it applies. Kafka throttles only
+// the replicas that the topic's configuration lists (KIP-73).
+func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker int32, name remote.TopicPartition) {
+	topicConfigs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: name.Topic}]
+	listed := strings.Split(strings.ReplaceAll(topicConfigs[side+".replication.throttled.replicas"], " ", ""), ",")
+	if !slices.Contains(listed, "*") && !slices.Contains(listed, fmt.Sprintf("%d:%d", name.Partition, broker)) {
+		return
+	}
+
+	key := side + ".replication.throttled.rate"
+	for _, entity := range []string{strconv.Itoa(int(broker)), ""} {
+		value := metadata.Configs[image.Resource{Type: image.BrokerConfig, Name: entity}][key]
+		rate, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+		if err != nil {
+			continue
+		}
+		found := throttle{key: key, entity: entity, rate: rate}
+		if rate < suggestedRate && !slices.Contains(m.throttles, found) {
+			m.throttles = append(m.throttles, found)
+		}
+		return
+	}
+}
+
+func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image) (finding.Finding, bool) {
+	slices.Sort(move.partitions)
+	progress := fmt.Sprintf("%s left to copy for %s (%s)",
+		formatBytes(move.remaining), text.Count(len(move.partitions), "partition"), text.Some(move.partitions))
+
+	if len(move.throttles) == 0 {
+		f := stalledReassignment.At(finding.Place{}, "the reassignment to broker %d is possibly stalled", broker)
+		f.Fix = fmt.Sprintf("Run doctor again. If the remaining size is unchanged, check the server log of broker %d "+
+			"for ReplicaFetcher errors.", broker)
+		f = f.WithEvidence(progress, "the new replicas did not grow between two queries")
+		return f, !move.hasGrown && move.remaining > 0
+	}
+
+	lowest := int64(suggestedRate)
+	for _, quota := range move.throttles {
+		lowest = min(lowest, max(1, quota.rate))
+	}
+	if move.remaining/lowest <= tolerableSeconds || move.hasGrown && lowest >= crawlingRate {
+		return finding.Finding{}, false
+	}
+
+	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
+	f := stalledReassignment.At(finding.Place{},
+		"the reassignment to broker %d is held back by a replication throttle of %s/s", broker, formatBytes(lowest))
+	f = f.WithEvidence(progress, "throttles: "+text.Some(throttles))
+	f.Fix = fmt.Sprintf("Raise the throttle, for example to %s/s: %s",
+		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
+	return f, true
+}
+
+func raiseThrottlesCommand(throttles []throttle, metadata *image.Image) string {
+	var commands []string
+	for _, quota := range throttles {
+		entity := "--entity-name " + quota.entity
+		if quota.entity == "" {
+			entity = "--entity-default"
+		}
+		commands = append(commands, fmt.Sprintf(
+			"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers %s --add-config %s=%d",
+			disks.BootstrapServer(metadata, "--command-config"), entity, quota.key, suggestedRate))
+	}
+	slices.Sort(commands)
+	return strings.Join(commands, " && ")
+}

@@ -1,0 +1,172 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+func init() {
+	registerDiagnosis(check{subject: "the disks of the brokers", cluster: checkReportedLogDirs})
+}
+
+// brokerSkips collects the brokers for which one check could not run.
+type brokerSkips map[int32]*collect.Reason
+
+// record lists the brokers as a single skipped check, because a large cluster often has the
+// same problem on every broker.
+func (s brokerSkips) record(p *pass, subject string) {
+	if ids := slices.Sorted(maps.Keys(s)); len(ids) > 0 {
+		p.skip(subject+" of "+text.Nodes("broker", ids), s[ids[0]].String())
+	}
+}
+
+// placeOfProbe returns where a finding about a running broker belongs.
+func (p *pass) placeOfProbe(probe *collect.BrokerProbe) finding.Place {
+	_, source := p.observedMetadata()
+	if leader := p.cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
+		source = finding.Place{File: remote.Scheme + probe.Address}
+	}
+	return p.placeOfNode(probe.NodeID, source)
+}
+
+func checkReportedLogDirs(p *pass) {
+	unreached := brokerSkips{}
+	unknown := brokerSkips{}
+	for _, probe := range p.cluster.BrokerProbes {
+		if probe.Failure != nil {
+			unreached[probe.NodeID] = probe.Failure
+			continue
+		}
+		if !probe.LogDirs.Known() {
+			unknown[probe.NodeID] = &probe.LogDirs.Reason
+			continue
+		}
+
+		p.markChecked(areaDirectories)
+		for _, dir := range probe.LogDirs.Value {
+			switch {
+			case dir.IsOffline:
+				reportOfflineLogDir(p, probe, dir)
+			case dir.TotalBytes == 0:
+				unknown[probe.NodeID] = &collect.Reason{Message: "the broker did not report the size of " + dir.Path}
+			case collect.IsNearlyFull(dir):
+				reportFullLogDir(p, probe, dir)
+			}
+		}
+	}
+	unreached.record(p, "the disks, transactions and reassignments")
+	unknown.record(p, "the free disk space")
+}
+
+func reportOfflineLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
+	// With the broker's files, checkDroppedDirectories can find the cause.
+	broker := p.cluster.LiveMetadata.Value.Brokers[probe.NodeID]
+	if n := p.localNode(probe.NodeID); n != nil && n.facts.Ready {
+		if registered := len(broker.Directories); registered > 0 && registered < len(n.LogDirs) {
+			return
+		}
+	}
+
+	f := LogDirectoryOffline.At(p.placeOfProbe(probe),
+		"log directory %s of broker %d is offline", dir.Path, probe.NodeID)
+	f.Severity = finding.Error
+	f.Why = "Replicas in a failed log directory are offline."
+	f.Fix = fmt.Sprintf("Look for disk errors in the server log of broker %d and in dmesg, then restart the broker "+
+		"once the disk is usable.", probe.NodeID)
+	p.report(f)
+}
+
+func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
+	place := p.placeOfProbe(probe)
+	if p.localNode(probe.NodeID) != nil {
+		// The broker's report replaces what the file system has shown about the same disk.
+		place = finding.Place{File: dir.Path}
+		p.findings = slices.DeleteFunc(p.findings, func(f finding.Finding) bool {
+			return hasRule(f, DiskFull) && f.File == dir.Path
+		})
+	}
+
+	usedPercent := 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
+	f := DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent)
+	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
+		dir.Path, formatBytes(dir.FreeBytes), formatBytes(dir.TotalBytes)))
+	if usedPercent < 97 {
+		f.Severity = finding.Warning
+	}
+
+	largest := slices.SortedFunc(slices.Values(dir.Replicas), func(a, b remote.ReplicaSize) int {
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	if len(largest) > 0 {
+		f = f.WithEvidence("largest replicas: " + strings.Join(text.Each(largest[:min(3, len(largest))], sizeOf), ", "))
+	}
+	f.Fix = freeSpaceAdvice(p.cluster.LiveMetadata.Value.Image, probe.NodeID, dir, largest)
+	p.report(f)
+}
+
+func sizeOf(replica remote.ReplicaSize) string {
+	return fmt.Sprintf("%s-%d (%s)", replica.Topic, replica.Partition, formatBytes(replica.Bytes))
+}
+
+// freeSpaceAdvice suggests a lower retention only if that would free a relevant amount of space.
+func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, largest []remote.ReplicaSize) string {
+	topicBytes := map[string]int64{}
+	for _, replica := range largest {
+		topicBytes[replica.Topic] += replica.Bytes
+	}
+
+	for _, replica := range largest {
+		if topicBytes[replica.Topic] < dir.TotalBytes/10 || !canHalveRetention(metadata, replica) {
+			continue
+		}
+		return fmt.Sprintf("Enlarge the disk, or reassign partitions to other brokers. To permanently delete the "+
+			"oldest records of topic %s instead, run: kafka-configs.sh --bootstrap-server %s --alter "+
+			"--entity-type topics --entity-name %s --add-config retention.bytes=%d",
+			replica.Topic, disks.BootstrapServer(metadata, "--command-config"), text.ShellQuote(replica.Topic),
+			replica.Bytes/2)
+	}
+	return fmt.Sprintf("Enlarge the disk, reassign partitions to other brokers, or delete files that are not Kafka's. "+
+		"To see what uses the space, run on broker %d: du -xk \"$(df --output=target %s | tail -n 1)\" | sort -n | tail",
+		broker, text.ShellQuote(dir.Path))
+}
+
+// canHalveRetention reports whether retention.bytes would shrink a replica. Kafka deletes only
+// whole segments, and only if the topic's cleanup.policy includes delete.
+func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
+	const defaultSegmentBytes = 1 << 30
+
+	configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: replica.Topic}]
+	segmentBytes, err := strconv.ParseInt(configs["segment.bytes"], 10, 64)
+	if err != nil {
+		segmentBytes = defaultSegmentBytes
+	}
+	isInternal := strings.HasPrefix(replica.Topic, "_")
+	isTiered := configs["remote.storage.enable"] == "true"
+	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
+	return deletes && !isInternal && !isTiered && replica.Bytes/2 >= segmentBytes
+}
+
+// formatBytes returns a size such as "512 B" or "1.5 GiB".
+func formatBytes(bytes int64) string {
+	if bytes < 1024 {
+		return fmt.Sprintf("%d B", bytes)
+	}
+	size := float64(bytes) / 1024
+	units := []string{"KiB", "MiB", "GiB", "TiB"}
+	for size >= 1024 && len(units) > 1 {
+		size /= 1024
+		units = units[1:]
+	}
+	return fmt.Sprintf("%.1f %s", size, units[0])
+}

@@ -1,0 +1,211 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var hangingTransaction = finding.Register(finding.Rule{
+	Slug:     "hanging-transaction",
+	Severity: finding.Error,
+	What:     "A partition has an open transaction that no transaction coordinator will commit or abort (KIP-664).",
+	Why: "Consumers with isolation.level=read_committed cannot read past the start of the transaction, and the " +
+		"transaction will never time out.",
+	Fix: "Abort the transaction with 'kafka-transactions.sh abort'.",
+})
+
+var oldTransaction = finding.Register(finding.Rule{
+	Slug:     "old-transaction",
+	Severity: finding.Warning,
+	What:     "A transaction has been open for more than a minute, and its producer has stopped writing.",
+	Why:      "Consumers with isolation.level=read_committed cannot read past the start of an open transaction.",
+	Fix:      "Restart the producer, wait for the transaction to time out, or terminate the transaction.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the open transactions",
+		rules:   []*finding.Rule{hangingTransaction, oldTransaction},
+		cluster: checkTransactions,
+	})
+}
+
+const (
+	// The defaults of the producer's transaction.timeout.ms, and of the broker's
+	// transaction.max.timeout.ms.
+	usualTransactionTimeout = time.Minute
+	maxTransactionTimeout   = 15 * time.Minute
+)
+
+// transactionVerdict is what the coordinators show about a transaction that is open in a partition.
+type transactionVerdict struct {
+	isHanging bool
+	isOld     bool
+	doubt     string              // why neither could be determined
+	state     *remote.Transaction // nil if no coordinator has listed the producer
+}
+
+func checkTransactions(p *pass) {
+	incomplete := brokerSkips{}
+	reported := map[int64]bool{}
+	for _, probe := range p.cluster.BrokerProbes {
+		if probe.TransactionsFailure != nil {
+			incomplete[probe.NodeID] = probe.TransactionsFailure
+		}
+
+		for _, open := range probe.OpenTransactions {
+			verdict := confirmTransaction(p, probe.NodeID, open)
+			switch {
+			case verdict.doubt != "":
+				p.skip(fmt.Sprintf("whether the open transactions on broker %d are hanging", probe.NodeID), verdict.doubt)
+			case verdict.isHanging:
+				p.report(hangingTransactionFinding(p, probe, open, verdict.state))
+			case verdict.isOld && !reported[open.ProducerID]:
+				reported[open.ProducerID] = true
+				p.report(oldTransactionFinding(p, probe, open, verdict.state))
+			}
+		}
+	}
+	incomplete.record(p, "the open transactions")
+}
+
+// confirmTransaction uses the second look, because a transaction can end between the query
+// of the partition leader and that of the coordinator.
+func confirmTransaction(p *pass, leader int32, open remote.OpenTransaction) transactionVerdict {
+	metadata := p.cluster.LiveMetadata.Value.Image
+	first := judgeTransaction(open, p.cluster.BrokerProbes, metadata, p.clusterTime())
+	if !first.isHanging {
+		return first
+	}
+
+	const unconfirmed = "a transaction may be hanging, but a second query did not complete; increase --timeout"
+	look := p.secondLook()
+	if look == nil {
+		return transactionVerdict{doubt: unconfirmed}
+	}
+	later := findProbe(look.Brokers, leader)
+	switch {
+	case later != nil && slices.Contains(later.OpenTransactions, open):
+		return judgeTransaction(open, look.Brokers, metadata, p.clusterTime())
+	case later == nil || later.Failure != nil || later.TransactionsFailure != nil:
+		return transactionVerdict{doubt: unconfirmed}
+	default:
+		return transactionVerdict{}
+	}
+}
+
+func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
+	for _, probe := range probes {
+		if probe.NodeID == id {
+			return probe
+		}
+	}
+	return nil
+}
+
+func judgeTransaction(
+	open remote.OpenTransaction, probes []*collect.BrokerProbe, metadata *image.Image, now time.Time,
+) transactionVerdict {
+	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
+	for _, probe := range probes {
+		for _, state := range probe.Coordinated.Value {
+			if state.ProducerID != open.ProducerID {
+				continue
+			}
+			age := now.Sub(time.UnixMilli(state.StartTimestamp))
+			return transactionVerdict{
+				isHanging: !slices.Contains(state.Partitions, open.TopicPartition().String()),
+				isOld:     state.StartTimestamp > 0 && min(age, idle) > usualTransactionTimeout,
+				state:     &state,
+			}
+		}
+	}
+
+	// An unlisted producer proves something only if every coordinator has listed all of its own.
+	if doubt := doubtAboutCoordinators(probes, metadata); doubt != "" {
+		return transactionVerdict{doubt: doubt}
+	}
+	if len(metadata.ACLs) > 0 && idle < maxTransactionTimeout {
+		return transactionVerdict{doubt: fmt.Sprintf("no coordinator lists producer %d, but an ACL may hide it; "+
+			"run doctor again in 15 minutes", open.ProducerID)}
+	}
+	return transactionVerdict{isHanging: true}
+}
+
+func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) string {
+	topic := metadata.Topics.ByName("__transaction_state")
+	if topic == nil {
+		return ""
+	}
+	for partition := range topic.Partitions() {
+		switch probe := findProbe(probes, partition.Leader); {
+		case probe == nil || probe.Failure != nil:
+			return fmt.Sprintf("the leader of __transaction_state-%d could not be queried", partition.ID)
+		case !probe.Coordinated.Known():
+			return probe.Coordinated.Reason.String()
+		case probe.HidesTransactions:
+			return "kraftctl lacks the Describe permission on all transactional IDs"
+		}
+	}
+	return ""
+}
+
+func hangingTransactionFinding(
+	p *pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
+) finding.Finding {
+	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d", open.ProducerID)
+	if state != nil {
+		coordinator = fmt.Sprintf("transactional ID %s is in state %s, and does not include this partition",
+			state.ID, state.State)
+	}
+
+	f := hangingTransaction.At(p.placeOfProbe(probe), "partition %s has a hanging transaction", open.TopicPartition())
+	f = f.WithEvidence(describeOpenTransaction(open), coordinator)
+	f.Why = fmt.Sprintf("Consumers of %s with isolation.level=read_committed are blocked at offset %d, and the "+
+		"transaction will never time out.", open.TopicPartition(), open.StartOffset)
+	f.Fix = fmt.Sprintf("Abort the transaction: %s abort --topic %s --partition %d --start-offset %d",
+		transactionsTool(p), text.ShellQuote(open.Topic), open.Partition, open.StartOffset)
+	return f
+}
+
+func oldTransactionFinding(
+	p *pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
+) finding.Finding {
+	started := time.UnixMilli(state.StartTimestamp)
+	timeout := started.Add(time.Duration(state.TimeoutMillis) * time.Millisecond)
+
+	f := oldTransaction.At(p.placeOfProbe(probe), "a transaction has been open in partition %s for %s",
+		open.TopicPartition(), p.clusterTime().Sub(started).Round(time.Second))
+	f = f.WithEvidence(describeOpenTransaction(open),
+		fmt.Sprintf("transactional ID %s is in state %s", state.ID, state.State),
+		"partitions in the transaction: "+text.Some(slices.Sorted(slices.Values(state.Partitions))))
+
+	// The coordinator has already decided such a transaction, and only has to write the markers.
+	if strings.HasPrefix(state.State, "Prepare") {
+		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
+		return f
+	}
+	f.Fix = fmt.Sprintf("Restart the producer, or wait until the transaction times out at %s. If the producer will "+
+		"not return, discard the transaction's records now: %s forceTerminateTransaction --transactionalId %s",
+		timeout.UTC().Format(time.RFC3339), transactionsTool(p), text.ShellQuote(state.ID))
+	return f
+}
+
+func describeOpenTransaction(open remote.OpenTransaction) string {
+	return fmt.Sprintf("producer %d began the transaction at offset %d; its last record has the timestamp %s",
+		open.ProducerID, open.StartOffset, time.UnixMilli(open.LastTimestamp).UTC().Format(time.RFC3339))
+}
+
+func transactionsTool(p *pass) string {
+	server := disks.BootstrapServer(p.cluster.LiveMetadata.Value.Image, "--command-config")
+	return "kafka-transactions.sh --bootstrap-server " + server
+}

@@ -1,0 +1,362 @@
+package remote
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// partitionsPerRequest keeps a response below maxOther even if each partition belongs to
+// a different topic with a name of the maximum length.
+const partitionsPerRequest = 2500
+
+// String returns the name of the partition, such as orders-0.
+func (p TopicPartition) String() string {
+	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+}
+
+func groupByTopic(partitions []TopicPartition) map[string][]int32 {
+	groups := map[string][]int32{}
+	for _, partition := range partitions {
+		groups[partition.Topic] = append(groups[partition.Topic], partition.Partition)
+	}
+	return groups
+}
+
+// LogDir is a log directory as its broker reports it.
+type LogDir struct {
+	Path      string `json:"path"`
+	IsOffline bool   `json:"isOffline,omitempty"`
+
+	// TotalBytes and FreeBytes describe the file system. Both are 0 if they are unknown.
+	TotalBytes int64 `json:"totalBytes,omitempty"`
+	FreeBytes  int64 `json:"freeBytes,omitempty"`
+
+	// Replicas are those of the requested partitions that are in this directory.
+	Replicas []ReplicaSize `json:"replicas,omitempty"`
+}
+
+// ReplicaSize is the total size of the segments of a replica.
+type ReplicaSize struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Bytes     int64  `json:"bytes"`
+}
+
+// LogDirs returns the log directories of a broker, with the sizes of some partitions.
+// The list of partitions may be empty.
+func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []TopicPartition) ([]LogDir, error) {
+	// A null list would select all partitions.
+	request := kmsg.NewPtrDescribeLogDirsRequest()
+	request.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	for topic, ids := range groupByTopic(partitions) {
+		request.Topics = append(request.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: ids})
+	}
+	response, err := request.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Refused(server, "Describe", response.ErrorCode, nil); err != nil {
+		return nil, err
+	}
+
+	var dirs []LogDir
+	for _, described := range response.Dirs {
+		dir := LogDir{Path: said(&described.Dir), IsOffline: described.ErrorCode == kerr.KafkaStorageError.Code}
+		if described.ErrorCode == 0 && described.TotalBytes > 0 && described.UsableBytes >= 0 {
+			dir.TotalBytes = described.TotalBytes
+			dir.FreeBytes = described.UsableBytes
+		}
+		for _, topic := range described.Topics {
+			for _, replica := range topic.Partitions {
+				if !replica.IsFuture {
+					size := ReplicaSize{Topic: topic.Topic, Partition: replica.Partition, Bytes: replica.Size}
+					dir.Replicas = append(dir.Replicas, size)
+				}
+			}
+		}
+		dirs = append(dirs, dir)
+	}
+	if len(dirs) == 0 {
+		return nil, fmt.Errorf("%s did not report any log directory", server)
+	}
+	return dirs, nil
+}
+
+// UnstableOffsets returns the partitions in which an open transaction blocks consumers with
+// isolation.level=read_committed, each with the number of offsets that they cannot read.
+// The broker must lead the partitions. The error concerns the partitions that are left out.
+func (c *Cluster) UnstableOffsets(
+	ctx context.Context, server string, partitions []TopicPartition,
+) (map[TopicPartition]int64, error) {
+	const readUncommitted, readCommitted = 0, 1
+
+	unstable := map[TopicPartition]int64{}
+	var firstErr error
+	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
+		// In this order, records that arrive between the two requests cannot open a gap.
+		highWatermarks, err := c.latestOffsets(ctx, server, chunk, readUncommitted)
+		if highWatermarks == nil {
+			return unstable, err
+		}
+		stableOffsets, err := c.latestOffsets(ctx, server, chunk, readCommitted)
+		if stableOffsets == nil {
+			return unstable, err
+		}
+		if firstErr == nil {
+			firstErr = err
+		}
+
+		for partition, stable := range stableOffsets {
+			if gap := highWatermarks[partition] - stable; gap > 0 {
+				unstable[partition] = gap
+			}
+		}
+	}
+	return unstable, firstErr
+}
+
+// latestOffsets returns a nil map if the whole request failed.
+func (c *Cluster) latestOffsets(
+	ctx context.Context, server string, partitions []TopicPartition, isolation int8,
+) (map[TopicPartition]int64, error) {
+	const latestTimestamp = -1
+
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.IsolationLevel = isolation
+	for name, ids := range groupByTopic(partitions) {
+		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
+		for _, id := range ids {
+			query := kmsg.NewListOffsetsRequestTopicPartition()
+			query.Partition = id
+			query.Timestamp = latestTimestamp
+			topic.Partitions = append(topic.Partitions, query)
+		}
+		request.Topics = append(request.Topics, topic)
+	}
+	response, err := request.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+
+	offsets := map[TopicPartition]int64{}
+	for _, topic := range response.Topics {
+		for _, answer := range topic.Partitions {
+			if answer.ErrorCode == 0 {
+				offsets[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
+			} else if err == nil {
+				err = partitionError(server, "Describe", topic.Topic, answer.ErrorCode)
+			}
+		}
+	}
+	return offsets, err
+}
+
+// partitionError returns the error for a code in the response for one partition. It is nil
+// if the partition is merely being created, deleted or handed to another leader.
+func partitionError(server, operation, topic string, code int16) error {
+	switch code {
+	case 0, kerr.UnknownTopicOrPartition.Code, kerr.NotLeaderForPartition.Code, kerr.LeaderNotAvailable.Code,
+		kerr.OffsetNotAvailable.Code:
+		return nil
+	case kerr.TopicAuthorizationFailed.Code:
+		return fmt.Errorf("%s denied the %s permission on topic %s", server, operation, said(&topic))
+	default:
+		return fmt.Errorf("%s: topic %s: %w", server, said(&topic), kerr.ErrorForCode(code))
+	}
+}
+
+// OpenTransaction is a transaction that has records in a partition, but no end marker yet.
+type OpenTransaction struct {
+	Topic       string `json:"topic"`
+	Partition   int32  `json:"partition"`
+	ProducerID  int64  `json:"producerId"`
+	StartOffset int64  `json:"startOffset"`
+
+	// LastTimestamp is that of the producer's last record, in milliseconds since 1970. The
+	// producer usually sets it, so it need not be the time of the write.
+	LastTimestamp int64 `json:"lastTimestamp,omitempty"`
+}
+
+// TopicPartition returns the partition to which the transaction has written.
+func (t OpenTransaction) TopicPartition() TopicPartition {
+	return TopicPartition{Topic: t.Topic, Partition: t.Partition}
+}
+
+// OpenTransactions returns the open transactions in partitions that a broker leads (KIP-664).
+// The error concerns the partitions that are left out.
+func (c *Cluster) OpenTransactions(
+	ctx context.Context, server string, partitions []TopicPartition,
+) ([]OpenTransaction, error) {
+	request := kmsg.NewPtrDescribeProducersRequest()
+	for topic, ids := range groupByTopic(partitions) {
+		request.Topics = append(request.Topics, kmsg.DescribeProducersRequestTopic{Topic: topic, Partitions: ids})
+	}
+	response, err := request.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+
+	var open []OpenTransaction
+	for _, topic := range response.Topics {
+		for _, partition := range topic.Partitions {
+			if err == nil {
+				err = partitionError(server, "Read", topic.Topic, partition.ErrorCode)
+			}
+			for _, producer := range partition.ActiveProducers {
+				if producer.CurrentTxnStartOffset < 0 {
+					continue
+				}
+				open = append(open, OpenTransaction{
+					Topic:         topic.Topic,
+					Partition:     partition.Partition,
+					ProducerID:    producer.ProducerID,
+					StartOffset:   producer.CurrentTxnStartOffset,
+					LastTimestamp: producer.LastTimestamp,
+				})
+			}
+		}
+	}
+	return open, err
+}
+
+// Transaction is the state of a transactional producer according to its coordinator.
+type Transaction struct {
+	ID         string `json:"transactionalId"`
+	ProducerID int64  `json:"producerId"`
+	State      string `json:"state"` // such as Ongoing or CompleteCommit
+
+	StartTimestamp int64 `json:"startTimestamp,omitempty"` // milliseconds since 1970
+	TimeoutMillis  int32 `json:"timeoutMs,omitempty"`
+
+	// Partitions will receive an end marker. They have the form TOPIC-PARTITION.
+	Partitions []string `json:"partitions,omitempty"`
+}
+
+// Transactions returns the state of those producers that a broker coordinates. Kafka silently
+// omits the transactional IDs that the client may not describe; see [Cluster.HidesTransactions].
+func (c *Cluster) Transactions(ctx context.Context, server string, producerIDs []int64) ([]Transaction, error) {
+	list := kmsg.NewPtrListTransactionsRequest()
+	list.ProducerIDFilters = producerIDs
+	listed, err := list.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Refused(server, "Describe", listed.ErrorCode, nil); err != nil || len(listed.TransactionStates) == 0 {
+		return nil, err
+	}
+
+	describe := kmsg.NewPtrDescribeTransactionsRequest()
+	for _, state := range listed.TransactionStates {
+		describe.TransactionalIDs = append(describe.TransactionalIDs, state.TransactionalID)
+	}
+	described, err := describe.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+
+	var transactions []Transaction
+	for _, state := range described.TransactionStates {
+		if err := c.Refused(server, "Describe", state.ErrorCode, nil); err != nil {
+			return nil, err
+		}
+		transaction := Transaction{
+			ID:             said(&state.TransactionalID),
+			ProducerID:     state.ProducerID,
+			State:          said(&state.State),
+			StartTimestamp: state.StartTimestamp,
+			TimeoutMillis:  state.TimeoutMillis,
+		}
+		for _, topic := range state.Topics {
+			for _, id := range topic.Partitions {
+				partition := TopicPartition{Topic: topic.Topic, Partition: id}
+				transaction.Partitions = append(transaction.Partitions, partition.String())
+			}
+		}
+		transactions = append(transactions, transaction)
+	}
+	return transactions, nil
+}
+
+// HidesTransactions reports whether a broker denies the Describe permission on an arbitrary
+// transactional ID. The result of [Cluster.Transactions] may then be incomplete.
+func (c *Cluster) HidesTransactions(ctx context.Context, server string) (bool, error) {
+	request := kmsg.NewPtrDescribeTransactionsRequest()
+	request.TransactionalIDs = []string{ClientID + "-permission-check"}
+	response, err := request.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return false, err
+	}
+	isDenied := func(state kmsg.DescribeTransactionsResponseTransactionState) bool {
+		return state.ErrorCode == kerr.TransactionalIDAuthorizationFailed.Code
+	}
+	return slices.ContainsFunc(response.TransactionStates, isDenied), nil
+}
+
+// The IDs of the security protocols in the registration of a node (SecurityProtocol.java).
+const (
+	ProtocolPlaintext int16 = iota
+	ProtocolSSL
+	ProtocolSASLPlaintext
+	ProtocolSASLSSL
+)
+
+// IsTLS reports whether a security protocol is SSL or SASL_SSL.
+func IsTLS(protocol int16) bool {
+	return protocol == ProtocolSSL || protocol == ProtocolSASLSSL
+}
+
+// Protocol returns the ID of the security protocol that the connections use.
+func (c *Cluster) Protocol() int16 {
+	usesTLS := c.security.tls != nil
+	usesSASL := c.security.login != nil
+	switch {
+	case usesTLS && usesSASL:
+		return ProtocolSASLSSL
+	case usesSASL:
+		return ProtocolSASLPlaintext
+	case usesTLS:
+		return ProtocolSSL
+	default:
+		return ProtocolPlaintext
+	}
+}
+
+// ServedCertificate returns the certificate that a TLS listener presents, without verifying
+// it. It does not complete the handshake, so it needs no credentials and sends none.
+func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.Certificate, error) {
+	ctx, end := c.inTime(ctx)
+	defer end()
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+
+	raw, err := c.dial(ctx, server)
+	if err != nil {
+		return nil, c.explain(ctx, server, err)
+	}
+	defer raw.Close()
+
+	var served *x509.Certificate
+	host, _, _ := net.SplitHostPort(server) // the connection has succeeded
+	config := &tls.Config{
+		ServerName:         host,
+		InsecureSkipVerify: true, //nolint:gosec // the certificate is only inspected
+		VerifyConnection: func(state tls.ConnectionState) error {
+			served = state.PeerCertificates[0] // crypto/tls rejects an empty chain
+
+			// Kafka logs a TLS alert as a failed authentication, but not a disconnect.
+			return errors.Join(errors.New("handshake abandoned"), raw.Close())
+		},
+	}
+	if err := tls.Client(raw, config).HandshakeContext(ctx); served == nil {
+		return nil, fmt.Errorf("%s did not present a certificate: %w", server, err)
+	}
+	return served, nil
+}
