@@ -45,7 +45,8 @@ var (
 
 	// lastingError matches other errors that are logged once, and whose effect remains.
 	lastingError = text.LazyRegexp(`OutOfMemoryError|Too many open files|Uncaught exception in thread|` +
-		`\]:? Error due to|Encountered metadata \w+ fault|Unexpected error occurred (while processing|during truncation)`)
+		`\]:? Error due to|Encountered metadata \w+ fault|` +
+		`Unexpected error occurred (while processing|during truncation)`)
 
 	// invalidRequest matches the errors for a request that Kafka cannot parse. Any client or
 	// port scanner can cause them.
@@ -57,6 +58,9 @@ var (
 
 	// dirFailureExit matches the messages with which a broker exits after a log directory failed.
 	dirFailureExit = text.LazyRegexp(`Shutdown broker because|Shutting down because couldn't communicate offline log`)
+
+	causelessException = text.LazyRegexp(`^(java\.util\.concurrent\.(Cancellation|Timeout)Exception|` +
+		`org\.apache\.kafka\.common\.internals\.FatalExitError)`)
 
 	// leaderlessState matches a transition to a state in which a node has no quorum leader.
 	leaderlessState = text.LazyRegexp(transition + `(Prospective|Candidate|Unattached|Resigned|Voted)`)
@@ -172,7 +176,7 @@ func blameFatal(fatal entry, earlier []entry) Blame {
 		if len(suspects) == 0 {
 			suspects = errorsBefore(fatal, earlier, immediate)
 		}
-	case strings.Contains(fatal.line, notRegistered), fatal.gaveUpWaiting():
+	case strings.Contains(fatal.line, notRegistered), fatal.hidesCause():
 		suspects = errorsBefore(fatal, earlier, recent)
 	case ownWorth == wrapperOnly:
 		suspects = errorsBefore(fatal, earlier, immediate)
@@ -201,14 +205,10 @@ func errorsBefore(last entry, earlier []entry, seconds int) []entry {
 	return errors
 }
 
-// gaveUpWaiting reports whether the deepest cause of an entry is the end of a wait.
-func (e entry) gaveUpWaiting() bool {
-	if len(e.exceptions) == 0 {
-		return false
-	}
-	deepest := e.exceptions[len(e.exceptions)-1]
-	return strings.HasPrefix(deepest, "java.util.concurrent.CancellationException") ||
-		strings.HasPrefix(deepest, "java.util.concurrent.TimeoutException")
+// hidesCause reports whether the deepest exception of an entry is one that never has a
+// cause: the end of a wait, or the exit of a thread that has already logged its error.
+func (e entry) hidesCause() bool {
+	return len(e.exceptions) > 0 && causelessException().MatchString(e.exceptions[len(e.exceptions)-1])
 }
 
 // withoutSurvivedErrors returns the entries that may still apply at the end of the log.

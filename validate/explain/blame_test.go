@@ -75,31 +75,53 @@ func TestRecordedSurvivedErrors(t *testing.T) {
 func TestBlameSelectsEntry(t *testing.T) {
 	at := func(clock, message string) string { return "[2026-03-02 " + clock + ",000] " + message + "\n" }
 	const (
-		up        = "INFO [KafkaRaftServer nodeId=1] Kafka Server started"
-		idle      = "INFO Rolled new log segment"
-		denied    = "ERROR Error for partition a-0 at offset 3\na.TopicAuthorizationException: Topic authorization failed."
-		notActive = "ERROR Unexpected error handling request\na.NotControllerException: No controller appears to be active."
-		diskFull  = "ERROR Error while appending records to a-0 in dir /d\njava.io.IOException: No space left on device"
-		noDirs    = "ERROR Shutdown broker because all log dirs in /d have failed"
-		unknown   = "ERROR Fatal error during broker startup. Prepare to shutdown\na.OuterException: x\nCaused by: a.Boom: y"
+		up     = "INFO [KafkaRaftServer nodeId=1] Kafka Server started"
+		idle   = "INFO Rolled new log segment"
+		denied = "ERROR Error for partition a-0 at offset 3\n" +
+			"a.TopicAuthorizationException: Topic authorization failed."
+		notActive = "ERROR Unexpected error handling request\n" +
+			"a.NotControllerException: No controller appears to be active."
+		diskFull = "ERROR Error while appending records to a-0 in dir /d\n" +
+			"java.io.IOException: No space left on device"
+		noDirs  = "ERROR Shutdown broker because all log dirs in /d have failed"
+		unknown = "ERROR Fatal error during broker startup. Prepare to shutdown\n" +
+			"a.OuterException: x\nCaused by: a.Boom: y"
 		rejected  = "INFO Unable to register broker 1 because the controller returned error INCONSISTENT_CLUSTER_ID"
 		gaveUp    = "ERROR Shutting down because we were unable to register with the controller quorum."
-		sigterm   = "INFO Terminating process due to signal SIGTERM"
+		outOfHeap = "ERROR unhandled exception caught in InterBrokerSendThread\n" +
+			"java.lang.OutOfMemoryError: Java heap space"
+		threadExit = "ERROR Stopped due to fatal error with exit code 1\n" +
+			"org.apache.kafka.common.internals.FatalExitError"
+		sigterm = "INFO Terminating process due to signal SIGTERM"
 	)
 
 	tests := []struct {
 		name, log, want string
 		isFatal         bool
 	}{
-		{"full disk", at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs), "No space left", true},
-		{"unknown fatal error", at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown), "Boom: y", true},
+		{
+			"full disk",
+			at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs), "No space left", true,
+		},
+		{
+			"unknown fatal error",
+			at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown), "Boom: y", true,
+		},
 		{"rejected registration", at("10:00:00", rejected) + at("10:00:20", gaveUp), "INCONSISTENT_CLUSTER_ID", true},
+		{"thread exits", at("10:00:00", outOfHeap) + at("10:00:01", threadExit), "Java heap space", true},
 		{"restart without INFO", at("09:00:00", noDirs) + at("10:00:00", unknown), "Boom: y", true},
 		{"error during shutdown", at("10:00:00", up) + at("10:00:01", sigterm) + at("10:00:02", unknown), "", false},
 		{"current error", at("10:00:00", up) + at("10:05:00", denied) + at("10:05:20", idle), "authorization", false},
 		{"old error", at("10:00:00", up) + at("10:01:00", denied) + at("10:05:00", idle), "", false},
-		{"old failed disk", at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle), "No space left", false},
-		{"start script", at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n", "!1", true},
+		{
+			"old failed disk",
+			at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle), "No space left", false,
+		},
+		{
+			"start script",
+			at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n",
+			"!1", true,
+		},
 		{
 			"Bitnami",
 			"kafka 05:36:36.38 ERROR ==> Kafka requires at least one process role to be set.\n" +
@@ -125,9 +147,15 @@ func TestAdviceFitsTheDetails(t *testing.T) {
 		{heartbeat + "STALE_BROKER_EPOCH.", "same node.id", "cannot reach"},
 		{heartbeat + "CLUSTER_AUTHORIZATION_FAILED.", "super.users", "cannot reach"},
 		{heartbeat + "REQUEST_TIMED_OUT.", "cannot reach", "no registration"},
-		{"RegistrationResponseHandler: controller returned error UNSUPPORTED_VERSION", "feature level", "cannot connect"},
+		{
+			"RegistrationResponseHandler: controller returned error UNSUPPORTED_VERSION",
+			"feature level", "cannot connect",
+		},
 		{"Invalid value 0 for configuration num.io.threads: Value must be at least 1", "minimum", "segment.bytes"},
-		{"Invalid value 9 for configuration log.segment.bytes: Value must be at least 1048576", "Kafka 4.0", "metadata."},
+		{
+			"Invalid value 9 for configuration log.segment.bytes: Value must be at least 1048576",
+			"Kafka 4.0", "metadata.",
+		},
 		{"Invalid value x for configuration num.io.threads: Not a number of type INT", "number", "node.id"},
 		{"port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.", "enableServiceLinks", "KAFKA_HOST"},
 		{"advertised.port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.", "ADVERTISED_PORT", "Service"},

@@ -7,9 +7,10 @@
 //
 // A message that reports an error code is explained by that code if the catalogue marks the code as decisive.
 //
-// [ReadLog] selects one entry of a whole log. It starts from the entry with which the node began to exit, and searches
-// earlier errors only if that entry does not contain its cause. In the log of a node that has not exited, an error counts
-// only if it is recent or has a lasting effect.
+// [ReadLog] selects one entry of a whole log. It starts from the entry with which the node
+// began to exit, and searches earlier errors only if that entry does not contain its cause.
+// In the log of a node that has not exited, an error counts only if it is recent or has a
+// lasting effect.
 //
 // The texts are those of Kafka 3.3 to 4.4: printed by real nodes and tools, or found in the classes of the released jars, some of
 // the JDK and the system below it. … also stands for what differs between releases.
