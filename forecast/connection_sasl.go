@@ -19,7 +19,11 @@ func (p *pass) authenticationFailure(l link, metadata *image.Image) *connectionF
 	serverSettings, serverErr := l.server.ClientProperties(l.serverListener)
 
 	protocol := clientSettings["security.protocol"]
-	if expected := serverSettings["security.protocol"]; protocol != expected {
+	expected := serverSettings["security.protocol"]
+	if protocol == "" || expected == "" {
+		return nil // the listener is not defined, which the linter reports
+	}
+	if protocol != expected {
 		return &connectionFailure{
 			cause:  "security protocol mismatch",
 			detail: fmt.Sprintf("%s connects with %s, but %s expects %s", l.client.Title(), protocol, l.server.Title(), expected),
