@@ -32,6 +32,9 @@ func (o *observer) config(r *metadata.ConfigRecord) {
 		name = "defaults (cluster-wide)"
 	case r.ResourceType == image.TopicConfig:
 		e.Topics = []string{name}
+		// The controller writes a new topic's configurations before its partitions.
+		topic := o.image().Topics.ByName(name)
+		e.isTopicSetup = topic != nil && topic.Len() == 0
 	case err == nil:
 		e.Nodes = []int32{int32(id)}
 	}
@@ -138,6 +141,7 @@ func (o *observer) registerBroker(r *metadata.RegisterBrokerRecord) {
 		text += " (" + strings.Join(notes, ", ") + ")"
 	}
 	o.emit(BrokerRegistered, []int32{r.BrokerId}, "%s", text)
+	o.attachEdit(func() Edit { return registrationEdit(r.BrokerId, old, b) })
 	if old != nil {
 		o.directories(old.Directories, b)
 	}

@@ -109,6 +109,11 @@ type Event struct {
 	// History is the index of the history it belongs to: 0 for that of the copy that goes furthest, others where copies diverge.
 	History int `json:"history,omitempty"`
 
+	// Edit is set for events that replace a value. It never contains a secret.
+	Edit Edit `json:"-"`
+	// isTopicSetup is true for a configuration that is set as part of creating its topic.
+	isTopicSetup bool
+
 	// Of new topics, row is how many events there are of those created one after the other, and last how many partitions the last topic has yet.
 	row  int
 	last int32
@@ -197,11 +202,23 @@ func (o *observer) look(s *metalog.Step, wanted bool) {
 	case *metadata.AccessControlEntryRecord:
 		o.apply()
 		o.emit(ACLAdded, nil, "ACL added: %s", o.rule(r.Id))
+		o.attachEdit(func() Edit { return aclEdit(o.image().ACLs[r.Id]) })
 	case *metadata.ZkMigrationStateRecord:
 		o.migration()
 	default:
 		o.announce(r)
+		o.attachEdit(func() Edit { return editOf(r, o.image()) })
 		o.apply()
+	}
+}
+
+// attachEdit sets the Edit of the last event, if the current record has produced that event.
+func (o *observer) attachEdit(edit func() Edit) {
+	if !o.wanted || len(o.waiting) == 0 {
+		return
+	}
+	if last := o.waiting[len(o.waiting)-1]; last.Offset == o.at.Offset {
+		last.Edit = edit()
 	}
 }
 

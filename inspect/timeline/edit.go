@@ -1,0 +1,115 @@
+package timeline
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// editOf returns the value that a record is about to replace in state. The result shares
+// no memory with the record, whose buffer will be reused.
+func editOf(record metadata.Record, state *image.Image) Edit {
+	switch r := record.(type) {
+	case *metadata.ConfigRecord:
+		return configEdit(r, state)
+	case *metadata.ClientQuotaRecord:
+		return quotaEdit(r, state)
+	case *metadata.FeatureLevelRecord:
+		return Edit{
+			Subject: "feature " + r.Name,
+			Key:     strings.Clone(r.Name),
+			Before:  new(strconv.Itoa(int(state.Features[r.Name]))),
+			After:   new(strconv.Itoa(int(r.FeatureLevel))),
+		}
+	case *metadata.RemoveAccessControlEntryRecord:
+		return aclEdit(state.ACLs[r.Id])
+	case *metadata.UserScramCredentialRecord:
+		edit := credentialEdit(image.User{Name: r.Name, Mechanism: r.Mechanism}, state)
+		edit.After = new("")
+		return edit
+	case *metadata.RemoveUserScramCredentialRecord:
+		return credentialEdit(image.User{Name: r.Name, Mechanism: r.Mechanism}, state)
+	case *metadata.UnregisterBrokerRecord:
+		return registrationEdit(r.BrokerId, state.Brokers[r.BrokerId], nil)
+	default:
+		return Edit{}
+	}
+}
+
+func configEdit(r *metadata.ConfigRecord, state *image.Image) Edit {
+	edit := Edit{
+		Subject:  fmt.Sprintf("config %d %q %q", r.ResourceType, r.ResourceName, r.Name),
+		Resource: image.Resource{Type: r.ResourceType, Name: strings.Clone(r.ResourceName)},
+		Key:      strings.Clone(r.Name),
+		IsSecret: release.Sensitive(r.Name),
+	}
+	keep := func(value string) *string {
+		if edit.IsSecret {
+			return new("")
+		}
+		return new(strings.Clone(value))
+	}
+
+	if before, isSet := state.Configs[edit.Resource][r.Name]; isSet {
+		edit.Before = keep(before)
+	}
+	if r.Value.Valid {
+		edit.After = keep(r.Value.String)
+	}
+	return edit
+}
+
+func quotaEdit(r *metadata.ClientQuotaRecord, state *image.Image) Edit {
+	name := image.QuotaOf(r)
+	edit := Edit{Subject: fmt.Sprintf("quota %q %q", name, r.Key), Key: strings.Clone(r.Key)}
+	for _, part := range r.Entity {
+		entity := image.QuotaEntity{Type: strings.Clone(part.EntityType), Default: !part.EntityName.Valid}
+		if part.EntityName.Valid {
+			entity.Name = new(strings.Clone(part.EntityName.String))
+		}
+		edit.Entity = append(edit.Entity, entity)
+	}
+
+	if quota := state.Quotas[name]; quota != nil {
+		if before, isSet := quota.Values[r.Key]; isSet {
+			edit.Before = new(number(before))
+		}
+	}
+	if !r.Remove {
+		edit.After = new(number(r.Value))
+	}
+	return edit
+}
+
+// aclEdit leaves the ID out of the subject, because an ACL that is added again gets a new ID.
+func aclEdit(acl *image.ACL) Edit {
+	if acl == nil {
+		return Edit{}
+	}
+	copied := *acl
+	copied.ID = metadata.UUID{}
+	return Edit{Subject: fmt.Sprintf("acl %q", copied), ACL: &copied}
+}
+
+func credentialEdit(user image.User, state *image.Image) Edit {
+	edit := Edit{Subject: fmt.Sprintf("user %q %d", user.Name, user.Mechanism), IsSecret: true}
+	if state.Users[user] != nil {
+		edit.Before = new("")
+	}
+	return edit
+}
+
+func registrationEdit(id int32, before, after *image.Broker) Edit {
+	endpoints := func(broker *image.Broker) *string {
+		if broker == nil {
+			return nil
+		}
+		return new(strings.Join(text.Strings(broker.Endpoints), ","))
+	}
+	return Edit{Subject: fmt.Sprintf("broker %d", id), Before: endpoints(before), After: endpoints(after)}
+}
