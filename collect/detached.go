@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -117,17 +118,23 @@ func (s *Survey) readStoredCluster(logs []*metalog.Log) *Cluster {
 		return cluster
 	}
 
+	best := logs[0]
 	cluster.StoredMetadata = gather(func() (StoredMetadata, error) {
 		if len(logs) == 1 {
-			return loadStoredMetadata(logs[0])
+			return loadStoredMetadata(best)
 		}
 		assessment, err := copies.AssessLogs(logs)
 		if err != nil {
 			return StoredMetadata{}, err
 		}
 		cluster.LogComparison = Observe(summarizeComparison(assessment))
-		return loadStoredMetadata(assessment.Best().Log)
+		best = assessment.Best().Log
+		return loadStoredMetadata(best)
 	})
+	if stored := cluster.StoredMetadata; stored.Known() {
+		end := stored.Value.State.Provenance
+		cluster.Recent = gather(func() (*timeline.Recent, error) { return timeline.ReadRecent(best, end) })
+	}
 	return cluster
 }
 

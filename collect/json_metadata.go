@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// metadataJSON is the part of an image that checks use. It omits quotas, delegation tokens,
+// metadataJSON is the part of an image that checks use. It omits delegation tokens,
 // producer IDs, and the server keys of SCRAM users.
 type metadataJSON struct {
 	Provenance   provenanceJSON   `json:"provenance"`
@@ -27,6 +27,8 @@ type metadataJSON struct {
 	// The configurations are keyed by resource name. The cluster-wide default has the name "".
 	TopicConfigs  map[string]map[string]string `json:"topicConfigs,omitempty"`
 	BrokerConfigs map[string]map[string]string `json:"brokerConfigs,omitempty"`
+
+	Quotas map[string]image.Quota `json:"quotas,omitempty"`
 
 	ACLs map[clusterid.ID]image.ACL `json:"acls,omitempty"`
 	// Users is keyed by name, and then by the number of the SCRAM mechanism.
@@ -120,6 +122,7 @@ func (m *Metadata) MarshalJSON() ([]byte, error) {
 		TopicConfigs:  encodeConfigs(m.Image, image.TopicConfig),
 		BrokerConfigs: encodeConfigs(m.Image, image.BrokerConfig),
 		ACLs:          convertValues(m.ACLs, func(_ clusterid.ID, acl *image.ACL) image.ACL { return *acl }),
+		Quotas:        convertValues(m.Quotas, func(_ string, quota *image.Quota) image.Quota { return *quota }),
 		Users:         map[string]map[int8]credentialJSON{},
 	}
 	for _, name := range m.Topics.Names() {
@@ -148,6 +151,9 @@ func (m *Metadata) UnmarshalJSON(data []byte) error {
 	state.KRaftVersion = encoded.KRaftVersion
 	state.Migration = encoded.Migration
 	maps.Copy(state.Features, encoded.Features)
+	for name, quota := range encoded.Quotas {
+		state.Quotas[name] = &quota
+	}
 	state.Voters = convertValues(encoded.Voters, decodeVoter)
 	state.Brokers = convertValues(encoded.Brokers, decodeBroker)
 	state.Controllers = convertValues(encoded.Controllers, decodeController)

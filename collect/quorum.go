@@ -91,6 +91,8 @@ func quorumErrorReason(err error) Reason {
 	switch {
 	case remote.RefusesLogin(err):
 		return ReasonOf(LoginRefused, err)
+	case remote.IsLate(err):
+		return ReasonOf(TimedOut, err)
 	case !isExplained, remote.IsClientError(err):
 		return ReasonOf(classifyQueryError(err), err)
 	case remote.Closed(err):

@@ -78,7 +78,11 @@ func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time)
 
 	deadline := now().Add(settlingTime)
 	for {
-		n.Readiness = readReadiness(connector, n.listeners)
+		latest := readReadiness(connector, n.listeners)
+		if latest.Reason.Cause == TimedOut && n.Readiness.Known() {
+			return // the previous attempt is the last one that counts
+		}
+		n.Readiness = latest
 		readiness := n.Readiness.Value
 		if !readiness.Listening || readiness.LoginError != "" {
 			return
@@ -101,6 +105,9 @@ func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readin
 	}
 
 	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return check.State != quorum.NotReady })
+	if len(unready) > 0 && !slices.ContainsFunc(unready, func(check quorum.Check) bool { return !check.IsLate }) {
+		return NotKnown[Readiness](Reason{Cause: TimedOut, Message: unready[0].Reason, Hint: unready[0].Hint})
+	}
 	isListening := len(unready) == 0 || slices.ContainsFunc(listeners, func(listener quorum.Listener) bool {
 		return acceptsConnections(connector, listener)
 	})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -28,6 +29,9 @@ type ClusterSurvey struct {
 	// BrokerProbes has an entry for each running broker, if the cluster metadata is known.
 	BrokerProbes []*BrokerProbe `json:"brokerProbes,omitempty"`
 	TLSListeners []*TLSListener `json:"tlsListeners,omitempty"`
+
+	// Recent is what happened in the last day of the cluster's metadata log.
+	Recent Fact[*timeline.Recent] `json:"recent,omitzero"`
 
 	// SecondLook is nil unless [Survey.LookAgain] was called.
 	SecondLook *SecondLook `json:"secondLook,omitempty"`

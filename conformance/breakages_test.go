@@ -135,7 +135,7 @@ var breakages = []breakage{
 			p.start(t, n)
 			eventually(t, "it answers", func() error { return answers(n.address()) })
 			p.ask(t, "stop 14")
-		}, first: "broker-down: broker 14 is down",
+		}, first: "broker-down: broker 14 is fenced and has no replicas",
 	},
 	{
 		name: "a replication throttle that was left behind", breaks: func(t *testing.T, p *patients) {

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -55,7 +56,9 @@ func doctor(t *testing.T, nodes []*node, args ...string) *diagnosis {
 		t.Error("it shows a password")
 	}
 	var d diagnosis
-	if err := json.Unmarshal([]byte(said.stdout), &d); err != nil || said.code != min(1, len(d.Findings)) {
+	err := json.Unmarshal([]byte(said.stdout), &d)
+	hasProblem := slices.ContainsFunc(d.Findings, func(f symptom) bool { return f.Severity != "info" })
+	if err != nil || said.code > 1 || (said.code == 1) != hasProblem {
 		t.Fatalf("exit %d, %v: %s%s", said.code, err, said.stdout, said.stderr)
 	}
 	return &d

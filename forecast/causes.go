@@ -16,12 +16,16 @@ var (
 
 	// rootCauseRules and symptomRules list rules in the order in which one problem leads to
 	// another. All other rules, which concern configurations and starts, rank between them.
-	rootCauseRules = []*finding.Rule{serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader}
-	symptomRules   = slices.Concat(
+	rootCauseRules = []*finding.Rule{
+		serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader,
+		brokersLockedOut, blockingValue,
+	}
+	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},
 		quorumRules,
+		[]*finding.Rule{brokerUnregistered, suspectChange},
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
-		[]*finding.Rule{hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
+		[]*finding.Rule{partitionUnavailable, hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
 		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
 	)
 )
@@ -114,6 +118,8 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	needsOwnFix := cause.Rule == f.Rule && cause.Fix != f.Fix
 
 	switch {
+	case hasRule(f, blockingValue, everyoneDenied, suspectChange, partitionUnavailable) && cause.Rule == f.Rule:
+		return hasSameMessage
 	case isRepetition, hasSameEffect && !needsOwnFix:
 		return true
 	case hasRule(cause, quorumRules...) && hasRule(f, quorumRules...):
@@ -123,10 +129,16 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	case hasRule(cause, disks.LastReplica) && onSameNode:
 		// Fixing the node's other problems first would let it start and erase records.
 		return true
+	case hasRule(cause, brokersLockedOut):
+		isEffect := hasRule(f, notAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync, partitionUnavailable)
+		return isEffect && inSameCluster
 	case hasRule(f, quorumRules...):
 		return failedNode != nil && failedNode.Settings().IsController()
 	case hasRule(f, replicasNotInSync):
 		return onSameNode || hasRule(cause, BrokerLoginRefused) && inSameCluster
+	case hasRule(f, brokerUnregistered, partitionUnavailable):
+		isBrokerFailure := hasRule(cause, brokerDown) || failedNode != nil && failedNode.IsDown()
+		return hasRule(cause, StaleLeader) || hasRule(f, partitionUnavailable) && isBrokerFailure && inSameCluster
 	case hasRule(f, nodeStopped, advertisedAddress):
 		return onSameNode
 	case hasRule(f, nodeLog, notReady):

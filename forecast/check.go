@@ -59,6 +59,7 @@ const (
 	// simulation; see registerDiagnosis.
 	stageDiagnosis
 	stageLint
+	stageChanges
 )
 
 // metadataNeed says which cluster metadata a check requires.

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 var notAuthorized = finding.Register(finding.Rule{
@@ -41,7 +42,7 @@ func checkAuthorization(p *pass, controller *node) {
 			continue
 		}
 		principal, isKnown := principalOf(client, controller)
-		if !isKnown || allowsClusterAction(controller, principal) {
+		if !isKnown || allowsClusterAction(controller, principal, controller.log.State.Image) {
 			continue
 		}
 
@@ -74,7 +75,11 @@ func deniedFinding(client, controller *node, principal string) finding.Finding {
 
 // principalOf returns the principal with which a node connects to a controller.
 func principalOf(client, controller *node) (principal string, isKnown bool) {
-	listener := client.ControllerListenerName()
+	return principalOn(client, client.ControllerListenerName(), controller, controller.ControllerListenerName())
+}
+
+// principalOn returns the principal with which a node connects to a listener of a server.
+func principalOn(client *node, listener string, server *node, serverListener string) (principal string, isKnown bool) {
 	settings, err := client.ClientProperties(listener)
 	if err != nil || listener == "" {
 		return "", false
@@ -88,9 +93,9 @@ func principalOf(client, controller *node) (principal string, isKnown bool) {
 		}
 		return "User:" + login.PrintableUsername(), true
 
-	case protocol == "SSL" && controller.clientAuth(controller.ControllerListenerName()) != "none":
+	case protocol == "SSL" && server.clientAuth(serverListener) != "none":
 		stores := client.stores(listener)
-		if stores == nil || controller.IsSet("ssl.principal.mapping.rules") {
+		if stores == nil || server.IsSet("ssl.principal.mapping.rules") {
 			return "", false
 		}
 		return stores.User(), stores.User() != ""
@@ -100,28 +105,34 @@ func principalOf(client, controller *node) (principal string, isKnown bool) {
 	}
 }
 
-// allowsClusterAction follows StandardAuthorizerData.authorize, without DENY rules.
-func allowsClusterAction(controller *node, principal string) bool {
-	superUsers, _ := controller.Given("super.users")
+// allowsClusterAction follows StandardAuthorizerData.authorize. It assumes that the client's
+// host matches every ALLOW rule, and no DENY rule for a single host.
+func allowsClusterAction(server *node, principal string, metadata *image.Image) bool {
+	superUsers, _ := server.Given("super.users")
 	for user := range strings.SplitSeq(superUsers, ";") {
 		if strings.TrimSpace(user) == principal {
 			return true
 		}
 	}
 
+	for _, acl := range metadata.ACLs {
+		if deniesClusterAction(acl, principal) {
+			return false
+		}
+	}
+
 	hasClusterACL := false
-	for _, acl := range controller.log.State.ACLs {
+	for _, acl := range metadata.ACLs {
 		if acl.ResourceType != "CLUSTER" || acl.PatternType != "LITERAL" {
 			continue
 		}
 		hasClusterACL = true
-		coversOperation := acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
 		coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
-		if acl.Permission == "ALLOW" && coversOperation && coversPrincipal {
+		if acl.Permission == "ALLOW" && coversClusterAction(acl) && coversPrincipal {
 			return true
 		}
 	}
 
-	allowEveryone, _ := controller.Given("allow.everyone.if.no.acl.found")
+	allowEveryone, _ := server.Given("allow.everyone.if.no.acl.found")
 	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
 }

@@ -17,7 +17,7 @@ import (
 var brokerDown = finding.Register(finding.Rule{
 	Slug:     "broker-down",
 	Severity: finding.Warning,
-	What:     "A broker is unreachable, fenced or not registered, so its replicas are unavailable.",
+	What:     "A broker is unreachable or fenced, so its replicas are unavailable.",
 	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
 		"with acks=all.",
 	Fix: "Start the broker, or reassign its partitions to other brokers.",
@@ -33,7 +33,11 @@ var replicasNotInSync = finding.Register(finding.Rule{
 })
 
 func init() {
-	registerDiagnosis(check{subject: string(areaPartitions), cluster: checkBrokers})
+	registerDiagnosis(check{
+		subject: string(areaPartitions),
+		rules:   []*finding.Rule{brokerUnregistered, partitionUnavailable},
+		cluster: checkBrokers,
+	})
 }
 
 // brokerHealth holds what the checks of brokers and their partitions have in common.
@@ -47,6 +51,31 @@ type brokerHealth struct {
 
 	// affected are the partitions that are offline or at risk, the worst first.
 	affected []impact.Partition
+	// listed are the affected partitions that a finding has named.
+	listed map[partitionID]bool
+
+	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
+	unavailableReplicas map[int32][]string
+}
+
+// affectedBy returns the affected partitions that have a replica on a broker.
+func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
+	var affected []impact.Partition
+	for _, candidate := range h.affected {
+		partition, _ := h.metadata.Topics.ByName(candidate.Topic).Partition(candidate.Partition)
+		if slices.Contains(partition.Replicas, id) {
+			affected = append(affected, candidate)
+		}
+	}
+	return affected
+}
+
+// describe returns the evidence for some affected partitions, and marks them as listed.
+func (h *brokerHealth) describe(partitions []impact.Partition) []string {
+	for _, partition := range partitions {
+		h.listed[idOf(partition)] = true
+	}
+	return describeEffects(partitions)
 }
 
 func (h *brokerHealth) isDown(id int32) bool {
@@ -63,7 +92,18 @@ func checkBrokers(p *pass) {
 		return
 	}
 
-	health := &brokerHealth{metadata: metadata, source: source, unreachable: map[int32]bool{}}
+	// A broker that has just started catches up within moments, and so does an election.
+	if isUnsettled(metadata) {
+		metadata = p.settledMetadata(metadata)
+	}
+
+	health := &brokerHealth{
+		metadata:            metadata,
+		source:              source,
+		unreachable:         map[int32]bool{},
+		listed:              map[partitionID]bool{},
+		unavailableReplicas: partitionsByBroker(metadata),
+	}
 	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
 	for _, n := range p.givenNodes {
 		model.Configure(n.Node)
@@ -74,16 +114,32 @@ func checkBrokers(p *pass) {
 			health.unreachable[broker.NodeID] = true
 		}
 	}
-	health.affected = model.Now()
+	health.affected = affectedPartitions(model)
 
 	reportFailedDisks(p, health)
+	reportUnregisteredBrokers(p, health)
 	reportDownBrokers(p, health)
 	reportLaggingReplicas(p, health)
+	reportUnavailablePartitions(p, health)
 	if f := disks.FindEndlessReassignments(metadata); f != nil {
 		f.Place = source
 		p.report(*f)
 	}
 	p.markChecked(areaPartitions)
+}
+
+// isUnsettled reports whether an unfenced broker has a replica that is out of sync or has no leader.
+func isUnsettled(metadata *image.Image) bool {
+	for _, partition := range metadata.Topics.All() {
+		for _, id := range partition.Replicas {
+			broker := metadata.Brokers[id]
+			isBehind := !slices.Contains(partition.ISR, id) && !slices.Contains(partition.Adding, id)
+			if broker != nil && !broker.Fenced && (isBehind || partition.Offline()) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func reportFailedDisks(p *pass, health *brokerHealth) {
@@ -99,48 +155,55 @@ func reportFailedDisks(p *pass, health *brokerHealth) {
 }
 
 func reportDownBrokers(p *pass, health *brokerHealth) {
-	affectedBy := map[int32][]impact.Partition{}
-	for id := range health.metadata.Brokers {
-		if health.isDown(id) {
-			affectedBy[id] = nil
-		}
-	}
-	for _, affected := range health.affected {
-		partition, _ := health.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
-		for _, id := range partition.Replicas {
-			if health.isDown(id) {
-				affectedBy[id] = append(affectedBy[id], affected)
-			}
-		}
-	}
+	metadata := health.metadata
+	hasLiveBroker := slices.ContainsFunc(slices.Collect(maps.Keys(metadata.Brokers)), func(id int32) bool {
+		return !health.isDown(id)
+	})
 
-	for _, id := range slices.Sorted(maps.Keys(affectedBy)) {
-		if !health.unreachable[id] {
-			p.report(downBrokerFinding(id, p.placeOfNode(id, health.source), affectedBy[id], health.metadata))
+	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
+		if !metadata.Brokers[id].Fenced || health.unreachable[id] {
+			continue
 		}
+
+		place := p.placeOfNode(id, health.source)
+		f := downBrokerFinding(id, place, health)
+		if hasLiveBroker && len(health.unavailableReplicas[id]) == 0 {
+			f = brokerDown.At(place, "broker %d is fenced and has no replicas", id)
+			f.Severity = finding.Info
+			f.Why = "No partition is affected. Kafka keeps the registration of a broker that was removed."
+			f.Fix = fmt.Sprintf("If broker %d was removed permanently, unregister it: %s",
+				id, unregisterCommand(id, metadata))
+		}
+		f.NodeID = &id
+		p.report(f)
 	}
 }
 
-func downBrokerFinding(
-	id int32, place finding.Place, affected []impact.Partition, metadata *image.Image,
-) finding.Finding {
-	f := brokerDown.At(place, "broker %d is not registered", id)
-	ifLost := "reassign its partitions to other brokers."
-	if metadata.Brokers[id] != nil {
-		f = brokerDown.At(place, "broker %d is down", id)
-		ifLost = fmt.Sprintf("reassign its partitions, then run: "+
-			"kafka-cluster.sh unregister --bootstrap-server %s --id %d",
-			disks.BootstrapServer(metadata, "--config"), id)
-	}
+func unregisterCommand(id int32, metadata *image.Image) string {
+	return fmt.Sprintf("kafka-cluster.sh unregister --bootstrap-server %s --id %d",
+		disks.BootstrapServer(metadata, "--config"), id)
+}
 
+func adviceForLostBroker(id int32, metadata *image.Image) string {
+	advice := "reassign its partitions to other brokers."
+	if metadata.Brokers[id] != nil {
+		advice = "reassign its partitions, then run: " + unregisterCommand(id, metadata)
+	}
+	return cmp.Or(disks.LostBrokerAdvice(id, metadata), advice)
+}
+
+func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
+	metadata := health.metadata
+	f := brokerDown.At(place, "broker %d is down", id)
 	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
 		id, metadata.Provenance.Offset, image.Time(metadata.Provenance.Timestamp))
-	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s",
-		id, cmp.Or(disks.LostBrokerAdvice(id, metadata), ifLost))
+	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, adviceForLostBroker(id, metadata))
+
+	affected := health.affectedBy(id)
 	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
 		f.Severity = finding.Error
 	}
-	return f.WithEvidence(describeEffects(affected)...)
+	return f.WithEvidence(health.describe(affected)...)
 }
 
 // effectDescriptions are sorted with the worst effect first.
@@ -174,12 +237,7 @@ func describeEffects(partitions []impact.Partition) []string {
 
 // reportLaggingReplicas reports running brokers whose replicas do not catch up.
 func reportLaggingReplicas(p *pass, health *brokerHealth) {
-	if len(findLaggingReplicas(health.metadata, health.isDown)) == 0 {
-		return
-	}
-
-	// A broker that has just started catches up within moments.
-	metadata := p.settledMetadata(health.metadata)
+	metadata := health.metadata
 	lagging := findLaggingReplicas(metadata, health.isDown)
 	removeThrottle := leftoverThrottleCommand(metadata)
 	rejectedLogin := p.findingOf(BrokerLoginRefused)
@@ -191,18 +249,24 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
 			"authentication errors.", id)
 
-		waiting := slices.DeleteFunc(slices.Clone(health.affected), func(partition impact.Partition) bool {
-			return partition.Effect != impact.Offline || !slices.Contains(partition.WaitsFor, id)
+		f.NodeID = &id
+
+		waiting := slices.DeleteFunc(health.affectedBy(id), func(partition impact.Partition) bool {
+			blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
+			blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
+			return !blocksWrites && !blocksElection
 		})
 		if len(waiting) > 0 {
-			f = f.WithEvidence(describeEffects(waiting)...)
+			f = f.WithEvidence(health.describe(waiting)...)
 			f.Severity = finding.Error
 			f.Why = brokerDown.Why
 		}
 
+		hasOtherCause := rejectedLogin != nil || p.findingOf(brokersLockedOut) != nil || p.suspectFor(id) != nil
 		switch n := p.localNode(id); {
-		case removeThrottle != "":
-			f.Why = "A replication throttle is still set, although no reassignment is in progress."
+		case removeThrottle != "" && !hasOtherCause && hasThrottledReplica(id, metadata):
+			f.Why = "A possible cause is a replication throttle that is still set, although no reassignment is " +
+				"in progress."
 			f.Fix = "Remove the replication throttle: " + removeThrottle
 		case rejectedLogin != nil:
 			f.Place = rejectedLogin.Place
@@ -231,6 +295,21 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 		}
 	}
 	return lagging
+}
+
+// hasThrottledReplica reports whether a broker is out of sync for a topic that lists throttled
+// replicas. A throttle rate has no effect on other topics.
+func hasThrottledReplica(id int32, metadata *image.Image) bool {
+	for topic, partition := range metadata.Topics.All() {
+		if !slices.Contains(partition.Replicas, id) || slices.Contains(partition.ISR, id) {
+			continue
+		}
+		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
+		if configs["leader.replication.throttled.replicas"]+configs["follower.replication.throttled.replicas"] != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // leftoverThrottleCommand returns a command that removes the replication throttles. It

@@ -288,7 +288,7 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 // otherwise the running cluster has been queried.
 func removeStoredSymptoms(report *Report) {
 	report.Findings = slices.DeleteFunc(report.Findings, func(f finding.Finding) bool {
-		return hasRule(f, brokerDown, replicasNotInSync)
+		return hasRule(f, brokerDown, brokerUnregistered, replicasNotInSync, partitionUnavailable, suspectChange)
 	})
 	report.checked = slices.DeleteFunc(report.checked, func(area Area) bool { return area == areaPartitions })
 }

@@ -42,6 +42,13 @@ type Diagnosis struct {
 	Checked    []Area            `json:"checked"`
 	NotChecked []finding.Skipped `json:"notChecked"`
 
+	// Histories has an entry for each cluster whose metadata log could be read.
+	Histories []*RecentChanges `json:"changeHistories,omitempty"`
+
+	// Unqueried is true if a cluster was given by a configuration or an address, and neither
+	// a node nor a controller could be queried. The absence of findings then proves nothing.
+	Unqueried bool `json:"unqueried,omitempty"`
+
 	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
 	// call [collect.Survey.LookAgain], and then [Diagnose] again.
 	NeedsSecondLook bool `json:"-"`
@@ -66,6 +73,10 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		}
 		nodes = append(nodes, cluster.Nodes...)
 		checked = append(checked, report.checked...)
+		if report.changes != nil {
+			diagnosis.Histories = append(diagnosis.Histories, report.changes)
+		}
+		diagnosis.Unqueried = diagnosis.Unqueried || isUnqueried(cluster)
 		diagnosis.NeedsSecondLook = diagnosis.NeedsSecondLook || report.needsSecondLook
 
 		for _, f := range report.Findings {
@@ -97,6 +108,22 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	})
 	diagnosis.NotChecked = slices.Compact(diagnosis.NotChecked)
 	return diagnosis
+}
+
+// Problems counts the findings that are more than advice.
+func (d *Diagnosis) Problems() int {
+	count := 0
+	for _, f := range d.Findings {
+		if f.Severity > finding.Info {
+			count++
+		}
+	}
+	return count
+}
+
+func isUnqueried(cluster *collect.Cluster) bool {
+	wasQueried := func(n *collect.Node) bool { return n.Readiness.Known() }
+	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)
 }
 
 func diagnoseCluster(cluster *collect.Cluster) *Report {

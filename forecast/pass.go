@@ -36,6 +36,9 @@ type pass struct {
 	// facts that the check needs were observed.
 	assumption string
 
+	// changes caches the result of recentChanges.
+	changes []recentChange
+
 	findings         []finding.Finding
 	hazards          []Hazard
 	erasures         []*disks.Erasure

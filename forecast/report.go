@@ -35,6 +35,7 @@ type Report struct {
 	// These fields are passed on to the [Diagnosis].
 	checked         []Area
 	needsSecondLook bool
+	changes         *RecentChanges
 }
 
 // OK reports whether all nodes will start and no error was found.

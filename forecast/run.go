@@ -146,6 +146,7 @@ func (p *pass) buildReport() *Report {
 		NeedsControllers: p.needsControllers,
 		needsSecondLook:  p.needsSecondLook,
 		checked:          p.checked,
+		changes:          p.listChanges(),
 	}
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
 		return cmp.Compare(b.Severity, a.Severity)

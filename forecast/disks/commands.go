@@ -52,6 +52,40 @@ func cancelReassignmentCommand(partitions []toolPartition, metadata *image.Image
 		"--reassignment-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--command-config"))
 }
 
+// CancelReassignmentsOf returns a command that cancels the running reassignments of some
+// topics, or "" if there are none.
+func CancelReassignmentsOf(topics []string, metadata *image.Image) string {
+	var moves []toolPartition
+	for _, name := range topics {
+		topic := metadata.Topics.ByName(name)
+		if topic == nil {
+			continue
+		}
+		for p := range topic.Partitions() {
+			if p.Reassigning() {
+				moves = append(moves, toolPartition{Topic: name, Partition: p.ID, Replicas: p.Replicas})
+			}
+		}
+	}
+	if len(moves) == 0 {
+		return ""
+	}
+	return cancelReassignmentCommand(moves, metadata)
+}
+
+// ElectWithoutCandidates returns a command that runs an unclean election for the offline
+// partitions that have no replica that Kafka would elect. It returns "" if there are none.
+func ElectWithoutCandidates(metadata *image.Image) string {
+	stuck := selectPartitions(metadata, func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 })
+	if len(stuck) == 0 {
+		return ""
+	}
+	for i := range stuck {
+		stuck[i].Replicas = nil
+	}
+	return uncleanElectionCommand(stuck, metadata)
+}
+
 func echoJSON(value map[string]any) string {
 	encoded, _ := json.Marshal(value) //nolint:errcheck // strings and integers can always be encoded
 	return "echo " + text.ShellQuote(string(encoded))

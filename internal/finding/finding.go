@@ -65,6 +65,21 @@ type Related struct {
 	Message string `json:"message"`
 }
 
+// Change is a recent change to a cluster, according to its metadata log.
+type Change struct {
+	Time   string `json:"time"` // in RFC 3339 format
+	Offset int64  `json:"offset"`
+	Kind   string `json:"kind"` // an event kind of "kraftctl inspect timeline"
+	Text   string `json:"text"`
+	// Risk is set if the change can stop clients or lose records, and says how.
+	Risk string `json:"possibleEffect,omitempty"`
+	// Revert is a command that reverts the change. It is empty if there is none, or if it
+	// would need a secret.
+	Revert string `json:"revertCommand,omitempty"`
+	// Superseded is true if a later change has replaced or reverted this one.
+	Superseded bool `json:"superseded,omitempty"`
+}
+
 // Edit is a change that fixes a finding automatically.
 type Edit struct {
 	Kind string `json:"kind"` // "rename-key", "set-value" or "delete-key"
@@ -91,6 +106,8 @@ type Finding struct {
 	NodeID  *int32    `json:"nodeId,omitempty"` // the node it is about, where it is about one of several
 	Key     string    `json:"key,omitempty"`
 	Related []Related `json:"related,omitempty"`
+	// Changes are the recent changes to the cluster that concern the finding, newest first.
+	Changes []Change `json:"recentChanges,omitempty"`
 	// Why says what happens if nothing is done, Fix what to do.
 	Why string `json:"why"`
 	Fix string `json:"fix"`

@@ -34,6 +34,9 @@ type Check struct {
 	State  State  `json:"state"`
 	Reason string `json:"reason"`         // says what was seen, or what is missing
 	Hint   string `json:"hint,omitempty"` // says what to do next; it may be empty
+
+	// IsLate is true if the state is NotReady only because kraftctl ran out of time.
+	IsLate bool `json:"-"`
 }
 
 // CheckListener checks the role that the first server of c is for; "" finds out which that is. The error is one that waiting does not cure.
@@ -54,7 +57,7 @@ func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Mem
 		check, err = checkController(ctx, c, server, self)
 	}
 	if known, ok := errors.AsType[*fault.Error](err); ok && !remote.IsClientError(err) {
-		check, err = Check{State: NotReady, Reason: err.Error(), Hint: known.Hint}, nil
+		check, err = Check{State: NotReady, Reason: err.Error(), Hint: known.Hint, IsLate: remote.IsLate(err)}, nil
 	}
 	check.Role = cmp.Or(role, "node")
 	return check, err
@@ -77,6 +80,9 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	status, err := ask(ctx, c, server)
 	if remote.IsClientError(err) {
 		return Check{State: Unclear, Reason: "the broker responds, but its replication status could not be checked: " + err.Error()}, nil
+	}
+	if remote.IsLate(err) {
+		return Check{}, err
 	}
 	if err != nil {
 		return Check{State: NotReady, Reason: "the broker responds, but no quorum leader responded through it"}, nil //nolint:nilerr // it is the answer

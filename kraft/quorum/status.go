@@ -236,6 +236,10 @@ func noLeader(errs []error) error {
 	if len(errs) > 0 && !slices.ContainsFunc(errs, func(err error) bool { return !remote.Closed(err) }) {
 		return errs[0]
 	}
+	// A server that there was no time to query may be the leader.
+	if index := slices.IndexFunc(errs, remote.IsLate); index >= 0 {
+		return errs[index]
+	}
 	return out
 }
 

@@ -15,6 +15,7 @@ var elsewhere = []string{
 	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "inspect/preflight/files.go",
 	"validate/report.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
 	"collect/", "kraft/quorum/findings.go", "kraft/quorum/origin.go", "forecast/decide.go", // the input of checks, not a report
+	"inspect/timeline/recent.go",                    // likewise
 	"cmd/internal/kube/", "internal/fsx/mounted.go", // Kubernetes objects and requests to the agent
 }
 

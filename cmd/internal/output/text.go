@@ -214,6 +214,12 @@ func (t *textReport) finding(f finding.Finding, others ...string) {
 	for _, line := range others {
 		fmt.Fprintf(&t.b, "  %s\n", line)
 	}
+	for _, change := range f.Changes {
+		fmt.Fprintf(&t.b, "  %s %s %s\n", t.dim("recent change:"), plain(change.Time), plain(change.Text))
+		if change.Revert != "" && !strings.Contains(f.Fix, change.Revert) {
+			fmt.Fprintf(&t.b, "    %s %s\n", t.dim("revert:"), plain(change.Revert))
+		}
+	}
 	for _, line := range [][2]string{{"why", f.Why}, {"fix", f.Fix}} {
 		if line[1] != "" {
 			fmt.Fprintf(&t.b, "  %s %s\n", t.dim(line[0]+":"), plain(line[1]))

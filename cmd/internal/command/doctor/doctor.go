@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -61,12 +62,17 @@ doctor checks for:
   - brokers with a disk that is nearly full or offline, hanging or old transactions, and
     reassignments that make no progress
   - expired certificates that a listener still serves, and clock skew on the active controller
+  - dynamic configurations, quotas and ACLs with which clients or brokers cannot work
   - known error messages in server logs
+
+doctor also lists the changes of the last day from the metadata log, such as ACLs, configurations
+and quotas, with the commands that revert them. A change that directly precedes a symptom is
+reported as a possible cause.
 
 Exit codes:
   0  no problems were found
   1  problems were found
-  2  invalid arguments`,
+  2  invalid arguments, or no node or controller could be queried`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
@@ -131,7 +137,14 @@ func (o *options) run(app *cli.App, args []string) error {
 		return nothingCheckedError(diagnosis)
 	}
 	err = app.Print(diagnosis, func(io.Writer) error { return printDiagnosis(app, diagnosis) })
-	return cli.Verdict(err, len(diagnosis.Findings) == 0)
+	if err == nil && diagnosis.Problems() == 0 && diagnosis.Unqueried {
+		return &cli.ExitError{
+			Code: cli.ExitUsage,
+			Err:  errors.New("cannot tell whether the cluster works, because no node or controller could be queried"),
+			Hint: `resolve the reasons under "not checked", then run the command again`,
+		}
+	}
+	return cli.Verdict(err, diagnosis.Problems() == 0)
 }
 
 func (o *options) newRequest(
@@ -148,6 +161,15 @@ func (o *options) newRequest(
 		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
 			_, logs, err := cli.Logs(cli.OpenNodeDirs(app, paths))
 			return logs, err
+		},
+		ReadClusterLog: func(controllers remote.Options, read func(*metalog.Log) error) error {
+			scoped, end := app.Scope()
+			defer end()
+			log, err := cli.OpenCluster(scoped, controllers)
+			if err != nil {
+				return err
+			}
+			return read(log)
 		},
 	}
 

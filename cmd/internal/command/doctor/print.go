@@ -44,13 +44,20 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	}
 
 	summary := "No problems found"
-	if len(findings) > 0 {
-		summary = "Found " + text.Count(len(findings), "problem")
+	if diagnosis.Unqueried {
+		summary = "No problems found in the files"
 	}
-	if len(findings) > 1 {
+	if problems := diagnosis.Problems(); problems > 0 {
+		summary = "Found " + text.Count(problems, "problem")
+	}
+	if diagnosis.Problems() > 1 {
 		summary += ", listed root cause first"
 	}
 	checked := text.Each(diagnosis.Checked, func(area forecast.Area) string { return string(area) })
 	fmt.Fprintf(&b, "%s (checked: %s)\n", summary, strings.Join(checked, ", "))
+
+	for _, history := range diagnosis.Histories {
+		b.WriteString(formatHistory(history, detailed))
+	}
 	return cli.Text(b.String())(app.Out)
 }

@@ -1,0 +1,72 @@
+package collect
+
+import (
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// maxLocalLag is the number of records by which a node's own metadata log may be behind the
+// leader's and still stand in for it. An idle leader appends two records per second.
+const maxLocalLag = 2
+
+// readRecentChanges returns [ClusterSurvey.Recent] for a cluster whose other facts are known.
+//
+// A local log is preferred if it is up to date. It has more snapshots to start from than the
+// leader serves, and it is available even if a change has locked kraftctl out.
+func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
+	local := c.facts.NodeWithLongestLog()
+	leader := c.leaderRoute()
+	canFetch := c.metadata.Known() && leader != nil && s.request.ReadClusterLog != nil
+
+	if local != nil {
+		end := local.MetadataLog.Value.State.Provenance
+		if !canFetch || end.Offset >= c.metadata.Value.Provenance.Offset-maxLocalLag {
+			return gather(func() (*timeline.Recent, error) { return readLocalChanges(local, end) })
+		}
+	}
+	if !canFetch {
+		return Fact[*timeline.Recent]{}
+	}
+
+	var recent *timeline.Recent
+	err := s.request.ReadClusterLog(leader.options, func(log *metalog.Log) (err error) {
+		recent, err = timeline.ReadRecent(log, c.metadata.Value.Provenance)
+		return err
+	})
+	if err != nil {
+		return NotKnown[*timeline.Recent](ReasonOf(classifyQueryError(err), err))
+	}
+	return Observe(recent)
+}
+
+func readLocalChanges(node *Node, end image.Provenance) (*timeline.Recent, error) {
+	log, err := openMetadataLog(node)
+	if log == nil || err != nil {
+		return &timeline.Recent{}, err
+	}
+	return timeline.ReadRecent(log, end)
+}
+
+// NodeWithLongestLog returns the node whose own metadata log is the most up to date. It
+// returns nil if no node has a log with records. A node with the disk of another cluster
+// does not count.
+func (c *Cluster) NodeWithLongestLog() *Node {
+	clusterID := ""
+	if leader := c.LeaderQuery(); leader != nil {
+		clusterID = leader.Status.Value.ClusterID
+	}
+
+	var best *Node
+	for _, node := range c.Nodes {
+		log := node.MetadataLog
+		isForeign := clusterID != "" && node.ClusterID() != clusterID
+		if !log.Known() || log.Value.EndOffset == 0 || isForeign {
+			continue
+		}
+		if best == nil || log.Value.EndOffset > best.MetadataLog.Value.EndOffset {
+			best = node
+		}
+	}
+	return best
+}

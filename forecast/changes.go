@@ -1,0 +1,271 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// recentChange is a change from the metadata log, together with its assessment.
+type recentChange struct {
+	timeline.Change
+	summary finding.Change
+
+	// restoresValue is true if the change reverts the preceding change of a configuration
+	// or a quota.
+	restoresValue bool
+}
+
+func (c *recentChange) isUnregistration() bool {
+	return c.Kind == timeline.BrokerUnregistered && !c.summary.Superseded
+}
+
+// lastKnownMetadata returns the observed metadata, or else the most up-to-date copy on a
+// node's disk. It is nil if there is neither.
+func (p *pass) lastKnownMetadata() (*image.Image, finding.Place) {
+	if metadata, place := p.observedMetadata(); metadata != nil {
+		return metadata, place
+	}
+	if n := p.cluster.NodeWithLongestLog(); n != nil {
+		return n.MetadataLog.Value.State.Image, finding.Place{File: n.Settings().MetadataLogDir}
+	}
+	return nil, finding.Place{}
+}
+
+// recentChanges returns the recent changes to the cluster, newest first.
+func (p *pass) recentChanges() []recentChange {
+	if p.changes == nil && p.cluster.Recent.Known() {
+		if metadata, _ := p.lastKnownMetadata(); metadata != nil {
+			p.changes = assessChanges(p.cluster.Recent.Value.Changes, metadata)
+		}
+	}
+	return p.changes
+}
+
+// assessChanges takes changes in the order of the log, and returns them newest first.
+func assessChanges(changes []timeline.Change, metadata *image.Image) []recentChange {
+	assessed := make([]recentChange, len(changes))
+	latest := map[string]*recentChange{}
+	for i, change := range changes {
+		current := &assessed[i]
+		current.Change = change
+		current.summary = summarizeChange(change)
+
+		if previous := latest[change.Edit.Subject]; previous != nil && change.Edit.Subject != "" {
+			previous.summary.Superseded = true
+			isValue := change.Kind == timeline.ConfigChanged || change.Kind == timeline.QuotaChanged
+			isInverse := !change.Edit.IsSecret && sameValue(previous.Edit.Before, change.Edit.After)
+			current.restoresValue = isValue && isInverse && !previous.restoresValue
+		}
+		latest[change.Edit.Subject] = current
+	}
+
+	connection := brokerConnection(metadata)
+	earlierACLs := countEarlierACLs(assessed, metadata)
+	for i := range assessed {
+		change := &assessed[i]
+
+		// Deleting a topic also deletes its configurations, without a record for each.
+		resource := change.Edit.Resource
+		if resource.Type == image.TopicConfig && metadata.Topics.ByName(resource.Name) == nil {
+			change.summary.Superseded = true
+		}
+		if change.summary.Superseded {
+			continue
+		}
+
+		isFirstACL := false
+		if change.Kind == timeline.ACLAdded && change.Edit.ACL != nil {
+			isFirstACL = earlierACLs[resourceOf(change.Edit.ACL)] == 0
+			earlierACLs[resourceOf(change.Edit.ACL)]++
+		}
+		change.summary.Risk = riskOf(change, isFirstACL, metadata)
+
+		// Reverting a repair would bring the fault back.
+		before := change.Edit.Before
+		if before == nil || assessLimit(storedValue{key: change.Edit.Key, value: *before}) == nil {
+			change.summary.Revert = revertCommand(change.Change, metadata, connection)
+		}
+	}
+
+	slices.Reverse(assessed)
+	return assessed
+}
+
+func summarizeChange(change timeline.Change) finding.Change {
+	summary := finding.Change{
+		Time:   change.Time.String(),
+		Offset: change.Offset,
+		Kind:   string(change.Kind),
+		Text:   change.Text,
+	}
+	if hasNewEndpoints(change) {
+		const most = 200
+		summary.Text += fmt.Sprintf("; its endpoints changed from %s to %s",
+			text.Shortened(*change.Edit.Before, most), text.Shortened(*change.Edit.After, most))
+	}
+	return summary
+}
+
+func hasNewEndpoints(change timeline.Change) bool {
+	before, after := change.Edit.Before, change.Edit.After
+	return change.Kind == timeline.BrokerRegistered && before != nil && after != nil && *before != *after
+}
+
+func sameValue(a, b *string) bool {
+	return a == nil && b == nil || a != nil && b != nil && *a == *b
+}
+
+// aclResource is the resource pattern of an ACL.
+type aclResource struct{ resourceType, patternType, name string }
+
+func resourceOf(acl *image.ACL) aclResource {
+	return aclResource{resourceType: acl.ResourceType, patternType: acl.PatternType, name: acl.ResourceName}
+}
+
+// countEarlierACLs counts the current ACLs of each resource that none of the changes added.
+func countEarlierACLs(changes []recentChange, metadata *image.Image) map[aclResource]int {
+	counts := map[aclResource]int{}
+	for _, acl := range metadata.ACLs {
+		counts[resourceOf(acl)]++
+	}
+	for _, change := range changes {
+		if change.Kind == timeline.ACLAdded && change.Edit.ACL != nil && !change.summary.Superseded {
+			counts[resourceOf(change.Edit.ACL)]--
+		}
+	}
+	return counts
+}
+
+// riskOf returns a clause that says how a change can stop clients or lose records. It
+// returns "" if no such effect is known.
+func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string {
+	edit := change.Edit
+	switch change.Kind {
+	case timeline.ConfigChanged, timeline.QuotaChanged:
+		if change.restoresValue {
+			return ""
+		}
+		return riskOfValue(edit, metadata)
+	case timeline.ACLAdded:
+		if edit.ACL != nil && edit.ACL.Permission == "DENY" {
+			return "a DENY rule overrides every ALLOW rule for the principal"
+		}
+		if isFirstACL {
+			return "with the first ACL on a resource, allow.everyone.if.no.acl.found no longer applies to the resource"
+		}
+	case timeline.ACLRemoved:
+		if edit.ACL != nil && edit.ACL.Permission == "ALLOW" {
+			return "the principal loses access unless another ACL allows it"
+		}
+	case timeline.UserChanged:
+		if edit.Before != nil {
+			return "clients that use the previous password can no longer authenticate"
+		}
+	case timeline.TopicDeleted:
+		return "the topic's records are deleted, and its clients fail or create an empty topic"
+	case timeline.PartitionsAdded:
+		return "producers now map keys to different partitions"
+	case timeline.LeaderUnclean:
+		return "acknowledged records may have been lost"
+	case timeline.BrokerUnregistered:
+		if len(change.Nodes) > 0 && len(partitionsByBroker(metadata)[change.Nodes[0]]) > 0 {
+			return "the broker's replicas are unavailable until the broker restarts"
+		}
+	case timeline.BrokerRegistered:
+		if hasNewEndpoints(change.Change) {
+			return "clients must be able to reach the new endpoints"
+		}
+	case timeline.DirectoryCordoned:
+		return "Kafka cannot create topics if too few brokers have an uncordoned log directory"
+	case timeline.FeatureChanged:
+		before, _ := numberOf(edit.Before)
+		if after, _ := numberOf(edit.After); after < before {
+			return "clients that rely on the feature can fail"
+		}
+	}
+	return ""
+}
+
+func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
+	before, hadNumber := numberOf(edit.Before)
+	after, hasNumber := numberOf(edit.After)
+	if l := limitOf(edit.Key); l != nil {
+		isRaised := hasNumber && (after < 0 || hadNumber && before >= 0 && after >= before)
+		isLifted := edit.After == nil && !strings.Contains(edit.Key, "retention")
+		if isRaised || isLifted {
+			return ""
+		}
+		return l.effect
+	}
+
+	value := ""
+	if edit.After != nil {
+		value = *edit.After
+	}
+	switch key := strings.TrimPrefix(edit.Key, "log."); {
+	case key == impact.MinISR && after > max(before, 1):
+		return riskOfMinISR(int(after), metadata.Topics.ByName(edit.Resource.Name))
+	case key == impact.Unclean && strings.EqualFold(value, "true"):
+		return "a replica that lacks acknowledged records can be elected leader"
+	case key == "cleanup.policy" && strings.Contains(value, "compact"):
+		return "brokers reject records without a key, and keep only the last record of each key"
+	case key == "cleanup.policy" && edit.Before != nil && strings.Contains(*edit.Before, "compact"):
+		return "brokers now delete records that compaction kept"
+	case key == "max.connections.per.ip.overrides" && value != "":
+		return limitOf("max.connections").effect
+	case strings.Contains(key, "listener"), strings.Contains(key, "ssl."), strings.Contains(key, "sasl."):
+		return "clients and other brokers may no longer be able to connect or authenticate"
+	default:
+		return ""
+	}
+}
+
+// riskOfMinISR describes a higher min.insync.replicas. topic is nil for a broker's value.
+func riskOfMinISR(required int, topic *image.Topic) string {
+	if topic != nil {
+		if partition, exists := topic.Partition(0); exists && len(partition.Replicas) <= required {
+			return "writes with acks=all fail as soon as one replica is out of sync"
+		}
+	}
+	return "writes with acks=all fail if fewer replicas are in sync"
+}
+
+// RecentChanges lists what was changed in one cluster.
+type RecentChanges struct {
+	// Source is the address or the directory from which the metadata was read.
+	Source string `json:"source"`
+	// Since is the time before which changes are not listed. It is empty if the list goes
+	// back to the creation of the cluster.
+	Since string `json:"sinceTime,omitempty"`
+	// Changes are sorted newest first.
+	Changes []finding.Change `json:"recentChanges"`
+}
+
+// listChanges returns nil if the history of the cluster is unknown.
+func (p *pass) listChanges() *RecentChanges {
+	metadata, place := p.lastKnownMetadata()
+	if !p.cluster.Recent.Known() || metadata == nil {
+		return nil
+	}
+
+	list := &RecentChanges{Source: place.File, Changes: []finding.Change{}}
+	if since := p.cluster.Recent.Value.Since; !since.IsZero() {
+		list.Since = since.String()
+	}
+	for _, change := range p.recentChanges() {
+		list.Changes = append(list.Changes, change.summary)
+	}
+	return list
+}
+
+func timeBetween(earlier, later image.Timestamp) time.Duration {
+	return time.Duration(later-earlier) * time.Millisecond
+}

@@ -1,0 +1,189 @@
+package forecast
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var brokersLockedOut = finding.Register(finding.Rule{
+	Slug:     "acl-locks-out-brokers",
+	Severity: finding.Error,
+	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
+	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
+	Fix:      "Revert the ACL change, or add the brokers' principal to super.users on every node and restart the nodes.",
+})
+
+var everyoneDenied = finding.Register(finding.Rule{
+	Slug:     "acl-denies-everyone",
+	Severity: finding.Warning,
+	What:     "An ACL denies all principals on all hosts an operation that clients need.",
+	Why:      "A DENY rule overrides every ALLOW rule, so only super users can perform the operation.",
+	Fix:      "Remove the ACL with kafka-acls.sh.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the permissions of the brokers",
+		rules:   []*finding.Rule{brokersLockedOut},
+		cluster: checkBrokerPermissions,
+	})
+	registerDiagnosis(check{subject: "the ACLs", rules: []*finding.Rule{everyoneDenied}, cluster: checkDenyAllACLs})
+}
+
+func coversClusterAction(acl *image.ACL) bool {
+	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
+}
+
+// checkBrokerPermissions applies the ACLs to the requests that running brokers send.
+func checkBrokerPermissions(p *pass) {
+	metadata, place := p.lastKnownMetadata()
+	if metadata == nil {
+		return
+	}
+	// Without any ACL, the fault is in the configuration, which the simulated start reports.
+	if p.findingOf(notAuthorized) != nil && len(metadata.ACLs) == 0 {
+		return
+	}
+
+	for _, client := range p.allNodes {
+		if !client.IsBroker() || !client.facts.Readiness.Value.Listening {
+			continue
+		}
+		for _, server := range p.allNodes {
+			if principal, isDenied := deniedPrincipal(client, server, metadata); isDenied {
+				p.report(lockoutFinding(principal, server, place, metadata, p.recentChanges()))
+				return
+			}
+		}
+	}
+}
+
+// deniedPrincipal returns the principal of a broker if a server certainly denies it ClusterAction.
+func deniedPrincipal(client, server *node, metadata *image.Image) (principal string, isDenied bool) {
+	class, _ := server.Text("authorizer.class.name")
+	hasKnownRules := strings.HasSuffix(class, ".StandardAuthorizer") &&
+		!server.IsSet("principal.builder.class") && !server.Unresolved("super.users")
+	if !hasKnownRules {
+		return "", false
+	}
+
+	if server.IsController() {
+		principal, isKnown := principalOf(client, server)
+		if isKnown && !allowsClusterAction(server, principal, metadata) {
+			return principal, true
+		}
+	}
+
+	// A broker's own settings stand in for those of the other brokers if they are not known.
+	if server.IsBroker() && len(metadata.Brokers) > 1 {
+		principal, isKnown := principalOn(client, client.InterBrokerListenerName, server, server.InterBrokerListenerName)
+		return principal, isKnown && !allowsClusterAction(server, principal, metadata)
+	}
+	return "", false
+}
+
+func lockoutFinding(
+	principal string, server *node, place finding.Place, metadata *image.Image, changes []recentChange,
+) finding.Finding {
+	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to %s, which the brokers use", principal)
+
+	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
+	connection := controllerConnection(metadata)
+	var commands []string
+	for _, acl := range denyRules(metadata) {
+		if deniesClusterAction(acl, principal) {
+			commands = append(commands, aclCommand(connection, acl, "--remove", "--force"))
+		}
+	}
+	advice := "remove the DENY rule"
+	if len(commands) == 0 {
+		advice = "grant the permission"
+		grant := &image.ACL{
+			ResourceType: "CLUSTER",
+			PatternType:  "LITERAL",
+			Principal:    principal,
+			Host:         "*",
+			Operation:    "CLUSTER_ACTION",
+			Permission:   "ALLOW",
+		}
+		commands = []string{aclCommand(connection, grant, "--add")}
+	}
+
+	for _, change := range changes {
+		isACL := change.Kind == timeline.ACLAdded || change.Kind == timeline.ACLRemoved
+		if isACL && canBreakBrokers(change) && len(f.Changes) < maxChangesPerFinding {
+			f.Changes = append(f.Changes, change.summary)
+		}
+	}
+	f = f.WithEvidence(fmt.Sprintf("%s is not in super.users on %s", principal, server.Title()))
+	if principal == anonymous {
+		f = f.WithEvidence("a permission for " + anonymous + " also applies to every unauthenticated client")
+	}
+	if !slices.Contains(commands, "") {
+		f.Fix = fmt.Sprintf("If no principal can alter ACLs, add %s to super.users on every node and restart the "+
+			"nodes. Otherwise, %s: %s", principal, advice, strings.Join(commands, " && "))
+	}
+	return f
+}
+
+// deniesClusterAction ignores a rule for a single host, because a broker's address is not known.
+func deniesClusterAction(acl *image.ACL, principal string) bool {
+	coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
+	return acl.Permission == "DENY" && acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL" &&
+		acl.Host == "*" && coversPrincipal && coversClusterAction(acl)
+}
+
+// denyRules returns the DENY rules in a stable order.
+func denyRules(metadata *image.Image) []*image.ACL {
+	acls := slices.DeleteFunc(slices.Collect(maps.Values(metadata.ACLs)), func(acl *image.ACL) bool {
+		return acl.Permission != "DENY"
+	})
+	slices.SortFunc(acls, func(a, b *image.ACL) int { return slices.Compare(a.ID[:], b.ID[:]) })
+	return acls
+}
+
+// essentialOperations are the operations without which a client or a broker cannot work.
+var essentialOperations = map[string][]string{
+	"TOPIC":            {"ALL", "READ", "WRITE", "DESCRIBE"},
+	"GROUP":            {"ALL", "READ", "DESCRIBE"},
+	"TRANSACTIONAL_ID": {"ALL", "WRITE", "DESCRIBE"},
+}
+
+func checkDenyAllACLs(p *pass) {
+	metadata, place := p.observedMetadata()
+	if metadata == nil {
+		return
+	}
+
+	reported := 0
+	for _, acl := range denyRules(metadata) {
+		isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
+		if acl.Principal != "User:*" || acl.Host != "*" || !isEssential || reported == maxValueFindings {
+			continue
+		}
+
+		f := everyoneDenied.At(place, "an ACL denies %s on %s %s (%s) to all principals",
+			acl.Operation, acl.ResourceType, text.Shortened(acl.ResourceName, 40), acl.PatternType)
+		if command := aclCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
+			f.Fix = "Remove the ACL: " + command
+		}
+
+		withoutID := *acl
+		withoutID.ID = clusterid.Zero
+		for _, change := range p.recentChanges() {
+			if change.Edit.ACL != nil && *change.Edit.ACL == withoutID && !change.summary.Superseded {
+				f.Changes = append(f.Changes, change.summary)
+			}
+		}
+		p.report(f)
+		reported++
+	}
+}

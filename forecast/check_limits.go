@@ -1,0 +1,196 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var blockingValue = finding.Register(finding.Rule{
+	Slug:     "value-blocks-clients",
+	Severity: finding.Error,
+	What: "A dynamic configuration or a quota has a value with which clients cannot work, such as " +
+		"message.max.bytes=10. The finding is a warning if some clients may still work.",
+	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",
+	Fix: "Restore the previous value, or delete the value with kafka-configs.sh.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the dynamic configurations and quotas",
+		rules:   []*finding.Rule{blockingValue},
+		cluster: checkLimits,
+	})
+}
+
+// maxValueFindings limits the findings when the same mistake was made for many topics.
+const maxValueFindings = 20
+
+// storedValue is a dynamic configuration or a quota in the cluster metadata.
+type storedValue struct {
+	owner  string   // such as "topic orders"
+	entity []string // the arguments of kafka-configs.sh for the owner
+	key    string
+	value  string
+}
+
+func checkLimits(p *pass) {
+	metadata, place := p.observedMetadata()
+	if metadata == nil {
+		return
+	}
+
+	var findings []finding.Finding
+	values := map[string]storedValue{}
+	assess := func(stored storedValue, f *finding.Finding) {
+		if f != nil {
+			findings = append(findings, *f)
+			values[f.Message] = stored
+		}
+	}
+
+	for resource, configs := range metadata.Configs {
+		for key, value := range configs {
+			if key != impact.MinISR && limitOf(key) == nil || hasNoEffect(resource, key, metadata) {
+				continue
+			}
+			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
+			assess(stored, assessLimit(stored))
+			if key == impact.MinISR && resource.Type == image.TopicConfig {
+				assess(stored, assessMinISR(stored, metadata.Topics.ByName(resource.Name), metadata))
+			}
+		}
+	}
+	for name, quota := range metadata.Quotas {
+		for key, number := range quota.Values {
+			value := strconv.FormatFloat(number, 'f', -1, 64)
+			stored := storedValue{owner: name, entity: quotaEntity(quota.Entity), key: key, value: value}
+			assess(stored, assessLimit(stored))
+		}
+	}
+
+	slices.SortFunc(findings, func(a, b finding.Finding) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Message, b.Message))
+	})
+	if omitted := len(findings) - maxValueFindings; omitted > 0 {
+		findings = findings[:maxValueFindings]
+		findings[0] = findings[0].WithEvidence(text.Count(omitted, "similar value") + " not listed")
+	}
+	for _, f := range findings {
+		f.Place = place
+		p.report(withValueFix(f, values[f.Message], p.recentChanges(), metadata))
+	}
+}
+
+func ownerName(resource image.Resource) string {
+	if resource.Name == "" {
+		return "all brokers"
+	}
+	return image.NameOr(image.ConfigTypes, resource.Type) + " " + resource.Name
+}
+
+// hasNoEffect detects a value for a broker that no longer exists, and the retention of a
+// topic that is only compacted.
+func hasNoEffect(resource image.Resource, key string, metadata *image.Image) bool {
+	switch resource.Type {
+	case image.BrokerConfig:
+		id, err := image.ByNumber(resource.Name)
+		return err == nil && metadata.Brokers[id] == nil
+	case image.TopicConfig:
+		policy, isSet := metadata.Configs[resource]["cleanup.policy"]
+		return strings.HasPrefix(key, "retention.") && isSet && !strings.Contains(policy, "delete")
+	default:
+		return true
+	}
+}
+
+// assessLimit returns nil unless a value is too low for clients to work.
+func assessLimit(stored storedValue) *finding.Finding {
+	l := limitOf(stored.key)
+	number, isNumber := numberOf(&stored.value)
+	if l == nil || !isNumber || number < 0 || number >= l.crippledBelow {
+		return nil
+	}
+
+	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, text.Shortened(stored.owner, 60))
+	f.Why = "The value is too low for any client, because " + l.effect + "."
+	if number >= l.blocksBelow {
+		f.Severity = finding.Warning
+		f.Why = "The value is too low for most clients, because " + l.effect + "."
+	}
+	return &f
+}
+
+// assessMinISR returns nil unless a topic requires more in-sync replicas than it has replicas.
+// Brokers from Kafka 3.7 on cap the value at the replication factor, so writes succeed there.
+func assessMinISR(stored storedValue, topic *image.Topic, metadata *image.Image) *finding.Finding {
+	const firstLevelOfKafka37 = 15
+	hasOlderBroker := slices.ContainsFunc(slices.Collect(maps.Values(metadata.Brokers)), func(b *image.Broker) bool {
+		supported, isKnown := b.Features[image.MetadataVersionFeature]
+		return isKnown && supported.Max < firstLevelOfKafka37
+	})
+	required, isNumber := numberOf(&stored.value)
+	if topic == nil || !hasOlderBroker || !isNumber {
+		return nil
+	}
+
+	for partition := range topic.Partitions() {
+		if replicas := len(partition.Replicas); float64(replicas) < required {
+			f := blockingValue.At(finding.Place{}, "%s is %v for %s, which has only %s",
+				stored.key, required, stored.owner, text.Count(replicas, "replica"))
+			f.Why = "Brokers before Kafka 3.7 reject all writes with acks=all with NOT_ENOUGH_REPLICAS."
+			return &f
+		}
+	}
+	return nil
+}
+
+// withValueFix advises restoring the previous value if that value is known and usable, and
+// otherwise deleting the value.
+func withValueFix(
+	f finding.Finding, stored storedValue, changes []recentChange, metadata *image.Image,
+) finding.Finding {
+	var previous *string
+	for _, change := range changes {
+		entity := quotaEntity(change.Edit.Entity)
+		if change.Kind == timeline.ConfigChanged {
+			entity = configEntity(change.Edit.Resource)
+		}
+		if change.Edit.Key == stored.key && sameArguments(entity, stored.entity) {
+			f.Changes = []finding.Change{change.summary}
+			previous = change.Edit.Before
+			break
+		}
+	}
+	if previous != nil && assessLimit(storedValue{key: stored.key, value: *previous}) != nil {
+		previous = nil
+	}
+
+	advice := "Delete the value"
+	if previous != nil {
+		advice = "Restore the previous value"
+	}
+	connection := brokerConnection(metadata)
+	if strings.Contains(stored.key, "connection") {
+		connection = controllerConnection(metadata) // the limit also applies to the tool
+	}
+	if command := setValueCommand(connection, stored.entity, stored.key, previous); command != "" {
+		f.Fix = fmt.Sprintf("%s: %s", advice, command)
+	}
+	f.Key = stored.key
+	return f
+}
+
+// sameArguments ignores the order, because a quota record lists its entities in any order.
+func sameArguments(a, b []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}

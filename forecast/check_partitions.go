@@ -1,0 +1,158 @@
+package forecast
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var brokerUnregistered = finding.Register(finding.Rule{
+	Slug:     "broker-unregistered",
+	Severity: finding.Error,
+	What:     "A broker was unregistered although it is still running, or although partitions have replicas on it.",
+	Why:      "The broker's replicas stay out of sync, because a broker registers only when it starts.",
+	Fix:      "Restart the broker. If the broker is permanently gone, reassign its partitions to other brokers.",
+})
+
+var partitionUnavailable = finding.Register(finding.Rule{
+	Slug:     "partition-unavailable",
+	Severity: finding.Error,
+	What:     "A partition has no leader, or has fewer in-sync replicas than min.insync.replicas.",
+	Why:      brokerDown.Why,
+	Fix:      "Start or repair the brokers that have the partition's other replicas.",
+})
+
+// partitionsByBroker returns the names of the partitions that have a replica on each broker
+// that is fenced or not registered.
+func partitionsByBroker(metadata *image.Image) map[int32][]string {
+	names := map[int32][]string{}
+	for topic, partition := range metadata.Topics.All() {
+		for _, id := range partition.Replicas {
+			if broker := metadata.Brokers[id]; broker == nil || broker.Fenced {
+				names[id] = append(names[id], partitionName(topic, &partition))
+			}
+		}
+	}
+	return names
+}
+
+// isReplicatingMetadata reports whether the quorum leader has just heard from a node.
+func (p *pass) isReplicatingMetadata(id int32) bool {
+	leader := p.cluster.LeaderQuery()
+	return leader != nil && !leader.Status.Value.Silent(id)
+}
+
+func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
+	isRunning := func(id int32) bool {
+		if n := p.localNode(id); n != nil && n.facts.Readiness.Known() {
+			return !n.facts.IsDown()
+		}
+		return p.isReplicatingMetadata(id)
+	}
+
+	// A broker that is starting has no registration either. Without replicas, only the
+	// history shows that a running broker has lost its registration.
+	candidates := maps.Clone(health.unavailableReplicas)
+	for _, change := range p.recentChanges() {
+		for _, id := range change.Nodes {
+			if change.isUnregistration() && isRunning(id) && candidates[id] == nil {
+				candidates[id] = []string{}
+			}
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(candidates)) {
+		if health.metadata.Brokers[id] != nil {
+			continue
+		}
+
+		place := p.placeOfNode(id, health.source)
+		f := brokerUnregistered.At(place, "broker %d has replicas but is not registered", id)
+		f.Fix = fmt.Sprintf("Start or restart broker %d. If the broker is permanently lost, %s",
+			id, adviceForLostBroker(id, health.metadata))
+		if isRunning(id) {
+			f = brokerUnregistered.At(place, "broker %d is running but is not registered", id)
+			f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again.", id)
+		}
+		f.NodeID = &id
+
+		if names := candidates[id]; len(names) > 0 {
+			f = f.WithEvidence(fmt.Sprintf("%s with a replica on broker %d (%s)",
+				text.Count(len(names), "partition"), id, text.Some(names)))
+		}
+		p.report(f.WithEvidence(health.describe(health.affectedBy(id))...))
+	}
+}
+
+// reportUnavailablePartitions reports the partitions that reject reads or writes, unless
+// the finding about a broker has already listed them.
+func reportUnavailablePartitions(p *pass, health *brokerHealth) {
+	var offline, belowMinISR []impact.Partition
+	for _, partition := range health.affected {
+		switch {
+		case health.listed[idOf(partition)]:
+		case partition.Effect == impact.Offline:
+			offline = append(offline, partition)
+		case partition.Effect == impact.RefusesWrites:
+			belowMinISR = append(belowMinISR, partition)
+		}
+	}
+
+	if len(offline) > 0 {
+		f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
+		f.Why = "Clients cannot read from or write to a partition without a leader."
+		f.Fix = "Start or repair the brokers that had the last in-sync replicas."
+		if command := disks.ElectWithoutCandidates(health.metadata); command != "" {
+			f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
+			f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " + command
+		}
+		p.report(f.WithEvidence(describeEffects(offline)...))
+	}
+	if len(belowMinISR) > 0 {
+		f := partitionUnavailable.At(health.source, "too few in-sync replicas for %s",
+			text.Count(len(belowMinISR), "partition"))
+		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
+		p.report(f.WithEvidence(describeEffects(belowMinISR)...))
+	}
+}
+
+// partitionID identifies a partition.
+type partitionID struct {
+	topic string
+	index int32
+}
+
+func idOf(partition impact.Partition) partitionID {
+	return partitionID{topic: partition.Topic, index: partition.Partition}
+}
+
+// affectedPartitions is [impact.Cluster.Now], except that a partition without a leader
+// counts as offline even if the controller could elect one.
+func affectedPartitions(model impact.Cluster) []impact.Partition {
+	var leaderless []impact.Partition
+	predicted := model.Now()
+	isPredicted := map[partitionID]bool{}
+	for _, partition := range predicted {
+		isPredicted[idOf(partition)] = partition.Effect == impact.Offline
+	}
+
+	isLeaderless := map[partitionID]bool{}
+	for topic, partition := range model.State.Topics.All() {
+		id := partitionID{topic: topic.Name, index: partition.ID}
+		if partition.Offline() && !isPredicted[id] {
+			isLeaderless[id] = true
+			offline := impact.Partition{Topic: id.topic, Partition: id.index, Effect: impact.Offline}
+			leaderless = append(leaderless, offline)
+		}
+	}
+	predicted = slices.DeleteFunc(predicted, func(partition impact.Partition) bool {
+		return isLeaderless[idOf(partition)]
+	})
+	return append(leaderless, predicted...)
+}

@@ -1,0 +1,217 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var suspectChange = finding.Register(finding.Rule{
+	Slug:     "recent-change",
+	Severity: finding.Error,
+	What: "An ACL, a configuration or a credential that brokers depend on was changed shortly before a broker " +
+		"was fenced or left an ISR. The change is still in effect.",
+	Why: "The timing makes the change the most likely cause, but does not prove it.",
+	Fix: "Revert the change, then run 'kraftctl doctor' again.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the recent changes",
+		rules:   []*finding.Rule{suspectChange},
+		stage:   stageChanges,
+		cluster: checkRecentChanges,
+	})
+}
+
+const (
+	// maxSymptomDelay is how long a symptom may take to follow its cause. By default, a
+	// replica leaves the ISR 30 to 45 seconds after the first write that it misses.
+	maxSymptomDelay = 5 * time.Minute
+
+	maxChangesPerFinding = 3
+)
+
+// suspect is a change that directly precedes a degradation that it can cause.
+type suspect struct {
+	change      recentChange
+	degradation timeline.Change
+}
+
+// checkRecentChanges attaches changes to the findings of the other checks, and reports the
+// change that most likely caused a symptom.
+func checkRecentChanges(p *pass) {
+	if !p.cluster.Recent.Known() {
+		p.recordSkip(&check{}, "the recent changes", p.cluster.Recent.Reason)
+		return
+	}
+	_, source := p.lastKnownMetadata()
+
+	var causes []finding.Finding
+	for i := range p.findings {
+		f := &p.findings[i]
+		broker := p.brokerOf(*f)
+		if f.Changes == nil {
+			f.Changes = relevantChanges(*f, broker, p.recentChanges())
+		}
+
+		if broker == nil || !hasRule(*f, replicasNotInSync, brokerDown, notReady) || f.Severity == finding.Info {
+			continue
+		}
+		found := p.suspectFor(*broker)
+		if found == nil || p.isReportedAsCause(found.change) {
+			continue
+		}
+
+		cause := suspectFinding(found, source)
+		cause.Severity = f.Severity
+		index := slices.IndexFunc(causes, func(other finding.Finding) bool { return other.Message == cause.Message })
+		if index < 0 {
+			causes = append(causes, cause)
+		} else {
+			causes[index].Severity = max(causes[index].Severity, cause.Severity)
+		}
+	}
+	for _, cause := range causes {
+		p.report(cause)
+	}
+}
+
+// brokerOf returns the ID of the node that a finding is about, or nil.
+func (p *pass) brokerOf(f finding.Finding) *int32 {
+	if f.NodeID != nil {
+		return f.NodeID
+	}
+	for _, n := range p.allNodes {
+		if n.facts.Owns(f.File) {
+			return &n.NodeID
+		}
+	}
+	return nil
+}
+
+// relevantChanges returns the newest changes that are in effect and concern a finding.
+func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) []finding.Change {
+	isSymptom := hasRule(f, symptomRules...) && !hasRule(f, editedConfiguration, overriddenConfiguration)
+
+	var relevant []finding.Change
+	for _, change := range changes {
+		isOtherBroker := broker != nil && len(change.Nodes) > 0 && !slices.Contains(change.Nodes, *broker)
+		isRoutine := change.Kind == timeline.BrokerRegistered && change.summary.Risk == ""
+		if change.summary.Superseded || change.restoresValue || isOtherBroker || isRoutine {
+			continue
+		}
+
+		hasSameKey := f.Key != "" && f.Key == change.Edit.Key
+		isOnBroker := broker != nil && len(change.Nodes) > 0
+		affectsPartitions := hasRule(f, partitionUnavailable) && len(change.Topics) > 0
+		affectsBrokers := canBreakBrokers(change) || change.Edit.Key == "min.insync.replicas"
+		if hasSameKey || isSymptom && (isOnBroker || affectsPartitions || affectsBrokers) {
+			relevant = append(relevant, change.summary)
+		}
+	}
+	return relevant[:min(len(relevant), maxChangesPerFinding)]
+}
+
+// isReportedAsCause detects a change whose effect another check has already proven.
+func (p *pass) isReportedAsCause(change recentChange) bool {
+	return slices.ContainsFunc(p.findings, func(f finding.Finding) bool {
+		isAboutChange := hasRule(f, blockingValue) && slices.Contains(f.Changes, change.summary)
+		return isAboutChange || hasRule(f, brokersLockedOut) && change.Edit.ACL != nil
+	})
+}
+
+// suspectFor returns the change that directly precedes the last degradation of a broker, or nil.
+func (p *pass) suspectFor(broker int32) *suspect {
+	if !p.cluster.Recent.Known() {
+		return nil
+	}
+	// No change in the metadata explains a process that is gone.
+	if n := p.localNode(broker); n != nil && n.facts.IsDown() {
+		return nil
+	}
+	for _, advertised := range p.cluster.Advertised.Value.Brokers {
+		if advertised.NodeID == broker && advertised.Failure != nil && !p.isReplicatingMetadata(broker) {
+			return nil
+		}
+	}
+	return findSuspect(broker, p.recentChanges(), p.cluster.Recent.Value.Degradations)
+}
+
+// findSuspect takes the changes newest first, and the degradations oldest first.
+func findSuspect(broker int32, changes []recentChange, degradations []timeline.Change) *suspect {
+	for _, degradation := range slices.Backward(degradations) {
+		if !slices.Contains(degradation.Nodes, broker) {
+			continue
+		}
+
+		for _, change := range changes {
+			delay := timeBetween(change.Time, degradation.Time)
+			precedes := change.Offset < degradation.Offset && delay <= maxSymptomDelay
+			if !precedes || change.summary.Superseded || change.restoresValue || !canBreakBrokers(change) {
+				continue
+			}
+
+			// A fenced broker has stopped its heartbeats, and usually it has simply died. Of
+			// all changes, only a loss of permissions stops them while the broker is running.
+			wasFenced := slices.ContainsFunc(degradations, func(other timeline.Change) bool {
+				return other.Kind == timeline.BrokerFenced && other.Offset > change.Offset &&
+					slices.Contains(other.Nodes, broker)
+			})
+			if !wasFenced || change.Edit.ACL != nil {
+				return &suspect{change: change, degradation: degradation}
+			}
+		}
+		return nil
+	}
+	return nil
+}
+
+// replicationKeyParts are found in the names of the configurations that replication depends on.
+var replicationKeyParts = []string{
+	"listener", "ssl.", "sasl.", "principal", "connection", "socket", "threads", "fetch", "max.message", "message.max",
+}
+
+// canBreakBrokers reports whether a change can keep a running broker from replicating or
+// from sending heartbeats. A replication throttle cannot, because it does not apply to
+// replicas that are in sync.
+func canBreakBrokers(change recentChange) bool {
+	edit := change.Edit
+	switch change.Kind {
+	case timeline.ACLAdded, timeline.ACLRemoved:
+		if edit.ACL == nil || edit.ACL.ResourceType != "CLUSTER" || change.summary.Risk == "" {
+			return false
+		}
+		isFirstACL := change.Kind == timeline.ACLAdded && edit.ACL.Permission == "ALLOW"
+		return isFirstACL || coversClusterAction(edit.ACL)
+	case timeline.UserChanged:
+		return change.summary.Risk != ""
+	case timeline.ConfigChanged:
+		isRaisedLimit := limitOf(edit.Key) != nil && change.summary.Risk == ""
+		isInKey := func(part string) bool { return strings.Contains(edit.Key, part) }
+		return edit.Resource.Type == image.BrokerConfig && !isRaisedLimit &&
+			slices.ContainsFunc(replicationKeyParts, isInKey)
+	default:
+		return false
+	}
+}
+
+func suspectFinding(found *suspect, source finding.Place) finding.Finding {
+	const mostCharacters = 83 // a headline has at most 100
+	summary := found.change.summary
+	delay := timeBetween(found.change.Time, found.degradation.Time).Round(time.Second)
+
+	f := suspectChange.At(source, "possible cause: %s", text.Shortened(summary.Text, mostCharacters))
+	f = f.WithEvidence(fmt.Sprintf("%s after this change, %s", delay, found.degradation.Text))
+	f.Changes = []finding.Change{summary}
+	if summary.Revert != "" {
+		f.Fix = "Revert the change: " + summary.Revert
+	}
+	return f
+}

@@ -1,0 +1,108 @@
+package forecast
+
+import (
+	"slices"
+	"strings"
+)
+
+// limit is a numeric configuration or quota that restricts clients more the lower it is.
+// A negative value means that there is no limit.
+type limit struct {
+	keys []string
+
+	// No client can work with a value below blocksBelow, and hardly any with a value below
+	// crippledBelow. Zero means that there is no such value.
+	blocksBelow   float64
+	crippledBelow float64
+
+	// effect is a clause that says what the limit does.
+	effect string
+}
+
+// minBatchSize is the size of a batch header and one record without a key or a value.
+const minBatchSize = 61 + 7
+
+var limits = []limit{
+	{
+		keys:          []string{"message.max.bytes", "max.message.bytes"},
+		blocksBelow:   minBatchSize,
+		crippledBelow: 1024,
+		effect:        "brokers reject larger record batches with MESSAGE_TOO_LARGE",
+	},
+	{
+		keys:          []string{"max.connections", "max.connections.per.ip"},
+		blocksBelow:   1,
+		crippledBelow: 6,
+		effect:        "brokers do not accept client connections above the limit",
+	},
+	{
+		keys:          []string{"max.connection.creation.rate", "connection_creation_rate"},
+		crippledBelow: 1,
+		effect:        "brokers delay or close new connections above the rate",
+	},
+	{
+		keys:          []string{"producer_byte_rate", "consumer_byte_rate"},
+		crippledBelow: 1024,
+		effect:        "brokers throttle clients that exceed this number of bytes per second",
+	},
+	{
+		keys:          []string{"request_percentage"},
+		crippledBelow: 0.1,
+		effect:        "brokers throttle clients that use more than this percentage of one thread",
+	},
+	{
+		keys:          []string{"controller_mutation_rate"},
+		crippledBelow: 0.01,
+		effect:        "the controller rejects requests that create or delete partitions at a higher rate",
+	},
+	{
+		keys:          []string{"retention.ms", "log.retention.ms"},
+		crippledBelow: 60_000,
+		effect:        "brokers delete older records, even if no consumer has read them",
+	},
+	{
+		keys:          []string{"retention.bytes", "log.retention.bytes"},
+		crippledBelow: 1024,
+		effect:        "brokers delete the oldest segments of a larger partition, even if no consumer has read them",
+	},
+	{
+		keys: []string{
+			"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms",
+			"message.timestamp.difference.max.ms", "log.message.timestamp.difference.max.ms",
+		},
+		crippledBelow: 100,
+		effect:        "brokers reject records with older timestamps with INVALID_TIMESTAMP",
+	},
+	{
+		keys:   []string{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
+		effect: "brokers reject records from producers whose clocks are further ahead",
+	},
+	{
+		keys:   []string{"segment.ms", "log.roll.ms", "segment.bytes", "log.segment.bytes", "segment.index.bytes"},
+		effect: "brokers create more segments and can run out of file descriptors",
+	},
+	{
+		keys:   []string{"leader.replication.throttled.rate", "follower.replication.throttled.rate"},
+		effect: "throttled replicas catch up no faster than this number of bytes per second",
+	},
+	{
+		keys:   []string{"fetch.max.bytes", "replica.fetch.max.bytes", "replica.fetch.response.max.bytes"},
+		effect: "each fetch returns less data, which slows down consumers or replication",
+	},
+	{
+		keys:   []string{"flush.messages", "flush.ms", "log.flush.interval.messages", "log.flush.interval.ms"},
+		effect: "brokers flush to disk more often, which slows down producers",
+	},
+}
+
+// limitOf returns the limit that a key sets, or nil. The key may have a listener prefix.
+func limitOf(key string) *limit {
+	if rest, hasPrefix := strings.CutPrefix(key, "listener.name."); hasPrefix {
+		_, key, _ = strings.Cut(rest, ".")
+	}
+	index := slices.IndexFunc(limits, func(l limit) bool { return slices.Contains(l.keys, key) })
+	if index < 0 {
+		return nil
+	}
+	return &limits[index]
+}
