@@ -14,6 +14,7 @@ import (
 func TestDoctorFullDisk(t *testing.T) {
 	const diskBytes = 64 << 20
 
+	onlyInFull(t)
 	begin(t)
 	n := newNode(t, theKafka(t, "4.3.1"), 1, "broker,controller")
 	mountPrivateDisk(t, n.logDir, "size=64m")

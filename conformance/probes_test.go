@@ -58,8 +58,16 @@ func TestDoctorProbes(t *testing.T) {
 	})
 
 	t.Run("a hanging transaction", func(t *testing.T) {
+		path := "PATH=" + writeKubectl(t, nodes) + ":" + os.Getenv("PATH")
 		createTopicOn(t, first, "hanging", nil)
 		writeOutsideTransaction(t, first, "hanging")
+		eventually(t, "doctor finds the transaction through port-forwards", func() error {
+			r := runCommand(t, first.dir, "env", path, kraftctl(t), "doctor", "k8s://prod/kafka")
+			if !strings.Contains(r.stdout, "k8s://prod/kafka: error: partition hanging-0 has a hanging transaction") {
+				return errors.New(r.stdout + r.stderr)
+			}
+			return nil
+		})
 		diagnoseAndFix(t, nodes, "hanging-transaction: partition hanging-0 has a hanging transaction")
 	})
 
@@ -98,7 +106,8 @@ func TestDoctorProbes(t *testing.T) {
 	t.Run("an abandoned transaction", func(t *testing.T) {
 		onlyInFull(t)
 		createTopicOn(t, first, "abandoned", nil)
-		producer := connect(t, first.address(), kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(10*time.Minute))
+		producer := connect(t, first.address(),
+			kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(10*time.Minute))
 		if err := producer.BeginTransaction(); err != nil {
 			t.Fatal(err)
 		}
@@ -131,6 +140,9 @@ func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 			}
 			return nil
 		})
+		if !printedFix.MatchString(d.Findings[0].Fix) {
+			t.Fatalf("with the arguments %q, the fix %q has no command", args, d.Findings[0].Fix)
+		}
 	}
 	if os.Getenv(everyDisaster) != "" {
 		expect(nil, "kafka://"+nodes[0].address())
@@ -139,9 +151,6 @@ func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 	expect(nodes)
 
 	command := printedFix.FindStringSubmatch(d.Findings[0].Fix)
-	if command == nil {
-		t.Fatalf("the fix %q has no command", d.Findings[0].Fix)
-	}
 	replay(t, nodes[0].kafka, command[1], "")
 	eventually(t, "doctor finds nothing", func() error {
 		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
@@ -149,6 +158,45 @@ func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 		}
 		return nil
 	})
+}
+
+// writeKubectl returns a directory with a stand-in for kubectl, which presents the nodes as the
+// pods of StatefulSet prod/kafka. Their ports are already local, so it need not forward anything.
+func writeKubectl(t *testing.T, nodes []*node) string {
+	t.Helper()
+	var spec string
+	var pods []string
+	for _, n := range nodes {
+		var env []string
+		for _, line := range n.props {
+			key, value, _ := strings.Cut(line, "=")
+			name := "KAFKA_" + strings.ToUpper(strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(key))
+			env = append(env, fmt.Sprintf(`{"name": %q, "value": %q}`, name, value))
+		}
+		spec = fmt.Sprintf(`{"subdomain": "kafka", "containers": [{"name": "kafka", "image": "apache/kafka:4.3.1",
+			"env": [%s]}]}`, strings.Join(env, ", "))
+		pods = append(pods, fmt.Sprintf(`{"kind": "Pod", "metadata": {"name": "kafka-%d", "namespace": "prod"},
+			"spec": %s, "status": {"containerStatuses": [{"name": "kafka", "ready": true, "state": {"running": {}}}]}}`,
+			n.id, spec))
+	}
+
+	script := fmt.Sprintf(`#!/bin/sh
+while case $1 in --*) true ;; *) false ;; esac; do shift; done
+case "$1 $2" in
+'get statefulsets.apps') echo '{"metadata": {"name": "kafka", "namespace": "prod"},
+  "spec": {"replicas": %d, "ordinals": {"start": 1}, "serviceName": "kafka", "template": {"spec": %s}}}' ;;
+'get pods') echo '{"kind": "List", "items": [%s]}' ;;
+'get '*) ;;
+'port-forward '*) echo "Forwarding from 127.0.0.1$4 -> ${4#:}"; exec sleep 60 ;;
+*) echo "error: unexpected command: $*" >&2; exit 1 ;;
+esac
+`, len(nodes), spec, strings.Join(pods, ", "))
+
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "kubectl"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
 
 // writePEMKeystore writes a key and a self-signed certificate for the loopback address.

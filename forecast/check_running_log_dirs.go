@@ -106,7 +106,8 @@ func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	}
 
 	largest := slices.SortedFunc(slices.Values(dir.Replicas), func(a, b remote.ReplicaSize) int {
-		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+		byName := cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), byName)
 	})
 	if len(largest) > 0 {
 		f = f.WithEvidence("largest replicas: " + strings.Join(text.Each(largest[:min(3, len(largest))], sizeOf), ", "))
@@ -137,7 +138,8 @@ func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, lar
 			replica.Bytes/2)
 	}
 	return fmt.Sprintf("Enlarge the disk, reassign partitions to other brokers, or delete files that are not Kafka's. "+
-		"To see what uses the space, run on broker %d: du -xk \"$(df --output=target %s | tail -n 1)\" | sort -n | tail",
+		"To see what uses the space, run on broker %d: "+
+		"du -xk \"$(df --output=target %s | tail -n 1)\" | sort -n | tail",
 		broker, text.ShellQuote(dir.Path))
 }
 

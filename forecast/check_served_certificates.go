@@ -1,8 +1,10 @@
 package forecast
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,7 +59,9 @@ func (p *pass) storedCertificate(listener *collect.TLSListener) *x509.Certificat
 	return stores.Own[0]
 }
 
-func servedCertificateFinding(p *pass, listener *collect.TLSListener, stored *x509.Certificate) (finding.Finding, bool) {
+func servedCertificateFinding(
+	p *pass, listener *collect.TLSListener, stored *x509.Certificate,
+) (finding.Finding, bool) {
 	served := listener.Certificate.Value
 	now := p.cluster.Time
 
@@ -68,8 +72,7 @@ func servedCertificateFinding(p *pass, listener *collect.TLSListener, stored *x5
 		server = fmt.Sprintf("listener %s of %s", listener.Name, owner)
 	}
 	place := finding.Place{File: remote.Scheme + listener.Address}
-	n := p.localNode(listener.NodeID)
-	if n != nil {
+	if n := p.localNode(listener.NodeID); n != nil {
 		place = keystorePlace(n, listener.Name)
 	}
 
@@ -96,34 +99,54 @@ func servedCertificateFinding(p *pass, listener *collect.TLSListener, stored *x5
 		return finding.Finding{}, false
 	}
 
-	if stored != nil && stored.NotAfter.After(served.NotAfter) && stored.NotAfter.After(now) {
+	isRenewed := stored != nil && stored.NotAfter.After(served.NotAfter) && stored.NotAfter.After(now)
+	if isRenewed {
 		f = f.WithEvidence("the keystore has a certificate that is valid until " +
 			stored.NotAfter.UTC().Format(time.DateOnly) + ", but the node has not loaded it")
-		f.Fix = reloadKeystoreAdvice(p, n, listener, stored)
+	}
+
+	// Kafka rejects a reload that changes the subject (SslFactory.validateReconfiguration).
+	switch path, reload := reloadKeystoreCommand(p, listener); {
+	case isRenewed && reload != "" && stored.Subject.String() == served.Subject:
+		f.Fix = "Reload the keystore: " + reload
+	case isRenewed:
+		f.Fix = fmt.Sprintf("Restart %s to load the renewed certificate.", owner)
+	case reload != "":
+		f.Fix = fmt.Sprintf("Make sure that %s on %s has a renewed certificate with the same subject, then reload "+
+			"the keystore: %s", path, owner, reload)
 	}
 	return f, true
 }
 
-// reloadKeystoreAdvice avoids a restart where Kafka allows that. A reload must keep the subject.
-// For the inter-broker listener, Kafka also tests a handshake with the old certificate
-// (SslFactory.validateReconfiguration).
-func reloadKeystoreAdvice(p *pass, n *node, listener *collect.TLSListener, stored *x509.Certificate) string {
-	key := listenerPrefix(listener.Name) + keystoreKey
-	path, hasPath := n.Given(key)
-	if !hasPath {
-		path, hasPath = n.Given(keystoreKey)
+// reloadKeystoreCommand returns the path of a listener's keystore, and a command that reloads it
+// without a restart. Both are empty unless the listener is known to be one for clients. For the
+// inter-broker listener, Kafka would test a handshake with the old certificate.
+func reloadKeystoreCommand(p *pass, listener *collect.TLSListener) (path, command string) {
+	running := p.cluster.RemoteConfigs[listener.NodeID].Value
+	if n := p.localNode(listener.NodeID); n != nil {
+		running = n.facts.RunningConfig.Value
+	}
+	valueOf := func(key string) string {
+		if value := running[key].Value; value != nil {
+			return *value
+		}
+		return ""
 	}
 
-	isInternal := strings.EqualFold(listener.Name, n.InterBrokerListenerName)
-	for _, name := range n.ControllerListenerNames {
-		isInternal = isInternal || strings.EqualFold(listener.Name, name)
+	key := listenerPrefix(listener.Name) + keystoreKey
+	path = cmp.Or(valueOf(key), valueOf(keystoreKey))
+	internal := strings.Split(valueOf("controller.listener.names"), ",")
+	interBroker := cmp.Or(valueOf("inter.broker.listener.name"), valueOf("security.inter.broker.protocol"))
+	internal = append(internal, interBroker)
+	isInternal := slices.ContainsFunc(internal, func(name string) bool {
+		return strings.EqualFold(strings.TrimSpace(name), listener.Name)
+	})
+	if path == "" || isInternal || !p.cluster.LiveMetadata.Known() {
+		return "", ""
 	}
-	hasSameSubject := stored.Subject.String() == listener.Certificate.Value.Subject
-	if isInternal || !hasPath || !hasSameSubject || !p.cluster.LiveMetadata.Known() {
-		return fmt.Sprintf("Restart %s to load the renewed certificate.", n.Title())
-	}
-	return fmt.Sprintf("Reload the keystore: kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers "+
-		"--entity-name %d --add-config %s",
-		disks.BootstrapServer(p.cluster.LiveMetadata.Value.Image, "--command-config"), n.NodeID,
+
+	return path, fmt.Sprintf(
+		"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers --entity-name %d --add-config %s",
+		disks.BootstrapServer(p.cluster.LiveMetadata.Value.Image, "--command-config"), listener.NodeID,
 		text.ShellQuote(key+"="+path))
 }

@@ -66,7 +66,8 @@ func checkTransactions(p *pass) {
 			verdict := confirmTransaction(p, probe.NodeID, open)
 			switch {
 			case verdict.doubt != "":
-				p.skip(fmt.Sprintf("whether the open transactions on broker %d are hanging", probe.NodeID), verdict.doubt)
+				subject := fmt.Sprintf("whether the open transactions on broker %d are hanging", probe.NodeID)
+				p.skip(subject, verdict.doubt)
 			case verdict.isHanging:
 				p.report(hangingTransactionFinding(p, probe, open, verdict.state))
 			case verdict.isOld && !reported[open.ProducerID]:

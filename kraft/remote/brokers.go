@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
 // partitionsPerRequest keeps a response below maxOther even if each partition belongs to
@@ -355,8 +357,12 @@ func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.C
 			return errors.Join(errors.New("handshake abandoned"), raw.Close())
 		},
 	}
-	if err := tls.Client(raw, config).HandshakeContext(ctx); served == nil {
+	switch err := tls.Client(raw, config).HandshakeContext(ctx); {
+	case served != nil:
+		return served, nil
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, fault.New(fault.Failure, "increase --timeout", "%s did not present a certificate in time", server)
+	default:
 		return nil, fmt.Errorf("%s did not present a certificate: %w", server, err)
 	}
-	return served, nil
 }
