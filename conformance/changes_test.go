@@ -39,6 +39,8 @@ func startChangedCluster(t *testing.T) *changedCluster {
 		n.set("allow.everyone.if.no.acl.found", "true")
 		n.set("super.users", "User:ANONYMOUS")
 		n.set("replica.lag.time.max.ms", "4000")
+		// The controlled shutdown of an unregistered broker does not complete.
+		n.set("controlled.shutdown.enable", "false")
 	}
 	dynamicQuorum(t, p.nodes...)
 	p.nodes[0].format(t, "--standalone")

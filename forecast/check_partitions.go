@@ -78,7 +78,8 @@ func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
 			id, adviceForLostBroker(id, health.metadata))
 		if isRunning(id) {
 			f = brokerUnregistered.At(place, "broker %d is running but is not registered", id)
-			f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again.", id)
+			f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. Its controlled shutdown will hang, "+
+				"because the controller rejects its heartbeats, so you may have to kill the process.", id)
 		}
 		f.NodeID = &id
 
