@@ -202,10 +202,10 @@ func TestDoctorNamesChanges(t *testing.T) {
 		c.waitUntilHealthy(t)
 	})
 
-	t.Run("max.connections=0", func(t *testing.T) {
+	t.Run("max.connections.per.ip=1", func(t *testing.T) {
 		onlyInFull(t)
-		c.set(t, "max.connections", "0", 11)
+		c.set(t, "max.connections.per.ip", "1", 11)
 		c.waitUntilWritesFail(t)
-		c.pasteFix(t, diagnose(t, "value-blocks-clients: max.connections is 0", c.nodes))
+		c.pasteFix(t, diagnose(t, "value-blocks-clients: max.connections.per.ip is 1", nil, address))
 	})
 }

@@ -67,7 +67,6 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 		latest[change.Edit.Subject] = current
 	}
 
-	connection := brokerConnection(metadata)
 	earlierACLs := countEarlierACLs(assessed, metadata)
 	for i := range assessed {
 		change := &assessed[i]
@@ -91,7 +90,7 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 		// Reverting a repair would bring the fault back.
 		before := change.Edit.Before
 		if before == nil || assessLimit(storedValue{key: change.Edit.Key, value: *before}) == nil {
-			change.summary.Revert = revertCommand(change.Change, metadata, connection)
+			change.summary.Revert = revertCommand(change.Change, metadata, connectionFor(change.Edit.Key, metadata))
 		}
 	}
 

@@ -117,7 +117,7 @@ func hasNoEffect(resource image.Resource, key string, metadata *image.Image) boo
 func assessLimit(stored storedValue) *finding.Finding {
 	l := limitOf(stored.key)
 	number, isNumber := numberOf(&stored.value)
-	if l == nil || !isNumber || number < 0 || number >= l.crippledBelow {
+	if l == nil || !isNumber || number < l.lowestValid || number >= l.crippledBelow {
 		return nil
 	}
 
@@ -179,10 +179,7 @@ func withValueFix(
 	if previous != nil {
 		advice = "Restore the previous value"
 	}
-	connection := brokerConnection(metadata)
-	if strings.Contains(stored.key, "connection") {
-		connection = controllerConnection(metadata) // the limit also applies to the tool
-	}
+	connection := connectionFor(stored.key, metadata)
 	if command := setValueCommand(connection, stored.entity, stored.key, previous); command != "" {
 		f.Fix = fmt.Sprintf("%s: %s", advice, command)
 	}

@@ -10,6 +10,9 @@ import (
 type limit struct {
 	keys []string
 
+	// A broker does not apply a value below lowestValid.
+	lowestValid float64
+
 	// No client can work with a value below blocksBelow, and hardly any with a value below
 	// crippledBelow. Zero means that there is no such value.
 	blocksBelow   float64
@@ -30,10 +33,16 @@ var limits = []limit{
 		effect:        "brokers reject larger record batches with MESSAGE_TOO_LARGE",
 	},
 	{
-		keys:          []string{"max.connections", "max.connections.per.ip"},
-		blocksBelow:   1,
+		keys:          []string{"max.connections"},
+		lowestValid:   1,
 		crippledBelow: 6,
 		effect:        "brokers do not accept client connections above the limit",
+	},
+	{
+		// Even 0 admits the hosts in max.connections.per.ip.overrides.
+		keys:          []string{"max.connections.per.ip"},
+		crippledBelow: 6,
+		effect:        "brokers close further connections from the same IP address",
 	},
 	{
 		keys:          []string{"max.connection.creation.rate", "connection_creation_rate"},

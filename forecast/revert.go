@@ -40,6 +40,15 @@ func brokerConnection(metadata *image.Image) string {
 	return "--bootstrap-server " + disks.BootstrapServer(metadata, "--command-config")
 }
 
+// connectionFor returns the flags with which a Kafka tool can change a key. A connection
+// limit of the brokers would also reject the tool.
+func connectionFor(key string, metadata *image.Image) string {
+	if strings.Contains(key, "connection") {
+		return controllerConnection(metadata)
+	}
+	return brokerConnection(metadata)
+}
+
 // revertCommand returns the command that reverts a change. It returns "" if Kafka cannot
 // revert the change, or if the command would have to contain a secret.
 func revertCommand(change timeline.Change, metadata *image.Image, connection string) string {
