@@ -152,6 +152,7 @@ func TestDoctorNamesChanges(t *testing.T) {
 	})
 
 	t.Run("a DENY rule for the brokers", func(t *testing.T) {
+		onlyInFull(t)
 		c.lockOut(t, kadm.NewACLs().Clusters().Deny("User:node").DenyHosts("*").Operations(kadm.OpClusterAction))
 		diagnose(t, "recent-change: possible cause: ACL added: User:node DENY", nil, address)
 		c.pasteFix(t, diagnose(t, "acl-locks-out-brokers: ", c.nodes))
