@@ -53,6 +53,9 @@ type BrokerProbe struct {
 	// may have omitted some, because kraftctl lacks the permission to describe them.
 	Coordinated       Fact[[]remote.Transaction] `json:"coordinated,omitzero"`
 	HidesTransactions bool                       `json:"hidesTransactions,omitempty"`
+
+	// config is nil for a local node, and for a broker that has not answered.
+	config *Fact[map[string]remote.BrokerConfig]
 }
 
 // IsNearlyFull reports whether at least 95% of the disk of a log directory is in use.
@@ -100,6 +103,9 @@ func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, only func
 		if err := c.connectToBroker(connector, target, access); err != nil {
 			target.Failure = new(ReasonOf(classifyConnectionError(err), err))
 			return
+		}
+		if c.localNode(target.NodeID) == nil {
+			target.config = new(queryBrokerConfig(target.conn, target.Address, target.NodeID))
 		}
 		target.queryLogDirs(c.metadata.Value.Image)
 		target.queryOpenTransactions(maxProbedPartitions/len(targets), s.request.Now())

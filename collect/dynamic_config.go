@@ -1,12 +1,9 @@
 package collect
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -91,69 +88,26 @@ func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 // BrokerConfigs holds the configuration that each running broker reports, by broker ID.
 type BrokerConfigs map[int32]Fact[map[string]remote.BrokerConfig]
 
-// queryRemoteConfigs queries the brokers that are not among the local nodes. It omits the
-// brokers that are already known to be unreachable.
-func (c *surveyedCluster) queryRemoteConfigs(connector Connector, advertised Fact[Advertised]) BrokerConfigs {
-	isLocalOrUnreachable := func(broker *AdvertisedBroker) bool {
-		isLocal := slices.ContainsFunc(c.nodes, func(n *surveyedNode) bool { return n.member.ID == broker.NodeID })
-		return isLocal || broker.Failure != nil
-	}
-	brokers := slices.DeleteFunc(slices.Clone(advertised.Value.Brokers), isLocalOrUnreachable)
-	if advertised.Known() && len(brokers) == 0 {
-		return nil
-	}
-
-	options, _, found := c.findBroker(connector)
-	switch {
-	case !found:
-		options, brokers = c.registeredBrokers()
-	case !advertised.Known():
-		// The other checks report a broker that does not answer.
-		brokers, _ = listBrokers(connector, options)
-	}
-	brokers = slices.DeleteFunc(brokers, isLocalOrUnreachable)
-
-	options.Resolve = nil
+// remoteConfigsOf returns the configurations that the probed brokers have reported.
+func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
 	configs := BrokerConfigs{}
-	var mutex sync.Mutex
-	forEach(brokers, func(broker *AdvertisedBroker) {
-		running := queryBrokerConfig(connector, options, broker.Address, broker.NodeID)
-		mutex.Lock()
-		defer mutex.Unlock()
-		configs[broker.NodeID] = running
-	})
+	for _, probe := range probes {
+		if probe.config != nil {
+			configs[probe.NodeID] = *probe.config
+		}
+	}
 	return configs
 }
 
-// registeredBrokers returns the way to the unfenced brokers if the user passed only the address
-// of a controller. The client settings for that controller can work only on a listener with the
-// same security protocol.
-func (c *surveyedCluster) registeredBrokers() (remote.Options, []*AdvertisedBroker) {
-	leader := c.leaderRoute()
-	if leader == nil || leader.Address == "" || leader.IsForwarded || !c.metadata.Known() {
-		return remote.Options{}, nil
-	}
-	protocols := []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"} // in the order of their IDs
-	protocol := strings.ToUpper(cmp.Or(leader.options.Properties["security.protocol"], "PLAINTEXT"))
-	hasSameProtocol := func(e image.Endpoint) bool { return int(e.Protocol) == slices.Index(protocols, protocol) }
-
-	var brokers []*AdvertisedBroker
-	for id, broker := range c.metadata.Value.Brokers {
-		if index := slices.IndexFunc(broker.Endpoints, hasSameProtocol); index >= 0 && !broker.Fenced {
-			endpoint := broker.Endpoints[index]
-			address := remote.Server(endpoint.Host, endpoint.Port)
-			brokers = append(brokers, &AdvertisedBroker{NodeID: id, Address: address})
-		}
-	}
-	return leader.options, brokers
-}
-
 // queryAllConfigs queries both the ready local brokers and the remote brokers.
-func (c *surveyedCluster) queryAllConfigs(connector Connector) BrokerConfigs {
-	configs := c.queryRemoteConfigs(connector, c.facts.Advertised)
-	if configs == nil {
-		configs = BrokerConfigs{}
+func (s *Survey) queryAllConfigs(c *surveyedCluster) BrokerConfigs {
+	connector := s.request.HalfTime()
+	configs := BrokerConfigs{}
+	if len(c.facts.RemoteConfigs) > 0 {
+		isRemote := func(id int32) bool { return c.localNode(id) == nil }
+		configs = remoteConfigsOf(s.probeBrokers(c, connector, isRemote))
 	}
+
 	for _, node := range c.nodes {
 		if node.isReadyBroker() {
 			configs[node.member.ID] = node.queryRunningConfig(connector)
@@ -162,19 +116,8 @@ func (c *surveyedCluster) queryAllConfigs(connector Connector) BrokerConfigs {
 	return configs
 }
 
-// queryBrokerConfig queries the broker at address, or the first server of options if address is "".
-func queryBrokerConfig(
-	connector Connector, options remote.Options, address string, brokerID int32,
-) Fact[map[string]remote.BrokerConfig] {
-	conn, err := connector.Connect(options)
-	if err != nil {
-		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
-	}
-	defer conn.Close()
-
-	if address == "" {
-		address = conn.Servers()[0]
-	}
+// queryBrokerConfig returns the configuration that the broker at address reports.
+func queryBrokerConfig(conn *remote.Cluster, address string, brokerID int32) Fact[map[string]remote.BrokerConfig] {
 	running, err := conn.BrokerConfigs(context.Background(), address, []int32{brokerID})
 	if err != nil {
 		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))

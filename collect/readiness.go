@@ -142,5 +142,11 @@ func (n *surveyedNode) noteObserver(status *quorum.Status) {
 
 // queryRunningConfig returns [NodeSurvey.RunningConfig] for a ready broker.
 func (n *surveyedNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
-	return queryBrokerConfig(connector, n.listeners[0].Options, "", n.member.ID)
+	conn, err := connector.Connect(n.listeners[0].Options)
+	if err != nil {
+		return NotKnown[map[string]remote.BrokerConfig](ReasonOf(classifyQueryError(err), err))
+	}
+	defer conn.Close()
+
+	return queryBrokerConfig(conn, conn.Servers()[0], n.member.ID)
 }

@@ -324,7 +324,7 @@ func (s *Survey) examine(c *surveyedCluster) {
 	request.LiveMetadata = c.metadata
 	c.facts = Collect(request)
 	group.Wait()
-	c.facts.RemoteConfigs = c.queryRemoteConfigs(s.request.HalfTime(), advertised)
+	c.facts.RemoteConfigs = remoteConfigsOf(brokerProbes)
 
 	c.facts.Name = c.name
 	c.facts.Partial = !c.metadata.Known() && !c.facts.HasAllControllers()
@@ -397,7 +397,7 @@ func (s *Survey) LookAgain() {
 			}
 		}
 		look.Brokers = s.probeBrokersAgain(c)
-		look.BrokerConfigs = c.queryAllConfigs(s.request.HalfTime())
+		look.BrokerConfigs = s.queryAllConfigs(c)
 		c.facts.SecondLook = look
 	})
 }
