@@ -19,7 +19,7 @@ type DialFunc func(ctx context.Context, server string) (net.Conn, error)
 // TunnelError says why a [DialFunc] could not reach a server.
 type TunnelError struct {
 	// Reason is a complete message for the user.
-	Reason *fault.Error
+	Reason error
 
 	// ServerIsDown is true if the tunnel has observed that the server is not listening.
 	// The error then satisfies [IsUnreachable], and otherwise [IsLocal].
@@ -48,7 +48,10 @@ func (e *TunnelError) explain(server string) *fault.Error {
 		outcome = " is unreachable: "
 	}
 
-	explained := *e.Reason
+	explained := fault.Error{Code: fault.Failure}
+	if reason, hasHint := errors.AsType[*fault.Error](e.Reason); hasHint {
+		explained = *reason
+	}
 	explained.Err = &plainError{server + outcome + e.Error(), &stageError{dialing, e}}
 	return &explained
 }

@@ -192,7 +192,7 @@ func TestDiskThatIsNotMounted(t *testing.T) {
 	p := planned(t, Options{Dead: []int32{2, 3}, Node: -1}, quorumOfThree()[0])
 	m := machineOf(t, "1", "broker,controller", Blank, false)
 	m.Bare = true
-	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "/data is empty, but the plan expects node 1 to have its data") {
+	if _, err := p.Turn(m, nil, false); err == nil || !strings.Contains(err.Error(), "/data is empty, but the recovery plan expects node 1 to have its data") {
 		t.Errorf("%v", err)
 	}
 	m.Bare = false // another disk is there

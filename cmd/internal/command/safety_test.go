@@ -149,6 +149,7 @@ func TestNothingReachesTheTerminalButText(t *testing.T) {
 	runs["quorum join"] = [][]string{{"-c", config, "--wait", "1ms"}}
 	runs["quorum make-dynamic"] = [][]string{{cluster, "--dry-run"}}
 	runs["quorum leave"] = [][]string{{cluster, "--node", "1"}}
+	runs["install"] = [][]string{{filepath.Join(parent, planted("bin"))}}
 	runs["agent"] = [][]string{{planted("idle")}}
 	runs["agent idle"] = [][]string{{planted("1s")}}
 	runs["agent collect"] = [][]string{{planted("request")}}

@@ -15,7 +15,9 @@ var elsewhere = []string{
 	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "inspect/preflight/files.go",
 	"validate/report.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
 	"collect/", "kraft/quorum/findings.go", "kraft/quorum/origin.go", "forecast/decide.go", // the input of checks, not a report
-	"inspect/timeline/recent.go",                    // likewise
+	"inspect/timeline/recent.go",                         // likewise
+	"kraft/config/dynamic.go", "kraft/remote/brokers.go", // likewise
+	"kraft/remote/oauth.go",                         // the response of a token endpoint
 	"cmd/internal/kube/", "internal/fsx/mounted.go", // Kubernetes objects and requests to the agent
 }
 
