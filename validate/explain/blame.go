@@ -197,12 +197,21 @@ func errorsBefore(last entry, earlier []entry, seconds int) []entry {
 		if e.secondsUntil(last) > seconds {
 			break
 		}
-		if e.level == failed && !requestError().MatchString(e.line) && !invalidRequest().MatchString(e.line) {
+		affectsOneRequest := requestError().MatchString(e.line) || invalidRequest().MatchString(e.line)
+		if e.level == failed && (!affectsOneRequest || e.blocksElection()) {
 			errors = append(errors, e)
 		}
 	}
 	slices.Reverse(errors)
 	return errors
+}
+
+// blocksElection reports whether a controller rejected a vote because its authorizer was not
+// ready. The authorizer in turn waits for a quorum leader, so the error does not go away.
+func (e entry) blocksElection() bool {
+	return strings.Contains(e.line, "apiKey=VOTE") && slices.ContainsFunc(e.exceptions, func(exception string) bool {
+		return strings.Contains(exception, "AuthorizerNotReadyException")
+	})
 }
 
 // hidesCause reports whether the deepest exception of an entry is one that never has a
@@ -281,7 +290,7 @@ func (e entry) blame() (Blame, worth) {
 	switch {
 	case blame.Known != nil && strings.HasPrefix(blame.Known.Fix, transientAdvice):
 		value = transient
-	case value == explained && !e.isFatal && e.isLasting():
+	case value == explained && !e.isFatal && (e.isLasting() || e.blocksElection()):
 		value = lasting
 	case invalidRequest().MatchString(e.line), blame.Known == nil && requestError().MatchString(e.line):
 		value = oneRequest
