@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -117,17 +118,28 @@ func (r *route) probe(connector Connector, isLeaderRoute bool) {
 	}
 	defer conn.Close()
 
-	// A broker forwards DescribeQuorum to the leader, so the status does not reveal it.
+	// A silent server can take all the remaining time, so the servers are never queried in turn.
 	ctx := context.Background()
-	if len(r.ConfigFiles) > 0 {
-		for _, server := range r.options.Servers {
-			if isBroker, err := conn.IsBroker(ctx, server); err == nil && isBroker {
-				r.BrokerListeners = append(r.BrokerListeners, server)
-			}
-		}
-	}
 	if isLeaderRoute {
 		r.Probes = quorum.Probe(ctx, conn, r.Status.Value)
+	}
+	if len(r.ConfigFiles) == 0 {
+		return
+	}
+
+	// A broker forwards DescribeQuorum to the leader, so the status does not reveal it. For a
+	// server that has answered a probe, IsBroker does not need another request.
+	isBroker := make([]bool, len(r.options.Servers))
+	var group sync.WaitGroup
+	for i, server := range r.options.Servers {
+		group.Go(func() { isBroker[i], _ = conn.IsBroker(ctx, server) }) // false after an error
+	}
+	group.Wait()
+
+	for i, server := range r.options.Servers {
+		if isBroker[i] {
+			r.BrokerListeners = append(r.BrokerListeners, server)
+		}
 	}
 }
 

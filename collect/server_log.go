@@ -87,7 +87,45 @@ func (l *logFile) isServerLog() bool {
 }
 
 // loggedNodeID matches the prefix with which a node logs, such as [BrokerServer id=12].
-var loggedNodeID = text.LazyRegexp(`\b(?:id|nodeId)=(\d+)\]`)
+var loggedNodeID = text.LazyRegexp(`\[\w+ (?:\w+=\w+, )?(?:id|nodeId)=(\d+)\]`)
+
+// nodeID returns the ID of the node that wrote a log. It returns false if the log has no
+// node ID, or combines the output of several nodes.
+func (l *logFile) nodeID() (string, bool) {
+	tail, _ := l.read() // a read error is reported with the errors of the log
+	id := ""
+	for _, match := range loggedNodeID().FindAllStringSubmatch(tail, -1) {
+		if id != "" && match[1] != id {
+			return "", false
+		}
+		id = match[1]
+	}
+	return id, id != ""
+}
+
+// attributeLogs gives each node that is not ready the first of the logs that has its node
+// ID, and returns the remaining logs. The log of a ready node remains, because the user
+// has asked for its errors, and those of a ready node's own log are not reported.
+func attributeLogs(logs []*logFile, nodes []*surveyedNode) []*logFile {
+	nodesByID := map[string][]*surveyedNode{}
+	for _, node := range nodes {
+		id := strconv.Itoa(int(node.settings().NodeID))
+		nodesByID[id] = append(nodesByID[id], node)
+	}
+
+	var remaining []*logFile
+	for _, log := range logs {
+		id, found := log.nodeID()
+		owners := nodesByID[id]
+		if !found || len(owners) != 1 || owners[0].ready {
+			remaining = append(remaining, log)
+			continue
+		}
+		owners[0].log = log
+		delete(nodesByID, id)
+	}
+	return remaining
+}
 
 // findServerLog returns the log of a node, or nil. process is nil for a stopped node.
 func findServerLog(settings *config.Node, process *Process) *logFile {

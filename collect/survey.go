@@ -121,15 +121,18 @@ func NewSurvey(request SurveyRequest) *Survey {
 	var group sync.WaitGroup
 	var detached []*Cluster
 	group.Go(func() { detached = s.readDetached(rest) })
+
+	firstRound := request.HalfTime()
+	forEach(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
+	s.live = mergeAddresses(s.live)
+
+	logs = attributeLogs(logs, s.nodes)
 	group.Go(func() {
 		for _, log := range logs {
 			rest.ServerLogs = append(rest.ServerLogs, &ServerLog{Path: log.path, Errors: s.findErrors(log)})
 		}
 	})
 
-	firstRound := request.HalfTime()
-	forEach(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
-	s.live = mergeAddresses(s.live)
 	fetched := request.Now()
 	forEach(s.live, s.examine)
 	s.examineTime = request.Now().Sub(fetched)
@@ -301,6 +304,7 @@ func (c *surveyedCluster) clusterID() string {
 func (s *Survey) examine(c *surveyedCluster) {
 	connector := s.request.Connector
 	var advertised Fact[Advertised]
+	var advertisedHosts []*AdvertisedHost
 	var brokerProbes []*BrokerProbe
 	var tlsListeners []*TLSListener
 
@@ -309,6 +313,7 @@ func (s *Survey) examine(c *surveyedCluster) {
 	group.Go(func() { forEach(c.nodes, s.examineNode) })
 	if c.metadata.Known() {
 		group.Go(func() { advertised = c.probeAdvertised(connector) })
+		group.Go(func() { advertisedHosts = c.lookUpAdvertisedHosts(connector) })
 		group.Go(func() { brokerProbes = s.probeBrokers(c, s.request.HalfTime(), nil) })
 	}
 	group.Go(func() { tlsListeners = c.probeCertificates(s.request.HalfTime()) })
@@ -323,12 +328,19 @@ func (s *Survey) examine(c *surveyedCluster) {
 	}
 	request.LiveMetadata = c.metadata
 	c.facts = Collect(request)
+	for _, r := range c.routes {
+		c.facts.Quorums = append(c.facts.Quorums, r.QuorumQuery)
+	}
+
+	// The probes may wait for a silent server until the timeout expires.
+	c.facts.Recent = s.readRecentChanges(c)
 	group.Wait()
 	c.facts.RemoteConfigs = remoteConfigsOf(brokerProbes)
 
 	c.facts.Name = c.name
 	c.facts.Partial = !c.metadata.Known() && !c.facts.HasAllControllers()
 	c.facts.Advertised = advertised
+	c.facts.AdvertisedHosts = advertisedHosts
 	c.facts.BrokerProbes = brokerProbes
 	c.facts.TLSListeners = tlsListeners
 	for i, node := range c.nodes {
@@ -338,9 +350,7 @@ func (s *Survey) examine(c *surveyedCluster) {
 		if r.Status.Known() {
 			r.Origin = s.originOf(r.QuorumQuery)
 		}
-		c.facts.Quorums = append(c.facts.Quorums, r.QuorumQuery)
 	}
-	c.facts.Recent = s.readRecentChanges(c)
 }
 
 func (s *Survey) examineNode(node *surveyedNode) {

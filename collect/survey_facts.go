@@ -23,6 +23,9 @@ type ClusterSurvey struct {
 
 	Advertised Fact[Advertised] `json:"advertised,omitzero"`
 
+	// AdvertisedHosts has an entry for each listener of each broker that is not fenced.
+	AdvertisedHosts []*AdvertisedHost `json:"advertisedHosts,omitempty"`
+
 	// RemoteConfigs covers the running brokers that are not among the nodes.
 	RemoteConfigs BrokerConfigs `json:"remoteConfigs,omitempty"`
 

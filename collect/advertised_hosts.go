@@ -1,0 +1,75 @@
+package collect
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// maxLookups limits the advertised hosts that a [Survey] looks up.
+const maxLookups = 3 * maxProbedBrokers
+
+// AdvertisedHost is the result of looking up the host that a broker has registered for one
+// of its listeners. Unlike [Advertised], it does not depend on any client settings.
+type AdvertisedHost struct {
+	NodeID   int32  `json:"nodeId"`
+	Listener string `json:"listener"`
+	Host     string `json:"host"`
+	Port     uint16 `json:"port"`
+
+	// Resolves is true for an IP address too. It is unknown if the lookup had no clear result.
+	Resolves Fact[bool] `json:"resolves,omitzero"`
+}
+
+// lookUpAdvertisedHosts returns [ClusterSurvey.AdvertisedHosts]. The cluster metadata must be
+// known. It returns nil for a cluster behind port-forwards, whose names are not valid here.
+func (c *surveyedCluster) lookUpAdvertisedHosts(connector Connector) []*AdvertisedHost {
+	if c.leaderRoute().IsForwarded {
+		return nil
+	}
+
+	var hosts []*AdvertisedHost
+	brokers := c.metadata.Value.Brokers
+	for _, id := range slices.Sorted(maps.Keys(brokers)) {
+		if brokers[id].Fenced {
+			continue
+		}
+		for _, endpoint := range brokers[id].Endpoints {
+			host := &AdvertisedHost{NodeID: id, Listener: endpoint.Name, Host: endpoint.Host, Port: endpoint.Port}
+			hosts = append(hosts, host)
+		}
+	}
+	hosts = hosts[:min(maxLookups, len(hosts))]
+
+	// All lookups share one deadline, so that a silent name server delays doctor only once.
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	forEachLimited(hosts, func(host *AdvertisedHost) { host.Resolves = host.lookUp(ctx, connector) })
+	return hosts
+}
+
+func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[bool] {
+	_, err := net.DefaultResolver.LookupHost(ctx, h.Host)
+	if err == nil {
+		return Observe(true)
+	}
+	if !isHostNotFound(err) {
+		return NotKnown[bool](ReasonOf(LocalError, err))
+	}
+
+	// The user may have mapped the name with --resolve, which only a connection applies.
+	server := remote.Server(h.Host, h.Port)
+	conn, err := connector.Connect(remote.Options{Servers: []string{server}})
+	if err != nil {
+		return NotKnown[bool](ReasonOf(classifyQueryError(err), err))
+	}
+	defer conn.Close()
+
+	if err := conn.Probe(ctx, server); remote.IsUnknownHost(err) {
+		return Observe(false)
+	}
+	return Fact[bool]{}
+}

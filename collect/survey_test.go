@@ -1,0 +1,139 @@
+package collect
+
+import (
+	"encoding/binary"
+	"io"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// timedConnector ends all requests at the same time, as doctor does.
+type timedConnector struct {
+	Connector
+	until   time.Time
+	resolve map[string]string
+}
+
+func (c timedConnector) Connect(options remote.Options) (*remote.Cluster, error) {
+	options.Until = c.until
+	options.Resolve = c.resolve
+	return remote.Connect(options)
+}
+
+// listenSilently returns a listener that completes TCP handshakes, like a frozen process.
+func listenSilently(t *testing.T) net.Listener {
+	t.Helper()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = listener.Close() })
+	return listener
+}
+
+// answerAsBroker answers the ApiVersions request with which each connection begins.
+func answerAsBroker(listener net.Listener) {
+	versions := kmsg.ApiVersionsResponse{
+		Version: 3,
+		ApiKeys: []kmsg.ApiVersionsResponseApiKey{{ApiKey: int16(kmsg.Metadata)}},
+	}
+	const firstCorrelationID = 1
+	body := versions.AppendTo(binary.BigEndian.AppendUint32(nil, firstCorrelationID))
+	response := append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
+
+	for {
+		conn, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		go func() {
+			_, _ = conn.Write(response)
+			_, _ = io.Copy(io.Discard, conn)
+			_ = conn.Close()
+		}()
+	}
+}
+
+func TestSilentServerDoesNotDelayOthers(t *testing.T) {
+	silent := listenSilently(t).Addr().String()
+	listener := listenSilently(t)
+	go answerAsBroker(listener)
+	healthy := listener.Addr().String()
+
+	connector := timedConnector{until: time.Now().Add(2 * time.Second)}
+	var readAt time.Time
+	survey := &Survey{request: SurveyRequest{
+		Now:       time.Now,
+		Connector: connector,
+		HalfTime:  func() Connector { return connector },
+		ReadClusterLog: func(remote.Options, func(*metalog.Log) error) error {
+			readAt = time.Now()
+			return io.EOF
+		},
+	}}
+	query := &QuorumQuery{ConfigFiles: []string{"a.properties"}, Status: Observe(&quorum.Status{Answered: healthy})}
+	survey.examine(&surveyedCluster{
+		routes:   []*route{{QuorumQuery: query, options: remote.Options{Servers: []string{silent, healthy}}}},
+		metadata: Observe(&Metadata{&image.Image{}}),
+	})
+
+	if !slices.Contains(query.Probes.Endpoints, quorum.EndpointProbe{Server: healthy}) {
+		t.Errorf("probes = %+v, want no error for %s", query.Probes.Endpoints, healthy)
+	}
+	if want := []string{healthy}; !slices.Equal(query.BrokerListeners, want) {
+		t.Errorf("BrokerListeners = %v, want %v", query.BrokerListeners, want)
+	}
+	if readAt.IsZero() || !readAt.Before(connector.until) {
+		t.Errorf("the recent changes were read at %v, want before %v", readAt, connector.until)
+	}
+}
+
+func TestLookUpAdvertisedHost(t *testing.T) {
+	// The resolver rejects a name with an empty label without asking a name server.
+	connector := timedConnector{resolve: map[string]string{"mapped..name:9092": listenSilently(t).Addr().String()}}
+	for name, want := range map[string]Fact[bool]{
+		"127.0.0.1":    Observe(true),
+		"no..name":     Observe(false),
+		"mapped..name": {},
+	} {
+		host := &AdvertisedHost{Host: name, Port: 9092}
+		if got := host.lookUp(t.Context(), connector); got.Value != want.Value || got.Known() != want.Known() {
+			t.Errorf("lookUp(%s) = %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestAttributeLogs(t *testing.T) {
+	tests := []struct {
+		name, log    string
+		ready        bool
+		isAttributed bool
+	}{
+		{"own ID", "[BrokerServer id=3] sent to Node(id=1]", false, true},
+		{"socket server", "[SocketServer listenerType=BROKER, nodeId=3] failed", false, true},
+		{"ready node", "[BrokerServer id=3] started", true, false},
+		{"other node", "[BrokerServer id=4] started", false, false},
+		{"several nodes", "[BrokerServer id=3] started\n[BrokerServer id=4] started", false, false},
+		{"no ID", "ERROR failed", false, false},
+	}
+	for _, test := range tests {
+		verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
+		node := &surveyedNode{config: &Config{Verdict: verdict}, ready: test.ready}
+		log := &logFile{isRead: true, tail: test.log}
+		remaining := attributeLogs([]*logFile{log}, []*surveyedNode{node})
+		if (node.log == log) != test.isAttributed || (len(remaining) == 0) != test.isAttributed {
+			t.Errorf("%s: attributed = %t with %d remaining logs, want %t",
+				test.name, node.log == log, len(remaining), test.isAttributed)
+		}
+	}
+}
