@@ -23,8 +23,9 @@ var (
 	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},
 		quorumRules,
-		[]*finding.Rule{brokerUnregistered, suspectChange},
-		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, tooFewBrokers, replicasNotInSync},
+		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
+		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
+		[]*finding.Rule{tooFewBrokers, replicasNotInSync},
 		[]*finding.Rule{partitionUnavailable, hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
 		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
 	)
@@ -132,6 +133,11 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	case hasRule(cause, brokersLockedOut):
 		isEffect := hasRule(f, notAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync, partitionUnavailable)
 		return isEffect && inSameCluster
+	case hasRule(cause, leaderUnreachable) && hasRule(f, replicasNotInSync):
+		return inSameCluster
+	case hasRule(cause, advertisedHostUnknown):
+		// The name may fail only on this machine, so it must not hide another finding.
+		return false
 	case hasRule(f, quorumRules...):
 		return failedNode != nil && failedNode.Settings().IsController()
 	case hasRule(f, replicasNotInSync):

@@ -38,6 +38,15 @@ func TestGroupByCause(t *testing.T) {
 			want: []string{"controllers in b", "  not-ready in a"},
 		},
 		{
+			name: "an unreachable leader precedes log errors, and explains its followers",
+			findings: []finding.Finding{
+				newFinding(replicasNotInSync, finding.Error, "a"),
+				newFinding(nodeLog, finding.Error, "b"),
+				newFinding(leaderUnreachable, finding.Error, "c"),
+			},
+			want: []string{"partition-leader-unreachable in c", "  replicas-not-in-sync in a", "node-log in b"},
+		},
+		{
 			name: "a warning explains nothing",
 			findings: []finding.Finding{
 				newFinding(notReady, finding.Warning, "a"),

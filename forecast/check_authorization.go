@@ -108,11 +108,8 @@ func principalOn(client *node, listener string, server *node, serverListener str
 // allowsClusterAction follows StandardAuthorizerData.authorize. It assumes that the client's
 // host matches every ALLOW rule, and no DENY rule for a single host.
 func allowsClusterAction(server *node, principal string, metadata *image.Image) bool {
-	superUsers, _ := server.Given("super.users")
-	for user := range strings.SplitSeq(superUsers, ";") {
-		if strings.TrimSpace(user) == principal {
-			return true
-		}
+	if isSuperUser(server, principal) {
+		return true
 	}
 
 	for _, acl := range metadata.ACLs {
@@ -135,4 +132,33 @@ func allowsClusterAction(server *node, principal string, metadata *image.Image) 
 
 	allowEveryone, _ := server.Given("allow.everyone.if.no.acl.found")
 	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
+}
+
+func isSuperUser(server *node, principal string) bool {
+	superUsers, _ := server.Given("super.users")
+	for user := range strings.SplitSeq(superUsers, ";") {
+		if strings.TrimSpace(user) == principal {
+			return true
+		}
+	}
+	return false
+}
+
+// rejectsVotesAtStart reports whether a controller's authorizer rejects other controllers
+// with the same principal until the quorum has a leader. Before it has loaded the ACLs,
+// StandardAuthorizer accepts only super users (seen on 4.3.1).
+func rejectsVotesAtStart(n *node) bool {
+	class, _ := n.Text("authorizer.class.name")
+	hasPeers := len(n.Voters) > 1 || len(n.Voters) == 0 && len(n.BootstrapServers) > 1
+	if !n.IsController() || !hasPeers || !strings.HasSuffix(class, ".StandardAuthorizer") {
+		return false
+	}
+	if !n.IsSet("super.users") {
+		return true
+	}
+	if n.IsSet("principal.builder.class") || n.Unresolved("super.users") {
+		return false // the principals are not known
+	}
+	principal, isKnown := principalOf(n, n)
+	return isKnown && !isSuperUser(n, principal)
 }

@@ -35,7 +35,7 @@ var replicasNotInSync = finding.Register(finding.Rule{
 func init() {
 	registerDiagnosis(check{
 		subject: string(areaPartitions),
-		rules:   []*finding.Rule{brokerUnregistered, partitionUnavailable},
+		rules:   []*finding.Rule{brokerUnregistered, partitionUnavailable, leaderUnreachable},
 		cluster: checkBrokers,
 	})
 }
@@ -241,6 +241,7 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 	lagging := findLaggingReplicas(metadata, health.isDown)
 	removeThrottle := leftoverThrottleCommand(metadata)
 	rejectedLogin := p.findingOf(BrokerLoginRefused)
+	reportUnreachableLeader(p, health, slices.Sorted(maps.Keys(lagging)))
 
 	for _, id := range slices.Sorted(maps.Keys(lagging)) {
 		f := replicasNotInSync.At(p.placeOfNode(id, health.source),

@@ -88,10 +88,13 @@ func checkControllersRespond(p *pass) {
 }
 
 func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
-	var down []int32
+	var down, rejectingVotes []int32
 	for _, n := range p.allNodes {
 		if n.IsController() && n.facts.IsDown() {
 			down = append(down, n.NodeID)
+		}
+		if rejectsVotesAtStart(n) {
+			rejectingVotes = append(rejectingVotes, n.NodeID)
 		}
 	}
 	toStart := "the controllers that are down"
@@ -103,7 +106,18 @@ func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
 	f := controllersUnavailable.At(p.placeOfQuery(query), "%s", reason.Message)
 	f.Fix = fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
 		"have lost their disks, see: kraftctl recover --help", toStart, reason.Hint)
-	p.report(f.WithEvidence(reason.Details...))
+	f = f.WithEvidence(reason.Details...)
+
+	if len(rejectingVotes) > 0 {
+		f = f.WithEvidence("possible cause: StandardAuthorizer is enabled, but the controllers are not in " +
+			"super.users on " + text.Nodes("node", rejectingVotes))
+		f.Why = "Until StandardAuthorizer has loaded the ACLs, it accepts only super users. The controllers " +
+			"reject each other's votes with AuthorizerNotReadyException and cannot elect a leader."
+		f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start " +
+			"or restart the controllers. If the principal is User:ANONYMOUS, first enable authentication on the " +
+			"controller listener."
+	}
+	p.report(f)
 }
 
 func reportBrokerListeners(p *pass, query *collect.QuorumQuery) {
