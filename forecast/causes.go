@@ -18,7 +18,7 @@ var (
 	// another. All other rules, which concern configurations and starts, rank between them.
 	rootCauseRules = []*finding.Rule{
 		serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader,
-		brokersLockedOut, blockingValue,
+		brokersLockedOut, blockingValue, tooManyCordons, clientChange,
 	}
 	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},

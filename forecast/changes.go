@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -18,9 +19,13 @@ type recentChange struct {
 	timeline.Change
 	summary finding.Change
 
-	// restoresValue is true if the change reverts the preceding change of a configuration
-	// or a quota.
+	// restoresValue is true if the change reverts the preceding change of a configuration,
+	// a quota or a broker's endpoints.
 	restoresValue bool
+
+	// canFailClients is true if the change is in force, is not routine, and can make the
+	// requests of clients fail while the cluster looks healthy.
+	canFailClients bool
 }
 
 func (c *recentChange) isUnregistration() bool {
@@ -50,33 +55,24 @@ func (p *pass) recentChanges() []recentChange {
 }
 
 // assessChanges takes changes in the order of the log, and returns them newest first.
+// Among simultaneous changes, the most harmful one comes first.
 func assessChanges(changes []timeline.Change, metadata *image.Image) []recentChange {
 	assessed := make([]recentChange, len(changes))
-	latest := map[string]*recentChange{}
 	for i, change := range changes {
-		current := &assessed[i]
-		current.Change = change
-		current.summary = summarizeChange(change)
-
-		if previous := latest[change.Edit.Subject]; previous != nil && change.Edit.Subject != "" {
-			previous.summary.Superseded = true
-			isValue := change.Kind == timeline.ConfigChanged || change.Kind == timeline.QuotaChanged
-			isInverse := !change.Edit.IsSecret && sameValue(previous.Edit.Before, change.Edit.After)
-			current.restoresValue = isValue && isInverse && !previous.restoresValue
-		}
-		latest[change.Edit.Subject] = current
+		assessed[i] = recentChange{Change: change, summary: summarizeChange(change)}
 	}
+	markReplacedChanges(assessed)
 
 	earlierACLs := countEarlierACLs(assessed, metadata)
+	addedACLs := map[string]image.Timestamp{}
+	currentACLs := countEarlierACLs(nil, metadata)
 	for i := range assessed {
 		change := &assessed[i]
-
-		// Deleting a topic also deletes its configurations, without a record for each.
-		resource := change.Edit.Resource
-		if resource.Type == image.TopicConfig && metadata.Topics.ByName(resource.Name) == nil {
-			change.summary.Superseded = true
+		if change.Kind == timeline.ACLAdded {
+			addedACLs[change.Edit.Subject] = change.Time
 		}
-		if change.summary.Superseded {
+		if change.summary.Superseded || isUndone(change.Change, metadata) {
+			change.summary.Superseded = true
 			continue
 		}
 
@@ -87,6 +83,12 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 		}
 		change.summary.Risk = riskOf(change, isFirstACL, metadata)
 
+		// Removing the only ACL of a resource soon after adding it restores the earlier access.
+		addedAt, wasAdded := addedACLs[change.Edit.Subject]
+		isWithdrawnACL := change.Kind == timeline.ACLRemoved && change.Edit.ACL != nil && wasAdded &&
+			timeBetween(addedAt, change.Time) <= maxClientChangeAge && currentACLs[resourceOf(change.Edit.ACL)] == 0
+		change.canFailClients = change.summary.Risk != "" && !isWithdrawnACL && canFailClients(change.Change, metadata)
+
 		// Reverting a repair would bring the fault back.
 		before := change.Edit.Before
 		if before == nil || assessLimit(storedValue{key: change.Edit.Key, value: *before}) == nil {
@@ -95,7 +97,85 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 	}
 
 	slices.Reverse(assessed)
+	sortSimultaneousChanges(assessed)
 	return assessed
+}
+
+// markReplacedChanges takes changes in the order of the log. It marks those that a later
+// change of the same value has replaced, and those that restore the earlier value.
+func markReplacedChanges(changes []recentChange) {
+	latest := map[string]*recentChange{}
+	for i := range changes {
+		current := &changes[i]
+		edit := current.Edit
+		if edit.Subject == "" {
+			continue
+		}
+
+		// A restart with the same endpoints leaves an earlier change of the endpoints in force.
+		subject := edit.Subject
+		if current.Kind == timeline.BrokerRegistered && edit.Before != nil && !hasNewEndpoints(current.Change) {
+			if previous := latest[subject]; previous != nil && hasNewEndpoints(previous.Change) {
+				subject += " restart"
+			}
+		} else if restart := latest[subject+" restart"]; restart != nil {
+			restart.summary.Superseded = true
+		}
+
+		if previous := latest[subject]; previous != nil {
+			previous.summary.Superseded = true
+			isValue := current.Kind == timeline.ConfigChanged || current.Kind == timeline.QuotaChanged ||
+				hasNewEndpoints(current.Change)
+			isInverse := !edit.IsSecret && sameValue(previous.Edit.Before, edit.After)
+			current.restoresValue = isValue && isInverse && !previous.restoresValue
+		}
+		latest[subject] = current
+	}
+}
+
+// isUndone detects a change that is no longer in force although no later change has the
+// same subject.
+func isUndone(change timeline.Change, metadata *image.Image) bool {
+	exists := func(topic string) bool { return metadata.Topics.ByName(topic) != nil }
+	switch change.Kind {
+	case timeline.ConfigChanged:
+		// Deleting a topic also deletes its configurations, without a record for each.
+		return change.Edit.Resource.Type == image.TopicConfig && !exists(change.Edit.Resource.Name)
+	case timeline.PartitionsAdded:
+		return len(change.Topics) == 1 && !exists(change.Topics[0])
+	case timeline.DirectoryCordoned:
+		if len(change.Nodes) == 0 || change.Edit.After == nil {
+			return false
+		}
+		broker := metadata.Brokers[change.Nodes[0]]
+		return broker == nil || !slices.ContainsFunc(text.Strings(broker.Cordoned), func(id string) bool {
+			return slices.Contains(strings.Split(*change.Edit.After, ","), id)
+		})
+	default:
+		return false
+	}
+}
+
+// sortSimultaneousChanges orders each run of changes with the same time by their harm.
+func sortSimultaneousChanges(changes []recentChange) {
+	harm := func(change recentChange) int {
+		switch {
+		case change.canFailClients:
+			return 2
+		case change.summary.Risk != "":
+			return 1
+		default:
+			return 0
+		}
+	}
+	for start := 0; start < len(changes); {
+		end := start + 1
+		for end < len(changes) && changes[end].Time == changes[start].Time {
+			end++
+		}
+		slices.SortStableFunc(changes[start:end], func(a, b recentChange) int { return harm(b) - harm(a) })
+		start = end
+	}
 }
 
 func summarizeChange(change timeline.Change) finding.Change {
@@ -106,16 +186,62 @@ func summarizeChange(change timeline.Change) finding.Change {
 		Text:   change.Text,
 	}
 	if hasNewEndpoints(change) {
-		const most = 200
-		summary.Text += fmt.Sprintf("; its endpoints changed from %s to %s",
-			text.Shortened(*change.Edit.Before, most), text.Shortened(*change.Edit.After, most))
+		const most = 400
+		summary.Text = text.Shortened(strings.Join(describeEndpointChanges(change), "; "), most)
+		if len(change.Nodes) > 0 {
+			summary.Text = fmt.Sprintf("broker %d: %s", change.Nodes[0], summary.Text)
+		}
 	}
 	return summary
 }
 
+// endpointsByListener parses the endpoints in the edit of a registration.
+func endpointsByListener(list *string) map[string]string {
+	endpoints := map[string]string{}
+	for endpoint := range strings.SplitSeq(*list, ",") {
+		if listener, address, isValid := strings.Cut(endpoint, "://"); isValid {
+			endpoints[listener] = address
+		}
+	}
+	return endpoints
+}
+
+// describeEndpointChanges returns a clause for each listener that a registration changes.
+func describeEndpointChanges(change timeline.Change) []string {
+	before := endpointsByListener(change.Edit.Before)
+	after := endpointsByListener(change.Edit.After)
+
+	var clauses []string
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if address, exists := after[name]; !exists {
+			clauses = append(clauses, fmt.Sprintf("listener %s at %s was removed", name, before[name]))
+		} else if address != before[name] {
+			clauses = append(clauses, fmt.Sprintf("listener %s changed from %s to %s", name, before[name], address))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(after)) {
+		if _, existed := before[name]; !existed {
+			clauses = append(clauses, fmt.Sprintf("listener %s was added at %s", name, after[name]))
+		}
+	}
+	return clauses
+}
+
+// dropsEndpoint reports whether a registration with new endpoints changes or removes a listener.
+func dropsEndpoint(change timeline.Change) bool {
+	after := endpointsByListener(change.Edit.After)
+	for name, address := range endpointsByListener(change.Edit.Before) {
+		if after[name] != address {
+			return true
+		}
+	}
+	return false
+}
+
 func hasNewEndpoints(change timeline.Change) bool {
 	before, after := change.Edit.Before, change.Edit.After
-	return change.Kind == timeline.BrokerRegistered && before != nil && after != nil && *before != *after
+	return change.Kind == timeline.BrokerRegistered && before != nil && after != nil &&
+		!maps.Equal(endpointsByListener(before), endpointsByListener(after))
 }
 
 func sameValue(a, b *string) bool {
@@ -165,6 +291,9 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 			return "the principal loses access unless another ACL allows it"
 		}
 	case timeline.UserChanged:
+		if edit.Before != nil && edit.After == nil {
+			return "clients can no longer authenticate as this user with this SCRAM mechanism"
+		}
 		if edit.Before != nil {
 			return "clients that use the previous password can no longer authenticate"
 		}
@@ -179,8 +308,8 @@ func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string
 			return "the broker's replicas are unavailable until the broker restarts"
 		}
 	case timeline.BrokerRegistered:
-		if hasNewEndpoints(change.Change) {
-			return "clients must be able to reach the new endpoints"
+		if hasNewEndpoints(change.Change) && !change.restoresValue && dropsEndpoint(change.Change) {
+			return "clients of the listener fail unless they can connect to the address that the broker now advertises"
 		}
 	case timeline.DirectoryCordoned:
 		return "Kafka cannot create topics if too few brokers have an uncordoned log directory"

@@ -1,11 +1,14 @@
 package forecast
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 func brokerConfigChange(second int64, key string, before, after *string) timeline.Change {
@@ -75,6 +78,133 @@ func TestRevertCommand(t *testing.T) {
 		change.Edit.IsSecret = test.isSecret
 		if got := revertCommand(change, image.New(), "CONNECTION"); got != test.want {
 			t.Errorf("key %q: got %q, want %q", test.key, got, test.want)
+		}
+	}
+}
+
+func aclChange(second int64, kind timeline.Kind, permission string) timeline.Change {
+	acl := &image.ACL{ResourceType: "GROUP", ResourceName: "billing", Permission: permission}
+	return timeline.Change{
+		Time: image.Timestamp(second * time.Second.Milliseconds()),
+		Kind: kind,
+		Edit: timeline.Edit{Subject: permission, ACL: acl},
+	}
+}
+
+func registration(second int64, before, after string) timeline.Change {
+	return timeline.Change{
+		Time:  image.Timestamp(second * time.Second.Milliseconds()),
+		Kind:  timeline.BrokerRegistered,
+		Nodes: []int32{3},
+		Edit:  timeline.Edit{Subject: "broker 3", Before: &before, After: &after},
+	}
+}
+
+func TestChangesThatCanFailClients(t *testing.T) {
+	type changes = []timeline.Change
+	const old, moved = "A://a:1,B://b:2", "A://a:1,B://c:2"
+	set := func(key, value string) timeline.Change { return brokerConfigChange(1, key, nil, &value) }
+	compact := set("log.cleanup.policy", "compact")
+	setup := compact
+	setup.IsTopicSetup = true
+	allow := aclChange(1, timeline.ACLAdded, "ALLOW")
+	deny := aclChange(1, timeline.ACLAdded, "DENY")
+	deletedUser := timeline.Change{Kind: timeline.UserChanged, Edit: timeline.Edit{Before: new(""), IsSecret: true}}
+
+	tests := []struct {
+		name    string
+		changes changes
+		want    string // in the effect of the first change that can fail clients; "" if there is none
+	}{
+		{"compaction", changes{compact}, "without a key"},
+		{"a new compacted topic", changes{setup}, ""},
+		{"compaction, undone", changes{compact, brokerConfigChange(2, compact.Edit.Key, new("compact"), nil)}, ""},
+		{"smaller messages", changes{set("message.max.bytes", "5000")}, "MESSAGE_TOO_LARGE"},
+		{"larger messages", changes{set("message.max.bytes", "5000000")}, ""},
+		{"a renewed certificate", changes{set("listener.name.a.ssl.keystore.location", "/a")}, ""},
+		{"another trust store", changes{set("listener.name.a.ssl.truststore.location", "/a")}, "authenticate"},
+		{"a deleted credential", changes{deletedUser}, "as this user"},
+		{"ALLOW", changes{allow}, ""},
+		{"DENY", changes{deny, allow}, "DENY"},
+		{"DENY, undone", changes{deny, aclChange(2, timeline.ACLRemoved, "DENY")}, ""},
+		{"ALLOW, withdrawn", changes{allow, aclChange(2, timeline.ACLRemoved, "ALLOW")}, ""},
+		{"ALLOW, removed much later", changes{allow, aclChange(9000, timeline.ACLRemoved, "ALLOW")}, "loses access"},
+		{"a moved listener", changes{registration(1, old, moved), registration(2, moved, moved)}, "advertises"},
+		{"an added listener", changes{registration(1, old, old+",C://c:3")}, ""},
+		{
+			"a moved listener, undone",
+			changes{registration(1, old, moved), registration(2, moved, moved), registration(3, moved, old)},
+			"",
+		},
+	}
+	for _, test := range tests {
+		got := ""
+		for _, change := range assessChanges(test.changes, image.New()) {
+			if change.canFailClients && got == "" {
+				got = change.summary.Risk
+			}
+		}
+		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+			t.Errorf("%s: got the effect %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func TestHarmfulChangeComesFirst(t *testing.T) {
+	changes := []timeline.Change{aclChange(1, timeline.ACLAdded, "DENY"), aclChange(1, timeline.ACLAdded, "ALLOW")}
+	if got := assessChanges(changes, image.New())[0].Edit.ACL.Permission; got != "DENY" {
+		t.Errorf("the first of two simultaneous ACLs is %s, want DENY", got)
+	}
+}
+
+func TestEndpointChangeNamesOneListener(t *testing.T) {
+	const want = "broker 3: listener B changed from b:2 to c:2"
+	if got := summarizeChange(registration(1, "A://a:1,B://b:2", "B://c:2,A://a:1")).Text; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestUndoneCordonHasNoEffect(t *testing.T) {
+	directory, other := metadata.UUID{1}, metadata.UUID{2}
+	cordon := timeline.Change{
+		Kind:  timeline.DirectoryCordoned,
+		Nodes: []int32{3},
+		Edit:  timeline.Edit{After: new(directory.String())},
+	}
+	for _, cordoned := range []metadata.UUID{directory, other} {
+		state := image.New()
+		state.Brokers[3] = &image.Broker{Cordoned: []metadata.UUID{cordoned}}
+		got := assessChanges([]timeline.Change{cordon}, state)[0].summary
+		if isUndone := cordoned != directory; got.Superseded != isUndone || (got.Risk == "") != isUndone {
+			t.Errorf("directory %s is cordoned: got %+v, want undone: %v", cordoned, got, isUndone)
+		}
+	}
+}
+
+func TestCanCause(t *testing.T) {
+	lag := replicasNotInSync.At(finding.Place{}, "broker 3 lags").WithEvidence("partitions: new-orders-1")
+	skew := clockSkew.At(finding.Place{}, "the clock is wrong")
+	connections := brokerConfigChange(1, "max.connections", nil, new("9"))
+	reassignment := func(topic string) timeline.Change {
+		return timeline.Change{Kind: timeline.ReassignmentBegun, Topics: []string{topic}}
+	}
+	tests := []struct {
+		name    string
+		change  timeline.Change
+		finding finding.Finding
+		want    bool
+	}{
+		{"a cordon", timeline.Change{Kind: timeline.DirectoryCordoned, Nodes: []int32{3}}, lag, false},
+		{"retention", brokerConfigChange(1, "log.retention.ms", nil, new("99999")), lag, false},
+		{"a connection limit", connections, lag, true},
+		{"a connection limit", connections, skew, false},
+		{"a reassignment of the topic", reassignment("new-orders"), lag, true},
+		{"a reassignment of another topic", reassignment("orders"), lag, false},
+	}
+	for _, test := range tests {
+		changes := assessChanges([]timeline.Change{test.change}, image.New())
+		if got := len(relevantChanges(test.finding, new(int32(3)), changes)) > 0; got != test.want {
+			t.Errorf("%s is attached to %s: %v, want %v", test.name, test.finding.Rule, got, test.want)
 		}
 	}
 }

@@ -122,12 +122,17 @@ func assessLimit(stored storedValue) *finding.Finding {
 	}
 
 	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, text.Shortened(stored.owner, 60))
-	f.Why = "The value is too low for any client, because " + l.effect + "."
+	f.Why = sentenceOf(l.effect) + " The limit is so low that no client can work."
 	if number >= l.blocksBelow {
 		f.Severity = finding.Warning
-		f.Why = "The value is too low for most clients, because " + l.effect + "."
+		f.Why = sentenceOf(l.effect) + " The limit is so low that most clients are affected."
 	}
 	return &f
+}
+
+// sentenceOf turns a clause that starts with an ASCII letter into a sentence.
+func sentenceOf(clause string) string {
+	return strings.ToUpper(clause[:1]) + clause[1:] + "."
 }
 
 // assessMinISR returns nil unless a topic requires more in-sync replicas than it has replicas.

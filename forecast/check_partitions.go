@@ -113,14 +113,21 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 			f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
 			f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " + command
 		}
-		p.report(f.WithEvidence(describeEffects(offline)...))
+		p.report(f.WithEvidence(listPartitions(offline)))
 	}
 	if len(belowMinISR) > 0 {
 		f := partitionUnavailable.At(health.source, "too few in-sync replicas for %s",
 			text.Count(len(belowMinISR), "partition"))
 		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
-		p.report(f.WithEvidence(describeEffects(belowMinISR)...))
+		p.report(f.WithEvidence(listPartitions(belowMinISR)))
 	}
+}
+
+func listPartitions(partitions []impact.Partition) string {
+	names := text.Each(partitions, func(partition impact.Partition) string {
+		return fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)
+	})
+	return "affected: " + text.Some(names)
 }
 
 // partitionID identifies a partition.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -24,7 +25,7 @@ var suspectChange = finding.Register(finding.Rule{
 func init() {
 	registerDiagnosis(check{
 		subject: "the recent changes",
-		rules:   []*finding.Rule{suspectChange},
+		rules:   []*finding.Rule{suspectChange, clientChange},
 		stage:   stageChanges,
 		cluster: checkRecentChanges,
 	})
@@ -36,6 +37,9 @@ const (
 	maxSymptomDelay = 5 * time.Minute
 
 	maxChangesPerFinding = 3
+
+	// maxCauseLength keeps a headline that starts with "possible cause" within 100 characters.
+	maxCauseLength = 83
 )
 
 // suspect is a change that directly precedes a degradation that it can cause.
@@ -81,6 +85,7 @@ func checkRecentChanges(p *pass) {
 	for _, cause := range causes {
 		p.report(cause)
 	}
+	reportClientChange(p, source)
 }
 
 // brokerOf returns the ID of the node that a finding is about, or nil.
@@ -98,25 +103,56 @@ func (p *pass) brokerOf(f finding.Finding) *int32 {
 
 // relevantChanges returns the newest changes that are in effect and concern a finding.
 func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) []finding.Change {
-	isSymptom := hasRule(f, symptomRules...) && !hasRule(f, editedConfiguration, overriddenConfiguration)
-
 	var relevant []finding.Change
 	for _, change := range changes {
 		isOtherBroker := broker != nil && len(change.Nodes) > 0 && !slices.Contains(change.Nodes, *broker)
-		isRoutine := change.Kind == timeline.BrokerRegistered && change.summary.Risk == ""
-		if change.summary.Superseded || change.restoresValue || isOtherBroker || isRoutine {
-			continue
-		}
-
-		hasSameKey := f.Key != "" && f.Key == change.Edit.Key
-		isOnBroker := broker != nil && len(change.Nodes) > 0
-		affectsPartitions := hasRule(f, partitionUnavailable) && len(change.Topics) > 0
-		affectsBrokers := canBreakBrokers(change) || change.Edit.Key == "min.insync.replicas"
-		if hasSameKey || isSymptom && (isOnBroker || affectsPartitions || affectsBrokers) {
+		if !change.summary.Superseded && !change.restoresValue && !isOtherBroker && canCause(change, f) {
 			relevant = append(relevant, change.summary)
 		}
 	}
 	return relevant[:min(len(relevant), maxChangesPerFinding)]
+}
+
+// canCause reports whether a change that is in force can lead to a finding.
+func canCause(change recentChange, f finding.Finding) bool {
+	key := change.Edit.Key
+	if f.Key != "" && f.Key == key {
+		return true
+	}
+
+	// The names of partitions have the form TOPIC-INDEX.
+	words := strings.FieldsFunc(f.MessageWithEvidence(), func(r rune) bool { return strings.ContainsRune(" ,;:()", r) })
+	concernsTopic := len(change.Topics) == 0 || slices.ContainsFunc(words, func(word string) bool {
+		dash := strings.LastIndexByte(word, '-')
+		return dash > 0 && slices.Contains(change.Topics, word[:dash])
+	})
+	isReplicationFault := hasRule(f, replicasNotInSync, partitionUnavailable, stalledReassignment)
+	isBrokerFault := isReplicationFault || hasRule(f, brokerDown, notReady, nodeLog, advertisedAddress)
+
+	switch change.Kind {
+	case timeline.BrokerUnregistered:
+		return isBrokerFault || hasRule(f, brokerUnregistered)
+	case timeline.BrokerRegistered:
+		return isBrokerFault && change.summary.Risk != ""
+	case timeline.VoterAdded, timeline.VoterRemoved:
+		return hasRule(f, quorumRules...) || hasRule(f, notReady)
+	case timeline.ReassignmentBegun, timeline.ReassignmentEnded, timeline.ReassignmentCancelled:
+		return isReplicationFault && concernsTopic
+	}
+
+	switch {
+	case key == impact.MinISR:
+		return hasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog) && concernsTopic
+	case strings.Contains(key, "replication.throttled"):
+		return isReplicationFault && concernsTopic && change.Edit.After != nil
+	case hasRule(f, Certificate):
+		return strings.Contains(key, "ssl.")
+	case hasRule(f, nodeStopped, podFailed, podNotReady):
+		// A broker applies its dynamic configurations when it starts.
+		return change.Kind == timeline.ConfigChanged && canBreakBrokers(change)
+	default:
+		return isBrokerFault && canBreakBrokers(change)
+	}
 }
 
 // isReportedAsCause detects a change whose effect another check has already proven.
@@ -203,11 +239,10 @@ func canBreakBrokers(change recentChange) bool {
 }
 
 func suspectFinding(found *suspect, source finding.Place) finding.Finding {
-	const mostCharacters = 83 // a headline has at most 100
 	summary := found.change.summary
 	delay := timeBetween(found.change.Time, found.degradation.Time).Round(time.Second)
 
-	f := suspectChange.At(source, "possible cause: %s", text.Shortened(summary.Text, mostCharacters))
+	f := suspectChange.At(source, "possible cause: %s", text.Shortened(summary.Text, maxCauseLength))
 	f = f.WithEvidence(fmt.Sprintf("%s after this change, %s", delay, found.degradation.Text))
 	f.Changes = []finding.Change{summary}
 	if summary.Revert != "" {

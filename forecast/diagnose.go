@@ -121,6 +121,11 @@ func (d *Diagnosis) Problems() int {
 	return count
 }
 
+// SuspectsChange reports whether a recent change is named as a possible cause of client failures.
+func (d *Diagnosis) SuspectsChange() bool {
+	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return hasRule(f, clientChange) })
+}
+
 func isUnqueried(cluster *collect.Cluster) bool {
 	wasQueried := func(n *collect.Node) bool { return n.Readiness.Known() }
 	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)

@@ -1,6 +1,7 @@
 package forecast
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
@@ -18,6 +19,10 @@ type limit struct {
 	blocksBelow   float64
 	crippledBelow float64
 
+	// rejectsBelow is set if brokers reject the requests that exceed the limit. It is Kafka's
+	// default, so a first value that is at least as high restricts no client.
+	rejectsBelow float64
+
 	// effect is a clause that says what the limit does.
 	effect string
 }
@@ -30,18 +35,21 @@ var limits = []limit{
 		keys:          []string{"message.max.bytes", "max.message.bytes"},
 		blocksBelow:   minBatchSize,
 		crippledBelow: 1024,
+		rejectsBelow:  1_048_588,
 		effect:        "brokers reject larger record batches with MESSAGE_TOO_LARGE",
 	},
 	{
 		keys:          []string{"max.connections"},
 		lowestValid:   1,
 		crippledBelow: 6,
+		rejectsBelow:  math.MaxInt32,
 		effect:        "brokers do not accept client connections above the limit",
 	},
 	{
 		// Even 0 admits the hosts in max.connections.per.ip.overrides.
 		keys:          []string{"max.connections.per.ip"},
 		crippledBelow: 6,
+		rejectsBelow:  math.MaxInt32,
 		effect:        "brokers close further connections from the same IP address",
 	},
 	{
@@ -67,7 +75,7 @@ var limits = []limit{
 	{
 		keys:          []string{"retention.ms", "log.retention.ms"},
 		crippledBelow: 60_000,
-		effect:        "brokers delete older records, even if no consumer has read them",
+		effect:        "brokers delete records that are older than the limit, even if no consumer has read them",
 	},
 	{
 		keys:          []string{"retention.bytes", "log.retention.bytes"},
@@ -80,6 +88,7 @@ var limits = []limit{
 			"message.timestamp.difference.max.ms", "log.message.timestamp.difference.max.ms",
 		},
 		crippledBelow: 100,
+		rejectsBelow:  math.MaxInt64,
 		effect:        "brokers reject records with older timestamps with INVALID_TIMESTAMP",
 	},
 	{

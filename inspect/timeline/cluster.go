@@ -173,6 +173,7 @@ func (o *observer) brokerFlags(id int32) {
 	if cordoned := text.Strings(without(b.Cordoned, old.Cordoned)); len(cordoned) > 0 {
 		o.emit(DirectoryCordoned, node, "broker %d cordoned %s, which will not receive new replicas",
 			id, logDirectories(cordoned))
+		o.attachEdit(func() Edit { return Edit{After: new(strings.Join(cordoned, ","))} })
 	}
 }
 

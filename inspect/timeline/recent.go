@@ -51,6 +51,9 @@ type Change struct {
 	Nodes  []int32         `json:"nodeIds,omitempty"`
 	Topics []string        `json:"topics,omitempty"`
 	Edit   Edit            `json:"edit,omitzero"`
+
+	// IsTopicSetup is true for a configuration with which a topic was created.
+	IsTopicSetup bool `json:"topicSetup,omitempty"`
 }
 
 // Edit describes an event that replaces one value, in enough detail to revert the event.
@@ -68,6 +71,7 @@ type Edit struct {
 
 	// Before and After are nil if the value is not set. They point to "" if the value is
 	// secret, and IsSecret is then true. For a registration, they are the broker's endpoints.
+	// For a cordon, After has the IDs of the newly cordoned directories. Commas separate both lists.
 	Before   *string `json:"before,omitempty"`
 	After    *string `json:"after,omitempty"`
 	IsSecret bool    `json:"secret,omitempty"`
@@ -173,5 +177,7 @@ func appendBounded(list []Change, event *Event) []Change {
 		Nodes:  slices.Clone(event.Nodes),
 		Topics: slices.Clone(event.Topics[:min(len(event.Topics), maxRecentTopics)]),
 		Edit:   event.Edit,
+
+		IsTopicSetup: event.isTopicSetup,
 	})
 }

@@ -14,8 +14,9 @@ import (
 const maxListedChanges = 8
 
 // formatHistory lists the recent changes that are still in effect, except those that were
-// printed with one of the findings.
-func formatHistory(history *forecast.RecentChanges, printed []finding.Finding) string {
+// printed with one of the findings. hasSuspect is true if a finding already names the change
+// to start with.
+func formatHistory(history *forecast.RecentChanges, printed []finding.Finding, hasSuspect bool) string {
 	changes := slices.DeleteFunc(slices.Clone(history.Changes), func(change finding.Change) bool {
 		isPrinted := slices.ContainsFunc(printed, func(f finding.Finding) bool {
 			return slices.Contains(f.Changes, change)
@@ -49,7 +50,8 @@ func formatHistory(history *forecast.RecentChanges, printed []finding.Finding) s
 	if omitted := len(changes) - len(listed); omitted > 0 {
 		fmt.Fprintf(&b, "  ... and %d more; use --output json to list all recent changes\n", omitted)
 	}
-	if slices.ContainsFunc(listed, func(change finding.Change) bool { return change.Risk != "" }) {
+	hasRisk := slices.ContainsFunc(listed, func(change finding.Change) bool { return change.Risk != "" })
+	if hasRisk && !hasSuspect {
 		b.WriteString("If clients are failing, start with the newest change that has a possible effect.\n")
 	}
 	return b.String()

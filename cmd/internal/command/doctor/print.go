@@ -47,6 +47,9 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	if diagnosis.Unqueried {
 		summary = "No problems found in the files"
 	}
+	if diagnosis.SuspectsChange() {
+		summary += ", but a recent change can make clients fail"
+	}
 	if problems := diagnosis.Problems(); problems > 0 {
 		summary = "Found " + text.Count(problems, "problem")
 	}
@@ -57,7 +60,7 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	fmt.Fprintf(&b, "%s (checked: %s)\n", summary, strings.Join(checked, ", "))
 
 	for _, history := range diagnosis.Histories {
-		b.WriteString(formatHistory(history, detailed))
+		b.WriteString(formatHistory(history, detailed, diagnosis.SuspectsChange()))
 	}
 	return cli.Text(b.String())(app.Out)
 }

@@ -1,0 +1,100 @@
+package forecast
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var clientChange = finding.Register(finding.Rule{
+	Slug:     "change-affects-clients",
+	Severity: finding.Info,
+	What: "The cluster has no other problem, but a change of the last hour can make clients fail and is still in " +
+		"effect. Examples are a DENY rule, a deleted SCRAM credential, and compaction of an existing topic.",
+	Why: "The change may be intentional. kraftctl cannot see whether clients are failing.",
+	Fix: "If clients have been failing since the change, revert the change.",
+})
+
+// maxClientChangeAge is how long a change is reported as a possible cause without a symptom.
+const maxClientChangeAge = time.Hour
+
+// reportClientChange reports the newest change that can make clients fail, unless another
+// check has found a problem.
+func reportClientChange(p *pass, source finding.Place) {
+	isProblem := func(f finding.Finding) bool { return f.Severity > finding.Info }
+	if p.cluster.Time.IsZero() || slices.ContainsFunc(p.findings, isProblem) {
+		return
+	}
+
+	now := image.Timestamp(p.cluster.Time.UnixMilli())
+	for _, change := range p.recentChanges() {
+		if !change.canFailClients || timeBetween(change.Time, now) > maxClientChangeAge {
+			continue
+		}
+
+		summary := change.summary
+		f := clientChange.At(source, "possible cause: %s", text.Shortened(summary.Text, maxCauseLength))
+		f.Changes = []finding.Change{summary}
+		f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
+		f.Fix = "If clients have been failing since the change, " + adviceForChange(change)
+		p.report(f)
+		return
+	}
+}
+
+// adviceForChange returns an imperative clause that says how to make clients work again.
+func adviceForChange(change recentChange) string {
+	switch {
+	case change.summary.Revert != "":
+		return "revert the change: " + change.summary.Revert
+	case change.Kind == timeline.UserChanged:
+		return "set the user's previous password again with kafka-configs.sh, or update the clients' credentials."
+	case change.Kind == timeline.BrokerRegistered:
+		return "restore the broker's previous advertised.listeners and restart the broker."
+	case change.Kind == timeline.TopicDeleted:
+		return "create the topic again. Kafka cannot restore the topic's records."
+	default:
+		return "revert the change."
+	}
+}
+
+// canFailClients takes a change that has a possible effect, and reports whether that effect
+// is the failure of requests that used to succeed. It is false for routine changes, such as
+// granting access, setting a quota or renewing a certificate.
+func canFailClients(change timeline.Change, metadata *image.Image) bool {
+	switch change.Kind {
+	case timeline.ACLAdded:
+		return change.Edit.ACL != nil && change.Edit.ACL.Permission == "DENY"
+	case timeline.ACLRemoved, timeline.UserChanged, timeline.FeatureChanged, timeline.BrokerRegistered:
+		return true
+	case timeline.TopicDeleted:
+		return slices.ContainsFunc(change.Topics, func(name string) bool { return metadata.Topics.ByName(name) == nil })
+	case timeline.ConfigChanged:
+		return !change.IsTopicSetup && canValueFailClients(change.Edit)
+	default:
+		return false
+	}
+}
+
+func canValueFailClients(edit timeline.Edit) bool {
+	if l := limitOf(edit.Key); l != nil {
+		after, hasNumber := numberOf(edit.After)
+		return l.rejectsBelow > 0 && hasNumber && (edit.Before != nil || after < l.rejectsBelow)
+	}
+
+	isCompacted := func(policy *string) bool { return policy != nil && strings.Contains(*policy, "compact") }
+	switch key := strings.TrimPrefix(edit.Key, "log."); {
+	case key == "cleanup.policy":
+		return isCompacted(edit.After) && !isCompacted(edit.Before)
+	case strings.Contains(key, "ssl.key"):
+		// Setting the key store is how a broker is made to load a renewed certificate.
+		return false
+	default:
+		return strings.Contains(key, "listener") || strings.Contains(key, "ssl.") || strings.Contains(key, "sasl.")
+	}
+}
