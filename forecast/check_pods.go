@@ -29,7 +29,7 @@ var serviceMissing = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What:     "The nodes of a StatefulSet use DNS names under a Kubernetes Service that does not exist.",
 	Why:      "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
-	Fix:      "Create the Service with clusterIP: None and publishNotReadyAddresses: true, or apply its manifest again.",
+	Fix:      "Create the Service with clusterIP: None and publishNotReadyAddresses: true.",
 })
 
 var podNotReady = finding.Register(finding.Rule{
@@ -69,7 +69,9 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 
 		// The evidence differs in node IDs and times, so only that of the first pod is shown.
 		problem := explainPod(pod)
-		index := slices.IndexFunc(groups, func(g *group) bool { return g.claim == problem.claim && g.why == problem.why })
+		index := slices.IndexFunc(groups, func(g *group) bool {
+			return g.claim == problem.claim && g.why == problem.why
+		})
 		if index < 0 {
 			index = len(groups)
 			groups = append(groups, &group{podProblem: problem, first: pod})
@@ -112,7 +114,7 @@ func explainPod(pod *collect.Pod) podProblem {
 		return podProblem{
 			rule:  podNotReady,
 			claim: "not created by the StatefulSet",
-			why:   "The StatefulSet has too few replicas, is waiting for another pod, or is not allowed to create pods.",
+			why:   "The StatefulSet has too few replicas, is waiting for another pod, or cannot create pods.",
 			fix:   "See the replica count and the events with: " + pod.DescribeCommand,
 		}
 	case collect.PodTerminating:
@@ -226,7 +228,9 @@ func explainExit(pod *collect.Pod) podProblem {
 // findEnsureError returns the error with which kraftctl ensure ended, or nil.
 func findEnsureError(pod *collect.Pod) []string {
 	hasFailed := pod.IsInit || len(pod.Errors.Value) == 0
-	hasMessage := slices.ContainsFunc(pod.LastOutput, func(line string) bool { return strings.HasPrefix(line, "kraftctl: ") })
+	hasMessage := slices.ContainsFunc(pod.LastOutput, func(line string) bool {
+		return strings.HasPrefix(line, "kraftctl: ")
+	})
 	if !pod.RunsEnsure || !hasFailed || !hasMessage {
 		return nil
 	}
@@ -240,7 +244,8 @@ func isDeniedOnClaim(message string, claimMounts []string) bool {
 	isDenied := strings.Contains(strings.ToLower(message), "permission denied") ||
 		strings.Contains(message, "AccessDeniedException") ||
 		strings.Contains(message, "not writable")
-	return isDenied && slices.ContainsFunc(claimMounts, func(path string) bool { return strings.Contains(message, path) })
+	isMentioned := func(path string) bool { return strings.Contains(message, path) }
+	return isDenied && slices.ContainsFunc(claimMounts, isMentioned)
 }
 
 // checkLostVolumes reports a quorum in which too few voters still have a volume.

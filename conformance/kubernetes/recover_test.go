@@ -89,7 +89,8 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	ns.checkRecords(t)
 
 	ns.paste(t, commands[3]).mustSucceed(t)
-	if left := ns.kubectl("exec", "kafka-0", "--container=kafka", "--", "ls", "/var/lib/kafka/data"); strings.Contains(left.stdout, "recovery-") {
+	left := ns.kubectl("exec", "kafka-0", "--container=kafka", "--", "ls", "/var/lib/kafka/data")
+	if left.code != 0 || strings.Contains(left.stdout, "recovery-") {
 		t.Errorf("after the cleanup:\n%s\nwant no recovery files", left)
 	}
 }

@@ -60,8 +60,10 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 
 	if obstacle := opts.Pods.FindObstacle(plan); obstacle != nil {
 		return []Step{
-			newStep("Prepare the pods", fmt.Sprintf("This plan cannot be applied yet: %s. To fix that, %s", obstacle, obstacle.Hint)),
-			newStep("Create the plan again", "The new plan lists the remaining steps.", localCommands(planCommand(opts))...),
+			newStep("Prepare the pods",
+				fmt.Sprintf("This plan cannot be applied yet: %s. To fix that, %s", obstacle, obstacle.Hint)),
+			newStep("Create the plan again", "The new plan lists the remaining steps.",
+				localCommands(planCommand(opts))...),
 		}
 	}
 

@@ -62,7 +62,8 @@ func (m *Member) existingSites() []site {
 			continue
 		}
 
-		probes := slices.Concat(c.ReadinessProbe.Exec.Command, c.StartupProbe.Exec.Command, c.LivenessProbe.Exec.Command)
+		probes := slices.Concat(
+			c.ReadinessProbe.Exec.Command, c.StartupProbe.Exec.Command, c.LivenessProbe.Exec.Command)
 		match := kraftctlPath().FindStringSubmatch(strings.Join(slices.Concat(c.Command, c.Args, probes), " "))
 		switch {
 		case c.usesKraftctlImage():

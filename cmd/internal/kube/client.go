@@ -181,9 +181,10 @@ func (e *commandError) As(target any) bool {
 
 func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 	if denied := deniedRequest().FindStringSubmatch(e.stderr); denied != nil {
-		return fmt.Sprintf("Kubernetes denied the permission to %s %s in namespace %s", denied[1], denied[2], e.namespace),
+		verb, resource := denied[1], denied[2]
+		return fmt.Sprintf("Kubernetes denied the permission to %s %s in namespace %s", verb, resource, e.namespace),
 			fmt.Sprintf("add the verb %q for the resource %q to your Role; "+
-				"'kraftctl help kubernetes' lists all required permissions", denied[1], denied[2]),
+				"'kraftctl help kubernetes' lists all required permissions", verb, resource),
 			fault.Usage
 	}
 

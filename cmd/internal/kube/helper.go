@@ -238,14 +238,16 @@ func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper, tim
 // explainHelperFailure returns why a helper that is not running will not start, or nil if it
 // still may.
 func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) error {
-	const passImage = "pass a kraftctl image that the cluster can pull, of the same version as this kraftctl, with --image"
+	const passImage = "pass a kraftctl image that the cluster can pull, " +
+		"of the same version as this kraftctl, with --image"
 	state := p.statusOf(h.Name).State
 	scheduled := p.condition("PodScheduled")
 
 	switch {
 	case state.Waiting != nil && strings.Contains(state.Waiting.Reason, "Image"):
 		// The reasons include ErrImagePull, ImagePullBackOff and InvalidImageName.
-		return fault.New(fault.Failure, passImage, "Kubernetes cannot pull image %s (%s)", h.Image, state.Waiting.Reason)
+		return fault.New(fault.Failure, passImage,
+			"Kubernetes cannot pull image %s (%s)", h.Image, state.Waiting.Reason)
 	case state.Terminated != nil:
 		return fault.New(fault.Failure, passImage, "image %s cannot run 'kraftctl %s' (exit code %d)",
 			h.Image, AgentCommand, state.Terminated.ExitCode)

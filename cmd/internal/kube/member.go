@@ -35,7 +35,8 @@ type Member struct {
 
 func newMember(p *pod, hasPod bool) (*Member, error) {
 	name := p.Metadata.Name
-	if !objectName().MatchString(name) || !objectName().MatchString(p.Metadata.Namespace) || len(p.Spec.Containers) == 0 {
+	hasValidName := objectName().MatchString(name) && objectName().MatchString(p.Metadata.Namespace)
+	if !hasValidName || len(p.Spec.Containers) == 0 {
 		return nil, fmt.Errorf("kubectl returned an invalid pod named %q", name)
 	}
 

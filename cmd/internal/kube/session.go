@@ -270,9 +270,10 @@ func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 		args := slices.Concat([]string{"delete", "pods"}, names)
 
 		// A repeated Ctrl-C also reaches kubectl, so one failure does not prove anything.
+		quickArgs := slices.Concat(args, []string{"--ignore-not-found", "--wait=false"})
 		var err error
 		for range deleteAttempts {
-			_, err = s.Client.request(ctx, namespace, nil, slices.Concat(args, []string{"--ignore-not-found", "--wait=false"})...)
+			_, err = s.Client.request(ctx, namespace, nil, quickArgs...)
 			if err == nil || isDenied(err) {
 				break
 			}

@@ -197,7 +197,8 @@ func (app *App) fetchPods(addresses []string) error {
 		if err != nil && !strings.Contains(err.Error(), task.Member.Name()) {
 			err = fmt.Errorf("cannot read the volumes of %s: %w", name, err)
 		}
-		app.archives[addresses[i]] = app.unpack(&download{address: addresses[i], machine: name, spool: spools[i], err: err})
+		result := &download{address: addresses[i], machine: name, spool: spools[i], err: err}
+		app.archives[addresses[i]] = app.unpack(result)
 	}
 	return nil
 }

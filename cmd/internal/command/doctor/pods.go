@@ -74,7 +74,8 @@ func (f *workloadFacts) add(app *cli.App, workload *kube.Workload) {
 			Hint:    "pass the Kafka and KafkaNodePool resources to 'kraftctl validate'",
 		}})
 	case err != nil:
-		f.unusable = append(f.unusable, collect.UnusableInput{Name: name, Reason: collect.ReasonOf(collect.NotAvailable, err)})
+		reason := collect.ReasonOf(collect.NotAvailable, err)
+		f.unusable = append(f.unusable, collect.UnusableInput{Name: name, Reason: reason})
 	default:
 		for _, file := range manifests {
 			if !slices.ContainsFunc(f.manifests, func(other manifest.File) bool { return other.Name == file.Name }) {

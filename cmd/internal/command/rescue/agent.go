@@ -103,10 +103,8 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 		version = release.Newest()
 	}
 	disk := fsx.Mounted{Mounts: received.Mounts}
-	request := collection.Request{
-		Disk:    disk,
-		Version: collect.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version)),
-	}
+	assumption := fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version)
+	request := collection.Request{Disk: disk, Version: collect.Assume(version, assumption)}
 
 	// The configuration was derived from the pod's specification, and an unfamiliar image
 	// may use other directories. What the volumes contain takes precedence.
@@ -116,7 +114,8 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 		options := config.Options{File: received.ConfigName, Release: version, Disk: disk}
 		parsed := collect.ParseConfig([]byte(received.Config), options)
 		isConfigured := func(dir string) bool {
-			return slices.ContainsFunc(parsed.Node.Directories(), func(other string) bool { return fsx.Same(disk, dir, other) })
+			isSame := func(other string) bool { return fsx.Same(disk, dir, other) }
+			return slices.ContainsFunc(parsed.Node.Directories(), isSame)
 		}
 		if len(found) == 0 || slices.ContainsFunc(found, isConfigured) {
 			request.Config = parsed

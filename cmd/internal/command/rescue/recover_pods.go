@@ -72,7 +72,8 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 		switch err := app.HostError(address); {
 		case node.isEmpty:
 			if !isDead {
-				app.Warn(errors.New(address+" has no formatted volume"), "If its data is lost, add its node ID to --dead.")
+				app.Warn(errors.New(address+" has no formatted volume"),
+					"If its data is lost, add its node ID to --dead.")
 			}
 		case err != nil && !isDead:
 			failures = append(failures, err)
@@ -143,7 +144,8 @@ func (n *podNode) identify(app *cli.App) error {
 
 // canApply reports whether the pods can be stopped with kubectl scale and carry out a plan.
 func (nodes podNodes) canApply() bool {
-	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n *podNode) bool { return n.workload.Kind != kube.StatefulSet })
+	isOutsideOfSet := func(n *podNode) bool { return n.workload.Kind != kube.StatefulSet }
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, isOutsideOfSet)
 }
 
 // workloadsOf returns the workloads that have any of the given nodes.
@@ -158,7 +160,7 @@ func (nodes podNodes) workloadsOf(nodeIDs []int32) []*kube.Workload {
 }
 
 func (nodes podNodes) StopCommands(nodeIDs []int32) []string {
-	return text.Each(nodes.workloadsOf(nodeIDs), func(workload *kube.Workload) string { return workload.ScaleCommand(0) })
+	return text.Each(nodes.workloadsOf(nodeIDs), func(w *kube.Workload) string { return w.ScaleCommand(0) })
 }
 
 func (nodes podNodes) StartCommands(needed []recovery.Node) []string {
@@ -340,7 +342,8 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 // applyToPods writes the plan to the volumes of the pods.
 func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recovery.Plan) error {
 	if obstacle := nodes.FindObstacle(plan); obstacle != nil {
-		return fault.New(obstacle.Code, obstacle.Hint, "cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
+		return fault.New(obstacle.Code, obstacle.Hint,
+			"cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
 	}
 	if err := plan.Agree(o.apply, o.consent); err != nil {
 		return err
@@ -368,7 +371,8 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 			case d.Err == nil:
 				received = append(received, name)
 			case d.isRequired:
-				return fmt.Errorf("cannot write the plan to the volume of %s, so do not start the pods yet: %w", name, d.Err)
+				return fmt.Errorf("cannot write the plan to the volume of %s, so do not start the pods yet: %w",
+					name, d.Err)
 			default:
 				app.Warn(fmt.Errorf("cannot write the plan to the volume of %s: %w", name, d.Err),
 					"If this node is in --dead, delete its claim before you start the pods. "+
