@@ -198,6 +198,7 @@ func TestCanCause(t *testing.T) {
 		{"retention", brokerConfigChange(1, "log.retention.ms", nil, new("99999")), lag, false},
 		{"a connection limit", connections, lag, true},
 		{"a connection limit", connections, skew, false},
+		{"a moved listener", registration(1, "A://a:1", "A://b:1"), advertisedHostUnknown.At(lag.Place, "b"), true},
 		{"a reassignment of the topic", reassignment("new-orders"), lag, true},
 		{"a reassignment of another topic", reassignment("orders"), lag, false},
 	}

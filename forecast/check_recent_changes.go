@@ -127,13 +127,14 @@ func canCause(change recentChange, f finding.Finding) bool {
 		return dash > 0 && slices.Contains(change.Topics, word[:dash])
 	})
 	isReplicationFault := hasRule(f, replicasNotInSync, partitionUnavailable, stalledReassignment)
-	isBrokerFault := isReplicationFault || hasRule(f, brokerDown, notReady, nodeLog, advertisedAddress)
+	isBrokerFault := isReplicationFault ||
+		hasRule(f, brokerDown, notReady, nodeLog, advertisedAddress, leaderUnreachable)
 
 	switch change.Kind {
 	case timeline.BrokerUnregistered:
 		return isBrokerFault || hasRule(f, brokerUnregistered)
 	case timeline.BrokerRegistered:
-		return isBrokerFault && change.summary.Risk != ""
+		return (isBrokerFault || hasRule(f, advertisedHostUnknown)) && change.summary.Risk != ""
 	case timeline.VoterAdded, timeline.VoterRemoved:
 		return hasRule(f, quorumRules...) || hasRule(f, notReady)
 	case timeline.ReassignmentBegun, timeline.ReassignmentEnded, timeline.ReassignmentCancelled:
