@@ -389,6 +389,12 @@ func (p *pass) listChanges() *RecentChanges {
 		list.Since = since.String()
 	}
 	for _, change := range p.recentChanges() {
+		// The period is measured from the end of the log. That end can be long ago even in a
+		// running cluster, if metadata.max.idle.interval.ms disables the no-op records.
+		age := p.clusterTime().Sub(time.UnixMilli(int64(change.Time)))
+		if p.cluster.LiveMetadata.Known() && age > timeline.RecentPeriod {
+			continue
+		}
 		list.Changes = append(list.Changes, change.summary)
 	}
 	return list

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// recentPeriod is how long before the end of a log an event counts as recent.
-	recentPeriod = 24 * time.Hour
+	// RecentPeriod is how long before the end of a log an event counts as recent.
+	RecentPeriod = 24 * time.Hour
 	// maxRecentRecords limits how far back [ReadRecent] reads. An idle cluster writes about
 	// 173,000 records a day.
 	maxRecentRecords = 200_000
@@ -91,7 +91,7 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 	}
 
 	recent := &Recent{}
-	cutoff := end.Timestamp - recentPeriod.Milliseconds()
+	cutoff := end.Timestamp - RecentPeriod.Milliseconds()
 	if snapshot, ok := log.SnapshotBefore(options.From); ok && snapshot.Offset > 0 {
 		taken, err := log.SnapshotTime(snapshot)
 		if err != nil {
