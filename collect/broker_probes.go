@@ -36,7 +36,7 @@ type BrokerProbe struct {
 	NodeID  int32  `json:"nodeId"`
 	Address string `json:"address,omitempty"` // empty if the broker has not answered
 
-	// Failure says why the broker was not queried. The other facts are then not collected.
+	// Failure is the reason why the broker was not queried. The other facts are then not collected.
 	Failure *Reason `json:"failure,omitempty"`
 
 	// LogDirs has the sizes of the replicas that are being reassigned. If a directory is

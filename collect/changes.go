@@ -15,7 +15,7 @@ const maxLocalLag = 2
 // A local log is preferred if it is up to date. It has more snapshots to start from than the
 // leader serves, and it is available even if a change has locked kraftctl out.
 func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
-	local := c.facts.NodeWithLongestLog()
+	local := c.facts.NodeWithNewestLog()
 	leader := c.leaderRoute()
 	canFetch := c.metadata.Known() && leader != nil && s.request.ReadClusterLog != nil
 
@@ -48,10 +48,10 @@ func readLocalChanges(node *Node, end image.Provenance) (*timeline.Recent, error
 	return timeline.ReadRecent(log, end)
 }
 
-// NodeWithLongestLog returns the node whose own metadata log is the most up to date. It
+// NodeWithNewestLog returns the node whose own metadata log is the most up to date. It
 // returns nil if no node has a log with records. A node with the disk of another cluster
 // does not count.
-func (c *Cluster) NodeWithLongestLog() *Node {
+func (c *Cluster) NodeWithNewestLog() *Node {
 	clusterID := ""
 	if leader := c.LeaderQuery(); leader != nil {
 		clusterID = leader.Status.Value.ClusterID
@@ -64,7 +64,7 @@ func (c *Cluster) NodeWithLongestLog() *Node {
 		if !log.Known() || log.Value.EndOffset == 0 || isForeign {
 			continue
 		}
-		if best == nil || log.Value.EndOffset > best.MetadataLog.Value.EndOffset {
+		if best == nil || log.Value.End().Compare(best.MetadataLog.Value.End()) > 0 {
 			best = node
 		}
 	}

@@ -38,7 +38,7 @@ func (p *pass) lastKnownMetadata() (*image.Image, finding.Place) {
 	if metadata, place := p.observedMetadata(); metadata != nil {
 		return metadata, place
 	}
-	if n := p.cluster.NodeWithLongestLog(); n != nil {
+	if n := p.cluster.NodeWithNewestLog(); n != nil {
 		return n.MetadataLog.Value.State.Image, finding.Place{File: n.Settings().MetadataLogDir}
 	}
 	return nil, finding.Place{}
@@ -269,7 +269,7 @@ func countEarlierACLs(changes []recentChange, metadata *image.Image) map[aclReso
 	return counts
 }
 
-// riskOf returns a clause that says how a change can stop clients or lose records. It
+// riskOf returns a clause that describes how a change can stop clients or lose records. It
 // returns "" if no such effect is known.
 func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string {
 	edit := change.Edit

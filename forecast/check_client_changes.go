@@ -47,7 +47,7 @@ func reportClientChange(p *pass, source finding.Place) {
 	}
 }
 
-// adviceForChange returns an imperative clause that says how to make clients work again.
+// adviceForChange returns an imperative clause with the fix for the clients.
 func adviceForChange(change recentChange) string {
 	switch {
 	case change.summary.Revert != "":

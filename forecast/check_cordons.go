@@ -123,7 +123,7 @@ func (p *pass) highestSetting(key string) int {
 	return highest
 }
 
-// adviceForCordons says how to make some more of the cordoned brokers usable.
+// adviceForCordons returns the fix that makes enough cordoned brokers usable.
 func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) string {
 	var commands []string
 	for _, id := range cordoned {

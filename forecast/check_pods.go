@@ -250,16 +250,7 @@ func isDeniedOnClaim(message string, claimMounts []string) bool {
 
 // checkLostVolumes reports a quorum in which too few voters still have a volume.
 func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
-	var newest *collect.Node
-	for _, n := range cluster.Nodes {
-		log := n.MetadataLog.Value
-		if !n.MetadataLog.Known() || log.EndOffset == 0 {
-			continue
-		}
-		if newest == nil || log.End().Compare(newest.MetadataLog.Value.End()) > 0 {
-			newest = n
-		}
-	}
+	newest := cluster.NodeWithNewestLog()
 	if newest == nil {
 		return nil
 	}

@@ -23,7 +23,7 @@ type limit struct {
 	// default, so a first value that is at least as high restricts no client.
 	rejectsBelow float64
 
-	// effect is a clause that says what the limit does.
+	// effect is a clause that describes the limit's effect.
 	effect string
 }
 

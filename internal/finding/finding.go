@@ -71,7 +71,7 @@ type Change struct {
 	Offset int64  `json:"offset"`
 	Kind   string `json:"kind"` // an event kind of "kraftctl inspect timeline"
 	Text   string `json:"text"`
-	// Risk is set if the change can stop clients or lose records, and says how.
+	// Risk describes how the change can stop clients or lose records. It is empty if it cannot.
 	Risk string `json:"possibleEffect,omitempty"`
 	// Revert is a command that reverts the change. It is empty if there is none, or if it
 	// would need a secret.

@@ -16,7 +16,7 @@ import (
 // therefore come from the function itself, or from the first use of the connection.
 type DialFunc func(ctx context.Context, server string) (net.Conn, error)
 
-// TunnelError says why a [DialFunc] could not reach a server.
+// TunnelError is the reason why a [DialFunc] could not reach a server.
 type TunnelError struct {
 	// Reason is a complete message for the user.
 	Reason error

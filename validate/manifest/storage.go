@@ -170,7 +170,8 @@ func (c *container) volumeOf(dir string) Volume {
 	return volume
 }
 
-// hidden returns the volume of the image that lies between a mount and a directory; empty when there is none. Docker and
+// hidden returns the volume of the image that lies between a mount and a directory; empty when there
+// is none. Docker and
 // containerd create an anonymous volume for each VOLUME of the image at which nothing is mounted.
 func (c *container) hidden(target, dir string) string {
 	for _, inner := range c.family.volumes {

@@ -192,7 +192,7 @@ func newManifestFile(apiVersion, kind string, metadata objectMeta, fields map[st
 
 // Manifests returns the objects that define the workload, for the linter. For a StatefulSet,
 // that is its template instead of its pods, because the template is where a fault is fixed.
-// The error says why the ConfigMaps are missing from the result.
+// The error is set if the ConfigMaps could not be read.
 func (w *Workload) Manifests(ctx context.Context) ([]manifest.File, error) {
 	files := configMapFiles(w.configMaps)
 	if w.set == nil {

@@ -178,7 +178,7 @@ func (m *Member) checkHelperCanStart() error {
 	}
 }
 
-// DescribeHelper says how reading the member's volumes would change the cluster.
+// DescribeHelper describes how reading the member's volumes would change the cluster.
 func (m *Member) DescribeHelper() string {
 	if m.needsTemporaryPod() {
 		return "create a temporary pod that mounts claim " + text.And(m.claimNames())

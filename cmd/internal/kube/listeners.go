@@ -40,7 +40,7 @@ type Listener struct {
 
 	Protocol string // such as SASL_SSL; empty if it is not known
 
-	// Assumption says how the port was chosen if the configuration is not known.
+	// Assumption describes how the port was chosen if the configuration is not known.
 	Assumption string
 
 	port    int

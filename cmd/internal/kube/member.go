@@ -134,10 +134,15 @@ func (m *Member) unboundClaims() []string {
 	})
 }
 
-// HasNoVolume reports whether all of the node's claims are known to be missing or unbound.
-// Such a node cannot start with its old data.
+// HasNoVolume reports whether all of the node's claims are known to be missing, or to be
+// waiting for a new volume. Such a node will start without its old data.
 func (m *Member) HasNoVolume() bool {
 	names := m.claimNames()
+	for _, name := range names {
+		if claim := m.claims[name]; claim != nil && claim.mayBindToData() {
+			return false
+		}
+	}
 	return m.pod.Spec.NodeName == "" && len(names) > 0 && len(m.unboundClaims()) == len(names)
 }
 

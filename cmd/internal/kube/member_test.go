@@ -155,6 +155,23 @@ spec:
 	}
 }
 
+func TestPendingClaimIsEmptyOnlyWithoutASource(t *testing.T) {
+	tests := map[string]bool{
+		`{status: {phase: Pending}}`:                                       true,
+		`{status: {phase: Lost}, spec: {volumeName: pv1}}`:                 true,
+		`{status: {phase: Pending}, spec: {volumeName: pv1}}`:              false,
+		`{status: {phase: Pending}, spec: {dataSource: {name: snapshot}}}`: false,
+		`{status: {phase: Bound}}`:                                         false,
+	}
+	for object, want := range tests {
+		member := memberWithMounts(t, "mountPath: /data", "mountPath: /data")
+		member.claims = map[string]*claim{"data-kafka-0": decodeYAML[claim](t, object)}
+		if got := member.HasNoVolume(); got != want {
+			t.Errorf("with claim %s: HasNoVolume() = %t, want %t", object, got, want)
+		}
+	}
+}
+
 func TestClassifyContainer(t *testing.T) {
 	const crashed = `, lastState: {terminated: {exitCode: 1}}`
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)

@@ -214,9 +214,20 @@ func (s *statefulSet) UnmarshalJSON(data []byte) error {
 
 type claim struct {
 	Metadata objectMeta `json:"metadata"`
-	Status   struct {
+	Spec     struct {
+		VolumeName    string     `json:"volumeName"`
+		DataSource    *reference `json:"dataSource"`
+		DataSourceRef *reference `json:"dataSourceRef"`
+	} `json:"spec"`
+	Status struct {
 		Phase string `json:"phase"` // "Pending", "Bound" or "Lost"
 	} `json:"status"`
+}
+
+// mayBindToData reports whether a pending claim refers to an existing volume or to a snapshot.
+func (c *claim) mayBindToData() bool {
+	hasSource := c.Spec.VolumeName != "" || c.Spec.DataSource != nil || c.Spec.DataSourceRef != nil
+	return c.Status.Phase == "Pending" && hasSource
 }
 
 type configMap struct {

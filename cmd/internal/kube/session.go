@@ -113,7 +113,8 @@ func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 		if !errors.Is(task.Err, errNeedsHelper) {
 			continue
 		}
-		if task.Err = s.checkHelper(task.Member); task.Err == nil {
+		task.Err = s.checkHelper(task.Member)
+		if task.Err == nil {
 			waiting = append(waiting, task)
 			changes = append(changes, task.Member.DescribeHelper())
 		}

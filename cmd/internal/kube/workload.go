@@ -14,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// Kind says what kind of object manages the pods of a [Workload].
+// Kind is the kind of object that manages the pods of a [Workload].
 type Kind string
 
 const (
