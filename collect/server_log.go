@@ -42,6 +42,7 @@ type LogError struct {
 const (
 	serverLogName = "server.log"
 	logTailBytes  = 1 << 20
+	logHeadBytes  = 256 << 10
 )
 
 // logFile is a server log whose end is read at most once, when it is first needed.
@@ -76,6 +77,17 @@ func readTail(disk fsx.FS, path string) (string, error) {
 	return string(data), err
 }
 
+func readHead(disk fsx.FS, path string) (string, error) {
+	file, err := disk.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+
+	data, err := io.ReadAll(io.LimitReader(file, logHeadBytes))
+	return string(data), err
+}
+
 // isServerLog recognizes a log by its content, because users save logs under any name.
 func (l *logFile) isServerLog() bool {
 	tail, err := l.read()
@@ -93,8 +105,16 @@ var loggedNodeID = text.LazyRegexp(`\[\w+ (?:\w+=\w+, )?(?:id|nodeId)=(\d+)\]`)
 // node ID, or combines the output of several nodes.
 func (l *logFile) nodeID() (string, bool) {
 	tail, _ := l.read() // a read error is reported with the errors of the log
+	matches := loggedNodeID().FindAllStringSubmatch(tail, -1)
+
+	// A node that repeats an error in a loop can fill the tail with lines that have no ID.
+	if len(matches) == 0 && l.disk != nil {
+		head, _ := readHead(l.disk, l.path) // without it, the log merely stays unattributed
+		matches = loggedNodeID().FindAllStringSubmatch(head, -1)
+	}
+
 	id := ""
-	for _, match := range loggedNodeID().FindAllStringSubmatch(tail, -1) {
+	for _, match := range matches {
 		if id != "" && match[1] != id {
 			return "", false
 		}

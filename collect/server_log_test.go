@@ -1,0 +1,34 @@
+package collect
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+func TestNodeIDOfFloodedLog(t *testing.T) {
+	const repeated = "[2026-06-01 12:00:01,000] ERROR Error while accepting connection\n"
+	flood := strings.Repeat(repeated, logTailBytes/len(repeated)+1)
+	started := func(id string) string {
+		return "[2026-06-01 12:00:00,000] INFO [BrokerServer id=" + id + "] Starting\n"
+	}
+
+	tests := []struct{ name, log, want string }{
+		{"one node", started("3") + flood, "3"},
+		{"two nodes", started("2") + started("3") + flood, ""},
+		{"a changed node ID", started("2") + flood + started("3"), "3"},
+	}
+	for _, test := range tests {
+		path := filepath.Join(t.TempDir(), serverLogName)
+		if err := os.WriteFile(path, []byte(test.log), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		log := &logFile{disk: fsx.OS{}, path: path}
+		if got, _ := log.nodeID(); got != test.want {
+			t.Errorf("%s: got node ID %q, want %q", test.name, got, test.want)
+		}
+	}
+}
