@@ -23,6 +23,10 @@ type recentChange struct {
 	// a quota or a broker's endpoints.
 	restoresValue bool
 
+	// correctsPassword is true if the change replaces a password that had itself just replaced
+	// another. It may restore the original password, but a new salt makes that impossible to tell.
+	correctsPassword bool
+
 	// canFailClients is true if the change is in force, is not routine, and can make the
 	// requests of clients fail while the cluster looks healthy.
 	canFailClients bool
@@ -87,11 +91,11 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 		addedAt, wasAdded := addedACLs[change.Edit.Subject]
 		isWithdrawnACL := change.Kind == timeline.ACLRemoved && change.Edit.ACL != nil && wasAdded &&
 			timeBetween(addedAt, change.Time) <= maxClientChangeAge && currentACLs[resourceOf(change.Edit.ACL)] == 0
-		change.canFailClients = change.summary.Risk != "" && !isWithdrawnACL && canFailClients(change.Change, metadata)
+		isCorrection := isWithdrawnACL || change.correctsPassword
+		change.canFailClients = change.summary.Risk != "" && !isCorrection && canFailClients(change.Change, metadata)
 
 		// Reverting a repair would bring the fault back.
-		before := change.Edit.Before
-		if before == nil || assessLimit(storedValue{key: change.Edit.Key, value: *before}) == nil {
+		if !isCorrection && !isRepair(change, metadata) {
 			change.summary.Revert = revertCommand(change.Change, metadata, connectionFor(change.Edit.Key, metadata))
 		}
 	}
@@ -99,6 +103,29 @@ func assessChanges(changes []timeline.Change, metadata *image.Image) []recentCha
 	slices.Reverse(assessed)
 	sortSimultaneousChanges(assessed)
 	return assessed
+}
+
+// isRepair reports whether a change restores an earlier value, or lifts a restriction that
+// can make clients fail. The risk of the change must already be set.
+func isRepair(change *recentChange, metadata *image.Image) bool {
+	edit := change.Edit
+	switch change.Kind {
+	case timeline.ACLRemoved:
+		return edit.ACL != nil && edit.ACL.Permission == "DENY"
+	case timeline.ConfigChanged, timeline.QuotaChanged:
+		wasTooLow := edit.Before != nil && assessLimit(storedValue{key: edit.Key, value: *edit.Before}) != nil
+
+		inverse := edit
+		inverse.Before, inverse.After = edit.After, edit.Before
+		isRevertHarmful := riskOfValue(inverse, metadata) != "" && canValueFailClients(inverse)
+		return change.restoresValue || wasTooLow || change.summary.Risk == "" && isRevertHarmful
+	default:
+		return change.restoresValue
+	}
+}
+
+func replacesPassword(change timeline.Change) bool {
+	return change.Kind == timeline.UserChanged && change.Edit.Before != nil && change.Edit.After != nil
 }
 
 // markReplacedChanges takes changes in the order of the log. It marks those that a later
@@ -128,6 +155,10 @@ func markReplacedChanges(changes []recentChange) {
 				hasNewEndpoints(current.Change)
 			isInverse := !edit.IsSecret && sameValue(previous.Edit.Before, edit.After)
 			current.restoresValue = isValue && isInverse && !previous.restoresValue
+
+			isSecondPassword := replacesPassword(previous.Change) && replacesPassword(current.Change)
+			followsClosely := timeBetween(previous.Time, current.Time) <= maxClientChangeAge
+			current.correctsPassword = isSecondPassword && followsClosely && !previous.correctsPassword
 		}
 		latest[subject] = current
 	}

@@ -100,6 +100,57 @@ func registration(second int64, before, after string) timeline.Change {
 	}
 }
 
+func quotaChange(second int64, before, after *string) timeline.Change {
+	change := brokerConfigChange(second, "producer_byte_rate", before, after)
+	change.Kind = timeline.QuotaChanged
+	return change
+}
+
+func password(second int64) timeline.Change {
+	return timeline.Change{
+		Time: image.Timestamp(second * time.Second.Milliseconds()),
+		Kind: timeline.UserChanged,
+		Edit: timeline.Edit{Subject: "user app", Before: new(""), After: new(""), IsSecret: true},
+	}
+}
+
+func TestRepairHasNoRevertCommand(t *testing.T) {
+	type changes = []timeline.Change
+	const size, retention = "message.max.bytes", "log.retention.ms"
+	acl := func(kind timeline.Kind, permission string) timeline.Change {
+		change := aclChange(1, kind, permission)
+		change.Edit.ACL.PatternType = "LITERAL"
+		change.Edit.ACL.Principal = "User:app"
+		change.Edit.ACL.Host = "*"
+		change.Edit.ACL.Operation = "READ"
+		return change
+	}
+	shortened := brokerConfigChange(1, retention, nil, new("600000"))
+
+	tests := []struct {
+		name       string
+		changes    changes
+		wantRevert bool // for the last change
+	}{
+		{"a new limit", changes{brokerConfigChange(1, size, nil, new("5000"))}, true},
+		{"a lifted limit", changes{brokerConfigChange(1, size, new("5000"), nil)}, false},
+		{"a raised limit", changes{brokerConfigChange(1, size, new("5000"), new("900000"))}, false},
+		{"a longer retention", changes{brokerConfigChange(1, retention, new("600000"), new("900000"))}, true},
+		{"a restored value", changes{shortened, brokerConfigChange(2, retention, new("600000"), nil)}, false},
+		{"an added DENY", changes{acl(timeline.ACLAdded, "DENY")}, true},
+		{"a removed DENY", changes{acl(timeline.ACLRemoved, "DENY")}, false},
+		{"a removed ALLOW", changes{acl(timeline.ACLRemoved, "ALLOW")}, true},
+		{"a withdrawn ALLOW", changes{acl(timeline.ACLAdded, "ALLOW"), acl(timeline.ACLRemoved, "ALLOW")}, false},
+	}
+	for _, test := range tests {
+		for _, change := range assessChanges(test.changes, image.New()) {
+			if got := change.summary.Revert; !change.summary.Superseded && (got != "") != test.wantRevert {
+				t.Errorf("%s: got the command %q, want a command: %v", test.name, got, test.wantRevert)
+			}
+		}
+	}
+}
+
 func TestChangesThatCanFailClients(t *testing.T) {
 	type changes = []timeline.Change
 	const old, moved = "A://a:1,B://b:2", "A://a:1,B://c:2"
@@ -124,6 +175,14 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		{"a renewed certificate", changes{set("listener.name.a.ssl.keystore.location", "/a")}, ""},
 		{"another trust store", changes{set("listener.name.a.ssl.truststore.location", "/a")}, "authenticate"},
 		{"a deleted credential", changes{deletedUser}, "as this user"},
+		{"a new password", changes{password(1)}, "previous password"},
+		{"a corrected password", changes{password(1), password(2)}, ""},
+		{"a third password", changes{password(1), password(2), password(3)}, "previous password"},
+		{"another password much later", changes{password(1), password(9000)}, "previous password"},
+		{"a low quota", changes{quotaChange(1, nil, new("10240"))}, "throttle"},
+		{"a generous quota", changes{quotaChange(1, nil, new("50000000"))}, ""},
+		{"a lowered quota", changes{quotaChange(1, new("50000000"), new("5000000"))}, "throttle"},
+		{"a raised quota", changes{quotaChange(1, new("10240"), new("20480"))}, ""},
 		{"ALLOW", changes{allow}, ""},
 		{"DENY", changes{deny, allow}, "DENY"},
 		{"DENY, undone", changes{deny, aclChange(2, timeline.ACLRemoved, "DENY")}, ""},

@@ -14,8 +14,8 @@ import (
 var clientChange = finding.Register(finding.Rule{
 	Slug:     "change-affects-clients",
 	Severity: finding.Info,
-	What: "The cluster has no other problem, but a change of the last hour can make clients fail and is still in " +
-		"effect. Examples are a DENY rule, a deleted SCRAM credential, and compaction of an existing topic.",
+	What: "The cluster has no error, but a change of the last hour can make clients fail and is still in effect. " +
+		"Examples are a DENY rule, a deleted SCRAM credential, a low quota, and compaction of an existing topic.",
 	Why: "The change may be intentional. kraftctl cannot see whether clients are failing.",
 	Fix: "If clients have been failing since the change, revert the change.",
 })
@@ -24,10 +24,10 @@ var clientChange = finding.Register(finding.Rule{
 const maxClientChangeAge = time.Hour
 
 // reportClientChange reports the newest change that can make clients fail, unless another
-// check has found a problem.
+// check has found an error or has already reported the change.
 func reportClientChange(p *pass, source finding.Place) {
-	isProblem := func(f finding.Finding) bool { return f.Severity > finding.Info }
-	if p.cluster.Time.IsZero() || slices.ContainsFunc(p.findings, isProblem) {
+	isError := func(f finding.Finding) bool { return f.Severity == finding.Error }
+	if p.cluster.Time.IsZero() || slices.ContainsFunc(p.findings, isError) {
 		return
 	}
 
@@ -38,6 +38,11 @@ func reportClientChange(p *pass, source finding.Place) {
 		}
 
 		summary := change.summary
+		namesChange := func(f finding.Finding) bool { return slices.Contains(f.Changes, summary) }
+		if slices.ContainsFunc(p.findings, namesChange) {
+			return
+		}
+
 		f := clientChange.At(source, "possible cause: %s", text.Shortened(summary.Text, maxCauseLength))
 		f.Changes = []finding.Change{summary}
 		f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
@@ -65,7 +70,7 @@ func adviceForChange(change recentChange) string {
 
 // canFailClients takes a change that has a possible effect, and reports whether that effect
 // is the failure of requests that used to succeed. It is false for routine changes, such as
-// granting access, setting a quota or renewing a certificate.
+// granting access, setting a generous quota or renewing a certificate.
 func canFailClients(change timeline.Change, metadata *image.Image) bool {
 	switch change.Kind {
 	case timeline.ACLAdded:
@@ -74,7 +79,7 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 		return true
 	case timeline.TopicDeleted:
 		return slices.ContainsFunc(change.Topics, func(name string) bool { return metadata.Topics.ByName(name) == nil })
-	case timeline.ConfigChanged:
+	case timeline.ConfigChanged, timeline.QuotaChanged:
 		return !change.IsTopicSetup && canValueFailClients(change.Edit)
 	default:
 		return false
@@ -84,7 +89,7 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 func canValueFailClients(edit timeline.Edit) bool {
 	if l := limitOf(edit.Key); l != nil {
 		after, hasNumber := numberOf(edit.After)
-		return l.rejectsBelow > 0 && hasNumber && (edit.Before != nil || after < l.rejectsBelow)
+		return l.failsBelow > 0 && hasNumber && (edit.Before != nil || after < l.failsBelow)
 	}
 
 	isCompacted := func(policy *string) bool { return policy != nil && strings.Contains(*policy, "compact") }

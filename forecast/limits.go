@@ -19,9 +19,9 @@ type limit struct {
 	blocksBelow   float64
 	crippledBelow float64
 
-	// rejectsBelow is set if brokers reject the requests that exceed the limit. It is Kafka's
-	// default, so a first value that is at least as high restricts no client.
-	rejectsBelow float64
+	// failsBelow is set if requests that exceed the limit fail or time out. A first value that
+	// is at least as high is routine. It is Kafka's default, except for quotas, which have none.
+	failsBelow float64
 
 	// effect is a clause that describes the limit's effect.
 	effect string
@@ -35,36 +35,39 @@ var limits = []limit{
 		keys:          []string{"message.max.bytes", "max.message.bytes"},
 		blocksBelow:   minBatchSize,
 		crippledBelow: 1024,
-		rejectsBelow:  1_048_588,
+		failsBelow:    1_048_588,
 		effect:        "brokers reject larger record batches with MESSAGE_TOO_LARGE",
 	},
 	{
 		keys:          []string{"max.connections"},
 		lowestValid:   1,
 		crippledBelow: 6,
-		rejectsBelow:  math.MaxInt32,
+		failsBelow:    math.MaxInt32,
 		effect:        "brokers do not accept client connections above the limit",
 	},
 	{
 		// Even 0 admits the hosts in max.connections.per.ip.overrides.
 		keys:          []string{"max.connections.per.ip"},
 		crippledBelow: 6,
-		rejectsBelow:  math.MaxInt32,
+		failsBelow:    math.MaxInt32,
 		effect:        "brokers close further connections from the same IP address",
 	},
 	{
 		keys:          []string{"max.connection.creation.rate", "connection_creation_rate"},
 		crippledBelow: 1,
+		failsBelow:    10,
 		effect:        "brokers delay or close new connections above the rate",
 	},
 	{
 		keys:          []string{"producer_byte_rate", "consumer_byte_rate"},
 		crippledBelow: 1024,
+		failsBelow:    1 << 20, // one request of the default max.request.size per second
 		effect:        "brokers throttle clients that exceed this number of bytes per second",
 	},
 	{
 		keys:          []string{"request_percentage"},
 		crippledBelow: 0.1,
+		failsBelow:    5,
 		effect:        "brokers throttle clients that use more than this percentage of one thread",
 	},
 	{
@@ -88,7 +91,7 @@ var limits = []limit{
 			"message.timestamp.difference.max.ms", "log.message.timestamp.difference.max.ms",
 		},
 		crippledBelow: 100,
-		rejectsBelow:  math.MaxInt64,
+		failsBelow:    math.MaxInt64,
 		effect:        "brokers reject records with older timestamps with INVALID_TIMESTAMP",
 	},
 	{

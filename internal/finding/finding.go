@@ -73,8 +73,8 @@ type Change struct {
 	Text   string `json:"text"`
 	// Risk describes how the change can stop clients or lose records. It is empty if it cannot.
 	Risk string `json:"possibleEffect,omitempty"`
-	// Revert is a command that reverts the change. It is empty if there is none, or if it
-	// would need a secret.
+	// Revert is a command that reverts the change. It is empty if there is none, if it would
+	// need a secret, or if the change is itself a repair.
 	Revert string `json:"revertCommand,omitempty"`
 	// Superseded is true if a later change has replaced or reverted this one.
 	Superseded bool `json:"superseded,omitempty"`

@@ -47,14 +47,17 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	if diagnosis.Unqueried {
 		summary = "No problems found in the files"
 	}
-	if diagnosis.SuspectsChange() {
-		summary += ", but a recent change can make clients fail"
-	}
 	if problems := diagnosis.Problems(); problems > 0 {
 		summary = "Found " + text.Count(problems, "problem")
 	}
 	if diagnosis.Problems() > 1 {
 		summary += ", listed root cause first"
+	}
+	switch {
+	case diagnosis.SuspectsChange() && diagnosis.Problems() == 0:
+		summary += ", but a recent change can make clients fail"
+	case diagnosis.SuspectsChange():
+		summary += "; a recent change can also make clients fail"
 	}
 	checked := text.Each(diagnosis.Checked, func(area forecast.Area) string { return string(area) })
 	fmt.Fprintf(&b, "%s (checked: %s)\n", summary, strings.Join(checked, ", "))
