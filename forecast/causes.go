@@ -18,7 +18,7 @@ var (
 	// another. All other rules, which concern configurations and starts, rank between them.
 	rootCauseRules = []*finding.Rule{
 		serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader,
-		brokersLockedOut, blockingValue, tooManyCordons, clientChange,
+		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 	}
 	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},
@@ -119,7 +119,8 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	needsOwnFix := cause.Rule == f.Rule && cause.Fix != f.Fix
 
 	switch {
-	case hasRule(f, blockingValue, everyoneDenied, suspectChange, partitionUnavailable) && cause.Rule == f.Rule:
+	case hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable) &&
+		cause.Rule == f.Rule:
 		return hasSameMessage
 	case isRepetition, hasSameEffect && !needsOwnFix:
 		return true

@@ -62,7 +62,8 @@ type runningBroker struct {
 	metadata *image.Image // may be nil
 }
 
-func checkRunningDynamicConfigs(p *pass) {
+// runningConfigs returns the configurations that the local and the remote brokers report.
+func (p *pass) runningConfigs() collect.BrokerConfigs {
 	configs := collect.BrokerConfigs{}
 	maps.Copy(configs, p.cluster.RemoteConfigs)
 	for _, n := range p.allNodes {
@@ -70,6 +71,11 @@ func checkRunningDynamicConfigs(p *pass) {
 			configs[n.NodeID] = n.facts.RunningConfig
 		}
 	}
+	return configs
+}
+
+func checkRunningDynamicConfigs(p *pass) {
+	configs := p.runningConfigs()
 
 	_, clusterPlace := p.observedMetadata()
 	if clusterPlace.File == "" && len(p.cluster.Quorums) > 0 {

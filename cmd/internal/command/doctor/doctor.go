@@ -63,13 +63,14 @@ doctor checks for:
     reassignments that make no progress
   - expired certificates that a listener still serves, and clock skew on the active controller
   - dynamic configurations, quotas and ACLs with which clients or brokers cannot work
+  - limits of running brokers that reject clients with default settings
   - cordoned log directories that leave too few brokers for new topics
   - known error messages in server logs
 
 doctor also lists the changes of the last day from the metadata log, such as ACLs, configurations
 and quotas, with the commands that revert them. A change that directly precedes a symptom is
-reported as a possible cause. If there is no problem, so is the newest change of the last hour
-that can make clients fail; the exit code is then still 0.
+reported as a possible cause. If there is no error, so is the newest change of the last hour
+that can make clients fail; that finding does not affect the exit code.
 
 Exit codes:
   0  no problems were found

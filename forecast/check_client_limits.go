@@ -1,0 +1,115 @@
+package forecast
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var rejectsClients = finding.Register(finding.Rule{
+	Slug:     "config-rejects-clients",
+	Severity: finding.Warning,
+	What: "A running broker has a static limit that rejects Java clients with default settings, such as a " +
+		"group.max.session.timeout.ms below the consumer's default session.timeout.ms.",
+	Why: "The cluster looks healthy, but clients fail unless they override the default.",
+	Fix: "Change the limit in the broker's configuration file and restart the broker, or reconfigure the clients.",
+})
+
+func init() {
+	registerDiagnosis(check{
+		subject: "the limits of the running brokers",
+		rules:   []*finding.Rule{rejectsClients},
+		cluster: checkClientLimits,
+	})
+}
+
+// clientBound is a static broker configuration that bounds a setting of the clients.
+type clientBound struct {
+	brokerKey string
+	isMinimum bool
+
+	clientKey     string
+	clientDefault int64 // of the Java client since Kafka 3.0
+
+	// effect is a clause that describes what happens to a client outside the bound.
+	effect string
+}
+
+const invalidSessionTimeout = "consumers that use the classic group protocol fail with INVALID_SESSION_TIMEOUT"
+
+var clientBounds = []clientBound{
+	{
+		brokerKey:     "group.max.session.timeout.ms",
+		clientKey:     "session.timeout.ms",
+		clientDefault: 45_000,
+		effect:        invalidSessionTimeout,
+	},
+	{
+		brokerKey:     "group.min.session.timeout.ms",
+		isMinimum:     true,
+		clientKey:     "session.timeout.ms",
+		clientDefault: 45_000,
+		effect:        invalidSessionTimeout,
+	},
+	{
+		brokerKey:     "transaction.max.timeout.ms",
+		clientKey:     "transaction.timeout.ms",
+		clientDefault: 60_000,
+		effect:        "transactional producers fail with INVALID_TRANSACTION_TIMEOUT",
+	},
+	{
+		brokerKey:     "socket.request.max.bytes",
+		clientKey:     "max.request.size",
+		clientDefault: 1 << 20,
+		effect:        "brokers close the connections of producers that send larger requests",
+	},
+}
+
+func (b clientBound) rejectsDefault(limit int64) bool {
+	if b.isMinimum {
+		return limit > b.clientDefault
+	}
+	return limit < b.clientDefault
+}
+
+// checkClientLimits uses the values that the brokers report, because a change to a
+// configuration file leaves no record in the metadata log.
+func checkClientLimits(p *pass) {
+	configs := p.runningConfigs()
+	_, clusterPlace := p.observedMetadata()
+
+	for _, bound := range clientBounds {
+		brokersByLimit := map[int64][]int32{}
+		for _, id := range slices.Sorted(maps.Keys(configs)) {
+			limit, isNumber := numberOf(configs[id].Value[bound.brokerKey].Value)
+			if isNumber && bound.rejectsDefault(int64(limit)) {
+				brokersByLimit[int64(limit)] = append(brokersByLimit[int64(limit)], id)
+			}
+		}
+
+		for _, limit := range slices.Sorted(maps.Keys(brokersByLimit)) {
+			brokers := brokersByLimit[limit]
+			place := p.placeOfNode(brokers[0], clusterPlace, bound.brokerKey)
+			p.report(bound.rejectionFinding(limit, brokers, place))
+		}
+	}
+}
+
+func (b clientBound) rejectionFinding(limit int64, brokers []int32, place finding.Place) finding.Finding {
+	direction := "at least"
+	if b.isMinimum {
+		direction = "at most"
+	}
+
+	f := rejectsClients.At(place, "%s=%d rejects clients with default settings", b.brokerKey, limit)
+	f.Key = b.brokerKey
+	f.Why = fmt.Sprintf("The default %s is %d, so %s.", b.clientKey, b.clientDefault, b.effect)
+	f.Fix = fmt.Sprintf("Set %s to %s %d on the affected brokers and restart them, or set %s=%d in the clients.",
+		b.brokerKey, direction, b.clientDefault, b.clientKey, limit)
+
+	ids := text.Each(brokers, func(id int32) string { return fmt.Sprint(id) })
+	return f.WithEvidence("affected brokers: " + text.Some(ids))
+}
