@@ -75,6 +75,11 @@ func TestResolve(t *testing.T) {
 			want:           "rejects background.threads, loses background.threads",
 		},
 		{
+			name:           "a thread pool of tiered storage is more than doubled",
+			currentDefault: "remote.log.reader.threads=21",
+			want:           "rejects remote.log.reader.threads, loses remote.log.reader.threads",
+		},
+		{
 			name:           "half of a thread count is rounded down",
 			file:           "background.threads=5",
 			currentDefault: "background.threads=2",

@@ -37,10 +37,13 @@ const cordonKey = "cordoned.log.dirs"
 
 // threadCountKeys may be at most doubled or halved in one change.
 //
-// Source: validateReconfiguration in DynamicThreadPool, DataPlaneAcceptor and LogCleaner.
+// Source: validateReconfiguration in DynamicThreadPool, DataPlaneAcceptor, LogCleaner and
+// DynamicRemoteLogConfig, read in the classes of Kafka 4.3.1.
 var threadCountKeys = []string{
 	"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads",
 	"num.recovery.threads.per.data.dir", "num.replica.fetchers",
+	"remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
+	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
 // RejectedChange returns why a broker will not change from one valid configuration to another,
