@@ -43,6 +43,9 @@ func TestDoctorProbes(t *testing.T) {
 	second.set("listener.name.external.ssl.keystore.type", "PEM")
 	second.set("listener.name.external.ssl.keystore.location", keystore)
 	first.set("transaction.partition.verification.enable", "false")
+	for _, n := range nodes {
+		n.set("transaction.abort.timed.out.transaction.cleanup.interval.ms", "3600000")
+	}
 
 	staticQuorum(t, nodes...)
 	h := newHost(t, k)
@@ -103,11 +106,11 @@ func TestDoctorProbes(t *testing.T) {
 		}
 	})
 
-	t.Run("an abandoned transaction", func(t *testing.T) {
+	t.Run("a transaction that outlives its timeout", func(t *testing.T) {
 		onlyInFull(t)
 		createTopicOn(t, first, "abandoned", nil)
 		producer := connect(t, first.address(),
-			kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(10*time.Minute))
+			kgo.TransactionalID("abandoned"), kgo.TransactionTimeout(15*time.Second))
 		if err := producer.BeginTransaction(); err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +121,7 @@ func TestDoctorProbes(t *testing.T) {
 		if d := doctor(t, nodes); len(d.Findings)+len(d.NotChecked) > 0 {
 			t.Errorf("with a young transaction, got %s; not checked: %v", d.first(), d.NotChecked)
 		}
-		time.Sleep(time.Until(opened.Add(time.Minute)))
+		time.Sleep(time.Until(opened.Add(75 * time.Second)))
 		diagnoseAndFix(t, nodes, "old-transaction: a transaction has been open in partition abandoned-0")
 	})
 }

@@ -26,9 +26,9 @@ var hangingTransaction = finding.Register(finding.Rule{
 var oldTransaction = finding.Register(finding.Rule{
 	Slug:     "old-transaction",
 	Severity: finding.Warning,
-	What:     "A transaction has been open for more than a minute, and its producer has stopped writing.",
+	What:     "A transaction is still open although its timeout has expired.",
 	Why:      "Consumers with isolation.level=read_committed cannot read past the start of an open transaction.",
-	Fix:      "Restart the producer, wait for the transaction to time out, or terminate the transaction.",
+	Fix:      "Check that the partitions in the transaction are available, or terminate the transaction.",
 })
 
 func init() {
@@ -40,10 +40,12 @@ func init() {
 }
 
 const (
-	// The defaults of the producer's transaction.timeout.ms, and of the broker's
-	// transaction.max.timeout.ms.
-	usualTransactionTimeout = time.Minute
-	maxTransactionTimeout   = 15 * time.Minute
+	// maxTransactionTimeout is the default of the broker's transaction.max.timeout.ms.
+	maxTransactionTimeout = 15 * time.Minute
+
+	// abortDelay is how long a coordinator may take to abort a transaction that has timed
+	// out. By default, it looks for such transactions every 10 seconds.
+	abortDelay = time.Minute
 )
 
 // transactionVerdict is what the coordinators show about a transaction that is open in a partition.
@@ -122,10 +124,12 @@ func judgeTransaction(
 			if state.ProducerID != open.ProducerID {
 				continue
 			}
-			age := now.Sub(time.UnixMilli(state.StartTimestamp))
+
+			// An idle transaction is normal: Flink keeps one open from checkpoint to checkpoint.
+			overdue := now.Sub(expiryOf(&state))
 			return transactionVerdict{
 				isHanging: !slices.Contains(state.Partitions, open.TopicPartition().String()),
-				isOld:     state.StartTimestamp > 0 && min(age, idle) > usualTransactionTimeout,
+				isOld:     state.StartTimestamp > 0 && state.TimeoutMillis > 0 && overdue > abortDelay,
 				state:     &state,
 			}
 		}
@@ -140,6 +144,10 @@ func judgeTransaction(
 			"run doctor again in 15 minutes", open.ProducerID)}
 	}
 	return transactionVerdict{isHanging: true}
+}
+
+func expiryOf(state *remote.Transaction) time.Time {
+	return time.UnixMilli(state.StartTimestamp).Add(time.Duration(state.TimeoutMillis) * time.Millisecond)
 }
 
 func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) string {
@@ -182,12 +190,11 @@ func oldTransactionFinding(
 	p *pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
 ) finding.Finding {
 	started := time.UnixMilli(state.StartTimestamp)
-	timeout := started.Add(time.Duration(state.TimeoutMillis) * time.Millisecond)
-
 	f := oldTransaction.At(p.placeOfProbe(probe), "a transaction has been open in partition %s for %s",
 		open.TopicPartition(), p.clusterTime().Sub(started).Round(time.Second))
 	f = f.WithEvidence(describeOpenTransaction(open),
 		fmt.Sprintf("transactional ID %s is in state %s", state.ID, state.State),
+		"the transaction's timeout expired at "+expiryOf(state).UTC().Format(time.RFC3339),
 		"partitions in the transaction: "+text.Some(slices.Sorted(slices.Values(state.Partitions))))
 
 	// The coordinator has already decided such a transaction, and only has to write the markers.
@@ -195,9 +202,8 @@ func oldTransactionFinding(
 		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
 		return f
 	}
-	f.Fix = fmt.Sprintf("Restart the producer, or wait until the transaction times out at %s. If the producer will "+
-		"not return, discard the transaction's records now: %s forceTerminateTransaction --transactionalId %s",
-		timeout.UTC().Format(time.RFC3339), transactionsTool(p), text.ShellQuote(state.ID))
+	f.Fix = fmt.Sprintf("The coordinator has not aborted the transaction. Discard the transaction's records: "+
+		"%s forceTerminateTransaction --transactionalId %s", transactionsTool(p), text.ShellQuote(state.ID))
 	return f
 }
 
