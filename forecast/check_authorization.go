@@ -32,8 +32,8 @@ func checkAuthorization(p *pass, controller *node) {
 	if !controller.isVoter() || !strings.HasSuffix(class, ".StandardAuthorizer") {
 		return
 	}
-	if controller.IsSet("principal.builder.class") || controller.Unresolved("super.users") {
-		return // the principals are not known
+	if controller.Unresolved("super.users") {
+		return
 	}
 
 	for _, client := range p.nodes {
@@ -42,7 +42,13 @@ func checkAuthorization(p *pass, controller *node) {
 			continue
 		}
 		principal, isKnown := principalOf(client, controller)
-		if !isKnown || allowsClusterAction(controller, principal, controller.log.State.Image) {
+		if !isKnown || controller.IsSet("principal.builder.class") {
+			// Other controllers may have ACLs that this one has not replicated yet.
+			if p.isPartial || p.cluster.LiveMetadata.Known() || !deniesEveryPrincipal(controller) {
+				continue
+			}
+			principal = ""
+		} else if allowsClusterAction(controller, principal, controller.log.State.Image) {
 			continue
 		}
 
@@ -55,6 +61,16 @@ func checkAuthorization(p *pass, controller *node) {
 	}
 }
 
+// deniesEveryPrincipal reports whether a controller has nothing that could authorize a node.
+func deniesEveryPrincipal(controller *node) bool {
+	const allowKey = "allow.everyone.if.no.acl.found"
+	allowEveryone, _ := controller.Given(allowKey)
+	mayAllowEveryone := controller.Unresolved(allowKey) || strings.EqualFold(allowEveryone, "true")
+	mayHaveACLs := !controller.facts.MetadataLog.Known() || len(controller.log.State.ACLs) > 0
+	return !controller.IsSet("super.users") && !mayAllowEveryone && !mayHaveACLs
+}
+
+// deniedFinding takes an empty principal if the principal is not known.
 func deniedFinding(client, controller *node, principal string) finding.Finding {
 	requests := "requests from " + client.Title()
 	if client == controller {
@@ -64,6 +80,11 @@ func deniedFinding(client, controller *node, principal string) finding.Finding {
 		"the authorizer on %s will deny %s (principal %s)", controller.Title(), requests, principal)
 	f.Key = "super.users"
 	f.Fix = fmt.Sprintf("Add %s to super.users on every node.", principal)
+	if principal == "" {
+		f.Message = fmt.Sprintf("the authorizer on %s will deny %s (super.users is not set)",
+			controller.Title(), requests)
+		f.Fix = "Add the principals of all controllers and brokers to super.users on every node."
+	}
 	if principal == anonymous {
 		f.Fix = "Enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required), " +
 			"and add the nodes' principals to super.users on every node. Alternatively, remove " +
@@ -145,20 +166,41 @@ func isSuperUser(server *node, principal string) bool {
 }
 
 // rejectsVotesAtStart reports whether a controller's authorizer rejects other controllers
-// with the same principal until the quorum has a leader. Before it has loaded the ACLs,
-// StandardAuthorizer accepts only super users (seen on 4.3.1).
+// with the same principal until the quorum has a leader.
 func rejectsVotesAtStart(n *node) bool {
-	class, _ := n.Text("authorizer.class.name")
 	hasPeers := len(n.Voters) > 1 || len(n.Voters) == 0 && len(n.BootstrapServers) > 1
-	if !n.IsController() || !hasPeers || !strings.HasSuffix(class, ".StandardAuthorizer") {
+	return n.IsController() && hasPeers && rejectsBeforeLoadingACLs(n, n)
+}
+
+// rejectsBeforeLoadingACLs reports whether a controller that has just started rejects a client.
+// Until there is a leader, StandardAuthorizer cannot load the ACLs and accepts only super
+// users, even with allow.everyone.if.no.acl.found=true (seen on 4.3.1).
+func rejectsBeforeLoadingACLs(controller, client *node) bool {
+	class, _ := controller.Text("authorizer.class.name")
+	if !strings.HasSuffix(class, ".StandardAuthorizer") || controller.Unresolved("super.users") {
 		return false
 	}
-	if !n.IsSet("super.users") {
+	if !controller.IsSet("super.users") {
 		return true
 	}
-	if n.IsSet("principal.builder.class") || n.Unresolved("super.users") {
-		return false // the principals are not known
+	principal, isKnown := principalOf(client, controller)
+	return isKnown && !controller.IsSet("principal.builder.class") && !isSuperUser(controller, principal)
+}
+
+// voteAuthorizationFailure returns a failure only if the voter will certainly reject the candidate.
+func voteAuthorizationFailure(candidate, voter *node) *connectionFailure {
+	// A running voter may have loaded the ACLs from an earlier leader.
+	mayHaveLoadedACLs := voter.facts.Readiness.Value.Listening
+	mayHaveOverrides := voter.facts.Config.Certainty != collect.Observed
+	if mayHaveLoadedACLs || mayHaveOverrides || !rejectsBeforeLoadingACLs(voter, candidate) {
+		return nil
 	}
-	principal, isKnown := principalOf(n, n)
-	return isKnown && !isSuperUser(n, principal)
+	return &connectionFailure{
+		cause:  "the controllers are not in super.users",
+		detail: fmt.Sprintf("the authorizer on %s will reject vote requests from %s", voter.Title(), candidate.Title()),
+		why: "Until a leader is elected, StandardAuthorizer accepts only super users. ACLs and " +
+			"allow.everyone.if.no.acl.found have no effect until then.",
+		fix: "Add the principals of all controllers and brokers to super.users on every node. If the principal is " +
+			"User:ANONYMOUS, first enable authentication on the controller listener.",
+	}
 }

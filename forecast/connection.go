@@ -51,7 +51,7 @@ func (p *pass) voteRequestFailure(candidate, voter *node) *connectionFailure {
 		}
 	}
 	// No metadata is available to authenticate with before there is a leader.
-	return p.controllerFailure(candidate, voter, nil)
+	return cmp.Or(p.controllerFailure(candidate, voter, nil), voteAuthorizationFailure(candidate, voter))
 }
 
 // controllerFailure returns why a node cannot connect to a controller, or nil. SCRAM users
