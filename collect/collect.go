@@ -64,6 +64,11 @@ func Collect(request Request) *Cluster {
 			node.DynamicStores = openDynamicStores(node, state)
 		}
 	}
+	if request.Kinds.Has(KindNetwork) {
+		for _, node := range cluster.Nodes {
+			node.Network = probeNetwork(node.Settings(), node.ConfigInEffect(cluster.NewestMetadata()).Listeners())
+		}
+	}
 	if request.Kinds.Has(KindLogComparison) {
 		cluster.LogComparison = compareNodeLogs(cluster.Nodes, logs)
 	}
@@ -85,9 +90,6 @@ func collectNode(request NodeRequest, kinds Kinds) *Node {
 	}
 	if kinds.Has(KindPlugins) {
 		node.Plugins = findPlugins(settings, request.ClassPath)
-	}
-	if kinds.Has(KindNetwork) {
-		node.Network = probeNetwork(settings)
 	}
 	return node
 }

@@ -115,6 +115,9 @@ func (c *Cluster) QueryOtherControllers(connector Connector) {
 		}
 
 		c.LiveMetadata = live
+		if live.Known() {
+			c.probeAddedListeners()
+		}
 		switch live.Reason.Cause {
 		case ClientSettings, LocalError, InternalError:
 			c.Partial = true // the other controllers may well be running

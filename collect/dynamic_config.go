@@ -57,6 +57,23 @@ func (n *Node) EffectiveConfig(state *image.Image) *config.Effective {
 	return config.Resolve(startup)
 }
 
+// ConfigInEffect returns the configuration that a ready node runs with, or that any other node
+// will run with. state may be nil, and the result is then the file. It performs no I/O.
+func (n *Node) ConfigInEffect(state *image.Image) *config.Effective {
+	file := n.Config.Value.Verdict
+	switch {
+	case state == nil || file.Refusal != nil:
+		return file.WithDynamic(config.Dynamic{})
+	case !file.Node.IsBroker():
+		return file.WithDynamic(config.Dynamic{Default: DynamicConfigs(state, file.Node.NodeID).Default})
+	case n.Ready:
+		// A running broker may have accepted, step by step, what it would reject at startup.
+		return file.WithDynamic(DynamicConfigs(state, file.Node.NodeID))
+	default:
+		return n.EffectiveConfig(state)
+	}
+}
+
 // openDynamicStores returns [Node.DynamicStores].
 func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 	settings := node.Settings()
@@ -77,7 +94,7 @@ func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 	}
 
 	effective := node.Config
-	effective.Value = &Config{Verdict: &config.Verdict{Node: node.Config.Value.WithDynamic(dynamic)}}
+	effective.Value = &Config{Verdict: &config.Verdict{Node: node.Config.Value.WithDynamic(dynamic).Node}}
 	stores := map[string]Fact[Stores]{}
 	for _, listener := range listeners {
 		stores[listener] = openListenerStores(effective, listener)

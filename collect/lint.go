@@ -12,7 +12,8 @@ import (
 
 // runLinter lints all configurations. The linter runs during collection because it reads
 // the files that a configuration refers to, and because it groups the nodes into clusters.
-func (s *Survey) runLinter() Fact[*validate.Report] {
+// dynamic has the values that replace those in a file, by path.
+func (s *Survey) runLinter(dynamic map[string][]config.Property) Fact[*validate.Report] {
 	targets := s.request.Targets
 	found := *targets.lintSources
 	found.Sources = slices.Clone(found.Sources)
@@ -24,7 +25,9 @@ func (s *Survey) runLinter() Fact[*validate.Report] {
 	optionsByPath := map[string]config.Options{}
 	for _, file := range s.request.Configs {
 		path := file.Options.File
-		optionsByPath[path] = s.optionsOf(file)
+		options := s.optionsOf(file)
+		options.Overrides = slices.Concat(options.Overrides, dynamic[path])
+		optionsByPath[path] = options
 		isSameFile := func(source validate.Source) bool { return source.Path == path }
 		found.Sources = slices.DeleteFunc(found.Sources, isSameFile)
 		found.Sources = append(found.Sources, validate.Source{Path: path, Text: file.Text})
@@ -52,6 +55,21 @@ func (s *Survey) runLinter() Fact[*validate.Report] {
 		report.NotChecked = append(report.NotChecked, found.NotChecked...)
 		return report, nil
 	})
+}
+
+// dynamicOverrides returns the dynamic configs that change a node's configuration, by the
+// path of its file.
+func dynamicOverrides(clusters []*Cluster) map[string][]config.Property {
+	byPath := map[string][]config.Property{}
+	for _, cluster := range clusters {
+		state := cluster.NewestMetadata()
+		for _, node := range cluster.Nodes {
+			if overrides := node.ConfigInEffect(state).Overrides(node.Settings()); len(overrides) > 0 {
+				byPath[node.Settings().File] = overrides
+			}
+		}
+	}
+	return byPath
 }
 
 // linterDisk gives the linter the meta.properties files that were read for the nodes.

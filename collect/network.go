@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -50,7 +51,7 @@ const (
 	bindTimeout   = 2 * time.Second
 )
 
-func probeNetwork(settings *config.Node) Fact[*NodeNetwork] {
+func probeNetwork(settings *config.Node, listeners []config.Endpoint) Fact[*NodeNetwork] {
 	network := &NodeNetwork{UnresolvedVoters: findUnresolvedVoters(settings)}
 	if isRunning(settings) {
 		return Observe(network) // the node itself holds its ports
@@ -58,10 +59,26 @@ func probeNetwork(settings *config.Node) Fact[*NodeNetwork] {
 
 	network.HostNameError = lookUpOwnHostName()
 	network.Listeners = map[string]Fact[Bind]{}
-	for _, listener := range settings.Listeners {
+	for _, listener := range listeners {
 		network.Listeners[listener.Name] = probeBind(listener.Host, listener.Port)
 	}
 	return Observe(network)
+}
+
+// probeAddedListeners probes the listeners that only the live metadata shows.
+func (c *Cluster) probeAddedListeners() {
+	for _, node := range c.Nodes {
+		if !node.Network.Known() || node.Network.Value.Listeners == nil {
+			continue
+		}
+		binds := node.Network.Value.Listeners
+		for _, listener := range node.ConfigInEffect(c.NewestMetadata()).Listeners() {
+			isInitial := slices.Contains(node.Settings().Listeners, listener)
+			if _, wasProbed := binds[listener.Name]; !wasProbed || !isInitial {
+				binds[listener.Name] = probeBind(listener.Host, listener.Port)
+			}
+		}
+	}
 }
 
 // isRunning reports whether a Kafka process holds the lock on the node's metadata log directory.

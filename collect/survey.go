@@ -105,7 +105,7 @@ func NewSurvey(request SurveyRequest) *Survey {
 	rest.UnusableInputs = slices.Clone(request.Targets.Unusable)
 
 	logs := s.addNodes()
-	lint := s.runLinter()
+	lint := s.runLinter(nil)
 	s.live = s.groupNodes(lint.Value)
 	for _, address := range request.Targets.Addresses {
 		options, err := s.optionsOfAddress(address)
@@ -140,6 +140,11 @@ func NewSurvey(request SurveyRequest) *Survey {
 
 	for _, c := range s.live {
 		s.Clusters = append(s.Clusters, c.facts)
+	}
+
+	// The first run had to group the nodes before their dynamic configs could be known.
+	if dynamic := dynamicOverrides(s.Clusters); len(dynamic) > 0 {
+		lint = s.runLinter(dynamic)
 	}
 	s.Clusters = slices.Concat(s.Clusters, []*Cluster{rest}, detached)
 	distributeLint(lint, s.Clusters, rest)

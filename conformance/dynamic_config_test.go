@@ -3,8 +3,10 @@
 package conformance
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -206,4 +208,79 @@ func (l *configLab) pasteFix(t *testing.T, d *diagnosis) {
 		t.Fatalf("the fix %q does not end with a command", d.Findings[0].Fix)
 	}
 	replay(t, l.broker.kafka, command[1], "")
+}
+
+// TestChecksUseDynamicConfigs verifies that doctor lints the values that are in effect, and that
+// preflight probes the listeners that a broker will open.
+func TestChecksUseDynamicConfigs(t *testing.T) {
+	onlyInFull(t)
+	begin(t)
+	k := theKafka(t, "4.3.1")
+	controller := newNode(t, k, 1, "controller")
+	broker := newNode(t, k, 11, "broker")
+	other := newNode(t, k, 12, "broker")
+	nodes := []*node{controller, broker, other}
+	broker.set("advertised.listeners", broker.property("listeners"))
+	broker.set("listener.security.protocol.map", broker.property("listener.security.protocol.map")+",NEW:PLAINTEXT")
+	broker.set("message.max.bytes", "2000000")
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+
+	h := newHost(t, k)
+	h.start(t, controller)
+	eventually(t, "a controller is the leader", func() error { return leads(h) })
+	lab := &configLab{host: h, nodes: nodes, broker: broker}
+	lab.startBroker(t)
+	h.start(t, other)
+
+	expectDifference := func(t *testing.T, want bool) {
+		t.Helper()
+		eventually(t, fmt.Sprintf("broker-defaults-differ is reported: %t", want), func() error {
+			r := runCommand(t, broker.dir, kraftctl(t), "doctor", controller.conf, broker.conf, other.conf)
+			if strings.Contains(r.stdout, "message.max.bytes differs") != want {
+				return errors.New(r.stdout + r.stderr)
+			}
+			return nil
+		})
+	}
+	t.Run("a cluster-wide value hides a difference between the files", func(t *testing.T) {
+		expectDifference(t, true)
+		lab.alter(t, kadm.SetConfig, "message.max.bytes", "2000000")
+		expectDifference(t, false)
+	})
+	t.Run("a per-broker value causes a difference", func(t *testing.T) {
+		lab.alter(t, kadm.SetConfig, "message.max.bytes", "3000000", 12)
+		expectDifference(t, true)
+	})
+
+	t.Run("the port of an added listener is in use", func(t *testing.T) {
+		holder, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer holder.Close()
+
+		address := holder.Addr().String()
+		lab.alter(t, kadm.SetConfig, "listeners", broker.property("listeners")+",NEW://"+address, 11)
+		h.ask(t, "stop 11")
+		r := runCommand(t, broker.dir, kraftctl(t), "preflight", "-c", broker.conf, "--kafka-version", "4.3")
+		if want := broker.conf + ": error: node 11 cannot listen on " + address; !strings.Contains(r.stdout, want) {
+			t.Fatalf("preflight printed %q, want %q", r.stdout+r.stderr, want)
+		}
+
+		lab.pasteFix(t, preflightFindings(t, broker))
+		lab.startBroker(t)
+	})
+}
+
+func preflightFindings(t *testing.T, n *node) *diagnosis {
+	t.Helper()
+	r := runCommand(t, n.dir, kraftctl(t), "preflight", "-c", n.conf, "--kafka-version", "4.3", "--output", "json")
+	var d diagnosis
+	if err := json.Unmarshal([]byte(r.stdout), &d); err != nil || len(d.Findings) == 0 {
+		t.Fatalf("preflight printed %q, want findings (error: %v)", r.stdout+r.stderr, err)
+	}
+	return &d
 }

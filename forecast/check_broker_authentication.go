@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -47,7 +48,13 @@ func checkBrokerAuthentication(p *pass) {
 				continue
 			}
 			l := brokerLink(client, server)
-			if failure := cmp.Or(p.authenticationFailure(l, p.metadata), handshakeFailure(l)); failure != nil {
+			failure := p.authenticationFailure(l, p.metadata)
+			if failure != nil && (client.hasDynamicCredentials() || server.hasDynamicCredentials()) {
+				p.skip("the SASL credentials of "+client.Title(),
+					"the credentials in the files do not match, but dynamic configs override them")
+				failure = nil
+			}
+			if failure = cmp.Or(failure, handshakeFailure(l)); failure != nil {
 				rejectedBy[client] = append(rejectedBy[client], server.NodeID)
 				failures[client] = failure
 				mostRejections = max(mostRejections, len(rejectedBy[client]))
@@ -66,4 +73,15 @@ func checkBrokerAuthentication(p *pass) {
 		headline := n.Title() + " cannot replicate from " + text.Nodes("broker", rejectedBy[n])
 		p.report(failures[n].finding(BrokerLoginRefused, place, headline))
 	}
+}
+
+// hasDynamicCredentials reports whether a dynamic config sets a JAAS entry of the inter-broker
+// listener. Which entry a connection uses then depends on when Kafka created the connection.
+func (n *node) hasDynamicCredentials() bool {
+	for key := range n.effective.Applied {
+		if strings.HasPrefix(key, listenerPrefix(n.InterBrokerListenerName)) && strings.HasSuffix(key, ".jaas.config") {
+			return true
+		}
+	}
+	return false
 }

@@ -123,6 +123,47 @@ func checkDynamicListeners(p *pass, n *node, effective *config.Effective) {
 	}
 }
 
+// attributeToDynamicConfig changes a finding about a key if a dynamic config sets that key,
+// because editing the file would have no effect. value fixes the finding, or is empty if
+// the operator has to choose one.
+func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value string) finding.Finding {
+	setting, isDynamic := n.effective.Applied[key]
+	if !isDynamic {
+		return f
+	}
+
+	origin := fmt.Sprintf("a dynamic config of broker %d", n.NodeID)
+	if setting.Source.IsClusterWide() {
+		origin = "a cluster-wide dynamic config"
+	}
+	f = f.WithEvidence(fmt.Sprintf("%s=%s comes from %s, which overrides the file",
+		key, shownValue(key, setting.Value), origin))
+	f.Place = n.Place()
+	f.Edit = nil
+
+	alter := alterThroughController(n, setting.Source)
+	if n.facts.Ready {
+		alter = alterThroughBroker(p.metadata, n.NodeID, setting.Source)
+	}
+	if value == "" {
+		value = "VALUE"
+	} else if strings.Contains(value, ",") {
+		value = "[" + value + "]"
+	}
+	f.Fix = fmt.Sprintf("%s To change %s, edit the dynamic config instead of the file: %s --add-config %s",
+		f.Fix, key, alter, text.ShellQuote(key+"="+value))
+	return f
+}
+
+// assumeCurrentConfigs makes the following findings warnings if a key may be set differently
+// in metadata that kraftctl has not seen.
+func (p *pass) assumeCurrentConfigs(n *node, key string) {
+	_, isDynamic := n.effective.Applied[key]
+	if isDynamic && p.isPartial && !p.cluster.LiveMetadata.Known() && p.assumption == "" {
+		p.assumption = ownCopyIsCurrent
+	}
+}
+
 func predictRejection(p *pass, n *node, effective *config.Effective) finding.Finding {
 	rejection := effective.Rejection
 	f := dynamicConfigRejected.At(n.Place(rejection.Key),

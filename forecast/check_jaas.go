@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -25,12 +26,16 @@ func init() {
 
 // checkJAAS verifies that each mechanism of each SASL listener has a JAAS entry
 // (JaasContext.loadServerContext).
+//
+// A broker creates its listeners from the file and its own snapshot, but takes no key with
+// a listener prefix from the snapshot. A dynamic JAAS entry therefore comes too late.
 func checkJAAS(p *pass, n *node) {
-	for _, listener := range n.Listeners {
+	initial := n.effective.Initial
+	for _, listener := range initial.Listeners {
 		if !strings.HasPrefix(listener.Protocol, "SASL") {
 			continue
 		}
-		mechanisms := n.List("sasl.enabled.mechanisms")
+		mechanisms := initial.List("sasl.enabled.mechanisms")
 		if own, ok := n.Given(listenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
 			mechanisms = strings.Split(own, ",")
 		}
@@ -70,6 +75,11 @@ func checkJAASEntry(p *pass, n *node, listener, mechanism string) {
 			"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
 		f.Key = key
 		f.Fix = "Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, run kraftctl with the same KAFKA_OPTS."
+		if !slices.ContainsFunc(n.Listeners, func(e config.Endpoint) bool { return e.Name == listener }) {
+			f.Place = n.Place()
+			f = f.WithEvidence("listener " + listener + " comes from a dynamic config in the broker's snapshot")
+			f.Fix = "Set " + key + " in the configuration file, even if a dynamic config sets it too."
+		}
 		p.exit(n, f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. "+
 			"System property 'java.security.auth.login.config' is not set", strings.ToLower(listener)))
 	}

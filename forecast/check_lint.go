@@ -2,9 +2,12 @@ package forecast
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -45,9 +48,44 @@ func checkLint(p *pass) {
 			f.Severity = min(f.Severity, finding.Warning)
 		}
 		if f.Severity > finding.Info {
-			p.replace(f)
+			p.replace(p.attributeLint(f))
 		}
 	}
+}
+
+// attributeLint redirects a finding of the linter that concerns a dynamic config.
+func (p *pass) attributeLint(f finding.Finding) finding.Finding {
+	if rule, ok := validate.Lookup(f.Rule); ok && rule.Textual {
+		return f
+	}
+
+	f.Related = slices.Clone(f.Related)
+	for _, n := range p.givenNodes {
+		if _, isDynamic := n.effective.Applied[f.Key]; !isDynamic {
+			continue
+		}
+		for i, related := range f.Related {
+			if related.File == n.File {
+				f.Related[i].Place = n.Place()
+				f.Related[i].Message += " (overridden by a dynamic config)"
+			}
+		}
+		if f.File == n.File {
+			f = p.attributeToDynamicConfig(n, f, f.Key, suggestedValue(n, f))
+		}
+	}
+	return f
+}
+
+// suggestedValue returns a value that fixes a finding about a dynamic config, or "".
+func suggestedValue(n *node, f finding.Finding) string {
+	if f.Edit != nil && f.Edit.Kind == finding.SetValue && f.Edit.Key == f.Key {
+		return f.Edit.Text
+	}
+	if definition := config.Definition(n.version, f.Key); definition != nil && definition.Type == release.TypeBoolean {
+		return strconv.FormatBool(!n.effective.Node.Bool(f.Key))
+	}
+	return ""
 }
 
 // replace reports a finding in place of its duplicate from the simulation, if there is one.

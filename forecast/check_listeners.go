@@ -55,21 +55,47 @@ func bindErrorMessage(listener config.Endpoint, javaError string) string {
 // checkPortConflicts finds a node that uses the address of an earlier node. The nodes
 // share a machine, because their disks are on it.
 func checkPortConflicts(p *pass, n *node) {
+	p.assumeCurrentConfigs(n, "listeners")
+	listeners := n.effective.Listeners()
 	for _, earlier := range p.nodes[:slices.Index(p.nodes, n)] {
-		index := slices.IndexFunc(n.Listeners, earlier.bindsTo)
+		index := slices.IndexFunc(listeners, earlier.bindsTo)
 		if index < 0 || earlier.exits() {
 			continue
 		}
-		listener := n.Listeners[index]
+		listener := listeners[index]
 		f := validate.PortConflict.Finding(n.Place("listeners"), "%s and %s both listen on port %d",
 			earlier.Title(), n.Title(), listener.Port)
-		p.exit(n, f, bindErrorMessage(listener, addressInUse))
+		p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, addressInUse))
 	}
+}
+
+// attributeListener redirects a finding about a listener that is not in the node's file.
+func (p *pass) attributeListener(n *node, f finding.Finding, listener config.Endpoint) finding.Finding {
+	if slices.Contains(n.Listeners, listener) {
+		return f
+	}
+
+	// The address of a listener that the file also has can only come from the snapshot, and
+	// stays in effect at the next start whatever the dynamic config says by then.
+	value := ""
+	f.Fix = fmt.Sprintf("Make %s:%d available for the next start, and then move listener %s.",
+		listener.Host, listener.Port, listener.Name)
+	if !slices.ContainsFunc(n.Listeners, func(e config.Endpoint) bool { return e.Name == listener.Name }) {
+		value, _ = n.Text("listeners")
+		f.Fix = fmt.Sprintf("Make %s:%d available, or remove listener %s.", listener.Host, listener.Port, listener.Name)
+	}
+	f = p.attributeToDynamicConfig(n, f, "listeners", value)
+
+	// A node that is needed for the quorum cannot wait for a change of the metadata.
+	if n.IsController() {
+		f = f.WithEvidence("a dynamic config can be changed only while the other controllers have a leader")
+	}
+	return f
 }
 
 // bindsTo reports whether one of the node's listeners occupies the address of other.
 func (n *node) bindsTo(other config.Endpoint) bool {
-	return other.Port > 0 && slices.ContainsFunc(n.Listeners, func(own config.Endpoint) bool {
+	return other.Port > 0 && slices.ContainsFunc(n.effective.Listeners(), func(own config.Endpoint) bool {
 		sameHost := strings.EqualFold(own.Host, other.Host) || config.IsWildcard(own.Host) || config.IsWildcard(other.Host)
 		return own.Port == other.Port && sameHost
 	})
@@ -94,7 +120,8 @@ func checkListeners(p *pass, n *node) {
 		p.exit(n, f, "java.net.UnknownHostException")
 	}
 
-	for _, listener := range n.Listeners {
+	p.assumeCurrentConfigs(n, "listeners")
+	for _, listener := range n.effective.Listeners() {
 		if bind, wasProbed := network.Listeners[listener.Name]; wasProbed && !n.exits() {
 			checkBind(p, n, listener, bind)
 		}
@@ -123,7 +150,7 @@ func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[col
 		if len(n.controllerAddresses()) < 2 {
 			f.Severity = finding.Warning
 		}
-		p.report(f)
+		p.report(p.attributeListener(n, f, listener))
 		return
 	case collect.PortInUse:
 		javaError = addressInUse
@@ -145,5 +172,5 @@ func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[col
 		return
 	}
 	f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s", n.Title(), listener.Host, listener.Port, strings.ToLower(javaError))
-	p.exit(n, f, bindErrorMessage(listener, javaError))
+	p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, javaError))
 }

@@ -25,6 +25,10 @@ type node struct {
 	// log is the node's metadata log. It is empty, not nil, if the log is unknown.
 	log *collect.MetadataLog
 
+	// effective adds the dynamic configs in the newest known metadata to the embedded settings,
+	// which are those in the file.
+	effective *config.Effective
+
 	// replacedStores are the stores that dynamic configs put into effect, by listener.
 	replacedStores map[string]collect.Fact[collect.Stores]
 

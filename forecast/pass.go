@@ -63,6 +63,7 @@ func newPass(cluster *collect.Cluster) *pass {
 	for _, facts := range cluster.Nodes {
 		n := newNode(facts, p.version)
 		n.now = cluster.Time
+		n.effective = facts.ConfigInEffect(cluster.NewestMetadata())
 		n.replacedStores = replacedStores(cluster, facts)
 		p.allNodes = append(p.allNodes, n)
 		p.givenNodes = append(p.givenNodes, n)

@@ -65,6 +65,10 @@ type Effective struct {
 	// Applied holds the dynamic values that are in effect, by key.
 	Applied map[string]Setting
 
+	// Initial is the configuration from which the broker creates its listeners, before it has
+	// caught up with the metadata log: the file, overlaid with the values in the snapshot.
+	Initial *Node
+
 	// Rejection is why the broker's last attempt to apply its dynamic configs fails, or nil.
 	Rejection *Rejection
 	// Lost are the current dynamic values that are not in effect because of Rejection.
@@ -91,7 +95,7 @@ var loadsSnapshotConfigs = release.Since(release.V4_1)
 func Resolve(startup Startup) *Effective {
 	file := startup.File
 	if file.Refusal != nil {
-		return &Effective{Node: file.Node}
+		return &Effective{Node: file.Node, Initial: file.Node}
 	}
 	version := file.Node.Release
 
@@ -122,6 +126,7 @@ func Resolve(startup Startup) *Effective {
 	effective := &Effective{
 		Node:           final.node,
 		Applied:        final.applied,
+		Initial:        initial.node,
 		Rejection:      final.rejection,
 		Lost:           lost,
 		DependsOnOrder: dependsOnOrder,
@@ -143,6 +148,20 @@ func Resolve(startup Startup) *Effective {
 		}
 	}
 	return effective
+}
+
+// Listeners returns the listeners whose ports the broker opens. After it has caught up, a
+// broker adds and removes listeners by name, but does not move a listener to another address.
+func (e *Effective) Listeners() []Endpoint {
+	listeners := slices.Clone(e.Node.Listeners)
+	for i, listener := range listeners {
+		for _, initial := range e.Initial.Listeners {
+			if initial.Name == listener.Name {
+				listeners[i] = initial
+			}
+		}
+	}
+	return listeners
 }
 
 // Settings returns the values in effect, sorted by key, apart from Kafka's built-in defaults.
@@ -169,10 +188,29 @@ func (e *Effective) Settings() []Setting {
 
 // WithDynamic returns the configuration that results if a broker accepts all of its valid
 // dynamic configs. Use [Resolve] to find out whether a broker that starts will accept them.
-func (v *Verdict) WithDynamic(dynamic Dynamic) *Node {
+func (v *Verdict) WithDynamic(dynamic Dynamic) *Effective {
 	defaults, _ := currentSettings(v.Node.Release, dynamic.Default, FromDefault)
 	own, _ := currentSettings(v.Node.Release, dynamic.Broker, FromBroker)
-	return v.overlay(merge(defaults, own)).Node
+	applied := merge(defaults, own)
+	if len(applied) == 0 {
+		return &Effective{Node: v.Node, Initial: v.Node}
+	}
+	return &Effective{Node: v.overlay(applied).Node, Applied: applied, Initial: v.Node}
+}
+
+// Overrides returns the applied values that differ from the file, sorted by key. It omits
+// unknown values, and the keys that do not belong in a file, such as replication throttles.
+func (e *Effective) Overrides(file *Node) []Property {
+	var overrides []Property
+	for _, setting := range sortedSettings(e.Applied) {
+		isDefined := Definition(file.Release, setting.Key) != nil || strings.HasSuffix(setting.Key, ".sasl.jaas.config")
+		inFile, hasValue := file.valueOf(setting.Key)
+		isSame := hasValue && java.Trim(setting.Value) == inFile
+		if isDefined && !isSame && !isOpaque(setting.Value) {
+			overrides = append(overrides, Property{Key: setting.Key, Value: setting.Value})
+		}
+	}
+	return overrides
 }
 
 // settingSet is the cluster-wide or the per-broker set of dynamic configs.
