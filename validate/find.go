@@ -101,78 +101,6 @@ func (f *finder) skipped(files []finding.Skipped, noun, advice string, most int)
 	}
 }
 
-func (f *finder) path(p string) error {
-	info, err := f.fsys.Stat(p)
-	switch {
-	case p == Stdin:
-		f.add(p, true, nil)
-	case strings.HasPrefix(p, "k8s://"):
-		return fmt.Errorf("cannot validate %s: expected a file or directory; "+
-			"to check a running workload, use 'kraftctl doctor'", p)
-	case p == "":
-		return errors.New("PATH must not be empty")
-	case err == nil && info.IsDir():
-		f.roots = append(f.roots, p)
-		f.walk(strings.TrimSuffix(p, "/"))
-	case err == nil:
-		f.roots = append(f.roots, path.Dir(p))
-		f.add(p, path.Base(p) != metaprops.Name, nil)
-	case strings.ContainsAny(p, "*?["):
-		return f.glob(p)
-	default:
-		f.add(p, true, err)
-	}
-	return nil
-}
-
-func (f *finder) glob(pattern string) error {
-	dir := filepath.Dir(pattern)
-	if strings.ContainsAny(dir, "*?[") {
-		return fmt.Errorf("invalid pattern %s: wildcards are supported only in the last path element", pattern)
-	}
-	entries, err := f.fsys.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	matched := false
-	for _, entry := range entries {
-		ok, err := filepath.Match(filepath.Base(pattern), entry.Name())
-		if err != nil {
-			return fmt.Errorf("%s: %w", pattern, err)
-		}
-		if ok {
-			matched = true
-			if err := f.path(filepath.Join(dir, entry.Name())); err != nil {
-				return err
-			}
-		}
-	}
-	if !matched {
-		return fmt.Errorf("no files match %s", pattern)
-	}
-	return nil
-}
-
-// walk looks through a directory. Like grep -r it follows links to files, not to directories, which could lead in a circle;
-// hidden directories hold no configurations, but copies (.git, and the ..data of a mounted ConfigMap).
-func (f *finder) walk(dir string) {
-	entries, err := f.fsys.ReadDir(dir)
-	if err != nil {
-		f.add(dir, true, err)
-		return
-	}
-	for _, entry := range entries {
-		name := path.Join(dir, entry.Name())
-		switch {
-		case entry.IsDir() && (strings.HasPrefix(entry.Name(), ".") || slices.Contains([]string{"node_modules", "vendor"}, entry.Name())):
-		case entry.IsDir():
-			f.walk(name)
-		case strings.HasSuffix(entry.Name(), ".properties") || manifest.IsYAML(entry.Name()):
-			f.add(name, false, nil)
-		}
-	}
-}
-
 func (f *finder) read(in io.Reader) {
 	names := slices.Sorted(maps.Keys(f.files))
 	each(len(names), func(i int) {
@@ -189,7 +117,7 @@ func (f *finder) read(in io.Reader) {
 			f.Sources = append(f.Sources, Source{Path: name, Err: plain(file.err)})
 		case file.err != nil:
 			f.unreadable = append(f.unreadable, finding.Skipped{File: name, What: name, Because: plain(file.err).Error()})
-		case manifest.IsYAML(name) || name == Stdin && manifest.LooksLikeYAML(file.text):
+		case manifest.IsYAML(name) || manifest.IsScript(name) || name == Stdin && manifest.LooksLikeYAML(file.text):
 			manifests = append(manifests, manifest.File{Name: name, Data: file.text})
 			if manifest.Mentions(file.text) {
 				f.restrict(file.authority)

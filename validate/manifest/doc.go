@@ -117,6 +117,11 @@ func IsYAML(name string) bool {
 	return slices.Contains([]string{".yml", ".yaml"}, strings.ToLower(filepath.Ext(name)))
 }
 
+// IsScript reports by its name whether a file is a shell script. Read accepts those too.
+func IsScript(name string) bool {
+	return slices.Contains([]string{".sh", ".bash"}, strings.ToLower(filepath.Ext(name)))
+}
+
 // marks are texts that only a file about Kafka nodes, or Kafka's clients, has.
 var marks = []string{"KAFKA_", "kafka.strimzi.io", "process.roles"}
 
@@ -153,7 +158,7 @@ func Read(files []File, around Surroundings) []Result {
 	for i, f := range files {
 		r := &results[i]
 		r.File, r.Data = f.Name, f.Data
-		if !Mentions(f.Data) {
+		if !Mentions(f.Data) || IsScript(f.Name) {
 			continue
 		}
 		d, err := parse(f.Name, f.Data)
