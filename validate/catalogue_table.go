@@ -140,7 +140,7 @@ var catalogue = []*Rule{
 	{Rule: failure("internal-topic-segment-too-small"), file: internalTopicSegmentTooSmall},
 	// Kubernetes
 	{Rule: failure("pods-never-ready"), cluster: podsNeverReady},
-	{Rule: failure("voter-unreachable"), cluster: voterUnreachable},
+	{Rule: failure(voterUnreachableSlug), cluster: voterUnreachable},
 	DataInPod,
 	{Rule: warning("disk-root-as-log-dir"), file: diskRootAsLogDir},
 	{Rule: warning("retention-exceeds-disk"), file: retentionExceedsDisk},

@@ -41,6 +41,7 @@ func Check(sources []Source, opts Options) *Report {
 			report.forecast(c, opts)
 		}
 	}
+	report.locateRendered(sources)
 	texts := textsOf(sources, opts.Metas)
 	report.suppress(commentsIn(texts, sources), opts)
 	report.excerpts(texts)

@@ -21,6 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/render"
 )
 
 // Found is what Find has found.
@@ -41,12 +42,21 @@ const Stdin = "-"
 // Source with Err; an error is about a path that leads to nothing at all. env has the variables that Compose files may refer to; with nil
 // nothing but what lies below the paths is read, so that a configuration cannot show what else is on this machine.
 func Find(fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []string) (*Found, error) {
+	return FindAndRender(fsys, env, in, paths, nil)
+}
+
+// FindAndRender is like Find, but also renders Helm charts and Kustomize overlays, unless
+// renderer is nil.
+func FindAndRender(
+	fsys fsx.FS, env func(string) (string, bool), in io.Reader, paths []string, renderer *Renderer,
+) (*Found, error) {
 	f := &finder{fsys: fsys, env: env, files: map[string]*foundFile{}}
 	for _, p := range paths {
 		if err := f.path(p); err != nil {
 			return nil, err
 		}
 	}
+	f.readProjects(renderer)
 	f.read(in)
 	f.skipped(f.unreadable, "unreadable file", "", 10)
 	f.skipped(f.brokenYAML, "invalid YAML file", "", 10)
@@ -109,6 +119,7 @@ func (f *finder) read(in io.Reader) {
 		}
 	})
 	var manifests []manifest.File
+	var valuesFiles []string
 	for _, name := range names {
 		switch file := f.files[name]; {
 		case path.Base(name) == metaprops.Name && file.err == nil:
@@ -117,6 +128,8 @@ func (f *finder) read(in io.Reader) {
 			f.Sources = append(f.Sources, Source{Path: name, Err: plain(file.err)})
 		case file.err != nil:
 			f.unreadable = append(f.unreadable, finding.Skipped{File: name, What: name, Because: plain(file.err).Error()})
+		case manifest.IsYAML(name) && render.IsKafkaValues(name, file.text):
+			valuesFiles = append(valuesFiles, name)
 		case manifest.IsYAML(name) || manifest.IsScript(name) || name == Stdin && manifest.LooksLikeYAML(file.text):
 			manifests = append(manifests, manifest.File{Name: name, Data: file.text})
 			if manifest.Mentions(file.text) {
@@ -130,6 +143,8 @@ func (f *finder) read(in io.Reader) {
 			f.Sources = append(f.Sources, Source{Path: name, Text: file.text, Authority: file.authority})
 		}
 	}
+
+	f.listValuesFiles(valuesFiles)
 
 	around := manifest.Surroundings{ReadFile: f.beside, Owner: f.owner}
 	if f.env != nil {

@@ -172,7 +172,11 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 	for file, text := range texts {
 		comments[file] = ignoresIn(text, false)
 	}
-	if i := slices.IndexFunc(sources, func(s Source) bool { return s.Container.Origins != nil }); i >= 0 { // all nodes have the same
+	addRenderedComments(comments, sources)
+
+	// All nodes that were not rendered have the same origins.
+	hasOrigins := func(s Source) bool { return s.Container.Origins != nil && s.Rendered == nil }
+	if i := slices.IndexFunc(sources, hasOrigins); i >= 0 {
 		for file, lines := range sources[i].Container.Origins {
 			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), true)
 		}

@@ -31,6 +31,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/render"
 )
 
 // Source is the configuration of one node, wherever it came from.
@@ -47,6 +48,8 @@ type Source struct {
 	Release    *release.Release // the release of this node where the source names it, as an image tag does; nil for that of the Options
 	Deployment *Deployment      // what the node is started by; nil for a properties file, which says nothing of it
 	Err        error            // says why the source could not be read; everything else but Path is empty then
+	// Rendered is the chart or overlay that the node comes from, or nil.
+	Rendered *render.Output
 }
 
 // said returns a piece of advice in the words of the source: with the variable that stands for a key.

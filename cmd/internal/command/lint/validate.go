@@ -34,6 +34,7 @@ type validateOptions struct {
 	writeBaseline, fix, write bool
 	disk, listRules, resolve  bool
 	overrides                 cli.Overrides
+	rendering                 renderOptions
 
 	detected whichkafka.Answer // set by findRelease
 }
@@ -56,6 +57,10 @@ PATH is a file, a directory, a glob pattern, or - for standard input. These inpu
   - *.properties files
   - Docker Compose files, and the output of 'docker inspect'
   - Kubernetes manifests, Strimzi resources, and the output of 'kubectl get -o yaml'
+  - Helm charts and Kustomize overlays, if you pass --render
+
+--render runs your helm or kustomize (or kubectl) program, without plugins or downloads. Findings
+point to the values file, template, base or patch. Pass a chart's values files with --values.
 
 The command works out which nodes belong to the same cluster, and shows the grouping in its report.
 To treat all nodes as one cluster, pass --cluster.
@@ -81,6 +86,7 @@ Exit codes:
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
+  kraftctl validate --render --values production.yaml charts/kafka
   kraftctl validate --profile production --kafka-version 3.9 configs/
   kraftctl validate --upgrade-to 4.3 --kafka-version 3.9 configs/
   kraftctl validate --output sarif configs/ > findings.sarif
@@ -123,6 +129,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&o.disk, "disk", false,
 		"also read the log directories on this machine and predict whether the nodes will start")
 	o.overrides.Register(cmd)
+	o.rendering.register(cmd)
 	flags.BoolVar(&o.OneCluster, "cluster", false, "treat all files as one cluster")
 	flags.BoolVar(&o.resolve, "resolve", false,
 		"resolve references to local environment variables, config providers and files outside PATH")
@@ -148,7 +155,14 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	if !o.resolve {
 		env = nil
 	}
-	found, err := validate.Find(fsx.OS{}, env, app.In, paths)
+	renderer, err := o.rendering.newRenderer()
+	if err != nil {
+		return err
+	}
+	found, err := validate.FindAndRender(fsx.OS{}, env, app.In, paths, renderer)
+	if o.rendering.interrupted {
+		return errors.New("rendering was interrupted")
+	}
 	if err != nil {
 		return cli.UsageError(err, "pass a file, a directory, a quoted glob pattern, or - for standard input")
 	}

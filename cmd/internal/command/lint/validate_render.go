@@ -1,0 +1,59 @@
+package lint
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/renderer"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/render"
+)
+
+// renderOptions are the flags for Helm charts and Kustomize overlays. They have no
+// counterpart in .kraftctl.yaml, so that a repository cannot make kraftctl run a program.
+type renderOptions struct {
+	enabled bool
+	values  []string
+
+	interrupted bool // a signal arrived while a tool was running
+}
+
+func (o *renderOptions) register(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&o.enabled, "render", false,
+		"run helm and kustomize to check the charts and overlays under PATH")
+	cmd.Flags().StringArrayVar(&o.values, "values", nil,
+		"render Helm charts with this values `file` (repeatable; requires --render)")
+}
+
+// newRenderer returns nil unless the user passed --render.
+func (o *renderOptions) newRenderer() (*validate.Renderer, error) {
+	if !o.enabled {
+		if len(o.values) > 0 {
+			return nil, cli.UsageError(errors.New("--values requires --render"), "")
+		}
+		return nil, nil
+	}
+	for _, name := range o.values {
+		if _, err := (fsx.OS{}).ReadFile(name); err != nil {
+			return nil, cli.UsageError(cli.FlagFileError("read", "--values", name, err), "")
+		}
+	}
+	return &validate.Renderer{Disk: fsx.OS{}, Values: o.values, Run: o.run}, nil
+}
+
+func (o *renderOptions) run(job *render.Job) ([]byte, error) {
+	if o.interrupted {
+		return nil, context.Canceled
+	}
+
+	// The tool has its own process group, so Ctrl-C does not reach it.
+	ctx, stop := cli.Interruptible()
+	defer stop()
+	manifests, err := renderer.Run(ctx, job, renderer.Timeout)
+	o.interrupted = ctx.Err() != nil
+	return manifests, err
+}

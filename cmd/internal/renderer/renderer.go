@@ -1,0 +1,154 @@
+// Package renderer runs the user's helm or kustomize on a private copy of a chart or overlay.
+// Package render decides what is copied.
+package renderer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/kraftctl/kraftctl/validate/render"
+)
+
+// Timeout is how long a tool may take for one chart or overlay.
+const Timeout = time.Minute
+
+const maxOutput = 32 << 20
+
+var errTooMuchOutput = fmt.Errorf("printed more than %d MiB", maxOutput>>20)
+
+// Run renders a job and returns the manifests. Errors never contain the tool's output.
+func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, error) {
+	program, subcommand, err := findProgram(job.Tool)
+	if err != nil {
+		return nil, err
+	}
+
+	dir, err := os.MkdirTemp("", "kraftctl-render-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	if dir, err = filepath.Abs(dir); err != nil {
+		return nil, err
+	}
+	args, err := writeCopy(dir, job)
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	ctx, stop := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("did not finish within %s", timeout))
+	defer stop()
+
+	stdout := &boundedBuffer{cancel: cancel}
+	stderr := &boundedBuffer{cancel: cancel}
+	cmd := exec.CommandContext(ctx, program, append([]string{subcommand}, args...)...)
+	cmd.Dir = dir
+	cmd.Env = environment(filepath.Join(dir, "home"))
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
+	cmd.WaitDelay = time.Second
+	if err := confine(cmd, job.Restricted); err != nil {
+		return nil, err
+	}
+
+	err = cmd.Run()
+	_, hasExited := errors.AsType[*exec.ExitError](err)
+	switch {
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("%s was stopped (%w)", job.Tool, context.Cause(ctx))
+	case hasExited:
+		return nil, job.Failure(stderr.buffer.Bytes())
+	case job.Restricted && errors.Is(err, os.ErrPermission):
+		return nil, &render.Problem{
+			Reason: "other users can write to its files, and " + program + " cannot be run without root's permissions",
+			Next:   "run kraftctl as the owner of the files",
+		}
+	case err != nil:
+		return nil, err
+	}
+	return stdout.buffer.Bytes(), nil
+}
+
+// findProgram looks up a tool in PATH. It never returns a program in the working directory.
+func findProgram(tool render.Tool) (program, subcommand string, err error) {
+	candidates := [][2]string{{"helm", "template"}}
+	if tool == render.Kustomize {
+		candidates = [][2]string{{"kustomize", "build"}, {"kubectl", "kustomize"}}
+	}
+	for _, candidate := range candidates {
+		if program, err := exec.LookPath(candidate[0]); err == nil && filepath.IsAbs(program) {
+			return program, candidate[1], nil
+		}
+	}
+	return "", "", &render.Problem{
+		Reason: string(tool) + " was not found in PATH",
+		Next:   "install " + string(tool) + " and run the command again",
+	}
+}
+
+// writeCopy writes the job's files under dir, and returns the tool's arguments. All paths
+// in the arguments have a fixed prefix, so they cannot be mistaken for options or URLs.
+func writeCopy(dir string, job *render.Job) ([]string, error) {
+	for _, file := range job.Files {
+		if err := writeFile(filepath.Join(dir, "source", render.CopyPath(file.Name)), file.Data); err != nil {
+			return nil, err
+		}
+	}
+	args := []string{filepath.Join(dir, "source", render.CopyPath(job.Dir()))}
+	if job.Tool == render.Kustomize {
+		return args, nil
+	}
+
+	// Helm downloads the URLs that a chart's JSON schema refers to.
+	args = append(args, "--skip-schema-validation", "--skip-tests")
+	for i, file := range job.Values {
+		name := fmt.Sprintf("values-%d.yaml", i)
+		if err := writeFile(filepath.Join(dir, name), file.Data); err != nil {
+			return nil, err
+		}
+		args = append(args, "--values", name)
+	}
+	return args, nil
+}
+
+func writeFile(name string, data []byte) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(name, data, 0o600)
+}
+
+// environment returns the tool's variables. The home directory does not exist, so the tool
+// finds no plugins, repositories, credentials or clusters.
+func environment(home string) []string {
+	env := []string{"GIT_ALLOW_PROTOCOL=none", "PATH=" + os.Getenv("PATH")}
+	for _, name := range []string{
+		"HOME", "USERPROFILE", "APPDATA", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME",
+		"HELM_PLUGINS", "KUSTOMIZE_PLUGIN_HOME", "KUBECONFIG",
+	} {
+		env = append(env, name+"="+home)
+	}
+	return env
+}
+
+// A boundedBuffer stops the tool when it has printed too much.
+type boundedBuffer struct {
+	buffer bytes.Buffer
+	cancel context.CancelCauseFunc
+}
+
+func (b *boundedBuffer) Write(data []byte) (int, error) {
+	if b.buffer.Len()+len(data) > maxOutput {
+		b.cancel(errTooMuchOutput)
+		return 0, errTooMuchOutput
+	}
+	return b.buffer.Write(data)
+}

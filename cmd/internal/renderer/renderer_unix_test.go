@@ -1,0 +1,91 @@
+//go:build unix
+
+package renderer
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/validate/render"
+)
+
+// installTool puts a shell script first in PATH, where every user can run it.
+func installTool(t *testing.T, name, script string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for _, name := range []string{dir, filepath.Dir(dir)} {
+		if err := os.Chmod(name, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	return dir
+}
+
+func chartJob() *render.Job {
+	return &render.Job{
+		Project: render.Project{Tool: render.Helm, File: "-c/Chart.yaml"},
+		Files:   []render.File{{Name: "-c/Chart.yaml", Data: []byte("name: kafka\n")}},
+	}
+}
+
+func TestEnvironmentIsNotInherited(t *testing.T) {
+	installTool(t, "helm", "env")
+	t.Setenv("HELM_PLUGINS", "inherited")
+	t.Setenv("TOKEN", "inherited")
+
+	got, err := Run(t.Context(), chartJob(), Timeout)
+	if err != nil || strings.Contains(string(got), "=inherited") {
+		t.Errorf("got environment %s and error %v, want no inherited variables", got, err)
+	}
+}
+
+func TestTimeoutKillsChildren(t *testing.T) {
+	dir := installTool(t, "helm", `(sleep 1; touch "$0.survived") & wait`)
+
+	_, err := Run(t.Context(), chartJob(), 200*time.Millisecond)
+	if err == nil || !strings.Contains(err.Error(), "did not finish") {
+		t.Errorf("got error %v, want a timeout", err)
+	}
+	time.Sleep(1500 * time.Millisecond)
+	if _, err := os.Stat(filepath.Join(dir, "helm.survived")); err == nil {
+		t.Error("a child process survived the timeout")
+	}
+}
+
+func TestOutputIsBounded(t *testing.T) {
+	installTool(t, "helm", "cat /dev/zero")
+	if _, err := Run(t.Context(), chartJob(), Timeout); err == nil || !strings.Contains(err.Error(), "more than") {
+		t.Errorf("got error %v, want an error about the size", err)
+	}
+}
+
+func TestKubectlReplacesKustomize(t *testing.T) {
+	t.Setenv("PATH", installTool(t, "kubectl", `echo "$1"`))
+	job := chartJob()
+	job.Tool = render.Kustomize
+
+	if got, err := Run(t.Context(), job, Timeout); err != nil || string(got) != "kustomize\n" {
+		t.Errorf("got subcommand %q and error %v, want kustomize", got, err)
+	}
+}
+
+func TestRootIsDroppedForRestrictedJob(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("requires root")
+	}
+	installTool(t, "helm", `id -u; cat "$2/Chart.yaml"`)
+	job := chartJob()
+	job.Restricted = true
+
+	const want = "65534\nname: kafka\n"
+	if got, err := Run(t.Context(), job, Timeout); err != nil || string(got) != want {
+		t.Errorf("got %q and error %v, want %q", got, err, want)
+	}
+}

@@ -1,0 +1,193 @@
+// Package render finds the Helm charts and Kustomize overlays that deploy Kafka, and maps
+// their rendered manifests back to the source files. It does not start any process.
+//
+//	file names → Discover → Project → Prepare → Job → (helm, kustomize) → NewOutput → Locate
+//
+// A repository is not trusted. A Job therefore holds a copy of every file that the tool
+// may read, and the tool runs on that copy. Symbolic links, remote references and files
+// that change after they were inspected never reach the tool.
+package render
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// A Tool is a program that renders manifests.
+type Tool string
+
+// The supported tools.
+const (
+	Helm      Tool = "helm"
+	Kustomize Tool = "kustomize"
+)
+
+// ReleaseName is the release name that "helm template" uses by default.
+const ReleaseName = "release-name"
+
+const chartFile = "Chart.yaml"
+
+// A Project is a chart or an overlay that deploys Kafka.
+type Project struct {
+	Tool Tool
+	File string // the path of Chart.yaml or kustomization.yaml
+	// Members are the files that are inputs of the project. For a chart, these are only
+	// the files that were passed to Discover.
+	Members []string
+	// Plain is true for a kustomization that only lists files that were passed to
+	// Discover. Those files can be checked without rendering.
+	Plain bool
+
+	hasDependencies bool
+	usesHelm        bool // the overlay has helmCharts
+}
+
+// Dir returns the project's directory.
+func (p Project) Dir() string { return path.Dir(p.File) }
+
+// Noun returns the name of the project's kind, for messages.
+func (p Project) Noun() string {
+	if p.Tool == Helm {
+		return "Helm chart"
+	}
+	return "Kustomize overlay"
+}
+
+// Command returns the shell command with which a user renders the project.
+func (p Project) Command(values []string) string {
+	if p.usesHelm {
+		return "kustomize build --enable-helm " + Argument(p.Dir())
+	}
+	if p.Tool == Kustomize {
+		return "kustomize build " + Argument(p.Dir())
+	}
+
+	// Without the prefix, Helm can mistake DIR/NAME for a chart in a repository.
+	dir := p.Dir()
+	if !path.IsAbs(dir) && !strings.HasPrefix(dir, ".") {
+		dir = "./" + dir
+	}
+	command := "helm template " + Argument(dir)
+	for _, name := range values {
+		command += " --values " + Argument(name)
+	}
+	return command
+}
+
+// Argument quotes a path for a shell, so that it cannot be mistaken for an option.
+func Argument(name string) string {
+	if strings.HasPrefix(name, "-") {
+		name = "./" + name
+	}
+	return text.ShellQuote(name)
+}
+
+// A Problem is the reason why a project was not rendered.
+type Problem struct {
+	Reason string
+	Next   string // what the user can do; empty if the user must run the tool manually
+}
+
+func (p *Problem) Error() string { return p.Reason }
+
+// nodeMark matches text that deploys a Kafka node, as opposed to a Kafka client.
+var nodeMark = text.LazyRegexp(`(?m)process\.roles|PROCESS_ROLES|kafka-server-start|^kind: *"?Kafka(NodePool)?"?\s*$|` +
+	`(image|repository|newName):.*[/ "'](kafka|kafka-native|cp-kafka|cp-server|confluent-local)(["':@]|\s*$)`)
+
+// kafkaChartName matches the names of charts that deploy Kafka itself.
+var kafkaChartName = text.LazyRegexp(`^(cp-|apache-|bitnami-)?kafka(-kraft|-cluster|-ha)?$`)
+
+// Discover returns the projects that deploy Kafka, given the sorted names of the YAML files
+// under the user's paths. Subcharts and bases are members of the projects that use them.
+func Discover(fsys fsx.FS, names []string) []Project {
+	charts := discoverCharts(fsys, names)
+	return append(charts, discoverOverlays(fsys, names)...)
+}
+
+type chartMetadata struct {
+	Name         string
+	Type         string
+	Dependencies []struct{ Name string }
+}
+
+func discoverCharts(fsys fsx.FS, names []string) []Project {
+	members := map[string][]string{} // by chart directory
+	for _, name := range names {
+		if path.Base(name) == chartFile {
+			members[path.Dir(name)] = nil
+		}
+	}
+	if len(members) == 0 {
+		return nil
+	}
+	for _, name := range names {
+		if dir, ok := owningChart(members, name); ok {
+			members[dir] = append(members[dir], name)
+		}
+	}
+
+	var projects []Project
+	for _, dir := range slices.Sorted(maps.Keys(members)) {
+		project := Project{Tool: Helm, File: path.Join(dir, chartFile), Members: members[dir]}
+		if len(project.Members) == 0 {
+			continue // a subchart
+		}
+
+		chart := readChartMetadata(fsys, dir)
+		isKafka := kafkaChartName().MatchString(chart.Name)
+		for _, dependency := range chart.Dependencies {
+			isKafka = isKafka || kafkaChartName().MatchString(dependency.Name)
+		}
+		project.hasDependencies = len(chart.Dependencies) > 0
+		if chart.Type != "library" && (isKafka || anyDeploysKafka(fsys, project.Members)) {
+			projects = append(projects, project)
+		}
+	}
+	return projects
+}
+
+// readChartMetadata returns as much as can be read. Helm reports invalid files itself.
+func readChartMetadata(fsys fsx.FS, dir string) chartMetadata {
+	var chart chartMetadata
+	// Charts with apiVersion v1 list their dependencies in requirements.yaml.
+	for _, name := range []string{chartFile, "requirements.yaml"} {
+		if data, err := fsys.ReadFile(path.Join(dir, name)); err == nil {
+			_ = yaml.Unmarshal(data, &chart)
+		}
+	}
+	return chart
+}
+
+// owningChart returns the directory of the top-level chart that a file is an input of.
+func owningChart(charts map[string][]string, name string) (owner string, found bool) {
+	name = path.Clean(name)
+	for child := name; path.Dir(child) != child; child = path.Dir(child) {
+		dir := path.Dir(child)
+		if _, isChart := charts[dir]; !isChart {
+			continue
+		}
+		switch base := path.Base(child); {
+		case base == "charts":
+			owner, found = dir, true
+		case found:
+		case base == "templates", base == "ci", base == "crds", base == chartFile, base == "requirements.yaml",
+			strings.Contains(base, "values"):
+			owner, found = dir, true
+		}
+	}
+	return owner, found
+}
+
+func anyDeploysKafka(fsys fsx.FS, names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		data, err := fsys.ReadFile(name)
+		return err == nil && nodeMark().Match(data)
+	})
+}

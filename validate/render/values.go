@@ -1,0 +1,35 @@
+package render
+
+import (
+	"path"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// BitnamiChart is the chart that most values files for Kafka are written for.
+const BitnamiChart = "oci://registry-1.docker.io/bitnamicharts/kafka"
+
+var (
+	kafkaValuesKey = text.LazyRegexp(
+		`(?m)^(kraft|controller|broker|listeners|externalAccess|provisioning|sasl|overrideConfiguration):`)
+	otherFormatKey = text.LazyRegexp(`(?m)^(apiVersion|services):`)
+)
+
+// IsKafkaValues reports whether a YAML file looks like values for a Kafka chart. A values
+// file does not name its chart, so this is a guess based on the keys of Bitnami's chart.
+func IsKafkaValues(name string, data []byte) bool {
+	name = strings.ToLower(name)
+	hasKafkaName := strings.Contains(path.Base(name), "kafka") || strings.Contains(path.Base(path.Dir(name)), "kafka")
+	if !hasKafkaName && !strings.Contains(path.Base(name), "values") || otherFormatKey().Match(data) {
+		return false
+	}
+
+	keys := kafkaValuesKey().FindAllSubmatch(data, -1)
+	for _, key := range keys {
+		if string(key[1]) == "kraft" || string(key[1]) == "controller" && (hasKafkaName || len(keys) > 1) {
+			return true
+		}
+	}
+	return hasKafkaName && len(keys) > 1
+}

@@ -1,0 +1,257 @@
+package validate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/render"
+)
+
+// A Renderer turns Helm charts and Kustomize overlays into manifests.
+type Renderer struct {
+	Disk   render.Disk
+	Values []string // the paths of the values files for every chart
+	// Run runs the tool and returns its output. The error must not contain secrets.
+	Run func(*render.Job) ([]byte, error)
+}
+
+func (r *Renderer) render(project render.Project, roots []string) (*render.Output, error) {
+	job, err := render.Prepare(r.Disk, project, r.Values, roots)
+	if err != nil {
+		return nil, err
+	}
+	stdout, err := r.Run(job)
+	if err != nil {
+		return nil, err
+	}
+	return render.NewOutput(job, stdout)
+}
+
+// readProjects renders the charts and overlays among the found files, or lists them as not
+// checked if renderer is nil. It removes the files that need no further check from f.files.
+func (f *finder) readProjects(renderer *Renderer) {
+	var names []string
+	for name := range f.files {
+		if manifest.IsYAML(name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	projects := render.Discover(f.fsys, names)
+
+	unrendered := map[render.Tool][]render.Project{}
+	for _, project := range projects {
+		isRendered := renderer != nil && f.renderProject(renderer, project)
+		if renderer == nil && !project.Plain {
+			unrendered[project.Tool] = append(unrendered[project.Tool], project)
+		}
+		f.dropMembers(project, isRendered)
+	}
+	for _, tool := range slices.Sorted(maps.Keys(unrendered)) {
+		f.listUnrendered(unrendered[tool])
+	}
+
+	hasChart := slices.ContainsFunc(projects, func(p render.Project) bool { return p.Tool == render.Helm })
+	if renderer != nil && hasChart {
+		for _, name := range renderer.Values {
+			delete(f.files, path.Clean(name))
+		}
+	} else if renderer != nil && len(renderer.Values) > 0 {
+		f.Notes = append(f.Notes, "--values was ignored, because no Helm chart for Kafka was found")
+	}
+}
+
+// dropMembers removes the inputs of a project from f.files. If the project was not rendered,
+// its complete manifests are kept, because they can still be checked as they are.
+func (f *finder) dropMembers(project render.Project, isRendered bool) {
+	for _, name := range project.Members {
+		file := f.files[name]
+		if file == nil {
+			continue
+		}
+		isManifest := project.Tool == render.Kustomize
+		if !isRendered && !isManifest && strings.Contains("/"+name, "/templates/") {
+			data, err := f.fsys.ReadFile(name)
+			isManifest = err != nil || !strings.Contains(string(data), "{{")
+		}
+		if isRendered || !isManifest && !file.sure {
+			delete(f.files, name)
+		}
+	}
+}
+
+// listUnrendered adds one note for projects of the same kind.
+func (f *finder) listUnrendered(projects []render.Project) {
+	var dirs []string
+	for _, project := range projects {
+		dirs = append(dirs, project.Dir())
+		f.NotChecked = append(f.NotChecked, finding.Skipped{
+			File:    project.File,
+			What:    project.Noun() + " " + project.Dir(),
+			Because: "it must be rendered first; run: kraftctl validate --render " + render.Argument(project.Dir()),
+		})
+	}
+	targets := dirs
+	if len(dirs) > 3 {
+		targets = slices.Compact(slices.Clone(f.roots))
+	}
+	f.Notes = append(f.Notes, fmt.Sprintf("not checked: %s (%s); run: kraftctl validate --render %s",
+		text.Count(len(projects), projects[0].Noun()), text.Some(dirs),
+		strings.Join(text.Each(targets, render.Argument), " ")))
+}
+
+// renderProject adds the nodes of a project, and reports whether it could be rendered.
+func (f *finder) renderProject(renderer *Renderer, project render.Project) bool {
+	what := project.Noun() + " " + project.Dir()
+	command := project.Command(renderer.Values) + " | kraftctl validate -"
+
+	output, err := renderer.render(project, f.roots)
+	var result manifest.Result
+	if err == nil {
+		// Each project is read alone, because overlays have resources with the same names.
+		files := []manifest.File{{Name: project.File, Data: output.Manifests}}
+		result = manifest.Read(files, manifest.Surroundings{})[0]
+		if result.Err != nil || result.Template {
+			err = errors.New("the rendered manifests cannot be read")
+		}
+	}
+	if err != nil {
+		next := "if you trust its files, run: " + command
+		if problem, ok := errors.AsType[*render.Problem](err); ok {
+			next = cmp.Or(problem.Next, next)
+		}
+		f.listNotChecked(project.File, what, err.Error()+"; "+next)
+		return false
+	}
+
+	if len(result.Nodes)+len(result.LeftOut) == 0 {
+		because := "the rendered manifests have no Kafka node that kraftctl can read"
+		if project.Tool == render.Helm {
+			because += "; if a value enables Kafka, pass --values FILE"
+		}
+		f.listNotChecked(project.File, what, because)
+	}
+	first := len(f.Sources)
+	f.addNodes(result)
+	for i := first; i < len(f.Sources); i++ {
+		f.Sources[i].Rendered = output
+	}
+	if project.Tool == render.Helm && len(renderer.Values) == 0 {
+		f.Notes = append(f.Notes, "rendered "+what+" with its default values; pass --values FILE to use other values")
+	}
+	return true
+}
+
+func (f *finder) listNotChecked(file, what, because string) {
+	f.NotChecked = append(f.NotChecked, finding.Skipped{File: file, What: what, Because: because})
+	f.Notes = append(f.Notes, "not checked: "+what+": "+because)
+}
+
+// listValuesFiles adds one note for the values files that are not part of a chart.
+func (f *finder) listValuesFiles(names []string) {
+	if len(names) == 0 {
+		return
+	}
+	advice := func(name string) string {
+		return fmt.Sprintf("for Bitnami's chart, run: helm template %s --values %s | kraftctl validate -",
+			render.BitnamiChart, render.Argument(name))
+	}
+	for _, name := range names {
+		f.NotChecked = append(f.NotChecked, finding.Skipped{
+			File:    name,
+			What:    "Helm values file " + name,
+			Because: "it must be rendered with its chart; " + advice(name),
+		})
+	}
+	f.Notes = append(f.Notes, fmt.Sprintf("not checked: %s (%s); %s",
+		text.Count(len(names), "Helm values file"), text.Some(names), advice(names[0])))
+}
+
+// locateRendered moves the findings in rendered manifests to the source files. A fault in a
+// base is reported once, however many overlays use that base.
+func (r *Report) locateRendered(sources []Source) {
+	outputs := map[string]*render.Output{}
+	for _, source := range sources {
+		if source.Rendered != nil {
+			outputs[source.Rendered.File] = source.Rendered
+		}
+	}
+	if len(outputs) == 0 {
+		return
+	}
+
+	var located []finding.Finding
+	seen := map[string]int{} // indexes in located
+	for _, f := range r.Findings {
+		for i := range f.Related {
+			if output := outputs[f.Related[i].File]; output != nil {
+				f.Related[i].Place, _ = output.Locate(f.Related[i].Place)
+			}
+		}
+		output := outputs[f.File]
+		if output == nil {
+			located = append(located, f)
+			continue
+		}
+
+		origin := locateFinding(&f, output)
+		if first, ok := seen[f.String()]; ok {
+			if !slices.Contains(located[first].Evidence, origin) {
+				located[first].Evidence = append(located[first].Evidence, origin)
+			}
+			continue
+		}
+		seen[f.String()] = len(located)
+		f.Evidence = append(f.Evidence, origin)
+		located = append(located, f)
+	}
+
+	slices.SortStableFunc(located, func(a, b finding.Finding) int {
+		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
+	})
+	r.Findings = located
+}
+
+// locateFinding moves f to its source, and returns a line of evidence about its origin.
+func locateFinding(f *finding.Finding, output *render.Output) string {
+	rendered := f.Place
+
+	// Host names that are written out may be correct for the real release name and namespace.
+	if output.Tool == render.Helm && f.Rule == voterUnreachableSlug && f.Severity == finding.Error &&
+		!strings.Contains(output.Line(rendered.Line), render.ReleaseName) {
+		f.Severity = finding.Warning
+		f.Evidence = append(f.Evidence, `assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)
+	}
+
+	source, producer := output.Locate(rendered)
+	f.Place = source
+	origin := "rendered from " + producer
+	if excerpt := strings.TrimSpace(rendered.Excerpt); source.Excerpt == "" && excerpt != "" {
+		origin += " as: " + text.Shortened(excerpt, 100)
+	}
+	return origin
+}
+
+const voterUnreachableSlug = "voter-unreachable"
+
+// addRenderedComments adds the ignore comments in the source files of charts and overlays.
+func addRenderedComments(comments map[string][]Ignore, sources []Source) {
+	seen := map[*render.Output]bool{}
+	for _, source := range sources {
+		if source.Rendered == nil || seen[source.Rendered] {
+			continue
+		}
+		seen[source.Rendered] = true
+		for _, file := range slices.Concat(source.Rendered.Files, source.Rendered.Values) {
+			comments[file.Name] = ignoresIn(file.Data, true)
+		}
+	}
+}
