@@ -80,11 +80,11 @@ func TestClaims(t *testing.T) {
 	}{
 		{"no problem", []edit{onDisk}, ""},
 
-		{"hidden claim", []edit{atParent}, "error" + hidden},
-		{"hidden claim in Confluent's image", []edit{atParent, confluent}, "error" + hidden},
-		{"hidden claim with a subPath", []edit{withSubPath, {"/data, subPath", ", subPath"}}, "error" + hidden},
-		{"hidden claim that ensure formats", []edit{atParent, ensure}, "error" + hidden},
-		{"claim hidden only from kafka-storage", []edit{withSubPath, format}, "error" + hidden},
+		{"hidden claim", []edit{atParent}, "warning" + hidden},
+		{"hidden claim in Confluent's image", []edit{atParent, confluent}, "warning" + hidden},
+		{"hidden claim with a subPath", []edit{withSubPath, {"/data, subPath", ", subPath"}}, "warning" + hidden},
+		{"hidden claim that ensure formats", []edit{atParent, ensure}, "warning" + hidden},
+		{"claim hidden only from kafka-storage", []edit{withSubPath, format}, "warning" + hidden},
 		{"ensure has no VOLUME", []edit{withSubPath, ensure}, ""},
 		{"unknown image may have no VOLUME", []edit{atParent, unknownImage}, ""},
 		{"log directory next to the VOLUME", []edit{atParent, {"data/logs", "logs"}}, ""},

@@ -188,15 +188,17 @@ func (c *container) reportHiddenClaim(in *container, dir, why string) bool {
 		return false
 	}
 
+	// A manifest does not show which runtime the nodes use, so this is only a warning.
+	const assumption = "This assumes that the container runtime mounts image volumes, as containerd does by default."
+
 	// With this subPath, the files stay where the other containers of the pod expect them.
 	subPath := strings.TrimPrefix(path.Join("/", m.subPath, strings.TrimPrefix(imageVolume, m.target)), "/")
 	c.Faults = append(c.Faults, finding.Finding{
-		Rule:     DataNotOnVolume,
-		Severity: finding.Error,
-		Key:      "log.dirs",
-		Place:    m.place,
-		Message:  fmt.Sprintf("the image's VOLUME %s hides the volume that is mounted at %s", imageVolume, m.target),
-		Why:      why,
+		Rule:    DataNotOnVolume,
+		Key:     "log.dirs",
+		Place:   m.place,
+		Message: fmt.Sprintf("the image's VOLUME %s hides the volume that is mounted at %s", imageVolume, m.target),
+		Why:     why + " " + assumption,
 		Fix: fmt.Sprintf("Mount the volume at %s with subPath: %s. Copy the data of running pods first.",
 			imageVolume, subPath),
 	})
