@@ -38,7 +38,7 @@ func NewOutput(job *Job, stdout []byte) (*Output, error) {
 				continue
 			}
 		}
-		if !hasSecret(content) {
+		if document != "" && !hasSecret(content) {
 			kept.WriteString("---\n" + strings.Trim(document, "\n") + "\n")
 		}
 	}
