@@ -286,6 +286,10 @@ linters:
       - path: ^(cmd/internal/(gen|bench)|conformance|internal/(corpus|fsx|golden|simulate|source|testkit))/
         linters: [forbidigo]
         text: internal/stage writes files|internal/fsx opens files
+      # The copy that helm and kustomize run on is a private temporary directory.
+      - path: ^cmd/internal/renderer/
+        linters: [forbidigo]
+        text: internal/stage writes files
       - path: _test\.go$
         linters: [forbidigo, funlen, unparam]
 
