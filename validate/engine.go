@@ -179,6 +179,7 @@ func findingsOf(nodes []*node) []finding.Finding {
 // upgraded returns the findings that the release to upgrade to adds, or makes worse.
 func (r *Report) upgraded(sources []Source, opts Options) []finding.Finding {
 	opts.Release, opts.UpgradeTo = *opts.UpgradeTo, nil
+	opts.Patch = release.Patch{}
 	sources = slices.Clone(sources)
 	for i := range sources {
 		sources[i].Release = nil

@@ -47,6 +47,7 @@ const (
 type node struct {
 	*config.Node
 	src     *Source
+	patch   release.Patch
 	verdict *config.Verdict
 	cluster string   // the name of its cluster; empty when there is only one
 	found   []*draft // what rules have found so far
@@ -86,8 +87,12 @@ func newNode(src *Source, opts Options) *node {
 		reading = opts.Reading(src.Path)
 	}
 	reading.File, reading.Release, reading.Unknown = src.Path, *cmp.Or(src.Release, &opts.Release), src.Container.Unknown
+	reading.Patch = opts.Patch
+	if src.Release != nil {
+		reading.Patch = src.Container.Patch
+	}
 	verdict := config.Check(src.Text, reading)
-	n := &node{src: src, verdict: verdict, Node: verdict.Node, props: verdict.Node.Props}
+	n := &node{src: src, patch: reading.Patch, verdict: verdict, Node: verdict.Node, props: verdict.Node.Props}
 	text, marked := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
 	if marked { // the first key is meant; byte-order-mark says that it is lost
 		n.Node = config.Check(text, reading).Node

@@ -15,7 +15,27 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
+// wildcardControllerListener reports the controller listeners that some patch releases advertise as 0.0.0.0.
+func wildcardControllerListener(n *node, r *Rule) {
+	defect := release.AdvertisesWildcardController
+	if !defect.Affects(n.Release, n.patch) || n.unknown(advertisedKey) {
+		return
+	}
+	for _, l := range n.listeners {
+		_, isAdvertised := find(n.advertised, l.Name)
+		if l.Host != "0.0.0.0" || !n.isControllerName(l.Name) || isAdvertised && n.hasAdvertised {
+			continue
+		}
+		r.at(n, listenersKey, "controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
+			l.Name, n.Release).pointAt(listenerEntry(l.Name)).
+			because("The node will fail to start, because this version advertises the address "+
+				"that the listener binds to ("+defect.Issue+").").
+			advise("Use %s://:%d in listeners, or upgrade to Kafka %s.", l.Name, l.Port, defect.FixedIn())
+	}
+}
+
 func advertisedUnroutable(n *node, r *Rule) {
+	wildcardControllerListener(n, r)
 	if !n.serves() && !n.hasAdvertised {
 		return
 	}

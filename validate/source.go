@@ -79,6 +79,7 @@ type Meta struct {
 // Options say how sources are checked.
 type Options struct {
 	Release release.Release // that of nodes whose Source names none
+	Patch   release.Patch   // the patch release of Release; the zero value is the newest
 	Profile Profile
 	// Reading says how the source with a path is read: what config providers may read, and what is set over it. Its File and Release are
 	// not looked at. With nil, providers find nothing.

@@ -87,9 +87,17 @@ var brokerSteps = []step{
 			endpoints = slices.Concat(endpoints, controllers)
 		}
 		if e, ok := find(endpoints, func(e Endpoint) bool { return e.Host == nonRoutable }); ok {
-			c.fail(c.given(advertisedKey, listenersKey), "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.",
-				"set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 "+
-					"only in listeners").Pos = e.Pos
+			const message = "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. " +
+				"Use a routable IP address."
+			key := c.given(advertisedKey, listenersKey)
+			hint := "set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 " +
+				"only in listeners"
+			if isAdvertised := c.hasAdvert && slices.Contains(c.Advertised, e); c.forControllers(e) && !isAdvertised {
+				key = listenersKey
+				hint = fmt.Sprintf("use %s://:%d in listeners, or upgrade to Kafka %s",
+					e.Name, e.Port, release.AdvertisesWildcardController.FixedIn())
+			}
+			c.fail(key, message, hint).Pos = e.Pos
 		}
 	}},
 	{in: always, code: SASLMechanismDisabled, needs: []string{
@@ -213,7 +221,8 @@ func (c *config) advertisedControllers() (found []Endpoint, ok bool) {
 		if e, ok := find(advertised, named); ok {
 			found = append(found, e)
 		} else if l, ok := find(c.Listeners, named); ok {
-			if l.Host == "" || l.Host == nonRoutable {
+			keepsWildcard := release.AdvertisesWildcardController.Affects(c.Release, c.opts.Patch)
+			if l.Host == "" || l.Host == nonRoutable && !keepsWildcard {
 				l.Host = ""
 				if written == c.ControllerListenerName() && c.since(release.V4_2) && !c.votersRoutable() {
 					return nil, false

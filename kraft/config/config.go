@@ -37,6 +37,7 @@ type Property struct{ Key, Value string }
 type Options struct {
 	File      string
 	Release   release.Release // the Kafka release line whose rules apply
+	Patch     release.Patch   // the patch release of that line; the zero value is the newest
 	Overrides []Property      // set after the file is loaded, in order
 	Unknown   []string        // keys whose values nobody knows here: Check leaves out what depends on them
 	// Env looks up an environment variable for EnvVarConfigProvider; nil finds none.

@@ -11,7 +11,7 @@ import (
 )
 
 // Release is one line of Apache Kafka releases, such as 3.9. Patch releases of a line read and write
-// the same files and read a configuration alike, so the line is what the rest of kraftctl asks for.
+// the same files and, except for each [PatchDefect], read a configuration alike.
 // Lines are ordered: a < b means a was released before b.
 type Release int8
 

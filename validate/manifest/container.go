@@ -52,6 +52,7 @@ func (t *tree) add(r *Result, c container) {
 	tooOld := false
 	if c.known {
 		c.Release, tooOld = c.family.releaseOf(c.image.tag)
+		c.Patch = release.PatchOf(c.image.tag)
 		c.certain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
 	}
 

@@ -32,6 +32,7 @@ type Node struct {
 	Origins map[string][]string // the lines of all files that were read with its own, for the comments in them
 	Image   string              // the container image, or the version of a Strimzi resource; empty when the file does not say
 	Release *release.Release    // the Kafka release of the image; nil when its tag does not say one we know
+	Patch   release.Patch       // the patch number in the tag or version, if it has one
 	// ClusterID is the ID its storage is formatted with, and ClusterIDPlace where that is said; empty when the file does
 	// not say.
 	ClusterID      string

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Ports and names of the listeners the operator adds.
@@ -66,6 +67,7 @@ func (res resource) strimziNodes(pods []strimziPod) {
 	for _, p := range pods {
 		props := res.strimziNode(p, quorum)
 		n := Node{Name: fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index), Release: known, Storage: p.storage(props.value("log.dirs"))}
+		n.Patch = release.PatchOf(version)
 		if version != "" {
 			n.Image = "Kafka " + version
 		}

@@ -45,7 +45,8 @@ type Question struct {
 // Answer is a release and where it was read.
 type Answer struct {
 	Release release.Release
-	From    string // a flag, a variable, a file, or "image tags"; it fits after "from"
+	Patch   release.Patch // the zero value if the source has no patch number
+	From    string        // a flag, a variable, a file, or "image tags"; it fits after "from"
 	// Guess is the reason why the release is unknown. Release is then the newest, and From the jar of a release that kraftctl does not know, or empty.
 	Guess string
 }
@@ -66,7 +67,7 @@ func (q Question) Find() (Answer, error) {
 		if err != nil {
 			return Answer{}, fmt.Errorf("%s: %w", named.from, err)
 		}
-		return Answer{Release: r, From: named.from}, nil
+		return Answer{Release: r, Patch: release.PatchOf(named.text), From: named.from}, nil
 	}
 	if q.Images != nil {
 		return Answer{Release: *q.Images, From: "image tags"}, nil
@@ -191,11 +192,11 @@ func jarIn(home string, places []string) (found Answer) {
 			jar := filepath.Join(libs, entry.Name())
 			switch r, err := release.Parse(version); {
 			case err == nil && (found.From == "" || found.Guess != "" || r > found.Release):
-				found = Answer{Release: r, From: jar}
+				found = Answer{Release: r, Patch: release.PatchOf(version), From: jar}
 			case found.From == "":
 				guess := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
 					jar, release.Oldest(), release.Newest())
-				found = Answer{release.Newest(), jar, guess}
+				found = Answer{Release: release.Newest(), From: jar, Guess: guess}
 			}
 		}
 		if found.From != "" {

@@ -299,6 +299,7 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	answer, err := app.FindKafkaVersion(q)
 	o.detected = answer
 	o.Release = answer.Release
+	o.Patch = answer.Patch
 	switch {
 	case answer.Guess != "":
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
