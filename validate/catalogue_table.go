@@ -136,6 +136,8 @@ var catalogue = []*Rule{
 	{Rule: warning(manifest.HeapTooLarge)},
 	{Rule: failure(manifest.YAMLKeyRepeated)},
 	{Rule: warning("clients-sent-to-localhost"), file: clientsSentToLocalhost},
+	{Rule: warning("advertised-port-not-published"), file: advertisedPortNotPublished},
+	{Rule: warning(manifest.HealthCheckFails)},
 	{Rule: failure("listener-unreachable"), file: listenerUnreachable},
 	{Rule: failure("internal-topic-segment-too-small"), file: internalTopicSegmentTooSmall},
 	// Kubernetes

@@ -109,7 +109,7 @@ func TestYAMLFindings(t *testing.T) {
 func TestContainersThatNeverStart(t *testing.T) {
 	const (
 		image   = "    image: apache/kafka:4.1.0\n"
-		healthy = "    healthcheck: {test: [CMD, kafka-topics.sh, --bootstrap-server, 'localhost:9092', --list]}\n"
+		healthy = "    healthcheck: {test: [CMD, /opt/kafka/bin/kafka-topics.sh, --bootstrap-server, 'localhost:9092', --list]}\n"
 	)
 	on := func(name, lines string) []string { return []string{"  " + name + ":\n", "  " + name + ":\n" + lines} }
 	after := func(name, first, condition string) []string {

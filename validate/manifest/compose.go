@@ -71,7 +71,11 @@ func (p *project) read() {
 	}
 	clients := clientsOf(services)
 	wait(services)
+	proxied := proxiedPorts(services)
 	for _, s := range services {
+		s.Network.Names = append(slices.Clone(s.names), s.title())
+		s.Network.Proxied = proxied
+		s.health.awaited = s.health.script != "" && s.isAwaited(services)
 		s.find = func(voter config.Voter) string {
 			written := func(line string) bool { return strings.Contains(line, voter.Host) }
 			if !slices.ContainsFunc(p.lines[p.result.File], written) { // it stands for a variable
@@ -173,7 +177,10 @@ func (s *service) deploy(from *node) {
 	s.replicas = from.number(from.number(s.replicas, "scale"), "deploy", "replicas")
 	s.memory = cmp.Or(from.get("deploy", "resources", "limits", "memory"), from.get("mem_limit"), s.memory)
 	if test := from.texts("healthcheck", "test"); test != nil {
-		s.probe, s.Probed = test, portsIn(test)
+		s.setHealthCheck(test, from.at("healthcheck", "test"))
+	}
+	if from.text("healthcheck", "disable") == "true" {
+		s.setHealthCheck(nil, s.place)
 	}
 	for _, f := range from.pairs("depends_on") {
 		s.needs = append(s.needs, need{f.key.value, f.value.text("condition") == "service_healthy", f.key.Place})

@@ -33,6 +33,9 @@ type container struct {
 	pod  *pod
 	spec *node
 
+	health        healthCheck
+	hasExtraHosts bool // its /etc/hosts has additional entries
+
 	// startsDirectly is true if the container runs kafka-server-start and no unknown program before it.
 	startsDirectly bool
 

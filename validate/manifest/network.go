@@ -20,6 +20,13 @@ type Network struct {
 	Clients   []Client // the containers beside it that connect to it by name
 	// Nowhere says why the container does not find the host of a voter, by host. What may be a name outside of the file is not in it.
 	Nowhere map[string]string
+
+	Names    []string // the host names of a Docker container in its networks
+	Mappings []PortMapping
+	// HasUnknownPorts is true if Mappings is incomplete or contains guessed host ports.
+	HasUnknownPorts bool
+	// Proxied has the ports of the host that lead to other containers, which may be proxies.
+	Proxied map[int]bool
 }
 
 // Client is a container that connects to a node.
@@ -50,16 +57,8 @@ func (p *project) network(from *node, s *service) {
 		s.Network.Addresses = append(s.Network.Addresses, f.value.text("ipv4_address"), f.value.text("ipv6_address"))
 	}
 	s.linked = s.linked || from.get("extra_hosts") != nil || from.get("links") != nil || from.get("external_links") != nil
-	for _, port := range from.list("ports") {
-		target := port.text("target")
-		if port.value != "" { // HOST:PUBLISHED:TARGET/PROTOCOL, of which the target alone has to be there
-			target, _ = interpolate(port.value, p.lookup)
-			target, _, _ = strings.Cut(target[strings.LastIndexByte(target, ':')+1:], "/")
-		}
-		if number, err := strconv.Atoi(target); err == nil {
-			s.Network.Published = append(s.Network.Published, number)
-		}
-	}
+	s.hasExtraHosts = s.hasExtraHosts || from.get("extra_hosts") != nil
+	p.publishPorts(from, s)
 }
 
 var hostAndPort = text.LazyRegexp(`([A-Za-z][\w.-]*):(\d{2,5})\b`)

@@ -60,6 +60,7 @@ func (c *container) deploy() {
 					"that the port is open: nc -z localhost 9093.")
 		}
 	}
+	c.checkHealth(node)
 	c.Routes, c.Network.Nowhere = map[string]Route{}, map[string]string{}
 	for _, voter := range node.Voters {
 		if c.find != nil {

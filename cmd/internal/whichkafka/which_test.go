@@ -107,7 +107,7 @@ func TestOrder(t *testing.T) {
 		{release.V3_6, filepath.Join(dir, "home/libs/kafka-clients-3.6.2.jar"), func() { delete(env, whichkafka.Home) }},
 		{release.V3_5, "the log", func() { q.Directory = nil }},
 	} {
-		if got, err := q.Find(); err != nil || got != (whichkafka.Answer{Release: step.want, From: step.from}) {
+		if got, err := q.Find(); err != nil || got.Release != step.want || got.From != step.from || got.Guess != "" {
 			t.Errorf("got %v from %q, %v; want %v from %q", got.Release, got.From, err, step.want, step.from)
 		}
 		step.forget()
