@@ -38,8 +38,8 @@ func TestFindPaths(t *testing.T) {
 	if owners["etc/data/deep/meta.properties"] != "etc/server.properties" || owners["etc/other/meta.properties"] != "etc/other.properties" || owners["elsewhere/lost/meta.properties"] != "" {
 		t.Errorf("owners: %v", owners)
 	}
-	if len(found.Notes) != 1 || !strings.Contains(found.Notes[0], "etc/connect.properties") {
-		t.Errorf("notes: %v", found.Notes)
+	if summary := found.Summary(); len(summary) != 0 {
+		t.Errorf("files of other programs are mentioned: %v", summary)
 	}
 	if found.Partial {
 		t.Error("two directories are not part of a cluster")

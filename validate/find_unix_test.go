@@ -61,7 +61,7 @@ func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
 	if report.Unreadable() != locked || len(report.Files) == 0 {
 		t.Errorf("files %+v", report.Files)
 	}
-	notes := strings.Join(found.Notes, "\n")
+	notes := strings.Join(found.Summary(), "\n")
 	for name, why := range want {
 		if _, after, found := strings.Cut(notes, name+" ("); !found || !strings.Contains(after, why) {
 			t.Errorf("nothing said of %s: %s", name, notes)

@@ -86,6 +86,9 @@ type Report struct {
 	// Notes say what the linter decided by itself, such as files it took for no node's configuration.
 	Notes   []string `json:"notes,omitempty"`
 	Upgrade *Upgrade `json:"upgrade,omitempty"` // what a newer release would say; nil when nobody asked
+
+	// FailOnUnchecked makes an unchecked node, or a run without any node, a failure.
+	FailOnUnchecked bool `json:"-"`
 }
 
 // Upgrade is what changes with a newer release.

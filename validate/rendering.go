@@ -3,7 +3,6 @@ package validate
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
@@ -36,15 +36,11 @@ func (r *Renderer) render(project render.Project, roots []string) (*render.Outpu
 }
 
 // readProjects renders the charts and overlays among the found files, or lists them as not
-// checked if renderer is nil. It removes the files that need no further check from f.files.
+// checked if renderer is nil. It marks the files that need no further check as consumed.
 func (f *finder) readProjects(renderer *Renderer) {
-	var names []string
-	for name := range f.files {
-		if manifest.IsYAML(name) {
-			names = append(names, name)
-		}
-	}
+	names := only(slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named)), manifest.IsYAML)
 	slices.Sort(names)
+	names = slices.Compact(names)
 	projects := render.Discover(f.fsys, names)
 
 	unrendered := map[render.Tool][]render.Project{}
@@ -54,6 +50,9 @@ func (f *finder) readProjects(renderer *Renderer) {
 			unrendered[project.Tool] = append(unrendered[project.Tool], project)
 		}
 		f.dropMembers(project, isRendered)
+		if isRendered || !project.Plain {
+			f.coverProject(project)
+		}
 	}
 	for _, tool := range slices.Sorted(maps.Keys(unrendered)) {
 		f.listUnrendered(unrendered[tool])
@@ -62,50 +61,57 @@ func (f *finder) readProjects(renderer *Renderer) {
 	hasChart := slices.ContainsFunc(projects, func(p render.Project) bool { return p.Tool == render.Helm })
 	if renderer != nil && hasChart {
 		for _, name := range renderer.Values {
-			delete(f.files, path.Clean(name))
+			f.consumed[path.Clean(name)] = true
 		}
 	} else if renderer != nil && len(renderer.Values) > 0 {
 		f.Notes = append(f.Notes, "--values was ignored, because no Helm chart for Kafka was found")
 	}
 }
 
-// dropMembers removes the inputs of a project from f.files. If the project was not rendered,
+// dropMembers marks the inputs of a project as consumed. If the project was not rendered,
 // its complete manifests are kept, because they can still be checked as they are.
 func (f *finder) dropMembers(project render.Project, isRendered bool) {
 	for _, name := range project.Members {
-		file := f.files[name]
-		if file == nil {
-			continue
-		}
 		isManifest := project.Tool == render.Kustomize
 		if !isRendered && !isManifest && strings.Contains("/"+name, "/templates/") {
 			data, err := f.fsys.ReadFile(name)
 			isManifest = err != nil || !strings.Contains(string(data), "{{")
 		}
-		if isRendered || !isManifest && !file.sure {
-			delete(f.files, name)
+		if isRendered || !isManifest && f.named[name] == nil {
+			f.consumed[name] = true
 		}
 	}
 }
 
-// listUnrendered adds one note for projects of the same kind.
-func (f *finder) listUnrendered(projects []render.Project) {
-	var dirs []string
-	for _, project := range projects {
-		dirs = append(dirs, project.Dir())
-		f.NotChecked = append(f.NotChecked, finding.Skipped{
-			File:    project.File,
-			What:    project.Noun() + " " + project.Dir(),
-			Because: "it must be rendered first; run: kraftctl validate --render " + render.Argument(project.Dir()),
-		})
+// coverProject keeps the files of a project out of the list of unchecked files, because the
+// project is checked or listed as a whole.
+func (f *finder) coverProject(project render.Project) {
+	for _, name := range project.Members {
+		f.cover(name)
 	}
-	targets := dirs
-	if len(dirs) > 3 {
+	if project.Tool != render.Helm {
+		return
+	}
+
+	for _, dir := range []string{"templates", "charts", "files", "scripts", "config"} {
+		prefix := path.Join(project.Dir(), dir) + "/"
+		i, _ := slices.BinarySearch(f.candidates, prefix)
+		for ; i < len(f.candidates) && strings.HasPrefix(f.candidates[i], prefix); i++ {
+			f.cover(f.candidates[i])
+		}
+	}
+}
+
+// listUnrendered lists projects of the same kind, with one command that renders them all.
+func (f *finder) listUnrendered(projects []render.Project) {
+	targets := text.Each(projects, render.Project.Dir)
+	if len(targets) > 3 {
 		targets = slices.Compact(slices.Clone(f.roots))
 	}
-	f.Notes = append(f.Notes, fmt.Sprintf("not checked: %s (%s); run: kraftctl validate --render %s",
-		text.Count(len(projects), projects[0].Noun()), text.Some(dirs),
-		strings.Join(text.Each(targets, render.Argument), " ")))
+	fix := "Run: kraftctl validate --render " + strings.Join(text.Each(targets, render.Argument), " ")
+	for _, project := range projects {
+		f.listProject(project, "rendering is not enabled", fix)
+	}
 }
 
 // renderProject adds the nodes of a project, and reports whether it could be rendered.
@@ -128,16 +134,16 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 		if problem, ok := errors.AsType[*render.Problem](err); ok {
 			next = cmp.Or(problem.Next, next)
 		}
-		f.listNotChecked(project.File, what, err.Error()+"; "+next)
+		f.listProject(project, err.Error(), strings.ToUpper(next[:1])+next[1:])
 		return false
 	}
 
 	if len(result.Nodes)+len(result.LeftOut) == 0 {
-		because := "the rendered manifests have no Kafka node that kraftctl can read"
+		fix := filekind.Node.Fix
 		if project.Tool == render.Helm {
-			because += "; if a value enables Kafka, pass --values FILE"
+			fix = "If a value enables Kafka, pass --values FILE."
 		}
-		f.listNotChecked(project.File, what, because)
+		f.listProject(project, "the rendered manifests have no Kafka node that kraftctl can read", fix)
 	}
 	first := len(f.Sources)
 	f.addNodes(result)
@@ -150,29 +156,14 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 	return true
 }
 
-func (f *finder) listNotChecked(file, what, because string) {
-	f.NotChecked = append(f.NotChecked, finding.Skipped{File: file, What: what, Because: because})
-	f.Notes = append(f.Notes, "not checked: "+what+": "+because)
-}
-
-// listValuesFiles adds one note for the values files that are not part of a chart.
-func (f *finder) listValuesFiles(names []string) {
-	if len(names) == 0 {
-		return
-	}
-	advice := func(name string) string {
-		return fmt.Sprintf("for Bitnami's chart, run: helm template %s --values %s | kraftctl validate -",
-			render.BitnamiChart, render.Argument(name))
-	}
-	for _, name := range names {
-		f.NotChecked = append(f.NotChecked, finding.Skipped{
-			File:    name,
-			What:    "Helm values file " + name,
-			Because: "it must be rendered with its chart; " + advice(name),
-		})
-	}
-	f.Notes = append(f.Notes, fmt.Sprintf("not checked: %s (%s); %s",
-		text.Count(len(names), "Helm values file"), text.Some(names), advice(names[0])))
+func (f *finder) listProject(project render.Project, because, fix string) {
+	f.NotChecked = append(f.NotChecked, finding.Skipped{
+		File:    project.File,
+		What:    project.Noun() + " " + project.Dir(),
+		Kind:    project.Noun(),
+		Because: because,
+		Fix:     fix,
+	})
 }
 
 // locateRendered moves the findings in rendered manifests to the source files. A fault in a

@@ -115,6 +115,8 @@ type Settings struct {
 	Profile      string
 	Severities   map[string]string // replace those of findings, by slug; a rule that is off is in Ignores, too
 	Ignores      []Ignore          `yaml:"ignore"`
+
+	FailOnUnchecked bool `yaml:"fail-on-unchecked"` // the default of --fail-on-unchecked
 }
 
 // Ignore accepts the findings of a rule.
@@ -134,7 +136,8 @@ func ParseSettings(text []byte) (*Settings, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
-		const hint = "write the file as YAML with the keys kafka-version, profile, severities and ignore"
+		const hint = "write the file as YAML with the keys kafka-version, profile, fail-on-unchecked, " +
+			"severities and ignore"
 		return nil, fault.New(fault.Usage, hint, "%s", settingsProblem(err))
 	}
 	for slug, text := range s.Severities {
@@ -148,7 +151,7 @@ func ParseSettings(text []byte) (*Settings, error) {
 		}
 	}
 	for _, i := range s.Ignores {
-		if err := CheckSlug(i.Rule); err != nil && i.Rule != "*" {
+		if err := CheckSlug(i.Rule); err != nil && i.Rule != "*" && i.Rule != NotCheckedRule {
 			return nil, err
 		}
 	}

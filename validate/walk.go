@@ -8,15 +8,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
-func (f *finder) path(p string) error {
+// addPath adds the files that an argument stands for.
+func (f *finder) addPath(p string) error {
 	info, err := f.fsys.Stat(p)
 	switch {
 	case p == Stdin:
-		f.add(p, true, nil)
+		f.addNamed(p, nil)
 	case strings.HasPrefix(p, "k8s://"):
 		return fmt.Errorf("cannot validate %s: expected a file or directory; "+
 			"to check a running workload, use 'kraftctl doctor'", p)
@@ -24,16 +24,20 @@ func (f *finder) path(p string) error {
 		return errors.New("PATH must not be empty")
 	case err == nil && info.IsDir():
 		f.roots = append(f.roots, p)
-		f.walk(strings.TrimSuffix(p, "/"))
+		f.walk(strings.TrimSuffix(p, "/"), false)
 	case err == nil:
 		f.roots = append(f.roots, path.Dir(p))
-		f.add(p, path.Base(p) != metaprops.Name, nil)
+		f.addNamed(p, nil)
 	case strings.ContainsAny(p, "*?["):
 		return f.glob(p)
 	default:
-		f.add(p, true, err)
+		f.addNamed(p, err)
 	}
 	return nil
+}
+
+func (f *finder) addNamed(name string, err error) {
+	f.named[name] = &inputFile{name: name, named: true, err: err}
 }
 
 func (f *finder) glob(pattern string) error {
@@ -53,7 +57,7 @@ func (f *finder) glob(pattern string) error {
 		}
 		if ok {
 			matched = true
-			if err := f.path(filepath.Join(dir, entry.Name())); err != nil {
+			if err := f.addPath(filepath.Join(dir, entry.Name())); err != nil {
 				return err
 			}
 		}
@@ -66,10 +70,15 @@ func (f *finder) glob(pattern string) error {
 
 // walk adds the files below a directory. Like grep -r, it follows symbolic links to files,
 // but not to directories, which could form a cycle.
-func (f *finder) walk(dir string) {
+func (f *finder) walk(dir string, isHidden bool) {
 	entries, err := f.fsys.ReadDir(dir)
+	if err != nil && isHidden {
+		// Private directories such as .ssh are common, and must not fail the run.
+		f.unchecked = append(f.unchecked, uncheckedFile(dir, filekind.Unreadable, plain(err).Error()))
+		return
+	}
 	if err != nil {
-		f.add(dir, true, err)
+		f.addNamed(dir, err)
 		return
 	}
 
@@ -78,9 +87,9 @@ func (f *finder) walk(dir string) {
 		switch {
 		case entry.IsDir() && holdsCopies(entry.Name()):
 		case entry.IsDir():
-			f.walk(name)
-		case strings.HasSuffix(name, ".properties") || manifest.IsYAML(name) || manifest.IsScript(name):
-			f.add(name, false, nil)
+			f.walk(name, isHidden || strings.HasPrefix(entry.Name(), "."))
+		case filekind.ByName(name) != nil:
+			f.candidates = append(f.candidates, name)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -184,6 +185,7 @@ type MapFiles struct {
 
 func (m MapFiles) Stat(name string) (fs.FileInfo, error)      { return m.Files.Stat(name) }
 func (m MapFiles) ReadDir(name string) ([]fs.DirEntry, error) { return m.Files.ReadDir(name) }
+func (m MapFiles) Open(name string) (io.ReadCloser, error)    { return m.Files.Open(name) }
 func (m MapFiles) ReadFile(name string) ([]byte, error)       { return m.Files.ReadFile(name) }
 
 func TestFindYAML(t *testing.T) {
@@ -192,7 +194,7 @@ func TestFindYAML(t *testing.T) {
 		"d/ci.yml":              {Data: []byte("on: push\n")},
 		"d/other/broken.yaml":   {Data: []byte("a: [kafka\n b: {\n")},
 		"d/other/broken-k.yaml": {Data: []byte("a:\n  KAFKA_NODE_ID: 1\n b: {\n")},
-		"d/other/helm.yaml":     {Data: []byte("{{ if kafka }}\na: [\n")},
+		"d/other/helm.yaml":     {Data: []byte("{{ if kafka }}\nkind: Kafka\na: [\n")},
 		"e/compose.yaml":        {Data: []byte("services: {k: {image: apache/kafka, env_file: k.env}}\n")},
 		"e/k.env":               {Data: []byte("KAFKA_NODE_ID=${ID}\n")},
 	}}
@@ -210,8 +212,10 @@ func TestFindYAML(t *testing.T) {
 	if want := "d/compose.yaml#k1 d/compose.yaml#k2 d/compose.yaml#k3"; strings.Join(paths, " ") != want {
 		t.Errorf("found %q", paths)
 	}
-	if len(found.Metas) != 3 || len(found.Notes) != 3 || !strings.Contains(found.Notes[1], "d/other/broken-k.yaml (line 3") || !strings.Contains(found.Notes[2], "helm template") {
-		t.Errorf("metas %v, notes %q", found.Metas, found.Notes)
+	notes := found.Summary()
+	if len(found.Metas) != 3 || len(notes) != 3 || !strings.Contains(notes[1], "d/other/broken-k.yaml (line 3") ||
+		!strings.Contains(notes[2], "1 template was not checked: d/other/helm.yaml") {
+		t.Errorf("metas %v, notes %q", found.Metas, notes)
 	}
 
 	if one := found.OneRelease(); one == nil || *one != release.V4_1 {

@@ -146,7 +146,13 @@ type Skipped struct {
 	File    string `json:"file,omitempty"` // where it stands; empty for what is in no file
 	What    string `json:"what"`
 	Because string `json:"because"`
+	// Kind is set if a whole node is affected. It is "node" or a kind of file, such as "shell script".
+	Kind string `json:"kind,omitempty"`
+	Fix  string `json:"fix,omitempty"` // the next step, as a sentence
 }
+
+// IsNode reports whether a whole node, or a file that configures nodes, was not checked.
+func (s Skipped) IsNode() bool { return s.Kind != "" }
 
 // Rule is what all findings of one kind have in common. "kraftctl explain" prints it, and docs/rules has a page for each. Its JSON form is a
 // contract: fields are added, never changed.

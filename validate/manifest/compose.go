@@ -49,6 +49,7 @@ func (t *tree) compose(results []Result) {
 			} else if services := doc.get("services"); doc.get("apiVersion") == nil && services != nil {
 				p := &project{tree: t, result: r, layers: []*node{services}, dotenv: map[string]string{}}
 				if base == r && override != nil && len(override.parsed.docs) > 0 {
+					override.Merged = true
 					p.layers = append(p.layers, override.parsed.docs[0].get("services"))
 				}
 				p.read()

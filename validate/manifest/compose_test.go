@@ -111,7 +111,10 @@ func TestCompose(t *testing.T) {
 			text: "services: {k: {image: apache/kafka, volumes: [{type: bind, target: /mnt/shared/config}, data], environment: {KAFKA_X: 2}}}",
 		},
 		{name: "only a mounted file", text: "services: {k: {image: apache/kafka, volumes: ['./c:/mnt/shared/config']}}"},
-		{name: "another image", text: "services: {k: {image: confluentinc/confluent-local, environment: {KAFKA_PROCESS_ROLES: broker}}}"},
+		{
+			name: "another image", note: "kraftctl does not know how image example/kafka configures Kafka",
+			text: "services: {k: {image: example/kafka, environment: {SERVER_PROCESS_ROLES: broker}}}",
+		},
 		{
 			name: "an unknown image", text: "services: {k: {image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker}}}",
 			want: []string{"process.roles=broker"}, note: "unknown image corp/kafka",

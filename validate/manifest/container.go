@@ -45,8 +45,8 @@ type container struct {
 	certain bool // its tag says which release it is: a number, or latest
 }
 
-// add checks whether a container is a Kafka node, and puts it, or why it cannot be checked, in the result.
-func (t *tree) add(r *Result, c container) {
+// readContainer puts a container of a supported form, or why it cannot be checked, in the result.
+func (t *tree) readContainer(r *Result, c container) {
 	c.image = parseImage(c.Image)
 	c.family, c.known = familyOf(c.image, c.env)
 	if r.Err != nil {
@@ -101,6 +101,10 @@ func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
 	}
 	if !c.certain && props.has("zookeeper.connect") && !props.has("process.roles") {
 		c.Release = new(release.V3_9) // the last that has ZooKeeper
+	}
+	if mount := c.configMount(); mount != nil && strings.HasPrefix(mount.source, ".") && !tooOld && !changes {
+		r.addMounted(c.Name, mount.source)
+		return
 	}
 	if why := c.undecided(props, tooOld, changes); why != "" {
 		r.leaveOut(c.Name, "%s", why)
@@ -159,8 +163,6 @@ func (c *container) undecided(props settings, tooOld, changes bool) string {
 		return "the container's command modifies the configuration"
 	case c.missing != "":
 		return c.missing
-	case mount != nil && strings.HasPrefix(mount.source, "."):
-		return "server.properties is mounted from " + mount.source + ", which is checked separately"
 	case mount != nil:
 		return "a server.properties may be mounted at " + mount.target
 	case missing >= 0 && c.rules() < release.V3_5:

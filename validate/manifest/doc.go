@@ -104,6 +104,10 @@ type Result struct {
 	LeftOut, Unknown []finding.Skipped
 	Scattered        bool     // parts of a cluster stand in other files, so that there may be more elsewhere
 	Unread           []string // resources of operators that are not read, such as "Kafka of platform.confluent.io"
+
+	Mounted []Mounted // the nodes that are configured by a file of the host
+	Merged  bool      // the file was read as a part of another file's nodes
+
 	// Notes say what was assumed.
 	Notes    []string
 	Template bool  // the file is a template of YAML (Helm, Jinja), which has to be rendered first

@@ -118,6 +118,13 @@ func (res resource) read() {
 		res.workload(kind, res.get(at...))
 	case kind == "Kafka" && group == "kafka.strimzi.io":
 		res.strimzi()
+	case kind == "KafkaNodePool":
+		cluster := res.text("metadata", "labels", "strimzi.io/cluster")
+		if len(res.named("Kafka", cluster)) > 0 {
+			res.result.Merged = true
+		} else {
+			res.result.leaveOut("KafkaNodePool/"+res.name(), "its Kafka resource is not in the given files")
+		}
 	case otherOperators().MatchString(kind):
 		res.result.Unread = append(res.result.Unread, kind+" of "+group)
 	}
@@ -194,6 +201,9 @@ func (p pod) links(c *container) {
 		return
 	}
 	for _, service := range p.resources {
+		if service.text("kind") != "Service" {
+			continue
+		}
 		name := service.name()
 		if path.Dir(service.File) != path.Dir(p.File) || !service.is("Service", name, p.namespace()) ||
 			service.text("spec", "clusterIP") == "None" || service.text("spec", "type") == "ExternalName" {

@@ -24,6 +24,9 @@ func show(result Result) string {
 	for _, n := range result.LeftOut {
 		fmt.Fprintf(&b, "left out %s: %s\n", n.What, n.Because)
 	}
+	for _, m := range result.Mounted {
+		fmt.Fprintf(&b, "mounted %s: %s\n", m.Node, m.File)
+	}
 	for _, s := range result.Unknown {
 		fmt.Fprintf(&b, "unknown %s: %s\n", s.What, s.Because)
 	}

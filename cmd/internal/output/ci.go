@@ -124,7 +124,11 @@ func JUnit(out io.Writer, report *validate.Report, o Options) error {
 
 func (s *junitSuite) add(f finding.Finding, failLevel finding.Severity) {
 	c := junitCase{Name: fmt.Sprintf("%s line %d", f.Rule, f.Line), ClassName: f.File, File: f.File, Line: f.Line}
-	if f.Severity >= failLevel && f.Rule != notChecked {
+	fails := f.Severity >= failLevel
+	if f.Rule == validate.NotCheckedRule {
+		fails = f.Severity == finding.Error // --fail-on-unchecked decides, not --fail-level
+	}
+	if fails {
 		c.Failure = &junitDetail{f.MessageWithEvidence(), f.Severity.String(), position(f.Place) + ": " + advice(f)}
 		s.Failures++
 	} else {
@@ -195,7 +199,10 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 		result["suppressions"] = []object{{"kind": kind, "justification": f.Reason}}
 		results = append(results, result)
 	}
-	for _, f := range everything(&validate.Report{Files: report.Files, NotChecked: report.NotChecked}) {
+	for _, f := range everything(report) {
+		if f.Rule != validate.NotCheckedRule && f.Rule != "unreadable" {
+			continue
+		}
 		notes = append(notes, object{"level": sarifLevels[f.Severity], "message": sarifText(f.MessageWithEvidence()), "locations": []object{locate(finding.Place{File: f.File})}})
 	}
 	return encode.JSON(out, "  ").Encode(object{

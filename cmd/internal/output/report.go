@@ -68,9 +68,6 @@ func byFile(report *validate.Report) (paths []string, findings map[string][]find
 	return paths, findings
 }
 
-// notChecked stands for a rule where forms have only findings.
-const notChecked = "not-checked"
-
 // everything returns the findings of a report, before them one for each file that could not be read, and behind them one for all else that was not
 // checked.
 func everything(report *validate.Report) []finding.Finding {
@@ -84,13 +81,7 @@ func everything(report *validate.Report) []finding.Finding {
 		}
 	}
 	all = append(all, report.Findings...)
-	for _, s := range report.NotChecked {
-		all = append(all, finding.Finding{
-			Rule: notChecked, Message: s.What + " was not checked: " + s.Because,
-			Place: finding.Place{File: s.File, Line: 1},
-		})
-	}
-	return all
+	return append(all, uncheckedFindings(report)...)
 }
 
 // advice returns the message with why and how to fix it, one to a line.

@@ -355,12 +355,8 @@ func (t *textReport) clusters(clusters []validate.ClusterSummary) {
 }
 
 func (t *textReport) sum(report *validate.Report) {
-	switch {
-	case len(report.Files) == 0 && len(report.NotChecked) > 0:
-		t.b.WriteString("Nothing was checked. See the notes above.\n")
-		return
-	case len(report.Files) == 0:
-		t.b.WriteString("No Kafka node configuration was found.\n")
+	if len(report.Files) == 0 {
+		t.noNode(report)
 		return
 	}
 	refused, unread := 0, 0
@@ -395,10 +391,11 @@ func (t *textReport) sum(report *validate.Report) {
 	if unread > 0 {
 		fmt.Fprintf(&t.b, "%s could not be read.\n", text.Count(unread, "file"))
 	}
-	if n := len(report.NotChecked); n > 0 {
+	if len(report.NotChecked) > 0 {
 		fmt.Fprintf(&t.b, "The result is incomplete (%s not checked). The notes above give the reasons.\n",
-			text.Count(n, "item"))
+			countUnchecked(report))
 	}
+	t.b.WriteString(Incomplete(report))
 	if n := len(report.Suppressed); n > 0 {
 		fmt.Fprintf(&t.b, "Not shown: %s suppressed by %s.\n", text.Count(n, "finding"), suppressors(report))
 	}

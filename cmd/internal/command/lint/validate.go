@@ -36,6 +36,8 @@ type validateOptions struct {
 	overrides                 cli.Overrides
 	rendering                 renderOptions
 
+	failOnUnchecked bool
+
 	detected whichkafka.Answer // set by findRelease
 }
 
@@ -62,6 +64,10 @@ PATH is a file, a directory, a glob pattern, or - for standard input. These inpu
 --render runs your helm or kustomize (or kubectl) program, without plugins or downloads. Findings
 point to the values file, template, base or patch. Pass a chart's values files with --values.
 
+Other files that configure a KRaft node, such as templates, Dockerfiles and Terraform files, are
+listed as not checked, with the reason and the next step. They do not change the exit code unless
+you pass --fail-on-unchecked.
+
 The command works out which nodes belong to the same cluster, and shows the grouping in its report.
 To treat all nodes as one cluster, pass --cluster.
 
@@ -81,7 +87,8 @@ pass --baseline FILE on later runs.
 
 Exit codes:
   0  no finding has the --fail-level severity or higher (by default, no errors were found)
-  1  at least one finding has the --fail-level severity or higher
+  1  at least one finding has the --fail-level severity or higher, or --fail-on-unchecked is set
+     and a node was not checked or no node was found
   2  the arguments are invalid, or a file that you passed cannot be read`,
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties
@@ -116,6 +123,8 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "",
 		"exit with code 1 for findings of this `severity` or higher: error, warning or info", "error", "warning",
 		"info")
+	flags.BoolVar(&o.failOnUnchecked, "fail-on-unchecked", false,
+		"exit with code 1 if a node could not be checked, or if no node was found")
 	app.RegisterForms(cmd, output.Names...)
 	flags.StringVar(&o.ClusterID, "cluster-id", "",
 		"require this cluster `ID` in every meta.properties (implies --cluster)")
@@ -172,7 +181,10 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 	}
 	report := validate.Check(found.Sources, o.Options)
 	report.ReleaseFrom = from
-	report.Notes, report.NotChecked = append(report.Notes, found.Notes...), append(report.NotChecked, found.NotChecked...)
+	found.Ignore(o.Settings)
+	report.Notes = append(report.Notes, found.Summary()...)
+	report.NotChecked = append(report.NotChecked, found.NotChecked...)
+	report.FailOnUnchecked = o.failOnUnchecked
 	if o.writeBaseline {
 		return writeBaseline(app, o.baseline, report)
 	}
@@ -202,6 +214,9 @@ func runValidate(app *cli.App, o *validateOptions, given func(flag string) bool,
 func reportExit(report *validate.Report, failLevel finding.Severity) error {
 	if report.Unreadable() {
 		return &cli.ExitError{Code: cli.ExitUsage}
+	}
+	if report.FailsAsIncomplete() {
+		return cli.Verdict(nil, false)
 	}
 	return cli.Verdict(nil, !slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Severity >= failLevel }))
 }
@@ -238,6 +253,9 @@ func (o *validateOptions) complete(app *cli.App, given func(string) bool, found 
 		}
 	}
 	o.Partial, o.Metas = o.Partial || found.Partial, found.Metas
+	if !given("fail-on-unchecked") && o.Settings != nil {
+		o.failOnUnchecked = o.Settings.FailOnUnchecked
+	}
 	if !given("profile") && o.Settings != nil {
 		o.profile = o.Settings.Profile
 	}
@@ -337,7 +355,10 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 		if err := writeFixes(fixes); err != nil {
 			return nil, err
 		}
+		before := report
 		report = validate.Check(sources, o.Options)
+		report.NotChecked = before.NotChecked
+		report.FailOnUnchecked = before.FailOnUnchecked
 		shown += fmt.Sprintf("Fixed %s in %s (%d remaining).\n", text.Count(fixed, "finding"), text.Count(len(fixes),
 			"file"), len(report.Findings))
 	} else if len(report.Findings) == 0 {
@@ -354,6 +375,7 @@ func fixFiles(app *cli.App, o *validateOptions, sources []validate.Source, repor
 		shown += fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
 			".properties files.\n", text.Count(left, "node"))
 	}
+	shown += output.Incomplete(report)
 	_, err := io.WriteString(app.Out, shown)
 	return report, err
 }

@@ -286,16 +286,17 @@ func addSettings(pages map[string][]byte) error {
 		return object{"type": "object", "additionalProperties": false, "properties": properties}
 	}
 	ignore := closed(object{
-		"rule":   object{"description": "the rule whose findings are accepted; * for all", "enum": slugs},
+		"rule":   object{"description": "the rule whose findings are accepted; * for all", "enum": append(slugs, validate.NotCheckedRule)},
 		"path":   object{"description": "a file, a directory or a pattern; all files without it", "type": "string"},
 		"reason": object{"description": "why they are accepted", "type": "string"},
 	})
 	ignore["required"] = []string{"rule"}
 	schema := closed(object{
-		"kafka-version": object{"description": "the Kafka release of the nodes, such as \"3.9\"", "type": []string{"string", "number"}},
-		"profile":       object{"description": "which rules apply", "enum": []validate.Profile{validate.DefaultProfile, validate.Production}},
-		"severities":    closed(rules),
-		"ignore":        object{"type": "array", "items": ignore},
+		"kafka-version":     object{"description": "the Kafka release of the nodes, such as \"3.9\"", "type": []string{"string", "number"}},
+		"profile":           object{"description": "which rules apply", "enum": []validate.Profile{validate.DefaultProfile, validate.Production}},
+		"severities":        closed(rules),
+		"fail-on-unchecked": object{"description": "fail if a node was not checked", "type": "boolean"},
+		"ignore":            object{"type": "array", "items": ignore},
 	})
 	schema["$schema"], schema["title"] = "https://json-schema.org/draft/2020-12/schema", "Settings of kraftctl validate: "+validate.SettingsName
 	text, err := json.MarshalIndent(schema, "", "  ")

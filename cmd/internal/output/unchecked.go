@@ -1,0 +1,100 @@
+package output
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/filekind"
+)
+
+// noNode writes the summary of a run that had nothing to check. Such a run passes by default,
+// so the summary must not look like a success.
+func (t *textReport) noNode(report *validate.Report) {
+	severity := noNodeSeverity(report)
+	fmt.Fprintf(&t.b, "%s no Kafka node was checked\n", t.severity[severity](severity.String()+":"))
+	if len(report.NotChecked) > 0 {
+		t.b.WriteString("Nothing was checked. See the notes above.\n")
+	} else {
+		t.b.WriteString("No Kafka node configuration was found.\n")
+	}
+
+	if report.FailOnUnchecked {
+		t.b.WriteString(Incomplete(report))
+	} else {
+		t.b.WriteString("To make such a run fail, pass --fail-on-unchecked.\n")
+	}
+}
+
+func noNodeSeverity(report *validate.Report) finding.Severity {
+	if report.FailOnUnchecked {
+		return finding.Error
+	}
+	return finding.Warning
+}
+
+// Incomplete returns the line that explains why --fail-on-unchecked fails a run, or "" if the
+// flag does not fail the run.
+func Incomplete(report *validate.Report) string {
+	switch {
+	case !report.FailsAsIncomplete():
+		return ""
+	case report.NoNodeChecked():
+		return "The run failed because fail-on-unchecked is set and no node was checked.\n"
+	}
+	return "The run failed because fail-on-unchecked is set and not all nodes were checked.\n"
+}
+
+// countUnchecked returns a phrase such as "2 files and 1 node".
+func countUnchecked(report *validate.Report) string {
+	counts := map[string]int{}
+	for _, skipped := range report.NotChecked {
+		switch skipped.Kind {
+		case "":
+			counts["item"]++
+		case filekind.Node.Noun:
+			counts["node"]++
+		default:
+			counts["file"]++
+		}
+	}
+
+	var phrases []string
+	for _, noun := range []string{"file", "node", "item"} {
+		if counts[noun] > 0 {
+			phrases = append(phrases, text.Count(counts[noun], noun))
+		}
+	}
+	return text.And(phrases)
+}
+
+// uncheckedFindings describes what was not checked, for formats that have only findings.
+func uncheckedFindings(report *validate.Report) []finding.Finding {
+	var all []finding.Finding
+	for _, skipped := range report.NotChecked {
+		f := finding.Finding{
+			Rule:    validate.NotCheckedRule,
+			Message: skipped.What + " was not checked: " + skipped.Because,
+			Place:   finding.Place{File: skipped.File, Line: 1},
+		}
+		if skipped.Fix != "" {
+			f.Message = strings.TrimSuffix(f.Message, ".") + ". " + skipped.Fix
+		}
+		if report.FailOnUnchecked && skipped.IsNode() {
+			f.Severity = finding.Error
+		}
+		all = append(all, f)
+	}
+
+	if len(report.Files) == 0 && len(report.Findings) == 0 {
+		all = append(all, finding.Finding{
+			Rule:     validate.NotCheckedRule,
+			Severity: noNodeSeverity(report),
+			Message:  "no Kafka node was checked",
+			Place:    finding.Place{File: "."},
+		})
+	}
+	return all
+}

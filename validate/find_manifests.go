@@ -1,0 +1,161 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/filekind"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// AddManifests adds the nodes in manifests that do not come from files, such as the objects
+// of a running Kubernetes cluster. They cannot refer to anything on this machine.
+func (f *Found) AddManifests(files []manifest.File) {
+	for _, result := range manifest.Read(files, manifest.Surroundings{}) {
+		if result.Err != nil {
+			f.Sources = append(f.Sources, Source{Path: result.File, Err: result.Err})
+		}
+
+		// Other workloads may belong to the same Kafka cluster.
+		result.Scattered = true
+		f.addNodes(result)
+	}
+}
+
+// addManifestFiles adds the nodes in Compose files, Kubernetes manifests and scripts.
+func (f *finder) addManifestFiles(files []*inputFile) {
+	files = only(files, func(file *inputFile) bool { return file.format == manifestFormat && file.err == nil })
+	manifests := make([]manifest.File, len(files))
+	for i, file := range files {
+		manifests[i] = manifest.File{Name: file.name, Data: file.text}
+		if manifest.Mentions(file.text) {
+			f.restrict(file.authority)
+		}
+	}
+
+	around := manifest.Surroundings{ReadFile: f.beside, Owner: f.owner}
+	if f.env != nil {
+		around.Env = f.lookupEnv
+	}
+	results := manifest.Read(manifests, around)
+
+	propertiesFiles := slices.Clone(f.Sources)
+	for i, result := range results {
+		f.reportUnread(files[i], result)
+		f.addNodes(result)
+		f.addMounted(result, propertiesFiles)
+		if len(result.Nodes)+len(result.Mounted) > 0 || result.Merged {
+			f.cover(result.File)
+		}
+	}
+
+	f.Notes = append(f.Notes, detectedVersions(results)...)
+	if f.envWithheld {
+		f.Notes = append(f.Notes, "variables were not read from root's environment, because other users can write "+
+			"to the YAML files")
+	}
+}
+
+// reportUnread reports a manifest that could not be read, completely or in part.
+func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
+	switch {
+	case result.Err != nil && file.named:
+		f.Sources = append(f.Sources, Source{Path: file.name, Err: result.Err})
+	case result.Err != nil && manifest.IsYAML(file.name) && (file.kind != nil || manifest.Certain(file.text)):
+		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.InvalidYAML, result.Err.Error()))
+	case result.Template && (file.kind == filekind.YAML || file.kind == nil && file.named):
+		file.kind = filekind.Template
+	case len(result.Unread) > 0:
+		kinds := slices.Compact(slices.Sorted(slices.Values(result.Unread)))
+		reason := "kraftctl does not support " + text.And(kinds)
+		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Operator, reason))
+	}
+}
+
+// addMounted reports the nodes whose configuration is a mounted file that is not among the
+// checked sources.
+func (f *Found) addMounted(result manifest.Result, checked []Source) {
+	for _, mounted := range result.Mounted {
+		isChecked := slices.ContainsFunc(checked, func(s Source) bool {
+			name := filepath.Clean(s.Path)
+			return name == mounted.File || strings.HasPrefix(name, mounted.File+string(filepath.Separator))
+		})
+		if !isChecked {
+			f.NotChecked = append(f.NotChecked, finding.Skipped{
+				File:    result.File,
+				What:    mounted.Node,
+				Kind:    filekind.Node.Noun,
+				Because: "its configuration is mounted from " + mounted.File,
+				Fix:     "Also pass that path to 'kraftctl validate'.",
+			})
+		}
+	}
+}
+
+// addNodes adds the nodes of a Compose file or a manifest as sources. The cluster ID with which
+// a container formats its storage becomes a meta.properties.
+func (f *Found) addNodes(result manifest.Result) {
+	hasProfile := func(n manifest.Node) bool { return n.Profile != "" }
+	isIncomplete := len(result.LeftOut)+len(result.Mounted) > 0 || slices.ContainsFunc(result.Nodes, hasProfile)
+
+	uses := map[string]int{}
+	deployments := map[string]*Deployment{}
+	for _, n := range result.Nodes {
+		// A slash in the name would be mistaken for a directory.
+		name := result.File + "#" + strings.NewReplacer("/", ".", " ", ".").Replace(strings.TrimPrefix(n.Name, "service "))
+		uses[name]++
+		if uses[name] > 1 {
+			name = fmt.Sprintf("%s~%d", name, uses[name])
+		}
+
+		// The files do not show which profiles run together.
+		if deployments[n.Profile] == nil {
+			deployments[n.Profile] = &Deployment{File: result.File, LeftOut: isIncomplete, Scattered: result.Scattered}
+		}
+		f.Sources = append(f.Sources,
+			Source{Path: name, Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[n.Profile]})
+
+		if n.ClusterID != "" {
+			meta := "version=0\ncluster.id=" + n.ClusterID + "\n" // version 0 does not require a node ID
+			f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte(meta), Given: &n.ClusterIDPlace})
+		}
+	}
+
+	for _, skipped := range result.LeftOut {
+		skipped.Kind = filekind.Node.Noun
+		skipped.Fix = cmp.Or(skipped.Fix, filekind.Node.Fix)
+		f.NotChecked = append(f.NotChecked, skipped)
+	}
+	f.NotChecked = append(f.NotChecked, result.Unknown...)
+	for _, note := range result.Notes {
+		f.Notes = append(f.Notes, result.File+": "+note)
+	}
+}
+
+// detectedVersions returns a note for each image that determined the Kafka version of a node.
+func detectedVersions(results []manifest.Result) []string {
+	versions := map[string]string{}
+	for _, result := range results {
+		for _, n := range result.Nodes {
+			if n.Release != nil && n.Image != "" {
+				versions[n.Image] = n.Release.String()
+			}
+		}
+	}
+
+	var notes []string
+	for _, image := range slices.Sorted(maps.Keys(versions)) {
+		source := "image " + image
+		if strings.HasPrefix(image, "Kafka ") { // a Strimzi resource has a version in place of an image
+			source = "a Strimzi resource that specifies " + image
+		}
+		notes = append(notes, "detected Kafka "+versions[image]+" from "+source)
+	}
+	return notes
+}

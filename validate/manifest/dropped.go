@@ -1,0 +1,130 @@
+package manifest
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Mounted is a node that reads its configuration from a file of the host.
+type Mounted struct {
+	Node string // the name of the node
+	File string // the mounted file or directory
+}
+
+// add puts a container in the result if it is a Kafka node. A node that cannot be checked is
+// reported with the reason; it is never dropped.
+func (t *tree) add(r *Result, c container) {
+	before := r.containerCount()
+	t.readContainer(r, c)
+	if r.Err != nil || r.containerCount() > before || !c.looksLikeNode() || c.mountsNodeConfigMap() {
+		return
+	}
+
+	if source := c.mountedFromHost(); source != "" {
+		r.addMounted(c.Name, source)
+	} else {
+		r.leaveOut(c.Name, "%s", c.whyUnchecked())
+	}
+}
+
+// containerCount returns the number of containers that the result accounts for.
+func (r *Result) containerCount() int { return len(r.Nodes) + len(r.LeftOut) + len(r.Mounted) }
+
+// addMounted records a node whose configuration is at a path relative to the Compose file.
+func (r *Result) addMounted(name, source string) {
+	r.Mounted = append(r.Mounted, Mounted{Node: name, File: filepath.Join(filepath.Dir(r.File), source)})
+}
+
+var (
+	// serverImage matches the names of images that probably contain a Kafka server.
+	serverImage = text.LazyRegexp(`(^|/)((cp|apache|kraft)-)?kafka(-(kraft|native|broker|server))?$|/cp-server$`)
+	serverStart = text.LazyRegexp(`kafka-server-start|kafka\.Kafka\b|/docker/run\b|/kafka/run\.sh`)
+	// clientTool matches the commands of containers that only use the tools of a Kafka image.
+	clientTool = text.LazyRegexp(`kafka-(topics|configs|acls|console|consumer|producer|broker-api|storage|mirror)` +
+		`|connect-(distributed|standalone|mirror)|zookeeper|^(sleep|tail) `)
+)
+
+// looksLikeNode reports whether a container that yielded no node probably runs a KRaft node.
+func (c *container) looksLikeNode() bool {
+	hasVariable := func(suffix string) bool {
+		return slices.ContainsFunc(c.env, func(v setting) bool { return strings.HasSuffix(v.name, suffix) })
+	}
+	hasRoles := hasVariable("PROCESS_ROLES") || hasVariable("CONTROLLER_QUORUM_VOTERS")
+	command := strings.Join(c.words(), " ")
+	isServerImage := serverImage().MatchString(parseImage(c.Image).name)
+
+	switch {
+	case !hasRoles && (hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(command, "zookeeper")):
+		return false
+	case serverStart().MatchString(command):
+		return true
+	case clientTool().MatchString(command):
+		return false // it may share the variables of a node through a YAML anchor
+	case command == "":
+		return hasRoles || isServerImage
+	}
+	return hasRoles || isServerImage && c.mountedFromHost() != ""
+}
+
+// mountedFromHost returns the relative path of the file or directory that probably holds the
+// container's server.properties, or "" if there is none.
+func (c *container) mountedFromHost() string {
+	command := strings.Join(c.words(), " ")
+	directory := ""
+	for _, m := range c.mounts {
+		if !strings.HasPrefix(m.source, ".") {
+			continue
+		}
+		base := path.Base(m.target)
+		isNamedInCommand := strings.Contains(command, m.target) && serverStart().MatchString(command)
+		switch {
+		case base == "server.properties" || base == "kafka.properties":
+			return m.source
+		case isNamedInCommand && strings.HasSuffix(base, ".properties"):
+			return m.source
+		case slices.Contains([]string{"config", "kraft"}, base):
+			directory = m.source
+		}
+	}
+	return directory
+}
+
+// mountsNodeConfigMap reports whether the container's pod mounts a ConfigMap with the
+// configuration of a node. Such a ConfigMap is checked or reported by itself.
+func (c *container) mountsNodeConfigMap() bool {
+	if c.pod == nil {
+		return false
+	}
+	for _, volume := range c.pod.spec.list("volumes") {
+		configMap, why := c.pod.one("ConfigMap", volume.text("configMap", "name"))
+		if why != "" {
+			continue
+		}
+		for _, f := range configMap.pairs("data") {
+			if strings.HasSuffix(f.key.value, ".properties") && f.value.isServerProperties() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// whyUnchecked explains why a container that looks like a node yielded none.
+func (c *container) whyUnchecked() string {
+	family, _ := familyOf(parseImage(c.Image), c.env)
+	switch {
+	case c.missing != "":
+		return c.missing
+	case len(c.words()) > 0:
+		return "the configuration depends on the container's command"
+	case family == nil && c.Image == "":
+		return "the configuration depends on an image that the file does not name"
+	case family == nil:
+		return "kraftctl does not know how image " + c.Image + " configures Kafka"
+	}
+	return "the configuration is in the image or in a volume"
+}

@@ -1,0 +1,152 @@
+package validate
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+	"runtime"
+	"sync/atomic"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/validate/filekind"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// format says which reader a file goes to.
+type format int
+
+const (
+	noReader format = iota // the file can only be listed as not checked
+	metaFormat
+	propertiesFormat
+	manifestFormat
+)
+
+// inputFile is a file that may configure a node.
+type inputFile struct {
+	name   string
+	named  bool // the user named the file, so it is read whatever it looks like
+	format format
+	// kind is set if the content shows that the file configures a node.
+	kind *filekind.Kind
+
+	text      []byte // nil for noReader
+	authority fsx.Authority
+	err       error
+}
+
+const (
+	// sniffSize is how much of a file decides whether it is binary.
+	sniffSize = 4 << 10
+	// maxUnparsed is how much is searched of a file that no reader supports.
+	maxUnparsed = 1 << 20
+)
+
+// scanAll returns the relevant files among the candidates, in no particular order.
+func scanAll(fsys fsx.FS, candidates []string) []*inputFile {
+	var next atomic.Int64
+	files := make([]*inputFile, len(candidates))
+	each(runtime.GOMAXPROCS(0), func(int) {
+		s := scanner{fsys: fsys}
+		for i := next.Add(1) - 1; i < int64(len(candidates)); i = next.Add(1) - 1 {
+			files[i] = s.scan(candidates[i])
+		}
+	})
+	return only(files, func(file *inputFile) bool { return file != nil })
+}
+
+// scanner searches one file after another. Nearly all files of a repository are unrelated to
+// Kafka, so it reuses its buffers.
+type scanner struct {
+	fsys       fsx.FS
+	buffer     bytes.Buffer
+	classifier filekind.Classifier
+}
+
+// scan examines a file that was found in a directory. It returns nil if the file is irrelevant.
+func (s *scanner) scan(name string) *inputFile {
+	byName := filekind.ByName(name)
+	isExpected := byName == filekind.Properties || byName == filekind.YAML
+	limit := int64(maxUnparsed)
+	if isExpected {
+		limit = fsx.MaxRead + 1
+	}
+
+	content, err := s.peek(name, limit)
+	if err != nil && !isExpected {
+		// Executables, sockets and dangling links are normal among files of other kinds.
+		if errors.Is(err, fs.ErrPermission) {
+			return &inputFile{name: name, err: err}
+		}
+		return nil
+	}
+
+	file := inputFile{name: name, kind: s.classifier.Classify(name, content)}
+	switch {
+	case path.Base(name) == metaprops.Name:
+		file.format = metaFormat
+	case err != nil || len(content) > fsx.MaxRead:
+		file.format = propertiesFormat // reading the file reports the error
+	case byName == filekind.Properties && config.OfNode(content):
+		file.format = propertiesFormat
+	case (manifest.IsYAML(name) || manifest.IsScript(name)) && manifest.Mentions(content):
+		file.format = manifestFormat
+	case file.kind == nil:
+		return nil
+	default:
+		return new(file)
+	}
+
+	// The text that is checked must come from the same open file as its authority.
+	file.text, file.authority, file.err = readFile(s.fsys, nil, name)
+	return new(file)
+}
+
+// peek returns the start of a text file. The result is valid until the next call.
+func (s *scanner) peek(name string, limit int64) ([]byte, error) {
+	file, err := s.fsys.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	s.buffer.Reset()
+	if _, err := s.buffer.ReadFrom(io.LimitReader(file, sniffSize)); err != nil {
+		return nil, err
+	}
+	if isBinary(s.buffer.Bytes()) {
+		return nil, errNotText
+	}
+	if s.buffer.Len() == sniffSize {
+		_, err = s.buffer.ReadFrom(io.LimitReader(file, limit-sniffSize))
+	}
+	return s.buffer.Bytes(), err
+}
+
+// readNamed reads a file that the user named, or standard input.
+func readNamed(fsys fsx.FS, in io.Reader, file *inputFile) {
+	if file.err != nil {
+		return
+	}
+	file.text, file.authority, file.err = readFile(fsys, in, file.name)
+	file.kind = new(filekind.Classifier).Classify(file.name, file.text)
+
+	byName := filekind.ByName(file.name)
+	switch {
+	case path.Base(file.name) == metaprops.Name:
+		file.format = metaFormat
+	case file.name == Stdin && manifest.LooksLikeYAML(file.text):
+		file.format = manifestFormat
+		file.kind = new(filekind.Classifier).Classify("stdin.yaml", file.text)
+	case manifest.IsYAML(file.name) || manifest.IsScript(file.name) || byName == filekind.JSON:
+		file.format = manifestFormat
+	case file.kind == nil || file.kind == filekind.Properties || file.kind == filekind.Config:
+		file.format = propertiesFormat
+	case file.kind == filekind.Template && config.OfNode(file.text) && !isTemplate(file.text):
+		file.format = propertiesFormat
+	}
+}

@@ -1,0 +1,160 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/filekind"
+	"github.com/kraftctl/kraftctl/validate/render"
+)
+
+// NotCheckedRule stands in for a rule name where something that was not checked is reported
+// or ignored like a finding.
+const NotCheckedRule = "not-checked"
+
+// uncheckedFile describes a file from which no node was checked. An empty reason stands for
+// the usual reason of the kind.
+func uncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skipped {
+	return finding.Skipped{
+		File:    name,
+		What:    name,
+		Kind:    kind.Noun,
+		Because: cmp.Or(reason, kind.Reason),
+		Fix:     strings.Replace(kind.Fix, "FILE", render.Argument(name), 1),
+	}
+}
+
+// listUnchecked is the safety net: it lists the files that configure a node, but that neither
+// contributed to a checked node nor were reported already.
+func (f *finder) listUnchecked(files []*inputFile) {
+	for _, source := range f.Sources {
+		f.cover(source.Path)
+		for _, line := range source.Container.Lines {
+			f.cover(line.File)
+		}
+	}
+	for _, skipped := range slices.Concat(f.NotChecked, f.unchecked) {
+		f.cover(skipped.File)
+	}
+
+	for _, file := range files {
+		switch {
+		case f.covered[filepath.Clean(file.name)]:
+		case file.kind != nil:
+			f.unchecked = append(f.unchecked, uncheckedFile(file.name, file.kind, ""))
+		case file.named:
+			f.Notes = append(f.Notes, "found no Kafka node in "+file.name)
+		}
+	}
+	f.NotChecked = append(f.NotChecked, f.unchecked...)
+}
+
+// cover records that a file needs no entry of its own in the list of unchecked files.
+func (f *finder) cover(name string) { f.covered[filepath.Clean(name)] = true }
+
+// summarizeFiles returns one line for each kind of unchecked file.
+func summarizeFiles(files []finding.Skipped) []string {
+	var lines []string
+	// Fixes that differ only in the file name share a line, which shows the first one.
+	key := func(s finding.Skipped) string {
+		return s.Kind + "\n" + strings.Replace(s.Fix, " "+render.Argument(s.File), "", 1)
+	}
+	for _, same := range groupBy(files, key) {
+		first := same[0]
+		subject := text.Count(len(same), first.Kind) + " " + wasOrWere(len(same)) + " not checked"
+		names := text.Each(same, func(s finding.Skipped) string { return s.File })
+
+		if slices.ContainsFunc(same, func(s finding.Skipped) bool { return s.Because != first.Because }) {
+			names = text.Each(same, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
+			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, firstFew(names, 5), first.Fix))
+		} else {
+			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, firstFew(names, 3), first.Because, first.Fix))
+		}
+	}
+	return lines
+}
+
+// summarizeNodes returns the lines for the unchecked nodes and settings of files that were
+// read: one for each reason and file, or one for a reason that many files share.
+func summarizeNodes(skipped []finding.Skipped) []string {
+	const maxFiles = 3
+	var lines []string
+	for _, sameReason := range groupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
+		first := sameReason[0]
+		explanation := first.Because
+		if first.Fix != "" {
+			explanation = strings.TrimSuffix(explanation, ".") + ". " + first.Fix
+		}
+
+		byFile := groupBy(sameReason, func(s finding.Skipped) string { return s.File })
+		if len(byFile) > maxFiles {
+			files := text.Each(byFile, func(same []finding.Skipped) string { return same[0].File })
+			count := text.Count(len(sameReason), cmp.Or(first.Kind, "setting"))
+			lines = append(lines, fmt.Sprintf("%s in %s were not checked: %s",
+				count, firstFew(files, maxFiles), explanation))
+			continue
+		}
+		for _, same := range byFile {
+			names := text.Each(same, func(s finding.Skipped) string { return s.What })
+			lines = append(lines, fmt.Sprintf("%s: %s %s not checked: %s",
+				same[0].File, firstFew(names, 6), wasOrWere(len(names)), explanation))
+		}
+	}
+	return lines
+}
+
+func wasOrWere(count int) string {
+	if count == 1 {
+		return "was"
+	}
+	return "were"
+}
+
+// firstFew lists the first names and counts the others.
+func firstFew(names []string, limit int) string {
+	if len(names) > limit {
+		names = append(names[:limit:limit], fmt.Sprintf("%d more", len(names)-limit))
+	}
+	return text.And(names)
+}
+
+// NoNodeChecked reports whether the run checked no node at all.
+func (r *Report) NoNodeChecked() bool {
+	return !slices.ContainsFunc(r.Files, func(f File) bool { return f.Error == "" })
+}
+
+// HasUncheckedNodes reports whether a whole node or file was not checked. A single setting
+// with an unknown value does not count.
+func (r *Report) HasUncheckedNodes() bool {
+	return slices.ContainsFunc(r.NotChecked, finding.Skipped.IsNode)
+}
+
+// FailsAsIncomplete reports whether the run fails because of what it did not check.
+func (r *Report) FailsAsIncomplete() bool {
+	return r.FailOnUnchecked && (r.NoNodeChecked() || r.HasUncheckedNodes())
+}
+
+// Ignore removes what the settings accept as not checked.
+func (f *Found) Ignore(settings *Settings) {
+	if settings == nil {
+		return
+	}
+	isIgnored := func(s finding.Skipped) bool {
+		return slices.ContainsFunc(settings.Ignores, func(i Ignore) bool {
+			return (i.Rule == NotCheckedRule || i.Rule == "*") && i.matches(s.File)
+		})
+	}
+	f.NotChecked = slices.DeleteFunc(f.NotChecked, isIgnored)
+}
+
+// Summary returns the notes, followed by a short description of what was not checked.
+func (f *Found) Summary() []string {
+	isFile := func(s finding.Skipped) bool { return s.IsNode() && s.Kind != filekind.Node.Noun }
+	nodes := slices.DeleteFunc(slices.Clone(f.NotChecked), isFile)
+	return slices.Concat(f.Notes, summarizeNodes(nodes), summarizeFiles(only(f.NotChecked, isFile)))
+}
