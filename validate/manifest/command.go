@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -15,7 +16,7 @@ import (
 
 // maxScriptWork limits the [shell.Result.Work] of all containers in a file. A small file
 // can define thousands of containers with replicas and YAML aliases.
-const maxScriptWork = 64 << 20
+const maxScriptWork = 24 << 20
 
 // command is the interpreted command of a container.
 type command struct {
@@ -25,19 +26,31 @@ type command struct {
 	env      map[string]string  // the variables before the command runs
 	unknowns map[string]setting // what the placeholders stand for
 	// sources are the values in the manifests that the command consists of or has read.
-	sources []*node
+	sources    []*node
+	readsFiles bool // some of the sources are files
+
+	effects     [][]string            // see [shell.Result.Effects]
+	initEffects [][]string            // the effects of the init containers that write files
+	prepared    map[volumeFile]string // the files of the init containers; nil until one is needed
 }
 
 // interpret follows the container's command until it starts the program that isTarget selects.
 func (c *container) interpret(r *Result, isTarget func(args []string) bool) *command {
-	cmd := &command{env: map[string]string{}, unknowns: map[string]setting{}}
+	cmd := &command{unknowns: map[string]setting{}}
+	c.run(r, cmd, isTarget)
+	return cmd
+}
+
+// run interprets the container's command and stores the outcome in cmd.
+func (c *container) run(r *Result, cmd *command, isTarget func(args []string) bool) shell.Result {
+	cmd.env = map[string]string{}
 	words := c.words()
 	if len(words) == 0 {
-		return cmd
+		return shell.Result{}
 	}
 	if r.scriptWork > maxScriptWork {
 		cmd.err = shell.ErrTooComplex
-		return cmd
+		return shell.Result{}
 	}
 
 	for _, v := range c.env {
@@ -52,6 +65,7 @@ func (c *container) interpret(r *Result, isTarget func(args []string) bool) *com
 		HasMoreEnv: c.missing != "",
 		Hostname:   cmd.encode(host),
 		IsTarget:   isTarget,
+		ReadFile:   func(name string) (string, bool) { return c.readFile(r, cmd, name) },
 	}
 
 	if c.pod != nil {
@@ -59,20 +73,17 @@ func (c *container) interpret(r *Result, isTarget func(args []string) bool) *com
 			words[i] = cmd.expandReferences(word)
 		}
 		cmd.sources = slices.Concat(c.spec.list("command"), c.spec.list("args"))
-		environment.ReadFile = func(name string) (string, bool) {
-			file := c.configMapFile(name)
-			if file != nil && !slices.Contains(cmd.sources, file) {
-				cmd.sources = append(cmd.sources, file)
-			}
-			return file.text(), file != nil
-		}
 	}
 
 	result, err := shell.Interpret(words, environment)
 	r.scriptWork += result.Work
+	if errors.Is(err, shell.ErrTooComplex) {
+		r.scriptWork += maxScriptWork / 3 // the other replicas would take as long to fail
+	}
 	cmd.starts = result.Starts
+	cmd.effects = result.Effects
 	cmd.err = err
-	return cmd
+	return result
 }
 
 // encode returns the value of a variable, or a new placeholder if the value is unknown.
@@ -178,14 +189,16 @@ func (t *tree) placeOf(word string, sources []*node, fallback finding.Place) fin
 		// not more than it has words and line breaks.
 		lines := t.lines[source.File]
 		last := source.Line + strings.Count(source.value, " ") + 2*strings.Count(source.value, "\n") + 1
-		for number := source.Line; number <= min(last, len(lines)); number++ {
+		for number := max(source.Line, 1); number <= min(last, len(lines)); number++ {
 			if column := indexOfWord(lines[number-1], word); column >= 0 {
 				at := place(source.File, lines, number, column+1)
 				at.Excerpt = release.HideSecrets(at.Excerpt)
 				return at
 			}
 		}
-		return source.Place
+		if source.Line > 0 {
+			return source.Place
+		}
 	}
 	return fallback
 }
@@ -217,23 +230,34 @@ func (f *family) startedBy(command string) bool {
 // mayStartKafka distinguishes a Kafka node from a tool that runs in Kafka's image.
 func (c *container) mayStartKafka(cmd *command) bool {
 	line := strings.Join(c.words(), " ")
-	return len(cmd.starts) > 0 || line == "" || strings.Contains(line, "kafka-server-start") || c.family.startedBy(line)
+	namesStart := func(text string) bool { return mentionsServerStart(text) || c.family.startedBy(text) }
+	return len(cmd.starts) > 0 || line == "" || namesStart(line) || cmd.err != nil && cmd.mentions(namesStart)
 }
 
 // applyCommand applies what the command does to the variables before it runs the image's
-// start script, such as export KAFKA_NODE_ID=${HOSTNAME##*-}. It reports whether the command
-// may also change the configuration in a way that cannot be followed.
-func (c *container) applyCommand(cmd *command) (changes bool) {
-	if len(cmd.starts) != 1 {
-		c.scripted = len(c.words()) > 0
-		readsConfigMap := len(cmd.sources) > len(c.words())
-		return len(cmd.starts) > 1 || readsConfigMap || mayReconfigure(c.words())
+// start script, such as export KAFKA_NODE_ID=${HOSTNAME##*-}. If the command may also change
+// the configuration in a way that cannot be followed, it returns how.
+func (c *container) applyCommand(cmd *command) (change string) {
+	if len(cmd.starts) == 1 {
+		start := cmd.starts[0]
+		c.applyEnvironment(cmd, start)
+		c.scripted = c.scripted || len(start.Effects) > 0
+		return changeBy(start)
 	}
 
-	start := cmd.starts[0]
-	c.applyEnvironment(cmd, start)
-	c.scripted = c.scripted || len(start.Effects) > 0
-	return mayReconfigure(start.Args) || slices.ContainsFunc(start.Effects, mayReconfigure)
+	c.scripted = len(c.words()) > 0
+	switch {
+	case len(cmd.starts) > 1:
+		return "it starts Kafka in several ways, depending on a condition"
+	case !cmd.readsFiles && !mayReconfigure(c.words()):
+		return ""
+	case cmd.err != nil:
+		return cmd.err.Error()
+	}
+	if program := lastUnknownProgram(cmd.effects); program != nil {
+		return "it runs " + programOf(program) + ", which cannot be followed"
+	}
+	return "it cannot be followed to the start of Kafka"
 }
 
 // applyEnvironment replaces the container's variables with those that Kafka is started with.
@@ -265,9 +289,6 @@ var reconfiguringWords = []string{
 }
 
 func mayReconfigure(args []string) bool {
-	if len(args) > 0 && args[0] == shell.SetsUnknownVariables {
-		return true
-	}
 	line := strings.Join(args, " ")
 	return slices.ContainsFunc(reconfiguringWords, func(word string) bool { return strings.Contains(line, word) })
 }

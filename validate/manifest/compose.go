@@ -19,9 +19,10 @@ import (
 // project is a Compose file with its override.
 type project struct {
 	*tree
-	result *Result
-	layers []*node           // the services of each file
-	dotenv map[string]string // the variables of the .env file beside it
+	result  *Result
+	layers  []*node           // the services of each file
+	dotenv  map[string]string // the variables of the .env file beside it
+	configs *node             // the top-level configs
 }
 
 // composeName is a file that Compose reads when none is named, or merges into that.
@@ -48,6 +49,7 @@ func (t *tree) compose(results []Result) {
 				t.inspected(r, doc)
 			} else if services := doc.get("services"); doc.get("apiVersion") == nil && services != nil {
 				p := &project{tree: t, result: r, layers: []*node{services}, dotenv: map[string]string{}}
+				p.configs = doc.get("configs")
 				if base == r && override != nil && len(override.parsed.docs) > 0 {
 					override.Merged = true
 					p.layers = append(p.layers, override.parsed.docs[0].get("services"))
@@ -85,6 +87,9 @@ func (p *project) read() {
 			return s.nowhere(services, voter)
 		}
 		p.script(&s.container)
+		if strings.Contains(s.Image, "kafka") || isKRaft(s.env) {
+			s.composeFile = p.filesOf(s)
+		}
 		s.connect(clients)
 		s.Profile = p.inactive(s.profiles)
 		for i := range min(max(s.replicas, 1), maxReplica) {
@@ -105,6 +110,7 @@ type service struct {
 	replicas int
 	linked   bool // it has names of others that the others do not have
 	needs    []need
+	configs  []*node
 	// envFiles and own, the variables under environment, are those of all files and of the services it extends; the last of them wins.
 	envFiles []*node
 	own      settings
@@ -159,7 +165,7 @@ func (p *project) service(services *node, name string, s *service, depth int) {
 				*words = splitCommand(command.value)
 			}
 			for i, word := range *words {
-				(*words)[i] = strings.ReplaceAll(word, "$$", "$")
+				(*words)[i] = p.interpolateScript(word)
 			}
 		}
 	}
@@ -169,6 +175,7 @@ func (p *project) service(services *node, name string, s *service, depth int) {
 	for _, v := range from.list("volumes") {
 		s.mount(p.volume(v))
 	}
+	s.configs = append(s.configs, from.list("configs")...)
 	s.envFiles = append(s.envFiles, from.list("env_file")...)
 	p.variables(from, &s.own)
 }
@@ -217,7 +224,7 @@ func (p *project) inactive(profiles []string) string {
 
 var shellName = text.LazyRegexp(`^(/\S*/)?(ba|da)?sh$`)
 
-// script reads the script that a container runs when a file beside the Compose file is mounted for it.
+// script sets c.lost if the container runs a script that is mounted from a file that does not exist.
 func (p *project) script(c *container) {
 	words := c.words()
 	if len(words) > 1 && shellName().MatchString(words[0]) {
@@ -227,9 +234,8 @@ func (p *project) script(c *container) {
 	if i < 0 || p.around.ReadFile == nil || !c.env.has("KAFKA_PROCESS_ROLES") { // a script for topics or users is no node's
 		return
 	}
-	if text, err := p.around.ReadFile(filepath.Join(filepath.Dir(p.result.File), c.mounts[i].source)); err == nil {
-		c.entrypoint, c.command = []string{"sh", "-c", string(text)}, nil
-	} else if errors.Is(err, fs.ErrNotExist) {
+	_, err := p.around.ReadFile(filepath.Join(filepath.Dir(p.result.File), c.mounts[i].source))
+	if errors.Is(err, fs.ErrNotExist) {
 		c.lost = &c.mounts[i]
 	}
 }

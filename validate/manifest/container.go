@@ -36,6 +36,9 @@ type container struct {
 	health        healthCheck
 	hasExtraHosts bool // its /etc/hosts has additional entries
 
+	// composeFile returns the file that Compose mounts at a path, or nil. It is nil outside of Compose.
+	composeFile func(path string) *node
+
 	// startsDirectly is true if the container runs kafka-server-start and no unknown program before it.
 	startsDirectly bool
 
@@ -66,14 +69,18 @@ func (t *tree) readContainer(r *Result, c container) {
 	case t.addServer(r, c, cmd, tooOld):
 	case c.family == nil:
 		if len(cmd.starts) > 1 {
-			r.leaveOut(c.Name, "the arguments of kafka-server-start depend on a condition in the container")
-		} else if cmd.err != nil && strings.Contains(strings.Join(c.words(), " "), "kafka-server-start") {
-			r.leaveOut(c.Name, "%s", cmd.err)
+			r.leaveOut(c.Name, "the arguments of kafka-server-start depend on a condition in the container; %s",
+				checkGeneratedFile)
+		} else if cmd.err != nil && (slices.ContainsFunc(c.words(), mentionsServerStart) ||
+			cmd.mentions(mentionsServerStart)) {
+			r.leaveOut(c.Name, "%s; %s", cmd.err, checkGeneratedFile)
 		}
-	case c.known && c.pod != nil && c.mounted():
+	case c.known && c.pod != nil && (t.addPrepared(r, c, cmd) || c.mounted()):
 	case c.known && c.lost == nil && !c.mayStartKafka(cmd): // a tool run from the image of Kafka
 		if c.running && isKRaft(c.env) {
 			r.leaveOut(c.Name, "the container uses an unknown start script")
+		} else if script := cmd.unknownStartScript(); script != "" && isKRaft(c.env) {
+			r.leaveOut(c.Name, "the start script %s is not in the given files; %s", script, checkGeneratedFile)
 		}
 	case len(c.env) > maxVariables || len(r.Nodes) == maxNodes:
 		r.Err = errTooLarge
@@ -85,28 +92,30 @@ func (t *tree) readContainer(r *Result, c container) {
 // translate makes a node of a container whose properties come from its variables.
 func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
 	f := c.family
-	changes := c.applyCommand(cmd)
+	change := c.applyCommand(cmd)
 	props := f.translate(c.env, c.imagePlace)
 	if !c.known && props.get("log.dirs").place == c.imagePlace { // not from a variable
 		props.remove("log.dirs")
 	}
-	if len(props) == 0 && f.shipped != "" && c.known && c.missing == "" && !changes && c.configMount() == nil {
+	if len(props) == 0 && f.shipped != "" && c.known && c.missing == "" && change == "" && c.configMount() == nil {
 		props = shipped(f.shipped, c.imagePlace)
 	}
 	if len(props) == 0 {
 		if c.missing != "" && c.known {
 			r.leaveOut(c.Name, "%s", c.missing)
+		} else if change != "" && c.known && c.configMount() == nil {
+			r.leaveOut(c.Name, "%s", c.undecided(props, tooOld, change))
 		}
 		return // it has a server.properties of its own, which is checked as the file it is
 	}
 	if !c.certain && props.has("zookeeper.connect") && !props.has("process.roles") {
 		c.Release = new(release.V3_9) // the last that has ZooKeeper
 	}
-	if mount := c.configMount(); mount != nil && strings.HasPrefix(mount.source, ".") && !tooOld && !changes {
+	if mount := c.configMount(); mount != nil && strings.HasPrefix(mount.source, ".") && !tooOld && change == "" {
 		r.addMounted(c.Name, mount.source)
 		return
 	}
-	if why := c.undecided(props, tooOld, changes); why != "" {
+	if why := c.undecided(props, tooOld, change); why != "" {
 		r.leaveOut(c.Name, "%s", why)
 		return
 	}
@@ -150,7 +159,7 @@ func (t *tree) finish(r *Result, c *container) {
 }
 
 // undecided returns why a node is not checked: its image is too old, or the files do not say what its configuration is. It is empty when they do.
-func (c *container) undecided(props settings, tooOld, changes bool) string {
+func (c *container) undecided(props settings, tooOld bool, change string) string {
 	mount, roles := c.configMount(), props.get("process.roles")
 	missing := slices.IndexFunc(c.family.filledIn, func(key string) bool { return !props.has(key) })
 	switch {
@@ -159,8 +168,8 @@ func (c *container) undecided(props settings, tooOld, changes bool) string {
 			"KRaft", c.Image, release.Oldest())
 	case tooOld:
 		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
-	case changes:
-		return "the container's command modifies the configuration"
+	case change != "":
+		return "the container's command modifies the configuration (" + change + "); " + checkGeneratedFile
 	case c.missing != "":
 		return c.missing
 	case mount != nil:

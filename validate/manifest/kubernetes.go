@@ -105,6 +105,9 @@ var podPaths = map[string][]string{
 // podIndex is the label of a StatefulSet's pod that holds its ordinal (Kubernetes 1.28 on).
 const podIndex = "metadata.labels['apps.kubernetes.io/pod-index']"
 
+// podNameLabel is the label of a StatefulSet's pod that holds its name.
+const podNameLabel = "metadata.labels['statefulset.kubernetes.io/pod-name']"
+
 // otherOperators are the kinds of resources that operators besides Strimzi make Kafka nodes of.
 var otherOperators = text.LazyRegexp(`^(Kafka|KafkaCluster|KRaftController)$`)
 
@@ -269,7 +272,7 @@ func (p pod) valueFrom(from *node) (value, unknown string) {
 func (p pod) fieldRef(field string) (value, unknown string) {
 	namespace := p.namespace()
 	switch {
-	case field == "metadata.name" && !p.random:
+	case field == "metadata.name" && !p.random, field == podNameLabel && p.ordinal >= 0:
 		return p.name, ""
 	case field == "metadata.namespace" && namespace != "":
 		return namespace, ""

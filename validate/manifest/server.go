@@ -70,7 +70,8 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	case !isKRaft && (c.family != nil || content != shell.Computed):
 		return false
 	case content == shell.Computed:
-		err = errors.New("the content of the file that is passed to kafka-server-start is unknown")
+		err = fmt.Errorf("the content of the file %s that is passed to kafka-server-start is unknown",
+			showPath(args.file))
 	case tooOld:
 		err = fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft",
 			c.Image, release.Oldest())
@@ -80,11 +81,18 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	if err == nil {
 		unknown, err = t.writeServerConfig(&c, cmd, content, args.overrides)
 	}
-	if err == nil && runsUnknownProgram(start) && !hasNodeID(c.Text) {
+	if err == nil && (runsUnknownProgram(start) || len(cmd.initEffects) > 0) && !hasNodeID(c.Text) {
 		err = errors.New("the file has no node.id, so a program in the container probably completes it")
 	}
 	if err != nil {
-		r.leaveOut(c.Name, "%s", err)
+		reason := err.Error()
+		if program := lastUnknownProgram(slices.Concat(cmd.initEffects, start.Effects)); program != nil && !tooOld {
+			reason += " (" + programOf(program) + " cannot be followed)"
+		}
+		if !tooOld {
+			reason += "; " + checkGeneratedFile
+		}
+		r.leaveOut(c.Name, "%s", reason)
 		return true
 	}
 

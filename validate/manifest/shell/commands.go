@@ -16,6 +16,8 @@ const (
 	SetsUnknownVariables = "export"
 	// WritesFile is followed by the path and the text that is written.
 	WritesFile = ">"
+	// SourcesFile is followed by the path of a script whose content is unknown.
+	SourcesFile = "source"
 )
 
 // call interprets a command whose words have been expanded.
@@ -135,12 +137,22 @@ func (in *interpreter) source(args []string) status {
 	if len(args) == 0 {
 		return failure
 	}
-	if text := in.read(args[0]); IsKnown(text) {
+	if text := in.read(args[0]); hasKnownCommands(text) {
 		return in.script(text)
 	}
 	in.hasMoreEnv = true
-	in.effects = append(in.effects, []string{"source", args[0]})
+	in.effects = append(in.effects, []string{SourcesFile, args[0]})
 	return success
+}
+
+// hasKnownCommands reports whether only the values of assignments are unknown in a script.
+func hasKnownCommands(script string) bool {
+	for line := range strings.Lines(script) {
+		if !hasKnownKey(line) {
+			return false
+		}
+	}
+	return true
 }
 
 // utility interprets the programs whose behavior is known.
@@ -156,9 +168,9 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 		}
 		return in.call(args), true
 	case "test":
-		return evaluateTest(args), true
+		return in.test(args), true
 	case "[":
-		return evaluateTest(args[:max(len(args)-1, 0)]), true
+		return in.test(args[:max(len(args)-1, 0)]), true
 	case "true", "false":
 		return statusOf(name == "true"), true
 	case "echo":
@@ -178,13 +190,18 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 			in.write(file, in.stdin, slices.Contains(args, "-a"))
 		}
 		in.print(in.stdin)
-	case "cp":
-		return success, in.copyFile(operands(args))
-	case "sleep", "mkdir", "chmod", "chown", "chgrp":
+	case "cp", "mv":
+		return success, in.copyFiles(operands(args))
+	case "sed":
+		return success, in.sed(args)
+	case "awk":
+		return success, in.awk(args)
+	case "envsubst":
+		return success, in.envsubst(args)
+	case "sleep", "mkdir", "chmod", "chown", "chgrp", "touch", "sync":
 	case "grep", "ls", "date", "id", "cut", "tr", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
-		"nslookup", "basename", "dirname", "printenv":
-		in.print(Computed + "\n")
-		return eitherStatus, true
+		"nslookup", "basename", "dirname", "printenv", "uname", "stat", "ping", "diff", "whoami", "pwd":
+		return in.filter(name, args), true
 	default:
 		return eitherStatus, false
 	}
@@ -271,11 +288,15 @@ func (in *interpreter) unknownProgram(args []string) status {
 		return eitherStatus
 	}
 	for _, arg := range args[1:] {
-		in.spend(len(in.files))
+		if file := in.absolute(arg); in.read(file) != Computed {
+			in.files[file] = Computed
+		}
+	}
+
+	// The last argument of sed is a file, and an unknown path may be any of the files.
+	if name == "sed" && !IsKnown(args[len(args)-1]) && in.spend(len(in.files)) {
 		for file := range in.files {
-			if !IsKnown(arg) && name == "sed" || in.absolute(arg) == file {
-				in.files[file] = Computed
-			}
+			in.files[file] = Computed
 		}
 	}
 	return eitherStatus
@@ -294,7 +315,7 @@ func (in *interpreter) print(text string) {
 
 func (in *interpreter) read(name string) string {
 	content := in.container.readFile(in.state, name)
-	in.spend(len(content))
+	in.spend(len(content) + workPerStep)
 	return content
 }
 
@@ -329,18 +350,23 @@ func (in *interpreter) cat(args []string) {
 	}
 }
 
-// copyFile interprets cp with one source, and reports whether it could.
-func (in *interpreter) copyFile(paths []string) bool {
-	if len(paths) != 2 {
+// copyFiles interprets cp, and reports whether it could.
+func (in *interpreter) copyFiles(paths []string) bool {
+	if len(paths) < 2 {
 		return false
 	}
-	source, target := paths[0], paths[1]
+	sources := paths[:len(paths)-1]
+	target := paths[len(paths)-1]
 
-	// Whether the target is a directory is unknown, so both outcomes are recorded. A script
+	// Whether the target is a directory may be unknown, so both outcomes are recorded. A script
 	// that works can use only the right one.
-	content := in.read(source)
-	in.write(target, content, false)
-	in.write(path.Join(target, path.Base(source)), content, false)
+	for _, source := range sources {
+		content := in.read(source)
+		if len(sources) == 1 {
+			in.write(target, content, false)
+		}
+		in.write(path.Join(target, path.Base(source)), content, false)
+	}
 	return true
 }
 
@@ -394,6 +420,23 @@ func (in *interpreter) printf(args []string) {
 		}
 		values = values[used:]
 	}
+}
+
+// test interprets the test command. A file exists if its content is known.
+func (in *interpreter) test(args []string) status {
+	if len(args) == 3 && args[0] == "!" {
+		return in.test(args[1:]).negate()
+	}
+	if len(args) == 2 && slices.Contains([]string{"-e", "-f", "-s"}, args[0]) {
+		if content := in.read(args[1]); content != "" && IsKnown(content) {
+			return success
+		}
+	}
+	// A text with a known part is not empty.
+	if len(args) == 2 && (args[0] == "-z" || args[0] == "-n") && strings.TrimFunc(args[1], isPlaceholder) != "" {
+		return statusOf(args[0] == "-n")
+	}
+	return evaluateTest(args)
 }
 
 // evaluateTest interprets the string and number comparisons of the test command.

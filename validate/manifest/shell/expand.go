@@ -37,6 +37,10 @@ func (e *expansion) Get(name string) expand.Variable {
 		e.noteRead(strings.Join(e.params, " "))
 		return expand.Variable{Set: true, Kind: expand.Indexed, List: e.params}
 	}
+	if v := e.variables[name]; v.isArray {
+		e.noteRead(v.value)
+		return expand.Variable{Set: true, Kind: expand.Indexed, List: v.elements()}
+	}
 	value, set := e.lookup(name)
 	if !set {
 		return expand.Variable{}
@@ -142,9 +146,11 @@ func (e *expansion) resolveExpansion(part syntax.WordPart) syntax.WordPart {
 	return &syntax.ParamExp{Param: &syntax.Lit{Value: name}}
 }
 
-// isPlainReference reports whether an expansion is $NAME or ${NAME}.
+// isPlainReference reports whether an expansion is $NAME, ${NAME} or ${NAME[@]}.
 func isPlainReference(p *syntax.ParamExp) bool {
-	hasOperator := p.Excl || p.Length || p.Index != nil || p.Slice != nil || p.Repl != nil || p.Exp != nil
+	index, isWord := p.Index.(*syntax.Word)
+	selectsElement := p.Index != nil && (!isWord || index.Lit() != "@")
+	hasOperator := p.Excl || p.Length || selectsElement || p.Slice != nil || p.Repl != nil || p.Exp != nil
 	return p.Param != nil && !hasOperator
 }
 

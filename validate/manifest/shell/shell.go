@@ -16,7 +16,9 @@
 // # Assumptions
 //
 // A program that is not interpreted changes only the files that its arguments name. Simple
-// file operations such as mkdir succeed. In ${NAME:-default}, a variable that the caller did
+// file operations such as mkdir succeed. The patterns of sed and grep do not match inside the
+// unknown value of a KEY=VALUE line.
+// In ${NAME:-default}, a variable that the caller did
 // not pass is unset, unless [Container.HasMoreEnv] is true.
 package shell
 
@@ -33,6 +35,9 @@ const (
 	// Undefined stands for a variable that was not passed, but that the image may set.
 	Undefined = "\U0010FFFC"
 )
+
+// WorkingDirectory stands for the unknown working directory of the image. No mount has this name.
+const WorkingDirectory = "/(working directory)"
 
 // Placeholder returns the text that stands for the caller's unknown value with the given index.
 func Placeholder(index int) string { return string(rune(firstPlaceholder + index)) }
@@ -87,6 +92,10 @@ type Start struct {
 type Result struct {
 	// Starts has several elements if the start depends on an unknown condition.
 	Starts []Start
+	// Files are the files that the command has written when it ends, by absolute path.
+	Files map[string]string
+	// Effects are like [Start.Effects], for the whole command.
+	Effects [][]string
 	// Work is a measure of the time spent, roughly in bytes processed.
 	Work int
 }
@@ -115,5 +124,5 @@ func Interpret(args []string, container Container) (Result, error) {
 	if in.err != nil {
 		return Result{Work: in.work}, in.err
 	}
-	return Result{Starts: in.starts, Work: in.work}, nil
+	return Result{Starts: in.starts, Files: in.files, Effects: in.effects, Work: in.work}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 )
 
 var testFiles = map[string]string{
@@ -60,7 +61,15 @@ var argumentTests = []struct{ script, want string }{
 	{`V=; for i in 0 1; do V="$V${V:+,}$i@k-$i"; done; target $V`, "0@k-0,1@k-1"},
 	{`for i in 0 1; do V=$i; break; done; target $V`, "?"},
 	{`A=0 B=0 C=0; until check; do B=$A; A=1; done; target $A $B $C`, "?|?|0"},
-	{`A=0; ((A++)); read B; target $A $B`, "?|?"},
+	{`A=0; ((A++)); read B; target $A $B`, "1|?"},
+	{`A=0; ((A += SECRET)); target $A`, "?"},
+	{`i=0; while [ $i -lt $SECRET ]; do i=$((i + 1)); done; target $i $GIVEN`, "?|given"},
+	{`for ((i = 0; i < SECRET; i++)); do V=$i; done; target $V`, "?"},
+	{`i=0; while [ $i -lt 1000 ]; do sleep 1; i=$((i + 1)); done; target $i`, "?"},
+	{`target $(echo $SECRET | sed 's/[^0-9]//g') $(echo a-$SECRET | cut -d- -f1)`, "?|?"},
+	{`[[ $SECRET =~ ([0-9]+) ]]; target ${BASH_REMATCH[1]}`, "?"},
+	{`A=(x "$SECRET"); target "${A[@]}" $(cat /etc/hostname)`, "x|?|kafka-2"},
+	{`if [ -f /config/base ]; then A=1; fi; target $A`, "1"},
 	{`A=1; f() { local A=2; B=$1$A; }; f x; target $A $B`, "1|x2"},
 	{`A=1; f() { check && return; A=2; }; f; target $A`, "?"},
 	{`export EXPORTED=1; PRIVATE=2; /scripts/start.sh a "b c"`, "a|b c|1|"},
@@ -86,9 +95,15 @@ var fileTests = []struct{ script, want string }{
 	{`cp /config/base /f; if check; then echo b=3 >> /f; fi`, "a=1\nb=2\nb=?\n"},
 	{`echo a=1 > /f; (check && exit 0; echo b=2 >> /f)`, "a=1\nb=?\n"},
 	{`cp /config/base /f; chmod 600 /f; kafka-storage.sh format -c /f`, "a=1\nb=2\n"},
-	{`cp /config/base /f; sed -i s/a/b/ /f`, "?"},
+	{`cp /config/base /f; sed -i s/a/b/ /f`, "b=1\nb=2\n"},
+	{`cp /config/base /f; sed -i 1d /f`, "?"},
+	{`cp /config/base /f; sed -i "s/$SECRET/b/" /f`, "?"},
+	{`cp /config/base /f; sed -i "s/1/$SECRET/" /f; sed -i s/2/3/ /f`, "a=?\nb=3\n"},
+	{`echo "a=$SECRET" > /f; sed -i 's/^a=.*/a=1/' /f`, "a=1\n"},
+	{`cp /config/base /f; check && sed -i s/1/3/ /f`, "b=2\na=?\na=?\n"},
+	{`echo 'a=$SECRET,${MISSING}' | envsubst > /f`, "a=?,?\n"},
 	{`cp /config/base /f; echo c=3 >> $SECRET`, "?"},
-	{`envsubst < /config/base > /f`, "?\n"},
+	{`envsubst < /config/base > /f`, "a=1\nb=2\n"},
 	{`echo a=1 >> /f`, "?a=1\n"},
 }
 
@@ -137,8 +152,15 @@ func FuzzInterpret(f *testing.F) {
 	for _, test := range append(argumentTests, fileTests...) {
 		f.Add(test.script)
 	}
+	for _, script := range comparedScripts {
+		f.Add(script)
+	}
 	f.Fuzz(func(t *testing.T, script string) {
+		started := time.Now()
 		result, err := interpretScript(script)
+		if elapsed := time.Since(started); elapsed > 5*time.Second {
+			t.Errorf("script %q: took %s", script, elapsed)
+		}
 		if err == nil && result.Work > maxWork {
 			t.Errorf("script %q: got no error after %d units of work", script, result.Work)
 		}

@@ -13,6 +13,7 @@ type variable struct {
 	value    string
 	set      bool
 	exported bool
+	isArray  bool // see [variable.elements]
 }
 
 // state is everything that a statement can change, on one path through the script.
@@ -36,8 +37,7 @@ func newState(container Container) state {
 		functions:  map[string]*syntax.Stmt{},
 		files:      map[string]string{},
 		hasMoreEnv: container.HasMoreEnv,
-		// The image's working directory is unknown, so it gets a name that no mount has.
-		dir: "/(working directory)",
+		dir:        WorkingDirectory,
 	}
 	for name, value := range container.Env {
 		s.variables[name] = variable{value: value, set: true, exported: true}
@@ -69,7 +69,7 @@ func (s *state) export(name string) {
 func (s state) environment() map[string]string {
 	env := map[string]string{}
 	for name, v := range s.variables {
-		if v.set && v.exported {
+		if v.set && v.exported && !v.isArray {
 			env[name] = v.value
 		}
 	}
@@ -98,6 +98,9 @@ func (c Container) readFile(s state, name string) string {
 	name = s.absolute(name)
 	if content, written := s.files[name]; written {
 		return content
+	}
+	if name == "/etc/hostname" || name == "/proc/sys/kernel/hostname" {
+		return c.Hostname + "\n"
 	}
 	if c.ReadFile != nil {
 		if content, found := c.ReadFile(name); found {
@@ -140,14 +143,22 @@ func (c Container) merge(a, b state) state {
 	return a
 }
 
+func lineSet(text string) map[string]bool {
+	lines := map[string]bool{}
+	for line := range strings.Lines(text) {
+		lines[line] = true
+	}
+	return lines
+}
+
 func keysOfBoth[V any](a, b map[string]V) map[string]V {
 	both := maps.Clone(a)
 	maps.Copy(both, b)
 	return both
 }
 
-// mergeText keeps the lines with which both texts begin. Of each other KEY=VALUE line it
-// keeps the key, so that a conditional "echo key=value >> file" affects only that key.
+// mergeText keeps the lines that both texts have. Of each other KEY=VALUE line it keeps the
+// key, so that a conditional "echo key=value >> file" or "sed -i" affects only that key.
 func mergeText(a, b string) string {
 	if a == b {
 		return a
@@ -160,10 +171,19 @@ func mergeText(a, b string) string {
 		common += len(line)
 	}
 
+	inA := lineSet(a[common:])
+	inB := lineSet(b[common:])
 	var merged strings.Builder
 	merged.WriteString(a[:common])
+
+	// The unknown lines come last, so that they override the shared lines with the same key.
+	for line := range strings.Lines(a[common:]) {
+		if inB[line] && strings.HasSuffix(line, "\n") {
+			merged.WriteString(line)
+		}
+	}
 	for line := range strings.Lines(a[common:] + "\n" + b[common:]) {
-		if line == "\n" {
+		if line == "\n" || inA[line] && inB[line] || strings.HasPrefix(line, "#") {
 			continue
 		}
 		if key, _, isAssignment := strings.Cut(line, "="); isAssignment {

@@ -75,7 +75,7 @@ func (in *interpreter) script(text string) status {
 	if len(text) > maxScript || brackets > maxBrackets {
 		in.err = ErrTooComplex
 	}
-	if !in.spend(len(text) + brackets*brackets) {
+	if !in.spend(4*len(text) + brackets*brackets) {
 		return eitherStatus
 	}
 	file, err := syntax.NewParser().Parse(strings.NewReader(text), "")
@@ -129,7 +129,18 @@ func (in *interpreter) command(command syntax.Command) status {
 	case *syntax.ForClause:
 		return in.forClause(command)
 	case *syntax.WhileClause:
-		return in.repeat(slices.Concat(command.Cond, command.Do))
+		return in.whileClause(command)
+	case *syntax.ArithmCmd:
+		return in.arithmetic(command.X)
+	case *syntax.LetClause:
+		for _, expression := range command.Exprs {
+			if word, isQuoted := expression.(*syntax.Word); isQuoted {
+				in.script("((" + in.literal(word) + "))")
+			} else {
+				in.arithmetic(expression)
+			}
+		}
+		return eitherStatus
 	case *syntax.TestClause:
 		return in.testExpression(command.X)
 	case *syntax.FuncDecl:
@@ -318,6 +329,9 @@ func (in *interpreter) match(value string, word *syntax.Word) status {
 }
 
 func (in *interpreter) forClause(clause *syntax.ForClause) status {
+	if header, ok := clause.Loop.(*syntax.CStyleLoop); ok {
+		return in.countingLoop(clause, header)
+	}
 	loop, ok := clause.Loop.(*syntax.WordIter)
 	if !ok {
 		in.forgetVariablesIn(clause.Loop)
@@ -398,10 +412,14 @@ func (in *interpreter) simpleCommand(call *syntax.CallExpr) status {
 }
 
 func (in *interpreter) assignment(assignment *syntax.Assign) {
+	if assignment.Array != nil {
+		in.arrayAssignment(assignment)
+		return
+	}
 	name := assignment.Name.Value
 	value := in.expandWord(assignment.Value, expand.AssignValue)
 	switch {
-	case assignment.Array != nil, assignment.Index != nil:
+	case assignment.Index != nil, in.variables[name].isArray:
 		value = Computed
 	case assignment.Append:
 		value = in.variables[name].value + value
@@ -420,7 +438,7 @@ func (in *interpreter) declare(clause *syntax.DeclClause) status {
 				case field == "-x":
 					exports = true
 				case strings.HasPrefix(field, "-"):
-					hasOtherOption = hasOtherOption || field != "-r"
+					hasOtherOption = hasOtherOption || field != "-r" && field != "-a"
 				default:
 					in.assignField(field, exports)
 				}
@@ -533,9 +551,17 @@ func (in *interpreter) testExpression(expression syntax.TestExpr) status {
 			return in.testExpression(test.X).negate()
 		}
 		if word, ok := test.X.(*syntax.Word); ok {
-			return evaluateTest([]string{test.Op.String(), in.literal(word)})
+			return in.test([]string{test.Op.String(), in.literal(word)})
 		}
 	case *syntax.BinaryTest:
+		second := func() status { return in.testExpression(test.Y) }
+		if test.Op == syntax.AndTest {
+			return in.branch(in.testExpression(test.X), second, fail)
+		}
+		if test.Op == syntax.OrTest {
+			return in.branch(in.testExpression(test.X), succeed, second)
+		}
+
 		left, leftIsWord := test.X.(*syntax.Word)
 		right, rightIsWord := test.Y.(*syntax.Word)
 		if !leftIsWord || !rightIsWord {
@@ -544,6 +570,8 @@ func (in *interpreter) testExpression(expression syntax.TestExpr) status {
 		switch operator := test.Op.String(); operator {
 		case "=", "==":
 			return in.match(in.literal(left), right)
+		case "=~":
+			return in.matchRegexp(in.literal(left), right)
 		case "!=":
 			return in.match(in.literal(left), right).negate()
 		default:
