@@ -220,7 +220,10 @@ func indexOfWord(line, word string) int {
 
 // startsKafka reports whether a command is kafka-server-start or a start script of the image.
 func (c *container) startsKafka(args []string) bool {
-	return isServerStart(args) || c.family != nil && c.family.startedBy(args[0])
+	// Manifests also start Bitnami's image through these short names of its scripts.
+	isBitnamiLink := c.known && c.family.prefix == "KAFKA_CFG_" &&
+		(args[0] == "/run.sh" || slices.Equal(args, []string{"/entrypoint.sh", "/run.sh"}))
+	return isServerStart(args) || isBitnamiLink || c.family != nil && c.family.startedBy(args[0])
 }
 
 func (f *family) startedBy(command string) bool {
@@ -231,7 +234,7 @@ func (f *family) startedBy(command string) bool {
 func (c *container) mayStartKafka(cmd *command) bool {
 	line := strings.Join(c.words(), " ")
 	namesStart := func(text string) bool { return mentionsServerStart(text) || c.family.startedBy(text) }
-	return len(cmd.starts) > 0 || line == "" || namesStart(line) || cmd.err != nil && cmd.mentions(namesStart)
+	return len(cmd.starts) > 0 || line == "" || namesStart(line) || cmd.mentions(namesStart)
 }
 
 // applyCommand applies what the command does to the variables before it runs the image's

@@ -27,7 +27,7 @@ var comparedScripts = []string{
 	`V=(); for ((i = 0; i < 3; i++)); do V+=("$i@k $i"); done; echo ${#V[@]} ${V[1]}; IFS=,; echo "${V[*]}"`,
 	`printf 'a=1\n#b=2\nc=3\n' > f; sed -i -e 's|^a=.*|a=x/y|' -e '/^c/d;s/^#//' f; cat f; grep -v ^a f`,
 	`printf 'a=1\nb=1' > f; sed '/b/s/1/2/' f > g; mv g f; tee -a f <<< c; cat f`,
-	`echo 'export A=1' > f; . ./f; echo $A; basename /a/b; dirname /a/b`,
+	`echo 'export A=1' > f; . ./f; printenv A; basename /a/b; dirname /a/b`,
 }
 
 func TestAgainstBash(t *testing.T) {

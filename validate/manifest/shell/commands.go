@@ -162,7 +162,9 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 		return in.shell(args)
 	case "env":
 		return in.subshell(func() status { return in.env(args) }), true
-	case "tini", "dumb-init", "nohup":
+	case "gosu", "su-exec":
+		return in.call(args[min(1, len(args)):]), true // args[0] is the user
+	case "tini", "dumb-init", "nohup", "__cacert_entrypoint.sh":
 		for len(args) > 0 && strings.HasPrefix(args[0], "-") {
 			args = args[1:]
 		}

@@ -40,6 +40,9 @@ func (in *interpreter) outputOf(name string, args []string) (output string, ok b
 		return in.expr(args)
 	case "rev":
 		return mapLines(in.input(args), reverse), true
+	case "printenv":
+		v := in.variables[strings.Join(args, " ")]
+		return v.value + "\n", v.set && v.exported
 	case "uname":
 		return in.container.Hostname + "\n", slices.Equal(args, []string{"-n"})
 	case "basename":

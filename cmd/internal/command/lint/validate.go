@@ -68,6 +68,9 @@ Other files that configure a KRaft node, such as templates, Dockerfiles and Terr
 listed as not checked, with the reason and the next step. They do not change the exit code unless
 you pass --fail-on-unchecked.
 
+Start scripts of containers are read but never run. If a script computes a value that is known only
+in the running container, that key is reported as not checked.
+
 The command works out which nodes belong to the same cluster, and shows the grouping in its report.
 To treat all nodes as one cluster, pass --cluster.
 
