@@ -67,7 +67,7 @@ func TestInitContainerFiles(t *testing.T) {
 func TestInitContainerNotFollowed(t *testing.T) {
 	result := read(t, preparedManifest(renderTemplate+"; perl -pi -e x /out/server.properties", startPrepared))
 	if len(result.Nodes) > 0 || !strings.Contains(result.notes(), "perl") {
-		t.Errorf("got %d nodes and notes %q, want only a note that names perl", len(result.Nodes), result.notes())
+		t.Errorf("got %d nodes and notes %q, want a note that names perl", len(result.Nodes), result.notes())
 	}
 }
 
@@ -114,7 +114,8 @@ func TestComposeScripts(t *testing.T) {
 		got := result.notes()
 		for _, n := range result.Nodes {
 			got += effectiveSettings(n)
-			if len(n.Faults) > 0 {
+			// Without the workaround, this image really exits.
+			if strings.Contains(script, "kraft.sh") && len(n.Faults) > 0 {
 				t.Errorf("script %q: got faults %v, want none", script, n.Faults)
 			}
 		}

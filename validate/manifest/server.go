@@ -66,6 +66,10 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	content := start.ReadFile(args.file)
 
 	isKRaft := strings.Contains(content+strings.Join(args.overrides, " "), "process.roles")
+	if !isKRaft && !shell.IsKnown(content) {
+		// The file may be made from a template in a way that cannot be followed.
+		isKRaft = cmd.mentions(func(text string) bool { return strings.Contains(text, "process.roles") })
+	}
 	switch {
 	case !isKRaft && (c.family != nil || content != shell.Computed):
 		return false
