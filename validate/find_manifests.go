@@ -115,11 +115,17 @@ func (f *Found) addNodes(result manifest.Result) {
 		}
 
 		// The files do not show which profiles run together.
-		if deployments[n.Profile] == nil {
-			deployments[n.Profile] = &Deployment{File: result.File, LeftOut: isIncomplete, Scattered: result.Scattered}
+		group := cmp.Or(n.Group, n.Profile)
+		if deployments[group] == nil {
+			deployments[group] = &Deployment{
+				File:      result.File,
+				LeftOut:   isIncomplete || n.MayHavePeers,
+				Scattered: result.Scattered,
+				Isolated:  n.Group != "",
+			}
 		}
 		f.Sources = append(f.Sources,
-			Source{Path: name, Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[n.Profile]})
+			Source{Path: name, Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[group]})
 
 		if n.ClusterID != "" {
 			meta := "version=0\ncluster.id=" + n.ClusterID + "\n" // version 0 does not require a node ID

@@ -160,6 +160,11 @@ func join(clusters []*cluster, nodes []*node) []*cluster {
 }
 
 func completes(a, b []*node) bool {
+	isIsolated := func(n *node) bool { return n.src.Deployment != nil && n.src.Deployment.Isolated }
+	if isIsolated(a[0]) || isIsolated(b[0]) {
+		return false
+	}
+
 	ids := countIDs(a)
 	if b[0].src.Deployment == nil || !lacksNodes(a) || !lacksNodes(b) || slices.ContainsFunc(b, func(n *node) bool { return ids[n.id] > 0 || !n.hasID }) {
 		return false

@@ -65,6 +65,7 @@ func (s *Source) said(advice, key string) string {
 type Deployment struct {
 	File      string // its path
 	LeftOut   bool   // it has nodes that could not be checked, so that one that seems to be missing may be among them
+	Isolated  bool   // it is a CI job or a script, whose nodes never join those of another deployment
 	Scattered bool   // parts of it stand in other files, so that there may be more elsewhere
 }
 

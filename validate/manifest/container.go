@@ -93,6 +93,7 @@ func (t *tree) readContainer(r *Result, c container) {
 func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
 	f := c.family
 	change := c.applyCommand(cmd)
+	c.applyLocalDefaults()
 	props := f.translate(c.env, c.imagePlace)
 	if !c.known && props.get("log.dirs").place == c.imagePlace { // not from a variable
 		props.remove("log.dirs")

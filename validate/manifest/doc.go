@@ -60,6 +60,12 @@ type Node struct {
 	// Routes say what the hosts of the voters lead to in Kubernetes, as far as the files have it. The hosts are in lower case and have no dot at the end.
 	Routes map[string]Route
 
+	// Group separates the clusters of a CI file or a script, such as those of different jobs.
+	// It is empty for other files.
+	Group string
+	// MayHavePeers is true if other commands or scripts may start more nodes of the cluster.
+	MayHavePeers bool
+
 	secrets []string // values that no excerpt may show, besides those of secret keys
 }
 
@@ -137,7 +143,7 @@ func Certain(data []byte) bool {
 
 // Mentions reports whether a file may hold a Kafka node: a quick look that spares the parsing of most files.
 func Mentions(data []byte) bool {
-	return bytes.Contains(data, []byte("kafka")) || Certain(data)
+	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || Certain(data)
 }
 
 // manifestStart is how JSON begins, or a line that only a manifest has.
@@ -163,7 +169,11 @@ func Read(files []File, around Surroundings) []Result {
 	for i, f := range files {
 		r := &results[i]
 		r.File, r.Data = f.Name, f.Data
-		if !Mentions(f.Data) || IsScript(f.Name) {
+		if !Mentions(f.Data) {
+			continue
+		}
+		if IsScript(f.Name) {
+			t.shellScript(r)
 			continue
 		}
 		d, err := parse(f.Name, f.Data)
@@ -176,6 +186,7 @@ func Read(files []File, around Surroundings) []Result {
 		}
 	}
 	t.compose(results)
+	t.pipelines(results)
 	for _, res := range t.resources {
 		res.read()
 	}
@@ -193,7 +204,7 @@ func Read(files []File, around Surroundings) []Result {
 			r.Nodes[j].mask()
 			r.Nodes[j].Origins = t.lines
 		}
-		if len(r.Nodes) > 0 {
+		if len(r.Nodes) > 0 && r.parsed != nil {
 			r.Nodes[0].Faults = append(r.Nodes[0].Faults, r.parsed.repeated...)
 		}
 	}

@@ -65,8 +65,6 @@ func familyOf(i image, env settings) (f *family, known bool) {
 		}
 	}
 	switch {
-	case i.is(foreign...):
-		return nil, false
 	case env.has("KAFKA_CFG_PROCESS_ROLES"):
 		return families[2], false
 	case env.has("KAFKA_PROCESS_ROLES"):

@@ -51,10 +51,20 @@ var families = []*family{
 		lastZooKeeper: "3.9",
 		user:          1001,
 	},
+	{
+		names:         []string{confluentLocal},
+		scripts:       []string{"/etc/confluent/docker/run", "/etc/confluent/docker/launch"},
+		mounts:        []string{"/etc/kafka"},
+		confluent:     true,
+		cluster:       []string{"CLUSTER_ID"},
+		prefix:        "KAFKA_",
+		translate:     localProperties,
+		requires:      slices.Concat(confluentRequirements, scriptRequirements),
+		volumes:       []string{"/var/lib/kafka/data", "/etc/kafka/secrets"},
+		lastZooKeeper: "7.9.1",
+		user:          1000,
+	},
 }
-
-// foreign are images whose KAFKA_ variables are not server properties although they look alike.
-var foreign = []string{"confluentinc/confluent-local"}
 
 const (
 	inListeners = "Remove the variable, and set the address in KAFKA_ADVERTISED_LISTENERS instead."

@@ -34,6 +34,9 @@ func (in *interpreter) call(args []string) status {
 	if body := in.functions[args[0]]; body != nil {
 		return in.callFunction(body, args[1:])
 	}
+	if in.intercept != nil && in.intercept(args) {
+		return eitherStatus
+	}
 	if in.container.IsTarget(args) {
 		in.start(args)
 		return eitherStatus

@@ -44,6 +44,10 @@ type interpreter struct {
 	effects  [][]string
 	starts   []Start
 
+	// intercept, if set, replaces the commands for which it returns true.
+	intercept func(args []string) bool
+	line      int // the line of the current simple command
+
 	work  int
 	depth int
 	err   error
@@ -384,6 +388,7 @@ func (in *interpreter) callFunction(body *syntax.Stmt, args []string) status {
 
 func (in *interpreter) simpleCommand(call *syntax.CallExpr) status {
 	args := in.fields(call.Args)
+	in.line = int(call.Pos().Line()) //nolint:gosec // bounded by maxScript
 	if len(args) == 0 {
 		result := success
 		for _, assignment := range call.Assigns {
