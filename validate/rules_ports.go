@@ -73,8 +73,8 @@ func reportWrongHostPort(n *node, r *Rule, l hostListener, mapping manifest.Port
 
 	// The broker and the tools in its container connect to the advertised port, too.
 	if mapping.Host != 0 && l.Name == n.interBroker {
-		fix = fmt.Sprintf("Use port %d for %s in both listeners and advertised.listeners, and publish it as %[1]d:%[1]d.",
-			mapping.Host, l.Name)
+		fix = fmt.Sprintf("Use port %d for %s in both listeners and advertised.listeners, "+
+			"and publish it as %[1]d:%[1]d.", mapping.Host, l.Name)
 	}
 	r.at(n, advertisedKey, "listener %s advertises %s, but is published on %s of the host",
 		l.Name, l.advertised, published).

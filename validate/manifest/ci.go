@@ -178,6 +178,10 @@ func (t *tree) githubSteps(r *Result, job string, steps []*node, env map[string]
 	for _, step := range steps {
 		program, _, _ := strings.Cut(step.text("shell"), " ")
 		if !runCommand().MatchString(step.text("run")) || program != "" && !shellName().MatchString(program) {
+			if roleVariable().MatchString(step.text("run")) {
+				r.leaveOut(fmt.Sprintf("the step on line %d", step.Line),
+					"the step does not start Kafka with docker run in a POSIX shell")
+			}
 			continue
 		}
 		script := scriptIn(step.get("run"), job, githubEnv(env, step.get("env")))
@@ -331,8 +335,12 @@ func (t *tree) gitlabServices(r *Result, job gitlabJob, seen map[string]bool) {
 		seen[identity] = true
 
 		hasRoles := slices.ContainsFunc(env, func(v setting) bool { return roleVariable().MatchString(v.name) })
-		if job.layers[0].get("include") != nil && !hasRoles {
-			c.missing = cmp.Or(c.missing, "an included file may define more variables")
+		if job.layers[0].get("include") != nil {
+			// A variable that the image requires is then not certainly missing.
+			c.scripted = true
+			if !hasRoles {
+				c.missing = cmp.Or(c.missing, "an included file may define more variables")
+			}
 		}
 		c.Name = "service " + job.name + "." + cmp.Or(definition.text("alias"), name)
 		c.Group = job.name

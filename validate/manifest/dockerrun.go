@@ -29,6 +29,7 @@ type hostScript struct {
 
 var (
 	runCommand   = text.LazyRegexp(`(?i)(docker|podman|nerdctl|\$\{?\w+\}?"?)\s+(container\s+)?(run|create)\s`)
+	optionStart  = text.LazyRegexp(`^--?[a-zA-Z]`)
 	roleVariable = text.LazyRegexp(`KAFKA_(CFG_)?PROCESS_ROLES`)
 )
 
@@ -66,6 +67,10 @@ func (t *tree) dockerRuns(r *Result, script hostScript) {
 		run := &dockerRun{tree: t, call: call, dir: script.dir}
 		run.locate(script)
 		run.parse(runArguments(call.Args))
+
+		if slices.Contains(call.Args[:3], "create") && strings.Contains(script.text, " cp ") {
+			run.missing = "the script may copy a configuration into the container before it starts"
+		}
 
 		run.Name = "container " + cmp.Or(run.name, fmt.Sprintf("line-%d", run.place.Line))
 		run.Group = groupOf(r, script.job, &run.container)
@@ -199,7 +204,10 @@ func (d *dockerRun) parseOptions(args []string) []string {
 		args = args[1:]
 
 		name, value, hasValue := splitOption(arg)
-		if !hasValue && name != "--" && name != "-" && !slices.Contains(switches, name) && len(args) > 0 {
+		isSwitch := name == "--" || name == "-" || slices.Contains(switches, name)
+
+		// An option that is followed by another option is a switch that is missing from the list.
+		if !hasValue && !isSwitch && len(args) > 0 && !optionStart().MatchString(args[0]) {
 			value = args[0]
 			args = args[1:]
 		}
@@ -281,7 +289,8 @@ func (d *dockerRun) applyOption(name, value string) {
 			key, text, _ := strings.Cut(field, "=")
 			fields[key] = text
 		}
-		d.addMount(cmp.Or(fields["source"], fields["src"]), cmp.Or(fields["target"], fields["destination"], fields["dst"]))
+		target := cmp.Or(fields["target"], fields["destination"], fields["dst"])
+		d.addMount(cmp.Or(fields["source"], fields["src"]), target)
 	case "--entrypoint":
 		d.entrypoint = []string{value}
 	case "-u", "--user", "--userns":

@@ -13,7 +13,7 @@ type Call struct {
 
 // FindCalls returns the commands that matches selects, from all paths through a script.
 // The script's arguments are unknown. If FindCalls returns an error, there are no calls.
-func FindCalls(script string, env map[string]string, matches func(args []string) bool) (calls []Call, work int, err error) {
+func FindCalls(script string, env map[string]string, matches func([]string) bool) (calls []Call, work int, err error) {
 	container := Container{Env: env, Hostname: Computed, IsTarget: func([]string) bool { return false }}
 	in := &interpreter{container: container, state: newState(container)}
 	in.params = slices.Repeat([]string{Computed}, 9)
