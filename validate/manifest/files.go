@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
 
@@ -186,6 +187,24 @@ func (t *tree) addPrepared(r *Result, c container, cmd *command) bool {
 	c.check(nil)
 	t.finish(r, &c)
 	return true
+}
+
+// bitnamiSetKey matches a call of a function of Bitnami's image that sets a key in server.properties.
+var bitnamiSetKey = text.LazyRegexp(`\b(?:kafka_server_conf_set|kafka_conf_set +\S+) +"?([a-z][a-z0-9.-]*)"? `)
+
+// keysSetByBitnamiChart returns the keys other than node.id that the init containers of
+// Bitnami's chart add to server.properties, such as the passwords of keystores.
+func (p pod) keysSetByBitnamiChart() settings {
+	var keys settings
+	for _, spec := range p.spec.list("initContainers") {
+		for _, word := range slices.Concat(spec.list("command"), spec.list("args")) {
+			for _, match := range bitnamiSetKey().FindAllStringSubmatch(word.value, maxVariables) {
+				keys.set(setting{name: match[1], place: word.Place, unknown: "an init container sets the value"})
+			}
+		}
+	}
+	keys.remove("node.id")
+	return keys
 }
 
 // isSource reports whether an effect loads an unknown script, whose functions can edit any file.

@@ -71,6 +71,19 @@ func TestInitContainerNotFollowed(t *testing.T) {
 	}
 }
 
+func TestKeysSetByBitnamiChart(t *testing.T) {
+	manifest := strings.NewReplacer(
+		"apache/kafka:4.1.1", "bitnamilegacy/kafka:4.0.0", "/mnt/shared/config", "/opt/bitnami/kafka/config",
+		"env: [{", `env: [{name: KAFKA_MIN_ID, value: "100"}, {`, "node.id=@ID@", "", "broker.rack=${RACK}", "",
+	).Replace(preparedManifest(`kafka_server_conf_set node.id $ID; kafka_server_conf_set "ssl.key.password" $P`, ""))
+
+	const want = "process.roles=broker node.id=100 ssl.key.password=${unknown}"
+	result := read(t, manifest)
+	if len(result.Nodes) != 1 || effectiveSettings(result.Nodes[0]) != want {
+		t.Errorf("got %s, want one node with %q", show(result), want)
+	}
+}
+
 const scriptedService = `services:
   kafka:
     image: confluentinc/cp-kafka:7.3.0

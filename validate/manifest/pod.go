@@ -116,6 +116,13 @@ func (c *container) mounted() bool {
 		c.Text = []byte(strings.ReplaceAll(value.value, "advertised-address-placeholder", host))
 		c.append(setting{name: "node.id", value: strconv.Itoa(first + max(p.ordinal, 0)), place: p.Place})
 	}
+	var completed settings
+	if counted {
+		completed = p.keysSetByBitnamiChart()
+	}
+	for _, v := range completed {
+		c.append(setting{name: v.name, value: unknownValue, place: v.place})
+	}
 	if c.family.appends {
 		for _, q := range c.family.translate(c.env, c.imagePlace) {
 			c.append(q)
@@ -124,6 +131,9 @@ func (c *container) mounted() bool {
 	if why := c.incomplete(); why != "" {
 		p.result.leaveOut(c.Name, "server.properties is mounted from ConfigMap %s, and %s", from.name(), why)
 		return true
+	}
+	for _, v := range completed {
+		c.markUnknown(v, p.result)
 	}
 	c.check(nil) // it has process.roles
 	c.deploy()
@@ -190,7 +200,7 @@ func (n *Node) incomplete() string {
 	}
 	props, _ := java.ParseProperties(n.Text)
 	for _, e := range props.Deciding() {
-		if hole := Hole(e.Value); hole != "" {
+		if hole := Hole(e.Value); hole != "" && e.Value != unknownValue {
 			return "the file is a template that contains " + hole
 		}
 	}
