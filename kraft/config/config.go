@@ -20,7 +20,6 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -119,17 +118,6 @@ type Unresolved struct {
 	Reason    string // says why it was not replaced
 	Hint      string // says how to make the reference resolve
 	Class     string // the provider's class when it is none of Kafka's own: then Kafka may know the value
-}
-
-var nodeKeys = []string{
-	rolesKey, "node.id", "broker.id", votersKey, bootstrapKey, controllerKey, zookeeperKey, logDirsKey, logDirKey, advertisedKey, protocolMapKey, interBrokerKey,
-}
-
-// OfNode distinguishes the configuration of a node from those of other programs.
-func OfNode(text []byte) bool {
-	props, _ := java.ParseProperties(text) // what can be read of a broken file says enough
-	has := func(key string) bool { _, ok := props.Get(key); return ok }
-	return slices.ContainsFunc(nodeKeys, has) || has(listenersKey) && !has("bootstrap.servers") // Kafka Connect and others listen as well
 }
 
 // Anchor returns the place to show for a key that the file does not give: that of process.roles, else of node.id, else
