@@ -57,9 +57,16 @@ type Meta struct {
 	NodeID      *int32        `json:"nodeId,omitempty"`
 	DirectoryID *clusterid.ID `json:"directoryId,omitempty"`
 
+	// EmptyClusterID is true if the file has the key cluster.id with an empty value. Kafka
+	// accepts that ID, and cp-kafka 8.1 and later writes it if CLUSTER_ID is not set.
+	EmptyClusterID bool `json:"emptyClusterId,omitempty"`
+
 	// Error says why the file cannot be read, in the states [Unreadable] and [Recovering].
 	Error string `json:"error,omitempty"`
 }
+
+// HasClusterID reports whether the file has a cluster ID, which may be empty.
+func (m Meta) HasClusterID() bool { return m.ClusterID != "" || m.EmptyClusterID }
 
 // MetaState is the state of a meta.properties file.
 type MetaState string
@@ -171,6 +178,7 @@ func metaOf(properties metaprops.Properties) Meta {
 	meta := Meta{State: Formatted, DirectoryID: properties.DirectoryID}
 	if !properties.NoClusterID {
 		meta.ClusterID = properties.ClusterID
+		meta.EmptyClusterID = properties.ClusterID == ""
 	}
 	if !properties.NoNodeID {
 		meta.NodeID = &properties.NodeID

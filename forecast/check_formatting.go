@@ -82,7 +82,7 @@ func checkFormatting(p *pass, n *node) {
 		case meta.NodeID == nil:
 			p.exit(n, damaged("meta.properties has no node ID"), "Error: node ID not found in "+dir.Path)
 
-		case meta.ClusterID == "":
+		case !meta.HasClusterID():
 			p.exit(n, damaged("meta.properties has no cluster ID"), "Error: cluster ID not found in "+dir.Path)
 		}
 	}

@@ -56,18 +56,22 @@ func checkDirectoryOwners(p *pass, n *node) {
 		place := finding.Place{File: file}
 
 		switch {
-		case meta.ClusterID == "":
+		case !meta.HasClusterID():
 		case expected != "" && meta.ClusterID != expected:
 			f := OtherCluster.At(place, "the log directory belongs to another cluster")
-			f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s", meta.ClusterID, expected))
+			f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
+				metaprops.ShowClusterID(meta.ClusterID), expected))
 			f.Why = "The node would not join the intended cluster."
 			f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs. To see the IDs on disk, run: " +
 				"kraftctl info -c " + text.ShellQuote(n.File)
+			if meta.EmptyClusterID {
+				f.Fix = "If the node was formatted without a cluster ID on purpose, pass --cluster-id auto. " + f.Fix
+			}
 			reject(f, "")
 		case expected == "" && meta.ClusterID != n.facts.ClusterID():
 			f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
 			f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
-				dir.Path, meta.ClusterID, n.facts.ClusterID()))
+				dir.Path, metaprops.ShowClusterID(meta.ClusterID), n.facts.ClusterID()))
 			reject(f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s", file, n.facts.ClusterID(), meta.ClusterID))
 		}
 

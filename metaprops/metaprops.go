@@ -289,3 +289,11 @@ func (e Ensemble) Verify(cluster string, node int32) error {
 	}
 	return nil
 }
+
+// ShowClusterID returns a cluster ID for use in a sentence, where an empty ID would be invisible.
+func ShowClusterID(id string) string {
+	if id == "" {
+		return `"" (empty)`
+	}
+	return id
+}

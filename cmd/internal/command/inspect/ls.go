@@ -26,6 +26,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 func newInspectLs(app *cli.App) *cobra.Command {
@@ -215,7 +216,7 @@ type logDirsReport struct {
 // logDirReport says whose a log directory is, and what is in it.
 type logDirReport struct {
 	Directory   string              `json:"directory"`
-	ClusterID   string              `json:"clusterId,omitempty"`
+	ClusterID   *string             `json:"clusterId,omitempty"`
 	NodeID      *int32              `json:"nodeId,omitempty"`
 	DirectoryID string              `json:"directoryId,omitempty"`
 	Roles       []string            `json:"roles"`
@@ -263,7 +264,9 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	case err != nil:
 		r.Notes = append(r.Notes, err.Error())
 	default:
-		r.ClusterID = p.ClusterID
+		if !p.NoClusterID {
+			r.ClusterID = &p.ClusterID
+		}
 		if !p.NoNodeID {
 			r.NodeID = &p.NodeID
 		}
@@ -367,7 +370,9 @@ func (r *logDirReport) write(add func(name, format string, args ...any)) {
 	if r.NodeID != nil {
 		add("node", "%s", strings.TrimSuffix(fmt.Sprintf("%d, %s", *r.NodeID, strings.Join(r.Roles, " and ")), ", "))
 	}
-	add("cluster", "%s", r.ClusterID)
+	if r.ClusterID != nil {
+		add("cluster", "%s", metaprops.ShowClusterID(*r.ClusterID))
+	}
 	add("directory ID", "%s", r.DirectoryID)
 	if r.Metadata != "" {
 		add("metadata.version", "%s (Kafka %s)", r.Metadata, r.Releases)

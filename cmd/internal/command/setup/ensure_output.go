@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // decisionJSON holds the keys that every JSON report of ensure has.
@@ -93,11 +94,12 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 	case meta.State != collect.Formatted:
 		described.State = format.StateFailed
 		described.Reason = "cannot read meta.properties: " + meta.Error
-	case meta.NodeID == nil || meta.ClusterID == "":
+	case meta.NodeID == nil || !meta.HasClusterID():
 		described.State = format.StateFailed
 		described.Reason = "meta.properties lacks the node ID or the cluster ID"
 	case meta.ClusterID != clusterID:
-		described.Reason = fmt.Sprintf("the directory belongs to cluster %s, not to cluster %s", meta.ClusterID, clusterID)
+		described.Reason = fmt.Sprintf("the directory belongs to cluster %s, not to cluster %s",
+			metaprops.ShowClusterID(meta.ClusterID), metaprops.ShowClusterID(clusterID))
 	case *meta.NodeID != nodeID:
 		described.Reason = fmt.Sprintf("the directory belongs to node %d, not to node %d", *meta.NodeID, nodeID)
 	default:
