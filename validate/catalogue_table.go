@@ -129,6 +129,7 @@ var catalogue = []*Rule{
 	// containers and their files: the reader of manifests finds these
 	{Rule: failure(manifest.ContainerExits)},
 	{Rule: failure(manifest.ClusterIDRefused)},
+	{Rule: warning(manifest.ClusterIDEmpty)},
 	{Rule: failure(manifest.ZooKeeperGone)},
 	{Rule: warning(manifest.DataNotOnVolume)},
 	{Rule: advice(manifest.BindMountOwner)},
@@ -146,4 +147,8 @@ var catalogue = []*Rule{
 	DataInPod,
 	{Rule: warning("disk-root-as-log-dir"), file: diskRootAsLogDir},
 	{Rule: warning("retention-exceeds-disk"), file: retentionExceedsDisk},
+	// Strimzi
+	{Rule: warning(manifest.StrimziNoController)},
+	{Rule: failure(manifest.StrimziMetadataVersion)},
+	{Rule: warning(manifest.StrimziIgnoredKey)},
 }

@@ -61,6 +61,7 @@ func (r *Report) forecast(c *cluster, opts Options) {
 	for _, f := range findings {
 		if !slices.ContainsFunc(r.Findings, func(own finding.Finding) bool { return accepted(&own) == accepted(&f) }) {
 			f.Cluster = c.nodes[0].cluster
+			softenAssumed(&f, c.nodes)
 			r.Findings = append(r.Findings, f)
 		}
 	}
@@ -102,6 +103,7 @@ func (n *node) check(profile Profile) {
 		rule, _ := Lookup(fault.Rule)
 		f := rule.add(n, fault.Key, fault.Place, fault.Message)
 		f.Severity = max(fault.Severity, f.Severity)
+		f.Evidence = append(f.Evidence, fault.Evidence...)
 		f.Why = cmp.Or(fault.Why, f.Why)
 		f.Fix = cmp.Or(fault.Fix, f.Fix)
 	}
@@ -125,6 +127,7 @@ func (c *cluster) check(several bool) ClusterSummary {
 	summary := ClusterSummary{Name: c.name, ID: c.knownID(), Why: c.why}
 	for _, n := range c.nodes {
 		summary.Files = append(summary.Files, n.src.Path)
+		n.peers = c.nodes
 		if several {
 			n.cluster = c.name
 		}
@@ -161,6 +164,7 @@ func findingsOf(nodes []*node) []finding.Finding {
 	everywhere := references(nodes)
 	for _, same := range groupBy(drafts, subjectOf) {
 		f := slices.MaxFunc(same, func(a, b *draft) int { return cmp.Compare(a.Severity, b.Severity) })
+		softenAssumed(&f.Finding, f.involvedNodes())
 		own := references([]*node{f.node}) // two nodes may have one value from different places
 		shown := func(text string) string { return everywhere(own(text)) }
 		f.Message, f.Fix = shown(f.Message), f.node.src.said(shown(f.Fix), f.Key)

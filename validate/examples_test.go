@@ -88,7 +88,7 @@ func TestRulesAreDocumented(t *testing.T) {
 			t.Errorf("%s cannot be looked up", rule.Slug)
 		}
 	}
-	if want := 123; len(seen) != want {
+	if want := 127; len(seen) != want {
 		t.Errorf("%d rules, want the %d of the catalogue", len(seen), want)
 	}
 }

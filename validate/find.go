@@ -63,6 +63,12 @@ func FindAndRender(
 	slices.Sort(f.candidates)
 	f.candidates = slices.Compact(f.candidates) // paths can overlap
 
+	for _, name := range slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named)) {
+		if manifest.IsKustomization(name) {
+			f.kustomizations = append(f.kustomizations, name)
+		}
+	}
+
 	f.readProjects(renderer)
 	files := f.load(in)
 	f.addProperties(files)
@@ -90,6 +96,8 @@ type finder struct {
 	// which a user other than root can write.
 	restrictions []fsx.Authority
 	envWithheld  bool // a variable was not looked up because of the restrictions
+
+	kustomizations []string // the kustomization files, which often do not mention Kafka
 
 	unchecked []finding.Skipped // whole files that are not checked
 	covered   map[string]bool   // files that were checked or reported, possibly through another file
@@ -125,7 +133,11 @@ func (f *finder) addProperties(files []*inputFile) {
 		case !file.named && isTemplate(file.text):
 			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Template, ""))
 		default:
-			f.Sources = append(f.Sources, Source{Path: file.name, Text: file.text, Authority: file.authority})
+			source := Source{Path: file.name, Text: file.text, Authority: file.authority}
+			if !file.named {
+				source.Container.Assumptions = assumeComplete(file.text)
+			}
+			f.Sources = append(f.Sources, source)
 		}
 	}
 }

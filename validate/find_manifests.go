@@ -39,7 +39,7 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 		}
 	}
 
-	around := manifest.Surroundings{ReadFile: f.beside, Owner: f.owner}
+	around := manifest.Surroundings{ReadFile: f.beside, Owner: f.owner, Kustomizations: f.kustomizations}
 	if f.env != nil {
 		around.Env = f.lookupEnv
 	}

@@ -30,6 +30,8 @@ type File struct {
 // Verdict is what a node would say of its configuration: nothing, or the first error, which is the only one Kafka reports.
 type Verdict struct {
 	Accepted bool `json:"accepted"`
+	// Assumption is set if the rejection is not certain, because the configuration rests on a guess.
+	Assumption string `json:"assumption,omitempty"`
 	Problem
 	Next []Problem `json:"laterErrors,omitempty"` // the errors Kafka would report one after the other as each before is fixed
 }
@@ -184,6 +186,8 @@ func (r *Rule) holds(rel release.Release, profile Profile) bool {
 type draft struct {
 	finding.Finding
 	node *node
+	// compared are the other nodes that the finding refers to.
+	compared []*node
 }
 
 // at reports about a key of a node; an absent key is shown at the anchor. A rule may say several things about one key: the first of the worst is shown.
@@ -225,6 +229,7 @@ func (f *draft) see(other *node, key, format string, args ...any) {
 		// The excerpt then shows an unrelated line of the other node.
 		label += " (it does not set " + key + ")"
 	}
+	f.compared = append(f.compared, other)
 	f.also(other.place(key), label)
 }
 

@@ -24,11 +24,11 @@ func clustersOf(nodes []*node, opts Options) []*cluster {
 	deployment := func(n *node) *Deployment { return n.src.Deployment }
 	files := only(nodes, func(n *node) bool { return deployment(n) == nil })
 	clusters, rest := shippedConfigs(files)
-	for _, g := range split(rest) {
+	for _, g := range separate(rest) {
 		clusters = append(clusters, &cluster{nodes: g, why: "properties files in the same directory tree"})
 	}
 	for _, d := range groupBy(only(nodes, func(n *node) bool { return deployment(n) != nil }), deployment) {
-		for _, g := range split(d) {
+		for _, g := range separate(d) {
 			clusters = join(clusters, g)
 		}
 	}

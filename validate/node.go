@@ -50,6 +50,7 @@ type node struct {
 	patch   release.Patch
 	verdict *config.Verdict
 	cluster string   // the name of its cluster; empty when there is only one
+	peers   []*node  // the nodes of its cluster, including itself
 	found   []*draft // what rules have found so far
 	// props are the properties as they are written, entries those that decide a key, and lines the physical lines of the text.
 	props   *java.Properties

@@ -110,10 +110,13 @@ func (n *node) file() File {
 	if n.hasID {
 		f.NodeID = &n.id
 	}
+	if n.src.Container.Hopeless && len(n.entries) == 0 {
+		return f // there is no configuration that Kafka could reject
+	}
 	for i, p := range n.verdict.Problems {
 		problem := Problem{shown(p.Message), where(p.Key, p.Pos), shown(p.Hint)}
 		if i == 0 {
-			f.Kafka = &Verdict{Problem: problem}
+			f.Kafka = &Verdict{Problem: problem, Assumption: n.assumptionBehind(string(p.Code), p.Key)}
 		} else {
 			f.Kafka.Next = append(f.Kafka.Next, problem)
 		}

@@ -197,6 +197,7 @@ func (c *container) check(props settings) {
 	}
 	if !c.scripted && len(c.family.requires) > 0 {
 		c.refusedByScript()
+		c.checkEmptyClusterID()
 	}
 	if _, err := clusterid.Parse(c.ClusterID); err != nil && c.ClusterID != "" && c.certain && release.FormatsByName.Contains(c.rules()) {
 		c.fault(ClusterIDRefused, "cluster.id", c.ClusterIDPlace,

@@ -120,6 +120,9 @@ func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
 		r.leaveOut(c.Name, "%s", why)
 		return
 	}
+	if !c.known {
+		c.assumeFamily()
+	}
 	if !c.known && c.Image != "" {
 		r.note("unknown image %s; assuming that it uses the same environment variables as %s", c.Image, f.names[0])
 	}

@@ -66,6 +66,9 @@ type Node struct {
 	// MayHavePeers is true if other commands or scripts may start more nodes of the cluster.
 	MayHavePeers bool
 
+	// Assumptions are the guesses on which the configuration rests.
+	Assumptions []Assumption
+
 	secrets []string // values that no excerpt may show, besides those of secret keys
 }
 
@@ -97,6 +100,8 @@ type Surroundings struct {
 	// Env looks up a variable of the environment; nil finds none.
 	Env      func(name string) (string, bool)
 	ReadFile func(path string) ([]byte, error) // reads a file named by an env_file, a volume or extends; nil finds none
+	// Kustomizations are the paths of kustomization files that may patch the files, to be read with ReadFile.
+	Kustomizations []string
 	// Owner is the user ID that a directory belongs to; -1 when there is no such directory. Nil knows none.
 	Owner func(path string) (uid int, known bool)
 }
@@ -119,13 +124,17 @@ type Result struct {
 	Template bool  // the file is a template of YAML (Helm, Jinja), which has to be rendered first
 	Err      error // says that the file is no YAML, or too large or too deep to be read
 
+	// PatchOf is the kustomization file that uses this file as a patch; empty for other files.
+	PatchOf string
+
 	parsed     *document // nil for a file that was not read
 	scriptWork int       // the work spent on the commands of its containers
 }
 
 // IsYAML says by its name whether a file may be for Read.
 func IsYAML(name string) bool {
-	return slices.Contains([]string{".yml", ".yaml"}, strings.ToLower(filepath.Ext(name)))
+	return slices.Contains([]string{".yml", ".yaml"}, strings.ToLower(filepath.Ext(name))) ||
+		filepath.Base(name) == "Kustomization"
 }
 
 // IsScript reports by its name whether a file is a shell script. Read accepts those too.
@@ -166,10 +175,11 @@ type tree struct {
 func Read(files []File, around Surroundings) []Result {
 	t := &tree{around: around, lines: map[string][]string{}, resolved: map[string]string{}, used: map[*node]bool{}}
 	results := make([]Result, len(files))
+	overlays := readOverlays(files, around)
 	for i, f := range files {
 		r := &results[i]
 		r.File, r.Data = f.Name, f.Data
-		if !Mentions(f.Data) {
+		if !Mentions(f.Data) || overlays.leaveOutPatch(r) {
 			continue
 		}
 		if IsScript(f.Name) {
@@ -195,6 +205,7 @@ func Read(files []File, around Surroundings) []Result {
 			res.configMap() // that no container was found to mount
 		}
 	}
+	overlays.markPatchedNodes(results)
 	for i := range results {
 		r := &results[i]
 		if r.Err != nil {

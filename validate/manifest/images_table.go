@@ -107,8 +107,9 @@ var confluentRequirements = []requirement{
 		fix: "Set KAFKA_PROCESS_ROLES, for example to broker,controller for a combined node.",
 	},
 	{
-		variable: "CLUSTER_ID", releases: release.Since(release.V3_4).Contains, when: isKRaft,
-		fix: "Generate an ID with kraftctl random-uuid, and set CLUSTER_ID to that ID on all nodes.",
+		variable: "CLUSTER_ID", releases: release.Range{Since: release.V3_4, Until: release.V4_0}.Contains,
+		when: isKRaft,
+		fix:  "Generate an ID with kraftctl random-uuid, and set CLUSTER_ID to that ID on all nodes.",
 	},
 	{
 		variable: "KAFKA_ADVERTISED_LISTENERS", when: serves,
@@ -167,5 +168,8 @@ var strimziOwn = []string{
 var strimziAllowed = []string{
 	"zookeeper.connection.timeout.ms", "sasl.server.max.receive.size", "ssl.cipher.suites", "ssl.protocol", "ssl.enabled.protocols",
 	"ssl.secure.random.implementation", "controller.quorum.election.backoff.max.ms", "controller.quorum.election.timeout.ms",
-	"controller.quorum.fetch.timeout.ms",
+	"controller.quorum.fetch.timeout.ms", "cruise.control.metrics.topic.num.partitions",
+	"cruise.control.metrics.topic.replication.factor", "cruise.control.metrics.topic.retention.ms",
+	"cruise.control.metrics.topic.auto.create.retries", "cruise.control.metrics.topic.auto.create.timeout.ms",
+	"cruise.control.metrics.topic.min.insync.replicas",
 }

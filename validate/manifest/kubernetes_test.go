@@ -203,8 +203,8 @@ func TestStrimziLeftOut(t *testing.T) {
 	}
 	kafka := "apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: my}\nspec: {kafka: {listeners: [{name: x, port: p}, {name: s, port: 9094, authentication: {type: oauth}}]}}\n"
 	for text, note := range map[string]string{
-		kafka + pool("other", "controller"): "its KafkaNodePool resources are not in the given files",
-		kafka + pool("my", "broker"):        "has the controller role",
+		kafka + pool("other", "controller"):                                                   "its KafkaNodePool resources are not in the given files",
+		strings.Replace(kafka, "spec: {", "spec: {zookeeper: {}, ", 1) + pool("my", "broker"): "it uses ZooKeeper",
 	} {
 		result := read(t, text)
 		if len(result.Nodes) > 0 || !strings.Contains(result.notes(), note) {

@@ -30,9 +30,7 @@ type strimziPod struct {
 // strimzi makes nodes of the node pools of a Kafka resource.
 func (res resource) strimzi() {
 	name := res.name()
-	pools := res.nearest(func(pool resource) bool {
-		return pool.is("KafkaNodePool", "", res.namespace()) && pool.text("metadata", "labels", "strimzi.io/cluster") == name
-	})
+	pools := res.strimziPools()
 	var pods []strimziPod
 	for _, pool := range pools {
 		res.result.Scattered = res.result.Scattered || pool.File != res.File
@@ -45,11 +43,35 @@ func (res resource) strimzi() {
 	switch {
 	case len(pools) == 0:
 		res.result.leaveOut("Kafka/"+name, "its KafkaNodePool resources are not in the given files")
-	case !slices.ContainsFunc(pools, func(pool resource) bool { return slices.Contains(pool.texts("spec", "roles"), "controller") }):
-		res.result.leaveOut("Kafka/"+name, "none of its node pools has the controller role")
-	default:
+	case slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller }):
 		res.strimziNodes(pods)
+	case res.usesZooKeeper():
+		res.result.leaveOut("Kafka/"+name, "it uses ZooKeeper")
+	default:
+		res.addClusterWithoutControllers(pools[0])
 	}
+}
+
+// strimziPools returns the node pools of a Kafka resource. If the nearest pools lack a role, the
+// nearest pools with that role complete them, unless they belong to another copy of the resource.
+func (res resource) strimziPools() []resource {
+	isPool := func(pool resource) bool {
+		return pool.is("KafkaNodePool", "", res.namespace()) &&
+			pool.text("metadata", "labels", "strimzi.io/cluster") == res.name()
+	}
+	pools := res.nearest(isPool)
+
+	for _, role := range []string{"controller", "broker"} {
+		hasRole := func(pool resource) bool { return slices.Contains(pool.texts("spec", "roles"), role) }
+		if slices.ContainsFunc(pools, hasRole) {
+			continue
+		}
+		pools = append(pools, res.nearest(func(pool resource) bool {
+			isThis := func(kafka resource) bool { return kafka.node == res.node }
+			return isPool(pool) && hasRole(pool) && slices.ContainsFunc(pool.named("Kafka", res.name()), isThis)
+		})...)
+	}
+	return pools
 }
 
 func (res resource) strimziNodes(pods []strimziPod) {
@@ -64,7 +86,7 @@ func (res resource) strimziNodes(pods []strimziPod) {
 		}
 	}
 	quorum := setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at.Place}
-	for _, p := range pods {
+	for i, p := range pods {
 		props := res.strimziNode(p, quorum)
 		n := Node{Name: fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index), Release: known, Storage: p.storage(props.value("log.dirs"))}
 		n.Patch = release.PatchOf(version)
@@ -72,6 +94,12 @@ func (res resource) strimziNodes(pods []strimziPod) {
 			n.Image = "Kafka " + version
 		}
 		n.write(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
+		if i == 0 {
+			res.checkStrimziCluster(&n)
+		}
+		if p.index == 0 {
+			res.checkStrimziHeap(&n, p.resource)
+		}
 		res.result.Nodes = append(res.result.Nodes, n)
 	}
 }

@@ -21,6 +21,7 @@ var Table = []Key{
 	{"archive", Text, "the archive that was written"},
 	{"assessment", Object, "the overall assessment of all copies of the metadata log"},
 	{"assumed", Texts, "unknown settings that were assumed to have their default values"},
+	{"assumption", Text, "the guess on which a result rests"},
 	{"atOrBefore", Bool, "whether the event happened at or before the offset, rather than exactly at it"},
 	{"b", Object, "the second of two compared states"},
 	{"backup", Object, "the backup that was restored"},

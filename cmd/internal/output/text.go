@@ -371,7 +371,7 @@ func (t *textReport) sum(report *validate.Report) {
 		switch {
 		case f.Kafka == nil:
 			unread++
-		case !f.Kafka.Accepted:
+		case !f.Kafka.Accepted && f.Kafka.Assumption == "":
 			refused++
 		}
 	}

@@ -72,6 +72,9 @@ you pass --fail-on-unchecked.
 Start scripts of containers are read but never run. If a script computes a value that is known only
 in the running container, that key is reported as not checked.
 
+A finding that rests on an assumption, such as how an unknown image reads its variables, is a
+warning that states the assumption.
+
 The command works out which nodes belong to the same cluster, and shows the grouping in its report.
 To treat all nodes as one cluster, pass --cluster.
 
@@ -324,6 +327,7 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	o.Patch = answer.Patch
 	switch {
 	case answer.Guess != "":
+		found.AssumeZooKeeperVersion()
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
 			found.Notes = append(found.Notes,
 				fmt.Sprintf("%s; assuming the latest version, Kafka %s (pass --kafka-version to change it)",

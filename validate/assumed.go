@@ -1,0 +1,101 @@
+package validate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// An error must be certain. This file turns an error into a warning if it rests on an
+// assumption about a node, such as the way in which an unknown image reads its variables.
+
+// assumptionBehind returns the assumption about the node on which a finding rests, or "".
+func (n *node) assumptionBehind(rule, key string) string {
+	if rule == manifest.YAMLKeyRepeated {
+		return "" // a fault of the file, whatever the container does
+	}
+	for _, assumption := range n.src.Container.Assumptions {
+		if assumption.Affects(rule) || assumption.Affects(key) {
+			return assumption.Text
+		}
+	}
+	return ""
+}
+
+// softenAssumed turns a finding into a warning if it rests on an assumption about one of the nodes.
+func softenAssumed(f *finding.Finding, nodes []*node) {
+	if f.Severity != finding.Error {
+		return
+	}
+	for _, n := range nodes {
+		if assumption := n.assumptionBehind(f.Rule, f.Key); assumption != "" {
+			f.Severity = finding.Warning
+			f.Evidence = append(slices.Clip(f.Evidence), "this finding assumes that "+assumption)
+			return
+		}
+	}
+}
+
+// involvedNodes returns the nodes on which a finding depends. A cluster rule that refers to no
+// particular node, such as one that counts brokers, depends on all of them.
+func (f *draft) involvedNodes() []*node {
+	involved := append([]*node{f.node}, f.compared...)
+	if rule, _ := Lookup(f.Rule); rule != nil && rule.cluster != nil && len(f.compared) == 0 {
+		involved = append(involved, f.node.peers...)
+	}
+	return involved
+}
+
+// assumeComplete returns the assumptions about a properties file that was found in a directory.
+// A file that configures neither KRaft nor ZooKeeper may be a fragment that a program completes.
+// So may the file of a controller without listeners, which start scripts often append.
+func assumeComplete(text []byte) []manifest.Assumption {
+	assumption := manifest.Assumption{Text: "the file is the complete configuration of a Kafka node"}
+	switch {
+	case !hasAnyKey(text, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey):
+	case !hasAnyKey(text, listenersKey, advertisedKey):
+		assumption.Only = []string{string(config.ControllerListenerMissing), string(config.InterBrokerListenerMissing)}
+	default:
+		return nil
+	}
+	return []manifest.Assumption{assumption}
+}
+
+// AssumeZooKeeperVersion selects Kafka 3.9, the last version with ZooKeeper, for the properties
+// files that need ZooKeeper. Call it only if the Kafka version could not be detected.
+func (f *Found) AssumeZooKeeperVersion() {
+	count := 0
+	for i := range f.Sources {
+		source := &f.Sources[i]
+		if source.Release == nil && source.Deployment == nil && needsZooKeeper(source.Text) {
+			source.Release = new(release.V3_9)
+			count++
+		}
+	}
+	if count > 0 {
+		f.Notes = append(f.Notes, "assuming Kafka 3.9 for "+text.Count(count, "file")+" with zookeeper.connect, "+
+			"because Kafka 4 does not support ZooKeeper (pass --kafka-version to change it)")
+	}
+}
+
+// needsZooKeeper reports whether a file configures a ZooKeeper broker or a node that migrates.
+func needsZooKeeper(text []byte) bool {
+	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+	migration, _ := props.Get(migrationKey)
+	isMigrating := strings.EqualFold(java.Trim(migration), "true")
+	return hasAnyKey(text, zookeeperKey) && (isMigrating || !hasAnyKey(text, rolesKey, votersKey, bootstrapKey))
+}
+
+func hasAnyKey(text []byte, keys ...string) bool {
+	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
+	return slices.ContainsFunc(keys, func(key string) bool {
+		_, ok := props.Get(key)
+		return ok
+	})
+}

@@ -1,0 +1,30 @@
+package manifest
+
+import "slices"
+
+// Assumption is something that had to be assumed to derive a node's configuration.
+// A finding that rests on an assumption is at most a warning.
+type Assumption struct {
+	// Text completes the sentence "this finding assumes that ...".
+	Text string
+
+	// Only lists the keys, variables and rules that the assumption affects. It is nil if
+	// the assumption affects the whole node.
+	Only []string
+}
+
+// Affects reports whether findings about a key, a variable or a rule rest on the assumption.
+func (a Assumption) Affects(name string) bool {
+	return a.Only == nil || slices.Contains(a.Only, name)
+}
+
+// assumeFamily records that the meaning of the container's variables is a guess.
+func (c *container) assumeFamily() {
+	image := "image " + c.image.name
+	if c.Image == "" {
+		image = "the container's image"
+	}
+	c.Assumptions = append(c.Assumptions, Assumption{
+		Text: image + " uses its variables exactly as " + c.family.names[0] + " does",
+	})
+}

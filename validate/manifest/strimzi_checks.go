@@ -1,0 +1,121 @@
+package manifest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// The rules about Strimzi resources.
+const (
+	StrimziNoController    = "strimzi-no-controller"    // about clusters without a controller pool
+	StrimziMetadataVersion = "strimzi-metadata-version" // about metadata versions that the operator rejects
+	StrimziIgnoredKey      = "strimzi-ignored-key"      // about keys that the operator drops
+)
+
+// usesZooKeeper reports whether a Kafka resource describes a cluster that needs no controllers.
+func (res resource) usesZooKeeper() bool {
+	return res.get("spec", "zookeeper") != nil && res.text("metadata", "annotations", "strimzi.io/kraft") != "enabled"
+}
+
+// addClusterWithoutControllers reports a Kafka resource whose pools have no controller. The
+// finding is a warning, because another repository may define the missing pool.
+func (res resource) addClusterWithoutControllers(pool resource) {
+	n := Node{Name: "Kafka/" + res.name(), Hopeless: true}
+	n.Release, _ = (&family{}).releaseOf(res.text("spec", "kafka", "version"))
+	n.write(n.Name, res.Place, nil, res.result)
+	n.Faults = append(n.Faults, finding.Finding{
+		Rule:     StrimziNoController,
+		Key:      "roles",
+		Place:    pool.at("spec", "roles"),
+		Message:  "no KafkaNodePool of " + n.Name + " has the controller role and at least 1 replica",
+		Evidence: []string{"this finding assumes that the given files contain all node pools of the cluster"},
+	})
+	res.checkStrimziCluster(&n)
+	res.result.Nodes = append(res.result.Nodes, n)
+}
+
+// checkStrimziCluster adds the faults of the Kafka resource itself to one of its nodes.
+func (res resource) checkStrimziCluster(n *Node) {
+	res.checkMetadataVersion(n)
+
+	for _, f := range res.pairs("spec", "kafka", "config") {
+		if key := f.key.value; strimziOwns(key) {
+			at := f.key.Place
+			at.Excerpt = "" // the value is not part of the node, so it would not be masked
+			n.fault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", "")
+		}
+	}
+}
+
+// metadataVersionForm is the form of a metadata version. Kafka ignores a patch number.
+var metadataVersionForm = text.LazyRegexp(`^(\d+)\.(\d+)(-IV\d+|\..*)?$`)
+
+// checkMetadataVersion follows KRaftUtils.validateMetadataVersion and KRaftVersionChangeCreator
+// of Strimzi: the version must exist, be 3.3 or later, and not be newer than Kafka.
+func (res resource) checkMetadataVersion(n *Node) {
+	field := res.get("spec", "kafka", "metadataVersion")
+	if field.text() == "" || Hole(field.value) != "" || res.usesZooKeeper() {
+		return
+	}
+
+	problem := metadataVersionProblem(field.value, n.Release)
+	if problem == "" {
+		return
+	}
+	fix := ""
+	if n.Release != nil {
+		fix = "Set metadataVersion to " + n.Release.LatestStableMetadataVersion().Name + ", or remove the field."
+	}
+	n.fault(StrimziMetadataVersion, "metadataVersion", field.Place,
+		fmt.Sprintf("invalid metadataVersion %q: %s", field.value, problem), fix)
+}
+
+// metadataVersionProblem returns why the operator rejects a metadata version, or "" if it may
+// accept the version. kafka is nil if the Kafka version is unknown.
+func metadataVersionProblem(value string, kafka *release.Release) string {
+	parts := metadataVersionForm().FindStringSubmatch(value)
+	if parts == nil {
+		return "expected a version such as 4.1 or 4.1-IV1"
+	}
+
+	line, tooOld := (&family{}).releaseOf(value)
+	major, _ := strconv.Atoi(parts[1]) // too large for a number: newer than any version
+	switch {
+	case tooOld && major <= 3:
+		return "Strimzi requires 3.3 or later"
+	case kafka != nil && (line == nil || *line > *kafka):
+		return "must not be newer than Kafka " + kafka.String()
+	case line == nil:
+		return "" // newer than kraftctl
+	}
+
+	// The operator uses the Kafka library that it was built with, which may be any version.
+	exists := slices.ContainsFunc(release.All(), func(r release.Release) bool {
+		_, ok := r.ParseMetadataVersion(value)
+		return ok
+	})
+	if !exists {
+		return "Kafka has no such metadata version"
+	}
+	return ""
+}
+
+// checkStrimziHeap compares the heap of a pool with its memory limit. A pool inherits each of
+// jvmOptions and resources from the Kafka resource unless it has its own.
+func (res resource) checkStrimziHeap(n *Node, pool resource) {
+	heap := cmp.Or(pool.get("spec", "jvmOptions"), res.get("spec", "kafka", "jvmOptions")).get("-Xmx")
+	limit := cmp.Or(pool.get("spec", "resources"), res.get("spec", "kafka", "resources")).get("limits", "memory")
+	if size := bytesOf(limit.text()); size == 0 || bytesOf(heap.text()) < size || strings.HasSuffix(limit.value, "m") {
+		return
+	}
+	n.fault(HeapTooLarge, "-Xmx", heap.Place,
+		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap.value, limit.value),
+		"Set -Xmx in jvmOptions to half of the memory limit, or raise the limit.")
+}
