@@ -62,12 +62,18 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 	}
 }
 
+// nodeWords distinguish a broken manifest of a node from that of a client.
+var nodeWords = []string{
+	"KAFKA_NODE_ID", "KAFKA_BROKER_ID", "KAFKA_CFG_", "KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS",
+	"kafka.strimzi.io", "apache/kafka", "/cp-kafka:", "/cp-server:",
+}
+
 // reportUnread reports a manifest that could not be read, completely or in part.
 func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
 	switch {
 	case result.Err != nil && file.named:
 		f.Sources = append(f.Sources, Source{Path: file.name, Err: result.Err})
-	case result.Err != nil && manifest.IsYAML(file.name) && (file.kind != nil || manifest.Certain(file.text)):
+	case result.Err != nil && manifest.IsYAML(file.name) && (file.kind != nil || containsAny(file.text, nodeWords)):
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.InvalidYAML, result.Err.Error()))
 	case result.Template && (file.kind == filekind.YAML || file.kind == nil && file.named):
 		file.kind = filekind.Template

@@ -93,7 +93,7 @@ func (f *finder) coverProject(project render.Project) {
 		return
 	}
 
-	for _, dir := range []string{"templates", "charts", "files", "scripts", "config"} {
+	for _, dir := range []string{"templates", "charts", "files"} {
 		prefix := path.Join(project.Dir(), dir) + "/"
 		i, _ := slices.BinarySearch(f.candidates, prefix)
 		for ; i < len(f.candidates) && strings.HasPrefix(f.candidates[i], prefix); i++ {

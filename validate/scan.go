@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 	"runtime"
+	"slices"
 	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -91,9 +92,10 @@ func (s *scanner) scan(name string) *inputFile {
 		file.format = metaFormat
 	case err != nil || len(content) > fsx.MaxRead:
 		file.format = propertiesFormat // reading the file reports the error
-	case byName == filekind.Properties && config.OfNode(content):
+	case byName == filekind.Properties && containsAny(content, propertyWords) && config.OfNode(content):
 		file.format = propertiesFormat
-	case (manifest.IsYAML(name) || manifest.IsScript(name)) && manifest.Mentions(content):
+	case (manifest.IsYAML(name) || manifest.IsScript(name)) && manifest.Mentions(content) &&
+		(file.kind != nil || containsAny(content, containerWords) || containsAny(content, nodeWords)):
 		file.format = manifestFormat
 	case file.kind == nil:
 		return nil
@@ -104,6 +106,17 @@ func (s *scanner) scan(name string) *inputFile {
 	// The text that is checked must come from the same open file as its authority.
 	file.text, file.authority, file.err = readFile(s.fsys, nil, name)
 	return new(file)
+}
+
+// propertyWords spare the parsing of most properties files. A node has at least one of them.
+var propertyWords = []string{"process.roles", "node.id", "broker.id", "controller.", "zookeeper", "log.dir", "listener"}
+
+// containerWords are in every file that can define a container or a resource. Other files that
+// mention Kafka, such as the settings of applications, are not worth parsing.
+var containerWords = []string{"apiVersion", "services", "image", "extends", "docker", "podman", "nerdctl"}
+
+func containsAny(content []byte, words []string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return bytes.Contains(content, []byte(word)) })
 }
 
 // peek returns the start of a text file. The result is valid until the next call.

@@ -128,7 +128,7 @@ func classifyYAML(name string, lower []byte) *Kind {
 		return nil
 	case isValues && !isResource:
 		return HelmValues
-	case ansiblePath().MatchString(name) || contains(lower, "- hosts:") || contains(lower, "ansible"):
+	case ansiblePath().MatchString(name) || contains(lower, "- hosts:") || contains(lower, "ansible.builtin"):
 		return Ansible
 	case isTemplate && isResource:
 		return Template

@@ -154,10 +154,11 @@ func byExtension(extension string) *Kind {
 	return nil
 }
 
-// isDocumentation reports whether a file describes settings instead of setting them.
+// isDocumentation reports whether a file only describes or copies settings.
 func isDocumentation(base, extension string) bool {
 	switch extension {
-	case ".md", ".mdx", ".rst", ".adoc", ".txt", ".html", ".orig", ".rej", ".swp":
+	case ".md", ".mdx", ".rst", ".adoc", ".txt", ".html", ".orig", ".rej", ".swp", ".bak", ".patch", ".diff",
+		".golden", ".log":
 		return true
 	case "":
 		return slices.Contains([]string{"readme", "changelog", "changes", "license", "news", "notes", "todo"}, base)

@@ -42,7 +42,9 @@ func (r *Result) addMounted(name, source string) {
 var (
 	// serverImage matches the names of images that probably contain a Kafka server.
 	serverImage = text.LazyRegexp(`(^|/)((cp|apache|kraft)-)?kafka(-(kraft|native|broker|server))?$|/cp-server$`)
-	serverStart = text.LazyRegexp(`kafka-server-start|kafka\.Kafka\b|/docker/run\b|/kafka/run\.sh`)
+	serverStart = text.LazyRegexp(`kafka-server-start|kafka\.Kafka\b`)
+	// imageStart matches the start scripts of images. Confluent's other images have the same one.
+	imageStart = text.LazyRegexp(`/docker/run\b|/kafka/run\.sh`)
 	// clientTool matches the commands of containers that only use the tools of a Kafka image.
 	clientTool = text.LazyRegexp(`kafka-(topics|configs|acls|console|consumer|producer|broker-api|storage|mirror)` +
 		`|connect-(distributed|standalone|mirror)|zookeeper|^(sleep|tail) `)
@@ -62,6 +64,8 @@ func (c *container) looksLikeNode() bool {
 		return false
 	case serverStart().MatchString(command):
 		return true
+	case imageStart().MatchString(command):
+		return hasRoles || isServerImage
 	case clientTool().MatchString(command):
 		return false // it may share the variables of a node through a YAML anchor
 	case command == "":
