@@ -141,7 +141,10 @@ func (f *Found) addNodes(result manifest.Result) {
 
 	for _, skipped := range result.LeftOut {
 		skipped.Kind = filekind.Node.Noun
-		skipped.Fix = cmp.Or(skipped.Fix, filekind.Node.Fix)
+		hasNextStep := skipped.Fix != "" || strings.Contains(skipped.Because, "; ")
+		if !hasNextStep {
+			skipped.Fix = filekind.Node.Fix
+		}
 		f.NotChecked = append(f.NotChecked, skipped)
 	}
 	f.NotChecked = append(f.NotChecked, result.Unknown...)

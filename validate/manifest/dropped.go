@@ -19,7 +19,13 @@ type Mounted struct {
 // reported with the reason; it is never dropped.
 func (t *tree) add(r *Result, c container) {
 	before := r.containerCount()
+	leftOut := len(r.LeftOut)
 	t.readContainer(r, c)
+	if source := c.mountedFromHost(); source != "" && c.onlyStartsServer() && len(r.LeftOut) > leftOut {
+		// The mounted file is the whole configuration, so checking that file checks the node.
+		r.LeftOut = r.LeftOut[:leftOut]
+		r.addMounted(c.Name, source)
+	}
 	if r.Err != nil || r.containerCount() > before || !c.looksLikeNode() || c.mountsNodeConfigMap() {
 		return
 	}
@@ -72,6 +78,13 @@ func (c *container) looksLikeNode() bool {
 		return hasRoles || isServerImage
 	}
 	return hasRoles || isServerImage && c.mountedFromHost() != ""
+}
+
+// onlyStartsServer reports whether the command is "kafka-server-start FILE" with a mounted file.
+func (c *container) onlyStartsServer() bool {
+	words := c.words()
+	return len(words) == 2 && isServerStart(words) &&
+		slices.ContainsFunc(c.mounts, func(m mount) bool { return m.target == words[1] })
 }
 
 // mountedFromHost returns the relative path of the file or directory that probably holds the
