@@ -177,6 +177,8 @@ func owningChart(charts map[string][]string, name string) (owner string, found b
 		case base == "charts":
 			owner, found = dir, true
 		case found:
+		case base == "tests" && strings.HasSuffix(name, "_test.yaml"): // suites of helm-unittest
+			owner, found = dir, true
 		case base == "templates", base == "ci", base == "crds", base == chartFile, base == "requirements.yaml",
 			strings.Contains(base, "values"):
 			owner, found = dir, true
