@@ -68,6 +68,8 @@ func (c *container) looksLikeNode() bool {
 	switch {
 	case !hasRoles && (hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(command, "zookeeper")):
 		return false
+	case !hasRoles && !isServerImage && strings.Contains(c.Image, "confluentinc/cp-"):
+		return false // Connect and Confluent's other programs have a start script of the same name
 	case serverStart().MatchString(command):
 		return true
 	case imageStart().MatchString(command):

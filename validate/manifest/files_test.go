@@ -56,7 +56,7 @@ func TestInitContainerFiles(t *testing.T) {
 	} {
 		result := read(t, preparedManifest(test.initScript, test.mainContainer))
 		if len(result.Nodes) != 1 || len(result.LeftOut) > 0 {
-			t.Fatalf("%s: got %d nodes and skipped %v, want 1 node", test.mainContainer, len(result.Nodes), result.LeftOut)
+			t.Fatalf("%s: got %s, want 1 node", test.mainContainer, show(result))
 		}
 		if got := effectiveSettings(result.Nodes[0]); got != test.want || !strings.Contains(result.notes(), "Secret s") {
 			t.Errorf("%s: got %q and notes %q, want %q", test.mainContainer, got, result.notes(), test.want)
@@ -135,6 +135,14 @@ func TestComposeScripts(t *testing.T) {
 		if !strings.Contains(got+" ", want+" ") && !strings.Contains(got, want+",") {
 			t.Errorf("script %q: got %q, want %q", script, got, want)
 		}
+	}
+}
+
+func TestConnectWorkerIsNotANode(t *testing.T) {
+	result := read(t, `services: {connect: {image: confluentinc/cp-kafka-connect:7.8.0,
+  command: [bash, -c, "/etc/confluent/docker/run & sleep infinity"]}}`)
+	if len(result.Nodes)+len(result.LeftOut) > 0 {
+		t.Errorf("got %s, want no node and no note", show(result))
 	}
 }
 
