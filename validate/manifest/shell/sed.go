@@ -51,7 +51,7 @@ func translateRegexp(expression string, extended bool) (translated string, ok bo
 			result.WriteString(strings.ReplaceAll(expression[i:i+length], `\`, `\\`))
 			i += length - 1
 		case char == `\`:
-			if rest == "" || strings.Contains("<>d0123456789", rest[:1]) {
+			if rest == "" || strings.ContainsAny(rest[:1], "<>d0123456789") {
 				return "", false
 			}
 			if extended || !strings.Contains(operatorsIfExtended, rest[:1]) {
