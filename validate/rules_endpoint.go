@@ -332,7 +332,7 @@ func voterUnreachable(c *cluster, r *Rule) {
 			case route.Nowhere != "":
 				r.at(n, votersKey, "host %s in controller.quorum.voters does not exist", v.Host).
 					evidence("%s", route.Nowhere).pointAt(voterEntry(v))
-			case !service.Headless && route.Pod == "" && !slices.Contains(service.Ports, v.Port):
+			case !route.Own && !service.Headless && route.Pod == "" && !slices.Contains(service.Ports, v.Port):
 				r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
 					evidence("controller.quorum.voters contains %s", v).pointAt(voterEntry(v)).
 					advise("Add port %d to Service %s.", v.Port, service.Name).
