@@ -65,8 +65,11 @@ func TestHealthChecks(t *testing.T) {
 		{topics, nil, "", found},
 		{"/opt/kafka/bin/" + topics, nil, "", ""},
 		{"/opt/kafka/bin/" + topics, []string{"apache/kafka", "apache/kafka-native"}, "", found},
-		{"/opt/kafka/bin/" + topics, []string{"localhost:9092", "localhost:29092", "9092:9092", "29092:9092"},
-			"", found},
+		{
+			"/opt/kafka/bin/" + topics,
+			[]string{"localhost:9092", "localhost:29092", "9092:9092", "29092:9092"},
+			"", found,
+		},
 	} {
 		text := strings.NewReplacer(test.changes...).Replace(composed) + test.other
 		text = strings.Replace(text, "    ports:", "    healthcheck: {test: '"+test.check+"'}\n    ports:", 1)
