@@ -53,12 +53,13 @@ func (f *draft) involvedNodes() []*node {
 }
 
 // assumeComplete returns the assumptions about a properties file that was found in a directory.
-// A file that configures neither KRaft nor ZooKeeper may be a fragment that a program completes.
-// So may the file of a controller without listeners, which start scripts often append.
+// The file may be a fragment that a program completes if it configures neither KRaft nor ZooKeeper,
+// has neither an ID nor a quorum, or has no listeners, which start scripts often append.
 func assumeComplete(text []byte) []manifest.Assumption {
 	assumption := manifest.Assumption{Text: "the file is the complete configuration of a Kafka node"}
 	switch {
 	case !hasAnyKey(text, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey):
+	case !hasAnyKey(text, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey):
 	case !hasAnyKey(text, listenersKey, advertisedKey):
 		assumption.Only = []string{string(config.ControllerListenerMissing), string(config.InterBrokerListenerMissing)}
 	default:

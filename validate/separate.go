@@ -101,7 +101,7 @@ func splitByEnsemble(nodes []*node) [][]*node {
 			migrated[server] = migrated[server] || n.migrating
 		}
 		for _, voter := range n.voters {
-			missingVoters[voter.ID] = controllers[voter.ID] == 0
+			missingVoters[voter.ID] = missingVoters[voter.ID] || n.kraft && controllers[voter.ID] == 0
 		}
 	}
 

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // This file reads kustomization files without building them. A patch is not a complete
@@ -298,8 +300,12 @@ func (o *overlays) leaveOutPatch(r *Result) bool {
 	}
 	r.PatchOf = by
 	if Certain(r.Data) {
-		r.leaveOut("the Kustomize patch", "a patch is not a complete resource; to check the result, run "+
-			"'kustomize build OVERLAY | kraftctl validate -'")
+		r.LeftOut = append(r.LeftOut, finding.Skipped{
+			File:    r.File,
+			What:    "the Kustomize patch",
+			Because: "a patch is not a complete resource",
+			Fix:     "Pass --render and the directory of the overlay to check the result.",
+		})
 	}
 	return true
 }

@@ -66,6 +66,9 @@ func (c *container) deploy() {
 		if c.find != nil {
 			c.Network.Nowhere[voter.Host] = c.find(voter)
 		} else if host := strings.ToLower(strings.TrimSuffix(voter.Host, ".")); c.InPod {
+			if host == c.hostname && !c.Network.Host {
+				continue // the kubelet puts the name of the pod in /etc/hosts, which takes precedence over a Service
+			}
 			c.Routes[host] = c.pod.route(host)
 		}
 	}
