@@ -111,7 +111,7 @@ func (f *finder) load(in io.Reader) []*inputFile {
 	isHandled := func(name string) bool { return f.named[name] != nil || f.consumed[name] }
 	candidates := slices.DeleteFunc(f.candidates, isHandled)
 
-	files := append(named, scanAll(f.fsys, candidates)...)
+	files := slices.Concat(named, scanAll(f.fsys, candidates))
 	slices.SortFunc(files, func(a, b *inputFile) int { return cmp.Compare(a.name, b.name) })
 	return files
 }
