@@ -190,7 +190,9 @@ func ReadConfig(text []byte, opts config.Options) (*Config, error) {
 	if p := c.verdict.Refusal; p != nil && p.Code == config.BadEscape {
 		return nil, fmt.Errorf("%s: %s", finding.Place{File: opts.File, Line: p.Pos.Line}, p.Message)
 	}
-	if !config.OfNode(text) {
+
+	// A ZooKeeper broker needs no other key than zookeeper.connect, and can generate its ID.
+	if !config.OfNode(text) && c.value("zookeeper.connect") == "" {
 		return nil, fmt.Errorf("%s: %w", opts.File, ErrNoNode)
 	}
 	opts.Release = release.V4_0
