@@ -10,18 +10,15 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/validate/render"
 )
 
-// This file reads kustomization files without building them. A patch is not a complete
+// This file judges the effect of overlays without building them. A patch is not a complete
 // resource, so it is not checked. A base is checked, but an error in a base is certain only
 // if some overlay deploys the faulty setting unchanged.
 
-// kustomizationNames are the file names that Kustomize looks for in a directory.
-var kustomizationNames = []string{"kustomization.yaml", "kustomization.yml", "Kustomization"}
-
 // kustomization is a kustomization file of an overlay, a base or a component.
 type kustomization struct {
-	*node
 	file     string
 	includes []string // the paths of its resources, bases and components
 	changes  []change
@@ -44,7 +41,9 @@ type overlays struct {
 }
 
 // IsKustomization reports whether a file has one of the names of a kustomization file.
-func IsKustomization(name string) bool { return slices.Contains(kustomizationNames, path.Base(name)) }
+func IsKustomization(name string) bool {
+	return slices.Contains(render.KustomizationNames, path.Base(name))
+}
 
 // content returns the content of a file, or nil if the file cannot be read.
 func (o *overlays) content(file string) []byte {
@@ -84,10 +83,11 @@ func readOverlays(files []File, around Surroundings) *overlays {
 		dirs[path.Dir(name)] = true
 	}
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		for _, name := range kustomizationNames {
+		for _, name := range render.KustomizationNames {
 			file := path.Join(dir, name)
-			if docs := documentsOf(file, o.content(file)); len(docs) > 0 {
-				o.add(&kustomization{node: docs[0], file: file})
+			data := o.content(file)
+			if parsed, err := render.ParseKustomization(data); err == nil && len(data) > 0 {
+				o.add(file, parsed)
 				break
 			}
 		}
@@ -107,41 +107,42 @@ func documentsOf(file string, data []byte) []*node {
 	return d.docs
 }
 
-func (o *overlays) add(k *kustomization) {
-	dir := path.Dir(k.file)
+func (o *overlays) add(file string, parsed render.Kustomization) {
+	dir := path.Dir(file)
+	k := &kustomization{file: file}
 	o.byDir[dir] = k
-	for _, name := range slices.Concat(k.texts("resources"), k.texts("bases"), k.texts("components")) {
+	for _, name := range parsed.Resources {
 		k.includes = append(k.includes, path.Join(dir, name))
 	}
 
-	for _, patch := range slices.Concat(k.list("patches"), k.list("patchesStrategicMerge"), k.list("patchesJson6902")) {
-		content := []byte(cmp.Or(patch.text("patch"), patch.value))
-		if name := cmp.Or(patch.text("path"), patch.value); name != "" && !strings.Contains(name, "\n") {
-			file := path.Join(dir, name)
-			o.patchedBy[file] = cmp.Or(o.patchedBy[file], k.file)
-			content = o.content(file)
+	for _, patch := range parsed.Patches {
+		content := []byte(patch.Inline)
+		if patch.Path != "" {
+			patchFile := path.Join(dir, patch.Path)
+			o.patchedBy[patchFile] = cmp.Or(o.patchedBy[patchFile], file)
+			content = o.content(patchFile)
 		}
-		k.changes = append(k.changes, changesOfPatch(documentsOf(k.file, content), patch.get("target"))...)
+		k.changes = append(k.changes, changesOfPatch(documentsOf(file, content), patch.Target)...)
 	}
 
-	for _, entry := range k.list("replicas") {
-		k.changes = append(k.changes, change{name: entry.text("name"), affectsAll: true})
+	for _, name := range parsed.Scaled {
+		k.changes = append(k.changes, change{name: name, affectsAll: true})
 	}
-	for _, entry := range k.list("configMapGenerator") {
-		k.changes = append(k.changes, change{kind: "ConfigMap", name: entry.text("name"), affectsAll: true})
+	for _, name := range parsed.ConfigMaps {
+		k.changes = append(k.changes, change{kind: "ConfigMap", name: name, affectsAll: true})
 	}
-	for _, entry := range k.list("images") {
-		if strings.Contains(entry.text("name"), "kafka") || strings.Contains(entry.text("name"), "cp-server") {
-			k.changes = append(k.changes, change{only: versionDependent, affectsAll: entry.get("newName") != nil})
+	for _, image := range parsed.Images {
+		if strings.Contains(image.Name, "kafka") || strings.Contains(image.Name, "cp-server") {
+			k.changes = append(k.changes, change{only: versionDependent, affectsAll: image.NewName != ""})
 		}
 	}
-	if k.get("namePrefix") != nil || k.get("nameSuffix") != nil || k.get("namespace") != nil {
+	if parsed.SetsNamespace {
 		k.changes = append(k.changes, change{only: []string{"voter-unreachable"}})
 	}
-	if k.get("namePrefix") != nil || k.get("nameSuffix") != nil {
+	if parsed.Renames {
 		k.changes = append(k.changes, change{only: serviceDependent})
 	}
-	if k.get("replacements") != nil || k.get("vars") != nil || k.get("transformers") != nil {
+	if parsed.Transforms {
 		k.changes = append(k.changes, change{affectsAll: true})
 	}
 }
@@ -162,16 +163,17 @@ var (
 )
 
 // changesOfPatch returns what a strategic merge patch or a JSON 6902 patch changes.
-func changesOfPatch(docs []*node, target *node) []change {
+func changesOfPatch(docs []*node, target *render.Target) []change {
 	if len(docs) == 0 { // the patch cannot be read
-		return []change{{kind: target.text("kind"), name: target.text("name"), affectsAll: true}}
+		target = cmp.Or(target, &render.Target{})
+		return []change{{kind: target.Kind, name: target.Name, affectsAll: true}}
 	}
 
 	var changes []change
 	for _, doc := range docs {
 		c := change{kind: doc.text("kind"), name: doc.text("metadata", "name")}
 		if target != nil {
-			c = change{kind: target.text("kind"), name: target.text("name")}
+			c = change{kind: target.Kind, name: target.Name}
 		}
 		for _, operation := range doc.items {
 			c.addOperation(operation)

@@ -3,131 +3,14 @@ package render
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
-
-var kustomizationNames = []string{"kustomization.yaml", "kustomization.yml", "Kustomization"}
-
-// A kustomization is what a kustomization file refers to. Paths are as written in the file.
-type kustomization struct {
-	inputs      []string // patches and other files that change resources
-	resources   []string // files and directories
-	changes     bool     // it does more than list and label resources
-	isComponent bool
-	unsafeField string // a field that can run plugins or download files
-
-	usesHelm      bool
-	hasKafkaChart bool
-}
-
-// parseKustomization reads the references in a kustomization file. A field that is not
-// known here could load a URL in a future Kustomize version, so it counts as unsafe.
-func parseKustomization(data []byte) (kustomization, error) {
-	var fields map[string]any
-	if err := yaml.Unmarshal(data, &fields); err != nil {
-		return kustomization{}, err
-	}
-
-	var k kustomization
-	for _, field := range slices.Sorted(maps.Keys(fields)) {
-		value := fields[field]
-		if list, isList := value.([]any); value == nil || isList && len(list) == 0 {
-			continue
-		}
-		switch foldCase(field) {
-		case "apiversion", "metadata", "namespace", "labels", "commonlabels", "commonannotations", "sortoptions",
-			"buildmetadata", "generatoroptions":
-			continue
-		case "kind":
-			k.isComponent = value == "Component"
-			continue
-		case "resources", "bases":
-			k.resources = append(k.resources, stringsIn(value)...)
-			continue
-		case "components":
-			k.resources = slices.Concat(stringsIn(value), k.resources)
-		case "crds", "configurations":
-			k.inputs = append(k.inputs, stringsIn(value)...)
-		case "patchesstrategicmerge":
-			isInline := func(patch string) bool { return strings.Contains(patch, "\n") && !isURL(patch) }
-			k.inputs = append(k.inputs, slices.DeleteFunc(stringsIn(value), isInline)...)
-		case "patches", "patchesjson6902", "replacements", "openapi":
-			k.inputs = append(k.inputs, stringsIn(value)...) // an old form of "patches"
-			k.inputs = append(k.inputs, stringsAt(value, "path")...)
-		case "configmapgenerator", "secretgenerator":
-			k.inputs = slices.Concat(k.inputs, stringsAt(value, "envs"), stringsAt(value, "env"))
-			for _, source := range stringsAt(value, "files") {
-				k.inputs = append(k.inputs, source[strings.Index(source, "=")+1:]) // [KEY=]PATH
-			}
-		case "nameprefix", "namesuffix", "images", "imagetags", "replicas", "vars":
-		case "helmcharts":
-			k.usesHelm = true
-			k.hasKafkaChart = slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
-			k.unsafeField = field
-		default:
-			k.unsafeField = field
-		}
-		k.changes = true
-	}
-	return k, nil
-}
-
-// foldCase normalizes a field name. Kustomize matches field names regardless of case.
-func foldCase(field string) string { return strings.ToLower(strings.ToUpper(field)) }
-
-func listOf(value any) []any {
-	if list, ok := value.([]any); ok {
-		return list
-	}
-	return []any{value}
-}
-
-func stringsIn(value any) []string {
-	var all []string
-	for _, item := range listOf(value) {
-		if s, ok := item.(string); ok && s != "" {
-			all = append(all, s)
-		}
-	}
-	return all
-}
-
-// stringsAt returns the strings in a field of a mapping, or of each mapping in a list.
-func stringsAt(value any, field string) []string {
-	var all []string
-	for _, item := range listOf(value) {
-		// A mapping with a key that is not a string has a different type.
-		fields := map[string]any{}
-		switch mapping := item.(type) {
-		case map[string]any:
-			fields = mapping
-		case map[any]any:
-			for key, inner := range mapping {
-				fields[fmt.Sprint(key)] = inner
-			}
-		}
-		for _, key := range slices.Sorted(maps.Keys(fields)) {
-			if foldCase(key) == field {
-				all = append(all, stringsIn(fields[key])...)
-			}
-		}
-	}
-	return all
-}
-
-func isURL(reference string) bool {
-	reference = strings.ToLower(reference)
-	return strings.HasPrefix(reference, "http:") || strings.HasPrefix(reference, "https:")
-}
 
 // isRemote reports whether Kustomize might download a reference. It does so even if a
 // local directory has the same name.
@@ -174,7 +57,7 @@ func (o *overlay) load(file string) {
 		o.refuse("%v", err)
 		return
 	}
-	k, err := parseKustomization(data)
+	k, err := ParseKustomization(data)
 	if err != nil {
 		o.refuse("%s is not valid YAML", file)
 		return
@@ -183,13 +66,13 @@ func (o *overlay) load(file string) {
 		o.refuse("%s uses the field %q, which may run plugins or download files", file,
 			text.Shortened(k.unsafeField, 40))
 	}
-	o.hasRemoteKafka = o.hasRemoteKafka || k.hasKafkaChart || slices.ContainsFunc(k.resources, isRemoteKafka)
+	o.hasRemoteKafka = o.hasRemoteKafka || k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka)
 	o.usesHelm = o.usesHelm || k.usesHelm
 	o.changes = o.changes || k.changes
 	o.isComponent = o.isComponent || k.isComponent && len(o.files) == 1
 
 	slices.Reverse(k.inputs) // the last patch wins
-	for _, reference := range slices.Concat(k.inputs, k.resources) {
+	for _, reference := range slices.Concat(k.inputs, k.Resources) {
 		o.follow(file, reference)
 	}
 }
@@ -222,7 +105,7 @@ func (o *overlay) follow(file, reference string) {
 			o.refuse("%v", err)
 		}
 	default:
-		for _, base := range kustomizationNames {
+		for _, base := range KustomizationNames {
 			if _, err := o.fsys.Stat(path.Join(name, base)); err == nil {
 				o.load(path.Join(name, base))
 				return
@@ -256,7 +139,7 @@ func discoverOverlays(fsys fsx.FS, names []string) []Project {
 	var overlays []*overlay
 	usedBy := map[string][]*overlay{}
 	for _, name := range names {
-		if !slices.Contains(kustomizationNames, path.Base(name)) {
+		if !slices.Contains(KustomizationNames, path.Base(name)) {
 			continue
 		}
 		o := &overlay{fsys: fsys, read: read, include: ignore, seen: map[string]bool{}}

@@ -144,7 +144,7 @@ func FuzzRender(f *testing.F) {
 	f.Add([]byte("# Source: c/templates/t.yaml\nenv:\n- name: A\n  value: b\n---\nkind: Secret\n"))
 	f.Add([]byte("resources: [a]\npatches: [{path: b}]\nsecretGenerator: [{files: [a=b]}]\nkind: Component\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		_, _ = parseKustomization(data)
+		_, _ = ParseKustomization(data)
 		IsKafkaValues("values.yaml", data)
 
 		for _, tool := range []Tool{Helm, Kustomize} {
