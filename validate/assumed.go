@@ -76,6 +76,7 @@ func (f *Found) AssumeZooKeeperVersion() {
 		source := &f.Sources[i]
 		if source.Release == nil && source.Deployment == nil && needsZooKeeper(source.Text) {
 			source.Release = new(release.V3_9)
+			source.releaseAssumed = true
 			count++
 		}
 	}

@@ -18,14 +18,10 @@ import (
 
 // Check reads sources together. The sources may come in any order; each Path must be there once.
 func Check(sources []Source, opts Options) *Report {
-	nodes := readNodes(sources, opts)
-	each(len(nodes), func(i int) { nodes[i].check(opts.Profile) })
-	report := &Report{Release: opts.Release, Profile: opts.Profile, Files: []File{}}
-	clusters := clustersOf(nodes, opts)
-	for _, c := range clusters {
-		c.survey(opts)
-		report.Clusters = append(report.Clusters, c.check(len(clusters) > 1))
-	}
+	nodes, clusters, summaries := applyRules(sources, opts)
+	softenVersionDependent(nodes, opts)
+
+	report := &Report{Release: opts.Release, Profile: opts.Profile, Files: []File{}, Clusters: summaries}
 	for _, n := range nodes {
 		report.Files = append(report.Files, n.file())
 	}
@@ -49,6 +45,20 @@ func Check(sources []Source, opts Options) *Report {
 		report.Upgrade = &Upgrade{*opts.UpgradeTo, report.upgraded(sources, opts), changedDefaults(nodes, opts.Release, *opts.UpgradeTo)}
 	}
 	return report
+}
+
+// applyRules reads the nodes, divides them into clusters, and records the findings in the nodes.
+func applyRules(sources []Source, opts Options) ([]*node, []*cluster, []ClusterSummary) {
+	nodes := readNodes(sources, opts)
+	each(len(nodes), func(i int) { nodes[i].check(opts.Profile) })
+
+	var summaries []ClusterSummary
+	clusters := clustersOf(nodes, opts)
+	for _, c := range clusters {
+		c.survey(opts)
+		summaries = append(summaries, c.check(len(clusters) > 1))
+	}
+	return nodes, clusters, summaries
 }
 
 // forecast adds what happens when the nodes of a cluster start, unless a rule has said it.
@@ -184,6 +194,7 @@ func findingsOf(nodes []*node) []finding.Finding {
 func (r *Report) upgraded(sources []Source, opts Options) []finding.Finding {
 	opts.Release, opts.UpgradeTo = *opts.UpgradeTo, nil
 	opts.Patch = release.Patch{}
+	opts.ReleaseAssumed = false
 	sources = slices.Clone(sources)
 	for i := range sources {
 		sources[i].Release = nil

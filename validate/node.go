@@ -52,6 +52,8 @@ type node struct {
 	cluster string   // the name of its cluster; empty when there is only one
 	peers   []*node  // the nodes of its cluster, including itself
 	found   []*draft // what rules have found so far
+	// versionAssumption is set if Kafka rejects the configuration only in some versions, and the version is a guess.
+	versionAssumption string
 	// props are the properties as they are written, entries those that decide a key, and lines the physical lines of the text.
 	props   *java.Properties
 	entries []java.Entry

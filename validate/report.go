@@ -116,7 +116,8 @@ func (n *node) file() File {
 	for i, p := range n.verdict.Problems {
 		problem := Problem{shown(p.Message), where(p.Key, p.Pos), shown(p.Hint)}
 		if i == 0 {
-			f.Kafka = &Verdict{Problem: problem, Assumption: n.assumptionBehind(string(p.Code), p.Key)}
+			assumption := cmp.Or(n.assumptionBehind(string(p.Code), p.Key), n.versionAssumption)
+			f.Kafka = &Verdict{Problem: problem, Assumption: assumption}
 		} else {
 			f.Kafka.Next = append(f.Kafka.Next, problem)
 		}

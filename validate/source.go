@@ -50,6 +50,8 @@ type Source struct {
 	Err        error            // says why the source could not be read; everything else but Path is empty then
 	// Rendered is the chart or overlay that the node comes from, or nil.
 	Rendered *render.Output
+
+	releaseAssumed bool // Release is a guess
 }
 
 // said returns a piece of advice in the words of the source: with the variable that stands for a key.
@@ -82,6 +84,8 @@ type Options struct {
 	Release release.Release // that of nodes whose Source names none
 	Patch   release.Patch   // the patch release of Release; the zero value is the newest
 	Profile Profile
+	// ReleaseAssumed means that Release is a guess, so an error that another version does not have is a warning.
+	ReleaseAssumed bool
 	// Reading says how the source with a path is read: what config providers may read, and what is set over it. Its File and Release are
 	// not looked at. With nil, providers find nothing.
 	Reading func(path string) config.Options

@@ -327,6 +327,7 @@ func (o *validateOptions) findRelease(app *cli.App, found *validate.Found, paths
 	o.Patch = answer.Patch
 	switch {
 	case answer.Guess != "":
+		o.ReleaseAssumed = true
 		found.AssumeZooKeeperVersion()
 		if slices.ContainsFunc(found.Sources, func(s validate.Source) bool { return s.Err == nil && s.Release == nil }) {
 			found.Notes = append(found.Notes,

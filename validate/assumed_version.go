@@ -1,0 +1,80 @@
+package validate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// softenVersionDependent turns an error into a warning if the Kafka version of its node is a
+// guess, and the error does not occur in another version. It applies the rules again for each
+// version, so that no rule has to declare how it depends on the version.
+func softenVersionDependent(nodes []*node, opts Options) {
+	if !opts.ReleaseAssumed {
+		return
+	}
+
+	isInDoubt := func(n *node) bool { return n.hasAssumedVersion() && len(n.errors()) > 0 }
+	assumedErrors := make([][]*draft, len(nodes))
+	for i, n := range nodes {
+		assumedErrors[i] = n.errors()
+	}
+
+	for _, version := range slices.Backward(release.All()) {
+		if !slices.ContainsFunc(nodes, isInDoubt) {
+			return
+		}
+
+		sources := make([]Source, len(nodes))
+		for i, n := range nodes {
+			sources[i] = *n.src
+			if n.hasAssumedVersion() {
+				sources[i].Release = &version
+			}
+		}
+		alternatives, _, _ := applyRules(sources, opts) // in the same order as nodes
+		for i, n := range nodes {
+			if isInDoubt(n) {
+				n.softenErrorsAbsentFrom(alternatives[i], assumedErrors[i])
+			}
+		}
+	}
+}
+
+// hasAssumedVersion reports whether nothing in the node's source indicates its Kafka version.
+// An image with the tag "latest" or without a tag does run the latest version.
+func (n *node) hasAssumedVersion() bool {
+	image := n.src.Container.Image
+	name := image[strings.LastIndexByte(image, '/')+1:]
+	isLatest := strings.HasSuffix(name, ":latest") || name != "" && !strings.ContainsAny(name, ":@$")
+	return n.src.releaseAssumed || n.src.Release == nil && !isLatest
+}
+
+func (n *node) errors() []*draft {
+	return only(n.found, func(f *draft) bool { return f.Severity == finding.Error })
+}
+
+// softenErrorsAbsentFrom softens the errors that the same node does not have in another version.
+// A version that has errors of its own is no alternative, because the node fails there as well.
+func (n *node) softenErrorsAbsentFrom(alternative *node, assumedErrors []*draft) {
+	isAmong := func(f *draft, all []*draft) bool {
+		return slices.ContainsFunc(all, func(other *draft) bool { return other.Rule == f.Rule && other.Key == f.Key })
+	}
+	remaining := alternative.errors()
+	if slices.ContainsFunc(remaining, func(f *draft) bool { return !isAmong(f, assumedErrors) }) {
+		return
+	}
+
+	assumption := "the node runs Kafka " + n.Release.String()
+	for _, f := range n.errors() {
+		if !isAmong(f, remaining) {
+			f.warn().evidence("this finding assumes that %s; it is not an error in Kafka %s",
+				assumption, alternative.Release)
+		}
+	}
+	if len(alternative.verdict.Problems) == 0 {
+		n.versionAssumption = assumption
+	}
+}
