@@ -127,7 +127,7 @@ func deprecatedKey(n *node, r *Rule) {
 	if n.IsSet(brokerIDKey) {
 		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").
 			because("Kafka treats the two keys as synonyms, but the old name can confuse readers.").
-			advise("Rename broker.id to node.id.")
+			advise("Rename broker.id to %s.", n.src.said(nodeIDKey, nodeIDKey))
 		if n.IsSet(nodeIDKey) {
 			f.advise("Remove broker.id, because node.id is already set.").edit(finding.DeleteKey, brokerIDKey, "")
 		} else {

@@ -73,7 +73,7 @@ var (
 		Reason: "an operator generates the configuration",
 		Fix:    "Copy server.properties from a running pod and pass it to 'kraftctl validate'.",
 	}
-	InvalidYAML = &Kind{Noun: "invalid YAML file", Fix: "Correct the syntax."}
+	InvalidYAML = &Kind{Noun: "invalid YAML file", Fix: "Correct the YAML."}
 	Unreadable  = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}
 
 	// Node is not a file, but one node in a file that was read. Its reason varies.

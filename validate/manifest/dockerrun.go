@@ -83,7 +83,11 @@ func (t *tree) dockerRuns(r *Result, script hostScript) {
 		if err != nil {
 			reason = err.Error()
 		}
-		r.leaveOut(fmt.Sprintf("the script on line %d", script.start.Line), "%s", reason)
+		what := "the script"
+		if script.start.Line > 1 {
+			what += fmt.Sprintf(" that starts on line %d", script.start.Line)
+		}
+		r.leaveOut(what, "%s", reason)
 	}
 }
 

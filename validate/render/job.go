@@ -218,7 +218,7 @@ func (j *Job) Failure(stderr []byte) *Problem {
 			reason += " in " + file.Name
 		}
 	}
-	return &Problem{Reason: reason + " (its message is hidden because it may contain secrets)"}
+	return &Problem{Reason: reason + "; its message is hidden because it may contain secrets"}
 }
 
 func (j *Job) file(name string) (File, bool) {
