@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -229,8 +230,8 @@ func (c *container) blocked() {
 
 // size is a number of bytes as Kubernetes, Compose or Java has it.
 var (
-	size     = text.LazyRegexp(`^(\d+)([kmgt]?)(i?)b?$`)
-	heapSize = text.LazyRegexp(`-Xmx(\d+[kKmMgG]?)`)
+	size     = text.LazyRegexp(`^(\d{1,15}(?:\.\d+)?)([kmgt]?)(i?)b?$`)
+	heapSize = text.LazyRegexp(`(?s).*-Xmx(\d+[kKmMgG]?)`) // Java uses the last one
 )
 
 // bytesOf returns a size in bytes; 0 for anything else.
@@ -239,8 +240,17 @@ func bytesOf(text string) int {
 	if parts == nil {
 		return 0
 	}
-	number, _ := strconv.Atoi(parts[1]) // too large for a number: no limit
-	return number << (10 * (strings.Index("kmgt", parts[2]) + len(parts[2])))
+	number, _ := strconv.ParseFloat(parts[1], 64) // the pattern matches only numbers
+	exponent := 10 * (strings.Index("kmgt", parts[2]) + len(parts[2]))
+	return int(min(math.Ldexp(number, exponent), math.MaxInt/2))
+}
+
+// checkExplicitHeap checks the heap of an unknown image. Kafka's own start script reads
+// KAFKA_HEAP_OPTS in any image, but the image may have a different default.
+func (c *container) checkExplicitHeap() {
+	if c.env.isSet("KAFKA_HEAP_OPTS") {
+		c.tooLarge()
+	}
 }
 
 // tooLarge finds a heap that does not fit into the memory of the container. Without KAFKA_HEAP_OPTS, Kafka's start script takes 1 GiB.

@@ -133,6 +133,8 @@ func (t *tree) translate(r *Result, c *container, cmd *command, tooOld bool) {
 	c.clusterID()
 	if c.known {
 		c.check(props)
+	} else {
+		c.checkExplicitHeap()
 	}
 	title := c.Name
 	if c.Image != "" {

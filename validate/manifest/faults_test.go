@@ -50,8 +50,14 @@ func composed(image, rest string) string {
 // The start scripts were read at the tags that faults.go names.
 func TestFaults(t *testing.T) {
 	const env = "    environment:\n      KAFKA_PROCESS_ROLES: broker\n      KAFKA_NODE_ID: 1\n"
+	const heap = "      KAFKA_HEAP_OPTS: -Xmx256m -Xmx2g\n"
+	const tooLarge = "heap-too-large KAFKA_HEAP_OPTS"
 	for _, test := range []struct{ name, text, want string }{
 		{"a Service named kafka", kafkaPod + serviceOf("kafka", "ports: [{port: 9092}]"), "container-exits KAFKA_PORT"},
+		{"a large heap in an unknown image", composed("acme/kafka:1", "    mem_limit: 1g\n"+env+heap), tooLarge},
+		{"the default heap of an unknown image", composed("acme/kafka:1", "    mem_limit: 1g\n"+env), ""},
+		{"a fractional memory limit", composed("apache/kafka:4.1.0", "    mem_limit: 1.5g\n"+env+heap), tooLarge},
+		{"a heap that fits", composed("apache/kafka:4.1.0", "    mem_limit: 2.5g\n"+env+heap), ""},
 		{"a headless Service", kafkaPod + serviceOf("kafka", "clusterIP: None"), ""},
 		{"a Service of another name", kafkaPod + serviceOf("my-kafka", ""), ""},
 		{"no links", strings.Replace(kafkaPod, "#LINKS", "enableServiceLinks: false", 1) + serviceOf("kafka", ""), ""},

@@ -113,6 +113,7 @@ func (t *tree) addServer(r *Result, c container, cmd *command, tooOld bool) bool
 	if c.known {
 		c.check(nil)
 	} else {
+		c.checkExplicitHeap()
 		c.family = &family{}
 	}
 	t.finish(r, &c)

@@ -38,6 +38,7 @@ func (res resource) addClusterWithoutControllers(pool resource) {
 		Evidence: []string{"this finding assumes that the given files contain all node pools of the cluster"},
 	})
 	res.checkStrimziCluster(&n)
+	res.checkStrimziHeap(&n, pool)
 	res.result.Nodes = append(res.result.Nodes, n)
 }
 
