@@ -17,10 +17,10 @@ import (
 
 // assumptionBehind returns the assumption about the node on which a finding rests, or "".
 func (n *node) assumptionBehind(rule, key string) string {
-	if rule == manifest.YAMLKeyRepeated {
-		return "" // a fault of the file, whatever the container does
-	}
 	for _, assumption := range n.src.Container.Assumptions {
+		if rule == manifest.YAMLKeyRepeated && !slices.Contains(assumption.Only, rule) {
+			continue // a duplicate key is a fault of the file, whatever the container does
+		}
 		if assumption.Affects(rule) || assumption.Affects(key) {
 			return assumption.Text
 		}

@@ -215,9 +215,7 @@ func Read(files []File, around Surroundings) []Result {
 			r.Nodes[j].mask()
 			r.Nodes[j].Origins = t.lines
 		}
-		if len(r.Nodes) > 0 && r.parsed != nil {
-			r.Nodes[0].Faults = append(r.Nodes[0].Faults, r.parsed.repeated...)
-		}
+		r.reportDuplicateKeys(overlays)
 	}
 	return results
 }

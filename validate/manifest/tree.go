@@ -165,10 +165,12 @@ func (d *document) node(from *yaml.Node) (*node, error) {
 	return n, nil
 }
 
-// mapping fills in the fields of a mapping in their order, those it merges after its own, each key once.
+// mapping fills in the fields of a mapping in their order, followed by the fields that it merges.
+// The last value of a duplicate key wins, as it does in kubectl.
 func (d *document) mapping(n *node, from *yaml.Node, children []*node) {
 	var merges []*node
 	seen := map[string]*node{}
+	positions := map[string]int{} // the index of each key in n.fields
 	for i := 0; i+1 < len(children); i += 2 {
 		key, value := children[i], children[i+1]
 		first := seen[key.value]
@@ -182,8 +184,10 @@ func (d *document) mapping(n *node, from *yaml.Node, children []*node) {
 				Rule: YAMLKeyRepeated, Key: key.value, Place: key.Place,
 				Message: fmt.Sprintf("duplicate YAML key %s (first defined on line %d)", key.value, first.Line),
 			})
+			n.fields[positions[key.value]] = field{key, value}
 		default:
 			seen[key.value] = key
+			positions[key.value] = len(n.fields)
 			n.fields = append(n.fields, field{key, value})
 		}
 	}
