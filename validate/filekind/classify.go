@@ -18,18 +18,21 @@ const (
 	keyPattern = `(process[._-]?roles|controller[._-]?quorum[._-]?(voters|bootstrap[._-]?servers))`
 
 	// valuePattern matches what follows a key that is being set, unlike one in a sentence.
-	valuePattern = `(["'\\\]]*\s*([:=]|$)|["']\s*[,}]|\s+(["'${]|broker|controller|\d+@))`
+	valuePattern = `(["'\\\]]*\s*([:=]|$)|["']\s*[,}]|\s+(["'${]|broker|controller|\d+@)|>(broker|controller))`
 
 	formatPattern = `kafka-storage(\.sh|\.bat)?["',\s]+(format|\\$)`
+
+	// resourcePattern matches an operator's KRaft resource that is embedded in another language.
+	resourcePattern = `\bkind["']?\s*[:=]\s*["']?(kafkanodepool|kraftcontroller)\b`
 )
 
 var (
-	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern +
+	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern + `|` + resourcePattern +
 		`|kafka-server-start.*(kraft|--override)|(enable|use)[._-]?kraft\b|kraft[._-]?(enabled?|mode)["']?\s*[:=]` +
 		`|services\.apache-kafka\b|^kafka_controller:|^\[kafka_controller\]`)
 
 	// Programs also read and test these keys, so source code needs a literal value.
-	codeSetsKey = text.LazyRegexp(`kafka_(cfg_)?` + keyPattern + `|` + formatPattern +
+	codeSetsKey = text.LazyRegexp(`kafka_(cfg_)?` + keyPattern + `|` + formatPattern + `|` + resourcePattern +
 		`|process\.roles["']?\s*[,:=>]+\s*["']?(broker|controller)`)
 
 	startsTestcontainer = text.LazyRegexp(`kafka(container(cluster)?|builder)(\(|::new|\.new)|kafka\.run(container)?\(` +

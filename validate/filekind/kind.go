@@ -105,6 +105,8 @@ func ByName(name string) *Kind {
 		return Makefile
 	case slices.Contains([]string{"jenkinsfile", "justfile", "tiltfile", "vagrantfile", "earthfile"}, stem):
 		return Build
+	case base == "pom.xml":
+		return Build
 	case strings.Contains(base, ".env."):
 		return Env
 	case extension == "" || strings.Contains(base, ".properties") || strings.Contains(base, ".yml.") ||
@@ -130,7 +132,7 @@ func byExtension(extension string) *Kind {
 		return Windows
 	case ".mk":
 		return Makefile
-	case ".gradle", ".kts", ".just":
+	case ".gradle", ".kts", ".just", ".sbt", ".bzl", ".bazel":
 		return Build
 	case ".dockerfile", ".containerfile":
 		return Dockerfile
@@ -145,7 +147,8 @@ func byExtension(extension string) *Kind {
 	case ".conf", ".cfg", ".config", ".ini", ".props":
 		return Config
 	case ".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tpl", ".tmpl", ".gotmpl", ".tftpl", ".template", ".in",
-		".mustache", ".hbs", ".ftl", ".sls", ".jsonnet", ".libsonnet", ".cue", ".bicep", ".pp":
+		".mustache", ".hbs", ".ftl", ".sls", ".jsonnet", ".libsonnet", ".cue", ".bicep", ".pp",
+		".pkl", ".dhall", ".ncl", ".k", ".star", ".m4", ".liquid", ".njk", ".ejs", ".envsubst":
 		return Template
 	case ".java", ".kt", ".scala", ".groovy", ".clj", ".go", ".rs", ".py", ".rb", ".php", ".js", ".mjs", ".cjs",
 		".ts", ".cs", ".fs", ".ex", ".exs":

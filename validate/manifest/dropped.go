@@ -48,6 +48,9 @@ func (r *Result) addMounted(name, source string) {
 var (
 	// serverImage matches the names of images that probably contain a Kafka server.
 	serverImage = text.LazyRegexp(`(^|/)((cp|apache|kraft)-)?kafka(-(kraft|native|broker|server))?$|/cp-server$`)
+	// toolImage matches the names of images that contain a client or a tool for Kafka.
+	toolImage = text.LazyRegexp(`(^|[-_.])(ui|console|manager|exporter|connect|rest|proxy|bridge|operator|registry|` +
+		`producer|consumer|client|cli|tools?|init|app|api|zookeeper)($|[-_.])|connect`)
 	serverStart = text.LazyRegexp(`kafka-server-start|kafka\.Kafka\b`)
 	// imageStart matches the start scripts of images. Confluent's other images have the same one.
 	imageStart = text.LazyRegexp(`/docker/run\b|/kafka/run\.sh`)
@@ -63,7 +66,7 @@ func (c *container) looksLikeNode() bool {
 	}
 	hasRoles := hasVariable("PROCESS_ROLES") || hasVariable("CONTROLLER_QUORUM_VOTERS")
 	command := strings.Join(c.words(), " ")
-	isServerImage := serverImage().MatchString(parseImage(c.Image).name)
+	isServerImage := c.hasServerImage()
 
 	switch {
 	case !hasRoles && (hasVariable("ZOOKEEPER_CONNECT") || strings.Contains(command, "zookeeper")):
@@ -80,6 +83,38 @@ func (c *container) looksLikeNode() bool {
 		return hasRoles || isServerImage
 	}
 	return hasRoles || isServerImage && c.mountedFromHost() != ""
+}
+
+// hasServerImage reports whether the container's image probably contains a Kafka server.
+// Custom images have arbitrary names and variables, so the name only has to mention Kafka if
+// there is a second sign of a server.
+func (c *container) hasServerImage() bool {
+	name := strings.ToLower(parseImage(c.Image).name)
+	if serverImage().MatchString(name) {
+		return true
+	}
+
+	base := path.Base(name)
+	if !strings.Contains(base, "kafka") || toolImage().MatchString(base) {
+		return false
+	}
+	hasServerVariable := slices.ContainsFunc(c.env, func(v setting) bool {
+		return strings.HasPrefix(v.name, "KRAFT_") || strings.HasSuffix(v.name, "ADVERTISED_LISTENERS")
+	})
+	hasBrokerPort := slices.ContainsFunc(c.spec.list("ports"), func(port *node) bool {
+		return port.text("containerPort") == "9092"
+	})
+	return strings.Contains(base, "kraft") || hasServerVariable || hasBrokerPort
+}
+
+// reportMisplacedContainer reports a pod specification that has the fields of a Kafka container
+// in place of a list of containers.
+func (res resource) reportMisplacedContainer(title string, spec *node) {
+	c := container{Node: Node{Image: spec.text("image")}, spec: spec}
+	if len(spec.list("containers")) == 0 && c.hasServerImage() {
+		res.result.leaveOut(title, "the pod specification has an image but no containers; "+
+			"move the container's fields into a list under containers")
+	}
 }
 
 // onlyStartsServer reports whether the command is "kafka-server-start FILE" with a mounted file.

@@ -154,6 +154,8 @@ func (res resource) workload(kind string, spec *node) {
 		res.result.note("only the first %d of %d replicas of %s/%s were checked", maxReplica, replicas, kind, name)
 		replicas = maxReplica
 	}
+	res.reportMisplacedContainer(kind+"/"+name, spec)
+
 	start := res.number(0, "spec", "ordinals", "start")
 	for _, c := range spec.list("containers") {
 		for i := range replicas {
