@@ -192,7 +192,7 @@ func ReadConfig(text []byte, opts config.Options) (*Config, error) {
 	}
 
 	// A ZooKeeper broker needs no other key than zookeeper.connect, and can generate its ID.
-	if !config.OfNode(text) && c.value("zookeeper.connect") == "" {
+	if !config.OfNode(text) && c.value(connectKey) == "" {
 		return nil, fmt.Errorf("%s: %w", opts.File, ErrNoNode)
 	}
 	opts.Release = release.V4_0
