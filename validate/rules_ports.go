@@ -44,13 +44,13 @@ func advertisedPortNotPublished(n *node, r *Rule) {
 	}
 
 	// A listener that is not published may be meant for tools inside the container. It is
-	// reported only if a port for clients is published, but no listener works from the host.
+	// reported only if its advertised port leads elsewhere and no listener works from the host.
 	if hasReachableListener || len(unreachable) == 0 {
 		return
 	}
 	l := unreachable[0]
 	for _, m := range network.Mappings {
-		if m.Host != l.advertised.Port && !n.advertisesContainerNameAt(m.Container) {
+		if m.Host != l.advertised.Port {
 			continue
 		}
 		r.at(n, advertisedKey, "listener %s advertises %s, but its port %d is not published",
@@ -90,13 +90,6 @@ func (n *node) publishesLoopbackListenerAt(hostPort int) bool {
 		advertised, found := n.advertisedFor(m.Container)
 		return m.Host == hostPort && found && isLoopback(advertised.Host)
 	})
-}
-
-// advertisesContainerNameAt reports whether the listener on a port advertises a name that
-// only other containers can resolve.
-func (n *node) advertisesContainerNameAt(port int) bool {
-	advertised, found := n.advertisedFor(port)
-	return found && slices.Contains(n.src.Container.Network.Names, advertised.Host)
 }
 
 // advertisedFor returns the advertised address of the broker listener that binds to a port.

@@ -72,7 +72,7 @@ func (t *tree) dockerRuns(r *Result, script hostScript) {
 			run.missing = "the script may copy a configuration into the container before it starts"
 		}
 
-		run.Name = "container " + cmp.Or(run.name, fmt.Sprintf("line-%d", run.place.Line))
+		run.Name = "container " + cmp.Or(run.name, fmt.Sprintf("at line %d", run.place.Line))
 		run.Group = groupOf(r, script.job, &run.container)
 		run.MayHavePeers = true
 		t.add(r, run.container)

@@ -13,7 +13,7 @@ var startedContainers = []struct{ file, text, want string }{
 	{"a.sh", localRun + "7 " + confluentLocal, "container k=7:1"},
 	{
 		"a.sh", "ID=7\nsudo podman run -itp 9092:9092 --rm \\\n --env=KAFKA_NODE_ID=$ID " + confluentLocal,
-		"container line-2=7:3",
+		"container at line 2=7:3",
 	},
 	{
 		"a.sh", "for i in 1 2; do docker run --name k$i -e KAFKA_NODE_ID=$i " + confluentLocal + "; done",

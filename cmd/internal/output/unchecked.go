@@ -14,7 +14,7 @@ import (
 // so the summary must not look like a success.
 func (t *textReport) noNode(report *validate.Report) {
 	severity := noNodeSeverity(report)
-	fmt.Fprintf(&t.b, "%s no Kafka node was checked\n", t.severity[severity](severity.String()+":"))
+	fmt.Fprintf(&t.b, "%s this run did not check any Kafka node\n", t.severity[severity](severity.String()+":"))
 	if len(report.NotChecked) > 0 {
 		t.b.WriteString("Nothing was checked. See the notes above.\n")
 	} else {
@@ -92,7 +92,7 @@ func uncheckedFindings(report *validate.Report) []finding.Finding {
 		all = append(all, finding.Finding{
 			Rule:     validate.NotCheckedRule,
 			Severity: noNodeSeverity(report),
-			Message:  "no Kafka node was checked",
+			Message:  "this run did not check any Kafka node",
 			Place:    finding.Place{File: "."},
 		})
 	}
