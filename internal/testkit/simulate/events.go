@@ -52,7 +52,10 @@ func (c *cluster) step() {
 // idle is the record that the active controller appends every 500 ms.
 func (c *cluster) idle() { c.add(&metadata.NoOpRecord{}, 0) }
 
-func (c *cluster) createTopic() {
+func (c *cluster) createTopic() { c.createTopicUpTo(24) }
+
+// createTopicUpTo creates a topic with a random number of partitions.
+func (c *cluster) createTopicUpTo(maxPartitions int) {
 	if len(c.topics) >= c.mostTopics {
 		c.deleteTopic()
 		return
@@ -63,7 +66,7 @@ func (c *cluster) createTopic() {
 	if c.IntN(3) == 0 {
 		c.configureTopic(&t, "retention.ms", "604800000")
 	}
-	t.partitions = make([]partition, 1+c.IntN(24))
+	t.partitions = make([]partition, 1+c.IntN(maxPartitions))
 	for i := range t.partitions {
 		first, p := c.IntN(len(c.brokers)), &t.partitions[i]
 		for j := range p.replicas {

@@ -25,6 +25,8 @@ type Options struct {
 	// Partitions is about how many partitions the cluster has all the time. It has 60 brokers then, and the log, which begins with a snapshot, has
 	// another one in the middle. With 0 there are 12 brokers, few topics in the beginning, and no snapshots.
 	Partitions int
+	// Tenants replaces Partitions if it has topics. The brokers and snapshots are the same.
+	Tenants Tenants
 }
 
 // Write writes a log to the directory out, or to the one segment out if its name ends in .log.
@@ -39,13 +41,17 @@ func Write(out string, o Options) error {
 	c := &cluster{
 		Rand: rand.New(rand.NewPCG(o.Seed, 0x6b72616674)), log: l, now: startMillis, behind: o.Behind, mostTopics: 4000, settings: settings{},
 	}
-	if o.Partitions == 0 {
-		c.start(12, 1)
-	} else {
+	switch {
+	case o.Tenants.Topics > 0:
+		c.growTenants(o.Tenants)
+	case o.Partitions > 0:
 		c.grow(o.Partitions)
+	default:
+		c.start(12, 1)
 	}
+	hasSnapshots := len(c.topics) > 0
 	for snapshots := int64(0); l.err == nil && l.total < o.Size; c.step() {
-		if o.Partitions > 0 && l.total >= snapshots*o.Size/2 {
+		if hasSnapshots && l.total >= snapshots*o.Size/2 {
 			c.snapshot()
 			snapshots++
 		}

@@ -2,6 +2,7 @@
 //
 //	go run ./cmd/internal/gen/biglog --size 1GiB --seed 1 OUT
 //	go run ./cmd/internal/gen/biglog --partitions 1000000 OUT
+//	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --acls 100000 OUT
 //
 // OUT becomes a node's log directory, with segments, indexes and the small files beside them; if it ends in .log it is one
 // segment with its indexes. The same size and seed give the same bytes.
@@ -23,6 +24,10 @@ func main() {
 	partitions := flag.Int("partitions", 0, "partitions that the cluster has from the start; the log begins with a snapshot of them")
 	seed := flag.Uint64("seed", 1, "seed of the random generator")
 
+	var tenants simulate.Tenants
+	flag.IntVar(&tenants.Topics, "topics", 0, "number of small topics with configurations; replaces --partitions")
+	flag.IntVar(&tenants.ACLs, "acls", 0, "number of ACLs for those topics")
+
 	var collections collectionOptions
 	flag.StringVar(&collections.dir, "collections", "", "directory for a 'kraftctl collect' archive of each broker")
 	flag.IntVar(&collections.logCount, "collected-logs", 2, "number of those archives that include the metadata log")
@@ -31,7 +36,13 @@ func main() {
 
 	bytes, err := units.RAMInBytes(*size)
 	if err == nil {
-		err = simulate.Write(flag.Arg(0), simulate.Options{Size: bytes, SegmentSize: 1 << 30, Seed: *seed, Partitions: *partitions})
+		err = simulate.Write(flag.Arg(0), simulate.Options{
+			Size:        bytes,
+			SegmentSize: 1 << 30,
+			Seed:        *seed,
+			Partitions:  *partitions,
+			Tenants:     tenants,
+		})
 	}
 	if err == nil && collections.dir != "" {
 		err = writeCollections(flag.Arg(0), collections)
