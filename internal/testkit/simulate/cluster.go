@@ -129,9 +129,9 @@ func (c *cluster) start(brokers, disks int) {
 }
 
 // grow starts a large cluster, and creates topics until it has a number of partitions.
-func (c *cluster) grow(partitions int) {
+func (c *cluster) grow(brokers, partitions int) {
 	c.log.removed, c.mostTopics = true, math.MaxInt
-	for c.start(60, 4); partitions > 0; c.flush() {
+	for c.start(brokers, 4); partitions > 0; c.flush() {
 		c.createTopic()
 		partitions -= len(c.topics[len(c.topics)-1].partitions)
 	}

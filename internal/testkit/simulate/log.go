@@ -25,12 +25,18 @@ type Options struct {
 	// Partitions is about how many partitions the cluster has all the time. It has 60 brokers then, and the log, which begins with a snapshot, has
 	// another one in the middle. With 0 there are 12 brokers, few topics in the beginning, and no snapshots.
 	Partitions int
+	// Brokers replaces the default number of brokers. It must be 0 or at least 3.
+	Brokers int
 	// Tenants replaces Partitions if it has topics. The brokers and snapshots are the same.
 	Tenants Tenants
 }
 
 // Write writes a log to the directory out, or to the one segment out if its name ends in .log.
 func Write(out string, o Options) error {
+	if o.Brokers != 0 && o.Brokers < replication {
+		return fmt.Errorf("invalid number of brokers %d: must be at least %d", o.Brokers, replication)
+	}
+
 	l := &log{dir: filepath.Join(out, metalog.PartitionDir), most: o.SegmentSize}
 	if strings.HasSuffix(out, ".log") {
 		l.dir, l.single, l.most = filepath.Dir(out), strings.TrimSuffix(filepath.Base(out), ".log"), o.Size+(1<<30)
@@ -43,11 +49,11 @@ func Write(out string, o Options) error {
 	}
 	switch {
 	case o.Tenants.Topics > 0:
-		c.growTenants(o.Tenants)
+		c.growTenants(cmp.Or(o.Brokers, 60), o.Tenants)
 	case o.Partitions > 0:
-		c.grow(o.Partitions)
+		c.grow(cmp.Or(o.Brokers, 60), o.Partitions)
 	default:
-		c.start(12, 1)
+		c.start(cmp.Or(o.Brokers, 12), 1)
 	}
 	hasSnapshots := len(c.topics) > 0
 	for snapshots := int64(0); l.err == nil && l.total < o.Size; c.step() {

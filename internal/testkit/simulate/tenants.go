@@ -16,10 +16,10 @@ type Tenants struct {
 }
 
 // growTenants starts a large cluster, and creates the topics and ACLs of its tenants.
-func (c *cluster) growTenants(tenants Tenants) {
+func (c *cluster) growTenants(brokers int, tenants Tenants) {
 	c.log.removed = true
 	c.mostTopics = math.MaxInt
-	c.start(60, 4)
+	c.start(brokers, 4)
 
 	for range tenants.Topics {
 		c.createTopicUpTo(3)

@@ -3,6 +3,7 @@
 //	go run ./cmd/internal/gen/biglog --size 1GiB --seed 1 OUT
 //	go run ./cmd/internal/gen/biglog --partitions 1000000 OUT
 //	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --acls 100000 OUT
+//	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --brokers 300 OUT
 //
 // OUT becomes a node's log directory, with segments, indexes and the small files beside them; if it ends in .log it is one
 // segment with its indexes. The same size and seed give the same bytes.
@@ -22,6 +23,7 @@ import (
 func main() {
 	size := flag.String("size", "64MiB", "size of the log, such as 64MiB or 1GiB")
 	partitions := flag.Int("partitions", 0, "partitions that the cluster has from the start; the log begins with a snapshot of them")
+	brokers := flag.Int("brokers", 0, "number of brokers (default 12, or 60 with --partitions or --topics)")
 	seed := flag.Uint64("seed", 1, "seed of the random generator")
 
 	var tenants simulate.Tenants
@@ -41,6 +43,7 @@ func main() {
 			SegmentSize: 1 << 30,
 			Seed:        *seed,
 			Partitions:  *partitions,
+			Brokers:     *brokers,
 			Tenants:     tenants,
 		})
 	}
