@@ -9,7 +9,10 @@ VULNDB        ?= https://vuln.go.dev
 SNAPSHOT      ?= --snapshot
 FUZZTIME      ?= 20s
 KAFKA         ?= 4.0
-PARTITIONS    ?= 1000000
+RUNS          ?= 3
+PERCENT       ?= 100
+OTHER_LIMIT   ?= 3m
+WITH_KAFKA    ?= false
 PLATFORMS     := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
 # What "kraftctl version" says. Without git (a source tarball) the stamps stay empty and nothing fails.
@@ -76,10 +79,11 @@ $(LINTER):
 
 bench: build ## Go benchmarks, then kraftctl beside Kafka's JVM tool
 	$(GO) test -run '^$$' -bench . -benchmem ./...
-	BUILDS=$(CURDIR)/kraftctl $(GO) test ./cmd/internal/bench -run '^$$' -bench . -benchtime 7x -timeout 1h
+	$(GO) run ./cmd/internal/bench --kafka --shapes node,log --runs $(RUNS) ./kraftctl
 
-bench-large: build ## compare kraftctl with another build, OTHER=…, on a cluster with a million partitions, or PARTITIONS=…
-	BUILDS="$(abspath ./kraftctl $(OTHER))" PARTITIONS=$(PARTITIONS) $(GO) test ./cmd/internal/bench -run '^$$' -bench . -benchtime 3x -timeout 1h
+bench-large: build ## measure large inputs; accepts SHAPES, JOBS, RUNS, PERCENT, OTHER, OTHER_LIMIT and WITH_KAFKA=true
+	@$(GO) run ./cmd/internal/bench --shapes '$(SHAPES)' --jobs '$(JOBS)' --runs $(RUNS) --percent $(PERCENT) \
+	  --other '$(abspath $(OTHER))' --other-limit $(OTHER_LIMIT) --kafka=$(WITH_KAFKA) ./kraftctl
 
 fuzz: ## run each fuzz target for FUZZTIME (20s)
 	GO=$(GO) .ci/fuzz $(FUZZTIME)

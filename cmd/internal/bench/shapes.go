@@ -1,0 +1,197 @@
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+)
+
+// shape is a kind of input, with the jobs that run on it.
+type shape struct {
+	name string // selects the shape in --shapes
+	// description names the input in the results. SIZE stands for its size.
+	description string
+	size        int
+	// generate writes an input of the given size into an empty directory.
+	generate func(dir string, size int) error
+	jobs     []job
+}
+
+// job is a command to measure.
+type job struct {
+	// args are the arguments of kraftctl, separated by spaces. DIR stands for the input directory.
+	args string
+	// label replaces args in the results.
+	label string
+	// kafkaArgs are the class and the arguments of Kafka's tool for the same work, if there is one.
+	kafkaArgs string
+	// exitCode is the expected exit code.
+	exitCode int
+	// prepare runs before each run, and is not measured.
+	prepare func(dir string) error
+	// repeat multiplies the number of runs, for a job that is too short to measure in a few runs.
+	repeat int
+}
+
+const (
+	kafkaVersion = "4.3.1"
+	storageTool  = "kafka.tools.StorageTool "
+	dumpTool     = "org.apache.kafka.tools.DumpLogSegments "
+
+	clusterID   = "3Db5QLSqSZieL3rJBUUegA"
+	formatArgs  = "format -c DIR/server.properties -t " + clusterID
+	segmentName = "00000000000000000000.log"
+	segment     = "DIR/" + segmentName
+	decodeArgs  = dumpTool + "--cluster-metadata-decoder --files " + segment
+
+	shortJobRepeat = 25
+)
+
+// shapes lists everything that is measured.
+var shapes = []shape{
+	{
+		name:        "node",
+		description: "One new node",
+		generate:    writeNode,
+		jobs: []job{
+			{args: "random-uuid", kafkaArgs: storageTool + "random-uuid", repeat: shortJobRepeat},
+			{
+				label:     "`format --dry-run`",
+				args:      formatArgs + " --dry-run",
+				kafkaArgs: storageTool + formatArgs,
+				prepare:   removeNodeData,
+				repeat:    shortJobRepeat,
+			},
+			{
+				label:     "`format`",
+				args:      formatArgs,
+				kafkaArgs: storageTool + formatArgs,
+				prepare:   removeNodeData,
+				repeat:    shortJobRepeat,
+			},
+			{
+				label:     "`info`",
+				args:      "info -c DIR/server.properties",
+				kafkaArgs: storageTool + "info -c DIR/server.properties",
+				prepare:   writeNodeData,
+				repeat:    shortJobRepeat,
+			},
+			{
+				label:    "`ready` (Kafka is not running)",
+				args:     "ready -c DIR/server.properties",
+				exitCode: 1,
+				prepare:  writeNodeData,
+				repeat:   shortJobRepeat,
+			},
+		},
+	},
+	{
+		name:        "log",
+		description: "SIZE MiB log",
+		size:        64,
+		generate:    writeSegment,
+		jobs: []job{
+			{args: "inspect dump --show-secrets " + segment, kafkaArgs: decodeArgs},
+			{args: "inspect dump -o jsonl " + segment, kafkaArgs: decodeArgs},
+			{args: "inspect dump --headers-only " + segment, kafkaArgs: dumpTool + "--files " + segment},
+			{args: "inspect dump --jq select(.data.leader==1).offset " + segment},
+			{args: "inspect dump --from 900000 --limit 1 " + segment},
+			{args: "inspect state " + segment},
+			{args: "inspect verify " + segment, repeat: 5},
+		},
+	},
+	{
+		name:        "partitions",
+		description: "SIZE partitions",
+		size:        1_000_000,
+		generate:    writePartitions,
+		jobs: []job{
+			{args: "inspect DIR"},
+			{args: "inspect state DIR"},
+			{args: "inspect state DIR /topics -o json"},
+			{args: "inspect topics DIR"},
+			{args: "inspect partitions DIR"},
+			{args: "inspect impact DIR --rolling"},
+			// The three logs belong to the same node, which compare reports.
+			{label: "`inspect compare` of 3 logs", args: "inspect compare DIR DIR DIR", exitCode: 1},
+			{args: "inspect timeline DIR"},
+			{args: "inspect dump DIR"},
+			{args: "inspect verify DIR"},
+			{args: "export all DIR"},
+			{args: "doctor DIR", exitCode: 1},
+			{args: "preflight DIR --kafka-version 4.4"},
+		},
+	},
+	{
+		name:        "monorepo",
+		description: "Monorepo with SIZE files",
+		size:        100_000,
+		generate:    simulate.WriteMonorepo,
+		jobs:        []job{{args: "validate DIR"}},
+	},
+}
+
+func (s *shape) describe(size int) string {
+	return strings.ReplaceAll(s.description, "SIZE", groupDigits(size))
+}
+
+// name returns the label of the job, or its arguments without the paths of the input.
+func (j *job) name() string {
+	if j.label != "" {
+		return j.label
+	}
+	var words []string
+	for word := range strings.FieldsSeq(j.args) {
+		if !strings.HasPrefix(word, "DIR") {
+			words = append(words, word)
+		}
+	}
+	return "`" + strings.Join(words, " ") + "`"
+}
+
+// expand splits the arguments of a job, and replaces DIR.
+func expand(args, dir string) []string {
+	words := strings.Fields(args)
+	for i, word := range words {
+		words[i] = strings.ReplaceAll(word, "DIR", dir)
+	}
+	return words
+}
+
+// writeNode writes the configuration of a combined node.
+func writeNode(dir string, _ int) error {
+	config := `process.roles=broker,controller
+node.id=1
+controller.quorum.voters=1@127.0.0.1:19793
+listeners=PLAINTEXT://127.0.0.1:19792,CONTROLLER://127.0.0.1:19793
+controller.listener.names=CONTROLLER
+log.dirs=` + filepath.Join(dir, "data") + "\n"
+	return os.WriteFile(filepath.Join(dir, "server.properties"), []byte(config), 0o600)
+}
+
+func removeNodeData(dir string) error {
+	return os.RemoveAll(filepath.Join(dir, "data"))
+}
+
+// writeNodeData marks the node's log directory as formatted.
+func writeNodeData(dir string) error {
+	if err := os.MkdirAll(filepath.Join(dir, "data"), 0o750); err != nil {
+		return err
+	}
+	properties := "version=1\nnode.id=1\ncluster.id=" + clusterID + "\ndirectory.id=Zm9ybWF0dGVkLWRpc2stMQ\n"
+	return os.WriteFile(filepath.Join(dir, "data", "meta.properties"), []byte(properties), 0o600)
+}
+
+func writeSegment(dir string, mebibytes int) error {
+	opts := simulate.Options{Size: int64(mebibytes) << 20, SegmentSize: 1 << 40, Seed: 1}
+	return simulate.Write(filepath.Join(dir, segmentName), opts)
+}
+
+// writePartitions writes a snapshot with the given number of partitions, followed by a 64 MiB log.
+func writePartitions(dir string, partitions int) error {
+	return simulate.Write(dir, simulate.Options{Size: 64 << 20, SegmentSize: 1 << 30, Seed: 1, Partitions: partitions})
+}

@@ -1,0 +1,130 @@
+//go:build unix
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// notMeasured fills a cell without a value.
+const notMeasured = "–"
+
+// table prints results as Markdown, each row as soon as it is known. Times are medians, and
+// memory is the highest peak of any run.
+type table struct {
+	out       io.Writer
+	withOther bool
+	withKafka bool
+}
+
+// newTable prints the header, with columns for the programs that b compares.
+func newTable(out io.Writer, b *benchmark) *table {
+	t := &table{out: out, withOther: b.other != "", withKafka: b.kafka != nil}
+
+	figures := []string{"CPU time", "Elapsed time", "Memory", "System calls"}
+	if t.withOther {
+		figures = append(figures, "Other CPU time", "Other memory", "Other system calls", "CPU time / other")
+	}
+	if t.withKafka {
+		figures = append(figures, "Kafka CPU time", "Kafka memory", "Speedup")
+	}
+	t.print(append([]string{"Input", "Command"}, figures...))
+	fmt.Fprintf(out, "|---|---|%s\n", strings.Repeat("---:|", len(figures)))
+	return t
+}
+
+func (t *table) addRow(input, command string, r *result) {
+	cells := []string{
+		input, command,
+		medianCPU(r.ours), medianElapsed(r.ours), peakMemory(r.ours), formatCount(r.systemCalls),
+	}
+
+	switch {
+	case r.otherProblem != "":
+		cells = append(cells, r.otherProblem, notMeasured, notMeasured, notMeasured)
+	case t.withOther:
+		ratio := fmt.Sprintf("%.2f", medianRatio(r.ours, r.other))
+		cells = append(cells, medianCPU(r.other), peakMemory(r.other), formatCount(r.otherSystemCalls), ratio)
+	}
+
+	switch {
+	case len(r.kafka) > 0:
+		speedup := fmt.Sprintf("%.0fx", medianRatio(r.kafka, r.ours))
+		cells = append(cells, medianCPU(r.kafka), peakMemory(r.kafka), speedup)
+	case t.withKafka:
+		cells = append(cells, notMeasured, notMeasured, notMeasured)
+	}
+	t.print(cells)
+}
+
+func (t *table) print(cells []string) {
+	for _, cell := range cells {
+		fmt.Fprintf(t.out, "| %s ", strings.ReplaceAll(cell, "|", `\|`))
+	}
+	fmt.Fprintln(t.out, "|")
+}
+
+func median[T cmp.Ordered](values []T) T {
+	return slices.Sorted(slices.Values(values))[len(values)/2]
+}
+
+// medianRatio divides the CPU times of a by those of b, pair by pair, and returns the median.
+func medianRatio(a, b []usage) float64 {
+	var ratios []float64
+	for i := range min(len(a), len(b)) {
+		ratios = append(ratios, a[i].CPU.Seconds()/b[i].CPU.Seconds())
+	}
+	return median(ratios)
+}
+
+func medianCPU(runs []usage) string {
+	var times []time.Duration
+	for _, run := range runs {
+		times = append(times, run.CPU)
+	}
+	return formatTime(median(times))
+}
+
+func medianElapsed(runs []usage) string {
+	var times []time.Duration
+	for _, run := range runs {
+		times = append(times, run.Elapsed)
+	}
+	return formatTime(median(times))
+}
+
+func peakMemory(runs []usage) string {
+	var peak int64
+	for _, run := range runs {
+		peak = max(peak, run.Memory)
+	}
+	return fmt.Sprintf("%.0f MiB", float64(peak)/(1<<20))
+}
+
+func formatTime(d time.Duration) string {
+	if d < time.Second {
+		return fmt.Sprintf("%.0f ms", 1000*d.Seconds())
+	}
+	return fmt.Sprintf("%.1f s", d.Seconds())
+}
+
+func formatCount(n int) string {
+	if n == 0 {
+		return notMeasured
+	}
+	return groupDigits(n)
+}
+
+// groupDigits formats a number that is not negative with thousands separators.
+func groupDigits(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", groupDigits(n/1000), n%1000)
+}
