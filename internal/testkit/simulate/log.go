@@ -33,8 +33,14 @@ type Options struct {
 
 // Write writes a log to the directory out, or to the one segment out if its name ends in .log.
 func Write(out string, o Options) error {
+	_, err := play(out, o)
+	return err
+}
+
+// play is like [Write], and also returns the cluster as it is at the end of the log.
+func play(out string, o Options) (*cluster, error) {
 	if o.Brokers != 0 && o.Brokers < replication {
-		return fmt.Errorf("invalid number of brokers %d: must be at least %d", o.Brokers, replication)
+		return nil, fmt.Errorf("invalid number of brokers %d: must be at least %d", o.Brokers, replication)
 	}
 
 	l := &log{dir: filepath.Join(out, metalog.PartitionDir), most: o.SegmentSize}
@@ -42,7 +48,7 @@ func Write(out string, o Options) error {
 		l.dir, l.single, l.most = filepath.Dir(out), strings.TrimSuffix(filepath.Base(out), ".log"), o.Size+(1<<30)
 	}
 	if err := os.MkdirAll(l.dir, 0o750); err != nil {
-		return err
+		return nil, err
 	}
 	c := &cluster{
 		Rand: rand.New(rand.NewPCG(o.Seed, 0x6b72616674)), log: l, now: startMillis, behind: o.Behind, mostTopics: 4000, settings: settings{},
@@ -66,7 +72,7 @@ func Write(out string, o Options) error {
 	if l.err == nil && l.single == "" {
 		l.surround(out, c)
 	}
-	return l.err
+	return c, l.err
 }
 
 // indexInterval is how many bytes lie between two index entries (log.index.interval.bytes).

@@ -9,10 +9,14 @@
 // segment with its indexes. The same size and seed give the same bytes.
 //
 // With --collections DIR, it also writes the archive that 'kraftctl collect' would create on each broker.
+//
+// With --broker-segments N, OUT instead becomes broker 0 of that cluster, with a server.properties
+// file and a replica of N segments for each of its partitions. The cluster ID is printed.
 package main
 
 import (
 	"flag"
+	"fmt"
 	"log"
 
 	"github.com/docker/go-units"
@@ -34,19 +38,36 @@ func main() {
 	flag.StringVar(&collections.dir, "collections", "", "directory for a 'kraftctl collect' archive of each broker")
 	flag.IntVar(&collections.logCount, "collected-logs", 2, "number of those archives that include the metadata log")
 	flag.IntVar(&collections.epochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")
+
+	var broker simulate.BrokerOptions
+	flag.IntVar(&broker.Segments, "broker-segments", 0, "write a broker whose replicas have this number of segments")
+	flag.BoolVar(&broker.Crashed, "broker-crashed", false, "write that broker as it is after an unclean shutdown")
 	flag.Parse()
 
 	bytes, err := units.RAMInBytes(*size)
-	if err == nil {
-		err = simulate.Write(flag.Arg(0), simulate.Options{
-			Size:        bytes,
-			SegmentSize: 1 << 30,
-			Seed:        *seed,
-			Partitions:  *partitions,
-			Brokers:     *brokers,
-			Tenants:     tenants,
-		})
+	if err != nil {
+		log.Fatal("biglog: ", err)
 	}
+	options := simulate.Options{
+		Size:        bytes,
+		SegmentSize: 1 << 30,
+		Seed:        *seed,
+		Partitions:  *partitions,
+		Brokers:     *brokers,
+		Tenants:     tenants,
+	}
+
+	if broker.Segments > 0 {
+		broker.Log = options
+		written, err := simulate.WriteBroker(flag.Arg(0), broker)
+		if err != nil {
+			log.Fatal("biglog: ", err)
+		}
+		fmt.Println(written.ClusterID)
+		return
+	}
+
+	err = simulate.Write(flag.Arg(0), options)
 	if err == nil && collections.dir != "" {
 		err = writeCollections(flag.Arg(0), collections)
 	}

@@ -1,0 +1,139 @@
+package simulate
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// BrokerOptions describe the broker that [WriteBroker] writes.
+type BrokerOptions struct {
+	// Log describes the broker's metadata log. With Log.Partitions, the broker has four
+	// disks and a replica of about one partition in twenty.
+	Log Options
+	// Segments is the number of segments in each replica. Each segment has one record.
+	Segments int
+	// Crashed leaves out the files that mark a clean shutdown.
+	Crashed bool
+}
+
+// Broker describes the files that [WriteBroker] has written.
+type Broker struct {
+	ConfigFile string
+	ClusterID  string
+	LogDirs    []string // the first directory also has the metadata log
+	Replicas   []string // the path of each partition directory
+}
+
+// WriteBroker writes the log directories and the server.properties file of broker 0 into
+// the directory out. The broker is stopped, and has every replica that is assigned to it.
+func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
+	out, err := filepath.Abs(out)
+	if err != nil {
+		return nil, err
+	}
+	logDir := func(disk int) string { return filepath.Join(out, fmt.Sprintf("disk%d", disk)) }
+
+	c, err := play(logDir(0), opts.Log)
+	if err != nil {
+		return nil, err
+	}
+
+	result := &Broker{ConfigFile: filepath.Join(out, "server.properties"), ClusterID: clusterid.ID(c.uuid()).String()}
+	for disk := range c.brokers[0].disks {
+		result.LogDirs = append(result.LogDirs, logDir(disk))
+		if err := c.writeDisk(result, disk, opts); err != nil {
+			return nil, err
+		}
+	}
+
+	settings := fmt.Sprintf(brokerSettings, filepath.ToSlash(strings.Join(result.LogDirs, ",")))
+	return result, os.WriteFile(result.ConfigFile, []byte(settings), 0o600)
+}
+
+const brokerSettings = `process.roles=broker
+node.id=0
+controller.quorum.voters=100@127.0.0.1:19600,101@127.0.0.1:19601,102@127.0.0.1:19602
+controller.listener.names=CONTROLLER
+listeners=PLAINTEXT://127.0.0.1:19603
+log.dirs=%s
+`
+
+// writeDisk writes one log directory of broker 0, and adds its replicas to result.
+func (c *cluster) writeDisk(result *Broker, disk int, opts BrokerOptions) error {
+	dir := result.LogDirs[disk]
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+
+	disks := c.brokers[0].disks
+	var offsets []string
+	for _, t := range c.topics {
+		for number, p := range t.partitions {
+			if !slices.Contains(p.replicas[:], 0) || p.disk%len(disks) != disk {
+				continue
+			}
+			replica := filepath.Join(dir, fmt.Sprintf("%s-%d", t.name, number))
+			if err := writeReplica(replica, clusterid.ID(t.id), opts.Segments); err != nil {
+				return err
+			}
+			result.Replicas = append(result.Replicas, replica)
+			offsets = append(offsets, fmt.Sprintf("%s %d %d\n", t.name, number, opts.Segments))
+		}
+	}
+
+	checkpoint := fmt.Appendf(nil, "0\n%d\n%s", len(offsets), strings.Join(offsets, ""))
+	err := writeFiles(dir, map[string][]byte{
+		"meta.properties": fmt.Appendf(nil, "version=1\nnode.id=0\ncluster.id=%s\ndirectory.id=%s\n",
+			result.ClusterID, disks[disk]),
+		"recovery-point-offset-checkpoint": checkpoint,
+		"replication-offset-checkpoint":    checkpoint,
+	})
+	if err != nil || opts.Crashed {
+		return err
+	}
+
+	// Kafka writes this file last. File timestamps advance in steps of up to 10 ms.
+	time.Sleep(20 * time.Millisecond)
+	marker := fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, c.brokers[0].registration.BrokerEpoch)
+	return os.WriteFile(filepath.Join(dir, ".kafka_cleanshutdown"), marker, 0o600)
+}
+
+// writeReplica writes the directory of one partition.
+func writeReplica(dir string, topicID clusterid.ID, segments int) error {
+	if err := os.Mkdir(dir, 0o750); err != nil {
+		return err
+	}
+
+	files := map[string][]byte{
+		"partition.metadata":      fmt.Appendf(nil, "version: 0\ntopic_id: %s", topicID),
+		"leader-epoch-checkpoint": metalog.MarshalEpochs([]metalog.EpochStart{{Epoch: 0, Offset: 0}}),
+	}
+	timeIndex := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, startMillis), 0)
+	for offset := range int64(segments) {
+		batches := metalog.Batches{Next: offset}
+		batches.Values(startMillis, []byte("x"))
+
+		stem := fmt.Sprintf("%020d", offset)
+		files[stem+".log"] = batches.Data
+		files[stem+".index"] = nil
+		files[stem+".timeindex"] = timeIndex
+	}
+	return writeFiles(dir, files)
+}
+
+func writeFiles(dir string, files map[string][]byte) error {
+	var err error
+	for name, data := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), data, 0o600))
+	}
+	return err
+}
