@@ -10,10 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
-
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // JSON returns an encoder for reports. Without an indent each takes a line.
@@ -64,9 +60,19 @@ func Lines(out io.Writer, items Items) error {
 // YAML writes a report as a YAML document with the keys of its JSON form. Lists of simple values, and what is said of a partition, take a line
 // each. It is what the library writes, a line at a time, in a fraction of the time.
 func YAML(out io.Writer, report any) error {
-	w := writer{out: out}
-	w.yaml(report, 0, 0)
-	return w.endLine()
+	return NewYAMLEncoder(out).Encode(report)
+}
+
+// YAMLEncoder writes many documents faster than [YAML], because they share buffers and caches.
+type YAMLEncoder struct{ w writer }
+
+// NewYAMLEncoder returns an encoder that writes to out.
+func NewYAMLEncoder(out io.Writer) *YAMLEncoder { return &YAMLEncoder{writer{out: out}} }
+
+// Encode writes a report as [YAML] does. It does not write a document separator.
+func (e *YAMLEncoder) Encode(report any) error {
+	e.w.yaml(report, 0, 0)
+	return e.w.endLine()
 }
 
 // writer writes values as [JSON] does, the frequent ones in a fraction of the time. It keeps the first error.
@@ -75,6 +81,13 @@ type writer struct {
 	indented bool
 	buf, raw []byte // raw is the JSON of a value that becomes YAML
 	err      error
+
+	// The remaining fields avoid allocations for each value.
+	scalars     scalarCache
+	encoder     *json.Encoder // writes to encoded
+	encoded     bytes.Buffer
+	addMember   func(key string, value any) // the method value of member
+	memberDepth int                         // the indentation of the innermost open object
 }
 
 // chunk is how many bytes are written at a time.
@@ -100,16 +113,7 @@ func (w *writer) endLine() error {
 func (w *writer) json(value any, depth int) {
 	switch v := value.(type) {
 	case Members:
-		w.buf = append(w.buf, '{')
-		v(func(key string, value any) {
-			w.next(depth)
-			w.text(key)
-			if w.buf = append(w.buf, ':'); w.indented {
-				w.buf = append(w.buf, ' ')
-			}
-			w.json(value, depth+2)
-		})
-		w.end('}', depth)
+		w.object(v, depth)
 	case Items:
 		w.buf = append(w.buf, '[')
 		v(func(item any) {
@@ -118,14 +122,20 @@ func (w *writer) json(value any, depth int) {
 		})
 		w.end(']', depth)
 	case *[]int32:
-		w.json(*v, depth)
+		w.numbers(*v, depth)
 	case []int32:
-		w.buf = append(w.buf, '[')
-		for _, n := range v {
-			w.next(depth)
-			w.buf = strconv.AppendInt(w.buf, int64(n), 10)
+		w.numbers(v, depth)
+	case *[]string:
+		if v == nil {
+			v = new([]string)
 		}
-		w.end(']', depth)
+		w.texts(*v, depth)
+	case []string:
+		w.texts(v, depth)
+	case *int32:
+		w.optionalNumber(v)
+	case *string:
+		w.optionalText(v)
 	case int, int32, int64:
 		w.buf = strconv.AppendInt(w.buf, reflect.ValueOf(v).Int(), 10)
 	case string:
@@ -135,13 +145,78 @@ func (w *writer) json(value any, depth int) {
 	}
 }
 
+func (w *writer) object(members Members, depth int) {
+	if w.addMember == nil {
+		w.addMember = w.member
+	}
+
+	outerDepth := w.memberDepth
+	w.memberDepth = depth
+	w.buf = append(w.buf, '{')
+	members(w.addMember)
+	w.end('}', depth)
+	w.memberDepth = outerDepth
+}
+
+// member writes a member of the innermost open object.
+func (w *writer) member(key string, value any) {
+	w.next(w.memberDepth)
+	w.text(key)
+	w.buf = append(w.buf, ':')
+	if w.indented {
+		w.buf = append(w.buf, ' ')
+	}
+	w.json(value, w.memberDepth+2)
+}
+
+func (w *writer) optionalNumber(n *int32) {
+	if n == nil {
+		w.buf = append(w.buf, "null"...)
+		return
+	}
+	w.buf = strconv.AppendInt(w.buf, int64(*n), 10)
+}
+
+func (w *writer) optionalText(s *string) {
+	if s == nil {
+		w.buf = append(w.buf, "null"...)
+		return
+	}
+	w.text(*s)
+}
+
+func (w *writer) numbers(list []int32, depth int) {
+	w.buf = append(w.buf, '[')
+	for _, n := range list {
+		w.next(depth)
+		w.buf = strconv.AppendInt(w.buf, int64(n), 10)
+	}
+	w.end(']', depth)
+}
+
+func (w *writer) texts(list []string, depth int) {
+	if list == nil {
+		w.buf = append(w.buf, "null"...)
+		return
+	}
+
+	w.buf = append(w.buf, '[')
+	for _, s := range list {
+		w.next(depth)
+		w.text(s)
+	}
+	w.end(']', depth)
+}
+
 // next begins a part of an object or list.
 func (w *writer) next(depth int) {
 	if last := w.buf[len(w.buf)-1]; last != '{' && last != '[' {
 		w.buf = append(w.buf, ',')
 	}
 	if w.indented {
-		_ = w.flush(chunk) // the error stays
+		if len(w.buf) >= chunk { // saves a call for each line
+			_ = w.flush(chunk) // the error stays
+		}
 		w.buf = newLine(w.buf, depth+2)
 	}
 }
@@ -155,30 +230,47 @@ func (w *writer) end(bracket byte, depth int) {
 }
 
 func newLine(b []byte, depth int) []byte {
+	const indented = "\n                                "
+	if depth < len(indented) {
+		return append(b, indented[:1+depth]...)
+	}
 	return append(append(b, '\n'), strings.Repeat(" ", depth)...)
 }
 
+// needsEncoder is true for the bytes that encoding/json may escape or replace.
+var needsEncoder = func() (table [256]bool) {
+	for c := range table {
+		table[c] = c < ' ' || c > '~' || c == '"' || c == '\\'
+	}
+	return table
+}()
+
 func (w *writer) text(s string) {
-	if text.Plain(s) < len(s) || strings.IndexByte(s, '"') >= 0 || strings.IndexByte(s, '\\') >= 0 {
-		w.other(s, 0)
-		return
+	for i := range len(s) {
+		if needsEncoder[s[i]] {
+			w.other(s, 0)
+			return
+		}
 	}
 	w.buf = append(append(append(w.buf, '"'), s...), '"')
 }
 
 func (w *writer) other(value any, depth int) {
-	buf := bytes.NewBuffer(w.buf)
-	encoder := JSON(buf, "")
-	if w.indented {
-		encoder.SetIndent(strings.Repeat(" ", depth), "  ")
+	if w.encoder == nil {
+		w.encoder = JSON(&w.encoded, "")
 	}
-	if err := encoder.Encode(value); err != nil {
+	if w.indented {
+		w.encoder.SetIndent(strings.Repeat(" ", depth), "  ")
+	}
+
+	w.encoded = *bytes.NewBuffer(w.buf) // appends in place, because the value may be large
+	if err := w.encoder.Encode(value); err != nil {
 		if _, number := value.(float64); !number { // a quota can be infinite, which JSON has no number for
 			w.err = err
 		}
-		buf.WriteString("null")
+		w.encoded.WriteString("null")
 	}
-	w.buf = bytes.TrimSuffix(buf.Bytes(), []byte("\n"))
+	w.buf = bytes.TrimSuffix(w.encoded.Bytes(), []byte("\n"))
 }
 
 // yaml writes a value as [document.value] does.
@@ -208,7 +300,7 @@ func (w *writer) yaml(value any, depth int, after byte) {
 		start := len(w.buf)
 		w.json(v, 0)
 		w.raw = append(append(w.raw[:0], w.buf[start:]...), '\n')
-		d := document{in: w.raw, out: w.buf[:start]}
+		d := document{in: w.raw, out: w.buf[:start], scalars: &w.scalars}
 		d.value(depth, after)
 		w.buf = d.out
 	}
@@ -226,7 +318,10 @@ func beginPart(b []byte, depth int, after byte, first bool) []byte {
 }
 
 // document turns the JSON that is left of a valid document into YAML.
-type document struct{ in, out []byte }
+type document struct {
+	in, out []byte
+	scalars *scalarCache
+}
 
 // value writes the next value. It stands in a block that is indented by depth, after a key (':'), as an item of a list ('-'), or begins the
 // document (0).
@@ -305,7 +400,7 @@ func (d *document) line(inside bool) {
 	case '"':
 		d.text(inside)
 	default:
-		end := bytes.IndexAny(d.in, ",]}\n")
+		end := slices.IndexFunc(d.in, func(c byte) bool { return c == ',' || c == ']' || c == '}' || c == '\n' })
 		d.out, d.in = append(d.out, d.in[:end]...), d.in[end:]
 	}
 }
@@ -327,52 +422,5 @@ func (d *document) text(inside bool) {
 	size := quoted(d.in)
 	raw := d.in[:size]
 	d.in = d.in[size:]
-	switch s := raw[1 : size-1]; {
-	case plainText(s):
-		d.out = append(d.out, s...)
-	case len(s) > 0 && len(bytes.Trim(s, "0123456789")) == 0:
-		d.out = append(d.out, raw...)
-	default:
-		d.out = append(d.out, unusual(raw, inside)...)
-	}
-}
-
-// plainText reports whether a text is the same in YAML, wherever it stands, which is so for nearly all names.
-func plainText(s []byte) bool {
-	if len(s) == 0 || !letter(s[0]) {
-		return false
-	}
-	for i, c := range s {
-		if !letter(c) && (c < '0' || c > '9') && c != '.' && c != '-' && c != '_' && c != '/' && (c != ' ' || i+1 == len(s) || !letter(s[i+1])) {
-			return false
-		}
-	}
-	return len(s) > len("false") || !slices.ContainsFunc(words, func(word string) bool { return strings.EqualFold(word, string(s)) })
-}
-
-func letter(c byte) bool { return c|' ' >= 'a' && c|' ' <= 'z' }
-
-// words mean something else than text to some readers of YAML.
-var words = []string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}
-
-// notText matches what is a truth value, a number with the base 60 or a merge key in YAML 1.1.
-var notText = text.LazyRegexp(`^(?:=|<<|(?i:y|yes|on|n|no|off)|[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?)$`)
-
-// unusual returns a text in JSON as the library writes it.
-func unusual(raw []byte, inside bool) []byte {
-	one, list := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str"}, &yaml.Node{Kind: yaml.SequenceNode}
-	_ = json.Unmarshal(raw, &one.Value) // it is valid
-	// The library gets control characters wrong, and what only YAML 1.1 takes for no text. What a terminal would not show as it is can be
-	// written out in quotes (\u202e).
-	if notText().MatchString(one.Value) || strings.ContainsFunc(one.Value, text.Hidden) {
-		one.Style = yaml.DoubleQuotedStyle
-	}
-	if list.Content = []*yaml.Node{one}; inside {
-		list.Style = yaml.FlowStyle
-	}
-	out, _ := yaml.Marshal(list)
-	if inside {
-		return out[len("[") : len(out)-len("]\n")]
-	}
-	return out[len("- ") : len(out)-len("\n")]
+	d.out = append(d.out, d.scalars.toYAML(raw, inside)...)
 }
