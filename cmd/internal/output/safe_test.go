@@ -1,10 +1,12 @@
 package output_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 func TestSafeWriter(t *testing.T) {
@@ -35,5 +37,28 @@ func TestSafeWriterEndsWithHalfACharacter(t *testing.T) {
 	}
 	if err := w.Close(); err != nil || out.String() != `a\xe2\x80` {
 		t.Errorf("%q, %v", out.String(), err)
+	}
+}
+
+// Text after a line break is checked eight bytes at a time.
+func TestSafeWriterChecksEveryByteOfShortLines(t *testing.T) {
+	const lines = "\n ~\na\n\n b\n~ \ncd\n e\n"
+	for position := range len(lines) {
+		for c := range 256 {
+			given := []byte(lines)
+			given[position] = byte(c)
+
+			want := string(given)
+			if c != '\n' && c != '\t' {
+				want = lines[:position] + text.Escape(string(given[position:position+1])) + lines[position+1:]
+			}
+
+			var out strings.Builder
+			w := &output.SafeWriter{Out: &out}
+			_, err := w.Write(given)
+			if err := errors.Join(err, w.Close()); err != nil || out.String() != want {
+				t.Fatalf("Write(%q) wrote %q, %v, want %q", given, out.String(), err, want)
+			}
+		}
 	}
 }

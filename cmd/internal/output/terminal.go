@@ -2,6 +2,7 @@ package output
 
 import (
 	"bytes"
+	"encoding/binary"
 	"io"
 	"strconv"
 	"strings"
@@ -78,13 +79,33 @@ func (w *SafeWriter) Close() error {
 func (w *SafeWriter) harmless(b []byte) int {
 	switch {
 	case b[0] == '\n' || b[0] == '\t':
-		return 1 + text.Plain(b[1:])
+		return 1 + plainLines(b[1:])
 	case b[0] == '\x1b' && w.Colored:
 		return colour(b)
 	case !utf8.FullRune(b):
 		return -1
 	}
 	return text.Plain(b)
+}
+
+// plainLines returns the length of a prefix of b that has only printable ASCII and line breaks.
+// It tests eight bytes at a time across lines, because indented JSON has very short lines.
+func plainLines(b []byte) int {
+	const ones = 0x0101010101010101
+
+	rest := b
+	for ; len(rest) >= 8; rest = rest[8:] {
+		// Each value has its answer in the high bit of each byte. A sum carries into the
+		// next byte only for a byte that is not ASCII, which ends the loop anyway.
+		word := binary.LittleEndian.Uint64(rest)
+		isAboveTilde := word | (word + ones)
+		isBelowSpace := ^(word + (0x80-' ')*ones)
+		isNotLineBreak := (word ^ '\n'*ones) + 0x7f*ones
+		if (isAboveTilde|isBelowSpace&isNotLineBreak)&(0x80*ones) != 0 {
+			break
+		}
+	}
+	return len(b) - len(rest) + text.Plain(rest)
 }
 
 // colour returns the length of the sequence at the beginning of b that changes colours: ESC [ digits m. It is 0 for another one, and -1
