@@ -90,6 +90,11 @@ func (c *Controller) fields() []Field {
 	}
 }
 
+// HasDirectories reports whether any replica is assigned to a log directory (KIP-858).
+func (p *Partition) HasDirectories() bool { return !unassigned(p.Directories) }
+
+// fields must stay in step with partitionEncoder in 'kraftctl inspect state', which writes
+// the same fields without allocating.
 func (p *Partition) fields() []Field {
 	fields := append(make([]Field, 0, 7), // most have directories, too
 		Field{Name: "leader", Value: int64(p.Leader)},
@@ -107,7 +112,7 @@ func (p *Partition) fields() []Field {
 			fields = append(fields, Field{Name: more.name, Value: more.list})
 		}
 	}
-	if !unassigned(p.Directories) {
+	if p.HasDirectories() {
 		fields = append(fields, Field{Name: "directories", Value: IDTexts(p.Directories)})
 	}
 	return fields

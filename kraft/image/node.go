@@ -20,6 +20,7 @@ type Node struct {
 	list   func() []string
 	child  func(name string) *Node
 	fields func() []Field
+	topic  *Topic
 }
 
 // Field is a part of a leaf's value. A leaf that is a single text or number has one field without a name.
@@ -78,6 +79,15 @@ func ByNumber(name string) (int32, error) {
 
 // IsDir reports whether the node is a directory.
 func (n *Node) IsDir() bool { return n != nil && n.list != nil }
+
+// Topic returns the topic whose directory the node is, or nil. Reading the partitions from
+// the topic is much faster than visiting their nodes.
+func (n *Node) Topic() *Topic {
+	if n == nil {
+		return nil
+	}
+	return n.topic
+}
 
 // Names returns the names in a directory in the order it keeps them, which may be none.
 func (n *Node) Names() []string {

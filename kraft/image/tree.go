@@ -52,7 +52,7 @@ func (t *Topic) node() *Node {
 
 // Node returns the directory of a topic, with what fields shows of its partitions.
 func (t *Topic) Node(fields func(*Partition) []Field) *Node {
-	return Dir(func() []string {
+	dir := Dir(func() []string {
 		names := make([]string, 0, t.Len()+2)
 		names = append(names, "name", "id")
 		for _, id := range t.IDs() {
@@ -73,6 +73,8 @@ func (t *Topic) Node(fields func(*Partition) []Field) *Node {
 		}
 		return Leaf(func() []Field { return fields(&p) })
 	})
+	dir.topic = t
+	return dir
 }
 
 // distinct lists the names of the keys of a map, each once.

@@ -100,26 +100,10 @@ func printState(app *cli.App, img *image.Image, path string, secrets bool) error
 		printLeaves(tab, path, node, secrets)
 		return cmp.Or(tab.Flush(), out.Flush())
 	}
-	return app.Print(encode.Sorted(map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img), "data": nodeJSON(node, secrets)}), nil)
-}
 
-// nodeJSON returns a tree with objects for directories and for leaves with several fields. It is walked through while it is written.
-func nodeJSON(node *image.Node, secrets bool) any {
-	fields := node.Fields()
-	if len(fields) == 1 && fields[0].Name == "" {
-		return fields[0].Shown(secrets)
-	}
-	slices.SortFunc(fields, func(a, b image.Field) int { return strings.Compare(a.Name, b.Name) })
-	return encode.Members(func(add func(string, any)) {
-		for _, f := range fields {
-			add(f.Name, f.Shown(secrets))
-		}
-		for _, name := range slices.Sorted(slices.Values(node.Names())) {
-			if child := node.Child(name); child != nil {
-				add(name, nodeJSON(child, secrets))
-			}
-		}
-	})
+	tree := treeEncoder{showSecrets: secrets}
+	report := map[string]any{"version": 1, "path": path, "provenance": provenanceJSON(img), "data": tree.value(node)}
+	return app.Print(encode.Sorted(report), nil)
 }
 
 // nearestHint names what there is on the way to a path that does not exist.
