@@ -127,6 +127,17 @@ var shapes = []shape{
 		},
 	},
 	{
+		name:        "topics",
+		description: "SIZE topics with configurations, and half as many ACLs",
+		size:        200_000,
+		generate:    writeTopics,
+		jobs: []job{
+			{args: "export all DIR"},
+			{args: "export all DIR -o json"},
+			{args: "export all DIR -o commands"},
+		},
+	},
+	{
 		name:        "monorepo",
 		description: "Monorepo with SIZE files",
 		size:        100_000,
@@ -189,6 +200,12 @@ func writeNodeData(dir string) error {
 func writeSegment(dir string, mebibytes int) error {
 	opts := simulate.Options{Size: int64(mebibytes) << 20, SegmentSize: 1 << 40, Seed: 1}
 	return simulate.Write(filepath.Join(dir, segmentName), opts)
+}
+
+// writeTopics writes a snapshot with many small topics and ACLs, followed by a 16 MiB log.
+func writeTopics(dir string, topics int) error {
+	tenants := simulate.Tenants{Topics: topics, ACLs: topics / 2}
+	return simulate.Write(dir, simulate.Options{Size: 16 << 20, SegmentSize: 1 << 30, Seed: 1, Tenants: tenants})
 }
 
 // writePartitions writes a snapshot with the given number of partitions, followed by a 64 MiB log.
