@@ -19,6 +19,7 @@ import (
 // script stops at the first that fails. What cannot be created is reported in comments and counted. The error is that of out.
 func WriteCommands(out io.Writer, img *image.Image, o Options) (Result, error) {
 	s := &script{out: bufio.NewWriterSize(out, 1<<16), options: o, brokers: img.Brokers, lost: map[*Reason]int{}}
+	s.refusals = map[configKey]string{}
 	s.head(img)
 	for _, part := range parts {
 		if slices.Contains(o.Kinds, part.kind) {
@@ -48,6 +49,8 @@ type script struct {
 	topics int
 	grants []*grant
 	utf8   bool // the locale has been set
+
+	refusals map[configKey]string // the cache of refusesKey
 }
 
 func (s *script) finish() {
@@ -117,7 +120,7 @@ func (s *script) run(tool string, args ...string) { s.pipe("", tool, args...) }
 // pipe is run with lines for the tool's standard input.
 func (s *script) pipe(input, tool string, args ...string) {
 	s.heading()
-	if !s.utf8 && notASCII(strings.Join(args, "")) {
+	if !s.utf8 && slices.ContainsFunc(args, notASCII) {
 		s.utf8 = true
 		s.comment("Java misreads non-ASCII names unless the locale uses UTF-8 (on macOS, use en_US.UTF-8).")
 		s.text("export LC_ALL=C.UTF-8\n")
@@ -125,20 +128,33 @@ func (s *script) pipe(input, tool string, args ...string) {
 	if input != "" {
 		s.text(`printf '%s\n' ` + text.ShellQuote(input) + " | ")
 	}
-	s.text(s.call(tool, args...) + "\n")
+	_, _ = s.out.Write(s.appendCall(s.out.AvailableBuffer(), tool, args)) // Flush returns the error
+	s.text("\n")
 	s.commands++
 }
 
 func (s *script) call(tool string, args ...string) string {
-	line := tool + ` --bootstrap-server "$BOOTSTRAP_SERVER"`
-	if s.options.Bootstrap != "" {
-		line = tool + " --bootstrap-server " + text.ShellQuote(s.options.Bootstrap)
+	return string(s.appendCall(nil, tool, args))
+}
+
+// appendCall appends the command line of a tool, with the connection flags before args.
+func (s *script) appendCall(line []byte, tool string, args []string) []byte {
+	line = append(line, tool...)
+	if s.options.Bootstrap == "" {
+		line = append(line, ` --bootstrap-server "$BOOTSTRAP_SERVER"`...)
+	} else {
+		line = appendArguments(line, "--bootstrap-server", s.options.Bootstrap)
 	}
 	if s.options.CommandConfig != "" {
-		line += " --command-config " + text.ShellQuote(s.options.CommandConfig)
+		line = appendArguments(line, "--command-config", s.options.CommandConfig)
 	}
-	for _, a := range args {
-		line += " " + text.ShellQuote(a)
+	return appendArguments(line, args...)
+}
+
+func appendArguments(line []byte, args ...string) []byte {
+	for _, arg := range args {
+		line = append(line, ' ')
+		line = append(line, text.ShellQuote(arg)...)
 	}
 	return line
 }

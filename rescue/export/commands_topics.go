@@ -160,7 +160,7 @@ func (s *script) accepted(what string, e entityType, c *configs) []setting {
 	}
 	var list []setting
 	for _, key := range slices.Sorted(maps.Keys(c.Configs)) {
-		why := cmp.Or(e.refuses(s.options.Release, key), e.refusesValue(s.options.Release, key, c.Configs[key]))
+		why := cmp.Or(s.refusesKey(e, key), e.refusesValue(s.options.Release, key, c.Configs[key]))
 		if why != "" {
 			s.lose(lostConfig, what+", "+named("configuration", key), why)
 		} else {
@@ -168,6 +168,19 @@ func (s *script) accepted(what string, e entityType, c *configs) []setting {
 		}
 	}
 	return list
+}
+
+type configKey struct{ entityType, name string }
+
+// refusesKey caches [entityType.refuses], which is slow, because all topics use the same few keys.
+func (s *script) refusesKey(e entityType, name string) string {
+	key := configKey{e.name, name}
+	why, found := s.refusals[key]
+	if !found {
+		why = e.refuses(s.options.Release, name)
+		s.refusals[key] = why
+	}
+	return why
 }
 
 // alter writes the command that sets configurations of a resource; there may be none. An empty name is the default.

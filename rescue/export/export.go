@@ -33,7 +33,6 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -86,24 +85,32 @@ func WriteYAML(out io.Writer, img *image.Image, o Options) error {
 	if o.Damaged > 0 {
 		head = incomplete(o.Damaged)
 	}
-	return o.write(out, img, encode.YAML, head, "\n---\n", "\n")
+	newEncoder := func(out io.Writer) encoder { return encode.NewYAMLEncoder(out) }
+	return o.write(out, img, newEncoder, head, "\n---\n", "\n")
 }
 
 // WriteJSON writes the objects of an image as one JSON object of the kind List, whose items, one on a line, have the shape of the
 // documents of WriteYAML. The error is that of out.
 func WriteJSON(out io.Writer, img *image.Image, o Options) error {
-	line := func(out io.Writer, one any) error { return encode.JSON(out, "").Encode(one) }
-	return o.write(out, img, line, `{"apiVersion":"`+APIVersion+`","kind":"List","items":[`+"\n", ",\n", "\n]}\n")
+	newEncoder := func(out io.Writer) encoder { return encode.JSON(out, "") }
+	return o.write(out, img, newEncoder, `{"apiVersion":"`+APIVersion+`","kind":"List","items":[`+"\n", ",\n", "\n]}\n")
 }
 
+// encoder writes an object, followed by a line break.
+type encoder interface{ Encode(object any) error }
+
 // write writes all objects that were asked for, behind what says where they are from. Each goes without its last line break.
-func (o *Options) write(out io.Writer, img *image.Image, form func(io.Writer, any) error, before, between, end string) (err error) {
+func (o *Options) write(
+	out io.Writer, img *image.Image, newEncoder func(io.Writer) encoder, before, between, end string,
+) (err error) {
 	w := bufio.NewWriterSize(out, 1<<16)
 	var buf bytes.Buffer
+	form := newEncoder(&buf)
 	add := func(one any) {
 		buf.Reset()
-		err = cmp.Or(err, form(&buf, one))
-		fmt.Fprintf(w, "%s%s", before, bytes.TrimSuffix(buf.Bytes(), []byte("\n")))
+		err = cmp.Or(err, form.Encode(one))
+		_, _ = w.WriteString(before) // Flush returns the error
+		_, _ = w.Write(bytes.TrimSuffix(buf.Bytes(), []byte("\n")))
 		before = between
 	}
 	add(originOf(img, o))
@@ -112,7 +119,7 @@ func (o *Options) write(out io.Writer, img *image.Image, form func(io.Writer, an
 			part.all(img, o, func(one object) { add(one) })
 		}
 	}
-	fmt.Fprint(w, end)
+	_, _ = w.WriteString(end)
 	return cmp.Or(err, w.Flush())
 }
 

@@ -21,7 +21,7 @@ type object interface {
 }
 
 // parts are the kinds of objects in the order in which they are written: what is created first is what the rest needs, no quota slows a
-// script down, and no ACL locks it out.
+// script down, and no ACL locks it out. An object is valid only until add returns.
 var parts = []struct {
 	kind  Kind
 	title string
@@ -98,12 +98,17 @@ func topics(img *image.Image, o *Options, add func(object)) {
 	if names == nil {
 		names = img.Topics.Names()
 	}
+
+	// All topics share one object, because each garbage collection has to scan the whole image.
+	x := &topic{header: header{APIVersion, KindTopic}}
+	x.Spec.Assignment = []placement{}
 	for _, name := range names {
-		t, x := img.Topics.ByName(name), &topic{header: header{APIVersion, KindTopic}}
+		t := img.Topics.ByName(name)
 		x.Metadata.Name, x.Metadata.ID = name, t.ID.String()
 		x.Spec.Partitions, x.Spec.Internal = t.Len(), internalTopics[name]
 		x.Spec.configs = configsOf(img, image.Resource{Type: image.TopicConfig, Name: name}, o)
-		x.Spec.Assignment = make([]placement, 0, t.Len())
+		x.Spec.Assignment = x.Spec.Assignment[:0]
+		x.Spec.ReplicationFactor = 0
 		var count [64]int
 		for p := range t.Partitions() {
 			one := placement{p.ID, p.Replicas, p.Adding, p.Removing}
@@ -121,21 +126,32 @@ func topics(img *image.Image, o *Options, add func(object)) {
 }
 
 type configs struct {
-	Configs  map[string]string `json:"configs"`
+	Configs  map[string]string `json:"configs"`                 // may belong to the image, and must not be modified
 	Hidden   []string          `json:"hiddenConfigs,omitempty"` // the names of those whose values are secret and were not asked for, or not known
 	redacted map[string]bool   // those of them in whose place an incident bundle has [release.Redacted]
 }
 
 func configsOf(img *image.Image, r image.Resource, o *Options) configs {
-	c := configs{Configs: map[string]string{}, redacted: map[string]bool{}}
+	// Few resources have secrets, so the image's map is copied only to remove one.
+	all := img.Configs[r]
+	c := configs{Configs: all}
+	if all == nil {
+		c.Configs = map[string]string{}
+	}
+
 	secrets := o.ShowSecrets || r.Type == image.BrokerLoggerConfig
-	for key, value := range img.Configs[r] {
-		c.redacted[key] = image.RedactedValue(value)
-		if c.redacted[key] || !secrets && release.Sensitive(key) {
-			c.Hidden = append(c.Hidden, key)
-		} else {
-			c.Configs[key] = value
+	for key, value := range all {
+		isRedacted := image.RedactedValue(value)
+		if !isRedacted && (secrets || !release.Sensitive(key)) {
+			continue
 		}
+		if c.Hidden == nil {
+			c.Configs = maps.Clone(all)
+			c.redacted = map[string]bool{}
+		}
+		delete(c.Configs, key)
+		c.Hidden = append(c.Hidden, key)
+		c.redacted[key] = isRedacted
 	}
 	slices.Sort(c.Hidden)
 	return c
@@ -153,13 +169,18 @@ type resource struct {
 }
 
 func resources(img *image.Image, o *Options, add func(object)) {
-	list := slices.SortedFunc(maps.Keys(img.Configs), func(a, b image.Resource) int { // the default of a type comes first
+	var list []image.Resource
+	for r := range img.Configs {
+		isExportedWithTopic := r.Type == image.TopicConfig && img.Topics.ByName(r.Name) != nil
+		if !isExportedWithTopic {
+			list = append(list, r)
+		}
+	}
+
+	slices.SortFunc(list, func(a, b image.Resource) int { // the default of a type comes first
 		return cmp.Or(cmp.Compare(a.Type, b.Type), min(len(a.Name), 1)-min(len(b.Name), 1), image.Natural(a.Name, b.Name))
 	})
 	for _, r := range list {
-		if r.Type == image.TopicConfig && img.Topics.ByName(r.Name) != nil {
-			continue
-		}
 		x := &resource{header: header{APIVersion, KindConfig}, Spec: configsOf(img, r, o)}
 		x.Metadata.Type, x.Metadata.Name, x.Metadata.Default = image.NameOr(image.ConfigTypes, r.Type), r.Name, r.Name == ""
 		add(x)
@@ -268,15 +289,28 @@ type acl struct {
 
 // acls are in an order that does not depend on their IDs, but for equal ones.
 func acls(img *image.Image, _ *Options, add func(object)) {
-	list := slices.SortedFunc(maps.Values(img.ACLs), func(a, b *image.ACL) int {
-		return cmp.Or(
-			image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType), image.ByPlace(image.PatternTypes, a.PatternType, b.PatternType),
-			strings.Compare(a.ResourceName, b.ResourceName), image.ByPlace(image.Permissions, b.Permission, a.Permission),
-			strings.Compare(a.Principal, b.Principal), strings.Compare(a.Host, b.Host),
-			image.ByPlace(image.Operations, a.Operation, b.Operation), slices.Compare(a.ID[:], b.ID[:]),
-		)
-	})
-	for _, a := range list {
+	for _, a := range slices.SortedFunc(maps.Values(img.ACLs), compareACLs) {
 		add(&acl{header{APIVersion, KindACL}, objectID{a.ID.String()}, a})
 	}
+}
+
+// compareACLs returns at the first field that differs. cmp.Or would look up the position
+// of every enumeration value in each of millions of comparisons.
+func compareACLs(a, b *image.ACL) int {
+	if a.ResourceType != b.ResourceType {
+		return image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType)
+	}
+	if a.PatternType != b.PatternType {
+		return image.ByPlace(image.PatternTypes, a.PatternType, b.PatternType)
+	}
+	if a.ResourceName != b.ResourceName {
+		return strings.Compare(a.ResourceName, b.ResourceName)
+	}
+	return cmp.Or(
+		image.ByPlace(image.Permissions, b.Permission, a.Permission),
+		strings.Compare(a.Principal, b.Principal),
+		strings.Compare(a.Host, b.Host),
+		image.ByPlace(image.Operations, a.Operation, b.Operation),
+		slices.Compare(a.ID[:], b.ID[:]),
+	)
 }

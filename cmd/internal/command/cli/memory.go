@@ -14,7 +14,7 @@ const softMemoryLimit = 208 << 20
 // live data allows that. It has no effect if GOMEMLIMIT is set, or if the command does not own
 // the process. The caller must call stop.
 func (app *App) LimitMemory() (stop func()) {
-	if value, _ := app.LookupEnv("GOMEMLIMIT"); value != "" || !app.GivesWay {
+	if !app.controlsMemory() {
 		return func() {}
 	}
 
@@ -38,4 +38,19 @@ func (app *App) LimitMemory() (stop func()) {
 		}
 	}()
 	return func() { close(done) }
+}
+
+// CollectLessOften is [App.LimitMemory] for a command that keeps most of what it allocates.
+// Early garbage collections would free little, so most are skipped until the heap nears the
+// limit. Call it after opening the log, which sets a lower garbage collection target.
+func (app *App) CollectLessOften() (stop func()) {
+	if app.controlsMemory() {
+		debug.SetGCPercent(300)
+	}
+	return app.LimitMemory()
+}
+
+func (app *App) controlsMemory() bool {
+	limit, _ := app.LookupEnv("GOMEMLIMIT")
+	return limit == "" && app.GivesWay
 }

@@ -170,6 +170,8 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 	if err != nil {
 		return err
 	}
+	defer app.CollectLessOften()()
+
 	if n := metalog.ParseName(h.Path); h.Log == nil && n.Kind == metalog.Segment && n.Offset > 0 {
 		h.Damages++
 		h.Report("the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
