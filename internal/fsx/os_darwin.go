@@ -3,6 +3,7 @@ package fsx
 import (
 	"io/fs"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,4 +29,14 @@ func openDirect(string, int, fs.FileMode) (fd int, ok bool) { return -1, false }
 
 func renameOnce(fromDir int, from string, toDir int, to string) error {
 	return unix.RenameatxNp(fromDir, from, toDir, to, unix.RENAME_EXCL)
+}
+
+// ChangeTime returns when a file's content, name, owner or permissions last changed. Unlike
+// the modification time, programs cannot set it. ok is false if the time is not available.
+func ChangeTime(info fs.FileInfo) (_ time.Time, ok bool) {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return time.Time{}, false
+	}
+	return time.Unix(stat.Ctimespec.Unix()), true
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -53,11 +55,18 @@ func openDirect(name string, flag int, perm fs.FileMode) (fd int, ok bool) {
 	return fd, err == nil
 }
 
-// worker is a thread that has nothing but the file system rights of a user. Linux keeps these for each thread, so that the others stay root.
+// worker is a pool of threads that have only the file system permissions of a user. Linux
+// keeps these permissions per thread, so the other threads stay root.
 type worker struct {
 	user User
 	jobs chan func()
+
+	mu      sync.Mutex
+	threads int
+	pending int // the number of jobs that are running or waiting
 }
+
+const maxWorkerThreads = 32
 
 var (
 	workersMu sync.Mutex
@@ -71,11 +80,20 @@ func workerFor(u User) (*worker, error) {
 	if workers[key] != nil {
 		return workers[key], nil
 	}
-	w := &worker{u, make(chan func())}
+	w := &worker{user: u, jobs: make(chan func())}
+	if err := w.startThread(); err != nil {
+		return nil, err
+	}
+	w.threads = 1
+	workers[key] = w
+	return w, nil
+}
+
+func (w *worker) startThread() error {
 	ready := make(chan error)
 	go func() {
 		runtime.LockOSThread() // for good: no other work may come here
-		err := u.become()
+		err := w.user.become()
 		ready <- err
 		if err != nil {
 			return // which ends the thread
@@ -84,11 +102,26 @@ func workerFor(u User) (*worker, error) {
 			job()
 		}
 	}()
-	if err := <-ready; err != nil {
-		return nil, err
+	return <-ready
+}
+
+// beginJob starts another thread if all are busy, so that concurrent reads do not wait for
+// each other. If that fails, the job waits for one of the existing threads.
+func (w *worker) beginJob() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.pending++
+	if w.pending > w.threads && w.threads < maxWorkerThreads && w.startThread() == nil {
+		w.threads++
 	}
-	workers[key] = w
-	return w, nil
+}
+
+func (w *worker) endJob() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.pending--
 }
 
 // become gives the calling thread the file system rights of a user, and takes all that root has.
@@ -121,7 +154,20 @@ func (w *worker) do(job func() error) error {
 	if w == nil {
 		return job()
 	}
+	w.beginJob()
+	defer w.endJob()
+
 	done := make(chan error)
 	w.jobs <- func() { done <- job() }
 	return w.user.denied(<-done)
+}
+
+// ChangeTime returns when a file's content, name, owner or permissions last changed. Unlike
+// the modification time, programs cannot set it. ok is false if the time is not available.
+func ChangeTime(info fs.FileInfo) (_ time.Time, ok bool) {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return time.Time{}, false
+	}
+	return time.Unix(stat.Ctim.Unix()), true
 }

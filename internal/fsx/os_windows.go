@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/windows"
 )
@@ -118,3 +119,6 @@ func hasACL(*os.File) bool { return false }
 
 // awaitInput returns immediately: reads always block on Windows.
 func awaitInput(*os.File) error { return nil }
+
+// ChangeTime is not available on Windows.
+func ChangeTime(fs.FileInfo) (_ time.Time, ok bool) { return time.Time{}, false }
