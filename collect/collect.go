@@ -21,6 +21,12 @@ type Request struct {
 	// VerifyAllSegments reads every file of each metadata log. Otherwise, only the part
 	// that Kafka loads at startup is read, unless that part turns out to be corrupt.
 	VerifyAllSegments bool
+
+	// SkipUnchangedReplicas avoids reading the replicas of a stopped broker that have not
+	// changed since a clean shutdown, and that other brokers can replace. Such a [Replica] has
+	// only the topic ID and the end offset that the broker recorded, and can be compared only
+	// with the broker's own metadata; see [Node.ReadSkippedReplicas].
+	SkipUnchangedReplicas bool
 }
 
 // NodeRequest identifies a node whose files are on this machine. The files are read
@@ -43,18 +49,10 @@ func Collect(request Request) *Cluster {
 
 	logs := map[*Node]*metalog.Log{}
 	for _, nodeRequest := range request.Nodes {
-		node := collectNode(nodeRequest, request.Kinds)
+		node, log := collectNode(nodeRequest, request)
 		cluster.Nodes = append(cluster.Nodes, node)
-
-		if request.Kinds.Has(KindMetadataLog) && !node.Ready {
-			node.MetadataLog = gather(func() (*MetadataLog, error) {
-				log, err := openMetadataLog(node)
-				if err != nil {
-					return nil, err
-				}
-				logs[node] = log
-				return readMetadataLog(node, log, request.VerifyAllSegments)
-			})
+		if log != nil {
+			logs[node] = log
 		}
 	}
 
@@ -75,21 +73,63 @@ func Collect(request Request) *Cluster {
 	return cluster
 }
 
-func collectNode(request NodeRequest, kinds Kinds) *Node {
-	node := &Node{Config: request.Config, UsesJAASFile: request.UsesJAASFile, Ready: request.Ready}
-	settings := node.Settings()
+// collectNode also returns the node's metadata log, or nil if that was not opened.
+func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log) {
+	node := &Node{Config: nodeRequest.Config, UsesJAASFile: nodeRequest.UsesJAASFile, Ready: nodeRequest.Ready}
 
-	if kinds.Has(KindDirectories) {
-		for _, path := range slices.Sorted(slices.Values(settings.Directories())) {
-			withReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, path)
-			node.Directories = append(node.Directories, ReadDirectory(settings.Disk, path, withReplicas))
+	var log *metalog.Log
+	if request.SkipUnchangedReplicas {
+		// The metadata decides which replicas are read, so it comes first.
+		log = collectMetadataLog(node, request)
+		node.Directories = collectDirectories(node, request.Kinds, metadataForSkipping(node))
+		if log != nil && node.MetadataLog.Known() {
+			facts := node.MetadataLog.Value
+			node.MetadataLog = gather(func() (*MetadataLog, error) {
+				return facts, facts.addDeletedTopics(log, node.Directories)
+			})
 		}
+	} else {
+		// If the node is running, this order ensures that its metadata is not older than its replicas.
+		node.Directories = collectDirectories(node, request.Kinds, nil)
+		log = collectMetadataLog(node, request)
 	}
-	if kinds.Has(KindStores) {
-		node.Stores = openStores(request.Config)
+
+	if request.Kinds.Has(KindStores) {
+		node.Stores = openStores(nodeRequest.Config)
 	}
-	if kinds.Has(KindPlugins) {
-		node.Plugins = findPlugins(settings, request.ClassPath)
+	if request.Kinds.Has(KindPlugins) {
+		node.Plugins = findPlugins(node.Settings(), nodeRequest.ClassPath)
 	}
-	return node
+	return node, log
+}
+
+func collectDirectories(node *Node, kinds Kinds, own *brokerMetadata) []*Directory {
+	if !kinds.Has(KindDirectories) {
+		return nil
+	}
+
+	settings := node.Settings()
+	var dirs []*Directory
+	for _, path := range slices.Sorted(slices.Values(settings.Directories())) {
+		withReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, path)
+		dirs = append(dirs, readDirectory(settings.Disk, path, withReplicas, own))
+	}
+	return dirs
+}
+
+// collectMetadataLog sets node.MetadataLog. It returns the log, or nil if that was not opened.
+func collectMetadataLog(node *Node, request Request) (log *metalog.Log) {
+	if !request.Kinds.Has(KindMetadataLog) || node.Ready {
+		return nil
+	}
+
+	node.MetadataLog = gather(func() (*MetadataLog, error) {
+		opened, err := openMetadataLog(node)
+		if err != nil {
+			return nil, err
+		}
+		log = opened
+		return readMetadataLog(node, log, request.VerifyAllSegments)
+	})
+	return log
 }

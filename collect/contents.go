@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,6 +32,9 @@ type Contents struct {
 
 	// spilled is set if Replicas and Checkpoints are not in memory; see [Directory.Spill].
 	spilled *spilledReplicas
+
+	// hasInferredReplicas is true if some replicas were not read; see [Request.SkipUnchangedReplicas].
+	hasInferredReplicas bool
 }
 
 // InactiveReplica is a partition directory that a broker does not serve.
@@ -85,9 +89,12 @@ type contentsReader struct {
 	files fs.FS // the log directory
 	dir   *Directory
 
-	// onListing receives the entries of each partition directory, so that the caller
-	// does not have to list the directory again.
-	onListing func(partition string, entries []fs.DirEntry)
+	// owners receives the entries of each partition directory, so that it does not have
+	// to list the directory again.
+	owners *ownershipScan
+
+	// unchanged is set if replicas may be inferred from it instead of being read.
+	unchanged *brokerMetadata
 
 	contents Contents
 }
@@ -98,6 +105,24 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 		return nil, err
 	}
 
+	partitions := r.listPartitions(entries)
+	if r.unchanged != nil {
+		partitions = r.inferReplicas(partitions)
+	}
+	for batch := range slices.Chunk(partitions, partitionsPerBatch) {
+		if err := r.addPartitions(batch); err != nil {
+			return nil, err
+		}
+	}
+
+	slices.SortFunc(r.contents.Replicas, func(a, b *Replica) int { return strings.Compare(a.Name, b.Name) })
+	return &r.contents, nil
+}
+
+// listPartitions returns the partition directories that Kafka loads, and records the
+// subdirectories that are not partitions.
+func (r *contentsReader) listPartitions(entries []fs.DirEntry) []partitionDirectory {
+	var partitions []partitionDirectory
 	for _, entry := range entries {
 		name := entry.Name()
 		if name == metalog.PartitionDir || name == remoteIndexCache || !isDirectory(r.files, entry) {
@@ -112,21 +137,49 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 		if parsed.topic == metadataTopic {
 			continue // LogManager.loadLogs skips every partition of this topic
 		}
-		if parsed.suffix != "" {
-			if err := r.examineInactive(name, parsed.topic); err != nil {
-				return nil, err
+		partitions = append(partitions, parsed)
+	}
+	return partitions
+}
+
+// inferReplicas adds the replicas that need not be read, and returns the other partitions.
+func (r *contentsReader) inferReplicas(partitions []partitionDirectory) (remaining []partitionDirectory) {
+	for _, parsed := range partitions {
+		replica := r.unchanged.inferReplica(parsed, r.contents.Checkpoints)
+		if replica == nil || !parsed.isActive() {
+			remaining = append(remaining, parsed)
+			continue
+		}
+		r.contents.Replicas = append(r.contents.Replicas, replica)
+		r.contents.hasInferredReplicas = true
+		r.owners.skip(parsed.name)
+	}
+	return remaining
+}
+
+// addPartitions reads partitions, and adds them to the contents in the given order.
+func (r *contentsReader) addPartitions(partitions []partitionDirectory) error {
+	results := r.readActiveReplicas(partitions)
+	for i, parsed := range partitions {
+		if !parsed.isActive() {
+			if err := r.examineInactive(parsed.name, parsed.topic); err != nil {
+				return err
 			}
-			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(name, parsed))
+			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(parsed.name, parsed))
 			continue
 		}
 
-		replica, err := r.readReplica(parsed)
-		if err != nil {
-			return nil, err
+		result := results[i]
+		if result.listing != nil {
+			r.owners.examine(parsed.name, result.listing)
 		}
-		r.contents.Replicas = append(r.contents.Replicas, replica)
+		if result.err != nil {
+			return result.err
+		}
+		r.contents.Replicas = append(r.contents.Replicas, result.replica)
+		r.contents.BadFiles = append(r.contents.BadFiles, result.badFiles...)
 	}
-	return &r.contents, nil
+	return nil
 }
 
 func (r *contentsReader) readInactiveReplica(name string, parsed partitionDirectory) InactiveReplica {
@@ -134,7 +187,7 @@ func (r *contentsReader) readInactiveReplica(name string, parsed partitionDirect
 
 	// The size is only displayed, and a running broker may be deleting the directory.
 	entries, _ := fs.ReadDir(r.files, name)
-	r.onListing(name, entries)
+	r.owners.examine(name, entries)
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil {
 			replica.Bytes += info.Size()
@@ -204,17 +257,20 @@ func (r *contentsReader) handleReadError(name string, err error) error {
 
 // partitionDirectory is the parsed name of a partition's directory.
 type partitionDirectory struct {
+	name      string
 	partition string // TOPIC-PARTITION
 	topic     string
 	number    int32
 	suffix    string // "delete", "stray" or "future"; empty for an active replica
 }
 
+func (p partitionDirectory) isActive() bool { return p.suffix == "" }
+
 var inactiveDirectoryPattern = text.LazyRegexp(`^(\S+-\S+)\.\S+-(delete|stray|future)$`)
 
 // parsePartitionDirectory parses a name as UnifiedLog.parseTopicPartitionName does.
 func parsePartitionDirectory(name string) (partitionDirectory, bool) {
-	parsed := partitionDirectory{partition: name}
+	parsed := partitionDirectory{name: name, partition: name}
 
 	// Most names end in a digit, and do not need the regular expression.
 	if last := name[len(name)-1]; last < '0' || last > '9' {

@@ -93,6 +93,11 @@ func (d *Directory) NeedsFormatting() bool {
 // ReadDirectory returns the facts about a log directory. It lists the replicas only if
 // withReplicas is true.
 func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
+	return readDirectory(disk, path, withReplicas, nil)
+}
+
+// readDirectory does not read the unchanged replicas if own is not nil.
+func readDirectory(disk fsx.FS, path string, withReplicas bool, own *brokerMetadata) *Directory {
 	dir := &Directory{Path: path, Meta: ReadMeta(disk, path)}
 
 	if info, err := disk.Stat(path); err == nil {
@@ -109,6 +114,10 @@ func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
 		dir.Absent = true
 		listErr = nil
 	}
+
+	// Several steps need the owner or the change time of each entry.
+	forEachConcurrently(len(entries), func(i int) { entries[i] = describe(entries[i]) })
+
 	files := fsx.Dir(disk, path)
 	dir.summarize(files, entries)
 
@@ -118,7 +127,10 @@ func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
 			if listErr != nil {
 				return unreadableContents(path, listErr)
 			}
-			reader := contentsReader{files: files, dir: dir, onListing: owners.examine}
+			reader := contentsReader{files: files, dir: dir, owners: owners}
+			if own != nil && own.isUnchangedSinceShutdown(files, entries) {
+				reader.unchanged = own
+			}
 			return reader.read(entries)
 		})
 	}

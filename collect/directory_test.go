@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/fstest"
@@ -25,6 +26,7 @@ type testDisk struct {
 	fsx.FS
 	files    fstest.MapFS
 	failures map[string]error
+	mu       sync.Mutex
 	opened   map[string]int
 }
 
@@ -37,7 +39,9 @@ func newTestDisk(files map[string]string) *testDisk {
 }
 
 func openWith[T any](d *testDisk, name string, open func(string) (T, error)) (T, error) {
+	d.mu.Lock()
 	d.opened[name]++
+	d.mu.Unlock()
 	if err := d.failures[name]; err != nil {
 		var none T
 		return none, &fs.PathError{Op: "open", Path: name, Err: err}

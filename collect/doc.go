@@ -35,5 +35,6 @@
 // # Cost
 //
 // [Collect] reads only the [Kinds] of facts that the caller requests. Of a replica's
-// topic records, it reads only the end of the last segment.
+// topic records, it reads only the end of the last segment. It reads several replicas at
+// once, so the file system must be safe for concurrent use.
 package collect

@@ -130,10 +130,16 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if err := result.addLoadProblems(node, log, verified, isFatal); err != nil {
 		return nil, err
 	}
-	if result.DeletedTopics, err = FindDeletedTopics(log, UnknownTopicIDs(node.Directories, result.State.Image)); err != nil {
+	if err := result.addDeletedTopics(log, node.Directories); err != nil {
 		return nil, err
 	}
 	return result, nil
+}
+
+// addDeletedTopics sets DeletedTopics for the replicas in dirs.
+func (l *MetadataLog) addDeletedTopics(log *metalog.Log, dirs []*Directory) (err error) {
+	l.DeletedTopics, err = FindDeletedTopics(log, UnknownTopicIDs(dirs, l.State.Image))
+	return err
 }
 
 func findForeignFiles(log *metalog.Log) []string {

@@ -86,7 +86,12 @@ func (s *ownershipScan) examine(subdirectory string, entries []fs.DirEntry) {
 	}
 }
 
-// finish examines the partitions that have not been passed to examine, and returns the result.
+// skip keeps finish from listing a subdirectory.
+func (s *ownershipScan) skip(subdirectory string) {
+	s.examined[subdirectory] = true
+}
+
+// finish examines the partitions that have not been passed to examine or skip, and returns the result.
 func (s *ownershipScan) finish() *InaccessibleFile {
 	for _, entry := range s.entries {
 		if s.isDone() {

@@ -52,20 +52,20 @@ const (
 	segmentExtension = ".log"
 )
 
-func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, error) {
+// readReplica also returns the entries of the replica's directory.
+func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.DirEntry, error) {
 	replica := &Replica{Name: parsed.partition, Topic: parsed.topic, Partition: parsed.number}
 
 	entries, err := fs.ReadDir(r.files, replica.Name)
 	if err != nil {
-		return replica, r.handleReadError(replica.Name, err)
+		return replica, nil, r.handleReadError(replica.Name, err)
 	}
-	r.onListing(replica.Name, entries)
 
 	if err := r.readTopicID(replica); err != nil {
-		return nil, err
+		return nil, entries, err
 	}
 	if err := r.readLeaderEpochs(replica); err != nil {
-		return nil, err
+		return nil, entries, err
 	}
 
 	r.findInvalidNames(replica.Name, replica.Topic, entries)
@@ -75,14 +75,14 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, error
 		return strings.HasSuffix(entry.Name(), ".index")
 	})
 	if err := r.readEnd(replica, segments); err != nil {
-		return nil, err
+		return nil, entries, err
 	}
 
 	// If the empty segment becomes the active one, the log ends where that segment begins.
 	if len(segments) > 0 && emptyFrom > segments[len(segments)-1].Offset {
 		replica.EndOffset = emptyFrom
 	}
-	return replica, nil
+	return replica, entries, nil
 }
 
 func (r *contentsReader) readTopicID(replica *Replica) error {

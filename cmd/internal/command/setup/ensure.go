@@ -183,7 +183,9 @@ func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 
 // ensure collects the facts, plans any formatting, and carries out the decision.
 func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNode, recovery Recovery) error {
-	cluster := node.collect(app)
+	// The broker is down while ensure runs, so a routine restart reads as little as possible.
+	isRoutine := !o.strict && !recovery.HasPlan
+	cluster := node.collect(app, isRoutine)
 	facts := cluster.Nodes[0]
 	cluster.Intent = collect.Intent{FirstDeploymentUntil: o.until, StartsRecovery: recovery.StartsFirst}
 	if o.req.ClusterID != auto {
@@ -241,6 +243,8 @@ func (o *ensureOptions) awaitDecision(app *cli.App, cluster *collect.Cluster, po
 	if !report.NeedsControllers {
 		return report, forecast.DecideStart(cluster, report, policy)
 	}
+
+	cluster.Nodes[0].ReadSkippedReplicas()
 
 	started := app.Now()
 	for isFirstQuery := true; ; isFirstQuery = false {

@@ -98,7 +98,7 @@ func listensAsController(settings *config.Node) bool {
 	})
 }
 
-func (n *ensuredNode) collect(app *cli.App) *collect.Cluster {
+func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect.Cluster {
 	cluster := collect.Collect(collect.Request{
 		Kinds:   forecast.Needs(forecast.Ensure),
 		Time:    app.Now(),
@@ -108,6 +108,7 @@ func (n *ensuredNode) collect(app *cli.App) *collect.Cluster {
 			UsesJAASFile: app.UsesJAASFile(),
 			ClassPath:    app.ClassPath(n.config.Node.File, n.version.Value),
 		}},
+		SkipUnchangedReplicas: skipUnchangedReplicas,
 	})
 	cluster.Partial = true
 	return cluster

@@ -1,0 +1,156 @@
+package collect
+
+import (
+	"encoding/json"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file implements [Request.SkipUnchangedReplicas].
+//
+// Reading a replica takes about six disk reads, and ensure runs while the broker is down.
+// After a clean shutdown, however, the checkpoint files say where each log ends, and the
+// broker's own metadata says which topic ID each replica has. One stat call per partition
+// shows whether that may have changed since.
+//
+// The stat call does not reveal a file that was overwritten or truncated in place. A replica
+// is therefore always read if the cluster may depend on its records.
+
+// brokerMetadata is a broker's own copy of the cluster metadata.
+type brokerMetadata struct {
+	nodeID int32
+	state  *image.Image
+}
+
+// metadataForSkipping returns nil if all replicas of a node must be read.
+func metadataForSkipping(node *Node) *brokerMetadata {
+	settings := node.Settings()
+
+	// A controller's log can become the cluster's metadata, so it is compared with every replica.
+	if settings.IsController() || !node.MetadataLog.Known() {
+		return nil
+	}
+	log := node.MetadataLog.Value
+	if len(log.Failures) > 0 || len(log.Corruption) > 0 {
+		return nil
+	}
+
+	// A new or failed disk shows that the node is not simply being restarted.
+	for _, path := range settings.Directories() {
+		if meta := ReadMeta(settings.Disk, path).Value; meta.NodeID == nil || *meta.NodeID != settings.NodeID {
+			return nil
+		}
+	}
+	return &brokerMetadata{nodeID: settings.NodeID, state: log.State.Image}
+}
+
+// isUnchangedSinceShutdown reports whether a log directory is as the broker left it at a
+// clean shutdown, and whether the metadata is that of the same run of the broker.
+//
+// A single changed partition rules out the whole log directory, because whoever has copied
+// or repaired that partition may have edited others.
+func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirEntry) bool {
+	shutdown, ok := readCleanShutdown(files)
+	registration := m.state.Brokers[m.nodeID]
+	if !ok || registration == nil || registration.Epoch != shutdown.brokerEpoch {
+		return false
+	}
+
+	// If the clock has been set back, later changes can have earlier timestamps.
+	if shutdown.time.After(time.Now()) {
+		return false
+	}
+
+	for _, entry := range entries {
+		// The broker closes its metadata log after it has written the file.
+		if parsed, ok := parsePartitionDirectory(entry.Name()); !ok || parsed.topic == metadataTopic {
+			continue
+		}
+		info, err := entry.Info()
+		if err != nil || !info.IsDir() {
+			return false
+		}
+		if changed, ok := fsx.ChangeTime(info); !ok || !changed.Before(shutdown.time) {
+			return false
+		}
+	}
+	return true
+}
+
+// cleanShutdown describes a [cleanShutdownFile].
+type cleanShutdown struct {
+	time        time.Time
+	brokerEpoch int64
+}
+
+// readCleanShutdown returns false if the file is missing or has no broker epoch. The file
+// is empty if Kafka 3.6 or earlier wrote it, or if an operator created it to skip log recovery.
+func readCleanShutdown(files fs.FS) (cleanShutdown, bool) {
+	info, err := fs.Stat(files, cleanShutdownFile)
+	if err != nil {
+		return cleanShutdown{}, false
+	}
+	data, err := fs.ReadFile(files, cleanShutdownFile)
+	if err != nil {
+		return cleanShutdown{}, false
+	}
+
+	var content struct {
+		BrokerEpoch *int64 `json:"brokerEpoch"`
+	}
+	if err := json.Unmarshal(data, &content); err != nil || content.BrokerEpoch == nil {
+		return cleanShutdown{}, false
+	}
+
+	// A backup that is restored with its modification times keeps this time, but its
+	// partitions get a new change time.
+	return cleanShutdown{time: info.ModTime(), brokerEpoch: *content.BrokerEpoch}, true
+}
+
+// inferReplica describes a replica in an unchanged log directory without reading it. It
+// returns nil if the replica must be read.
+func (m *brokerMetadata) inferReplica(parsed partitionDirectory, checkpoints map[string]Checkpoint) *Replica {
+	// At a clean shutdown, the broker flushes each log that it serves, and records the log's
+	// end as the recovery point (LogManager.shutdown).
+	checkpoint, wasServed := checkpoints[parsed.partition]
+	if !wasServed || checkpoint.RecoveryPoint < checkpoint.HighWatermark {
+		return nil
+	}
+
+	topic := m.state.Topics.ByName(parsed.topic)
+	if topic == nil {
+		return nil
+	}
+	partition, exists := topic.Partition(parsed.number)
+	if !exists || !slices.Contains(partition.Replicas, m.nodeID) {
+		return nil
+	}
+
+	isOtherBroker := func(id int32) bool { return id != m.nodeID }
+	if !slices.ContainsFunc(partition.Candidates(), isOtherBroker) {
+		return nil // no other broker can be elected leader
+	}
+
+	return &Replica{
+		Name:       parsed.partition,
+		Topic:      parsed.topic,
+		Partition:  parsed.number,
+		TopicID:    topic.ID,
+		EndOffset:  checkpoint.RecoveryPoint,
+		HasRecords: checkpoint.RecoveryPoint > 0,
+	}
+}
+
+// ReadSkippedReplicas reads the replicas that [Request.SkipUnchangedReplicas] has left out.
+// Call it before comparing them with other metadata than the node's own copy.
+func (n *Node) ReadSkippedReplicas() {
+	for i, dir := range n.Directories {
+		if dir.Contents.Known() && dir.Contents.Value.hasInferredReplicas {
+			n.Directories[i] = ReadDirectory(n.Settings().Disk, dir.Path, true)
+		}
+	}
+}

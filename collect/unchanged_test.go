@@ -1,0 +1,255 @@
+package collect
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const segmentsPerReplica = 5
+
+// countingDisk counts the files and listings that are opened, by the directory that they are in.
+type countingDisk struct {
+	fsx.OS
+	mu     sync.Mutex
+	opened map[string]int
+}
+
+func (d *countingDisk) count(dir string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.opened[filepath.Clean(dir)]++
+}
+
+func (d *countingDisk) ReadDir(name string) ([]fs.DirEntry, error) {
+	d.count(name)
+	return d.OS.ReadDir(name)
+}
+
+func (d *countingDisk) ReadFile(name string) ([]byte, error) {
+	d.count(filepath.Dir(name))
+	return d.OS.ReadFile(name)
+}
+
+func (d *countingDisk) Open(name string) (io.ReadCloser, error) {
+	d.count(filepath.Dir(name))
+	return d.OS.Open(name)
+}
+
+func writeBroker(t *testing.T, crashed bool) *simulate.Broker {
+	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has no change time, so all replicas are read")
+	}
+
+	broker, err := simulate.WriteBroker(t.TempDir(), simulate.BrokerOptions{
+		Log:      simulate.Options{Size: 4 << 10, SegmentSize: 1 << 20, Seed: 1, Partitions: 1000},
+		Segments: segmentsPerReplica,
+		Crashed:  crashed,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(broker.Replicas) < 20 {
+		t.Fatalf("the broker has %d replicas, want at least 20", len(broker.Replicas))
+	}
+	return broker
+}
+
+// collectBroker returns the facts, and the number of files opened in each directory.
+func collectBroker(t *testing.T, broker *simulate.Broker, skipUnchanged bool) (*Node, map[string]int) {
+	t.Helper()
+	text, err := os.ReadFile(broker.ConfigFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	disk := &countingDisk{opened: map[string]int{}}
+	settings := ParseConfig(text, config.Options{File: broker.ConfigFile, Release: release.Newest(), Disk: disk})
+	cluster := Collect(Request{
+		Kinds:                 KindDirectories | KindReplicas | KindMetadataLog,
+		Nodes:                 []NodeRequest{{Config: Observe(settings)}},
+		SkipUnchangedReplicas: skipUnchanged,
+	})
+	return cluster.Nodes[0], disk.opened
+}
+
+func allReplicas(node *Node) []*Replica {
+	var replicas []*Replica
+	for _, dir := range node.Directories {
+		replicas = append(replicas, dir.Contents.Value.Replicas...)
+	}
+	return replicas
+}
+
+func TestFilesOpenedPerPartition(t *testing.T) {
+	tests := []struct {
+		name          string
+		crashed       bool
+		skipUnchanged bool
+		want          int
+	}{
+		{name: "clean shutdown", skipUnchanged: true, want: 0},
+		// The listing, partition.metadata, leader-epoch-checkpoint and the last segment.
+		{name: "crash", crashed: true, skipUnchanged: true, want: 4},
+		// Also the last time index.
+		{name: "clean shutdown without skipping", want: 5},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			broker := writeBroker(t, test.crashed)
+			_, opened := collectBroker(t, broker, test.skipUnchanged)
+			for _, replica := range broker.Replicas {
+				if opened[replica] != test.want {
+					t.Fatalf("opened %d files in %s, want %d", opened[replica], replica, test.want)
+				}
+			}
+		})
+	}
+}
+
+func TestSkippedReplicasMatchTheDisk(t *testing.T) {
+	broker := writeBroker(t, false)
+	complete, _ := collectBroker(t, broker, false)
+	want := allReplicas(complete)
+
+	node, _ := collectBroker(t, broker, true)
+	isEquivalent := func(a, b *Replica) bool {
+		return a.Name == b.Name && a.TopicID == b.TopicID && a.EndOffset == b.EndOffset && a.HasRecords == b.HasRecords
+	}
+	if !slices.EqualFunc(allReplicas(node), want, isEquivalent) {
+		t.Errorf("the inferred replicas differ from the %d replicas on disk", len(want))
+	}
+
+	node.ReadSkippedReplicas()
+	if !reflect.DeepEqual(allReplicas(node), want) {
+		t.Errorf("after ReadSkippedReplicas, the replicas differ from the %d replicas on disk", len(want))
+	}
+}
+
+func TestChangeAfterShutdownIsExamined(t *testing.T) {
+	marker := func(replica string) string { return filepath.Join(filepath.Dir(replica), cleanShutdownFile) }
+
+	changes := map[string]func(replica string) error{
+		"segment deleted": func(replica string) error {
+			return os.Remove(filepath.Join(replica, "00000000000000000004.log"))
+		},
+		"file deleted and modification time restored": func(replica string) error {
+			past := time.Now().Add(-time.Hour)
+			return errors.Join(os.Remove(filepath.Join(replica, topicIDFile)), os.Chtimes(replica, past, past))
+		},
+		"directory renamed back": func(replica string) error {
+			return errors.Join(os.Rename(replica, replica+".x-stray"), os.Rename(replica+".x-stray", replica))
+		},
+		"marker created by hand": func(replica string) error {
+			return os.WriteFile(marker(replica), nil, 0o600)
+		},
+		"marker of another run of the broker": func(replica string) error {
+			return os.WriteFile(marker(replica), []byte(`{"version":0,"brokerEpoch":999999}`), 0o600)
+		},
+		"clock set back": func(replica string) error {
+			future := time.Now().Add(time.Hour)
+			return os.Chtimes(marker(replica), future, future)
+		},
+		"checkpoints lost": func(replica string) error {
+			return os.Remove(filepath.Join(filepath.Dir(replica), recoveryPointFile))
+		},
+	}
+	for name, change := range changes {
+		t.Run(name, func(t *testing.T) {
+			broker := writeBroker(t, false)
+			changed := broker.Replicas[0]
+			if err := change(changed); err != nil {
+				t.Fatal(err)
+			}
+
+			node, opened := collectBroker(t, broker, true)
+			complete, _ := collectBroker(t, broker, false)
+			got := node.Directory(filepath.Dir(changed)).Contents.Value
+			if want := complete.Directory(filepath.Dir(changed)).Contents.Value; !reflect.DeepEqual(got, want) {
+				t.Errorf("the contents of the changed log directory are %+v, want %+v", got, want)
+			}
+			if other := broker.Replicas[len(broker.Replicas)-1]; opened[other] != 0 {
+				t.Errorf("opened %d files in %s on an unchanged disk, want 0", opened[other], other)
+			}
+		})
+	}
+}
+
+// A file that is truncated in place does not change its directory.
+func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
+	broker := writeBroker(t, false)
+	node, _ := collectBroker(t, broker, true)
+	replica := allReplicas(node)[0]
+	parsed, _ := parsePartitionDirectory(replica.Name)
+	checkpoints := node.Directories[0].Contents.Value.Checkpoints
+
+	for _, test := range []struct {
+		isr      []int32
+		wantRead bool
+	}{{[]int32{0}, true}, {[]int32{0, 1}, false}, {[]int32{1}, false}} {
+		own := brokerMetadata{nodeID: 0, state: stateWithISR(t, replica, test.isr)}
+		if isRead := own.inferReplica(parsed, checkpoints) == nil; isRead != test.wantRead {
+			t.Errorf("ISR %v: the replica is read = %t, want %t", test.isr, isRead, test.wantRead)
+		}
+	}
+}
+
+func stateWithISR(t *testing.T, replica *Replica, isr []int32) *image.Image {
+	t.Helper()
+	var batches metalog.Batches
+	batches.Values(0,
+		metadata.AppendFramed(nil, &metadata.TopicRecord{Name: replica.Topic, TopicId: replica.TopicID}, 0),
+		metadata.AppendFramed(nil, &metadata.PartitionRecord{
+			TopicId: replica.TopicID, PartitionId: replica.Partition, Replicas: []int32{0, 1}, Isr: isr, Leader: isr[0],
+		}, 0))
+
+	files := fstest.MapFS{"log/00000000000000000000.log": {Data: batches.Data}}
+	log, err := metalog.OpenLog(files, "log", "log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	state, err := image.Load(log, image.End, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return state
+}
+
+func TestBadFilesAreInTheOrderOfPartitions(t *testing.T) {
+	broker := writeBroker(t, true)
+	for _, replica := range broker.Replicas {
+		if err := os.Truncate(filepath.Join(replica, topicIDFile), 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	node, _ := collectBroker(t, broker, true)
+	for _, dir := range node.Directories {
+		contents := dir.Contents.Value
+		isOfReplica := func(file BadFile, replica *Replica) bool {
+			return strings.HasSuffix(file.Path, filepath.Join(replica.Name, topicIDFile))
+		}
+		if !slices.EqualFunc(contents.BadFiles, contents.Replicas, isOfReplica) {
+			t.Errorf("%s has bad files %v, want one for each replica, in order", dir.Path, contents.BadFiles)
+		}
+	}
+}
