@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,6 +45,7 @@ const (
 
 	clusterID   = "3Db5QLSqSZieL3rJBUUegA"
 	formatArgs  = "format -c DIR/server.properties -t " + clusterID
+	ensureArgs  = "ensure -c DIR/server.properties -t " + clusterID
 	segmentName = "00000000000000000000.log"
 	segment     = "DIR/" + segmentName
 	decodeArgs  = dumpTool + "--cluster-metadata-decoder --files " + segment
@@ -138,6 +140,17 @@ var shapes = []shape{
 		},
 	},
 	{
+		name:        "broker",
+		description: "Broker with about SIZE replicas of 50 segments",
+		size:        4100,
+		generate:    writeBroker,
+		jobs: []job{
+			{label: "`ensure` after a clean shutdown", args: ensureArgs, repeat: 3},
+			// This job changes the input, so it must be the last.
+			{label: "`ensure` after a crash", args: ensureArgs, prepare: removeCleanShutdownFiles},
+		},
+	},
+	{
 		name:        "monorepo",
 		description: "Monorepo with SIZE files",
 		size:        100_000,
@@ -206,6 +219,28 @@ func writeSegment(dir string, mebibytes int) error {
 func writeTopics(dir string, topics int) error {
 	tenants := simulate.Tenants{Topics: topics, ACLs: topics / 2}
 	return simulate.Write(dir, simulate.Options{Size: 16 << 20, SegmentSize: 1 << 30, Seed: 1, Tenants: tenants})
+}
+
+// writeBroker writes a stopped broker. Its metadata log has 10 MiB after the last snapshot,
+// which is half of the default of metadata.log.max.record.bytes.between.snapshots.
+func writeBroker(dir string, replicas int) error {
+	const partitionsPerReplica = 20 // 60 brokers, and a replication factor of 3
+	_, err := simulate.WriteBroker(dir, simulate.BrokerOptions{
+		Log: simulate.Options{
+			Size: 20 << 20, SegmentSize: 1 << 30, Seed: 1, Partitions: partitionsPerReplica * replicas,
+		},
+		ClusterID: clusterID,
+		Segments:  50,
+	})
+	return err
+}
+
+func removeCleanShutdownFiles(dir string) error {
+	files, err := filepath.Glob(filepath.Join(dir, "*", ".kafka_cleanshutdown"))
+	for _, file := range files {
+		err = errors.Join(err, os.Remove(file))
+	}
+	return err
 }
 
 // writePartitions writes a snapshot with the given number of partitions, followed by a 64 MiB log.

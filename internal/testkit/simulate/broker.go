@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -19,6 +20,8 @@ type BrokerOptions struct {
 	// Log describes the broker's metadata log. With Log.Partitions, the broker has four
 	// disks and a replica of about one partition in twenty.
 	Log Options
+	// ClusterID is random if it is empty.
+	ClusterID string
 	// Segments is the number of segments in each replica. Each segment has one record.
 	Segments int
 	// Crashed leaves out the files that mark a clean shutdown.
@@ -47,7 +50,10 @@ func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
 		return nil, err
 	}
 
-	result := &Broker{ConfigFile: filepath.Join(out, "server.properties"), ClusterID: clusterid.ID(c.uuid()).String()}
+	result := &Broker{
+		ConfigFile: filepath.Join(out, "server.properties"),
+		ClusterID:  cmp.Or(opts.ClusterID, clusterid.ID(c.uuid()).String()),
+	}
 	for disk := range c.brokers[0].disks {
 		result.LogDirs = append(result.LogDirs, logDir(disk))
 		if err := c.writeDisk(result, disk, opts); err != nil {
