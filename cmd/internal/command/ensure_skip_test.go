@@ -1,0 +1,52 @@
+//go:build unix
+
+package command_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+)
+
+func TestEnsureAfterCleanShutdown(t *testing.T) {
+	// Truncating a file does not change its directory, unlike deleting it.
+	truncate := func(name string) error { return os.Truncate(name, 0) }
+
+	tests := []struct {
+		name     string
+		change   func(topicIDFile string) error
+		flags    string
+		wantCode int
+		wantText string
+	}{
+		{name: "deleted file", change: os.Remove, wantCode: 3, wantText: "[replica-put-aside]"},
+		{name: "truncated file", change: truncate, wantCode: 0, wantText: "already formatted"},
+		{name: "strict", change: truncate, flags: "--strict", wantCode: 3, wantText: "is empty"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			broker, err := simulate.WriteBroker(t.TempDir(), simulate.BrokerOptions{
+				Log:      simulate.Options{Size: 4 << 10, SegmentSize: 1 << 20, Seed: 1, Partitions: 1000},
+				Segments: 2,
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := test.change(filepath.Join(broker.Replicas[0], "partition.metadata")); err != nil {
+				t.Fatal(err)
+			}
+
+			invocation := fmt.Sprintf("kraftctl ensure --kafka-version 4.3 -c %s -t %s %s",
+				broker.ConfigFile, broker.ClusterID, test.flags)
+			code, output := runExpanded(t, invocation, nil)
+			if code != test.wantCode || !strings.Contains(output, test.wantText) {
+				t.Errorf("%s: exit code %d, want %d and %q; output:\n%s",
+					invocation, code, test.wantCode, test.wantText, output)
+			}
+		})
+	}
+}
