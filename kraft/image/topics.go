@@ -41,7 +41,13 @@ func (t *Topics) ByID(id metadata.UUID) *Topic { return t.byID[id] }
 func (t *Topics) ByName(name string) *Topic { return t.byName[name] }
 
 // Names returns the names of all topics, sorted.
-func (t *Topics) Names() []string { return slices.Sorted(maps.Keys(t.byName)) }
+func (t *Topics) Names() []string {
+	// Growing the list step by step would allocate five times its final size.
+	names := slices.Grow([]string(nil), len(t.byName))
+	names = slices.AppendSeq(names, maps.Keys(t.byName))
+	slices.Sort(names)
+	return names
+}
 
 // IDs returns the IDs of all topics, in no order.
 func (t *Topics) IDs() iter.Seq[metadata.UUID] { return maps.Keys(t.byID) }

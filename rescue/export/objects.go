@@ -289,8 +289,14 @@ type acl struct {
 
 // acls are in an order that does not depend on their IDs, but for equal ones.
 func acls(img *image.Image, _ *Options, add func(object)) {
-	for _, a := range slices.SortedFunc(maps.Values(img.ACLs), compareACLs) {
-		add(&acl{header{APIVersion, KindACL}, objectID{a.ID.String()}, a})
+	list := slices.AppendSeq(make([]*image.ACL, 0, len(img.ACLs)), maps.Values(img.ACLs))
+	slices.SortFunc(list, compareACLs)
+
+	x := &acl{header: header{APIVersion, KindACL}} // shared, like the object for topics
+	for _, a := range list {
+		x.Metadata.ID = a.ID.String()
+		x.Spec = a
+		add(x)
 	}
 }
 
