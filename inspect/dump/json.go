@@ -1,15 +1,10 @@
 package dump
 
 import (
-	"bytes"
 	"encoding/base64"
-	"encoding/json"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/itchyny/gojq"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -148,40 +143,3 @@ func (s *stamper) append(dst []byte, ms int64) []byte {
 
 // lastSecond is the last one of the year 9999, where RFC 3339 ends.
 const lastSecond = 253402300799
-
-// Query is a compiled jq expression.
-type Query struct{ code *gojq.Code }
-
-// NewQuery compiles a jq expression.
-func NewQuery(expression string) (*Query, error) {
-	parsed, err := gojq.Parse(expression)
-	if err != nil {
-		return nil, err
-	}
-	code, err := gojq.Compile(parsed)
-	return &Query{code}, err
-}
-
-// run runs the expression on a JSON object and appends each of its results, as JSON, to results. Large integers stay exact.
-func (q *Query) run(object []byte, results [][]byte) ([][]byte, error) {
-	var value any
-	dec := json.NewDecoder(bytes.NewReader(object))
-	dec.UseNumber()
-	if err := dec.Decode(&value); err != nil {
-		return results, err
-	}
-	for it := q.code.Run(value); ; {
-		v, ok := it.Next()
-		if !ok {
-			return results, nil
-		}
-		if err, ok := v.(error); ok {
-			return results, fmt.Errorf("jq: %w", err)
-		}
-		text, err := gojq.Marshal(v)
-		if err != nil {
-			return results, fmt.Errorf("jq: %w", err)
-		}
-		results = append(results, text)
-	}
-}

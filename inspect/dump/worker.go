@@ -22,6 +22,7 @@ type printer struct {
 	it      record.Iterator
 	row     row
 	object  []byte
+	input   queryInput
 	results [][]byte
 	kept    []record.Record
 }
@@ -170,7 +171,7 @@ func (p *printer) record() {
 func (p *printer) query() bool {
 	o := &p.run.opts
 	p.object = p.row.appendJSON(p.object[:0], o)
-	p.results, p.err = o.Filter.Query.run(p.object, p.results[:0])
+	p.results, p.err = o.Filter.Query.run(p.input.convert(p.object), p.results[:0])
 	if p.err != nil {
 		p.err = fmt.Errorf("offset %d: %w", p.row.batch.Offset(p.row.rec), p.err)
 		return false

@@ -40,9 +40,10 @@ func (app *App) LimitMemory() (stop func()) {
 	return func() { close(done) }
 }
 
-// CollectLessOften is [App.LimitMemory] for a command that keeps most of what it allocates.
-// Early garbage collections would free little, so most are skipped until the heap nears the
-// limit. Call it after opening the log, which sets a lower garbage collection target.
+// CollectLessOften is [App.LimitMemory] for a command in which frequent garbage collections
+// would free little, because it keeps most of what it allocates or has a small heap. Most
+// collections are skipped until the heap nears the limit. Call it after opening the log, which
+// sets a lower garbage collection target.
 func (app *App) CollectLessOften() (stop func()) {
 	if app.controlsMemory() {
 		debug.SetGCPercent(300)

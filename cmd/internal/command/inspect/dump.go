@@ -130,6 +130,9 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 	} else {
 		learnTopicNames(t, paths, &opts)
 	}
+	if opts.Filter.Query != nil {
+		defer app.CollectLessOften()() // jq allocates a new interpreter state for each record
+	}
 	out := cli.NewStream(app)
 	found := 0
 	sink := dump.Sink{Out: out, Flush: out.Flush, Damaged: func(d *metalog.Damage) {

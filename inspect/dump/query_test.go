@@ -1,0 +1,49 @@
+package dump
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/itchyny/gojq"
+)
+
+const partitionChange = `{"file":"a.log","position":1000,"offset":2000,"epoch":1,"type":"PARTITION_CHANGE_RECORD",` +
+	`"data":{"partitionId":0,"topicId":"3Db5QLSqSZieL3rJBUUegA","isr":[1,2,3],"leader":1}}`
+
+// One queryInput converts all objects, so a key that is left over from an earlier object fails.
+func TestQueryInputMatchesEncodingJSON(t *testing.T) {
+	var input queryInput
+	for _, object := range []string{
+		partitionChange,
+		`{}`,
+		`{"a":[],"b":{},"c":[{"d":null},{"e":[true,false]}],"":""}`,
+		`{"a\"\\":"\\","b":"\u0000\n\"}],","c":"größe �"}`,
+		`{"a":[0,-0,-1,-0.5,1.0,1.0E10,9223372036854775807,-9223372036854775808,18446744073709551615]}`,
+		`{"a":1,"a":2}`,
+	} {
+		decoder := json.NewDecoder(strings.NewReader(object))
+		decoder.UseNumber()
+		var decoded any
+		if err := decoder.Decode(&decoded); err != nil {
+			t.Fatal(err)
+		}
+
+		want, _ := gojq.Marshal(decoded)
+		got, _ := gojq.Marshal(input.convert([]byte(object)))
+		if string(got) != string(want) {
+			t.Errorf("convert(%s) = %s, want %s", object, got, want)
+		}
+	}
+}
+
+func TestQueryInputAllocations(t *testing.T) {
+	// The text, three strings, two large numbers, and two for the array.
+	const limit = 8
+
+	var input queryInput
+	object := []byte(partitionChange)
+	if got := testing.AllocsPerRun(10, func() { input.convert(object) }); got > limit {
+		t.Errorf("converting a record takes %.0f allocations, want at most %d", got, limit)
+	}
+}
