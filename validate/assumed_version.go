@@ -11,11 +11,27 @@ import (
 // softenVersionDependent turns an error into a warning if the Kafka version of its node is a
 // guess, and the error does not occur in another version. It applies the rules again for each
 // version, so that no rule has to declare how it depends on the version.
-func softenVersionDependent(nodes []*node, opts Options) {
+func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 	if !opts.ReleaseAssumed {
 		return
 	}
 
+	// Each cluster is repeated separately, so that one error in a large repository does not
+	// repeat the rules for all of its nodes.
+	for _, c := range clusters {
+		softenInGroup(c.nodes, func(version release.Release) []*node { return c.recheck(version, opts) })
+	}
+	for _, n := range nodes {
+		if n.src.Container.Hopeless { // such a node is in no cluster
+			alone := []*node{n}
+			softenInGroup(alone, func(version release.Release) []*node { return recheckNodes(alone, version, opts) })
+		}
+	}
+}
+
+// softenInGroup softens the errors of nodes. recheck returns the same nodes, in the same order,
+// as they are in another version.
+func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 	isInDoubt := func(n *node) bool { return n.hasAssumedVersion() && len(n.errors()) > 0 }
 	assumedErrors := make([][]*draft, len(nodes))
 	for i, n := range nodes {
@@ -27,20 +43,38 @@ func softenVersionDependent(nodes []*node, opts Options) {
 			return
 		}
 
-		sources := make([]Source, len(nodes))
-		for i, n := range nodes {
-			sources[i] = *n.src
-			if n.hasAssumedVersion() {
-				sources[i].Release = &version
-			}
-		}
-		alternatives, _, _ := applyRules(sources, opts) // in the same order as nodes
+		alternatives := recheck(version)
 		for i, n := range nodes {
 			if isInDoubt(n) {
 				n.softenErrorsAbsentFrom(alternatives[i], assumedErrors[i])
 			}
 		}
 	}
+}
+
+// recheck applies all rules to copies of the cluster's nodes, with version in place of each
+// assumed version.
+func (c *cluster) recheck(version release.Release, opts Options) []*node {
+	alternative := &cluster{name: c.name, neighbours: c.neighbours, nodes: recheckNodes(c.nodes, version, opts)}
+	alternative.survey(opts)
+	alternative.check(false)
+	return alternative.nodes
+}
+
+// recheckNodes is like [cluster.recheck], but applies only the rules of scope file. The nodes
+// must be in the order of their paths.
+func recheckNodes(nodes []*node, version release.Release, opts Options) []*node {
+	sources := make([]Source, len(nodes))
+	for i, n := range nodes {
+		sources[i] = *n.src
+		if n.hasAssumedVersion() {
+			sources[i].Release = &version
+		}
+	}
+
+	alternatives := readNodes(sources, opts)
+	each(len(alternatives), func(i int) { alternatives[i].check(opts.Profile) })
+	return alternatives
 }
 
 // hasAssumedVersion reports whether nothing in the node's source indicates its Kafka version.

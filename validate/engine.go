@@ -19,7 +19,7 @@ import (
 // Check reads sources together. The sources may come in any order; each Path must be there once.
 func Check(sources []Source, opts Options) *Report {
 	nodes, clusters, summaries := applyRules(sources, opts)
-	softenVersionDependent(nodes, opts)
+	softenVersionDependent(nodes, clusters, opts)
 
 	report := &Report{Release: opts.Release, Profile: opts.Profile, Files: []File{}, Clusters: summaries}
 	for _, n := range nodes {
