@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"regexp"
 	"runtime/debug"
 	"slices"
@@ -60,13 +61,18 @@ var families = []struct {
 func Main(argv []string, app *cli.App) int {
 	app, end := app.Scope()
 	defer end()
+	defer app.Progress.Stop()
+	if readsTypedInput(app, argv[1:]) {
+		app.Progress.Stop()
+	}
+
 	if code, ok := dropin.Run(app, argv[0], argv[1:]); ok {
 		return code
 	}
 	flush := app.PrintSafely()
 	defer flush()
-	root := newRoot(app)
 	args := argv[1:]
+	root := newRootFor(app, args)
 	if len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // the shell asks for what may come next
 		offerValues(app, root)
 		root.SetArgs(append(args[:1:1], completed(root, args[1:])...))
@@ -78,6 +84,15 @@ func Main(argv []string, app *cli.App) int {
 	err = cli.InPlainWords(cmd, err)
 	report(app, err, typedAliases(cmd, args))
 	return cli.ExitCode(err)
+}
+
+// readsTypedInput reports whether args name standard input, and the user types that input.
+func readsTypedInput(app *cli.App, args []string) bool {
+	namesStdin := slices.ContainsFunc(args, func(arg string) bool {
+		return arg == "-" || strings.HasSuffix(arg, "=-") || strings.HasSuffix(arg, "/dev/stdin")
+	})
+	in, isFile := app.In.(*os.File)
+	return namesStdin && isFile && output.Terminal(in)
 }
 
 // completed puts inspect before a command that is only there: "kraftctl compare" is what people try first.
@@ -108,7 +123,45 @@ func inspectCommands(app *cli.App) *cobra.Command {
 	return cmd
 }
 
+// frequentCommands are the commands that scripts and probes run often, and that can finish in
+// milliseconds. Defining the flags of all other commands would be a large part of their time.
+var frequentCommands = map[string]func(app *cli.App) *cobra.Command{
+	"ensure":      rescue.NewEnsure,
+	"format":      setup.NewFormat,
+	"info":        setup.NewInfo,
+	"inspect":     inspectCommands,
+	"random-uuid": setup.NewRandomUUID,
+	"ready":       quorum.NewReady,
+}
+
+// newRootFor returns a command tree that can run args.
+func newRootFor(app *cli.App, args []string) *cobra.Command {
+	if len(args) == 0 || frequentCommands[args[0]] == nil {
+		return newRoot(app)
+	}
+	root := newEmptyRoot(app)
+	root.AddCommand(frequentCommands[args[0]](app))
+	addSharedBehavior(app, root)
+	return root
+}
+
+// newRoot returns the tree of all commands.
 func newRoot(app *cli.App) *cobra.Command {
+	root := newEmptyRoot(app)
+	for _, family := range families {
+		root.AddGroup(&cobra.Group{ID: family.title, Title: family.title})
+		for _, build := range family.commands {
+			cmd := build(app)
+			cmd.GroupID = family.title
+			root.AddCommand(cmd)
+		}
+	}
+	root.AddCommand(newVersion(app), rescue.NewAgent(app))
+	addSharedBehavior(app, root)
+	return root
+}
+
+func newEmptyRoot(app *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:                   "kraftctl COMMAND",
 		DisableFlagsInUseLine: true,
@@ -123,22 +176,17 @@ func newRoot(app *cli.App) *cobra.Command {
 	root.SetIn(app.In)
 	root.SetOut(app.Data())
 	root.SetErr(app.Err)
-	for _, family := range families {
-		root.AddGroup(&cobra.Group{ID: family.title, Title: family.title})
-		for _, build := range family.commands {
-			cmd := build(app)
-			cmd.GroupID = family.title
-			root.AddCommand(cmd)
-		}
-	}
-	root.AddCommand(newVersion(app), rescue.NewAgent(app))
+	return root
+}
+
+// addSharedBehavior adds the flags, the help and the error handling that all commands in root share.
+func addSharedBehavior(app *cli.App, root *cobra.Command) {
 	app.RegisterVerbose(root)
 	root.SetGlobalNormalizationFunc(known)
 	helpBriefly(root)
 	distinguish(root)
 	acceptKubernetesAddresses(app, root)
 	acceptKafkaAddresses(root)
-	return root
 }
 
 // report writes an error as [cli.InPlainWords] returns it, with its details and its hint, the one way all commands share: a line each,

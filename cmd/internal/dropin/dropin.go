@@ -161,6 +161,7 @@ func (s *standIn) handOver(why error) int {
 	if s.name == "kafka-dump-log" && s.release >= release.V4_3 {
 		class = "org.apache." + class
 	}
+	s.Progress.Stop() // the tool may prompt on the terminal
 	cmd := exec.Command(script, append([]string{class}, s.args...)...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = s.In, s.Out, s.Err
 	err := cmd.Run()

@@ -177,6 +177,9 @@ func (app *App) download(ctx context.Context, d *download, options transport.Opt
 		d.err = err
 		return
 	}
+	if options.Interactive {
+		defer app.Progress.Pause()() // ssh may prompt on the terminal
+	}
 	d.err = transport.Fetch(ctx, d.endpoint, options, d.spool)
 }
 

@@ -157,6 +157,7 @@ func (app *App) confirmHelpers(interrupted <-chan struct{}, changes []string) bo
 	}
 
 	// The prompt has no line break, so it must bypass the writer that wraps complete lines.
+	defer app.Progress.Pause()()
 	fmt.Fprint(app.rawErr, "Temporary pods are deleted afterward. An ephemeral container exits by itself, "+
 		"but stays listed in its pod.\nContinue? [y/N] ")
 	answers := make(chan string, 1)

@@ -13,31 +13,52 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 )
 
-// A bar appears when a command has taken longWork, and is brought up to date every refresh.
 const (
+	// longWork is how long a command must print nothing before its progress is shown.
 	longWork = time.Second
 	refresh  = 200 * time.Millisecond
 )
 
-// progress shows on a terminal how far a command has come that reads for more than a second. It counts the bytes of all files that
-// commands read through openSource, and gives way to what they print. A nil progress shows nothing.
+// progress shows on a terminal that a command is working, whenever the command has printed
+// nothing there for a second. It needs no help from the command: while files are read through
+// openSource it shows a bar, and in any other phase a spinner with the elapsed time. The line is
+// erased before the command prints.
+//
+// A nil progress shows nothing.
 type progress struct {
 	read, size atomic.Int64 // in bytes; size is that of all files opened so far
 
-	mu      sync.Mutex // guards what follows
-	stopped bool
-	shown   int64 // how much was read when the bar was last drawn; 0 when there is no bar
-	midLine bool  // what was printed last is not a whole line
-	out     io.Writer
+	out   io.Writer
+	start time.Time
+	// ownsTerminal reports false while another program, such as a pager, uses the terminal.
+	ownsTerminal func() bool
+
+	mu         sync.Mutex // guards the fields below
+	stopped    bool
+	pauses     int       // calls of Pause that have not resumed yet
+	lastOutput time.Time // when the command last printed on the terminal, or started
+	midLine    bool      // the command's last line is incomplete, and may be a prompt
+	lastRead   int64     // the value of read at the previous tick
+	isDrawn    bool
 }
 
-// showProgress makes the app show progress if standard error is a terminal.
+// startProgress shows progress on out until Stop is called.
+func startProgress(out io.Writer, ownsTerminal func() bool) *progress {
+	now := time.Now()
+	p := &progress{out: out, start: now, lastOutput: now, ownsTerminal: ownsTerminal}
+	time.AfterFunc(longWork, p.tick)
+	return p
+}
+
+// showProgress makes the app show progress if standard error is a terminal that can erase a line.
 func (app *App) showProgress() {
-	if !output.Terminal(app.Err) {
+	terminal, isFile := app.Err.(*os.File)
+	if name, _ := app.LookupEnv("TERM"); name == "dumb" || !isFile || !output.Terminal(terminal) {
 		return
 	}
-	app.Progress = &progress{out: app.Err}
-	time.AfterFunc(longWork, app.Progress.tick)
+
+	fd := terminal.Fd()
+	app.Progress = startProgress(terminal, func() bool { return isLineMode(fd) })
 	for _, stream := range []*io.Writer{&app.Out, &app.Err} {
 		if file, ok := (*stream).(*os.File); ok && output.Terminal(file) {
 			*stream = besideBar{file, app.Progress}
@@ -52,32 +73,79 @@ func (p *progress) count(fsys fs.FS) fs.FS {
 	return countedFS{fsys, p}
 }
 
-// tick draws the bar if there was something to read since the last time.
+// tick redraws the line, and schedules the next tick.
 func (p *progress) tick() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopped {
 		return
 	}
-	if read := p.read.Load(); read > p.shown && !p.midLine {
-		total := max(p.size.Load(), read)
-		fmt.Fprintf(p.out, "\r[%-30s] %.1f of %.1f GiB read", strings.Repeat("=", int(30*read/total)), gib(read), gib(total))
-		p.shown = read
-	}
 	time.AfterFunc(refresh, p.tick)
+
+	read := p.read.Load()
+	isReading := read > p.lastRead
+	p.lastRead = read
+
+	isSilent := time.Since(p.lastOutput) >= longWork
+	if !isSilent || p.midLine || p.pauses > 0 || !p.ownsTerminal() {
+		return
+	}
+
+	line := spinnerLine(time.Since(p.start))
+	if isReading {
+		line = barLine(read, max(p.size.Load(), read))
+	}
+	// The cursor returns to the start of the line, so that the output of the next program in a
+	// pipeline overwrites the line instead of continuing it.
+	fmt.Fprint(p.out, line+eraseLine+"\r")
+	p.isDrawn = true
+}
+
+// eraseLine erases from the cursor to the end of the line.
+const eraseLine = "\x1b[K"
+
+func spinnerLine(elapsed time.Duration) string {
+	const frames = `|/-\`
+	frame := frames[int(elapsed/refresh)%len(frames)]
+	return fmt.Sprintf("%c Working (%s)", frame, elapsed.Truncate(time.Second))
+}
+
+func barLine(read, total int64) string {
+	const width = 30
+	bar := strings.Repeat("=", int(width*read/total))
+	return fmt.Sprintf("[%-*s] %.1f of %.1f GiB read", width, bar, gib(read), gib(total))
 }
 
 func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
 
-// clear removes the bar; the caller holds mu.
+// clear erases the line. The caller holds mu.
 func (p *progress) clear() {
-	if p.shown > 0 {
-		fmt.Fprint(p.out, "\r\x1b[K")
+	if p.isDrawn {
+		fmt.Fprint(p.out, "\r"+eraseLine)
 	}
-	p.shown = 0
+	p.isDrawn = false
 }
 
-// Stop ends it for good.
+// Pause hides the progress while the user may be typing an answer. The answer ends with a line
+// break, so the progress has a line of its own after resume.
+func (p *progress) Pause() (resume func()) {
+	if p == nil {
+		return func() {}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.clear()
+	p.pauses++
+
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.pauses--
+		p.midLine = false
+	}
+}
+
+// Stop hides the progress permanently.
 func (p *progress) Stop() {
 	if p != nil {
 		p.mu.Lock()
@@ -100,8 +168,12 @@ func (s besideBar) Fd() uintptr { return s.file.Fd() }
 func (s besideBar) Write(text []byte) (int, error) {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
+	if len(text) == 0 {
+		return 0, nil
+	}
 	s.p.clear()
-	s.p.midLine = len(text) > 0 && text[len(text)-1] != '\n'
+	s.p.lastOutput = time.Now()
+	s.p.midLine = text[len(text)-1] != '\n'
 	return s.file.Write(text)
 }
 

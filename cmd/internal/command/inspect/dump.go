@@ -145,6 +145,7 @@ func runDump(app *cli.App, paths []string, opts dump.Options, flags *dumpFlags) 
 		found++
 	}}
 	if flags.follow {
+		app.Progress.Stop() // waiting for new records is not work
 		err = followLog(t, paths, opts, sink)
 	} else {
 		files := t.Files(func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) },

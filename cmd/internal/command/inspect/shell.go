@@ -78,6 +78,7 @@ func runInspectShell(app *cli.App, path string, words []string, flags *stateFlag
 
 // Talk reads lines until exit or the end of the input: with an editor on a terminal, else as they come.
 func Talk(app *cli.App, session *shell.Session) error {
+	app.Progress.Stop() // waiting for a line is not work, and the editor writes to the terminal itself
 	if in, ok := app.In.(*os.File); ok && output.Terminal(in) && output.Terminal(app.Out) {
 		return editLines(app, session)
 	}
@@ -92,7 +93,6 @@ func Talk(app *cli.App, session *shell.Session) error {
 
 // editLines reads lines with an editor: history, completion, and a prompt with the working directory.
 func editLines(app *cli.App, session *shell.Session) error {
-	app.Progress.Stop() // the editor writes to the terminal itself
 	editor := readline.NewShell()
 	_ = editor.Config.Set("menu-complete-display-prefix", true) // Tab completes what is certain and lists the candidates; again, it goes through them
 	for _, keys := range []string{"emacs", "emacs-standard", "vi-insert"} {

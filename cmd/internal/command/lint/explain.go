@@ -47,6 +47,7 @@ Exit codes:
 		RunE: func(_ *cobra.Command, args []string) error {
 			text := strings.Join(args, " ")
 			if text == "-" {
+				app.Progress.Stop() // the user may be pasting
 				pasted, err := io.ReadAll(io.LimitReader(app.In, maxPasted))
 				if err != nil {
 					return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}

@@ -199,6 +199,7 @@ func confirm(app *cli.App, what string) error {
 		return cli.UsageError(fmt.Errorf("confirmation is required. %s", what),
 			"pass --yes to confirm, or --dry-run to preview the change")
 	}
+	defer app.Progress.Pause()()
 	fmt.Fprintf(app.Err, "%s Continue? (yes/no) ", what)
 	answer, _ := bufio.NewReader(in).ReadString('\n') // without an answer it is no yes
 	if strings.TrimSpace(answer) != "yes" {
