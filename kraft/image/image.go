@@ -32,6 +32,7 @@ package image
 import (
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -64,7 +65,7 @@ func New() *Image {
 	return &Image{
 		Provenance: Provenance{Offset: -1, Epoch: -1, Timestamp: -1}, Leader: Leader{ID: -1, Epoch: -1, Offset: -1},
 		Voters: map[int32]*Voter{}, Features: map[string]int16{}, Brokers: map[int32]*Broker{}, Controllers: map[int32]*Controller{},
-		Topics:  Topics{byID: map[metadata.UUID]*Topic{}, byName: map[string]*Topic{}, lists: &lists{}},
+		Topics:  newTopics(),
 		Configs: map[Resource]map[string]string{}, Quotas: map[string]*Quota{}, ACLs: map[metadata.UUID]*ACL{},
 		Users: map[User]*Credential{}, Tokens: map[string]*Token{},
 	}
@@ -79,6 +80,7 @@ func (img *Image) clone(has func(topic metadata.UUID) bool) *Image {
 	c.Configs = cloneEach(img.Configs, maps.Clone)
 	c.Quotas = cloneEach(img.Quotas, func(q *Quota) *Quota { return &Quota{Entity: q.Entity, Values: maps.Clone(q.Values)} })
 	c.Topics.free, c.Topics.lists = nil, &lists{ids: l.ids.clone(), dirs: l.dirs.clone(), rare: l.rare.clone()}
+	c.Topics.sorted = new(atomic.Pointer[[]*Topic])
 	c.Topics.byID = cloneEach(img.Topics.byID, func(t *Topic) *Topic {
 		copied := &Topic{ID: t.ID, Name: t.Name, lists: c.Topics.lists}
 		if has(t.ID) {

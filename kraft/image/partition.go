@@ -144,6 +144,23 @@ func (l *lists) view(id int32, p *partition) (v Partition) {
 	return v
 }
 
+// isUnsettled is the condition of [Topics.Unsettled].
+func (l *lists) isUnsettled(p *partition) bool {
+	if p.leader < 0 {
+		return true
+	}
+	if rare := l.rare.list(p.rare); rare != nil && (rare[removing] != 0 || rare[adding] != 0) {
+		return true
+	}
+	if p.isr == p.replicas {
+		return false
+	}
+
+	replicas, isr := l.ids.list(p.replicas), l.ids.list(p.isr)
+	isOutOfSync := func(id int32) bool { return !slices.Contains(isr, id) }
+	return len(isr) < len(replicas) || slices.ContainsFunc(replicas, isOutOfSync)
+}
+
 // made returns the partition that a record makes.
 func (l *lists) made(r *metadata.PartitionRecord) partition {
 	replicas := l.ids.of(r.Replicas)

@@ -4,7 +4,9 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -18,6 +20,17 @@ type Topics struct {
 	lists  *lists
 	// free is the memory of partitions whose topics were removed. Where topics come and go, it is still in the processor's cache.
 	free [][]partition
+	// sorted caches the result of [Topics.inOrder]. It is atomic because readers may share an image.
+	sorted *atomic.Pointer[[]*Topic]
+}
+
+func newTopics() Topics {
+	return Topics{
+		byID:   map[metadata.UUID]*Topic{},
+		byName: map[string]*Topic{},
+		lists:  &lists{},
+		sorted: new(atomic.Pointer[[]*Topic]),
+	}
 }
 
 // Topic is a topic with its partitions.
@@ -52,13 +65,42 @@ func (t *Topics) Names() []string {
 // IDs returns the IDs of all topics, in no order.
 func (t *Topics) IDs() iter.Seq[metadata.UUID] { return maps.Keys(t.byID) }
 
+// inOrder returns the topics sorted by name. The result is cached, because a diagnosis
+// iterates many times, and sorting 200,000 names takes longer than visiting their partitions.
+func (t *Topics) inOrder() []*Topic {
+	if len(t.byName) == 0 {
+		return nil
+	}
+	if cached := t.sorted.Load(); cached != nil {
+		return *cached
+	}
+
+	topics := slices.AppendSeq(make([]*Topic, 0, len(t.byName)), maps.Values(t.byName))
+	slices.SortFunc(topics, func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
+	t.sorted.Store(&topics)
+	return topics
+}
+
 // All iterates over the partitions of all topics, by the topics' names.
 func (t *Topics) All() iter.Seq2[*Topic, Partition] {
 	return func(yield func(*Topic, Partition) bool) {
-		for _, name := range t.Names() {
-			topic := t.byName[name]
-			for p := range topic.Partitions() {
-				if !yield(topic, p) {
+		for _, topic := range t.inOrder() {
+			for id, p := range topic.stored {
+				if !yield(topic, topic.lists.view(id, p)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Unsettled is like [Topics.All], but yields only the partitions that have no leader, have a
+// replica outside the ISR, or are being reassigned. It skips the others at almost no cost.
+func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
+	return func(yield func(*Topic, Partition) bool) {
+		for _, topic := range t.inOrder() {
+			for id, p := range topic.stored {
+				if topic.lists.isUnsettled(p) && !yield(topic, topic.lists.view(id, p)) {
 					return
 				}
 			}
@@ -77,6 +119,7 @@ func (t *Topics) Partitions() int {
 
 func (t *Topics) add(id metadata.UUID, name string) {
 	t.made++
+	t.sorted.Store(nil)
 	topic := &Topic{ID: id, Name: name, lists: t.lists}
 	if n := len(t.free) - 1; n >= 0 {
 		topic.dense, t.free = t.free[n], t.free[:n]
@@ -112,6 +155,7 @@ func (t *Topics) remove(topic *Topic) {
 		t.free = append(t.free, topic.dense[:0])
 		topic.dense = nil
 	}
+	t.sorted.Store(nil)
 	delete(t.byID, topic.ID)
 	if t.byName[topic.Name] == topic {
 		delete(t.byName, topic.Name)
@@ -141,10 +185,27 @@ func (t *Topic) Partition(id int32) (Partition, bool) {
 // Partitions iterates over the partitions by number.
 func (t *Topic) Partitions() iter.Seq[Partition] {
 	return func(yield func(Partition) bool) {
-		for _, id := range t.IDs() {
-			if !yield(t.lists.view(id, t.find(id))) {
+		for id, p := range t.stored {
+			if !yield(t.lists.view(id, p)) {
 				return
 			}
+		}
+	}
+}
+
+// stored iterates over the stored form of the partitions, in the order of [Topic.IDs].
+func (t *Topic) stored(yield func(int32, *partition) bool) {
+	for i := range t.dense {
+		if !yield(int32(i), &t.dense[i]) {
+			return
+		}
+	}
+	if len(t.sparse) == 0 {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(t.sparse)) {
+		if !yield(id, t.sparse[id]) {
+			return
 		}
 	}
 }

@@ -1,0 +1,69 @@
+package image
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+func TestAllSortsOnlyAfterAChange(t *testing.T) {
+	state := New()
+	put := func(id byte, name string) {
+		state.Topics.Put(metadata.UUID{15: id}, name, []Partition{{Replicas: []int32{1}, Directories: []metadata.UUID{{1}}}})
+	}
+	check := func(state *Image, want ...string) {
+		t.Helper()
+		var got []string
+		for topic := range state.Topics.All() {
+			got = append(got, topic.Name)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got topics %v, want %v", got, want)
+		}
+	}
+
+	put(1, "b")
+	check(state, "b")
+	put(2, "a")
+	check(state, "a", "b")
+	clone := state.clone(func(metadata.UUID) bool { return true })
+	state.Topics.remove(state.Topics.ByName("b"))
+	check(state, "a")
+	check(clone, "a", "b")
+
+	for id := range byte(100) {
+		put(10+id, fmt.Sprint("topic", id))
+	}
+	allocations := testing.AllocsPerRun(3, func() {
+		for range state.Topics.All() {
+		}
+	})
+	if allocations > 0 {
+		t.Errorf("a repeated pass over 101 topics made %v allocations, want 0", allocations)
+	}
+}
+
+func TestUnsettled(t *testing.T) {
+	both := []int32{1, 2}
+	state := New()
+	state.Topics.Put(metadata.UUID{15: 1}, "t", []Partition{
+		{ID: 0, Leader: 1, Replicas: both, ISR: both},
+		{ID: 1, Leader: 1, Replicas: both, ISR: []int32{2, 1}},
+		{ID: 2, Leader: 1, Replicas: both, ISR: both, LastKnownELR: both},
+		{ID: 3, Leader: NoLeader, Replicas: both, ISR: both},
+		{ID: 4, Leader: 1, Replicas: both, ISR: []int32{1}},
+		{ID: 5, Leader: 1, Replicas: both, ISR: []int32{1, 3}},
+		{ID: 6, Leader: 1, Replicas: both, ISR: both, Adding: []int32{2}},
+		{ID: 9, Leader: 1, Replicas: both, ISR: both, Removing: []int32{2}},
+	})
+
+	var got []int32
+	for _, partition := range state.Topics.Unsettled() {
+		got = append(got, partition.ID)
+	}
+	if want := []int32{3, 4, 5, 6, 9}; !slices.Equal(got, want) {
+		t.Errorf("got partitions %v, want %v", got, want)
+	}
+}
