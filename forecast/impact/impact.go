@@ -40,6 +40,8 @@ type Cluster struct {
 	Silent   []int32 // nodes from which the leader of the controllers hears nothing now, whatever State says
 
 	restarted []int32 // nodes that are up and in sync again, whatever State says
+
+	evaluations *int // set by tests, to count how often the effect on a partition is computed
 }
 
 // The configurations that decide what a partition loses.
@@ -94,19 +96,37 @@ type Report struct {
 }
 
 // Loss reports whether something does not work meanwhile, or is lost for good.
-func (r *Report) Loss() bool { return r.losses() != [3]int{} }
+func (r *Report) Loss() bool { return r.losses() != losses{} }
 
-// losses are whether the controllers have no majority, the worst that happens to a partition, and to how many something happens, if any of
-// them stops.
-func (r *Report) losses() (found [3]int) {
-	if r.Quorum != nil && !r.Quorum.Majority {
-		found[0] = 1
+// losses summarizes a report, so that outages can be ranked. The zero value means that
+// everything keeps working.
+type losses struct {
+	quorums    int    // 1 if the controllers lose their majority
+	worst      Effect // None unless a partition stops working or loses records
+	partitions int    // the number of affected partitions, or 0 if worst is None
+}
+
+func lossesOf(quorum *Quorum, worst Effect, partitions int) losses {
+	var found losses
+	if quorum != nil && !quorum.Majority {
+		found.quorums = 1
 	}
-	if r.worst > LastCopy {
-		found[1], found[2] = int(r.worst), len(r.Partitions)
+	if worst > LastCopy {
+		found.worst = worst
+		found.partitions = partitions
 	}
 	return found
 }
+
+func (l losses) isLessThan(other losses) bool {
+	return cmp.Or(
+		cmp.Compare(l.quorums, other.quorums),
+		cmp.Compare(l.worst, other.worst),
+		cmp.Compare(l.partitions, other.partitions),
+	) < 0
+}
+
+func (r *Report) losses() losses { return lossesOf(r.Quorum, r.worst, len(r.Partitions)) }
 
 // Of predicts what happens while nodes are down.
 func (c *Cluster) Of(down []int32) *Report {
@@ -122,7 +142,7 @@ func (c *Cluster) Of(down []int32) *Report {
 // Now lists the partitions that have lost something already, worst first.
 func (c *Cluster) Now() []Partition {
 	now := c.situation()
-	for topic, p := range c.State.Topics.All() {
+	for topic, p := range c.State.Topics.Unsettled() {
 		if p.Offline() || len(p.ISR) < len(p.Replicas) {
 			now.add(topic.Name, &p, None)
 		}
@@ -155,8 +175,8 @@ func (c *Cluster) voters() []int32 {
 type situation struct {
 	*Cluster
 	Report
-	up, back map[int32]bool // back are the brokers that have restarted
-	assumed  map[string]bool
+	brokers map[int32]brokerState // before the nodes in Down stop
+	assumed map[string]bool
 
 	// topic is the one that was looked at last, with its settings; general are those settings that topics without their own have.
 	topic   string
@@ -170,14 +190,39 @@ type applied struct {
 	node int32
 }
 
-func (c *Cluster) situation(down ...int32) *situation {
-	s := &situation{Cluster: c, up: map[int32]bool{}, back: map[int32]bool{}, assumed: map[string]bool{}, general: map[applied]string{}}
-	s.Report = Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)}
+// brokerState is a registered broker. The zero value is a broker that is not registered.
+type brokerState struct {
+	*image.Broker
+	isUp         bool
+	hasRestarted bool // the broker is in sync again, whatever the ISRs list
+}
+
+// canServe reports whether the broker is up and its replica of a partition is on a working disk.
+func (b brokerState) canServe(p *image.Partition) bool { return b.isUp && b.Keeps(p) }
+
+func (c *Cluster) brokerStates() map[int32]brokerState {
+	states := map[int32]brokerState{}
 	for id, b := range c.State.Brokers {
-		s.back[id] = slices.Contains(c.restarted, id)
-		s.up[id] = !slices.Contains(down, id) && (s.back[id] || !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id))
+		hasRestarted := slices.Contains(c.restarted, id)
+		isActive := !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id)
+		states[id] = brokerState{Broker: b, isUp: hasRestarted || isActive, hasRestarted: hasRestarted}
 	}
-	return s
+	return states
+}
+
+func (c *Cluster) situation(down ...int32) *situation {
+	return c.situationOf(c.brokerStates(), down...)
+}
+
+// situationOf lets many situations share the states of the brokers.
+func (c *Cluster) situationOf(brokers map[int32]brokerState, down ...int32) *situation {
+	return &situation{
+		Cluster: c,
+		Report:  Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
+		brokers: brokers,
+		assumed: map[string]bool{},
+		general: map[applied]string{},
+	}
 }
 
 // hits reports whether a replica that is in sync goes down.
@@ -210,10 +255,14 @@ func (s *situation) report() *Report {
 
 // of returns what a partition has lost. Who is in sync is only said if it has lost something.
 func (s *situation) of(topic string, p *image.Partition) Partition {
+	if s.evaluations != nil {
+		*s.evaluations++
+	}
+
 	out := Partition{Topic: topic, Partition: p.ID, InSync: []int32{}, WaitsFor: []int32{}}
 	var room [8]int32
 	inSync, first := room[:0], image.NoLeader
-	serves := func(id int32) bool { return s.up[id] && s.State.Brokers[id].Keeps(p) }
+	serves := func(id int32) bool { return s.brokers[id].canServe(p) && !slices.Contains(s.Down, id) }
 	for _, id := range p.Replicas {
 		if !serves(id) {
 			continue
@@ -221,7 +270,7 @@ func (s *situation) of(topic string, p *image.Partition) Partition {
 		if first == image.NoLeader {
 			first = id
 		}
-		if slices.Contains(p.ISR, id) || s.back[id] {
+		if slices.Contains(p.ISR, id) || s.brokers[id].hasRestarted {
 			inSync = append(inSync, id)
 		}
 	}
@@ -284,77 +333,4 @@ func (s *situation) inherited(key, kafkas string, node int32) string {
 	}
 	s.assumed[key+"="+kafkas] = true
 	return kafkas
-}
-
-// outlook answers what the stop of each single node does without a look at all partitions for each: a partition that is whole loses the same
-// whatever has been restarted, and one that is not matters only to the nodes of its replicas.
-type outlook struct {
-	Cluster
-	whole   map[int32]*situation // what the stop of each node does to those that are whole
-	weak    map[int32][]*weak    // the others that have a replica there
-	already int                  // how many of all have lost something, and lack a replica
-}
-
-// weak is a partition that is not whole, and what it has lost already, now that some nodes were restarted.
-type weak struct {
-	topic   *image.Topic
-	id      int32
-	hurt    Effect
-	already int8 // 1 when it counts for outlook.already
-}
-
-func (c *Cluster) outlook() *outlook {
-	o := &outlook{Cluster: *c, whole: map[int32]*situation{}, weak: map[int32][]*weak{}}
-	for _, s := range c.Nodes() {
-		o.whole[s.Node] = c.situation(s.Node)
-	}
-	now := c.situation()
-	for topic, p := range c.State.Topics.All() {
-		if len(p.ISR) == len(p.Replicas) && !slices.ContainsFunc(p.Replicas, func(id int32) bool { return !now.up[id] }) {
-			for _, id := range p.Replicas {
-				o.whole[id].add(topic.Name, &p, None)
-			}
-			continue
-		}
-		w := &weak{topic: topic, id: p.ID}
-		o.check(w, now)
-		for _, id := range p.Replicas {
-			o.weak[id] = append(o.weak[id], w)
-		}
-	}
-	return o
-}
-
-// restart takes notice that a node is up and in sync again.
-func (o *outlook) restart(node int32) {
-	o.restarted = append(o.restarted, node)
-	now := o.situation()
-	for _, w := range o.weak[node] {
-		o.check(w, now)
-	}
-}
-
-func (o *outlook) check(w *weak, now *situation) {
-	p, _ := w.topic.Partition(w.id)
-	o.already -= int(w.already)
-	if w.hurt, w.already = now.of(w.topic.Name, &p).Effect, 0; w.hurt > None && len(p.ISR) < len(p.Replicas) {
-		w.already = 1
-		o.already++
-	}
-}
-
-// without returns the situation in which one node is down. With harmless it ends as soon as something turns out to be lost, which saves most of the work.
-func (o *outlook) without(node int32, harmless bool) *situation {
-	s, whole := o.situation(node), o.whole[node]
-	s.Partitions, s.worst, s.Pausing, s.Already = slices.Clip(whole.Partitions), whole.worst, whole.Pausing, o.already
-	maps.Copy(s.assumed, whole.assumed)
-	for _, w := range o.weak[node] {
-		if harmless && s.Loss() {
-			break
-		}
-		p, _ := w.topic.Partition(w.id)
-		s.Already -= int(w.already)
-		s.add(w.topic.Name, &p, w.hurt)
-	}
-	return s
 }

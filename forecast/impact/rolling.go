@@ -32,20 +32,17 @@ func (c *Cluster) Rolling() []Step {
 	var steps []Step
 	for len(left) > 0 {
 		// The impact of a restart can only get smaller as others return to the replicas in sync.
-		next, least := 0, o.without(left[0].Node, true)
-		for least.Loss() && next < len(left)-1 {
-			next++
-			least = o.without(left[next].Node, true)
-		}
-		if least.Loss() {
-			for i, step := range left {
-				if s := o.without(step.Node, false); i == 0 || s.worse(&least.Report) < 0 {
-					next, least = i, s
-				}
+		next := 0
+		least := o.lossesWithout(left[0].Node)
+		for i := 1; i < len(left) && least != (losses{}); i++ {
+			if candidate := o.lossesWithout(left[i].Node); candidate.isLessThan(least) {
+				next = i
+				least = candidate
 			}
 		}
+
 		step := left[next]
-		step.Report = least.report()
+		step.Report = o.without(step.Node)
 		steps = append(steps, step)
 		o.restart(step.Node)
 		left = slices.Delete(left, next, next+1)
@@ -61,11 +58,11 @@ func (c *Cluster) Parallel() []*Next {
 		return []*Next{Wait(text.Some(missing))}
 	}
 	var steps []*Next
-	known := map[string]*Report{} // each step begins with the same state, so that a prediction holds for all
+	known := c.predictions()
 	for len(left) > 0 {
 		next := c.least(left, true, known)
 		if next.Report.Loss() {
-			if one := c.least(left, false, known); one.Report.worse(next.Report) < 0 {
+			if one := c.least(left, false, known); one.Report.losses().isLessThan(next.Report.losses()) {
 				next = one
 			}
 		}
@@ -151,26 +148,26 @@ func (c *Cluster) Next(restarted map[int32]bool, racks bool) *Next {
 	if missing := c.missing(left); len(missing) > 0 {
 		return Wait(text.Some(missing))
 	}
-	return c.least(slices.DeleteFunc(left, func(s Step) bool { return restarted[s.Node] }), racks, map[string]*Report{})
+	return c.least(slices.DeleteFunc(left, func(s Step) bool { return restarted[s.Node] }), racks, c.predictions())
 }
 
-// least returns the step among the nodes that are left that loses least. known has the last prediction for each node and rack, and gets the new ones.
-func (c *Cluster) least(left []Step, racks bool, known map[string]*Report) *Next {
+// least returns the step among the nodes that are left that loses least.
+func (c *Cluster) least(left []Step, racks bool, known *predictions) *Next {
 	n := &Next{Version: 1, Nodes: []int32{}, Done: len(left) == 0, Reason: "all nodes have restarted"}
 	tried := map[string]bool{}
 	for _, step := range left {
 		nodes, name := []int32{step.Node}, fmt.Sprintf("node %d (%s)", step.Node, strings.Join(step.Roles, ", "))
 		if b := c.State.Brokers[step.Node]; racks && b != nil && b.Rack.Valid && len(step.Roles) == 1 {
-			nodes, name = c.rack(b.Rack, left), "the brokers of rack "+b.Rack.String
+			name = "the brokers of rack " + b.Rack.String
+			if !tried[name] {
+				nodes = c.rack(b.Rack, left)
+			}
 		}
 		if tried[name] {
 			continue
 		}
 		tried[name] = true
-		if r := known[name]; r == nil || !slices.Equal(r.Down, nodes) {
-			known[name] = c.Of(nodes)
-		}
-		if r := known[name]; n.Report == nil || r.worse(n.Report) < 0 {
+		if r := known.of(name, nodes); n.Report == nil || r.losses().isLessThan(n.Report.losses()) {
 			n.Nodes = nodes
 			n.Report = r
 			n.Reason = "restart " + name + " next"
@@ -196,19 +193,13 @@ func (c *Cluster) rack(name metadata.NullString, nodes []Step) (ids []int32) {
 	return ids
 }
 
-// worse compares what two reports lose.
-func (r *Report) worse(than *Report) int {
-	one, other := r.losses(), than.losses()
-	return slices.Compare(one[:], other[:])
-}
-
 // missing returns which nodes are not there, and in how many partitions a replica is not in sync. A broker that is gone and has no replicas is
 // missed by nobody.
 func (c *Cluster) missing(needed []Step) (reasons []string) {
 	partitions := map[int32]int{}
 	var moving []string
 	receivers := map[int32]bool{}
-	for topic, p := range c.State.Topics.All() {
+	for topic, p := range c.State.Topics.Unsettled() {
 		isMoving := false
 		for _, id := range p.Replicas {
 			switch {
