@@ -108,6 +108,39 @@ func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
 	}
 }
 
+// Placed is like [Topics.All], but yields only the partitions whose placement matches. The
+// argument of matches has only Replicas and Directories, and is valid only during the call.
+// Many partitions share a placement, so matches is called for few of them.
+func (t *Topics) Placed(matches func(placement *Partition) bool) iter.Seq2[*Topic, Partition] {
+	return func(yield func(*Topic, Partition) bool) {
+		// The cache has a fixed size. A placement replaces any other that has the same slot.
+		var cache [4096]struct {
+			replicas, dirs   uint32
+			isKnown, matches bool
+		}
+		var placement Partition
+
+		for _, topic := range t.inOrder() {
+			for id, p := range topic.stored {
+				slot := &cache[(p.replicas*31+p.dirs)%uint32(len(cache))]
+				if !slot.isKnown || slot.replicas != p.replicas || slot.dirs != p.dirs {
+					view := topic.lists.view(id, p)
+					placement.Replicas = view.Replicas
+					placement.Directories = view.Directories
+
+					slot.replicas = p.replicas
+					slot.dirs = p.dirs
+					slot.isKnown = true
+					slot.matches = matches(&placement)
+				}
+				if slot.matches && !yield(topic, topic.lists.view(id, p)) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // Partitions returns the number of partitions of all topics.
 func (t *Topics) Partitions() int {
 	n := 0

@@ -67,3 +67,28 @@ func TestUnsettled(t *testing.T) {
 		t.Errorf("got partitions %v, want %v", got, want)
 	}
 }
+
+func TestPlacedEvaluatesEachPlacementOnce(t *testing.T) {
+	var partitions []Partition
+	for id := range int32(600) {
+		disk := metadata.UUID{byte(1 + id%2)}
+		partitions = append(partitions, Partition{ID: id, Replicas: []int32{id % 3}, Directories: []metadata.UUID{disk}})
+	}
+	state := New()
+	state.Topics.Put(metadata.UUID{15: 1}, "t", partitions)
+
+	calls, yielded := 0, 0
+	matches := func(placement *Partition) bool {
+		calls++
+		return placement.Replicas[0] == 0 && placement.Directories[0] == metadata.UUID{1}
+	}
+	for _, partition := range state.Topics.Placed(matches) {
+		yielded++
+		if partition.ID%6 != 0 {
+			t.Errorf("got partition %d, want only multiples of 6", partition.ID)
+		}
+	}
+	if calls != 6 || yielded != 100 {
+		t.Errorf("got %d calls and %d partitions, want 6 calls and 100 partitions", calls, yielded)
+	}
+}
