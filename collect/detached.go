@@ -120,18 +120,22 @@ func (s *Survey) readStoredCluster(logs []*metalog.Log) *Cluster {
 
 	best := logs[0]
 	cluster.StoredMetadata = gather(func() (StoredMetadata, error) {
-		if len(logs) == 1 {
-			return loadStoredMetadata(best)
+		if len(logs) > 1 {
+			assessment, err := copies.AssessLogs(logs)
+			if err != nil {
+				return StoredMetadata{}, err
+			}
+			cluster.LogComparison = Observe(summarizeComparison(assessment))
+			best = assessment.Best().Log
 		}
-		assessment, err := copies.AssessLogs(logs)
-		if err != nil {
-			return StoredMetadata{}, err
+
+		if state, recent, ok := timeline.LoadWithRecent(best); ok {
+			cluster.Recent = Observe(recent)
+			return StoredMetadata{Directory: best.LogDir().Path, State: &Metadata{state}}, nil
 		}
-		cluster.LogComparison = Observe(summarizeComparison(assessment))
-		best = assessment.Best().Log
 		return loadStoredMetadata(best)
 	})
-	if stored := cluster.StoredMetadata; stored.Known() {
+	if stored := cluster.StoredMetadata; stored.Known() && !cluster.Recent.Known() {
 		end := stored.Value.State.Provenance
 		cluster.Recent = gather(func() (*timeline.Recent, error) { return timeline.ReadRecent(best, end) })
 	}

@@ -186,9 +186,13 @@ func (o *observer) look(s *metalog.Step, wanted bool) {
 	o.at, o.wanted = s, wanted
 	switch r := s.Record.Record.(type) {
 	case nil:
-		o.control()
+		if topicID, number, isPartition := metadata.PartitionOf(s.Value); s.Encoded && isPartition {
+			o.partition(topicID, number)
+		} else {
+			o.control()
+		}
 	case *metadata.PartitionRecord:
-		o.partition(r)
+		o.partition(r.TopicId, r.PartitionId)
 	case *metadata.PartitionChangeRecord:
 		o.partitionChange(r)
 	case *metadata.RegisterBrokerRecord:

@@ -29,15 +29,16 @@ func (o *observer) topic(r *metadata.TopicRecord) {
 	o.created, e.row = e, row
 }
 
-func (o *observer) partition(r *metadata.PartitionRecord) {
-	topic := o.image().Topics.ByID(r.TopicId)
-	if _, exists := topic.Partition(r.PartitionId); exists {
+// partition looks at a PartitionRecord, which may still be encoded.
+func (o *observer) partition(topicID metadata.UUID, number int32) {
+	topic := o.image().Topics.ByID(topicID)
+	if _, exists := topic.Partition(number); exists {
 		// The record replaces the state of the partition, as after recover and restore.
-		o.partitionChange(&metadata.PartitionChangeRecord{TopicId: r.TopicId, PartitionId: r.PartitionId})
+		o.partitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: number})
 		return
 	}
 	o.apply()
-	p, ok := topic.Partition(r.PartitionId)
+	p, ok := topic.Partition(number)
 	if !ok {
 		return
 	}
@@ -45,13 +46,15 @@ func (o *observer) partition(r *metadata.PartitionRecord) {
 		o.health.count(&p, 1)
 		o.sample()
 	}
-	if c := o.created; c != nil && c.Topics[len(c.Topics)-1] == topic.Name && r.PartitionId == c.last && c.goesOn(o.at.Timestamp, o.at.Epoch) {
+	c := o.created
+	isNextOfNewTopic := c != nil && c.Topics[len(c.Topics)-1] == topic.Name && number == c.last
+	if isNextOfNewTopic && c.goesOn(o.at.Timestamp, o.at.Epoch) {
 		c.Count++
 		c.last++
 		c.LastOffset, c.LastTime = o.at.Offset, o.at.Timestamp
 		return
 	}
-	o.affects(topic, r.PartitionId, about{PartitionsAdded, "added %s to topic %s", topic.Name}, topic.Name, nil)
+	o.affects(topic, number, about{PartitionsAdded, "added %s to topic %s", topic.Name}, topic.Name, nil)
 }
 
 // affects makes the record that is being looked at part of an event about partitions, or begins one.
@@ -85,6 +88,11 @@ func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
 }
 
 func (o *observer) partitionChange(r *metadata.PartitionChangeRecord) {
+	if !o.wanted && !o.onPage {
+		o.apply()
+		return
+	}
+
 	topic := o.image().Topics.ByID(r.TopicId)
 	old, ok := topic.Partition(r.PartitionId)
 	o.apply()
@@ -114,7 +122,7 @@ func (o *observer) inSync(topic *image.Topic, old, p *image.Partition) {
 	if o.ids = appendWithout(o.ids[:0], old.ISR, p.ISR); len(o.ids) > 0 {
 		o.affects(topic, p.ID, about{ISRShrunk, brokerNames(o.ids) + " left the ISR of %s%s", ""}, "", o.ids)
 	}
-	if o.ids = appendWithout(o.ids[:0], p.ISR, old.ISR); len(o.ids) > 0 {
+	if o.ids = appendWithout(o.ids[:0], p.ISR, old.ISR); len(o.ids) > 0 && o.wants(ISRExpanded) {
 		o.affects(topic, p.ID, about{ISRExpanded, brokerNames(o.ids) + " joined the ISR of %s%s", ""}, "", o.ids)
 	}
 }

@@ -82,12 +82,63 @@ type Edit struct {
 // The work is bounded: ReadRecent goes back beyond the newest snapshot only if an older
 // snapshot, or the start of the log, is at most 200,000 records before the end.
 func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
+	// Checking the snapshot in advance would read it twice. That is necessary only after
+	// damage, to start from an older snapshot instead.
+	options := recentOptions(log, end)
+	options.trustsSnapshots = true
+	recent, line, err := readRecent(log, end, options)
+	if line != nil && line.Damaged {
+		options.trustsSnapshots = false
+		recent, _, err = readRecent(log, end, options)
+	}
+	return recent, err
+}
+
+// LoadWithRecent returns the results of [image.Load] and [ReadRecent] for the end of a log,
+// from a single replay.
+//
+// It returns false if one replay cannot serve both: the log is damaged or unreadable, ends
+// inside a transaction, or has recent events before its newest snapshot. The caller must
+// then call the two functions, which also report any error.
+func LoadWithRecent(log *metalog.Log) (*image.Image, *Recent, bool) {
+	last, err := log.End()
+	if err != nil || len(log.Segments) == 0 {
+		return nil, nil, false
+	}
+
+	end := image.Provenance{Offset: last.Offset - 1, Epoch: last.Epoch, Timestamp: last.Time}
+	options := recentOptions(log, end)
+	options.trustsSnapshots = true
+	if newest, found := log.SnapshotBefore(metalog.End); found && newest.Offset > options.From {
+		return nil, nil, false
+	}
+
+	// A running node may append records during the replay. They change the state but hardly
+	// the period that counts as recent.
+	recent, line, err := readRecent(log, end, options)
+	if err != nil || line.Damaged {
+		return nil, nil, false
+	}
+	state := line.build.Image()
+	_, isInTransaction := line.build.InTransaction()
+	if isInTransaction || state.Provenance != end && state.Provenance.Offset <= end.Offset {
+		return nil, nil, false
+	}
+	return state, recent, true
+}
+
+func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	options := Everything()
 	options.Kinds = slices.Concat(changeKinds, degradationKinds)
 	options.From = recentStart(log, end.Offset)
+	return options
+}
+
+// readRecent also returns the timeline that it has read, unless it could not start.
+func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recent, *Timeline, error) {
 	line, err := Read([]*metalog.Log{log}, options)
 	if err != nil {
-		return nil, err
+		return nil, line, err
 	}
 
 	recent := &Recent{}
@@ -95,7 +146,7 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 	if snapshot, ok := log.SnapshotBefore(options.From); ok && snapshot.Offset > 0 {
 		taken, err := log.SnapshotTime(snapshot)
 		if err != nil {
-			return nil, err
+			return nil, line, err
 		}
 		recent.Since = image.Timestamp(max(taken, cutoff))
 	}
@@ -103,9 +154,10 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 	// The first controller writes the initial feature levels and users before any broker
 	// can register. Those records do not change a running cluster.
 	isBootstrap := options.From == 0
-	for event, err := range line.Events() {
+	var changes, degradations newestChanges
+	for event, err := range line.events() {
 		if err != nil {
-			return nil, err
+			return nil, line, err
 		}
 		isBootstrap = isBootstrap && slices.Contains(bootstrapKinds, event.Kind)
 		switch {
@@ -113,15 +165,17 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 		case event.Time < cutoff:
 			recent.Since = max(recent.Since, image.Timestamp(cutoff))
 		case slices.Contains(degradationKinds, event.Kind):
-			recent.Degradations = appendBounded(recent.Degradations, event)
+			degradations.add(event)
 		default:
-			if len(recent.Changes) == maxRecentEvents {
-				recent.Since = recent.Changes[1].Time
+			if dropped := changes.add(event); dropped {
+				recent.Since = changes.oldest().Time
 			}
-			recent.Changes = appendBounded(recent.Changes, event)
 		}
 	}
-	return recent, nil
+
+	recent.Changes = changes.list()
+	recent.Degradations = degradations.list()
+	return recent, line, nil
 }
 
 var bootstrapKinds = []Kind{FeatureChanged, ConfigChanged, UserChanged, VoterAdded}
@@ -164,20 +218,55 @@ func changesNothing(event *Event) bool {
 	return !edit.IsSecret && *edit.Before == *edit.After
 }
 
-// appendBounded appends the summary of an event, and drops the oldest entry of a full list.
-func appendBounded(list []Change, event *Event) []Change {
-	if len(list) == maxRecentEvents {
-		list = list[1:]
+// newestChanges keeps the summaries of the last maxRecentEvents events. A busy cluster has
+// hundreds of times as many events, so each reuses the memory of the event that it replaces.
+type newestChanges struct {
+	ring  []pendingChange
+	added int
+}
+
+// pendingChange is a [Change] whose Text, if line is not empty, is still to be made from line.
+type pendingChange struct {
+	Change
+	line []byte
+}
+
+// add reports whether it has dropped the oldest entry.
+func (n *newestChanges) add(event *Event) (dropped bool) {
+	dropped = len(n.ring) == maxRecentEvents
+	if !dropped {
+		n.ring = append(n.ring, pendingChange{})
 	}
-	return append(list, Change{
+	entry := &n.ring[n.added%maxRecentEvents]
+	n.added++
+
+	// The line of an event about partitions is valid only until the next event.
+	entry.line = append(entry.line[:0], event.line...)
+	entry.Change = Change{
 		Time:   image.Timestamp(event.Time),
 		Offset: event.Offset,
 		Kind:   event.Kind,
 		Text:   strings.Clone(text.Shortened(event.Text, maxRecentText)),
-		Nodes:  slices.Clone(event.Nodes),
-		Topics: slices.Clone(event.Topics[:min(len(event.Topics), maxRecentTopics)]),
+		Nodes:  append(entry.Nodes[:0], event.Nodes...),
+		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
 		Edit:   event.Edit,
 
 		IsTopicSetup: event.isTopicSetup,
-	})
+	}
+	return dropped
+}
+
+func (n *newestChanges) oldest() *pendingChange { return &n.ring[n.added%len(n.ring)] }
+
+// list returns the changes, oldest first.
+func (n *newestChanges) list() []Change {
+	var list []Change
+	for i := range n.ring {
+		entry := n.ring[(n.added+i)%len(n.ring)]
+		if len(entry.line) > 0 {
+			entry.Text = text.Shortened(string(entry.line), maxRecentText)
+		}
+		list = append(list, entry.Change)
+	}
+	return list
 }

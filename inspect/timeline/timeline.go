@@ -29,6 +29,8 @@ type Options struct {
 	Fold        time.Duration
 	Kinds       []Kind // the kinds of events that are wanted; none means all
 	ShowSecrets bool   // shows the values of secret configurations instead of masking them
+
+	trustsSnapshots bool // see [metalog.Span.Unchecked]
 }
 
 // Everything selects all events, and folds what comes within a second.
@@ -53,6 +55,8 @@ type Timeline struct {
 	health health
 	onPage bool     // the health is needed, whatever the events
 	others []*Event // the events that are not made of records, in order
+
+	build *image.Builder // has the state after the last record that was read
 }
 
 // Read finds out what the copies of one cluster's log have in common. Events are in order of time, each once, with the copies that have it when
@@ -94,6 +98,7 @@ func (t *Timeline) findRanges() error {
 		}
 		span.From = max(span.From, p.from)
 		span.To = max(span.From, min(span.To, p.to))
+		span.Unchecked = t.opts.trustsSnapshots
 		base, err := p.log.Start(span)
 		if err != nil {
 			return err
@@ -176,6 +181,15 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
 	if !t.onPage && !slices.ContainsFunc(ofPartitions, t.opts.wants) {
 		span.Skip = metadata.OfPartition
 	}
+
+	// A snapshot makes no events. Its records need a closer look only for the health of the
+	// partitions, and for a row of created topics that continues in the log.
+	onlyLoadsSnapshot := !t.onPage && !t.opts.wants(TopicCreated)
+	if onlyLoadsSnapshot {
+		span.LeaveEncoded = o.build.Repeated
+	}
+
+	t.build = o.build
 	for s, err := range p.log.Replay(span) {
 		if d, ok := errors.AsType[*metalog.Damage](err); ok {
 			if at := o.image().Provenance; !d.Tail && d.FirstOffset >= 0 && t.opts.HasOffset(d.FirstOffset) && t.opts.wants(Damage) {
@@ -187,6 +201,11 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
 		if err != nil {
 			return false, err
 		}
+		if onlyLoadsSnapshot && s.InSnapshot() {
+			o.build.Step(s)
+			continue
+		}
+
 		wanted := !s.InSnapshot() && t.opts.Contains(s.Offset, s.Timestamp) && s.Offset >= p.from
 		if o.look(s, wanted); o.done {
 			return false, nil
