@@ -51,23 +51,38 @@ type brokerHealth struct {
 
 	// affected are the partitions that are offline or at risk, the worst first.
 	affected []impact.Partition
+	// affectedByBroker indexes affected by the brokers of the replicas. It is nil until it is needed.
+	affectedByBroker map[int32][]*impact.Partition
 	// listed are the affected partitions that a finding has named.
 	listed map[partitionID]bool
 
 	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
 	unavailableReplicas map[int32][]string
+
+	// throttled caches [brokerHealth.hasThrottledReplica]. It is nil until it is needed.
+	throttled map[int32]bool
 }
 
 // affectedBy returns the affected partitions that have a replica on a broker.
 func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
-	var affected []impact.Partition
-	for _, candidate := range h.affected {
-		partition, _ := h.metadata.Topics.ByName(candidate.Topic).Partition(candidate.Partition)
-		if slices.Contains(partition.Replicas, id) {
-			affected = append(affected, candidate)
+	if h.affectedByBroker == nil {
+		h.affectedByBroker = map[int32][]*impact.Partition{}
+		for i := range h.affected {
+			affected := &h.affected[i]
+			partition, _ := h.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+			for j, replica := range partition.Replicas {
+				if !slices.Contains(partition.Replicas[:j], replica) {
+					h.affectedByBroker[replica] = append(h.affectedByBroker[replica], affected)
+				}
+			}
 		}
 	}
-	return affected
+
+	var partitions []impact.Partition
+	for _, partition := range h.affectedByBroker[id] {
+		partitions = append(partitions, *partition)
+	}
+	return partitions
 }
 
 // describe returns the evidence for some affected partitions, and marks them as listed.
@@ -130,7 +145,7 @@ func checkBrokers(p *pass) {
 
 // isUnsettled reports whether an unfenced broker has a replica that is out of sync or has no leader.
 func isUnsettled(metadata *image.Image) bool {
-	for _, partition := range metadata.Topics.All() {
+	for _, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
 			broker := metadata.Brokers[id]
 			isBehind := !slices.Contains(partition.ISR, id) && !slices.Contains(partition.Adding, id)
@@ -245,8 +260,8 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 
 	for _, id := range slices.Sorted(maps.Keys(lagging)) {
 		f := replicasNotInSync.At(p.placeOfNode(id, health.source),
-			"broker %d is running but is not in the ISR of %s", id, text.Count(len(lagging[id]), "partition"))
-		f = f.WithEvidence("partitions: " + text.Some(lagging[id]))
+			"broker %d is running but is not in the ISR of %s", id, text.Count(lagging[id].Len(), "partition"))
+		f = f.WithEvidence("partitions: " + lagging[id].String())
 		f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
 			"authentication errors.", id)
 
@@ -265,7 +280,7 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 
 		hasOtherCause := rejectedLogin != nil || p.findingOf(brokersLockedOut) != nil || p.suspectFor(id) != nil
 		switch n := p.localNode(id); {
-		case removeThrottle != "" && !hasOtherCause && hasThrottledReplica(id, metadata):
+		case removeThrottle != "" && !hasOtherCause && health.hasThrottledReplica(id):
 			f.Why = "A possible cause is a replication throttle that is still set, although no reassignment is " +
 				"in progress."
 			f.Fix = "Remove the replication throttle: " + removeThrottle
@@ -281,18 +296,23 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 }
 
 // findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it.
-func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32][]string {
-	lagging := map[int32][]string{}
-	for topic, partition := range metadata.Topics.All() {
+func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32]*text.Sample {
+	lagging := map[int32]*text.Sample{}
+	for topic, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
 			// A replica that a reassignment is adding is expected to lag.
 			if slices.Contains(partition.ISR, id) || slices.Contains(partition.Adding, id) || isDown(id) {
 				continue
 			}
 			// Without a leader, a replica has nothing to catch up with.
-			if !partition.Offline() || slices.Contains(partition.Candidates(), id) {
-				lagging[id] = append(lagging[id], partitionName(topic, &partition))
+			if partition.Offline() && !slices.Contains(partition.Candidates(), id) {
+				continue
 			}
+
+			if lagging[id] == nil {
+				lagging[id] = &text.Sample{}
+			}
+			lagging[id].Add(func() string { return partitionName(topic, &partition) })
 		}
 	}
 	return lagging
@@ -300,28 +320,43 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 
 // hasThrottledReplica reports whether a broker is out of sync for a topic that lists throttled
 // replicas. A throttle rate has no effect on other topics.
-func hasThrottledReplica(id int32, metadata *image.Image) bool {
-	for topic, partition := range metadata.Topics.All() {
-		if !slices.Contains(partition.Replicas, id) || slices.Contains(partition.ISR, id) {
+func (h *brokerHealth) hasThrottledReplica(id int32) bool {
+	if h.throttled == nil {
+		h.throttled = findThrottledBrokers(h.metadata)
+	}
+	return h.throttled[id]
+}
+
+func findThrottledBrokers(metadata *image.Image) map[int32]bool {
+	throttled := map[int32]bool{}
+	for topic, partition := range metadata.Topics.Unsettled() {
+		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
+		if configs["leader.replication.throttled.replicas"]+configs["follower.replication.throttled.replicas"] == "" {
 			continue
 		}
-		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
-		if configs["leader.replication.throttled.replicas"]+configs["follower.replication.throttled.replicas"] != "" {
-			return true
+		for _, id := range partition.Replicas {
+			if !slices.Contains(partition.ISR, id) {
+				throttled[id] = true
+			}
 		}
 	}
-	return false
+	return throttled
 }
 
 // leftoverThrottleCommand returns a command that removes the replication throttles. It
 // returns "" if there are none, or if a reassignment still needs them.
 func leftoverThrottleCommand(metadata *image.Image) string {
-	for _, partition := range metadata.Topics.All() {
+	anyEntity := func(string) bool { return true }
+	command := deleteBrokerConfigsCommand(metadata, anyEntity,
+		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
+	if command == "" {
+		return ""
+	}
+
+	for _, partition := range metadata.Topics.Unsettled() {
 		if partition.Reassigning() {
 			return ""
 		}
 	}
-	anyEntity := func(string) bool { return true }
-	return deleteBrokerConfigsCommand(metadata, anyEntity,
-		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
+	return command
 }

@@ -31,10 +31,15 @@ var partitionUnavailable = finding.Register(finding.Rule{
 // partitionsByBroker returns the names of the partitions that have a replica on each broker
 // that is fenced or not registered.
 func partitionsByBroker(metadata *image.Image) map[int32][]string {
+	isUnavailable := func(id int32) bool { return metadata.Brokers[id] == nil || metadata.Brokers[id].Fenced }
+	hasUnavailable := func(placement *image.Partition) bool {
+		return slices.ContainsFunc(placement.Replicas, isUnavailable)
+	}
+
 	names := map[int32][]string{}
-	for topic, partition := range metadata.Topics.All() {
+	for topic, partition := range metadata.Topics.Placed(hasUnavailable) {
 		for _, id := range partition.Replicas {
-			if broker := metadata.Brokers[id]; broker == nil || broker.Fenced {
+			if isUnavailable(id) {
 				names[id] = append(names[id], partitionName(topic, &partition))
 			}
 		}
@@ -147,11 +152,13 @@ func affectedPartitions(model impact.Cluster) []impact.Partition {
 	predicted := model.Now()
 	isPredicted := map[partitionID]bool{}
 	for _, partition := range predicted {
-		isPredicted[idOf(partition)] = partition.Effect == impact.Offline
+		if partition.Effect == impact.Offline {
+			isPredicted[idOf(partition)] = true
+		}
 	}
 
 	isLeaderless := map[partitionID]bool{}
-	for topic, partition := range model.State.Topics.All() {
+	for topic, partition := range model.State.Topics.Unsettled() {
 		id := partitionID{topic: topic.Name, index: partition.ID}
 		if partition.Offline() && !isPredicted[id] {
 			isLeaderless[id] = true

@@ -109,8 +109,11 @@ func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) [
 		if !change.summary.Superseded && !change.restoresValue && !isOtherBroker && canCause(change, f) {
 			relevant = append(relevant, change.summary)
 		}
+		if len(relevant) == maxChangesPerFinding {
+			break
+		}
 	}
-	return relevant[:min(len(relevant), maxChangesPerFinding)]
+	return relevant
 }
 
 // canCause reports whether a change that is in force can lead to a finding.
@@ -120,12 +123,6 @@ func canCause(change recentChange, f finding.Finding) bool {
 		return true
 	}
 
-	// The names of partitions have the form TOPIC-INDEX.
-	words := strings.FieldsFunc(f.MessageWithEvidence(), func(r rune) bool { return strings.ContainsRune(" ,;:()", r) })
-	concernsTopic := len(change.Topics) == 0 || slices.ContainsFunc(words, func(word string) bool {
-		dash := strings.LastIndexByte(word, '-')
-		return dash > 0 && slices.Contains(change.Topics, word[:dash])
-	})
 	isReplicationFault := hasRule(f, replicasNotInSync, partitionUnavailable, stalledReassignment)
 	isBrokerFault := isReplicationFault ||
 		hasRule(f, brokerDown, notReady, nodeLog, advertisedAddress, leaderUnreachable)
@@ -138,14 +135,14 @@ func canCause(change recentChange, f finding.Finding) bool {
 	case timeline.VoterAdded, timeline.VoterRemoved:
 		return hasRule(f, quorumRules...) || hasRule(f, notReady)
 	case timeline.ReassignmentBegun, timeline.ReassignmentEnded, timeline.ReassignmentCancelled:
-		return isReplicationFault && concernsTopic
+		return isReplicationFault && concernsTopic(change, f)
 	}
 
 	switch {
 	case key == impact.MinISR:
-		return hasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog) && concernsTopic
+		return hasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog) && concernsTopic(change, f)
 	case strings.Contains(key, "replication.throttled"):
-		return isReplicationFault && concernsTopic && change.Edit.After != nil
+		return isReplicationFault && concernsTopic(change, f) && change.Edit.After != nil
 	case hasRule(f, Certificate):
 		return strings.Contains(key, "ssl.")
 	case hasRule(f, nodeStopped, podFailed, podNotReady):
@@ -154,6 +151,22 @@ func canCause(change recentChange, f finding.Finding) bool {
 	default:
 		return isBrokerFault && canBreakBrokers(change)
 	}
+}
+
+// concernsTopic reports whether a finding names a partition of a topic that a change applies to.
+func concernsTopic(change recentChange, f finding.Finding) bool {
+	if len(change.Topics) == 0 {
+		return true
+	}
+
+	// The names of partitions have the form TOPIC-INDEX.
+	isSeparator := func(r rune) bool { return strings.ContainsRune(" ,;:()", r) }
+	for word := range strings.FieldsFuncSeq(f.MessageWithEvidence(), isSeparator) {
+		if dash := strings.LastIndexByte(word, '-'); dash > 0 && slices.Contains(change.Topics, word[:dash]) {
+			return true
+		}
+	}
+	return false
 }
 
 // isReportedAsCause detects a change whose effect another check has already proven.

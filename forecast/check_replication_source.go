@@ -43,7 +43,7 @@ func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 	// Without a failed probe, the followers must be unlikely to be at fault themselves.
 	failure := p.failedProbeOf(leader)
 	mayBeAtFault := func(id int32) bool {
-		return !isInSyncFollower(metadata, id, leader) || hasThrottledReplica(id, metadata) || p.suspectFor(id) != nil
+		return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id) || p.suspectFor(id) != nil
 	}
 	if failure == "" && (len(followers) < 2 || slices.ContainsFunc(followers, mayBeAtFault)) {
 		return
@@ -71,12 +71,15 @@ func reportUnreachableLeader(p *pass, health *brokerHealth, followers []int32) {
 // sync. It returns false unless there is exactly one such leader.
 func findCommonLeader(metadata *image.Image, followers []int32) (int32, bool) {
 	leaders := map[int32]bool{}
-	for _, partition := range metadata.Topics.All() {
+	for _, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
 			isBehind := !slices.Contains(partition.ISR, id) && !slices.Contains(partition.Adding, id)
 			if isBehind && !partition.Offline() && slices.Contains(followers, id) {
 				leaders[partition.Leader] = true
 			}
+		}
+		if len(leaders) > 1 {
+			return 0, false
 		}
 	}
 	if len(leaders) != 1 {

@@ -28,9 +28,12 @@ func partitionName(topic *image.Topic, partition *image.Partition) string {
 	return toolPartition{Topic: topic.Name, Partition: partition.ID}.String()
 }
 
-func selectPartitions(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
+// selectUnsettled returns those of [image.Topics.Unsettled] for which include is true.
+func selectUnsettled(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
 	var selected []toolPartition
-	for topic, p := range metadata.Topics.All() {
+	var p image.Partition // include makes it escape, so one variable serves all iterations
+	var topic *image.Topic
+	for topic, p = range metadata.Topics.Unsettled() {
 		if include(&p) {
 			selected = append(selected, toolPartition{Topic: topic.Name, Partition: p.ID, Replicas: p.Replicas})
 		}
@@ -76,7 +79,7 @@ func CancelReassignmentsOf(topics []string, metadata *image.Image) string {
 // ElectWithoutCandidates returns a command that runs an unclean election for the offline
 // partitions that have no replica that Kafka would elect. It returns "" if there are none.
 func ElectWithoutCandidates(metadata *image.Image) string {
-	stuck := selectPartitions(metadata, func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 })
+	stuck := selectUnsettled(metadata, func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 })
 	if len(stuck) == 0 {
 		return ""
 	}

@@ -40,10 +40,10 @@ func PredictErasure(
 	var erased []string
 	var electable []toolPartition
 	otherBrokers := map[int32]bool{}
-	for topic, partition := range metadata.Topics.All() {
-		if len(partition.Replicas) < 2 || !slices.Contains(partition.Replicas, broker) {
-			continue
-		}
+	isReplicatedOnBroker := func(placement *image.Partition) bool {
+		return len(placement.Replicas) > 1 && slices.Contains(placement.Replicas, broker)
+	}
+	for topic, partition := range metadata.Topics.Placed(isReplicatedOnBroker) {
 		name := partitionName(topic, &partition)
 		candidates := partition.Candidates()
 		mayBeLast := slices.Contains(candidates, broker) && (isUnsettled || !slices.ContainsFunc(candidates, isOther))
@@ -84,10 +84,18 @@ func PredictErasure(
 // BrokersWithFailedDisk returns the set of brokers that have a replica in a log directory
 // that is no longer part of their registration.
 func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
+	isOnFailedDisk := func(id int32, partition *image.Partition) bool {
+		broker := metadata.Brokers[id]
+		return broker != nil && !broker.Keeps(partition)
+	}
+	hasFailedDisk := func(placement *image.Partition) bool {
+		return slices.ContainsFunc(placement.Replicas, func(id int32) bool { return isOnFailedDisk(id, placement) })
+	}
+
 	brokers := map[int32]bool{}
-	for _, partition := range metadata.Topics.All() {
+	for _, partition := range metadata.Topics.Placed(hasFailedDisk) {
 		for _, id := range partition.Replicas {
-			if broker := metadata.Brokers[id]; broker != nil && !broker.Keeps(&partition) {
+			if isOnFailedDisk(id, &partition) {
 				brokers[id] = true
 			}
 		}
@@ -121,7 +129,7 @@ func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *
 // completes, the reassignment of a partition whose last in-sync replica is on that broker.
 func LostBrokerAdvice(broker int32, metadata *image.Image) string {
 	movesToBroker := func(partition *image.Partition) bool { return slices.Contains(partition.Adding, broker) }
-	if moves := selectPartitions(metadata, movesToBroker); len(moves) > 0 {
+	if moves := selectUnsettled(metadata, movesToBroker); len(moves) > 0 {
 		return fmt.Sprintf("first cancel the reassignment of %s to broker %d: %s",
 			text.Count(len(moves), "partition"), broker, cancelReassignmentCommand(moves, metadata))
 	}
@@ -139,7 +147,7 @@ func LostBrokerAdvice(broker int32, metadata *image.Image) string {
 // Kafka 4.3.1 then waits for a replica that it is both adding and removing, and does not
 // count that replica once it is in sync.
 func FindEndlessReassignments(metadata *image.Image) *finding.Finding {
-	moves := selectPartitions(metadata, func(partition *image.Partition) bool {
+	moves := selectUnsettled(metadata, func(partition *image.Partition) bool {
 		return slices.ContainsFunc(partition.Adding, func(id int32) bool {
 			return slices.Contains(partition.Removing, id)
 		})

@@ -50,11 +50,35 @@ func listed(list []string, conjunction string) string {
 
 // Some lists the first ten texts and counts the others: "a, b and 7 more".
 func Some(list []string) string {
-	const most = 10
-	if len(list) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(list[:most], ", "), len(list)-most)
+	sample := Sample{first: list[:min(len(list), sampleSize)], count: len(list)}
+	return sample.String()
+}
+
+const sampleSize = 10
+
+// Sample is a list for [Some] that keeps only the items that are printed. The zero value is empty.
+type Sample struct {
+	first []string
+	count int
+}
+
+// Add appends an item. It calls item only if the result will be printed.
+func (s *Sample) Add(item func() string) {
+	if s.count < sampleSize {
+		s.first = append(s.first, item())
 	}
-	return strings.Join(list, ", ")
+	s.count++
+}
+
+// Len returns the number of items that were added.
+func (s *Sample) Len() int { return s.count }
+
+// String returns the first items and the number of the others.
+func (s *Sample) String() string {
+	if omitted := s.count - len(s.first); omitted > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(s.first, ", "), omitted)
+	}
+	return strings.Join(s.first, ", ")
 }
 
 // Are is Count with a verb: "1 partition is", "2 partitions are".
