@@ -151,6 +151,17 @@ var shapes = []shape{
 		},
 	},
 	{
+		name:        "wide",
+		description: "300 brokers and about SIZE partitions, many of them under-replicated",
+		size:        400_000,
+		generate:    writeWideCluster,
+		jobs: []job{
+			// With so many replicas out of sync, restarts affect availability.
+			{args: "inspect impact DIR --rolling", exitCode: 1},
+			{args: "doctor DIR", exitCode: 1},
+		},
+	},
+	{
 		name:        "monorepo",
 		description: "Monorepo with SIZE files",
 		size:        100_000,
@@ -241,6 +252,20 @@ func removeCleanShutdownFiles(dir string) error {
 		err = errors.Join(err, os.Remove(file))
 	}
 	return err
+}
+
+// writeWideCluster writes a snapshot with 300 brokers and small topics, followed by a log that
+// leaves about 30% of the partitions under-replicated.
+func writeWideCluster(dir string, partitions int) error {
+	const logBytesPerPartition = 42
+	topics := partitions / 2
+	return simulate.Write(dir, simulate.Options{
+		Size:        int64(partitions) * logBytesPerPartition,
+		SegmentSize: 1 << 30,
+		Seed:        1,
+		Brokers:     300,
+		Tenants:     simulate.Tenants{Topics: topics, ACLs: topics / 2},
+	})
 }
 
 // writePartitions writes a snapshot with the given number of partitions, followed by a 64 MiB log.
