@@ -58,6 +58,7 @@ func checkLimits(p *pass) {
 		}
 	}
 
+	hasOlderBroker := hasBrokerBeforeKafka37(metadata)
 	for resource, configs := range metadata.Configs {
 		for key, value := range configs {
 			if key != impact.MinISR && limitOf(key) == nil || hasNoEffect(resource, key, metadata) {
@@ -65,8 +66,8 @@ func checkLimits(p *pass) {
 			}
 			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
 			assess(stored, assessLimit(stored))
-			if key == impact.MinISR && resource.Type == image.TopicConfig {
-				assess(stored, assessMinISR(stored, metadata.Topics.ByName(resource.Name), metadata))
+			if hasOlderBroker && key == impact.MinISR && resource.Type == image.TopicConfig {
+				assess(stored, assessMinISR(stored, metadata.Topics.ByName(resource.Name)))
 			}
 		}
 	}
@@ -135,16 +136,19 @@ func sentenceOf(clause string) string {
 	return strings.ToUpper(clause[:1]) + clause[1:] + "."
 }
 
-// assessMinISR returns nil unless a topic requires more in-sync replicas than it has replicas.
-// Brokers from Kafka 3.7 on cap the value at the replication factor, so writes succeed there.
-func assessMinISR(stored storedValue, topic *image.Topic, metadata *image.Image) *finding.Finding {
+func hasBrokerBeforeKafka37(metadata *image.Image) bool {
 	const firstLevelOfKafka37 = 15
-	hasOlderBroker := slices.ContainsFunc(slices.Collect(maps.Values(metadata.Brokers)), func(b *image.Broker) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(metadata.Brokers)), func(b *image.Broker) bool {
 		supported, isKnown := b.Features[image.MetadataVersionFeature]
 		return isKnown && supported.Max < firstLevelOfKafka37
 	})
+}
+
+// assessMinISR returns nil unless a topic requires more in-sync replicas than it has replicas.
+// Brokers from Kafka 3.7 on cap the value at the replication factor, so writes succeed there.
+func assessMinISR(stored storedValue, topic *image.Topic) *finding.Finding {
 	required, isNumber := numberOf(&stored.value)
-	if topic == nil || !hasOlderBroker || !isNumber {
+	if topic == nil || !isNumber {
 		return nil
 	}
 
