@@ -1,0 +1,48 @@
+package forecast_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// allocationsOfDiagnosis diagnoses a cluster in which every topic has an under-replicated partition.
+func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
+	state := image.New()
+	for id := range brokers {
+		state.Brokers[id] = &image.Broker{ID: id}
+	}
+	for i := range topics {
+		name := fmt.Sprint("topic", i)
+		replicas := []int32{i % brokers, (i + 1) % brokers, (i + 2) % brokers}
+		state.Topics.Put(metadata.UUID{14: byte(i >> 8), 15: byte(i)}, name, []image.Partition{{
+			Leader: replicas[0], Replicas: replicas, ISR: replicas[:2], Directories: []metadata.UUID{{1}, {1}, {1}},
+		}})
+		state.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{impact.MinISR: "2"}
+	}
+
+	cluster := &collect.Cluster{
+		Version:        collect.Observe(release.Newest()),
+		StoredMetadata: collect.Observe(collect.StoredMetadata{State: &collect.Metadata{Image: state}}),
+	}
+	return testing.AllocsPerRun(1, func() {
+		if len(forecast.Diagnose([]*collect.Cluster{cluster}).Findings) == 0 {
+			t.Fatal("the under-replicated partitions were not reported")
+		}
+	})
+}
+
+func TestDiagnosisAllocatesLittlePerTopic(t *testing.T) {
+	const brokers, topics, limit = 100, 2000, 5
+	added := allocationsOfDiagnosis(t, brokers, 2*topics) - allocationsOfDiagnosis(t, brokers, topics)
+	t.Logf("%.1f allocations per topic", added/topics)
+	if added/topics > limit {
+		t.Errorf("with %d brokers, each topic costs %.1f allocations, want at most %d", brokers, added/topics, limit)
+	}
+}
