@@ -27,10 +27,8 @@ func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
 		state.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{impact.MinISR: "2"}
 	}
 
-	cluster := &collect.Cluster{
-		Version:        collect.Observe(release.Newest()),
-		StoredMetadata: collect.Observe(collect.StoredMetadata{State: &collect.Metadata{Image: state}}),
-	}
+	cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
+	cluster.StoredMetadata = collect.Observe(collect.StoredMetadata{State: &collect.Metadata{Image: state}})
 	return testing.AllocsPerRun(1, func() {
 		if len(forecast.Diagnose([]*collect.Cluster{cluster}).Findings) == 0 {
 			t.Fatal("the under-replicated partitions were not reported")
