@@ -133,9 +133,18 @@ type configReader interface {
 func isBinary(text []byte) bool {
 	control := 0
 	for _, b := range text {
-		if b < '\t' || b > '\r' && b < ' ' && b != 0x1b {
-			control++
-		}
+		control += int(controlBytes[b])
 	}
 	return control*10 > len(text)
 }
+
+// controlBytes is 1 for each byte that text does not contain. A lookup avoids a mispredicted
+// branch at the end of each line of a repository.
+var controlBytes = func() (table [256]uint8) {
+	for b := range byte(' ') {
+		if b < '\t' || b > '\r' && b != 0x1b {
+			table[b] = 1
+		}
+	}
+	return table
+}()

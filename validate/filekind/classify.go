@@ -2,6 +2,7 @@ package filekind
 
 import (
 	"bytes"
+	"encoding/binary"
 	"path"
 	"regexp"
 	"slices"
@@ -167,10 +168,30 @@ func appendLower(buffer, content []byte) []byte {
 	start := len(buffer)
 	buffer = append(buffer, content...)
 	added := buffer[start:]
+
+	// Every byte of a repository passes through here, so 8 bytes are converted at a time.
+	for ; len(added) >= 8; added = added[8:] {
+		binary.LittleEndian.PutUint64(added, lowerWord(binary.LittleEndian.Uint64(added)))
+	}
 	for i, b := range added {
 		if b-'A' <= 'Z'-'A' {
 			added[i] = b + 'a' - 'A'
 		}
 	}
 	return buffer
+}
+
+// lowerWord converts the ASCII letters among 8 bytes to lower case.
+func lowerWord(word uint64) uint64 {
+	const (
+		eachByte = 0x0101010101010101
+		highBits = 0x80 * eachByte
+	)
+
+	// Adding 0x80-n to a 7-bit value sets its high bit if the value is at least n.
+	low := word &^ highBits
+	fromA := low + (0x80-'A')*eachByte
+	afterZ := low + (0x80-'Z'-1)*eachByte
+	isUpper := fromA &^ afterZ &^ word & highBits
+	return word | isUpper>>2 // 0x20 is the difference between the cases
 }

@@ -1,6 +1,9 @@
 package filekind
 
-import "testing"
+import (
+	"bytes"
+	"testing"
+)
 
 var examples = []struct {
 	name, content string
@@ -67,4 +70,22 @@ func FuzzClassify(f *testing.F) {
 			t.Errorf("Classify(%q, %q) = %v with a used buffer, want %v", name, content, got, want)
 		}
 	})
+}
+
+func TestAppendLowerConvertsOnlyASCIILetters(t *testing.T) {
+	for value := range 256 {
+		for _, neighbor := range []byte{0, '@', 'z', 0xff} {
+			for position := range 9 {
+				content := bytes.Repeat([]byte{neighbor}, 9)
+				content[position] = byte(value)
+				want := bytes.Clone(content)
+				if value >= 'A' && value <= 'Z' {
+					want[position] += 'a' - 'A'
+				}
+				if got := appendLower(nil, content); !bytes.Equal(got, want) {
+					t.Fatalf("appendLower(%q) = %q, want %q", content, got, want)
+				}
+			}
+		}
+	}
 }

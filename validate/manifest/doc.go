@@ -168,6 +168,7 @@ type tree struct {
 	resolved  map[string]string   // the values of variables of the environment, each with its reference
 	used      map[*node]bool      // the texts in ConfigMaps that a container was found to read
 	resources []resource          // those of all Kubernetes manifests
+	services  []resource          // the Services among resources, which every container searches
 }
 
 // Read finds the Kafka nodes of files that lie together: a resource may refer to one of another file, and a Compose file is

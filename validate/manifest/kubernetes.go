@@ -32,6 +32,9 @@ func (t *tree) collect(r *Result) {
 		}
 		for _, n := range all {
 			t.resources = append(t.resources, resource{t, n, r})
+			if n.text("kind") == "Service" {
+				t.services = append(t.services, resource{t, n, r})
+			}
 		}
 	}
 }
@@ -205,10 +208,7 @@ func (p pod) links(c *container) {
 	if p.spec.text("enableServiceLinks") == "false" {
 		return
 	}
-	for _, service := range p.resources {
-		if service.text("kind") != "Service" {
-			continue
-		}
+	for _, service := range p.services {
 		name := service.name()
 		if path.Dir(service.File) != path.Dir(p.File) || !service.is("Service", name, p.namespace()) ||
 			service.text("spec", "clusterIP") == "None" || service.text("spec", "type") == "ExternalName" {
