@@ -1,6 +1,7 @@
 package fsx
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -45,12 +46,31 @@ const MaxRead = 16 << 20
 
 // ReadFile implements FS. It reads what Open opens.
 func (o OS) ReadFile(name string) ([]byte, error) {
-	file, _, err := o.openRegular(name)
+	file, info, _, err := o.openDescribed(name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	return ReadAll(file, name)
+	return readSized(file, info.Size(), name)
+}
+
+// readSized reads a file that probably has the given size. If it does, a single read is
+// enough, which matters for the thousands of small files of a broker.
+func readSized(in io.Reader, size int64, name string) ([]byte, error) {
+	if size <= 0 || size > MaxRead {
+		return ReadAll(in, name) // files in /proc have content, but no size
+	}
+
+	// The extra byte reveals a file that has grown.
+	data := make([]byte, size+1)
+	n, err := in.Read(data)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	if int64(n) == size {
+		return data[:n], nil
+	}
+	return ReadAll(io.MultiReader(bytes.NewReader(data[:n]), in), name)
 }
 
 // ReadAll reads a file, or a stream, of which nobody knows the size.
@@ -74,9 +94,15 @@ func (o OS) Open(name string) (io.ReadCloser, error) {
 }
 
 func (o OS) openRegular(name string) (*os.File, OS, error) {
+	file, _, as, err := o.openDescribed(name)
+	return file, as, err
+}
+
+// openDescribed is like openRegular, and also returns the description of the file.
+func (o OS) openDescribed(name string) (*os.File, fs.FileInfo, OS, error) {
 	file, as, err := o.openAs(name, os.O_RDONLY|noWait, 0)
 	if err != nil {
-		return nil, as, err
+		return nil, nil, as, err
 	}
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
@@ -84,12 +110,12 @@ func (o OS) openRegular(name string) (*os.File, OS, error) {
 	}
 	if err != nil {
 		_ = file.Close() // nothing was read
-		return nil, as, err
+		return nil, nil, as, err
 	}
 	if !info.IsDir() {
 		notifyRead(name)
 	}
-	return file, as, nil
+	return file, info, as, nil
 }
 
 func (o OS) open(name string, flag int, perm fs.FileMode) (*os.File, error) {

@@ -24,6 +24,9 @@ func (f *File) SeekEpoch(epoch int32) (int64, error) {
 // as fast as asking an index, and needs none that can be believed; nothing is decoded.
 func (f *File) seek(before func(place) bool) (int64, error) {
 	s := f.scan(0, probe)
+	if s.end <= nearby {
+		return 0, s.err // every batch is near the start, so nothing has to be read
+	}
 	if first := s.right(0); first == nil || !before(*first) {
 		return 0, s.err
 	}
