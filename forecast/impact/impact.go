@@ -306,10 +306,16 @@ func (s *situation) of(topic string, p *image.Partition) Partition {
 	return out
 }
 
+// selectTopic provides the configurations of a topic, so that setting need not look them up.
+func (s *situation) selectTopic(name string, configs map[string]string) {
+	s.topic = name
+	s.own = configs
+}
+
 // setting returns a configuration of a topic: its own, or else the default of the node that applies it, or of all nodes.
 func (s *situation) setting(topic, key, kafkas string, node int32) string {
 	if topic != s.topic {
-		s.topic, s.own = topic, s.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}]
+		s.selectTopic(topic, s.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
 	}
 	if value, ok := s.own[key]; ok {
 		return value

@@ -35,6 +35,9 @@ type nodeOutlook struct {
 type degradedPartition struct {
 	topic *image.Topic
 	id    int32
+	// configs are those of the topic. They are kept because degraded partitions are visited
+	// by node, which would otherwise cost a lookup among all topics for each visit.
+	configs map[string]string
 
 	effect    Effect // after the restarts so far
 	isAlready bool   // the partition counts for [outlook.already]
@@ -59,6 +62,7 @@ func (c *Cluster) outlook() *outlook {
 		}
 
 		degraded := &degradedPartition{topic: topic, id: p.ID, afterStop: make([]Effect, len(p.Replicas))}
+		degraded.configs = c.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
 		for _, id := range p.Replicas {
 			if node := o.nodes[id]; node != nil {
 				node.degraded = append(node.degraded, degraded)
@@ -82,6 +86,7 @@ func (o *outlook) restart(node int32) {
 // evaluate updates a degraded partition and the counts that include it.
 func (o *outlook) evaluate(degraded *degradedPartition) {
 	p, _ := degraded.topic.Partition(degraded.id)
+	o.probe.selectTopic(degraded.topic.Name, degraded.configs)
 	effectWithout := func(down []int32) Effect {
 		o.probe.Down = down
 		return o.probe.of(degraded.topic.Name, &p).Effect
@@ -140,6 +145,7 @@ func (o *outlook) without(id int32) *Report {
 			s.Already-- // add counts the partition again, unless the stop makes it worse
 		}
 		p, _ := degraded.topic.Partition(degraded.id)
+		s.selectTopic(degraded.topic.Name, degraded.configs)
 		s.add(degraded.topic.Name, &p, degraded.effect)
 	}
 	return s.report()
