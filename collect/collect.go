@@ -81,7 +81,7 @@ func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log)
 	if request.SkipUnchangedReplicas {
 		// The metadata decides which replicas are read, so it comes first.
 		log = collectMetadataLog(node, request)
-		node.Directories = collectDirectories(node, request.Kinds, metadataForSkipping(node))
+		node.Directories = collectDirectories(node, request.Kinds, metadataForSkipping(node, request.Time))
 		if log != nil && node.MetadataLog.Known() {
 			facts := node.MetadataLog.Value
 			node.MetadataLog = gather(func() (*MetadataLog, error) {

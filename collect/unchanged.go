@@ -24,10 +24,11 @@ import (
 type brokerMetadata struct {
 	nodeID int32
 	state  *image.Image
+	now    time.Time // when the metadata was read
 }
 
 // metadataForSkipping returns nil if all replicas of a node must be read.
-func metadataForSkipping(node *Node) *brokerMetadata {
+func metadataForSkipping(node *Node, now time.Time) *brokerMetadata {
 	settings := node.Settings()
 
 	// A controller's log can become the cluster's metadata, so it is compared with every replica.
@@ -45,7 +46,7 @@ func metadataForSkipping(node *Node) *brokerMetadata {
 			return nil
 		}
 	}
-	return &brokerMetadata{nodeID: settings.NodeID, state: log.State.Image}
+	return &brokerMetadata{nodeID: settings.NodeID, state: log.State.Image, now: now}
 }
 
 // isUnchangedSinceShutdown reports whether a log directory is as the broker left it at a
@@ -61,7 +62,7 @@ func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirE
 	}
 
 	// If the clock has been set back, later changes can have earlier timestamps.
-	if shutdown.time.After(time.Now()) {
+	if shutdown.time.After(m.now) {
 		return false
 	}
 

@@ -87,6 +87,7 @@ func collectBroker(t *testing.T, broker *simulate.Broker, skipUnchanged bool) (*
 	cluster := Collect(Request{
 		Kinds:                 KindDirectories | KindReplicas | KindMetadataLog,
 		Nodes:                 []NodeRequest{{Config: Observe(settings)}},
+		Time:                  time.Now(),
 		SkipUnchangedReplicas: skipUnchanged,
 	})
 	return cluster.Nodes[0], disk.opened

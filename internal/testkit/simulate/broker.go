@@ -52,7 +52,7 @@ func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
 
 	result := &Broker{
 		ConfigFile: filepath.Join(out, "server.properties"),
-		ClusterID:  cmp.Or(opts.ClusterID, clusterid.ID(c.uuid()).String()),
+		ClusterID:  cmp.Or(opts.ClusterID, c.uuid().String()),
 	}
 	for disk := range c.brokers[0].disks {
 		result.LogDirs = append(result.LogDirs, logDir(disk))
@@ -88,7 +88,7 @@ func (c *cluster) writeDisk(result *Broker, disk int, opts BrokerOptions) error 
 				continue
 			}
 			replica := filepath.Join(dir, fmt.Sprintf("%s-%d", t.name, number))
-			if err := writeReplica(replica, clusterid.ID(t.id), opts.Segments); err != nil {
+			if err := writeReplica(replica, t.id, opts.Segments); err != nil {
 				return err
 			}
 			result.Replicas = append(result.Replicas, replica)
