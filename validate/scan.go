@@ -64,7 +64,8 @@ func scanAll(fsys fsx.FS, candidates []string) []*inputFile {
 // Kafka, so it reuses its buffers.
 type scanner struct {
 	fsys       fsx.FS
-	buffer     bytes.Buffer
+	small      [64 << 10]byte // holds nearly all files
+	buffer     bytes.Buffer   // holds the others
 	classifier filekind.Classifier
 }
 
@@ -119,8 +120,22 @@ func containsAny(content []byte, words []string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return bytes.Contains(content, []byte(word)) })
 }
 
+// smallFileReader is a file system with a shortcut for small files, such as [fsx.OS].
+type smallFileReader interface {
+	TryReadSmall(name string, buffer []byte) (content []byte, ok bool)
+}
+
 // peek returns the start of a text file. The result is valid until the next call.
 func (s *scanner) peek(name string, limit int64) ([]byte, error) {
+	if disk, hasShortcut := s.fsys.(smallFileReader); hasShortcut {
+		if content, ok := disk.TryReadSmall(name, s.small[:]); ok {
+			if isBinary(content[:min(len(content), sniffSize)]) {
+				return nil, errNotText
+			}
+			return content, nil
+		}
+	}
+
 	file, err := s.fsys.Open(name)
 	if err != nil {
 		return nil, err

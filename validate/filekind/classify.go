@@ -87,7 +87,7 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 			return Template
 		}
 	}
-	if !hasLine(c.lower, setsKey()) && !hasLine(c.lower, installsChart()) {
+	if !setsNodeKey(c.lower) && !installsKafkaChart(c.lower) {
 		return nil
 	}
 	if kind == Config && bytes.HasPrefix(content, []byte("#!")) {
@@ -119,16 +119,17 @@ func classifyYAML(name string, lower []byte) *Kind {
 	isValues := strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
 	isResource := bytes.HasPrefix(lower, []byte("apiversion:")) || contains(lower, "\napiversion:")
 	isTemplate := contains(lower, "{{") || contains(lower, "{%")
+	isOperatorResource := contains(lower, "kind:") && hasLine(lower, operatorKind())
 	switch {
-	case hasLine(lower, operatorKind()) && isTemplate:
+	case isOperatorResource && isTemplate:
 		return Template
-	case hasLine(lower, operatorKind()):
+	case isOperatorResource:
 		return Operator
-	case hasLine(lower, installsChart()):
+	case installsKafkaChart(lower):
 		return HelmValues
 	case isValues && !isResource && contains(lower, "kafka:") && chartSection().Match(lower):
 		return HelmValues
-	case !hasLine(lower, setsKey()) && !(isTemplate && hasLine(lower, kafkaImage())):
+	case !setsNodeKey(lower) && !(isTemplate && hasLine(lower, kafkaImage())):
 		return nil
 	case isValues && !isResource:
 		return HelmValues
@@ -138,6 +139,23 @@ func classifyYAML(name string, lower []byte) *Kind {
 		return Template
 	}
 	return YAML
+}
+
+// setsKeyWords spare the regular expression for the many files of Kafka's clients. Every match
+// of setsKey contains one of them.
+var setsKeyWords = []string{
+	"roles", "quorum", "kraft", "kafka-storage", "kafka-server-start", "kafkanodepool", "apache-kafka",
+	"kafka_controller",
+}
+
+func setsNodeKey(lower []byte) bool {
+	hasWord := slices.ContainsFunc(setsKeyWords, func(word string) bool { return contains(lower, word) })
+	return hasWord && hasLine(lower, setsKey())
+}
+
+func installsKafkaChart(lower []byte) bool {
+	hasWord := contains(lower, "chart") || contains(lower, "helm")
+	return hasWord && hasLine(lower, installsChart())
 }
 
 // lineWords are a quick filter: every match of a line pattern contains one of them.

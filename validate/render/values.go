@@ -1,6 +1,7 @@
 package render
 
 import (
+	"bytes"
 	"path"
 	"strings"
 
@@ -21,7 +22,16 @@ var (
 func IsKafkaValues(name string, data []byte) bool {
 	name = strings.ToLower(name)
 	hasKafkaName := strings.Contains(path.Base(name), "kafka") || strings.Contains(path.Base(path.Dir(name)), "kafka")
-	if !hasKafkaName && !strings.Contains(path.Base(name), "values") || otherFormatKey().Match(data) {
+	if !hasKafkaName && !strings.Contains(path.Base(name), "values") {
+		return false
+	}
+
+	// Without Kafka in its name, a file counts only if it has one of these two keys.
+	if !hasKafkaName && !bytes.Contains(data, []byte("kraft")) && !bytes.Contains(data, []byte("controller")) {
+		return false
+	}
+
+	if otherFormatKey().Match(data) {
 		return false
 	}
 
