@@ -3,6 +3,7 @@ package image
 import (
 	"hash/maphash"
 	"slices"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -107,6 +108,9 @@ type lists struct {
 	dirs numbered[metadata.UUID]
 	rare numbered[uint32]
 	room []partition // memory for new partitions; see [lists.more]
+
+	// unsettled caches [Topics.findUnsettled]. It is here because each topic can reach its lists.
+	unsettled atomic.Pointer[[][]unsettledPartition]
 }
 
 // seed is another one in each process, so that no log can be made whose lists all have the same place.

@@ -136,6 +136,7 @@ func (b *Builder) partitionChange(r *metadata.PartitionChangeRecord) {
 
 // merge follows org.apache.kafka.metadata.PartitionRegistration.merge.
 func (l *lists) merge(p *partition, r *metadata.PartitionChangeRecord) {
+	l.forgetUnsettled()
 	if r.Isr != nil {
 		p.isr = l.ids.of(r.Isr)
 	}
@@ -175,6 +176,7 @@ func (b *Builder) clearELR(r *metadata.ClearElrRecord) {
 }
 
 func (t *Topic) clearELR() {
+	t.lists.forgetUnsettled()
 	for _, id := range t.IDs() {
 		p := t.find(id)
 		if rare := t.lists.rareOf(p.rare, nil, nil, []int32{}, []int32{}); rare != p.rare {

@@ -98,13 +98,57 @@ func (t *Topics) All() iter.Seq2[*Topic, Partition] {
 // replica outside the ISR, or are being reassigned. It skips the others at almost no cost.
 func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
 	return func(yield func(*Topic, Partition) bool) {
-		for _, topic := range t.inOrder() {
-			for id, p := range topic.stored {
-				if topic.lists.isUnsettled(p) && !yield(topic, topic.lists.view(id, p)) {
+		for _, chunk := range t.findUnsettled() {
+			for _, found := range chunk {
+				if !yield(found.topic, t.lists.view(found.id, &found.state)) {
 					return
 				}
 			}
 		}
+	}
+}
+
+// unsettledPartition is a copy of a partition that [Topics.Unsettled] yields.
+type unsettledPartition struct {
+	topic *Topic
+	id    int32
+	state partition
+}
+
+// findUnsettled caches its result until a topic or a partition changes, because a diagnosis
+// would otherwise search all partitions many times. The result is in chunks, because growing
+// a single slice costs more than the search.
+func (t *Topics) findUnsettled() [][]unsettledPartition {
+	if len(t.byName) == 0 {
+		return nil
+	}
+	if cached := t.lists.unsettled.Load(); cached != nil {
+		return *cached
+	}
+
+	const chunkSize = 512
+	var found [][]unsettledPartition
+	for _, topic := range t.inOrder() {
+		for id, p := range topic.stored {
+			if !t.lists.isUnsettled(p) {
+				continue
+			}
+			if len(found) == 0 || len(found[len(found)-1]) == chunkSize {
+				found = append(found, make([]unsettledPartition, 0, chunkSize))
+			}
+			last := &found[len(found)-1]
+			*last = append(*last, unsettledPartition{topic: topic, id: id, state: *p})
+		}
+	}
+	t.lists.unsettled.Store(&found)
+	return found
+}
+
+// forgetUnsettled must be called whenever a topic or a partition changes.
+func (l *lists) forgetUnsettled() {
+	// An atomic load is much cheaper than a store, and this runs for nearly every record.
+	if l.unsettled.Load() != nil {
+		l.unsettled.Store(nil)
 	}
 }
 
@@ -152,6 +196,7 @@ func (t *Topics) Partitions() int {
 
 func (t *Topics) add(id metadata.UUID, name string) {
 	t.made++
+	t.lists.forgetUnsettled()
 	t.sorted.Store(nil)
 	topic := &Topic{ID: id, Name: name, lists: t.lists}
 	if n := len(t.free) - 1; n >= 0 {
@@ -188,6 +233,7 @@ func (t *Topics) remove(topic *Topic) {
 		t.free = append(t.free, topic.dense[:0])
 		topic.dense = nil
 	}
+	t.lists.forgetUnsettled()
 	t.sorted.Store(nil)
 	delete(t.byID, topic.ID)
 	if t.byName[topic.Name] == topic {
@@ -255,6 +301,7 @@ func (t *Topic) find(id int32) *partition {
 
 // put returns the memory for a partition, new or not.
 func (t *Topic) put(id int32) *partition {
+	t.lists.forgetUnsettled()
 	if p := t.find(id); p != nil {
 		return p
 	}
@@ -371,6 +418,7 @@ func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) 
 
 // take takes over the partitions of a share's topics.
 func (t *Topics) take(s *share) {
+	t.lists.forgetUnsettled()
 	for id, topic := range t.byID {
 		if applied := s.img.Topics.byID[id]; s.has(id) {
 			topic.dense, topic.sparse = applied.dense, applied.sparse

@@ -92,3 +92,36 @@ func TestPlacedEvaluatesEachPlacementOnce(t *testing.T) {
 		t.Errorf("got %d calls and %d partitions, want 6 calls and 100 partitions", calls, yielded)
 	}
 }
+
+func TestUnsettledSearchesOnlyAfterAChange(t *testing.T) {
+	both := []int32{1, 2}
+	state := New()
+	check := func(want ...string) {
+		t.Helper()
+		var got []string
+		for topic, p := range state.Topics.Unsettled() {
+			got = append(got, fmt.Sprintf("%s-%d %v", topic.Name, p.ID, p.ELR))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got partitions %q, want %q", got, want)
+		}
+	}
+
+	state.Topics.Put(metadata.UUID{15: 1}, "a", []Partition{{Leader: 1, Replicas: both, ISR: both}})
+	check()
+	state.Topics.Put(metadata.UUID{15: 2}, "b", []Partition{{Leader: NoLeader, Replicas: both, ELR: both}})
+	check("b-0 [1 2]")
+	if allocations := testing.AllocsPerRun(3, func() { state.Topics.findUnsettled() }); allocations > 0 {
+		t.Errorf("a repeated search made %v allocations, want 0", allocations)
+	}
+
+	a, b := state.Topics.ByName("a"), state.Topics.ByName("b")
+	b.clearELR()
+	check("b-0 []")
+	a.lists.merge(a.find(0), &metadata.PartitionChangeRecord{Leader: keepLeader, Isr: []int32{1}})
+	check("a-0 []", "b-0 []")
+	a.put(1).leader = NoLeader
+	check("a-0 []", "a-1 []", "b-0 []")
+	state.Topics.remove(a)
+	check("b-0 []")
+}
