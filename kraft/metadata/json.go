@@ -106,7 +106,37 @@ func Plain(value []byte) bool {
 	if !s.known || version > s.latest {
 		return false
 	}
-	b := value[3:]
+	if value[1] == partitionKey && isPlainPartition(value) {
+		return true
+	}
+	return s.fits(value[3:], version)
+}
+
+// isPlainPartition is a shortcut for a PartitionRecord of a known version without tagged
+// fields, which nearly all records of a large snapshot are. It may reject a plain record.
+func isPlainPartition(value []byte) bool {
+	// The lists are the replicas, the ISR, and the replicas that are being removed and added.
+	at := aboutAt
+	for range 4 {
+		if at >= len(value) || value[at] == 0 || value[at] >= 0x80 {
+			return false
+		}
+		at += 1 + 4*int(value[at]-1)
+	}
+
+	at += 3 * 4 // the leader, the leader epoch and the partition epoch
+
+	if hasDirectories := value[2] >= 1; hasDirectories {
+		if at >= len(value) || value[at] == 0 || value[at] >= 0x80 {
+			return false
+		}
+		at += 1 + 16*int(value[at]-1)
+	}
+	return at == len(value)-1 && value[at] == 0
+}
+
+// fits reports whether b is exactly the fields and the tagged fields of a version.
+func (s *shape) fits(b []byte, version byte) bool {
 	for _, p := range s.fields {
 		if p.since > version {
 			continue
