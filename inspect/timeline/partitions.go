@@ -150,6 +150,11 @@ func appendWithout[T comparable](list, a, b []T) []T {
 
 // leader shows a change of leader. It is unclean when the new one was neither in sync nor eligible.
 func (o *observer) leader(topic *image.Topic, old, p *image.Partition) {
+	// Clean elections are frequent, so their words are built only if they will be shown.
+	if p.Leader >= 0 && !o.wants(LeaderMoved) && !unclean(old, p) {
+		return
+	}
+
 	nodes, to := []int32{old.Leader, p.Leader}, "to broker "+strconv.Itoa(int(p.Leader))
 	from := "from none"
 	if old.Leader >= 0 {
