@@ -3,12 +3,17 @@ package cli
 import (
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 	"time"
 )
 
 // softMemoryLimit, in bytes, leaves room within 256 MiB for the pages of the executable and for
 // what is allocated while the garbage collector runs.
 const softMemoryLimit = 208 << 20
+
+// collectsLessOften keeps a log that is opened after [App.CollectLessOften] from lowering the
+// garbage collection target. Like that target, it belongs to the process.
+var collectsLessOften atomic.Bool
 
 // LimitMemory makes the garbage collector keep the process within 256 MiB, for as long as the
 // live data allows that. It has no effect if GOMEMLIMIT is set, or if the command does not own
@@ -42,10 +47,10 @@ func (app *App) LimitMemory() (stop func()) {
 
 // CollectLessOften is [App.LimitMemory] for a command in which frequent garbage collections
 // would free little, because it keeps most of what it allocates or has a small heap. Most
-// collections are skipped until the heap nears the limit. Call it after opening the log, which
-// sets a lower garbage collection target.
+// collections are skipped until the heap nears the limit.
 func (app *App) CollectLessOften() (stop func()) {
 	if app.controlsMemory() {
+		collectsLessOften.Store(true)
 		debug.SetGCPercent(300)
 	}
 	return app.LimitMemory()

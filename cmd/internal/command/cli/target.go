@@ -337,7 +337,9 @@ func openSource(app *App, path, what string) (*source.Source, error) {
 	}
 
 	if app.GivesWay {
-		debug.SetGCPercent(40) // the state of a million partitions fits twice in 256 MiB then
+		if !collectsLessOften.Load() {
+			debug.SetGCPercent(40) // the state of a million partitions fits twice in 256 MiB then
+		}
 		time.AfterFunc(longWork, lowerPriority)
 	}
 

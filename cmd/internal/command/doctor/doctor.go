@@ -127,6 +127,7 @@ func (o *options) run(app *cli.App, args []string) error {
 		combined = append(combined, cluster)
 	}
 
+	defer app.CollectLessOften()() // most allocations are the metadata, which stays in use
 	app.EndInTime()
 	survey := collect.NewSurvey(request)
 	preferLiveMetadata(app, survey.Clusters)
