@@ -111,25 +111,13 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 
 	// Verifying a log reads all of its segments. That is avoided if the files that Kafka
 	// loads are intact.
-	verified := &verify.Report{Valid: true}
-	isFatal := false
-	if !verifyAllSegments && smallFilesAreValid {
-		result.State = loadIntactState(log)
-	}
-	if result.State == nil {
-		verified = verify.Log(log)
-		startup, err := verify.Forecast(log, verified.Files)
-		if err != nil {
+	isLoaded := !verifyAllSegments && smallFilesAreValid && result.loadIntact(node, log)
+	if !isLoaded {
+		if err := result.verifyAndLoad(node, log); err != nil {
 			return nil, err
 		}
-		result.State = &Metadata{cmp.Or(startup.State, image.New())}
-		result.EndOffset = startup.End
-		isFatal = startup.Stops != ""
 	}
 
-	if err := result.addLoadProblems(node, log, verified, isFatal); err != nil {
-		return nil, err
-	}
 	if err := result.addDeletedTopics(log, node.Directories); err != nil {
 		return nil, err
 	}
@@ -187,30 +175,56 @@ func lastEpochStart(log *metalog.Log) int64 {
 	return epochs[len(epochs)-1].Offset
 }
 
-// loadIntactState returns the state at the end of a log, or nil if loading it reveals
-// any problem.
-func loadIntactState(log *metalog.Log) *Metadata {
-	isCorrupt := false
-	state, err := image.Load(log, image.End, func(*metalog.Damage) { isCorrupt = true })
-	if err != nil || isCorrupt {
-		return nil
+// loadIntact sets State and the load problems without verifying the log. It returns false
+// and changes nothing if loading the log reveals corruption or fails.
+func (l *MetadataLog) loadIntact(node *Node, log *metalog.Log) bool {
+	report, state, err := preflight.CheckAndLoad(log, preflightOptions(node, &verify.Report{Valid: true}))
+	if err != nil {
+		return false
 	}
-	return &Metadata{state}
+	if state == nil {
+		isCorrupt := false
+		state, err = image.Load(log, image.End, func(*metalog.Damage) { isCorrupt = true })
+		if err != nil || isCorrupt {
+			return false
+		}
+	}
+
+	l.State = &Metadata{state}
+	l.addLoadProblems(node, report, false)
+	return true
 }
 
-// addLoadProblems sets Failures, Corruption and SnapshotConfigs for the node's Kafka version.
-// corruptionIsFatal says whether Kafka will exit because of the corruption in verified.
-func (l *MetadataLog) addLoadProblems(node *Node, log *metalog.Log, verified *verify.Report, corruptionIsFatal bool) error {
-	report, err := preflight.Check(log, preflight.Options{
-		Release:      node.Settings().Release,
-		Config:       node.Config.Value.Verdict,
-		Verified:     verified,
-		LogFilesOnly: true,
-	})
+// verifyAndLoad sets State, EndOffset and the load problems of a log that may be corrupt.
+func (l *MetadataLog) verifyAndLoad(node *Node, log *metalog.Log) error {
+	verified := verify.Log(log)
+	startup, err := verify.Forecast(log, verified.Files)
+	if err != nil {
+		return err
+	}
+	report, err := preflight.Check(log, preflightOptions(node, verified))
 	if err != nil {
 		return err
 	}
 
+	l.State = &Metadata{cmp.Or(startup.State, image.New())}
+	l.EndOffset = startup.End
+	l.addLoadProblems(node, report, startup.Stops != "")
+	return nil
+}
+
+func preflightOptions(node *Node, verified *verify.Report) preflight.Options {
+	return preflight.Options{
+		Release:      node.Settings().Release,
+		Config:       node.Config.Value.Verdict,
+		Verified:     verified,
+		LogFilesOnly: true,
+	}
+}
+
+// addLoadProblems sets Failures, Corruption and SnapshotConfigs for the node's Kafka version.
+// corruptionIsFatal says whether Kafka will exit because of the corruption in report.
+func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corruptionIsFatal bool) {
 	l.SnapshotConfigs = config.Dynamic{
 		Default: report.SnapshotConfigs(""),
 		Broker:  report.SnapshotConfigs(strconv.Itoa(int(node.Settings().NodeID))),
@@ -228,7 +242,6 @@ func (l *MetadataLog) addLoadProblems(node *Node, log *metalog.Log, verified *ve
 			l.Failures = append(l.Failures, LoadFailure{Finding: f, KafkaMessage: cmp.Or(found.Log...), Corrupt: isCorrupt})
 		}
 	}
-	return nil
 }
 
 // UnknownTopicIDs returns the IDs of the topics that have a replica in one of the

@@ -28,6 +28,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -55,10 +56,16 @@ type checker struct {
 	quorum      *metalog.Quorum
 	newerQuorum bool
 	loaded      *scan // what the release loads of the snapshot and the log
+
+	builder *image.Builder // also gets the records that are loaded; nil except in [CheckAndLoad]
 }
 
 // Check finds out whether a release can load the log directory that a metadata log lies in. The error is one of reading.
 func Check(log *metalog.Log, opts Options) (*Report, error) {
+	return newChecker(log, opts).check(opts)
+}
+
+func newChecker(log *metalog.Log, opts Options) *checker {
 	c := &checker{log: log, rel: opts.Release, node: &config.Node{}, Report: &Report{
 		Version: 1, Directory: log.LogDir().Path, Release: opts.Release.String(), Observed: opts.Release.Observed(),
 		Features: []Feature{}, Findings: []Finding{}, Files: []FileUse{}, Steps: []Step{}, Raises: []Raise{},
@@ -66,6 +73,10 @@ func Check(log *metalog.Log, opts Options) (*Report, error) {
 	if i := slices.IndexFunc(log.Snapshots, isZero); i >= 0 {
 		c.zero = log.Snapshots[i]
 	}
+	return c
+}
+
+func (c *checker) check(opts Options) (*Report, error) {
 	c.configuration(opts.Config)
 	c.loaded = c.newScan()
 	for _, step := range []func() error{c.metaProperties, c.records, func() error { return c.damage(opts.Verified) }} {
@@ -130,16 +141,18 @@ func (c *checker) records() error {
 	}); err != nil {
 		return err
 	}
-	v, s, whole := c.view(), c.loaded, wholeLog
-	whole.Skip = s.plain
-	for r, err := range v.Records(whole) {
+	v, s := c.view(), c.loaded
+	for r, err := range v.Records(c.spanToScan()) {
 		switch {
+		case err == nil:
+			s.record(r)
+			if c.builder != nil {
+				c.builder.Apply(r)
+			}
 		case errors.As(err, new(*metalog.Damage)):
 			s.damaged = true
-		case err != nil:
-			return err
 		default:
-			s.record(r)
+			return err
 		}
 	}
 	if !slices.ContainsFunc(v.Snapshots, isZero) {

@@ -32,6 +32,10 @@ type scan struct {
 	controllers, brokers map[int32]int16
 	voters               []int32 // those that the log names
 
+	// The highest versions that the release reads. They are looked up once, because nearly
+	// all records have one of these two types.
+	partitionVersion, partitionChangeVersion int16
+
 	records  int64
 	end      int64
 	base     int64
@@ -47,16 +51,42 @@ type scan struct {
 }
 
 func (c *checker) newScan() *scan {
-	return &scan{rel: c.rel, unstable: c.node.UnstableFeatureVersions, levels: map[string]int16{}, controllers: map[int32]int16{}, brokers: map[int32]int16{}}
+	return &scan{
+		rel:                    c.rel,
+		unstable:               c.node.UnstableFeatureVersions,
+		levels:                 map[string]int16{},
+		controllers:            map[int32]int16{},
+		brokers:                map[int32]int16{},
+		partitionVersion:       highestVersion(&metadata.PartitionRecord{}, c.rel),
+		partitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, c.rel),
+	}
+}
+
+// highestVersion returns -1 if the release does not support the record's type.
+func highestVersion(record metadata.Record, rel release.Release) int16 {
+	t, _ := metadata.TypeOf(record.APIKey())
+	if highest, ok := t.HighestIn(rel); ok {
+		return highest
+	}
+	return -1
+}
+
+// isSupportedPartition reports whether value has the header of a PartitionRecord or
+// PartitionChangeRecord in a version that the release reads.
+func (s *scan) isSupportedPartition(value []byte) bool {
+	if _, _, ok := metadata.PartitionOf(value); !ok {
+		return false
+	}
+	key, version := int16(value[1]), int16(value[2])
+	if key == new(metadata.PartitionRecord).APIKey() {
+		return version <= s.partitionVersion
+	}
+	return version <= s.partitionChangeVersion
 }
 
 // plain passes over partitions in versions that the release reads, which are most of a log.
 func (s *scan) plain(value []byte) bool {
-	if !metadata.OfPartition(value) {
-		return false
-	}
-	t, _ := metadata.TypeOf(int16(value[1]))
-	if highest, ok := t.HighestIn(s.rel); !ok || int16(value[2]) > highest {
+	if !s.isSupportedPartition(value) || !metadata.Plain(value) {
 		return false
 	}
 	s.records++
@@ -74,11 +104,11 @@ func (s *scan) record(r *metalog.Record) {
 	if r.Control != nil {
 		s.control(r)
 	}
-	if r.Record == nil {
+	if r.Record == nil && !r.Encoded {
 		return
 	}
 	s.records++
-	if !s.decodable(r) {
+	if s.isSupportedPartition(r.Value) || !s.decodable(r) {
 		return
 	}
 	switch rec := r.Record.(type) {

@@ -96,6 +96,7 @@ func check(t *testing.T, fsys fs.FS, dir, version string, change ...func(*prefli
 	if err != nil {
 		t.Fatal(err)
 	}
+	compareWithSinglePass(t, log, opts, r)
 	return r
 }
 
