@@ -55,6 +55,9 @@ func metadataForSkipping(node *Node, now time.Time) *brokerMetadata {
 // A single changed partition rules out the whole log directory, because whoever has copied
 // or repaired that partition may have edited others.
 func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirEntry) bool {
+	// With a newer epoch in the file, the metadata is outdated. With an older epoch, the log
+	// directory may have missed a run of the broker, as a restored volume snapshot has. Topics
+	// may have been recreated since, so the metadata does not tell the replicas' topic IDs.
 	shutdown, ok := readCleanShutdown(files)
 	registration := m.state.Brokers[m.nodeID]
 	if !ok || registration == nil || registration.Epoch != shutdown.brokerEpoch {
@@ -82,6 +85,10 @@ func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirE
 	return true
 }
 
+// maxShutdownFileDelay is a generous bound on the time between Kafka's last write of the
+// [recoveryPointFile] and its write of the [cleanShutdownFile], which follows directly.
+const maxShutdownFileDelay = 5 * time.Minute
+
 // cleanShutdown describes a [cleanShutdownFile].
 type cleanShutdown struct {
 	time        time.Time
@@ -104,6 +111,13 @@ func readCleanShutdown(files fs.FS) (cleanShutdown, bool) {
 		BrokerEpoch *int64 `json:"brokerEpoch"`
 	}
 	if err := json.Unmarshal(data, &content); err != nil || content.BrokerEpoch == nil {
+		return cleanShutdown{}, false
+	}
+
+	// A copy made with "rsync -a old/* new" lacks the hidden file. If an operator copies it
+	// afterwards, it is newer than all partitions, but its time is not that of the shutdown.
+	checkpoint, err := fs.Stat(files, recoveryPointFile)
+	if err != nil || info.ModTime().Sub(checkpoint.ModTime()) > maxShutdownFileDelay {
 		return cleanShutdown{}, false
 	}
 
@@ -131,9 +145,11 @@ func (m *brokerMetadata) inferReplica(parsed partitionDirectory, checkpoints map
 		return nil
 	}
 
+	// Eligible leader replicas do not count. Kafka prefers this broker to them if it is the
+	// last one in the ISR, and may elect it first if the ISR is empty.
 	isOtherBroker := func(id int32) bool { return id != m.nodeID }
-	if !slices.ContainsFunc(partition.Candidates(), isOtherBroker) {
-		return nil // no other broker can be elected leader
+	if !slices.ContainsFunc(partition.ISR, isOtherBroker) {
+		return nil
 	}
 
 	return &Replica{

@@ -166,6 +166,13 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 		"marker of another run of the broker": func(replica string) error {
 			return os.WriteFile(marker(replica), []byte(`{"version":0,"brokerEpoch":999999}`), 0o600)
 		},
+		"marker of an earlier run of the broker": func(replica string) error {
+			return os.WriteFile(marker(replica), []byte(`{"version":0,"brokerEpoch":0}`), 0o600)
+		},
+		"marker copied long after the shutdown": func(replica string) error {
+			past := time.Now().Add(-time.Hour)
+			return os.Chtimes(filepath.Join(filepath.Dir(replica), recoveryPointFile), past, past)
+		},
 		"clock set back": func(replica string) error {
 			future := time.Now().Add(time.Hour)
 			return os.Chtimes(marker(replica), future, future)
@@ -204,24 +211,31 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 	checkpoints := node.Directories[0].Contents.Value.Checkpoints
 
 	for _, test := range []struct {
-		isr      []int32
+		isr, elr []int32
 		wantRead bool
-	}{{[]int32{0}, true}, {[]int32{0, 1}, false}, {[]int32{1}, false}} {
-		own := brokerMetadata{nodeID: 0, state: stateWithISR(t, replica, test.isr)}
+	}{
+		{isr: []int32{0}, wantRead: true},
+		{isr: []int32{0}, elr: []int32{1}, wantRead: true},
+		{elr: []int32{0, 1}, wantRead: true},
+		{isr: []int32{0, 1}},
+		{isr: []int32{1}},
+	} {
+		own := brokerMetadata{nodeID: 0, state: stateWithISR(t, replica, test.isr, test.elr)}
 		if isRead := own.inferReplica(parsed, checkpoints) == nil; isRead != test.wantRead {
-			t.Errorf("ISR %v: the replica is read = %t, want %t", test.isr, isRead, test.wantRead)
+			t.Errorf("ISR %v, ELR %v: the replica is read = %t, want %t", test.isr, test.elr, isRead, test.wantRead)
 		}
 	}
 }
 
-func stateWithISR(t *testing.T, replica *Replica, isr []int32) *image.Image {
+func stateWithISR(t *testing.T, replica *Replica, isr, elr []int32) *image.Image {
 	t.Helper()
 	var batches metalog.Batches
 	batches.Values(0,
 		metadata.AppendFramed(nil, &metadata.TopicRecord{Name: replica.Topic, TopicId: replica.TopicID}, 0),
 		metadata.AppendFramed(nil, &metadata.PartitionRecord{
-			TopicId: replica.TopicID, PartitionId: replica.Partition, Replicas: []int32{0, 1}, Isr: isr, Leader: isr[0],
-		}, 0))
+			TopicId: replica.TopicID, PartitionId: replica.Partition, Replicas: []int32{0, 1}, Leader: image.NoLeader,
+			Isr: isr, EligibleLeaderReplicas: elr,
+		}, 2))
 
 	files := fstest.MapFS{"log/00000000000000000000.log": {Data: batches.Data}}
 	log, err := metalog.OpenLog(files, "log", "log")
