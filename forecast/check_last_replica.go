@@ -64,8 +64,9 @@ func checkLastReplicas(p *pass, n *node) {
 	}
 
 	partitions := map[leadershipRisk][]string{}
-	for topic, partition := range p.metadata.Topics.All() {
-		if slices.Contains(partition.Replicas, n.NodeID) && slices.Contains(partition.Candidates(), n.NodeID) {
+	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
+	for topic, partition := range p.metadata.Topics.Placed(isOnNode) {
+		if slices.Contains(partition.Candidates(), n.NodeID) {
 			if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && isExtract {
 				continue
 			}

@@ -159,6 +159,8 @@ func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 		return err
 	}
 
+	defer app.CollectLessOften()() // the cluster metadata stays in use until the decision is made
+
 	start := &Start{Node: node.config.Node, Wait: o.wait, DryRun: o.dryRun}
 	if o.req.ClusterID != auto {
 		start.ClusterID = o.req.ClusterID
