@@ -1,0 +1,66 @@
+// Package sliceutil provides the generic slice operations that the standard library lacks.
+// None of the functions modifies its arguments.
+package sliceutil
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Filter returns a new slice with the items for which keep returns true.
+// The result is nil only if items is nil.
+func Filter[T any](items []T, keep func(T) bool) []T {
+	return Reject(items, func(item T) bool { return !keep(item) })
+}
+
+// Reject returns a new slice without the items for which drop returns true.
+// The result is nil only if items is nil.
+func Reject[T any](items []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), drop)
+}
+
+// Find returns the first item for which matches returns true, and whether there is one.
+func Find[T any](items []T, matches func(T) bool) (T, bool) {
+	for _, item := range items {
+		if matches(item) {
+			return item, true
+		}
+	}
+
+	var zero T
+	return zero, false
+}
+
+// Map returns the result of convert for each item. The result is never nil, so an empty
+// result is encoded as [] in JSON.
+func Map[From, To any](items []From, convert func(From) To) []To {
+	converted := make([]To, len(items))
+	for i, item := range items {
+		converted[i] = convert(item)
+	}
+	return converted
+}
+
+// GroupBy splits items into groups that have the same key. The groups are in the order of
+// their first items, and the items of each group keep their order.
+func GroupBy[T any, K comparable](items []T, keyOf func(T) K) [][]T {
+	var groups [][]T
+	indexByKey := map[K]int{}
+	for _, item := range items {
+		key := keyOf(item)
+		index, exists := indexByKey[key]
+		if !exists {
+			index = len(groups)
+			indexByKey[key] = index
+			groups = append(groups, nil)
+		}
+		groups[index] = append(groups[index], item)
+	}
+	return groups
+}
+
+// SortedKeys returns the keys of m in ascending order, or nil if m is empty.
+func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	return slices.Sorted(maps.Keys(m))
+}
