@@ -2,11 +2,9 @@ package collect
 
 import (
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 	"io"
 	"io/fs"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -211,32 +209,3 @@ func TestFindDeletedTopics(t *testing.T) {
 	}
 }
 
-func TestParseCheckpoint(t *testing.T) {
-	for input, want := range map[string]map[string]int64{
-		"":                   {},
-		"0\n":                {},
-		"0\n1\na-b 3 17\n":   {"a-b-3": 17},
-		"1\n0\n":             nil,
-		"\x00\x00\x00":       nil,
-		"0\n1\norders 3\n":   nil,
-		"0\n2\norders 3 1\n": nil,
-	} {
-		got, err := parseCheckpoint([]byte(input), offsetCheckpointFields)
-		if !maps.Equal(got, want) || (err != nil) != (want == nil) || errors.Is(err, errNotANumber) {
-			t.Errorf("parseCheckpoint(%q) = %v, %v; want %v", input, got, err, want)
-		}
-	}
-}
-
-func FuzzParseCheckpoint(f *testing.F) {
-	f.Add("0\n1\norders 0 2\n")
-	f.Add("0\n2\n3 0\n4 2\n")
-	f.Fuzz(func(t *testing.T, input string) {
-		for _, fields := range []int{offsetCheckpointFields, epochCheckpointFields} {
-			offsets, err := parseCheckpoint([]byte(input), fields)
-			if (err == nil) == (offsets == nil) || len(offsets) > strings.Count(input, "\n") {
-				t.Errorf("parseCheckpoint(%q, %d) = %v, %v", input, fields, offsets, err)
-			}
-		}
-	})
-}

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -111,18 +110,22 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 		return err
 	}
 
-	startOffsets, parseErr := parseCheckpoint(data, epochCheckpointFields)
+	epochs, parseErr := metalog.ParseEpochs(data)
 	switch {
-	case errors.Is(parseErr, errNotANumber):
+	case errors.Is(parseErr, metalog.ErrCheckpointNumber):
 		r.addBadFile(name, replica.Topic, NonNumericLeaderEpoch, parseErr)
 	case parseErr != nil:
 		r.addBadFile(name, replica.Topic, CorruptCheckpoint, parseErr)
 	}
-	for key, offset := range startOffsets {
-		if epoch, err := strconv.ParseInt(key, 10, 32); err == nil {
-			replica.LatestEpoch = max(replica.LatestEpoch, int32(epoch))
-			replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: int32(epoch), Offset: offset})
-		}
+
+	// If an epoch is listed twice, its last entry counts.
+	startOffsets := map[int32]int64{}
+	for _, start := range epochs {
+		startOffsets[start.Epoch] = start.Offset
+	}
+	for epoch, offset := range startOffsets {
+		replica.LatestEpoch = max(replica.LatestEpoch, epoch)
+		replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: epoch, Offset: offset})
 	}
 	slices.SortFunc(replica.Epochs, func(a, b metalog.EpochStart) int { return cmp.Compare(a.Epoch, b.Epoch) })
 	return nil

@@ -8,7 +8,6 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"path"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -100,57 +99,6 @@ func ParseQuorum(data []byte) (Quorum, error) {
 		q.Voters = append(q.Voters, v.VoterID)
 	}
 	return q, nil
-}
-
-// EpochStart is where an epoch begins in the log.
-type EpochStart struct {
-	Epoch  int32 `json:"epoch"`
-	Offset int64 `json:"firstOffset"`
-}
-
-// ParseEpochs reads a leader-epoch-checkpoint (org.apache.kafka.storage.internals.checkpoint.LeaderEpochCheckpointFile):
-// lines with the version, 0, the number of entries, and then each entry as
-// "EPOCH OFFSET". An empty file has no entries.
-func ParseEpochs(data []byte) ([]EpochStart, error) {
-	if len(data) == 0 {
-		return nil, nil // as CheckpointFile.read has it
-	}
-	content := strings.ReplaceAll(string(data), "\r\n", "\n")
-	lines := strings.Split(strings.TrimSuffix(content, "\n"), "\n")
-	if lines[0] != "0" {
-		return nil, fmt.Errorf("line 1: unsupported version %q (expected 0)", lines[0])
-	}
-	if len(lines) < 2 {
-		return nil, errors.New("line 2: the number of entries is missing")
-	}
-	count, err := strconv.Atoi(lines[1])
-	if err != nil || count < 0 {
-		return nil, fmt.Errorf("line 2: invalid entry count %q", lines[1])
-	}
-	lines = lines[2:]
-	if len(lines) != count {
-		return nil, fmt.Errorf("line 2: the entry count is %d, but the file contains %d", count, len(lines))
-	}
-	epochs := make([]EpochStart, len(lines))
-	for i, line := range lines {
-		epoch, offset, _ := strings.Cut(line, " ")
-		e, errEpoch := strconv.ParseInt(epoch, 10, 32)
-		o, errOffset := strconv.ParseInt(strings.TrimLeft(offset, " "), 10, 64)
-		if errEpoch != nil || errOffset != nil {
-			return nil, fmt.Errorf("line %d: invalid entry %q (expected EPOCH OFFSET)", i+3, line)
-		}
-		epochs[i] = EpochStart{Epoch: int32(e), Offset: o}
-	}
-	return epochs, nil
-}
-
-// MarshalEpochs returns the content of a leader-epoch-checkpoint.
-func MarshalEpochs(epochs []EpochStart) []byte {
-	out := fmt.Appendf(nil, "0\n%d\n", len(epochs))
-	for _, e := range epochs {
-		out = fmt.Appendf(out, "%d %d\n", e.Epoch, e.Offset)
-	}
-	return out
 }
 
 // A ProducerStateEntry holds the state of one producer. Its fields are in the order of the file.

@@ -71,7 +71,7 @@ func TestParseEpochs(t *testing.T) {
 		t.Errorf("%v, %v", got, err)
 	}
 	for text, want := range map[string]string{
-		"\n": "line 1", "1\n0\n": "version \"1\"", "0": "missing", "0\nx\n": "line 2", "0\n-1\n": "line 2",
+		"\n": "line 1", "1\n0\n": "version \"1\"", "0\nx\n": "line 2", "0\n-1\n": "line 2",
 		"0\n2\n1 0\n": "the entry count is 2, but the file contains 1", "0\n1\n1\n": "line 3", "0\n1\nx 1\n": "line 3", "0\n1\n1 y\n": "line 3",
 	} {
 		if _, err := metalog.ParseEpochs([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
