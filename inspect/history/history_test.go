@@ -14,104 +14,188 @@ import (
 
 const corpusDir = "../../testdata/corpus"
 
-func printed(t *testing.T, log *metalog.Log, path string, secrets bool) string {
+// The resource types of a ConfigRecord.
+const (
+	topicResource  = 2
+	brokerResource = 4
+)
+
+// realLog returns the metadata log that a node of a Kafka 4.3.1 cluster wrote.
+func realLog(t *testing.T, cluster, node string) *metalog.Log {
 	t.Helper()
-	var b bytes.Buffer
-	w := history.Writer{Out: &b, ShowSecrets: secrets}
-	write := func(c *history.Change) error { return errors.Join(w.Text(c), w.JSONLine(c)) }
-	if err := history.Of(log, history.Path(path), metalog.Whole(), func(*metalog.Damage) {}, write); err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
+	return lab.Logs(t, corpusDir, cluster, "4.3.1")[node]
 }
 
-func mustSay(t *testing.T, text string, parts ...string) {
+// historyOf returns each change to path, both as text and as JSON, with secrets redacted.
+func historyOf(t *testing.T, log *metalog.Log, path string) string {
 	t.Helper()
-	for _, p := range parts {
-		if !strings.Contains(text, p) {
-			t.Errorf("it does not say %q:\n%s", p, text)
+	return writeHistory(t, history.Writer{}, log, path)
+}
+
+func writeHistory(t *testing.T, writer history.Writer, log *metalog.Log, path string) string {
+	t.Helper()
+	var out bytes.Buffer
+	writer.Out = &out
+	write := func(change *history.Change) error {
+		return errors.Join(writer.Text(change), writer.JSONLine(change))
+	}
+	ignoreDamage := func(*metalog.Damage) {}
+
+	if err := history.Of(log, history.Path(path), metalog.Whole(), ignoreDamage, write); err != nil {
+		t.Fatalf("Of(%q): %v", path, err)
+	}
+	return out.String()
+}
+
+func checkContains(t *testing.T, got string, wants ...string) {
+	t.Helper()
+	for _, want := range wants {
+		if !strings.Contains(got, want) {
+			t.Errorf("the history does not contain %q:\n%s", want, got)
 		}
 	}
 }
 
-func TestPartition(t *testing.T) {
-	log := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"]
-	text := printed(t, log, "partition/t-rf1-0", false)
-	mustSay(t, text,
+func configValue(value string) metadata.NullString {
+	return metadata.NullString{String: value, Valid: true}
+}
+
+func TestPartitionHistory(t *testing.T) {
+	log := realLog(t, "quorum-3c2b", "controller1")
+
+	byName := historyOf(t, log, "partition/t-rf1-0")
+	checkContains(t, byName,
 		"offset 94  epoch 3  controller 1  PARTITION_CHANGE_RECORD\n  ~ /topics/byName/t-rf1/0: leader 12 → -1, ",
-		`offset 151  epoch 4  controller 2`, `recovery "RECOVERED" → "RECOVERING"`, `"before":12,"after":-1`)
-	if n := strings.Count(text, "epoch 4  controller 2"); n != 6 {
-		t.Errorf("%d changes in epoch 4", n)
+		`offset 151  epoch 4  controller 2`,
+		`recovery "RECOVERED" → "RECOVERING"`,
+		`"before":12,"after":-1`,
+	)
+	if got, want := strings.Count(byName, "epoch 4  controller 2"), 6; got != want {
+		t.Errorf("got %d changes in epoch 4, want %d:\n%s", got, want, byName)
 	}
-	byID := strings.TrimSpace(printed(t, log, "/topics/byId/D6bSCct0QI-E0leYqk1D1A/0", false))
-	if strings.Count(byID, "\n") != strings.Count(strings.TrimSpace(text), "\n") {
-		t.Errorf("by ID it says\n%s", byID)
+
+	byID := historyOf(t, log, "/topics/byId/D6bSCct0QI-E0leYqk1D1A/0")
+	if got, want := strings.Count(byID, "\n"), strings.Count(byName, "\n"); got != want {
+		t.Errorf("the history by topic ID has %d lines, want %d as by name:\n%s", got, want, byID)
 	}
 }
 
-func TestPaths(t *testing.T) {
-	quorum := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"]
-	node := lab.Logs(t, corpusDir, "combined-1node", "4.3.1")["node1"]
-	dynamic := lab.Logs(t, corpusDir, "dynamic-standalone", "4.3.1")["controller1"]
-	for _, c := range []struct {
+func TestHistoryOfEachKindOfObject(t *testing.T) {
+	quorum := realLog(t, "quorum-3c2b", "controller1")
+	combined := realLog(t, "combined-1node", "node1")
+	dynamic := realLog(t, "dynamic-standalone", "controller1")
+
+	tests := []struct {
 		log  *metalog.Log
 		path string
 		want string
 	}{
-		{quorum, "broker/12", "- /brokers/12: "},
-		{quorum, "/image/cluster/brokers/11", `~ /brokers/11: state "active" → "shutting-down", inControlledShutdown false → true`},
-		{quorum, "quorum", "~ /quorum: leader 1 → 2, epoch 3 → 4, since 62 → 127"},
-		{quorum, "config/topic/t-unclean", `+ /configs/topic/t-unclean/unclean.leader.election.enable: "true"`},
-		{quorum, "quota/user(alice)", "+ /quotas/user(alice)/producer_byte_rate: "},
-		{quorum, "feature/metadata.version", "+ /features/metadata.version: 30"},
-		{quorum, "/image/features/finalizedVersions/group.version", "+ /features/group.version: 1"},
-		{node, "user/alice", "+ /users/alice/SCRAM-SHA-512: iterations 8192, salt (redacted), storedKey (redacted), serverKey (redacted)"},
-		{node, "user/bob", "- /users/bob/SCRAM-SHA-512"},
-		{node, "acl", "+ /acls/"},
-		{node, "/", "+ /topics/byName/"},
-		{dynamic, "voter/2", "+ /voters/2: "},
-	} {
-		mustSay(t, printed(t, c.log, c.path, false), c.want)
+		{log: quorum, path: "broker/12", want: "- /brokers/12: "},
+		{
+			log:  quorum,
+			path: "/image/cluster/brokers/11",
+			want: `~ /brokers/11: state "active" → "shutting-down", inControlledShutdown false → true`,
+		},
+		{log: quorum, path: "quorum", want: "~ /quorum: leader 1 → 2, epoch 3 → 4, since 62 → 127"},
+		{
+			log:  quorum,
+			path: "config/topic/t-unclean",
+			want: `+ /configs/topic/t-unclean/unclean.leader.election.enable: "true"`,
+		},
+		{log: quorum, path: "quota/user(alice)", want: "+ /quotas/user(alice)/producer_byte_rate: "},
+		{log: quorum, path: "feature/metadata.version", want: "+ /features/metadata.version: 30"},
+		{log: quorum, path: "/image/features/finalizedVersions/group.version", want: "+ /features/group.version: 1"},
+		{
+			log:  combined,
+			path: "user/alice",
+			want: "+ /users/alice/SCRAM-SHA-512: iterations 8192, salt (redacted), " +
+				"storedKey (redacted), serverKey (redacted)",
+		},
+		{log: combined, path: "user/bob", want: "- /users/bob/SCRAM-SHA-512"},
+		{log: combined, path: "acl", want: "+ /acls/"},
+		{log: combined, path: "/", want: "+ /topics/byName/"},
+		{log: dynamic, path: "voter/2", want: "+ /voters/2: "},
+	}
+	for _, test := range tests {
+		t.Run(test.path, func(t *testing.T) {
+			checkContains(t, historyOf(t, test.log, test.path), test.want)
+		})
 	}
 }
 
-func TestShortForms(t *testing.T) {
-	for text, want := range map[string]string{
-		"topic/orders": "/topics/byName/orders", "partition/orders/0": "/topics/byName/orders/0", "partition/my-topic-12": "/topics/byName/my-topic/12",
-		"/topics/byName/a/": "/topics/byName/a", "broker/3": "/brokers/3", "/brokers": "/brokers", "user": "/users", "/": "/",
-		"/image/topics/byName/a": "/topics/byName/a", "/image/cluster/brokers/1": "/brokers/1", "/image/acls/byId/x": "/acls/x", "migration": "/migration",
-	} {
-		if got := history.Path(text); got != want {
-			t.Errorf("Path(%q) = %q, want %q", text, got, want)
+func TestPathExpandsShortForms(t *testing.T) {
+	wantByInput := map[string]string{
+		"/":                        "/",
+		"/brokers":                 "/brokers",
+		"/image/acls/byId/x":       "/acls/x",
+		"/image/cluster/brokers/1": "/brokers/1",
+		"/image/topics/byName/a":   "/topics/byName/a",
+		"/topics/byName/a/":        "/topics/byName/a",
+		"/topics/orders/0":         "/topics/byName/orders/0",
+		"broker/3":                 "/brokers/3",
+		"migration":                "/migration",
+		"orders/0":                 "/topics/byName/orders/0",
+		"partition/my-topic-12":    "/topics/byName/my-topic/12",
+		"partition/orders/0":       "/topics/byName/orders/0",
+		"topic/orders":             "/topics/byName/orders",
+		"user":                     "/users",
+	}
+	for input, want := range wantByInput {
+		if got := history.Path(input); got != want {
+			t.Errorf("Path(%q) = %q, want %q", input, got, want)
 		}
 	}
 }
 
-// TestSnapshotFirst: the log of a real node begins with a snapshot, whose content is reported before the first change.
-func TestSnapshotFirst(t *testing.T) {
-	log := lab.Logs(t, corpusDir, "snapshots", "4.3.1")["node1"]
-	text := printed(t, log, "broker/1", false)
-	mustSay(t, text, "offset 1421  epoch 1  snapshot 00000000000000001422-0000000001.checkpoint\n  + /brokers/1", `"initial":true`)
+func TestHistoryBeginsWithTheSnapshot(t *testing.T) {
+	got := historyOf(t, realLog(t, "snapshots", "node1"), "broker/1")
+	checkContains(t, got,
+		"offset 1421  epoch 1  snapshot 00000000000000001422-0000000001.checkpoint\n  + /brokers/1",
+		`"initial":true`,
+	)
 }
 
-// TestDeletedTopicTakesItsConfiguration: a topic that is deleted has no configuration any more, and no partitions.
-func TestDeletedTopicTakesItsConfiguration(t *testing.T) {
-	id := metadata.UUID{1}
-	n := lab.NewNode(1).Elect(1, 1, 1).
-		Append(1, &metadata.TopicRecord{Name: "a", TopicId: id}, &metadata.PartitionRecord{TopicId: id, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
-			&metadata.ConfigRecord{ResourceType: 2, ResourceName: "a", Name: "retention.ms", Value: metadata.NullString{String: "7", Valid: true}}).
-		Append(1, &metadata.RemoveTopicRecord{TopicId: id})
-	mustSay(t, printed(t, n.Log(t), "config/topic/a", false), "offset 4  epoch 1  controller 1  REMOVE_TOPIC_RECORD\n  - /configs/topic/a/retention.ms: \"7\"\n")
-	mustSay(t, printed(t, n.Log(t), "topic/a", false), "- /topics/byName/a/0: leader 1", "- /topics/byName/a/id")
+func TestDeletingATopicRemovesItsConfigsAndPartitions(t *testing.T) {
+	const epoch = 1
+	topicID := metadata.UUID{1}
+	node := lab.NewNode(1).Elect(epoch, 1, 1).
+		Append(epoch,
+			&metadata.TopicRecord{Name: "a", TopicId: topicID},
+			&metadata.PartitionRecord{TopicId: topicID, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
+			&metadata.ConfigRecord{
+				ResourceType: topicResource,
+				ResourceName: "a",
+				Name:         "retention.ms",
+				Value:        configValue("7"),
+			},
+		).
+		Append(epoch, &metadata.RemoveTopicRecord{TopicId: topicID})
+
+	checkContains(t, historyOf(t, node.Log(t), "config/topic/a"),
+		"offset 4  epoch 1  controller 1  REMOVE_TOPIC_RECORD\n  - /configs/topic/a/retention.ms: \"7\"\n")
+	checkContains(t, historyOf(t, node.Log(t), "topic/a"),
+		"- /topics/byName/a/0: leader 1", "- /topics/byName/a/id")
 }
 
-func TestSecrets(t *testing.T) {
-	value := func(s string) metadata.NullString { return metadata.NullString{String: s, Valid: true} }
-	n := lab.NewNode(1).Elect(1, 1, 1).
-		Append(1, &metadata.ConfigRecord{ResourceType: 4, Name: "ssl.key.password", Value: value("hunter1")}).
-		Append(1, &metadata.ConfigRecord{ResourceType: 4, Name: "ssl.key.password", Value: value("hunter2")})
-	if text := printed(t, n.Log(t), "config/broker", false); strings.Contains(text, "hunter") || !strings.Contains(text, "(redacted) → (redacted)") {
-		t.Errorf("masked:\n%s", text)
+func TestSecretsAreRedactedByDefault(t *testing.T) {
+	const epoch = 1
+	setPassword := func(password string) metadata.Record {
+		return &metadata.ConfigRecord{
+			ResourceType: brokerResource,
+			Name:         "ssl.key.password",
+			Value:        configValue(password),
+		}
 	}
-	mustSay(t, printed(t, n.Log(t), "config/broker", true), `"hunter1" → "hunter2"`)
+	node := lab.NewNode(1).Elect(epoch, 1, 1).
+		Append(epoch, setPassword("hunter1")).
+		Append(epoch, setPassword("hunter2"))
+
+	redacted := historyOf(t, node.Log(t), "config/broker")
+	checkContains(t, redacted, "(redacted) → (redacted)")
+	if strings.Contains(redacted, "hunter") {
+		t.Errorf("the history contains a password:\n%s", redacted)
+	}
+
+	revealed := writeHistory(t, history.Writer{ShowSecrets: true}, node.Log(t), "config/broker")
+	checkContains(t, revealed, `"hunter1" → "hunter2"`)
 }

@@ -10,38 +10,46 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// bigLog writes a log of the given size and opens its one segment.
-func bigLog(tb testing.TB, size int64) *metalog.File {
+// openGeneratedSegment generates a metadata log segment of the given size in bytes, and opens it.
+func openGeneratedSegment(tb testing.TB, size int64) *metalog.File {
 	tb.Helper()
+	const (
+		name      = "00000000000000000000.log"
+		neverRoll = 1 << 40
+	)
 	dir := tb.TempDir()
-	const name = "00000000000000000000.log"
-	if err := simulate.Write(filepath.Join(dir, name), simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}); err != nil {
+	opts := simulate.Options{Size: size, SegmentSize: neverRoll, Seed: 1}
+	if err := simulate.Write(filepath.Join(dir, name), opts); err != nil {
 		tb.Fatal(err)
 	}
-	f, err := metalog.OpenFile(os.DirFS(dir), name, name)
+
+	file, err := metalog.OpenFile(os.DirFS(dir), name, name)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	tb.Cleanup(func() { _ = f.Close() })
-	return f
+	tb.Cleanup(func() { _ = file.Close() })
+	return file
 }
 
 func BenchmarkSummarize(b *testing.B) {
-	f := bigLog(b, 128<<20)
-	for _, bench := range []struct {
+	const size = 128 << 20
+	file := openGeneratedSegment(b, size)
+
+	benchmarks := []struct {
 		name string
 		opts listing.Options
 	}{
-		{"decode/1", listing.Options{Workers: 1, Decode: true}},
-		{"decode/2", listing.Options{Workers: 2, Decode: true}},
-		{"plain/1", listing.Options{Workers: 1}},
-		{"plain/2", listing.Options{Workers: 2}},
-	} {
+		{name: "decode/1", opts: listing.Options{Workers: 1, Decode: true}},
+		{name: "decode/2", opts: listing.Options{Workers: 2, Decode: true}},
+		{name: "plain/1", opts: listing.Options{Workers: 1}},
+		{name: "plain/2", opts: listing.Options{Workers: 2}},
+	}
+	for _, bench := range benchmarks {
 		b.Run(bench.name, func(b *testing.B) {
-			b.SetBytes(128 << 20)
+			b.SetBytes(size)
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := listing.Summarize(f, bench.opts); err != nil {
+				if _, err := listing.Summarize(file, bench.opts); err != nil {
 					b.Fatal(err)
 				}
 			}

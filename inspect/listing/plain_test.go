@@ -1,100 +1,120 @@
-package listing
+package listing_test
 
 import (
 	"bytes"
-	"maps"
-	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-const corpusDir = "../../testdata/corpus"
+// Summarize does not decode the records that metadata.Plain accepts. The tests in this file
+// verify that this shortcut never hides a corrupt or unknown record.
 
-// values are the values of metadata records that real clusters wrote.
-func values(tb testing.TB) [][]byte {
+// A record value starts with the frame version, the API key and the record version.
+const (
+	apiKeyIndex  = 1
+	headerLength = 3
+)
+
+// realRecordValues returns the values of the metadata records that real clusters wrote.
+func realRecordValues(tb testing.TB) [][]byte {
 	tb.Helper()
-	var out [][]byte
-	var it record.Iterator
 	files := corpus.Load(tb, corpusDir, "combined-1node", "quorum-3c2b", "upgrade", "jbod")
-	for _, path := range slices.Sorted(maps.Keys(files)) {
-		if !corpus.IsRecords(path) {
-			continue
-		}
-		f, err := metalog.OpenFile(files, path, path)
+
+	var values [][]byte
+	var records record.Iterator
+	for _, path := range sliceutil.Filter(sliceutil.SortedKeys(files), corpus.IsRecords) {
+		file, err := metalog.OpenFile(files, path, path)
 		if err != nil {
 			tb.Fatal(err)
 		}
-		for b, err := range f.Batches(0) {
+		for batch, err := range file.Batches(0) {
 			if err != nil {
 				tb.Fatal(err)
 			}
-			for it.Start(&b.Batch, b.Data); !b.Control() && it.Next(); {
-				out = append(out, bytes.Clone(it.Record().Value))
+			if batch.Control() {
+				continue
+			}
+			records.Start(&batch.Batch, batch.Data)
+			for records.Next() {
+				values = append(values, bytes.Clone(records.Record().Value))
 			}
 		}
 	}
-	return out
+	return values
 }
 
-// believable reports whether a value decodes into a record that is known and has a valid name.
-func believable(value []byte) bool {
-	rec, _, err := metadata.Decode(value)
-	if err != nil {
-		return false
+// checkPlainIsDecodable fails if metadata.Plain accepts a value that the decoder does not.
+func checkPlainIsDecodable(t *testing.T, value []byte) {
+	if len(value) < headerLength || !metadata.Plain(value) {
+		return
 	}
-	_, unknown := rec.(*metadata.Unknown)
-	return !unknown
+	rec, _, err := metadata.Decode(value)
+	if _, isUnknown := rec.(*metadata.Unknown); isUnknown || err != nil {
+		t.Helper()
+		t.Fatalf("Plain(% x) = true, but Decode returned %T, %v; want a known record", value, rec, err)
+	}
 }
 
-// TestPlain never calls certain what the decoder refuses, for every byte of real records changed or cut off; and it knows the types
-// of which there are many.
-func TestPlain(t *testing.T) {
+func TestPlainRejectsCorruptedRecords(t *testing.T) {
+	const maxValuesPerType = 200
+
 	seen := map[string]bool{}
-	types := map[byte]int{}
-	fitting := map[byte]int{}
-	for _, value := range values(t) {
-		types[value[1]]++
-		if metadata.Plain(value) {
-			fitting[value[1]]++
-		}
-		if seen[string(value)] || types[value[1]] > 200 {
+	countByAPIKey := map[byte]int{}
+	for _, value := range realRecordValues(t) {
+		apiKey := value[apiKeyIndex]
+		countByAPIKey[apiKey]++
+		if seen[string(value)] || countByAPIKey[apiKey] > maxValuesPerType {
 			continue
 		}
 		seen[string(value)] = true
+
+		// Corrupt each byte in several ways, and truncate the value at each position.
 		for i := range value {
-			for _, flip := range []byte{1, 2, 4, 0x80, 0xff} {
-				changed := bytes.Clone(value)
-				changed[i] ^= flip
-				if len(changed) > 2 && metadata.Plain(changed) && !believable(changed) {
-					t.Fatalf("% x is no record", changed)
-				}
+			for _, mask := range []byte{0x01, 0x02, 0x04, 0x80, 0xff} {
+				corrupted := bytes.Clone(value)
+				corrupted[i] ^= mask
+				checkPlainIsDecodable(t, corrupted)
 			}
-			if i > 2 && metadata.Plain(value[:i]) && !believable(value[:i]) {
-				t.Fatalf("% x is no record", value[:i])
-			}
-		}
-	}
-	for _, name := range []string{"NoOp", "Topic", "Config", "RemoveTopic", "ProducerIds", "Partition", "PartitionChange"} {
-		if i := slices.IndexFunc(metadata.Types(), func(t metadata.Type) bool { return t.Name == name || t.Name == name+"Record" }); fitting[byte(metadata.Types()[i].APIKey)] == 0 {
-			t.Errorf("no %s is plain", name)
+			checkPlainIsDecodable(t, value[:i])
 		}
 	}
 }
 
-// FuzzPlain compares its answer on arbitrary bytes with the decoder's.
+func TestPlainAcceptsFrequentRecordTypes(t *testing.T) {
+	acceptedAPIKeys := map[int16]bool{}
+	for _, value := range realRecordValues(t) {
+		if metadata.Plain(value) {
+			acceptedAPIKeys[int16(value[apiKeyIndex])] = true
+		}
+	}
+
+	frequentTypes := []metadata.Record{
+		&metadata.NoOpRecord{},
+		&metadata.TopicRecord{},
+		&metadata.ConfigRecord{},
+		&metadata.RemoveTopicRecord{},
+		&metadata.ProducerIdsRecord{},
+		&metadata.PartitionRecord{},
+		&metadata.PartitionChangeRecord{},
+	}
+	for _, rec := range frequentTypes {
+		if !acceptedAPIKeys[rec.APIKey()] {
+			t.Errorf("Plain did not accept any real %T, want at least one", rec)
+		}
+	}
+}
+
 func FuzzPlain(f *testing.F) {
-	for i, value := range values(f) {
-		if i%100 == 0 {
+	const seedInterval = 100
+	for i, value := range realRecordValues(f) {
+		if i%seedInterval == 0 {
 			f.Add(value)
 		}
 	}
-	f.Fuzz(func(t *testing.T, value []byte) {
-		if len(value) >= 3 && metadata.Plain(value) && !believable(value) {
-			t.Errorf("% x is no record", value)
-		}
-	})
+	f.Fuzz(checkPlainIsDecodable)
 }

@@ -1,0 +1,119 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// The two directories that list the topics.
+const (
+	topicsByName = "/topics/byName"
+	topicsByID   = "/topics/byId"
+)
+
+// directoryByAlias maps the first element of a short path to the directory that it stands for.
+var directoryByAlias = map[string]string{
+	"acl":        "/acls",
+	"broker":     "/brokers",
+	"config":     "/configs",
+	"controller": "/controllers",
+	"feature":    "/features",
+	"partition":  topicsByName,
+	"quota":      "/quotas",
+	"token":      "/tokens",
+	"topic":      topicsByName,
+	"user":       "/users",
+	"voter":      "/voters",
+}
+
+// kafkaShellPrefixes lists the paths below /image in kafka-metadata-shell that differ from ours.
+var kafkaShellPrefixes = []struct{ kafka, kraftctl string }{
+	{kafka: "/cluster/", kraftctl: "/"},
+	{kafka: "/features/finalizedVersions", kraftctl: "/features"},
+	{kafka: "/clientQuotas", kraftctl: "/quotas"},
+	{kafka: "/acls/byId", kraftctl: "/acls"},
+	{kafka: "/delegationToken/tokens", kraftctl: "/tokens"},
+	{kafka: "/producerIds/nextProducerId", kraftctl: "/producerIds"},
+}
+
+// Path expands a path that a user typed into a path in the tree of an [image.Image]. For example,
+// all of the following become "/topics/byName/orders/0":
+//
+//	orders/0
+//	topic/orders/0
+//	partition/orders-0
+//	/topics/orders/0
+//	/image/topics/byName/orders/0  (as in kafka-metadata-shell)
+func Path(input string) string {
+	isAbsolute := strings.HasPrefix(input, "/")
+	path := "/" + strings.Trim(input, "/")
+	first, rest, _ := strings.Cut(path[1:], "/")
+	second, _, _ := strings.Cut(rest, "/")
+	directory, isAlias := directoryByAlias[first]
+
+	switch {
+	case first == "image":
+		return fromKafkaShellPath("/" + rest)
+	case isAlias:
+		if first == "partition" {
+			if topic, partition, ok := SplitTopicPartition(rest); ok {
+				rest = fmt.Sprintf("%s/%d", topic, partition)
+			}
+		}
+		return strings.TrimSuffix(directory+"/"+rest, "/")
+	case !isAbsolute && !slices.Contains(image.New().Root().Names(), first):
+		// A word that does not name a top-level directory is a topic.
+		return topicsByName + path
+	case first == "topics" && rest != "" && second != "byName" && second != "byId":
+		return topicsByName + "/" + rest
+	default:
+		return path
+	}
+}
+
+// fromKafkaShellPath translates a path of kafka-metadata-shell, given without the leading /image.
+func fromKafkaShellPath(path string) string {
+	for _, prefix := range kafkaShellPrefixes {
+		if rest, ok := strings.CutPrefix(path, prefix.kafka); ok {
+			return strings.TrimSuffix(prefix.kraftctl+rest, "/")
+		}
+	}
+	return path
+}
+
+// SplitTopicPartition parses Kafka's TOPIC-PARTITION notation, such as "orders-0". A topic
+// name can have the same form, so callers that accept both look for the topic first.
+func SplitTopicPartition(name string) (topic string, partition int32, ok bool) {
+	hyphen := strings.LastIndexByte(name, '-')
+	if hyphen <= 0 || strings.Contains(name, "/") {
+		return "", 0, false
+	}
+
+	// A partition number is a non-negative int32.
+	number, err := strconv.ParseUint(name[hyphen+1:], 10, 31)
+	if err != nil {
+		return "", 0, false
+	}
+	return name[:hyphen], int32(number), true
+}
+
+// PartitionPath reinterprets the path of a topic whose name has the form TOPIC-PARTITION as
+// the path of that partition. It returns false for all other paths.
+func PartitionPath(path string) (string, bool) {
+	name, isTopic := strings.CutPrefix(path, topicsByName+"/")
+	topic, partition, ok := SplitTopicPartition(name)
+	if !isTopic || !ok {
+		return "", false
+	}
+	return fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition), true
+}
+
+// isAtOrBelow reports whether path is dir or a descendant of dir.
+func isAtOrBelow(path, dir string) bool {
+	dir = strings.TrimSuffix(dir, "/")
+	return path == dir || strings.HasPrefix(path, dir+"/")
+}

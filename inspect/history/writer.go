@@ -1,0 +1,170 @@
+package history
+
+import (
+	"fmt"
+	"io"
+	"iter"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Writer prints changes. Names and values come from an untrusted log, so the text formats escape
+// control characters.
+type Writer struct {
+	Out io.Writer
+	// ShowSecrets prints passwords and keys instead of redacting them.
+	ShowSecrets bool
+	// Colored highlights paths with ANSI escape sequences.
+	Colored bool
+}
+
+// Text writes a heading with the time and offset of a change, and then a line for each path.
+func (w *Writer) Text(change *Change) error {
+	out := fmt.Appendf(nil, "%s  offset %d", change.Timestamp, change.Offset)
+	if change.Committed != change.Offset {
+		out = fmt.Appendf(out, " (committed at offset %d)", change.Committed)
+	}
+	out = fmt.Appendf(out, "  epoch %d", change.Epoch)
+	if change.Controller >= 0 {
+		out = fmt.Appendf(out, "  controller %d", change.Controller)
+	}
+	out = fmt.Appendf(out, "  %s\n", change.Record)
+
+	for i := range change.Paths {
+		out = append(out, "  "...)
+		out = w.appendPathChange(out, &change.Paths[i])
+	}
+	_, err := w.Out.Write(out)
+	return err
+}
+
+// JSONLine writes a change as a JSON object on one line.
+func (w *Writer) JSONLine(change *Change) error {
+	masked := *change
+	masked.Paths = image.Masked(change.Paths, w.ShowSecrets)
+	return encode.JSON(w.Out, "").Encode(masked)
+}
+
+// Difference writes a line for each path that differs between two states, which the labels from
+// and to describe. It returns the number of paths.
+func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
+	// If the heading cannot be written, the next write reports the error.
+	fmt.Fprintf(w.Out, "from %s\n  to %s\n", text.Escape(from), text.Escape(to))
+
+	var line []byte
+	for change := range changes {
+		line = w.appendPathChange(line[:0], &change)
+		if _, err := w.Out.Write(line); err != nil {
+			return count, err
+		}
+		count++
+	}
+
+	if count == 0 {
+		_, err = fmt.Fprintln(w.Out, "no differences")
+	}
+	return count, err
+}
+
+// Unified is like [Writer.Difference], but uses the format of diff -u, with a hunk for each path.
+// It writes nothing if there are no changes.
+func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
+	for change := range changes {
+		if count == 0 {
+			fmt.Fprintf(w.Out, "--- %s\n+++ %s\n", text.Escape(from), text.Escape(to))
+		}
+		count++
+
+		if _, err := fmt.Fprintf(w.Out, "@@ %s @@\n", text.Escape(change.Path)); err != nil {
+			return count, err
+		}
+		for _, field := range change.Fields {
+			w.writeUnifiedLine('-', image.Field{Name: field.Name, Value: field.Old, Secret: field.Secret})
+			w.writeUnifiedLine('+', image.Field{Name: field.Name, Value: field.New, Secret: field.Secret})
+		}
+	}
+	return count, nil
+}
+
+// writeUnifiedLine writes one side of a changed field, unless the field is absent on that side.
+func (w *Writer) writeUnifiedLine(sign rune, field image.Field) {
+	if field.Value != nil {
+		fmt.Fprintf(w.Out, "%c%s\n", sign, text.Escape(field.Line(": ", w.ShowSecrets)))
+	}
+}
+
+// ANSI escape sequences.
+const (
+	green      = "\x1b[32m"
+	red        = "\x1b[31m"
+	yellow     = "\x1b[33m"
+	resetColor = "\x1b[0m"
+)
+
+// operationStyles defines how the line of each operation starts.
+var operationStyles = map[image.Operation]struct{ sign, color string }{
+	image.Added:   {sign: "+ ", color: green},
+	image.Removed: {sign: "- ", color: red},
+	image.Changed: {sign: "~ ", color: yellow},
+}
+
+// appendPathChange appends a line such as "~ /quorum: leader 1 → 2, epoch 3 → 4".
+func (w *Writer) appendPathChange(out []byte, change *image.Change) []byte {
+	style := operationStyles[change.Operation]
+	if w.Colored {
+		out = append(out, style.color...)
+	}
+	out = append(out, style.sign...)
+	out = text.AppendEscaped(out, []byte(change.Path))
+	if w.Colored {
+		out = append(out, resetColor...)
+	}
+
+	separator := ": "
+	for _, field := range change.Fields {
+		out = append(out, separator...)
+		separator = ", "
+
+		// A path that holds a single value has one field without a name.
+		if field.Name != "" {
+			out = text.AppendEscaped(out, []byte(field.Name))
+			out = append(out, ' ')
+		}
+		if change.Operation != image.Added {
+			out = w.appendValue(out, field.Old, field.Secret)
+		}
+		if change.Operation == image.Changed {
+			out = append(out, " → "...)
+		}
+		if change.Operation != image.Removed {
+			out = w.appendValue(out, field.New, field.Secret)
+		}
+	}
+	return append(out, '\n')
+}
+
+func (w *Writer) appendValue(out []byte, value any, isSecret bool) []byte {
+	if value == nil {
+		return append(out, "none"...)
+	}
+	if isSecret && !w.ShowSecrets {
+		return append(out, release.Redacted...)
+	}
+
+	switch value := value.(type) {
+	case string:
+		return strconv.AppendQuote(out, value)
+	case int64:
+		return strconv.AppendInt(out, value, 10)
+	case []int32:
+		out = append(out, '[')
+		out = image.AppendNumbers(out, value, " ")
+		return append(out, ']')
+	default:
+		return text.AppendEscaped(out, fmt.Append(nil, value))
+	}
+}
