@@ -1,0 +1,182 @@
+package shell
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file implements the commands that browse the tree. Their messages, including the
+// inconsistent capitalization, are those of kafka-metadata-shell.
+
+// forEachMatch calls visit for each node that one of the glob patterns matches. For a pattern
+// without a match, it prints notFoundFormat, which has one %s for the pattern.
+func (s *Session) forEachMatch(patterns []string, notFoundFormat string, visit func(pattern string, m match)) {
+	root := match{path: "/", name: "/", node: s.Root}
+	for _, pattern := range patterns {
+		found := s.matchGlob(s.absolute(pattern), root, func(m match) { visit(pattern, m) })
+		if !found {
+			fmt.Fprintf(s.out, notFoundFormat+"\n", s.escape(pattern))
+		}
+	}
+}
+
+// orWorkingDir returns the non-empty patterns, or the working directory if there are none.
+func orWorkingDir(patterns []string) []string {
+	patterns = sliceutil.Filter(patterns, func(pattern string) bool { return pattern != "" })
+	if len(patterns) == 0 {
+		return []string{"."}
+	}
+	return patterns
+}
+
+func (s *Session) cd(args []string) error {
+	if len(args) == 0 {
+		args = []string{"/"}
+	}
+	s.forEachMatch(args, "cd: %s: no such directory.", func(pattern string, m match) {
+		if m.node.IsDir() {
+			s.Dir = m.path
+		} else {
+			fmt.Fprintf(s.out, "cd: %s: not a directory.\n", pattern)
+		}
+	})
+	return nil
+}
+
+func (s *Session) pwd([]string) error {
+	fmt.Fprintln(s.out, s.escape(s.Dir))
+	return nil
+}
+
+func (s *Session) cat(patterns []string) error {
+	s.forEachMatch(patterns, "cat: %s: No such file or directory.", func(pattern string, m match) {
+		if m.node.IsDir() {
+			fmt.Fprintf(s.out, "cat: %s: Is a directory\n", pattern)
+		} else {
+			s.printTree(m.node, "")
+		}
+	})
+	return nil
+}
+
+func (s *Session) tree(patterns []string) error {
+	s.forEachMatch(patterns, "tree: %s: No such file or directory.", func(_ string, m match) {
+		s.printTree(m.node, "")
+	})
+	return nil
+}
+
+// printTree prints the fields of a file, or everything below a directory, in the format of
+// Kafka's ShellNodePrinter.
+func (s *Session) printTree(node *image.Node, indent string) {
+	for _, field := range node.Fields() {
+		_, _ = s.out.WriteString(indent + s.escape(field.Line(": ", s.Secrets)) + "\n")
+	}
+	for _, name := range s.childNames(node) {
+		_, _ = s.out.WriteString(indent + s.escape(name) + ":\n")
+		s.printTree(node.Child(name), indent+"  ")
+	}
+}
+
+func (s *Session) find(patterns []string) error {
+	var firstErr error
+	s.forEachMatch(orWorkingDir(patterns), "find: %s: no such file or directory.", func(pattern string, m match) {
+		if firstErr == nil {
+			firstErr = s.printPaths(pattern, m.node)
+		}
+	})
+	return firstErr
+}
+
+// printPaths prints the path of node and the paths of all its descendants.
+func (s *Session) printPaths(path string, node *image.Node) error {
+	// Kafka's tree lists the quota of a default entity, but has no node for that name.
+	if node == nil {
+		return fmt.Errorf("%s: Kafka's shell lists this name, but has nothing there, and ends; "+
+			"the command tree shows the others", path)
+	}
+
+	_, _ = s.out.WriteString(s.escape(path) + "\n")
+	for _, name := range s.childNames(node) {
+		if err := s.printPaths(image.Join(path, name), node.Child(name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ls prints the matching files first, and then the content of each matching directory, as
+// Kafka's LsCommandHandler does.
+func (s *Session) ls(patterns []string) error {
+	var fileNames []string
+	var dirs []match
+	s.forEachMatch(orWorkingDir(patterns), "ls: %s: no such file or directory.", func(_ string, m match) {
+		if m.node.IsDir() {
+			dirs = append(dirs, m)
+		} else {
+			fileNames = append(fileNames, m.name)
+		}
+	})
+
+	s.printColumns("", fileNames, nil)
+
+	// The content of a single directory needs no heading.
+	needsHeadings := len(fileNames) > 0 || len(dirs) > 1
+	for i, dir := range dirs {
+		heading := ""
+		if needsHeadings {
+			heading = s.escape(dir.name) + ":"
+		}
+		if len(fileNames) > 0 || i > 0 {
+			heading = "\n" + heading
+		}
+		s.printColumns(heading, s.childNames(dir.node), dir.node)
+	}
+	return nil
+}
+
+// ANSI escape sequences.
+const (
+	directoryColor = "\x1b[1;34m"
+	resetColor     = "\x1b[0m"
+)
+
+// printColumns prints names from top to bottom in as many columns as fit. parent is the
+// directory that contains them, or nil if all of them are files.
+func (s *Session) printColumns(heading string, names []string, parent *image.Node) {
+	if len(names) == 0 {
+		return
+	}
+	if heading != "" {
+		fmt.Fprintln(s.out, heading)
+	}
+
+	const gap = 2
+	columnWidth := 0
+	for _, name := range names {
+		columnWidth = max(columnWidth, utf8.RuneCountInString(s.escape(name))+gap)
+	}
+	columnCount := max(1, s.Width/columnWidth)
+	rowCount := (len(names) + columnCount - 1) / columnCount
+
+	for row := range rowCount {
+		for i := row; i < len(names); i += rowCount {
+			cell := s.escape(names[i])
+
+			// The padding is measured first, because color codes take no space on the screen.
+			padding := columnWidth - utf8.RuneCountInString(cell)
+			if s.Colored && parent.Child(names[i]).IsDir() {
+				cell = directoryColor + cell + resetColor
+			}
+			if isLastInRow := i+rowCount >= len(names); !isLastInRow {
+				cell += strings.Repeat(" ", padding)
+			}
+			_, _ = s.out.WriteString(cell)
+		}
+		fmt.Fprintln(s.out)
+	}
+}

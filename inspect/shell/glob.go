@@ -1,0 +1,86 @@
+package shell
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// match is a node that a glob pattern has selected.
+type match struct {
+	path string // absolute
+	name string // the last element of path
+	node *image.Node
+}
+
+// matchGlob calls visit for each node that pattern selects below start, in the order of Kafka's
+// shell. It reports whether there was any such node.
+func (s *Session) matchGlob(pattern string, start match, visit func(match)) bool {
+	element, rest, _ := strings.Cut(strings.TrimPrefix(pattern, "/"), "/")
+	if element == "" {
+		visit(start)
+		return true
+	}
+
+	// A literal name is looked up directly, which avoids listing a large directory.
+	names := []string{element}
+	if expression := compileGlob(element); expression != nil {
+		names = sliceutil.Filter(s.childNames(start.node), expression.MatchString)
+	}
+
+	found := false
+	for _, name := range names {
+		child := match{path: image.Join(start.path, name), name: name, node: start.node.Child(name)}
+		if child.node != nil && s.matchGlob(rest, child, visit) {
+			found = true
+		}
+	}
+	return found
+}
+
+// compileGlob translates one path element with the wildcards ?, * and {a,b} into a regular
+// expression. It returns nil if the element is to be taken literally, because it has no wildcard
+// or is malformed (org.apache.kafka.shell.glob.GlobComponent).
+func compileGlob(element string) *regexp.Regexp {
+	var expression strings.Builder
+	var hasWildcard, inGroup bool
+
+	runes := []rune(element)
+	for i := 0; i < len(runes); i++ {
+		switch r := runes[i]; {
+		case r == '?':
+			hasWildcard = true
+			expression.WriteString(".")
+		case r == '*':
+			hasWildcard = true
+			expression.WriteString(".*")
+		case r == '\\' && i+1 < len(runes):
+			i++
+			expression.WriteString(regexp.QuoteMeta(string(runes[i])))
+		case r == '{' && inGroup:
+			return nil // groups cannot be nested
+		case r == '{':
+			hasWildcard = true
+			inGroup = true
+			expression.WriteString("(?:(?:")
+		case r == ',' && inGroup:
+			expression.WriteString(")|(?:")
+		case r == '}' && inGroup:
+			inGroup = false
+			expression.WriteString("))")
+		default:
+			expression.WriteString(regexp.QuoteMeta(string(r)))
+		}
+	}
+	if !hasWildcard || inGroup {
+		return nil
+	}
+
+	compiled, err := regexp.Compile(`\A` + expression.String() + `\z`)
+	if err != nil {
+		return nil // the expression is too large
+	}
+	return compiled
+}

@@ -1,0 +1,192 @@
+package shell
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// newSession opens a session at the end of a log with three records: broker 1 registers at
+// offset 0 and is unfenced at offset 1, and the user alice is created at offset 2.
+func newSession(t *testing.T) *Session {
+	t.Helper()
+	registration := metadata.NewRegisterBrokerRecord()
+	registration.BrokerId = 1
+	registration.BrokerEpoch = 7
+	registration.Fenced = true
+	log := lab.NewNode(1).Append(1,
+		registration,
+		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 7},
+		&metadata.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), Iterations: 4096},
+	).Log(t)
+
+	endOffsetByPoint := map[string]int64{"": image.End, "0": 1, "1": 2}
+	session := &Session{
+		Dir: "/",
+		State: func(point string) (*image.Image, error) {
+			endOffset, ok := endOffsetByPoint[point]
+			if !ok {
+				return nil, errors.New("no such point")
+			}
+			return image.Load(log, endOffset, nil)
+		},
+		History: func(path string, found func(*history.Change) error) error {
+			onDamage := func(damage *metalog.Damage) { t.Errorf("unexpected corruption: %v", damage) }
+			return history.Of(log, path, metalog.Whole(), onDamage, found)
+		},
+	}
+	if err := session.Open(""); err != nil {
+		t.Fatal(err)
+	}
+	return session
+}
+
+// enter runs a line that must not end the session, and returns the output.
+func enter(t *testing.T, session *Session, line string) string {
+	t.Helper()
+	var out bytes.Buffer
+	if done, err := session.Line(&out, line); done || err != nil {
+		t.Fatalf("Line(%q) = %t, %v; want false, nil", line, done, err)
+	}
+	return out.String()
+}
+
+func TestInteractiveSession(t *testing.T) {
+	const (
+		timestamp = "2026-11-18T11:06:40.000Z"
+		offset0   = "offset 0, epoch 1, " + timestamp + "\n"
+		offset1   = "offset 1, epoch 1, " + timestamp + "\n"
+		offset2   = "offset 2, epoch 1, " + timestamp + "\n"
+	)
+
+	// The steps share one session, so their order matters.
+	steps := []struct{ line, want string }{
+		{line: ""},
+		{line: "pwd", want: "/\n"},
+		{line: "cd brokers"},
+		{line: "pwd", want: "/brokers\n"},
+		{line: "ls", want: "1\n"},
+		{line: "cd 1", want: "cd: 1: not a directory.\n"},
+		{line: "cd nope", want: "cd: nope: no such directory.\n"},
+		{line: "cd"},
+		{line: "at 0", want: offset0},
+		{line: "ls /users"},
+		{
+			line: "diff 1",
+			want: "from " + offset1 + "  to " + offset0 +
+				"~ /brokers/1: state \"active\" → \"fenced\", fenced false → true\n",
+		},
+		{line: "at", want: offset2},
+		{line: "diff 0 1 /users", want: "from " + offset0 + "  to " + offset1 + "no differences\n"},
+		{line: "diff /users", want: "diff: missing offset or time; usage: diff POINT [POINT] [PATH]\n"},
+		{line: "at noon", want: "no such point\n"},
+		{
+			line: "log /users/alice",
+			want: timestamp + "  offset 2  epoch 1  USER_SCRAM_CREDENTIAL_RECORD\n" +
+				"  + /users/alice/SCRAM-SHA-256: iterations 4096, salt (redacted), " +
+				"storedKey (redacted), serverKey (redacted)\n",
+		},
+		{line: "log /topics", want: "log: /topics: no changes found\n"},
+		{line: "cat", want: "cat: too few arguments; usage: cat PATH...\n"},
+		{line: "pwd x", want: "pwd: too many arguments; usage: pwd \n"},
+		{line: "man ls", want: "ls: List metadata nodes.\n\nusage: ls [PATH...]\n"},
+		{line: "man frob", want: "man: unknown command frob. Type help to get a list of commands.\n"},
+		{line: "history x", want: "history: \"x\" is not a count\n"},
+		{line: "history 1", want: "   21  history 1\n"},
+	}
+
+	session := newSession(t)
+	for _, step := range steps {
+		if got := enter(t, session, step.line); got != step.want {
+			t.Errorf("%q printed %q, want %q", step.line, got, step.want)
+		}
+	}
+}
+
+func TestExitEndsTheSession(t *testing.T) {
+	if done, err := newSession(t).Line(io.Discard, " exit "); !done || err != nil {
+		t.Errorf("Line(exit) = %t, %v; want true, nil", done, err)
+	}
+}
+
+func TestHelpListsEveryCommand(t *testing.T) {
+	help := enter(t, newSession(t), "help")
+	for _, cmd := range allCommands() {
+		if !strings.Contains(help, "\n  "+cmd.name+" ") {
+			t.Errorf("the help does not list %s:\n%s", cmd.name, help)
+		}
+	}
+}
+
+func TestSessionWithoutLogHasOnlyKafkasCommands(t *testing.T) {
+	names := (&Session{}).commandNames("")
+	if slices.Contains(names, "at") || !slices.Contains(names, "cat") {
+		t.Errorf("commands = %q, want cat but not at", names)
+	}
+}
+
+func TestSplitWords(t *testing.T) {
+	wantByLine := map[string][]string{
+		``:                nil,
+		`  ls   /a  `:     {"ls", "/a"},
+		`cat 'a b' "c d"`: {"cat", "a b", "c d"},
+		`a\ b`:            {"a b"},
+		`''`:              {""},
+		`x"y"z`:           {"xyz"},
+		`'a\b'`:           {`a\b`},
+	}
+	for line, want := range wantByLine {
+		if got := splitWords(line); !slices.Equal(got, want) {
+			t.Errorf("splitWords(%q) = %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestComplete(t *testing.T) {
+	session := newSession(t)
+	wantByLine := map[string][]string{
+		"ca":               {"cat"},
+		"h":                {"help", "history"},
+		"man p":            {"pwd"},
+		"ls /br":           {"/brokers/"},
+		"ls /brokers/":     {"/brokers/1"},
+		"cat us":           {"users/"},
+		"ls /nope/x":       nil,
+		"ls /features/zzz": nil,
+	}
+	for line, want := range wantByLine {
+		if got := session.Complete(line); !slices.Equal(got, want) {
+			t.Errorf("Complete(%q) = %q, want %q", line, got, want)
+		}
+	}
+
+	got := session.Complete("ls ")
+	if !slices.Contains(got, "topics/") || !slices.Contains(got, "quorum") {
+		t.Errorf(`Complete("ls ") = %q, want a list with "topics/" and "quorum"`, got)
+	}
+}
+
+func TestColoredOutput(t *testing.T) {
+	session := newSession(t)
+	session.Colored = true
+
+	tests := []struct{ line, want string }{
+		{line: "ls", want: directoryColor + "brokers" + resetColor + "\n"},
+		{line: "ls", want: "\nquorum\n"}, // files have no color
+		{line: "diff 1", want: "\x1b[32m+ /users/alice/SCRAM-SHA-256" + resetColor},
+	}
+	for _, test := range tests {
+		if got := enter(t, session, test.line); !strings.Contains(got, test.want) {
+			t.Errorf("%q printed %q, want it to contain %q", test.line, got, test.want)
+		}
+	}
+}
