@@ -3,8 +3,9 @@ package migration
 import "github.com/kraftctl/kraftctl/internal/finding"
 
 // This file describes the rules that only a migration has. The other rules in the tables
-// are those of packages validate and preflight.
-
+// This file registers the descriptions of the rules that apply only to a migration. The
+// checks are in the rules_*.go files, which also report some rules of packages validate
+// and preflight.
 var logDamagedRule = finding.Register(finding.Rule{
 	Slug:     "log-damaged",
 	Severity: finding.Error,

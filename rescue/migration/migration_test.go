@@ -113,8 +113,8 @@ func TestStages(t *testing.T) {
 	}{
 		{ctl + "0-formatted", migration.None, false, nil, 0, "", true, true, false, false},
 		{ctl + "1-pre-migration", migration.PreMigration, false, []int64{3}, 0, "", true, false, true, false},
-		{ctl + "2-dual-write", migration.DualWrite, true, []int64{3, 67}, 34, migration.Migrating, false, false, true, true},
-		{root + "broker1-stage2-dual-write", migration.DualWrite, true, []int64{3, 67}, 34, migration.Migrating, false, false, true, true},
+		{ctl + "2-dual-write", migration.DualWrite, true, []int64{3, 67}, 34, migration.ZooKeeperMigrating, false, false, true, true},
+		{root + "broker1-stage2-dual-write", migration.DualWrite, true, []int64{3, 67}, 34, migration.ZooKeeperMigrating, false, false, true, true},
 		{ctl + "3-kraft-broker", migration.DualWrite, false, []int64{3, 67}, 34, migration.KRaft, true, false, true, true},
 		{ctl + "4-finalised", migration.Finalised, false, []int64{3, 67, 157}, 34, migration.KRaft, true, true, false, false},
 		{root + "broker1-stage4-finalised", migration.Finalised, false, []int64{3, 67, 157}, 34, migration.KRaft, true, true, false, false},

@@ -50,7 +50,7 @@ func TestOneNode(t *testing.T) {
 		Logs: atStage(t, migration.PreMigration).broker(0, true).logs(), Configs: []*migration.Config{c}, Directories: []metaprops.Directory{directory(0, "")},
 	})
 	n := r.Nodes[0]
-	if len(r.Nodes) != 2 || n.ID != 0 || n.Runs != migration.Migrating || n.Configured != migration.Migrating || n.MetaVersion == nil || *n.MetaVersion != 0 || n.Registered == nil {
+	if len(r.Nodes) != 2 || n.ID != 0 || n.Runs != migration.ZooKeeperMigrating || n.Configured != migration.ZooKeeperMigrating || n.MetaVersion == nil || *n.MetaVersion != 0 || n.Registered == nil {
 		t.Errorf("%+v", r.Nodes)
 	}
 }
@@ -61,10 +61,10 @@ func TestResolved(t *testing.T) {
 		"controller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT\n" + fromEnv + "\n" + fromEnvClass + "\n"
 	values := map[string]string{"ID": "7", "FLAG": "true"}
 	c, err := migration.ReadConfig([]byte(text), config.Options{File: "x", Release: release.V3_9, Env: func(name string) (string, bool) { v, ok := values[name]; return v, ok }})
-	if err != nil || c.ID != 7 || !c.Flag || c.Mode != migration.Migrating {
+	if err != nil || c.ID != 7 || !c.MigrationEnabled || c.Mode != migration.ZooKeeperMigrating {
 		t.Errorf("%v, %+v", err, c)
 	}
-	if c, err = migration.ReadConfig([]byte(text), config.Options{File: "x", Release: release.V3_9}); err != nil || c.ID != -1 || c.Flag {
+	if c, err = migration.ReadConfig([]byte(text), config.Options{File: "x", Release: release.V3_9}); err != nil || c.ID != -1 || c.MigrationEnabled {
 		t.Errorf("%v, %+v", err, c)
 	}
 }

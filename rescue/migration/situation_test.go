@@ -171,7 +171,7 @@ func TestEveryRule(t *testing.T) {
 						}
 					}
 				}
-				for _, stage := range fact.In {
+				for _, stage := range fact.Stages {
 					if !slices.Contains(stages, stage) {
 						t.Errorf("no case raises it at %s", stage)
 					}

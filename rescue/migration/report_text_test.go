@@ -79,10 +79,10 @@ func TestReadConfig(t *testing.T) {
 	}{
 		"ZooKeeper":             {"broker.id=1\nzookeeper.connect=a:1", 1, migration.ZooKeeper, "broker"},
 		"an ID to come":         {"zookeeper.connect=a:1", -1, migration.ZooKeeper, "broker"},
-		"migrating":             {"broker.id=1\nzookeeper.connect=a:1\nzookeeper.metadata.migration.enable=TRUE", 1, migration.Migrating, "broker"},
+		"migrating":             {"broker.id=1\nzookeeper.connect=a:1\nzookeeper.metadata.migration.enable=TRUE", 1, migration.ZooKeeperMigrating, "broker"},
 		"KRaft broker":          {"process.roles=broker\nnode.id=2", 2, migration.KRaft, "broker"},
 		"controller":            {"process.roles=controller\nnode.id=3", 3, migration.KRaft, "controller"},
-		"guiding controller":    {"process.roles=controller\nnode.id=3\nzookeeper.metadata.migration.enable=true", 3, migration.Guiding, "controller"},
+		"guiding controller":    {"process.roles=controller\nnode.id=3\nzookeeper.metadata.migration.enable=true", 3, migration.KRaftMigrating, "controller"},
 		"KRaft broker, flag":    {"process.roles=broker\nnode.id=2\nzookeeper.metadata.migration.enable=true", 2, migration.KRaft, "broker"},
 		"both":                  {"process.roles=broker, controller\nnode.id=4", 4, migration.KRaft, "both"},
 		"flag that is switched": {"broker.id=1\nzookeeper.metadata.migration.enable=false", 1, migration.ZooKeeper, "broker"},

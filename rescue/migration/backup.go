@@ -1,0 +1,99 @@
+package migration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// Comparison lists the changes to the metadata since a backup. The changes are sorted by
+// path, and secret values are masked.
+type Comparison struct {
+	// Backup is the path of the backup. LastOffset, Time (RFC 3339) and Stage describe
+	// the end of its metadata log.
+	Backup     string `json:"backupName"`
+	LastOffset int64  `json:"lastOffset"`
+	Time       string `json:"time,omitempty"`
+	Stage      Stage  `json:"stage"`
+	Younger    bool   `json:"younger"` // the backup is newer than the current log
+
+	// Lost lists the objects that should have survived, but are missing or different.
+	Lost []image.Change `json:"lostChanges"`
+	// New lists the objects that are not in the backup.
+	New []image.Change `json:"newChanges"`
+	// Usual counts the changes from normal operation, such as those of leaders, ISRs,
+	// epochs and registrations.
+	Usual int `json:"usualChangeCount"`
+}
+
+// compareWithBackup compares the current metadata with the most recent log in backup. The
+// error wraps [copies.ErrForeign] if the backup belongs to another cluster.
+func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
+	log, report, err := selectLatestLog(backup)
+	if err != nil {
+		return nil, err
+	}
+	if report.ClusterID != "" && f.clusterID != "" && report.ClusterID != f.clusterID {
+		return nil, fmt.Errorf("%w: %s and %s (%s)",
+			copies.ErrForeign, f.clusterID, report.ClusterID, log.LogDir().Path)
+	}
+
+	old, err := readHistory(log, f.input.Release)
+	if err != nil {
+		return nil, err
+	}
+
+	var lost, added []image.Change
+	routineCount := 0
+	for _, change := range image.Diff(old.img, f.img) {
+		isTopicName := strings.HasPrefix(change.Path, "/topics/") && strings.HasSuffix(change.Path, "/name")
+		switch {
+		case isTopicName:
+			// The change of the topic's ID already shows what happened to the topic.
+		case change.Operation == image.Added:
+			added = append(added, change)
+		case isRoutineChange(change):
+			routineCount++
+		default:
+			lost = append(lost, change)
+		}
+	}
+
+	const showSecrets = false
+	end := old.img.Provenance
+	return &Comparison{
+		Backup:     log.LogDir().Path,
+		LastOffset: end.Offset,
+		Time:       image.Time(end.Timestamp),
+		Stage:      old.currentStage(),
+		Younger:    end.Timestamp > f.img.Provenance.Timestamp,
+		Lost:       image.Masked(lost, showSecrets),
+		New:        image.Masked(added, showSecrets),
+		Usual:      routineCount,
+	}, nil
+}
+
+// isRoutineChange reports whether a removal or modification is part of normal operation.
+func isRoutineChange(change image.Change) bool {
+	section, rest, _ := strings.Cut(strings.TrimPrefix(change.Path, "/"), "/")
+	isModification := change.Operation == image.Changed
+
+	switch section {
+	case "topics":
+		isReassigned := slices.ContainsFunc(change.Fields, func(field image.FieldChange) bool {
+			return field.Name == "replicas"
+		})
+		isRecreated := strings.HasSuffix(rest, "/id")
+		return isModification && !isReassigned && !isRecreated
+	case "brokers", "features":
+		return isModification
+	case "configs", "quotas", "users", "acls":
+		return false
+	default:
+		return true
+	}
+}

@@ -1,0 +1,97 @@
+package migration
+
+import (
+	"cmp"
+
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Readiness describes whether the cluster can be upgraded to Kafka 4.0 or later.
+type Readiness struct {
+	// Ready is set if there are no obstacles and the migration has no blockers.
+	Ready bool `json:"ready"`
+	// Reached is set if the metadata.version shows that the cluster already runs Kafka 4.
+	Reached bool `json:"reached"`
+	// Obstacles must be fixed before the upgrade, in addition to [Report.Blockers].
+	Obstacles []finding.Finding `json:"obstacles"`
+}
+
+// checkKafka4Readiness checks the metadata log and the configuration files against Kafka
+// 4.0. blockerCount is the number of blockers of the migration itself.
+func (f *facts) checkKafka4Readiness(blockerCount int) (Readiness, error) {
+	readiness := Readiness{Reached: f.runsKafka4() && f.isDone(), Obstacles: []finding.Finding{}}
+	if !readiness.Reached {
+		obstacles, err := f.findMetadataObstacles()
+		if err != nil {
+			return readiness, err
+		}
+		readiness.Obstacles = append(readiness.Obstacles, obstacles...)
+		readiness.Obstacles = append(readiness.Obstacles, findConfigObstacles(f.input.Configs)...)
+	}
+
+	readiness.Ready = len(readiness.Obstacles) == 0 && blockerCount == 0
+	return readiness, nil
+}
+
+// findMetadataObstacles returns the reasons why Kafka 4.0 cannot use the cluster's metadata.
+func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
+	if f.isNotStarted() {
+		notMigrated := violation{
+			nodeID:  noNode,
+			place:   f.clusterPlace(),
+			message: "the cluster runs in ZooKeeper mode, which Kafka 4 does not support",
+			fix:     "migrate to KRaft on Kafka 3.9 first",
+		}
+		return []finding.Finding{notMigrated.toFinding(notMigratedRule.At, finding.Error)}, nil
+	}
+	if !f.hasRecords() {
+		return nil, nil
+	}
+
+	report, err := preflight.Check(f.log, preflight.Options{Release: release.V4_0})
+	if err != nil {
+		return nil, err
+	}
+
+	var obstacles []finding.Finding
+	for _, result := range report.Findings {
+		if result.Effect == preflight.Note || result.Rule == preflight.MetaProperties.Slug {
+			continue
+		}
+		obstacle := result.Finding
+		obstacle.Severity = finding.Error
+		obstacle.Place = finding.Place{File: cmp.Or(result.File, f.logPlace().File), Offset: result.Offset}
+		obstacle.Fix = cmp.Or(result.Fix, "run 'kraftctl preflight --kafka-version 4.0' for details")
+		obstacles = append(obstacles, obstacle)
+	}
+	return obstacles, nil
+}
+
+// findConfigObstacles returns one finding for each file that Kafka 4.0 would reject.
+func findConfigObstacles(configs []*Config) []finding.Finding {
+	var obstacles []finding.Finding
+	for _, c := range configs {
+		refusal := c.kafka4Verdict.Refusal
+		switch {
+		case c.isZooKeeperBroker():
+			unconverted := violation{
+				nodeID:  c.ID,
+				place:   c.placeOf(rolesKey),
+				message: "the broker is configured for ZooKeeper, which Kafka 4 does not support",
+				fix:     "migrate the broker to KRaft on Kafka 3.9",
+			}
+			obstacles = append(obstacles, unconverted.toFinding(configOnZooKeeperRule.At, finding.Error))
+		case refusal != nil:
+			rejected := violation{
+				nodeID:  c.ID,
+				place:   finding.Place{File: c.File, Line: refusal.Pos.Line},
+				message: "Kafka 4.0 rejects the configuration: " + refusal.Message,
+				fix:     refusal.Hint,
+			}
+			obstacles = append(obstacles, rejected.toFinding(preflight.ConfigRefused.At, finding.Error))
+		}
+	}
+	return obstacles
+}

@@ -1,0 +1,334 @@
+package migration
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// maxListItems limits the length of each list in text output. JSON output is complete.
+const maxListItems = 20
+
+// goals completes the phrase "to ..." in a heading, for each value of Step.To.
+var goals = map[string]string{
+	string(PreMigration): "start the migration",
+	string(DualWrite):    "reach the dual-write stage",
+	string(Finalised):    "finalize the migration",
+	targetKafka4:         "upgrade to Kafka 4",
+	targetZooKeeper:      "return to ZooKeeper",
+}
+
+// modeLabels are the names of the modes in the table of nodes.
+var modeLabels = map[Mode]string{
+	"":                 "-",
+	ZooKeeper:          "ZooKeeper",
+	ZooKeeperMigrating: "ZooKeeper, migrating",
+	KRaft:              "KRaft",
+	KRaftMigrating:     "KRaft, migration on",
+}
+
+// WriteText writes r to w in human-readable form, with control characters escaped. It
+// returns the first write error.
+func WriteText(w io.Writer, r *Report) error {
+	r = text.Escaped(r)
+	out := bufio.NewWriter(w) // Flush returns the first write error.
+
+	writeStage(out, r)
+	writeSources(out, r)
+	text.Table(out, "\nSTAGES\n", "", r.Stages, formatTransition)
+	writeTransfers(out, r.Aborted, r.Transfer)
+
+	const nodeHeader = "  ID\tROLE\tRUNNING AS\tREGISTERED AT\tCONFIGURED AS\tMETA.PROPERTIES\tCONFIGURATION FILE"
+	text.Table(out, "\nNODES\n", nodeHeader, r.Nodes, formatNode)
+
+	blockersTitle := "TO FIX FIRST"
+	if r.Next.To != "" {
+		blockersTitle = "BLOCKERS (must be fixed to " + goals[r.Next.To] + ")"
+	}
+	writeList(out, "\n"+blockersTitle, "  ", r.Blockers, formatFinding)
+	writeList(out, "\nWARNINGS (these do not block the migration)", "  ", r.Warnings, formatFinding)
+
+	// In a hybrid cluster, the next steps are themselves the fix for the blockers.
+	nextTitle := stepTitle("NEXT STEPS", r.Next)
+	if len(r.Blockers) > 0 && !r.Hybrid {
+		nextTitle += ", after you fix the blockers"
+	}
+	writeStep(out, nextTitle, r.Next)
+	writeStep(out, stepTitle("ROLLBACK", r.Back), r.Back)
+
+	writeReadiness(out, r.Kafka4)
+	if r.Compared != nil {
+		writeComparison(out, r.Compared)
+	}
+	return out.Flush()
+}
+
+// writeList writes the title and up to maxListItems items, or nothing if there are none.
+func writeList[T any](out io.Writer, title, indent string, items []T, format func(T) string) {
+	if len(items) == 0 {
+		return
+	}
+
+	fmt.Fprintln(out, title)
+	for _, item := range items[:min(len(items), maxListItems)] {
+		fmt.Fprintln(out, indent+format(item))
+	}
+	if omitted := len(items) - maxListItems; omitted > 0 {
+		fmt.Fprintf(out, "%s... and %d more; use --output json to list all\n", indent, omitted)
+	}
+}
+
+// label returns the name of the stage in text output. The JSON value of the last stage
+// keeps its British spelling, because scripts compare it.
+func (s Stage) label() string {
+	if s == Finalised {
+		return "finalized"
+	}
+	return string(s)
+}
+
+// writeStage writes the current stage, its position among all stages and its explanation.
+func writeStage(out io.Writer, r *Report) {
+	label := r.Stage.label()
+	nothingToMigrate := r.Done && r.Stage == None
+	switch {
+	case r.Hybrid:
+		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", label)
+	case nothingToMigrate:
+		fmt.Fprintln(out, "Migration stage: none (nothing to migrate)")
+	case r.Done:
+		fmt.Fprintf(out, "Migration stage: %s (the migration is complete)\n", label)
+	default:
+		fmt.Fprintf(out, "Migration stage: %s\n", label)
+	}
+
+	if !nothingToMigrate {
+		const sequence = " none → pre-migration → dual-write → finalized "
+		marked := strings.Replace(sequence, " "+label+" ", " ["+label+"] ", 1)
+		fmt.Fprintln(out, " "+strings.TrimRight(marked, " "))
+	}
+	fmt.Fprintf(out, "  %s\n", r.Why)
+}
+
+// writeSources identifies the cluster and the metadata logs that were read.
+func writeSources(out io.Writer, r *Report) {
+	if r.ClusterID != "" || r.MetadataVersion != "" {
+		fmt.Fprintf(out, "\nCluster %s, metadata.version %s\n",
+			cmp.Or(r.ClusterID, "none"), cmp.Or(r.MetadataVersion, "none"))
+	}
+
+	switch {
+	case r.Log == nil:
+		return
+	case r.Log.LastOffset < 0:
+		fmt.Fprintf(out, "The metadata log in %s has no records yet\n", r.Log.Name)
+	default:
+		fmt.Fprintf(out, "Read the metadata log in %s up to offset %d (epoch %d, %s)\n", r.Log.Name,
+			r.Log.LastOffset, r.Log.LastEpoch, r.Log.Time)
+	}
+
+	for _, c := range r.Copies {
+		if c.Name != r.Log.Name {
+			fmt.Fprintf(out, "  not used: the log in %s %s\n", c.Name, describeCopy(c))
+		}
+	}
+}
+
+// describeCopy describes how a metadata log relates to the log that the report is based on.
+func describeCopy(c CopyRead) string {
+	relation := "is identical"
+	switch c.Relation {
+	case compare.Empty:
+		return "is empty"
+	case compare.Behind:
+		relation = "is behind"
+	case compare.Diverged:
+		relation = "has diverged"
+	case compare.Damaged:
+		relation = "is corrupt"
+	case compare.NoOverlap:
+		relation = "covers different offsets"
+	}
+	return fmt.Sprintf("%s (last offset %d)", relation, c.EndOffset-1)
+}
+
+// formatTransition returns a tab-separated row for the table of stages.
+func formatTransition(t Transition) string {
+	since := "since"
+	if t.AtOrBefore {
+		since = "at or before"
+	}
+	return fmt.Sprintf("  %s\t%s\toffset %d\tepoch %d\t%s\t%s",
+		t.Stage.label(), since, t.Offset, t.LeaderEpoch, t.Time, t.State)
+}
+
+// writeTransfers writes the aborted attempts to copy the metadata, followed by the last
+// transfer, which may be nil.
+func writeTransfers(out io.Writer, aborted []Aborted, transfer *Transfer) {
+	for _, a := range aborted {
+		fmt.Fprintf(out,
+			"\nThe metadata copy from ZooKeeper that began at offset %d was aborted at offset %d: %s\n",
+			a.Begin.Offset, a.Abort.Offset, cmp.Or(a.Reason, "no reason is recorded"))
+	}
+	if transfer == nil {
+		return
+	}
+
+	method := "in one metadata transaction"
+	if !transfer.Transaction {
+		method = "without a metadata transaction, so the count starts at the pre-migration stage"
+	}
+	extent := fmt.Sprintf(" from offset %d, not finished", transfer.Begin.Offset)
+	if end := transfer.End; end != nil {
+		extent = fmt.Sprintf(" at offsets %d to %d, finished at %s", transfer.Begin.Offset, end.Offset, end.Time)
+	}
+	fmt.Fprintf(out, "\nCOPIED FROM ZOOKEEPER: %s%s (%s)\n",
+		text.Count(transfer.Records, "metadata record"), extent, method)
+
+	types := sliceutil.Filter(transferredTypes, func(name string) bool { return transfer.Types[name] != 0 })
+	text.Table(out, "", "  RECORD TYPE\tCOUNT", types, func(name string) string {
+		return fmt.Sprintf("  %s\t%d", name, transfer.Types[name])
+	})
+}
+
+// formatNode returns a tab-separated row for the table of nodes.
+func formatNode(n Node) string {
+	id := "?"
+	if n.ID >= 0 {
+		id = fmt.Sprint(n.ID)
+	}
+
+	runningAs := modeLabels[n.Runs]
+	if n.Fenced {
+		runningAs += " (fenced)"
+	}
+
+	registeredAt := "-"
+	if n.Registered != nil {
+		registeredAt = fmt.Sprintf("offset %d", n.Registered.Offset)
+	}
+
+	metaVersion := "-"
+	if n.MetaVersion != nil {
+		metaVersion = fmt.Sprintf("v%d", *n.MetaVersion)
+	}
+
+	cells := []string{
+		id, formatRole(n), runningAs, registeredAt, modeLabels[n.Configured], metaVersion, cmp.Or(n.Config, "none"),
+	}
+	return "  " + strings.Join(cells, "\t")
+}
+
+func formatRole(n Node) string {
+	role := "-"
+	switch {
+	case n.Broker && n.Controller:
+		role = "both"
+	case n.Broker:
+		role = "broker"
+	case n.Controller:
+		role = "controller"
+	}
+
+	if n.Voter {
+		role += ", voter"
+	}
+	return role
+}
+
+// formatFinding returns the headline of f, with the evidence and the fix indented below.
+func formatFinding(f finding.Finding) string {
+	var subject []string
+	if f.NodeID != nil {
+		subject = append(subject, fmt.Sprintf("node %d", *f.NodeID))
+	}
+	if place := f.Place.String(); place != "" {
+		if strings.HasPrefix(place, "offset ") {
+			place = "metadata log " + place
+		}
+		subject = append(subject, place)
+	}
+
+	lines := []string{fmt.Sprintf("%s: %s [%s]", strings.Join(subject, ", "), f.Message, f.Rule)}
+	lines = append(lines, f.Evidence...)
+	if f.Fix != "" {
+		lines = append(lines, "fix: "+f.Fix)
+	}
+	return strings.Join(lines, "\n    ")
+}
+
+// stepTitle appends the goal of step to title if the goal can be reached.
+func stepTitle(title string, step Step) string {
+	if step.To == "" || !step.Possible {
+		return title
+	}
+	return title + " (to " + goals[step.To] + ")"
+}
+
+// writeStep writes the notes and the numbered actions, or nothing if there are none.
+func writeStep(out io.Writer, title string, step Step) {
+	if len(step.Steps) == 0 && len(step.Notes) == 0 {
+		return
+	}
+
+	fmt.Fprintf(out, "\n%s\n", title)
+	for _, note := range step.Notes {
+		fmt.Fprintf(out, "  ! %s\n", note)
+	}
+	for i, action := range step.Steps {
+		fmt.Fprintf(out, "  %d. %s\n", i+1, action)
+	}
+}
+
+func writeReadiness(out io.Writer, r Readiness) {
+	switch {
+	case r.Reached:
+		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4\n")
+		return
+	case r.Ready:
+		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: ready, based on the files checked\n")
+	case len(r.Obstacles) == 0:
+		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: NOT READY until you fix the blockers listed above\n")
+	default:
+		writeList(out, "\nKAFKA 4 UPGRADE: NOT READY", "  ", r.Obstacles, formatFinding)
+	}
+
+	fmt.Fprint(out, "  before you upgrade, check each node's configuration file and log directory:\n"+
+		"    kraftctl validate CONFIG --kafka-version 4.0\n"+
+		"    kraftctl preflight DIR --kafka-version 4.0\n")
+}
+
+func writeComparison(out io.Writer, c *Comparison) {
+	fmt.Fprintf(out, "\nCHANGES SINCE THE BACKUP %s (last offset %d, %s, stage %s)\n", c.Backup, c.LastOffset,
+		cmp.Or(c.Time, "none"), c.Stage.label())
+	if c.Younger {
+		fmt.Fprint(out, "  ! the backup is newer than the metadata log; you may have swapped DIR and the "+
+			"--compare value\n")
+	}
+
+	writeList(out, "  in the backup, but now missing or different:", "    ", c.Lost, formatChange)
+	writeList(out, "  new since the backup:", "    ", c.New, formatChange)
+	if len(c.Lost) == 0 {
+		fmt.Fprint(out, "  everything in the backup is still there, unchanged\n")
+	}
+	fmt.Fprintf(out, "  not listed: %s from normal operation (leaders, ISRs, epochs, registrations)\n",
+		text.Count(c.Usual, "change"))
+}
+
+// formatChange returns the operation and the path of c. If only one field changed, it adds
+// the new value, or the old value for a removal.
+func formatChange(c image.Change) string {
+	line := fmt.Sprintf("%-8s %s", c.Operation, c.Path)
+	if len(c.Fields) == 1 {
+		line += fmt.Sprintf(" %v", cmp.Or(c.Fields[0].New, c.Fields[0].Old))
+	}
+	return line
+}
