@@ -10,36 +10,49 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// object is something of a cluster as encoding/json writes it; YAML is made of that, too.
+// This file defines the exported documents and builds them from an image. The JSON tags
+// determine the keys in both JSON and YAML.
+
+// An object is an exported document that can also be added to a script.
 type object interface {
-	// create writes the commands that make another.
-	create(s *script)
+	// addTo adds the commands that recreate the object, or records it as lost.
+	addTo(s *script)
 }
 
-// parts are the kinds of objects in the order in which they are written: what is created first is what the rest needs, no quota slows a
-// script down, and no ACL locks it out. An object is valid only until add returns.
-var parts = []struct {
+// sections lists the kinds of objects in output order. Topics come first because other
+// objects refer to them. Quotas and ACLs come late so that they cannot throttle or lock out
+// the script that creates them.
+var sections = []struct {
 	kind  Kind
 	title string
-	all   func(img *image.Image, o *Options, add func(object)) // makes one after the other, in an order that depends on the image alone
+	// visit calls yield for each object, in an order that depends only on the image. The
+	// object is valid only until yield returns.
+	visit func(img *image.Image, opts *Options, yield func(object))
 }{
-	{KindTopic, "Topics", topics},
-	{KindConfig, "Configurations", resources},
-	{KindQuota, "Quotas", quotas},
-	{KindUser, "SCRAM users", users},
-	{KindToken, "Delegation tokens", tokens},
-	{KindACL, "ACLs", acls},
+	{kind: KindTopic, title: "Topics", visit: visitTopics},
+	{kind: KindConfig, title: "Configurations", visit: visitResources},
+	{kind: KindQuota, title: "Quotas", visit: visitQuotas},
+	{kind: KindUser, title: "SCRAM users", visit: visitUsers},
+	{kind: KindToken, title: "Delegation tokens", visit: visitTokens},
+	{kind: KindACL, title: "ACLs", visit: visitACLs},
 }
 
+// header holds the fields with which every document starts.
 type header struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       Kind   `json:"kind"`
 }
 
+func newHeader(kind Kind) header {
+	return header{APIVersion: APIVersion, Kind: kind}
+}
+
+// origin is the first document of an export. It describes the source of the others.
 type origin struct {
 	header
 	Spec struct {
@@ -54,12 +67,26 @@ type origin struct {
 	} `json:"spec"`
 }
 
-func originOf(img *image.Image, o *Options) *origin {
-	x := &origin{header: header{APIVersion, KindExport}}
-	x.Spec.Tool, x.Spec.Source, x.Spec.Complete, x.Spec.Kinds = o.Tool, o.Origin, o.Damaged == 0, slices.Sorted(slices.Values(o.Kinds))
-	x.Spec.Offset, x.Spec.Epoch, x.Spec.Time = img.Provenance.Offset, img.Provenance.Epoch, image.Time(img.Provenance.Timestamp)
-	x.Spec.Features = img.Features
-	return x
+func newOrigin(img *image.Image, opts *Options) *origin {
+	doc := &origin{header: newHeader(KindExport)}
+	doc.Spec.Tool = opts.Tool
+	doc.Spec.Source = opts.Origin
+	doc.Spec.Offset = img.Provenance.Offset
+	doc.Spec.Epoch = img.Provenance.Epoch
+	doc.Spec.Time = image.Time(img.Provenance.Timestamp)
+	doc.Spec.Complete = opts.Damaged == 0
+	doc.Spec.Kinds = slices.Sorted(slices.Values(opts.Kinds))
+	doc.Spec.Features = img.Features
+	return doc
+}
+
+// internalTopics are the topics that brokers create automatically
+// (org.apache.kafka.common.internals.Topic, TopicBasedRemoteLogMetadataManager).
+var internalTopics = map[string]bool{
+	"__consumer_offsets":    true,
+	"__transaction_state":   true,
+	"__share_group_state":   true,
+	"__remote_log_metadata": true,
 }
 
 type topic struct {
@@ -77,7 +104,8 @@ type topic struct {
 	} `json:"spec"`
 }
 
-// placement are the replicas of a partition; adding and removing are reported only while it is being reassigned.
+// placement holds the replicas of a partition. Adding and Removing are set only during a
+// reassignment.
 type placement struct {
 	Partition int32   `json:"partition"`
 	Replicas  []int32 `json:"replicas"`
@@ -85,53 +113,75 @@ type placement struct {
 	Removing  []int32 `json:"removing,omitempty"`
 }
 
-// target returns the replicas when the reassignment is done.
-func (p *placement) target() []int32 {
+func (p placement) isReassigning() bool {
+	return len(p.Adding) > 0 || len(p.Removing) > 0
+}
+
+// targetReplicas returns the replicas that remain once any reassignment has completed.
+func (p placement) targetReplicas() []int32 {
 	if len(p.Removing) == 0 {
 		return p.Replicas
 	}
-	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Removing, id) })
+	return sliceutil.Reject(p.Replicas, func(id int32) bool { return slices.Contains(p.Removing, id) })
 }
 
-func topics(img *image.Image, o *Options, add func(object)) {
-	names := o.Topics
+func visitTopics(img *image.Image, opts *Options, yield func(object)) {
+	names := opts.Topics
 	if names == nil {
 		names = img.Topics.Names()
 	}
 
-	// All topics share one object, because each garbage collection has to scan the whole image.
-	x := &topic{header: header{APIVersion, KindTopic}}
-	x.Spec.Assignment = []placement{}
+	// All topics reuse one document, because each garbage collection scans the whole image.
+	doc := &topic{header: newHeader(KindTopic)}
+	doc.Spec.Assignment = []placement{}
 	for _, name := range names {
 		t := img.Topics.ByName(name)
-		x.Metadata.Name, x.Metadata.ID = name, t.ID.String()
-		x.Spec.Partitions, x.Spec.Internal = t.Len(), internalTopics[name]
-		x.Spec.configs = configsOf(img, image.Resource{Type: image.TopicConfig, Name: name}, o)
-		x.Spec.Assignment = x.Spec.Assignment[:0]
-		x.Spec.ReplicationFactor = 0
-		var count [64]int
+		doc.Metadata.Name = name
+		doc.Metadata.ID = t.ID.String()
+		doc.Spec.Partitions = t.Len()
+		doc.Spec.Internal = internalTopics[name]
+		doc.Spec.configs = configsOf(img, image.Resource{Type: image.TopicConfig, Name: name}, opts)
+
+		doc.Spec.Assignment = doc.Spec.Assignment[:0]
 		for p := range t.Partitions() {
-			one := placement{p.ID, p.Replicas, p.Adding, p.Removing}
-			if one.Replicas == nil {
-				one.Replicas = []int32{} // null would be none
+			entry := placement{Partition: p.ID, Replicas: p.Replicas, Adding: p.Adding, Removing: p.Removing}
+			if entry.Replicas == nil {
+				entry.Replicas = []int32{} // encoded as [] instead of null
 			}
-			x.Spec.Assignment = append(x.Spec.Assignment, one)
-			n := min(len(one.target()), len(count)-1)
-			if count[n]++; count[n] > count[x.Spec.ReplicationFactor] { // that of most partitions
-				x.Spec.ReplicationFactor = n
-			}
+			doc.Spec.Assignment = append(doc.Spec.Assignment, entry)
 		}
-		add(x)
+		doc.Spec.ReplicationFactor = commonReplicationFactor(doc.Spec.Assignment)
+		yield(doc)
 	}
 }
 
-type configs struct {
-	Configs  map[string]string `json:"configs"`                 // may belong to the image, and must not be modified
-	Hidden   []string          `json:"hiddenConfigs,omitempty"` // the names of those whose values are secret and were not asked for, or not known
-	redacted map[string]bool   // those of them in whose place an incident bundle has [release.Redacted]
+// commonReplicationFactor returns the most frequent number of target replicas.
+func commonReplicationFactor(partitions []placement) int {
+	const maxFactor = 63 // Larger factors are capped, so that the counts need no allocation.
+	var counts [maxFactor + 1]int
+
+	mostCommon := 0
+	for _, partition := range partitions {
+		factor := min(len(partition.targetReplicas()), maxFactor)
+		counts[factor]++
+		if counts[factor] > counts[mostCommon] {
+			mostCommon = factor
+		}
+	}
+	return mostCommon
 }
 
-func configsOf(img *image.Image, r image.Resource, o *Options) configs {
+// configs holds the dynamic configuration of a topic or another resource.
+type configs struct {
+	// Configs may be shared with the image and must not be modified.
+	Configs map[string]string `json:"configs"`
+	// Hidden lists the sorted keys that were omitted because they are secret or redacted.
+	Hidden []string `json:"hiddenConfigs,omitempty"`
+	// redacted marks the hidden keys whose values an incident bundle replaced.
+	redacted map[string]bool
+}
+
+func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	// Few resources have secrets, so the image's map is copied only to remove one.
 	all := img.Configs[r]
 	c := configs{Configs: all}
@@ -139,10 +189,11 @@ func configsOf(img *image.Image, r image.Resource, o *Options) configs {
 		c.Configs = map[string]string{}
 	}
 
-	secrets := o.ShowSecrets || r.Type == image.BrokerLoggerConfig
+	// The values of broker loggers are log levels, which are never secret.
+	showSensitive := opts.ShowSecrets || r.Type == image.BrokerLoggerConfig
 	for key, value := range all {
 		isRedacted := image.RedactedValue(value)
-		if !isRedacted && (secrets || !release.Sensitive(key)) {
+		if !isRedacted && (showSensitive || !release.Sensitive(key)) {
 			continue
 		}
 		if c.Hidden == nil {
@@ -157,7 +208,7 @@ func configsOf(img *image.Image, r image.Resource, o *Options) configs {
 	return c
 }
 
-// resource is what has configurations, other than a topic that exists.
+// resource is the document for the configuration of anything but an existing topic.
 type resource struct {
 	header
 	Metadata struct {
@@ -168,7 +219,7 @@ type resource struct {
 	Spec configs `json:"spec"`
 }
 
-func resources(img *image.Image, o *Options, add func(object)) {
+func visitResources(img *image.Image, opts *Options, yield func(object)) {
 	var list []image.Resource
 	for r := range img.Configs {
 		isExportedWithTopic := r.Type == image.TopicConfig && img.Topics.ByName(r.Name) != nil
@@ -176,14 +227,27 @@ func resources(img *image.Image, o *Options, add func(object)) {
 			list = append(list, r)
 		}
 	}
+	slices.SortFunc(list, compareResources)
 
-	slices.SortFunc(list, func(a, b image.Resource) int { // the default of a type comes first
-		return cmp.Or(cmp.Compare(a.Type, b.Type), min(len(a.Name), 1)-min(len(b.Name), 1), image.Natural(a.Name, b.Name))
-	})
 	for _, r := range list {
-		x := &resource{header: header{APIVersion, KindConfig}, Spec: configsOf(img, r, o)}
-		x.Metadata.Type, x.Metadata.Name, x.Metadata.Default = image.NameOr(image.ConfigTypes, r.Type), r.Name, r.Name == ""
-		add(x)
+		doc := &resource{header: newHeader(KindConfig), Spec: configsOf(img, r, opts)}
+		doc.Metadata.Type = image.NameOr(image.ConfigTypes, r.Type)
+		doc.Metadata.Name = r.Name
+		doc.Metadata.Default = r.Name == ""
+		yield(doc)
+	}
+}
+
+// compareResources orders resources by type and name. The default of a type, whose name is
+// empty, comes first.
+func compareResources(a, b image.Resource) int {
+	switch {
+	case a.Type != b.Type:
+		return cmp.Compare(a.Type, b.Type)
+	case a.Name == "" || b.Name == "":
+		return strings.Compare(a.Name, b.Name)
+	default:
+		return image.Natural(a.Name, b.Name)
 	}
 }
 
@@ -195,30 +259,32 @@ type quota struct {
 	Spec struct {
 		Quotas map[string]number `json:"quotas"`
 	} `json:"spec"`
-	name string // that of the entity in paths
+	name string // the entity's key in image.Image.Quotas, for messages
 }
 
-func quotas(img *image.Image, _ *Options, add func(object)) {
-	for _, name := range slices.Sorted(maps.Keys(img.Quotas)) {
-		x := &quota{header: header{APIVersion, KindQuota}, name: name}
-		x.Metadata.Entity, x.Spec.Quotas = img.Quotas[name].Entity, map[string]number{}
+func visitQuotas(img *image.Image, _ *Options, yield func(object)) {
+	for _, name := range sliceutil.SortedKeys(img.Quotas) {
+		doc := &quota{header: newHeader(KindQuota), name: name}
+		doc.Metadata.Entity = img.Quotas[name].Entity
+		doc.Spec.Quotas = map[string]number{}
 		for key, value := range img.Quotas[name].Values {
-			x.Spec.Quotas[key] = number(value)
+			doc.Spec.Quotas[key] = number(value)
 		}
-		add(x)
+		yield(doc)
 	}
 }
 
-// number is a number that is written without an exponent, which YAML 1.1 takes for a text where it has no point ("1e+06").
+// number is a float that is written without an exponent, because YAML 1.1 parses a value
+// such as 1e+06 as a string.
 type number float64
 
-// String is the number as java.lang.Double.parseDouble, which kafka-configs.sh reads quotas with, takes it.
+// String formats n for java.lang.Double.parseDouble, with which kafka-configs.sh parses quotas.
 func (n number) String() string {
-	text := strconv.FormatFloat(float64(n), 'f', -1, 64)
-	return strings.TrimPrefix(strings.Replace(text, "Inf", "Infinity", 1), "+")
+	formatted := strconv.FormatFloat(float64(n), 'f', -1, 64)
+	return strings.TrimPrefix(strings.Replace(formatted, "Inf", "Infinity", 1), "+")
 }
 
-// MarshalJSON writes it as a number, or, where JSON has none, as a text.
+// MarshalJSON encodes n as a JSON number, or as a string if n is NaN or infinite.
 func (n number) MarshalJSON() ([]byte, error) {
 	if math.IsNaN(float64(n)) || math.IsInf(float64(n), 0) {
 		return json.Marshal(n.String())
@@ -236,6 +302,8 @@ type user struct {
 	} `json:"spec"`
 }
 
+// credential is a SCRAM credential. The salt and keys are in base64, and are set only with
+// Options.ShowSecrets.
 type credential struct {
 	Mechanism  string `json:"mechanism"`
 	Iterations int32  `json:"iterations"`
@@ -244,27 +312,34 @@ type credential struct {
 	ServerKey  string `json:"serverKey,omitempty"`
 }
 
-func users(img *image.Image, o *Options, add func(object)) {
-	byName := map[string]*user{}
-	for _, u := range slices.SortedFunc(maps.Keys(img.Users), func(a, b image.User) int { return cmp.Compare(a.Mechanism, b.Mechanism) }) {
-		x := byName[u.Name]
-		if x == nil {
-			x = &user{header: header{APIVersion, KindUser}}
-			x.Metadata.Name, byName[u.Name] = u.Name, x
+// visitUsers yields one document per user name, with credentials sorted by mechanism.
+func visitUsers(img *image.Image, opts *Options, yield func(object)) {
+	byMechanism := func(a, b image.User) int { return cmp.Compare(a.Mechanism, b.Mechanism) }
+	docs := map[string]*user{}
+	for _, key := range slices.SortedFunc(maps.Keys(img.Users), byMechanism) {
+		doc := docs[key.Name]
+		if doc == nil {
+			doc = &user{header: newHeader(KindUser)}
+			doc.Metadata.Name = key.Name
+			docs[key.Name] = doc
 		}
-		c := img.Users[u]
-		one := credential{Mechanism: image.NameOr(image.Mechanisms, u.Mechanism), Iterations: c.Iterations}
-		if o.ShowSecrets && !c.Redacted() {
-			encode := base64.StdEncoding.EncodeToString
-			one.Salt, one.StoredKey, one.ServerKey = encode(c.Salt), encode(c.StoredKey), encode(c.ServerKey)
+
+		stored := img.Users[key]
+		exported := credential{Mechanism: image.NameOr(image.Mechanisms, key.Mechanism), Iterations: stored.Iterations}
+		if opts.ShowSecrets && !stored.Redacted() {
+			exported.Salt = base64.StdEncoding.EncodeToString(stored.Salt)
+			exported.StoredKey = base64.StdEncoding.EncodeToString(stored.StoredKey)
+			exported.ServerKey = base64.StdEncoding.EncodeToString(stored.ServerKey)
 		}
-		x.Spec.Credentials = append(x.Spec.Credentials, one)
+		doc.Spec.Credentials = append(doc.Spec.Credentials, exported)
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		add(byName[name])
+
+	for _, name := range sliceutil.SortedKeys(docs) {
+		yield(docs[name])
 	}
 }
 
+// objectID is the metadata of a document that has an ID instead of a name.
 type objectID struct {
 	ID string `json:"id"`
 }
@@ -275,9 +350,9 @@ type token struct {
 	Spec     *image.Token `json:"spec"`
 }
 
-func tokens(img *image.Image, _ *Options, add func(object)) {
-	for _, id := range slices.Sorted(maps.Keys(img.Tokens)) {
-		add(&token{header{APIVersion, KindToken}, objectID{id}, img.Tokens[id]})
+func visitTokens(img *image.Image, _ *Options, yield func(object)) {
+	for _, id := range sliceutil.SortedKeys(img.Tokens) {
+		yield(&token{header: newHeader(KindToken), Metadata: objectID{ID: id}, Spec: img.Tokens[id]})
 	}
 }
 
@@ -287,21 +362,20 @@ type acl struct {
 	Spec     *image.ACL `json:"spec"`
 }
 
-// acls are in an order that does not depend on their IDs, but for equal ones.
-func acls(img *image.Image, _ *Options, add func(object)) {
+func visitACLs(img *image.Image, _ *Options, yield func(object)) {
 	list := slices.AppendSeq(make([]*image.ACL, 0, len(img.ACLs)), maps.Values(img.ACLs))
 	slices.SortFunc(list, compareACLs)
 
-	x := &acl{header: header{APIVersion, KindACL}} // shared, like the object for topics
+	doc := &acl{header: newHeader(KindACL)} // reused, as in visitTopics
 	for _, a := range list {
-		x.Metadata.ID = a.ID.String()
-		x.Spec = a
-		add(x)
+		doc.Metadata.ID = a.ID.String()
+		doc.Spec = a
+		yield(doc)
 	}
 }
 
-// compareACLs returns at the first field that differs. cmp.Or would look up the position
-// of every enumeration value in each of millions of comparisons.
+// compareACLs orders ACLs by their content, and uses the ID only to break ties. The early
+// returns avoid looking up the position of every enum value in millions of comparisons.
 func compareACLs(a, b *image.ACL) int {
 	if a.ResourceType != b.ResourceType {
 		return image.ByPlace(image.ResourceTypes, a.ResourceType, b.ResourceType)

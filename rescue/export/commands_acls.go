@@ -1,0 +1,189 @@
+package export
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file writes the kafka-acls.sh commands. One command creates an ACL for every
+// combination of its operations, hosts, resources and principals, so similar ACLs are
+// merged into few commands.
+
+// An aclField is an attribute of which one command can have several values. ACLs are
+// merged by each field in this order.
+type aclField int
+
+const (
+	operationField aclField = iota
+	hostField
+	resourceNameField
+	principalField
+	aclFieldCount
+)
+
+// resourceFlags maps each resource type to its flag of kafka-acls.sh.
+var resourceFlags = map[string]string{
+	"TOPIC":            "--topic",
+	"GROUP":            "--group",
+	"CLUSTER":          "--cluster",
+	"TRANSACTIONAL_ID": "--transactional-id",
+	"DELEGATION_TOKEN": "--delegation-token",
+	"USER":             "--user-principal",
+}
+
+// clusterResourceName is the name of the only resource of type CLUSTER
+// (org.apache.kafka.common.resource.Resource.CLUSTER_NAME).
+const clusterResourceName = "kafka-cluster"
+
+// flagOverhead estimates the bytes that a flag and quotes add to each value in a command.
+const flagOverhead = len(" --delegation-token ''")
+
+// An aclGroup is the set of ACLs that one command creates.
+type aclGroup struct {
+	*image.ACL // the first ACL; all share its permission, resource type and pattern type
+
+	values [aclFieldCount][]string
+	length int // approximate length of the command, in bytes
+}
+
+// addTo queues the ACL for writeACLGroups.
+func (a *acl) addTo(s *script) {
+	spec := a.Spec
+	if why := aclRejection(spec, s.options.Release); why != "" {
+		s.recordLossBecause(lostACL, describeACL(spec), why)
+		return
+	}
+
+	s.aclGroups = append(s.aclGroups, &aclGroup{
+		ACL: spec,
+		values: [aclFieldCount][]string{
+			operationField:    {spec.Operation},
+			hostField:         {spec.Host},
+			resourceNameField: {spec.ResourceName},
+			principalField:    {spec.Principal},
+		},
+	})
+}
+
+func describeACL(a *image.ACL) string {
+	return fmt.Sprintf("ACL %s %s on %s %s %q to %q from %q",
+		a.Permission, a.Operation, a.PatternType, a.ResourceType, a.ResourceName, a.Principal, a.Host)
+}
+
+// writeACLGroups merges the queued ACLs and writes their commands.
+func (s *script) writeACLGroups() {
+	for field := range aclFieldCount {
+		s.aclGroups = mergeGroups(s.aclGroups, field)
+	}
+	for _, group := range s.aclGroups {
+		s.writeCommand("kafka-acls.sh", group.args()...)
+	}
+}
+
+// mergeGroups merges the groups that differ only in the given field into the first of
+// them, until its command reaches maxCommandLength.
+func mergeGroups(groups []*aclGroup, field aclField) []*aclGroup {
+	targets := make(map[string]*aclGroup, len(groups))
+	merged := make([]*aclGroup, 0, len(groups))
+	for _, group := range groups {
+		key := group.keyWithout(field)
+		target, ok := targets[key]
+		if !ok || target.length > maxCommandLength {
+			targets[key] = group
+			merged = append(merged, group)
+			continue
+		}
+
+		for _, value := range group.values[field] {
+			if !slices.Contains(target.values[field], value) {
+				target.values[field] = append(target.values[field], value)
+				target.length += len(value) + flagOverhead
+			}
+		}
+	}
+	return merged
+}
+
+// keyWithout returns a string that is equal for groups that differ only in excluded.
+func (g *aclGroup) keyWithout(excluded aclField) string {
+	key := g.Permission + " " + g.ResourceType + " " + g.PatternType
+	for field, values := range g.values {
+		if aclField(field) != excluded {
+			key += "\x01" + strings.Join(values, "\x00")
+		}
+	}
+	return key
+}
+
+// args returns the arguments of kafka-acls.sh that create the group.
+func (g *aclGroup) args() []string {
+	permissionFlag := "--" + strings.ToLower(g.Permission) // --allow or --deny
+	args := []string{"--add"}
+	for _, principal := range g.values[principalField] {
+		args = append(args, permissionFlag+"-principal", principal)
+	}
+
+	if isDefault := slices.Equal(g.values[hostField], []string{"*"}); !isDefault {
+		for _, host := range g.values[hostField] {
+			args = append(args, permissionFlag+"-host", host)
+		}
+	}
+
+	for _, operation := range g.values[operationField] {
+		args = append(args, "--operation", operationName(operation))
+	}
+
+	for _, name := range g.values[resourceNameField] {
+		args = append(args, resourceFlags[g.ResourceType])
+		if g.ResourceType != "CLUSTER" {
+			args = append(args, name)
+		}
+	}
+	if g.PatternType != "LITERAL" {
+		args = append(args, "--resource-pattern-type", strings.ToLower(g.PatternType))
+	}
+	return args
+}
+
+// operationName converts a name such as DESCRIBE_CONFIGS to DescribeConfigs, the spelling
+// in the help of kafka-acls.sh.
+func operationName(operation string) string {
+	words := strings.Split(operation, "_")
+	for i, word := range words {
+		words[i] = word[:1] + strings.ToLower(word[1:])
+	}
+	return strings.Join(words, "")
+}
+
+// aclRejection explains why kafka-acls.sh of the given version cannot create a. It returns
+// "" if the tool can.
+func aclRejection(a *image.ACL, version release.Release) string {
+	operations, isKnownType := release.ACLOperations[a.ResourceType]
+	switch {
+	case a.Permission != "ALLOW" && a.Permission != "DENY":
+		return "the permission type is neither ALLOW nor DENY"
+	case !isKnownType:
+		return "kafka-acls.sh does not support the resource type"
+	case a.PatternType != "LITERAL" && a.PatternType != "PREFIXED":
+		return "kafka-acls.sh cannot add ACLs with this pattern type"
+	case a.ResourceType == "CLUSTER" && (a.ResourceName != clusterResourceName || a.PatternType != "LITERAL"):
+		return "kafka-acls.sh requires the literal name " + clusterResourceName + " for the cluster resource"
+	case a.Operation != "ALL" && !operations.Knows(version, a.Operation):
+		return "kafka-acls.sh in Kafka " + version.String() +
+			" does not support this operation for resource type " + a.ResourceType
+	case !strings.Contains(a.Principal, ":"):
+		return "kafka-acls.sh requires a principal in the form type:name"
+	}
+
+	for _, value := range []string{a.ResourceName, a.Principal, a.Host} {
+		wouldBeTrimmed := hasOuterSpace(value) && a.ResourceType != "TRANSACTIONAL_ID"
+		if !isValidArgument(value) || wouldBeTrimmed {
+			return "kafka-acls.sh does not support empty values or leading and trailing spaces"
+		}
+	}
+	return ""
+}

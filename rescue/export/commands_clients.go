@@ -1,0 +1,98 @@
+package export
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// This file writes the script sections for quotas, SCRAM users and delegation tokens.
+
+// quotaEntityTypes maps the entity types of quotas to values of --entity-type.
+var quotaEntityTypes = map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}
+
+// The quotas that kafka-configs.sh supports for users and clients, and for IP addresses.
+var (
+	clientQuotas = []string{
+		"consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage",
+	}
+	ipQuotas = []string{"connection_creation_rate"}
+)
+
+// addTo writes the command that sets the quotas of the entity.
+func (q *quota) addTo(s *script) {
+	supported := clientQuotas
+	if len(q.Metadata.Entity) == 1 && q.Metadata.Entity[0].Type == "ip" {
+		supported = ipQuotas
+	}
+
+	args, entityRejection := q.entityArgs()
+	var settings []setting
+	for _, key := range sliceutil.SortedKeys(q.Spec.Quotas) {
+		why := entityRejection
+		if why == "" && !slices.Contains(supported, key) {
+			why = "kafka-configs.sh does not support this quota for the entity type"
+		}
+		if why != "" {
+			s.recordLossBecause(lostQuota, describeNamed("quota", key)+" of "+strconv.Quote(q.name), why)
+			continue
+		}
+		settings = append(settings, setting{key: key, value: q.Spec.Quotas[key].String()})
+	}
+	if len(settings) == 0 {
+		return
+	}
+
+	list, _ := formatAddConfig(settings) // Numbers are always valid in --add-config.
+	s.writeCommand("kafka-configs.sh", append(args, "--add-config", list)...)
+}
+
+// entityArgs returns the arguments of kafka-configs.sh that select the entity for
+// alteration, or the reason why the tool cannot select it.
+func (q *quota) entityArgs() (args []string, rejection string) {
+	args = []string{"--alter"}
+
+	// The reverse order puts the user before the client ID.
+	for _, entity := range slices.Backward(q.Metadata.Entity) {
+		typeName, ok := quotaEntityTypes[entity.Type]
+		switch {
+		case !ok:
+			return nil, "kafka-configs.sh does not support the entity type"
+		case entity.Name != nil && !isValidArgument(*entity.Name):
+			return nil, "the name cannot be passed on a command line"
+		case typeName == "ips" && len(q.Metadata.Entity) > 1:
+			return nil, "an IP address cannot be combined with another entity"
+		case entity.Default:
+			args = append(args, "--entity-type", typeName, "--entity-default")
+		default:
+			args = append(args, "--entity-type", typeName, "--entity-name", *entity.Name)
+		}
+	}
+	return args, ""
+}
+
+// addTo records each credential as lost, because the metadata has no passwords. A comment
+// shows the command that recreates the credential once the password is filled in.
+func (u *user) addTo(s *script) {
+	name := u.Metadata.Name
+	fitsInComment := name != "" && !strings.ContainsFunc(name, unicode.IsControl)
+
+	for _, c := range u.Spec.Credentials {
+		s.recordLoss(lostCredential, describeNamed("user", name)+", "+c.Mechanism)
+		if !fitsInComment {
+			continue
+		}
+
+		value := c.Mechanism + "=[iterations=" + strconv.Itoa(int(c.Iterations)) + ",password=…]"
+		args := []string{"--alter", "--entity-type", "users", "--entity-name", name, "--add-config", value}
+		s.writeComment("  if you know the password, run: " + string(s.appendCommand(nil, "kafka-configs.sh", args)))
+	}
+}
+
+// addTo records the token as lost, because no tool can recreate it.
+func (t *token) addTo(s *script) {
+	s.recordLoss(lostToken, describeNamed("delegation token", t.Metadata.ID)+" of "+t.Spec.Owner)
+}

@@ -1,0 +1,204 @@
+package export
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file writes the kafka-configs.sh commands for dynamic configurations.
+
+// entityType describes a value of the --entity-type flag of kafka-configs.sh.
+type entityType struct {
+	name       string
+	versions   release.Range           // Kafka versions that support the type
+	hasDefault bool                    // the type supports --entity-default
+	keys       release.ResourceConfigs // supported keys; nil allows any key
+}
+
+// entityTypes maps the resource types of an image to entity types.
+var entityTypes = map[string]entityType{
+	"topic":         {name: "topics", versions: release.Since(release.V3_3), keys: release.TopicConfigs},
+	"broker":        {name: "brokers", versions: release.Since(release.V3_3), hasDefault: true},
+	"broker-logger": {name: "broker-loggers", versions: release.Since(release.V3_3)},
+	"client-metrics": {
+		name:     "client-metrics",
+		versions: release.Since(release.V3_7),
+		keys:     release.ClientMetricsConfigs,
+	},
+	"group": {name: "groups", versions: release.Since(release.V4_0), keys: release.GroupConfigs},
+}
+
+// validKeyPattern matches the keys that ConfigCommand.validatePropsKey accepts.
+var validKeyPattern = text.LazyRegexp(`^[a-zA-Z0-9._-]+$`)
+
+// keyRejection explains why the given Kafka version rejects key for this entity type. It
+// returns "" if the key is accepted.
+func (e entityType) keyRejection(version release.Release, key string) string {
+	definition, isDefined := release.LookupConfigKey(version, key)
+	_, isDefinedInAnyVersion := release.ConfigKeyReleases(key)
+
+	// A broker key that no version defines is accepted, because it may belong to a plugin.
+	isBroker := e.name == "brokers"
+	isFromOtherVersion := isBroker && !isDefined && isDefinedInAnyVersion
+	isUnsupported := e.keys != nil && !e.keys.Knows(version, key)
+
+	switch {
+	case !validKeyPattern().MatchString(key):
+		return "kafka-configs.sh accepts only letters, digits and ._- in a key"
+	case isBroker && isDefined && definition.Mode == release.ReadOnly:
+		return "in Kafka " + version.String() + " this key can only be set in server.properties"
+	case isFromOtherVersion || isUnsupported:
+		return "Kafka " + version.String() + " does not support this key"
+	default:
+		return ""
+	}
+}
+
+// valueRejection is like keyRejection, for the value of a supported key.
+func (e entityType) valueRejection(version release.Release, key, value string) string {
+	minimum, isBelow := release.TopicMinimum(version, key, value)
+	if isBelow && e.name == "topics" {
+		return "Kafka " + version.String() + " requires a value of at least " + strconv.FormatInt(minimum, 10)
+	}
+	return ""
+}
+
+// configKey identifies a configuration key of an entity type.
+type configKey struct{ entityType, name string }
+
+// keyRejection caches [entityType.keyRejection], which is slow. Most topics use the same
+// few keys.
+func (s *script) keyRejection(entity entityType, name string) string {
+	key := configKey{entityType: entity.name, name: name}
+	why, found := s.keyRejections[key]
+	if !found {
+		why = entity.keyRejection(s.options.Release, name)
+		s.keyRejections[key] = why
+	}
+	return why
+}
+
+// A setting is one configuration or quota.
+type setting struct{ key, value string }
+
+// addTo writes the command that configures the resource.
+func (r *resource) addTo(s *script) {
+	name := r.Metadata.Name
+	subject := describeNamed(r.Metadata.Type, name)
+	if name == "" {
+		subject = r.Metadata.Type + " default"
+	}
+
+	if why := s.resourceRejection(r.Metadata.Type, name); why != "" {
+		s.recordLossBecause(lostResource, subject, why)
+		return
+	}
+	entity := entityTypes[r.Metadata.Type]
+	s.alterConfigs(entity, name, s.acceptedSettings(subject, entity, &r.Spec))
+}
+
+// resourceRejection explains why kafka-configs.sh cannot configure a resource, or returns
+// "" if it can. An empty name stands for the default of the type.
+func (s *script) resourceRejection(resourceType, name string) string {
+	entity, ok := entityTypes[resourceType]
+	switch {
+	case !ok || !entity.versions.Contains(s.options.Release):
+		return "kafka-configs.sh in Kafka " + s.options.Release.String() + " does not support the resource type"
+	case name == "" && !entity.hasDefault:
+		return "kafka-configs.sh has no default for " + entity.name
+	case entity.name == "topics":
+		// The configurations of existing topics are exported with the topics.
+		return "the topic does not exist in the exported metadata"
+	case entity.name == "brokers" && name != "" && !s.isRegisteredBroker(name):
+		return "the broker is not registered, so kafka-configs.sh would wait indefinitely"
+	case name != "" && !isValidArgument(name):
+		return "the name cannot be passed on a command line"
+	default:
+		return ""
+	}
+}
+
+func (s *script) isRegisteredBroker(id string) bool {
+	n, err := strconv.ParseInt(id, 10, 32)
+	return err == nil && s.brokers[int32(n)] != nil
+}
+
+// acceptedSettings returns the configurations that can be recreated, sorted by key, and
+// records the others as losses of subject.
+func (s *script) acceptedSettings(subject string, entity entityType, c *configs) []setting {
+	for _, key := range c.Hidden {
+		reason := lostSecret
+		if c.redacted[key] {
+			reason = lostRedacted
+		}
+		s.recordLoss(reason, subject+", "+key)
+	}
+
+	var accepted []setting
+	for _, key := range slices.Sorted(maps.Keys(c.Configs)) {
+		value := c.Configs[key]
+		why := s.keyRejection(entity, key)
+		if why == "" {
+			why = entity.valueRejection(s.options.Release, key, value)
+		}
+		if why != "" {
+			s.recordLossBecause(lostConfig, subject+", "+describeNamed("configuration", key), why)
+			continue
+		}
+		accepted = append(accepted, setting{key: key, value: value})
+	}
+	return accepted
+}
+
+// alterConfigs writes the command that applies settings, if there are any. An empty name
+// stands for the default of the entity type.
+func (s *script) alterConfigs(entity entityType, name string, settings []setting) {
+	if len(settings) == 0 {
+		return
+	}
+
+	args := []string{"--alter", "--entity-type", entity.name}
+	if name == "" {
+		args = append(args, "--entity-default")
+	} else {
+		args = append(args, "--entity-name", name)
+	}
+
+	if list, ok := formatAddConfig(settings); ok {
+		s.writeCommand("kafka-configs.sh", append(args, "--add-config", list)...)
+		return
+	}
+
+	// A properties file can represent any value.
+	lines := sliceutil.Map(settings, func(config setting) string {
+		return java.EscapeKey(config.key, java.ToStream) + "=" + java.EscapeValue(config.value, java.ToStream)
+	})
+	args = append(args, "--add-config-file", "/dev/stdin")
+	s.writeCommandWithInput(strings.Join(lines, "\n"), "kafka-configs.sh", args...)
+}
+
+// formatAddConfig returns the value for --add-config. The boolean is false if the tool
+// would alter one of the values, or if the result is too long for an argument.
+func formatAddConfig(settings []setting) (string, bool) {
+	var pairs []string
+	for _, config := range settings {
+		value := config.value
+		if text.Plain(value) < len(value) || hasOuterSpace(value) || strings.ContainsAny(value, "[]") {
+			return "", false
+		}
+		if strings.ContainsAny(value, ",=") {
+			value = "[" + value + "]" // The tool does not split inside brackets.
+		}
+		pairs = append(pairs, config.key+"="+value)
+	}
+
+	list := strings.Join(pairs, ",")
+	return list, len(list) <= maxArgumentLength
+}
