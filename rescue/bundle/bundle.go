@@ -1,27 +1,3 @@
-// Package bundle makes an archive of what several nodes keep of the metadata, to be handed to somebody else: without the
-// secrets in it, and with proof of that.
-//
-//	logs, snapshots ──► batches ──► records ──► secrets replaced ──► batches with right lengths and CRCs ─┐
-//	configurations  ──► lines ────────────────► secrets replaced ─────────────────────────────────────────┴─► scan ─► archive
-//
-// Reports are made of the files that are in the bundle, so that no secret gets into them.
-//
-// # What stays
-//
-// Offsets, leader epochs, timestamps, batch boundaries and the number of records stay as they are. A batch without a secret is taken
-// byte for byte, unless it is compressed. A secret becomes the text [Marker]; because its length is another one, what lies behind it
-// moves, so that index files, which hold positions, are left out: Kafka makes them again when it starts.
-//
-// # What cannot be proven clean
-//
-// A record of a type or version that is not known, a tagged field that no schema knows, a batch whose CRC does not fit, and
-// bytes that are no batch may hold anything. They are overwritten with [Marker] over and over. Comments of configurations are left out.
-//
-// # Two steps
-//
-// First everything is read, cleaned and kept in a temporary file, while every secret is collected. Then every
-// byte is searched for every secret in every form it is likely to take, and written. Memory does not grow with the logs: it holds one
-// batch, and the secrets.
 package bundle
 
 import (
@@ -39,152 +15,163 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
-// Options say what goes into a bundle.
+const (
+	fileMode = 0o644
+
+	// Top-level folders that do not belong to a node.
+	reportsFolder = "reports"
+	configFolder  = "config"
+
+	// maxReportedHits limits the length of [ScanReport.Hits].
+	maxReportedHits = 100
+)
+
+// Options specify the contents of a bundle.
 type Options struct {
-	Logs    []*metalog.Log // the nodes' copies of the metadata
+	Logs    []*metalog.Log // one metadata log per node
 	Configs []Config
-	// KeepUnknownConfigs leaves the values of configurations that no release knows as they are, unless they look like secrets.
+
+	// KeepUnknownConfigs keeps the values of keys that no Kafka version defines, unless
+	// they look like secrets.
 	KeepUnknownConfigs bool
-	AcceptHits         bool
-	Tool               string
-	Created            time.Time
-	TempDir            string // where the records are kept until they are written; "" is the system's default
+	// AcceptHits writes the bundle even if the final scan finds a secret.
+	AcceptHits bool
+
+	Tool    string    // name and version of the program, for the manifest
+	Created time.Time // creation time, for the manifest and generated files
+	TempDir string    // directory for the redacted logs; "" means the system's default
 }
 
-// Bundle is a bundle to be written: everything was read, and the secrets in it replaced.
+// Bundle is a set of redacted files that is ready to be written.
 type Bundle struct {
-	Files   archive.Files // what is in it so far
-	Summary Summary       // after New without what the scan found, after Write with it
+	Files   archive.Files
+	Summary Summary // includes the results of the scan only after Write
 
-	cleaner
-	opts     Options
-	patterns *patterns
-	names    map[string]bool
-	temp     *source.Spool // has the files of records, one behind the other
+	opts      Options
+	redactor  redactor
+	scanner   *scanner
+	usedNames map[string]bool // names of folders and configuration files
+	spool     *source.Spool   // redacted segments and snapshots, concatenated
 }
 
-// New reads everything that goes into a bundle, and collects the secrets in it. The caller closes the bundle.
+// New reads and redacts the files in opts. The caller must close the returned bundle.
 func New(opts Options) (*Bundle, error) {
-	b := &Bundle{opts: opts, names: map[string]bool{"reports": true, "config": true}, cleaner: cleaner{keepUnknown: opts.KeepUnknownConfigs}}
-	b.Summary = Summary{
-		Version: 1, Tool: opts.Tool, Created: opts.Created.UTC().Format(time.RFC3339),
-		Nodes: []NodeReport{}, Files: []*FileReport{}, LeftOut: []LeftOut{},
+	b := &Bundle{
+		Summary: Summary{
+			Version: summaryVersion,
+			Tool:    opts.Tool,
+			Created: opts.Created.UTC().Format(time.RFC3339),
+			Nodes:   []NodeReport{},
+			Files:   []*FileReport{},
+			LeftOut: []LeftOut{},
+		},
+		opts:      opts,
+		redactor:  redactor{keepUnknown: opts.KeepUnknownConfigs},
+		usedNames: map[string]bool{reportsFolder: true, configFolder: true},
+		spool:     source.NewSpool(opts.TempDir),
 	}
-	b.temp = source.NewSpool(opts.TempDir)
-	if err := b.collect(); err != nil {
+	if err := b.addInputs(); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
+
+	// All secrets are known only after every file has been read.
+	b.scanner = b.redactor.secrets.newScanner()
+	b.Summary.Scan = ScanReport{
+		Secrets:   len(b.redactor.secrets.origins),
+		Forms:     b.scanner.patternCount,
+		MinLength: minSecretLength,
+		TooShort:  append([]string{}, b.scanner.tooShort...), // never null in JSON
+		TooCommon: append([]string{}, b.scanner.tooCommon...),
+		Hits:      []*Hit{},
+	}
+
+	readme := archive.File{Name: readmeName, Mode: fileMode, Content: source.Bytes(b.Summary.readme(), opts.Created)}
+	b.Files = slices.Insert(b.Files, 0, readme)
 	return b, nil
 }
 
-// Close removes what New kept.
-func (b *Bundle) Close() error { return b.temp.Close() }
+// Close removes the bundle's temporary file.
+func (b *Bundle) Close() error {
+	return b.spool.Close()
+}
 
-func (b *Bundle) collect() error {
+func (b *Bundle) addInputs() error {
 	for _, log := range b.opts.Logs {
-		if err := b.node(log); err != nil {
+		if err := b.addNode(log); err != nil {
 			return err
 		}
 	}
-	for _, c := range b.opts.Configs {
-		if err := b.config(c); err != nil {
+	for _, config := range b.opts.Configs {
+		if err := b.addConfig(config); err != nil {
 			return err
 		}
 	}
-	b.patterns = b.secrets.compile()
-	b.Summary.Scan = ScanReport{
-		Secrets: len(b.secrets.places), Forms: b.patterns.count, MinLength: minScan,
-		TooShort: append([]string{}, b.patterns.short...), TooCommon: append([]string{}, b.patterns.common...), Hits: []*Hit{},
-	}
-	b.Files = slices.Insert(b.Files, 0, archive.File{Name: readmeName, Mode: 0o644, Content: source.Bytes(b.readme(), b.opts.Created)})
 	return nil
 }
 
-func (b *Bundle) add(name string, content source.Content) {
-	b.Files = append(b.Files, archive.File{Name: name, Mode: 0o644, Content: content})
+func (b *Bundle) addFile(name string, content source.Content) {
+	b.Files = append(b.Files, archive.File{Name: name, Mode: fileMode, Content: content})
 }
 
-// fileReport begins the report on what is replaced in a file that comes from a node. unit is what the file consists of.
-func (b *Bundle) fileReport(name, from, unit string) *FileReport {
-	r := &FileReport{File: name, Source: from, CutAt: -1, unit: unit}
-	b.Summary.Files = append(b.Summary.Files, r)
-	return r
-}
-
-func (b *Bundle) node(log *metalog.Log) error {
-	dir := log.LogDir()
-	props, _ := dir.ReadFile(metaprops.Name) // without it the directory's name has to do
-	report := NodeReport{Source: log.Path(""), StartOffset: -1, EndOffset: -1, LastEpoch: -1}
-	if p, err := metaprops.Parse(props); err == nil && props != nil {
-		report.ClusterID = p.ClusterID
-		if !p.NoNodeID {
-			report.NodeID = &p.NodeID
-		}
-		report.DirectoryID = p.Directory()
-	}
-	report.Folder = b.unused(folderName(&report), "")
-	c := &collector{Bundle: b, log: log, report: &report, dir: report.Folder}
-	if dir.Nested || len(log.Segments)+len(log.Snapshots) > 0 {
-		c.dir = path.Join(report.Folder, metalog.PartitionDir)
-	}
-	if err := c.collect(props); err != nil {
-		return err
-	}
-	b.Summary.Nodes = append(b.Summary.Nodes, report)
-	return nil
-}
-
-// folderName returns the ID of a node, or else the name of its directory.
-func folderName(n *NodeReport) string {
-	if n.NodeID != nil {
-		return fmt.Sprintf("node-%d", *n.NodeID)
-	}
-	name := path.Base(strings.TrimSuffix(n.Source, "/"+metalog.PartitionDir))
-	name = strings.Map(func(c rune) rune {
-		if c > ' ' && c < 0x7f && !strings.ContainsRune(`\/:*?"<>|`, c) {
-			return c
-		}
-		return '_'
-	}, name)
-	return cmp.Or(strings.Trim(name, "."), "node")
-}
-
-// AddReport adds a report on the files in the bundle, under reports/.
+// AddReport adds a file to the reports folder. The data must be derived from b.Files and
+// not from the original files, because it is not redacted.
 func (b *Bundle) AddReport(name string, data []byte) {
-	b.add(path.Join("reports", name), source.Bytes(data, b.opts.Created))
+	b.addFile(path.Join(reportsFolder, name), source.Bytes(data, b.opts.Created))
 }
 
-const maxHits = 100
+// newFileReport adds an empty report for a file to the summary. unit is "record" or "line".
+func (b *Bundle) newFileReport(name, sourcePath, unit string) *FileReport {
+	report := &FileReport{File: name, Source: sourcePath, CutAt: -1, unit: unit}
+	b.Summary.Files = append(b.Summary.Files, report)
+	return report
+}
 
-// Write writes the bundle as an archive. First every byte of every file, its name, and what the manifest has is searched for the secrets; the
-// first that is found ends the work with a *[Hit], unless hits are accepted.
-func (b *Bundle) Write(w io.Writer) (none archive.Manifest, err error) {
-	for _, f := range b.Files {
-		if err := cmp.Or(b.scan(f.Name, f.Reader()), b.scan("the name of a file", strings.NewReader(f.Name))); err != nil {
-			return none, err
+// reserveName returns stem+ext, with a number inserted if that name is already in use:
+// server.properties, server-2.properties, and so on.
+func (b *Bundle) reserveName(stem, ext string) string {
+	name := stem + ext
+	for i := 2; b.usedNames[name]; i++ {
+		name = fmt.Sprintf("%s-%d%s", stem, i, ext)
+	}
+	b.usedNames[name] = true
+	return name
+}
+
+// Write scans the contents and names of all files and the manifest for secrets, and then
+// writes the archive to w. If it finds a secret, it writes nothing and returns an error
+// that wraps a *[Hit], unless Options.AcceptHits is set.
+func (b *Bundle) Write(w io.Writer) (archive.Manifest, error) {
+	for _, file := range b.Files {
+		contentErr := b.scan(file.Name, file.Reader())
+		nameErr := b.scan("the name of a file", strings.NewReader(file.Name))
+		if err := cmp.Or(contentErr, nameErr); err != nil {
+			return archive.Manifest{}, err
 		}
 	}
 	b.Summary.Scan.Done = true
-	details, _ := json.Marshal(&b.Summary) // texts and numbers can always be encoded
+
+	details, _ := json.Marshal(&b.Summary) // Strings and integers cannot fail to encode.
 	if err := b.scan(archive.ManifestName, bytes.NewReader(details)); err != nil {
-		return none, err
+		return archive.Manifest{}, err
 	}
 	return archive.Write(w, archive.Bundle, b.opts.Tool, b.opts.Created, b.Files, &b.Summary)
 }
 
-// scan searches a file for the secrets. The error is the first hit, unless hits are accepted, or one of reading.
+// scan searches r for secrets and adds the matches to the summary under the name file. It
+// returns the bundle's first hit as an error unless hits are accepted, or else a read error.
 func (b *Bundle) scan(file string, r io.Reader) error {
 	report := &b.Summary.Scan
-	size, err := b.patterns.search(r, func(position int64, where string) {
-		if report.HitCount++; len(report.Hits) < maxHits {
-			report.Hits = append(report.Hits, &Hit{File: file, Position: position, Secret: where})
+	size, err := b.scanner.search(r, func(position int64, origin string) {
+		report.HitCount++
+		if len(report.Hits) < maxReportedHits {
+			report.Hits = append(report.Hits, &Hit{File: file, Position: position, Secret: origin})
 		}
 	})
 	report.Bytes += size
+
 	if len(report.Hits) > 0 && !b.opts.AcceptHits {
 		return fault.New(fault.Failure,
 			"if the match is a coincidence and does not reveal the secret, pass --accept-hits to write the bundle "+

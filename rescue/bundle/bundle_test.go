@@ -313,7 +313,7 @@ func TestReadableQuorum(t *testing.T) {
 		strings.Replace(v0, "appliedOffset", "appliedhunter2", 1):       false,
 		strings.Replace(v0, `"voterId":1`, `"voterId":1,"pw" : "x"`, 1): false,
 	} {
-		if err := readableQuorum([]byte(text)); (err == nil) != want {
+		if err := validateQuorumState([]byte(text)); (err == nil) != want {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

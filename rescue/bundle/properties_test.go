@@ -17,12 +17,12 @@ import (
 
 func masked(t fataler, text string) (string, int, []string) {
 	t.Helper()
-	c := &cleaner{}
+	c := &redactor{}
 	data, lines, err := c.maskProperties([]byte(text), "f")
 	if err != nil {
 		t.Fatalf("%q: %v", text, err)
 	}
-	return string(data), lines, slices.Sorted(maps.Keys(c.places))
+	return string(data), lines, slices.Sorted(maps.Keys(c.secrets.origins))
 }
 
 func TestMaskProperties(t *testing.T) {
@@ -75,7 +75,7 @@ func TestMaskPropertiesReportsSecretsAndLines(t *testing.T) {
 	if lines != 1 || strings.Join(found, "|") != strings.Join(want, "|") {
 		t.Errorf("%d lines, secrets %q", lines, found)
 	}
-	if _, _, err := new(cleaner).maskProperties([]byte("a=\\u12"), "f"); err == nil {
+	if _, _, err := new(redactor).maskProperties([]byte("a=\\u12"), "f"); err == nil {
 		t.Error("a malformed escape was accepted")
 	}
 }
@@ -87,7 +87,7 @@ func TestFolderOf(t *testing.T) {
 		"a=b\n": "", "services:\n  kafka:\n    KAFKA_NODE_ID: 1\n": "", "- name: x\nnode.id: 1\n": "",
 		"data: |\n  node.id=1\n": "", "node.id: 7\nlog.dirs:\n": "node-7/config", "node.id=7\nlog.dirs=\\\n  /a\n": "node-7/config", "-----BEGIN X-----\n": "", "node.id=1\x00": "", "node.id=\\u1": "",
 	} {
-		if got, err := folderOf([]byte(text)); got != want || (err == nil) != (want != "") {
+		if got, err := folderForConfig([]byte(text)); got != want || (err == nil) != (want != "") {
 			t.Errorf("%q: %q %v", text, got, err)
 		}
 	}
@@ -136,7 +136,7 @@ func FuzzMaskProperties(f *testing.F) {
 	f.Add([]byte("ssl.key.password=a\\\n  b\n#password=c\n"))
 	f.Add([]byte("sasl.jaas.config\\\n = x\\\r\n\\\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		masked, _, err := new(cleaner).maskProperties(data, "f")
+		masked, _, err := new(redactor).maskProperties(data, "f")
 		if err != nil {
 			return
 		}
@@ -147,7 +147,7 @@ func FuzzMaskProperties(f *testing.F) {
 		if bytes.Count(masked, []byte("\n")) != bytes.Count(data, []byte("\n")) {
 			t.Fatalf("%q became %q", data, masked)
 		}
-		again, _, err := new(cleaner).maskProperties(masked, "f")
+		again, _, err := new(redactor).maskProperties(masked, "f")
 		if err != nil || !bytes.Equal(again, masked) {
 			t.Fatalf("%q became %q and then %q %v", data, masked, again, err)
 		}
@@ -165,7 +165,7 @@ func sameBut(before []java.Entry, masked []byte) error {
 	}
 	for i, e := range after {
 		was := before[i]
-		if e.Key != was.Key || e.KeyPos != was.KeyPos || e.Value != was.Value && e.Value != mask(was.Value) {
+		if e.Key != was.Key || e.KeyPos != was.KeyPos || e.Value != was.Value && e.Value != maskValue(was.Value) {
 			return fmt.Errorf("line %d cannot be masked without changing other entries", was.KeyPos.Line)
 		}
 	}

@@ -113,10 +113,10 @@ func TestSecretConfigurations(t *testing.T) {
 	}
 	for _, test := range tests {
 		rec := &metadata.ConfigRecord{ResourceType: test.resource, Name: test.name, Value: metadata.Str(test.value)}
-		if got := len(new(cleaner).fields(rec)) > 0; got != test.want {
+		if got := len(new(redactor).secretFields(rec)) > 0; got != test.want {
 			t.Errorf("resource type %d, %s=%s: %t", test.resource, test.name, test.value, got)
 		}
-		if got := len((&cleaner{keepUnknown: true}).fields(rec)) > 0; got != test.kept {
+		if got := len((&redactor{keepUnknown: true}).secretFields(rec)) > 0; got != test.kept {
 			t.Errorf("resource type %d, %s=%s, unknown ones kept: %t", test.resource, test.name, test.value, got)
 		}
 	}
@@ -133,7 +133,7 @@ func TestReplaceLeavesWhatHoldsNothing(t *testing.T) {
 		metadata.Str("${PASSWORD:-hunter2}"):  metadata.Str(Marker),
 	} {
 		rec := &metadata.ConfigRecord{Value: value}
-		old := replace(rec, "value")
+		old := redactField(rec, "value")
 		if rec.Value != want || (old != "") != (value != want) {
 			t.Errorf("%v became %v, old %q; want %v", value, rec.Value, old, want)
 		}
@@ -143,13 +143,13 @@ func TestReplaceLeavesWhatHoldsNothing(t *testing.T) {
 func TestUnknownTagsAreOverwrittenWhereverTheyAre(t *testing.T) {
 	data := []byte("a field of tomorrow")
 	rec := &metadata.RegisterBrokerRecord{EndPoints: []metadata.BrokerEndpoint{{UnknownTags: []metadata.Tag{{Number: 9, Data: data}}}}}
-	if n := unknownTags(rec); n == 0 || string(rec.EndPoints[0].UnknownTags[0].Data) != "(redacted)(redacted"[:len(data)] {
+	if n := overwriteUnknownTags(rec); n == 0 || string(rec.EndPoints[0].UnknownTags[0].Data) != "(redacted)(redacted"[:len(data)] {
 		t.Errorf("%d bytes, %q", n, rec.EndPoints[0].UnknownTags[0].Data)
 	}
 	if string(data) != "a field of tomorrow" {
 		t.Error("the bytes that were read were changed")
 	}
-	if n := unknownTags(rec); n != 0 {
+	if n := overwriteUnknownTags(rec); n != 0 {
 		t.Errorf("overwritten again: %d", n)
 	}
 }

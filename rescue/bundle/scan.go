@@ -10,131 +10,165 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// minScan is the length, in bytes, from which on a secret is searched for. Shorter ones occur by chance.
-const minScan = 6
+// This file implements the final scan, which searches a bundle for the secrets that were
+// removed from it.
 
-// secrets are all secrets that were found, each with the place where it was found first.
-type secrets struct{ places map[string]string }
+const (
+	// minSecretLength is the length in bytes of the shortest secret that is searched for.
+	// Shorter strings occur by chance.
+	minSecretLength = 6
+	// filterBits is the number of hash bits that index scanner.filter.
+	filterBits = 20
+	// scanWindow is the number of bytes that are searched at a time.
+	scanWindow = 1 << 20
+)
 
-func (s *secrets) add(secret, where string) {
-	if s.places == nil {
-		s.places = map[string]string{}
+// Hit is an occurrence of a secret in a file that was about to be written.
+type Hit struct {
+	File     string `json:"file"`
+	Position int64  `json:"position"` // in bytes
+	Secret   string `json:"secret"`   // where the secret was first found; never its value
+}
+
+// Error describes the location of the hit without revealing the secret.
+func (h *Hit) Error() string {
+	return fmt.Sprintf("the text in %s at byte %d matches a secret (%s)", h.File, h.Position, h.Secret)
+}
+
+// A secretSet holds the secrets that were redacted. The zero value is an empty set.
+type secretSet struct {
+	origins map[string]string // describes where each secret was first found
+}
+
+func (s *secretSet) add(secret, origin string) {
+	if s.origins == nil {
+		s.origins = map[string]string{}
 	}
-	if _, ok := s.places[secret]; !ok && secret != "" && secret != Marker {
-		s.places[secret] = where
+	if _, exists := s.origins[secret]; !exists && secret != "" && secret != Marker {
+		s.origins[secret] = origin
 	}
 }
 
-// note adds a value that was replaced, and what it assigns, if it is certain that it is a secret.
-func (s *secrets) note(certain bool, value, where string) {
-	if certain {
-		s.add(value, where)
-		for _, secret := range assigned(value) {
-			s.add(secret, where)
-		}
+// addWithEmbedded adds value and the secrets inside it, such as the passwords in a JAAS
+// configuration.
+func (s *secretSet) addWithEmbedded(value, origin string) {
+	s.add(value, origin)
+	for _, secret := range embeddedSecrets(value) {
+		s.add(secret, origin)
 	}
 }
 
-// patterns are the forms of all secrets that can be searched for.
-type patterns struct {
-	// byHead has the patterns by their first minScan bytes; heads shows quickly that no pattern begins so.
-	byHead         map[uint64][]needle
-	heads          [1 << headBits]bool
-	count, longest int
-	// short and common are the places of secrets that are not searched for: shorter than minScan, or a part of the names that
-	// Kafka and this package use themselves.
-	short, common []string
+// A scanner searches for all encodings of a set of secrets at once.
+type scanner struct {
+	byPrefix map[uint64][]pattern // keyed by hashPrefix
+	// filter is indexed by the top bits of hashPrefix. It avoids most map lookups.
+	filter [1 << filterBits]bool
+
+	patternCount int
+	maxLength    int // of a pattern, in bytes
+
+	// The sorted origins of the secrets that are not searched for.
+	tooShort  []string // shorter than minSecretLength
+	tooCommon []string // part of publicVocabulary
 }
 
-type needle struct {
-	text  []byte
-	where string
+// A pattern is one encoding of a secret.
+type pattern struct {
+	text   []byte
+	origin string
 }
 
-func (s *secrets) compile() *patterns {
-	p := &patterns{byHead: map[uint64][]needle{}}
-	words := vocabulary()
-	for _, secret := range slices.Sorted(maps.Keys(s.places)) {
-		where := s.places[secret]
+// newScanner returns a scanner for the secrets in s.
+func (s *secretSet) newScanner() *scanner {
+	sc := &scanner{byPrefix: map[uint64][]pattern{}}
+	vocabulary := publicVocabulary()
+	for _, secret := range sliceutil.SortedKeys(s.origins) {
+		origin := s.origins[secret]
 		switch {
-		case len(secret) < minScan:
-			p.short = append(p.short, where)
-		case strings.Contains(words, strings.ToLower(secret)):
-			p.common = append(p.common, where)
+		case len(secret) < minSecretLength:
+			sc.tooShort = append(sc.tooShort, origin)
+		case strings.Contains(vocabulary, strings.ToLower(secret)):
+			sc.tooCommon = append(sc.tooCommon, origin)
 		default:
-			for _, form := range forms([]byte(secret)) {
-				p.add(needle{text: form, where: where})
+			for _, encoded := range encodingsOf([]byte(secret)) {
+				sc.add(pattern{text: encoded, origin: origin})
 			}
 		}
 	}
-	slices.Sort(p.short)
-	slices.Sort(p.common)
-	return p
+
+	slices.Sort(sc.tooShort)
+	slices.Sort(sc.tooCommon)
+	return sc
 }
 
-func (p *patterns) add(one needle) {
-	if len(one.text) < minScan {
+func (sc *scanner) add(p pattern) {
+	if len(p.text) < minSecretLength {
 		return
 	}
-	head := headOf(one.text)
-	p.byHead[head], p.heads[head>>(64-headBits)] = append(p.byHead[head], one), true
-	p.count++
-	p.longest = max(p.longest, len(one.text))
+
+	hash := hashPrefix(p.text)
+	sc.byPrefix[hash] = append(sc.byPrefix[hash], p)
+	sc.filter[hash>>(64-filterBits)] = true
+	sc.patternCount++
+	sc.maxLength = max(sc.maxLength, len(p.text))
 }
 
-const headBits = 20
-
-// headOf returns the first minScan bytes as a number, spread so that its upper bits differ.
-func headOf(b []byte) uint64 {
-	head := uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[4:]))<<32
-	return head * 0x9e3779b97f4a7c15
+// hashPrefix returns the Fibonacci hash of the first minSecretLength bytes of b.
+func hashPrefix(b []byte) uint64 {
+	const goldenRatio = 0x9e3779b97f4a7c15 // spreads the input over the top bits
+	prefix := uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[4:]))<<32
+	return prefix * goldenRatio
 }
 
-// forms returns the ways in which a secret may be written: as it is, in hexadecimal, in base64 wherever it begins within a longer
-// text, and escaped as Go, JSON, Kafka and properties files do.
-func forms(secret []byte) [][]byte {
-	all := [][]byte{secret}
-	lower := hex.EncodeToString(secret)
-	all = append(all, []byte(lower), []byte(strings.ToUpper(lower)))
+// encodingsOf returns the distinct forms in which secret may appear: raw, in hexadecimal, in
+// base64 at each alignment, and escaped for Go, JSON and properties files.
+func encodingsOf(secret []byte) [][]byte {
+	lowerHex := hex.EncodeToString(secret)
+	all := [][]byte{secret, []byte(lowerHex), []byte(strings.ToUpper(lowerHex))}
 	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
-		for shift := range 3 {
-			all = append(all, inBase64(encoding, secret, shift))
+		for alignment := range 3 {
+			all = append(all, base64Fragment(encoding, secret, alignment))
 		}
 	}
-	text := string(secret)
-	inJSON, _ := json.Marshal(text) // every text can be encoded
-	for _, quoted := range []string{strconv.Quote(text), string(metadata.AppendJSONString(nil, text)), string(inJSON)} {
+
+	raw := string(secret)
+	goJSON, _ := json.Marshal(raw) // A string cannot fail to encode.
+	kafkaJSON := metadata.AppendJSONString(nil, raw)
+	for _, quoted := range []string{strconv.Quote(raw), string(kafkaJSON), string(goJSON)} {
 		all = append(all, []byte(quoted[1:len(quoted)-1]))
 	}
 	for _, escaping := range []java.Escaping{java.ToWriter, java.ToStream} {
-		all = append(all, []byte(java.EscapeValue(text, escaping)))
+		all = append(all, []byte(java.EscapeValue(raw, escaping)))
 	}
+
 	slices.SortFunc(all, bytes.Compare)
 	return slices.CompactFunc(all, bytes.Equal)
 }
 
-// inBase64 returns what of a secret can be seen in base64 when so many bytes of a group of three are before it: the characters that
-// are of its bytes alone.
-func inBase64(encoding *base64.Encoding, secret []byte, shift int) []byte {
-	text := encoding.EncodeToString(append(make([]byte, shift), secret...))
-	skip := (shift*8 + 5) / 6
-	whole := (shift + len(secret)) * 8 / 6
-	return []byte(text[skip:whole])
+// base64Fragment returns the base64 characters that depend only on secret when it starts
+// alignment bytes into a three-byte group of a longer input.
+func base64Fragment(encoding *base64.Encoding, secret []byte, alignment int) []byte {
+	const bitsPerChar = 6
+	encoded := encoding.EncodeToString(append(make([]byte, alignment), secret...))
+	start := (alignment*8 + bitsPerChar - 1) / bitsPerChar
+	end := (alignment + len(secret)) * 8 / bitsPerChar
+	return []byte(encoded[start:end])
 }
 
-// vocabulary is, in lower case, what is public: the names of configurations, types and fields. A password that is a part of it
-// stands everywhere.
-func vocabulary() string {
+// publicVocabulary returns, in lower case, the names of all configuration keys, record types
+// and fields, and the text of the README. A password that is part of this text would match
+// in any bundle.
+func publicVocabulary() string {
 	var b strings.Builder
 	for _, r := range release.All() {
 		for _, k := range release.ConfigKeys(r) {
@@ -149,55 +183,47 @@ func vocabulary() string {
 		b.WriteString(strings.ToLower(t.Name+"\n"+t.DumpName) + "\n")
 		b.Write(bytes.ToLower(t.New().AppendJSON(nil, metadata.ControlVersion)))
 	}
-	b.WriteString(strings.ToLower(Marker+"\n"+manual) + "\n")
+	b.WriteString(strings.ToLower(Marker+"\n"+readmeBody) + "\n")
 	return b.String()
 }
 
-// Hit is a secret that was found in what was to be written.
-type Hit struct {
-	File     string `json:"file"`
-	Position int64  `json:"position"`
-	Secret   string `json:"secret"` // says where the secret was found first; its value is nowhere
-}
-
-// Error reports that a secret was found, and where.
-func (h *Hit) Error() string {
-	return fmt.Sprintf("the text in %s at byte %d matches a secret (%s)", h.File, h.Position, h.Secret)
-}
-
-// find returns the first pattern that occurs in data at or after from, and where; -1 when there is none.
-func (p *patterns) find(data []byte, from int) (at int, found *needle) {
-	for i := from; i+minScan <= len(data); i++ {
-		head := headOf(data[i:])
-		if !p.heads[head>>(64-headBits)] {
+// find returns the first match in data at or after start, or -1 and nil if there is none.
+func (sc *scanner) find(data []byte, start int) (position int, match *pattern) {
+	for i := start; i+minSecretLength <= len(data); i++ {
+		hash := hashPrefix(data[i:])
+		if !sc.filter[hash>>(64-filterBits)] {
 			continue
 		}
-		for _, n := range p.byHead[head] {
-			if bytes.HasPrefix(data[i:], n.text) {
-				return i, &n
+		for _, p := range sc.byPrefix[hash] {
+			if bytes.HasPrefix(data[i:], p.text) {
+				return i, &p
 			}
 		}
 	}
 	return -1, nil
 }
 
-// scanWindow is how much is searched at once, in bytes.
-const scanWindow = 1 << 20
-
-// search calls found for each pattern that occurs in a stream, and returns the size of that.
-func (p *patterns) search(r io.Reader, found func(position int64, where string)) (size int64, err error) {
-	window := max(scanWindow, 4*p.longest)
-	in := bufio.NewReaderSize(r, window+p.longest) // what begins in a window may end behind it
+// search calls onMatch for each position in r at which a pattern starts. It returns the
+// number of bytes that it searched, and any read error.
+func (sc *scanner) search(r io.Reader, onMatch func(position int64, origin string)) (size int64, err error) {
+	// The buffer is longer than the window, because a match may extend past the window.
+	window := max(scanWindow, 4*sc.maxLength)
+	in := bufio.NewReaderSize(r, window+sc.maxLength)
 	for {
 		data, err := in.Peek(in.Size())
 		if err != nil && !errors.Is(err, io.EOF) {
 			return size, err
 		}
-		for at, n := p.find(data, 0); n != nil && at < window; at, n = p.find(data, at+1) {
-			found(size+int64(at), n.where)
+
+		position, match := sc.find(data, 0)
+		for match != nil && position < window {
+			onMatch(size+int64(position), match.origin)
+			position, match = sc.find(data, position+1)
 		}
-		searched, _ := in.Discard(min(window, len(data))) // they are in the buffer
-		if size += int64(searched); searched < window {
+
+		searched, _ := in.Discard(min(window, len(data))) // Buffered bytes can always be discarded.
+		size += int64(searched)
+		if searched < window {
 			return size, nil
 		}
 	}

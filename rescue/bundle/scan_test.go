@@ -14,12 +14,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-func compiled(texts ...string) *patterns {
-	s := &secrets{}
+func compiled(texts ...string) *scanner {
+	s := &secretSet{}
 	for i, text := range texts {
 		s.add(text, fmt.Sprintf("place %d", i))
 	}
-	return s.compile()
+	return s.newScanner()
 }
 
 func TestFormsAreFound(t *testing.T) {
@@ -39,7 +39,7 @@ func TestFormsAreFound(t *testing.T) {
 		"in base64 at 2": base64.URLEncoding.EncodeToString([]byte("ab" + secret + "bc")),
 		"in base64 at 3": base64.StdEncoding.EncodeToString([]byte("abc" + secret)),
 	} {
-		if at, found := p.find([]byte("… "+text+" …"), 0); found == nil || found.where != "place 0" {
+		if at, found := p.find([]byte("… "+text+" …"), 0); found == nil || found.origin != "place 0" {
 			t.Errorf("%s: %q is not found (%d)", name, text, at)
 		}
 	}
@@ -50,8 +50,8 @@ func TestFormsAreFound(t *testing.T) {
 
 func TestWhatCannotBeSearchedForIsReported(t *testing.T) {
 	p := compiled("short", "password", "KeyStore", "longer#1", Marker, "")
-	if fmt.Sprint(p.short) != "[place 0]" || fmt.Sprint(p.common) != "[place 1 place 2]" {
-		t.Errorf("too short %v, too common %v", p.short, p.common)
+	if fmt.Sprint(p.tooShort) != "[place 0]" || fmt.Sprint(p.tooCommon) != "[place 1 place 2]" {
+		t.Errorf("too short %v, too common %v", p.tooShort, p.tooCommon)
 	}
 	if _, found := p.find([]byte("a password, short, in a KeyStore: (redacted)"), 0); found != nil {
 		t.Errorf("%q is found", found.text)
@@ -59,17 +59,17 @@ func TestWhatCannotBeSearchedForIsReported(t *testing.T) {
 }
 
 func TestSecretsKeepTheFirstPlace(t *testing.T) {
-	s := &secrets{}
+	s := &secretSet{}
 	s.add("secret#1", "first")
 	s.add("secret#1", "second")
 	s.add(Marker, "third")
-	if s.places["secret#1"] != "first" || len(s.places) != 1 {
-		t.Errorf("%v", s.places)
+	if s.origins["secret#1"] != "first" || len(s.origins) != 1 {
+		t.Errorf("%v", s.origins)
 	}
 }
 
 // searched returns the positions of the hits in a stream with a size.
-func searched(t rapid.TB, p *patterns, r io.Reader, size int) (hits []int64) {
+func searched(t rapid.TB, p *scanner, r io.Reader, size int) (hits []int64) {
 	t.Helper()
 	if n, err := p.search(r, func(position int64, _ string) { hits = append(hits, position) }); err != nil || n != int64(size) {
 		t.Fatalf("%d of %d bytes were searched: %v", n, size, err)

@@ -23,12 +23,12 @@ import (
 const segment = "00000000000000000000.log"
 
 // redacted runs a file through a stream, and returns what it became.
-func redacted(t fataler, name string, data []byte) ([]byte, *FileReport, *secrets) {
+func redacted(t fataler, name string, data []byte) ([]byte, *FileReport, *secretSet) {
 	t.Helper()
 	f := open(t, name, data)
 	defer f.Close()
-	c := &cleaner{}
-	s := &stream{cleaner: c, report: &FileReport{File: name}}
+	c := &redactor{}
+	s := &stream{redactor: c, report: &FileReport{File: name}}
 	var out bytes.Buffer
 	if err := s.copy(f, &out); err != nil {
 		t.Fatalf("copy: %v", err)
@@ -230,7 +230,7 @@ func TestOffsetsEpochsCountsAndCRCsStayRight(t *testing.T) {
 		if changes := noted.Secrets + noted.Unknown; len(w.secrets) > 0 != (changes > 0) {
 			t.Fatalf("%d secrets, %d changes reported", len(w.secrets), changes)
 		}
-		if at, p := found.compile().find(all, 0); p != nil {
+		if at, p := found.newScanner().find(all, 0); p != nil {
 			t.Fatalf("the scan finds one at %d", at)
 		}
 		again, _, _ := redacted(t, segment, out)
@@ -288,7 +288,7 @@ func TestRealLogs(t *testing.T) {
 			t.Errorf("%s: batches were\n%v %v\nand are\n%v %v", name, was, before, is, after)
 		}
 		all := plainOf(t, base, out)
-		for secret, where := range found.places {
+		for secret, where := range found.origins {
 			if len(secret) >= 8 && bytes.Contains(all, []byte(secret)) {
 				t.Errorf("%s: a secret is still there: %s", name, where)
 			}
@@ -320,7 +320,7 @@ func FuzzRedact(f *testing.F) {
 			t.Fatalf("%d valid batches became %d", len(was), len(is))
 		}
 		again, n, found := redacted(t, segment, out)
-		if len(found.places) > 0 || n.Secrets+n.Unknown > 0 || len(again) != len(out) {
+		if len(found.origins) > 0 || n.Secrets+n.Unknown > 0 || len(again) != len(out) {
 			t.Fatalf("redacting again finds %+v", n)
 		}
 	})

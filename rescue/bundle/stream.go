@@ -1,0 +1,247 @@
+package bundle
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// Byte positions of fields in the header of a record batch. See package record.
+const (
+	lengthPosition = 8
+	epochPosition  = 12
+	magicPosition  = 16
+	crcPosition    = 17
+)
+
+const (
+	// compressionBits selects the compression codec in the attributes of a batch.
+	compressionBits = 0b111
+	// controlKeySize is the size in bytes of a control record's key: a version and a type.
+	controlKeySize = 4
+	// maxOffset is larger than any offset that a real metadata log reaches.
+	maxOffset = 1 << 40
+)
+
+// A stream copies one segment or snapshot, batch by batch, and redacts its records.
+type stream struct {
+	*redactor
+	report *FileReport
+
+	firstOffset int64 // of the first valid batch; -1 until there is one
+	nextOffset  int64 // expected offset of the next batch; -1 if unknown
+	lastEpoch   int32 // leader epoch of the last valid batch
+}
+
+// copy writes the redacted contents of f to out. It omits an incomplete last batch that the
+// node may still be writing. Corruption is recorded in the report and is not an error.
+func (s *stream) copy(f *metalog.File, out io.Writer) error {
+	s.firstOffset = -1
+	s.nextOffset = -1
+	if f.Name.Kind == metalog.Segment {
+		s.nextOffset = f.Name.Offset
+	}
+
+	for batch, readErr := range f.Batches(0) {
+		var damage *metalog.Damage
+		if readErr != nil && !errors.As(readErr, &damage) {
+			return readErr
+		}
+
+		var err error
+		switch {
+		case batch.Data != nil && damage != nil && damage.Kind == metalog.BadCRC:
+			_, err = out.Write(s.overwriteCorruptBatch(&batch))
+		case batch.Data != nil:
+			_, err = out.Write(s.copyBatch(&batch))
+		case damage == nil || damage.Kind == metalog.ZeroTail:
+			// The zeros at the end of a preallocated file are omitted.
+		case damage.Tail:
+			s.report.CutAt = damage.Position
+			return nil
+		default:
+			s.report.addOverwritten(damage.Kind.String(), damage.Position, damage.Length)
+			_, err = io.CopyN(out, markerReader{}, damage.Length)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// markerReader is an endless reader that fills every buffer with [Marker].
+type markerReader struct{}
+
+func (markerReader) Read(p []byte) (int, error) {
+	fillWithMarker(p)
+	return len(p), nil
+}
+
+// copyBatch returns the redacted form of a batch with a valid CRC, and tracks its offsets.
+func (s *stream) copyBatch(b *metalog.Batch) []byte {
+	data := s.redactBatch(b)
+
+	// The CRC does not cover the base offset, so an implausible offset may consist of
+	// misplaced bytes from a secret.
+	if b.BaseOffset < 0 || b.BaseOffset >= maxOffset {
+		data = bytes.Clone(data)
+		binary.BigEndian.PutUint64(data, maxOffset)
+		return data
+	}
+
+	if header, err := record.ParseHeader(data); err == nil {
+		if s.firstOffset < 0 {
+			s.firstOffset = header.BaseOffset
+		}
+		s.nextOffset = header.NextOffset()
+		s.lastEpoch = header.LeaderEpoch
+	}
+	return data
+}
+
+// overwriteCorruptBatch returns a replacement of the same size for a batch with a bad CRC.
+// The CRC of the replacement is also bad.
+func (s *stream) overwriteCorruptBatch(b *metalog.Batch) []byte {
+	s.report.addOverwritten(metalog.BadCRC.String(), b.Position, int64(len(b.Data)))
+	out := make([]byte, len(b.Data))
+	fillWithMarker(out)
+
+	// A header with an unexpected offset may really be part of a record.
+	if b.BaseOffset != s.nextOffset {
+		return out
+	}
+
+	// Keep only the offset and the length, which show the position of the batch.
+	header := record.NewBatch(b.BaseOffset, s.lastEpoch, 0)
+	copy(out, record.AppendBatch(nil, header, nil))
+	copy(out[lengthPosition:epochPosition], b.Data[lengthPosition:epochPosition])
+	return out
+}
+
+// redactBatch returns b with its records redacted, or b.Data if nothing has to change. The
+// result is never compressed, so that the final scan can see all of it.
+func (s *stream) redactBatch(b *metalog.Batch) []byte {
+	var records []record.Record
+	changed := b.Compression() != record.Uncompressed
+	s.iterator.Start(&b.Batch, b.Data)
+	for s.iterator.Next() {
+		rec := *s.iterator.Record()
+		hadSecret, hadUnknown := s.redactRecord(b, &rec)
+		switch {
+		case hadUnknown:
+			s.report.Unknown++
+			changed = true
+		case hadSecret:
+			s.report.Secrets++
+			changed = true
+		}
+		records = append(records, rec)
+	}
+
+	if s.iterator.Err() != nil {
+		s.report.addOverwritten(metalog.Undecodable.String(), b.Position, int64(len(b.Data)))
+		out := bytes.Clone(b.Data)
+		fillWithMarker(out[record.HeaderSize:])
+		binary.BigEndian.PutUint32(out[crcPosition:], record.Checksum(out))
+		return out
+	}
+	if !changed {
+		return b.Data
+	}
+
+	header := b.Batch
+	header.Attributes &^= compressionBits
+	out := record.AppendBatch(nil, header, records)
+	out[magicPosition] = b.Data[magicPosition] // A corrupt magic byte stays visible.
+	return out
+}
+
+// redactRecord replaces the secrets in rec, a record of b, and overwrites the data that
+// cannot be decoded. It reports which of the two it found.
+func (s *stream) redactRecord(b *metalog.Batch, rec *record.Record) (hadSecret, hadUnknown bool) {
+	keySize := 0
+	if b.Control() {
+		keySize = controlKeySize
+		hadUnknown = s.redactControlValue(rec)
+	} else {
+		hadSecret, hadUnknown = s.redactMetadataValue(rec, b.Offset(rec))
+	}
+
+	// Kafka writes neither headers nor other keys to a metadata log.
+	if len(rec.Key) > keySize || len(rec.Headers) > 0 {
+		rec.Key = rec.Key[:min(keySize, len(rec.Key))]
+		rec.Headers = nil
+		hadUnknown = true
+	}
+	return hadSecret, hadUnknown
+}
+
+// redactMetadataValue implements redactRecord for the value of a metadata record.
+func (s *stream) redactMetadataValue(rec *record.Record, offset int64) (hadSecret, hadUnknown bool) {
+	body, version, err := s.decoder.Decode(rec.Value)
+	if err != nil {
+		return false, overwriteValue(rec, 0)
+	}
+	if unknown, ok := body.(*metadata.Unknown); ok {
+		// The frame with the record's type and version is kept.
+		return false, overwriteValue(rec, len(rec.Value)-len(unknown.Raw))
+	}
+
+	for _, field := range s.secretFields(body) {
+		if old := redactField(body, field); old != "" {
+			hadSecret = true
+			s.rememberSecret(body, field, old, offset)
+		}
+	}
+	hadUnknown = overwriteUnknownTags(body) > 0
+
+	if hadSecret || hadUnknown {
+		rec.Value = metadata.AppendFramed(nil, body, version)
+	}
+	return hadSecret, hadUnknown
+}
+
+// rememberSecret saves the value that was removed from a field for the final scan.
+func (s *stream) rememberSecret(body metadata.Record, field, value string, offset int64) {
+	origin := fmt.Sprintf("%s of %s at offset %d in %s", field, metadata.DumpName(body.APIKey()), offset, s.report.File)
+	switch body := body.(type) {
+	case *metadata.UserScramCredentialRecord:
+		origin += fmt.Sprintf(" (%q)", body.Name)
+	case *metadata.ConfigRecord:
+		if !isCertainlySecret(body.Name, value) {
+			return
+		}
+		origin += fmt.Sprintf(" (%q)", body.Name)
+	}
+	s.secrets.addWithEmbedded(value, origin)
+}
+
+// redactControlValue removes everything but the known fields from the value of a control
+// record, and reports whether that changed it. Kafka ignores bytes after these fields.
+func (s *stream) redactControlValue(rec *record.Record) bool {
+	body, err := s.decoder.DecodeControl(rec.ControlType(), rec.Value)
+	_, isUnknownType := body.(*metadata.UnknownControl)
+	if isUnknownType || err != nil {
+		return overwriteValue(rec, 0)
+	}
+
+	overwriteUnknownTags(body)
+	encoded := body.Append(nil, metadata.ControlVersion)
+	changed := !bytes.Equal(encoded, rec.Value)
+	rec.Value = encoded
+	return changed
+}
+
+// overwriteValue overwrites a copy of the value of rec from byte start onward, and reports
+// whether that changed it.
+func overwriteValue(rec *record.Record, start int) bool {
+	rec.Value = bytes.Clone(rec.Value)
+	return fillWithMarker(rec.Value[start:]) > 0
+}
