@@ -53,9 +53,9 @@ func TestAllocationsPerTopicAndACL(t *testing.T) {
 		write  func(io.Writer, *image.Image, export.Options) error
 		limit  float64
 	}{
-		{"yaml", export.WriteYAML, 16},
-		{"json", export.WriteJSON, 16},
-		{"commands", writeCommands, 60},
+		{format: "yaml", write: export.WriteYAML, limit: 16},
+		{format: "json", write: export.WriteJSON, limit: 16},
+		{format: "commands", write: writeCommands, limit: 60},
 	} {
 		allocs := testing.AllocsPerRun(3, func() {
 			if err := test.write(io.Discard, img, options); err != nil {

@@ -14,23 +14,23 @@ import (
 )
 
 func TestCommands(t *testing.T) {
-	s := rich()
-	script, result := commands(t, s, export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
+	s := richState()
+	script, result := exportScript(t, s, export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
 	golden.Check(t, "rich.sh", script)
 	var named []string
 	for _, loss := range result.Losses {
 		named = append(named, loss.String())
 	}
 	golden.Check(t, "rich.losses", strings.Join(named, "\n")+"\n")
-	script, _ = commands(t, s, export.Options{
+	script, _ = exportScript(t, s, export.Options{
 		Kinds: []export.Kind{export.KindTopic, export.KindConfig}, ShowSecrets: true,
 		Bootstrap: "a:1,b:2", CommandConfig: "my client.properties", Internal: true, FactorOnly: true,
 	})
 	golden.Check(t, "rich-options.sh", script)
 }
 
-// has fails unless a script has all the texts, and none of those after a "!".
-func has(t *testing.T, script string, texts ...string) {
+// checkContents fails unless a script has all the texts, and none of those after a "!".
+func checkContents(t *testing.T, script string, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		not, found := strings.CutPrefix(text, "!")
@@ -66,11 +66,11 @@ func TestReleases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		script := text(t, func(b *strings.Builder) error {
-			_, err := export.WriteCommands(b, s.Image, export.Options{Kinds: everything, ShowSecrets: true, Release: rel})
+		script := captureOutput(t, func(b *strings.Builder) error {
+			_, err := export.WriteCommands(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true, Release: rel})
 			return err
 		})
-		has(t, script, want...)
+		checkContents(t, script, want...)
 	}
 }
 
@@ -88,8 +88,8 @@ func TestOddTopics(t *testing.T) {
 		s.partition(wide, i, []int32{1 + i%2}, nil, nil)
 	}
 	s.topic("mixed", [][]int32{{1, 2}, {3}, {4, 5, 6}})
-	script, result := commands(t, s, export.Options{})
-	has(t, script,
+	script, result := exportScript(t, s, export.Options{})
+	checkContents(t, script,
 		`topic "hole", because the partition numbers have gaps`, `topic "none", because a partition has no replicas`, `topic "empty", because the partition numbers`,
 		"--topic wide --partitions 10000 --replication-factor 1\n", "--alter --if-exists --topic wide --partitions 10500\n",
 		`{"topic":"wide","partition":10499,"replicas":[2]}]}' | kafka-reassign-partitions.sh --bootstrap-server "$BOOTSTRAP_SERVER" --reassignment-json-file /dev/stdin --execute --additional`,
@@ -111,8 +111,8 @@ func TestLongAssignment(t *testing.T) {
 		replicas[i] = []int32{100_001, 100_002}
 	}
 	s.topic("t", replicas)
-	script, _ := commands(t, s, export.Options{})
-	has(t, script, "--partitions 9000 --replication-factor 2\n", `"partition":8999,"replicas":[100001,100002]}]}`, "!--replica-assignment")
+	script, _ := exportScript(t, s, export.Options{})
+	checkContents(t, script, "--partitions 9000 --replication-factor 2\n", `"partition":8999,"replicas":[100001,100002]}]}`, "!--replica-assignment")
 	for line := range strings.Lines(script) {
 		if len(line) > 128<<10 {
 			t.Errorf("a line has %d bytes", len(line))
@@ -142,8 +142,8 @@ func TestOddObjects(t *testing.T) {
 	s.acl(4, 4, "kafka-", "User:a", "*", 3, 3)
 	s.acl(2, 3, "t", "User:a", "*", 9, 3)
 	s.acl(5, 3, " tx ", "User:a", "*", 4, 3)
-	script, result := commands(t, s, export.Options{ShowSecrets: true})
-	has(t, script,
+	script, result := exportScript(t, s, export.Options{ShowSecrets: true})
+	checkContents(t, script,
 		`topic "gone", because the topic does not exist`, "group default, because kafka-configs.sh has no default for groups", `group "a\x00b", because the name cannot be passed on a command line`,
 		`configuration "bad name", because kafka-configs.sh accepts only letters`, `64 "x", because kafka-configs.sh in Kafka `+release.Newest().String()+" does not support the resource type",
 		"| kafka-configs.sh --bootstrap-server \"$BOOTSTRAP_SERVER\" --alter --entity-type brokers --entity-name 2 --add-config-file /dev/stdin",
@@ -168,7 +168,7 @@ func TestManyACLs(t *testing.T) {
 	for i := range 3000 {
 		s.acl(2, 3, "topic-"+strconv.Itoa(i), "User:a", "*", 3, 3)
 	}
-	script, result := commands(t, s, export.Options{})
+	script, result := exportScript(t, s, export.Options{})
 	if result.Commands > 8 {
 		t.Errorf("%d commands", result.Commands)
 	}
@@ -179,8 +179,8 @@ func TestManyACLs(t *testing.T) {
 	}
 }
 
-// million is a million partitions in ten thousand topics.
-func million() *state {
+// millionPartitionState is a million partitions in ten thousand topics.
+func millionPartitionState() *state {
 	s := newState()
 	replicas := make([][]int32, 100)
 	for i := range replicas {
@@ -193,8 +193,8 @@ func million() *state {
 }
 
 func BenchmarkMillionPartitions(b *testing.B) {
-	s := million()
-	o := export.Options{Kinds: everything, Release: release.Newest()}
+	s := millionPartitionState()
+	o := export.Options{Kinds: allKinds, Release: release.Newest()}
 	for name, write := range map[string]func(*counter) error{
 		"yaml":     func(out *counter) error { return export.WriteYAML(out, s.Image, o) },
 		"json":     func(out *counter) error { return export.WriteJSON(out, s.Image, o) },

@@ -24,8 +24,8 @@ var directories = []struct {
 	{"combined-4.3.1", "combined-1node", "combined-1node/4.3.1/node1", release.V4_3},
 }
 
-// load is the state at the end of a log.
-func load(t testing.TB, scenario, dir string) *image.Image {
+// loadImage is the state at the end of a log.
+func loadImage(t testing.TB, scenario, dir string) *image.Image {
 	t.Helper()
 	log, err := metalog.OpenLog(corpus.Load(t, "../../testdata/corpus", scenario), dir+"/__cluster_metadata-0", dir)
 	if err != nil {
@@ -41,45 +41,45 @@ func load(t testing.TB, scenario, dir string) *image.Image {
 // TestRealClusters holds the commands for the release that wrote a directory, and what they do not create, against what was read and
 // found right; YAML and JSON of each read the same, and a shell runs every command.
 func TestRealClusters(t *testing.T) {
-	dir := tools(t)
+	dir := installFakeTools(t)
 	for _, d := range directories {
 		t.Run(d.name, func(t *testing.T) {
-			img := load(t, d.scenario, d.dir)
-			o := export.Options{Kinds: everything, Origin: d.dir, Tool: "kraftctl"}
+			img := loadImage(t, d.scenario, d.dir)
+			o := export.Options{Kinds: allKinds, Origin: d.dir, Tool: "kraftctl"}
 			var result export.Result
-			script := text(t, func(b *strings.Builder) (err error) {
-				result, err = export.WriteCommands(b, img, of(o, d.release))
+			script := captureOutput(t, func(b *strings.Builder) (err error) {
+				result, err = export.WriteCommands(b, img, withRelease(o, d.release))
 				return err
 			})
 			for _, loss := range result.Losses {
 				script += "# " + loss.String() + "\n"
 			}
 			golden.Check(t, d.name+".sh", script)
-			if calls := run(t, dir, script); len(calls) != result.Commands {
+			if calls := runScript(t, dir, script); len(calls) != result.Commands {
 				t.Errorf("%d commands were counted, and %d ran", result.Commands, len(calls))
 			}
-			if a, b := normal(asYAML(t, img, o)), normal(asJSON(t, img, o)); !reflect.DeepEqual(a, b) {
+			if a, b := normalizeNumbers(asYAML(t, img, o)), normalizeNumbers(asJSON(t, img, o)); !reflect.DeepEqual(a, b) {
 				t.Error("YAML and JSON differ")
 			}
-			golden.Check(t, d.name+".yaml", text(t, func(b *strings.Builder) error { return export.WriteYAML(b, img, o) }))
+			golden.Check(t, d.name+".yaml", captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, img, o) }))
 		})
 	}
 }
 
 // TestSameBytes: two exports of a state are the same bytes, whatever the order of the kinds that are asked for.
 func TestSameBytes(t *testing.T) {
-	img := load(t, "combined-1node", "combined-1node/4.3.1/node1")
+	img := loadImage(t, "combined-1node", "combined-1node/4.3.1/node1")
 	backwards := []export.Kind{export.KindACL, export.KindToken, export.KindUser, export.KindQuota, export.KindConfig, export.KindTopic}
 	for form, write := range map[string]func(*strings.Builder, export.Options) error{
 		"yaml": func(b *strings.Builder, o export.Options) error { return export.WriteYAML(b, img, o) },
 		"json": func(b *strings.Builder, o export.Options) error { return export.WriteJSON(b, img, o) },
 		"commands": func(b *strings.Builder, o export.Options) error {
-			_, err := export.WriteCommands(b, img, of(o, release.V4_3))
+			_, err := export.WriteCommands(b, img, withRelease(o, release.V4_3))
 			return err
 		},
 	} {
-		first := text(t, func(b *strings.Builder) error { return write(b, export.Options{Kinds: everything}) })
-		if again := text(t, func(b *strings.Builder) error { return write(b, export.Options{Kinds: backwards}) }); again != first {
+		first := captureOutput(t, func(b *strings.Builder) error { return write(b, export.Options{Kinds: allKinds}) })
+		if again := captureOutput(t, func(b *strings.Builder) error { return write(b, export.Options{Kinds: backwards}) }); again != first {
 			t.Errorf("%s differs from itself", form)
 		}
 	}
@@ -87,10 +87,10 @@ func TestSameBytes(t *testing.T) {
 
 // TestKindsAlone: each kind asked for alone is what it is among the others, and the kinds together are the whole.
 func TestKindsAlone(t *testing.T) {
-	img := load(t, "combined-1node", "combined-1node/4.3.1/node1")
-	whole := asYAML(t, img, export.Options{Kinds: everything})[1:]
+	img := loadImage(t, "combined-1node", "combined-1node/4.3.1/node1")
+	whole := asYAML(t, img, export.Options{Kinds: allKinds})[1:]
 	var parts []any
-	for _, kind := range everything {
+	for _, kind := range allKinds {
 		docs := asYAML(t, img, export.Options{Kinds: []export.Kind{kind}})
 		if docs[0].(map[string]any)["kind"] != "Export" {
 			t.Errorf("%s begins with %v", kind, docs[0])
@@ -112,14 +112,14 @@ func TestKindsAlone(t *testing.T) {
 
 // TestIncomplete: an export of a log that cannot be read wholly says so where a reader looks first, in every form.
 func TestIncomplete(t *testing.T) {
-	s := rich()
+	s := richState()
 	for damaged, want := range map[int]string{
 		0: "", 1: "# INCOMPLETE: part of the metadata log is unreadable or inconsistent, so exported objects may be missing or stale.\n",
 		3: "# INCOMPLETE: 3 parts of the metadata log are unreadable or inconsistent, so exported objects may be missing or stale.\n",
 	} {
-		o := export.Options{Kinds: everything, Damaged: damaged}
-		script, _ := commands(t, s, o)
-		document := text(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, o) })
+		o := export.Options{Kinds: allKinds, Damaged: damaged}
+		script, _ := exportScript(t, s, o)
+		document := captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, o) })
 		if want == "" && (strings.Contains(script, "INCOMPLETE") || strings.Contains(document, "INCOMPLETE")) {
 			t.Error("a whole export is called incomplete")
 		}
@@ -138,12 +138,12 @@ func TestIncomplete(t *testing.T) {
 // TestEmpty: a cluster without objects is a document and a script that do nothing.
 func TestEmpty(t *testing.T) {
 	img := image.New()
-	if docs := asJSON(t, img, export.Options{Kinds: everything}); len(docs) != 1 {
+	if docs := asJSON(t, img, export.Options{Kinds: allKinds}); len(docs) != 1 {
 		t.Errorf("%v", docs)
 	}
 	var result export.Result
-	script := text(t, func(b *strings.Builder) (err error) {
-		result, err = export.WriteCommands(b, img, export.Options{Kinds: everything})
+	script := captureOutput(t, func(b *strings.Builder) (err error) {
+		result, err = export.WriteCommands(b, img, export.Options{Kinds: allKinds})
 		return err
 	})
 	if result.Commands != 0 || len(result.Losses) != 0 || strings.Contains(script, "kafka-") && !strings.Contains(script, "kafka-features.sh") || strings.Contains(script, "\n# Topics") {

@@ -22,7 +22,7 @@ func TestLongValues(t *testing.T) {
 	} {
 		s := newState()
 		s.topic("t", [][]int32{{1}}, "follower.replication.throttled.replicas", strings.Repeat("x", n))
-		script, _ := commands(t, s, export.Options{})
+		script, _ := exportScript(t, s, export.Options{})
 		short := strings.ReplaceAll(script, strings.Repeat("x", 1000), "")
 		for _, text := range want {
 			not, found := strings.CutPrefix(text, "!")
@@ -41,7 +41,7 @@ func TestOddValues(t *testing.T) {
 	} {
 		s := newState()
 		s.config(image.BrokerConfig, "1", "my.plugin", value)
-		script, _ := commands(t, s, export.Options{ShowSecrets: true})
+		script, _ := exportScript(t, s, export.Options{ShowSecrets: true})
 		if got := strings.Contains(script, "/dev/stdin"); got != file {
 			t.Errorf("%q goes through a file: %v\n%s", value, got, script)
 		}
@@ -56,7 +56,7 @@ func TestOddTopicValues(t *testing.T) {
 	} {
 		s := newState()
 		s.topic("t", [][]int32{{1}}, "cleanup.policy", value)
-		script, result := commands(t, s, export.Options{})
+		script, result := exportScript(t, s, export.Options{})
 		if got := strings.Contains(script, "kafka-configs.sh"); got != later || strings.Contains(script, " --config ") == later || len(result.Losses) != 1 {
 			t.Errorf("%q is set later: %v\n%s", value, got, script)
 		}
@@ -70,7 +70,7 @@ func TestComments(t *testing.T) {
 	s.user("a\nrm -rf /", image.ScramSHA256)
 	s.user("", image.ScramSHA256)
 	s.token("a\nrm -rf /")
-	script, result := commands(t, s, export.Options{Origin: "a\nb\x7f", Tool: "c\rd"})
+	script, result := exportScript(t, s, export.Options{Origin: "a\nb\x7f", Tool: "c\rd"})
 	if result.Commands != 0 || strings.ContainsAny(script, "\r\x1b\x7f\x00") || strings.Contains(script, "if you know the password, run: ") {
 		t.Errorf("%q", script)
 	}
@@ -86,7 +86,7 @@ func TestLines(t *testing.T) {
 	s := newState()
 	s.acl(2, 3, "<a>&b", "User:a", "*", 3, 3)
 	s.acl(2, 3, "t", "User:a", "*", 3, 3)
-	got := text(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, export.Options{Kinds: everything}) })
+	got := captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds}) })
 	lines := strings.Split(got, "\n")
 	if len(lines) != 6 || lines[0] != `{"apiVersion":"kraftctl/v1","kind":"List","items":[` || lines[4] != "]}" || !strings.Contains(got, "<a>&b") {
 		t.Fatalf("%d lines\n%s", len(lines), got)
@@ -109,10 +109,10 @@ func TestNumbers(t *testing.T) {
 	} {
 		s := newState()
 		s.quota("producer_byte_rate", value, "user", "u")
-		script, _ := commands(t, s, export.Options{})
-		has(t, text(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, export.Options{Kinds: everything}) }), want[0])
-		has(t, text(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, export.Options{Kinds: everything}) }), want[1])
-		has(t, script, want[2])
+		script, _ := exportScript(t, s, export.Options{})
+		checkContents(t, captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, export.Options{Kinds: allKinds}) }), want[0])
+		checkContents(t, captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds}) }), want[1])
+		checkContents(t, script, want[2])
 	}
 }
 
@@ -124,9 +124,9 @@ func TestInternal(t *testing.T) {
 	} {
 		s := newState()
 		s.topic(name, [][]int32{{1}})
-		without, _ := commands(t, s, export.Options{})
-		with, _ := commands(t, s, export.Options{Internal: true})
-		doc := asYAML(t, s.Image, export.Options{Kinds: everything})[1].(map[string]any)["spec"].(map[string]any)
+		without, _ := exportScript(t, s, export.Options{})
+		with, _ := exportScript(t, s, export.Options{Internal: true})
+		doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1].(map[string]any)["spec"].(map[string]any)
 		if strings.Contains(without, "--topic "+name) == want || !strings.Contains(with, "--topic "+name) || doc["internal"] != want {
 			t.Errorf("%s: %v\n%s%s", name, doc, without, with)
 		}
@@ -149,7 +149,7 @@ func TestManyPartitions(t *testing.T) {
 			replicas[i] = []int32{1}
 		}
 		s.topic("t", replicas)
-		script, _ := commands(t, s, export.Options{FactorOnly: true})
-		t.Run(strconv.Itoa(n), func(t *testing.T) { has(t, script, want...) })
+		script, _ := exportScript(t, s, export.Options{FactorOnly: true})
+		t.Run(strconv.Itoa(n), func(t *testing.T) { checkContents(t, script, want...) })
 	}
 }

@@ -32,8 +32,8 @@ func TestQuotaEntities(t *testing.T) {
 		s.quota("consumer_byte_rate", 0.1, entity...)
 		s.quota("controller_mutation_rate", 3, entity...)
 		s.quota("connection_creation_rate", 3, entity...)
-		script, result := commands(t, s, export.Options{})
-		has(t, script, "--alter "+want+" --add-config consumer_byte_rate=0.1,controller_mutation_rate=3,producer_byte_rate=1000000,request_percentage=12.5\n",
+		script, result := exportScript(t, s, export.Options{})
+		checkContents(t, script, "--alter "+want+" --add-config consumer_byte_rate=0.1,controller_mutation_rate=3,producer_byte_rate=1000000,request_percentage=12.5\n",
 			`cannot be recreated: quota "connection_creation_rate" of `)
 		if result.Commands != 1 || len(result.Losses) != 1 || result.Losses[0].Count != 1 {
 			t.Errorf("%s: %+v", want, result)
@@ -44,8 +44,8 @@ func TestQuotaEntities(t *testing.T) {
 	} {
 		s := newState()
 		s.quota("connection_creation_rate", 20, entity...)
-		script, _ := commands(t, s, export.Options{})
-		has(t, script, "--alter "+want+" --add-config connection_creation_rate=20\n", "!cannot be recreated")
+		script, _ := exportScript(t, s, export.Options{})
+		checkContents(t, script, "--alter "+want+" --add-config connection_creation_rate=20\n", "!cannot be recreated")
 	}
 }
 
@@ -149,8 +149,8 @@ func TestRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newState()
 			test.make(s)
-			script, result := commands(t, s, export.Options{ShowSecrets: name != "a secret"})
-			has(t, script, "# cannot be recreated: ", test.why)
+			script, result := exportScript(t, s, export.Options{ShowSecrets: name != "a secret"})
+			checkContents(t, script, "# cannot be recreated: ", test.why)
 			if len(result.Losses) == 0 || !strings.HasPrefix(result.Losses[0].String(), test.loss) {
 				t.Errorf("%v", result.Losses)
 			}
@@ -164,8 +164,8 @@ func TestRefused(t *testing.T) {
 			}
 			s = newState()
 			test.near(s)
-			script, result = commands(t, s, export.Options{ShowSecrets: true})
-			if has(t, script, "!"+test.why); result.Commands == 0 {
+			script, result = exportScript(t, s, export.Options{ShowSecrets: true})
+			if checkContents(t, script, "!"+test.why); result.Commands == 0 {
 				t.Errorf("what is nearly the same is not created:\n%s", script)
 			}
 		})
@@ -183,8 +183,8 @@ func (s *state) partitions(name string, ids ...int32) {
 
 // TestOrder: what is created first is what the rest needs, and numbers go by size.
 func TestOrder(t *testing.T) {
-	s := rich()
-	script, _ := commands(t, s, export.Options{})
+	s := richState()
+	script, _ := exportScript(t, s, export.Options{})
 	last := -1
 	for _, heading := range []string{"# Topics", "# Configurations", "# Quotas", "# SCRAM users", "# Delegation tokens", "# ACLs"} {
 		at := strings.Index(script, "\n"+heading+"\n")
@@ -198,7 +198,7 @@ func TestOrder(t *testing.T) {
 		s.config(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
 	}
 	var names []string
-	for _, doc := range asYAML(t, s.Image, export.Options{Kinds: everything})[1:] {
+	for _, doc := range asYAML(t, s.Image, export.Options{Kinds: allKinds})[1:] {
 		names = append(names, doc.(map[string]any)["metadata"].(map[string]any)["name"].(string))
 	}
 	if !slices.Equal(names, []string{"1", "9", "10", "a", "b"}) {
@@ -211,25 +211,25 @@ func TestOrder(t *testing.T) {
 func TestFactor(t *testing.T) {
 	s := newState()
 	s.topic("t", [][]int32{{1, 2}, {1}, {2, 1}, {9, 10, 1}})
-	if got := asYAML(t, s.Image, export.Options{Kinds: everything})[1].(map[string]any)["spec"].(map[string]any)["replicationFactor"]; got != 2 {
+	if got := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1].(map[string]any)["spec"].(map[string]any)["replicationFactor"]; got != 2 {
 		t.Errorf("%v", got)
 	}
-	script, _ := commands(t, s, export.Options{FactorOnly: true})
-	has(t, script, "--partitions 4 --replication-factor 2\n", "!kafka-reassign-partitions.sh")
-	script, _ = commands(t, s, export.Options{})
-	has(t, script, "--partitions 4 --replication-factor 1\n", "kafka-reassign-partitions.sh")
+	script, _ := exportScript(t, s, export.Options{FactorOnly: true})
+	checkContents(t, script, "--partitions 4 --replication-factor 2\n", "!kafka-reassign-partitions.sh")
+	script, _ = exportScript(t, s, export.Options{})
+	checkContents(t, script, "--partitions 4 --replication-factor 1\n", "kafka-reassign-partitions.sh")
 }
 
 // TestLocale: names that are not ASCII are preceded by a locale once, and others by none.
 func TestLocale(t *testing.T) {
 	s := newState()
 	s.config(image.GroupConfig, "plain", "consumer.session.timeout.ms", "50000")
-	script, _ := commands(t, s, export.Options{})
-	has(t, script, "!LC_ALL")
+	script, _ := exportScript(t, s, export.Options{})
+	checkContents(t, script, "!LC_ALL")
 	for _, name := range []string{"é", "日本"} {
 		s.config(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
 	}
-	script, _ = commands(t, s, export.Options{})
+	script, _ = exportScript(t, s, export.Options{})
 	if n := strings.Count(script, "\nexport LC_ALL=C.UTF-8\n"); n != 1 || strings.Index(script, "LC_ALL") > strings.Index(script, "é") {
 		t.Errorf("%d times:\n%s", n, script)
 	}
@@ -240,7 +240,7 @@ func TestLocale(t *testing.T) {
 func TestEveryACLIsCreatedOrReported(t *testing.T) {
 	t.Parallel()
 	flags := map[string]int8{"--topic": 2, "--group": 3, "--cluster": 4, "--transactional-id": 5, "--delegation-token": 6, "--user-principal": 7}
-	dir := tools(t)
+	dir := installFakeTools(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		s := newState()
 		distinct := map[string]bool{}
@@ -254,9 +254,9 @@ func TestEveryACLIsCreatedOrReported(t *testing.T) {
 				s.acl(k, 3, n, principal, h, op, 3)
 			}
 		}
-		script, result := at(t, s, rapid.SampledFrom(release.All()).Draw(rt, "release"))
+		script, result := exportScriptFor(t, s, rapid.SampledFrom(release.All()).Draw(rt, "release"))
 		made := map[string]bool{}
-		for _, c := range run(t, dir, script) {
+		for _, c := range runScript(t, dir, script) {
 			for flag, k := range flags {
 				named := c.all(flag)
 				if flag == "--cluster" && slices.Contains(c.args, flag) {

@@ -22,7 +22,7 @@ import (
 // asYAML is what a YAML reader makes of the documents.
 func asYAML(t testing.TB, img *image.Image, o export.Options) []any {
 	t.Helper()
-	in := yaml.NewDecoder(strings.NewReader(text(t, func(b *strings.Builder) error { return export.WriteYAML(b, img, o) })))
+	in := yaml.NewDecoder(strings.NewReader(captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, img, o) })))
 	var docs []any
 	for {
 		var doc any
@@ -44,7 +44,7 @@ func asJSON(t testing.TB, img *image.Image, o export.Options) []any {
 		APIVersion, Kind string
 		Items            []any
 	}
-	if err := json.Unmarshal([]byte(text(t, func(b *strings.Builder) error { return export.WriteJSON(b, img, o) })), &list); err != nil {
+	if err := json.Unmarshal([]byte(captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, img, o) })), &list); err != nil {
 		t.Fatal(err)
 	}
 	if list.APIVersion != export.APIVersion || list.Kind != "List" {
@@ -53,16 +53,16 @@ func asJSON(t testing.TB, img *image.Image, o export.Options) []any {
 	return list.Items
 }
 
-// normal gives numbers one type, so that YAML's and JSON's can be compared.
-func normal(v any) any {
+// normalizeNumbers gives numbers one type, so that YAML's and JSON's can be compared.
+func normalizeNumbers(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, value := range v {
-			v[key] = normal(value)
+			v[key] = normalizeNumbers(value)
 		}
 	case []any:
 		for i := range v {
-			v[i] = normal(v[i])
+			v[i] = normalizeNumbers(v[i])
 		}
 	case int:
 		return float64(v)
@@ -74,7 +74,7 @@ func normal(v any) any {
 func TestFormsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := newState()
-		name, key, value := names().Draw(rt, "name"), names().Draw(rt, "key"), names().Draw(rt, "value")
+		name, key, value := nameGenerator().Draw(rt, "name"), nameGenerator().Draw(rt, "key"), nameGenerator().Draw(rt, "value")
 		s.topic("t", [][]int32{{1, 2}, {2}}, key, value)
 		s.config(image.GroupConfig, name, "k", value)
 		if name != "" {
@@ -83,8 +83,8 @@ func TestFormsRoundTrip(t *testing.T) {
 		s.acl(2, 3, name, value, key, 3, 3)
 		s.user(name, image.ScramSHA256)
 		s.token(name)
-		o := export.Options{Kinds: everything, ShowSecrets: true, Origin: name, Tool: value}
-		a, b := normal(asYAML(t, s.Image, o)), normal(asJSON(t, s.Image, o))
+		o := export.Options{Kinds: allKinds, ShowSecrets: true, Origin: name, Tool: value}
+		a, b := normalizeNumbers(asYAML(t, s.Image, o)), normalizeNumbers(asJSON(t, s.Image, o))
 		if !reflect.DeepEqual(a, b) {
 			rt.Fatalf("YAML reads\n%v\nand JSON\n%v", a, b)
 		}
@@ -103,7 +103,7 @@ func TestHardNames(t *testing.T) {
 	for _, name := range hardNames {
 		s := newState()
 		s.user(name, image.ScramSHA512)
-		for _, docs := range [][]any{asYAML(t, s.Image, export.Options{Kinds: everything}), asJSON(t, s.Image, export.Options{Kinds: everything})} {
+		for _, docs := range [][]any{asYAML(t, s.Image, export.Options{Kinds: allKinds}), asJSON(t, s.Image, export.Options{Kinds: allKinds})} {
 			if got := docs[1].(map[string]any)["metadata"].(map[string]any)["name"]; got != name {
 				t.Errorf("%q reads %q", name, got)
 			}
@@ -117,16 +117,16 @@ func TestQuoted(t *testing.T) {
 	s.config(image.GroupConfig, "g", "=", "\ta\n\tb", "b", "\xff", "c", "yes", "d", "1:30", "e", "1e3")
 	s.quota("producer_byte_rate", 1e6, "user", "u")
 	s.quota("consumer_byte_rate", math.NaN(), "user", "u")
-	got := text(t, func(b *strings.Builder) error {
-		return export.WriteYAML(b, s.Image, export.Options{Kinds: everything, ShowSecrets: true})
+	got := captureOutput(t, func(b *strings.Builder) error {
+		return export.WriteYAML(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true})
 	})
 	for _, want := range []string{`    "=": "\ta\n\tb"`, `    b: \uFFFD`, `    c: "yes"`, `    d: "1:30"`, `    e: "1e3"`, "    producer_byte_rate: 1000000\n", "    consumer_byte_rate: NaN\n"} {
 		if !strings.Contains(strings.ReplaceAll(got, "\uFFFD", `\uFFFD`), want) {
 			t.Errorf("%s is not in\n%s", want, got)
 		}
 	}
-	got = text(t, func(b *strings.Builder) error {
-		return export.WriteJSON(b, s.Image, export.Options{Kinds: everything, ShowSecrets: true})
+	got = captureOutput(t, func(b *strings.Builder) error {
+		return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true})
 	})
 	for _, want := range []string{`"b":"\ufffd"`, `"consumer_byte_rate":"NaN","producer_byte_rate":1000000`} {
 		if !strings.Contains(got, want) {
@@ -141,17 +141,17 @@ func TestManyDocuments(t *testing.T) {
 	for i := range 2000 {
 		s.acl(2, 3, "topic-"+strconv.Itoa(i), "User:a", "*", 3, 3)
 	}
-	docs := asYAML(t, s.Image, export.Options{Kinds: everything})
+	docs := asYAML(t, s.Image, export.Options{Kinds: allKinds})
 	if len(docs) != 2001 {
 		t.Fatalf("%d documents", len(docs))
 	}
-	if !reflect.DeepEqual(normal(docs), normal(asJSON(t, s.Image, export.Options{Kinds: everything}))) {
+	if !reflect.DeepEqual(normalizeNumbers(docs), normalizeNumbers(asJSON(t, s.Image, export.Options{Kinds: allKinds}))) {
 		t.Error("YAML and JSON differ")
 	}
 }
 
-// rich is a state with something of everything.
-func rich() *state {
+// richState is a state with every kind of object.
+func richState() *state {
 	s := newState()
 	s.apply(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 29})
 	s.topic("orders", [][]int32{{1, 2}, {2, 1}}, "retention.ms", "-1", "cleanup.policy", "compact,delete")
@@ -172,15 +172,15 @@ func rich() *state {
 }
 
 func TestYAML(t *testing.T) {
-	got := text(t, func(b *strings.Builder) error {
-		return export.WriteYAML(b, rich().Image, export.Options{Kinds: everything, Origin: "dir", Tool: "kraftctl 1.0", Damaged: 2})
+	got := captureOutput(t, func(b *strings.Builder) error {
+		return export.WriteYAML(b, richState().Image, export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", Damaged: 2})
 	})
 	golden.Check(t, "rich.yaml", got)
 	if strings.Contains(got, "sesame") || strings.Contains(got, "salt") {
 		t.Error("a secret is shown")
 	}
-	got = text(t, func(b *strings.Builder) error {
-		return export.WriteYAML(b, rich().Image, export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true})
+	got = captureOutput(t, func(b *strings.Builder) error {
+		return export.WriteYAML(b, richState().Image, export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true})
 	})
 	for _, want := range []string{"    ssl.keystore.password: sesame\n", "    salt: c2FsdHNhbHQ=\n"} {
 		if !strings.Contains(got, want) {
@@ -198,13 +198,13 @@ func TestReassigning(t *testing.T) {
 	id := metadata.UUID{1}
 	s.apply(&metadata.TopicRecord{Name: "t", TopicId: id})
 	s.partition(id, 0, []int32{3, 4, 1, 2}, []int32{3, 4}, []int32{1, 2})
-	got := text(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, export.Options{Kinds: everything}) })
+	got := captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, export.Options{Kinds: allKinds}) })
 	for _, want := range []string{"  replicationFactor: 2\n", "  - {partition: 0, replicas: [3, 4, 1, 2], adding: [3, 4], removing: [1, 2]}\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}
 	}
-	script, _ := commands(t, s, export.Options{})
+	script, _ := exportScript(t, s, export.Options{})
 	if !strings.Contains(script, "--replica-assignment 3:4\n") || !strings.Contains(script, `# topic "t" was being reassigned`) {
 		t.Error(script)
 	}
@@ -218,7 +218,7 @@ var errFull = errors.New("disk full")
 func (failing) Write([]byte) (int, error) { return 0, errFull }
 
 func TestWriteErrors(t *testing.T) {
-	img, o := rich().Image, export.Options{Kinds: everything}
+	img, o := richState().Image, export.Options{Kinds: allKinds}
 	_, err := export.WriteCommands(failing{}, img, o)
 	for form, err := range map[string]error{
 		"yaml": export.WriteYAML(failing{}, img, o), "json": export.WriteJSON(failing{}, img, o), "commands": err,

@@ -61,7 +61,7 @@ func TestSinceAndUntil(t *testing.T) {
 			}
 		}
 		for _, rel := range release.All() {
-			script, result := at(t, s, rel)
+			script, result := exportScriptFor(t, s, rel)
 			named := strings.Contains(script, first.key+"=1\n")
 			lost := slices.ContainsFunc(result.Losses, func(l export.Loss) bool { return !strings.HasPrefix(l.What, "topic ID") })
 			if want := rel >= since && rel <= until; named != want || lost == want {
@@ -71,11 +71,11 @@ func TestSinceAndUntil(t *testing.T) {
 	}
 }
 
-// at writes the commands for the tools of a release, 3.3 too, whose number is 0.
-func at(t testing.TB, s *state, rel release.Release) (script string, result export.Result) {
+// exportScriptFor writes the commands for the tools of a release, 3.3 too, whose number is 0.
+func exportScriptFor(t testing.TB, s *state, rel release.Release) (script string, result export.Result) {
 	t.Helper()
-	script = text(t, func(b *strings.Builder) (err error) {
-		result, err = export.WriteCommands(b, s.Image, export.Options{Kinds: everything, ShowSecrets: true, Release: rel})
+	script = captureOutput(t, func(b *strings.Builder) (err error) {
+		result, err = export.WriteCommands(b, s.Image, export.Options{Kinds: allKinds, ShowSecrets: true, Release: rel})
 		return err
 	})
 	return script, result
@@ -97,7 +97,7 @@ func TestTopicConfigsOfReleases(t *testing.T) {
 		if len(known) < 15 {
 			t.Fatalf("Kafka %s: %d names prove nothing", rel, len(known))
 		}
-		script, _ := at(t, s, rel)
+		script, _ := exportScriptFor(t, s, rel)
 		for name := range known {
 			if !strings.Contains(script, " --config "+name+"=1048576") {
 				t.Errorf("Kafka %s knows %s, and the commands leave it out", rel, name)
@@ -117,7 +117,7 @@ func TestBrokerModes(t *testing.T) {
 				s.config(image.BrokerConfig, "1", key.Name, "1")
 			}
 		}
-		script, result := at(t, s, rel)
+		script, result := exportScriptFor(t, s, rel)
 		lost := 0
 		for name, dynamic := range want {
 			if named := strings.Contains(script, " "+name+"=1") || strings.Contains(script, ","+name+"=1"); named != dynamic {
@@ -173,7 +173,7 @@ func TestOperationsOfReleases(t *testing.T) {
 		s := newState()
 		s.acl(test.kind, 3, name, "User:a", "*", numbers[test.operation], 3)
 		for _, rel := range release.All() {
-			_, result := at(t, s, rel)
+			_, result := exportScriptFor(t, s, rel)
 			if want := rel >= test.since; (result.Commands == 1) != want || (len(result.Losses) == 0) != want {
 				t.Errorf("%s on %d, Kafka %s: %+v", test.operation, test.kind, rel, result)
 			}

@@ -51,8 +51,8 @@ const recorder = `#!/bin/sh
 } >> "$RECORD"
 `
 
-// tools is a directory with a recorder for each of Kafka's tools.
-func tools(t *testing.T) string {
+// installFakeTools is a directory with a recorder for each of Kafka's tools.
+func installFakeTools(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{"kafka-topics.sh", "kafka-configs.sh", "kafka-acls.sh", "kafka-reassign-partitions.sh"} {
@@ -63,8 +63,8 @@ func tools(t *testing.T) string {
 	return dir
 }
 
-// run runs a script in a POSIX shell and shows what Kafka's tools would have been given.
-func run(t testing.TB, dir, script string) []call {
+// runScript runs a script in a POSIX shell and shows what Kafka's tools would have been given.
+func runScript(t testing.TB, dir, script string) []call {
 	t.Helper()
 	record := filepath.Join(dir, "record")
 	_ = os.Remove(record) // it may not be there yet
@@ -93,10 +93,10 @@ func run(t testing.TB, dir, script string) []call {
 // Whatever the names are, the tools get them as they are in the state.
 func TestNamesReachTools(t *testing.T) {
 	t.Parallel()
-	dir := tools(t)
+	dir := installFakeTools(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		group, user, client := names().Draw(rt, "group"), names().Draw(rt, "user"), names().Draw(rt, "client")
-		bootstrap := names().Draw(rt, "bootstrap")
+		group, user, client := nameGenerator().Draw(rt, "group"), nameGenerator().Draw(rt, "user"), nameGenerator().Draw(rt, "client")
+		bootstrap := nameGenerator().Draw(rt, "bootstrap")
 		s := newState()
 		if group != "" {
 			s.config(image.GroupConfig, group, "consumer.session.timeout.ms", "50000")
@@ -105,8 +105,8 @@ func TestNamesReachTools(t *testing.T) {
 			s.quota("request_percentage", 0.5, "user", user, "client-id", client)
 		}
 		s.user(user, image.ScramSHA256) // a comment, whatever the name
-		script, result := commands(t, s, export.Options{Bootstrap: bootstrap, CommandConfig: bootstrap})
-		calls := run(t, dir, script)
+		script, result := exportScript(t, s, export.Options{Bootstrap: bootstrap, CommandConfig: bootstrap})
+		calls := runScript(t, dir, script)
 		if len(calls) != result.Commands {
 			rt.Fatalf("%d commands were counted, and %d ran:\n%s", result.Commands, len(calls), script)
 		}
@@ -125,8 +125,8 @@ func TestNamesReachTools(t *testing.T) {
 // Whatever the values are, what ConfigCommand makes of them is what they were.
 func TestValuesReachTools(t *testing.T) {
 	t.Parallel()
-	dir := tools(t)
-	value := rapid.OneOf(names(), rapid.StringMatching(`[a-z\[\],= ]{0,12}`))
+	dir := installFakeTools(t)
+	value := rapid.OneOf(nameGenerator(), rapid.StringMatching(`[a-z\[\],= ]{0,12}`))
 	rapid.Check(t, func(rt *rapid.T) {
 		want := map[string]string{}
 		s := newState()
@@ -134,8 +134,8 @@ func TestValuesReachTools(t *testing.T) {
 			want[key] = value.Draw(rt, key)
 			s.config(image.ClientMetricsConfig, "m", key, want[key])
 		}
-		script, _ := commands(t, s, export.Options{})
-		calls := run(t, dir, script)
+		script, _ := exportScript(t, s, export.Options{})
+		calls := runScript(t, dir, script)
 		if len(calls) != 1 {
 			rt.Fatalf("%d commands\n%s", len(calls), script)
 		}
@@ -154,14 +154,14 @@ func TestValuesReachTools(t *testing.T) {
 // Topic configurations come from kafka-topics.sh --config and kafka-configs.sh together.
 func TestTopicValuesReachTools(t *testing.T) {
 	t.Parallel()
-	dir := tools(t)
-	value := rapid.OneOf(names(), rapid.StringMatching(`[a-z\[\],= ]{0,12}`))
+	dir := installFakeTools(t)
+	value := rapid.OneOf(nameGenerator(), rapid.StringMatching(`[a-z\[\],= ]{0,12}`))
 	rapid.Check(t, func(rt *rapid.T) {
 		want := value.Draw(rt, "value")
 		s := newState()
 		s.topic("t", [][]int32{{1}}, "cleanup.policy", want)
-		script, _ := commands(t, s, export.Options{})
-		calls := run(t, dir, script)
+		script, _ := exportScript(t, s, export.Options{})
+		calls := runScript(t, dir, script)
 		var got string
 		if config, ok := calls[0].value("--config"); ok {
 			// TopicCommand.parseTopicConfigsToBeAdded: config.split("\\s*=\\s*"), two parts, trimmed.
@@ -227,7 +227,7 @@ func javaTrim(s string) string { return strings.TrimFunc(s, func(r rune) bool { 
 // The commands together make every ACL there is and no other, whatever they combine.
 func TestACLsReachTools(t *testing.T) {
 	t.Parallel()
-	dir := tools(t)
+	dir := installFakeTools(t)
 	few := func(label string, rt *rapid.T, all ...string) string { return rapid.SampledFrom(all).Draw(rt, label) }
 	rapid.Check(t, func(rt *rapid.T) {
 		s, want := newState(), map[string]bool{}
@@ -241,9 +241,9 @@ func TestACLsReachTools(t *testing.T) {
 				map[int8]string{2: "deny", 3: "allow"}[permission], principal, host, map[int8]string{2: "All", 3: "Read", 8: "Describe"}[operation],
 			}, "|")] = true
 		}
-		script, _ := commands(t, s, export.Options{})
+		script, _ := exportScript(t, s, export.Options{})
 		got := map[string]bool{}
-		for _, c := range run(t, dir, script) {
+		for _, c := range runScript(t, dir, script) {
 			for _, words := range grants(c) {
 				if got[words] {
 					rt.Fatalf("%s is made twice\n%s", words, script)

@@ -1,0 +1,210 @@
+package export_test
+
+import (
+	"encoding/binary"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"pgregory.net/rapid"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/export"
+)
+
+// This file contains the fixtures and helpers that the tests of this package share.
+
+// allKinds lists all kinds of objects that can be selected, in output order.
+var allKinds = []export.Kind{
+	export.KindTopic, export.KindConfig, export.KindQuota, export.KindUser, export.KindToken, export.KindACL,
+}
+
+// state builds a metadata image for a test from individual records.
+type state struct {
+	*image.Image
+	builder *image.Builder
+	offset  int64  // of the next record
+	topics  uint64 // number of topics added, from which their IDs are derived
+}
+
+// newState returns a cluster with the registered brokers 1, 2, 9 and 10.
+func newState() *state {
+	b := image.NewBuilder(image.Options{})
+	s := &state{Image: b.Image(), builder: b}
+	for _, id := range []int32{1, 2, 9, 10} {
+		r := metadata.NewRegisterBrokerRecord()
+		r.BrokerId = id
+		s.apply(r)
+	}
+	return s
+}
+
+// apply applies records to the image at consecutive offsets.
+func (s *state) apply(records ...metadata.Record) {
+	for _, rec := range records {
+		timestamp := 1_790_000_000_000 + s.offset
+		s.builder.Apply(&metalog.Record{Offset: s.offset, Epoch: 3, Timestamp: timestamp, Record: rec})
+		s.offset++
+	}
+	s.Image = s.builder.Image()
+}
+
+// topic adds a topic whose partition i has replicas[i]. configs alternates keys and values.
+func (s *state) topic(name string, replicas [][]int32, configs ...string) {
+	s.topics++
+	var id metadata.UUID
+	binary.BigEndian.PutUint64(id[8:], s.topics)
+	s.apply(&metadata.TopicRecord{Name: name, TopicId: id})
+
+	for i, list := range replicas {
+		s.partition(id, int32(i), list, nil, nil)
+	}
+	s.config(image.TopicConfig, name, configs...)
+}
+
+// partition adds a partition whose replicas are all in sync.
+func (s *state) partition(topic metadata.UUID, id int32, replicas, adding, removing []int32) {
+	p := metadata.NewPartitionRecord()
+	p.TopicId = topic
+	p.PartitionId = id
+	p.Replicas = replicas
+	p.Isr = replicas
+	p.AddingReplicas = adding
+	p.RemovingReplicas = removing
+	p.LeaderEpoch = 0
+	p.PartitionEpoch = 0
+	s.apply(p)
+}
+
+// config configures a resource. configs alternates keys and values.
+func (s *state) config(kind int8, name string, configs ...string) {
+	for i := 0; i < len(configs); i += 2 {
+		s.apply(&metadata.ConfigRecord{
+			ResourceType: kind,
+			ResourceName: name,
+			Name:         configs[i],
+			Value:        metadata.Str(configs[i+1]),
+		})
+	}
+}
+
+// quota sets a quota. entity alternates types and names, and an empty name is the default.
+func (s *state) quota(key string, value float64, entity ...string) {
+	r := &metadata.ClientQuotaRecord{Key: key, Value: value}
+	for i := 0; i < len(entity); i += 2 {
+		e := metadata.QuotaEntity{EntityType: entity[i]}
+		if entity[i+1] != "" {
+			e.EntityName = metadata.Str(entity[i+1])
+		}
+		r.Entity = append(r.Entity, e)
+	}
+	s.apply(r)
+}
+
+// acl adds an ACL. The int8 arguments are the codes of Kafka's enums.
+func (s *state) acl(kind, pattern int8, name, principal, host string, operation, permission int8) {
+	var id metadata.UUID
+	binary.BigEndian.PutUint64(id[8:], uint64(len(s.ACLs))+1)
+	s.apply(&metadata.AccessControlEntryRecord{
+		Id:             id,
+		ResourceType:   kind,
+		PatternType:    pattern,
+		ResourceName:   name,
+		Principal:      principal,
+		Host:           host,
+		Operation:      operation,
+		PermissionType: permission,
+	})
+}
+
+// user adds a SCRAM credential with a fixed salt and keys.
+func (s *state) user(name string, mechanism int8) {
+	s.apply(&metadata.UserScramCredentialRecord{
+		Name:       name,
+		Mechanism:  mechanism,
+		Iterations: 4096,
+		Salt:       []byte("saltsalt"),
+		StoredKey:  []byte("stored!"),
+		ServerKey:  []byte("server!"),
+	})
+}
+
+// token adds a delegation token that belongs to User:a.
+func (s *state) token(id string) {
+	s.apply(&metadata.DelegationTokenRecord{
+		TokenId:             id,
+		Owner:               "User:a",
+		Requester:           "User:b",
+		Renewers:            []string{"User:c"},
+		IssueTimestamp:      1e12,
+		MaxTimestamp:        2e12,
+		ExpirationTimestamp: 15e11,
+	})
+}
+
+// captureOutput returns the output of write, and fails the test if write returns an error.
+func captureOutput(t testing.TB, write func(*strings.Builder) error) string {
+	t.Helper()
+	var b strings.Builder
+	if err := write(&b); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// exportScript returns the script for s. By default it exports all kinds of objects for the
+// newest Kafka version.
+func exportScript(t testing.TB, s *state, o export.Options) (string, export.Result) {
+	t.Helper()
+	if o.Kinds == nil {
+		o.Kinds = allKinds
+	}
+	if o.Release == 0 {
+		o.Release = release.Newest()
+	}
+
+	var result export.Result
+	script := captureOutput(t, func(b *strings.Builder) (err error) {
+		result, err = export.WriteCommands(b, s.Image, o)
+		return err
+	})
+	return script, result
+}
+
+// hardNames are strings that YAML, JSON, a shell or Kafka's tools could misinterpret.
+var hardNames = []string{
+	// YAML scalars that are not strings.
+	"yes", "No", "ON", "off", "y", "N", "true", "False", "null", "NULL", "~",
+	"1e3", "0x1F", "0o17", "012", "1_000", "1:30", ".5", "-1", "+1", ".inf", "-.INF", ".nan",
+	"2026-01-31", "2026-01-31T00:00:00Z",
+	// YAML syntax.
+	"-", "- a", "=", "<<", "a: b", "a #b", "#a", "&a", "*a", "!a", "%a", "@a", "`a`", "|", ">", "? a",
+	"[a]", "{a}", "a,b", "---", "...", "--- a",
+	// Quotes, escapes and whitespace.
+	"'", "''", `"`, `\`, `\n`, "\n", "a\nb", "a\r\nb", "\t", " a", "a ", "",
+	// Non-ASCII and control characters.
+	"é", "日本", "😀", "\u0085", "\u2028", "\ufeff", "\u00a0", "\u00ad", "\x7f", "\x01",
+	"e\u0301", "\U0010FFFD", "\uFFFD",
+	// Shell syntax and flags.
+	"$HOME", "$(id)", "`id`", "a;b", "a&b", "a|b", "a>b", "*", "?", "~root", "!!", "-n", "--",
+}
+
+// nameGenerator generates valid UTF-8 strings without NUL, many of them from hardNames.
+func nameGenerator() *rapid.Generator[string] {
+	hard := rapid.SampledFrom(hardNames)
+	hardPair := rapid.Custom(func(t *rapid.T) string { return hard.Draw(t, "a") + hard.Draw(t, "b") })
+	random := rapid.Map(rapid.String(), func(s string) string {
+		return strings.ReplaceAll(strings.ToValidUTF8(s, "?"), "\x00", "0")
+	})
+	plain := rapid.StringMatching(`[a-z0-9._-]{1,8}`)
+	return rapid.OneOf(hard, hardPair, random, plain).Filter(utf8.ValidString)
+}
+
+// withRelease returns o with its Kafka version set to rel.
+func withRelease(o export.Options, rel release.Release) export.Options {
+	o.Release = rel
+	return o
+}
