@@ -141,7 +141,7 @@ func TestBundleOfARealNode(t *testing.T) {
 			for name, data := range files {
 				all := data
 				if metalog.ParseName(name[strings.LastIndex(name, "/")+1:]).Kind.Records() {
-					all = plainOf(t, "00000000000000000000.log", data)
+					all = withDecompressed(t, "00000000000000000000.log", data)
 				}
 				for _, s := range secret {
 					if len(s) >= 8 && leaks(all, s) {

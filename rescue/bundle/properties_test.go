@@ -2,9 +2,7 @@ package bundle
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -12,121 +10,213 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-func masked(t fataler, text string) (string, int, []string) {
+// mustMask returns the masked form of a properties file, the number of lines that had a
+// secret, and the sorted secrets.
+func mustMask(t fataler, input string) (masked string, secretLines int, secrets []string) {
 	t.Helper()
-	c := &redactor{}
-	data, lines, err := c.maskProperties([]byte(text), "f")
+	r := &redactor{}
+	data, secretLines, err := r.maskProperties([]byte(input), "f")
 	if err != nil {
-		t.Fatalf("%q: %v", text, err)
+		t.Fatalf("maskProperties(%q): %v", input, err)
 	}
-	return string(data), lines, slices.Sorted(maps.Keys(c.secrets.origins))
+	return string(data), secretLines, sliceutil.SortedKeys(r.secrets.origins)
 }
 
 func TestMaskProperties(t *testing.T) {
 	tests := []struct{ name, in, want string }{
-		{"nothing", "node.id=1\n# who\n", "node.id=1\n#\n"},
-		{"password", "node.id=1\nssl.key.password=hunter2\n", "node.id=1\nssl.key.password=(redacted)\n"},
-		{"blanks and colon", "  ssl.key.password :  hunter2  \r\nnode.id=1", "  ssl.key.password :  (redacted)\r\nnode.id=1"},
-		{"listener", "listener.name.a.plain.sasl.jaas.config=x y=\"z\";", "listener.name.a.plain.sasl.jaas.config=(redacted)"},
-		{"twice", "ssl.key.password=a\nssl.key.password=b\n", "ssl.key.password=(redacted)\nssl.key.password=(redacted)\n"},
-		{"empty", "ssl.key.password=\n", "ssl.key.password=\n"},
-		{"reference", "ssl.key.password=${file:/etc/pw:key}\n", "ssl.key.password=${file:/etc/pw:key}\n"},
-		{"reference within", "sasl.jaas.config=L required password=\"${env:PW}\";\n", "sasl.jaas.config=(redacted)${env:PW}(redacted)\n"},
-		{"no reference", "ssl.key.password=${PW:-hunter2}\n", "ssl.key.password=(redacted)\n"},
-		{"continued", "sasl.jaas.config=a \\\n  b=\"c\" \\\n  d;\nnode.id=1\n", "sasl.jaas.config=(redacted)\\\n \\\n \nnode.id=1\n"},
-		{"continued at once", "sasl.jaas.config=\\\n  secret;\nnode.id=1\n", "sasl.jaas.config=\\\n  (redacted)\nnode.id=1\n"},
-		{"escaped backslash ends", "ssl.key.password=a\\\\\nnode.id=1\n", "ssl.key.password=(redacted)\nnode.id=1\n"},
-		{"unknown key with a URL", "my.url=http://u:pw1@h/\n", "my.url=(redacted)\n"},
-		{"unknown key", "my.plugin.url=https://h/\n", "my.plugin.url=(redacted)\n"},
-		{"comments", "#ssl.key.password=hunter2\n  ! # x \\\n\n#  end;\r\n", "#\n!\n\n#\r\n"},
-		{"token in a URL", "my.url=https://a8d71k@h/1\n", "my.url=(redacted)\n"},
-		{"user in a URL", "broker.rack=ssh://git@h/1\n", "broker.rack=ssh://git@h/1\n"},
-		{"at in a password", "my.url=jdbc:pg://u:p@ss@h/1\n", "my.url=(redacted)\n"},
-		{"authorization", "my.header=Authorization: Bearer a8d71kk2\n", "my.header=(redacted)\n"},
-		{"web token", "my.header=eyJhbGciOiJI.eyJzdWIiOiIx.SflKxw\n", "my.header=(redacted)\n"},
-		{"access key", "my.id=AKIAABCDEFGHIJKLMNOP\n", "my.id=(redacted)\n"},
-		{"private key", "my.pem=-----BEGIN EC PRIVATE KEY----- MHc\n", "my.pem=(redacted)\n"},
-		{"JSON", "my.options={\"token\": \"x1\"}\n", "my.options=(redacted)\n"},
-		{"listener of that name", "listeners=PRIVATE://:9092,TOKEN://h:1\nlistener.security.protocol.map=PRIVATE:SSL,TOKEN:SASL_SSL\n", "listeners=PRIVATE://:9092,TOKEN://h:1\nlistener.security.protocol.map=PRIVATE:SSL,TOKEN:SASL_SSL\n"},
-		{"slip of the pen", "ssl.keystore.pasword=hunter2\n", "ssl.keystore.pasword=(redacted)\n"},
-		{"variables", "KAFKA_NODE_ID=1\nKAFKA_SSL_KEY_PASSWORD=hunter2\nKAFKA_SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL=https://h/t\n", "KAFKA_NODE_ID=1\nKAFKA_SSL_KEY_PASSWORD=(redacted)\nKAFKA_SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL=https://h/t\n"},
-		{"UTF-8", "ssl.key.password=h\u00fcnter\nbroker.rack=\u00fc\n", "ssl.key.password=(redacted)\nbroker.rack=\u00fc\n"},
+		{name: "no secret", in: "node.id=1\n# who\n", want: "node.id=1\n#\n"},
+		{
+			name: "password",
+			in:   "node.id=1\nssl.key.password=hunter2\n",
+			want: "node.id=1\nssl.key.password=(redacted)\n",
+		},
+		{
+			name: "blanks and colon",
+			in:   "  ssl.key.password :  hunter2  \r\nnode.id=1",
+			want: "  ssl.key.password :  (redacted)\r\nnode.id=1",
+		},
+		{
+			name: "listener",
+			in:   "listener.name.a.plain.sasl.jaas.config=x y=\"z\";",
+			want: "listener.name.a.plain.sasl.jaas.config=(redacted)",
+		},
+		{
+			name: "twice",
+			in:   "ssl.key.password=a\nssl.key.password=b\n",
+			want: "ssl.key.password=(redacted)\nssl.key.password=(redacted)\n",
+		},
+		{name: "empty", in: "ssl.key.password=\n", want: "ssl.key.password=\n"},
+		{
+			name: "reference",
+			in:   "ssl.key.password=${file:/etc/pw:key}\n",
+			want: "ssl.key.password=${file:/etc/pw:key}\n",
+		},
+		{
+			name: "reference within",
+			in:   "sasl.jaas.config=L required password=\"${env:PW}\";\n",
+			want: "sasl.jaas.config=(redacted)${env:PW}(redacted)\n",
+		},
+		{name: "no reference", in: "ssl.key.password=${PW:-hunter2}\n", want: "ssl.key.password=(redacted)\n"},
+		{
+			name: "continued",
+			in:   "sasl.jaas.config=a \\\n  b=\"c\" \\\n  d;\nnode.id=1\n",
+			want: "sasl.jaas.config=(redacted)\\\n \\\n \nnode.id=1\n",
+		},
+		{
+			name: "continued at once",
+			in:   "sasl.jaas.config=\\\n  secret;\nnode.id=1\n",
+			want: "sasl.jaas.config=\\\n  (redacted)\nnode.id=1\n",
+		},
+		{
+			name: "escaped backslash ends",
+			in:   "ssl.key.password=a\\\\\nnode.id=1\n",
+			want: "ssl.key.password=(redacted)\nnode.id=1\n",
+		},
+		{name: "unknown key with a URL", in: "my.url=http://u:pw1@h/\n", want: "my.url=(redacted)\n"},
+		{name: "unknown key", in: "my.plugin.url=https://h/\n", want: "my.plugin.url=(redacted)\n"},
+		{name: "comments", in: "#ssl.key.password=hunter2\n  ! # x \\\n\n#  end;\r\n", want: "#\n!\n\n#\r\n"},
+		{name: "token in a URL", in: "my.url=https://a8d71k@h/1\n", want: "my.url=(redacted)\n"},
+		{name: "user in a URL", in: "broker.rack=ssh://git@h/1\n", want: "broker.rack=ssh://git@h/1\n"},
+		{name: "at in a password", in: "my.url=jdbc:pg://u:p@ss@h/1\n", want: "my.url=(redacted)\n"},
+		{name: "authorization", in: "my.header=Authorization: Bearer a8d71kk2\n", want: "my.header=(redacted)\n"},
+		{name: "web token", in: "my.header=eyJhbGciOiJI.eyJzdWIiOiIx.SflKxw\n", want: "my.header=(redacted)\n"},
+		{name: "access key", in: "my.id=AKIAABCDEFGHIJKLMNOP\n", want: "my.id=(redacted)\n"},
+		{name: "private key", in: "my.pem=-----BEGIN EC PRIVATE KEY----- MHc\n", want: "my.pem=(redacted)\n"},
+		{name: "JSON", in: "my.options={\"token\": \"x1\"}\n", want: "my.options=(redacted)\n"},
+		{
+			name: "listener named like a secret",
+			in: "listeners=PRIVATE://:9092,TOKEN://h:1\n" +
+				"listener.security.protocol.map=PRIVATE:SSL,TOKEN:SASL_SSL\n",
+			want: "listeners=PRIVATE://:9092,TOKEN://h:1\n" +
+				"listener.security.protocol.map=PRIVATE:SSL,TOKEN:SASL_SSL\n",
+		},
+		{name: "misspelled key", in: "ssl.keystore.pasword=hunter2\n", want: "ssl.keystore.pasword=(redacted)\n"},
+		{
+			name: "variables",
+			in: "KAFKA_NODE_ID=1\nKAFKA_SSL_KEY_PASSWORD=hunter2\n" +
+				"KAFKA_SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL=https://h/t\n",
+			want: "KAFKA_NODE_ID=1\nKAFKA_SSL_KEY_PASSWORD=(redacted)\n" +
+				"KAFKA_SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL=https://h/t\n",
+		},
+		{
+			name: "UTF-8",
+			in:   "ssl.key.password=h\u00fcnter\nbroker.rack=\u00fc\n",
+			want: "ssl.key.password=(redacted)\nbroker.rack=\u00fc\n",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got, _, _ := masked(t, test.in)
+			got, _, _ := mustMask(t, test.in)
 			if got != test.want {
-				t.Errorf("\n%q\n%q, want", got, test.want)
+				t.Errorf("maskProperties(%q) = %q, want %q", test.in, got, test.want)
 			}
-			if again, lines, _ := masked(t, got); again != got || lines > 0 {
-				t.Errorf("masked again: %q, lines %v", again, lines)
+
+			again, secretLines, _ := mustMask(t, got)
+			if again != got || secretLines > 0 {
+				t.Errorf("maskProperties(%q) = %q with %d secret lines, want no change", got, again, secretLines)
 			}
 		})
 	}
 }
 
 func TestMaskPropertiesReportsSecretsAndLines(t *testing.T) {
-	const text = "node.id=1\nsasl.jaas.config=L required username=\"admin\" password=\"admin-pw\" user_bob='bob-pw';\n#ssl.key.password=old-pw1\n"
-	_, lines, found := masked(t, text)
-	want := []string{`L required username="admin" password="admin-pw" user_bob='bob-pw';`, "admin-pw", "bob-pw"}
-	if lines != 1 || strings.Join(found, "|") != strings.Join(want, "|") {
-		t.Errorf("%d lines, secrets %q", lines, found)
-	}
-	if _, _, err := new(redactor).maskProperties([]byte("a=\\u12"), "f"); err == nil {
-		t.Error("a malformed escape was accepted")
+	const jaas = `L required username="admin" password="admin-pw" user_bob='bob-pw';`
+	const input = "node.id=1\nsasl.jaas.config=" + jaas + "\n#ssl.key.password=old-pw1\n"
+	want := []string{jaas, "admin-pw", "bob-pw"}
+
+	_, secretLines, secrets := mustMask(t, input)
+	if secretLines != 1 || !slices.Equal(secrets, want) {
+		t.Errorf("maskProperties(%q) found %q in %d lines, want %q in 1 line", input, secrets, secretLines, want)
 	}
 }
 
-func TestFolderOf(t *testing.T) {
-	for text, want := range map[string]string{
-		"node.id=7\n": "node-7/config", "broker.id=8\n": "node-8/config", "broker.id=8\nnode.id=7\n": "node-7/config",
-		"KAFKA_NODE_ID=7\n": "node-7/config", "log.dirs=/a\n": "config", "node.id=x\n": "config",
-		"a=b\n": "", "services:\n  kafka:\n    KAFKA_NODE_ID: 1\n": "", "- name: x\nnode.id: 1\n": "",
-		"data: |\n  node.id=1\n": "", "node.id: 7\nlog.dirs:\n": "node-7/config", "node.id=7\nlog.dirs=\\\n  /a\n": "node-7/config", "-----BEGIN X-----\n": "", "node.id=1\x00": "", "node.id=\\u1": "",
-	} {
-		if got, err := folderForConfig([]byte(text)); got != want || (err == nil) != (want != "") {
-			t.Errorf("%q: %q %v", text, got, err)
+func TestMaskPropertiesRejectsMalformedEscape(t *testing.T) {
+	const input = `a=\u12`
+	if _, _, err := new(redactor).maskProperties([]byte(input), "f"); err == nil {
+		t.Errorf("maskProperties(%q) succeeded, want an error", input)
+	}
+}
+
+func TestFolderForConfig(t *testing.T) {
+	tests := []struct {
+		input string
+		want  string // empty if the file is rejected
+	}{
+		{input: "node.id=7\n", want: "node-7/config"},
+		{input: "broker.id=8\n", want: "node-8/config"},
+		{input: "broker.id=8\nnode.id=7\n", want: "node-7/config"},
+		{input: "KAFKA_NODE_ID=7\n", want: "node-7/config"},
+		{input: "node.id: 7\nlog.dirs:\n", want: "node-7/config"},
+		{input: "node.id=7\nlog.dirs=\\\n  /a\n", want: "node-7/config"},
+		{input: "log.dirs=/a\n", want: "config"},
+		{input: "node.id=x\n", want: "config"},
+		{input: "a=b\n"},
+		{input: "services:\n  kafka:\n    KAFKA_NODE_ID: 1\n"},
+		{input: "- name: x\nnode.id: 1\n"},
+		{input: "data: |\n  node.id=1\n"},
+		{input: "-----BEGIN X-----\n"},
+		{input: "node.id=1\x00"},
+		{input: "node.id=\\u1"},
+	}
+	for _, test := range tests {
+		got, err := folderForConfig([]byte(test.input))
+		wantErr := test.want == ""
+		if got != test.want || (err != nil) != wantErr {
+			t.Errorf("folderForConfig(%q) = %q, %v, want %q, error: %t", test.input, got, err, test.want, wantErr)
 		}
 	}
 }
 
-// Whatever the file: as many lines, the same keys at the same places, no secret.
-func TestMaskKeepsEverythingElse(t *testing.T) {
+// drawProperties returns a random properties file whose secret values contain "S3cret~".
+func drawProperties(t *rapid.T) string {
+	var b strings.Builder
+	writeOneOf := func(label string, choices ...string) {
+		b.WriteString(rapid.SampledFrom(choices).Draw(t, label))
+	}
+	for range rapid.IntRange(1, 8).Draw(t, "lines") {
+		writeOneOf("prefix", "", " ", "#", "! ")
+		writeOneOf("key", "node.id", "ssl.key.password", "sasl.jaas.config", "k\\ ey", "passw\\\n ord", "")
+		writeOneOf("separator", "=", ":", " ", " = ", "", "=\\\n  ")
+		writeOneOf("value", "", "1", "S3cret~", "S3cret~ \\\n S3cret~", "\\\\", "a\\", "${env:X}S3cret~")
+		writeOneOf("ending", "\n", "\r\n", "\r", "\n\n")
+	}
+	return b.String()
+}
+
+// Masking must remove every secret, and keep the number of lines and the position of each key.
+func TestMaskPropertiesPreservesLayout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var b strings.Builder
-		for range rapid.IntRange(1, 8).Draw(t, "lines") {
-			b.WriteString(rapid.SampledFrom([]string{"", " ", "#", "! "}).Draw(t, "before"))
-			b.WriteString(rapid.SampledFrom([]string{"node.id", "ssl.key.password", "sasl.jaas.config", "k\\ ey", "passw\\\n ord", ""}).Draw(t, "key"))
-			b.WriteString(rapid.SampledFrom([]string{"=", ":", " ", " = ", "", "=\\\n  "}).Draw(t, "sign"))
-			b.WriteString(rapid.SampledFrom([]string{"", "1", "S3cret~", "S3cret~ \\\n S3cret~", "\\\\", "a\\", "${env:X}S3cret~"}).Draw(t, "value"))
-			b.WriteString(rapid.SampledFrom([]string{"\n", "\r\n", "\r", "\n\n"}).Draw(t, "end"))
-		}
-		text := b.String()
-		before, err := java.ScanProperties([]byte(text))
+		input := drawProperties(t)
+		before, err := java.ScanProperties([]byte(input))
 		if err != nil {
 			return
 		}
-		got, _, _ := masked(t, text)
+
+		got, _, _ := mustMask(t, input)
 		after, err := java.ScanProperties([]byte(got))
-		if err != nil || len(after) != len(before) || len(java.Lines([]byte(got))) != len(java.Lines([]byte(text))) {
-			t.Fatalf("%q became %q", text, got)
+		sameLineCount := len(java.Lines([]byte(got))) == len(java.Lines([]byte(input)))
+		if err != nil || len(after) != len(before) || !sameLineCount {
+			t.Fatalf("maskProperties(%q) = %q, want as many lines and entries (parse error: %v)", input, got, err)
 		}
-		fragments := config.SecretFragments([]byte(text))
-		for i, e := range after {
-			if fragments[before[i].KeyPos.Line] {
-				if strings.Contains(e.Key+e.Value, "S3cret~") {
-					t.Fatalf("%q still has a fragment of a secret: %q", text, got)
+
+		isFragment := config.SecretFragments([]byte(input))
+		for i, entry := range after {
+			if isFragment[before[i].KeyPos.Line] {
+				if strings.Contains(entry.Key+entry.Value, "S3cret~") {
+					t.Fatalf("maskProperties(%q) = %q, want no fragment of the secret", input, got)
 				}
 				continue
 			}
-			if e.Key != before[i].Key || e.KeyPos != before[i].KeyPos {
-				t.Fatalf("%q became %q", text, got)
+			if entry.Key != before[i].Key || entry.KeyPos != before[i].KeyPos {
+				t.Fatalf("maskProperties(%q) = %q, want key %q unchanged", input, got, before[i].Key)
 			}
-			if (e.Key == "ssl.key.password" || e.Key == "sasl.jaas.config") && strings.Contains(e.Value, "S3cret~") {
-				t.Fatalf("%q still has it: %q", text, got)
+			isSensitive := entry.Key == "ssl.key.password" || entry.Key == "sasl.jaas.config"
+			if isSensitive && strings.Contains(entry.Value, "S3cret~") {
+				t.Fatalf("maskProperties(%q) = %q, want no secret", input, got)
 			}
 		}
 	})
@@ -140,33 +230,41 @@ func FuzzMaskProperties(f *testing.F) {
 		if err != nil {
 			return
 		}
-		hasFragments := len(config.SecretFragments(data)) > 0 // their keys are masked too
-		if entries, _ := java.ScanProperties(data); !hasFragments && sameBut(entries, masked) != nil {
-			t.Fatalf("%q became %q: %v", data, masked, sameBut(entries, masked))
+
+		// The keys of fragments are masked too, so their entries cannot be compared.
+		if len(config.SecretFragments(data)) == 0 {
+			entries, _ := java.ScanProperties(data) // maskProperties has parsed data.
+			if err := checkOnlyValuesMasked(entries, masked); err != nil {
+				t.Fatalf("maskProperties(%q) = %q: %v", data, masked, err)
+			}
 		}
 		if bytes.Count(masked, []byte("\n")) != bytes.Count(data, []byte("\n")) {
-			t.Fatalf("%q became %q", data, masked)
+			t.Fatalf("maskProperties(%q) = %q, want the same number of lines", data, masked)
 		}
+
 		again, _, err := new(redactor).maskProperties(masked, "f")
 		if err != nil || !bytes.Equal(again, masked) {
-			t.Fatalf("%q became %q and then %q %v", data, masked, again, err)
+			t.Fatalf("maskProperties(%q) = %q, %v, want no change (original: %q)", masked, again, err, data)
 		}
 	})
 }
 
-// sameBut checks that a masked file says what the file said, but for the masked values, each at its line.
-func sameBut(before []java.Entry, masked []byte) error {
+// checkOnlyValuesMasked returns an error unless the file masked has the entries in before,
+// at the same positions, with values that are either unchanged or masked.
+func checkOnlyValuesMasked(before []java.Entry, masked []byte) error {
 	after, err := java.ScanProperties(masked)
 	if err != nil {
 		return err
 	}
 	if len(after) != len(before) {
-		return errors.New("it cannot be masked without changing its entries")
+		return fmt.Errorf("got %d entries, want %d", len(after), len(before))
 	}
-	for i, e := range after {
-		was := before[i]
-		if e.Key != was.Key || e.KeyPos != was.KeyPos || e.Value != was.Value && e.Value != maskValue(was.Value) {
-			return fmt.Errorf("line %d cannot be masked without changing other entries", was.KeyPos.Line)
+
+	for i, got := range after {
+		want := before[i]
+		isValueValid := got.Value == want.Value || got.Value == maskValue(want.Value)
+		if got.Key != want.Key || got.KeyPos != want.KeyPos || !isValueValid {
+			return fmt.Errorf("got entry %+v, want %+v or its masked form", got, want)
 		}
 	}
 	return nil
@@ -175,7 +273,7 @@ func sameBut(before []java.Entry, masked []byte) error {
 func TestMaskSecretWithoutBackslash(t *testing.T) {
 	const text = "ssl.key.password=\n  example\nnode.id=1\n"
 	const want = "ssl.key.password=\n  " + Marker + "\nnode.id=1\n"
-	if got, _, _ := masked(t, text); got != want {
-		t.Errorf("masked(%q) = %q, want %q", text, got, want)
+	if got, _, _ := mustMask(t, text); got != want {
+		t.Errorf("maskProperties(%q) = %q, want %q", text, got, want)
 	}
 }

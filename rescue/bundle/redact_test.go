@@ -6,57 +6,61 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// textFields are the paths of all fields of a struct that can hold text or bytes.
+// textFields returns the paths of all fields of a struct type that can hold text or bytes.
 func textFields(t reflect.Type, prefix string) []string {
 	var paths []string
-	for f := range t.Fields() {
-		path, of := prefix+"."+f.Name, f.Type
-		for of.Kind() == reflect.Slice && of.Elem().Kind() != reflect.Uint8 {
-			of = of.Elem()
+	for field := range t.Fields() {
+		path := prefix + "." + field.Name
+		elem := field.Type
+		for elem.Kind() == reflect.Slice && elem.Elem().Kind() != reflect.Uint8 {
+			elem = elem.Elem()
 		}
+
 		switch {
-		case of == reflect.TypeFor[metadata.Tag]():
-			// UnknownTags: overwritten wherever they are.
-		case of.Kind() == reflect.String, of.Kind() == reflect.Slice, of == reflect.TypeFor[metadata.NullString]():
+		case elem == reflect.TypeFor[metadata.Tag]():
+			// Unknown tagged fields are always overwritten.
+		case elem.Kind() == reflect.String, elem.Kind() == reflect.Slice,
+			elem == reflect.TypeFor[metadata.NullString]():
 			paths = append(paths, path)
-		case of.Kind() == reflect.Struct:
-			paths = append(paths, textFields(of, path)...)
+		case elem.Kind() == reflect.Struct:
+			paths = append(paths, textFields(elem, path)...)
 		}
 	}
 	return paths
 }
 
+// A new schema must not add a field that a bundle copies before anyone has reviewed it.
 func TestEveryTextFieldIsClassified(t *testing.T) {
 	classified := append(slices.Clone(publicFields), "ConfigRecord.Value")
-	for _, k := range metadata.Types() {
-		for _, name := range k.Secrets {
-			classified = append(classified, k.Name+"."+strings.ToUpper(name[:1])+name[1:])
+	var all []string
+	for _, typ := range metadata.Types() {
+		all = append(all, textFields(reflect.TypeOf(typ.New()).Elem(), typ.Name)...)
+		for _, name := range typ.Secrets {
+			classified = append(classified, typ.Name+"."+strings.ToUpper(name[:1])+name[1:])
 		}
 	}
-	var all []string
-	for _, k := range metadata.Types() {
-		all = append(all, textFields(reflect.TypeOf(k.New()).Elem(), k.Name)...)
+	for _, typ := range metadata.ControlTypes() {
+		all = append(all, textFields(reflect.TypeOf(typ.New()).Elem(), typ.Name)...)
 	}
-	for _, k := range metadata.ControlTypes() {
-		all = append(all, textFields(reflect.TypeOf(k.New()).Elem(), k.Name)...)
-	}
+
 	for _, path := range all {
 		if !slices.Contains(classified, path) {
-			t.Errorf("%q,", path)
+			t.Errorf("field %s is unclassified; add it to publicFields or mark it as secret", path)
 		}
 	}
 	for _, path := range classified {
 		if !slices.Contains(all, path) {
-			t.Errorf("%s is no field of a record", path)
+			t.Errorf("field %s is classified, but does not exist in any record", path)
 		}
 	}
 }
 
-// publicFields are the fields that hold no secrets: names, addresses, principals. A field that is new belongs here, or is
-// to be marked as secret in its schema, once somebody has looked at what Kafka keeps in it.
+// publicFields lists the fields that contain no secrets, such as names, addresses and
+// principals. Check what Kafka stores in a new field before you add it.
 var publicFields = []string{
 	"RegisterBrokerRecord.EndPoints.Name",
 	"RegisterBrokerRecord.EndPoints.Host",
@@ -92,38 +96,56 @@ var publicFields = []string{
 	"VotersRecord.Voters.Endpoints.Host",
 }
 
-func TestSecretConfigurations(t *testing.T) {
-	const topic, broker, unheardOf = 2, 4, 99
+func TestSecretFieldsOfConfigRecord(t *testing.T) {
+	const (
+		topic       = image.TopicConfig
+		broker      = image.BrokerConfig
+		unknownType = 99
+	)
 	tests := []struct {
-		resource    int8
-		name, value string
-		// want reports whether it is hidden, kept whether it is with keepUnknown too.
-		want, kept bool
+		resource   int8
+		key, value string
+		secret     bool // redacted in every bundle
+		unknown    bool // redacted only without Options.KeepUnknownConfigs
 	}{
-		{topic, "retention.ms", "1000", false, false},
-		{broker, "ssl.keystore.password", "changeit", true, true},
-		{broker, "listener.name.internal.scram-sha-256.sasl.jaas.config", "x", true, true},
-		{broker, "my.plugin.api.key", "x", true, true},
-		{broker, "opa.bearer", "a8d71k", true, false},
-		{broker, "my.plugin.url", "https://reporter:hunter2@metrics.example.org/in", true, true},
-		{broker, "my.plugin.url", "https://metrics.example.org/in", true, false},
-		{broker, "my.plugin.options", `user=kafka password="hunter2"`, true, true},
-		{broker, "my.plugin.options", `user=kafka password="${file:/etc/kafka/secrets:pw}"`, true, false},
-		{unheardOf, "mode", "fast", true, true},
+		{resource: topic, key: "retention.ms", value: "1000"},
+		{resource: broker, key: "ssl.keystore.password", value: "changeit", secret: true},
+		{resource: broker, key: "listener.name.internal.scram-sha-256.sasl.jaas.config", value: "x", secret: true},
+		{resource: broker, key: "my.plugin.api.key", value: "x", secret: true},
+		{resource: broker, key: "opa.bearer", value: "a8d71k", unknown: true},
+		{
+			resource: broker,
+			key:      "my.plugin.url",
+			value:    "https://reporter:hunter2@metrics.example.org/in",
+			secret:   true,
+		},
+		{resource: broker, key: "my.plugin.url", value: "https://metrics.example.org/in", unknown: true},
+		{resource: broker, key: "my.plugin.options", value: `user=kafka password="hunter2"`, secret: true},
+		{
+			resource: broker,
+			key:      "my.plugin.options",
+			value:    `user=kafka password="${file:/etc/kafka/secrets:pw}"`,
+			unknown:  true,
+		},
+		{resource: unknownType, key: "mode", value: "fast", secret: true},
 	}
+
 	for _, test := range tests {
-		rec := &metadata.ConfigRecord{ResourceType: test.resource, Name: test.name, Value: metadata.Str(test.value)}
-		if got := len(new(redactor).secretFields(rec)) > 0; got != test.want {
-			t.Errorf("resource type %d, %s=%s: %t", test.resource, test.name, test.value, got)
-		}
-		if got := len((&redactor{keepUnknown: true}).secretFields(rec)) > 0; got != test.kept {
-			t.Errorf("resource type %d, %s=%s, unknown ones kept: %t", test.resource, test.name, test.value, got)
+		rec := &metadata.ConfigRecord{ResourceType: test.resource, Name: test.key, Value: metadata.Str(test.value)}
+		for _, keepUnknown := range []bool{false, true} {
+			r := &redactor{keepUnknown: keepUnknown}
+			got := len(r.secretFields(rec)) > 0
+			want := test.secret || (test.unknown && !keepUnknown)
+			if got != want {
+				t.Errorf("resource type %d, %s=%s, keepUnknown=%t: redacted = %t, want %t",
+					test.resource, test.key, test.value, keepUnknown, got, want)
+			}
 		}
 	}
 }
 
-func TestReplaceLeavesWhatHoldsNothing(t *testing.T) {
-	for value, want := range map[metadata.NullString]metadata.NullString{
+func TestRedactFieldKeepsEmptyValuesAndReferences(t *testing.T) {
+	wantByValue := map[metadata.NullString]metadata.NullString{
 		{}:                                    {},
 		metadata.Str(""):                      metadata.Str(""),
 		metadata.Str(Marker):                  metadata.Str(Marker),
@@ -131,25 +153,37 @@ func TestReplaceLeavesWhatHoldsNothing(t *testing.T) {
 		metadata.Str("a${file:/etc/pw:key}b"): metadata.Str(Marker + "${file:/etc/pw:key}" + Marker),
 		metadata.Str("hunter2"):               metadata.Str(Marker),
 		metadata.Str("${PASSWORD:-hunter2}"):  metadata.Str(Marker),
-	} {
+	}
+	for value, want := range wantByValue {
 		rec := &metadata.ConfigRecord{Value: value}
 		old := redactField(rec, "value")
-		if rec.Value != want || (old != "") != (value != want) {
-			t.Errorf("%v became %v, old %q; want %v", value, rec.Value, old, want)
+		if rec.Value != want {
+			t.Errorf("redactField changed %v to %v, want %v", value, rec.Value, want)
+		}
+		if wantChanged := value != want; (old != "") != wantChanged {
+			t.Errorf("redactField(%v) returned %q, want a non-empty result: %t", value, old, wantChanged)
 		}
 	}
 }
 
-func TestUnknownTagsAreOverwrittenWhereverTheyAre(t *testing.T) {
-	data := []byte("a field of tomorrow")
-	rec := &metadata.RegisterBrokerRecord{EndPoints: []metadata.BrokerEndpoint{{UnknownTags: []metadata.Tag{{Number: 9, Data: data}}}}}
-	if n := overwriteUnknownTags(rec); n == 0 || string(rec.EndPoints[0].UnknownTags[0].Data) != "(redacted)(redacted"[:len(data)] {
-		t.Errorf("%d bytes, %q", n, rec.EndPoints[0].UnknownTags[0].Data)
+func TestOverwriteUnknownTagsInNestedStruct(t *testing.T) {
+	const original = "a field of tomorrow"
+	data := []byte(original)
+	rec := &metadata.RegisterBrokerRecord{
+		EndPoints: []metadata.BrokerEndpoint{{UnknownTags: []metadata.Tag{{Number: 9, Data: data}}}},
 	}
-	if string(data) != "a field of tomorrow" {
-		t.Error("the bytes that were read were changed")
+
+	if changed := overwriteUnknownTags(rec); changed == 0 {
+		t.Error("overwriteUnknownTags() = 0, want a positive count")
 	}
-	if n := overwriteUnknownTags(rec); n != 0 {
-		t.Errorf("overwritten again: %d", n)
+	const want = "(redacted)(redacted"
+	if got := string(rec.EndPoints[0].UnknownTags[0].Data); got != want {
+		t.Errorf("tagged field = %q, want %q", got, want)
+	}
+	if string(data) != original {
+		t.Errorf("input buffer = %q, want it to remain %q", data, original)
+	}
+	if changed := overwriteUnknownTags(rec); changed != 0 {
+		t.Errorf("second overwriteUnknownTags() = %d, want 0", changed)
 	}
 }

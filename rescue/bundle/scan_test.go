@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,19 +15,20 @@ import (
 	"pgregory.net/rapid"
 )
 
-func compiled(texts ...string) *scanner {
-	s := &secretSet{}
-	for i, text := range texts {
-		s.add(text, fmt.Sprintf("place %d", i))
+// newTestScanner returns a scanner for secrets, whose origins are "place 0", "place 1", ….
+func newTestScanner(secrets ...string) *scanner {
+	var set secretSet
+	for i, secret := range secrets {
+		set.add(secret, fmt.Sprintf("place %d", i))
 	}
-	return s.newScanner()
+	return set.newScanner()
 }
 
-func TestFormsAreFound(t *testing.T) {
+func TestScannerFindsEncodedSecrets(t *testing.T) {
 	const secret = "Zq9~\"<é>\\ 7x!"
-	p := compiled(secret)
+	sc := newTestScanner(secret)
 	b := []byte(secret)
-	for name, text := range map[string]string{
+	inputsByEncoding := map[string]string{
 		"raw":            secret,
 		"hex":            fmt.Sprintf("%x", b),
 		"HEX":            fmt.Sprintf("%X", b),
@@ -38,89 +40,117 @@ func TestFormsAreFound(t *testing.T) {
 		"in base64":      base64.StdEncoding.EncodeToString([]byte("a" + secret + "bc")),
 		"in base64 at 2": base64.URLEncoding.EncodeToString([]byte("ab" + secret + "bc")),
 		"in base64 at 3": base64.StdEncoding.EncodeToString([]byte("abc" + secret)),
-	} {
-		if at, found := p.find([]byte("… "+text+" …"), 0); found == nil || found.origin != "place 0" {
-			t.Errorf("%s: %q is not found (%d)", name, text, at)
-		}
 	}
-	if at, found := p.find([]byte("Zq9~\"<é>\\ 7x"), 0); found != nil {
-		t.Errorf("less than the secret is found at %d: %q", at, found.text)
+	for encoding, input := range inputsByEncoding {
+		t.Run(encoding, func(t *testing.T) {
+			_, match := sc.find([]byte("… "+input+" …"), 0)
+			if match == nil || match.origin != "place 0" {
+				t.Errorf("find(%q) = %+v, want a match from place 0", input, match)
+			}
+		})
+	}
+
+	prefix := secret[:len(secret)-1]
+	if position, match := sc.find([]byte(prefix), 0); match != nil {
+		t.Errorf("find(%q) matched %q at %d, want no match", prefix, match.text, position)
 	}
 }
 
-func TestWhatCannotBeSearchedForIsReported(t *testing.T) {
-	p := compiled("short", "password", "KeyStore", "longer#1", Marker, "")
-	if fmt.Sprint(p.tooShort) != "[place 0]" || fmt.Sprint(p.tooCommon) != "[place 1 place 2]" {
-		t.Errorf("too short %v, too common %v", p.tooShort, p.tooCommon)
+func TestScannerSkipsShortAndCommonSecrets(t *testing.T) {
+	sc := newTestScanner("short", "password", "KeyStore", "longer#1", Marker, "")
+	if want := []string{"place 0"}; !slices.Equal(sc.tooShort, want) {
+		t.Errorf("tooShort = %q, want %q", sc.tooShort, want)
 	}
-	if _, found := p.find([]byte("a password, short, in a KeyStore: (redacted)"), 0); found != nil {
-		t.Errorf("%q is found", found.text)
+	if want := []string{"place 1", "place 2"}; !slices.Equal(sc.tooCommon, want) {
+		t.Errorf("tooCommon = %q, want %q", sc.tooCommon, want)
+	}
+
+	const input = "a password, short, in a KeyStore: (redacted)"
+	if _, match := sc.find([]byte(input), 0); match != nil {
+		t.Errorf("find(%q) matched %q, want no match", input, match.text)
 	}
 }
 
-func TestSecretsKeepTheFirstPlace(t *testing.T) {
+func TestSecretSetKeepsFirstOrigin(t *testing.T) {
 	s := &secretSet{}
 	s.add("secret#1", "first")
 	s.add("secret#1", "second")
 	s.add(Marker, "third")
-	if s.origins["secret#1"] != "first" || len(s.origins) != 1 {
-		t.Errorf("%v", s.origins)
+
+	if want := map[string]string{"secret#1": "first"}; !maps.Equal(s.origins, want) {
+		t.Errorf("origins = %v, want %v", s.origins, want)
 	}
 }
 
-// searched returns the positions of the hits in a stream with a size.
-func searched(t rapid.TB, p *scanner, r io.Reader, size int) (hits []int64) {
+// searchAll returns the positions of all matches in r, which must contain wantSize bytes.
+func searchAll(t rapid.TB, sc *scanner, r io.Reader, wantSize int) []int64 {
 	t.Helper()
-	if n, err := p.search(r, func(position int64, _ string) { hits = append(hits, position) }); err != nil || n != int64(size) {
-		t.Fatalf("%d of %d bytes were searched: %v", n, size, err)
+	var positions []int64
+	size, err := sc.search(r, func(position int64, _ string) { positions = append(positions, position) })
+	if err != nil || size != int64(wantSize) {
+		t.Fatalf("search() = %d, %v, want %d, nil", size, err, wantSize)
 	}
-	return hits
+	return positions
 }
 
-// However the stream is cut, the scanner finds exactly what is there.
-func TestScannerFindsWhatIsThere(t *testing.T) {
+func TestScannerAgreesWithNaiveSearch(t *testing.T) {
+	secretLists := rapid.SliceOfNDistinct(rapid.StringMatching(`[xyz]{6,9}#`), 1, 5, rapid.ID[string])
 	rapid.Check(t, func(t *rapid.T) {
-		texts := rapid.SliceOfNDistinct(rapid.StringMatching(`[xyz]{6,9}#`), 1, 5, rapid.ID[string]).Draw(t, "secrets")
+		secrets := secretLists.Draw(t, "secrets")
 		data := []byte(rapid.StringMatching(`[xyz#]{0,300}`).Draw(t, "data"))
-		p := compiled(texts...)
-		hits := searched(t, p, iotest.OneByteReader(bytes.NewReader(data)), len(data))
+
 		var want []int64
 		for i := range data {
-			if slices.ContainsFunc(texts, func(s string) bool { return bytes.HasPrefix(data[i:], []byte(s)) }) {
+			startsHere := func(secret string) bool { return bytes.HasPrefix(data[i:], []byte(secret)) }
+			if slices.ContainsFunc(secrets, startsHere) {
 				want = append(want, int64(i))
 			}
 		}
-		if !slices.Equal(hits, want) {
-			t.Fatalf("found at %v, are at %v", hits, want)
+
+		got := searchAll(t, newTestScanner(secrets...), iotest.OneByteReader(bytes.NewReader(data)), len(data))
+		if !slices.Equal(got, want) {
+			t.Fatalf("positions of %q in %q = %v, want %v", secrets, data, got, want)
 		}
 	})
 }
 
-// Over the borders of its windows, too, and with little memory.
-func TestScannerOverWindows(t *testing.T) {
+// The scanner must find secrets that straddle two windows without buffering the whole input.
+func TestScannerAcrossWindowBoundaries(t *testing.T) {
 	secret := strings.Repeat("S", 3000) + "!"
-	p := compiled(secret)
-	data := bytes.Repeat([]byte{'.'}, 6*scanWindow)
-	want := []int64{100, scanWindow - 3001, 2*scanWindow - 3000, 3*scanWindow - 1, 4 * scanWindow, 5*scanWindow + 1, 6*scanWindow - 3001}
-	for _, at := range want {
-		copy(data[at:], secret)
+	sc := newTestScanner(secret)
+	size := int64(len(secret))
+	want := []int64{
+		100,
+		scanWindow - size,       // ends at a boundary
+		2*scanWindow - size + 1, // ends one byte after a boundary
+		3*scanWindow - 1,
+		4 * scanWindow,
+		5*scanWindow + 1,
+		6*scanWindow - size, // ends with the input
 	}
+	data := bytes.Repeat([]byte{'.'}, 6*scanWindow)
+	for _, position := range want {
+		copy(data[position:], secret)
+	}
+
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	hits := searched(t, p, iotest.HalfReader(bytes.NewReader(data)), len(data))
+	got := searchAll(t, sc, iotest.HalfReader(bytes.NewReader(data)), len(data))
 	runtime.ReadMemStats(&after)
-	if !slices.Equal(hits, want) {
-		t.Errorf("found at %v, are at %v", hits, want)
+
+	if !slices.Equal(got, want) {
+		t.Errorf("positions = %v, want %v", got, want)
 	}
-	if used := after.TotalAlloc - before.TotalAlloc; used > 4<<20 {
-		t.Errorf("%d bytes of memory", used)
+	const maxAllocated = 4 << 20
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > maxAllocated {
+		t.Errorf("search allocated %d bytes, want at most %d", allocated, maxAllocated)
 	}
 }
 
-func TestHitNeverShowsTheSecret(t *testing.T) {
+func TestHitError(t *testing.T) {
 	h := &Hit{File: "node-1/x.log", Position: 12, Secret: "node-1/x.log offset 3: the SCRAM salt of a user"}
 	want := "the text in node-1/x.log at byte 12 matches a secret (node-1/x.log offset 3: the SCRAM salt of a user)"
-	if h.Error() != want {
-		t.Error(h.Error())
+	if got := h.Error(); got != want {
+		t.Errorf("Error() = %q, want %q", got, want)
 	}
 }

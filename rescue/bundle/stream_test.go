@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -15,88 +16,107 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
+// segment is the name of the first segment of a log.
 const segment = "00000000000000000000.log"
 
-// redacted runs a file through a stream, and returns what it became.
-func redacted(t fataler, name string, data []byte) ([]byte, *FileReport, *secretSet) {
-	t.Helper()
-	f := open(t, name, data)
-	defer f.Close()
-	c := &redactor{}
-	s := &stream{redactor: c, report: &FileReport{File: name}}
-	var out bytes.Buffer
-	if err := s.copy(f, &out); err != nil {
-		t.Fatalf("copy: %v", err)
-	}
-	return out.Bytes(), s.report, &c.secrets
-}
-
+// fataler is the part of *testing.T and *rapid.T that the helpers use.
 type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-func open(t fataler, name string, data []byte) *metalog.File {
+func openFile(t fataler, name string, data []byte) *metalog.File {
 	t.Helper()
 	f, err := metalog.OpenFile(fstest.MapFS{name: {Data: data}}, name, name)
 	if err != nil {
-		t.Fatalf("open: %v", err)
+		t.Fatalf("OpenFile(%q): %v", name, err)
 	}
 	return f
 }
 
-// shape is what must not change: everything in the headers of valid batches but length and CRC, and the damage between them.
-func shape(t fataler, name string, data []byte) (valid []record.Batch, damage []string) {
+// redactFile copies a file through a stream. It returns the result, the report and the
+// secrets that were removed.
+func redactFile(t fataler, name string, data []byte) ([]byte, *FileReport, *secretSet) {
 	t.Helper()
-	f := open(t, name, data)
+	f := openFile(t, name, data)
 	defer f.Close()
-	for b, err := range f.Batches(0) {
-		var d *metalog.Damage
-		if errors.As(err, &d) && d.Kind == metalog.ZeroTail {
-			continue // it is left out
-		} else if d != nil && d.Kind != metalog.BadOffset { // an offset that cannot be is put right where records are replaced
-			damage = append(damage, d.Kind.String())
-		} else if err != nil && d == nil {
-			t.Fatalf("read: %v", err)
-		}
-		if b.Data == nil || d != nil && d.Kind == metalog.BadCRC {
-			continue
-		}
-		h := b.Batch
-		h.Length, h.CRC = 0, 0
-		h.Attributes &^= compressionBits
-		if d != nil && d.Kind == metalog.BadOffset {
-			h.BaseOffset = -1 // what it must be follows from batches that may have been overwritten
-		}
-		valid = append(valid, h)
+
+	s := &stream{redactor: &redactor{}, report: &FileReport{File: name}}
+	var out bytes.Buffer
+	if err := s.copy(f, &out); err != nil {
+		t.Fatalf("copy(%q): %v", name, err)
 	}
-	return valid, damage
+	return out.Bytes(), s.report, &s.secrets
 }
 
-// alike reports whether the same batches are valid; of offsets that cannot be meant others may have taken the place.
-func alike(was, is []record.Batch) bool {
-	return slices.EqualFunc(was, is, func(a, b record.Batch) bool {
+// readLayout returns what redaction must preserve: the headers of the valid batches without
+// length, CRC and compression, and the kinds of corruption between them.
+func readLayout(t fataler, name string, data []byte) (headers []record.Batch, corruption []string) {
+	t.Helper()
+	f := openFile(t, name, data)
+	defer f.Close()
+
+	for batch, err := range f.Batches(0) {
+		header := batch.Batch
+		header.Length = 0
+		header.CRC = 0
+		header.Attributes &^= compressionBits
+
+		var damage *metalog.Damage
+		switch {
+		case err == nil:
+		case !errors.As(err, &damage):
+			t.Fatalf("reading %s: %v", name, err)
+		case damage.Kind == metalog.ZeroTail:
+			continue // Trailing zeros are omitted from a bundle.
+		case damage.Kind == metalog.BadOffset:
+			header.BaseOffset = -1 // The expected offset depends on batches that may be overwritten.
+		default:
+			corruption = append(corruption, damage.Kind.String())
+		}
+
+		hasBadCRC := damage != nil && damage.Kind == metalog.BadCRC
+		if batch.Data != nil && !hasBadCRC {
+			headers = append(headers, header)
+		}
+	}
+	return headers, corruption
+}
+
+// checkSameLayout fails unless both files have the same valid batches, apart from
+// implausible offsets, and either both or neither are corrupt.
+func checkSameLayout(t fataler, name string, original, redacted []byte) {
+	t.Helper()
+	want, wantCorruption := readLayout(t, name, original)
+	got, gotCorruption := readLayout(t, name, redacted)
+	sameBatches := slices.EqualFunc(want, got, func(a, b record.Batch) bool {
 		if a.BaseOffset < 0 || a.BaseOffset >= maxOffset || b.BaseOffset < 0 {
 			a.BaseOffset = b.BaseOffset
 		}
 		return a == b
 	})
+	if !sameBatches || (len(gotCorruption) > 0) != (len(wantCorruption) > 0) {
+		t.Fatalf("%s: batches = %v with corruption %v, want %v with corruption %v",
+			name, got, gotCorruption, want, wantCorruption)
+	}
 }
 
-// plainOf is a file with the decompressed records of its batches behind it, read without the code under test.
-func plainOf(t fataler, name string, data []byte) []byte {
+// withDecompressed returns data followed by the decompressed records of its batches.
+func withDecompressed(t fataler, name string, data []byte) []byte {
 	t.Helper()
-	f := open(t, name, data)
+	f := openFile(t, name, data)
 	defer f.Close()
+
 	all := bytes.Clone(data)
 	var d record.Decompressor
 	for b, err := range f.Batches(0) {
-		if b.Data == nil || err != nil && errors.Is(err, fs.ErrNotExist) {
+		if b.Data == nil || errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if records, err := d.Records(&b.Batch, b.Data); err == nil {
@@ -106,7 +126,8 @@ func plainOf(t fataler, name string, data []byte) []byte {
 	return all
 }
 
-// leaks searches for any piece of a secret, and for the usual forms of all of it.
+// leaks reports whether all contains 8 consecutive bytes of secret, or its hexadecimal or
+// base64 form. It is independent of the scanner under test.
 func leaks(all []byte, secret string) bool {
 	const piece = 8
 	for i := 0; i+piece <= len(secret); i++ {
@@ -114,53 +135,71 @@ func leaks(all []byte, secret string) bool {
 			return true
 		}
 	}
-	for _, form := range []string{
-		hex.EncodeToString([]byte(secret)), strings.ToUpper(hex.EncodeToString([]byte(secret))),
-		base64.RawStdEncoding.EncodeToString([]byte(secret)), base64.RawURLEncoding.EncodeToString([]byte(secret)),
-	} {
-		if bytes.Contains(all, []byte(form)) {
-			return true
-		}
+
+	raw := []byte(secret)
+	encodings := []string{
+		hex.EncodeToString(raw),
+		strings.ToUpper(hex.EncodeToString(raw)),
+		base64.RawStdEncoding.EncodeToString(raw),
+		base64.RawURLEncoding.EncodeToString(raw),
 	}
-	return false
+	return slices.ContainsFunc(encodings, func(encoded string) bool { return bytes.Contains(all, []byte(encoded)) })
 }
 
-// writer writes random logs with secrets in them.
-type writer struct {
+// logGenerator generates a random segment and remembers the secrets in it.
+type logGenerator struct {
 	*rapid.T
 	secrets []string
-	offset  int64
+	offset  int64 // of the next batch
 }
 
-func (w *writer) secret() string {
+func (w *logGenerator) secret() string {
 	s := fmt.Sprintf("%s#%04d", rapid.StringMatching(`[A-Z0-9~^]{12,40}`).Draw(w.T, "secret"), len(w.secrets))
 	w.secrets = append(w.secrets, s)
 	return s
 }
 
-// value is a random record.
-func (w *writer) value() []byte {
+// value returns the value of a random metadata record.
+func (w *logGenerator) value() []byte {
 	switch rapid.IntRange(0, 6).Draw(w.T, "kind") {
 	case 0:
 		return metadata.AppendFramed(nil, &metadata.UserScramCredentialRecord{
-			Name: "alice", Mechanism: 1, Salt: []byte(w.secret()), StoredKey: []byte(w.secret()), ServerKey: []byte(w.secret()), Iterations: 4096,
+			Name:       "alice",
+			Mechanism:  image.ScramSHA256,
+			Salt:       []byte(w.secret()),
+			StoredKey:  []byte(w.secret()),
+			ServerKey:  []byte(w.secret()),
+			Iterations: 4096,
 		}, 0)
 	case 1:
-		name := rapid.SampledFrom([]string{"ssl.key.password", "sasl.jaas.config", "listener.name.a.ssl.keystore.password"}).Draw(w.T, "name")
-		return metadata.AppendFramed(nil, &metadata.ConfigRecord{ResourceType: 4, ResourceName: "1", Name: name, Value: metadata.Str(w.secret())}, 0)
+		keys := []string{"ssl.key.password", "sasl.jaas.config", "listener.name.a.ssl.keystore.password"}
+		return configRecord(image.BrokerConfig, "1", rapid.SampledFrom(keys).Draw(w.T, "name"), w.secret())
 	case 2:
-		return metadata.AppendFramed(nil, &metadata.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "retention.ms", Value: metadata.Str("1000")}, 0)
-	case 3:
+		return configRecord(image.TopicConfig, "t", "retention.ms", "1000")
+	case 3: // an unknown record type
 		return metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Version: 1, Raw: []byte(w.secret())}, 1)
-	case 4:
+	case 4: // an invalid frame
 		return append([]byte{0x77}, w.secret()...)
 	case 5:
-		return metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "t", UnknownTags: []metadata.Tag{{Number: 40, Data: []byte(w.secret())}}}, 0)
+		tags := []metadata.Tag{{Number: 40, Data: []byte(w.secret())}}
+		return metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "t", UnknownTags: tags}, 0)
+	default:
+		return metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
 	}
-	return metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
 }
 
-func (w *writer) batch() []byte {
+// configRecord returns an encoded ConfigRecord.
+func configRecord(resourceType int8, resourceName, key, value string) []byte {
+	return metadata.AppendFramed(nil, &metadata.ConfigRecord{
+		ResourceType: resourceType,
+		ResourceName: resourceName,
+		Name:         key,
+		Value:        metadata.Str(value),
+	}, 0)
+}
+
+// batch returns a random batch. Some have secrets in keys, headers or control records.
+func (w *logGenerator) batch() []byte {
 	b := record.NewBatch(w.offset, int32(w.offset/20), 1_700_000_000_000+w.offset)
 	b.Attributes = int16(rapid.IntRange(0, 4).Draw(w.T, "compression"))
 	var records []record.Record
@@ -172,18 +211,22 @@ func (w *writer) batch() []byte {
 		}
 		records = append(records, rec)
 	}
+
 	if rapid.IntRange(0, 5).Draw(w.T, "control") == 0 {
 		b.Attributes |= record.ControlAttributes
 		leader := (&metadata.LeaderChangeMessage{LeaderId: 3}).Append(nil, 0)
-		records = []record.Record{{Key: record.ControlKey(2), Value: append(leader, w.secret()...)}, {
-			OffsetDelta: 1, Key: append(record.ControlKey(77), w.secret()...), Value: []byte(w.secret()),
-		}}
+		const leaderChangeType = 2
+		const unknownType = 77
+		records = []record.Record{
+			{Key: record.ControlKey(leaderChangeType), Value: append(leader, w.secret()...)},
+			{OffsetDelta: 1, Key: append(record.ControlKey(unknownType), w.secret()...), Value: []byte(w.secret())},
+		}
 	}
 	w.offset += int64(len(records))
 	return record.AppendBatch(nil, b, records)
 }
 
-func (w *writer) log() []byte {
+func (w *logGenerator) log() []byte {
 	var data []byte
 	for range rapid.IntRange(1, 12).Draw(w.T, "batches") {
 		data = append(data, w.batch()...)
@@ -191,11 +234,24 @@ func (w *writer) log() []byte {
 	return data
 }
 
-// damage breaks a log in one of the ways that logs break.
-func damage(t *rapid.T, data []byte) []byte {
+// checkNoLeaks fails if the segment redacted contains any of the generated secrets.
+func (w *logGenerator) checkNoLeaks(redacted []byte) {
+	w.Helper()
+	all := withDecompressed(w.T, segment, redacted)
+	for _, secret := range w.secrets {
+		if leaks(all, secret) {
+			w.Fatalf("the redacted segment contains the secret %q", secret)
+		}
+	}
+}
+
+// corrupt returns a copy of data with a flipped bit, a zeroed or missing region, a
+// truncated end or trailing zeros.
+func corrupt(t *rapid.T, data []byte) []byte {
 	data = append(bytes.Clone(data), 0)
 	at := rapid.IntRange(0, len(data)-1).Draw(t, "at")
 	end := min(len(data), at+rapid.IntRange(1, 200).Draw(t, "length"))
+
 	switch rapid.IntRange(0, 4).Draw(t, "damage") {
 	case 0:
 		data[at] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
@@ -211,93 +267,87 @@ func damage(t *rapid.T, data []byte) []byte {
 	return data
 }
 
-func TestOffsetsEpochsCountsAndCRCsStayRight(t *testing.T) {
+func TestRedactionPreservesValidLog(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := &writer{T: t}
+		w := &logGenerator{T: t}
 		data := w.log()
-		out, noted, found := redacted(t, segment, data)
-		was, _ := shape(t, segment, data)
-		is, broken := shape(t, segment, out)
-		if !alike(was, is) || len(broken) > 0 {
-			t.Fatalf("batches were\n%v\nand are\n%v\nwith damage %v", was, is, broken)
+		out, report, secrets := redactFile(t, segment, data)
+
+		checkSameLayout(t, segment, data, out)
+		if _, corruption := readLayout(t, segment, out); len(corruption) > 0 {
+			t.Fatalf("corruption = %v, want none", corruption)
 		}
-		all := plainOf(t, segment, out)
-		for _, s := range w.secrets {
-			if leaks(all, s) {
-				t.Fatalf("%q is still there", s)
-			}
+		w.checkNoLeaks(out)
+
+		if changes := report.Secrets + report.Unknown; (changes > 0) != (len(w.secrets) > 0) {
+			t.Fatalf("reported %d changes for %d secrets, want both or neither to be 0", changes, len(w.secrets))
 		}
-		if changes := noted.Secrets + noted.Unknown; len(w.secrets) > 0 != (changes > 0) {
-			t.Fatalf("%d secrets, %d changes reported", len(w.secrets), changes)
+		if position, match := secrets.newScanner().find(withDecompressed(t, segment, out), 0); match != nil {
+			t.Fatalf("the scanner found a secret at byte %d, want none", position)
 		}
-		if at, p := found.newScanner().find(all, 0); p != nil {
-			t.Fatalf("the scan finds one at %d", at)
-		}
-		again, _, _ := redacted(t, segment, out)
-		if !bytes.Equal(again, out) {
-			t.Fatalf("redacting again changes it")
+		if again, _, _ := redactFile(t, segment, out); !bytes.Equal(again, out) {
+			t.Fatalf("redacting %q again = %q, want no change", out, again)
 		}
 	})
 }
 
-func TestNothingLeaksFromDamage(t *testing.T) {
+func TestCorruptLogLeaksNoSecrets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := &writer{T: t}
+		w := &logGenerator{T: t}
 		data := w.log()
 		for range rapid.IntRange(1, 3).Draw(t, "damages") {
-			data = damage(t, data)
+			data = corrupt(t, data)
 		}
-		out, _, _ := redacted(t, segment, data)
-		all := plainOf(t, segment, out)
-		for _, s := range w.secrets {
-			if leaks(all, s) {
-				t.Fatalf("%q is still there", s)
-			}
-		}
-		was, before := shape(t, segment, data)
-		is, after := shape(t, segment, out)
-		if !alike(was, is) || len(before) > 0 != (len(after) > 0) {
-			t.Fatalf("batches were\n%v %v\nand are\n%v %v", was, before, is, after)
-		}
+
+		out, _, _ := redactFile(t, segment, data)
+		w.checkNoLeaks(out)
+		checkSameLayout(t, segment, data, out)
 	})
 }
 
-func TestWhatIsNotKnownIsOverwritten(t *testing.T) {
-	value := metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Raw: []byte("of tomorrow")}, 0)
-	tagged := metadata.AppendFramed(nil, &metadata.TopicRecord{UnknownTags: []metadata.Tag{{Number: 40, Data: []byte("of tomorrow")}}}, 0)
-	data := record.AppendBatch(nil, record.NewBatch(0, 1, 0), []record.Record{{Value: value}, {OffsetDelta: 1, Value: tagged}})
-	out, n, _ := redacted(t, segment, data)
-	if bytes.Contains(out, []byte("tomorrow")) || len(out) != len(data) || n.Unknown != 2 {
-		t.Errorf("it was kept, or grew: %q, %+v", out, n)
+func TestUnknownDataIsOverwritten(t *testing.T) {
+	payload := []byte("of tomorrow")
+	tags := []metadata.Tag{{Number: 40, Data: payload}}
+	data := record.AppendBatch(nil, record.NewBatch(0, 1, 0), []record.Record{
+		{Value: metadata.AppendFramed(nil, &metadata.Unknown{Key: 126, Raw: payload}, 0)},
+		{OffsetDelta: 1, Value: metadata.AppendFramed(nil, &metadata.TopicRecord{UnknownTags: tags}, 0)},
+	})
+
+	out, report, _ := redactFile(t, segment, data)
+	if bytes.Contains(out, []byte("tomorrow")) || len(out) != len(data) {
+		t.Errorf("redacted batch = %q, want %d bytes without %q", out, len(data), payload)
+	}
+	if report.Unknown != 2 {
+		t.Errorf("Unknown = %d, want 2", report.Unknown)
 	}
 }
 
-// What real Kafka wrote is taken as it is but for its secrets, and reads as before.
-func TestRealLogs(t *testing.T) {
-	files := corpus.Load(t, "../../testdata/corpus")
-	secretsSeen, read := 0, 0
-	for name, file := range files {
-		base := name[strings.LastIndex(name, "/")+1:]
-		if kind := metalog.ParseName(base).Kind; !kind.Records() || strings.Contains(name, "/oracle/") {
+// Files that Kafka wrote must lose their secrets and keep their layout.
+func TestRedactionOfCorpus(t *testing.T) {
+	secretCount := 0
+	fileCount := 0
+	for name, file := range corpus.Load(t, "../../testdata/corpus") {
+		base := path.Base(name)
+		if !metalog.ParseName(base).Kind.Records() || strings.Contains(name, "/oracle/") {
 			continue
 		}
-		out, n, found := redacted(t, base, file.Data)
-		was, before := shape(t, base, file.Data)
-		is, after := shape(t, base, out)
-		if !alike(was, is) || len(before) > 0 != (len(after) > 0) {
-			t.Errorf("%s: batches were\n%v %v\nand are\n%v %v", name, was, before, is, after)
-		}
-		all := plainOf(t, base, out)
-		for secret, where := range found.origins {
-			if len(secret) >= 8 && bytes.Contains(all, []byte(secret)) {
-				t.Errorf("%s: a secret is still there: %s", name, where)
+
+		out, report, secrets := redactFile(t, base, file.Data)
+		secretCount += report.Secrets
+		fileCount++
+		t.Run(name, func(t *testing.T) {
+			checkSameLayout(t, base, file.Data, out)
+			all := withDecompressed(t, base, out)
+			for secret, origin := range secrets.origins {
+				if len(secret) >= 8 && bytes.Contains(all, []byte(secret)) {
+					t.Errorf("the redacted file contains the secret from %s", origin)
+				}
 			}
-		}
-		secretsSeen += n.Secrets
-		read++
+		})
 	}
-	if read < 50 || secretsSeen < 20 {
-		t.Errorf("%d files with %d secrets were read: is the corpus there?", read, secretsSeen)
+
+	if fileCount < 50 || secretCount < 20 {
+		t.Errorf("the corpus has %d files with %d secrets, want at least 50 and 20", fileCount, secretCount)
 	}
 }
 
@@ -307,21 +357,24 @@ func FuzzRedact(f *testing.F) {
 		b.Attributes = attributes
 		return record.AppendBatch(nil, b, []record.Record{{Value: value}})
 	}
-	scram := metadata.AppendFramed(nil, &metadata.UserScramCredentialRecord{Name: "u", Salt: []byte("salt-salt"), StoredKey: []byte("key")}, 0)
+	credential := &metadata.UserScramCredentialRecord{Name: "u", Salt: []byte("salt-salt"), StoredKey: []byte("key")}
+	scram := metadata.AppendFramed(nil, credential, 0)
 	f.Add(batch(0, scram))
 	f.Add(append(batch(4, scram), batch(2, scram)[:70]...))
 	f.Add(batch(record.ControlAttributes, scram))
 	f.Add(append(batch(1, []byte("nothing")), make([]byte, 80)...))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
-		out, _, _ := redacted(t, segment, data)
-		was, _ := shape(t, segment, data)
-		is, _ := shape(t, segment, out)
-		if len(was) != len(is) {
-			t.Fatalf("%d valid batches became %d", len(was), len(is))
+		out, _, _ := redactFile(t, segment, data)
+		want, _ := readLayout(t, segment, data)
+		got, _ := readLayout(t, segment, out)
+		if len(got) != len(want) {
+			t.Fatalf("redacting %q left %d valid batches, want %d", data, len(got), len(want))
 		}
-		again, n, found := redacted(t, segment, out)
-		if len(found.origins) > 0 || n.Secrets+n.Unknown > 0 || len(again) != len(out) {
-			t.Fatalf("redacting again finds %+v", n)
+
+		again, report, secrets := redactFile(t, segment, out)
+		if len(secrets.origins) > 0 || report.Secrets+report.Unknown > 0 || len(again) != len(out) {
+			t.Fatalf("redacting %q again reported %+v, want no changes", out, report)
 		}
 	})
 }
