@@ -1,55 +1,63 @@
-// Package wire reads and writes the primitive encodings that Kafka's binary formats are made of:
-// big-endian integers, variable-length integers, "compact" strings, bytes and arrays (length plus one
-// as an unsigned varint, zero for null; KIP-482), UUIDs, and tagged fields.
+// Package wire reads and writes the primitive encodings of Kafka's binary formats:
+// big-endian integers, varints, UUIDs, tagged fields, and compact strings, bytes and arrays.
+// A compact value starts with its length plus one as an unsigned varint, where zero means
+// null (KIP-482).
 //
-// Reading goes through [Reader], a cursor over a byte slice that never copies: strings and byte slices it
-// returns alias its input. The first failure sticks; every later read returns zero values, so a decoder
-// reads all its fields in a row and asks [Reader.Err] once. Lengths and counts are checked against the bytes
-// that are left before anything is allocated, so hostile input costs no more memory than its own size
-// times a small constant.
+// A [Reader] is a cursor over a byte slice. The strings and byte slices that it returns alias
+// its input. It keeps the first error and returns zero values afterwards, so a decoder can
+// read all fields and then check [Reader.Err] once. Lengths and counts are checked against
+// the remaining input before any allocation, so memory use is proportional to the input.
 //
-// Writing goes through append-style functions that extend a byte slice and return it.
+// The Append functions encode a value at the end of a byte slice and return the result.
 package wire
 
 import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"slices"
 	"unsafe"
 )
 
-// What can be wrong with bytes, as messages for [Reader.Fail].
+// Message formats for [Reader.Fail].
 const (
 	UnexpectedNull = "null, where null is not allowed"
 	LargeCount     = "collection of %d elements, but only %d bytes are left"
-	short          = "needs %d bytes, only %d are left"
+	tooShort       = "needs %d bytes, only %d are left"
 )
 
-// Reader is a cursor over bytes with a sticky error. What it returns aliases its input. The zero value reads nothing.
+// Reader decodes values from a byte slice and keeps the first error. Its results alias its
+// input. The zero value has no input.
 type Reader struct {
 	buf []byte
 	pos int
 	err error
-	// written and known are versions; see SetVersion.
-	written, known int16
-	// ints, ids and texts are the memory of the arrays that were returned since the last Reset. Their size settles at about twice what the
-	// largest input needed.
-	ints  []int32
-	ids   [][16]byte
-	texts []string
+
+	version    int16 // version of the data; see SetVersion
+	maxVersion int16 // highest version in the schema
+
+	// These slabs back the arrays returned since the last Reset. Their size settles at about
+	// twice what the largest input needs.
+	ints    []int32
+	uuids   [][16]byte
+	strings []string
 }
 
 // NewReader returns a reader at the start of buf.
 func NewReader(buf []byte) Reader { return Reader{buf: buf} }
 
-// Reset points the reader at the start of buf and forgets any error. The arrays that it has returned become invalid.
+// Reset moves the reader to the start of buf and clears its error. It invalidates the
+// arrays that the reader has returned.
 func (r *Reader) Reset(buf []byte) {
-	r.buf, r.pos, r.err = buf, 0, nil
-	r.ints, r.ids, r.texts = r.ints[:0], r.ids[:0], r.texts[:0]
+	r.buf = buf
+	r.pos = 0
+	r.err = nil
+	r.ints = r.ints[:0]
+	r.uuids = r.uuids[:0]
+	r.strings = r.strings[:0]
 }
 
-// Err returns the first failure, or nil. It says at which byte the value that failed begins, and its field if the reader knows it.
+// Err returns the first error, or nil. The message includes the byte position of the value
+// and, if known, the name of the field.
 func (r *Reader) Err() error { return r.err }
 
 // Failed reports whether a read has failed.
@@ -61,20 +69,24 @@ func (r *Reader) Pos() int { return r.pos }
 // Remaining returns the number of bytes left; 0 after a failure.
 func (r *Reader) Remaining() int { return len(r.buf) - r.pos }
 
-// fail keeps the first error and moves to the end, so that later reads fail without a check of their own.
+// fail records an error unless there already is one. It moves to the end of the input, so
+// that later reads fail without checking the error.
 func (r *Reader) fail(pos int, field, format string, args ...any) {
-	if r.pos = len(r.buf); r.err != nil {
+	r.pos = len(r.buf)
+	if r.err != nil {
 		return
 	}
+
 	if field != "" {
 		field = " (field " + field + ")"
 	}
 	r.err = fmt.Errorf("byte %d%s: %w", pos, field, fmt.Errorf(format, args...))
 }
 
+// take consumes n bytes. It fails and returns nil if n is negative or too large.
 func (r *Reader) take(n int, field string) []byte {
 	if uint(n) > uint(len(r.buf)-r.pos) {
-		r.fail(r.pos, field, short, n, r.Remaining())
+		r.fail(r.pos, field, tooShort, n, r.Remaining())
 		return nil
 	}
 	b := r.buf[r.pos : r.pos+n : r.pos+n]
@@ -85,19 +97,20 @@ func (r *Reader) take(n int, field string) []byte {
 // Bytes returns the next n bytes.
 func (r *Reader) Bytes(n int) []byte { return r.take(n, "") }
 
-// Ahead returns all bytes that are left, which stay to be read.
+// Ahead returns the remaining bytes without consuming them.
 func (r *Reader) Ahead() []byte { return r.buf[r.pos:] }
 
-// Skip passes over n bytes that [Reader.Ahead] showed.
+// Skip consumes n bytes, which must not exceed the length of [Reader.Ahead].
 func (r *Reader) Skip(n int) { r.pos += n }
 
-// Rest returns all bytes that are left.
+// Rest consumes and returns the remaining bytes.
 func (r *Reader) Rest() []byte { return r.take(r.Remaining(), "") }
 
-// zeros is what is read after a failure.
+// zeros supplies the value of fixed-size reads after an error.
 var zeros [16]byte
 
-func (r *Reader) next(n int) []byte {
+// takeOrZeros is like take, but returns zeros on failure. The size must not exceed 16.
+func (r *Reader) takeOrZeros(n int) []byte {
 	if b := r.take(n, ""); b != nil {
 		return b
 	}
@@ -105,86 +118,81 @@ func (r *Reader) next(n int) []byte {
 }
 
 // Int8 reads one byte.
-func (r *Reader) Int8() int8 { return int8(r.next(1)[0]) }
+func (r *Reader) Int8() int8 { return int8(r.takeOrZeros(1)[0]) }
 
-// Bool reads one byte; anything but 0 is true, as in Kafka.
+// Bool reads one byte. As in Kafka, any value other than 0 is true.
 func (r *Reader) Bool() bool { return r.Int8() != 0 }
 
 // Int16 reads two bytes.
 func (r *Reader) Int16() int16 { return int16(r.Uint16()) }
 
 // Uint16 reads two bytes.
-func (r *Reader) Uint16() uint16 { return binary.BigEndian.Uint16(r.next(2)) }
+func (r *Reader) Uint16() uint16 { return binary.BigEndian.Uint16(r.takeOrZeros(2)) }
 
 // Int32 reads four bytes.
 func (r *Reader) Int32() int32 { return int32(r.Uint32()) }
 
 // Uint32 reads four bytes.
-func (r *Reader) Uint32() uint32 { return binary.BigEndian.Uint32(r.next(4)) }
+func (r *Reader) Uint32() uint32 { return binary.BigEndian.Uint32(r.takeOrZeros(4)) }
 
 // Int64 reads eight bytes.
-func (r *Reader) Int64() int64 { return int64(binary.BigEndian.Uint64(r.next(8))) }
+func (r *Reader) Int64() int64 { return int64(binary.BigEndian.Uint64(r.takeOrZeros(8))) }
 
 // Float64 reads eight bytes as an IEEE 754 double.
 func (r *Reader) Float64() float64 { return math.Float64frombits(uint64(r.Int64())) }
 
 // UUID reads sixteen bytes.
-func (r *Reader) UUID() [16]byte { return [16]byte(r.next(16)) }
+func (r *Reader) UUID() [16]byte { return [16]byte(r.takeOrZeros(16)) }
 
-// AliasString is b as a string that shares its memory.
+// Uvarint reads an unsigned varint of at most 5 bytes. Like Kafka, it discards the bits that
+// do not fit in 32 bits (ByteUtils.readUnsignedVarint).
+func (r *Reader) Uvarint() uint32 {
+	// Most varints have a single byte.
+	if r.pos < len(r.buf) {
+		if b := r.buf[r.pos]; b < 0x80 {
+			r.pos++
+			return uint32(b)
+		}
+	}
+	return uint32(r.varint(binary.MaxVarintLen32))
+}
+
+// varint reads an unsigned varint of at most maxBytes bytes.
+func (r *Reader) varint(maxBytes int) uint64 {
+	start := r.pos
+	var v uint64
+	for n := range maxBytes {
+		if r.pos >= len(r.buf) {
+			r.fail(start, "", tooShort, n+1, n)
+			return 0
+		}
+		b := r.buf[r.pos]
+		r.pos++
+		v |= uint64(b&0x7f) << (7 * n)
+		if b < 0x80 {
+			return v
+		}
+	}
+
+	r.fail(start, "", "variable-length integer runs past %d bytes", maxBytes)
+	return 0
+}
+
+// Varint reads a zigzag variable-length 32-bit integer.
+func (r *Reader) Varint() int32 {
+	u := r.Uvarint()
+	return int32(u>>1) ^ -int32(u&1)
+}
+
+// Varlong reads a zigzag variable-length 64-bit integer of at most 10 bytes.
+func (r *Reader) Varlong() int64 {
+	u := r.varint(binary.MaxVarintLen64)
+	return int64(u>>1) ^ -int64(u&1)
+}
+
+// AliasString returns a string that shares the memory of b. The bytes must not be modified
+// while the string is in use.
 func AliasString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// Fail records a failure of a field that only the caller can see, unless there was one before.
+// Fail records an error that the caller detected in a field, unless there already is one.
 func (r *Reader) Fail(field, format string, args ...any) { r.fail(r.pos, field, format, args...) }
-
-// Tag is a tagged field that the schema does not know, kept as it was read. It is an alias, so that a public package can spell the same type.
-type Tag = struct {
-	Number uint32 // identifies the field within its structure
-	Data   []byte // its encoded value
-}
-
-// SetVersion lets the reader know at which version the structure was written, and up to which one its schema is known.
-func (r *Reader) SetVersion(written, known int16) { r.written, r.known = written, known }
-
-// CheckStruct fails when the version is beyond the known ones: Kafka reads a whole record of such a version as
-// well as it can, but not the structures within it.
-func (r *Reader) CheckStruct(field string) {
-	if r.written > r.known {
-		r.Fail(field, "structure is not defined at version %d", r.written)
-	}
-}
-
-// EarlyTag fails because of a tagged field that is of later versions.
-func (r *Reader) EarlyTag(number uint32, field string) {
-	r.Fail(field, "tagged field %d does not exist in version %d", number, r.written)
-}
-
-// UnknownTag reads size bytes as the value of a field that the schema does not know.
-func (r *Reader) UnknownTag(number, size uint32) Tag {
-	return Tag{Number: number, Data: r.take(int(size), "tagged field")}
-}
-
-// AppendTags appends unknown fields.
-func AppendTags(dst []byte, tags []Tag) []byte {
-	for _, t := range tags {
-		dst = append(AppendUvarint(AppendUvarint(dst, t.Number), uint32(len(t.Data))), t.Data...)
-	}
-	return dst
-}
-
-// AppendTag begins a field that is known, and returns the unknown ones that are left: fields are written in ascending order of their numbers.
-func AppendTag(dst []byte, number uint32, unknown []Tag) ([]byte, []Tag) {
-	for ; len(unknown) > 0 && unknown[0].Number < number; unknown = unknown[1:] {
-		dst = AppendTags(dst, unknown[:1])
-	}
-	return AppendUvarint(dst, number), unknown
-}
-
-// InsertSize puts the size of what was appended to dst since mark, as an unsigned varint, before it.
-func InsertSize(dst []byte, mark int) []byte {
-	var size [binary.MaxVarintLen32]byte
-	return slices.Insert(dst, mark, AppendUvarint(size[:0], uint32(len(dst)-mark))...)
-}
-
-// TagCount reads the number of tagged fields of a structure; a negative one counts as none, as in Kafka.
-func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }

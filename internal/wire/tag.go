@@ -1,0 +1,69 @@
+package wire
+
+// This file handles tagged fields (KIP-482) and the version checks of generated decoders.
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// Tag is a tagged field that is not in the schema and is preserved as it was read. It is an
+// alias so that public packages can declare an identical type.
+type Tag = struct {
+	Number uint32 // identifies the field within its structure
+	Data   []byte // the encoded value
+}
+
+// SetVersion sets the version of the data and the highest version in its schema.
+func (r *Reader) SetVersion(version, maxVersion int16) {
+	r.version = version
+	r.maxVersion = maxVersion
+}
+
+// CheckStruct fails if the data has a newer version than the schema. Kafka reads the
+// top-level fields of such a record, but rejects nested structures.
+func (r *Reader) CheckStruct(field string) {
+	if r.version > r.maxVersion {
+		r.Fail(field, "structure is not defined at version %d", r.version)
+	}
+}
+
+// EarlyTag fails because a tagged field is defined only in later versions than that of the
+// data.
+func (r *Reader) EarlyTag(number uint32, field string) {
+	r.Fail(field, "tagged field %d does not exist in version %d", number, r.version)
+}
+
+// UnknownTag reads size bytes as the value of a tagged field that is not in the schema.
+func (r *Reader) UnknownTag(number, size uint32) Tag {
+	return Tag{Number: number, Data: r.take(int(size), "tagged field")}
+}
+
+// AppendTags appends the number, size and value of each tagged field.
+func AppendTags(dst []byte, tags []Tag) []byte {
+	for _, t := range tags {
+		dst = AppendUvarint(dst, t.Number)
+		dst = AppendUvarint(dst, uint32(len(t.Data)))
+		dst = append(dst, t.Data...)
+	}
+	return dst
+}
+
+// AppendTag appends the number of a known tagged field. Tags must be in ascending order, so
+// it first appends the unknown tags with lower numbers. It returns the remaining ones.
+func AppendTag(dst []byte, number uint32, unknown []Tag) ([]byte, []Tag) {
+	for ; len(unknown) > 0 && unknown[0].Number < number; unknown = unknown[1:] {
+		dst = AppendTags(dst, unknown[:1])
+	}
+	return AppendUvarint(dst, number), unknown
+}
+
+// InsertSize inserts the length of dst[mark:] at mark, as an unsigned varint.
+func InsertSize(dst []byte, mark int) []byte {
+	var size [binary.MaxVarintLen32]byte
+	return slices.Insert(dst, mark, AppendUvarint(size[:0], uint32(len(dst)-mark))...)
+}
+
+// TagCount reads the number of tagged fields of a structure. As in Kafka, a negative number
+// is treated as 0.
+func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }
