@@ -1,29 +1,21 @@
-// Package source is where bytes come from: a directory, a file, an archive (tar, zip, tar or a single file compressed with
-// gzip or zstd), something in an archive, or a stream. All of them become an [fs.FS] whose files are read at any position
-// ([io.ReaderAt]).
+// Package source opens the input of a command as an [fs.FS] whose files implement
+// [io.ReaderAt]. The input can be a directory, a file, a stream, a tar or zip archive, or a
+// path inside an archive. Files and archives may be compressed with gzip or zstd.
 //
 // Compressed data and streams do not allow random access, so they are first unpacked
 // into a [Spool], which bounds memory use and leaves no files behind.
 package source
 
 import (
-	"archive/tar"
-	"archive/zip"
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
-	"sync"
-
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -32,40 +24,49 @@ import (
 // Stdin is the path that means standard input.
 const Stdin = "-"
 
-// Options say what to open a source with.
+// defaultMaxUnpacked is the default of [Options.MaxUnpacked] in bytes.
+const defaultMaxUnpacked = 256 << 30
+
+// Options configures how a source is opened.
 type Options struct {
-	Stdin       io.Reader // read when the path is "-"
-	TempDir     string    // where to unpack what cannot be read in place; "" is the system's default
-	MaxUnpacked int64     // bounds what is unpacked, in bytes; 0 is 256 GiB
-	MaxEntries  int       // bounds the number of entries in a tar archive; 0 is no limit
-	Part        string    // the name of directories that are opened together with what lies beside them; see [Source.Dir]
+	Stdin       io.Reader // input for the path "-"
+	TempDir     string    // directory for unpacked data; "" means the system default
+	MaxUnpacked int64     // maximum total size of unpacked data in bytes; 0 means 256 GiB
+	MaxEntries  int       // maximum number of entries in a tar archive; 0 means no limit
+
+	// Part is the name of directories whose sibling files must also be accessible. For such
+	// a directory, [Source.FS] is rooted at the parent, and [Source.Dir] is Part.
+	Part string
 }
 
-// Source is an open source.
+// Source is an open input. The caller must close it.
 type Source struct {
-	FS    fs.FS  // has its files; they implement [io.ReaderAt]
-	Name  string // the one file the source is, within FS, or "." when it is a directory or an archive
-	Dir   string // the directory within FS that was asked for, unless the source is one file: "." but for one called Options.Part
-	Shown string // how messages call the source
-	Root  fs.FS  // has all files of the archive that the source is or lies in; nil for none
+	FS    fs.FS  // its files implement [io.ReaderAt]
+	Name  string // path in FS if the source is a single file, and "." otherwise
+	Dir   string // path in FS of the requested directory: "." or [Options.Part]
+	Shown string // name of the source in messages
+	Root  fs.FS  // the entire archive, or nil if the source is not in an archive
 
-	closers []io.Closer
-	opts    Options
-	left    int64 // how many bytes may still be unpacked
+	closers      []io.Closer
+	opts         Options
+	unpackBudget int64 // number of bytes that may still be unpacked
 }
 
-// Path returns how messages call the file of the given name in FS.
+// Path returns the name that messages use for a file in FS.
 func (s *Source) Path(name string) string {
-	shown := filepath.ToSlash(s.Shown)
-	switch below, within := strings.CutPrefix(name, s.Dir); {
-	case s.Dir == "." && name == s.Name:
-		return s.Shown
-	case s.Dir == ".":
-		return Join(shown, name)
-	case within:
-		return Join(shown, below)
+	displayPath := filepath.ToSlash(s.Shown)
+	if s.Dir == "." {
+		if name == s.Name {
+			return s.Shown
+		}
+		return Join(displayPath, name)
 	}
-	return Join(shown, "..", name)
+
+	// FS is rooted at the parent of the directory that Shown names.
+	if relative, ok := strings.CutPrefix(name, s.Dir); ok {
+		return Join(displayPath, relative)
+	}
+	return Join(displayPath, "..", name)
 }
 
 // Close closes the source and removes what was unpacked.
@@ -78,127 +79,183 @@ func (s *Source) Close() error {
 	return err
 }
 
-// Of returns the source of a file system that is there already. Closing the source closes what is given to close.
-func Of(fsys fs.FS, shown string, closer io.Closer) *Source {
-	return &Source{FS: fsys, Name: ".", Dir: ".", Shown: shown, closers: []io.Closer{closer}}
+// Of wraps an existing file system in a source. Closing the source closes closer.
+func Of(fsys fs.FS, displayPath string, closer io.Closer) *Source {
+	return &Source{FS: fsys, Name: ".", Dir: ".", Shown: displayPath, closers: []io.Closer{closer}}
 }
 
-// Open opens the source at path: of a directory or file, or of one in an archive, such as backup.tar.gz/node-1.
+// Open opens a directory, a file, [Stdin], or a path inside an archive, such as
+// backup.tar.gz/node-1.
 func Open(name string, opts Options) (*Source, error) {
 	if name == Stdin {
 		return Read(opts.Stdin, "stdin", opts)
 	}
-	return opened(name, opts, func(s *Source) error { return s.open(name) })
+	return newSource(name, opts, func(s *Source) error { return s.open(name) })
 }
 
-// Read opens what a stream holds; messages will call it shown.
-func Read(r io.Reader, shown string, opts Options) (*Source, error) {
-	return opened(shown, opts, func(s *Source) error { return s.stream(r) })
+// Read opens the content of a stream. Messages refer to it as displayPath.
+func Read(r io.Reader, displayPath string, opts Options) (*Source, error) {
+	return newSource(displayPath, opts, func(s *Source) error { return s.openStream(r) })
 }
 
-// ReadSpool opens what a spool holds. The spool must stay open as long as the source.
-func ReadSpool(spool *Spool, shown string, opts Options) (*Source, error) {
-	return opened(shown, opts, func(s *Source) error {
-		return s.read(Content{R: spool, Size: spool.Size()}, "stdin", false)
+// ReadSpool opens the content of a spool, which must stay open as long as the source.
+func ReadSpool(spool *Spool, displayPath string, opts Options) (*Source, error) {
+	return newSource(displayPath, opts, func(s *Source) error {
+		return s.openContent(Content{R: spool, Size: spool.Size()}, "stdin")
 	})
 }
 
 // Join is [path.Join] for the names that messages use. It keeps both slashes of an address
 // such as ssh://HOST/PATH.
-func Join(shown string, elements ...string) string {
+func Join(displayPath string, elements ...string) string {
 	prefix := ""
-	if scheme, rest, found := strings.Cut(shown, "://"); found && !strings.Contains(scheme, "/") {
+	if scheme, rest, found := strings.Cut(displayPath, "://"); found && !strings.Contains(scheme, "/") {
 		prefix = scheme + "://"
-		shown = rest
+		displayPath = rest
 	}
-	return prefix + path.Join(append([]string{shown}, elements...)...)
+	return prefix + path.Join(append([]string{displayPath}, elements...)...)
 }
 
-func opened(shown string, opts Options, open func(*Source) error) (*Source, error) {
-	opts.MaxUnpacked = cmp.Or(opts.MaxUnpacked, 256<<30)
-	s := &Source{Dir: ".", Shown: shown, opts: opts, left: opts.MaxUnpacked}
+// newSource creates a source and initializes it with open. It closes the source on failure.
+func newSource(displayPath string, opts Options, open func(*Source) error) (*Source, error) {
+	opts.MaxUnpacked = cmp.Or(opts.MaxUnpacked, defaultMaxUnpacked)
+	s := &Source{Dir: ".", Shown: displayPath, opts: opts, unpackBudget: opts.MaxUnpacked}
 	if err := open(s); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
 }
 
+// open opens a directory, a file, or a path inside an archive.
 func (s *Source) open(name string) error {
 	if name == "" {
 		return &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
 	info, err := fsx.OS{}.Stat(name)
 	if err != nil {
-		return s.inside(name, err)
+		return s.openInArchive(name, err)
 	}
 	if info.IsDir() {
-		s.FS, s.Name = fsx.Dir(fsx.OS{}, name), "."
-		if abs, err := filepath.Abs(name); err == nil && filepath.Base(abs) == s.opts.Part {
-			s.FS, s.Dir = fsx.Dir(fsx.OS{}, filepath.Dir(abs)), s.opts.Part
-		}
+		s.openDir(name)
 		return nil
 	}
+
 	if !info.Mode().IsRegular() {
 		f, err := fsx.OpenStream(name)
 		if err != nil {
 			return err
 		}
 		s.closers = append(s.closers, f)
-		return s.stream(f)
+		return s.openStream(f)
 	}
+
 	f, err := fsx.OS{}.Open(name)
 	if err != nil {
 		return err
 	}
 	s.closers = append(s.closers, f)
-	s.FS, s.Name = fsx.Dir(fsx.OS{}, filepath.Dir(name)), info.Name()
-	return s.read(Content{R: f.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}, info.Name(), false) // files of every FS are read at any position
+
+	// These values are replaced if the file turns out to be compressed or an archive.
+	s.FS = fsx.Dir(fsx.OS{}, filepath.Dir(name))
+	s.Name = info.Name()
+	reader := f.(io.ReaderAt) // All files of package fsx support random access.
+	return s.openContent(Content{R: reader, Size: info.Size(), Modified: info.ModTime()}, info.Name())
 }
 
-// stream reads a regular file where it lies, and keeps any other stream in a spool.
-func (s *Source) stream(r io.Reader) error {
+// openDir opens a local directory, or its parent if its name is [Options.Part].
+func (s *Source) openDir(name string) {
+	s.FS = fsx.Dir(fsx.OS{}, name)
+	s.Name = "."
+
+	abs, err := filepath.Abs(name)
+	if err == nil && filepath.Base(abs) == s.opts.Part {
+		s.FS = fsx.Dir(fsx.OS{}, filepath.Dir(abs))
+		s.Dir = s.opts.Part
+	}
+}
+
+// openStream opens a stream. It copies the data to a spool unless r is a regular file.
+func (s *Source) openStream(r io.Reader) error {
 	if r == nil {
 		return errors.New("standard input is not available")
 	}
 	if f, ok := r.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			return s.read(Content{R: f, Size: info.Size(), Modified: info.ModTime()}, "stdin", false)
+			return s.openContent(Content{R: f, Size: info.Size(), Modified: info.ModTime()}, "stdin")
 		}
 	}
-	b, err := s.spill(r)
+
+	content, err := s.copyToSpool(r)
 	if err != nil {
 		return err
 	}
-	return s.read(b, "stdin", false)
+	return s.openContent(content, "stdin")
 }
 
-// split cuts a path into that of a regular file and what follows it; both are empty when there is no such file on the way.
-func split(name string) (outer, inner string) {
-	for at := filepath.Clean(name); at != filepath.Dir(at); at = outer {
-		outer, inner = filepath.Dir(at), path.Join(filepath.Base(at), inner)
-		if info, err := (fsx.OS{}).Stat(outer); err == nil && info.Mode().IsRegular() && fs.ValidPath(inner) {
-			return outer, inner
+// openInArchive opens a path that leads into an archive. If the path does not contain an
+// archive, it returns statErr, the error from the local file system.
+func (s *Source) openInArchive(name string, statErr error) error {
+	archivePath, inner := splitAtFile(name)
+	if archivePath == "" {
+		return statErr
+	}
+	if err := s.open(archivePath); err != nil {
+		return err
+	}
+	if s.Root == nil {
+		return statErr
+	}
+
+	info, err := fs.Stat(s.Root, inner)
+	if err != nil {
+		return fmt.Errorf("archive %s does not contain the path %q", archivePath, inner)
+	}
+	root := inner
+	switch base := path.Base(inner); {
+	case !info.IsDir():
+		root = path.Dir(inner)
+		s.Name = base
+	case base == s.opts.Part:
+		root = path.Dir(inner)
+		s.Dir = base
+	}
+	s.FS, err = fs.Sub(s.Root, root)
+	return err
+}
+
+// splitAtFile splits a path into a prefix that names a regular file and the remainder. Both
+// results are empty if there is no such prefix.
+func splitAtFile(name string) (file, inner string) {
+	for current := filepath.Clean(name); current != filepath.Dir(current); current = file {
+		file = filepath.Dir(current)
+		inner = path.Join(filepath.Base(current), inner)
+		info, err := fsx.OS{}.Stat(file)
+		if err == nil && info.Mode().IsRegular() && fs.ValidPath(inner) {
+			return file, inner
 		}
 	}
 	return "", ""
 }
 
-// spill copies a stream into a spool that is released when the source is closed.
-func (s *Source) spill(r io.Reader) (Content, error) {
+// copyToSpool copies a stream into a spool that is released when the source is closed.
+func (s *Source) copyToSpool(r io.Reader) (Content, error) {
 	spool := NewSpool(s.opts.TempDir)
 	s.closers = append(s.closers, spool)
 
-	n, err := io.Copy(spool, io.LimitReader(r, s.left+1))
+	n, err := io.Copy(spool, io.LimitReader(r, s.unpackBudget+1))
 	if err != nil {
-		return Content{}, s.broken(err)
+		return Content{}, s.unpackError(err)
 	}
-	if s.left -= n; s.left < 0 {
-		return Content{}, fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes", s.Shown, s.opts.MaxUnpacked)
+	s.unpackBudget -= n
+	if s.unpackBudget < 0 {
+		return Content{}, fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes",
+			s.Shown, s.opts.MaxUnpacked)
 	}
 	return Content{R: spool, Size: n}, nil
 }
 
-func (s *Source) broken(err error) error {
+// unpackError turns an error from unpacking into a message with a hint for the user.
+func (s *Source) unpackError(err error) error {
 	if storage, ok := errors.AsType[*SpoolError](err); ok {
 		return fault.New(fault.Failure, storage.Hint(), "cannot unpack %s: %w", s.Shown, err)
 	}
@@ -209,179 +266,4 @@ func (s *Source) broken(err error) error {
 	}
 	return fault.New(fault.Usage, "copy the archive from its source again",
 		"%s: the archive is corrupt and cannot be unpacked: %w", s.Shown, err)
-}
-
-// maxWindow bounds how far back zstd data refers, in bytes: what the command line tool reads by default.
-const maxWindow = 128 << 20
-
-// read opens bytes by how they begin: an archive, or one file, either of which may be compressed. unpacked says that they were.
-func (s *Source) read(b Content, name string, unpacked bool) error {
-	const magicEnd = 262 // of a tar archive
-	head := make([]byte, magicEnd)
-	n, err := b.Reader().ReadAt(head, 0)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	var z io.Reader
-	switch head = head[:n]; {
-	case bytes.HasPrefix(head, []byte{0x1f, 0x8b, 8}):
-		name = strings.TrimSuffix(name, ".gz")
-		z, err = gzip.NewReader(b.Reader())
-	case bytes.HasPrefix(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
-		name = strings.TrimSuffix(name, ".zst")
-		decoder, failed := zstd.NewReader(b.Reader(), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
-		if err = failed; err == nil {
-			defer decoder.Close()
-		}
-		z = decoder
-	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
-		return s.unzip(b)
-	case n == magicEnd && bytes.HasSuffix(head, []byte("ustar")):
-		return s.untar(b)
-	case s.FS != nil: // one file of a directory
-		return nil
-	default:
-		t := newTree()
-		s.FS, s.Name = t, name
-		return t.add(name, b, nil)
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.Shown, err)
-	}
-	if unpacked {
-		return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.Shown)
-	}
-	inner, err := s.spill(z)
-	if err != nil {
-		return err
-	}
-	inner.Modified, s.FS = b.Modified, nil
-	return s.read(inner, name, true)
-}
-
-// archive makes the source one of an archive, whose files are to be added.
-func (s *Source) archive() tree {
-	t := newTree()
-	s.FS, s.Root, s.Name = t, t, "."
-	return t
-}
-
-// untar lists a tar archive. Its files are read where they lie.
-func (s *Source) untar(b Content) error {
-	t, section := s.archive(), b.Reader()
-	for r, number := tar.NewReader(section), 1; ; number++ {
-		h, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return s.broken(err)
-		}
-		if limit := s.opts.MaxEntries; limit > 0 && number > limit {
-			return fmt.Errorf("%s: the archive has more than %d entries", s.Shown, limit)
-		}
-		if h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeGNUSparse {
-			continue
-		}
-		// The reader has read exactly the headers, so that the file begins here.
-		at, err := section.Seek(0, io.SeekCurrent)
-		var open func() (Content, error)
-		if sparse(h) {
-			open = sync.OnceValues(func() (Content, error) { return s.unpack(b, number) })
-		}
-		if err == nil {
-			err = t.add(h.Name, Content{R: io.NewSectionReader(b.R, at, h.Size), Size: h.Size, Modified: h.ModTime}, open)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.Shown, err)
-		}
-	}
-}
-
-// largest is the size of the largest file that Kafka writes, in bytes.
-const largest = math.MaxInt32
-
-// unpack unpacks the entry of a tar archive with a number, from 1. A few bytes can stand for any number of zeros.
-func (s *Source) unpack(b Content, number int) (Content, error) {
-	r := tar.NewReader(b.Reader())
-	for range number - 1 {
-		if _, err := r.Next(); err != nil {
-			return Content{}, err
-		}
-	}
-	h, err := r.Next()
-	switch {
-	case err != nil:
-		return Content{}, err
-	case h.Size > largest:
-		return Content{}, fmt.Errorf("the uncompressed size of %d bytes is too large for a Kafka file", h.Size)
-	}
-	return s.spill(r)
-}
-
-// sparse reports whether an entry leaves out its holes, as index files may in archives made with --sparse.
-func sparse(h *tar.Header) bool {
-	for key := range h.PAXRecords {
-		if strings.HasPrefix(key, "GNU.sparse.") {
-			return true
-		}
-	}
-	return h.Typeflag == tar.TypeGNUSparse
-}
-
-// unzip lists a zip archive. Stored files are read where they lie, compressed ones are unpacked when they are first opened.
-func (s *Source) unzip(b Content) error {
-	z, err := zip.NewReader(b.R, b.Size)
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.Shown, err)
-	}
-	t := s.archive()
-	for _, f := range z.File {
-		if !f.Mode().IsRegular() {
-			continue
-		}
-		size := int64(f.UncompressedSize64)
-		open := func() (Content, error) {
-			if f.Method == zip.Store {
-				at, err := f.DataOffset()
-				return Content{R: io.NewSectionReader(b.R, at, size), Size: size}, err
-			}
-			r, err := f.Open()
-			if err != nil {
-				return Content{}, err
-			}
-			unpacked, err := s.spill(r)
-			return unpacked, errors.Join(err, r.Close())
-		}
-		if err := t.add(f.Name, Content{Size: size, Modified: f.Modified}, sync.OnceValues(open)); err != nil {
-			return fmt.Errorf("%s: %w", s.Shown, err)
-		}
-	}
-	return nil
-}
-
-// inside opens a path that leads into an archive. cause is why it is no path of the file system.
-func (s *Source) inside(name string, cause error) error {
-	outer, inner := split(name)
-	if outer == "" {
-		return cause
-	}
-	if err := s.open(outer); err != nil {
-		return err
-	}
-	if s.Root == nil {
-		return cause
-	}
-	info, err := fs.Stat(s.Root, inner)
-	if err != nil {
-		return fmt.Errorf("archive %s does not contain the path %q", outer, inner)
-	}
-	switch base := path.Base(inner); {
-	case !info.IsDir():
-		inner, s.Name = path.Dir(inner), base
-	case base == s.opts.Part:
-		inner, s.Dir = path.Dir(inner), base
-	}
-	s.FS, err = fs.Sub(s.Root, inner)
-	return err
 }

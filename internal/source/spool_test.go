@@ -21,9 +21,9 @@ func TestSpoolReturnsWhatWasWritten(t *testing.T) {
 		size     int
 		wantFile bool
 	}{
-		{"small without a directory", missing, 100_000, false},
-		{"large without a directory", missing, 2 * softMemoryLimit, false},
-		{"large with a directory", writable, 2 * softMemoryLimit, true},
+		{name: "small without a directory", dir: missing, size: 100_000, wantFile: false},
+		{name: "large without a directory", dir: missing, size: 2 * softMemoryLimit, wantFile: false},
+		{name: "large with a directory", dir: writable, size: 2 * softMemoryLimit, wantFile: true},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -14,23 +14,24 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// tree is a file system of files that are found by path, and of the directories they lie in.
+// tree is a read-only file system that maps clean paths to files and directories.
 type tree map[string]*node
 
-// node is a file or directory of a tree, as described by its methods.
+// node is a file or directory of a tree. It implements [fs.FileInfo].
 type node struct {
 	name    string
 	content Content
-	open    func() (Content, error) // unless nil, gets the bytes of a file when it is opened
-	dir     bool
-	entries []fs.DirEntry // of a directory
+	open    func() (Content, error) // if not nil, supplies the content when the file is opened
+	isDir   bool
+	entries []fs.DirEntry // unsorted entries of a directory
 }
 
 func (n *node) Name() string       { return n.name }
 func (n *node) Size() int64        { return n.content.Size }
 func (n *node) ModTime() time.Time { return n.content.Modified }
-func (n *node) IsDir() bool        { return n.dir }
+func (n *node) IsDir() bool        { return n.isDir }
 func (n *node) Sys() any           { return nil }
+
 func (n *node) Mode() fs.FileMode {
 	if n.IsDir() {
 		return fs.ModeDir | 0o555
@@ -38,28 +39,37 @@ func (n *node) Mode() fs.FileMode {
 	return 0
 }
 
-func newTree() tree { return tree{".": {name: ".", dir: true}} }
+func newTree() tree { return tree{".": {name: ".", isDir: true}} }
 
-// add adds a file and the directories it lies in. A file that was added before is replaced, as in a tar archive.
+// add adds a file and its parent directories. As in a tar archive, a later file replaces an
+// earlier one with the same name.
 func (t tree) add(name string, content Content, open func() (Content, error)) error {
-	p := path.Clean(strings.TrimLeft(strings.ReplaceAll(name, `\`, "/"), "/"))
-	if !fs.ValidPath(p) || p == "." {
+	// Archives can contain absolute paths and Windows separators.
+	filePath := path.Clean(strings.TrimLeft(strings.ReplaceAll(name, `\`, "/"), "/"))
+	if !fs.ValidPath(filePath) || filePath == "." {
 		return fmt.Errorf("invalid path %q in archive", name)
 	}
-	n := node{name: path.Base(p), content: content, open: open}
-	if t[p] != nil {
-		*t[p] = n
+
+	n := node{name: path.Base(filePath), content: content, open: open}
+	if existing := t[filePath]; existing != nil {
+		*existing = n // The parent's entry keeps pointing to the same node.
 		return nil
 	}
-	t[p] = &n
-	for known := false; !known; p = path.Dir(p) {
-		dir := path.Dir(p)
-		if known = t[dir] != nil; !known {
-			t[dir] = &node{name: path.Base(dir), dir: true}
+	t[filePath] = &n
+
+	// Link the node to its parent, creating ancestors until one already exists.
+	for child := filePath; ; child = path.Dir(child) {
+		parentPath := path.Dir(child)
+		parent, existed := t[parentPath]
+		if !existed {
+			parent = &node{name: path.Base(parentPath), isDir: true}
+			t[parentPath] = parent
 		}
-		t[dir].entries = append(t[dir].entries, fs.FileInfoToDirEntry(t[p]))
+		parent.entries = append(parent.entries, fs.FileInfoToDirEntry(t[child]))
+		if existed {
+			return nil
+		}
 	}
-	return nil
 }
 
 // Open opens a file or directory.
@@ -70,22 +80,24 @@ func (t tree) Open(name string) (fs.File, error) {
 	}
 	if n.IsDir() {
 		entries, err := t.ReadDir(name)
-		return &dir{node: n, entries: entries}, err
+		return &treeDir{node: n, entries: entries}, err
 	}
-	f := &file{node: *n}
+
+	f := &treeFile{node: *n}
 	if n.open != nil {
 		opened, err := n.open()
 		if err != nil {
 			return nil, &fs.PathError{Op: "open", Path: name, Err: err}
 		}
-		f.node.content.R, f.node.content.Size = opened.R, opened.Size
+		f.node.content.R = opened.R
+		f.node.content.Size = opened.Size
 	}
 	f.SectionReader = f.node.content.Reader()
-	_, err := f.Stat()
+	_, err := f.Stat() // Stat calls Content.Grow.
 	return f, err
 }
 
-// Stat describes a file without opening it: what opening it unpacks or fetches is not needed.
+// Stat describes a file without opening it, which could unpack or fetch its content.
 func (t tree) Stat(name string) (fs.FileInfo, error) {
 	if n := t[name]; n != nil {
 		return n, nil
@@ -93,7 +105,8 @@ func (t tree) Stat(name string) (fs.FileInfo, error) {
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 }
 
-// ReadFile reads a small file: what a few bytes of an archive unpack to may not fit into memory.
+// ReadFile reads a file with a size limit, because a small archive entry can unpack to more
+// data than fits in memory.
 func (t tree) ReadFile(name string) ([]byte, error) {
 	f, err := t.Open(name)
 	if err != nil {
@@ -102,44 +115,54 @@ func (t tree) ReadFile(name string) ([]byte, error) {
 	return fsx.ReadAll(f, name)
 }
 
-// ReadDir lists a directory by name.
+// ReadDir lists a directory, sorted by name.
 func (t tree) ReadDir(name string) ([]fs.DirEntry, error) {
 	n := t[name]
 	if n == nil || !n.IsDir() {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: fs.ErrNotExist}
 	}
-	return slices.SortedFunc(slices.Values(n.entries), func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) }), nil
+	byName := func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) }
+	return slices.SortedFunc(slices.Values(n.entries), byName), nil
 }
 
-type file struct {
+// treeFile is an open file of a tree.
+type treeFile struct {
 	*io.SectionReader
 	node node
 }
 
-func (f *file) Close() error { return nil }
+func (f *treeFile) Close() error { return nil }
 
-func (f *file) Stat() (_ fs.FileInfo, err error) {
-	if c := &f.node.content; c.Grow != nil {
-		if c.Size, err = c.Grow(); c.Size != f.Size() {
-			f.SectionReader = c.Reader()
-		}
+// Stat describes the file, after updating its size if the content can grow.
+func (f *treeFile) Stat() (fs.FileInfo, error) {
+	content := &f.node.content
+	if content.Grow == nil {
+		return &f.node, nil
+	}
+
+	size, err := content.Grow()
+	content.Size = size
+	if size != f.Size() {
+		f.SectionReader = content.Reader()
 	}
 	return &f.node, err
 }
 
-type dir struct {
+// treeDir is an open directory of a tree.
+type treeDir struct {
 	node    *node
 	entries []fs.DirEntry
 }
 
-func (d *dir) Stat() (fs.FileInfo, error) { return d.node, nil }
-func (d *dir) Close() error               { return nil }
-func (d *dir) Read([]byte) (int, error) {
+func (d *treeDir) Stat() (fs.FileInfo, error) { return d.node, nil }
+func (d *treeDir) Close() error               { return nil }
+
+func (d *treeDir) Read([]byte) (int, error) {
 	return 0, &fs.PathError{Op: "read", Path: d.node.name, Err: fs.ErrInvalid}
 }
 
 // ReadDir lists the next n entries, or all that are left when n is not positive.
-func (d *dir) ReadDir(n int) ([]fs.DirEntry, error) {
+func (d *treeDir) ReadDir(n int) ([]fs.DirEntry, error) {
 	if n > 0 && len(d.entries) == 0 {
 		return nil, io.EOF
 	}
@@ -151,17 +174,18 @@ func (d *dir) ReadDir(n int) ([]fs.DirEntry, error) {
 	return next, nil
 }
 
-// Content is the bytes of a file, which can be read at any position.
+// Content is the content of a file, with random access.
 type Content struct {
-	R        io.ReaderAt // holds them from its position 0 on
+	R        io.ReaderAt // holds the bytes, starting at position 0
 	Size     int64
 	Modified time.Time
-	// Grow gets what there is by now, and returns the new Size. It is called when the file is opened, and whenever an open one is asked
-	// for its size; nil for content that does not change.
+
+	// Grow fetches newly available data and returns the new size. It is called when the file
+	// is opened and by every Stat of the open file. It is nil if the content is fixed.
 	Grow func() (int64, error)
 }
 
-// Bytes returns content that is at hand.
+// Bytes returns the content of a file that is held in memory.
 func Bytes(data []byte, modified time.Time) Content {
 	return Content{R: bytes.NewReader(data), Size: int64(len(data)), Modified: modified}
 }
@@ -169,7 +193,8 @@ func Bytes(data []byte, modified time.Time) Content {
 // Reader returns a new reader of the bytes.
 func (c Content) Reader() *io.SectionReader { return io.NewSectionReader(c.R, 0, c.Size) }
 
-// Files returns a file system with just the given files, by valid path. Closing one of them leaves what it is read from open.
+// Files returns a file system that contains only the given files, keyed by path. It panics if
+// a path is invalid. Closing a file does not close its underlying reader.
 func Files(files map[string]Content) fs.FS {
 	t := newTree()
 	for name, c := range files {
