@@ -12,36 +12,40 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// Record is a record of one of the topics. It is valid until the next call of Decode.
+// Record is a decoded record of an internal topic. It is valid until the next call to
+// [Decoder.Decode].
 type Record struct {
 	Type    *Type
-	Version int16 // the version of the value's layout; -1 without a value
-	// Key and Value are the fields as JSON objects, as Kafka prints them. Key is nil where the topic's records have none, and
-	// Value for a tombstone, which deletes what was known of the key.
-	Key, Value []byte
-	// Groups and Topics are the groups and topics that the record names, TopicIDs the topics it names by ID.
-	Groups, Topics []string
-	TopicIDs       []clusterid.ID
-	Partitions     []int32 // the partitions that the key names
+	Version int16  // version of the value, or -1 for a tombstone
+	Key     []byte // JSON object; nil if the topic's records have no keys
+	Value   []byte // JSON object; nil for a tombstone
+
+	// These fields list what the record refers to.
+	Groups     []string
+	Topics     []string
+	TopicIDs   []clusterid.ID
+	Partitions []int32 // partitions in the key
 }
 
-// Decoder decodes the records of one topic. It reuses memory and is not safe for concurrent use.
+// Decoder decodes the records of one topic. It reuses memory and is not safe for concurrent
+// use.
 type Decoder struct {
 	topic *Topic
 
-	rd       wire.Reader
-	rec      Record
-	spare    []byte
-	flexible bool
-	consumer bool // the group speaks the consumers' protocol, so that the members' metadata can be read
+	rd              wire.Reader
+	rec             Record
+	scratch         []byte // holds a tagged field while it is moved
+	flexible        bool   // the current structure has compact lengths and tagged fields
+	isConsumerGroup bool   // the protocol type is "consumer", so member metadata can be decoded
 }
 
-// NewDecoder returns a decoder of every type that a release has had.
+// NewDecoder returns a decoder for the record types of t in all supported Kafka versions.
 func NewDecoder(t *Topic) *Decoder { return &Decoder{topic: t} }
 
-// UnknownError is a record of a type or version that is not known.
+// UnknownError reports a record type or version that is not in the schemas.
 type UnknownError struct {
-	Type, Version int16
+	Type    int16
+	Version int16 // -1 if the type itself is unknown
 }
 
 func (e *UnknownError) Error() string {
@@ -51,59 +55,75 @@ func (e *UnknownError) Error() string {
 	return fmt.Sprintf("unknown version %d of record type %d", e.Version, e.Type)
 }
 
-// Decode decodes a record. The error is an [*UnknownError], or says what cannot be read.
+// Decode decodes a record. The error is an [*UnknownError] or describes malformed data.
 func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 	r := &d.rec
 	*r = Record{
-		Version: -1, Key: r.Key[:0], Value: r.Value[:0],
-		Groups: r.Groups[:0], Topics: r.Topics[:0], TopicIDs: r.TopicIDs[:0], Partitions: r.Partitions[:0],
+		Version:    -1,
+		Key:        r.Key[:0],
+		Value:      r.Value[:0],
+		Groups:     r.Groups[:0],
+		Topics:     r.Topics[:0],
+		TopicIDs:   r.TopicIDs[:0],
+		Partitions: r.Partitions[:0],
 	}
-	d.consumer = false
-	if d.topic.Records[0].Key == nil {
-		return r, d.framed(value)
+	d.isConsumerGroup = false
+
+	topicHasKeys := d.topic.Records[0].Key != nil
+	if !topicHasKeys {
+		return r, d.decodeFramed(value)
 	}
 	if key == nil {
 		return r, errors.New("the record has no key")
 	}
+
 	d.rd.Reset(key)
-	if err := d.identify(d.rd.Int16()); err != nil {
+	if err := d.setType(d.rd.Int16()); err != nil {
 		return r, err
 	}
 	d.flexible = false
-	r.Key = d.object(r.Key, r.Type.Key, 0)
+	r.Key = d.appendObject(r.Key, r.Type.Key, 0)
 	if err := d.rd.Err(); err != nil {
 		return r, fmt.Errorf("key of type %s: %w", r.Type.Name, err)
 	}
+
 	if value == nil {
 		r.Value = nil
 		return r, nil
 	}
 	d.rd.Reset(value)
-	return r, d.value(d.rd.Int16())
+	return r, d.decodeValue(d.rd.Int16())
 }
 
-// framed decodes a record that has its type in the value, behind a frame version as metadata records have it.
-func (d *Decoder) framed(value []byte) error {
+// decodeFramed decodes a record without a key. Like a metadata record, its value starts with
+// a frame version, the type and the version.
+func (d *Decoder) decodeFramed(value []byte) error {
 	d.rec.Key = nil
 	d.rd.Reset(value)
-	frame, number, version := d.rd.Uvarint(), d.rd.Uvarint(), d.rd.Uvarint()
+	frameVersion := d.rd.Uvarint()
+	number := d.rd.Uvarint()
+	version := d.rd.Uvarint()
 	switch {
 	case d.rd.Failed():
 		return d.rd.Err()
-	case frame != 1:
-		return fmt.Errorf("frame version %d, only 1 is known", frame)
+	case frameVersion != 1:
+		return fmt.Errorf("frame version %d, only 1 is known", frameVersion)
 	}
-	if err := d.identify(int16(number)); err != nil {
+
+	if err := d.setType(int16(number)); err != nil {
 		return err
 	}
-	err := d.value(int16(version))
-	if n := d.rd.Remaining(); err == nil && n > 0 {
-		err = fmt.Errorf("%d bytes are left after the value of type %s", n, d.rec.Type.Name)
+	if err := d.decodeValue(int16(version)); err != nil {
+		return err
 	}
-	return err
+	if n := d.rd.Remaining(); n > 0 {
+		return fmt.Errorf("%d bytes are left after the value of type %s", n, d.rec.Type.Name)
+	}
+	return nil
 }
 
-func (d *Decoder) identify(number int16) error {
+// setType looks up the type number that was just read and stores the type in the record.
+func (d *Decoder) setType(number int16) error {
 	if err := d.rd.Err(); err != nil {
 		return fmt.Errorf("type of the record: %w", err)
 	}
@@ -116,109 +136,133 @@ func (d *Decoder) identify(number int16) error {
 	return &UnknownError{Type: number, Version: -1}
 }
 
-func (d *Decoder) value(version int16) error {
+// decodeValue decodes the rest of a value, whose version was just read.
+func (d *Decoder) decodeValue(version int16) error {
 	r := &d.rec
 	r.Version = version
-	l := &r.Type.Value
-	if version > l.Highest {
+	schema := &r.Type.Value
+	if version > schema.Highest {
 		return &UnknownError{Type: r.Type.Number, Version: version}
 	}
 	if d.rd.Failed() || version < 0 {
 		return fmt.Errorf("value of type %s: it has no version", r.Type.Name)
 	}
-	d.flexible = l.Flexible >= 0 && version >= l.Flexible
-	r.Value = d.object(r.Value, l.Fields, version)
+
+	d.flexible = schema.Flexible >= 0 && version >= schema.Flexible
+	r.Value = d.appendObject(r.Value, schema.Fields, version)
 	if err := d.rd.Err(); err != nil {
 		return fmt.Errorf("value of type %s, version %d: %w", r.Type.Name, version, err)
 	}
 	return nil
 }
 
-// maxFields bounds the fields of a structure.
+// maxFields is the maximum number of fields of a structure in the schemas.
 const maxFields = 16
 
-func (d *Decoder) object(dst []byte, fields []field, version int16) []byte {
-	var places [maxFields]int
+// appendObject reads a structure and appends it to dst as a JSON object. Like the other
+// append methods, it leaves errors in d.rd.
+func (d *Decoder) appendObject(dst []byte, fields []field, version int16) []byte {
+	var positions [maxFields]int // where each field belongs in dst
 	start := len(dst)
 	for i := range fields {
 		f := &fields[i]
-		places[i] = len(dst)
+		positions[i] = len(dst)
 		if f.Tag == nil && version >= f.Since && version <= f.Until {
-			dst = d.field(append(dst, f.key...), f, version)
+			dst = d.appendField(append(dst, f.jsonKey...), f, version)
 		}
 	}
+
 	if d.flexible {
 		for n := d.rd.TagCount(); n > 0 && !d.rd.Failed(); n-- {
-			dst = d.tagged(dst, fields, &places, version)
+			dst = d.appendTagged(dst, fields, &positions, version)
 		}
 	}
+
 	if len(dst) == start {
 		return append(dst, "{}"...)
 	}
-	dst[start] = '{' // for the comma before the first field
+	dst[start] = '{' // Replace the comma before the first field.
 	return append(dst, '}')
 }
 
-// tagged appends a tagged field and moves it to its place, unless it has its default.
-func (d *Decoder) tagged(dst []byte, fields []field, places *[maxFields]int, version int16) []byte {
-	number, size := d.rd.Uvarint(), int(d.rd.Uvarint())
+// appendTagged reads a tagged field and inserts it into dst at its position, updating the
+// positions of the later fields. It omits unknown fields and default values.
+func (d *Decoder) appendTagged(dst []byte, fields []field, positions *[maxFields]int, version int16) []byte {
+	number := d.rd.Uvarint()
+	size := int(d.rd.Uvarint())
 	for i := range fields {
 		f := &fields[i]
 		if f.Tag == nil || *f.Tag != number {
 			continue
 		}
+
 		from := len(dst)
-		dst = append(dst, f.key...)
-		dst = d.field(dst, f, version)
-		if string(dst[from+len(f.key):]) == f.unset {
+		dst = append(dst, f.jsonKey...)
+		dst = d.appendField(dst, f, version)
+		if string(dst[from+len(f.jsonKey):]) == f.defaultJSON {
 			return dst[:from]
 		}
-		d.spare = append(d.spare[:0], dst[from:]...)
+
+		// Tagged fields are encoded last, but the JSON has all fields in schema order.
+		d.scratch = append(d.scratch[:0], dst[from:]...)
 		for j := i + 1; j < len(fields); j++ {
-			places[j] += len(d.spare)
+			positions[j] += len(d.scratch)
 		}
-		return slices.Insert(dst[:from], places[i], d.spare...)
+		return slices.Insert(dst[:from], positions[i], d.scratch...)
 	}
-	d.rd.Bytes(size)
+
+	d.rd.Bytes(size) // Skip the unknown field.
 	return dst
 }
 
-func (d *Decoder) field(dst []byte, f *field, version int16) []byte {
-	if f.kind == "struct" && !f.array && f.Nullable && (f.Tag == nil && d.rd.Int8() < 0 || f.Tag != nil && d.rd.Uvarint() == 0) {
+// appendField reads the value of a field, which may be an array or null, and appends its JSON.
+func (d *Decoder) appendField(dst []byte, f *field, version int16) []byte {
+	if f.kind == "struct" && !f.isArray && f.Nullable && d.readNullMarker(f) {
 		return append(dst, "null"...)
 	}
-	if !f.array {
-		return d.scalar(dst, f, version)
+	if !f.isArray {
+		return d.appendElement(dst, f, version)
 	}
-	n := d.length(f, 4)
+
+	n := d.readLength(f, int32Size)
 	if n < 0 {
 		return append(dst, "null"...)
 	}
 	if n > d.rd.Remaining() {
 		d.rd.Fail(f.Name, wire.LargeCount, n, d.rd.Remaining())
 	}
+
 	dst = append(dst, '[')
 	for i := 0; i < n && !d.rd.Failed(); i++ {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = d.scalar(dst, f, version)
+		dst = d.appendElement(dst, f, version)
 	}
 	return append(dst, ']')
 }
 
-func (d *Decoder) scalar(dst []byte, f *field, version int16) []byte {
+// readNullMarker reads the prefix of a nullable structure and reports whether it is null.
+func (d *Decoder) readNullMarker(f *field) bool {
+	if f.Tag != nil {
+		return d.rd.Uvarint() == 0
+	}
+	return d.rd.Int8() < 0
+}
+
+// appendElement reads a single value of the field's kind and appends its JSON.
+func (d *Decoder) appendElement(dst []byte, f *field, version int16) []byte {
 	switch f.kind {
 	case "struct":
-		return d.object(dst, f.Fields, version)
+		return d.appendObject(dst, f.Fields, version)
 	case "string":
-		return d.text(dst, f)
+		return d.appendString(dst, f)
 	case "bytes":
-		n := d.length(f, 4)
+		n := d.readLength(f, int32Size)
 		if n < 0 {
 			return append(dst, "null"...)
 		}
-		return d.bytes(dst, f, d.rd.Bytes(n))
+		return d.appendBytes(dst, f, d.rd.Bytes(n))
 	case "uuid":
 		id := clusterid.ID(d.rd.UUID())
 		if f.Names != "" && id != clusterid.Zero {
@@ -244,28 +288,38 @@ func (d *Decoder) scalar(dst []byte, f *field, version int16) []byte {
 	return strconv.AppendInt(dst, d.rd.Int64(), 10)
 }
 
-// length reads a length or count, which takes so many bytes where it is not compact; negative is null.
-func (d *Decoder) length(f *field, width int) int {
+// Sizes in bytes of the length prefixes in versions that are not flexible.
+const (
+	int16Size = 2
+	int32Size = 4
+)
+
+// readLength reads a length or count, which has width bytes unless the version is flexible.
+// A negative result means null.
+func (d *Decoder) readLength(f *field, width int) int {
 	var n int
 	switch {
 	case d.flexible:
 		n = int(int32(d.rd.Uvarint() - 1))
-	case width == 2:
+	case width == int16Size:
 		n = int(d.rd.Int16())
 	default:
 		n = int(d.rd.Int32())
 	}
+
 	if n < 0 && !f.Nullable {
 		d.rd.Fail(f.Name, wire.UnexpectedNull)
 	}
 	return n
 }
 
-func (d *Decoder) text(dst []byte, f *field) []byte {
-	n := d.length(f, 2)
+// appendString reads a string, appends its JSON, and records what the string identifies.
+func (d *Decoder) appendString(dst []byte, f *field) []byte {
+	n := d.readLength(f, int16Size)
 	if n < 0 {
 		return append(dst, "null"...)
 	}
+
 	s := wire.AliasString(d.rd.Bytes(n))
 	switch f.Names {
 	case "group":
@@ -273,24 +327,32 @@ func (d *Decoder) text(dst []byte, f *field) []byte {
 	case "topic":
 		d.rec.Topics = append(d.rec.Topics, s)
 	case "protocol":
-		d.consumer = s == "consumer"
+		d.isConsumerGroup = s == "consumer"
 	}
 	return metadata.AppendJSONString(dst, s)
 }
 
-// bytes appends bytes in base64, or what they hold if that can be read.
-func (d *Decoder) bytes(dst []byte, f *field, b []byte) []byte {
-	if f.Holds != nil && d.consumer && !d.rd.Failed() {
-		outer, flexible := d.rd, d.flexible
-		d.rd, d.flexible = wire.NewReader(b), false
+// appendBytes appends the structure that b contains as JSON. If the structure is unknown or
+// malformed, it appends b in base64.
+func (d *Decoder) appendBytes(dst []byte, f *field, b []byte) []byte {
+	if f.Holds != nil && d.isConsumerGroup && !d.rd.Failed() {
+		outerReader := d.rd
+		outerFlexible := d.flexible
+		d.rd = wire.NewReader(b)
+		d.flexible = false
+
+		// A newer version is read with the highest known layout.
 		version := d.rd.Int16()
-		inner := d.object(dst, f.Holds.Fields, min(version, f.Holds.Highest))
+		inner := d.appendObject(dst, f.Holds.Fields, min(version, f.Holds.Highest))
 		ok := !d.rd.Failed() && version >= 0
-		d.rd, d.flexible = outer, flexible
+
+		d.rd = outerReader
+		d.flexible = outerFlexible
 		if ok {
 			return inner
 		}
 	}
+
 	dst = base64.StdEncoding.AppendEncode(append(dst, '"'), b)
 	return append(dst, '"')
 }

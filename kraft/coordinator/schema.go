@@ -1,12 +1,13 @@
-// Package coordinator reads the records in which Kafka's coordinators keep their state: offsets and groups in __consumer_offsets,
-// producers' transactions in __transaction_state, share groups' progress in __share_group_state, and tiered segments in
-// __remote_log_metadata.
+// Package coordinator decodes the records in Kafka's internal topics: offsets and groups in
+// __consumer_offsets, transactions in __transaction_state, the progress of share groups in
+// __share_group_state, and tiered segments in __remote_log_metadata.
 //
-// The layouts of all record types, in the versions of Kafka 3.8 to 4.4, are in schema/; a [Decoder] follows them and gives the fields as
-// the JSON that Kafka's own converters print.
+// The files in schema/ describe all record types of Kafka 3.8 to 4.4. A [Decoder]
+// interprets them and produces the same JSON as Kafka's own converters.
 //
-// The key of a record holds its type, the value its version; a null value deletes what was known of the key. Records of
-// __remote_log_metadata have no key, and both numbers in the value:
+// The key of a record starts with its type, and the value with its version. A null value is
+// a tombstone. Records in __remote_log_metadata have no key, and store both numbers in the
+// value:
 //
 //	+------+-------------+    +---------+---------------+        +---------+--------+---------+--------+
 //	| type | key, by     |    | version | value, by     |   or   | frame   | type   | version | value  |
@@ -27,64 +28,68 @@ import (
 //go:embed schema/*.json
 var schemas embed.FS
 
-// Topic is a topic in which Kafka keeps state of its own.
+// Topic is an internal topic and its record types.
 type Topic struct {
 	Name    string  `json:"topic"`
 	Records []*Type `json:"records"`
 }
 
-// Type is a record type of a topic.
+// Type is a record type of an internal topic.
 type Type struct {
-	Number int16  `json:"type"` // the type in the record's key; of remote log metadata, in its value
-	Name   string // the name of Kafka's class, without "Key", "Value" or "Record"
+	Number int16  `json:"type"` // identifies the type in an encoded record
+	Name   string // name of Kafka's class without "Key", "Value" or "Record"
 
 	Key   []field
 	Value layout
 
-	DumpName string `json:"-"` // the name in the form that Kafka gives its record types, such as "OFFSET_COMMIT"
+	DumpName string `json:"-"` // name of Kafka's constant, such as "OFFSET_COMMIT"
 }
 
-// layout is how the bytes of a structure are laid out.
+// layout describes the encoding of a versioned structure.
 type layout struct {
-	Highest  int16 // version
-	Flexible int16 // first version with compact lengths and tagged fields, -1 for none
+	Highest  int16 // highest known version
+	Flexible int16 // first version with compact lengths and tagged fields, or -1
 	Fields   []field
 }
 
+// field describes a field of a structure. The exported fields come from the schema files.
 type field struct {
 	Name, Type   string
-	Since, Until int16 // versions
+	Since, Until int16 // inclusive range of versions; an Until of 0 in the file means no limit
 	Nullable     bool
-	Tag          *uint32
-	Default      string // of a tagged field, unless it is zero or empty
-	Names        string // "group" or "topic" when the value names one
-	Holds        *layout
-	Fields       []field
+	Tag          *uint32 // nil unless the field is tagged
+	Default      string  // JSON default of a tagged field, if it is not the zero value
+	Names        string  // what the value identifies, such as "group", "topic" or "protocol"
+	Holds        *layout // structure that a bytes field contains in consumer groups
+	Fields       []field // fields of a nested structure
 
-	key   string // the name as it stands in JSON, after a comma
-	kind  string // Type without "[]"; "struct" for any structure
-	array bool
-	unset string // the JSON text of the default
+	// These fields are computed by prepare.
+	jsonKey     string // a comma, the quoted name and a colon
+	kind        string // Type without "[]", or "struct" for any structure
+	isArray     bool
+	defaultJSON string
 }
 
-// Topics are all topics. They are read from the schemas at the first call.
+// Topics returns all internal topics. The first call parses the embedded schemas.
 var Topics = sync.OnceValue(func() []*Topic {
 	files, err := schemas.ReadDir("schema")
 	if err != nil {
 		panic(err)
 	}
-	capital := regexp.MustCompile(`\B[A-Z]`)
+
+	wordStart := regexp.MustCompile(`\B[A-Z]`)
 	topics := make([]*Topic, len(files))
-	for i, f := range files {
-		text, err := schemas.ReadFile(path.Join("schema", f.Name()))
+	for i, file := range files {
+		data, err := schemas.ReadFile(path.Join("schema", file.Name()))
 		if err == nil {
-			err = json.Unmarshal(text, &topics[i])
+			err = json.Unmarshal(data, &topics[i])
 		}
 		if err != nil {
-			panic("coordinator: " + f.Name() + ": " + err.Error())
+			panic("coordinator: " + file.Name() + ": " + err.Error())
 		}
+
 		for _, t := range topics[i].Records {
-			t.DumpName = strings.ToUpper(capital.ReplaceAllString(t.Name, "_$0"))
+			t.DumpName = strings.ToUpper(wordStart.ReplaceAllString(t.Name, "_$0"))
 			prepare(t.Key)
 			prepare(t.Value.Fields)
 		}
@@ -92,15 +97,18 @@ var Topics = sync.OnceValue(func() []*Topic {
 	return topics
 })
 
-// TopicOf returns the topic that a partition's directory belongs to, such as "__consumer_offsets-7", or a copy called
-// "node1__consumer_offsets-7"; nil when it is none of them.
+// TopicOf returns the internal topic of a partition directory, or nil if there is none. It
+// accepts names such as "__consumer_offsets-7", and copies with a prefix such as
+// "node1__consumer_offsets-7".
 func TopicOf(dir string) *Topic {
 	name := path.Base(dir)
 	if dash := strings.LastIndexByte(name, '-'); dash >= 0 {
 		name = name[:dash]
 	}
+
+	// Avoid parsing the schemas for the metadata log and for ordinary topics.
 	if strings.HasSuffix(name, "__cluster_metadata") || !strings.Contains(name, "__") {
-		return nil // without reading the schemas
+		return nil
 	}
 	for _, t := range Topics() {
 		if strings.HasSuffix(name, t.Name) {
@@ -110,8 +118,8 @@ func TopicOf(dir string) *Topic {
 	return nil
 }
 
-// TypeNamed returns the type of the given name, in any topic, such as "OffsetCommit" or "OFFSET_COMMIT"; nil when there is none. Upper and lower
-// case are alike.
+// TypeNamed returns the record type with a name such as "OffsetCommit" or "OFFSET_COMMIT", or
+// nil if there is none. The comparison ignores case.
 func TypeNamed(name string) *Type {
 	name = strings.ReplaceAll(name, "_", "")
 	for _, topic := range Topics() {
@@ -124,15 +132,16 @@ func TypeNamed(name string) *Type {
 	return nil
 }
 
-// prepare works out what decoding asks for at every record.
+// prepare recursively computes the derived values that are needed for every record.
 func prepare(fields []field) {
 	for i := range fields {
 		f := &fields[i]
-		f.key = `,"` + strings.ToLower(f.Name[:1]) + f.Name[1:] + `":`
-		f.kind, f.array = strings.CutPrefix(f.Type, "[]")
+		f.jsonKey = `,"` + strings.ToLower(f.Name[:1]) + f.Name[1:] + `":`
+		f.kind, f.isArray = strings.CutPrefix(f.Type, "[]")
 		if f.Until == 0 {
 			f.Until = math.MaxInt16
 		}
+
 		if f.Holds != nil {
 			prepare(f.Holds.Fields)
 		}
@@ -140,24 +149,26 @@ func prepare(fields []field) {
 			f.kind = "struct"
 			prepare(f.Fields)
 		}
-		f.unset = f.zero()
+		f.defaultJSON = f.formatDefault()
 	}
 }
 
-func (f *field) zero() string {
+// formatDefault returns the default value of the field as JSON. The fields of a nested
+// structure must already be prepared.
+func (f *field) formatDefault() string {
 	switch {
 	case f.Default != "":
 		return f.Default
-	case f.array:
+	case f.isArray:
 		return "[]"
 	case f.kind == "struct":
-		text := ""
-		for i := range f.Fields {
-			if f.Fields[i].Tag == nil {
-				text += f.Fields[i].key + f.Fields[i].unset
+		var members strings.Builder
+		for _, member := range f.Fields {
+			if member.Tag == nil {
+				members.WriteString(member.jsonKey + member.defaultJSON)
 			}
 		}
-		return "{" + strings.TrimPrefix(text, ",") + "}"
+		return "{" + strings.TrimPrefix(members.String(), ",") + "}"
 	case f.kind == "string" || f.kind == "bytes":
 		return `""`
 	case f.kind == "uuid":
