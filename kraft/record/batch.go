@@ -1,7 +1,8 @@
-// Package record reads and writes Kafka's record batches, the content of every .log and .checkpoint file.
+// Package record reads and writes Kafka record batches, which make up every .log file and
+// metadata snapshot.
 //
-// A batch of the current format (magic 2, since Kafka 0.11; org.apache.kafka.common.record.DefaultRecordBatch) is a header
-// of 61 bytes and the records. All integers are big-endian.
+// A batch in the current format (magic 2, org.apache.kafka.common.record.DefaultRecordBatch)
+// has a 61-byte header followed by the records. Fixed-size integers are big-endian.
 //
 //	 0        8            12             16      17      21         23
 //	+--------+------------+--------------+-------+-------+----------+-------------+
@@ -16,11 +17,14 @@
 //	|               |              |             | int16     | int32    | int32   |
 //	+---------------+--------------+-------------+-----------+----------+---------+---------
 //
-// The CRC covers everything from the attributes (byte 21) to the end of the batch; base offset, length, leader epoch and
-// magic are outside of it. Attributes: bits 0–2 compression, bit 3 timestamp type (0 create, 1 append), bit 4 transactional,
-// bit 5 control, bit 6 base timestamp is a delete horizon (KIP-534).
+// The CRC covers everything from the attributes (byte 21) to the end of the batch. It does
+// not cover the base offset, length, leader epoch and magic byte.
 //
-// A record; varints are zigzag, a length of -1 is null:
+// In the attributes, bits 0 to 2 hold the compression codec. Bit 3 selects log append time,
+// bit 4 marks a transactional batch, and bit 5 marks a control batch. Bit 6 indicates that
+// the base timestamp is a delete horizon (KIP-534).
+//
+// A record has the following layout. Varints use zigzag encoding, and length -1 means null.
 //
 //	+--------+------------+-----------------+--------------+--------+-----+--------+-------+---------+---------+
 //	| length | attributes | timestamp delta | offset delta | key    | key | value  | value | header  | headers |
@@ -39,16 +43,27 @@ import (
 	"hash/crc32"
 )
 
-// Sizes and positions within a batch, in bytes.
+// Sizes in bytes.
 const (
-	LogOverhead = 12 // the size of what every magic begins with, base offset and length, which the length does not count
-	HeaderSize  = 61 // the size of the header of a batch of magic 2
-	PrefixSize  = 17 // how many bytes hold the size and the magic
+	LogOverhead = 12 // base offset and length field, which the length does not include
+	HeaderSize  = 61 // header of a batch with magic 2
+	PrefixSize  = 17 // start of the header, up to and including the magic byte
+)
 
-	epochAt      = 12
-	magicAt      = 16
-	crcAt        = 17
-	attributesAt = 21
+// Byte positions of the header fields that follow the base offset.
+const (
+	lengthPos          = 8
+	epochPos           = 12
+	magicPos           = 16
+	crcPos             = 17
+	attributesPos      = 21
+	lastOffsetDeltaPos = 23
+	baseTimestampPos   = 27
+	maxTimestampPos    = 35
+	producerIDPos      = 43
+	producerEpochPos   = 51
+	baseSequencePos    = 53
+	countPos           = 57
 )
 
 // Magic is the current batch format.
@@ -66,29 +81,28 @@ const (
 // ControlAttributes are the attributes of an uncompressed control batch.
 const ControlAttributes int16 = controlBit
 
-// None stands for no producer ID, producer epoch, sequence or timestamp.
+// None is the value of an absent producer ID, producer epoch, sequence or timestamp.
 const None = -1
 
-// Batch is the header of a batch of magic 2, its fields in their order there.
+// Batch is the header of a batch with magic 2. The order and the types of its fields match
+// the encoding, which [AppendBatch] relies on.
 type Batch struct {
 	BaseOffset      int64
-	Length          int32 // the number of bytes after the length field: the size of the batch without its first 12 bytes
-	LeaderEpoch     int32 // the epoch of the leader that appended the batch
+	Length          int32 // number of bytes after this field
+	LeaderEpoch     int32 // epoch of the leader that appended the batch
 	Magic           int8
 	CRC             uint32
-	Attributes      int16 // has the flags; see its methods on Batch
-	LastOffsetDelta int32 // the offset of the last record less BaseOffset
-	// BaseTimestamp, in ms since 1970, is what the records' timestamps add to, or the delete horizon.
-	BaseTimestamp int64
-	MaxTimestamp  int64 // the greatest timestamp of the records, or the time of appending
-	// ProducerID, ProducerEpoch and BaseSequence identify the producer; -1 in metadata logs.
-	ProducerID    int64
-	ProducerEpoch int16
-	BaseSequence  int32
-	Count         int32
+	Attributes      int16 // flags; see the methods of Batch
+	LastOffsetDelta int32 // offset of the last record minus BaseOffset
+	BaseTimestamp   int64 // base of the timestamp deltas or the delete horizon, in Unix milliseconds
+	MaxTimestamp    int64 // largest record timestamp or the log append time, in Unix milliseconds
+	ProducerID      int64 // None in metadata logs
+	ProducerEpoch   int16 // None in metadata logs
+	BaseSequence    int32 // None in metadata logs
+	Count           int32 // number of records
 }
 
-// Size returns the number of bytes the batch takes, header and all.
+// Size returns the size of the batch in bytes, including its header.
 func (b *Batch) Size() int { return LogOverhead + int(b.Length) }
 
 // LastOffset returns the offset of the last record.
@@ -97,7 +111,7 @@ func (b *Batch) LastOffset() int64 { return b.BaseOffset + int64(b.LastOffsetDel
 // NextOffset returns the offset after the last record.
 func (b *Batch) NextOffset() int64 { return b.LastOffset() + 1 }
 
-// LastSequence returns the sequence of the last record, or -1; sequences wrap around after 2^31-1 (DefaultRecordBatch).
+// LastSequence returns the sequence number of the last record, or [None].
 func (b *Batch) LastSequence() int32 {
 	if b.BaseSequence == None {
 		return None
@@ -105,7 +119,7 @@ func (b *Batch) LastSequence() int32 {
 	return addSequence(b.BaseSequence, b.LastOffsetDelta)
 }
 
-// Sequence returns the sequence of a record of the batch, or -1.
+// Sequence returns the sequence number of a record of the batch, or [None].
 func (b *Batch) Sequence(r *Record) int32 {
 	if b.BaseSequence < 0 {
 		return None
@@ -113,6 +127,8 @@ func (b *Batch) Sequence(r *Record) int32 {
 	return addSequence(b.BaseSequence, int32(r.OffsetDelta))
 }
 
+// addSequence adds delta to a sequence number, wrapping around to 0 after 2^31-1
+// (DefaultRecordBatch.incrementSequence).
 func addSequence(base, delta int32) int32 {
 	const maxSequence = 1<<31 - 1
 	if base > maxSequence-delta {
@@ -124,7 +140,8 @@ func addSequence(base, delta int32) int32 {
 // Compression returns how the records are compressed.
 func (b *Batch) Compression() Compression { return Compression(b.Attributes & compressionMask) }
 
-// LogAppendTime reports whether MaxTimestamp is the time of appending, and every record's timestamp.
+// LogAppendTime reports whether MaxTimestamp is the time at which the broker appended the
+// batch. It then overrides the timestamps of all records.
 func (b *Batch) LogAppendTime() bool { return b.Attributes&timestampTypeBit != 0 }
 
 // Transactional reports whether the batch is part of a producer's transaction.
@@ -133,7 +150,8 @@ func (b *Batch) Transactional() bool { return b.Attributes&transactionalBit != 0
 // Control reports whether the records are control records.
 func (b *Batch) Control() bool { return b.Attributes&controlBit != 0 }
 
-// DeleteHorizon returns the time, in ms, after which tombstones of a compacted log may go, if the batch has one.
+// DeleteHorizon returns the time in Unix milliseconds after which compaction may remove the
+// tombstones of the batch, and reports whether the batch has such a time.
 func (b *Batch) DeleteHorizon() (int64, bool) {
 	return b.BaseTimestamp, b.Attributes&deleteHorizonBit != 0
 }
@@ -141,7 +159,7 @@ func (b *Batch) DeleteHorizon() (int64, bool) {
 // Offset returns the offset of a record of the batch.
 func (b *Batch) Offset(r *Record) int64 { return b.BaseOffset + r.OffsetDelta }
 
-// Timestamp returns the timestamp of a record of the batch, in ms.
+// Timestamp returns the timestamp of a record of the batch in Unix milliseconds.
 func (b *Batch) Timestamp(r *Record) int64 {
 	if b.LogAppendTime() {
 		return b.MaxTimestamp
@@ -149,40 +167,44 @@ func (b *Batch) Timestamp(r *Record) int64 {
 	return b.BaseTimestamp + r.TimestampDelta
 }
 
-// ParseHeader reads the header of a batch of magic 2 and checks nothing but that data holds 61 bytes. It does so
-// whatever the magic says, because Kafka reads every magic from 2 on alike.
+// ParseHeader parses a batch header. It checks only that data has at least [HeaderSize]
+// bytes. It ignores the magic byte, because Kafka reads every magic from 2 on in the same way.
 func ParseHeader(data []byte) (Batch, error) {
 	if len(data) < HeaderSize {
 		return Batch{}, &CutError{Want: HeaderSize, Have: int64(len(data))}
 	}
+
 	be := binary.BigEndian
 	return Batch{
 		BaseOffset:      int64(be.Uint64(data)),
-		Length:          int32(be.Uint32(data[8:])),
-		LeaderEpoch:     int32(be.Uint32(data[epochAt:])),
-		Magic:           int8(data[magicAt]),
-		CRC:             be.Uint32(data[crcAt:]),
-		Attributes:      int16(be.Uint16(data[attributesAt:])),
-		LastOffsetDelta: int32(be.Uint32(data[23:])),
-		BaseTimestamp:   int64(be.Uint64(data[27:])),
-		MaxTimestamp:    int64(be.Uint64(data[35:])),
-		ProducerID:      int64(be.Uint64(data[43:])),
-		ProducerEpoch:   int16(be.Uint16(data[51:])),
-		BaseSequence:    int32(be.Uint32(data[53:])),
-		Count:           int32(be.Uint32(data[57:])),
+		Length:          int32(be.Uint32(data[lengthPos:])),
+		LeaderEpoch:     int32(be.Uint32(data[epochPos:])),
+		Magic:           int8(data[magicPos]),
+		CRC:             be.Uint32(data[crcPos:]),
+		Attributes:      int16(be.Uint16(data[attributesPos:])),
+		LastOffsetDelta: int32(be.Uint32(data[lastOffsetDeltaPos:])),
+		BaseTimestamp:   int64(be.Uint64(data[baseTimestampPos:])),
+		MaxTimestamp:    int64(be.Uint64(data[maxTimestampPos:])),
+		ProducerID:      int64(be.Uint64(data[producerIDPos:])),
+		ProducerEpoch:   int16(be.Uint16(data[producerEpochPos:])),
+		BaseSequence:    int32(be.Uint32(data[baseSequencePos:])),
+		Count:           int32(be.Uint32(data[countPos:])),
 	}, nil
 }
 
-// Parse reads the batch that data begins with: its header, and its bytes, header and all, which alias data. It fails
-// when the length is impossible, the magic is not 2 or more, or data ends too early; the CRC is not checked, see [CheckCRC].
+// Parse returns the header and the bytes of the batch at the start of data. The bytes include
+// the header and alias data. Parse fails if the length is invalid, the magic byte is below 2,
+// or the batch is truncated. It does not verify the CRC; see [CheckCRC].
 func Parse(data []byte) (Batch, []byte, error) {
 	b, err := ParseHeader(data)
+	if err != nil {
+		return b, nil, err
+	}
+
 	size := LogOverhead + int64(b.Length)
 	switch {
-	case err != nil:
-		return b, nil, err
 	case b.Magic < Magic:
-		return b, nil, fmt.Errorf("byte %d: invalid magic byte %d (expected 2)", magicAt, b.Magic)
+		return b, nil, fmt.Errorf("byte %d: invalid magic byte %d (expected 2)", magicPos, b.Magic)
 	case b.Length < HeaderSize-LogOverhead:
 		return b, nil, fmt.Errorf("byte 8: batch length %d is below the minimum of %d bytes",
 			b.Length, HeaderSize-LogOverhead)
@@ -194,23 +216,28 @@ func Parse(data []byte) (Batch, []byte, error) {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Checksum returns the CRC32C of a whole batch, computed over what it covers.
-func Checksum(batch []byte) uint32 { return crc32.Checksum(batch[attributesAt:], castagnoli) }
+// Checksum computes the CRC32C of a complete batch, starting at the attributes.
+func Checksum(batch []byte) uint32 { return crc32.Checksum(batch[attributesPos:], castagnoli) }
 
-// CheckCRC compares the stored CRC of a whole batch with the one of its bytes.
+// CheckCRC verifies the stored CRC of a complete batch.
 func CheckCRC(batch []byte) error {
 	if len(batch) < HeaderSize {
 		return &CutError{Want: HeaderSize, Have: int64(len(batch))}
 	}
-	stored, computed := binary.BigEndian.Uint32(batch[crcAt:]), Checksum(batch)
+
+	stored := binary.BigEndian.Uint32(batch[crcPos:])
+	computed := Checksum(batch)
 	if stored != computed {
-		return fmt.Errorf("byte %d: CRC mismatch (stored %d, computed %d)", crcAt, stored, computed)
+		return fmt.Errorf("byte %d: CRC mismatch (stored %d, computed %d)", crcPos, stored, computed)
 	}
 	return nil
 }
 
-// controlKeyVersion is the version of control record keys to this day (ControlRecordType).
+// controlKeyVersion is the only version of control record keys (ControlRecordType).
 const controlKeyVersion = 0
+
+// controlKeySize is the size of a control record key in bytes: an int16 version and type.
+const controlKeySize = 4
 
 // ControlKey returns the key of a control record of the given type.
 func ControlKey(controlType int16) []byte {
@@ -218,9 +245,10 @@ func ControlKey(controlType int16) []byte {
 	return binary.BigEndian.AppendUint16(key, uint16(controlType))
 }
 
-// ControlType returns the type that the key of a control record holds; None when it is too short.
+// ControlType returns the type from the key of a control record, or [None] if the key is too
+// short.
 func (r *Record) ControlType() int16 {
-	if len(r.Key) < 4 {
+	if len(r.Key) < controlKeySize {
 		return None
 	}
 	return int16(binary.BigEndian.Uint16(r.Key[2:]))
@@ -228,7 +256,8 @@ func (r *Record) ControlType() int16 {
 
 // A CutError reports that data ends within a batch.
 type CutError struct {
-	Want, Have int64 // how many bytes the batch needs, and how many are there
+	Want int64 // number of bytes that the batch needs
+	Have int64 // number of bytes available
 }
 
 func (e *CutError) Error() string {

@@ -7,8 +7,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// large is an uncompressed batch of 1000 records of 100 bytes.
-func large() []byte {
+// largeBatch returns an uncompressed batch of 1000 records with 100 bytes each.
+func largeBatch() []byte {
 	records := make([]record.Record, 1000)
 	for i := range records {
 		records[i] = record.Record{OffsetDelta: int64(i), Value: []byte(fmt.Sprintf("%0100d", i))}
@@ -16,8 +16,9 @@ func large() []byte {
 	return record.AppendBatch(nil, record.NewBatch(0, 1, 1700000000000), records)
 }
 
-// walk reads everything of a batch.
-func walk(tb testing.TB, it *record.Iterator, data []byte) (size int) {
+// iterateBatch parses and verifies a batch, and returns the total size of its values.
+func iterateBatch(tb testing.TB, it *record.Iterator, data []byte) (size int) {
+	tb.Helper()
 	b, whole, err := record.Parse(data)
 	if err != nil {
 		tb.Fatal(err)
@@ -25,7 +26,9 @@ func walk(tb testing.TB, it *record.Iterator, data []byte) (size int) {
 	if err := record.CheckCRC(whole); err != nil {
 		tb.Fatal(err)
 	}
-	for it.Start(&b, whole); it.Next(); {
+
+	it.Start(&b, whole)
+	for it.Next() {
 		size += len(it.Record().Value)
 	}
 	if it.Err() != nil {
@@ -36,25 +39,30 @@ func walk(tb testing.TB, it *record.Iterator, data []byte) (size int) {
 
 func TestNoAllocations(t *testing.T) {
 	var it record.Iterator
-	data := large()
-	withHeaders := read(t, "v2-none")
-	walk(t, &it, withHeaders)
-	if n := testing.AllocsPerRun(20, func() { walk(t, &it, data); walk(t, &it, withHeaders) }); n != 0 {
-		t.Errorf("%v allocations for two batches", n)
+	data := largeBatch()
+	withHeaders := readKafkaBatch(t, "v2-none")
+	iterateBatch(t, &it, withHeaders)
+
+	allocs := testing.AllocsPerRun(20, func() {
+		iterateBatch(t, &it, data)
+		iterateBatch(t, &it, withHeaders)
+	})
+	if allocs != 0 {
+		t.Errorf("iterating over two batches took %v allocations, want 0", allocs)
 	}
 }
 
 func BenchmarkIterate(b *testing.B) {
 	var it record.Iterator
-	data := large()
+	data := largeBatch()
 	b.SetBytes(int64(len(data)))
 	for b.Loop() {
-		walk(b, &it, data)
+		iterateBatch(b, &it, data)
 	}
 }
 
 func BenchmarkCRC(b *testing.B) {
-	data := large()
+	data := largeBatch()
 	b.SetBytes(int64(len(data)))
 	for b.Loop() {
 		if err := record.CheckCRC(data); err != nil {
@@ -67,23 +75,25 @@ func BenchmarkDecompress(b *testing.B) {
 	for _, codec := range []string{"gzip", "snappy", "lz4", "zstd"} {
 		b.Run(codec, func(b *testing.B) {
 			var it record.Iterator
-			data := read(b, "v2-"+codec)
+			data := readKafkaBatch(b, "v2-"+codec)
 			for b.Loop() {
-				walk(b, &it, data)
+				iterateBatch(b, &it, data)
 			}
 		})
 	}
 }
 
 func BenchmarkAppendBatch(b *testing.B) {
-	header, data, err := record.Parse(large())
+	header, data, err := record.Parse(largeBatch())
 	if err != nil {
 		b.Fatal(err)
 	}
-	records, err := all(&header, data)
+
+	records, err := readAllRecords(&header, data)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	b.SetBytes(int64(len(data)))
 	var dst []byte
 	for b.Loop() {

@@ -12,14 +12,22 @@ import (
 
 const corpusDir = "../../testdata/corpus"
 
-// valid are the scenarios whose files have no deliberate damage.
-var valid = []string{
-	"combined-1node", "dynamic-initial-controllers", "dynamic-standalone", "jbod", "quorum-3c2b", "snapshots", "upgrade", "zk-migration",
+// validScenarios lists the corpus scenarios without deliberate damage.
+var validScenarios = []string{
+	"combined-1node",
+	"dynamic-initial-controllers",
+	"dynamic-standalone",
+	"jbod",
+	"quorum-3c2b",
+	"snapshots",
+	"upgrade",
+	"zk-migration",
 }
 
-// TestCorpusRoundTrip decodes every batch, record and metadata record that real clusters wrote and encodes it again.
+// TestCorpusRoundTrip verifies that decoding and re-encoding reproduces every file that
+// real clusters wrote.
 func TestCorpusRoundTrip(t *testing.T) {
-	files := corpus.Load(t, corpusDir, valid...)
+	files := corpus.Load(t, corpusDir, validScenarios...)
 	var dec metadata.Decoder
 	var it record.Iterator
 	count := 0
@@ -27,6 +35,7 @@ func TestCorpusRoundTrip(t *testing.T) {
 		if !corpus.IsRecords(path) {
 			continue
 		}
+
 		var again []byte
 		for rest := f.Data; len(rest) > 0; {
 			b, data, err := record.Parse(rest)
@@ -36,6 +45,7 @@ func TestCorpusRoundTrip(t *testing.T) {
 			if err := record.CheckCRC(data); err != nil {
 				t.Errorf("%s at %d: %v", path, len(f.Data)-len(rest), err)
 			}
+
 			var records []record.Record
 			it.Start(&b, data)
 			for it.Next() {
@@ -52,24 +62,26 @@ func TestCorpusRoundTrip(t *testing.T) {
 			rest = rest[len(data):]
 		}
 		if !bytes.Equal(again, f.Data) {
-			t.Errorf("%s: encoding what was decoded gives %d other bytes (of %d)", path, len(again), len(f.Data))
+			t.Errorf("%s: the re-encoded file (%d bytes) differs from the original (%d bytes)",
+				path, len(again), len(f.Data))
 		}
 	}
 	if count < 10_000 {
-		t.Errorf("only %d records in the corpus", count)
+		t.Errorf("the corpus has %d records, want at least 10000", count)
 	}
+
 	t.Logf("%d records", count)
 }
 
-// reencode is the value of rec, decoded and encoded.
+// reencode decodes the value of rec and returns its new encoding.
 func reencode(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.Record) []byte {
 	t.Helper()
 	if b.Control() {
 		controlType := rec.ControlType()
-		ok := controlType != record.None
-		if !ok {
-			t.Fatalf("control key %x", rec.Key)
+		if controlType == record.None {
+			t.Fatalf("invalid control record key %x", rec.Key)
 		}
+
 		body, err := dec.DecodeControl(controlType, rec.Value)
 		if err != nil {
 			t.Fatal(err)
@@ -79,12 +91,13 @@ func reencode(t *testing.T, dec *metadata.Decoder, b *record.Batch, rec record.R
 		}
 		return body.Append(nil, metadata.ControlVersion)
 	}
+
 	m, version, err := dec.Decode(rec.Value)
 	if err != nil {
 		t.Fatalf("offset %d: %v", b.Offset(&rec), err)
 	}
 	if u, unknown := m.(*metadata.Unknown); unknown {
-		t.Errorf("offset %d: %v", b.Offset(&rec), u)
+		t.Errorf("offset %d: unknown record %v", b.Offset(&rec), u)
 	}
 	return metadata.AppendFramed(nil, m, version)
 }

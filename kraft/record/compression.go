@@ -1,0 +1,223 @@
+package record
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy"
+	"github.com/klauspost/compress/snappy/xerial"
+	"github.com/klauspost/compress/zstd"
+	"github.com/pierrec/lz4/v4"
+)
+
+// Compression is the codec of a batch, stored in the low three bits of its attributes.
+type Compression uint8
+
+// The codecs of org.apache.kafka.common.record.CompressionType.
+const (
+	Uncompressed Compression = iota
+	Gzip
+	Snappy
+	LZ4
+	Zstd
+)
+
+var compressionNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}
+
+// String returns the name that kafka-dump-log prints, or "unknown".
+func (c Compression) String() string {
+	if c.Known() {
+		return compressionNames[c]
+	}
+	return "unknown"
+}
+
+// Known reports whether Kafka defines the codec.
+func (c Compression) Known() bool { return int(c) < len(compressionNames) }
+
+// DefaultLimit is the default limit for the decompressed size of a batch, in bytes. A
+// metadata batch has at most 8 MiB (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
+const DefaultLimit = 64 << 20
+
+// minZstdMemory is the lowest memory limit that is given to the zstd decoder, in bytes.
+const minZstdMemory = 1 << 20
+
+// errLimit stops a decoder whose output grows past the limit.
+var errLimit = errors.New("limit")
+
+// Decompressor decompresses records into memory that it reuses. The zero value is ready to use.
+type Decompressor struct {
+	Limit int // maximum decompressed size of a batch in bytes; 0 means DefaultLimit
+
+	out  bytes.Buffer
+	in   bytes.Reader
+	gzip gzip.Reader
+	lz4  *lz4.Reader
+	zstd *zstd.Decoder
+}
+
+// Records returns the uncompressed records of the complete batch in data. The result aliases
+// data or is overwritten by the next call.
+func (d *Decompressor) Records(b *Batch, data []byte) ([]byte, error) {
+	if len(data) < HeaderSize {
+		return nil, &CutError{Want: HeaderSize, Have: int64(len(data))}
+	}
+	return d.Decompress(b.Compression(), data[HeaderSize:])
+}
+
+// Decompress decompresses src with the codec c. The result aliases src or is overwritten by
+// the next call.
+func (d *Decompressor) Decompress(c Compression, src []byte) ([]byte, error) {
+	if c == Uncompressed {
+		return src, nil
+	}
+	if !c.Known() {
+		return nil, fmt.Errorf("byte %d: unknown compression codec %d", attributesPos, c)
+	}
+
+	limit := cmp.Or(d.Limit, DefaultLimit)
+	d.out.Reset()
+	err := d.decompress(c, src, limit)
+	switch {
+	case errors.Is(err, errLimit):
+		return nil, fmt.Errorf("byte %d: records decompress to more than %d bytes", HeaderSize, limit)
+	case err != nil:
+		return nil, fmt.Errorf("byte %d: cannot decompress the records: %w", HeaderSize, err)
+	}
+	return d.out.Bytes(), nil
+}
+
+// decompress writes the content of src to d.out. It returns errLimit if that content has more
+// than limit bytes.
+func (d *Decompressor) decompress(c Compression, src []byte, limit int) error {
+	if c == Snappy {
+		return d.decompressSnappy(src, limit)
+	}
+
+	d.in.Reset(src)
+	r, err := d.streamReader(c, limit)
+	if err == nil {
+		_, err = d.out.ReadFrom(io.LimitReader(r, int64(limit)+1))
+	}
+
+	zstdOverLimit := errors.Is(err, zstd.ErrDecoderSizeExceeded) || errors.Is(err, zstd.ErrWindowSizeExceeded)
+	if d.out.Len() > limit || zstdOverLimit {
+		return errLimit
+	}
+	return err
+}
+
+// streamReader returns a reused decoder for gzip, LZ4 or zstd that reads from d.in.
+func (d *Decompressor) streamReader(c Compression, limit int) (io.Reader, error) {
+	switch c {
+	case Gzip:
+		return &d.gzip, d.gzip.Reset(&d.in)
+	case LZ4:
+		if d.lz4 == nil {
+			d.lz4 = lz4.NewReader(nil)
+		}
+		d.lz4.Reset(&d.in)
+		return d.lz4, nil
+	}
+
+	if d.zstd == nil {
+		var err error
+		d.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+			zstd.WithDecoderMaxMemory(uint64(max(limit, minZstdMemory))))
+		if err != nil {
+			return nil, err
+		}
+	}
+	return d.zstd, d.zstd.Reset(&d.in)
+}
+
+// xerialMagic starts the snappy framing of org.xerial.snappy.SnappyOutputStream. It is
+// followed by two int32 versions and by blocks, each prefixed with its size as an int32.
+var xerialMagic = []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0}
+
+// Sizes in the xerial framing, in bytes.
+const (
+	xerialHeaderSize = 16
+	xerialLengthSize = 4
+)
+
+// decompressSnappy decompresses either xerial frames or a single unframed block.
+func (d *Decompressor) decompressSnappy(src []byte, limit int) error {
+	if !bytes.HasPrefix(src, xerialMagic) {
+		return d.decompressSnappyBlock(src, limit)
+	}
+	if len(src) < xerialHeaderSize {
+		return io.ErrUnexpectedEOF
+	}
+
+	for src = src[xerialHeaderSize:]; len(src) > 0; {
+		if len(src) < xerialLengthSize {
+			return io.ErrUnexpectedEOF
+		}
+		size := binary.BigEndian.Uint32(src)
+		src = src[xerialLengthSize:]
+		if uint64(size) > uint64(len(src)) {
+			return io.ErrUnexpectedEOF
+		}
+		if err := d.decompressSnappyBlock(src[:size], limit); err != nil {
+			return err
+		}
+		src = src[size:]
+	}
+	return nil
+}
+
+// decompressSnappyBlock appends the content of a block to d.out.
+func (d *Decompressor) decompressSnappyBlock(block []byte, limit int) error {
+	n, err := s2.DecodedLen(block)
+	switch {
+	case err != nil:
+		return err
+	case d.out.Len()+n > limit:
+		return errLimit
+	case n > 64*len(block)+64:
+		// Snappy encodes at most 64 bytes in 3. Reject a false size before allocating memory.
+		return s2.ErrCorrupt
+	}
+
+	d.out.Grow(n)
+	out, err := snappy.Decode(d.out.AvailableBuffer()[:n], block)
+	d.out.Write(out)
+	return err
+}
+
+// compress compresses src with c, which must be a known codec other than Uncompressed.
+func compress(c Compression, src []byte) []byte {
+	if c == Snappy {
+		return xerial.Encode(nil, src)
+	}
+
+	out := new(bytes.Buffer)
+	var w io.WriteCloser
+	var err error
+	switch c {
+	case Gzip:
+		w = gzip.NewWriter(out)
+	case LZ4:
+		z := lz4.NewWriter(out)
+		err = z.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false))
+		w = z
+	default:
+		w, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1))
+	}
+
+	if err == nil {
+		_, err = w.Write(src)
+		err = errors.Join(err, w.Close())
+	}
+	if err != nil {
+		panic("record: compressing into memory failed: " + err.Error())
+	}
+	return out.Bytes()
+}
