@@ -13,13 +13,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestValidCorpus reads every file of records that real clusters wrote: all bytes belong to batches, nothing is damaged.
+// TestValidCorpus verifies that the files written by real clusters consist entirely of
+// valid batches.
 func TestValidCorpus(t *testing.T) {
-	files := corpus.Load(t, corpusDir, valid...)
+	files := corpus.Load(t, corpusDir, validScenarios...)
 	count := 0
 	for _, path := range recordFiles(files) {
 		var again []byte
-		for b, err := range open(t, files, path).Batches(0) {
+		for b, err := range openFile(t, files, path).Batches(0) {
 			if err != nil {
 				t.Errorf("%s: %v", path, err)
 			}
@@ -31,38 +32,42 @@ func TestValidCorpus(t *testing.T) {
 		}
 	}
 	if count < 1000 {
-		t.Errorf("only %d batches", count)
+		t.Errorf("the corpus has %d batches, want at least 1000", count)
 	}
 }
 
-// TestDamagedCorpus compares what is found in every damaged file with what people have read and found right.
+// TestDamagedCorpus compares the damage found in the corpus with a reviewed golden file.
 func TestDamagedCorpus(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "damage")
 	var out strings.Builder
 	for _, path := range recordFiles(files) {
 		fmt.Fprintf(&out, "# %s\n", path)
 		read := 0
-		for b, err := range open(t, files, path).Batches(0) {
+		for b, err := range openFile(t, files, path).Batches(0) {
 			if err != nil {
-				fmt.Fprintln(&out, line(t, b, err))
+				fmt.Fprintln(&out, describeEntry(t, b, err))
 			}
 			if b.Data != nil {
 				read++
 			}
 		}
+
 		fmt.Fprintf(&out, "%d batches\n", read)
 	}
-	golden(t, "testdata/damage.golden", out.String())
+
+	checkGolden(t, "testdata/damage.golden", out.String())
 }
 
-// TestTail distinguishes an unfinished batch at the end of an active segment from damage.
+// TestTail verifies that an unfinished batch is marked as Tail only in an active segment.
 func TestTail(t *testing.T) {
-	whole := batches(3, 2)
+	whole := encodeBatches(3, 2)
 	for name, tail := range map[string][]byte{
-		"half a batch": batch(6, 1, 4)[:70], "half a header": batch(6, 1, 4)[:20], "zeros": make([]byte, 4096),
+		"half a batch":  encodeBatch(6, 1, 4)[:70],
+		"half a header": encodeBatch(6, 1, 4)[:20],
+		"zeros":         make([]byte, 4096),
 	} {
 		for _, active := range []bool{true, false} {
-			f := segment(t, slices.Concat(whole, tail))
+			f := openSegment(t, slices.Concat(whole, tail))
 			f.Active = active
 			var found []*metalog.Damage
 			for _, err := range f.Batches(0) {
@@ -70,62 +75,69 @@ func TestTail(t *testing.T) {
 					found = append(found, err.(*metalog.Damage)) //nolint:errorlint // yielded bare
 				}
 			}
-			if len(found) != 1 || found[0].Tail != active || found[0].Position != int64(len(whole)) || found[0].FirstOffset != 6 {
-				t.Errorf("%s, active %t: %+v", name, active, found)
+			if len(found) != 1 {
+				t.Fatalf("%s, active %t: damage = %v, want one region", name, active, found)
+			}
+			if d := found[0]; d.Tail != active || d.Position != int64(len(whole)) || d.FirstOffset != 6 {
+				t.Errorf("%s: damage = %#v, want Tail %t at byte %d and offset 6", name, d, active, len(whole))
 			}
 		}
 	}
 }
 
-// TestSegmentStart expects a segment to begin at the offset of its name.
+// TestSegmentStart verifies that a segment must start at the offset in its name.
 func TestSegmentStart(t *testing.T) {
-	f := open(t, fstest.MapFS{"00000000000000000005.log": {Data: batch(7, 1, 1)}}, "00000000000000000005.log")
-	if got := walk(t, f); len(got) != 2 || !strings.Contains(got[0], "gap 5 to 6") {
-		t.Errorf("got %q", got)
+	f := openFile(t, fstest.MapFS{"00000000000000000005.log": {Data: encodeBatch(7, 1, 1)}}, "00000000000000000005.log")
+	if got := describeFile(t, f); len(got) != 2 || !strings.Contains(got[0], "gap 5 to 6") {
+		t.Errorf("entries = %q, want a gap from 5 to 6 and one batch", got)
 	}
 }
 
-// TestResyncAnywhere destroys a batch in every way at every byte; what follows is always read.
+// TestResyncAnywhere corrupts each byte of a batch in turn and verifies that the later
+// batches are still read.
 func TestResyncAnywhere(t *testing.T) {
-	data := batches(6, 3)
+	data := encodeBatches(6, 3)
 	size := len(data) / 6
 	for at := range size {
 		for _, flip := range []byte{1, 0x80, 0xff} {
 			broken := bytes.Clone(data)
 			broken[2*size+at] ^= flip
-			lines := walk(t, segment(t, broken))
-			if !strings.Contains(strings.Join(lines, "\n"), "!") && !damaged(lines) {
+			lines := describeFile(t, openSegment(t, broken))
+			if !strings.Contains(strings.Join(lines, "\n"), "!") && !hasDamage(lines) {
 				t.Errorf("byte %d ^ %x: no damage found", at, flip)
 			}
 			last := lines[len(lines)-1]
 			if !strings.HasPrefix(last, fmt.Sprintf("%d+%d batch 15 to 17", 5*size, size)) {
-				t.Errorf("byte %d ^ %x: the last line is %q", at, flip, last)
+				t.Errorf("byte %d ^ %x: last entry = %q, want batch 15 to 17", at, flip, last)
 			}
 		}
 	}
 }
 
-func damaged(lines []string) bool {
+func hasDamage(lines []string) bool {
 	return slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, " tail=") })
 }
 
-// TestHostile reads bytes made to cause much work: every byte begins a header that is possible, none a batch.
-func TestHostile(t *testing.T) {
+// TestHostileHeaders verifies that the scan gets past a region full of plausible headers,
+// each of which invites an expensive CRC check.
+func TestHostileHeaders(t *testing.T) {
 	data := bytes.Repeat([]byte{0, 0, 2, 0}, 1<<19)
 	for i := 0; i+100 < len(data); i += 61 {
 		copy(data[i:], []byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0x1f, 0, 0, 0, 0, 0, 1, 2})
 	}
-	lines := walk(t, segment(t, slices.Concat(data, batches(2, 2))))
+
+	lines := describeFile(t, openSegment(t, slices.Concat(data, encodeBatches(2, 2))))
 	if last := lines[len(lines)-1]; !strings.Contains(last, "batch 2 to 3") {
-		t.Errorf("the last line is %q", last)
+		t.Errorf("last entry = %q, want batch 2 to 3", last)
 	}
 }
 
-// TestChunks cuts damaged files into chunks of different sizes: what is in them is the same as in one iteration.
+// TestChunks verifies that the chunk reader and the iterator agree on randomly damaged
+// files, for several chunk sizes.
 func TestChunks(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for round := range 300 {
-		data := batches(40, 1+rnd.IntN(6))
+		data := encodeBatches(40, 1+rnd.IntN(6))
 		for range rnd.IntN(6) {
 			at := rnd.IntN(len(data))
 			switch rnd.IntN(4) {
@@ -142,18 +154,21 @@ func TestChunks(t *testing.T) {
 				data = []byte{0}
 			}
 		}
-		want := walk(t, segment(t, data))
+
+		want := describeFile(t, openSegment(t, data))
 		for _, size := range []int64{61, 200, 1000, 5000} {
-			if got := chunked(t, segment(t, data), size); !slices.Equal(got, want) {
-				t.Fatalf("round %d, chunks of %d bytes:\n%s\nwant:\n%s", round, size, strings.Join(got, "\n"), strings.Join(want, "\n"))
+			if got := describeChunks(t, openSegment(t, data), size); !slices.Equal(got, want) {
+				t.Fatalf("round %d, chunks of %d bytes:\n%s\nwant:\n%s",
+					round, size, strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
 		}
 	}
 }
 
-func chunked(t *testing.T, f *metalog.File, size int64) []string {
+// describeChunks is like describeFile, but reads f in chunks of about size bytes.
+func describeChunks(t *testing.T, f *metalog.File, size int64) []string {
 	t.Helper()
-	chunks := chunksOf(t, f, size)
+	chunks := newChunkReader(t, f, size)
 	var lines []string
 	for {
 		c, err := chunks.Next()
@@ -163,12 +178,13 @@ func chunked(t *testing.T, f *metalog.File, size int64) []string {
 		if c == nil {
 			return lines
 		}
+
 		err = c.Entries(func(e *metalog.Entry) bool {
 			var err error
 			if e.Damage != nil {
 				err = e.Damage
 			}
-			lines = append(lines, line(t, e.Batch, err))
+			lines = append(lines, describeEntry(t, e.Batch, err))
 			return true
 		})
 		if err != nil {

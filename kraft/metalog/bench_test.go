@@ -13,13 +13,15 @@ import (
 
 const benchSize = 64 << 20
 
-// bigLog writes a log of the given size and opens its one segment.
-func bigLog(tb testing.TB, size int64) *metalog.File {
+// openLargeSegment generates and opens a segment of the given size in bytes.
+func openLargeSegment(tb testing.TB, size int64) *metalog.File {
 	tb.Helper()
 	dir := tb.TempDir()
-	if err := simulate.Write(filepath.Join(dir, segmentName), simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}); err != nil {
+	opts := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}
+	if err := simulate.Write(filepath.Join(dir, segmentName), opts); err != nil {
 		tb.Fatal(err)
 	}
+
 	f, err := metalog.OpenFile(os.DirFS(dir), segmentName, segmentName)
 	if err != nil {
 		tb.Fatal(err)
@@ -28,9 +30,9 @@ func bigLog(tb testing.TB, size int64) *metalog.File {
 	return f
 }
 
-// BenchmarkReadAt is the least that reading costs.
+// BenchmarkReadAt measures raw reads, the lower bound for a scan.
 func BenchmarkReadAt(b *testing.B) {
-	f := bigLog(b, benchSize)
+	f := openLargeSegment(b, benchSize)
 	buf := make([]byte, 1<<20)
 	b.SetBytes(benchSize)
 	for b.Loop() {
@@ -42,7 +44,7 @@ func BenchmarkReadAt(b *testing.B) {
 	}
 }
 
-// BenchmarkCRC is the least that checking costs, by the size of batches.
+// BenchmarkCRC measures the checksum for several batch sizes.
 func BenchmarkCRC(b *testing.B) {
 	for _, size := range []int{100, 300, 4096, 1 << 20} {
 		data := make([]byte, size)
@@ -55,22 +57,23 @@ func BenchmarkCRC(b *testing.B) {
 	}
 }
 
-// BenchmarkChunks reads and cuts a file into batches; with "entries" it also parses their headers and checks CRCs.
+// BenchmarkChunks measures splitting a file into chunks. With entries=true, it also parses
+// headers and verifies CRCs.
 func BenchmarkChunks(b *testing.B) {
-	f := bigLog(b, benchSize)
+	f := openLargeSegment(b, benchSize)
 	for _, entries := range []bool{false, true} {
 		b.Run(fmt.Sprintf("entries=%t", entries), func(b *testing.B) {
 			b.SetBytes(benchSize)
 			b.ReportAllocs()
 			for b.Loop() {
-				chunks := chunksOf(b, f, 1<<20)
+				chunks := newChunkReader(b, f, 1<<20)
 				walkChunks(b, chunks, entries)
 			}
 		})
 	}
 }
 
-// walker looks at the entries of chunks, or only takes them.
+// walker is a Worker that visits the entries of each chunk if entries is set.
 type walker struct{ entries bool }
 
 func (w walker) Work(c *metalog.Chunk) error {
@@ -84,14 +87,14 @@ func (walker) Deliver() (bool, error) { return true, nil }
 
 func walkChunks(b *testing.B, chunks *metalog.ChunkReader, entries bool) {
 	b.Helper()
-	if err := metalog.Work([]walker{{entries}}, chunks.Next); err != nil {
+	if err := metalog.Work([]walker{{entries: entries}}, chunks.Next); err != nil {
 		b.Fatal(err)
 	}
 }
 
-// BenchmarkBatches is the plain iterator.
+// BenchmarkBatches measures the sequential batch iterator.
 func BenchmarkBatches(b *testing.B) {
-	f := bigLog(b, benchSize)
+	f := openLargeSegment(b, benchSize)
 	b.SetBytes(benchSize)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -105,7 +108,7 @@ func BenchmarkBatches(b *testing.B) {
 
 // BenchmarkRecords decodes every record.
 func BenchmarkRecords(b *testing.B) {
-	f := bigLog(b, benchSize)
+	f := openLargeSegment(b, benchSize)
 	b.SetBytes(benchSize)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -119,7 +122,7 @@ func BenchmarkRecords(b *testing.B) {
 
 // BenchmarkSeek finds an offset without an index.
 func BenchmarkSeek(b *testing.B) {
-	f := bigLog(b, benchSize)
+	f := openLargeSegment(b, benchSize)
 	for b.Loop() {
 		if _, err := f.SeekOffset(700_000); err != nil {
 			b.Fatal(err)
@@ -127,9 +130,10 @@ func BenchmarkSeek(b *testing.B) {
 	}
 }
 
-// TestIteratorAllocations allocates when it begins, not for every record: of those there are 130 thousand.
+// TestIteratorAllocations verifies that the number of allocations does not grow with the
+// number of records, which is about 130,000 here.
 func TestIteratorAllocations(t *testing.T) {
-	f := bigLog(t, 8<<20)
+	f := openLargeSegment(t, 8<<20)
 	allocs := testing.AllocsPerRun(3, func() {
 		for _, err := range f.Records(0) {
 			if err != nil {
@@ -138,6 +142,6 @@ func TestIteratorAllocations(t *testing.T) {
 		}
 	})
 	if allocs > 300 {
-		t.Errorf("%.0f allocations", allocs)
+		t.Errorf("reading 8 MiB of records took %.0f allocations, want at most 300", allocs)
 	}
 }

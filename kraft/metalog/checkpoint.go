@@ -92,7 +92,8 @@ func parseCheckpoint(data []byte, layout string, add func(fields []string, numbe
 		number, numberErr := strconv.ParseInt(fields[fieldCount-2], 10, 32)
 		offset, offsetErr := strconv.ParseInt(fields[fieldCount-1], 10, 64)
 		if numberErr != nil || offsetErr != nil {
-			return fmt.Errorf("line %d: %w in entry %.40q (expected %s)", lineNumber, ErrCheckpointNumber, entry, layout)
+			return fmt.Errorf("line %d: %w in entry %.40q (expected %s)",
+				lineNumber, ErrCheckpointNumber, entry, layout)
 		}
 		add(fields, int32(number), offset)
 	}

@@ -9,28 +9,34 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// vanishing lists a directory that is gone when it is looked into, as a topic's that a running node removes.
-type vanishing struct {
+// failingDirFS returns err when the directory dir is listed.
+type failingDirFS struct {
 	fstest.MapFS
-	name string
+	dir string
+	err error
 }
 
-func (v vanishing) ReadDir(name string) ([]fs.DirEntry, error) {
-	if name == v.name {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+func (f failingDirFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	if name == f.dir {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: f.err}
 	}
-	return v.MapFS.ReadDir(name)
+	return f.MapFS.ReadDir(name)
 }
 
-func TestFindBesideLiveNode(t *testing.T) {
+// TestFindWithDeletedDirectory verifies that Find tolerates a partition directory that a
+// running node deletes during the search, but not a missing root.
+func TestFindWithDeletedDirectory(t *testing.T) {
 	files := fstest.MapFS{
-		"node1/__cluster_metadata-0/00000000000000000000.log": {}, "node1/orders-0/00000000000000000000.log": {},
+		"node1/__cluster_metadata-0/00000000000000000000.log": {},
+		"node1/orders-0/00000000000000000000.log":             {},
 	}
-	dirs, err := metalog.Find(vanishing{files, "node1/orders-0"}, ".", "backup")
-	if err != nil || !slices.Equal(paths(dirs), []string{"backup/node1"}) {
-		t.Errorf("%v, %v", dirs, err)
+
+	dirs, err := metalog.Find(failingDirFS{MapFS: files, dir: "node1/orders-0", err: fs.ErrNotExist}, ".", "backup")
+	if want := []string{"backup/node1"}; err != nil || !slices.Equal(paths(dirs), want) {
+		t.Errorf("Find with a deleted partition = %q, %v; want %q", paths(dirs), err, want)
 	}
-	if _, err := metalog.Find(vanishing{files, "."}, ".", "."); err == nil {
-		t.Error("a directory that is not there at all")
+
+	if _, err := metalog.Find(failingDirFS{MapFS: files, dir: ".", err: fs.ErrNotExist}, ".", "."); err == nil {
+		t.Error("Find with a missing root succeeded, want an error")
 	}
 }

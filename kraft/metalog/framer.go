@@ -1,175 +1,288 @@
 package metalog
 
+// This file finds the boundaries of the batches in a file that may be corrupt.
+
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
-	"io"
-	"slices"
+	"fmt"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// maxBatch bounds the size of a batch that is believed, in bytes, and so the memory reading takes. Kafka's own batches
-// are of 8 MiB at most (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
-const maxBatch = 32 << 20
+// maxBatchSize is the largest batch size in bytes that is considered plausible. It bounds
+// the memory used for reading. Kafka's own batches have at most 8 MiB
+// (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
+const maxBatchSize = 32 << 20
 
-// frame is a piece of a file: a batch, or a region that is none.
-type frame struct {
-	pos, size int64
-	place             // that of a batch
-	damage    *Damage // set for a region that is no batch, and for a batch whose magic or base offset is wrong
-	batch     bool    // the region is a batch
-	checked   bool    // the CRC was found right
-	at        int     // where the batch is in the data of its [Chunk]
-}
-
-// framer cuts a file into batches. It looks at headers only, and at CRCs where a header is in doubt, so that the cut is
-// the same however much of the rest is looked at.
-//
-// A batch is believed when its own header is possible and the one that follows goes on from its offsets, or its CRC fits. Else the next
-// batch that is wholly right is searched for, within it too, and all before that is one damaged region. Only when there is none within it,
-// and another header follows, is it a batch whose CRC is wrong.
-type framer struct {
-	window
-	allowance int64 // how many bytes may be read again to check CRCs in broken regions
-	head      [record.HeaderSize]byte
-}
-
-// Work on broken regions is bounded: it may look at every byte so many times, and at so many bytes on top.
+// Byte positions of fields in a batch header. Package record documents the layout.
 const (
-	allowanceStart = 64 << 20
-	allowancePerB  = 16
+	lengthPos          = 8
+	epochPos           = 12
+	magicPos           = 16
+	lastOffsetDeltaPos = 23
 )
 
-// earn adds to the allowance for size bytes that were passed.
-func (f *framer) earn(size int64) { f.allowance = min(allowanceStart, f.allowance+allowancePerB*size) }
+// definedAttributes is the mask of the batch attributes that Kafka defines.
+const definedAttributes = 0x7f
 
-// crcFits reports whether the batch at pos is whole and has the CRC it should have; false when the allowance is used up.
-func (f *framer) crcFits(pos, size int64) bool {
-	if pos+size > f.end || size > f.allowance {
-		return false
-	}
-	f.allowance -= size
-	data := f.view(pos, size)
-	return int64(len(data)) >= size && record.CheckCRC(data[:size]) == nil
+// A hostile file can have a plausible header at every position. To keep the scan linear,
+// CRC checks draw on a budget that is refilled as the scan advances.
+const (
+	maxCRCBudget     = 64 << 20 // initial and maximum budget in bytes
+	crcBudgetPerByte = 16       // refill for each byte that was scanned
+)
+
+// extent holds the offsets and the leader epoch of a batch.
+type extent struct {
+	baseOffset int64
+	lastOffset int64
+	epoch      int32
 }
 
-// frame returns what is at pos.
-func (f *framer) frame(pos int64) frame {
-	head := f.view(pos, record.HeaderSize)
-	size := possible(head)
-	if size == 0 || pos+size > f.end {
-		return f.broken(pos)
+// parseExtent returns the extent from a complete batch header.
+func parseExtent(header []byte) extent {
+	_ = header[record.HeaderSize-1] // Eliminate the later bounds checks.
+	baseOffset := int64(binary.BigEndian.Uint64(header))
+	return extent{
+		baseOffset: baseOffset,
+		lastOffset: baseOffset + int64(int32(binary.BigEndian.Uint32(header[lastOffsetDeltaPos:]))),
+		epoch:      int32(binary.BigEndian.Uint32(header[epochPos:])),
 	}
-	fr := frame{pos: pos, size: size, place: placeOf(head), batch: true}
-	follows, continued := f.follows(pos+size, fr.last+1)
-	if continued {
-		return fr
-	}
-	// Its length may lead past other batches.
-	if fr.checked = f.crcFits(pos, size); fr.checked || follows && f.resync(pos+1, pos+size) == pos+size {
-		return fr
-	}
-	return f.broken(pos)
 }
 
-// possible returns the size of the batch whose header head begins with, or 0 when there is no such header.
-func possible(head []byte) int64 {
-	if len(head) < record.HeaderSize || head[16] != record.Magic {
+// plausibleSize returns the size of the batch that starts with header, or 0 if the header
+// is incomplete or has an invalid magic byte or length.
+func plausibleSize(header []byte) int64 {
+	if len(header) < record.HeaderSize || header[magicPos] != record.Magic {
 		return 0
 	}
-	return claimedSize(head)
+	return claimedSize(header)
 }
 
-// claimedSize returns the size by the length field, or 0 when it is impossible.
-func claimedSize(head []byte) int64 {
-	size := record.LogOverhead + int64(int32(binary.BigEndian.Uint32(head[8:])))
-	if size < record.HeaderSize || size > maxBatch {
+// claimedSize returns the batch size according to the length field, or 0 if it is invalid.
+func claimedSize(header []byte) int64 {
+	size := record.LogOverhead + int64(int32(binary.BigEndian.Uint32(header[lengthPos:])))
+	if size < record.HeaderSize || size > maxBatchSize {
 		return 0
 	}
 	return size
 }
 
-// follows reports whether the file ends at pos or the header of a whole batch is there, and whether that goes on from offset next.
-func (f *framer) follows(pos, next int64) (follows, continued bool) {
+// frame is a region of a file that holds either one batch or unreadable bytes.
+type frame struct {
+	pos, size   int64
+	extent              // valid only if isBatch is set
+	damage      *Damage // set if the region is not a batch, or its magic or base offset is wrong
+	isBatch     bool
+	crcVerified bool
+	chunkPos    int // position of the batch in the data of its [Chunk]
+}
+
+// framer splits a file into frames. It reads only headers, and checks a CRC only if a
+// header is in doubt, so the frames do not depend on how much the caller decodes.
+type framer struct {
+	window
+	crcBudget int64 // number of bytes that CRC checks may still read
+	headerBuf [record.HeaderSize]byte
+}
+
+// refillBudget credits the CRC budget for size bytes that were scanned.
+func (f *framer) refillBudget(size int64) {
+	f.crcBudget = min(maxCRCBudget, f.crcBudget+crcBudgetPerByte*size)
+}
+
+// hasValidCRC reports whether the batch at pos is complete and has a valid CRC. It returns
+// false if the budget is exhausted.
+func (f *framer) hasValidCRC(pos, size int64) bool {
+	if pos+size > f.end || size > f.crcBudget {
+		return false
+	}
+	f.crcBudget -= size
+	data := f.view(pos, size)
+	return int64(len(data)) >= size && record.CheckCRC(data[:size]) == nil
+}
+
+// frameAt returns the frame that starts at pos.
+func (f *framer) frameAt(pos int64) frame {
+	header := f.view(pos, record.HeaderSize)
+	size := plausibleSize(header)
+	end := pos + size
+	if size == 0 || end > f.end {
+		return f.damagedFrameAt(pos)
+	}
+
+	// In the common case, the next header confirms the length.
+	fr := frame{pos: pos, size: size, extent: parseExtent(header), isBatch: true}
+	isBoundary, continues := f.checkBoundary(end, fr.lastOffset+1)
+	if continues {
+		return fr
+	}
+
+	fr.crcVerified = f.hasValidCRC(pos, size)
+	if fr.crcVerified {
+		return fr
+	}
+
+	// A corrupt length can span other batches. Only if there are none is the region a
+	// single batch with a wrong CRC.
+	if isBoundary && f.resync(pos+1, end) == end {
+		return fr
+	}
+	return f.damagedFrameAt(pos)
+}
+
+// checkBoundary reports whether pos is the end of the file or the start of a complete
+// batch, and whether such a batch continues the log at nextOffset.
+func (f *framer) checkBoundary(pos, nextOffset int64) (isBoundary, continues bool) {
 	if pos == f.end {
 		return true, false
 	}
-	head := f.peek(pos)
-	size := possible(head)
-	follows = size > 0 && pos+size <= f.end
-	return follows, follows && placeOf(head).base == next
+	header := f.peekHeader(pos)
+	size := plausibleSize(header)
+	isBoundary = size > 0 && pos+size <= f.end
+	return isBoundary, isBoundary && parseExtent(header).baseOffset == nextOffset
 }
 
-// peek returns the header at pos. It keeps what the window shows.
-func (f *framer) peek(pos int64) []byte {
-	if f.shows(pos, record.HeaderSize) {
-		return f.buf[pos-f.at:]
+// peekHeader returns the header at pos without moving the window.
+func (f *framer) peekHeader(pos int64) []byte {
+	if f.isBuffered(pos, record.HeaderSize) {
+		return f.buf[pos-f.bufPos:]
 	}
-	return f.read(f.head[:max(0, min(record.HeaderSize, f.end-pos))], pos)
+	return f.read(f.headerBuf[:max(0, min(record.HeaderSize, f.end-pos))], pos)
 }
 
-// chunk is how much is read at a time, in bytes. Larger reads are not faster.
-const chunk = 1 << 20
+// damagedFrameAt returns the frame at pos, where no valid header was found. The frame
+// extends to the next valid batch or to the end of the file.
+func (f *framer) damagedFrameAt(pos int64) frame {
+	header := f.view(pos, record.HeaderSize)
+	header = bytes.Clone(header[:min(len(header), record.HeaderSize)]) // The window moves below.
+	d := &Damage{File: f.file.Path, Position: pos, FirstOffset: -1, LastOffset: -1}
 
-// window is a reused piece of memory that shows parts of a file. The first error sticks: nothing is read after it, so that who asks for bytes
-// need not ask for errors until it has a result.
-type window struct {
-	file *File
-	end  int64 // where reading stops: the size of the file when it was last looked at
-	size int64 // how much is read at a time
-	err  error
-
-	buf []byte
-	at  int64 // position of buf[0] in the file
-}
-
-// read fills buf with the bytes from pos on, and returns those that are there.
-func (w *window) read(buf []byte, pos int64) []byte {
-	if w.err != nil {
-		return buf[:0]
+	// The CRC does not cover the magic byte, so the rest of the batch may be intact.
+	if len(header) == record.HeaderSize && header[magicPos] != record.Magic {
+		size := claimedSize(header)
+		if size > 0 && f.hasValidCRC(pos, size) {
+			magic := int8(header[magicPos])
+			ext := parseExtent(header)
+			d.Kind = BadMagic
+			d.Length = size
+			d.FirstOffset = ext.baseOffset
+			d.LastOffset = ext.lastOffset
+			d.Whole = true
+			d.newerMagic = magic > record.Magic
+			d.Err = fmt.Errorf("invalid magic byte %d (expected 2); the rest of the batch is intact", magic)
+			return frame{pos: pos, size: size, extent: ext, damage: d, isBatch: true, crcVerified: true}
+		}
 	}
-	n, err := w.file.ReadAt(buf, pos)
-	if !errors.Is(err, io.EOF) {
-		w.err = err
+
+	zeros := f.countZeros(pos)
+	if pos+zeros == f.end && zeros >= record.LogOverhead {
+		d.Kind = ZeroTail
+		d.Length = zeros
+		d.Err = fmt.Errorf("the file ends with %d zero bytes, left by preallocation or a crash", zeros)
+	} else {
+		nextValid := f.resync(pos+1, f.end)
+		d.Length = nextValid - pos
+		d.Kind, d.Err = f.diagnose(header, pos, nextValid)
 	}
-	return buf[:n]
+	return frame{pos: pos, size: d.Length, damage: d}
 }
 
-// view returns the bytes from pos on, n of them at least unless the file ends before. They are valid until the next call.
-func (w *window) view(pos, n int64) []byte {
-	n = min(n, w.end-pos)
-	if n <= 0 {
+// countZeros returns the number of consecutive zero bytes at pos.
+func (f *framer) countZeros(pos int64) int64 {
+	var count int64
+	for {
+		n := leadingZeros(f.view(pos+count, 1))
+		if n == 0 {
+			return count
+		}
+		count += int64(n)
+	}
+}
+
+// leadingZeros returns the number of zero bytes at the start of b.
+func leadingZeros(b []byte) int {
+	n := 0
+	for len(b)-n >= 8 && binary.LittleEndian.Uint64(b[n:]) == 0 {
+		n += 8
+	}
+	for n < len(b) && b[n] == 0 {
+		n++
+	}
+	return n
+}
+
+// resync returns the position of the first valid batch that starts in [pos, limit), or
+// limit if there is none.
+func (f *framer) resync(pos, limit int64) int64 {
+	for ; pos < limit; pos++ {
+		data := f.view(pos, record.HeaderSize)
+		if len(data) < record.HeaderSize {
+			break
+		}
+
+		// Skip to the next candidate with the right magic byte, or to the last position
+		// whose magic byte is in the window.
+		skip := bytes.IndexByte(data[magicPos:], record.Magic)
+		if skip < 0 {
+			skip = len(data) - magicPos - 1
+		}
+		f.refillBudget(int64(skip + 1))
+		pos += int64(skip)
+
+		if pos < limit && f.validBatchAt(pos) != nil {
+			return pos
+		}
+	}
+	return limit
+}
+
+// validBatchAt returns the extent of the batch at pos, or nil if its header is implausible
+// or its CRC is wrong.
+func (f *framer) validBatchAt(pos int64) *extent {
+	header := f.view(pos, record.HeaderSize)
+	size := plausibleSize(header)
+	if size == 0 {
 		return nil
 	}
-	if w.shows(pos, n) {
-		return w.buf[pos-w.at:]
+
+	b, _ := record.ParseHeader(header) // A plausible header is complete.
+	validOffsets := b.BaseOffset >= 0 && b.LastOffsetDelta >= 0
+	validCount := b.Count >= 0 && int64(b.Count) <= size
+	validAttributes := b.Attributes&^definedAttributes == 0
+	if !validOffsets || !validCount || !validAttributes || !f.hasValidCRC(pos, size) {
+		return nil
 	}
-	want := int(min(max(n, w.size), w.end-pos))
-	if cap(w.buf) < want {
-		room := want
-		if want > chunk { // the batches of a snapshot differ a little in size
-			room = (want + chunk - 1) / chunk * chunk
-		}
-		w.buf = make([]byte, room)
-	}
-	if w.buf, w.at = w.read(w.buf[:want], pos), pos; len(w.buf) < want {
-		// The file became shorter since its size was asked: a node truncates its log when it follows a new leader.
-		w.end = pos + int64(len(w.buf))
-	}
-	return w.buf
+	return &extent{baseOffset: b.BaseOffset, lastOffset: b.LastOffset(), epoch: b.LeaderEpoch}
 }
 
-func (w *window) shows(pos, n int64) bool {
-	from := pos - w.at
-	return from >= 0 && from+n <= int64(len(w.buf))
-}
-
-// appendTo appends the n bytes from pos on. What the window does not show is read straight into dst, as a batch of a snapshot has megabytes.
-func (w *window) appendTo(dst []byte, pos, n int64) []byte {
-	if w.shows(pos, n) {
-		return append(dst, w.buf[pos-w.at:][:n]...)
+// diagnose classifies the damaged region [pos, nextValid), which starts with header.
+func (f *framer) diagnose(header []byte, pos, nextValid int64) (DamageKind, error) {
+	if len(header) < record.HeaderSize {
+		return Truncated, fmt.Errorf("the last batch header is incomplete (%d of %d bytes)",
+			len(header), record.HeaderSize)
 	}
-	dst = slices.Grow(dst, int(n))
-	return dst[:len(dst)+len(w.read(dst[len(dst):][:n], pos))]
+
+	const minLength = record.HeaderSize - record.LogOverhead
+	length := int64(int32(binary.BigEndian.Uint32(header[lengthPos:])))
+	size := record.LogOverhead + length
+	switch {
+	case length < minLength:
+		return BadLength, fmt.Errorf("batch length %d is below the minimum of %d bytes", length, minLength)
+	case header[magicPos] != record.Magic:
+		return BadMagic, fmt.Errorf("invalid magic byte %d (expected 2)", int8(header[magicPos]))
+	case pos+size > f.end && nextValid == f.end:
+		return Truncated, fmt.Errorf("the last batch is incomplete (%d of %d bytes)", f.end-pos, size)
+	case pos+size > f.end:
+		return BadLength, fmt.Errorf(
+			"batch length %d extends past the end of the file, but a valid batch starts at byte %d", length, nextValid)
+	case pos+size > nextValid:
+		return BadLength, fmt.Errorf(
+			"batch length %d overlaps the next valid batch, which starts at byte %d", length, nextValid)
+	case length > maxBatchSize:
+		return BadLength, fmt.Errorf("batch length %d exceeds the maximum of %d bytes", length, maxBatchSize)
+	}
+	return BadCRC, errors.New("the batch has a CRC mismatch and is not followed by a valid batch header")
 }

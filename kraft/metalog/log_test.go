@@ -35,24 +35,26 @@ func TestFind(t *testing.T) {
 	} {
 		got, err := metalog.Find(files, dir, dir)
 		if err != nil || !slices.Equal(paths(got), want) {
-			t.Errorf("%s: %v, %v", dir, paths(got), err)
+			t.Errorf("Find(%q) = %q, %v; want %q", dir, paths(got), err, want)
 		}
 	}
 	if all, err := metalog.Find(files, ".", "."); err != nil || len(all) < 2 {
-		t.Errorf("%v, %v", all, err)
+		t.Errorf("Find in the root = %v, %v; want at least 2 directories", all, err)
 	}
 	if _, err := metalog.Find(files, "missing", "missing"); err == nil {
-		t.Error("a directory that does not exist has logs")
+		t.Error("Find in a missing directory succeeded, want an error")
 	}
 }
 
-// TestStitched reads several segments and a snapshot as one stream.
-func TestStitched(t *testing.T) {
+// TestLogBatchesSpansSegments verifies that Log.Batches reads consecutive segments as one
+// stream from any offset.
+func TestLogBatchesSpansSegments(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
 	if len(log.Segments) < 2 || len(log.Snapshots) < 2 || log.Bootstrap.Kind != metalog.Bootstrap {
-		t.Fatalf("%+v", log)
+		t.Fatalf("log = %+v, want several segments, several snapshots and a bootstrap snapshot", log)
 	}
+
 	for _, from := range []int64{0, 1295, 1296, 1551, 1552, 1700, 2113} {
 		next := max(from, log.Segments[0].Offset)
 		for b, err := range log.Batches(from) {
@@ -65,17 +67,20 @@ func TestStitched(t *testing.T) {
 			next = b.NextOffset()
 		}
 		if next != 2114 {
-			t.Errorf("from %d: ends at %d", from, next)
+			t.Errorf("Batches(%d) ended at offset %d, want 2114", from, next)
 		}
 	}
 }
 
-// TestRecordsAt reads the state at several offsets: it begins with the newest snapshot that is not later.
+// TestRecordsAt verifies that reading starts with the newest snapshot at or before the
+// requested offset.
 func TestRecordsAt(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, path.Join(snapshotsNode, metalog.PartitionDir))
 	for end, snapshot := range map[int64]int64{1422: 1422, 1500: 1422, 1578: 1578, 2000: 1767, math.MaxInt64: 2110} {
-		first, last, topics := int64(-1), int64(-1), 0
+		first := int64(-1)
+		last := int64(-1)
+		topics := 0
 		for r, err := range log.Records(metalog.Until(end)) {
 			if err != nil {
 				t.Fatalf("%d: %v", end, err)
@@ -83,84 +88,120 @@ func TestRecordsAt(t *testing.T) {
 			if first < 0 {
 				first = r.Offset
 			}
+
 			if _, ok := r.Record.(*metadata.TopicRecord); ok {
 				topics++
 			}
-			if last = r.Offset; r.InSnapshot() != (r.Offset == snapshot-1) {
-				t.Fatalf("%d: offset %d, in the snapshot: %t", end, r.Offset, r.InSnapshot())
+			last = r.Offset
+			if r.InSnapshot() != (r.Offset == snapshot-1) {
+				t.Fatalf("Until(%d): InSnapshot() = %t at offset %d, want the opposite", end, r.InSnapshot(), r.Offset)
 			}
 		}
 		if first != snapshot-1 || last != min(end, 2114)-1 || topics < 100 {
-			t.Errorf("%d: offsets %d to %d, %d topics", end, first, last, topics)
+			t.Errorf("Until(%d): got offsets %d to %d with %d topics, want %d to %d with at least 100",
+				end, first, last, topics, snapshot-1, min(end, 2114)-1)
 		}
 	}
 }
 
-// TestRecordsWithoutSnapshot says so when nothing covers what was before the log.
+// TestRecordsWithoutSnapshot verifies that a gap is reported if no snapshot covers the
+// offsets before the log.
 func TestRecordsWithoutSnapshot(t *testing.T) {
-	log := openLog(t, fstest.MapFS{"d/00000000000000000010.log": {Data: batch(10, 1, 2)}}, "d")
+	log := openLog(t, fstest.MapFS{"d/00000000000000000010.log": {Data: encodeBatch(10, 1, 2)}}, "d")
 	count := 0
 	for r, err := range log.Records(metalog.Until(metalog.End)) {
 		var d *metalog.Damage
 		switch {
 		case errors.As(err, &d):
 			if d.Kind != metalog.Gap || d.LastOffset != 9 {
-				t.Error(err)
+				t.Errorf("damage = %v, want a gap up to offset 9", d)
 			}
 		case err != nil:
 			t.Error(err)
 		default:
-			if count++; r.Record == nil {
-				t.Error("no record")
+			count++
+			if r.Record == nil {
+				t.Errorf("offset %d has no metadata record", r.Offset)
 			}
 		}
 	}
 	if count != 2 {
-		t.Errorf("%d records", count)
+		t.Errorf("read %d records, want 2", count)
 	}
 }
 
-// TestAcrossSegments finds what is wrong between segments.
+// TestAcrossSegments verifies that offsets and epochs are checked between segments.
 func TestAcrossSegments(t *testing.T) {
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		second string
 		data   []byte
 		want   metalog.DamageKind
 	}{
-		"gap":     {"00000000000000000020.log", batch(20, 1, 2), metalog.Gap},
-		"overlap": {"00000000000000000008.log", batch(8, 1, 2), metalog.Overlap},
-		"epoch":   {"00000000000000000010.log", batch(10, 0, 2), metalog.EpochBack},
-		"none":    {"00000000000000000010.log", batch(10, 1, 2), ""},
-	} {
-		log := openLog(t, fstest.MapFS{"d/" + segmentName: {Data: batches(5, 2)}, "d/" + c.second: {Data: c.data}}, "d")
-		var got metalog.DamageKind
-		for _, err := range log.Batches(0) {
-			if err != nil {
-				got = err.(*metalog.Damage).Kind //nolint:errorlint // yielded bare
+		"gap": {
+			second: "00000000000000000020.log",
+			data:   encodeBatch(20, 1, 2),
+			want:   metalog.Gap,
+		},
+		"overlap": {
+			second: "00000000000000000008.log",
+			data:   encodeBatch(8, 1, 2),
+			want:   metalog.Overlap,
+		},
+		"epoch": {
+			second: "00000000000000000010.log",
+			data:   encodeBatch(10, 0, 2),
+			want:   metalog.EpochBack,
+		},
+		"none": {
+			second: "00000000000000000010.log",
+			data:   encodeBatch(10, 1, 2),
+			want:   "",
+		},
+	}
+
+	for name, c := range tests {
+		t.Run(name, func(t *testing.T) {
+			log := openLog(t, fstest.MapFS{
+				"d/" + segmentName: {Data: encodeBatches(5, 2)},
+				"d/" + c.second:    {Data: c.data},
+			}, "d")
+			var got metalog.DamageKind
+			for _, err := range log.Batches(0) {
+				if err != nil {
+					got = err.(*metalog.Damage).Kind //nolint:errorlint // yielded bare
+				}
 			}
-		}
-		if got != c.want {
-			t.Errorf("%s: %v", name, got)
-		}
+			if got != c.want {
+				t.Errorf("damage kind = %q, want %q", got, c.want)
+			}
+		})
 	}
 }
 
-// TestDamagedRecords leaves out what cannot be believed and goes on.
+// TestDamagedRecords verifies that corrupt records are omitted and that reading continues
+// after them.
 func TestDamagedRecords(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "damage")
-	for dir, want := range map[string]int64{"23-bitflip-crc": 182, "32-bad-frame-version-recrc": 186, "33-record-length-garbage-recrc": 182} {
-		f := open(t, files, "damage/4.3.1/"+dir+"/"+segmentName)
-		count, found := int64(0), 0
+	wantRecords := map[string]int64{
+		"23-bitflip-crc":                 182,
+		"32-bad-frame-version-recrc":     186,
+		"33-record-length-garbage-recrc": 182,
+	}
+	for dir, want := range wantRecords {
+		f := openFile(t, files, "damage/4.3.1/"+dir+"/"+segmentName)
+		count := int64(0)
+		found := 0
 		for r, err := range f.Records(0) {
 			if err != nil {
 				found++
 			}
-			if r.Record != nil || r.Control != nil || err != nil && strings.Contains(err.Error(), "frame") {
+			hasBadFrame := err != nil && strings.Contains(err.Error(), "frame")
+			if r.Record != nil || r.Control != nil || hasBadFrame {
 				count++
 			}
 		}
 		if count != want || found != 1 {
-			t.Errorf("%s: %d records, %d damages", dir, count, found)
+			t.Errorf("%s: got %d records and %d errors, want %d and 1", dir, count, found, want)
 		}
 	}
 }

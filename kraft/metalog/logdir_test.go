@@ -2,6 +2,7 @@ package metalog_test
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// paths are how messages call log directories.
+// paths returns the Path of each log directory.
 func paths(dirs []metalog.LogDir) []string {
 	var list []string
 	for _, d := range dirs {
@@ -22,73 +23,151 @@ func paths(dirs []metalog.LogDir) []string {
 	return list
 }
 
-const (
-	firstSegment = "00000000000000000000.log"
-	whose        = "version=1\nnode.id=7\ncluster.id=AAAAAAAAQACAAAAAAAAABg\n"
-)
+const node7Properties = "version=1\nnode.id=7\ncluster.id=AAAAAAAAQACAAAAAAAAABg\n"
 
-// TestLogDir finds the meta.properties and the bootstrap snapshot of logs that lie as in a node, and of copies.
+// TestLogDir verifies that meta.properties and the bootstrap snapshot are found in both
+// the nested and the flat layout.
 func TestLogDir(t *testing.T) {
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		files      []string
 		dir, shown string
 		path       string
 		nested     bool
-		node       int32
+		nodeID     int32
 	}{
-		"a node":               {[]string{"meta.properties", "__cluster_metadata-0/" + firstSegment, "bootstrap.checkpoint"}, ".", "/data", "/data", true, 7},
-		"its log":              {[]string{"meta.properties", "__cluster_metadata-0/" + firstSegment, "bootstrap.checkpoint"}, "__cluster_metadata-0", ".", "..", true, 7},
-		"a flat copy":          {[]string{"meta.properties", firstSegment, "bootstrap.checkpoint"}, ".", "/c/node1__cluster_metadata-0", "/c/node1__cluster_metadata-0", false, 7},
-		"flat, called the log": {[]string{"c/__cluster_metadata-0/meta.properties", "c/__cluster_metadata-0/" + firstSegment, "c/__cluster_metadata-0/bootstrap.checkpoint"}, "c", "c", "c/__cluster_metadata-0", false, 7},
-		"below":                {[]string{"a/n__cluster_metadata-0/meta.properties", "a/n__cluster_metadata-0/" + firstSegment, "a/n__cluster_metadata-0/bootstrap.checkpoint"}, ".", ".", "a/n__cluster_metadata-0", false, 7},
-	} {
-		files := fstest.MapFS{}
-		for _, f := range test.files {
-			files[f] = &fstest.MapFile{Data: []byte(whose)}
-		}
-		dirs, err := metalog.Find(files, test.dir, test.shown)
-		if err != nil || len(dirs) != 1 {
-			t.Errorf("%s: %v, %v", name, dirs, err)
-			continue
-		}
-		d := dirs[0]
-		p, err := d.Properties()
-		if err != nil || d.Path != test.path || d.Nested != test.nested || p.NodeID != test.node || !d.HasMetadata() || d.Log.Bootstrap.Kind != metalog.Bootstrap {
-			t.Errorf("%s: %+v, %+v, %v", name, d, p, err)
-		}
+		"a node": {
+			files: []string{
+				"meta.properties",
+				"__cluster_metadata-0/" + segmentName,
+				"bootstrap.checkpoint",
+			},
+			dir:    ".",
+			shown:  "/data",
+			path:   "/data",
+			nested: true,
+			nodeID: 7,
+		},
+		"its log": {
+			files: []string{
+				"meta.properties",
+				"__cluster_metadata-0/" + segmentName,
+				"bootstrap.checkpoint",
+			},
+			dir:    "__cluster_metadata-0",
+			shown:  ".",
+			path:   "..",
+			nested: true,
+			nodeID: 7,
+		},
+		"a flat copy": {
+			files: []string{
+				"meta.properties",
+				segmentName,
+				"bootstrap.checkpoint",
+			},
+			dir:    ".",
+			shown:  "/c/node1__cluster_metadata-0",
+			path:   "/c/node1__cluster_metadata-0",
+			nested: false,
+			nodeID: 7,
+		},
+		"flat, called the log": {
+			files: []string{
+				"c/__cluster_metadata-0/meta.properties",
+				"c/__cluster_metadata-0/" + segmentName,
+				"c/__cluster_metadata-0/bootstrap.checkpoint",
+			},
+			dir:    "c",
+			shown:  "c",
+			path:   "c/__cluster_metadata-0",
+			nested: false,
+			nodeID: 7,
+		},
+		"below": {
+			files: []string{
+				"a/n__cluster_metadata-0/meta.properties",
+				"a/n__cluster_metadata-0/" + segmentName,
+				"a/n__cluster_metadata-0/bootstrap.checkpoint",
+			},
+			dir:    ".",
+			shown:  ".",
+			path:   "a/n__cluster_metadata-0",
+			nested: false,
+			nodeID: 7,
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			files := fstest.MapFS{}
+			for _, f := range test.files {
+				files[f] = &fstest.MapFile{Data: []byte(node7Properties)}
+			}
+
+			dirs, err := metalog.Find(files, test.dir, test.shown)
+			if err != nil || len(dirs) != 1 {
+				t.Errorf("Find(%q) = %v, %v; want one directory", test.dir, dirs, err)
+				return
+			}
+
+			d := dirs[0]
+			p, err := d.Properties()
+			if err != nil || p.NodeID != test.nodeID {
+				t.Errorf("Properties() = %+v, %v; want node ID %d", p, err, test.nodeID)
+			}
+			if d.Path != test.path || d.Nested != test.nested {
+				t.Errorf("Path, Nested = %q, %t; want %q, %t", d.Path, d.Nested, test.path, test.nested)
+			}
+			if !d.HasMetadata() || d.Log.Bootstrap.Kind != metalog.Bootstrap {
+				t.Errorf("log = %+v, want metadata and a bootstrap snapshot", d.Log)
+			}
+		})
 	}
 }
 
-// TestLogDirWithout distinguishes what has no meta.properties, one that makes no sense, and no records.
-func TestLogDirWithout(t *testing.T) {
+// TestLogDirWithMissingFiles covers directories without meta.properties, with an invalid
+// one, and without records.
+func TestLogDirWithMissingFiles(t *testing.T) {
 	files := fstest.MapFS{
-		"copy/" + firstSegment: {}, "bare/meta.properties": {Data: []byte(whose)}, "odd/meta.properties": {Data: []byte("version=9\n")},
+		"copy/" + segmentName:  {},
+		"bare/meta.properties": {Data: []byte(node7Properties)},
+		"odd/meta.properties":  {Data: []byte("version=9\n")},
 	}
-	for dir, want := range map[string]string{"copy": "file does not exist", "bare": "", "odd": "odd/meta.properties: "} {
+
+	for dir, want := range map[string]string{
+		"copy": "file does not exist",
+		"bare": "", "odd": "odd/meta.properties: ",
+	} {
 		dirs, err := metalog.Find(files, dir, dir)
 		if err != nil || len(dirs) != 1 {
-			t.Fatalf("%s: %v, %v", dir, dirs, err)
+			t.Fatalf("Find(%q) = %v, %v; want one directory", dir, dirs, err)
 		}
 		if dirs[0].HasMetadata() != (dir == "copy") {
-			t.Errorf("%s: metadata: %t", dir, dirs[0].HasMetadata())
+			t.Errorf("%s: HasMetadata() = %t, want the opposite", dir, dirs[0].HasMetadata())
 		}
-		if _, err := dirs[0].Properties(); err == nil && want != "" || err != nil && (want == "" || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%s: %v", dir, err)
+
+		_, err = dirs[0].Properties()
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: Properties() error = %v, want %q", dir, err, want)
 		}
 	}
 }
 
-// TestFindLinks follows links as Kafka does, and does not go round in circles.
+// TestFindLinks verifies that Find follows symbolic links without looping.
 func TestFindLinks(t *testing.T) {
 	root := t.TempDir()
-	make := func(name string) {
+	writeFile := func(name string) {
 		file := filepath.Join(root, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(whose), 0o600)); err != nil {
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte(node7Properties), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	make("node1/meta.properties")
-	make("fast/metadata/" + firstSegment)
+
+	writeFile("node1/meta.properties")
+	writeFile("fast/metadata/" + segmentName)
 	for link, to := range map[string]string{
 		"node1/__cluster_metadata-0": "../fast/metadata", "current": "node1", "loop": ".", "node1/up": "..",
 	} {
@@ -96,45 +175,39 @@ func TestFindLinks(t *testing.T) {
 			t.Skip(err)
 		}
 	}
+
 	dirs, err := metalog.Find(os.DirFS(root), ".", "/r")
 	if err != nil || !slices.Equal(paths(dirs), []string{"/r/node1"}) || len(dirs[0].Log.Segments) != 1 {
-		t.Fatalf("%v, %v", paths(dirs), err)
+		t.Fatalf("Find = %q, %v; want only /r/node1, with one segment", paths(dirs), err)
 	}
 	if p, err := dirs[0].Properties(); err != nil || p.NodeID != 7 {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("Properties() = %+v, %v; want node ID 7", p, err)
 	}
-	// A link that leads nowhere is no empty log.
+
+	// A dangling link must not be mistaken for an empty log.
 	if err := os.RemoveAll(filepath.Join(root, "fast")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := metalog.Find(os.DirFS(root), ".", "/r"); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "/r/node1/__cluster_metadata-0") {
-		t.Errorf("a link that leads nowhere: %v", err)
+
+	const linkPath = "/r/node1/__cluster_metadata-0"
+	_, err = metalog.Find(os.DirFS(root), ".", "/r")
+	if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), linkPath) {
+		t.Errorf("dangling link: error = %v, want fs.ErrNotExist with the path of the link", err)
 	}
 }
 
-// locked is a file system in which a directory may not be read.
-type locked struct {
-	fstest.MapFS
-	name string
-}
-
-func (l locked) ReadDir(name string) ([]fs.DirEntry, error) {
-	if name == l.name {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
-	}
-	return l.MapFS.ReadDir(name)
-}
-
-// TestFindLocked names the directory that may not be read, unless it has nothing to do with the question.
-func TestFindLocked(t *testing.T) {
-	files := fstest.MapFS{"lost+found/x": {}, "node1/__cluster_metadata-0/" + firstSegment: {}}
+// TestFindPermissionDenied verifies that an unreadable directory is reported unless a log
+// is found elsewhere.
+func TestFindPermissionDenied(t *testing.T) {
+	files := fstest.MapFS{"lost+found/x": {}, "node1/__cluster_metadata-0/" + segmentName: {}}
 	for name, want := range map[string]string{
 		".": "open /data: permission denied", "node1": "open /data/node1: permission denied",
 		"node1/__cluster_metadata-0": "open /data/node1/__cluster_metadata-0: permission denied", "lost+found": "",
 	} {
-		_, err := metalog.Find(locked{files, name}, ".", "/data")
-		if (err == nil) != (want == "") || err != nil && (err.Error() != want || !errors.Is(err, fs.ErrPermission)) {
-			t.Errorf("%s: %v", name, err)
+		_, err := metalog.Find(failingDirFS{MapFS: files, dir: name, err: fs.ErrPermission}, ".", "/data")
+		isWantedErr := errors.Is(err, fs.ErrPermission) && err.Error() == want
+		if (err != nil || want != "") && !isWantedErr {
+			t.Errorf("Find with %s unreadable: error = %v, want %q", name, err, want)
 		}
 	}
 }

@@ -1,26 +1,24 @@
 package metalog
 
 import (
-	"encoding/binary"
 	"fmt"
-	"io"
-	"iter"
 	"path"
 	"strconv"
 	"strings"
 )
 
-// Kind is what a file of a node's metadata is, by its name.
+// Kind is the type of a file in a log directory, as indicated by its name.
 type Kind uint8
 
+// The kinds of files.
 const (
-	Other             Kind = iota // a file that is none of the kinds below
-	Segment                       // a piece of the log: OFFSET.log
-	Snapshot                      // the state at an offset: OFFSET-EPOCH.checkpoint
-	Bootstrap                     // holds the first records of a cluster, or of a node: bootstrap.checkpoint
+	Other             Kind = iota // any unrecognized file
+	Segment                       // OFFSET.log
+	Snapshot                      // OFFSET-EPOCH.checkpoint
+	Bootstrap                     // bootstrap.checkpoint
 	OffsetIndex                   // OFFSET.index
 	TimeIndex                     // OFFSET.timeindex
-	ProducerState                 // OFFSET.snapshot, which is no snapshot of the metadata
+	ProducerState                 // OFFSET.snapshot, which is not a metadata snapshot
 	EpochCheckpoint               // leader-epoch-checkpoint
 	QuorumState                   // quorum-state
 	PartitionMetadata             // partition.metadata
@@ -28,32 +26,41 @@ const (
 )
 
 var kindNames = [...]string{
-	"other", "segment", "snapshot", "bootstrap snapshot", "offset index", "time index", "producer state",
-	"leader epochs", "quorum state", "partition metadata", "meta.properties",
+	Other:             "other",
+	Segment:           "segment",
+	Snapshot:          "snapshot",
+	Bootstrap:         "bootstrap snapshot",
+	OffsetIndex:       "offset index",
+	TimeIndex:         "time index",
+	ProducerState:     "producer state",
+	EpochCheckpoint:   "leader epochs",
+	QuorumState:       "quorum state",
+	PartitionMetadata: "partition metadata",
+	MetaProperties:    "meta.properties",
 }
 
-// String names the kind, such as "time index".
+// String returns the name of the kind, such as "time index".
 func (k Kind) String() string { return kindNames[k] }
 
 // MarshalText returns the name of the kind.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Records reports whether such a file consists of record batches.
+// Records reports whether files of this kind consist of record batches.
 func (k Kind) Records() bool { return k == Segment || k == Snapshot || k == Bootstrap }
 
-// Name is the name of a file, parsed.
+// Name is a parsed file name.
 type Name struct {
-	Base    string // the last element of the path
+	Base    string // last element of the path
 	Kind    Kind
-	Offset  int64 // the first offset of a segment or index, the end offset (exclusive) of a snapshot
-	Epoch   int32 // the epoch of a snapshot, -1 for other kinds
-	Deleted bool  // the file waits for its removal: its name ends in .deleted
-	Partial bool  // the file was not finished: its name ends in .part
+	Offset  int64 // base offset of a segment or index, or exclusive end offset of a snapshot
+	Epoch   int32 // epoch of a snapshot, or -1 for other kinds
+	Deleted bool  // the name ends in .deleted, so Kafka is about to remove the file
+	Partial bool  // the name ends in .part, so the file is incomplete
 }
 
 func (n Name) String() string { return n.Base }
 
-// firstOffset returns the offset of the first record of a file of records: snapshots number theirs from 0.
+// firstOffset returns the offset of the file's first record, which is 0 in a snapshot.
 func (n Name) firstOffset() int64 {
 	if n.Kind == Segment {
 		return n.Offset
@@ -61,8 +68,8 @@ func (n Name) firstOffset() int64 {
 	return 0
 }
 
-// fixedNames are the kinds with one name.
-var fixedNames = map[string]Kind{
+// kindByName holds the kinds that have a fixed file name.
+var kindByName = map[string]Kind{
 	BootstrapName:             Bootstrap,
 	"leader-epoch-checkpoint": EpochCheckpoint,
 	"quorum-state":            QuorumState,
@@ -70,115 +77,68 @@ var fixedNames = map[string]Kind{
 	"meta.properties":         MetaProperties,
 }
 
-// extensions are the kinds that are named by an offset.
-var extensions = map[string]Kind{
-	".log": Segment, ".index": OffsetIndex, ".timeindex": TimeIndex, ".snapshot": ProducerState, ".checkpoint": Snapshot,
+// kindByExtension holds the kinds whose file name starts with an offset.
+var kindByExtension = map[string]Kind{
+	".log":        Segment,
+	".index":      OffsetIndex,
+	".timeindex":  TimeIndex,
+	".snapshot":   ProducerState,
+	".checkpoint": Snapshot,
 }
 
-// ParseName shows what a file is by its name (org.apache.kafka.storage.internals.log.LogFileUtils,
-// org.apache.kafka.snapshot.Snapshots). A name it does not know gives Kind Other.
+// epochDigits is the width of the epoch in a snapshot's name.
+const epochDigits = 10
+
+// ParseName parses the last element of a path according to Kafka's naming rules
+// (org.apache.kafka.storage.internals.log.LogFileUtils and
+// org.apache.kafka.snapshot.Snapshots). An unrecognized name has the kind [Other].
 func ParseName(file string) Name {
-	n := Name{Base: path.Base(file), Epoch: -1}
-	rest, deleted := strings.CutSuffix(n.Base, ".deleted")
+	base := path.Base(file)
+	rest, deleted := strings.CutSuffix(base, ".deleted")
 	rest, partial := strings.CutSuffix(rest, ".part")
-	n.Deleted, n.Partial = deleted, partial
-	if kind, ok := fixedNames[rest]; ok {
-		n.Kind = kind
-		return n
+	name := Name{Base: base, Epoch: -1, Deleted: deleted, Partial: partial}
+
+	if kind, ok := kindByName[rest]; ok {
+		name.Kind = kind
+		return name
 	}
-	ext := path.Ext(rest)
-	kind, ok := extensions[ext]
+	extension := path.Ext(rest)
+	kind, ok := kindByExtension[extension]
 	if !ok {
-		return n
+		return name
 	}
-	number := strings.TrimSuffix(rest, ext)
+
+	offsetText := strings.TrimSuffix(rest, extension)
+	epoch := int32(-1)
 	if kind == Snapshot {
-		offset, epoch, ok := strings.Cut(number, "-")
-		// Kafka makes the name of an unfinished snapshot unique with digits after the epoch.
-		if partial && len(epoch) > 10 {
-			epoch = epoch[:10]
+		var epochText string
+		offsetText, epochText, _ = strings.Cut(offsetText, "-")
+
+		// Kafka appends digits to the epoch to make the name of a partial snapshot unique.
+		if partial && len(epochText) > epochDigits {
+			epochText = epochText[:epochDigits]
 		}
-		e, err := strconv.ParseUint(epoch, 10, 31)
-		if !ok || err != nil {
-			return n
+		parsed, err := strconv.ParseUint(epochText, 10, 31)
+		if err != nil {
+			return name
 		}
-		number, n.Epoch = offset, int32(e)
+		epoch = int32(parsed)
 	}
-	offset, err := strconv.ParseUint(number, 10, 63)
+
+	offset, err := strconv.ParseUint(offsetText, 10, 63)
 	if err != nil {
-		n.Epoch = -1
-		return n
+		return name
 	}
-	n.Kind, n.Offset = kind, int64(offset)
-	return n
+	name.Kind = kind
+	name.Offset = int64(offset)
+	name.Epoch = epoch
+	return name
 }
 
-// SegmentName returns the name of the segment that begins at an offset.
+// SegmentName returns the file name of the segment with the given base offset.
 func SegmentName(offset int64) string { return fmt.Sprintf("%020d.log", offset) }
 
-// SnapshotName returns the name of the snapshot with the given end offset and epoch.
+// SnapshotName returns the file name of the snapshot with the given end offset and epoch.
 func SnapshotName(endOffset int64, epoch int32) string {
 	return fmt.Sprintf("%020d-%010d.checkpoint", endOffset, epoch)
-}
-
-// IndexEntry is an entry of an offset index or a time index (org.apache.kafka.storage.internals.log.OffsetIndex, TimeIndex).
-//
-//	+-------------------------+----------+     +-----------+-------------------------+
-//	| last offset of a batch, | position |     | timestamp | offset, less the        |
-//	| less the segment's base | of it    | or  | int64, ms | segment's base, int32   |
-//	| int32                   | int32    |     |           |                         |
-//	+-------------------------+----------+     +-----------+-------------------------+
-type IndexEntry struct {
-	Offset    int64 // the last offset of the batch, or one in it; in a time index that of the record with the timestamp
-	Position  int64 // where the batch begins in the segment, in bytes; 0 in a time index
-	Timestamp int64 // the greatest timestamp of the segment so far, in ms; 0 in an offset index
-}
-
-// EntrySize returns the size of the entries of a kind of index, in bytes.
-func (k Kind) EntrySize() int {
-	if k == TimeIndex {
-		return 12
-	}
-	return 8
-}
-
-// Entry reads the entry at the start of b, for the segment that begins at base.
-func (k Kind) Entry(b []byte, base int64) IndexEntry {
-	be := binary.BigEndian
-	if k == TimeIndex {
-		return IndexEntry{Timestamp: int64(be.Uint64(b)), Offset: base + int64(int32(be.Uint32(b[8:])))}
-	}
-	return IndexEntry{Offset: base + int64(int32(be.Uint32(b))), Position: int64(be.Uint32(b[4:]))}
-}
-
-// ReadIndex iterates over the entries of an index of the segment that begins at base. It ends at the zeros that an active segment's index,
-// which is preallocated, has after its last entry. The error is one of reading, or that the file ends within an entry.
-func ReadIndex(r io.ReaderAt, kind Kind, base int64) iter.Seq2[IndexEntry, error] {
-	return func(yield func(IndexEntry, error) bool) {
-		size := kind.EntrySize()
-		buf := make([]byte, 4096*size)
-		for pos := int64(0); ; {
-			n, err := r.ReadAt(buf, pos)
-			for i := 0; i+size <= n; i += size {
-				entry := buf[i : i+size]
-				if leadingZeros(entry) == size || !yield(kind.Entry(entry, base), nil) {
-					return
-				}
-			}
-			if err == nil {
-				pos += int64(n)
-				continue
-			}
-			if err == io.EOF { //nolint:errorlint // ReadAt returns it bare
-				err = nil
-				if odd := n % size; odd != 0 && leadingZeros(buf[n-odd:n]) < odd {
-					err = fmt.Errorf("the last entry is truncated (%d of %d bytes)", odd, size)
-				}
-			}
-			if err != nil {
-				yield(IndexEntry{}, err)
-			}
-			return
-		}
-	}
 }

@@ -7,49 +7,78 @@ import (
 )
 
 func TestParseName(t *testing.T) {
-	for file, want := range map[string]metalog.Name{
-		"00000000000000002110.log":                               {Kind: metalog.Segment, Offset: 2110, Epoch: -1},
-		"a/b/00000000000000002110.log.deleted":                   {Base: "00000000000000002110.log.deleted", Kind: metalog.Segment, Offset: 2110, Epoch: -1, Deleted: true},
-		"00000000000000000007.index":                             {Kind: metalog.OffsetIndex, Offset: 7, Epoch: -1},
-		"00000000000000000007.timeindex":                         {Kind: metalog.TimeIndex, Offset: 7, Epoch: -1},
-		"00000000000000000007.snapshot":                          {Kind: metalog.ProducerState, Offset: 7, Epoch: -1},
-		"00000000000000002110-0000000003.checkpoint":             {Kind: metalog.Snapshot, Offset: 2110, Epoch: 3},
-		"00000000000000002110-0000000003.checkpoint.deleted":     {Kind: metalog.Snapshot, Offset: 2110, Epoch: 3, Deleted: true},
-		"00000000000000002110-00000000031234567.checkpoint.part": {Kind: metalog.Snapshot, Offset: 2110, Epoch: 3, Partial: true},
-		"bootstrap.checkpoint":                                   {Kind: metalog.Bootstrap, Epoch: -1},
-		"leader-epoch-checkpoint":                                {Kind: metalog.EpochCheckpoint, Epoch: -1},
-		"quorum-state":                                           {Kind: metalog.QuorumState, Epoch: -1},
-		"partition.metadata":                                     {Kind: metalog.PartitionMetadata, Epoch: -1},
-		"meta.properties":                                        {Kind: metalog.MetaProperties, Epoch: -1},
-		"x.log":                                                  {Epoch: -1},
-		"-5.log":                                                 {Epoch: -1},
-		"99999999999999999999.log":                               {Epoch: -1},
-		"00000000000000002110-x.checkpoint":                      {Epoch: -1},
-		"00000000000000002110.checkpoint":                        {Epoch: -1},
-		"quorum-state.tmp":                                       {Epoch: -1},
-		"":                                                       {Base: ".", Epoch: -1},
-	} {
+	tests := []struct {
+		file string
+		want metalog.Name // an empty Base stands for file
+	}{
+		{file: "00000000000000002110.log", want: metalog.Name{Kind: metalog.Segment, Offset: 2110, Epoch: -1}},
+		{
+			file: "a/b/00000000000000002110.log.deleted",
+			want: metalog.Name{
+				Base: "00000000000000002110.log.deleted",
+				Kind: metalog.Segment, Offset: 2110, Epoch: -1, Deleted: true,
+			},
+		},
+		{file: "00000000000000000007.index", want: metalog.Name{Kind: metalog.OffsetIndex, Offset: 7, Epoch: -1}},
+		{file: "00000000000000000007.timeindex", want: metalog.Name{Kind: metalog.TimeIndex, Offset: 7, Epoch: -1}},
+		{
+			file: "00000000000000000007.snapshot",
+			want: metalog.Name{Kind: metalog.ProducerState, Offset: 7, Epoch: -1},
+		},
+		{
+			file: "00000000000000002110-0000000003.checkpoint",
+			want: metalog.Name{Kind: metalog.Snapshot, Offset: 2110, Epoch: 3},
+		},
+		{
+			file: "00000000000000002110-0000000003.checkpoint.deleted",
+			want: metalog.Name{Kind: metalog.Snapshot, Offset: 2110, Epoch: 3, Deleted: true},
+		},
+		{
+			file: "00000000000000002110-00000000031234567.checkpoint.part",
+			want: metalog.Name{Kind: metalog.Snapshot, Offset: 2110, Epoch: 3, Partial: true},
+		},
+		{file: "bootstrap.checkpoint", want: metalog.Name{Kind: metalog.Bootstrap, Epoch: -1}},
+		{file: "leader-epoch-checkpoint", want: metalog.Name{Kind: metalog.EpochCheckpoint, Epoch: -1}},
+		{file: "quorum-state", want: metalog.Name{Kind: metalog.QuorumState, Epoch: -1}},
+		{file: "partition.metadata", want: metalog.Name{Kind: metalog.PartitionMetadata, Epoch: -1}},
+		{file: "meta.properties", want: metalog.Name{Kind: metalog.MetaProperties, Epoch: -1}},
+		{file: "x.log", want: metalog.Name{Epoch: -1}},
+		{file: "-5.log", want: metalog.Name{Epoch: -1}},
+		{file: "99999999999999999999.log", want: metalog.Name{Epoch: -1}},
+		{file: "00000000000000002110-x.checkpoint", want: metalog.Name{Epoch: -1}},
+		{file: "00000000000000002110.checkpoint", want: metalog.Name{Epoch: -1}},
+		{file: "quorum-state.tmp", want: metalog.Name{Epoch: -1}},
+		{file: "", want: metalog.Name{Base: ".", Epoch: -1}},
+	}
+
+	for _, test := range tests {
+		want := test.want
 		if want.Base == "" {
-			want.Base = file
+			want.Base = test.file
 		}
-		if got := metalog.ParseName(file); got != want {
-			t.Errorf("%q: %+v, want %+v", file, got, want)
+		if got := metalog.ParseName(test.file); got != want {
+			t.Errorf("ParseName(%q) = %#v, want %#v", test.file, got, want)
 		}
 	}
 }
 
 func TestSnapshotName(t *testing.T) {
-	if got := metalog.SnapshotName(2110, 3); got != "00000000000000002110-0000000003.checkpoint" {
-		t.Error(got)
+	const want = "00000000000000002110-0000000003.checkpoint"
+	if got := metalog.SnapshotName(2110, 3); got != want {
+		t.Errorf("SnapshotName(2110, 3) = %q, want %q", got, want)
 	}
 }
 
 func TestKindRecords(t *testing.T) {
 	for kind, want := range map[metalog.Kind]bool{
-		metalog.Segment: true, metalog.Snapshot: true, metalog.Bootstrap: true, metalog.OffsetIndex: false, metalog.ProducerState: false,
+		metalog.Segment:       true,
+		metalog.Snapshot:      true,
+		metalog.Bootstrap:     true,
+		metalog.OffsetIndex:   false,
+		metalog.ProducerState: false,
 	} {
-		if kind.Records() != want {
-			t.Errorf("%s: %t", kind, !want)
+		if got := kind.Records(); got != want {
+			t.Errorf("%s: Records() = %t, want %t", kind, got, want)
 		}
 	}
 }

@@ -1,209 +1,249 @@
 package metalog
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// scanner finds the batches of one file, with their damage, in order.
+// scanner returns the frames of one file in order. In addition to the checks of the framer,
+// it verifies that offsets are contiguous and that epochs do not decrease.
 type scanner struct {
 	framer
-	pos     int64
+	pos     int64 // position of the next frame
 	seq     sequence
-	waiting frame // a batch that does not go on from the one before, whose damage was returned first
+	pending frame // out-of-sequence batch that is returned after its damage
 }
 
-// scan returns a scanner from a position to the present end of the file, which reads size bytes at a time.
-func (f *File) scan(pos, size int64) *scanner {
-	s := &scanner{framer: framer{window: window{file: f, size: size}, allowance: allowanceStart}, pos: pos}
+// newScanner returns a scanner from pos to the current end of the file that reads readSize
+// bytes at a time.
+func (f *File) newScanner(pos, readSize int64) *scanner {
+	s := &scanner{
+		framer: framer{window: window{file: f, readSize: readSize}, crcBudget: maxCRCBudget},
+		pos:    pos,
+	}
 	if pos == 0 && f.Name.Kind.Records() {
-		s.seq = sequence{started: true, next: f.Name.firstOffset(), epoch: -1}
+		s.seq = sequence{started: true, nextOffset: f.Name.firstOffset(), epoch: -1}
 	}
 	s.end, s.err = f.Size()
 	return s
 }
 
-// sought returns a scanner from the position that a search has found, or one with its error.
-func (f *File) sought(pos int64, err error) *scanner {
-	s := f.scan(pos, chunk)
-	s.err = cmp.Or(err, s.err)
+// scanAfterSeek returns a scanner for the results of a Seek method. If the seek failed, the
+// scanner reports that error.
+func (f *File) scanAfterSeek(pos int64, seekErr error) *scanner {
+	s := f.newScanner(pos, defaultReadSize)
+	if seekErr != nil {
+		s.err = seekErr
+	}
 	return s
 }
 
-// advance finds the next frame; false at the end, and after an error.
+// advance stores the next frame in fr. It returns false at the end of the file and after an
+// I/O error.
 func (s *scanner) advance(fr *frame) bool {
-	if s.waiting.batch {
-		*fr, s.waiting = s.waiting, frame{}
+	if s.pending.isBatch {
+		*fr = s.pending
+		s.pending = frame{}
 		return s.err == nil
 	}
 	if s.pos >= s.end {
 		return false
 	}
-	*fr = s.frame(s.pos)
+
+	*fr = s.frameAt(s.pos)
 	s.pos += fr.size
-	s.earn(fr.size)
-	if !fr.batch {
-		s.region(fr.damage)
-	} else if !s.moved(fr) {
-		if d := s.seq.step(s.file.Path, fr.place, fr.pos); d != nil && (d.Kind != Gap || !s.file.OfTopic) {
-			s.waiting, *fr = *fr, frame{pos: fr.pos, damage: d}
-		}
+	s.refillBudget(fr.size)
+
+	if !fr.isBatch {
+		s.annotateDamage(fr.damage)
+		return s.err == nil
+	}
+	if s.repairBaseOffset(fr) {
+		return s.err == nil
+	}
+
+	// Gaps are normal in a topic, which may be compacted.
+	damage := s.seq.advance(s.file.Path, fr.extent, fr.pos)
+	if damage != nil && (damage.Kind != Gap || !s.file.OfTopic) {
+		s.pending = *fr
+		*fr = frame{pos: fr.pos, damage: damage}
 	}
 	return s.err == nil
 }
 
-// moved reports whether only the base offset of a batch is wrong, which its CRC does not cover: those before and after it leave one place for
-// it. The frame gets that place, and the damage.
-func (s *scanner) moved(fr *frame) bool {
-	base, next := s.seq.next, s.seq.next+fr.last-fr.base+1
-	if !s.seq.started || fr.base == base || fr.damage != nil {
+// repairBaseOffset detects a corrupt base offset, which the CRC does not cover. If the
+// batch fits exactly between its neighbors, repairBaseOffset corrects the base offset in
+// fr, attaches the damage, advances the sequence and returns true.
+func (s *scanner) repairBaseOffset(fr *frame) bool {
+	expected := s.seq.nextOffset
+	if !s.seq.started || fr.baseOffset == expected || fr.damage != nil {
 		return false
 	}
-	if _, continued := s.follows(s.pos, next); !continued {
+	next := expected + fr.lastOffset - fr.baseOffset + 1
+	if _, continues := s.checkBoundary(s.pos, next); !continues {
 		return false
 	}
+
 	fr.damage = &Damage{
-		File: s.file.Path, Position: fr.pos, Length: fr.size, FirstOffset: base, LastOffset: next - 1, Kind: BadOffset, Whole: true,
-		Err: fmt.Errorf("the batch has base offset %d, but the adjacent batches imply offset %d", fr.base, base),
+		File:        s.file.Path,
+		Position:    fr.pos,
+		Length:      fr.size,
+		FirstOffset: expected,
+		LastOffset:  next - 1,
+		Kind:        BadOffset,
+		Whole:       true,
+		Err: fmt.Errorf("the batch has base offset %d, but the adjacent batches imply offset %d",
+			fr.baseOffset, expected),
 	}
-	s.seq.next, s.seq.epoch, fr.base = next, fr.epoch, base
+	fr.baseOffset = expected
+	s.seq.nextOffset = next
+	s.seq.epoch = fr.epoch
 	return true
 }
 
-// Entry is one step through a file: a batch, damage, or both.
-type Entry struct {
-	Batch  Batch   // the batch; Data is nil when there is none
-	Damage *Damage // what is wrong, or nil
+// annotateDamage infers the offsets of the damaged region that ends at s.pos from the
+// neighboring batches, and determines whether the region is an unfinished write.
+func (s *scanner) annotateDamage(d *Damage) {
+	if s.seq.started {
+		d.FirstOffset = s.seq.nextOffset
+	}
+	if s.pos >= s.end {
+		d.Tail = s.file.Active && (d.Kind == ZeroTail || d.Kind == Truncated && s.mayStartNextBatch(d.Position))
+		return
+	}
+
+	next, err := record.ParseHeader(s.peekHeader(s.pos))
+	if err != nil {
+		return
+	}
+	if d.FirstOffset >= 0 && next.BaseOffset > d.FirstOffset {
+		d.LastOffset = next.BaseOffset - 1
+	}
+
+	// The lost offsets must not be reported a second time as a gap.
+	s.seq.nextOffset = max(s.seq.nextOffset, next.BaseOffset)
 }
 
-// problem returns the damage as an error, nil when there is none.
-func (e *Entry) problem() error {
+// mayStartNextBatch reports whether the bytes at pos can be the start of the next expected
+// batch, which a node is writing or was writing when it crashed.
+func (s *scanner) mayStartNextBatch(pos int64) bool {
+	header := s.peekHeader(pos)
+	hasBaseOffset := len(header) >= lengthPos
+	if !hasBaseOffset || !s.seq.started {
+		return true
+	}
+	return int64(binary.BigEndian.Uint64(header)) == s.seq.nextOffset
+}
+
+// batches yields the remaining batches and damage as described for [File.Batches]. An I/O
+// error is yielded last and also remains in s.err.
+func (s *scanner) batches(yield func(Batch, error) bool) {
+	var entry Entry
+	var fr frame
+	for s.advance(&fr) {
+		var data []byte
+		if fr.isBatch {
+			data = s.view(fr.pos, fr.size)
+		}
+		if s.err == nil {
+			s.err = entry.load(s.file, &fr, data)
+		}
+		if s.err == nil && !yield(entry.Batch, entry.err()) {
+			return
+		}
+	}
+
+	if s.err != nil {
+		yield(Batch{}, s.err)
+	}
+}
+
+// Entry is one element of a file: a batch, damage, or both.
+type Entry struct {
+	Batch  Batch   // Batch.Data is nil if the entry has no batch
+	Damage *Damage // nil if the entry is valid
+}
+
+// err returns the damage as an error, avoiding a non-nil interface that holds a nil pointer.
+func (e *Entry) err() error {
 	if e.Damage == nil {
 		return nil
 	}
 	return e.Damage
 }
 
-// each yields what the scanner finds, up to the end or an I/O error, which it keeps, too.
-func (s *scanner) each(yield func(Batch, error) bool) {
-	var e Entry
-	var fr frame
-	for s.advance(&fr) {
-		var data []byte
-		if fr.batch {
-			data = s.view(fr.pos, fr.size)
-		}
-		if s.err = cmp.Or(s.err, e.complete(s.file, &fr, data)); s.err == nil && !yield(e.Batch, e.problem()) {
-			return
-		}
-	}
-	if s.err != nil {
-		yield(Batch{}, s.err)
-	}
-}
-
-// complete parses the header of the batch whose bytes are data, and checks its CRC unless that is done already.
-func (e *Entry) complete(f *File, fr *frame, data []byte) error {
+// load sets e from a frame of f whose bytes are at the start of data. It verifies the CRC
+// unless the framer has already done so.
+func (e *Entry) load(f *File, fr *frame, data []byte) error {
 	e.Damage = fr.damage
-	if !fr.batch {
+	if !fr.isBatch {
 		e.Batch = Batch{}
 		return nil
 	}
 	if int64(len(data)) < fr.size {
 		return fmt.Errorf("%s@%d: the file was truncated while it was being read", f.Path, fr.pos)
 	}
+
 	data = data[:fr.size:fr.size]
-	b, _ := record.ParseHeader(data) // no batch is smaller
-	b.BaseOffset = fr.base
-	e.Batch.Batch, e.Batch.File, e.Batch.Position, e.Batch.Data = b, f, fr.pos, data
-	if fr.checked {
+	header, _ := record.ParseHeader(data) // A frame is never smaller than a header.
+	header.BaseOffset = fr.baseOffset     // The scanner may have repaired it.
+	e.Batch.Batch = header
+	e.Batch.File = f
+	e.Batch.Position = fr.pos
+	e.Batch.Data = data
+	if fr.crcVerified {
 		return nil
 	}
-	if sum := record.Checksum(data); sum != b.CRC {
+
+	if computed := record.Checksum(data); computed != header.CRC {
 		e.Damage = &Damage{
-			File: f.Path, Position: fr.pos, Length: fr.size, Kind: BadCRC,
-			FirstOffset: b.BaseOffset, LastOffset: b.LastOffset(),
-			Err: fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", b.CRC, sum),
+			File:        f.Path,
+			Position:    fr.pos,
+			Length:      fr.size,
+			Kind:        BadCRC,
+			FirstOffset: header.BaseOffset,
+			LastOffset:  header.LastOffset(),
+			Err:         fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", header.CRC, computed),
 		}
 	}
 	return nil
 }
 
-// region completes the damage of the region that was just passed with the offsets that must have been in it.
-func (s *scanner) region(d *Damage) {
-	if s.seq.started {
-		d.FirstOffset = s.seq.next
-	}
-	if s.pos >= s.end {
-		d.Tail = s.file.Active && (d.Kind == ZeroTail || d.Kind == Truncated && s.comesNext(d.Position))
-	} else if b, err := record.ParseHeader(s.peek(s.pos)); err == nil {
-		if d.FirstOffset >= 0 && b.BaseOffset > d.FirstOffset {
-			d.LastOffset = b.BaseOffset - 1
-		}
-		s.seq.next = max(s.seq.next, b.BaseOffset)
-	}
-}
-
-// comesNext reports whether the bytes at pos may be the first part of the batch that comes next, as a node leaves it that is writing, or died at it.
-func (s *scanner) comesNext(pos int64) bool {
-	head := s.peek(pos)
-	return len(head) < 8 || !s.seq.started || int64(binary.BigEndian.Uint64(head)) == s.seq.next
-}
-
-// sequence follows offsets and epochs from batch to batch.
+// sequence tracks the offset and epoch that the next batch must continue.
 type sequence struct {
-	started bool
-	next    int64
-	epoch   int32
-}
-
-// place is where in the log a batch belongs.
-type place struct {
-	base, last int64
+	started    bool // the other fields are known
+	nextOffset int64
 	epoch      int32
 }
 
-// placeOf reads it from the header of a batch.
-func placeOf(head []byte) place {
-	_ = head[record.HeaderSize-1]
-	base := int64(binary.BigEndian.Uint64(head))
-	return place{base: base, last: base + int64(int32(binary.BigEndian.Uint32(head[23:]))), epoch: int32(binary.BigEndian.Uint32(head[12:]))}
-}
-
-// step compares the batch at pos with those before and moves on behind it.
-func (q *sequence) step(path string, b place, pos int64) *Damage {
-	before := *q
-	*q = sequence{started: true, next: b.last + 1, epoch: b.epoch}
-	if !before.started || b.base == before.next && b.epoch >= before.epoch {
+// advance moves the sequence past the batch at pos in the named file. It returns damage if
+// the batch is out of sequence.
+func (q *sequence) advance(path string, batch extent, pos int64) *Damage {
+	previous := *q
+	*q = sequence{started: true, nextOffset: batch.lastOffset + 1, epoch: batch.epoch}
+	if !previous.started || batch.baseOffset == previous.nextOffset && batch.epoch >= previous.epoch {
 		return nil
 	}
-	return before.broken(path, b, pos)
+	return previous.mismatch(path, batch, pos)
 }
 
-// broken returns how the batch at pos does not go on from q.
-func (q *sequence) broken(path string, b place, pos int64) *Damage {
-	d := &Damage{File: path, Position: pos}
-	switch {
-	case b.base > q.next:
-		return gap(path, pos, q.next, b.base-1)
-	case b.base < q.next:
-		d.Kind, d.FirstOffset, d.LastOffset = Overlap, b.base, min(b.last, q.next-1)
-		d.Err = fmt.Errorf("the batch starts at offset %d; expected offset %d", b.base, q.next)
-	default:
-		d.Kind, d.FirstOffset, d.LastOffset = EpochBack, b.base, b.last
-		d.Err = fmt.Errorf("the leader epoch decreases from %d to %d", q.epoch, b.epoch)
+// mismatch returns the damage for a batch that does not continue the sequence.
+func (q *sequence) mismatch(path string, batch extent, pos int64) *Damage {
+	if batch.baseOffset > q.nextOffset {
+		return newGap(path, pos, q.nextOffset, batch.baseOffset-1)
 	}
-	return d
-}
 
-// gap returns the damage when the offsets from first to last are missing before a position in a file.
-func gap(path string, pos, first, last int64) *Damage {
-	d := &Damage{File: path, Position: pos, FirstOffset: first, LastOffset: last, Kind: Gap}
-	if d.Err = fmt.Errorf("offsets %d to %d are missing", first, last); first == last {
-		d.Err = fmt.Errorf("offset %d is missing", first)
+	d := &Damage{File: path, Position: pos, FirstOffset: batch.baseOffset}
+	if batch.baseOffset < q.nextOffset {
+		d.Kind = Overlap
+		d.LastOffset = min(batch.lastOffset, q.nextOffset-1)
+		d.Err = fmt.Errorf("the batch starts at offset %d; expected offset %d", batch.baseOffset, q.nextOffset)
+	} else {
+		d.Kind = EpochBack
+		d.LastOffset = batch.lastOffset
+		d.Err = fmt.Errorf("the leader epoch decreases from %d to %d", q.epoch, batch.epoch)
 	}
 	return d
 }

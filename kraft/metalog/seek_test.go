@@ -8,17 +8,18 @@ import (
 	"testing/fstest"
 )
 
-// many is a segment of small batches, and the position and first offset of each.
-func many(count int) (data []byte, positions []int64) {
+// encodeSmallBatches returns a segment of count batches with three records each, and the
+// byte position of each batch.
+func encodeSmallBatches(count int) (data []byte, positions []int64) {
 	for i := range count {
 		positions = append(positions, int64(len(data)))
-		data = append(data, batch(int64(3*i), 1, 3)...)
+		data = append(data, encodeBatch(int64(3*i), 1, 3)...)
 	}
 	return data, positions
 }
 
-// indexOf is a sane index of such a segment.
-func indexOf(positions []int64) []byte {
+// encodeOffsetIndex returns a valid offset index for the result of encodeSmallBatches.
+func encodeOffsetIndex(positions []int64) []byte {
 	var index []byte
 	for i := 40; i < len(positions); i += 40 {
 		index = binary.BigEndian.AppendUint32(index, uint32(3*i+2))
@@ -27,95 +28,115 @@ func indexOf(positions []int64) []byte {
 	return index
 }
 
-// TestSeekOffset finds batches with a good index, with none, and with ones that lie.
+// TestSeekOffset verifies that seeking works with a valid, missing or corrupt index.
 func TestSeekOffset(t *testing.T) {
-	data, positions := many(20000)
-	good := indexOf(positions)
-	lies := make([]byte, len(good))
+	data, positions := encodeSmallBatches(20000)
+	good := encodeOffsetIndex(positions)
+	random := make([]byte, len(good))
 	rnd := rand.New(rand.NewPCG(1, 1))
-	for i := range lies {
-		lies[i] = byte(rnd.Uint32())
+	for i := range random {
+		random[i] = byte(rnd.Uint32())
 	}
+
 	for name, index := range map[string][]byte{
-		"good": good, "none": nil, "preallocated": append(good[:len(good):len(good)], make([]byte, 4096)...), "lies": lies, "odd": good[:13],
-		"zeros": make([]byte, 800),
+		"good":         good,
+		"none":         nil,
+		"preallocated": append(good[:len(good):len(good)], make([]byte, 4096)...),
+		"random":       random,
+		"truncated":    good[:13],
+		"zeros":        make([]byte, 800),
 	} {
 		files := fstest.MapFS{segmentName: {Data: data}}
 		if index != nil {
 			files["00000000000000000000.index"] = &fstest.MapFile{Data: index}
 		}
-		f := open(t, files, segmentName)
+
+		f := openFile(t, files, segmentName)
 		for _, offset := range []int64{0, 1, 2, 3, 119, 120, 122, 29999, 30000, 45677, 59998, 59999, 60000, 1 << 40} {
 			pos, err := f.SeekOffset(offset)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if at := min(offset/3, 19999); pos > positions[at] || positions[at]-pos > 300<<10 {
-				t.Errorf("%s index: offset %d is in the batch at %d, sought %d", name, offset, positions[at], pos)
+				t.Errorf("%s index: SeekOffset(%d) = %d, want at or shortly before %d",
+					name, offset, pos, positions[at])
 			}
 		}
 	}
 }
 
-// TestSeekDamaged never skips a batch in a damaged file whose offsets rise.
+// TestSeekDamaged verifies that random corruption never makes a seek overshoot.
 func TestSeekDamaged(t *testing.T) {
-	data, positions := many(20000)
+	data, positions := encodeSmallBatches(20000)
 	rnd := rand.New(rand.NewPCG(3, 1))
 	for range 200 {
 		data[rnd.IntN(len(data))] ^= 0xff
 	}
-	f := segment(t, data)
+
+	f := openSegment(t, data)
 	for range 200 {
 		offset := rnd.Int64N(60000)
 		pos, err := f.SeekOffset(offset)
 		if err != nil || pos > positions[offset/3] {
-			t.Errorf("offset %d is in the batch at %d, sought %d, %v", offset, positions[offset/3], pos, err)
+			t.Errorf("SeekOffset(%d) = %d, %v; want at most %d", offset, pos, err, positions[offset/3])
 		}
 	}
 }
 
-// TestSeekSpoiled is not led past what is wanted by a batch whose offset and epoch are zeroed.
-func TestSeekSpoiled(t *testing.T) {
-	valid := batches(400, 3)
+// TestSeekWithZeroedHeader verifies that a batch with a zeroed offset and epoch, which the
+// CRC does not cover, never makes a seek overshoot.
+func TestSeekWithZeroedHeader(t *testing.T) {
+	valid := encodeBatches(400, 3)
 	size := len(valid) / 400
 	for at := size; at < len(valid); at += size {
 		data := slices.Clone(valid)
-		clear(data[at : at+8])
-		clear(data[at+12 : at+16])
-		f := segment(t, data)
+		clear(data[at : at+8])     // base offset
+		clear(data[at+12 : at+16]) // leader epoch
+		f := openSegment(t, data)
 		byOffset, err := f.SeekOffset(4)
-		byEpoch, failed := f.SeekEpoch(1)
-		if err != nil || failed != nil || byOffset > int64(size) || byEpoch > 0 {
-			t.Errorf("spoiled at %d: sought %d and %d, %v, %v", at, byOffset, byEpoch, err, failed)
+		byEpoch, epochErr := f.SeekEpoch(1)
+		if err != nil || epochErr != nil || byOffset > int64(size) || byEpoch > 0 {
+			t.Errorf("zeroed header at %d: SeekOffset(4) = %d, %v and SeekEpoch(1) = %d, %v; want at most %d and 0",
+				at, byOffset, err, byEpoch, epochErr, size)
 		}
 	}
 }
 
-// TestSeekTime begins at or before the first batch that is young enough.
+// TestSeekTime verifies that SeekTime stops at or before the first batch with the
+// timestamp.
 func TestSeekTime(t *testing.T) {
-	data, positions := many(20000)
+	data, positions := encodeSmallBatches(20000)
 	var times []byte
 	for i := 40; i < 20000; i += 40 {
 		times = binary.BigEndian.AppendUint64(times, uint64(1767225600000+3*i))
 		times = binary.BigEndian.AppendUint32(times, uint32(3*i+2))
 	}
-	for name, index := range map[string][]byte{"good": times, "none": nil, "reversed": slices.Concat(times[2988:], times[:2988])} {
+
+	const half = 249 * 12 // 249 of the 499 entries, in bytes
+	indexes := map[string][]byte{
+		"good":     times,
+		"none":     nil,
+		"reversed": slices.Concat(times[half:], times[:half]),
+	}
+	for name, index := range indexes {
 		files := fstest.MapFS{segmentName: {Data: data}}
 		if index != nil {
 			files["00000000000000000000.timeindex"] = &fstest.MapFile{Data: index}
 		}
-		f := open(t, files, segmentName)
+
+		f := openFile(t, files, segmentName)
 		for _, i := range []int64{0, 1, 41, 12345, 19999} {
 			pos, err := f.SeekTime(1767225600000 + 3*i)
-			if err != nil || pos > positions[i] || name == "good" && positions[i]-pos > 300<<10 {
-				t.Errorf("%s index: batch %d at %d, sought %d, %v", name, i, positions[i], pos, err)
+			tooEarly := name == "good" && positions[i]-pos > 300<<10
+			if err != nil || pos > positions[i] || tooEarly {
+				t.Errorf("%s index: SeekTime(batch %d) = %d, %v; want at or before %d", name, i, pos, err, positions[i])
 			}
 		}
 	}
 }
 
 func TestSeekEmpty(t *testing.T) {
-	if pos, err := segment(t, nil).SeekOffset(5); pos != 0 || err != nil {
-		t.Errorf("%d, %v", pos, err)
+	if pos, err := openSegment(t, nil).SeekOffset(5); pos != 0 || err != nil {
+		t.Errorf("SeekOffset(5) in an empty segment = %d, %v; want 0", pos, err)
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 )
 
-// TestSnapshotTime reads the times of real snapshots, which rise with their offsets, and of one whose first batch is broken.
+// TestSnapshotTime verifies that the times of real snapshots increase with their offsets,
+// and that a corrupt header yields -1.
 func TestSnapshotTime(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	dir := snapshotsNode + "/__cluster_metadata-0"
@@ -18,20 +19,22 @@ func TestSnapshotTime(t *testing.T) {
 	for _, n := range log.Snapshots {
 		at, err := log.SnapshotTime(n)
 		if err != nil || at <= 0 {
-			t.Fatalf("%s: %d, %v", n, at, err)
+			t.Fatalf("SnapshotTime(%s) = %d, %v; want a positive time", n, at, err)
 		}
+
 		times = append(times, at)
 	}
 	if len(times) == 0 || !slices.IsSorted(times) {
-		t.Errorf("the times of snapshots are %v", times)
+		t.Errorf("snapshot times = %v, want a non-empty increasing list", times)
 	}
+
 	broken := maps.Clone(files)
 	first := log.Snapshots[0]
 	file := *files[path.Join(dir, first.Base)]
 	file.Data = slices.Clone(file.Data)
-	file.Data[70] ^= 0xff
+	file.Data[70] ^= 0xff // Corrupt the header record.
 	broken[path.Join(dir, first.Base)] = &file
 	if at, err := openLog(t, broken, dir).SnapshotTime(first); at != -1 || err != nil {
-		t.Errorf("a snapshot with a broken header is of %d, %v", at, err)
+		t.Errorf("SnapshotTime with a corrupt header = %d, %v; want -1, nil", at, err)
 	}
 }

@@ -1,34 +1,33 @@
 package metalog
 
+// This file parses the small state files of a partition: quorum-state, producer snapshots
+// and partition.metadata.
+
 import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io/fs"
-	"path"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
 )
 
-// Quorum is the content of quorum-state: what a node knows of the leader, and for whom it voted
-// (org.apache.kafka.raft.FileQuorumStateStore, QuorumStateData.json).
+// Quorum is the content of the quorum-state file, in which a node stores the current leader
+// and its own vote (org.apache.kafka.raft.FileQuorumStateStore, QuorumStateData.json).
 type Quorum struct {
-	DataVersion      int16        // 0 for quorums whose voters are configured, 1 for those whose voters are in the log
-	ClusterID        string       // empty in practice, and gone from version 1 on
-	LeaderID         int32        // the leader, -1 when it is not known
-	LeaderEpoch      int32        // the latest epoch the node has heard of
-	VotedID          int32        // who the node voted for in the epoch, -1 for nobody
-	VotedDirectoryID clusterid.ID // the directory of VotedID; zero in version 0
-	AppliedOffset    int64        // 0 in practice, and gone from version 1 on
-	Voters           []int32      // the IDs of the configured voters; none in version 1
+	DataVersion      int16        // 0 for a static quorum, 1 for a dynamic quorum
+	ClusterID        string       // version 0 only; empty in practice
+	LeaderID         int32        // -1 if the leader is unknown
+	LeaderEpoch      int32        // latest epoch known to the node
+	VotedID          int32        // candidate that the node voted for in LeaderEpoch, or -1
+	VotedDirectoryID clusterid.ID // version 1 only; directory ID of that candidate
+	AppliedOffset    int64        // version 0 only; 0 in practice
+	Voters           []int32      // version 0 only; IDs of the configured voters
 }
 
-// quorumJSON is the file's form: the fields of both versions, in the order of QuorumStateData.json, data_version last.
+// quorumJSON has the fields of both file versions, in the order in which Kafka writes them.
 type quorumJSON struct {
 	ClusterID        *string       `json:"clusterId,omitempty"`
 	LeaderID         *int32        `json:"leaderId"`
@@ -44,26 +43,37 @@ type quorumVoter struct {
 	VoterID int32 `json:"voterId"`
 }
 
-// Marshal returns the file as Kafka writes it, which has no newline at its end. A DataVersion above 0 is written as 1.
+// Marshal returns the file content as Kafka writes it, without a trailing newline. Any
+// DataVersion above 0 is written as 1.
 func (q Quorum) Marshal() []byte {
-	out := quorumJSON{LeaderID: &q.LeaderID, LeaderEpoch: &q.LeaderEpoch, VotedID: &q.VotedID, DataVersion: &q.DataVersion}
-	if q.DataVersion > 0 {
-		id := q.VotedDirectoryID.String()
-		q.DataVersion, out.VotedDirectoryID = 1, &id
+	version := min(q.DataVersion, 1)
+	out := quorumJSON{
+		LeaderID:    &q.LeaderID,
+		LeaderEpoch: &q.LeaderEpoch,
+		VotedID:     &q.VotedID,
+		DataVersion: &version,
+	}
+
+	if version == 1 {
+		directoryID := q.VotedDirectoryID.String()
+		out.VotedDirectoryID = &directoryID
 	} else {
-		out.ClusterID, out.AppliedOffset, out.CurrentVoters = &q.ClusterID, &q.AppliedOffset, make([]quorumVoter, len(q.Voters))
+		out.ClusterID = &q.ClusterID
+		out.AppliedOffset = &q.AppliedOffset
+		out.CurrentVoters = make([]quorumVoter, len(q.Voters))
 		for i, id := range q.Voters {
 			out.CurrentVoters[i].VoterID = id
 		}
 	}
+
 	data, err := json.Marshal(out)
 	if err != nil {
-		panic(err) // texts and numbers always have a JSON form
+		panic(err) // Strings and integers can always be marshaled.
 	}
 	return data
 }
 
-// Quorum returns the node's quorum-state. The error is fs.ErrNotExist when there is none.
+// Quorum reads quorum-state. The error wraps fs.ErrNotExist if the file is missing.
 func (l *Log) Quorum() (Quorum, error) {
 	data, err := l.ReadFile("quorum-state")
 	if err != nil {
@@ -72,13 +82,14 @@ func (l *Log) Quorum() (Quorum, error) {
 	return ParseQuorum(data)
 }
 
-// ParseQuorum reads a quorum-state file.
+// ParseQuorum parses a quorum-state file.
 func ParseQuorum(data []byte) (Quorum, error) {
 	var q Quorum
 	in := quorumJSON{ClusterID: &q.ClusterID, AppliedOffset: &q.AppliedOffset}
 	if err := json.Unmarshal(data, &in); err != nil {
 		return Quorum{}, fmt.Errorf("invalid quorum-state JSON: %w", err)
 	}
+
 	switch {
 	case in.DataVersion == nil:
 		return Quorum{}, errors.New("the field data_version is missing")
@@ -87,7 +98,11 @@ func ParseQuorum(data []byte) (Quorum, error) {
 	case in.LeaderID == nil || in.LeaderEpoch == nil || in.VotedID == nil:
 		return Quorum{}, errors.New("a required field is missing (leaderId, leaderEpoch or votedId)")
 	}
-	q.DataVersion, q.LeaderID, q.LeaderEpoch, q.VotedID = *in.DataVersion, *in.LeaderID, *in.LeaderEpoch, *in.VotedID
+
+	q.DataVersion = *in.DataVersion
+	q.LeaderID = *in.LeaderID
+	q.LeaderEpoch = *in.LeaderEpoch
+	q.VotedID = *in.VotedID
 	if in.VotedDirectoryID != nil {
 		id, err := clusterid.Parse(*in.VotedDirectoryID)
 		if err != nil {
@@ -101,7 +116,8 @@ func ParseQuorum(data []byte) (Quorum, error) {
 	return q, nil
 }
 
-// A ProducerStateEntry holds the state of one producer. Its fields are in the order of the file.
+// ProducerStateEntry holds the state of one producer. The order and the types of its fields
+// match the file format.
 type ProducerStateEntry struct {
 	ProducerID            int64
 	ProducerEpoch         int16
@@ -113,34 +129,41 @@ type ProducerStateEntry struct {
 	CurrentTxnFirstOffset int64
 }
 
-// ParseProducerState reads an OFFSET.snapshot: what is known of idempotent producers at an offset, nothing in a metadata log
-// (org.apache.kafka.storage.internals.log.ProducerStateManager).
+// ParseProducerState parses an OFFSET.snapshot file, which holds the state of idempotent
+// producers (org.apache.kafka.storage.internals.log.ProducerStateManager). In a metadata
+// log, the file has no entries. The format is:
 //
-//	+---------+----------------------+--------+---------+
-//	| version | CRC32C of what       | count  | entries |
-//	| int16=1 | follows it, uint32   | int32  |         |
-//	+---------+----------------------+--------+---------+
+//	version (int16), CRC32C of the rest (uint32), entry count (int32), entries
 func ParseProducerState(data []byte) ([]ProducerStateEntry, error) {
-	be := binary.BigEndian
-	if len(data) < 10 {
+	const (
+		crcPos     = 2
+		countPos   = 6
+		entriesPos = 10
+	)
+	if len(data) < entriesPos {
 		return nil, fmt.Errorf("the file is too short for a producer snapshot (%d bytes)", len(data))
 	}
-	if version := int16(be.Uint16(data)); version != 1 {
+	if version := int16(binary.BigEndian.Uint16(data)); version != 1 {
 		return nil, fmt.Errorf("unsupported version %d (expected 1)", version)
 	}
-	if crc, computed := be.Uint32(data[2:]), crc32.Checksum(data[6:], crc32.MakeTable(crc32.Castagnoli)); computed != crc {
-		return nil, fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", crc, computed)
+
+	stored := binary.BigEndian.Uint32(data[crcPos:])
+	computed := crc32.Checksum(data[countPos:], crc32.MakeTable(crc32.Castagnoli))
+	if stored != computed {
+		return nil, fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", stored, computed)
 	}
-	count, data := int32(be.Uint32(data[6:])), data[10:]
-	if int64(count)*int64(binary.Size(ProducerStateEntry{})) != int64(len(data)) {
-		return nil, fmt.Errorf("the entry count %d does not match the file size (%d bytes)", count, len(data))
+
+	count := int32(binary.BigEndian.Uint32(data[countPos:]))
+	body := data[entriesPos:]
+	if int64(count)*int64(binary.Size(ProducerStateEntry{})) != int64(len(body)) {
+		return nil, fmt.Errorf("the entry count %d does not match the file size (%d bytes)", count, len(body))
 	}
 	entries := make([]ProducerStateEntry, count)
-	_, err := binary.Decode(data, be, entries)
+	_, err := binary.Decode(body, binary.BigEndian, entries)
 	return entries, err
 }
 
-// ParsePartitionMetadata reads a partition.metadata: the ID of the topic, 1 for the metadata log
+// ParsePartitionMetadata returns the topic ID from a partition.metadata file
 // (org.apache.kafka.storage.internals.checkpoint.PartitionMetadataFile).
 func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
 	// Kafka accepts the line endings and the byte order mark that a Windows editor leaves.
@@ -150,6 +173,7 @@ func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
 	if version != "version: 0" {
 		return clusterid.ID{}, fmt.Errorf("line 1: expected \"version: 0\", found %q", version)
 	}
+
 	line, _, _ := strings.Cut(rest, "\n")
 	text, ok := strings.CutPrefix(line, "topic_id: ")
 	if !ok {
@@ -161,30 +185,3 @@ func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
 	}
 	return id, nil
 }
-
-// maxStateFile bounds the small files that are read whole, in bytes.
-const maxStateFile = 4 << 20
-
-// ReadFile returns the whole content of a small file of the log's directory, or of a file beside it when base begins with "../".
-func (l *Log) ReadFile(base string) ([]byte, error) {
-	name := path.Join(l.Dir, base)
-	if !fs.ValidPath(name) {
-		// The directory is the root of its file system, so that what is beside it cannot be seen.
-		return nil, &fs.PathError{Op: "open", Path: l.Path(base), Err: fs.ErrNotExist}
-	}
-	if err := regular(l.fsys, name, l.Path(base), maxStateFile); err != nil {
-		return nil, err
-	}
-	f, err := l.fsys.Open(name)
-	if err != nil {
-		return nil, shownAs(err, l.Path(base))
-	}
-	defer f.Close()
-	return fsx.ReadAll(f, l.Path(base))
-}
-
-// Stat describes a file that ReadFile reads.
-func (l *Log) Stat(base string) (fs.FileInfo, error) { return fs.Stat(l.fsys, path.Join(l.Dir, base)) }
-
-// Path returns how messages call a file of the log's directory.
-func (l *Log) Path(base string) string { return source.Join(l.shown, base) }

@@ -14,7 +14,7 @@ import (
 // TestSmallFilesOfCorpus reads every small file that real clusters wrote.
 func TestSmallFilesOfCorpus(t *testing.T) {
 	seen := map[metalog.Kind]int{}
-	for path, f := range corpus.Load(t, corpusDir, valid...) {
+	for path, f := range corpus.Load(t, corpusDir, validScenarios...) {
 		n := metalog.ParseName(path)
 		var err error
 		switch n.Kind {
@@ -33,34 +33,49 @@ func TestSmallFilesOfCorpus(t *testing.T) {
 		default:
 			continue
 		}
-		if seen[n.Kind]++; err != nil {
+
+		seen[n.Kind]++
+		if err != nil {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
 	if len(seen) != 6 {
-		t.Errorf("saw only %v", seen)
+		t.Errorf("files by kind = %v, want all 6 kinds", seen)
 	}
 }
 
 func TestParseQuorum(t *testing.T) {
-	v0 := `{"clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0}`
+	v0 := `{"clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,` +
+		`"currentVoters":[{"voterId":1}],"data_version":0}`
 	got, err := metalog.ParseQuorum([]byte(v0))
 	want := metalog.Quorum{LeaderID: 1, LeaderEpoch: 4, VotedID: -1, Voters: []int32{1}}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("ParseQuorum = %+v, %v; want %+v", got, err, want)
 	}
+
 	v1 := `{"leaderId":2,"leaderEpoch":3,"votedId":5,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAQ","data_version":1}`
 	got, err = metalog.ParseQuorum([]byte(v1))
-	want = metalog.Quorum{DataVersion: 1, LeaderID: 2, LeaderEpoch: 3, VotedID: 5, VotedDirectoryID: clusterid.ID{15: 1}}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+	want = metalog.Quorum{
+		DataVersion:      1,
+		LeaderID:         2,
+		LeaderEpoch:      3,
+		VotedID:          5,
+		VotedDirectoryID: clusterid.ID{15: 1},
 	}
-	for text, want := range map[string]string{
-		`{`: "invalid quorum-state JSON", `{}`: "data_version", `{"data_version":2}`: "data_version 2",
-		`{"data_version":1,"leaderId":1}`: "missing", strings.Replace(v1, "AQ\"", "AQA\"", 1): "votedDirectoryId",
-	} {
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("ParseQuorum = %+v, %v; want %+v", got, err, want)
+	}
+
+	wantErrors := map[string]string{
+		`{`:                                     "invalid quorum-state JSON",
+		`{}`:                                    "data_version",
+		`{"data_version":2}`:                    "data_version 2",
+		`{"data_version":1,"leaderId":1}`:       "missing",
+		strings.Replace(v1, "AQ\"", "AQA\"", 1): "votedDirectoryId",
+	}
+	for text, want := range wantErrors {
 		if _, err := metalog.ParseQuorum([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", text, err, want)
+			t.Errorf("parsing %s: error = %v, want %q", text, err, want)
 		}
 	}
 }
@@ -68,14 +83,22 @@ func TestParseQuorum(t *testing.T) {
 func TestParseEpochs(t *testing.T) {
 	got, err := metalog.ParseEpochs([]byte("0\n2\n1 0\n4 412\n"))
 	if want := []metalog.EpochStart{{Epoch: 1}, {Epoch: 4, Offset: 412}}; err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("ParseEpochs = %v, %v; want %v", got, err, want)
 	}
-	for text, want := range map[string]string{
-		"\n": "line 1", "1\n0\n": "version \"1\"", "0\nx\n": "line 2", "0\n-1\n": "line 2",
-		"0\n2\n1 0\n": "the entry count is 2, but the file contains 1", "0\n1\n1\n": "line 3", "0\n1\nx 1\n": "line 3", "0\n1\n1 y\n": "line 3",
-	} {
+
+	wantErrors := map[string]string{
+		"\n":          "line 1",
+		"1\n0\n":      "version \"1\"",
+		"0\nx\n":      "line 2",
+		"0\n-1\n":     "line 2",
+		"0\n2\n1 0\n": "the entry count is 2, but the file contains 1",
+		"0\n1\n1\n":   "line 3",
+		"0\n1\nx 1\n": "line 3",
+		"0\n1\n1 y\n": "line 3",
+	}
+	for text, want := range wantErrors {
 		if _, err := metalog.ParseEpochs([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", text, err, want)
+			t.Errorf("parsing %q: error = %v, want %q", text, err, want)
 		}
 	}
 }
@@ -83,13 +106,18 @@ func TestParseEpochs(t *testing.T) {
 func TestParsePartitionMetadata(t *testing.T) {
 	id, err := metalog.ParsePartitionMetadata([]byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"))
 	if err != nil || id != (clusterid.ID{15: 1}) {
-		t.Errorf("%v, %v", id, err)
+		t.Errorf("ParsePartitionMetadata = %v, %v; want %v", id, err, metalog.TopicID)
 	}
-	for text, want := range map[string]string{
-		"": "line 1", "version: 1\n": "line 1", "version: 0\nx": "line 2", "version: 0\ntopic_id: x": "line 2",
-	} {
+
+	wantErrors := map[string]string{
+		"":                        "line 1",
+		"version: 1\n":            "line 1",
+		"version: 0\nx":           "line 2",
+		"version: 0\ntopic_id: x": "line 2",
+	}
+	for text, want := range wantErrors {
 		if _, err := metalog.ParsePartitionMetadata([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", text, err, want)
+			t.Errorf("parsing %q: error = %v, want %q", text, err, want)
 		}
 	}
 }
@@ -97,19 +125,33 @@ func TestParsePartitionMetadata(t *testing.T) {
 func TestParseProducerState(t *testing.T) {
 	empty := []byte{0, 1, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0}
 	if entries, err := metalog.ParseProducerState(empty); err != nil || len(entries) != 0 {
-		t.Errorf("%v, %v", entries, err)
+		t.Errorf("ParseProducerState = %v, %v; want no entries", entries, err)
 	}
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		data []byte
 		want string
 	}{
-		"short":   {empty[:5], "too short"},
-		"version": {append([]byte{0, 2}, empty[2:]...), "version 2"},
-		"crc":     {append(bytes.Clone(empty[:9]), 1), "CRC"},
-	} {
-		if _, err := metalog.ParseProducerState(c.data); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %q", name, err, c.want)
-		}
+		"short": {
+			data: empty[:5],
+			want: "too short",
+		},
+		"version": {
+			data: append([]byte{0, 2}, empty[2:]...),
+			want: "version 2",
+		},
+		"crc": {
+			data: append(bytes.Clone(empty[:9]), 1),
+			want: "CRC",
+		},
+	}
+
+	for name, c := range tests {
+		t.Run(name, func(t *testing.T) {
+			if _, err := metalog.ParseProducerState(c.data); err == nil || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("ParseProducerState(%x): error = %v, want %q", c.data, err, c.want)
+			}
+		})
 	}
 }
 
@@ -120,19 +162,25 @@ func TestReadIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got = append(got, e)
 	}
-	if want := []metalog.IndexEntry{{Offset: 1005, Position: 100}, {Offset: 1009, Position: 256}}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%v", got)
+
+	want := []metalog.IndexEntry{{Offset: 1005, Position: 100}, {Offset: 1009, Position: 256}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("offset index = %+v, want %+v", got, want)
 	}
+
 	for _, err := range metalog.ReadIndex(bytes.NewReader(data[:13]), metalog.OffsetIndex, 0) {
 		if err != nil && !strings.Contains(err.Error(), "entry is truncated (5 of 8") {
 			t.Error(err)
 		}
 	}
-	for e, err := range metalog.ReadIndex(bytes.NewReader([]byte{0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 3}), metalog.TimeIndex, 10) {
+
+	timeIndex := []byte{0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 3}
+	for e, err := range metalog.ReadIndex(bytes.NewReader(timeIndex), metalog.TimeIndex, 10) {
 		if err != nil || e != (metalog.IndexEntry{Timestamp: 256, Offset: 13}) {
-			t.Errorf("%v, %v", e, err)
+			t.Errorf("time index entry = %+v, %v; want timestamp 256 and offset 13", e, err)
 		}
 	}
 }

@@ -1,0 +1,32 @@
+// Package metalog reads the KRaft metadata log of a node: the segments, snapshots, indexes
+// and state files in __cluster_metadata-0, and the checkpoint files next to that directory.
+//
+//	log directory                      __cluster_metadata-0/
+//	  meta.properties                    00000000000000000000.log        segment, named by its base offset
+//	  bootstrap.checkpoint               00000000000000000000.index      offset index of the segment
+//	  __cluster_metadata-0/ ───────────► 00000000000000000000.timeindex  time index of the segment
+//	                                     00000000000000002110.snapshot   producer state (empty)
+//	                                     …2110-0000000001.checkpoint     snapshot: end offset and epoch
+//	                                     leader-epoch-checkpoint         first offset of every epoch
+//	                                     quorum-state                    current leader and vote
+//	                                     partition.metadata              topic ID
+//
+// The package never writes files and takes no locks, so it can read the log of a running
+// node.
+//
+// # Layers
+//
+// [Find] locates log directories, and [OpenLog] lists the files of one log. [File.Batches]
+// splits a file into record batches, and [File.Records] decodes them. [Log.Records] joins a
+// snapshot and the following segments into one stream, and [Log.Replay] also applies
+// metadata transactions to that stream. [ChunkReader] and [Work] process a large file on
+// several goroutines.
+//
+// # Damage and errors
+//
+// Corruption does not stop a reader. The corrupt region is reported as a [*Damage] with its
+// file, position, offsets and kind, and reading resumes at the next valid batch.
+//
+// Iterators yield a value and an error. Iteration continues after a [*Damage] and ends
+// after an I/O error. Slices in the value alias memory that the next iteration overwrites.
+package metalog

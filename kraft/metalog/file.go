@@ -1,0 +1,114 @@
+package metalog
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"path"
+	"strings"
+)
+
+// maxFileSize is the size in bytes of the largest file that Kafka opens (FileRecords.open).
+const maxFileSize = math.MaxInt32
+
+// File is an open segment, snapshot or index.
+type File struct {
+	Name        Name
+	Path        string // name of the file in messages
+	Active      bool   // a node may be appending, so an incomplete last batch is expected
+	Uncommitted bool   // the records are not committed yet and may be lost
+	OfTopic     bool   // the file belongs to a topic, where compaction may leave gaps
+
+	file   fs.File
+	reader io.ReaderAt // the same object as file
+	fsys   fs.FS
+	fsPath string // path within fsys
+	log    *Log   // nil unless the file was opened by [Log.Open]
+}
+
+// OpenFile opens the named file of fsys. Messages refer to the file as displayPath. The
+// files of fsys must implement [io.ReaderAt], as those of package source do.
+func OpenFile(fsys fs.FS, name, displayPath string) (*File, error) {
+	f, err := OpenTopicSegment(fsys, name, displayPath)
+	if err != nil {
+		return nil, err
+	}
+	f.OfTopic = isTopicPartition(fsys, path.Dir(name))
+	return f, nil
+}
+
+// OpenTopicSegment is like [OpenFile] for a file that is known to hold topic records. It
+// does not read partition.metadata to find that out.
+func OpenTopicSegment(fsys fs.FS, name, displayPath string) (*File, error) {
+	if err := checkRegularFile(fsys, name, displayPath, maxFileSize); err != nil {
+		return nil, err
+	}
+	file, err := fsys.Open(name)
+	if err != nil {
+		return nil, withDisplayPath(err, displayPath)
+	}
+
+	reader, ok := file.(io.ReaderAt)
+	if !ok {
+		_ = file.Close()
+		return nil, &fs.PathError{Op: "read at a position", Path: displayPath, Err: fs.ErrInvalid}
+	}
+	return &File{
+		Name:    ParseName(name),
+		Path:    displayPath,
+		OfTopic: true,
+		file:    file,
+		reader:  reader,
+		fsys:    fsys,
+		fsPath:  name,
+	}, nil
+}
+
+// checkRegularFile rejects files that could block a reader for a long time: named pipes,
+// devices, and files of more than maxSize bytes.
+func checkRegularFile(fsys fs.FS, name, displayPath string, maxSize int64) error {
+	info, err := fs.Stat(fsys, name)
+	switch {
+	case err != nil:
+		return withDisplayPath(err, displayPath)
+	case !info.Mode().IsRegular():
+		return &fs.PathError{Op: "open", Path: displayPath, Err: errors.New("not a regular file")}
+	case info.Size() > maxSize:
+		err := fmt.Errorf("file is too large for a valid Kafka file (%d bytes; the limit is %d)", info.Size(), maxSize)
+		return &fs.PathError{Op: "open", Path: displayPath, Err: err}
+	}
+	return nil
+}
+
+// openIndex opens the index of the segment f that has the given file name extension.
+func (f *File) openIndex(extension string) (*File, error) {
+	name := strings.TrimSuffix(f.fsPath, ".log") + extension
+	displayPath := strings.TrimSuffix(f.Path, ".log") + extension
+	return OpenFile(f.fsys, name, displayPath)
+}
+
+// SameLog reports whether both files are segments of the same log that were opened by
+// [Log.Open].
+func (f *File) SameLog(other *File) bool {
+	if f.log == nil || other.log == nil {
+		return false
+	}
+	return f.Name.Kind == Segment && other.Name.Kind == Segment && f.log.Path("") == other.log.Path("")
+}
+
+// Size returns the current size of the file in bytes.
+func (f *File) Size() (int64, error) {
+	info, err := f.file.Stat()
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
+// ReadAt implements [io.ReaderAt].
+func (f *File) ReadAt(p []byte, pos int64) (int, error) { return f.reader.ReadAt(p, pos) }
+
+// Close closes the file.
+func (f *File) Close() error { return f.file.Close() }

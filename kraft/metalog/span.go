@@ -1,0 +1,183 @@
+package metalog
+
+// This file selects the snapshot or segment at which the replay of a log starts.
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// End is an offset beyond the end of every log.
+const End = math.MaxInt64
+
+// Span specifies which part of a log is read, and how.
+type Span struct {
+	// From is the first offset from which every record is needed. Earlier records may be
+	// replaced by a snapshot.
+	From int64
+	// To is the offset before which reading stops.
+	To int64
+
+	// Known indicates that the caller has the state before From, so no snapshot is read.
+	Known bool
+	// AsKafka selects the newest snapshot even if it is damaged, as a node does.
+	AsKafka bool
+	// Unchecked assumes that snapshots are valid, which avoids reading them twice. If damage
+	// is reported, the caller must start again without Unchecked.
+	Unchecked bool
+
+	// Skip selects metadata records to omit, by their encoded value. It may be nil. The last
+	// record of a batch is still yielded with only its offset and timestamp, so that the
+	// caller knows how far the log was read.
+	Skip func(value []byte) bool
+	// LeaveEncoded selects metadata records that are yielded without being decoded; see
+	// [Record.Encoded]. It must select only values that are known to be valid, and it must
+	// not have side effects. If it is nil, all records are decoded.
+	LeaveEncoded func(value []byte) bool
+}
+
+// Until returns the shortest span that produces the state before offset.
+func Until(offset int64) Span { return Span{From: offset, To: offset} }
+
+// Since returns the span from offset to the end of the log.
+func Since(offset int64) Span { return Span{From: offset, To: End} }
+
+// Base is the starting point of a replay.
+type Base struct {
+	Offset      int64 // first offset that is read from the segments
+	Snapshot    Name  // holds the state before Offset if HasSnapshot is set
+	HasSnapshot bool
+	Unknown     bool      // the log starts after offset 0, and no snapshot covers the difference
+	Passed      []*Damage // damage of the preferred snapshots that were skipped
+}
+
+// snapshotBase returns the base for a replay that starts with a snapshot.
+func snapshotBase(snapshot Name) Base {
+	return Base{Offset: snapshot.Offset, Snapshot: snapshot, HasSnapshot: true}
+}
+
+func (b Base) String() string {
+	if b.HasSnapshot {
+		return "snapshot " + b.Snapshot.Base
+	}
+	return fmt.Sprintf("the log starting at offset %d", b.Offset)
+}
+
+// UnknownError reports that neither the log nor a snapshot reaches back to a requested state.
+type UnknownError struct {
+	Log    string // name of the log in messages
+	Before int64  // first offset at which the state is known
+}
+
+func (e *UnknownError) Error() string {
+	return fmt.Sprintf("%s: the metadata before offset %d is unavailable "+
+		"because older log segments and snapshots no longer exist", e.Log, e.Before)
+}
+
+// Start returns the base for replaying a span. In order of preference, that is the newest
+// valid snapshot at or before span.From that the log continues, the start of a complete
+// log, or the oldest valid later snapshot. Start returns only I/O errors.
+func (l *Log) Start(span Span) (Base, error) {
+	switch {
+	case span.Known:
+		return Base{Offset: span.From}, nil
+	case span.AsKafka:
+		return l.startAsKafka(span.From), nil
+	case l.isNewlyFormatted():
+		return snapshotBase(l.Bootstrap), nil
+	}
+
+	var logStart int64
+	if len(l.Segments) > 0 {
+		logStart = l.Segments[0].Offset
+	}
+
+	var skipped []*Damage
+	for _, candidate := range l.baseCandidates(span.From) {
+		if candidate.Kind == Segment {
+			return Base{Offset: logStart, Passed: skipped}, nil
+		}
+		if candidate.Offset < logStart {
+			continue // Records are missing between the snapshot and the log.
+		}
+
+		damage, err := l.checkSnapshot(candidate, span)
+		if damage == nil {
+			base := snapshotBase(candidate)
+			base.Passed = skipped
+			return base, err
+		}
+		skipped = append(skipped, damage)
+	}
+
+	// No candidate is valid, so use the readable part of a snapshot. Its own damage is
+	// reported when it is read.
+	base := l.startAsKafka(span.From)
+	if !base.HasSnapshot && len(l.Snapshots) > 0 {
+		base = snapshotBase(l.Snapshots[0])
+	}
+	base.Passed = slices.DeleteFunc(skipped, func(d *Damage) bool { return d.File == l.Path(base.Snapshot.Base) })
+	return base, nil
+}
+
+// isNewlyFormatted reports whether the node was formatted but has never run. Such a node
+// has a bootstrap snapshot and, at most, a snapshot at offset 0 that lists the voters.
+func (l *Log) isNewlyFormatted() bool {
+	hasLaterSnapshot := len(l.Snapshots) > 0 && l.Snapshots[len(l.Snapshots)-1].Offset != 0
+	return len(l.Segments) == 0 && !hasLaterSnapshot && l.Bootstrap.Kind == Bootstrap
+}
+
+// baseCandidates returns the files at which a replay can start, in order of preference.
+func (l *Log) baseCandidates(from int64) []Name {
+	candidates := slices.Clone(l.Snapshots)
+	firstLater := sort.Search(len(candidates), func(i int) bool { return candidates[i].Offset > from })
+	slices.Reverse(candidates[:firstLater])
+
+	// Offset 0 only records the first leader, and a running cluster may omit it.
+	if len(l.Segments) > 0 && l.Segments[0].Offset <= 1 {
+		candidates = slices.Insert(candidates, firstLater, l.Segments[0])
+	}
+	return candidates
+}
+
+// startAsKafka returns the newest snapshot at or before from without validating it, or the
+// start of the log if there is no such snapshot.
+func (l *Log) startAsKafka(from int64) Base {
+	if snapshot, ok := l.SnapshotBefore(from); ok {
+		return snapshotBase(snapshot)
+	}
+	if len(l.Segments) > 0 {
+		return Base{Offset: l.Segments[0].Offset, Unknown: l.Segments[0].Offset > 0}
+	}
+	return Base{}
+}
+
+// checkSnapshot returns the first damage in a snapshot. It returns nil if the snapshot is
+// valid or span.Unchecked is set.
+func (l *Log) checkSnapshot(snapshot Name, span Span) (*Damage, error) {
+	if span.Unchecked {
+		return nil, nil
+	}
+	f, err := l.Open(snapshot)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+
+	var damage *Damage
+	var readErr error
+	stopAtFirstError := func(_ *Record, err error) bool {
+		if !errors.As(err, &damage) {
+			readErr = err
+		}
+		return err == nil
+	}
+	decoder := recordDecoder{skip: metadata.Plain, yield: stopAtFirstError}
+	decoder.yieldFile(f, 0)
+	return damage, readErr
+}

@@ -1,0 +1,86 @@
+package metalog
+
+import (
+	"errors"
+	"io"
+	"slices"
+)
+
+// defaultReadSize is the number of bytes that a sequential scan reads at a time. Larger
+// reads are not faster.
+const defaultReadSize = 1 << 20
+
+// window provides access to parts of a file through a reusable buffer.
+//
+// The first I/O error is stored in err, and later reads return no data. Callers therefore
+// need to check err only once they have a result.
+type window struct {
+	file     *File
+	end      int64 // position at which reading stops, usually the last known file size
+	readSize int64 // number of bytes to read at a time
+	err      error
+
+	buf    []byte
+	bufPos int64 // position of buf[0] in the file
+}
+
+// read reads into buf from the position pos and returns the part of buf that was filled.
+func (w *window) read(buf []byte, pos int64) []byte {
+	if w.err != nil {
+		return buf[:0]
+	}
+	n, err := w.file.ReadAt(buf, pos)
+	if !errors.Is(err, io.EOF) {
+		w.err = err
+	}
+	return buf[:n]
+}
+
+// view returns at least n bytes starting at pos, or fewer if the file ends earlier. The
+// bytes are valid until the next call.
+func (w *window) view(pos, n int64) []byte {
+	n = min(n, w.end-pos)
+	if n <= 0 {
+		return nil
+	}
+	if w.isBuffered(pos, n) {
+		return w.buf[pos-w.bufPos:]
+	}
+
+	size := int(min(max(n, w.readSize), w.end-pos))
+	if cap(w.buf) < size {
+		// The large batches of a snapshot differ slightly in size. Rounding up avoids a
+		// new allocation for each of them.
+		capacity := size
+		if size > defaultReadSize {
+			capacity = (size + defaultReadSize - 1) / defaultReadSize * defaultReadSize
+		}
+		w.buf = make([]byte, capacity)
+	}
+
+	w.buf = w.read(w.buf[:size], pos)
+	w.bufPos = pos
+	if len(w.buf) < size {
+		// The file has shrunk. A node truncates its log when it follows a new leader.
+		w.end = pos + int64(len(w.buf))
+	}
+	return w.buf
+}
+
+// isBuffered reports whether the n bytes at pos are in the buffer.
+func (w *window) isBuffered(pos, n int64) bool {
+	start := pos - w.bufPos
+	return start >= 0 && start+n <= int64(len(w.buf))
+}
+
+// appendTo appends the n bytes at pos to dst. Unbuffered bytes are read directly into dst,
+// because a snapshot batch can have several megabytes.
+func (w *window) appendTo(dst []byte, pos, n int64) []byte {
+	if w.isBuffered(pos, n) {
+		return append(dst, w.buf[pos-w.bufPos:][:n]...)
+	}
+
+	dst = slices.Grow(dst, int(n))
+	filled := w.read(dst[len(dst):][:n], pos)
+	return dst[:len(dst)+len(filled)]
+}
