@@ -133,13 +133,14 @@ func TestOpenPathInArchive(t *testing.T) {
 }
 
 func TestOpenPathErrors(t *testing.T) {
+	truncated := writeTempFile(t, "torn.tar.zst", zstdCompressed(t, tarball(t, ""))[:100])
 	for path, want := range map[string]string{
 		writeTempFile(t, "plain", []byte("hello")) + "/x":            "not a directory",
 		writeTempFile(t, "x.gz", gzipped(t, []byte("hello"))) + "/y": "not a directory",
 		filepath.Join(t.TempDir(), "none.tar", "node1"):              "no such file",
-		"/none/none": "no such file",
-		"none":       "no such file",
-		writeTempFile(t, "torn.tar.zst", zstdCompressed(t, tarball(t, ""))[:100]) + "/node1": "the archive is truncated",
+		"/none/none":         "no such file",
+		"none":               "no such file",
+		truncated + "/node1": "the archive is truncated",
 	} {
 		if s, err := source.Open(path, source.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Open(%s) = %v, %v; want error %q", path, s, err, want)
