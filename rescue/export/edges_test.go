@@ -3,6 +3,7 @@ package export_test
 import (
 	"encoding/json"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -11,145 +12,200 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
-// TestLongValues: a value that is too long for kafka-topics.sh --config goes through kafka-configs.sh, and one that is too long for any
-// argument through a file.
-func TestLongValues(t *testing.T) {
-	for n, want := range map[int][]string{
-		19_999:  {"--config follower.replication.throttled.replicas=x", "!kafka-configs.sh"},
-		20_000:  {"!--config follower", "--entity-type topics --entity-name t --add-config follower.replication.throttled.replicas=x"},
-		90_000:  {"--add-config follower", "!/dev/stdin"},
-		100_000: {"!--add-config follower", "printf '%s\\n' follower.replication.throttled.replicas=xxx", "| kafka-configs.sh", "--add-config-file /dev/stdin"},
-	} {
-		s := newState()
-		s.topic("t", [][]int32{{1}}, "follower.replication.throttled.replicas", strings.Repeat("x", n))
-		script, _ := exportScript(t, s, export.Options{})
-		short := strings.ReplaceAll(script, strings.Repeat("x", 1000), "")
-		for _, text := range want {
-			not, found := strings.CutPrefix(text, "!")
-			if strings.Contains(script, not) == found {
-				t.Errorf("%d: %q is %v in\n%s", n, not, !found, short)
-			}
-		}
+// A value that is too long for kafka-topics.sh is set with kafka-configs.sh, and a value that
+// is too long for any argument is piped to that tool.
+func TestLongTopicConfigValues(t *testing.T) {
+	const key = "follower.replication.throttled.replicas"
+	tests := []struct {
+		length int
+		want   []string // a leading "!" means that the text must be absent
+	}{
+		{length: 19_999, want: []string{"--config " + key + "=x", "!kafka-configs.sh"}},
+		{
+			length: 20_000,
+			want:   []string{"!--config follower", "--entity-type topics --entity-name t --add-config " + key + "=x"},
+		},
+		{length: 90_000, want: []string{"--add-config follower", "!/dev/stdin"}},
+		{
+			length: 100_000,
+			want: []string{
+				"!--add-config follower",
+				`printf '%s\n' ` + key + "=xxx",
+				"| kafka-configs.sh",
+				"--add-config-file /dev/stdin",
+			},
+		},
+	}
+	for _, test := range tests {
+		t.Run(strconv.Itoa(test.length), func(t *testing.T) {
+			s := newState()
+			s.topic("t", [][]int32{{1}}, key, strings.Repeat("x", test.length))
+			script, _ := exportScript(t, s, export.Options{})
+			checkContents(t, script, test.want...)
+		})
 	}
 }
 
-// TestOddValues: values that the grammar of --add-config would change go through a file, all others do not.
-func TestOddValues(t *testing.T) {
-	for value, file := range map[string]bool{
+// Only the values that --add-config would alter are passed in a file.
+func TestValuesThatNeedConfigFile(t *testing.T) {
+	needsFile := map[string]bool{
 		"x": false, "a,b": false, "a=b": false, "a b": false, "": false, "$x": false,
 		" x": true, "x ": true, "x\t": true, "[x": true, "x]": true, "é": true, "a\nb": true, "a\x7fb": true,
-	} {
+	}
+	for value, want := range needsFile {
 		s := newState()
 		s.config(image.BrokerConfig, "1", "my.plugin", value)
 		script, _ := exportScript(t, s, export.Options{ShowSecrets: true})
-		if got := strings.Contains(script, "/dev/stdin"); got != file {
-			t.Errorf("%q goes through a file: %v\n%s", value, got, script)
+		if got := strings.Contains(script, "/dev/stdin"); got != want {
+			t.Errorf("value %q: uses a file = %t, want %t\n%s", value, got, want, script)
 		}
 	}
 }
 
-// TestOddTopicValues: values that kafka-topics.sh --config would change, or that it refuses, are set by kafka-configs.sh.
-func TestOddTopicValues(t *testing.T) {
-	for value, later := range map[string]bool{
+// Values that kafka-topics.sh --config would alter or reject are set with kafka-configs.sh.
+func TestTopicValuesThatNeedConfigsTool(t *testing.T) {
+	needsConfigsTool := map[string]bool{
 		"x": false, "a,b": false, "[x]": false, "a b": false, "$x": false,
 		"": true, "a=b": true, " x": true, "x ": true, "é": true, "a\nb": true, "a\x7fb": true,
-	} {
+	}
+	for value, want := range needsConfigsTool {
 		s := newState()
 		s.topic("t", [][]int32{{1}}, "cleanup.policy", value)
 		script, result := exportScript(t, s, export.Options{})
-		if got := strings.Contains(script, "kafka-configs.sh"); got != later || strings.Contains(script, " --config ") == later || len(result.Losses) != 1 {
-			t.Errorf("%q is set later: %v\n%s", value, got, script)
+
+		usesConfigsTool := strings.Contains(script, "kafka-configs.sh")
+		usesConfigFlag := strings.Contains(script, " --config ")
+		if usesConfigsTool != want || usesConfigFlag == want {
+			t.Errorf("value %q: uses kafka-configs.sh = %t and --config = %t, want %t and %t\n%s",
+				value, usesConfigsTool, usesConfigFlag, want, !want, script)
+		}
+		if len(result.Losses) != 1 {
+			t.Errorf("value %q: losses = %v, want only the topic ID", value, result.Losses)
 		}
 	}
 }
 
-// TestComments: no name in a comment ends it, or hides what follows.
-func TestComments(t *testing.T) {
+func TestNamesCannotEscapeComments(t *testing.T) {
 	s := newState()
 	s.config(image.TopicConfig, "a\nrm -rf /\r\x1b[2K\x7f\x00", "retention.ms", "1")
 	s.user("a\nrm -rf /", image.ScramSHA256)
 	s.user("", image.ScramSHA256)
 	s.token("a\nrm -rf /")
 	script, result := exportScript(t, s, export.Options{Origin: "a\nb\x7f", Tool: "c\rd"})
-	if result.Commands != 0 || strings.ContainsAny(script, "\r\x1b\x7f\x00") || strings.Contains(script, "if you know the password, run: ") {
-		t.Errorf("%q", script)
+
+	if result.Commands != 0 {
+		t.Errorf("Commands = %d, want 0", result.Commands)
 	}
+	checkContents(t, script, "!\r", "!\x1b", "!\x7f", "!\x00", "!if you know the password, run: ")
 	for line := range strings.Lines(script) {
-		if !strings.HasPrefix(line, "#") && line != "\n" && line != "set -e\n" && !strings.HasPrefix(line, ": ") {
-			t.Errorf("%q", line)
+		isPreamble := line == "set -e\n" || strings.HasPrefix(line, ": ")
+		if !strings.HasPrefix(line, "#") && line != "\n" && !isPreamble {
+			t.Errorf("got line %q, want only comments after the preamble", line)
 		}
 	}
 }
 
-// TestLines: JSON has an object on a line, and its texts are not escaped for HTML.
-func TestLines(t *testing.T) {
+func TestJSONHasOneUnescapedItemPerLine(t *testing.T) {
+	const (
+		topic   = 2
+		literal = 3
+		read    = 3
+		allow   = 3
+	)
 	s := newState()
-	s.acl(2, 3, "<a>&b", "User:a", "*", 3, 3)
-	s.acl(2, 3, "t", "User:a", "*", 3, 3)
-	got := captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds}) })
+	s.acl(topic, literal, "<a>&b", "User:a", "*", read, allow)
+	s.acl(topic, literal, "t", "User:a", "*", read, allow)
+	got := captureOutput(t, func(b *strings.Builder) error {
+		return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds})
+	})
+	checkContents(t, got, "<a>&b")
+
 	lines := strings.Split(got, "\n")
-	if len(lines) != 6 || lines[0] != `{"apiVersion":"kraftctl/v1","kind":"List","items":[` || lines[4] != "]}" || !strings.Contains(got, "<a>&b") {
-		t.Fatalf("%d lines\n%s", len(lines), got)
+	if len(lines) != 6 || lines[0] != `{"apiVersion":"kraftctl/v1","kind":"List","items":[` || lines[4] != "]}" {
+		t.Fatalf("WriteJSON wrote\n%s\nwant a List with 3 lines of items", got)
 	}
-	for i, line := range lines[1:4] {
-		one, comma := strings.CutSuffix(line, ",")
-		if !json.Valid([]byte(one)) || comma != (i < 2) {
-			t.Errorf("%q", line)
+	items := lines[1:4]
+	for i, line := range items {
+		item, hasComma := strings.CutSuffix(line, ",")
+		wantComma := i < len(items)-1
+		if !json.Valid([]byte(item)) || hasComma != wantComma {
+			t.Errorf("item %d = %q, want valid JSON with trailing comma: %t", i, line, wantComma)
 		}
 	}
 }
 
-// TestNumbers: quotas are numbers without an exponent in every form; what is none is named.
-func TestNumbers(t *testing.T) {
-	for value, want := range map[float64][3]string{
-		1e15:         {": 1000000000000000\n", `":1000000000000000}`, "=1000000000000000\n"},
-		0.000001:     {": 0.000001\n", `":0.000001}`, "=0.000001\n"},
-		math.Inf(1):  {": Infinity\n", `":"Infinity"}`, "=Infinity\n"},
-		math.Inf(-1): {": -Infinity\n", `":"-Infinity"}`, "=-Infinity\n"},
-	} {
+func TestQuotasHaveNoExponent(t *testing.T) {
+	tests := []struct {
+		value float64
+		want  string // in YAML and in the script
+		json  string
+	}{
+		{value: 1e15, want: "1000000000000000", json: "1000000000000000"},
+		{value: 0.000001, want: "0.000001", json: "0.000001"},
+		{value: math.Inf(1), want: "Infinity", json: `"Infinity"`},
+		{value: math.Inf(-1), want: "-Infinity", json: `"-Infinity"`},
+	}
+	opts := export.Options{Kinds: allKinds}
+	for _, test := range tests {
 		s := newState()
-		s.quota("producer_byte_rate", value, "user", "u")
-		script, _ := exportScript(t, s, export.Options{})
-		checkContents(t, captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, export.Options{Kinds: allKinds}) }), want[0])
-		checkContents(t, captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds}) }), want[1])
-		checkContents(t, script, want[2])
+		s.quota("producer_byte_rate", test.value, "user", "u")
+		yamlOutput := captureOutput(t, func(b *strings.Builder) error { return export.WriteYAML(b, s.Image, opts) })
+		jsonOutput := captureOutput(t, func(b *strings.Builder) error { return export.WriteJSON(b, s.Image, opts) })
+		script, _ := exportScript(t, s, opts)
+
+		checkContents(t, yamlOutput, ": "+test.want+"\n")
+		checkContents(t, jsonOutput, `":`+test.json+"}")
+		checkContents(t, script, "="+test.want+"\n")
 	}
 }
 
-// TestInternal: topics that brokers make by themselves are documents, and commands only when they are asked for.
-func TestInternal(t *testing.T) {
-	for name, want := range map[string]bool{
+// Internal topics are always exported as documents, but created only on request.
+func TestInternalTopics(t *testing.T) {
+	isInternal := map[string]bool{
 		"__consumer_offsets": true, "__transaction_state": true, "__share_group_state": true, "__remote_log_metadata": true,
 		"__cluster_metadata": false, "_schemas": false, "__my_own": false, "consumer_offsets": false,
-	} {
-		s := newState()
-		s.topic(name, [][]int32{{1}})
-		without, _ := exportScript(t, s, export.Options{})
-		with, _ := exportScript(t, s, export.Options{Internal: true})
-		doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1].(map[string]any)["spec"].(map[string]any)
-		if strings.Contains(without, "--topic "+name) == want || !strings.Contains(with, "--topic "+name) || doc["internal"] != want {
-			t.Errorf("%s: %v\n%s%s", name, doc, without, with)
-		}
-		if strings.Contains(without, "# skipped internal topic "+name) != want {
-			t.Errorf("%s is left out without a word, or named to be\n%s", name, without)
-		}
+	}
+	for name, want := range isInternal {
+		t.Run(name, func(t *testing.T) {
+			s := newState()
+			s.topic(name, [][]int32{{1}})
+
+			doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1].(map[string]any)
+			if got := doc["spec"].(map[string]any)["internal"]; got != want {
+				t.Errorf("spec.internal = %v, want %t", got, want)
+			}
+
+			script, _ := exportScript(t, s, export.Options{})
+			if want {
+				checkContents(t, script, "!--topic "+name, "# skipped internal topic "+name)
+			} else {
+				checkContents(t, script, "--topic "+name, "!# skipped internal topic "+name)
+			}
+
+			script, _ = exportScript(t, s, export.Options{Internal: true})
+			checkContents(t, script, "--topic "+name)
+		})
 	}
 }
 
-// TestManyPartitions: a topic of more partitions than one request makes is made in several, with a word on how to repeat them.
+// A topic with more partitions than one request allows is created in several steps.
 func TestManyPartitions(t *testing.T) {
-	for n, want := range map[int][]string{
+	wantByCount := map[int][]string{
 		10_000: {"!If you rerun these", "!--alter --if-exists"},
-		10_001: {"If you rerun these commands, skip those that succeeded.", "--partitions 10000 ", "--alter --if-exists --topic t --partitions 10001\n", "!--partitions 10002"},
+		10_001: {
+			"If you rerun these commands, skip those that succeeded.",
+			"--partitions 10000 ",
+			"--alter --if-exists --topic t --partitions 10001\n",
+			"!--partitions 10002",
+		},
 		20_001: {"--partitions 10000 ", "--topic t --partitions 20000\n", "--topic t --partitions 20001\n"},
-	} {
-		s := newState()
-		replicas := make([][]int32, n)
-		for i := range replicas {
-			replicas[i] = []int32{1}
-		}
-		s.topic("t", replicas)
-		script, _ := exportScript(t, s, export.Options{FactorOnly: true})
-		t.Run(strconv.Itoa(n), func(t *testing.T) { checkContents(t, script, want...) })
+	}
+	for count, want := range wantByCount {
+		t.Run(strconv.Itoa(count), func(t *testing.T) {
+			s := newState()
+			s.topic("t", slices.Repeat([][]int32{{1}}, count))
+			script, _ := exportScript(t, s, export.Options{FactorOnly: true})
+			checkContents(t, script, want...)
+		})
 	}
 }
