@@ -26,8 +26,8 @@ type Authority struct {
 
 // ErrSharedConfig reports that root did not read a file because other users can write
 // the configuration that refers to the file.
-var ErrSharedConfig = errors.New("kraftctl does not use root's permissions for a configuration file that other users " +
-	"can modify")
+var ErrSharedConfig = errors.New(
+	"kraftctl does not use root's permissions for a configuration file that other users can modify")
 
 // SharedConfigHint is the advice for ErrSharedConfig.
 const SharedConfigHint = "remove the configuration file's group and other write permissions (chmod go-w), " +
@@ -70,7 +70,7 @@ func (a Authority) ReadFile(name string) ([]byte, error) {
 		return disk.ReadFile(name)
 	}
 
-	if disk, err := As(User{UID: nobody, GID: a.group}); err == nil {
+	if disk, err := As(User{UID: nobodyID, GID: a.group}); err == nil {
 		data, err := disk.ReadFile(name)
 		if !errors.Is(err, fs.ErrPermission) {
 			return data, err
@@ -130,15 +130,18 @@ func readConfig(file *os.File, opener OS, name string) ([]byte, Authority, error
 // authorityOf returns the authority of an open file. The opener has another user's
 // permissions if the path led through a symbolic link of that user.
 func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
-	const groupWrite, otherWrite = 0o020, 0o002
+	const (
+		groupWrite = 0o020
+		otherWrite = 0o002
+	)
 
 	owner, hasOwner := OwnerOf(info)
 	mode := info.Mode()
 	switch {
 	case os.Geteuid() != 0 || !hasOwner:
 		return Authority{}
-	case opener.as != nil:
-		return Authority{owner: opener.as.user.UID, reason: "controls the path to the configuration file"}
+	case opener.worker != nil:
+		return Authority{owner: opener.worker.user.UID, reason: "controls the path to the configuration file"}
 	case owner != 0:
 		return Authority{owner: owner, reason: "owns the configuration file"}
 	case mode&(groupWrite|otherWrite) == 0:
@@ -146,7 +149,7 @@ func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
 	case mode&otherWrite != 0 || hasACL(file):
 		// With an access control list, the group bits are the mask for the named users
 		// and groups, which need not belong to the file's group.
-		return Authority{shared: true, group: nobody}
+		return Authority{shared: true, group: nobodyID}
 	}
 	return Authority{shared: true, group: GroupOf(info)}
 }

@@ -23,17 +23,17 @@ func TestReadConfigWaitsForTheWriterOfANamedPipe(t *testing.T) {
 	must(t, <-written)
 }
 
-// Whichever file a name leads to at the moment, its content comes with its own authority.
+// While a file is replaced concurrently, its content is always paired with its own authority.
 func TestReplacedConfigKeepsItsAuthorityAsRoot(t *testing.T) {
-	_, hers, _ := asRoot(t)
-	name := hers + "/server.properties"
+	_, userDir, _ := setUpAsRoot(t)
+	name := userDir + "/server.properties"
 	must(t, errors.Join(
-		os.WriteFile(hers+"/root", []byte("root"), 0o644),
-		os.WriteFile(hers+"/user", []byte("user"), 0o644),
-		os.Chown(hers+"/user", mallory, mallory),
-		syscall.Mkfifo(hers+"/pipe", 0o600),
-		os.Chown(hers+"/pipe", mallory, mallory),
-		os.Link(hers+"/user", name),
+		os.WriteFile(userDir+"/root", []byte("root"), 0o644),
+		os.WriteFile(userDir+"/user", []byte("user"), 0o644),
+		os.Chown(userDir+"/user", otherUID, otherUID),
+		syscall.Mkfifo(userDir+"/pipe", 0o600),
+		os.Chown(userDir+"/pipe", otherUID, otherUID),
+		os.Link(userDir+"/user", name),
 	))
 
 	done := make(chan struct{})
@@ -41,7 +41,8 @@ func TestReplacedConfigKeepsItsAuthorityAsRoot(t *testing.T) {
 		defer close(done)
 		for range 1000 {
 			for _, next := range []string{"/root", "/pipe", "/user"} {
-				if err := errors.Join(os.Link(hers+next, hers+"/next"), os.Rename(hers+"/next", name)); err != nil {
+				linkErr := os.Link(userDir+next, userDir+"/next")
+				if err := errors.Join(linkErr, os.Rename(userDir+"/next", name)); err != nil {
 					t.Error(err)
 					return
 				}
@@ -56,7 +57,7 @@ func TestReplacedConfigKeepsItsAuthorityAsRoot(t *testing.T) {
 		}
 		data, authority, err := fsx.ReadConfigOrStream(name)
 		if err == nil && authority.Restricted() != (string(data) == "user") {
-			t.Errorf("read %q with the authority %+v", data, authority)
+			t.Errorf("read %q with the authority %+v; want a restriction only for the user's file", data, authority)
 		}
 	}
 }

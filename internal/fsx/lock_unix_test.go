@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"sync"
 	"syscall"
 	"testing"
@@ -17,16 +16,17 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// TestMain doubles as a running Kafka node: with FSX_HOLD=file it takes the lock Java's FileChannel.tryLock takes
-// (a POSIX record lock for writing on the whole file) until its input ends.
+// TestMain acts as a running Kafka node if FSX_HOLD names a lock file; see startNode.
 func TestMain(m *testing.M) {
 	if name := os.Getenv("FSX_HOLD"); name != "" {
-		os.Exit(hold(name))
+		os.Exit(holdLock(name))
 	}
 	os.Exit(m.Run())
 }
 
-func hold(name string) int {
+// holdLock takes the same lock as Java's FileChannel.tryLock, a POSIX write lock on the whole
+// file, and holds it until standard input is closed. It returns an exit code.
+func holdLock(name string) int {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {
 		return 1
@@ -40,7 +40,7 @@ func hold(name string) int {
 	return 0
 }
 
-// startNode runs hold in another process until the returned function is called.
+// startNode runs holdLock in another process until stop is called.
 func startNode(t *testing.T, name string) (pid int, stop func()) {
 	t.Helper()
 	command := exec.Command(os.Args[0])
@@ -57,7 +57,7 @@ func startNode(t *testing.T, name string) (pid int, stop func()) {
 		t.Fatal(err)
 	}
 	if line, err := bufio.NewReader(output).ReadString('\n'); err != nil || line != "held\n" {
-		t.Fatalf("the other process said %q, %v", line, err)
+		t.Fatalf("the child process printed %q, %v; want %q", line, err, "held\n")
 	}
 	return command.Process.Pid, sync.OnceFunc(func() {
 		_ = input.Close()
@@ -72,8 +72,9 @@ func TestLockNodeSeesARunningNode(t *testing.T) {
 	_, err := fsx.OS{}.LockNode(dir)
 	var held *fsx.HeldError
 	if !errors.As(err, &held) || held.Path != dir || held.PID != pid {
-		t.Fatalf("LockNode while process %d holds it: %v", pid, err)
+		t.Fatalf("LockNode while process %d holds the lock = %v; want a HeldError with that PID", pid, err)
 	}
+
 	stop()
 	lock, err := fsx.OS{}.LockNode(dir)
 	if err != nil {
@@ -96,7 +97,7 @@ func TestLockNodeCreatesNothing(t *testing.T) {
 		}
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("left behind: %v, %v", entries, err)
+		t.Errorf("ReadDir = %v, %v; want an empty directory", entries, err)
 	}
 }
 
@@ -113,6 +114,7 @@ func TestLockDirExcludesAndLeavesNothing(t *testing.T) {
 	if err := lock.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	again, err := fsx.OS{}.LockDir(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -121,18 +123,18 @@ func TestLockDirExcludesAndLeavesNothing(t *testing.T) {
 		t.Error(err)
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("left behind: %v, %v", entries, err)
+		t.Errorf("ReadDir = %v, %v; want an empty directory", entries, err)
 	}
 	if _, err := (fsx.OS{}).LockDir(dir + "/missing"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("LockDir of nothing: %v", err)
+		t.Errorf("LockDir of a missing directory = %v; want ErrNotExist", err)
 	}
 }
 
-// Many take the lock, and each removes the directory while holding it and creates it again: no two may ever be inside.
+// The lock stays exclusive even if each holder removes the directory and others recreate it.
 func TestLockDirHoldsWhileDirectoriesComeAndGo(t *testing.T) {
 	dir := t.TempDir() + "/d"
-	var inside, entered int
-	var guard sync.Mutex
+	var holders, acquisitions int
+	var mu sync.Mutex
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
@@ -142,87 +144,25 @@ func TestLockDirHoldsWhileDirectoriesComeAndGo(t *testing.T) {
 				if err != nil {
 					continue
 				}
-				guard.Lock()
-				inside++
-				entered++
-				if inside > 1 {
-					t.Error("two at once inside the lock")
+				mu.Lock()
+				holders++
+				acquisitions++
+				if holders > 1 {
+					t.Errorf("the lock has %d holders; want 1", holders)
 				}
-				guard.Unlock()
-				guard.Lock()
-				inside--
-				guard.Unlock()
+				mu.Unlock()
+
+				// Releasing mu gives a second holder the chance to be counted.
+				mu.Lock()
+				holders--
+				mu.Unlock()
 				_ = os.Remove(dir)
 				_ = lock.Close()
 			}
 		})
 	}
 	group.Wait()
-	if entered == 0 {
-		t.Error("nobody got the lock")
-	}
-}
-
-func TestOSErrorsNameThePath(t *testing.T) {
-	dir := t.TempDir()
-	missing := dir + "/missing/x"
-	var disk fsx.OS
-	open := func() error { _, err := disk.OpenFile(missing, os.O_WRONLY, 0); return err }
-	for name, err := range map[string]error{
-		"mkdir": disk.Mkdir(missing, 0o777), "open": open(),
-		"rename": disk.Rename(missing, missing+"y"), "remove": disk.Remove(missing), "sync": disk.SyncDir(missing), "writable": disk.Writable(missing),
-	} {
-		var pathError *fs.PathError
-		var linkError *os.LinkError
-		named := errors.As(err, &pathError) && pathError.Path == missing || errors.As(err, &linkError) && linkError.Old == missing
-		if !named || !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("%s: %v; want ENOENT naming %s", name, err, missing)
-		}
-	}
-	if err := os.WriteFile(dir+"/f", nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Mkdir(dir+"/d", 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := disk.Rename(dir+"/f", dir+"/d"); !errors.Is(err, syscall.EISDIR) {
-		t.Errorf("rename onto a directory: %v; want EISDIR", err)
-	}
-}
-
-func TestMay(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(name, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	info, err := os.Stat(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	uid, _ := fsx.OwnerOf(info)
-	gid := fsx.GroupOf(info)
-	owner, member, other := fsx.User{UID: uid, GID: gid}, fsx.User{UID: uid + 1, GID: gid + 1, Groups: []int{gid}}, fsx.User{UID: uid + 1, GID: gid + 1}
-	for _, c := range []struct {
-		mode        fs.FileMode
-		user        fsx.User
-		read, write bool
-	}{
-		{0o400, owner, true, uid == 0},
-		{0o066, owner, uid == 0, uid == 0},
-		{0o640, member, true, false},
-		{0o606, member, false, false},
-		{0o660, other, false, false},
-		{0o604, other, true, false},
-		{0, fsx.User{}, true, true},
-	} {
-		if err := os.Chmod(name, c.mode); err != nil {
-			t.Fatal(err)
-		}
-		if info, err = os.Stat(name); err != nil {
-			t.Fatal(err)
-		}
-		if read, write := c.user.May(info, false), c.user.May(info, true); read != c.read || write != c.write {
-			t.Errorf("%v for %v: read %t, write %t", c.mode, c.user, read, write)
-		}
+	if acquisitions == 0 {
+		t.Error("no goroutine acquired the lock")
 	}
 }

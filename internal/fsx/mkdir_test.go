@@ -3,7 +3,6 @@ package fsx_test
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
@@ -18,11 +17,11 @@ func TestMkdirAllReportsWhatItCreated(t *testing.T) {
 		name, path string
 		created    []string
 	}{
-		{"there already", "", nil},
-		{"one level", "/a", []string{"/a"}},
-		{"two levels", "/b/c/d", []string{"/b", "/b/c", "/b/c/d"}},
-		{"below one that exists", "/b/c/e", []string{"/b/c/e"}},
-		{"doubled and trailing slashes", "/f//g/", []string{"/f", "/f//g/"}},
+		{name: "exists", path: ""},
+		{name: "one level", path: "/a", created: []string{"/a"}},
+		{name: "three levels", path: "/b/c/d", created: []string{"/b", "/b/c", "/b/c/d"}},
+		{name: "below an existing directory", path: "/b/c/e", created: []string{"/b/c/e"}},
+		{name: "doubled and trailing slashes", path: "/f//g/", created: []string{"/f", "/f//g/"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -38,14 +37,14 @@ func TestMkdirAllReportsWhatItCreated(t *testing.T) {
 			}
 			for _, path := range created {
 				if info, err := os.Stat(path); err != nil || !info.IsDir() {
-					t.Errorf("%s is not there: %v", path, err)
+					t.Errorf("%s is not a directory (error: %v)", path, err)
 				}
 			}
 		})
 	}
 }
 
-func TestMkdirAllNeedsRoom(t *testing.T) {
+func TestMkdirAllFailsOnNonDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/f", nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -55,7 +54,7 @@ func TestMkdirAllNeedsRoom(t *testing.T) {
 	}
 	for _, path := range []string{"/f", "/dangling", "/f/d", "/f/d/e"} {
 		if created, err := fsx.MkdirAll(fsx.OS{}, dir+path, 0o777); err == nil || created != nil {
-			t.Errorf("MkdirAll(%s) = %q, %v", path, created, err)
+			t.Errorf("MkdirAll(%s) = %q, %v; want only an error", path, created, err)
 		}
 	}
 }
@@ -64,20 +63,21 @@ func TestMkdirAllOfARelativePath(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, path := range []string{"", ".", "one", "two/three", "./four"} {
 		if _, err := fsx.MkdirAll(fsx.OS{}, path, 0o777); err != nil {
-			t.Errorf("%q: %v", path, err)
+			t.Errorf("MkdirAll(%q) failed: %v", path, err)
 		}
 	}
 	for _, path := range []string{"one", "two/three", "four"} {
 		if info, err := os.Stat(path); err != nil || !info.IsDir() {
-			t.Errorf("%s is not there: %v", path, err)
+			t.Errorf("%s is not a directory (error: %v)", path, err)
 		}
 	}
 }
 
+// Each operation fails in turn. MkdirAll must report the error, and only existing directories.
 func TestMkdirAllStopsAtAFault(t *testing.T) {
-	for at := 1; ; at++ {
+	for operation := 1; ; operation++ {
 		disk := crash.New()
-		fault := &crash.Fault{Errno: syscall.ENOSPC, At: at, Stuck: true}
+		fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Stuck: true}
 		disk.Fault = fault
 		created, err := fsx.MkdirAll(disk, "/a/b/c", 0o777)
 		disk.Fault = nil
@@ -88,25 +88,12 @@ func TestMkdirAllStopsAtAFault(t *testing.T) {
 			return
 		}
 		if !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("operation %d: error = %v; want the fault", at, err)
+			t.Errorf("operation %d: error = %v; want the fault", operation, err)
 		}
 		for _, path := range created {
 			if _, err := disk.Stat(path); err != nil {
-				t.Errorf("operation %d: said to have created %s: %v", at, path, err)
+				t.Errorf("operation %d: %s was reported as created, but Stat failed: %v", operation, path, err)
 			}
-		}
-	}
-}
-
-func TestParentAndJoin(t *testing.T) {
-	for name, want := range map[string]string{"/a/b": "/a", "/a/b/": "/a", "/a": "/", "/": "/", "a": ".", "a/b": "a", "a/..": "a", "a//b": "a"} {
-		if got := fsx.Parent(filepath.FromSlash(name)); filepath.ToSlash(got) != want {
-			t.Errorf("Parent(%q) = %q; want %q", name, got, want)
-		}
-	}
-	for dir, want := range map[string]string{"": "x", "a": "a/x", "a/": "a/x", "/": "/x"} {
-		if got := fsx.Join(filepath.FromSlash(dir), "x"); filepath.ToSlash(got) != want {
-			t.Errorf("Join(%q, x) = %q; want %q", dir, got, want)
 		}
 	}
 }

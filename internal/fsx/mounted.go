@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// Mount says that the directory which another container sees at Path is at Actual here.
+// Mount maps a directory that another container sees at Path to its location in this one.
 type Mount struct {
 	Path   string `json:"path"`
 	Actual string `json:"actual"`

@@ -8,45 +8,50 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-
-	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// OS is the file system of the machine, with the rights of whoever runs kraftctl, or of another user: see [As]. For root, nobody else
-// decides what a path leads to: see [OS.Open] and [ForeignLinkError]. The methods in which systems differ stand in other files.
-type OS struct{ as *worker }
+// OS is the real file system. The zero value has the permissions of the process; see [As] for
+// those of another user. The package documentation describes how root treats symbolic links.
+type OS struct {
+	worker *worker // nil for the permissions of the process
+}
 
 var _ FS = OS{}
 
-// Stat implements FS.
-func (o OS) Stat(name string) (info fs.FileInfo, err error) {
-	err = o.as.do(func() (err error) { info, err = os.Stat(cmp.Or(name, ".")); return err })
-	return info, err
+// Stat implements [FS].
+func (o OS) Stat(name string) (fs.FileInfo, error) {
+	return callAs(o.worker, os.Stat, cmp.Or(name, "."))
 }
 
-// Lstat implements FS.
-func (o OS) Lstat(name string) (info fs.FileInfo, err error) {
-	err = o.as.do(func() (err error) { info, err = os.Lstat(cmp.Or(name, ".")); return err })
-	return info, err
+// Lstat implements [FS].
+func (o OS) Lstat(name string) (fs.FileInfo, error) {
+	return callAs(o.worker, os.Lstat, cmp.Or(name, "."))
 }
 
-// EvalSymlinks returns the path that a name leads to.
-func (o OS) EvalSymlinks(name string) (path string, err error) {
-	err = o.as.do(func() (err error) { path, err = filepath.EvalSymlinks(name); return err })
-	return path, err
+// EvalSymlinks is [filepath.EvalSymlinks] with the permissions of o.
+func (o OS) EvalSymlinks(name string) (string, error) {
+	return callAs(o.worker, filepath.EvalSymlinks, name)
 }
 
-// MaxRead is the size of the largest file that ReadFile reads, far above that of any configuration.
+// callAs calls operation(name) with the permissions of w.
+func callAs[T any](w *worker, operation func(string) (T, error), name string) (result T, err error) {
+	err = w.do(func() (err error) {
+		result, err = operation(name)
+		return err
+	})
+	return result, err
+}
+
+// MaxRead is the size limit of [OS.ReadFile] and [ReadAll] in bytes. It is far above the size
+// of any configuration file.
 const MaxRead = 16 << 20
 
-// ReadFile implements FS. It reads what Open opens.
+// ReadFile implements [FS]. The restrictions of [OS.Open] and [MaxRead] apply.
 func (o OS) ReadFile(name string) ([]byte, error) {
-	file, info, _, err := o.openDescribed(name)
+	file, info, _, err := o.openWithInfo(name)
 	if err != nil {
 		return nil, err
 	}
@@ -73,18 +78,20 @@ func readSized(in io.Reader, size int64, name string) ([]byte, error) {
 	return ReadAll(io.MultiReader(bytes.NewReader(data[:n]), in), name)
 }
 
-// ReadAll reads a file, or a stream, of which nobody knows the size.
+// ReadAll reads in to its end, and fails if it has more than [MaxRead] bytes. name is used
+// in the error.
 func ReadAll(in io.Reader, name string) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(in, MaxRead+1))
 	if err == nil && len(data) > MaxRead {
-		err = &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("the file exceeds the size limit of %d MiB",
-			MaxRead>>20)}
+		cause := fmt.Errorf("the file exceeds the size limit of %d MiB", MaxRead>>20)
+		err = &fs.PathError{Op: "read", Path: name, Err: cause}
 	}
 	return data, err
 }
 
-// Open implements FS. What a link of another user leads to is read with that user's rights. Anything but a file is refused: opening a pipe
-// could wait forever, and a device has no end.
+// Open implements [FS]. It accepts only regular files and directories, because a pipe could
+// block forever and a device may have no end. Root follows another user's symbolic link with
+// the permissions of that user.
 func (o OS) Open(name string) (io.ReadCloser, error) {
 	file, _, err := o.openRegular(name)
 	if err != nil {
@@ -93,16 +100,17 @@ func (o OS) Open(name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
+// openRegular is like Open, and also returns the file system whose permissions were used.
 func (o OS) openRegular(name string) (*os.File, OS, error) {
-	file, _, as, err := o.openDescribed(name)
-	return file, as, err
+	file, _, opener, err := o.openWithInfo(name)
+	return file, opener, err
 }
 
-// openDescribed is like openRegular, and also returns the description of the file.
-func (o OS) openDescribed(name string) (*os.File, fs.FileInfo, OS, error) {
-	file, as, err := o.openAs(name, os.O_RDONLY|noWait, 0)
+// openWithInfo is like openRegular, and also returns the description of the file.
+func (o OS) openWithInfo(name string) (*os.File, fs.FileInfo, OS, error) {
+	file, opener, err := o.openAs(name, os.O_RDONLY|noWait, 0)
 	if err != nil {
-		return nil, nil, as, err
+		return nil, nil, opener, err
 	}
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
@@ -110,27 +118,28 @@ func (o OS) openDescribed(name string) (*os.File, fs.FileInfo, OS, error) {
 	}
 	if err != nil {
 		_ = file.Close() // nothing was read
-		return nil, nil, as, err
+		return nil, nil, opener, err
 	}
 	if !info.IsDir() {
 		notifyRead(name)
 	}
-	return file, info, as, nil
+	return file, info, opener, nil
 }
 
+// open is like [os.OpenFile], with root's restrictions on symbolic links.
 func (o OS) open(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	file, _, err := o.openAs(name, flag, perm)
 	return file, err
 }
 
-// ErrNotRegular reports that something is no file, but a pipe or a device, for instance.
+// ErrNotRegular reports a special file, such as a pipe or a device.
 var ErrNotRegular = errors.New("not a regular file")
 
 func notRegular(name string, info fs.FileInfo) error {
 	return &fs.PathError{Op: "open", Path: name, Err: fmt.Errorf("%w (%s)", ErrNotRegular, info.Mode().Type())}
 }
 
-// ReadDir implements FS.
+// ReadDir implements [FS].
 func (o OS) ReadDir(name string) ([]fs.DirEntry, error) {
 	dir, err := o.open(cmp.Or(name, "."), os.O_RDONLY|noWait, 0)
 	if err != nil {
@@ -142,7 +151,7 @@ func (o OS) ReadDir(name string) ([]fs.DirEntry, error) {
 	return entries, err
 }
 
-// OpenFile implements FS.
+// OpenFile implements [FS].
 func (o OS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	file, err := o.open(name, flag|noFollow, perm)
 	if err != nil {
@@ -151,136 +160,28 @@ func (o OS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	return file, nil
 }
 
+// draft implements [Draft]. Its methods depend on the operating system.
 type draft struct{ *os.File }
 
-// User is a user of the machine as the system knows it.
-type User struct {
-	UID, GID int
-	Groups   []int // the groups besides GID
-
-	// Reason explains in errors why root acts as this user. It completes the phrase
-	// "that user, who ...", as in "owns the configuration file".
-	Reason string
-}
-
-// nobody is the ID of the user and the group that have no permissions of their own.
-const nobody = 65534
-
-// UserWithID returns the user with an ID, with the groups that the machine has for it.
-func UserWithID(uid int) User {
-	u := User{UID: uid, GID: nobody}
-	known, err := user.LookupId(strconv.Itoa(uid))
-	if err != nil {
-		return u
-	}
-	if gid, err := strconv.Atoi(known.Gid); err == nil {
-		u.GID = gid
-	}
-	groups, _ := known.GroupIds() // without them there is less that the user may do
-	for _, text := range groups {
-		if gid, err := strconv.Atoi(text); err == nil && gid != u.GID {
-			u.Groups = append(u.Groups, gid)
-		}
-	}
-	return u
-}
-
-// Who returns u with the given Reason.
-func (u User) Who(reason string) User {
-	u.Reason = reason
-	return u
-}
-
-// String is the user's name, or else "user 1000".
-func (u User) String() string {
-	if known, err := user.LookupId(strconv.Itoa(u.UID)); err == nil {
-		return known.Username
-	}
-	return fmt.Sprintf("user %d", u.UID)
-}
-
-// May reports whether the permissions of a file let a user read it, or read and write it. It knows no access control lists.
-func (u User) May(info fs.FileInfo, write bool) bool {
-	uid, ok := OwnerOf(info)
-	if !ok || u.UID == 0 {
-		return true
-	}
-	needed, mode := fs.FileMode(4), info.Mode().Perm()
-	if write {
-		needed = 6
-	}
-	if group := GroupOf(info); uid == u.UID {
-		mode >>= 6
-	} else if group == u.GID || slices.Contains(u.Groups, group) {
-		mode >>= 3
-	}
-	return mode&needed == needed
-}
-
-// denied says in an error of the file system whose rights did not suffice.
-func (u User) denied(err error) error {
-	if !errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-	if at, ok := errors.AsType[*fs.PathError](err); ok {
-		return &fs.PathError{Op: at.Op, Path: at.Path, Err: u.denied(at.Err)}
-	}
-	return &DeniedError{User: u, Err: err}
-}
-
-// DeniedError reports that root acted with the permissions of another user, and that those
-// were not sufficient.
-type DeniedError struct {
-	User User
-	Err  error
-}
-
-func (e *DeniedError) Error() string {
-	who := "that user"
-	if e.User.Reason != "" {
-		who += ", who " + e.User.Reason
-	}
-	return fmt.Sprintf("%v for %s (when run as root, kraftctl uses the permissions of %s)", e.Err, e.User, who)
-}
-
-func (e *DeniedError) hint() string {
-	return fmt.Sprintf("give %[1]s access to the path and its parent directories, or use a path that %[1]s can access", e.User)
-}
-
-func (e *DeniedError) Unwrap() error { return e.Err }
-
-// As makes the error a failure with a hint; see [fault.As].
-func (e *DeniedError) As(target any) bool {
-	return fault.As(target, fault.Failure, e, e.hint())
-}
-
-// PermissionHintFor returns the advice for the permission error err. If root already acted
-// as another user, running the command as that user would not help.
-func PermissionHintFor(err error) string {
-	if denied, ok := errors.AsType[*DeniedError](err); ok {
-		return denied.hint()
-	}
-	return PermissionHint
-}
-
-// As returns the file system of the machine with the rights of a user. Only root can act for others; for anybody else it is OS{}, as for root
-// itself. The error says that this system, or this container, does not let root do it.
+// As returns the file system with the permissions of u. Only root can switch users, so the
+// result is OS{} if the process is not root, or if u is. An error means that the operating
+// system or the container does not allow the switch.
 func As(u User) (OS, error) {
 	if os.Geteuid() != 0 || u.UID == 0 {
 		return OS{}, nil
 	}
 	slices.Sort(u.Groups)
-	as, err := workerFor(u)
+	w, err := workerFor(u)
 	if err != nil {
 		return OS{}, fmt.Errorf("cannot switch from root to %s (%w); run this command as that user", u, err)
 	}
-	return OS{as}, nil
+	return OS{worker: w}, nil
 }
 
-// User returns the name of the user whose rights are used; empty for those of whoever runs kraftctl.
+// User returns the name of the user whose permissions o has, or "" for those of the process.
 func (o OS) User() string {
-	if o.as == nil {
+	if o.worker == nil {
 		return ""
 	}
-	return o.as.user.String()
+	return o.worker.user.String()
 }

@@ -8,26 +8,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setRecordLock locks for the process.
+// setRecordLock is the fcntl command for a record lock, which belongs to the process.
 const setRecordLock = syscall.F_SETLK
 
-// searchOnly opens a directory to go through it.
+// searchOnly is the flag for opening a directory only to resolve names in it.
 const searchOnly = unix.O_RDONLY
 
-// readLink returns where an entry leads, and to whom the link belongs; "" for what is no link.
+// readLink returns the target and the owner of the symbolic link entry in the directory dir.
+// The target is empty if entry is not a link.
 func readLink(dir int, entry string) (target string, uid int, err error) {
 	var stat unix.Stat_t
-	if err := unix.Fstatat(dir, entry, &stat, unix.AT_SYMLINK_NOFOLLOW); err != nil || stat.Mode&unix.S_IFMT != unix.S_IFLNK {
+	err = unix.Fstatat(dir, entry, &stat, unix.AT_SYMLINK_NOFOLLOW)
+	if err != nil || stat.Mode&unix.S_IFMT != unix.S_IFLNK {
 		return "", 0, err
 	}
-	text := make([]byte, unix.PathMax)
-	n, err := unix.Readlinkat(dir, entry, text)
-	return string(text[:max(n, 0)]), int(stat.Uid), err
+	buffer := make([]byte, unix.PathMax)
+	n, err := unix.Readlinkat(dir, entry, buffer)
+	return string(buffer[:max(n, 0)]), int(stat.Uid), err
 }
 
+// openDirect always reports false, because macOS has no openat2(2).
 func openDirect(string, int, fs.FileMode) (fd int, ok bool) { return -1, false }
 
-func renameOnce(fromDir int, from string, toDir int, to string) error {
+// renameNoReplace is like renameat(2), but fails if the target exists.
+func renameNoReplace(fromDir int, from string, toDir int, to string) error {
 	return unix.RenameatxNp(fromDir, from, toDir, to, unix.RENAME_EXCL)
 }
 

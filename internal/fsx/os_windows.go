@@ -13,23 +13,31 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Rename implements FS.
+// Rename implements [FS].
 func (OS) Rename(from, to string) error { return os.Rename(from, to) }
 
-// RenameNew is MoveFileEx without MOVEFILE_REPLACE_EXISTING.
+// RenameNew implements [FS].
 func (OS) RenameNew(from, to string) error {
-	old, err := windows.UTF16PtrFromString(from)
-	target, invalid := windows.UTF16PtrFromString(to)
-	if err = cmp.Or(err, invalid); err == nil {
-		err = windows.MoveFileEx(old, target, windows.MOVEFILE_WRITE_THROUGH)
-	}
-	if err != nil {
+	if err := moveNoReplace(from, to); err != nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 	}
 	return nil
 }
 
-// Writable implements FS.
+// moveNoReplace calls MoveFileEx without MOVEFILE_REPLACE_EXISTING.
+func moveNoReplace(from, to string) error {
+	fromUTF16, err := windows.UTF16PtrFromString(from)
+	if err != nil {
+		return err
+	}
+	toUTF16, err := windows.UTF16PtrFromString(to)
+	if err != nil {
+		return err
+	}
+	return windows.MoveFileEx(fromUTF16, toUTF16, windows.MOVEFILE_WRITE_THROUGH)
+}
+
+// Writable implements [FS]. It checks only that name is a directory.
 func (OS) Writable(name string) error {
 	info, err := os.Stat(cmp.Or(name, "."))
 	if err != nil {
@@ -41,14 +49,14 @@ func (OS) Writable(name string) error {
 	return nil
 }
 
-// SyncDir does nothing: Windows has no way to sync the entries of a directory, and NTFS logs them in order.
+// SyncDir does nothing. Windows cannot sync a directory, and NTFS journals its entries in order.
 func (OS) SyncDir(string) error { return nil }
 
-// LockDir holds nothing: on Windows, two runs at the same time are not kept apart.
+// LockDir does nothing. On Windows, concurrent kraftctl processes do not exclude each other.
 func (OS) LockDir(string) (io.Closer, error) { return io.NopCloser(nil), nil }
 
-// LockFile only creates the file, in the place of what a run left that died. It is opened by an os.Root because that lets an open file be
-// renamed.
+// LockFile creates or truncates the file without locking it. It uses an [os.Root], because a
+// file that was opened through one can be renamed while it is open.
 func (OS) LockFile(name string, perm fs.FileMode) (Draft, error) {
 	dir, err := os.OpenRoot(filepath.Dir(name))
 	if err != nil {
@@ -65,37 +73,48 @@ func (OS) LockFile(name string, perm fs.FileMode) (Draft, error) {
 // Own does nothing: a new file inherits its access control list from the directory.
 func (draft) Own(fs.FileInfo) error { return nil }
 
-// Has takes the name for that of the file: who may write to the directory is a matter of access control lists.
+// Has always reports true. Windows relies on access control lists to protect the directory.
 func (draft) Has(string) (bool, error) { return true, nil }
 
-// These have no counterpart: creating a symbolic link needs a privilege, and no file is a pipe.
-const noFollow, noWait = 0, 0
+// These open flags are not needed on Windows, where creating a symbolic link requires a
+// privilege and directories cannot contain pipes.
+const (
+	noFollow = 0
+	noWait   = 0
+)
 
+// openAs opens a file, always with the permissions of o.
 func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error) {
 	file, err := os.OpenFile(name, flag, perm)
 	return file, o, err
 }
 
-// Resolve returns the path that a name leads to, without links.
+// Resolve returns name with all symbolic links resolved.
 func (o OS) Resolve(name string) (path string, err error) { return o.EvalSymlinks(name) }
 
-// Mkdir implements FS.
+// Mkdir implements [FS].
 func (OS) Mkdir(name string, perm fs.FileMode) error { return os.Mkdir(name, perm) }
 
-// Remove implements FS.
+// Remove implements [FS].
 func (OS) Remove(name string) error { return os.Remove(name) }
 
 // LockNode takes the lock that java.nio.channels.FileChannel.tryLock takes on the whole of .lock.
 func (OS) LockNode(dir string) (io.Closer, error) {
 	file, err := os.OpenFile(Join(dir, NodeLockName), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return io.NopCloser(nil), nil // there is nothing to hold
+		return io.NopCloser(nil), nil // without a lock file, no node is running
 	}
 	if err != nil {
 		return nil, err
 	}
-	err = windows.LockFileEx(windows.Handle(file.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY,
-		0, math.MaxUint32, math.MaxInt32, new(windows.Overlapped))
+
+	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
+	// Long.MAX_VALUE bytes
+	const (
+		lengthLow  = math.MaxUint32
+		lengthHigh = math.MaxInt32
+	)
+	err = windows.LockFileEx(windows.Handle(file.Fd()), flags, 0, lengthLow, lengthHigh, new(windows.Overlapped))
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
 		return nil, errors.Join(&HeldError{Path: dir}, file.Close())
 	}
@@ -105,13 +124,13 @@ func (OS) LockNode(dir string) (io.Closer, error) {
 	return file, nil
 }
 
-// OwnerOf returns the user ID that a file belongs to; ok is false where the system has none.
+// OwnerOf always reports false, because Windows has no numeric user IDs.
 func OwnerOf(fs.FileInfo) (uid int, ok bool) { return 0, false }
 
-// GroupOf returns the ID of a file's group; -1 where the system has none.
+// GroupOf always returns -1, because Windows has no numeric group IDs.
 func GroupOf(fs.FileInfo) int { return -1 }
 
-// Space is not known here.
+// Space is not supported on Windows.
 func Space(string) (free, all uint64, err error) { return 0, 0, errors.ErrUnsupported }
 
 // hasACL reports false: Windows has no POSIX access control lists.

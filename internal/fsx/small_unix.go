@@ -10,7 +10,7 @@ import "golang.org/x/sys/unix"
 // It reports false for anything unusual, such as an error, a symbolic link in the path or a
 // larger file. The caller must then use [OS.Open], which handles and explains those cases.
 func (o OS) TryReadSmall(name string, buffer []byte) (content []byte, ok bool) {
-	if o.as != nil {
+	if o.worker != nil {
 		return nil, false // only Open can switch to another user's permissions
 	}
 	fd, ok := openDirect(name, unix.O_RDONLY|noWait, 0)

@@ -15,11 +15,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// ForeignLinkError reports that root does not write where the link of somebody else leads.
+// This file resolves paths for root in a way that other users cannot redirect.
+
+// ForeignLinkError reports that root refused to follow another user's symbolic link.
 type ForeignLinkError struct {
-	// Link is the link, UID whose it is.
-	Link string
-	UID  int
+	Link string // the path of the link
+	UID  int    // the owner of the link
 }
 
 func (e *ForeignLinkError) Error() string {
@@ -27,146 +28,194 @@ func (e *ForeignLinkError) Error() string {
 		e.Link, User{UID: e.UID})
 }
 
-// As makes it a conflict; see [fault.As].
+// As classifies the error as a conflict; see [fault.As].
 func (e *ForeignLinkError) As(target any) bool {
 	return fault.As(target, fault.Conflict, e,
 		"specify the link's target directly, or run this command as the link's owner")
 }
 
-// reach calls do with the open directory that a path leads to, and the entry there; follow is for what acts on what a link leads to.
-// For root, no other user can bend the path: each directory is opened from the one before it, only links of root are followed, and links
-// is the flag that keeps the system from following one that has just appeared.
-func (o OS) reach(name string, follow bool, do func(dir int, entry string, links int) error) error {
-	if o.as != nil || os.Geteuid() != 0 || name == "" {
+// lastLinkMode determines whether a symbolic link at the end of a path is followed.
+type lastLinkMode int
+
+const (
+	keepLastLink lastLinkMode = iota
+	followLastLink
+)
+
+const (
+	// maxLinks is the number of symbolic links that Linux follows in one path.
+	maxLinks = 40
+
+	// procLink stands for the target of a link in /proc. Only the kernel can follow such a
+	// symlinkAs, because its target need not have a path. An open pipe is an example.
+	procLink = "/proc"
+)
+
+// isRoot reports whether o has root's permissions.
+func (o OS) isRoot() bool {
+	return o.worker == nil && os.Geteuid() == 0
+}
+
+// withParent calls do with a directory descriptor and an entry that together identify name.
+// If do opens the entry, it must include openFlags, which keep the kernel from following a
+// symlinkAs that was created after the check. For users other than root, the kernel resolves name.
+func (o OS) withParent(name string, mode lastLinkMode, do func(dir int, entry string, openFlags int) error) error {
+	if !o.isRoot() || name == "" {
 		return do(unix.AT_FDCWD, name, 0)
 	}
-	w := walk{dir: unix.AT_FDCWD, rest: name, links: unix.O_NOFOLLOW}
-	defer w.leave()
-	entry, err := w.to(follow)
+
+	w := pathWalker{dir: unix.AT_FDCWD, remaining: name, openFlags: unix.O_NOFOLLOW}
+	defer w.close()
+	entry, err := w.walk(mode)
 	if err != nil {
 		return err
 	}
-	return do(w.dir, entry, w.links)
+	return do(w.dir, entry, w.openFlags)
 }
 
-// walk is the way along a path.
-type walk struct {
-	// dir is the directory it has come to, gone the path so far, and rest what is left.
-	dir        int
-	gone, rest string
-	followed   int
-	links      int
+// pathWalker resolves a path one element at a time, and follows only links that root owns.
+// Each directory is opened relative to the previous one, so replacing an element that has
+// already been checked has no effect.
+type pathWalker struct {
+	dir           int    // the descriptor of the current directory
+	resolved      string // the path of dir
+	remaining     string // the rest of the path, relative to dir unless it is absolute
+	linksFollowed int
+	openFlags     int // for opening the last element
 }
 
-// maxLinks is how many links Linux follows in one path.
-const maxLinks = 40
-
-// to goes to the directory of the last entry, which is no link if links are to be followed.
-func (w *walk) to(follow bool) (entry string, err error) {
+// walk advances to the directory that contains the last element, and returns that element.
+func (w *pathWalker) walk(mode lastLinkMode) (string, error) {
 	for {
-		if strings.HasPrefix(w.rest, "/") {
+		if strings.HasPrefix(w.remaining, "/") {
 			if err := w.enter("/", unix.O_NOFOLLOW); err != nil {
 				return "", err
 			}
-			w.gone, w.rest = "/", strings.TrimLeft(w.rest, "/")
+			w.resolved = "/"
+			w.remaining = strings.TrimLeft(w.remaining, "/")
 		}
-		entry, after, _ := strings.Cut(w.rest, "/")
-		after = strings.TrimLeft(after, "/")
-		last := after == ""
-		if entry = cmp.Or(entry, "."); last && !follow {
+
+		entry, rest, _ := strings.Cut(w.remaining, "/")
+		entry = cmp.Or(entry, ".")
+		rest = strings.TrimLeft(rest, "/")
+		isLast := rest == ""
+		if isLast && mode == keepLastLink {
 			return entry, nil
 		}
-		if !last {
-			if err := w.enter(entry, unix.O_NOFOLLOW); !errors.Is(err, unix.ENOTDIR) && !errors.Is(err, unix.ELOOP) {
-				if err != nil {
-					return "", err
-				}
-				w.gone, w.rest = Join(w.gone, entry), after
+
+		if !isLast {
+			err := w.descend(entry, rest, unix.O_NOFOLLOW)
+			if err == nil {
 				continue
 			}
+			mayBeLink := errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP)
+			if !mayBeLink {
+				return "", err
+			}
 		}
-		target, err := w.link(entry)
+
+		target, err := w.readRootLink(entry)
 		switch {
 		case err != nil:
 			return "", err
-		case target == magic && last:
-			w.links = 0
+		case target == procLink && isLast:
+			w.openFlags = 0
 			return entry, nil
-		case target == magic:
-			if err := w.enter(entry, 0); err != nil {
+		case target == procLink:
+			if err := w.descend(entry, rest, 0); err != nil {
 				return "", err
 			}
-			w.gone, w.rest = Join(w.gone, entry), after
-		case target == "" && last:
+		case target == "" && isLast:
 			return entry, nil
 		case target == "":
 			return "", unix.ENOTDIR
 		default:
-			if w.followed++; w.followed > maxLinks {
+			w.linksFollowed++
+			if w.linksFollowed > maxLinks {
 				return "", unix.ELOOP
 			}
-			w.rest = target + "/" + after
+			w.remaining = target + "/" + rest
 		}
 	}
 }
 
-// magic stands for the target of a link below /proc, which may be no path at all: that of an open pipe, for instance.
-const magic = "/proc"
-
-// link returns where an entry leads if it is a link of root's, and "" if it is no link.
-func (w *walk) link(entry string) (string, error) {
+// readRootLink returns the target of entry, or "" if entry is not a symbolic link. It fails
+// if the link does not belong to root.
+func (w *pathWalker) readRootLink(entry string) (string, error) {
 	target, uid, err := readLink(w.dir, entry)
 	if target != "" && uid != 0 {
-		err = &ForeignLinkError{Join(w.gone, entry), uid}
+		return "", &ForeignLinkError{Link: Join(w.resolved, entry), UID: uid}
 	}
 	return target, err
 }
 
-// enter goes into a directory.
-func (w *walk) enter(entry string, links int) error {
-	next, err := unix.Openat(w.dir, entry, searchOnly|unix.O_DIRECTORY|unix.O_CLOEXEC|links, 0)
+// descend enters the subdirectory entry, after which rest remains to be resolved.
+func (w *pathWalker) descend(entry, rest string, flags int) error {
+	if err := w.enter(entry, flags); err != nil {
+		return err
+	}
+	w.resolved = Join(w.resolved, entry)
+	w.remaining = rest
+	return nil
+}
+
+// enter replaces the current directory descriptor with one for entry.
+func (w *pathWalker) enter(entry string, flags int) error {
+	next, err := unix.Openat(w.dir, entry, searchOnly|unix.O_DIRECTORY|unix.O_CLOEXEC|flags, 0)
 	if err != nil {
 		return err
 	}
-	w.leave()
+	w.close()
 	w.dir = next
 	return nil
 }
 
-func (w *walk) leave() {
+func (w *pathWalker) close() {
 	if w.dir != unix.AT_FDCWD {
-		_ = unix.Close(w.dir) // it was only looked through
+		_ = unix.Close(w.dir) // nothing was written
 	}
 }
 
-// openAs opens a file, and says with whose rights. Root reads what the link of another user leads to with that user's, and writes nothing there.
-func (o OS) openAs(name string, flag int, perm fs.FileMode) (file *os.File, as OS, err error) {
-	if o.as == nil && os.Geteuid() == 0 {
+// openAs opens a file, and returns the file system whose permissions were used. If root meets
+// another user's link, it continues as that user, unless flag has O_WRONLY or O_CREATE.
+func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error) {
+	// Most paths have no links, and need not be walked.
+	if o.isRoot() {
 		if fd, ok := openDirect(name, flag, perm); ok {
 			return os.NewFile(uintptr(fd), name), o, nil
 		}
 	}
-	err = o.as.do(func() error {
-		return o.reach(name, flag&(noFollow|os.O_EXCL) == 0, func(dir int, entry string, links int) error {
-			for {
-				fd, err := unix.Openat(dir, entry, flag|links|unix.O_CLOEXEC, uint32(perm.Perm()))
-				if err == nil {
-					file = os.NewFile(uintptr(fd), name)
-				}
-				if !errors.Is(err, unix.EINTR) {
-					return err
-				}
-			}
+
+	mode := followLastLink
+	if flag&(noFollow|os.O_EXCL) != 0 {
+		mode = keepLastLink
+	}
+	var fd int
+	err := o.worker.do(func() error {
+		return o.withParent(name, mode, func(dir int, entry string, openFlags int) (err error) {
+			fd, err = openAt(dir, entry, flag|openFlags, perm)
+			return err
 		})
 	})
-	if foreign, ok := errors.AsType[*ForeignLinkError](err); ok && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
-		other, err := As(UserWithID(foreign.UID).Who("owns a symbolic link in the path"))
-		if err == nil {
-			return other.openAs(name, flag, perm)
+	if err == nil {
+		return os.NewFile(uintptr(fd), name), o, nil
+	}
+
+	if symlinkAs, ok := errors.AsType[*ForeignLinkError](err); ok && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
+		owner, switchErr := As(UserWithID(symlinkAs.UID).Who("owns a symbolic link in the path"))
+		if switchErr == nil {
+			return owner.openAs(name, flag, perm)
 		}
 	}
-	if err != nil {
-		return nil, o, &fs.PathError{Op: "open", Path: name, Err: err}
+	return nil, o, &fs.PathError{Op: "open", Path: name, Err: err}
+}
+
+// openAt calls openat(2), and retries if a signal interrupts it.
+func openAt(dir int, entry string, flag int, perm fs.FileMode) (int, error) {
+	for {
+		fd, err := unix.Openat(dir, entry, flag|unix.O_CLOEXEC, uint32(perm.Perm()))
+		if !errors.Is(err, unix.EINTR) {
+			return fd, err
+		}
 	}
-	return file, o, nil
 }

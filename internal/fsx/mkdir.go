@@ -1,0 +1,44 @@
+package fsx
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"syscall"
+)
+
+// MkdirAll creates the directory name with the permissions perm, and any missing parents with
+// 0o777, both before the umask. It returns the directories that it created, outermost first,
+// even on error.
+func MkdirAll(fsys FS, name string, perm fs.FileMode) ([]string, error) {
+	if exists, err := dirExists(fsys, name); exists || err != nil {
+		return nil, err
+	}
+	created, err := MkdirAll(fsys, Parent(name), 0o777)
+	if err != nil {
+		return created, err
+	}
+
+	if err := fsys.Mkdir(name, perm); err != nil {
+		// Another process may have created the directory in the meantime.
+		if exists, _ := dirExists(fsys, name); exists {
+			return created, nil
+		}
+		return created, err
+	}
+	return append(created, name), nil
+}
+
+// dirExists reports whether name is a directory. Any other kind of file is an error.
+func dirExists(fsys FS, name string) (bool, error) {
+	info, err := fsys.Stat(cmp.Or(name, "."))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return false, nil
+	case err != nil:
+		return false, err
+	case !info.IsDir():
+		return false, &fs.PathError{Op: "mkdir", Path: name, Err: syscall.ENOTDIR}
+	}
+	return true, nil
+}

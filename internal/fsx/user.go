@@ -1,0 +1,139 @@
+package fsx
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os/user"
+	"slices"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// PermissionHint is the general advice for a permission error; see [PermissionHintFor].
+const PermissionHint = "run this command as the user that owns the files (usually kafka)"
+
+// User is a local user account.
+type User struct {
+	UID, GID int
+	Groups   []int // the supplementary groups
+
+	// Reason explains in errors why root acts as this user. It completes the phrase
+	// "that user, who ...", as in "owns the configuration file".
+	Reason string
+}
+
+// nobodyID is the ID of the user and the group that have no permissions of their own.
+const nobodyID = 65534
+
+// UserWithID looks up a user's groups. A user without an account gets the group of "nobody".
+func UserWithID(uid int) User {
+	u := User{UID: uid, GID: nobodyID}
+	account, err := user.LookupId(strconv.Itoa(uid))
+	if err != nil {
+		return u
+	}
+	if gid, err := strconv.Atoi(account.Gid); err == nil {
+		u.GID = gid
+	}
+	groups, _ := account.GroupIds() // on error, the user merely has fewer permissions
+	for _, group := range groups {
+		if gid, err := strconv.Atoi(group); err == nil && gid != u.GID {
+			u.Groups = append(u.Groups, gid)
+		}
+	}
+	return u
+}
+
+// Who returns u with the given Reason.
+func (u User) Who(reason string) User {
+	u.Reason = reason
+	return u
+}
+
+// String returns the user's name, or a text such as "user 1000" if there is no account.
+func (u User) String() string {
+	if account, err := user.LookupId(strconv.Itoa(u.UID)); err == nil {
+		return account.Username
+	}
+	return fmt.Sprintf("user %d", u.UID)
+}
+
+// May reports whether the permission bits of a file allow u to read it and, if write is true,
+// also to write it. Access control lists are ignored.
+func (u User) May(info fs.FileInfo, write bool) bool {
+	const (
+		readBit    = 0o4
+		writeBit   = 0o2
+		ownerShift = 6
+		groupShift = 3
+	)
+
+	owner, hasOwner := OwnerOf(info)
+	if !hasOwner || u.UID == 0 {
+		return true
+	}
+
+	granted := info.Mode().Perm()
+	group := GroupOf(info)
+	switch {
+	case owner == u.UID:
+		granted >>= ownerShift
+	case group == u.GID || slices.Contains(u.Groups, group):
+		granted >>= groupShift
+	}
+
+	needed := fs.FileMode(readBit)
+	if write {
+		needed |= writeBit
+	}
+	return granted&needed == needed
+}
+
+// denied attributes a permission error to u. It returns other errors unchanged.
+func (u User) denied(err error) error {
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return &fs.PathError{Op: pathErr.Op, Path: pathErr.Path, Err: u.denied(pathErr.Err)}
+	}
+	return &DeniedError{User: u, Err: err}
+}
+
+// DeniedError reports that root acted with the permissions of another user, and that those
+// were not sufficient.
+type DeniedError struct {
+	User User
+	Err  error
+}
+
+func (e *DeniedError) Error() string {
+	who := "that user"
+	if e.User.Reason != "" {
+		who += ", who " + e.User.Reason
+	}
+	return fmt.Sprintf("%v for %s (when run as root, kraftctl uses the permissions of %s)", e.Err, e.User, who)
+}
+
+func (e *DeniedError) hint() string {
+	return fmt.Sprintf("give %[1]s access to the path and its parent directories, or use a path that %[1]s can access",
+		e.User)
+}
+
+func (e *DeniedError) Unwrap() error { return e.Err }
+
+// As makes the error a failure with a hint; see [fault.As].
+func (e *DeniedError) As(target any) bool {
+	return fault.As(target, fault.Failure, e, e.hint())
+}
+
+// PermissionHintFor returns the advice for the permission error err. If root already acted
+// worker another user, running the command as that user would not help.
+func PermissionHintFor(err error) string {
+	if denied, ok := errors.AsType[*DeniedError](err); ok {
+		return denied.hint()
+	}
+	return PermissionHint
+}
