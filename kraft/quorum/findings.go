@@ -2,13 +2,12 @@ package quorum
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -56,7 +55,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 
 	var probes Probes
 	if s.Dynamic() {
-		for _, node := range s.others(ctx, c, false) {
+		for _, node := range s.nonVoters(ctx, c, remote.Controller) {
 			probes.NonVoters = append(probes.NonVoters, node.NodeID)
 		}
 	}
@@ -83,6 +82,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status) Probes {
 	return probes
 }
 
+// probeEndpoint checks that server responds, and that its quorum includes leaderID.
 func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leaderID int32) EndpointProbe {
 	probe := EndpointProbe{Server: server}
 	if _, err := c.Versions(ctx, server); err != nil {
@@ -91,9 +91,9 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leader
 		return probe
 	}
 
-	if other, err := ask(ctx, c, server); err == nil && other.Voter(leaderID) == nil {
+	if other, err := queryStatus(ctx, c, server); err == nil && other.Voter(leaderID) == nil {
 		probe.OtherLeaderID = &other.LeaderID
-		probe.OtherClusterID = clusterOf(ctx, c, server)
+		probe.OtherClusterID = clusterIDOf(ctx, c, server)
 	}
 	return probe
 }
@@ -101,13 +101,13 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, leader
 // Assess returns the problems of a quorum, located at place. It performs no I/O.
 //
 // asNode says that the probes used a node's own settings. Otherwise, an endpoint may be
-// unreachable from this machine only, or may require other credentials. If its voter is
+// ruleUnreachable from this machine only, or may require other credentials. If its voter is
 // caught up, such an endpoint is returned as skipped.
 func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) ([]Finding, []Skipped) {
 	findings := []Finding{}
 	gone := origin.GoneVoters(s)
 	for _, id := range gone {
-		f := lagging.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
+		f := ruleLagging.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
 		f.Fix = origin.LeaveAdvice(s)
 		findings = append(findings, aboutNode(id, f))
 	}
@@ -121,22 +121,23 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) (
 		}
 		findings = append(findings, aboutNode(voter.ID, f))
 	}
+
 	for _, id := range probes.NonVoters {
 		// The leader lists a removed voter as an observer for some minutes after it has stopped.
-		if observer := find(s.Observers, id, ""); observer != nil && !observer.hasStopped() {
-			f := neverVotes.At(place, "controller %d is an observer, not a voter", id)
+		if observer := findReplica(s.Observers, id, ""); observer != nil && !observer.hasStopped() {
+			f := ruleNeverVotes.At(place, "controller %d is an observer, not a voter", id)
 			findings = append(findings, aboutNode(id, f))
 		}
 	}
 	if len(s.Voters) > 2 && s.Spare() <= 0 {
-		findings = append(findings, noSpare.At(place, "the quorum will lose its majority if one more voter fails"))
+		findings = append(findings, ruleNoSpare.At(place, "the quorum will lose its majority if one more voter fails"))
 	}
 
 	endpointFindings, skipped := assessEndpoints(s, probes.Endpoints, place, asNode)
 	findings = append(findings, endpointFindings...)
 
 	if probes.LeaderIsLoading {
-		f := loading.At(place,
+		f := ruleLoading.At(place,
 			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet", s.LeaderID)
 		findings = append(findings, aboutNode(s.LeaderID, f))
 	}
@@ -148,18 +149,21 @@ func aboutNode(id int32, f Finding) Finding {
 	return f
 }
 
+// laggingVoterFinding explains why a voter is not caught up.
 func laggingVoterFinding(s *Status, voter Replica, place finding.Place) Finding {
 	if other := s.Follower(voter.ID); other != nil && other.DirectoryID != "" {
-		return otherDisk.At(place, "node %d has directory ID %s, but the voter set has %s",
+		return ruleOtherDisk.At(place, "node %d has directory ID %s, but the voter set has %s",
 			voter.ID, other.DirectoryID, voter.DirectoryID)
 	}
 	if voter.CaughtUpAgo < 0 {
-		return lagging.At(place, "voter %d has not contacted the current quorum leader", voter.ID)
+		return ruleLagging.At(place, "voter %d has not contacted the current quorum leader", voter.ID)
 	}
-	ago := (time.Duration(voter.CaughtUpAgo) * time.Millisecond).Round(time.Second)
-	return lagging.At(place, "voter %d is %d records behind and last caught up %s ago", voter.ID, voter.Lag, ago)
+	return ruleLagging.At(place, "voter %d is %d records behind and last caught up %s ago",
+		voter.ID, voter.Lag, voter.timeBehind())
 }
 
+// assessEndpoints returns a finding for each probe that proves a problem. Inconclusive
+// failures are grouped by their message and returned as skipped. See [Assess] for asNode.
 func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asNode bool) ([]Finding, []Skipped) {
 	var findings []Finding
 	serversByProblem := map[string][]string{}
@@ -168,7 +172,7 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 		var isCertain bool
 		switch {
 		case probe.Error != "":
-			f = unreachable.At(place, "%s", probe.Error)
+			f = ruleUnreachable.At(place, "%s", probe.Error)
 			isCertain = !probe.Inconclusive && (asNode || s.hasLaggingVoterAt(probe.Server))
 		case probe.OtherLeaderID != nil:
 			f = SecondCluster.At(place, "%s belongs to a second cluster, whose quorum leader is node %d",
@@ -187,7 +191,7 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place finding.Place, asN
 	}
 
 	skipped := []Skipped{}
-	for _, problem := range slices.Sorted(maps.Keys(serversByProblem)) {
+	for _, problem := range sliceutil.SortedKeys(serversByProblem) {
 		servers := serversByProblem[problem]
 		what := "the controllers at " + text.Some(servers)
 		skipped = append(skipped, Skipped{What: what, Because: servers[0] + problem})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -23,7 +24,7 @@ type Origin struct {
 // GoneVoters returns the voters that are silent because of a scale-down, and that
 // 'kraftctl quorum leave' can remove.
 func (o Origin) GoneVoters(s *Status) []int32 {
-	return slices.DeleteFunc(o.removableVoters(s), func(id int32) bool { return !slices.Contains(o.ScaledDown, id) })
+	return sliceutil.Filter(o.removableVoters(s), func(id int32) bool { return slices.Contains(o.ScaledDown, id) })
 }
 
 // removableVoters returns the silent voters that may have been shut down on purpose.

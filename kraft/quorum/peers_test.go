@@ -9,188 +9,235 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-// controller is one in a model of a cluster that is deployed and then has bad days.
+// This file tests Newcomer.Decide against a model of a deployment with random failures.
+
+// controller is the model of one node.
 type controller struct {
-	id int32
-	// disk counts the disks that the node has had. cluster is what the present one is formatted for, and member says that it holds metadata.
-	disk    int
-	cluster string
-	member  bool
-	// up says that the node runs, led that it has followed a leader since it started, blind that nobody can log in there.
-	up, led, blind bool
+	id          int32
+	disk        int    // incremented whenever the disk is lost
+	cluster     string // the cluster ID on the disk; empty if it is not formatted
+	hasMetadata bool
+
+	running        bool
+	followedLeader bool // since the last start
+	rejectsLogin   bool
 }
 
+// link identifies the network connection between two controllers.
+type link [2]int32
+
+func linkBetween(a, b *controller) link {
+	return link{min(a.id, b.id), max(a.id, b.id)}
+}
+
+// voter is an entry in the voter set. It is stale if the node now has another disk.
 type voter struct {
 	node *controller
 	disk int
 }
 
-// deployment is a set of controllers that run ensure before every start, and the only cluster that they may have.
+// deployment is a set of controllers that run 'kraftctl ensure' before every start.
 type deployment struct {
-	nodes   []*controller
-	cut     map[[2]int32]bool
-	now     time.Time
-	until   time.Time
-	auto    bool // the cluster's ID is not given
-	founded int
-	voters  []voter
+	nodes       []*controller
+	cut         map[link]bool
+	now         time.Time
+	until       time.Time // the value of --first-deployment-until
+	generatesID bool      // whether the cluster ID is generated rather than given
+	bootstraps  int
+	voters      []voter
 }
 
-func (d *deployment) reach(a, b *controller) bool {
-	return a.up && b.up && (a == b || !d.cut[[2]int32{min(a.id, b.id), max(a.id, b.id)}])
+func (d *deployment) canReach(a, b *controller) bool {
+	return a.running && b.running && (a == b || !d.cut[linkBetween(a, b)])
 }
 
-// peers is what a node sees of the others, as facts about real controllers have it.
-func (d *deployment) peers(n *controller) (peers []quorum.Peer) {
+// peers returns what quorum.Peers would report to node.
+func (d *deployment) peers(node *controller) (peers []quorum.Peer) {
 	for _, other := range d.nodes {
-		p := quorum.Peer{Server: fmt.Sprint("controller", other.id)}
+		peer := quorum.Peer{Server: fmt.Sprint("controller", other.id)}
 		switch {
-		case other == n || !other.up || d.cut[[2]int32{min(n.id, other.id), max(n.id, other.id)}]:
-		case other.blind:
-			p.Err = errors.New("login refused")
-		case other.led:
-			p.Member, p.ClusterID = true, other.cluster
+		case other == node || !other.running || d.cut[linkBetween(node, other)]:
+			// An unreachable controller provides no evidence.
+		case other.rejectsLogin:
+			peer.Err = errors.New("login refused")
+		case other.followedLeader:
+			peer.Member = true
+			peer.ClusterID = other.cluster
 		}
-		peers = append(peers, p)
+		peers = append(peers, peer)
 	}
 	return peers
 }
 
-// start runs ensure and, when the node is formatted, Kafka.
-func (d *deployment) start(t *rapid.T, n *controller) {
-	if n.cluster == "" {
-		self := quorum.Newcomer{ID: n.id, FirstVoter: 1, Until: d.until, Now: d.now, Blank: true}
-		if !d.auto {
-			self.ClusterID = "given"
-		}
-		peers := d.peers(n)
-		if d.breaksPromise(n, peers) {
-			return
-		}
-		did, err := self.Decide(peers)
-		switch {
-		case err != nil:
-			return
-		case did.Found:
-			if i := slices.IndexFunc(d.nodes, func(n *controller) bool { return n.member }); i >= 0 {
-				t.Fatalf("node %d founds a second cluster; node %d has the first", n.id, d.nodes[i].id)
-			}
-			d.founded++
-			n.cluster, n.member, d.voters = did.ClusterID, true, []voter{{n, n.disk}}
-			if d.auto {
-				n.cluster = fmt.Sprint("drawn", d.founded)
-			}
-		default:
-			n.cluster = did.ClusterID
-		}
+// start formats node if necessary, and starts it if it is then formatted.
+func (d *deployment) start(t *rapid.T, node *controller) {
+	node.running = node.cluster != "" || d.format(t, node)
+}
+
+// format applies the decision for an unformatted node, and reports whether it was formatted.
+func (d *deployment) format(t *rapid.T, node *controller) bool {
+	self := quorum.Newcomer{ID: node.id, FirstVoter: 1, Until: d.until, Now: d.now, Blank: true}
+	if !d.generatesID {
+		self.ClusterID = "given"
 	}
-	n.up = true
+	peers := d.peers(node)
+	if d.violatesAssumption(node, peers) {
+		return false
+	}
+	decision, err := self.Decide(peers)
+	if err != nil {
+		return false
+	}
+
+	node.cluster = decision.ClusterID
+	if !decision.Found {
+		return true
+	}
+	if member, exists := d.findMember(); exists {
+		t.Fatalf("node %d bootstraps a second cluster; node %d has the first", node.id, member.id)
+	}
+	d.bootstraps++
+	d.voters = []voter{{node: node, disk: node.disk}}
+	node.hasMetadata = true
+	if d.generatesID {
+		node.cluster = fmt.Sprint("generated", d.bootstraps)
+	}
+	return true
 }
 
-// breaksPromise reports what no program can see: --first-deployment-until promises that the first voter does not lose its disk before that time
-// while no other controller can say that there is a cluster.
-func (d *deployment) breaksPromise(n *controller, peers []quorum.Peer) bool {
-	return n.id == 1 && d.now.Before(d.until) && slices.ContainsFunc(d.nodes, func(n *controller) bool { return n.member }) &&
-		!slices.ContainsFunc(peers, func(p quorum.Peer) bool { return p.Member || p.Err != nil })
+// findMember returns a controller that has the metadata of a cluster.
+func (d *deployment) findMember() (*controller, bool) {
+	return sliceutil.Find(d.nodes, func(node *controller) bool { return node.hasMetadata })
 }
 
-// run lets the controllers elect a leader, follow it and become voters, as kraftctl quorum join makes them.
-func (d *deployment) run() {
+// violatesAssumption reports the one case that Decide cannot detect, and that the operator
+// rules out with --first-deployment-until: the first voter loses its disk before that time,
+// while no peer can report the existing cluster.
+func (d *deployment) violatesAssumption(node *controller, peers []quorum.Peer) bool {
+	_, clusterExists := d.findMember()
+	hasEvidence := slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Member || peer.Err != nil })
+	return node.id == 1 && d.now.Before(d.until) && clusterExists && !hasEvidence
+}
+
+// converge lets the controllers follow the leader and become voters, as 'quorum join' does.
+func (d *deployment) converge() {
 	leader := d.leader()
-	for _, n := range d.nodes {
-		if leader == nil || !d.reach(leader, n) || n.cluster != leader.cluster {
+	for _, node := range d.nodes {
+		if leader == nil || !d.canReach(leader, node) || node.cluster != leader.cluster {
 			continue
 		}
-		n.led, n.member = true, true
+		node.followedLeader = true
+		node.hasMetadata = true
+
+		// The change is undone if the new voter set has no majority.
 		before := d.voters
-		d.voters = slices.DeleteFunc(slices.Clone(before), func(v voter) bool { return v.node == n })
-		if d.voters = append(d.voters, voter{n, n.disk}); d.leader() == nil {
+		d.voters = sliceutil.Reject(before, func(v voter) bool { return v.node == node })
+		d.voters = append(d.voters, voter{node: node, disk: node.disk})
+		if d.leader() == nil {
 			d.voters = before
 		}
 	}
 }
 
-// leader is a voter that reaches a majority of them.
+// leader returns a voter that can reach a majority, or nil if there is none.
 func (d *deployment) leader() *controller {
 	for _, candidate := range d.voters {
-		follow := 0
+		votes := 0
 		for _, v := range d.voters {
-			if v.disk == v.node.disk && d.reach(candidate.node, v.node) {
-				follow++
+			if v.disk == v.node.disk && d.canReach(candidate.node, v.node) {
+				votes++
 			}
 		}
-		if candidate.disk == candidate.node.disk && follow > len(d.voters)/2 {
+		if candidate.disk == candidate.node.disk && votes > len(d.voters)/2 {
 			return candidate.node
 		}
 	}
 	return nil
 }
 
-// lost reports that most voters lost their disks, which is a case for recover.
-func (d *deployment) lost() bool {
-	remain := 0
+// lostMajority reports whether so many disks were lost that only 'kraftctl recover' can help.
+func (d *deployment) lostMajority() bool {
+	intact := 0
 	for _, v := range d.voters {
 		if v.disk == v.node.disk {
-			remain++
+			intact++
 		}
 	}
-	return d.founded > 0 && remain <= len(d.voters)/2
+	return d.bootstraps > 0 && intact <= len(d.voters)/2
 }
 
-// However controllers start, stop, lose disks and lose sight of each other, they never found a second cluster, and in the end all are in the first.
+// Whatever restarts, disk losses and network partitions occur, the controllers never bootstrap
+// a second cluster. After the failures end, all of them become voters of the first.
 func TestOneClusterWhateverHappens(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		d := &deployment{cut: map[[2]int32]bool{}, now: time.Unix(0, 0), until: time.Unix(5, 0), auto: rapid.Bool().Draw(t, "auto")}
+		d := &deployment{
+			cut:         map[link]bool{},
+			now:         time.Unix(0, 0),
+			until:       time.Unix(5, 0),
+			generatesID: rapid.Bool().Draw(t, "auto"),
+		}
 		for id := range int32(rapid.IntRange(1, 5).Draw(t, "controllers")) {
 			d.nodes = append(d.nodes, &controller{id: id + 1})
 		}
+
 		lost := false
-		one := rapid.SampledFrom(d.nodes)
+		anyNode := rapid.SampledFrom(d.nodes)
 		t.Repeat(map[string]func(*rapid.T){
-			"": func(*rapid.T) {
-				d.run()
-				lost = lost || d.lost()
+			"": func(*rapid.T) { // runs after every action
+				d.converge()
+				lost = lost || d.lostMajority()
 			},
+
 			"start": func(t *rapid.T) {
-				if n := one.Draw(t, "node"); !n.up {
-					d.start(t, n)
+				if node := anyNode.Draw(t, "node"); !node.running {
+					d.start(t, node)
 				}
 			},
-			"stop": func(t *rapid.T) { n := one.Draw(t, "node"); n.up, n.led = false, false },
-			"lose disk": func(t *rapid.T) {
-				n := one.Draw(t, "node")
-				*n = controller{id: n.id, disk: n.disk + 1, blind: n.blind}
+			"stop": func(t *rapid.T) {
+				node := anyNode.Draw(t, "node")
+				node.running = false
+				node.followedLeader = false
 			},
-			"lock out": func(t *rapid.T) { n := one.Draw(t, "node"); n.blind = !n.blind },
+			"lose disk": func(t *rapid.T) {
+				node := anyNode.Draw(t, "node")
+				*node = controller{id: node.id, disk: node.disk + 1, rejectsLogin: node.rejectsLogin}
+			},
+			"lock out": func(t *rapid.T) {
+				node := anyNode.Draw(t, "node")
+				node.rejectsLogin = !node.rejectsLogin
+			},
 			"cut or heal": func(t *rapid.T) {
-				a, b := one.Draw(t, "node"), one.Draw(t, "other")
-				link := [2]int32{min(a.id, b.id), max(a.id, b.id)}
-				d.cut[link] = !d.cut[link]
+				between := linkBetween(anyNode.Draw(t, "node"), anyNode.Draw(t, "other"))
+				d.cut[between] = !d.cut[between]
 			},
 			"time passes": func(*rapid.T) { d.now = d.now.Add(time.Second) },
 		})
+
 		if lost {
 			return
 		}
+
+		// End all failures.
 		clear(d.cut)
-		if d.founded == 0 {
-			d.until = d.now.Add(time.Hour) // the hint of ensure
+		if d.bootstraps == 0 {
+			d.until = d.now.Add(time.Hour) // as the error message advises
 		}
 		for range 2 {
-			for _, n := range d.nodes {
-				n.blind = false
-				if !n.up {
-					d.start(t, n)
+			for _, node := range d.nodes {
+				node.rejectsLogin = false
+				if !node.running {
+					d.start(t, node)
 				}
-				d.run()
+				d.converge()
 			}
 		}
-		for _, n := range d.nodes {
-			if !n.led || len(d.voters) != len(d.nodes) {
-				t.Fatalf("node %d has no way into the cluster of %d voters: %+v", n.id, len(d.voters), n)
+		for _, node := range d.nodes {
+			if !node.followedLeader || len(d.voters) != len(d.nodes) {
+				t.Fatalf("node %d did not join the cluster of %d voters: %+v", node.id, len(d.voters), node)
 			}
 		}
 	})

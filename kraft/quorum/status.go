@@ -1,81 +1,74 @@
-// Package quorum asks a running cluster about its controllers: who leads, who follows how closely, whether a node is ready; and changes who
-// votes.
 package quorum
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// Replica is a node that follows the metadata log, as the leader sees it.
-type Replica struct {
-	ID           int32  `json:"nodeId"`
-	DirectoryID  string `json:"directoryId,omitempty"` // names the disk with its copy; "" in a static quorum, and before Kafka 3.9
-	LogEndOffset int64  `json:"endOffset"`
-	Lag          int64  `json:"lag"`
-	// FetchedAgo and CaughtUpAgo are for how many milliseconds the leader has not heard from it, and for how long it has been behind; -1
-	// when the leader does not know.
-	FetchedAgo  int64    `json:"lastFetchMsAgo"`
-	CaughtUpAgo int64    `json:"lastCaughtUpMsAgo"`
-	Endpoints   []string `json:"endpoints,omitempty"` // where the others reach a voter, as NAME://host:port; from Kafka 3.9 on
-}
-
-// Status is the quorum as its leader sees it.
+// Status is the state of a quorum according to its leader.
 type Status struct {
-	ClusterID     string    `json:"clusterId,omitempty"` // "" when nobody says
+	ClusterID     string    `json:"clusterId,omitempty"` // empty if the server does not report it
 	LeaderID      int32     `json:"leaderId"`
 	LeaderEpoch   int32     `json:"leaderEpoch"`
 	HighWatermark int64     `json:"highWatermark"`
-	Voters        []Replica `json:"voters"`
-	Observers     []Replica `json:"observers"`
-	Answered      string    `json:"answered"` // the server that gave the answer
-	Now           int64     `json:"-"`        // when it did, by the leader's clock, in milliseconds since 1970
+	Voters        []Replica `json:"voters"`    // sorted by ID
+	Observers     []Replica `json:"observers"` // sorted by ID
+	Answered      string    `json:"answered"`  // the server that responded, as HOST:PORT
+	Now           int64     `json:"-"`         // the leader's time, in milliseconds since 1970
 }
 
-// behind is how long a replica may be behind before it no longer counts as one that follows: an idle leader writes twice a second.
-const behind = 3000
+// Replica is the leader's view of a node that replicates the metadata log.
+type Replica struct {
+	ID int32 `json:"nodeId"`
 
-// Follows reports whether the replica has caught up just now.
-func (r *Replica) Follows() bool { return r.CaughtUpAgo >= 0 && r.CaughtUpAgo <= behind }
+	// DirectoryID identifies the disk. It is empty in a static quorum and before Kafka 3.9.
+	DirectoryID string `json:"directoryId,omitempty"`
 
-// Follower returns what the leader knows of a node that follows it, voter or not; nil when it has not heard of it lately.
-func (s *Status) Follower(id int32) *Replica {
-	for _, r := range slices.Concat(s.Voters, s.Observers) {
-		if r.ID == id && r.Follows() {
-			return &r
-		}
-	}
-	return nil
+	LogEndOffset int64 `json:"endOffset"`
+	Lag          int64 `json:"lag"` // the number of records behind the leader
+
+	// FetchedAgo and CaughtUpAgo are the milliseconds since the replica last fetched, and
+	// since it last had the whole log. They are -1 if the leader does not know.
+	FetchedAgo  int64 `json:"lastFetchMsAgo"`
+	CaughtUpAgo int64 `json:"lastCaughtUpMsAgo"`
+
+	// Endpoints are a voter's listeners, as NAME://HOST:PORT. Kafka reports them since 3.9.
+	Endpoints []string `json:"endpoints,omitempty"`
 }
 
-// quiet is how long a node that runs may say nothing, in milliseconds: it asks for records twice a second.
-const quiet = 2000
+// An idle leader writes a record twice a second, and a running replica fetches as often.
+const (
+	maxLagMillis     = 3000 // after this time, a replica no longer counts as caught up
+	maxSilenceMillis = 2000 // after this time without a fetch, a replica counts as silent
+)
 
-// Silent reports whether the leader hears nothing from a node.
-func (s *Status) Silent(id int32) bool {
-	r := s.Follower(id)
-	return r == nil || r.FetchedAgo < 0 || r.FetchedAgo > quiet
+// Follows reports whether the replica was caught up within the last few seconds.
+func (r *Replica) Follows() bool {
+	return r.CaughtUpAgo >= 0 && r.CaughtUpAgo <= maxLagMillis
 }
 
 // hasStopped reports whether the replica no longer fetches from the leader, or never did.
 func (r *Replica) hasStopped() bool {
-	return r.FetchedAgo < 0 || r.FetchedAgo > behind
+	return r.FetchedAgo < 0 || r.FetchedAgo > maxLagMillis
+}
+
+// timeBehind returns CaughtUpAgo, rounded to seconds for use in messages.
+func (r *Replica) timeBehind() time.Duration {
+	return (time.Duration(r.CaughtUpAgo) * time.Millisecond).Round(time.Second)
 }
 
 // Servers returns the endpoints of a voter as HOST:PORT. It is empty before Kafka 3.9.
-func (r *Replica) Servers() (servers []string) {
+func (r *Replica) Servers() []string {
+	var servers []string
 	for _, endpoint := range r.Endpoints {
 		_, server, _ := strings.Cut(endpoint, "://")
 		servers = append(servers, server)
@@ -83,7 +76,30 @@ func (r *Replica) Servers() (servers []string) {
 	return servers
 }
 
-// BootstrapServers returns the voters as a value of controller.quorum.bootstrap.servers; "" when the leader does not say where they are.
+// Voter returns the voter with the given node ID, or nil if there is none.
+func (s *Status) Voter(id int32) *Replica {
+	return findReplica(s.Voters, id, "")
+}
+
+// Follower returns the voter or observer with the given node ID that is caught up, or nil
+// if there is none.
+func (s *Status) Follower(id int32) *Replica {
+	for _, replica := range slices.Concat(s.Voters, s.Observers) {
+		if replica.ID == id && replica.Follows() {
+			return &replica
+		}
+	}
+	return nil
+}
+
+// Silent reports whether a node is not caught up or has stopped fetching from the leader.
+func (s *Status) Silent(id int32) bool {
+	replica := s.Follower(id)
+	return replica == nil || replica.FetchedAgo < 0 || replica.FetchedAgo > maxSilenceMillis
+}
+
+// BootstrapServers formats the voters as a value for controller.quorum.bootstrap.servers.
+// It returns "" if the leader does not report their endpoints.
 func (s *Status) BootstrapServers() string {
 	var servers []string
 	for _, voter := range s.Voters {
@@ -94,190 +110,101 @@ func (s *Status) BootstrapServers() string {
 	return strings.Join(servers, ",")
 }
 
-// Dynamic reports whether voters can be added and removed. Only their directory IDs prove it.
-func (s *Status) Dynamic() bool { return len(s.Voters) > 0 && s.Voters[0].DirectoryID != "" }
-
-// Voter returns the voter with an ID; nil when there is none.
-func (s *Status) Voter(id int32) *Replica { return find(s.Voters, id, "") }
-
-// find returns the replica with an ID, and a directory ID if one is given and the cluster knows them.
-func find(replicas []Replica, id int32, directory string) *Replica {
-	i := slices.IndexFunc(replicas, func(r Replica) bool {
-		return r.ID == id && (directory == "" || r.DirectoryID == "" || r.DirectoryID == directory)
-	})
-	if i < 0 {
-		return nil
-	}
-	return &replicas[i]
+// Dynamic reports whether voters can be added and removed. Only the voters of a dynamic
+// quorum have directory IDs.
+func (s *Status) Dynamic() bool {
+	return len(s.Voters) > 0 && s.Voters[0].DirectoryID != ""
 }
 
-// Spare returns how many more voters may fail before the quorum has no majority; -1 when it has none.
+// Spare returns how many more voters can fail without the quorum losing its majority. It
+// returns -1 if the voters that are caught up are not a majority.
 func (s *Status) Spare() int {
-	follow := 0
-	for i := range s.Voters {
-		if s.Voters[i].Follows() {
-			follow++
+	caughtUp := 0
+	for _, voter := range s.Voters {
+		if voter.Follows() {
+			caughtUp++
 		}
 	}
-	return max(-1, follow-len(s.Voters)/2-1)
+	majority := len(s.Voters)/2 + 1
+	return max(-1, caughtUp-majority)
 }
 
-// notLeaderError is the answer of a controller that does not lead; it does not say who does.
-type notLeaderError struct{ server string }
-
-func (e *notLeaderError) Error() string { return e.server + " is not the quorum leader" }
-
-// ask returns the status by one server: the leader, or a broker, which asks the leader.
-func ask(ctx context.Context, c *remote.Cluster, server string) (*Status, error) {
-	resp, err := c.DescribeQuorum(ctx, server)
-	if err != nil {
-		return nil, err
+// findReplica returns the replica with the given IDs, or nil if there is none. Directory IDs
+// are compared only if both are known.
+func findReplica(replicas []Replica, id int32, directoryID string) *Replica {
+	for i, replica := range replicas {
+		diskMatches := directoryID == "" || replica.DirectoryID == "" || replica.DirectoryID == directoryID
+		if replica.ID == id && diskMatches {
+			return &replicas[i]
+		}
 	}
-	p := &resp.Topics[0].Partitions[0]
-	if p.ErrorCode == kerr.NotLeaderForPartition.Code {
-		return nil, &notLeaderError{server}
-	}
-	if err := c.Refused(server, "Describe", p.ErrorCode, p.ErrorMessage); err != nil {
-		return nil, err
-	}
-	return newStatus(server, p, resp.Nodes), nil
+	return nil
 }
 
-func newStatus(server string, p *kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode) *Status {
-	s := &Status{LeaderID: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: p.HighWatermark, Answered: server}
-	var now, end int64 // by the leader's clock and log, which its own row has
-	for _, r := range slices.Concat(p.CurrentVoters, p.Observers) {
-		now, end = max(now, r.LastFetchTimestamp), max(end, r.LogEndOffset)
+// newStatus converts the parts of a DescribeQuorum response from server.
+func newStatus(
+	server string, partition *kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode,
+) *Status {
+	// The leader's own entry has its current time and the end of its log.
+	var now, logEnd int64
+	for _, state := range slices.Concat(partition.CurrentVoters, partition.Observers) {
+		now = max(now, state.LastFetchTimestamp)
+		logEnd = max(logEnd, state.LogEndOffset)
 	}
-	s.Now = now
-	ago := func(then int64) int64 {
-		if then < 0 {
+
+	status := &Status{
+		LeaderID:      partition.LeaderID,
+		LeaderEpoch:   partition.LeaderEpoch,
+		HighWatermark: partition.HighWatermark,
+		Voters:        newReplicas(partition.CurrentVoters, partition.LeaderID, now, logEnd),
+		Observers:     newReplicas(partition.Observers, partition.LeaderID, now, logEnd),
+		Answered:      server,
+		Now:           now,
+	}
+	for _, node := range nodes {
+		voter := status.Voter(node.NodeID)
+		if voter == nil {
+			continue
+		}
+		for _, listener := range node.Listeners {
+			voter.Endpoints = append(voter.Endpoints, EndpointText(listener.Name, listener.Host, int(listener.Port)))
+		}
+	}
+	return status
+}
+
+// newReplicas converts and sorts replica states. now and logEnd are those of the leader.
+func newReplicas(
+	states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState, leaderID int32, now, logEnd int64,
+) []Replica {
+	millisSince := func(timestamp int64) int64 {
+		if timestamp < 0 {
 			return -1
 		}
-		return now - then
+		return now - timestamp
 	}
-	rows := func(states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) []Replica {
-		replicas := []Replica{}
-		for _, r := range states {
-			one := Replica{
-				ID: r.ReplicaID, LogEndOffset: r.LogEndOffset, Lag: end - max(0, r.LogEndOffset),
-				FetchedAgo: ago(r.LastFetchTimestamp), CaughtUpAgo: ago(r.LastCaughtUpTimestamp),
-			}
-			if one.ID == p.LeaderID {
-				one.FetchedAgo, one.CaughtUpAgo = 0, 0
-			}
-			if id := clusterid.ID(r.ReplicaDirectoryID); id != clusterid.Zero {
-				one.DirectoryID = id.String()
-			}
-			replicas = append(replicas, one)
+
+	replicas := []Replica{}
+	for _, state := range states {
+		replica := Replica{
+			ID:           state.ReplicaID,
+			LogEndOffset: state.LogEndOffset,
+			Lag:          logEnd - max(0, state.LogEndOffset),
 		}
-		slices.SortFunc(replicas, func(a, b Replica) int { return int(a.ID) - int(b.ID) })
-		return replicas
-	}
-	s.Voters, s.Observers = rows(p.CurrentVoters), rows(p.Observers)
-	for _, node := range nodes {
-		voter := s.Voter(node.NodeID)
-		for _, l := range node.Listeners {
-			if voter != nil {
-				voter.Endpoints = append(voter.Endpoints, EndpointText(l.Name, l.Host, int(l.Port)))
-			}
+		if replica.ID != leaderID {
+			replica.FetchedAgo = millisSince(state.LastFetchTimestamp)
+			replica.CaughtUpAgo = millisSince(state.LastCaughtUpTimestamp)
 		}
+		if id := clusterid.ID(state.ReplicaDirectoryID); id != clusterid.Zero {
+			replica.DirectoryID = id.String()
+		}
+		replicas = append(replicas, replica)
 	}
-	return s
+	slices.SortFunc(replicas, func(a, b Replica) int { return cmp.Compare(a.ID, b.ID) })
+	return replicas
 }
 
-// EndpointText returns an endpoint as Kafka writes it: NAME://host:port.
+// EndpointText formats an endpoint in Kafka's notation, NAME://HOST:PORT.
 func EndpointText(name, host string, port int) string {
 	return name + "://" + remote.Server(host, port)
-}
-
-// Describe returns the quorum as its leader sees it. It asks all servers at once; one that is no leader may know the leader.
-func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Status, error) {
-	var errs []error
-	for _, one := range remote.First(ctx, servers, func(ctx context.Context, server string) (*Status, error) {
-		status, err := ask(ctx, c, server)
-		if follower, ok := errors.AsType[*notLeaderError](err); ok {
-			status, err = askLeader(ctx, c, follower)
-		}
-		if err != nil && ctx.Err() != nil {
-			err = ctx.Err()
-		}
-		return status, err
-	}) {
-		switch {
-		case one.Err == nil:
-			one.Value.ClusterID = clusterOf(ctx, c, one.Value.Answered)
-			return one.Value, nil
-		case errors.Is(one.Err, context.Canceled):
-			return nil, one.Err
-		case one.Err != ctx.Err(): //nolint:errorlint // the caller's time was over: that says nothing about the server
-			errs = append(errs, one.Err)
-		}
-	}
-	return nil, noLeader(errs)
-}
-
-// noLeader returns the error for servers of which none could say who leads. What can be changed here counts more than who does not answer.
-func noLeader(errs []error) error {
-	out := fault.New(fault.Findings,
-		"a majority of the controllers must be running and able to reach each other; "+
-			"if they are, specify the address of another controller or a broker", "no quorum leader responded")
-	for _, err := range errs {
-		if known, ok := errors.AsType[*fault.Error](err); ok {
-			if _, elsewhere := errors.AsType[*elsewhereError](err); elsewhere || remote.IsClientError(err) {
-				return known
-			}
-			out.Hint = cmp.Or(known.Hint, out.Hint)
-		}
-		if detail := err.Error(); !slices.Contains(out.Details, detail) {
-			out.Details = append(out.Details, detail)
-		}
-	}
-	if len(errs) > 0 && !slices.ContainsFunc(errs, func(err error) bool { return !remote.Closed(err) }) {
-		return errs[0]
-	}
-	// A server that there was no time to query may be the leader.
-	if index := slices.IndexFunc(errs, remote.IsLate); index >= 0 {
-		return errs[index]
-	}
-	return out
-}
-
-// elsewhereError is for a leader whose name is known only where it runs: that does not mean that it is gone.
-type elsewhereError struct{ error }
-
-func (e *elsewhereError) Unwrap() error { return e.error }
-
-// askLeader returns the status by the leader that a controller names, if it may say.
-func askLeader(ctx context.Context, c *remote.Cluster, follower *notLeaderError) (*Status, error) {
-	versions, err := c.Versions(ctx, follower.server)
-	if err != nil || versions.FinalizedFeaturesEpoch < 0 { // it has no metadata yet, and would log an error
-		return nil, follower
-	}
-	cluster, err := c.DescribeCluster(ctx, follower.server)
-	if err != nil {
-		return nil, follower
-	}
-	for _, node := range cluster.Brokers {
-		if node.NodeID == cluster.ControllerID {
-			status, err := ask(ctx, c, remote.Server(node.Host, node.Port))
-			if remote.IsUnknownHost(err) {
-				err = fault.New(fault.Failure,
-					"specify the address of the leader or a broker, or map the leader's host name with --resolve "+
-						"NAME:PORT=ADDRESS:PORT", "%w",
-					&elsewhereError{fmt.Errorf("%s reports node %d as the quorum leader, but %w",
-						follower.server, node.NodeID, err)})
-			}
-			return status, err
-		}
-	}
-	return nil, follower
-}
-
-// clusterOf returns the cluster ID by a server; "" when it does not say.
-func clusterOf(ctx context.Context, c *remote.Cluster, server string) string {
-	if cluster, err := c.DescribeCluster(ctx, server); err == nil {
-		return cluster.ClusterID
-	}
-	return ""
 }

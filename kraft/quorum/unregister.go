@@ -28,7 +28,7 @@ func UnregisterController(ctx context.Context, c *remote.Cluster, id int32) erro
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("timed out waiting for an active controller: %w", err)
-		case <-time.After(pause):
+		case <-time.After(retryInterval):
 		}
 	}
 }
@@ -55,7 +55,8 @@ func tryUnregister(ctx context.Context, c *remote.Cluster, id int32) (retry bool
 		return key.ApiKey == req.Key()
 	})
 	if !supported {
-		return false, fmt.Errorf("%s does not support unregistering controllers; upgrade the cluster to Kafka 4.4 or later",
+		return false, fmt.Errorf(
+			"%s does not support unregistering controllers; upgrade the cluster to Kafka 4.4 or later",
 			status.Answered)
 	}
 

@@ -1,0 +1,110 @@
+package quorum_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+type changeFunc func(context.Context, *remote.Cluster) (*quorum.Change, error)
+
+func join(id int32, disk byte) changeFunc {
+	member := quorum.Member{
+		ID:          id,
+		DirectoryID: clusterid.ID(diskID(disk)).String(),
+		ClusterID:   "the-cluster",
+		Endpoints:   []config.Endpoint{{Name: "C", HostPort: config.HostPort{Host: "h", Port: 93}}},
+	}
+	return func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
+		return quorum.Join(ctx, c, member, false)
+	}
+}
+
+func leave(id int32) changeFunc {
+	return func(ctx context.Context, c *remote.Cluster) (*quorum.Change, error) {
+		return quorum.Leave(ctx, c, id, false)
+	}
+}
+
+// formatVoters returns the node ID and the disk letter of each voter, as in "1a 2b".
+func formatVoters(voters []simulate.Replica) string {
+	var words []string
+	for _, voter := range voters {
+		words = append(words, fmt.Sprintf("%d%c", voter.ID, voter.Disk[0]))
+	}
+	return strings.Join(words, " ")
+}
+
+// Join and Leave are idempotent, and never make a change that loses the majority.
+func TestJoinAndLeave(t *testing.T) {
+	observers := []simulate.Replica{replica(4, 'd', 0), replica(3, 'x', 10), replica(5, 'e', 9000), replica(2, 'y', 0)}
+	twoLagging := []simulate.Replica{replica(1, 'a', 0), replica(2, 'b', 9000), replica(3, 'c', 9000)}
+	static := []simulate.Replica{{ID: 1}}
+
+	tests := []struct {
+		name       string
+		voters     []simulate.Replica
+		change     changeFunc
+		wantVoters string // empty if the voters must not change
+		wantErr    string
+	}{
+		{name: "join", voters: threeVoters, change: join(4, 'd'), wantVoters: "1a 2b 3c 4d"},
+		{name: "join again", voters: threeVoters, change: join(2, 'b')},
+		{name: "replace a disk", voters: threeVoters, change: join(3, 'x'), wantVoters: "1a 2b 3x"},
+		{
+			name: "replace a disk without a majority", voters: twoLagging, change: join(3, 'x'),
+			wantErr: "too few of the remaining voters",
+		},
+		{
+			name: "duplicate node ID", voters: threeVoters, change: join(2, 'y'),
+			wantErr: "another node is running as voter 2",
+		},
+		{
+			name: "join too early", voters: threeVoters, change: join(5, 'e'),
+			wantErr: "timed out before the quorum change was complete: node 5 is still 9000 records behind",
+		},
+		{name: "join while down", voters: threeVoters, change: join(6, 'f'), wantErr: "check that the node is running"},
+		{name: "join a static quorum", voters: static, change: join(4, 'd'), wantErr: "voters of a static quorum"},
+		{name: "leave", voters: threeVoters, change: leave(3), wantVoters: "1a 2b"},
+		{name: "leave again", voters: threeVoters, change: leave(7)},
+		{name: "leave a minority", voters: threeVoters, change: leave(2), wantErr: "too few of the remaining voters"},
+		{name: "leave as the last voter", voters: threeVoters[:1], change: leave(1), wantErr: "only voter"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			wantVoters := cmp.Or(test.wantVoters, formatVoters(test.voters))
+			leader := &simulate.Controllers{
+				ClusterID: "the-cluster", Leader: 1, Voters: test.voters, Observers: observers,
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 600*time.Millisecond)
+			defer cancel()
+
+			change, err := test.change(ctx, connect(t, leader.Serve(t)))
+
+			if got := formatVoters(leader.Voters); got != wantVoters {
+				t.Errorf("got voters %q, want %q", got, wantVoters)
+			}
+			if want := test.wantVoters != ""; change.Changed != want {
+				t.Errorf("got change %+v, want Changed = %t", change, want)
+			}
+			_, isFault := errors.AsType[*fault.Error](err)
+			if test.wantErr == "" && err != nil {
+				t.Errorf("got error %v, want none", err)
+			}
+			if test.wantErr != "" && (!isFault || !strings.Contains(err.Error(), test.wantErr)) {
+				t.Errorf("got error %v, want a fault.Error with %q", err, test.wantErr)
+			}
+		})
+	}
+}

@@ -1,0 +1,62 @@
+package quorum_test
+
+import (
+	"errors"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// A leader whose host name cannot be resolved must not be reported as a missing leader.
+func TestDescribeWithUnresolvableLeader(t *testing.T) {
+	leader := replica(1, 'a', 0)
+	leader.Host = "controller-1.invalid"
+	leader.Port = 9093
+	follower := &simulate.Controllers{Voters: []simulate.Replica{leader}}
+	cluster := connect(t, follower.Serve(t))
+
+	const want = "node 1 as the quorum leader, but controller-1.invalid:9093 cannot be resolved"
+	_, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...)
+	explained, ok := errors.AsType[*fault.Error](err)
+	if !ok || explained.Code != fault.Failure || !strings.Contains(err.Error(), want) {
+		t.Errorf("Describe returned %v, want a failure with %q", err, want)
+	}
+}
+
+// Options.Until limits all requests together, even if a server never responds.
+func TestRequestsEndAtDeadline(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+
+	start := time.Now()
+	cluster, err := remote.Connect(remote.Options{
+		Servers: []string{silent.Addr().String()},
+		Timeout: time.Minute,
+		Until:   start.Add(100 * time.Millisecond),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cluster.Close()
+
+	for range 3 {
+		if _, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...); err == nil {
+			t.Error("Describe succeeded, want an error")
+		}
+	}
+	if _, err := remote.OpenView(cluster, start); err == nil {
+		t.Error("OpenView succeeded, want an error")
+	}
+	if elapsed := time.Since(start); elapsed > 10*time.Second {
+		t.Errorf("the requests took %v, want at most 10s", elapsed)
+	}
+}

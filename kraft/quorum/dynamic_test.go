@@ -1,0 +1,59 @@
+package quorum_test
+
+import (
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// The highest metadata.version that each Kafka version supports.
+const (
+	maxLevelOfKafka40 = 25
+	maxLevelOfKafka41 = 27
+)
+
+// staticQuorum starts a static quorum whose only voter supports metadata.version maxLevel.
+func staticQuorum(t *testing.T, maxLevel int16) (*simulate.Controllers, *remote.Cluster) {
+	t.Helper()
+	address, err := net.ResolveTCPAddr("tcp", (&simulate.Controllers{Level: maxLevel}).Serve(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	voter := simulate.Replica{ID: 1, Host: address.IP.String(), Port: uint16(address.Port)}
+	leader := &simulate.Controllers{Leader: 1, Voters: []simulate.Replica{voter}}
+	return leader, connect(t, leader.Serve(t))
+}
+
+func TestMakeDynamic(t *testing.T) {
+	leader, cluster := staticQuorum(t, maxLevelOfKafka41)
+
+	change, err := quorum.MakeDynamic(t.Context(), cluster, false)
+	if err != nil || !change.Changed || len(change.Next) != 1 {
+		t.Errorf("MakeDynamic = %+v, %v; want a change and one restart", change, err)
+	}
+	if leader.Voters[0].Disk == [16]byte{} {
+		t.Error("the voter has no directory ID, so the quorum is still static")
+	}
+
+	change, err = quorum.MakeDynamic(t.Context(), cluster, false)
+	if err != nil || change.Changed {
+		t.Errorf("second MakeDynamic = %+v, %v; want no change", change, err)
+	}
+}
+
+func TestMakeDynamicRejectsKafka40(t *testing.T) {
+	leader, cluster := staticQuorum(t, maxLevelOfKafka40)
+
+	const want = "4.0 or older"
+	change, err := quorum.MakeDynamic(t.Context(), cluster, false)
+	if err == nil || !strings.Contains(err.Error(), want) || change.Changed {
+		t.Errorf("MakeDynamic = %+v, %v; want no change and an error with %q", change, err, want)
+	}
+	if leader.Voters[0].Disk != [16]byte{} {
+		t.Error("the voter has a directory ID, so the quorum was converted")
+	}
+}
