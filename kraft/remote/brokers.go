@@ -2,20 +2,14 @@ package remote
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"fmt"
-	"net"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// partitionsPerRequest keeps a response below maxOther even if each partition belongs to
+// partitionsPerRequest keeps a response below maxResponseBytes even if each partition belongs to
 // a different topic with a name of the maximum length.
 const partitionsPerRequest = 2500
 
@@ -71,7 +65,10 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []Topic
 
 	var dirs []LogDir
 	for _, described := range response.Dirs {
-		dir := LogDir{Path: said(&described.Dir), IsOffline: described.ErrorCode == kerr.KafkaStorageError.Code}
+		dir := LogDir{
+			Path:      truncateMessage(&described.Dir),
+			IsOffline: described.ErrorCode == kerr.KafkaStorageError.Code,
+		}
 		if described.ErrorCode == 0 && described.TotalBytes > 0 && described.UsableBytes >= 0 {
 			dir.TotalBytes = described.TotalBytes
 			dir.FreeBytes = described.UsableBytes
@@ -98,7 +95,10 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []Topic
 func (c *Cluster) UnstableOffsets(
 	ctx context.Context, server string, partitions []TopicPartition,
 ) (map[TopicPartition]int64, error) {
-	const readUncommitted, readCommitted = 0, 1
+	const (
+		readUncommitted = 0
+		readCommitted   = 1
+	)
 
 	unstable := map[TopicPartition]int64{}
 	var firstErr error
@@ -169,9 +169,9 @@ func partitionError(server, operation, topic string, code int16) error {
 		kerr.OffsetNotAvailable.Code:
 		return nil
 	case kerr.TopicAuthorizationFailed.Code:
-		return fmt.Errorf("%s denied the %s permission on topic %s", server, operation, said(&topic))
+		return fmt.Errorf("%s denied the %s permission on topic %s", server, operation, truncateMessage(&topic))
 	default:
-		return fmt.Errorf("%s: topic %s: %w", server, said(&topic), kerr.ErrorForCode(code))
+		return fmt.Errorf("%s: topic %s: %w", server, truncateMessage(&topic), kerr.ErrorForCode(code))
 	}
 }
 
@@ -270,9 +270,9 @@ func (c *Cluster) Transactions(ctx context.Context, server string, producerIDs [
 			return nil, err
 		}
 		transaction := Transaction{
-			ID:             said(&state.TransactionalID),
+			ID:             truncateMessage(&state.TransactionalID),
 			ProducerID:     state.ProducerID,
-			State:          said(&state.State),
+			State:          truncateMessage(&state.State),
 			StartTimestamp: state.StartTimestamp,
 			TimeoutMillis:  state.TimeoutMillis,
 		}
@@ -300,69 +300,4 @@ func (c *Cluster) HidesTransactions(ctx context.Context, server string) (bool, e
 		return state.ErrorCode == kerr.TransactionalIDAuthorizationFailed.Code
 	}
 	return slices.ContainsFunc(response.TransactionStates, isDenied), nil
-}
-
-// The IDs of the security protocols in the registration of a node (SecurityProtocol.java).
-const (
-	ProtocolPlaintext int16 = iota
-	ProtocolSSL
-	ProtocolSASLPlaintext
-	ProtocolSASLSSL
-)
-
-// IsTLS reports whether a security protocol is SSL or SASL_SSL.
-func IsTLS(protocol int16) bool {
-	return protocol == ProtocolSSL || protocol == ProtocolSASLSSL
-}
-
-// Protocol returns the ID of the security protocol that the connections use.
-func (c *Cluster) Protocol() int16 {
-	usesTLS := c.security.tls != nil
-	usesSASL := c.security.login != nil
-	switch {
-	case usesTLS && usesSASL:
-		return ProtocolSASLSSL
-	case usesSASL:
-		return ProtocolSASLPlaintext
-	case usesTLS:
-		return ProtocolSSL
-	default:
-		return ProtocolPlaintext
-	}
-}
-
-// ServedCertificate returns the certificate that a TLS listener presents, without verifying
-// it. It does not complete the handshake, so it needs no credentials and sends none.
-func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.Certificate, error) {
-	ctx, end := c.inTime(ctx)
-	defer end()
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
-
-	raw, err := c.dial(ctx, server)
-	if err != nil {
-		return nil, c.explain(ctx, server, err)
-	}
-	defer raw.Close()
-
-	var served *x509.Certificate
-	host, _, _ := net.SplitHostPort(server) // the connection has succeeded
-	config := &tls.Config{
-		ServerName:         host,
-		InsecureSkipVerify: true, //nolint:gosec // the certificate is only inspected
-		VerifyConnection: func(state tls.ConnectionState) error {
-			served = state.PeerCertificates[0] // crypto/tls rejects an empty chain
-
-			// Kafka logs a TLS alert as a failed authentication, but not a disconnect.
-			return errors.Join(errors.New("handshake abandoned"), raw.Close())
-		},
-	}
-	switch err := tls.Client(raw, config).HandshakeContext(ctx); {
-	case served != nil:
-		return served, nil
-	case errors.Is(err, context.DeadlineExceeded):
-		return nil, fault.New(fault.Failure, "increase --timeout", "%s did not present a certificate in time", server)
-	default:
-		return nil, fmt.Errorf("%s did not present a certificate: %w", server, err)
-	}
 }

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -92,8 +93,32 @@ func (e *leaderlessError) Unwrap() error { return e.error }
 // dialError returns the cause of err if no TCP connection was established, and otherwise nil.
 func dialError(err error) error {
 	failed, ok := errors.AsType[*stageError](err)
-	if !ok || failed.stage != dialing {
+	if !ok || failed.stage != stageDial {
 		return nil
 	}
 	return failed.error
+}
+
+// RefusesLogin reports whether a server rejected the SASL mechanism or the credentials.
+func RefusesLogin(err error) bool { return errors.Is(err, errLogin) }
+
+// IsLate reports whether a request started so close to [Options.Until] that the lack of a
+// response proves nothing about the server.
+func IsLate(err error) bool { return errors.Is(err, errLate) }
+
+// IsUnknownHost reports whether the host name of a server cannot be resolved on this machine.
+func IsUnknownHost(err error) bool {
+	name, ok := errors.AsType[*net.DNSError](err)
+	return ok && name.IsNotFound
+}
+
+// Closed reports whether a server accepted the connection and closed it without responding.
+// Usually the listener requires other security settings.
+func Closed(err error) bool {
+	_, isPartial := errors.AsType[*partialResponseError](err)
+	return !isPartial && isClosed(err)
+}
+
+func isClosed(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.ErrUnexpectedEOF)
 }

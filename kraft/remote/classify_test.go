@@ -15,9 +15,11 @@ import (
 func TestClassifyErrors(t *testing.T) {
 	dial := func(ip string, cause error) error {
 		address := &net.TCPAddr{IP: net.ParseIP(ip), Port: 9093}
-		return &stageError{dialing, &net.OpError{Op: "dial", Net: "tcp", Addr: address, Err: cause}}
+		return &stageError{stage: stageDial, error: &net.OpError{Op: "dial", Net: "tcp", Addr: address, Err: cause}}
 	}
-	connect := func(ip string, errno syscall.Errno) error { return dial(ip, os.NewSyscallError("connect", errno)) }
+	connect := func(ip string, errno syscall.Errno) error {
+		return dial(ip, os.NewSyscallError("connect", errno))
+	}
 	lookup := func(text string) error { return dial("", &net.DNSError{Err: text, Name: "controller"}) }
 
 	tests := []struct {
@@ -29,16 +31,16 @@ func TestClassifyErrors(t *testing.T) {
 		{name: "no route", err: connect("10.0.0.1", syscall.EHOSTUNREACH), unreachable: true},
 		{name: "IPv6 disabled", err: connect("::1", syscall.EADDRNOTAVAIL), unreachable: true},
 		{name: "unknown host", err: lookup("no such host"), unreachable: true},
-		{name: "connect timeout", err: &stageError{dialing, os.ErrDeadlineExceeded}, unreachable: true},
+		{name: "connect timeout", err: &stageError{stage: stageDial, error: os.ErrDeadlineExceeded}, unreachable: true},
 		{name: "no free port", err: connect("10.0.0.1", syscall.EADDRNOTAVAIL), local: true, client: true},
 		{name: "no descriptor", err: connect("10.0.0.1", syscall.EMFILE), local: true, client: true},
 		{name: "no descriptor for DNS", err: lookup("socket: " + syscall.EMFILE.Error()), local: true, client: true},
 		{name: "forbidden by policy", err: connect("10.0.0.1", syscall.EPERM), local: true, client: true},
 		{name: "reset while connecting", err: connect("10.0.0.1", syscall.ECONNRESET)},
-		{name: "no answer", err: &stageError{greeting, os.ErrDeadlineExceeded}},
-		{name: "closed", err: &stageError{greeting, io.EOF}},
-		{name: "TLS", err: &stageError{securing, errors.New("bad certificate")}, client: true},
-		{name: "authentication", err: refusedLogin("", "wrong password"), client: true},
+		{name: "no answer", err: &stageError{stage: stageVersions, error: os.ErrDeadlineExceeded}},
+		{name: "closed", err: &stageError{stage: stageVersions, error: io.EOF}},
+		{name: "TLS", err: &stageError{stage: stageTLS, error: errors.New("bad certificate")}, client: true},
+		{name: "authentication", err: loginError("", "wrong password"), client: true},
 		{name: "settings", err: fault.New(fault.Usage, "", "unreadable key store"), client: true},
 	}
 	cluster, err := Connect(Options{Servers: []string{"controller:9093"}})
@@ -47,7 +49,9 @@ func TestClassifyErrors(t *testing.T) {
 	}
 	for _, test := range tests {
 		err := cluster.explain(context.Background(), "controller:9093", test.err)
-		unreachable, local, client := IsUnreachable(err), IsLocal(err), IsClientError(err)
+		unreachable := IsUnreachable(err)
+		local := IsLocal(err)
+		client := IsClientError(err)
 		if unreachable != test.unreachable || local != test.local || client != test.client {
 			t.Errorf("%s (%v): unreachable, local, client = %t, %t, %t, want %t, %t, %t",
 				test.name, err, unreachable, local, client, test.unreachable, test.local, test.client)

@@ -118,7 +118,10 @@ func pkcs12Cipher(parameters []byte, password string) (block cipher.Block, iv []
 		return nil, nil, err
 	}
 
-	const forKey, forIV = 1, 2
+	const (
+		forKey = 1
+		forIV  = 2
+	)
 	block, err = des.NewTripleDESCipher(derivePKCS12(d, password, forKey, 3*des.BlockSize))
 	return block, derivePKCS12(d, password, forIV, des.BlockSize), err
 }
@@ -162,6 +165,7 @@ func repeatToBlocks(data []byte) []byte {
 	return bytes.Repeat(data, size/len(data)+1)[:size]
 }
 
+// pbes2Hashes maps the object identifier of an HMAC to its hash function.
 var pbes2Hashes = map[string]func() hash.Hash{
 	"":                    sha1.New, // the default
 	"1.2.840.113549.2.7":  sha1.New,
@@ -176,10 +180,10 @@ var pbes2Ciphers = map[string]struct {
 	keySize int
 	create  func(key []byte) (cipher.Block, error)
 }{
-	"2.16.840.1.101.3.4.1.2":  {16, aes.NewCipher},
-	"2.16.840.1.101.3.4.1.22": {24, aes.NewCipher},
-	"2.16.840.1.101.3.4.1.42": {32, aes.NewCipher},
-	"1.2.840.113549.3.7":      {24, des.NewTripleDESCipher},
+	"2.16.840.1.101.3.4.1.2":  {keySize: 16, create: aes.NewCipher},
+	"2.16.840.1.101.3.4.1.22": {keySize: 24, create: aes.NewCipher},
+	"2.16.840.1.101.3.4.1.42": {keySize: 32, create: aes.NewCipher},
+	"1.2.840.113549.3.7":      {keySize: 24, create: des.NewTripleDESCipher},
 }
 
 // pbes2Cipher implements PBES2 with PBKDF2 (RFC 8018, section 6.2).

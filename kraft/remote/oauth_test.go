@@ -38,7 +38,7 @@ func TestTokenEndpoint(t *testing.T) {
 		fmt.Fprint(w, `{"access_token": "the.to.ken", "expires_in": "3600"}`)
 	}))
 	defer endpoint.Close()
-	server := serve(t, withLogin(t).Serve)
+	server := serve(t, newSASLServer(t).Serve)
 
 	_, err := describe(t, oauthOptions(endpoint.URL, ""), server)
 	if !remote.IsUnusable(err) || !strings.Contains(err.Error(), "certificate") || requests.Load() != 0 {
@@ -74,7 +74,7 @@ func TestTokenEndpointFailures(t *testing.T) {
 		}
 	}))
 	defer endpoint.Close()
-	server := serve(t, withLogin(t).Serve)
+	server := serve(t, newSASLServer(t).Serve)
 
 	for address, want := range map[string]string{
 		endpoint.URL + "/rejects":        "returned HTTP status 401 (invalid_client)",

@@ -1,6 +1,7 @@
 package remote_test
 
 import (
+	"iter"
 	"net"
 	"os"
 	"slices"
@@ -13,8 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// counting counts the bytes that a server sends.
-type counting struct {
+// countingListener counts the bytes that a server sends.
+type countingListener struct {
 	net.Listener
 	sent *atomic.Int64
 }
@@ -24,20 +25,20 @@ type countingConn struct {
 	sent *atomic.Int64
 }
 
-func (l counting) Accept() (net.Conn, error) {
+func (l countingListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
-	return countingConn{conn, l.sent}, err
+	return countingConn{Conn: conn, sent: l.sent}, err
 }
 
-func (c countingConn) Write(b []byte) (int, error) {
-	c.sent.Add(int64(len(b)))
-	return c.Conn.Write(b)
+func (test countingConn) Write(b []byte) (int, error) {
+	test.sent.Add(int64(len(b)))
+	return test.Conn.Write(b)
 }
 
-// batch is a batch without its records.
-type batch struct{ base, last, first, youngest int64 }
+// batch has the offsets and timestamps of a record batch.
+type batch struct{ base, last, minTime, maxTime int64 }
 
-// TestPieces fetches little more of a log of 16 MiB than what is asked for.
+// Pieces transfers little more of a 16 MiB log than the requested part.
 func TestPieces(t *testing.T) {
 	const size = 16 << 20
 	dir := t.TempDir()
@@ -50,7 +51,9 @@ func TestPieces(t *testing.T) {
 	}
 	q.Leader = 1
 	var sent atomic.Int64
-	cluster, err := remote.Connect(remote.Options{Servers: []string{serve(t, func(l net.Listener) { q.Controller(1, counting{l, &sent}) })}})
+	server := serve(t, func(l net.Listener) { q.Controller(1, countingListener{Listener: l, sent: &sent}) })
+
+	cluster, err := remote.Connect(remote.Options{Servers: []string{server}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,82 +63,101 @@ func TestPieces(t *testing.T) {
 	}
 	defer view.Close()
 	if n := sent.Load(); n > 64<<10 {
-		t.Errorf("%d bytes to begin with", n)
+		t.Errorf("OpenView transferred %d bytes, want at most 64 KiB", n)
 	}
 
 	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var all []batch
-	for b, err := range log.Batches(0) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		all = append(all, batch{b.BaseOffset, b.LastOffset(), b.BaseTimestamp, b.MaxTimestamp})
-	}
+	all := collectBatches(t, log.Batches(0))
 	last := all[len(all)-1]
-	everything := remote.Part{Range: metalog.Whole()}
-	for _, c := range []struct {
-		what   string
-		change func(*remote.Part)
-		// few is how many batches are enough; 0 is all there are.
-		few  int
-		most int64
+	middleTime := all[len(all)/2].minTime
+
+	for _, test := range []struct {
+		name      string
+		change    func(*remote.Part) // narrows a request for the whole log
+		stopAfter int                // the number of batches to read; 0 for all
+		maxBytes  int64
 	}{
-		{"everything", func(*remote.Part) {}, 0, size + size/8},
-		{"backward", func(p *remote.Part) { p.Backward = true }, 0, size + size/4},
-		{"the first records", func(*remote.Part) {}, 10, 256 << 10},
-		{"the last records", func(p *remote.Part) { p.Backward = true }, 10, 512 << 10},
-		{"at an offset", func(p *remote.Part) { p.From, p.To = last.last/2, last.last/2 }, 0, 256 << 10},
-		{"from an offset", func(p *remote.Part) { p.From = last.last - 5000 }, 0, 1 << 20},
-		{"from a time", func(p *remote.Part) { p.FromTime = last.youngest - 60_000 }, 0, 3 << 20},
-		{"between two times", func(p *remote.Part) { p.FromTime, p.ToTime = all[len(all)/2].first, all[len(all)/2].first+60_000 }, 0, 6 << 20},
+		{name: "everything", change: func(*remote.Part) {}, maxBytes: size + size/8},
+		{name: "backward", change: func(p *remote.Part) { p.Backward = true }, maxBytes: size + size/4},
+		{name: "first records", change: func(*remote.Part) {}, stopAfter: 10, maxBytes: 256 << 10},
+		{name: "last records", change: func(p *remote.Part) { p.Backward = true }, stopAfter: 10, maxBytes: 512 << 10},
+		{
+			name: "at an offset",
+			change: func(p *remote.Part) {
+				p.From = last.last / 2
+				p.To = p.From
+			},
+			maxBytes: 256 << 10,
+		},
+		{name: "from an offset", change: func(p *remote.Part) { p.From = last.last - 5000 }, maxBytes: 1 << 20},
+		{name: "from a time", change: func(p *remote.Part) { p.FromTime = last.maxTime - 60_000 }, maxBytes: 3 << 20},
+		{
+			name: "between two times",
+			change: func(p *remote.Part) {
+				p.FromTime = middleTime
+				p.ToTime = middleTime + 60_000
+			},
+			maxBytes: 6 << 20,
+		},
 	} {
-		t.Run(c.what, func(t *testing.T) {
-			part := everything
-			c.change(&part)
+		t.Run(test.name, func(t *testing.T) {
+			part := remote.Part{Range: metalog.Whole()}
+			test.change(&part)
 			want := slices.DeleteFunc(slices.Clone(all), func(b batch) bool {
-				return b.last < part.From || b.base > part.To || b.youngest < part.FromTime || b.first > part.ToTime
+				return b.last < part.From || b.base > part.To || b.maxTime < part.FromTime || b.minTime > part.ToTime
 			})
+
 			before := sent.Load()
 			var got []batch
 			for f, err := range view.Pieces(part) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				var piece []batch
-				for b, err := range f.Batches(0) {
-					if err != nil {
-						t.Fatal(err)
-					}
-					piece = append(piece, batch{b.BaseOffset, b.LastOffset(), b.BaseTimestamp, b.MaxTimestamp})
-				}
+				piece := collectBatches(t, f.Batches(0))
 				if part.Backward {
 					got = append(piece, got...)
 				} else {
 					got = append(got, piece...)
 				}
-				if c.few > 0 && len(got) >= c.few {
+				if test.stopAfter > 0 && len(got) >= test.stopAfter {
 					break
 				}
 			}
+
 			switch {
-			case c.few > 0 && part.Backward:
+			case test.stopAfter > 0 && part.Backward:
 				want = all[len(all)-len(got):]
-			case c.few > 0:
+			case test.stopAfter > 0:
 				want = all[:len(got)]
-			default: // there may be others around them
+			default: // the result may include neighboring batches
 				from := max(0, slices.Index(got, want[0]))
 				got = got[from:min(len(got), from+len(want))]
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("%d batches instead of %d", len(got), len(want))
+				t.Errorf("got %d batches that differ from the %d expected ones", len(got), len(want))
 			}
 			t.Logf("%d batches for %d bytes", len(got), sent.Load()-before)
-			if n := sent.Load() - before; n > c.most {
-				t.Errorf("%d bytes for %d batches", n, len(want))
+			if n := sent.Load() - before; n > test.maxBytes {
+				t.Errorf("transferred %d bytes for %d batches, want at most %d", n, len(want), test.maxBytes)
 			}
 		})
 	}
+}
+
+func collectBatches(t *testing.T, batches iter.Seq2[metalog.Batch, error]) []batch {
+	t.Helper()
+	var all []batch
+	for b, err := range batches {
+		must(t, err)
+		all = append(all, batch{
+			base:    b.BaseOffset,
+			last:    b.LastOffset(),
+			minTime: b.BaseTimestamp,
+			maxTime: b.MaxTimestamp,
+		})
+	}
+	return all
 }

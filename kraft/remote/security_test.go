@@ -19,39 +19,49 @@ import (
 	"time"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/xdg-go/scram"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// identity is a key and its certificate, which signs itself and names 127.0.0.1.
+// identity is a private key with a certificate for 127.0.0.1 that can also sign others.
 type identity struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
-	der  []byte // of the key
+	der  []byte // the key in PKCS#8 format
 }
 
-func newIdentity(t *testing.T, until time.Time) identity {
+// newIdentity returns an identity with a self-signed certificate.
+func newIdentity(t *testing.T, notAfter time.Time) identity {
 	t.Helper()
-	return identity{}.signs(t, until)
+	return identity{}.issue(t, notAfter)
 }
 
-// signs makes a key with a certificate that the identity has signed, or itself for none.
-func (id identity) signs(t *testing.T, until time.Time) identity {
+// issue returns a new identity whose certificate id has signed. The zero identity issues a
+// self-signed certificate.
+func (id identity) issue(t *testing.T, notAfter time.Time) identity {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "node"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: until,
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true,
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: "node"},
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              notAfter,
+		IPAddresses:           []net.IP{net.IPv4(127, 0, 0, 1)},
+		IsCA:                  true,
+		BasicConstraintsValid: true,
 	}
-	parent, signer := id.cert, id.key
+
+	parent := id.cert
+	signer := id.key
 	if parent == nil {
-		parent, signer = template, key
+		parent = template
+		signer = key
 	}
 	raw, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
 	must(t, err)
@@ -59,25 +69,17 @@ func (id identity) signs(t *testing.T, until time.Time) identity {
 	must(t, err)
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	must(t, err)
-	return identity{cert, key, der}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	return identity{cert: cert, key: key, der: der}
 }
 
 const password = "correct-horse"
 
-// stores writes the identity in each form, as a keystore and as a truststore.
+// stores writes id as a keystore and as a truststore, and returns their paths by store type.
 func (id identity) stores(t *testing.T) (keys, trusted map[string]string) {
 	t.Helper()
 	dir := t.TempDir()
-	write := func(name string, data []byte, err error) string {
+	write := func(name string, data []byte) string {
 		t.Helper()
-		must(t, err)
 		path := filepath.Join(dir, name)
 		must(t, os.WriteFile(path, data, 0o600))
 		return path
@@ -88,6 +90,7 @@ func (id identity) stores(t *testing.T) (keys, trusted map[string]string) {
 		err := errors.Join(fill(store), store.Store(&out, []byte(password)))
 		return []byte(out.String()), err
 	}
+
 	cert := keystore.Certificate{Type: "X509", Content: id.cert.Raw}
 	jksKey, err := jks(func(s keystore.KeyStore) error {
 		entry := keystore.PrivateKeyEntry{PrivateKey: id.der, CertificateChain: []keystore.Certificate{cert}}
@@ -98,90 +101,133 @@ func (id identity) stores(t *testing.T) (keys, trusted map[string]string) {
 		return s.SetTrustedCertificateEntry("ca", keystore.TrustedCertificateEntry{Certificate: cert})
 	})
 	must(t, err)
+
 	p12Key, err := pkcs12.Modern.Encode(id.key, id.cert, nil, password)
 	must(t, err)
 	p12Cert, err := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{id.cert}, password)
 	must(t, err)
 	certPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: id.cert.Raw})
 	keyPEM := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: id.der}), certPEM...)
-	return map[string]string{"JKS": write("key.jks", jksKey, nil), "PKCS12": write("key.p12", p12Key, nil), "PEM": write("key.pem", keyPEM, nil)},
-		map[string]string{"JKS": write("ca.jks", jksCert, nil), "PKCS12": write("ca.p12", p12Cert, nil), "PEM": write("ca.pem", certPEM, nil)}
+
+	keys = map[string]string{
+		"JKS":    write("key.jks", jksKey),
+		"PKCS12": write("key.p12", p12Key),
+		"PEM":    write("key.pem", keyPEM),
+	}
+	trusted = map[string]string{
+		"JKS":    write("ca.jks", jksCert),
+		"PKCS12": write("ca.p12", p12Cert),
+		"PEM":    write("ca.pem", certPEM),
+	}
+	return keys, trusted
 }
 
-// serveTLS is controller behind TLS that requires a client certificate, if it may.
-func (id identity) serveTLS(t *testing.T, server simulate.Server, clients tls.ClientAuthType) string {
+// serveTLS runs server behind TLS with id as its certificate and its only trusted authority.
+func (id identity) serveTLS(t *testing.T, server simulate.Server, clientAuth tls.ClientAuthType) string {
 	t.Helper()
 	pool := x509.NewCertPool()
 	pool.AddCert(id.cert)
 	config := &tls.Config{
-		Certificates: []tls.Certificate{{Certificate: [][]byte{id.cert.Raw}, PrivateKey: id.key}}, ClientAuth: clients, ClientCAs: pool,
+		Certificates: []tls.Certificate{{Certificate: [][]byte{id.cert.Raw}, PrivateKey: id.key}},
+		ClientAuth:   clientAuth, ClientCAs: pool,
 	}
 	return serve(t, func(l net.Listener) { server.Serve(tls.NewListener(l, config)) })
 }
 
-// TestStores reads keys and trusted certificates in every form that Kafka reads.
+// Keystores and truststores work in every format that Kafka supports.
 func TestStores(t *testing.T) {
 	node := newIdentity(t, time.Now().Add(time.Hour))
 	server := node.serveTLS(t, controller, tls.RequireAndVerifyClientCert)
 	keys, trusted := node.stores(t)
-	for form := range keys {
+	for storeType := range keys {
 		properties := map[string]string{
-			"security.protocol": "SSL", "ssl.keystore.location": keys[form], "ssl.keystore.password": password,
-			"ssl.truststore.location": trusted[form], "ssl.truststore.password": password,
+			"security.protocol":     "SSL",
+			"ssl.keystore.location": keys[storeType], "ssl.keystore.password": password,
+			"ssl.truststore.location": trusted[storeType],
+			"ssl.truststore.password": password,
 		}
-		if form == "PEM" {
+		if storeType == "PEM" {
 			properties = map[string]string{
-				"security.protocol": "SSL", "ssl.keystore.location": keys[form], "ssl.keystore.type": form,
-				"ssl.truststore.location": trusted[form], "ssl.truststore.type": form,
+				"security.protocol":     "SSL",
+				"ssl.keystore.location": keys[storeType], "ssl.keystore.type": storeType,
+				"ssl.truststore.location": trusted[storeType],
+				"ssl.truststore.type":     storeType,
 			}
 		}
 		if _, err := describe(t, remote.Options{Properties: properties}, server); err != nil {
-			t.Errorf("%s: %v", form, err)
+			t.Errorf("%s stores: got error %v, want none", storeType, err)
 		}
-		if form == "PEM" {
+		if storeType == "PEM" {
 			continue
 		}
 		properties["ssl.keystore.password"] = "guess"
-		if _, err := describe(t, remote.Options{Properties: properties}, server); err == nil || !strings.Contains(err.Error(), "ssl.keystore.location: ") {
-			t.Errorf("%s with a wrong password: %v", form, err)
-		}
+		_, err := describe(t, remote.Options{Properties: properties}, server)
+		checkError(t, err, "ssl.keystore.location: ")
 	}
 }
 
-// TestTLSFaults says what is wrong with a certificate.
-func TestTLSFaults(t *testing.T) {
-	node, old := newIdentity(t, time.Now().Add(time.Hour)), newIdentity(t, time.Now().Add(-time.Minute))
-	_, trusted := node.stores(t)
-	_, trustedOld := old.stores(t)
-	plain, any, own := serve(t, controller.Serve), node.serveTLS(t, controller, tls.NoClientCert), node.serveTLS(t, controller, tls.RequireAndVerifyClientCert)
-	for _, c := range []struct{ server, trusted, want, hint string }{
-		{any, trusted["PEM"], "", ""},
-		{any, trustedOld["PEM"], "certificate that is not trusted", "ssl.truststore.location"},
-		{old.serveTLS(t, controller, tls.NoClientCert), trustedOld["PEM"], "", ""}, // Java does not look at the dates of what is in the truststore
-		{old.signs(t, time.Now().Add(time.Hour)).serveTLS(t, controller, tls.NoClientCert), trustedOld["PEM"], "", ""},
-		{node.signs(t, time.Now().Add(-time.Minute)).serveTLS(t, controller, tls.NoClientCert), trusted["PEM"], "the certificate of CN=node is only valid from", "renew"},
-		{own, trusted["PEM"], "requires a client certificate", "ssl.keystore.location"},
-		{plain, trusted["PEM"], "did not accept a TLS handshake", "security.protocol"},
-	} {
-		_, err := describe(t, remote.Options{Properties: map[string]string{"security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": c.trusted}}, c.server)
-		known, _ := errors.AsType[*fault.Error](err)
-		if c.want == "" && err == nil {
-			continue
-		}
-		if known == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(known.Hint, c.hint) {
-			t.Errorf("%v (%+v), want %q and %q", err, known, c.want, c.hint)
-		}
+// trusting returns options for TLS with the certificate of id as the only trusted one.
+func trusting(t *testing.T, id identity) remote.Options {
+	t.Helper()
+	_, trusted := id.stores(t)
+	return remote.Options{Properties: map[string]string{
+		"security.protocol":       "SSL",
+		"ssl.truststore.type":     "PEM",
+		"ssl.truststore.location": trusted["PEM"],
+	}}
+}
+
+func TestTLSErrors(t *testing.T) {
+	future := time.Now().Add(time.Hour)
+	past := time.Now().Add(-time.Minute)
+	valid := newIdentity(t, future)
+	expired := newIdentity(t, past)
+	serveAs := func(id identity) string { return id.serveTLS(t, controller, tls.NoClientCert) }
+
+	tests := []struct {
+		name, server string
+		trusted      identity
+		want, hint   string
+	}{
+		{name: "trusted", server: serveAs(valid), trusted: valid},
+		{
+			name: "untrusted", server: serveAs(valid), trusted: expired,
+			want: "certificate that is not trusted", hint: "ssl.truststore.location",
+		},
+		// Java ignores the validity period of the certificates in the truststore.
+		{name: "expired but in the truststore", server: serveAs(expired), trusted: expired},
+		{name: "expired authority", server: serveAs(expired.issue(t, future)), trusted: expired},
+		{
+			name: "expired", server: serveAs(valid.issue(t, past)), trusted: valid,
+			want: "the certificate of CN=node is only valid from", hint: "renew",
+		},
+		{
+			name: "mutual TLS", server: valid.serveTLS(t, controller, tls.RequireAndVerifyClientCert), trusted: valid,
+			want: "requires a client certificate", hint: "ssl.keystore.location",
+		},
+		{
+			name: "plaintext server", server: serve(t, controller.Serve), trusted: valid,
+			want: "did not accept a TLS handshake", hint: "security.protocol",
+		},
 	}
-	if _, err := describe(t, remote.Options{}, any); err == nil || !strings.Contains(err.Error(), "closed the connection") {
-		t.Errorf("in plain text: %v", err)
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := describe(t, trusting(t, test.trusted), test.server)
+			checkFault(t, err, test.want, test.hint)
+		})
 	}
+
+	t.Run("plaintext client", func(t *testing.T) {
+		_, err := describe(t, remote.Options{}, serveAs(valid))
+		checkError(t, err, "closed the connection")
+	})
 }
 
 func TestServerNameThroughTunnel(t *testing.T) {
 	node := newIdentity(t, time.Now().Add(time.Hour))
 	server := node.serveTLS(t, controller, tls.NoClientCert)
 	_, trusted := node.stores(t)
-	o := remote.Options{
+	options := remote.Options{
 		Properties: map[string]string{
 			"security.protocol":       "SSL",
 			"ssl.truststore.type":     "PEM",
@@ -190,43 +236,40 @@ func TestServerNameThroughTunnel(t *testing.T) {
 		Dial: func(context.Context, string) (net.Conn, error) { return net.Dial("tcp", server) },
 	}
 
-	if _, err := describe(t, o, "127.0.0.1:1"); err != nil {
+	if _, err := describe(t, options, "127.0.0.1:1"); err != nil {
 		t.Errorf("the name in the certificate: got %v, want no error", err)
 	}
-	_, err := describe(t, o, "controller:9093")
+	_, err := describe(t, options, "controller:9093")
 	if err == nil || !strings.Contains(err.Error(), "does not match its host name") {
 		t.Errorf("another name: got %v, want a mismatch of the host name", err)
 	}
 }
 
-// TestServerName takes the certificate for the advertised name when the server is reached by another address, and any name where the
-// check is switched off.
+// The certificate must match the advertised name rather than the address that is dialed,
+// unless host name verification is disabled.
 func TestServerName(t *testing.T) {
 	node := newIdentity(t, time.Now().Add(time.Hour))
 	server := node.serveTLS(t, controller, tls.NoClientCert)
-	_, trusted := node.stores(t)
-	o := remote.Options{
-		Properties: map[string]string{"security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": trusted["PEM"]},
-		Resolve:    map[string]string{"controller:9093": server, "127.0.0.1:1": server},
-	}
-	if _, err := describe(t, o, "127.0.0.1:1"); err != nil {
-		t.Error(err)
-	}
-	if _, err := describe(t, o, "controller:9093"); err == nil || !strings.Contains(err.Error(), "does not match its host name") {
-		t.Error(err)
-	}
-	o.Properties["ssl.endpoint.identification.algorithm"] = ""
-	if _, err := describe(t, o, "controller:9093"); err != nil {
-		t.Error(err)
-	}
+	options := trusting(t, node)
+	options.Resolve = map[string]string{"controller:9093": server, "127.0.0.1:1": server}
+
+	_, err := describe(t, options, "127.0.0.1:1")
+	checkError(t, err, "")
+	_, err = describe(t, options, "controller:9093")
+	checkError(t, err, "does not match its host name")
+
+	options.Properties["ssl.endpoint.identification.algorithm"] = ""
+	_, err = describe(t, options, "controller:9093")
+	checkError(t, err, "")
+
+	// The issuer is still verified.
 	stranger := newIdentity(t, time.Now().Add(time.Hour)).serveTLS(t, controller, tls.NoClientCert)
-	if _, err := describe(t, o, stranger); err == nil || !strings.Contains(err.Error(), "not trusted") {
-		t.Error(err)
-	}
+	_, err = describe(t, options, stranger)
+	checkError(t, err, "not trusted")
 }
 
-// withLogin is controller for those who log in as alice.
-func withLogin(t *testing.T) simulate.Server {
+// newSASLServer returns a controller that accepts the user alice and the token "the.to.ken".
+func newSASLServer(t *testing.T) simulate.Server {
 	t.Helper()
 	client, err := scram.SHA256.NewClient("alice", "won\"der", "")
 	must(t, err)
@@ -234,27 +277,33 @@ func withLogin(t *testing.T) simulate.Server {
 	must(t, err)
 	users, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return known, nil })
 	must(t, err)
+
 	var login *scram.ServerConversation
 	mechanism := ""
 	server := simulate.Server{
 		int16(kmsg.SASLHandshake): func(req kmsg.Request) kmsg.Response {
 			resp := kmsg.NewPtrSASLHandshakeResponse()
-			mechanism, login = req.(*kmsg.SASLHandshakeRequest).Mechanism, users.NewConversation()
-			if resp.SupportedMechanisms = []string{"PLAIN", "SCRAM-SHA-256"}; mechanism == "SCRAM-SHA-512" {
-				resp.ErrorCode = 33
+			mechanism = req.(*kmsg.SASLHandshakeRequest).Mechanism
+			login = users.NewConversation()
+			resp.SupportedMechanisms = []string{"PLAIN", "SCRAM-SHA-256"}
+			if mechanism == "SCRAM-SHA-512" {
+				resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
 			}
 			return resp
 		},
+
 		int16(kmsg.SASLAuthenticate): func(req kmsg.Request) kmsg.Response {
 			resp := kmsg.NewPtrSASLAuthenticateResponse()
-			said := string(req.(*kmsg.SASLAuthenticateRequest).SASLAuthBytes)
-			ok := said == "\x00alice\x00won\"der" || strings.Contains(said, "Bearer the.to.ken\x01")
+			message := string(req.(*kmsg.SASLAuthenticateRequest).SASLAuthBytes)
+			ok := message == "\x00alice\x00won\"der" || strings.Contains(message, "Bearer the.to.ken\x01")
 			if strings.HasPrefix(mechanism, "SCRAM") {
-				answer, err := login.Step(said)
-				resp.SASLAuthBytes, ok = []byte(answer), err == nil
+				answer, err := login.Step(message)
+				resp.SASLAuthBytes = []byte(answer)
+				ok = err == nil
 			}
 			if !ok {
-				resp.ErrorCode, resp.ErrorMessage = 58, kmsg.StringPtr("Authentication failed: invalid credentials")
+				resp.ErrorCode = kerr.SaslAuthenticationFailed.Code
+				resp.ErrorMessage = kmsg.StringPtr("Authentication failed: invalid credentials")
 			}
 			return resp
 		},
@@ -266,31 +315,43 @@ func withLogin(t *testing.T) simulate.Server {
 }
 
 func TestLogin(t *testing.T) {
-	server := serve(t, withLogin(t).Serve)
+	server := serve(t, newSASLServer(t).Serve)
 	token := filepath.Join(t.TempDir(), "token")
 	must(t, os.WriteFile(token, []byte("the.to.ken\n"), 0o600))
-	alice := `org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="won\"der";`
-	for _, c := range []struct{ mechanism, jaas, want string }{
-		{"PLAIN", alice, ""},
-		{"PLAIN", `org.apache.kafka.common.security.plain.PlainLoginModule required username=alice password='won"der';`, ""},
-		{"SCRAM-SHA-256", alice, ""},
-		{"OAUTHBEARER", "", ""},
-		{"PLAIN", strings.Replace(alice, "won", "Won", 1), "rejected the PLAIN credentials: Authentication failed: invalid credentials"},
-		{"SCRAM-SHA-256", strings.Replace(alice, "won", "Won", 1), "rejected the SCRAM-SHA-256 credentials"},
-		{"SCRAM-SHA-512", alice, "does not support SASL mechanism SCRAM-SHA-512; it supports PLAIN, SCRAM-SHA-256"},
-		{"PLAIN", "org.apache.kafka.common.security.plain.PlainLoginModule required;", "the username option is missing"},
-		{"", alice, "GSSAPI is not supported"},
-	} {
+	const module = "org.apache.kafka.common.security.plain.PlainLoginModule required"
+	const alice = module + ` username="alice" password="won\"der";`
+	const wrongPassword = module + ` username="alice" password="Won\"der";`
+
+	tests := []struct{ mechanism, jaas, want string }{
+		{mechanism: "PLAIN", jaas: alice},
+		{mechanism: "PLAIN", jaas: module + ` username=alice password='won"der';`},
+		{mechanism: "SCRAM-SHA-256", jaas: alice},
+		{mechanism: "OAUTHBEARER"},
+		{
+			mechanism: "PLAIN", jaas: wrongPassword,
+			want: "rejected the PLAIN credentials: Authentication failed: invalid credentials",
+		},
+		{mechanism: "SCRAM-SHA-256", jaas: wrongPassword, want: "rejected the SCRAM-SHA-256 credentials"},
+		{
+			mechanism: "SCRAM-SHA-512", jaas: alice,
+			want: "does not support SASL mechanism SCRAM-SHA-512; it supports PLAIN, SCRAM-SHA-256",
+		},
+		{mechanism: "PLAIN", jaas: module + ";", want: "the username option is missing"},
+		{jaas: alice, want: "GSSAPI is not supported"},
+	}
+	for _, test := range tests {
 		properties := map[string]string{
-			"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": c.mechanism, "sasl.jaas.config": c.jaas,
+			"security.protocol":                   "SASL_PLAINTEXT",
+			"sasl.mechanism":                      test.mechanism,
+			"sasl.jaas.config":                    test.jaas,
 			"sasl.oauthbearer.token.endpoint.url": "file://" + token,
 		}
 		_, err := describe(t, remote.Options{Properties: properties}, server)
-		if c.want == "" && err == nil {
+		if test.want == "" && err == nil {
 			continue
 		}
-		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "der") {
-			t.Errorf("%s %s: %v, want %q", c.mechanism, c.jaas, err, c.want)
+		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "der") {
+			t.Errorf("%s %s: got %v, want %q without the password", test.mechanism, test.jaas, err, test.want)
 		}
 	}
 }

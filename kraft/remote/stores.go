@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -21,119 +22,145 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// store is the text of a keystore or truststore.
+// store is the undecoded content of a keystore or truststore.
 type store struct {
 	data     []byte
-	isPEM    bool // for text with -----BEGIN CERTIFICATE-----; all else is JKS or PKCS12, whichever it says, as it is to Java
+	isPEM    bool // otherwise the content decides between JKS and PKCS12, as it does in Java
 	password string
 	key      string // the setting to name in errors
 }
 
-// openStore reads the keystore or truststore of a client.properties; nil for none.
+// openStore reads the store whose settings start with name, which is "ssl.keystore" or
+// "ssl.truststore". It returns nil if no such store is configured.
 func (s *security) openStore(properties map[string]string, name string) (*store, error) {
-	given, refusal := config.StoreOf(properties, name)
+	setting, refusal := config.StoreOf(properties, name)
 	if refusal != nil {
 		return nil, unusable(refusal.Key, refusal.Hint, refusal)
 	}
-	if given == nil {
+	if setting == nil {
 		return nil, nil //nolint:nilnil // there is no store
 	}
-	found := &store{data: []byte(given.Text), isPEM: given.PEM, password: given.Password, key: given.Key}
-	if given.Text != "" {
-		return found, nil
+	result := &store{data: []byte(setting.Text), isPEM: setting.PEM, password: setting.Password, key: setting.Key}
+	if setting.Text != "" {
+		return result, nil
 	}
-	if form := cmp.Or(properties[name+".type"], "JKS"); !given.PEM && !strings.EqualFold(form, "JKS") && !strings.EqualFold(form, "PKCS12") {
+	storeType := cmp.Or(properties[name+".type"], "JKS")
+	if !setting.PEM && !strings.EqualFold(storeType, "JKS") && !strings.EqualFold(storeType, "PKCS12") {
 		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM",
-			errors.New(form+" is not a supported store type"))
+			errors.New(storeType+" is not a supported store type"))
 	}
+
 	var err error
-	if found.data, err = s.read(given.File); err != nil {
-		return nil, unusable(found.key, "", err)
+	result.data, err = s.read(setting.File)
+	if err != nil {
+		return nil, unusable(result.key, "", err)
 	}
-	if !found.isPEM && bytes.Contains(found.data, []byte("-----BEGIN ")) {
-		return nil, unusable(found.key, "", fmt.Errorf("the file is in PEM format; set %s.type=PEM", name))
+	if !result.isPEM && bytes.Contains(result.data, []byte("-----BEGIN ")) {
+		return nil, unusable(result.key, "", fmt.Errorf("the file is in PEM format; set %s.type=PEM", name))
 	}
-	return found, nil
+	return result, nil
 }
 
-// decoded has what stores hold, by their text and passwords: a command may connect with the same ones many times, and each takes milliseconds.
-var decoded sync.Map
+// decodedStores caches the results of decodeOnce. Decoding takes milliseconds, and one
+// command may connect with the same stores many times.
+var decodedStores sync.Map
 
-func once[T any](s *store, keyPassword string, decode func() (T, error)) (T, error) {
+// decodeOnce calls decode once for each combination of result type, content and passwords.
+func decodeOnce[T any](s *store, keyPassword string, decode func() (T, error)) (T, error) {
 	key := sha256.Sum256(fmt.Appendf(nil, "%T %t %q %q %s", decode, s.isPEM, s.password, keyPassword, s.data))
-	known, _ := decoded.LoadOrStore(key, sync.OnceValues(decode))
+	known, _ := decodedStores.LoadOrStore(key, sync.OnceValues(decode))
 	return known.(func() (T, error))()
 }
 
-func (s *store) certificates() ([]*x509.Certificate, error) { return once(s, "", s.readCertificates) }
+// certificates returns the trusted certificates in a truststore.
+func (s *store) certificates() ([]*x509.Certificate, error) {
+	return decodeOnce(s, "", s.decodeCertificates)
+}
 
-func (s *store) readCertificates() ([]*x509.Certificate, error) {
-	var found []byte
+func (s *store) decodeCertificates() ([]*x509.Certificate, error) {
+	var entries [][]byte
+	var err error
 	switch {
 	case s.isPEM:
-		entries, err := entriesOf(s.data, certificatePattern())
-		if err != nil {
-			return nil, err
-		}
-		found = bytes.Join(entries, nil)
+		entries, err = decodePEM(s.data, certificatePattern())
 	case isJKS(s.data):
-		jks, err := loadJKS(s.data, s.password)
-		if err != nil {
-			return nil, err
-		}
-		for _, alias := range jks.Aliases() {
-			entry, err := jks.GetTrustedCertificateEntry(alias)
-			if err != nil { // a key, with the certificate that goes with it first
-				chain, err := jks.GetPrivateKeyEntryCertificateChain(alias)
-				if err != nil || len(chain) == 0 {
-					continue
-				}
-				entry.Certificate = chain[0]
-			}
-			found = append(found, entry.Certificate.Content...)
-		}
+		entries, err = jksCertificates(s.data, s.password)
 	default:
-		certs, err := pkcs12.DecodeTrustStore(s.data, s.password)
-		if err != nil {
-			if _, cert, _, keyErr := pkcs12.DecodeChain(s.data, s.password); keyErr == nil {
-				return []*x509.Certificate{cert}, nil
-			}
-		}
-		return certs, err
+		return pkcs12Certificates(s.data, s.password)
 	}
-	if len(found) == 0 {
+	if err != nil {
+		return nil, err
+	}
+
+	der := bytes.Join(entries, nil)
+	if len(der) == 0 {
 		return nil, errors.New("no certificate found")
 	}
-	return x509.ParseCertificates(found)
+	return x509.ParseCertificates(der)
 }
 
-// pair returns the private key in a keystore, with its certificates.
-func (s *store) pair(password string) (tls.Certificate, error) {
-	return once(s, password, func() (tls.Certificate, error) { return s.readPair(password) })
+// jksCertificates returns the DER encoding of the trusted certificates, and of the first
+// certificate of each private key.
+func jksCertificates(data []byte, password string) ([][]byte, error) {
+	jks, err := loadJKS(data, password)
+	if err != nil {
+		return nil, err
+	}
+	var entries [][]byte
+	for _, alias := range jks.Aliases() {
+		if entry, err := jks.GetTrustedCertificateEntry(alias); err == nil {
+			entries = append(entries, entry.Certificate.Content)
+		} else if chain, err := jks.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
+			entries = append(entries, chain[0].Content)
+		}
+	}
+	return entries, nil
 }
 
-func (s *store) readPair(password string) (found tls.Certificate, err error) {
+// pkcs12Certificates returns the certificates of a truststore. A keystore can also serve as a
+// truststore, for the certificate of its private key.
+func pkcs12Certificates(data []byte, password string) ([]*x509.Certificate, error) {
+	certs, err := pkcs12.DecodeTrustStore(data, password)
+	if err != nil {
+		if _, cert, _, keyErr := pkcs12.DecodeChain(data, password); keyErr == nil {
+			return []*x509.Certificate{cert}, nil
+		}
+	}
+	return certs, err
+}
+
+// keyPair returns the private key in a keystore, with its certificate chain.
+func (s *store) keyPair(keyPassword string) (tls.Certificate, error) {
+	return decodeOnce(s, keyPassword, func() (tls.Certificate, error) { return s.decodeKeyPair(keyPassword) })
+}
+
+func (s *store) decodeKeyPair(keyPassword string) (pair tls.Certificate, err error) {
 	switch {
 	case s.isPEM:
-		found, err = pemPair(s.data, password)
+		pair, err = pemKeyPair(s.data, keyPassword)
 	case isJKS(s.data):
-		found, err = jksPair(s.data, s.password, password)
-	case password != s.password:
-		return found, errors.New("the keys in a PKCS12 file use the keystore password; remove ssl.key.password")
+		pair, err = jksKeyPair(s.data, s.password, keyPassword)
+	case keyPassword != s.password:
+		err = errors.New("the keys in a PKCS12 file use the keystore password; remove ssl.key.password")
 	default:
-		key, cert, chain, failed := pkcs12.DecodeChain(s.data, s.password)
-		if failed != nil {
-			return found, failed
-		}
-		found = tls.Certificate{PrivateKey: key, Certificate: [][]byte{cert.Raw}}
-		for _, next := range chain {
-			found.Certificate = append(found.Certificate, next.Raw)
-		}
+		pair, err = pkcs12KeyPair(s.data, s.password)
 	}
 	if err == nil {
-		err = belongs(&found)
+		err = checkKeyPair(&pair)
 	}
-	return found, err
+	return pair, err
+}
+
+func pkcs12KeyPair(data []byte, password string) (tls.Certificate, error) {
+	key, cert, issuers, err := pkcs12.DecodeChain(data, password)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	pair := tls.Certificate{PrivateKey: key, Certificate: [][]byte{cert.Raw}}
+	for _, issuer := range issuers {
+		pair.Certificate = append(pair.Certificate, issuer.Raw)
+	}
+	return pair, nil
 }
 
 var (
@@ -141,21 +168,24 @@ var (
 	keyPattern         = text.LazyRegexp(pemPattern(`PRIVATE\s+KEY`))
 )
 
+// pemPattern returns a regular expression for the PEM blocks whose type ends with name. Its
+// only group is the Base64 text. It is more lenient than package encoding/pem.
 func pemPattern(name string) string {
 	edge := func(word string) string { return `-+` + word + `\s*.*` + name + `[^-]*-+\s+` }
 	return edge("BEGIN") + `(?:\s*[^\r\n]*:[^\r\n]*[\r\n]+)*([a-zA-Z0-9/+=\s]*)` + edge("END")
 }
 
-func entriesOf(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
-	var found [][]byte
-	for _, match := range pattern.FindAllSubmatch(append(pem[:len(pem):len(pem)], '\n'), -1) {
+// decodePEM returns the decoded content of each block that matches pattern.
+func decodePEM(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
+	var result [][]byte
+	for _, match := range pattern.FindAllSubmatch(append(slices.Clip(pem), '\n'), -1) {
 		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(match[1])), ""))
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, der)
+		result = append(result, der)
 	}
-	return found, nil
+	return result, nil
 }
 
 // ErrDependsOnJava is returned by [OpenStores] for a key that kraftctl can use, but that
@@ -167,7 +197,7 @@ func (s *store) hasPBES2Key() bool {
 	if !s.isPEM {
 		return false
 	}
-	keys, err := entriesOf(s.data, keyPattern())
+	keys, err := decodePEM(s.data, keyPattern())
 	if err != nil || len(keys) == 0 {
 		return false
 	}
@@ -175,19 +205,20 @@ func (s *store) hasPBES2Key() bool {
 	return key != nil && key.usesPBES2()
 }
 
-func pemPair(pem []byte, password string) (found tls.Certificate, err error) {
-	keys, err := entriesOf(pem, keyPattern())
+func pemKeyPair(pem []byte, password string) (result tls.Certificate, err error) {
+	keys, err := decodePEM(pem, keyPattern())
 	if err != nil {
-		return found, err
+		return result, err
 	}
 	if len(keys) != 1 {
-		return found, fmt.Errorf("found %s, expected exactly one", text.Count(len(keys), "private key"))
+		return result, fmt.Errorf("found %s, expected exactly one", text.Count(len(keys), "private key"))
 	}
-	if found.PrivateKey, err = parsePrivateKey(keys[0], password); err != nil {
-		return found, err
+	result.PrivateKey, err = parsePrivateKey(keys[0], password)
+	if err != nil {
+		return result, err
 	}
-	found.Certificate, err = entriesOf(pem, certificatePattern())
-	return found, err
+	result.Certificate, err = decodePEM(pem, certificatePattern())
+	return result, err
 }
 
 // parsePrivateKey reads a PKCS#8 key. Kafka expects it to be encrypted if there is a password.
@@ -202,7 +233,8 @@ func parsePrivateKey(der []byte, password string) (any, error) {
 	key, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
 		return nil, fmt.Errorf(
-			"the private key is not in PKCS#8 format (convert it with 'openssl pkcs8 -topk8 -nocrypt -in FILE'): %w", err)
+			"the private key is not in PKCS#8 format (convert it with 'openssl pkcs8 -topk8 -nocrypt -in FILE'): %w",
+			err)
 	}
 	if password != "" {
 		return nil, errors.New("the private key is not encrypted; remove ssl.key.password")
@@ -210,10 +242,10 @@ func parsePrivateKey(der []byte, password string) (any, error) {
 	return key, nil
 }
 
-func jksPair(data []byte, password, keyPassword string) (found tls.Certificate, err error) {
+func jksKeyPair(data []byte, password, keyPassword string) (result tls.Certificate, err error) {
 	jks, err := loadJKS(data, password)
 	if err != nil {
-		return found, err
+		return result, err
 	}
 	for _, alias := range jks.Aliases() {
 		if !jks.IsPrivateKeyEntry(alias) {
@@ -221,37 +253,40 @@ func jksPair(data []byte, password, keyPassword string) (found tls.Certificate, 
 		}
 		entry, err := jks.GetPrivateKeyEntry(alias, []byte(keyPassword))
 		if err != nil {
-			return found, err
+			return result, err
 		}
 		for _, cert := range entry.CertificateChain {
-			found.Certificate = append(found.Certificate, cert.Content)
+			result.Certificate = append(result.Certificate, cert.Content)
 		}
-		found.PrivateKey, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey)
-		return found, err
+		result.PrivateKey, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey)
+		return result, err
 	}
-	return found, errors.New("no private key found")
+	return result, errors.New("no private key found")
 }
 
-// belongs checks that a key is that of its certificate.
-func belongs(pair *tls.Certificate) error {
+// checkKeyPair sets pair.Leaf and verifies that the private key belongs to it.
+func checkKeyPair(pair *tls.Certificate) error {
 	if len(pair.Certificate) == 0 {
 		return errors.New("the private key has no certificate")
 	}
 	var err error
-	if pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0]); err != nil {
+	pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0])
+	if err != nil {
 		return err
 	}
-	key, signs := pair.PrivateKey.(crypto.Signer)
-	public, compares := pair.Leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
-	if signs && compares && !public.Equal(key.Public()) {
+	key, isSigner := pair.PrivateKey.(crypto.Signer)
+	public, isComparable := pair.Leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+	if isSigner && isComparable && !public.Equal(key.Public()) {
 		return errors.New("the private key does not match the certificate")
 	}
 	return nil
 }
 
+// isJKS reports whether data starts with the magic number of a Java keystore.
 func isJKS(data []byte) bool { return bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}) }
 
-// loadJKS reads a JKS file. As in Java, its checksum, which the password goes into, is ignored without one.
+// loadJKS parses a JKS file. The checksum depends on the password, so Java does not verify
+// it if there is no password.
 func loadJKS(data []byte, password string) (keystore.KeyStore, error) {
 	store := keystore.New(keystore.WithCaseExactAliases(), keystore.WithOrderedAliases())
 	err := store.Load(bytes.NewReader(data), []byte(password))

@@ -52,7 +52,10 @@ func (e *TunnelError) explain(server string) *fault.Error {
 	if reason, hasHint := errors.AsType[*fault.Error](e.Reason); hasHint {
 		explained = *reason
 	}
-	explained.Err = &plainError{server + outcome + e.Error(), &stageError{dialing, e}}
+	explained.Err = &describedError{
+		message: server + outcome + e.Error(),
+		cause:   &stageError{stage: stageDial, error: e},
+	}
 	return &explained
 }
 

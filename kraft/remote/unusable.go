@@ -83,11 +83,11 @@ func (s Settings) originOf(key string) string { return cmp.Or(s.Origins[key], ke
 // pluginKeys are the settings whose Java class can replace the certificates or credentials
 // in the other settings, by the part of security.protocol that they apply to.
 var pluginKeys = []struct{ layer, key string }{
-	{"SSL", "ssl.engine.factory.class"},
-	{"SASL", "sasl.login.class"},
-	{"SASL", "sasl.login.callback.handler.class"},
-	{"SASL", "sasl.client.callback.handler.class"},
-	{"SASL", "sasl.oauthbearer.jwt.retriever.class"},
+	{layer: "SSL", key: "ssl.engine.factory.class"},
+	{layer: "SASL", key: "sasl.login.class"},
+	{layer: "SASL", key: "sasl.login.callback.handler.class"},
+	{layer: "SASL", key: "sasl.client.callback.handler.class"},
+	{layer: "SASL", key: "sasl.oauthbearer.jwt.retriever.class"},
 }
 
 const (

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -19,41 +20,45 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// View is what the leader of a running cluster has of the metadata, as the log directory of a node: a file system that package metalog reads
-// like one on disk. Files are fetched when they are opened, and kept in spools until the view is closed. Only what is committed is
-// there. The log grows whenever its directory is listed again.
+// View presents the committed metadata of a running cluster as a log directory, which package
+// metalog reads like one on disk. Files are fetched from the leader when they are opened, and
+// are kept until the view is closed. Listing the partition directory again makes new records
+// visible. A View is not safe for concurrent use.
 //
-//	meta.properties                     of the leader; the cluster ID is empty where the cluster does not say it
+//	meta.properties       the leader's identity; the cluster ID may be empty
 //	__cluster_metadata-0/
-//	  quorum-state                      the leader and its epoch
-//	  S-….checkpoint  E-….checkpoint    the snapshot that the log goes on from, and the newest one
-//	  S.log                             the log up to the newest snapshot
-//	  E.log                             the log after it
+//	  quorum-state        the leader and its epoch
+//	  S-….checkpoint      the snapshot at the log start offset S
+//	  S.log               the log up to the newest snapshot
+//	  E-….checkpoint      the newest snapshot, which ends at offset E
+//	  E.log               the rest of the log
 type View struct {
-	Name string // how messages call it: the address of the leader
+	Name string // the leader's address, for use in messages
 
-	leader leader
-	now    time.Time
-	files  map[string]source.Content
-	tree   fs.FS
-	first  point // where the log begins, as far as the leader has it
-	// listed is how often the log's directory was read, and lost how often in a row something was gone before it was fetched.
-	// expired means that something is gone since the files were listed.
-	listed, lost int
-	expired      bool
-	spools       []*source.Spool
+	leader   leader
+	now      time.Time // the modification time of all files
+	files    map[string]source.Content
+	tree     fs.FS // serves files
+	spools   []*source.Spool
+	logStart logPosition // the first position that can be fetched
+
+	generation int  // the number of times that the partition directory was listed
+	deletions  int  // the number of consecutive downloads that failed because of a deletion
+	expired    bool // whether the leader has deleted one of the listed files
 }
 
-// OpenView looks at the metadata of a running cluster. Its files get the time now. Closing the view closes the cluster.
+// OpenView locates the leader and lists its metadata files, with now as their modification
+// time. The view is not nil even on error. Closing it also closes c.
 func OpenView(c *Cluster, now time.Time) (*View, error) {
 	v := &View{leader: leader{cluster: c}, now: now}
 	return v, v.list()
 }
 
-// Follow lets the view wait six times as long for a new leader from now on: whoever follows a log wants to see it go on.
-func (v *View) Follow() { v.leader.followed = true }
+// Follow makes the view wait six times as long for a new leader, so that a caller that tails
+// the log survives an election.
+func (v *View) Follow() { v.leader.following = true }
 
-// Close closes the connections and removes what was fetched.
+// Close closes the connections and deletes the fetched data.
 func (v *View) Close() error {
 	err := v.leader.cluster.Close()
 	for _, f := range v.spools {
@@ -62,16 +67,16 @@ func (v *View) Close() error {
 	return err
 }
 
-// Open opens a file, and fetches it.
+// Open implements [fs.FS]. It fetches the file.
 func (v *View) Open(name string) (fs.File, error) { return v.tree.Open(name) }
 
-// Stat describes a file and does not fetch it.
+// Stat implements [fs.StatFS]. It does not fetch the file.
 func (v *View) Stat(name string) (fs.FileInfo, error) { return fs.Stat(v.tree, name) }
 
-// ReadDir lists a directory.
+// ReadDir implements [fs.ReadDirFS].
 func (v *View) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name == metalog.PartitionDir {
-		v.listed++
+		v.generation++
 		if v.expired {
 			if err := v.list(); err != nil {
 				return nil, err
@@ -81,99 +86,131 @@ func (v *View) ReadDir(name string) ([]fs.DirEntry, error) {
 	return fs.ReadDir(v.tree, name)
 }
 
+// list rebuilds the set of files from the leader's current state.
 func (v *View) list() error {
-	answer, err := v.leader.fetch(point{}, little)
+	// If the leader has a snapshot, it responds to offset 0 with the ID of the newest one.
+	resp, err := v.leader.fetch(logPosition{}, smallFetchBytes)
 	if err != nil {
 		return err
 	}
-	v.Name, v.expired, v.first = v.leader.server, false, point{}
-	v.files = v.identity()
-	newest := point{answer.SnapshotID.EndOffset, answer.SnapshotID.Epoch}
-	switch start := answer.LogStartOffset; {
-	case newest.offset < 0:
-		err = v.beginning(answer, math.MaxInt64)
-	case start == 0:
-		// Offset 0 is answered with the snapshot. A first batch that only says who led first is out of reach.
-		v.first = point{1, current}
-		if answer, err = v.leader.fetch(v.first, little); err == nil {
-			err = v.beginning(answer, newest.offset)
+	v.Name = v.leader.server
+	v.expired = false
+	v.logStart = logPosition{}
+	v.files = v.identityFiles()
+
+	newest := logPosition{offset: resp.SnapshotID.EndOffset, epoch: resp.SnapshotID.Epoch}
+	hasSnapshot := newest.offset >= 0
+	switch {
+	case !hasSnapshot:
+		err = v.addFirstSegment(resp, math.MaxInt64)
+	case resp.LogStartOffset == 0:
+		// Start at offset 1. This skips the first batch if it has only the first leader change.
+		v.logStart = atOffset(1)
+		resp, err = v.leader.fetch(v.logStart, smallFetchBytes)
+		if err == nil {
+			err = v.addFirstSegment(resp, newest.offset)
 		}
-	case start < newest.offset:
-		v.first, err = v.oldest(start)
-		v.addFrom(v.first, newest.offset)
+	case resp.LogStartOffset < newest.offset:
+		v.logStart, err = v.findOldestSnapshot(resp.LogStartOffset)
+		v.addSnapshotAndSegment(v.logStart, newest.offset)
 	default:
-		v.first = newest
+		v.logStart = newest
 	}
 	if err != nil {
 		return err
 	}
-	if newest.offset >= 0 {
-		v.addFrom(newest, math.MaxInt64)
+
+	if hasSnapshot {
+		v.addSnapshotAndSegment(newest, math.MaxInt64)
 	}
 	v.tree = source.Files(v.files)
 	return nil
 }
 
-// add lists a file that more fetches when it is opened.
-func (v *View) add(name string, more func(*fetched) (bool, error)) *fetched {
-	f := &fetched{Spool: source.NewSpool(""), view: v, more: more}
+// noteDeleted returns the error for data that the leader deleted before it was fetched, as
+// happens some time after a newer snapshot. For the first few attempts, the error wraps
+// [fs.ErrNotExist], and the caller can recover by listing the directory again.
+func (v *View) noteDeleted(what string) error {
+	v.deletions++
+	if v.deletions < maxAttempts {
+		v.expired = true
+		return fault.New(fault.Failure, "run the command again", "%s deleted %s before it could be read: %w",
+			v.Name, what, fs.ErrNotExist)
+	}
+	return fault.New(fault.Failure,
+		"run the command over a faster connection, or run 'kraftctl backup' on a controller's machine",
+		"%s deletes its snapshots faster than they can be read over this connection", v.Name)
+}
+
+// addFile adds a file to the partition directory. fill is called when the file is opened.
+func (v *View) addFile(name string, fill fillFunc) *remoteFile {
+	f := &remoteFile{Spool: source.NewSpool(""), view: v, fill: fill}
 	v.spools = append(v.spools, f.Spool)
 	v.files[path.Join(metalog.PartitionDir, name)] = source.Content{R: f, Grow: f.grow, Modified: v.now}
 	return f
 }
 
-// addFrom lists the snapshot that ends at a point, and the log from there to an offset.
-func (v *View) addFrom(at point, end int64) {
-	v.add(metalog.SnapshotName(at.offset, at.epoch), at.snapshot)
-	v.add(metalog.SegmentName(at.offset), (&part{next: at, end: end}).more)
+// addSnapshotAndSegment adds the snapshot that ends at start, and the log from start to end.
+func (v *View) addSnapshotAndSegment(start logPosition, end int64) {
+	v.addFile(metalog.SnapshotName(start.offset, start.epoch), func(f *remoteFile) (bool, error) {
+		return f.fetchSnapshot(start)
+	})
+	segment := &logRange{next: start, end: end}
+	v.addFile(metalog.SegmentName(start.offset), segment.fill)
 }
 
-// beginning adds the part of the log that begins with an answer. That is kept at once: as soon as there is a snapshot, it is out of reach.
-func (v *View) beginning(answer *kmsg.FetchResponseTopicPartition, end int64) error {
-	p := &part{end: end}
-	if first, err := record.ParseHeader(answer.RecordBatches); err == nil {
-		p.next.offset = first.BaseOffset
+// addFirstSegment adds the segment that starts with the batches in resp. They are stored
+// immediately, because offset 0 cannot be fetched once the leader has a snapshot.
+func (v *View) addFirstSegment(resp *kmsg.FetchResponseTopicPartition, end int64) error {
+	segment := &logRange{end: end}
+	if first, err := record.ParseHeader(resp.RecordBatches); err == nil {
+		segment.next.offset = first.BaseOffset
 	}
-	return v.add(metalog.SegmentName(p.next.offset), p.more).append(p.take(answer))
+	file := v.addFile(metalog.SegmentName(segment.next.offset), segment.fill)
+	return file.append(segment.consume(resp))
 }
 
-// oldest returns the snapshot that ends where the log starts. A leader that is asked for an offset after the end answers with its newest
-// snapshot if the epoch before that offset is older than the one of its oldest snapshot, and else with no snapshot.
-func (v *View) oldest(start int64) (point, error) {
-	var failed error
+// findOldestSnapshot returns the ID of the snapshot that ends at the log start offset.
+//
+// No request returns its epoch. However, the leader responds to a fetch past the end with a
+// snapshot ID exactly if the last fetched epoch is older, which permits a binary search.
+func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
+	var fetchErr error
 	epoch := sort.Search(int(v.leader.epoch), func(epoch int) bool {
-		p, err := v.leader.fetch(point{beyond, int32(epoch)}, little) //nolint:gosec // it is less than an epoch
+		probe := logPosition{offset: offsetPastEnd, epoch: int32(epoch)} //nolint:gosec // below the leader's epoch
+		resp, err := v.leader.fetch(probe, smallFetchBytes)
 		if err != nil {
-			failed = err
+			fetchErr = err
 			return true
 		}
-		return p.SnapshotID.EndOffset < 0
+		return resp.SnapshotID.EndOffset < 0
 	})
-	return point{start, int32(epoch)}, failed //nolint:gosec // the same
+	return logPosition{offset: logStartOffset, epoch: int32(epoch)}, fetchErr //nolint:gosec // as above
 }
 
-// identity is meta.properties and quorum-state of the leader. Before 3.7 a controller does not say the cluster's ID, and whoever may read the
-// log may be refused the rest: it is left out then.
-func (v *View) identity() map[string]source.Content {
+// identityFiles synthesizes the leader's meta.properties and quorum-state. Details that are
+// not available are omitted: controllers report the cluster ID only since Kafka 3.7, and a
+// client that may read the log may lack the permissions for the other requests.
+func (v *View) identityFiles() map[string]source.Content {
 	props := metaprops.Properties{Version: 1, NodeID: v.leader.id}
-	quorum := metalog.Quorum{LeaderID: v.leader.id, LeaderEpoch: v.leader.epoch, VotedID: -1}
+	state := metalog.Quorum{LeaderID: v.leader.id, LeaderEpoch: v.leader.epoch, VotedID: -1}
 	if cluster, err := v.leader.cluster.DescribeCluster(context.Background(), v.leader.server); err == nil {
 		props.ClusterID = cluster.ClusterID
 	}
 	if described, err := v.leader.cluster.DescribeQuorum(context.Background(), v.leader.server); err == nil {
 		for _, voter := range described.Topics[0].Partitions[0].CurrentVoters {
-			quorum.Voters = append(quorum.Voters, voter.ReplicaID)
-			if id := clusterid.ID(voter.ReplicaDirectoryID); voter.ReplicaID == v.leader.id && id != (clusterid.ID{}) {
-				props.DirectoryID, quorum.DataVersion = &id, 1
+			state.Voters = append(state.Voters, voter.ReplicaID)
+			id := clusterid.ID(voter.ReplicaDirectoryID)
+			if voter.ReplicaID == v.leader.id && id != clusterid.Zero {
+				props.DirectoryID = &id
+				state.DataVersion = 1
 			}
 		}
 	}
-	files := map[string]source.Content{}
-	for name, data := range map[string][]byte{
-		metaprops.Name: props.Marshal(release.Newest(), v.now),
-		path.Join(metalog.PartitionDir, "quorum-state"): quorum.Marshal(),
-	} {
-		files[name] = source.Bytes(data, v.now)
+
+	quorumStatePath := path.Join(metalog.PartitionDir, "quorum-state")
+	return map[string]source.Content{
+		metaprops.Name:  source.Bytes(props.Marshal(release.Newest(), v.now), v.now),
+		quorumStatePath: source.Bytes(state.Marshal(), v.now),
 	}
-	return files
 }

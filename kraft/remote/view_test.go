@@ -22,17 +22,21 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// A cluster of three controllers, and the disk of one of them.
-const disk = "snapshots/4.3.1/broker2/__cluster_metadata-0"
+// corpusDir has the metadata log that the simulated controllers serve.
+const corpusDir = "snapshots/4.3.1/broker2/__cluster_metadata-0"
 
+// newQuorum starts three controllers, of which node 2 is the leader. It also returns the test
+// corpus and the controllers' addresses.
 func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 	t.Helper()
 	files := corpus.Load(t, "../../testdata/corpus", "snapshots")
-	q, err := simulate.NewQuorum(files, disk)
+	q, err := simulate.NewQuorum(files, corpusDir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	q.Leader, q.ClusterID = 2, "MkU3OEVBNTcwNTJENDM2Qg"
+	q.Leader = 2
+	q.ClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+
 	var servers []string
 	for id := range int32(3) {
 		servers = append(servers, serve(t, func(l net.Listener) { q.Controller(id+1, l) }))
@@ -40,6 +44,7 @@ func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 	return q, files, servers
 }
 
+// openView returns the metadata log of the cluster at servers.
 func openView(t *testing.T, timeout time.Duration, servers ...string) (*metalog.Log, error) {
 	t.Helper()
 	cluster, err := remote.Connect(remote.Options{Servers: servers, Timeout: timeout})
@@ -53,13 +58,13 @@ func openView(t *testing.T, timeout time.Duration, servers ...string) (*metalog.
 	}
 	dirs, err := metalog.Find(view, ".", view.Name)
 	if err != nil || len(dirs) != 1 {
-		t.Fatalf("%v, %v", dirs, err)
+		t.Fatalf("Find = %v, %v; want one log directory", dirs, err)
 	}
 	return dirs[0].Log, nil
 }
 
-// whole is the bytes of all segments.
-func whole(t *testing.T, log *metalog.Log) string {
+// readAllBatches returns the concatenated batches of all segments.
+func readAllBatches(t *testing.T, log *metalog.Log) string {
 	t.Helper()
 	var all strings.Builder
 	for b, err := range log.Batches(0) {
@@ -77,29 +82,31 @@ func TestViewIsWhatTheLeaderHas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	onDisk, err := metalog.OpenLog(files, disk, "disk")
+	onDisk, err := metalog.OpenLog(files, corpusDir, "disk")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if whole(t, log) != whole(t, onDisk) {
-		t.Error("the log is another")
+
+	if readAllBatches(t, log) != readAllBatches(t, onDisk) {
+		t.Error("the log in the view differs from the log on disk")
 	}
 	if n := len(log.Snapshots); n != 2 || log.Snapshots[1] != onDisk.Snapshots[len(onDisk.Snapshots)-1] {
-		t.Error(log.Snapshots, onDisk.Snapshots)
+		t.Errorf("got snapshots %v, want two that end with the last of %v", log.Snapshots, onDisk.Snapshots)
 	}
+
 	for _, n := range log.Snapshots {
 		have, err := log.ReadFile(n.Base)
-		want, _ := fs.ReadFile(files, path.Join(disk, n.Base))
+		want, _ := fs.ReadFile(files, path.Join(corpusDir, n.Base))
 		if err != nil || !slices.Equal(have, want) {
 			t.Errorf("%s has %d bytes instead of %d, %v", n, len(have), len(want), err)
 		}
 	}
 	if p, err := log.LogDir().Properties(); err != nil || p.NodeID != 2 || p.ClusterID != "MkU3OEVBNTcwNTJENDM2Qg" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("Properties = %+v, %v; want those of node 2", p, err)
 	}
 }
 
-// TestLeaderByAnotherName takes the given server that answers as the leader for the leader, whatever it and the others call it.
+// A bootstrap server that responds as the leader is used even if its advertised name is unknown.
 func TestLeaderByAnotherName(t *testing.T) {
 	q, _, servers := newQuorum(t)
 	q.Host = "controller-1.invalid"
@@ -109,15 +116,15 @@ func TestLeaderByAnotherName(t *testing.T) {
 			t.Fatal(err)
 		}
 		if p, err := log.LogDir().Properties(); err != nil || p.NodeID != 2 {
-			t.Errorf("%+v, %v", p, err)
+			t.Errorf("Properties = %+v, %v; want those of node 2", p, err)
 		}
 	}
-	if _, err := openView(t, 100*time.Millisecond, servers[0]); err == nil || !strings.Contains(err.Error(), "quorum leader (node 2 at controller-1.invalid:") {
-		t.Error(err)
-	}
+
+	_, err := openView(t, 100*time.Millisecond, servers[0])
+	checkError(t, err, "quorum leader (node 2 at controller-1.invalid:")
 }
 
-// TestLeaderByBroker follows a broker to the leader, which it names.
+// The address of a broker is sufficient if the leader that it reports confirms its leadership.
 func TestLeaderByBroker(t *testing.T) {
 	q, _, servers := newQuorum(t)
 	leader, err := net.ResolveTCPAddr("tcp", servers[1])
@@ -126,9 +133,12 @@ func TestLeaderByBroker(t *testing.T) {
 		int16(kmsg.Metadata): func(kmsg.Request) kmsg.Response { return nil },
 		int16(kmsg.DescribeQuorum): func(kmsg.Request) kmsg.Response {
 			resp := kmsg.NewPtrDescribeQuorumResponse()
-			resp.Topics = []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{{LeaderID: 2, LeaderEpoch: q.Epoch}}}}
-			at := kmsg.DescribeQuorumResponseNodeListener{Host: leader.IP.String(), Port: uint16(leader.Port)}
-			resp.Nodes = []kmsg.DescribeQuorumResponseNode{{NodeID: 2, Listeners: []kmsg.DescribeQuorumResponseNodeListener{at}}}
+			partitions := []kmsg.DescribeQuorumResponseTopicPartition{{LeaderID: 2, LeaderEpoch: q.Epoch}}
+			resp.Topics = []kmsg.DescribeQuorumResponseTopic{{Partitions: partitions}}
+			listeners := []kmsg.DescribeQuorumResponseNodeListener{
+				{Host: leader.IP.String(), Port: uint16(leader.Port)},
+			}
+			resp.Nodes = []kmsg.DescribeQuorumResponseNode{{NodeID: 2, Listeners: listeners}}
 			return resp
 		},
 	}
@@ -137,9 +147,8 @@ func TestLeaderByBroker(t *testing.T) {
 		t.Error(err)
 	}
 	simulate.Do(func() { q.Leader = 3 })
-	if _, err := openView(t, 0, server); err == nil || !strings.Contains(err.Error(), "is a broker") {
-		t.Error(err)
-	}
+	_, err = openView(t, 0, server)
+	checkError(t, err, "is a broker")
 }
 
 func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
@@ -150,7 +159,7 @@ func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := func(want int64) {
+	checkEnd := func(want int64) {
 		t.Helper()
 		end := int64(0)
 		for b, err := range log.Batches(0) {
@@ -163,19 +172,26 @@ func TestViewHoldsBackWhatIsNotCommitted(t *testing.T) {
 			t.Errorf("the log ends at %d instead of %d", end, want)
 		}
 	}
-	at(end - 10)
-	simulate.Do(func() { q.Committed, q.Leader, q.Epoch = end, 3, q.Epoch+1 })
-	at(end - 10) // until it is looked at again
-	if log, err = log.Again(); err != nil {
+	checkEnd(end - 10)
+
+	// New records become visible only when the directory is listed again.
+	simulate.Do(func() {
+		q.Committed = end
+		q.Leader = 3
+		q.Epoch++
+	})
+	checkEnd(end - 10)
+	log, err = log.Again()
+	if err != nil {
 		t.Fatal(err)
 	}
-	at(end)
+	checkEnd(end)
 	if logEnd, err := log.End(); err != nil || logEnd.Offset != end {
-		t.Errorf("%+v, %v", logEnd, err)
+		t.Errorf("End = %+v, %v; want offset %d", logEnd, err, end)
 	}
 }
 
-// TestSnapshotInPieces reads a snapshot that needs many requests, also when it is replaced meanwhile.
+// A snapshot that takes many requests is read correctly, even if it is replaced meanwhile.
 func TestSnapshotInPieces(t *testing.T) {
 	want := ""
 	for _, replaced := range []bool{false, true} {
@@ -183,15 +199,17 @@ func TestSnapshotInPieces(t *testing.T) {
 		q.Piece = 1000
 		if replaced {
 			q.Keep(1422)
-			asked := 0
+			requests := 0
 			q.Lie = func(req kmsg.Request, _ kmsg.Response) {
 				if _, ok := req.(*kmsg.FetchSnapshotRequest); ok {
-					if asked++; asked == 5 {
+					requests++
+					if requests == 5 {
 						q.Keep(1767)
 					}
 				}
 			}
 		}
+
 		log, err := openView(t, 0, servers...)
 		if err != nil {
 			t.Fatal(err)
@@ -200,26 +218,29 @@ func TestSnapshotInPieces(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got := fmt.Sprint(state.Topics.Len(), state.Provenance)
 		if want == "" {
 			want = got
 		}
 		if got != want || state.Provenance.Offset < 1767 {
-			t.Errorf("%s in place of %s", got, want)
+			t.Errorf("replaced=%t: got %s, want %s at offset 1767 or later", replaced, got, want)
 		}
 	}
 }
 
-// TestSnapshotsRemovedTooSoon says what helps when snapshots are gone before they are read, and does not ask for them without end.
+// If each snapshot is deleted before it has been read, the view gives up and explains why.
 func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	q, _, servers := newQuorum(t)
 	q.Piece = 1000
-	asked, ends := 0, []int64{1109, 1267, 1422, 1578, 1767}
+	requests := 0
+	ends := []int64{1109, 1267, 1422, 1578, 1767} // the end offsets of the snapshots in the corpus
 	q.Keep(ends[0])
 	q.Lie = func(req kmsg.Request, _ kmsg.Response) {
 		if _, ok := req.(*kmsg.FetchSnapshotRequest); ok {
-			if asked++; asked%5 == 0 {
-				q.Keep(ends[min(asked/5, len(ends)-1)])
+			requests++
+			if requests%5 == 0 {
+				q.Keep(ends[min(requests/5, len(ends)-1)])
 			}
 		}
 	}
@@ -227,18 +248,20 @@ func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := image.Load(log, image.End, nil); err == nil || !strings.Contains(err.Error(), "faster than they can be read") || asked > 20 {
-		t.Error(asked, err)
+	_, err = image.Load(log, image.End, nil)
+	checkError(t, err, "faster than they can be read")
+	if requests > 20 {
+		t.Errorf("got %d FetchSnapshot requests, want at most 20", requests)
 	}
 }
 
-// TestDamagedOnce finds a bad spot on the leader's disk behind good records, and does not ask for it again: the leader would log an error.
+// Damage that follows valid records is not requested again, because the leader would log an error.
 func TestDamagedOnce(t *testing.T) {
 	q, _, servers := newQuorum(t)
-	asked := 0
+	requests := 0
 	q.Lie = func(req kmsg.Request, resp kmsg.Response) {
 		if fetch, ok := req.(*kmsg.FetchRequest); ok && fetch.Topics[0].Partitions[0].FetchOffset == 1770 {
-			asked++
+			requests++
 		}
 		simulate.Lies(1770)["512 bytes are zero"](req, resp)
 	}
@@ -248,33 +271,33 @@ func TestDamagedOnce(t *testing.T) {
 	}
 	for range 2 {
 		_, err = image.Load(log, image.End, nil)
-		if !errors.Is(err, remote.ErrDamaged) || !strings.Contains(err.Error(), "at offset 1770") || asked > 0 {
-			t.Error(asked, err)
+		if !errors.Is(err, remote.ErrDamaged) || !strings.Contains(err.Error(), "at offset 1770") || requests > 0 {
+			t.Errorf("got %v after %d requests for offset 1770, want ErrDamaged there and no request", err, requests)
 		}
 	}
 }
 
-// TestSlowConnection goes on for as long as bytes arrive.
+// A response may take longer than the timeout as long as it makes progress.
 func TestSlowConnection(t *testing.T) {
 	dir := t.TempDir()
 	must(t, simulate.Write(dir, simulate.Options{Size: 1 << 20, SegmentSize: 1 << 40, Seed: 3}))
 	q, err := simulate.NewQuorum(os.DirFS(dir), metalog.PartitionDir)
 	must(t, err)
 	q.Leader = 1
-	log, err := openView(t, 400*time.Millisecond, serve(t, func(l net.Listener) { q.Controller(1, slow{l}) }))
+	log, err := openView(t, 400*time.Millisecond, serve(t, func(l net.Listener) { q.Controller(1, slowListener{l}) }))
 	must(t, err)
 	start := time.Now()
-	if n := len(whole(t, log)); n < 1<<20 || time.Since(start) < time.Second {
-		t.Errorf("%d bytes in %v", n, time.Since(start))
+	if n := len(readAllBatches(t, log)); n < 1<<20 || time.Since(start) < time.Second {
+		t.Errorf("read %d bytes in %v, want at least 1 MiB in at least 1s", n, time.Since(start))
 	}
 }
 
-// slow sends a megabyte in a second and a half.
-type slow struct{ net.Listener }
+// slowListener sends a megabyte in a second and a half.
+type slowListener struct{ net.Listener }
 
 type slowConn struct{ net.Conn }
 
-func (l slow) Accept() (net.Conn, error) {
+func (l slowListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	return slowConn{conn}, err
 }
@@ -284,7 +307,8 @@ func (c slowConn) Write(b []byte) (n int, err error) {
 		if n > 0 {
 			time.Sleep(100 * time.Millisecond)
 		}
-		if _, err = c.Conn.Write(part); err != nil {
+		_, err = c.Conn.Write(part)
+		if err != nil {
 			break
 		}
 		n += len(part)
@@ -295,19 +319,20 @@ func (c slowConn) Write(b []byte) (n int, err error) {
 func TestNoLeader(t *testing.T) {
 	q, _, servers := newQuorum(t)
 	q.Leader = -1
-	if _, err := openView(t, time.Second, servers...); err == nil || !strings.Contains(err.Error(), "have no leader") {
-		t.Error(err)
-	}
+	_, err := openView(t, time.Second, servers...)
+	checkError(t, err, "have no leader")
+
 	if _, err := openView(t, 0, serve(t, controller.Serve)); err == nil || errors.Is(err, fs.ErrNotExist) {
-		t.Error(err)
+		t.Errorf("server without Fetch support: got %v, want an error other than ErrNotExist", err)
 	}
 }
 
-// TestNobodyAnswers names the first server that was given, whichever fails first.
-func TestNobodyAnswers(t *testing.T) {
-	silent := serve(t, each(func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }))
+// If all servers fail, the error is about the first one, even if another fails sooner.
+func TestErrorNamesFirstServer(t *testing.T) {
+	silent := serve(t, eachConn(func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }))
 	closed := serve(t, func(l net.Listener) { _ = l.Close() })
-	if _, err := openView(t, 200*time.Millisecond, silent, closed); err == nil || !strings.HasPrefix(err.Error(), silent) {
-		t.Error(err)
+	_, err := openView(t, 200*time.Millisecond, silent, closed)
+	if err == nil || !strings.HasPrefix(err.Error(), silent) {
+		t.Errorf("got error %v, want one that starts with %s", err, silent)
 	}
 }

@@ -1,0 +1,57 @@
+package remote
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// batches iterates over the batch headers in data, which validateBatches must have accepted.
+func batches(data []byte) iter.Seq[record.Batch] {
+	return func(yield func(record.Batch) bool) {
+		for len(data) > 0 {
+			b, err := record.ParseHeader(data)
+			if err != nil || !yield(b) {
+				return
+			}
+			data = data[b.Size():]
+		}
+	}
+}
+
+// validateBatches checks the checksums and offsets of the record batches in data. The first
+// batch must contain the offset next. It returns the size of the valid prefix, the offset that
+// follows this prefix, and what is wrong with the remaining bytes, if there are any.
+func validateBatches(data []byte, next int64) (size int, nextOffset int64, err error) {
+	for size < len(data) {
+		header, batch, err := record.Parse(data[size:])
+		if err != nil {
+			return size, next, err
+		}
+		if err := record.CheckCRC(batch); err != nil {
+			return size, next, err
+		}
+
+		// Only the first batch may start early, because a fetch can begin inside a batch.
+		containsNext := header.BaseOffset <= next && next < header.NextOffset()
+		if !containsNext || size > 0 && header.BaseOffset != next {
+			return size, next, fmt.Errorf("unexpected batch with offsets %d to %d",
+				header.BaseOffset, header.LastOffset())
+		}
+		size += len(batch)
+		next = header.NextOffset()
+	}
+	return size, next, nil
+}
+
+// isTruncatedBatch reports whether err is about a batch that more data could complete.
+func isTruncatedBatch(err error) bool {
+	cut, ok := errors.AsType[*record.CutError](err)
+	return ok && cut.Want <= maxLogResponseBytes
+}
+
+// ErrDamaged reports that the leader sent invalid batches. A leader sends its files as they
+// are on disk, without validating them.
+var ErrDamaged = errors.New("the quorum leader's metadata is corrupt")

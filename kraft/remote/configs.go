@@ -1,0 +1,159 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// BrokerConfig describes one configuration key of a running node. Kafka does not reveal the
+// values of secrets.
+type BrokerConfig struct {
+	Value *string // the effective value; nil for a secret or a key without a value
+	File  *string // the value in the file at startup; nil for a secret or if InFile is false
+
+	InFile  bool // whether the configuration file had the key at startup
+	Dynamic bool // whether a dynamic value overrides the file
+
+	// First is the synonym with the highest precedence. It differs from Value if the broker
+	// has rejected a change. It is nil for a secret, and if that synonym is another key.
+	First *Synonym
+}
+
+// Synonym is a value that a broker has for a key. Kafka's default counts as [config.FromFile].
+type Synonym struct {
+	Value  string
+	Source config.Source
+}
+
+// BrokerConfigs returns the given keys of the node at server, including defaults, or all keys
+// if none is given. A node describes only itself, so ids lists every node ID that it may have.
+func (c *Cluster) BrokerConfigs(
+	ctx context.Context, server string, ids []int32, keys ...string,
+) (map[string]BrokerConfig, error) {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.IncludeSynonyms = true
+	for _, id := range ids {
+		resource := kmsg.NewDescribeConfigsRequestResource()
+		resource.ResourceType = kmsg.ConfigResourceTypeBroker
+		resource.ResourceName = fmt.Sprint(id)
+		resource.ConfigNames = keys
+		req.Resources = append(req.Resources, resource)
+	}
+	resp, err := req.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+
+	lastErr := fmt.Errorf("%s is not a broker of this cluster", server)
+	for _, resource := range resp.Resources {
+		if err := c.Refused(server, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
+			lastErr = err
+			continue
+		}
+		values := map[string]BrokerConfig{}
+		for _, entry := range resource.Configs {
+			values[entry.Name] = newBrokerConfig(&entry)
+		}
+		return values, nil
+	}
+	return nil, lastErr
+}
+
+func newBrokerConfig(entry *kmsg.DescribeConfigsResponseResourceConfig) BrokerConfig {
+	result := BrokerConfig{Value: entry.Value}
+	for i, synonym := range entry.ConfigSynonyms {
+		if synonym.Name != entry.Name {
+			continue
+		}
+		if i == 0 && synonym.Value != nil {
+			result.First = &Synonym{Value: *synonym.Value, Source: sourceOf(synonym.Source)}
+		}
+		switch synonym.Source {
+		case kmsg.ConfigSourceStaticBrokerConfig:
+			result.File = synonym.Value
+			result.InFile = true
+		case kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig:
+			result.Dynamic = true
+		}
+	}
+	return result
+}
+
+func sourceOf(source kmsg.ConfigSource) config.Source {
+	switch source {
+	case kmsg.ConfigSourceDynamicBrokerConfig:
+		return config.FromBroker
+	case kmsg.ConfigSourceDynamicDefaultBrokerConfig:
+		return config.FromDefault
+	default:
+		return config.FromFile
+	}
+}
+
+// Difference is a key whose value in a running node differs from that in its file. A value is
+// empty if it is not set, and secrets are redacted.
+type Difference struct {
+	Key  string
+	Runs string // the value in the running node
+	File string // the value in the file
+}
+
+// String describes the difference for the user.
+func (d Difference) String() string {
+	return fmt.Sprintf("%s (running with %s, file has %s)",
+		d.Key, cmp.Or(d.Runs, "no value"), cmp.Or(d.File, "no value"))
+}
+
+// Edited compares a node's configuration file with the result of [Cluster.BrokerConfigs].
+// It returns the keys that were edited after the node started, sorted by key, and those that
+// a dynamic value overrides. For a secret, only its presence can be compared.
+func Edited(node *config.Node, running map[string]BrokerConfig) (edited, overridden []Difference) {
+	inFile := map[string]bool{}
+	for _, entry := range node.Props.Deciding() {
+		inFile[entry.Key] = true
+		live, isReported := running[entry.Key]
+		fileValue, isComparable := node.Text(entry.Key)
+		if !isReported || !isComparable {
+			continue
+		}
+
+		diff := Difference{Key: entry.Key, File: fileValue}
+		if release.Sensitive(entry.Key) {
+			diff.File = release.Redacted
+		}
+		switch {
+		case !live.InFile:
+			edited = append(edited, diff)
+		case live.File == nil:
+			// The value is a secret.
+		case java.Trim(*live.File) != fileValue:
+			diff.Runs = *live.File
+			edited = append(edited, diff)
+		case live.Dynamic && live.Value != nil && *live.Value != fileValue:
+			diff.Runs = *live.Value
+			overridden = append(overridden, diff)
+		}
+	}
+
+	// Find the keys that were removed. Kafka derives broker.id and node.id from each other.
+	for key, live := range running {
+		if !live.InFile || inFile[key] || key == "broker.id" || key == "node.id" {
+			continue
+		}
+		diff := Difference{Key: key, Runs: release.Redacted}
+		if live.File != nil {
+			diff.Runs = *live.File
+		}
+		edited = append(edited, diff)
+	}
+	slices.SortFunc(edited, func(a, b Difference) int { return cmp.Compare(a.Key, b.Key) })
+	return edited, overridden
+}

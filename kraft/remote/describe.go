@@ -1,0 +1,86 @@
+package remote
+
+import (
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// Versions returns the ApiVersions response that server sent when the connection was opened.
+// It lists the supported requests and features.
+func (c *Cluster) Versions(ctx context.Context, server string) (*kmsg.ApiVersionsResponse, error) {
+	var versions *kmsg.ApiVersionsResponse
+	err := c.serverConn(server).use(ctx, func(conn *conn) error {
+		versions = conn.versions
+		return nil
+	})
+	return versions, err
+}
+
+// Takes reports whether server supports a type of request.
+func (c *Cluster) Takes(ctx context.Context, server string, key kmsg.Key) (bool, error) {
+	versions, err := c.Versions(ctx, server)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(versions.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {
+		return api.ApiKey == int16(key)
+	}), nil
+}
+
+// IsBroker reports whether server is a broker listener. Controller listeners do not support
+// Metadata requests.
+func (c *Cluster) IsBroker(ctx context.Context, server string) (bool, error) {
+	return c.Takes(ctx, server, kmsg.Metadata)
+}
+
+// DescribeCluster lists the unfenced brokers if server is a broker, and the controllers if it
+// is a controller. Listing the controllers requires the Alter permission on the cluster.
+func (c *Cluster) DescribeCluster(ctx context.Context, server string) (*kmsg.DescribeClusterResponse, error) {
+	const controllerEndpoints = 2
+
+	isBroker, err := c.IsBroker(ctx, server)
+	if err != nil {
+		return nil, err
+	}
+	req := kmsg.NewPtrDescribeClusterRequest()
+	operation := "Describe"
+	if !isBroker {
+		req.EndpointType = controllerEndpoints
+		operation = "Alter"
+	}
+
+	resp, err := req.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+	return resp, c.Refused(server, operation, resp.ErrorCode, resp.ErrorMessage)
+}
+
+// DescribeQuorum requests the state of the metadata quorum from the leader, or from a broker,
+// which forwards the request. The response has exactly one partition, whose error code the
+// caller must check.
+func (c *Cluster) DescribeQuorum(ctx context.Context, server string) (*kmsg.DescribeQuorumResponse, error) {
+	topic := kmsg.NewDescribeQuorumRequestTopic()
+	topic.Topic = metadataTopic
+	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
+	req := kmsg.NewPtrDescribeQuorumRequest()
+	req.Topics = append(req.Topics, topic)
+
+	resp, err := req.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+
+	if err := c.Refused(server, "Describe", resp.ErrorCode, resp.ErrorMessage); err != nil {
+		return nil, err
+	}
+	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return nil, fault.New(fault.Failure, "", "%s returned no information about the quorum", server)
+	}
+	c.noteControllers(resp)
+	return resp, nil
+}

@@ -1,0 +1,259 @@
+package remote
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// This file defines the errors of a connection and turns them into messages for the user.
+
+// stage is the step of opening a connection at which an error occurred. The zero value means
+// that the connection was already open.
+type stage int
+
+const (
+	stageDial     stage = iota + 1 // the TCP handshake
+	stageTLS                       // the TLS handshake
+	stageVersions                  // the ApiVersions request
+	stageSASL                      // SASL authentication
+)
+
+// stageError is a failure to open a connection.
+type stageError struct {
+	stage stage
+	error
+}
+
+func (e *stageError) Unwrap() error { return e.error }
+
+// notKafkaError reports a response that does not follow the Kafka protocol.
+type notKafkaError struct {
+	head [8]byte // the first bytes of the response
+}
+
+func (e *notKafkaError) Error() string { return fmt.Sprintf("the response begins with %q", e.head[:]) }
+
+// partialResponseError reports a response that ended early.
+type partialResponseError struct {
+	have, want int // in bytes
+	error
+}
+
+func (e *partialResponseError) Unwrap() error { return e.error }
+
+// describedError replaces the message of an error, but keeps it available to [errors.Is].
+type describedError struct {
+	message string
+	cause   error
+}
+
+func (e *describedError) Error() string { return e.message }
+func (e *describedError) Unwrap() error { return e.cause }
+
+var (
+	errLogin = errors.New("authentication failed")
+	errLate  = errors.New("could not be queried before the timeout expired")
+)
+
+// loginError returns a usage error that satisfies [RefusesLogin].
+func loginError(hint, format string, args ...any) error {
+	return fault.New(fault.Usage, hint, "%w", &describedError{message: fmt.Sprintf(format, args...), cause: errLogin})
+}
+
+// explain converts the error of a request to server into a [fault.Error] with a hint. If the
+// caller has canceled ctx, it returns the cause of the cancellation instead.
+func (c *Cluster) explain(ctx context.Context, server string, err error) error {
+	if _, isExplained := errors.AsType[*fault.Error](err); isExplained {
+		return err
+	}
+	cause := context.Cause(ctx)
+	if errors.Is(cause, context.Canceled) {
+		return cause
+	}
+	if failure, ok := errors.AsType[*TunnelError](err); ok {
+		return failure.explain(server)
+	}
+
+	timedOut := cause != nil
+	explained := c.describeFailure(server, err, timedOut)
+	explained.Err = &describedError{message: explained.Error(), cause: err}
+	return explained
+}
+
+// explainOpen is like explain, for an error of [Cluster.open].
+func (c *Cluster) explainOpen(ctx context.Context, server string, err error) error {
+	err = c.explain(ctx, server, err)
+	if fault.KindOf(err) == fault.Usage && !IsUnusable(err) {
+		return c.securityFor(server).settings.blamePlugin(err)
+	}
+	return err
+}
+
+// describeFailure chooses the message and the hint for a failed request. The cases are
+// ordered from the most specific cause to the least specific.
+func (c *Cluster) describeFailure(server string, err error, timedOut bool) *fault.Error {
+	security := c.securityFor(server)
+	if other, ok := c.options.Resolve[server]; ok {
+		server = fmt.Sprintf("%s (reached as %s)", server, other)
+	}
+	failed := func(hint, format string, args ...any) *fault.Error {
+		return fault.New(fault.Failure, hint, server+" "+format, args...)
+	}
+	isLocal := IsLocal(err)
+	var failedStage stage
+	if staged, ok := errors.AsType[*stageError](err); ok {
+		failedStage = staged.stage
+		err = staged.error
+	}
+	timedOut = timedOut || errors.Is(err, os.ErrDeadlineExceeded)
+	alert, isAlert := errors.AsType[*net.OpError](err)
+	notKafka, isNotKafka := errors.AsType[*notKafkaError](err)
+	partial, isPartial := errors.AsType[*partialResponseError](err)
+
+	switch {
+	case isLocal:
+		return failed("check the resource limits (ulimit -n), the firewall and the security policy of this machine",
+			"was not contacted because of an error on this machine: %w", err)
+	case IsUnknownHost(err):
+		return failed("check the host name, or map it to an address with --resolve NAME:PORT=ADDRESS:PORT",
+			"cannot be resolved: no such host")
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return failed("check that the server is running and that the port is correct", "refused the connection")
+	case timedOut && failedStage == stageDial:
+		return failed("check that the address is correct, the host is up, and no firewall blocks the port",
+			"is unreachable: no connection within %s",
+			c.options.Timeout)
+	case failedStage == stageDial:
+		return failed("check that the address is correct and that this machine has a route to it",
+			"is unreachable: %w", err)
+	case timedOut && failedStage != 0:
+		return failed("check that this is the port of a Kafka listener, and whether the listener requires TLS",
+			"accepted the connection but did not respond within %s", c.options.Timeout)
+	case isPartial:
+		return failed("the connection may be too slow; increase --timeout",
+			"sent an incomplete response (%d of %d bytes)", partial.have, partial.want)
+	case timedOut:
+		return failed("increase --timeout", "did not respond within %s", c.options.Timeout)
+	case isNotKafka:
+		return notKafka.explain(server)
+	case isAlert && alert.Op == "remote error":
+		// The server verifies the client certificate after the client has finished the handshake.
+		what := "requires a client certificate"
+		if len(security.tls.Certificates) > 0 {
+			what = "rejected the client certificate"
+		}
+		return fault.New(fault.Usage,
+			"set ssl.keystore.location to a keystore with a client certificate that the server trusts",
+			"%s %s: %w", server, what, alert.Err)
+	case failedStage == stageTLS:
+		return explainTLSFailure(server, err)
+	case isClosed(err):
+		return failed(security.closedConnectionHint(failedStage), "closed the connection without responding")
+	}
+	return failed("", "could not be queried: %w", err)
+}
+
+// explain identifies the protocol that server speaks, if possible.
+func (e *notKafkaError) explain(server string) *fault.Error {
+	const tlsAlertPrefix = "\x15\x03" // the record type and the major version
+
+	switch {
+	case bytes.HasPrefix(e.head[:], []byte("HTTP")):
+		return fault.New(fault.Usage, "specify the port of a Kafka listener", "%s is a web server, not Kafka", server)
+	case bytes.HasPrefix(e.head[:], []byte(tlsAlertPrefix)):
+		return fault.New(fault.Usage, "set security.protocol to SSL or SASL_SSL in the --command-config file",
+			"%s requires TLS", server)
+	}
+	return fault.New(fault.Usage, "specify the port of a Kafka listener",
+		"%s did not respond with the Kafka protocol: %w", server, e)
+}
+
+// explainTLSFailure returns the error for a failed TLS handshake with server.
+func explainTLSFailure(server string, err error) *fault.Error {
+	var notTLS tls.RecordHeaderError
+	var untrusted x509.UnknownAuthorityError
+	var invalid x509.CertificateInvalidError
+	var wrongHost x509.HostnameError
+	usageError := func(hint, problem string) *fault.Error {
+		return fault.New(fault.Usage, hint, "%s %s: %w", server, problem, err)
+	}
+
+	switch {
+	case errors.As(err, &notTLS), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+		return usageError("set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or specify the port of a TLS listener",
+			"did not accept a TLS handshake")
+	case errors.As(err, &untrusted):
+		return usageError(
+			"set ssl.truststore.location to a truststore with the CA that signed the server's certificate",
+			"has a certificate that is not trusted")
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+		return usageError("renew the certificate, or check this machine's clock", fmt.Sprintf(
+			"is not trusted: the certificate of %s is only valid from %s to %s",
+			invalid.Cert.Subject,
+			invalid.Cert.NotBefore.UTC().Format(time.DateOnly), invalid.Cert.NotAfter.UTC().Format(time.DateOnly)))
+	case errors.As(err, &wrongHost):
+		return usageError(
+			"use a host name from the server's certificate; if that name is unreachable, add --resolve "+
+				"NAME:PORT=ADDRESS:PORT",
+			"has a certificate that does not match its host name")
+	}
+	return usageError("", "failed the TLS handshake")
+}
+
+// Refused converts the error code and message of a response into an error, or nil for code 0.
+// operation is the ACL operation on the cluster that the request requires, such as Describe,
+// Alter or ClusterAction.
+func (c *Cluster) Refused(server, operation string, code int16, message *string) error {
+	switch code {
+	case 0:
+		return nil
+	case kerr.ClusterAuthorizationFailed.Code:
+		return c.denied(server, operation)
+	}
+	err := kerr.ErrorForCode(code)
+	if detail := truncateMessage(message); detail != "" {
+		err = fmt.Errorf("%s (%w)", detail, err)
+	}
+	return fault.New(fault.Failure, "", "%s: %w", server, err)
+}
+
+// truncateMessage limits the length of a nullable string from a server. It returns "" for nil.
+func truncateMessage(message *string) string {
+	if message == nil {
+		return ""
+	}
+	return (*message)[:min(len(*message), maxMessageBytes)]
+}
+
+// maxMessageBytes is the length up to which text from a server is shown.
+const maxMessageBytes = 500
+
+// denied returns the error for a missing permission, with the command that grants it.
+func (c *Cluster) denied(server, operation string) error {
+	principal := c.securityFor(server).principal
+	command := "kafka-acls.sh --bootstrap-server BROKER:9092 --command-config ADMIN.properties --add --cluster " +
+		"--operation " + operation + " --allow-principal " + text.ShellQuote(principal)
+	denied := fault.New(fault.Usage, "ask an administrator to run: "+command,
+		"%s: %s lacks the %s permission on the cluster", server, principal, operation)
+	if operation == "ClusterAction" {
+		denied.Details = []string{
+			"A principal with ClusterAction can also act as a broker. Revoke the permission after use by running " +
+				"the same command with --remove instead of --add.",
+		}
+	}
+	return denied
+}

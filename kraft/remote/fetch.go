@@ -1,0 +1,239 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// This file reads the metadata log and its snapshots from the quorum leader.
+
+const (
+	metadataTopic = "__cluster_metadata"
+
+	largeFetchBytes = 8 << 20  // for bulk reads; a few large requests cost the leader least
+	smallFetchBytes = 32 << 10 // for requests that need few records or none
+
+	// currentEpoch stands for the leader's epoch, which it accepts with any offset in its log.
+	currentEpoch = -1
+
+	// offsetPastEnd is a fetch offset that yields the state of the log without any records.
+	offsetPastEnd = math.MaxInt64
+)
+
+// logPosition is a position between two records of the log.
+type logPosition struct {
+	offset int64 // of the following record
+	epoch  int32 // of the preceding record, or currentEpoch
+}
+
+// atOffset returns the position before offset, for when the preceding epoch is unknown.
+func atOffset(offset int64) logPosition {
+	return logPosition{offset: offset, epoch: currentEpoch}
+}
+
+// leader is a client for the quorum leader, the only node that serves the metadata log. It
+// follows changes of leadership.
+type leader struct {
+	cluster *Cluster
+
+	// While the leader is unknown, server is empty, and id and epoch are those of the last one.
+	leaderInfo
+
+	following bool // see View.Follow
+
+	// damage is the error for invalid data at damageAt, whose epoch is that of the leader. It
+	// is remembered because the leader logs an error for each request of that offset.
+	damage   error
+	damageAt logPosition
+}
+
+// fetch returns approximately maxBytes of valid batches that start at from. Up to Kafka 4.2,
+// the leader may send more.
+func (l *leader) fetch(from logPosition, maxBytes int32) (*kmsg.FetchResponseTopicPartition, error) {
+	if l.damage != nil && l.damageAt == (logPosition{offset: from.offset, epoch: l.epoch}) {
+		return nil, l.damage
+	}
+
+	var resp *kmsg.FetchResponseTopicPartition
+	err := l.retry(func(ctx context.Context, server string) (err error) {
+		position := from
+		if position.epoch == currentEpoch {
+			position.epoch = l.epoch
+		}
+		resp, _, err = l.cluster.fetchLog(ctx, server, l.epoch, position, maxBytes)
+		if err != nil {
+			return err
+		}
+		return l.checkResponse(resp, from.offset)
+	})
+	if err != nil || len(resp.RecordBatches) == 0 {
+		return resp, err
+	}
+
+	// Return the valid prefix. The caller learns of any damage with its next request.
+	size, nextOffset, damage := validateBatches(resp.RecordBatches, from.offset)
+	if damage != nil && (size == 0 || !isTruncatedBatch(damage)) {
+		l.damageAt = logPosition{offset: nextOffset, epoch: l.epoch}
+		l.damage = l.corruptionError("log at offset", nextOffset, damage)
+	}
+	if size == 0 {
+		return nil, l.damage
+	}
+	resp.RecordBatches = resp.RecordBatches[:size]
+	return resp, nil
+}
+
+// checkResponse returns an error if the response to a fetch from offset is not usable.
+func (l *leader) checkResponse(resp *kmsg.FetchResponseTopicPartition, offset int64) error {
+	switch {
+	case resp.ErrorCode == kerr.KafkaStorageError.Code:
+		return l.corruptionError("log at offset", offset, kerr.KafkaStorageError)
+	case resp.ErrorCode != 0:
+		return fault.New(fault.Failure,
+			"check the leader's server log, or pass the log directory of any controller instead of an address",
+			"the quorum leader %s did not send the metadata log from offset %d: %w",
+			l.server, offset, kerr.ErrorForCode(resp.ErrorCode))
+	case resp.HighWatermark < 0:
+		return fault.New(fault.Failure,
+			"make sure that a majority of the controllers are running and can reach the leader; see "+
+				"'kraftctl quorum status'",
+			"the quorum leader %s has not established a high watermark yet", l.server)
+	}
+	return nil
+}
+
+// corruptionError returns an [ErrDamaged]. where names the file and the unit of position.
+func (l *leader) corruptionError(where string, position int64, err error) error {
+	return fault.New(fault.Failure, "pass the log directory of another controller instead of an address; "+
+		"to locate the corruption, run 'kraftctl inspect verify' on the leader's log directory",
+		"%s: %w: %s %d: %v", l.server, ErrDamaged, where, position, err)
+}
+
+// errNotServed means that the snapshot does not exist, the position is past its end, or the
+// server is not the leader. Kafka does not distinguish these cases.
+var errNotServed = errors.New("the quorum leader does not serve the snapshot")
+
+// fetchSnapshotChunk returns the part of a snapshot that starts at a byte position.
+func (l *leader) fetchSnapshotChunk(id logPosition, position int64) (*kmsg.FetchSnapshotResponseTopicPartition, error) {
+	var chunk *kmsg.FetchSnapshotResponseTopicPartition
+	err := l.retry(func(ctx context.Context, server string) error {
+		partition := kmsg.NewFetchSnapshotRequestTopicPartition()
+		partition.CurrentLeaderEpoch = l.epoch
+		partition.Position = position
+		partition.SnapshotID.EndOffset = id.offset
+		partition.SnapshotID.Epoch = id.epoch
+		topic := kmsg.NewFetchSnapshotRequestTopic()
+		topic.Topic = metadataTopic
+		topic.Partitions = append(topic.Partitions, partition)
+		req := kmsg.NewPtrFetchSnapshotRequest()
+		req.MaxBytes = largeFetchBytes
+		req.Topics = append(req.Topics, topic)
+
+		resp, err := req.RequestWith(ctx, l.cluster.At(server))
+		if err != nil {
+			return err
+		}
+		hasPartition := len(resp.Topics) == 1 && len(resp.Topics[0].Partitions) == 1
+		if resp.ErrorCode != 0 || !hasPartition || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+			return errNotServed
+		}
+		chunk = &resp.Topics[0].Partitions[0]
+		return nil
+	})
+	return chunk, err
+}
+
+const (
+	// initialBackoff is the first delay between attempts. It grows because the leader may
+	// log an error for each attempt.
+	initialBackoff = 200 * time.Millisecond
+
+	// followTimeoutFactor extends the wait for a new leader; see View.Follow.
+	followTimeoutFactor = 6
+)
+
+// retry calls request with the leader's address until it succeeds, fails in a way that
+// waiting cannot fix, or has failed for the duration of [Options.Timeout].
+func (l *leader) retry(request func(ctx context.Context, server string) error) error {
+	ctx, cancel := l.cluster.withDeadline(context.Background())
+	defer cancel()
+
+	var giveUp <-chan time.Time
+	for backoff := initialBackoff; ; backoff = min(2*backoff, time.Second) {
+		retriable, err := l.discover(ctx)
+		if err == nil {
+			err = request(ctx, l.server)
+			if err == nil {
+				return nil
+			}
+			l.server = "" // the leader may have changed
+			retriable = !IsClientError(err) && !errors.Is(err, errNotServed)
+		}
+		if !retriable {
+			return err
+		}
+
+		if giveUp == nil {
+			timeout := l.cluster.options.Timeout
+			if l.following {
+				timeout *= followTimeoutFactor
+			}
+			giveUp = time.After(timeout)
+		}
+		select {
+		case <-giveUp:
+			return err
+		case <-ctx.Done():
+			return err
+		case <-time.After(backoff):
+		}
+	}
+}
+
+// fetchLog sends one Fetch request for the metadata log. It also returns the leader's address
+// if the response includes it. The caller must check the partition's error code.
+func (c *Cluster) fetchLog(
+	ctx context.Context, server string, leaderEpoch int32, from logPosition, maxBytes int32,
+) (_ *kmsg.FetchResponseTopicPartition, leaderAddress string, _ error) {
+	// The constructors set required defaults. With a HighWatermark of 0, for example, the
+	// leader would respond to every request immediately.
+	partition := kmsg.NewFetchRequestTopicPartition()
+	partition.FetchOffset = from.offset
+	partition.LastFetchedEpoch = from.epoch
+	partition.CurrentLeaderEpoch = leaderEpoch
+	partition.PartitionMaxBytes = maxBytes
+	topic := kmsg.NewFetchRequestTopic()
+	topic.TopicID = metalog.TopicID
+	topic.Partitions = append(topic.Partitions, partition)
+	req := kmsg.NewPtrFetchRequest()
+	req.MaxBytes = maxBytes
+	req.Topics = append(req.Topics, topic)
+
+	resp, err := req.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, "", err
+	}
+	if err := c.Refused(server, "ClusterAction", resp.ErrorCode, nil); err != nil {
+		return nil, "", err
+	}
+	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return nil, "", fault.New(fault.Usage, "pass the controller's log directory instead of an address",
+			"%s runs a Kafka version older than 3.3 and does not serve the metadata log", server)
+	}
+
+	result := &resp.Topics[0].Partitions[0]
+	for _, node := range resp.Brokers {
+		if node.NodeID == result.CurrentLeader.LeaderID {
+			return result, Server(node.Host, node.Port), nil
+		}
+	}
+	return result, "", nil
+}

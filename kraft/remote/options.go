@@ -1,0 +1,83 @@
+package remote
+
+import (
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// Scheme is the prefix of a cluster address, as in kafka://HOST:PORT,HOST:PORT.
+const Scheme = "kafka://"
+
+// DefaultTimeout is the default for [Options.Timeout].
+const DefaultTimeout = 5 * time.Second
+
+// Options configure the connections to a cluster.
+type Options struct {
+	Servers    []string          // the bootstrap servers, as HOST:PORT
+	Role       Role              // the kind of listener at Servers, if it is known
+	Properties map[string]string // the settings of a Java client.properties file
+	Unusable   error             // if not nil, why Properties cannot be used or Servers is empty
+
+	// Origins is set if Properties come from a node's configuration. It has the name under
+	// which the user knows each property, such as a key with a listener prefix.
+	Origins map[string]string
+
+	// ControllerSettings, if not nil, apply to the controllers that one of the Servers refers to.
+	ControllerSettings *Settings
+
+	// ReadFile reads the files that Properties name, with the permissions of the user who
+	// wrote the properties. If it is nil, the permissions of this process apply.
+	ReadFile func(name string) ([]byte, error)
+
+	// Resolve maps an advertised HOST:PORT to one that is reachable from this machine.
+	Resolve map[string]string
+
+	// Dial, if it is not nil, opens the connections to all servers that Resolve does not map.
+	// TLS still verifies the name of the server.
+	Dial DialFunc
+
+	// Timeout limits the time to connect and authenticate, and then the time for which a
+	// response may stall. Zero means DefaultTimeout.
+	Timeout time.Duration
+
+	// Until, if it is not zero, is the deadline for all requests.
+	Until time.Time
+
+	// OnDial, if it is not nil, is called after every attempt to open a TCP connection,
+	// possibly concurrently. The address differs from the server if Resolve maps the server.
+	OnDial func(server, address string, err error)
+}
+
+// Server formats an address as HOST:PORT.
+func Server[Port int | int32 | uint16](host string, port Port) string {
+	return config.HostPort{Host: host, Port: int(port)}.String()
+}
+
+// ParseAddress returns the servers in an address of the form kafka://HOST:PORT[,HOST:PORT...].
+func ParseAddress(address string) ([]string, error) {
+	list, ok := strings.CutPrefix(address, Scheme)
+	servers := strings.Split(strings.TrimSuffix(list, "/"), ",")
+	if !ok || list == "" {
+		return nil, fault.New(fault.Usage, addressHint, "invalid cluster address %q", address)
+	}
+	return servers, checkServers(servers)
+}
+
+const addressHint = "use " + Scheme + "HOST:PORT, with commas between servers; controllers usually listen on " +
+	"port 9093 and brokers on port 9092"
+
+func checkServers(servers []string) error {
+	for _, server := range servers {
+		host, port, err := net.SplitHostPort(server)
+		portNumber, _ := strconv.ParseUint(port, 10, 16) // 0 if port is not a number
+		if err != nil || host == "" || portNumber == 0 {
+			return fault.New(fault.Usage, addressHint, "invalid address %q: must be HOST:PORT", server)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package remote
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// The IDs of the security protocols in the registration of a node (SecurityProtocol.java).
+const (
+	ProtocolPlaintext int16 = iota
+	ProtocolSSL
+	ProtocolSASLPlaintext
+	ProtocolSASLSSL
+)
+
+// IsTLS reports whether a security protocol is SSL or SASL_SSL.
+func IsTLS(protocol int16) bool {
+	return protocol == ProtocolSSL || protocol == ProtocolSASLSSL
+}
+
+// Protocol returns the ID of the security protocol that the connections use.
+func (c *Cluster) Protocol() int16 {
+	usesTLS := c.security.tls != nil
+	usesSASL := c.security.login != nil
+	switch {
+	case usesTLS && usesSASL:
+		return ProtocolSASLSSL
+	case usesSASL:
+		return ProtocolSASLPlaintext
+	case usesTLS:
+		return ProtocolSSL
+	default:
+		return ProtocolPlaintext
+	}
+}
+
+// ServedCertificate returns the certificate that a TLS listener presents, without verifying
+// it. It does not complete the handshake, so it needs no credentials and sends none.
+func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.Certificate, error) {
+	ctx, end := c.withDeadline(ctx)
+	defer end()
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+
+	raw, err := c.dial(ctx, server)
+	if err != nil {
+		return nil, c.explain(ctx, server, err)
+	}
+	defer raw.Close()
+
+	var served *x509.Certificate
+	host, _, _ := net.SplitHostPort(server) // the connection has succeeded
+	config := &tls.Config{
+		ServerName:         host,
+		InsecureSkipVerify: true, //nolint:gosec // the certificate is only inspected
+		VerifyConnection: func(state tls.ConnectionState) error {
+			served = state.PeerCertificates[0] // crypto/tls rejects an empty chain
+
+			// Kafka logs a TLS alert as a failed authentication, but not a disconnect.
+			return errors.Join(errors.New("handshake abandoned"), raw.Close())
+		},
+	}
+	err = tls.Client(raw, config).HandshakeContext(ctx)
+	switch {
+	case served != nil:
+		return served, nil
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, fault.New(fault.Failure, "increase --timeout", "%s did not present a certificate in time", server)
+	default:
+		return nil, fmt.Errorf("%s did not present a certificate: %w", server, err)
+	}
+}

@@ -1,0 +1,170 @@
+package remote
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"net"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// trust decides which certificates of peers are accepted. It follows Java, which is less
+// strict than crypto/tls.
+type trust struct {
+	anchors       []*x509.Certificate // the certificates in the truststore
+	hasTruststore bool                // if false, this machine's certificate authorities are trusted
+	AnyName       bool                // whether host name verification is disabled
+}
+
+// Stores holds the certificates in a node's keystore and truststore.
+type Stores struct {
+	// Own is the node's certificate, followed by its issuers. It is empty without a keystore.
+	Own []*x509.Certificate
+	trust
+}
+
+// OpenStores loads the keystore and truststore that the client properties name, using read
+// for files. An error names the setting to correct.
+func OpenStores(properties map[string]string, read func(name string) ([]byte, error)) (*Stores, error) {
+	s := &security{read: read}
+	if err := s.useTLS(properties); err != nil {
+		return nil, err
+	}
+	if s.hasPBES2Key {
+		return nil, ErrDependsOnJava
+	}
+	stores := &Stores{trust: s.trust}
+	for _, pair := range s.tls.Certificates {
+		own, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
+		if err != nil {
+			return nil, err
+		}
+		stores.Own = own
+	}
+	return stores, nil
+}
+
+// NewStores returns the stores with the given certificates. Without a truststore, the
+// certificate authorities of this machine are trusted.
+func NewStores(own, anchors []*x509.Certificate, hasTruststore, anyName bool) *Stores {
+	return &Stores{Own: own, trust: trust{anchors: anchors, hasTruststore: hasTruststore, AnyName: anyName}}
+}
+
+// Truststore returns the certificates in the truststore, and whether there is a truststore.
+func (s *Stores) Truststore() (anchors []*x509.Certificate, exists bool) {
+	return s.anchors, s.hasTruststore
+}
+
+// Names reports whether the node's certificate is valid for host. Own must not be empty.
+func (s *Stores) Names(host string) bool { return matchesHost(s.Own[0], host) }
+
+// Trust returns why the node would reject the certificate of other for the given usage, or nil
+// if it would accept it. Host names are not checked. Validity periods are compared with now,
+// or with the system clock if now is zero.
+func (s *Stores) Trust(other *Stores, usage x509.ExtKeyUsage, now time.Time) error {
+	return s.check(other.Own, usage, now)
+}
+
+// User returns the principal that the node's certificate has without mapping rules, which is
+// its subject in Java's notation. It returns "" if Java might format the subject differently.
+func (s *Stores) User() string {
+	if len(s.Own) == 0 {
+		return "User:ANONYMOUS"
+	}
+	var subject pkix.RDNSequence
+	_, err := asn1.Unmarshal(s.Own[0].RawSubject, &subject)
+	if err != nil || !plainSubject().MatchString(subject.String()) {
+		return ""
+	}
+	return "User:" + subject.String()
+}
+
+// plainSubject matches a subject whose attributes all have names in Java and need no escaping.
+var plainSubject = text.LazyRegexp(`^((CN|OU|O|L|ST|STREET|C)=[\w./:@*()'-]+( [\w./:@*()'-]+)*(,|$))+$`)
+
+// Holds reports whether cert itself is in the truststore. Java then trusts it without further
+// checks, even if it has expired.
+func (t *trust) Holds(cert *x509.Certificate) bool { return slices.ContainsFunc(t.anchors, cert.Equal) }
+
+// verify checks the certificate chain that the server at host presents.
+func (t *trust) verify(chain []*x509.Certificate, host string) error {
+	if err := t.check(chain, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
+		return err
+	}
+	if !t.AnyName && !matchesHost(chain[0], host) {
+		return x509.HostnameError{Certificate: chain[0], Host: host}
+	}
+	return nil
+}
+
+// check verifies a certificate chain except for its host names, as Java's PKIXValidator and
+// EndEntityChecker do.
+func (t *trust) check(chain []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) error {
+	leaf := chain[0]
+	if t.Holds(leaf) {
+		return nil
+	}
+
+	options := x509.VerifyOptions{
+		Intermediates: x509.NewCertPool(),
+		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageAny}, // checked below, for the leaf only
+		CurrentTime:   now,
+	}
+	for _, cert := range chain[1:] {
+		options.Intermediates.AddCert(cert)
+	}
+	if t.hasTruststore {
+		options.Roots = x509.NewCertPool()
+		for _, anchor := range t.anchors {
+			// Java ignores the validity period of a trust anchor.
+			root := *anchor
+			root.NotBefore = time.Time{}
+			root.NotAfter = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
+			options.Roots.AddCert(&root)
+		}
+	}
+	if _, err := leaf.Verify(options); err != nil {
+		return err
+	}
+
+	isRestricted := len(leaf.ExtKeyUsage)+len(leaf.UnknownExtKeyUsage) > 0
+	allowsUsage := slices.Contains(leaf.ExtKeyUsage, usage) || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny)
+	if isRestricted && !allowsUsage {
+		return x509.CertificateInvalidError{Cert: leaf, Reason: x509.IncompatibleUsage}
+	}
+	return nil
+}
+
+// matchesHost reports whether cert is valid for host according to Java's HostnameChecker,
+// which falls back to the common name if the certificate has no DNS names.
+func matchesHost(cert *x509.Certificate, host string) bool {
+	if net.ParseIP(host) != nil {
+		return cert.VerifyHostname(host) == nil
+	}
+	names := cert.DNSNames
+	if len(names) == 0 {
+		names = []string{cert.Subject.CommonName}
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return matchesDNSName(name, host) })
+}
+
+// matchesDNSName reports whether host matches a name from a certificate. An asterisk matches
+// any part of one label, but is not allowed in the last label.
+func matchesDNSName(name, host string) bool {
+	patterns := strings.Split(strings.ToLower(name), ".")
+	hasOtherGlobSyntax := strings.ContainsAny(name, `[\?`)
+	if hasOtherGlobSyntax || strings.Contains(patterns[len(patterns)-1], "*") {
+		return false
+	}
+
+	labels := strings.Split(strings.ToLower(host), ".")
+	return slices.EqualFunc(patterns, labels, func(pattern, label string) bool {
+		matched, err := path.Match(pattern, label)
+		return err == nil && matched
+	})
+}
