@@ -4,14 +4,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Blame is the log entry that best explains why a node stopped or does not work.
 type Blame struct {
-	Source string   // names the node if the log combines several, as docker compose does
-	Said   string   // the logged line and its exception
-	Known  *Message // nil if the catalogue does not have the message
+	// Source names the node if the log combines several nodes, as the log of Docker Compose does.
+	Source string
+	// Said quotes the logged line and its exception.
+	Said string
+	// Known explains the entry. It is nil if the catalog does not have the message.
+	Known *Message
 
 	// Fatal is true if the log shows that the error stopped the node.
 	Fatal bool
@@ -21,15 +25,15 @@ type Blame struct {
 	entry entry
 }
 
-// These durations are in seconds, like [entry.second].
+// The time limits within which entries are considered related.
 const (
-	// recent is how long a repeating error takes at most to repeat. It is also the default
-	// of initial.broker.registration.timeout.ms, and twice that of log.dir.failure.timeout.ms.
-	recent = 60
-	// immediate is the longest time between an exception and the exit that it causes.
-	immediate = 5
-	// longestShutdown is how long a node may continue to log after a fatal error.
-	longestShutdown = 10 * 60
+	// recentSeconds is the longest interval at which a persistent error repeats. It is also the
+	// default of initial.broker.registration.timeout.ms, and twice that of log.dir.failure.timeout.ms.
+	recentSeconds = 60
+	// immediateSeconds is the longest time between an exception and the exit that it causes.
+	immediateSeconds = 5
+	// maxShutdownSeconds is how long a node may continue to log after a fatal error.
+	maxShutdownSeconds = 10 * 60
 )
 
 var (
@@ -71,9 +75,9 @@ var (
 )
 
 const (
-	transition    = "Completed transition to "
-	notRegistered = "Shutting down because we were unable to register"
-	signaled      = "Terminating process due to signal"
+	transition        = "Completed transition to "
+	notRegistered     = "Shutting down because we were unable to register"
+	shutdownRequested = "Terminating process due to signal"
 	// transientAdvice begins the fix of a message that every healthy cluster logs at times.
 	transientAdvice = "No action is needed if the message stops on its own"
 )
@@ -81,7 +85,7 @@ const (
 // blameRun returns the best explanation in the entries since a node's last start.
 func blameRun(entries []entry) (Blame, bool) {
 	// The errors of a requested shutdown explain nothing.
-	if i := slices.IndexFunc(entries, logs(signaled)); i >= 0 {
+	if i := slices.IndexFunc(entries, lineContains(shutdownRequested)); i >= 0 {
 		entries = entries[:i]
 	}
 	if len(entries) == 0 {
@@ -95,17 +99,18 @@ func blameRun(entries []entry) (Blame, bool) {
 	}
 
 	// Until a node has started, any of its errors may be what it is stuck on.
-	isUp := slices.ContainsFunc(entries, logs(running))
-	isStarting := !isUp && strings.Contains(entries[0].line, start)
+	isUp := slices.ContainsFunc(entries, lineContains(serverStarted))
+	isStarting := !isUp && strings.Contains(entries[0].line, processStarted)
 	if !isStarting {
 		entries = withoutSurvivedErrors(entries)
 	}
 
-	minWorth := oneRequest
+	// Once a node is serving clients, a single failed request says nothing about its health.
+	minRelevance := oneRequest
 	if isUp {
-		minWorth = unexplained
+		minRelevance = unexplained
 	}
-	if blame, ok := blameLatest(entries, failed, minWorth); ok {
+	if blame, ok := blameLatest(entries, levelError, minRelevance); ok {
 		return blame, true
 	}
 	if blame, ok := blameMissingLeader(entries); ok || isUp {
@@ -113,10 +118,10 @@ func blameRun(entries []entry) (Blame, bool) {
 	}
 
 	// Without an error, the warnings show what is wrong, or else what the node waits for.
-	if blame, ok := blameLatest(entries, warn, explained); ok {
+	if blame, ok := blameLatest(entries, levelWarn, explained); ok {
 		return blame, true
 	}
-	return blameLatest(entries, info, explained)
+	return blameLatest(entries, levelInfo, explained)
 }
 
 // blameMissingLeader returns a warning about the other voters if the node's last state has
@@ -124,10 +129,10 @@ func blameRun(entries []entry) (Blame, bool) {
 func blameMissingLeader(entries []entry) (Blame, bool) {
 	for _, e := range slices.Backward(entries) {
 		if leaderlessState().MatchString(e.line) {
-			ofQuorum := slices.DeleteFunc(slices.Clone(entries), func(e entry) bool {
-				return e.level != warn || !strings.Contains(e.line, "[RaftManager ")
+			quorumWarnings := sliceutil.Filter(entries, func(e entry) bool {
+				return e.level == levelWarn && strings.Contains(e.line, "[RaftManager ")
 			})
-			return blameLatest(ofQuorum, warn, explained)
+			return blameLatest(quorumWarnings, levelWarn, explained)
 		}
 		if strings.Contains(e.line, transition) {
 			break
@@ -136,27 +141,22 @@ func blameMissingLeader(entries []entry) (Blame, bool) {
 	return Blame{}, false
 }
 
-// logs returns a test for whether the first line of an entry contains a phrase.
-func logs(phrase string) func(entry) bool {
-	return func(e entry) bool { return strings.Contains(e.line, phrase) }
-}
-
 // findFatalEntry returns the index of the entry that began the node's exit, or -1. The
 // shutdown often fails too, so the last fatal entry can be a mere consequence.
 func findFatalEntry(entries []entry) int {
 	first := -1
 	later := entries[len(entries)-1]
-	limit := longestShutdown
+	limit := maxShutdownSeconds
 
 	for i, e := range slices.Backward(entries) {
 		// A log without INFO entries does not show restarts, except as a pause.
-		if strings.Contains(e.line, running) || e.secondsUntil(later) > limit {
+		if strings.Contains(e.line, serverStarted) || e.secondsUntil(later) > limit {
 			break
 		}
 		if e.isFatal {
 			first = i
 			later = e
-			limit = recent
+			limit = recentSeconds
 		}
 	}
 	return first
@@ -165,26 +165,28 @@ func findFatalEntry(entries []entry) int {
 // blameFatal returns the cause of a fatal entry. Most fatal entries contain their cause.
 // Only for the others does it search the earlier entries, which the node has survived.
 func blameFatal(fatal entry, earlier []entry) Blame {
-	own, ownWorth := fatal.blame()
+	own, ownRelevance := fatal.blame()
 
 	var suspects []entry
 	switch {
 	case dirFailureExit().MatchString(fatal.line):
-		suspects = slices.DeleteFunc(errorsBefore(fatal, earlier, recent), func(e entry) bool {
+		suspects = slices.DeleteFunc(errorsBefore(fatal, earlier, recentSeconds), func(e entry) bool {
 			return !e.matches(storageError())
 		})
 		if len(suspects) == 0 {
-			suspects = errorsBefore(fatal, earlier, immediate)
+			suspects = errorsBefore(fatal, earlier, immediateSeconds)
 		}
 	case strings.Contains(fatal.line, notRegistered), fatal.hidesCause():
-		suspects = errorsBefore(fatal, earlier, recent)
-	case ownWorth == wrapperOnly:
-		suspects = errorsBefore(fatal, earlier, immediate)
+		suspects = errorsBefore(fatal, earlier, recentSeconds)
+	case ownRelevance == wrapperOnly:
+		suspects = errorsBefore(fatal, earlier, immediateSeconds)
 	}
 
-	if cause, ok := blameLatest(suspects, failed, explained); ok {
+	if cause, ok := blameLatest(suspects, levelError, explained); ok {
 		return cause
 	}
+
+	// An entry that stopped the node is never harmless, even if it is unknown.
 	own.Harmless = false
 	return own
 }
@@ -192,18 +194,18 @@ func blameFatal(fatal entry, earlier []entry) Blame {
 // errorsBefore returns the errors that were logged at most some seconds before an entry,
 // except those that affected only one request.
 func errorsBefore(last entry, earlier []entry, seconds int) []entry {
-	var errors []entry
+	var found []entry
 	for _, e := range slices.Backward(earlier) {
 		if e.secondsUntil(last) > seconds {
 			break
 		}
 		affectsOneRequest := requestError().MatchString(e.line) || invalidRequest().MatchString(e.line)
-		if e.level == failed && (!affectsOneRequest || e.blocksElection()) {
-			errors = append(errors, e)
+		if e.level == levelError && (!affectsOneRequest || e.blocksElection()) {
+			found = append(found, e)
 		}
 	}
-	slices.Reverse(errors)
-	return errors
+	slices.Reverse(found)
+	return found
 }
 
 // blocksElection reports whether a controller rejected a vote because its authorizer was not
@@ -228,7 +230,7 @@ func withoutSurvivedErrors(entries []entry) []entry {
 	var current []entry
 	var isOld, hasControllerMovedOn bool
 	for _, e := range slices.Backward(entries) {
-		isOld = isOld || e.secondsUntil(last) > recent || strings.Contains(e.line, running)
+		isOld = isOld || e.secondsUntil(last) > recentSeconds || strings.Contains(e.line, serverStarted)
 		isObsolete := isOld || hasControllerMovedOn && strings.Contains(e.line, "[QuorumController ")
 		if !isObsolete || e.isLasting() {
 			current = append(current, e)
@@ -243,64 +245,65 @@ func withoutSurvivedErrors(entries []entry) []entry {
 
 // isLasting reports whether an entry is an error from which Kafka does not recover by itself.
 func (e entry) isLasting() bool {
-	return e.level == failed && (e.isFatal || e.matches(storageError()) || e.matches(lastingError()))
+	return e.level == levelError && (e.isFatal || e.matches(storageError()) || e.matches(lastingError()))
 }
 
 // blameLatest returns the most informative entry in the last series of entries with at
-// least the given level and worth. Of equal entries, the first is the cause of the others.
-func blameLatest(entries []entry, minLevel level, minWorth worth) (found Blame, ok bool) {
-	best := minWorth
+// least the given level and relevance. Of equal entries, the first is the cause of the others.
+func blameLatest(entries []entry, minLevel level, minRelevance relevance) (found Blame, ok bool) {
+	best := minRelevance
 	var next *entry
 
 	for i, e := range slices.Backward(entries) {
 		if e.level < minLevel {
 			continue
 		}
-		if next != nil && e.secondsUntil(*next) > recent {
+		if next != nil && e.secondsUntil(*next) > recentSeconds {
 			break
 		}
 		next = &entries[i]
 
-		if blame, worth := e.blame(); worth >= best {
+		blame, rank := e.blame()
+		if rank >= best {
 			found = blame
-			best = worth
+			best = rank
 			ok = true
 		}
 	}
 	return found, ok
 }
 
-// worth ranks how much an entry tells about the state of a node.
-type worth int
+// relevance ranks how much an entry tells about the state of a node.
+type relevance int
 
 const (
-	transient   worth = iota // healthy clusters log the message too
-	oneRequest               // an invalid request, or an unknown error that failed one request
-	wrapperOnly              // only reports that something failed
-	unexplained              // an unknown error without an exception, which may be harmless
-	explained                // a message that the catalogue explains, or an exception
-	lasting                  // an explained error from which Kafka does not recover
+	transient   relevance = iota // healthy clusters log the message too
+	oneRequest                   // an invalid request, or an unknown error that failed one request
+	wrapperOnly                  // only reports that something failed
+	unexplained                  // an unknown error without an exception, which may be harmless
+	explained                    // a message that the catalog explains, or an exception
+	lasting                      // an explained error from which Kafka does not recover
 )
 
-// blame returns the explanation of an entry and its worth.
-func (e entry) blame() (Blame, worth) {
-	blame, value := e.explain()
+// blame returns the explanation of an entry and its relevance.
+func (e entry) blame() (Blame, relevance) {
+	blame, rank := e.explain()
 	blame.entry = e
 
 	switch {
 	case blame.Known != nil && strings.HasPrefix(blame.Known.Fix, transientAdvice):
-		value = transient
-	case value == explained && !e.isFatal && (e.isLasting() || e.blocksElection()):
-		value = lasting
+		rank = transient
+	case rank == explained && !e.isFatal && (e.isLasting() || e.blocksElection()):
+		rank = lasting
 	case invalidRequest().MatchString(e.line), blame.Known == nil && requestError().MatchString(e.line):
-		value = oneRequest
+		rank = oneRequest
 	}
-	return blame, value
+	return blame, rank
 }
 
-// explain prefers the deepest exception that the catalogue has, then the logged line. It
+// explain prefers the deepest exception that the catalog has, then the logged line. It
 // always quotes the deepest exception.
-func (e entry) explain() (Blame, worth) {
+func (e entry) explain() (Blame, relevance) {
 	own := Explain(e.line)
 	isWrapper := len(own) > 0 && own[0].Wrapper
 
@@ -312,35 +315,35 @@ func (e entry) explain() (Blame, worth) {
 
 	// The text below an error of the JVM need not be an exception.
 	var deepest string
-	for _, below := range e.exceptions {
-		if exception().MatchString(below) || !e.isOutside {
-			deepest = below
+	for _, exception := range e.exceptions {
+		if exceptionLine().MatchString(exception) || !e.isExternal {
+			deepest = exception
 		}
 	}
 
-	for _, below := range slices.Backward(e.exceptions) {
-		if known := Explain(below); len(known) > 0 && !known[0].Wrapper {
-			return Blame{Said: quote(line, below, deepest), Known: known[0]}, explained
+	for _, exception := range slices.Backward(e.exceptions) {
+		if known := Explain(exception); len(known) > 0 && !known[0].Wrapper {
+			return Blame{Said: joinQuotes(line, exception, deepest), Known: known[0]}, explained
 		}
 	}
 
 	switch {
 	case len(own) > 0 && !isWrapper:
-		return Blame{Said: quote(line, deepest), Known: own[0]}, explained
+		return Blame{Said: joinQuotes(line, deepest), Known: own[0]}, explained
 	case len(e.exceptions) > 0:
-		return Blame{Said: quote(line, e.exceptions[len(e.exceptions)-1])}, explained
+		return Blame{Said: joinQuotes(line, e.exceptions[len(e.exceptions)-1])}, explained
 	case isWrapper:
-		return Blame{Said: quote(line), Known: own[0]}, wrapperOnly
+		return Blame{Said: joinQuotes(line), Known: own[0]}, wrapperOnly
 	default:
-		return Blame{Said: quote(line), Harmless: true}, unexplained
+		return Blame{Said: joinQuotes(line), Harmless: true}, unexplained
 	}
 }
 
-// quote joins a logged line and its causes, without empty and repeated parts.
-func quote(parts ...string) string {
+// joinQuotes joins a logged line and its causes, without empty and repeated parts.
+func joinQuotes(parts ...string) string {
 	var quoted string
 	for _, part := range parts {
-		part = shortened(part)
+		part = truncateLine(part)
 		switch {
 		case quoted == "":
 			quoted = part
@@ -351,5 +354,7 @@ func quote(parts ...string) string {
 	return quoted
 }
 
-// shortened returns as much of a line as is quoted.
-func shortened(line string) string { return text.Shortened(line, 400) }
+// maxQuoteLength is the maximum number of characters that are quoted from one line.
+const maxQuoteLength = 400
+
+func truncateLine(line string) string { return text.Shortened(line, maxQuoteLength) }

@@ -35,6 +35,7 @@ func checkBlame(t *testing.T, name, log, want string, wantFatal bool) {
 }
 
 func TestRecordedFatalErrors(t *testing.T) {
+	// Each row has the name of a recorded log, a part of the quoted entry, and a part of the cause.
 	tests := []struct{ name, quoted, cause string }{
 		{"full-disk-4.3.1", "No space left on device", "disk is full"},
 		{"heap-4.3.1", "Java heap space", "heap memory"},
@@ -54,7 +55,7 @@ func TestRecordedFatalErrors(t *testing.T) {
 		checkBlame(t, test.name, log, test.quoted, true)
 
 		if found := explain.Pasted(log); len(found) != 1 || !strings.Contains(found[0].Cause, test.cause) {
-			t.Errorf("%s: Pasted() = %q, want one message with the cause %q", test.name, texts(found), test.cause)
+			t.Errorf("%s: Pasted() = %q, want one message with the cause %q", test.name, templatesOf(found), test.cause)
 		}
 	}
 }
@@ -101,39 +102,72 @@ func TestBlameSelectsEntry(t *testing.T) {
 		isFatal         bool
 	}{
 		{
-			"full disk",
-			at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs), "No space left", true,
+			name:    "full disk",
+			log:     at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs),
+			want:    "No space left",
+			isFatal: true,
 		},
 		{
-			"unknown fatal error",
-			at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown), "Boom: y", true,
-		},
-		{"rejected registration", at("10:00:00", rejected) + at("10:00:20", gaveUp), "INCONSISTENT_CLUSTER_ID", true},
-		{"thread exits", at("10:00:00", outOfHeap) + at("10:00:01", threadExit), "Java heap space", true},
-		{"restart without INFO", at("09:00:00", noDirs) + at("10:00:00", unknown), "Boom: y", true},
-		{"error during shutdown", at("10:00:00", up) + at("10:00:01", sigterm) + at("10:00:02", unknown), "", false},
-		{"current error", at("10:00:00", up) + at("10:05:00", denied) + at("10:05:20", idle), "authorization", false},
-		{"old error", at("10:00:00", up) + at("10:01:00", denied) + at("10:05:00", idle), "", false},
-		{
-			"old failed disk",
-			at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle), "No space left", false,
+			name:    "unknown fatal error",
+			log:     at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown),
+			want:    "Boom: y",
+			isFatal: true,
 		},
 		{
-			"start script",
-			at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n",
-			"!1", true,
+			name:    "rejected registration",
+			log:     at("10:00:00", rejected) + at("10:00:20", gaveUp),
+			want:    "INCONSISTENT_CLUSTER_ID",
+			isFatal: true,
 		},
 		{
-			"Bitnami",
-			"kafka 05:36:36.38 ERROR ==> Kafka requires at least one process role to be set.\n" +
+			name:    "thread exits",
+			log:     at("10:00:00", outOfHeap) + at("10:00:01", threadExit),
+			want:    "Java heap space",
+			isFatal: true,
+		},
+		{
+			name:    "restart without INFO",
+			log:     at("09:00:00", noDirs) + at("10:00:00", unknown),
+			want:    "Boom: y",
+			isFatal: true,
+		},
+		{
+			name: "error during shutdown",
+			log:  at("10:00:00", up) + at("10:00:01", sigterm) + at("10:00:02", unknown),
+		},
+		{
+			name: "current error",
+			log:  at("10:00:00", up) + at("10:05:00", denied) + at("10:05:20", idle),
+			want: "authorization",
+		},
+		{
+			name: "old error",
+			log:  at("10:00:00", up) + at("10:01:00", denied) + at("10:05:00", idle),
+		},
+		{
+			name: "old failed disk",
+			log:  at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle),
+			want: "No space left",
+		},
+		{
+			name:    "start script",
+			log:     at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n",
+			want:    "!1",
+			isFatal: true,
+		},
+		{
+			name: "Bitnami",
+			log: "kafka 05:36:36.38 ERROR ==> Kafka requires at least one process role to be set.\n" +
 				"/opt/bitnami/scripts/libkafka.sh: line 357: KAFKA_CFG_PROCESS_ROLES: unbound variable\n",
-			"process role", true,
+			want:    "process role",
+			isFatal: true,
 		},
 		{
-			"nested causes in JSON",
-			`{"level":"ERROR","message":"Exiting Kafka due to fatal exception",` +
+			name: "nested causes in JSON",
+			log: `{"level":"ERROR","message":"Exiting Kafka due to fatal exception",` +
 				`"thrown":{"name":"a.OuterException","message":"x","cause":{"name":"a.Boom","message":"y"}}}`,
-			"a.Boom: y", true,
+			want:    "a.Boom: y",
+			isFatal: true,
 		},
 	}
 	for _, test := range tests {
@@ -143,6 +177,8 @@ func TestBlameSelectsEntry(t *testing.T) {
 
 func TestAdviceFitsTheDetails(t *testing.T) {
 	const heartbeat = "Broker 1 sent a heartbeat request but received error "
+
+	// Each row has a message, a phrase that its advice must contain, and one that it must not.
 	tests := []struct{ message, want, unwanted string }{
 		{heartbeat + "BROKER_ID_NOT_REGISTERED.", "no registration", "cannot reach"},
 		{heartbeat + "STALE_BROKER_EPOCH.", "same node.id", "cannot reach"},
