@@ -21,6 +21,7 @@ const (
 	// valuePattern matches what follows a key that is being set, unlike one in a sentence.
 	valuePattern = `(["'\\\]]*\s*([:=]|$)|["']\s*[,}]|\s+(["'${]|broker|controller|\d+@)|>(broker|controller))`
 
+	// formatPattern matches a command that formats the storage of a node.
 	formatPattern = `kafka-storage(\.sh|\.bat)?["',\s]+(format|\\$)`
 
 	// resourcePattern matches an operator's KRaft resource that is embedded in another language.
@@ -36,8 +37,8 @@ var (
 	codeSetsKey = text.LazyRegexp(`kafka_(cfg_)?` + keyPattern + `|` + formatPattern + `|` + resourcePattern +
 		`|process\.roles["']?\s*[,:=>]+\s*["']?(broker|controller)`)
 
-	startsTestcontainer = text.LazyRegexp(`kafka(container(cluster)?|builder)(\(|::new|\.new)|kafka\.run(container)?\(` +
-		`|kafka::default\(`)
+	startsTestcontainer = text.LazyRegexp(`kafka(container(cluster)?|builder)(\(|::new|\.new)|` +
+		`kafka\.run(container)?\(|kafka::default\(`)
 
 	installsChart = text.LazyRegexp(`\bchart["']?\s*[:=]\s*["']?(\S*/)?kafka["']?,?$` +
 		`|helm\s+(install|upgrade)\s.*/kafka(\s|$)`)
@@ -99,6 +100,7 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	return kind
 }
 
+// classifySource classifies program source code. lower is its content in lower case.
 func classifySource(lower []byte) *Kind {
 	setsKey := hasLine(lower, codeSetsKey())
 	switch {
@@ -110,8 +112,9 @@ func classifySource(lower []byte) *Kind {
 	return nil
 }
 
+// classifyYAML classifies a YAML file from its name and content, both in lower case.
 func classifyYAML(name string, lower []byte) *Kind {
-	// The schemas of operators describe the keys.
+	// A custom resource definition only describes the keys.
 	if contains(lower, "kind: customresourcedefinition") {
 		return nil
 	}
@@ -141,18 +144,20 @@ func classifyYAML(name string, lower []byte) *Kind {
 	return YAML
 }
 
-// setsKeyWords spare the regular expression for the many files of Kafka's clients. Every match
-// of setsKey contains one of them.
+// setsKeyWords are a quick filter that rejects the many files of Kafka clients. Every
+// match of setsKey contains one of them.
 var setsKeyWords = []string{
 	"roles", "quorum", "kraft", "kafka-storage", "kafka-server-start", "kafkanodepool", "apache-kafka",
 	"kafka_controller",
 }
 
+// setsNodeKey reports whether a line sets a key, or runs a command, that only a KRaft node has.
 func setsNodeKey(lower []byte) bool {
 	hasWord := slices.ContainsFunc(setsKeyWords, func(word string) bool { return contains(lower, word) })
 	return hasWord && hasLine(lower, setsKey())
 }
 
+// installsKafkaChart reports whether a line refers to a Helm chart named kafka.
 func installsKafkaChart(lower []byte) bool {
 	hasWord := contains(lower, "chart") || contains(lower, "helm")
 	return hasWord && hasLine(lower, installsChart())
@@ -173,6 +178,7 @@ func hasLine(lower []byte, pattern *regexp.Regexp) bool {
 	return false
 }
 
+// isComment reports whether a trimmed line is a comment in one of the supported languages.
 func isComment(line []byte) bool {
 	return slices.ContainsFunc([]string{"#", "//", "/*", "* ", ";", "rem ", "{#"}, func(start string) bool {
 		return bytes.HasPrefix(line, []byte(start))

@@ -5,48 +5,61 @@ import (
 	"testing"
 )
 
+// examples are files with their expected kind, which is nil if they configure no node.
 var examples = []struct {
 	name, content string
 	want          *Kind
 }{
-	{"start.sh", "bin/kafka-storage.sh format -t $ID -c $FILE", Script},
-	{"bin/entrypoint", "#!/bin/sh\necho process.roles=broker >> $FILE", Script},
-	{"run.ps1", "docker run -e KAFKA_PROCESS_ROLES=broker x", Windows},
-	{"Makefile", "up:\n\tdocker run -e KAFKA_CFG_PROCESS_ROLES=broker x", Makefile},
-	{"Dockerfile.dev", "ENV KAFKA_PROCESS_ROLES broker,controller", Dockerfile},
-	{"main.tf", `env = ["KAFKA_PROCESS_ROLES=broker"]`, Terraform},
-	{"chart.tf", "  chart = \"kafka\"\n", Terraform},
-	{"module.nix", `"process.roles" = [ "broker" ];`, Nix},
-	{"kafka.container", "Environment=KAFKA_PROCESS_ROLES=broker", Unit},
-	{"task.json", `{"name": "KAFKA_PROCESS_ROLES", "value": "broker"}`, JSON},
-	{"fly.toml", "[env]\r\nKAFKA_PROCESS_ROLES = 'broker'\r\n", TOML},
-	{".env.local", "KAFKA_PROCESS_ROLES=broker", Env},
-	{"kafka.conf", "controller.quorum.voters=1@a:9093", Config},
-	{"server.properties.j2", "process.roles={{ roles }}", Template},
-	{"group_vars/all.yml", "kafka_process_roles: [broker]", Ansible},
-	{"values.yaml", "kafka:\n  controller:\n    replicaCount: 3\n", HelmValues},
-	{"release.yaml", "apiVersion: x/v2\nspec:\n  chart:\n    spec:\n      chart: kafka\n", HelmValues},
-	{"cluster.yaml", "apiVersion: x/v1\nkind: KafkaCluster\n", Operator},
-	{"job.yaml", "env:\n  - name: KAFKA_PROCESS_ROLES\n", YAML},
-	{"src/test/It.java", "import org.testcontainers.X;\nvar k = new KafkaContainer(image);", Testcontainers},
-	{"infra/app.ts", `env: { KAFKA_PROCESS_ROLES: "broker" }`, Source},
-	{"nodes.pkl", `["KAFKA_PROCESS_ROLES"] = roles`, Template},
-	{"pom.xml", "<env><KAFKA_PROCESS_ROLES>broker</KAFKA_PROCESS_ROLES></env>", Build},
-	{"e2e/Pools.java", "var pool = \"\"\"\n  kind: KafkaNodePool\n\"\"\";", Source},
-	{"pool.tf", `manifest = { kind = "KafkaNodePool" }`, Terraform},
-	{"apply.sh", "kubectl apply -f - <<EOF\nkind: KRaftController\nEOF", Script},
+	{name: "start.sh", content: "bin/kafka-storage.sh format -t $ID -c $FILE", want: Script},
+	{name: "bin/entrypoint", content: "#!/bin/sh\necho process.roles=broker >> $FILE", want: Script},
+	{name: "run.ps1", content: "docker run -e KAFKA_PROCESS_ROLES=broker x", want: Windows},
+	{name: "Makefile", content: "up:\n\tdocker run -e KAFKA_CFG_PROCESS_ROLES=broker x", want: Makefile},
+	{name: "Dockerfile.dev", content: "ENV KAFKA_PROCESS_ROLES broker,controller", want: Dockerfile},
+	{name: "main.tf", content: `env = ["KAFKA_PROCESS_ROLES=broker"]`, want: Terraform},
+	{name: "chart.tf", content: "  chart = \"kafka\"\n", want: Terraform},
+	{name: "module.nix", content: `"process.roles" = [ "broker" ];`, want: Nix},
+	{name: "kafka.container", content: "Environment=KAFKA_PROCESS_ROLES=broker", want: Unit},
+	{name: "task.json", content: `{"name": "KAFKA_PROCESS_ROLES", "value": "broker"}`, want: JSON},
+	{name: "fly.toml", content: "[env]\r\nKAFKA_PROCESS_ROLES = 'broker'\r\n", want: TOML},
+	{name: ".env.local", content: "KAFKA_PROCESS_ROLES=broker", want: Env},
+	{name: "kafka.conf", content: "controller.quorum.voters=1@a:9093", want: Config},
+	{name: "server.properties.j2", content: "process.roles={{ roles }}", want: Template},
+	{name: "group_vars/all.yml", content: "kafka_process_roles: [broker]", want: Ansible},
+	{name: "values.yaml", content: "kafka:\n  controller:\n    replicaCount: 3\n", want: HelmValues},
+	{
+		name:    "release.yaml",
+		content: "apiVersion: x/v2\nspec:\n  chart:\n    spec:\n      chart: kafka\n",
+		want:    HelmValues,
+	},
+	{name: "cluster.yaml", content: "apiVersion: x/v1\nkind: KafkaCluster\n", want: Operator},
+	{name: "job.yaml", content: "env:\n  - name: KAFKA_PROCESS_ROLES\n", want: YAML},
+	{
+		name:    "src/test/It.java",
+		content: "import org.testcontainers.X;\nvar k = new KafkaContainer(image);",
+		want:    Testcontainers,
+	},
+	{name: "infra/app.ts", content: `env: { KAFKA_PROCESS_ROLES: "broker" }`, want: Source},
+	{name: "nodes.pkl", content: `["KAFKA_PROCESS_ROLES"] = roles`, want: Template},
+	{name: "pom.xml", content: "<env><KAFKA_PROCESS_ROLES>broker</KAFKA_PROCESS_ROLES></env>", want: Build},
+	{name: "e2e/Pools.java", content: "var pool = \"\"\"\n  kind: KafkaNodePool\n\"\"\";", want: Source},
+	{name: "pool.tf", content: `manifest = { kind = "KafkaNodePool" }`, want: Terraform},
+	{name: "apply.sh", content: "kubectl apply -f - <<EOF\nkind: KRaftController\nEOF", want: Script},
 
-	{"pom.xml", "<artifactId>kafka-clients</artifactId>", nil},
-	{"wait.sh", "kubectl get kafkanodepool", nil},
-	{"README.md", "process.roles=broker", nil},
-	{"README", "process.roles=broker", nil},
-	{"start.sh", "# process.roles=broker\nkafka-topics.sh --list", nil},
-	{"application.yml", "spring:\n  kafka:\n    bootstrap-servers: a:9092\n", nil},
-	{"values.yaml", "controller:\n  replicaCount: 2\n", nil},
-	{"crd.yaml", "kind: CustomResourceDefinition\nspec:\n  names:\n    kind: Kafka\n", nil},
-	{"help.json", `{"text": "Kafka needs process.roles, and a node ID"}`, nil},
-	{"workflow.yaml", "process_roles: [clerk]", nil},
-	{"kafka/config.go", `roles := props["process.roles"]`, nil},
+	{name: "pom.xml", content: "<artifactId>kafka-clients</artifactId>", want: nil},
+	{name: "wait.sh", content: "kubectl get kafkanodepool", want: nil},
+	{name: "README.md", content: "process.roles=broker", want: nil},
+	{name: "README", content: "process.roles=broker", want: nil},
+	{name: "start.sh", content: "# process.roles=broker\nkafka-topics.sh --list", want: nil},
+	{name: "application.yml", content: "spring:\n  kafka:\n    bootstrap-servers: a:9092\n", want: nil},
+	{name: "values.yaml", content: "controller:\n  replicaCount: 2\n", want: nil},
+	{
+		name:    "crd.yaml",
+		content: "kind: CustomResourceDefinition\nspec:\n  names:\n    kind: Kafka\n",
+		want:    nil,
+	},
+	{name: "help.json", content: `{"text": "Kafka needs process.roles, and a node ID"}`, want: nil},
+	{name: "workflow.yaml", content: "process_roles: [clerk]", want: nil},
+	{name: "kafka/config.go", content: `roles := props["process.roles"]`, want: nil},
 }
 
 func TestClassify(t *testing.T) {
@@ -58,7 +71,8 @@ func TestClassify(t *testing.T) {
 	}
 }
 
-// The result must not depend on what an earlier file left in the buffer.
+// FuzzClassify verifies that the result does not depend on what an earlier file left in
+// the buffer.
 func FuzzClassify(f *testing.F) {
 	for _, example := range examples {
 		f.Add(example.name, []byte(example.content))
@@ -66,7 +80,9 @@ func FuzzClassify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, name string, content []byte) {
 		var fresh, used Classifier
 		used.Classify("a.sh", []byte("export KAFKA_PROCESS_ROLES=broker"))
-		if got, want := used.Classify(name, content), fresh.Classify(name, content); got != want {
+
+		want := fresh.Classify(name, content)
+		if got := used.Classify(name, content); got != want {
 			t.Errorf("Classify(%q, %q) = %v with a used buffer, want %v", name, content, got, want)
 		}
 	})

@@ -2,7 +2,7 @@
 // linter cannot read, so that a report can name them instead of skipping them silently.
 //
 // Recognition has two steps. [ByName] selects the files that are worth opening, and
-// [Classify] searches their content for settings that only a Kafka node has. Neither step
+// [Classifier.Classify] searches their content for settings that only a Kafka node has. Neither step
 // parses a file, so malformed input needs no special treatment.
 package filekind
 
@@ -22,6 +22,7 @@ type Kind struct {
 	Fix    string // the next step, as a sentence; FILE stands for the path of the file
 }
 
+// Fixes and reasons that several kinds share.
 const (
 	passGenerated = "Pass the generated server.properties to 'kraftctl validate'."
 	passContainer = "Start the container and run 'docker inspect NAME | kraftctl validate -'."
@@ -31,22 +32,54 @@ const (
 
 // The kinds of files.
 var (
-	Properties = &Kind{"properties file", "the node settings are embedded in another configuration", passEither}
-	YAML       = &Kind{"YAML file", "no supported Compose service or Kubernetes workload uses the settings", passEither}
-	JSON       = &Kind{"JSON file", "kraftctl cannot read this deployment format", passEither}
-	TOML       = &Kind{"TOML file", notReadable, passEither}
-	Script     = &Kind{"shell script", "the configuration is known only when the script runs", passEither}
-	Windows    = &Kind{"Windows script", notReadable, passEither}
-	Makefile   = &Kind{"Makefile", notReadable, passEither}
-	Build      = &Kind{"build script", notReadable, passEither}
-	Dockerfile = &Kind{"Dockerfile", "the configuration is complete only in a container", passContainer}
-	Terraform  = &Kind{"Terraform or HCL file", notReadable, passEither}
-	Nix        = &Kind{"Nix file", notReadable, passGenerated}
-	Unit       = &Kind{"systemd or Quadlet unit", notReadable, passEither}
-	Ansible    = &Kind{"Ansible file", "the configuration is known only when the playbook runs", passGenerated}
-	Source     = &Kind{"source file", "the program configures the node at run time", passEither}
+	Properties = &Kind{
+		Noun:   "properties file",
+		Reason: "the node settings are embedded in another configuration",
+		Fix:    passEither,
+	}
+	YAML = &Kind{
+		Noun:   "YAML file",
+		Reason: "no supported Compose service or Kubernetes workload uses the settings",
+		Fix:    passEither,
+	}
+	JSON = &Kind{
+		Noun:   "JSON file",
+		Reason: "kraftctl cannot read this deployment format",
+		Fix:    passEither,
+	}
+	TOML   = &Kind{Noun: "TOML file", Reason: notReadable, Fix: passEither}
+	Script = &Kind{
+		Noun:   "shell script",
+		Reason: "the configuration is known only when the script runs",
+		Fix:    passEither,
+	}
+	Windows    = &Kind{Noun: "Windows script", Reason: notReadable, Fix: passEither}
+	Makefile   = &Kind{Noun: "Makefile", Reason: notReadable, Fix: passEither}
+	Build      = &Kind{Noun: "build script", Reason: notReadable, Fix: passEither}
+	Dockerfile = &Kind{
+		Noun:   "Dockerfile",
+		Reason: "the configuration is complete only in a container",
+		Fix:    passContainer,
+	}
+	Terraform = &Kind{Noun: "Terraform or HCL file", Reason: notReadable, Fix: passEither}
+	Nix       = &Kind{Noun: "Nix file", Reason: notReadable, Fix: passGenerated}
+	Unit      = &Kind{Noun: "systemd or Quadlet unit", Reason: notReadable, Fix: passEither}
+	Ansible   = &Kind{
+		Noun:   "Ansible file",
+		Reason: "the configuration is known only when the playbook runs",
+		Fix:    passGenerated,
+	}
+	Source = &Kind{
+		Noun:   "source file",
+		Reason: "the program configures the node at run time",
+		Fix:    passEither,
+	}
 
-	Testcontainers = &Kind{"Testcontainers source file", "the test configures the node at run time", passContainer}
+	Testcontainers = &Kind{
+		Noun:   "Testcontainers source file",
+		Reason: "the test configures the node at run time",
+		Fix:    passContainer,
+	}
 
 	Env = &Kind{
 		Noun:   "environment file",
@@ -66,7 +99,8 @@ var (
 	HelmValues = &Kind{
 		Noun:   "Helm values file",
 		Reason: "the chart generates the configuration",
-		Fix:    "For Bitnami's chart, run: helm template " + render.BitnamiChart + " --values FILE | kraftctl validate -",
+		Fix: "For Bitnami's chart, run: helm template " + render.BitnamiChart +
+			" --values FILE | kraftctl validate -",
 	}
 	Operator = &Kind{
 		Noun:   "operator manifest",
@@ -98,7 +132,8 @@ func ByName(name string) *Kind {
 	}
 
 	// Names such as Dockerfile.dev, .env.local and server.properties.prod have a free suffix.
-	switch stem, _, _ := strings.Cut(base, "."); {
+	stem, _, _ := strings.Cut(base, ".")
+	switch {
 	case stem == "dockerfile" || stem == "containerfile":
 		return Dockerfile
 	case stem == "makefile" || stem == "gnumakefile":
@@ -116,6 +151,7 @@ func ByName(name string) *Kind {
 	return nil
 }
 
+// byExtension returns the kind for a lower-case extension with its dot, or nil.
 func byExtension(extension string) *Kind {
 	switch extension {
 	case ".properties":
@@ -176,6 +212,7 @@ var deploymentWords = []string{
 	"infra", "stack", "pulumi", "cdk", "apphost", "recipes", "script",
 }
 
+// mayDeploy reports whether the path of a source file suggests that it starts Kafka.
 func mayDeploy(lowerPath string) bool {
 	return slices.ContainsFunc(deploymentWords, func(word string) bool { return strings.Contains(lowerPath, word) })
 }
