@@ -31,19 +31,20 @@ func (f *finder) lookupEnv(name string) (string, bool) {
 	return f.env(name)
 }
 
-// beside reads a file that a Compose file refers to.
-func (f *finder) beside(name string) ([]byte, error) {
-	if f.env == nil && !f.within(name) {
+// readReferenced reads a file that a Compose file refers to.
+func (f *finder) readReferenced(name string) ([]byte, error) {
+	if f.env == nil && !f.isWithinRoots(name) {
 		return nil, errors.New("the file is outside the given paths; pass --resolve to read it")
 	}
-	text, own, err := readFile(f.fsys, nil, name)
+
+	text, fileAuthority, err := readFile(f.fsys, nil, name)
 	if err != nil {
 		return nil, err
 	}
 
 	// Every user who could have written the reference must own the file or be able to read it.
 	for _, authority := range f.restrictions {
-		if authority == own && !own.Shared() {
+		if authority == fileAuthority && !fileAuthority.Shared() {
 			continue
 		}
 		permitted, err := authority.ReadFile(name)
@@ -54,29 +55,33 @@ func (f *finder) beside(name string) ([]byte, error) {
 			return nil, errors.New("the file changed while it was being read")
 		}
 	}
-	f.restrict(own)
+
+	f.restrict(fileAuthority)
 	f.cover(name)
 	return text, nil
 }
 
-// owner returns the owner of a directory that a Compose file mounts.
+// owner returns the owner of a directory that a Compose file mounts, or -1 if the
+// directory does not exist.
 func (f *finder) owner(dir string) (uid int, known bool) {
-	if !f.within(dir) {
+	if !f.isWithinRoots(dir) {
 		return 0, false
 	}
+
 	info, err := f.fsys.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return -1, true
 	}
-	if err != nil || info.Mode().Perm()&0o002 != 0 { // everybody may write there
+
+	if err != nil || info.Mode().Perm()&0o002 != 0 { // a world-writable directory suits any user
 		return 0, false
 	}
 	return fsx.OwnerOf(info)
 }
 
-// within reports whether a file is below one of the roots, links followed.
-func (f *finder) within(name string) bool {
-	real := func(p string) string {
+// isWithinRoots reports whether a file is below one of the roots, after resolving links.
+func (f *finder) isWithinRoots(name string) bool {
+	resolve := func(p string) string {
 		if links, ok := f.fsys.(interface{ EvalSymlinks(string) (string, error) }); ok {
 			if followed, err := links.EvalSymlinks(p); err == nil {
 				return followed
@@ -85,13 +90,13 @@ func (f *finder) within(name string) bool {
 		return p
 	}
 	return slices.ContainsFunc(f.roots, func(root string) bool {
-		relative, err := filepath.Rel(real(root), real(name))
+		relative, err := filepath.Rel(resolve(root), resolve(name))
 		return err == nil && filepath.IsLocal(relative)
 	})
 }
 
-// plain returns an error of the file system without the path, which the caller shows anyway.
-func plain(err error) error {
+// withoutPath removes the path from a file system error, because the caller shows the path.
+func withoutPath(err error) error {
 	var at *fs.PathError
 	switch {
 	case errors.As(err, &at) && errors.Is(err, fs.ErrNotExist):
@@ -106,7 +111,7 @@ func plain(err error) error {
 
 var errNotText = errors.New("not a text file")
 
-// readFile reads one configuration. Where there is no standard input, in is nil.
+// readFile reads a text file. If name is [Stdin] and in is not nil, it reads in instead.
 func readFile(fsys fsx.FS, in io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
 	disk, hasOwners := fsys.(configReader)
 	switch {
@@ -117,6 +122,7 @@ func readFile(fsys fsx.FS, in io.Reader, name string) (text []byte, authority fs
 	default:
 		text, err = fsys.ReadFile(name)
 	}
+
 	if err == nil && isBinary(text) {
 		return nil, authority, errNotText
 	}
@@ -128,8 +134,8 @@ type configReader interface {
 	ReadConfig(name string) ([]byte, fsx.Authority, error)
 }
 
-// isBinary reports whether a tenth of the bytes are control characters no text has. A few of them Kafka reads as part
-// of a value, and so do we.
+// isBinary reports whether more than a tenth of the bytes are control characters. A few
+// are tolerated, because Kafka reads them as part of a value.
 func isBinary(text []byte) bool {
 	control := 0
 	for _, b := range text {

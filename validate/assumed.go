@@ -33,6 +33,7 @@ func softenAssumed(f *finding.Finding, nodes []*node) {
 	if f.Severity != finding.Error {
 		return
 	}
+
 	for _, n := range nodes {
 		if assumption := n.assumptionBehind(f.Rule, f.Key); assumption != "" {
 			f.Severity = finding.Warning
@@ -57,13 +58,12 @@ func (f *draft) involvedNodes() []*node {
 // has neither an ID nor a quorum, or has no listeners, which start scripts often append.
 func assumeComplete(text []byte) []manifest.Assumption {
 	assumption := manifest.Assumption{Text: "the file is the complete configuration of a Kafka node"}
-	switch {
-	case !hasAnyKey(text, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey):
-	case !hasAnyKey(text, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey):
-	case !hasAnyKey(text, listenersKey, advertisedKey):
+	hasMode := hasAnyKey(text, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey)
+	if hasMode && hasAnyKey(text, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey) {
+		if hasAnyKey(text, listenersKey, advertisedKey) {
+			return nil
+		}
 		assumption.Only = []string{string(config.ControllerListenerMissing), string(config.InterBrokerListenerMissing)}
-	default:
-		return nil
 	}
 	return []manifest.Assumption{assumption}
 }
@@ -80,6 +80,7 @@ func (f *Found) AssumeZooKeeperVersion() {
 			count++
 		}
 	}
+
 	if count > 0 {
 		f.Notes = append(f.Notes, "assuming Kafka 3.9 for "+text.Count(count, "file")+" with zookeeper.connect, "+
 			"because Kafka 4 does not support ZooKeeper (pass --kafka-version to change it)")
@@ -94,6 +95,7 @@ func needsZooKeeper(text []byte) bool {
 	return hasAnyKey(text, zookeeperKey) && (isMigrating || !hasAnyKey(text, rolesKey, votersKey, bootstrapKey))
 }
 
+// hasAnyKey reports whether a properties file sets at least one of keys.
 func hasAnyKey(text []byte, keys ...string) bool {
 	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
 	return slices.ContainsFunc(keys, func(key string) bool {

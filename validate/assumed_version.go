@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -21,6 +22,7 @@ func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 	for _, c := range clusters {
 		softenInGroup(c.nodes, func(version release.Release) []*node { return c.recheck(version, opts) })
 	}
+
 	for _, n := range nodes {
 		if n.src.Container.Hopeless { // such a node is in no cluster
 			alone := []*node{n}
@@ -57,7 +59,7 @@ func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 func (c *cluster) recheck(version release.Release, opts Options) []*node {
 	alternative := &cluster{name: c.name, neighbours: c.neighbours, nodes: recheckNodes(c.nodes, version, opts)}
 	alternative.survey(opts)
-	alternative.check(false)
+	alternative.check(false) // the copies are discarded, so they need no cluster name
 	return alternative.nodes
 }
 
@@ -73,7 +75,7 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 	}
 
 	alternatives := readNodes(sources, opts)
-	each(len(alternatives), func(i int) { alternatives[i].check(opts.Profile) })
+	runParallel(len(alternatives), func(i int) { alternatives[i].check(opts.Profile) })
 	return alternatives
 }
 
@@ -86,8 +88,9 @@ func (n *node) hasAssumedVersion() bool {
 	return n.src.releaseAssumed || n.src.Release == nil && !isLatest
 }
 
+// errors returns the findings of the node that are errors.
 func (n *node) errors() []*draft {
-	return only(n.found, func(f *draft) bool { return f.Severity == finding.Error })
+	return sliceutil.Filter(n.found, func(f *draft) bool { return f.Severity == finding.Error })
 }
 
 // softenErrorsAbsentFrom softens the errors that the same node does not have in another version.
@@ -96,6 +99,7 @@ func (n *node) softenErrorsAbsentFrom(alternative *node, assumedErrors []*draft)
 	isAmong := func(f *draft, all []*draft) bool {
 		return slices.ContainsFunc(all, func(other *draft) bool { return other.Rule == f.Rule && other.Key == f.Key })
 	}
+
 	remaining := alternative.errors()
 	if slices.ContainsFunc(remaining, func(f *draft) bool { return !isAmong(f, assumedErrors) }) {
 		return
@@ -108,6 +112,7 @@ func (n *node) softenErrorsAbsentFrom(alternative *node, assumedErrors []*draft)
 				assumption, alternative.Release)
 		}
 	}
+
 	if len(alternative.verdict.Problems) == 0 {
 		n.versionAssumption = assumption
 	}

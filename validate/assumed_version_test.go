@@ -26,6 +26,7 @@ log.dirs=/var/lib/kafka
 		if name == "broken" {
 			text += "num.partitions=many\n"
 		}
+
 		path := fmt.Sprintf("%s/server.properties", name)
 		sources = append(sources, validate.Source{Path: path, Text: []byte(text)})
 		reads[path] = new(atomic.Int32)

@@ -2,44 +2,68 @@ package validate_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// fleet makes the configurations of a valid cluster of n nodes; every hundredth has a mistake that several rules look at.
-func fleet(n int) []validate.Source {
-	voters := "1@c1.example.net:9093,2@c2.example.net:9093,3@c3.example.net:9093"
+// Templates for the nodes of generateFleet.
+const (
+	fleetCommon = `node.id=%d
+controller.listener.names=CONTROLLER
+log.dirs=/var/lib/kafka
+ssl.keystore.location=/etc/kafka/keystore.p12
+ssl.keystore.password=secret
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:CN=kafka
+`
+	fleetController = `process.roles=controller
+listeners=CONTROLLER://c%d.example.net:9093
+listener.security.protocol.map=CONTROLLER:SSL
+`
+	fleetBroker = `process.roles=broker
+listeners=INTERNAL://:9092,EXTERNAL://:9094
+advertised.listeners=INTERNAL://b%[1]d.example.net:9092,EXTERNAL://b%[1]d.example.net:9094
+listener.security.protocol.map=CONTROLLER:SSL,INTERNAL:SSL,EXTERNAL:SSL
+inter.broker.listener.name=INTERNAL
+auto.create.topics.enable=false
+min.insync.replicas=2
+log.retention.hours=72
+num.network.threads=8
+num.io.threads=16
+broker.rack=r%[2]d
+`
+)
+
+// generateFleet returns a cluster of n nodes, of which the first 3 are controllers. Every
+// hundredth node has mistakes that several cluster rules detect.
+func generateFleet(n int) []validate.Source {
+	const voters = "1@c1.example.net:9093,2@c2.example.net:9093,3@c3.example.net:9093"
 	sources := make([]validate.Source, 0, n)
-	for i := 1; i <= n; i++ {
-		var b strings.Builder
-		host := fmt.Sprintf("b%d.example.net", i)
-		if i <= 3 {
-			host = fmt.Sprintf("c%d.example.net", i)
-			fmt.Fprintf(&b, "process.roles=controller\nlisteners=CONTROLLER://%s:9093\nlistener.security.protocol.map=CONTROLLER:SSL\n", host)
+	for id := 1; id <= n; id++ {
+		var text []byte
+		if id <= 3 {
+			text = fmt.Appendf(text, fleetController, id)
 		} else {
-			fmt.Fprintf(&b, "process.roles=broker\nlisteners=INTERNAL://:9092,EXTERNAL://:9094\nadvertised.listeners=INTERNAL://%s:9092,EXTERNAL://%s:9094\n"+
-				"listener.security.protocol.map=CONTROLLER:SSL,INTERNAL:SSL,EXTERNAL:SSL\ninter.broker.listener.name=INTERNAL\nauto.create.topics.enable=false\n"+
-				"min.insync.replicas=2\nlog.retention.hours=72\nnum.network.threads=8\nnum.io.threads=16\nbroker.rack=r%d\n", host, host, i%3)
+			text = fmt.Appendf(text, fleetBroker, id, id%3)
 		}
-		fmt.Fprintf(&b, "node.id=%d\ncontroller.listener.names=CONTROLLER\nlog.dirs=/var/lib/kafka\nssl.keystore.location=/etc/kafka/keystore.p12\n"+
-			"ssl.keystore.password=secret\nauthorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:CN=kafka\n", i)
-		if i%100 == 0 {
-			fmt.Fprintf(&b, "controller.quorum.voters=1@old%d:9093\nmessage.max.bytes=%d\n", i, i)
+		text = fmt.Appendf(text, fleetCommon, id)
+
+		if id%100 == 0 {
+			text = fmt.Appendf(text, "controller.quorum.voters=1@old%d:9093\nmessage.max.bytes=%d\n", id, id)
 		} else {
-			fmt.Fprintf(&b, "controller.quorum.voters=%s\n", voters)
+			text = fmt.Appendf(text, "controller.quorum.voters=%s\n", voters)
 		}
-		sources = append(sources, validate.Source{Path: fmt.Sprintf("fleet/%06d.properties", i), Text: []byte(b.String())})
+		sources = append(sources, validate.Source{Path: fmt.Sprintf("fleet/%06d.properties", id), Text: text})
 	}
 	return sources
 }
 
-// The time per node stays the same however many there are.
+// BenchmarkCheck reports the time per node, which should not depend on the size of the cluster.
 func BenchmarkCheck(b *testing.B) {
 	for _, n := range []int{100, 1000, 10000} {
-		sources := fleet(n)
+		sources := generateFleet(n)
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
@@ -50,13 +74,15 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// Ten times the nodes take about ten times as long: a rule that compares each node with each would take a hundred times.
+// TestClusterRulesAreLinear detects rules that compare every pair of nodes. With 20 times
+// as many nodes, such a rule would take 20 times as long per node.
 func TestClusterRulesAreLinear(t *testing.T) {
 	if testing.Short() {
-		t.Skip("measures")
+		t.Skip("skipping a timing test in short mode")
 	}
+
 	measure := func(n int) float64 {
-		sources := fleet(n)
+		sources := generateFleet(n)
 		result := testing.Benchmark(func(b *testing.B) {
 			for b.Loop() {
 				validate.Check(sources, validate.Options{Release: release.Newest(), Profile: validate.Production})
@@ -64,8 +90,10 @@ func TestClusterRulesAreLinear(t *testing.T) {
 		})
 		return float64(result.NsPerOp()) / float64(n)
 	}
-	small, large := measure(300), measure(6000)
+
+	small := measure(300)
+	large := measure(6000)
 	if large > 5*small {
-		t.Errorf("a node takes %.0f ns among 300 and %.0f ns among 6000", small, large)
+		t.Errorf("a node takes %.0f ns among 300 and %.0f ns among 6000, want at most 5 times as long", small, large)
 	}
 }

@@ -5,44 +5,52 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// catalogue are all rules. Those without a function are found by Kafka, whose refusals name them (see config.Code), or by the reader of manifests.
+// catalogue lists all rules. Those without a check function are reported by package
+// config, whose error codes are slugs, or by package manifest.
 var catalogue = []*Rule{
-	// how a file is written
-	{Rule: warning("duplicate-key"), Textual: true, file: duplicateKey},
+	// Syntax of properties files
+	{Rule: warning("duplicate-key"), Textual: true, file: checkDuplicateKey},
 	trailingBackslashRule,
-	{Rule: warning("byte-order-mark"), Textual: true, file: byteOrderMark},
-	{Rule: warning("non-ascii"), Textual: true, file: nonASCII},
-	{Rule: warning("windows-path"), Textual: true, file: windowsPath},
+	{Rule: warning("byte-order-mark"), Textual: true, file: checkByteOrderMark},
+	{Rule: warning("non-ascii"), Textual: true, file: checkNonASCII},
+	{Rule: warning("windows-path"), Textual: true, file: checkWindowsPath},
 	{Rule: failure("bad-unicode-escape"), Textual: true},
-	// values that are not what their author meant
+
+	// Values that Kafka does not read as intended
 	inlineCommentRule,
 	quotedValueRule,
-	{Rule: warning("unresolved-placeholder"), file: unresolvedPlaceholder},
-	{Rule: warning("null-value"), file: nullValue},
-	{Rule: failure("host-check-unknown"), file: hostCheckUnknown},
-	{Rule: failure("login-unreadable"), file: loginUnreadable},
+	{Rule: warning("unresolved-placeholder"), file: checkUnresolvedPlaceholder},
+	{Rule: warning("null-value"), file: checkNullValue},
+	{Rule: failure("host-check-unknown"), file: checkHostCheckUnknown},
+	{Rule: failure("login-unreadable"), file: checkLoginUnreadable},
 	RefusedAtStart,
-	{Rule: warning("listener-prefix-case"), file: listenerPrefixCase},
-	{Rule: warning("listener-prefix-unknown"), file: listenerPrefixUnknown},
-	// keys the release does not read
-	{Rule: warning("unknown-key"), file: unknownKey},
-	{Rule: advice("foreign-key"), file: foreignKey},
-	{Rule: warning("key-not-yet-supported"), file: keyNotYetSupported, Range: release.Until(release.Newest() - 1)},
-	{Rule: advice("removed-key"), Range: release.Since(release.V4_0), file: removedKey},
-	{Rule: advice("deprecated-key"), file: deprecatedKey},
+	{Rule: warning("listener-prefix-case"), file: checkListenerPrefixCase},
+	{Rule: warning("listener-prefix-unknown"), file: checkListenerPrefixUnknown},
+
+	// Keys that Kafka ignores
+	{Rule: warning("unknown-key"), file: checkUnknownKey},
+	{Rule: advice("foreign-key"), file: checkForeignKey},
+	{
+		Rule:  warning("key-not-yet-supported"),
+		file:  checkKeyNotYetSupported,
+		Range: release.Until(release.Newest() - 1),
+	},
+	{Rule: advice("removed-key"), Range: release.Since(release.V4_0), file: checkRemovedKey},
+	{Rule: advice("deprecated-key"), file: checkDeprecatedKey},
 	ZooKeeperLeftover,
-	// what Kafka refuses, and what else keeps a node from starting
+
+	// Errors that prevent a node from starting
 	KafkaRejects,
 	{Rule: failure("broker-id-mismatch")},
 	ZooKeeperAuthorizer,
 	{Rule: failure("migration-ibp-too-low"), Range: release.Migrating},
-	{Rule: failure("migration-unsupported"), Range: release.Since(release.V4_0), file: migrationUnsupported},
+	{Rule: failure("migration-unsupported"), Range: release.Since(release.V4_0), file: checkMigrationUnsupported},
 	{Rule: failure("quorum-not-configured")},
 	{Rule: failure("broker-in-voters")},
 	{Rule: failure("controller-not-a-voter")},
-	{Rule: failure("duplicate-voter-id"), file: duplicateVoterID},
-	{Rule: failure("duplicate-voter-endpoint"), file: duplicateVoterEndpoint},
-	{Rule: failure("voter-unroutable"), file: voterUnroutable},
+	{Rule: failure("duplicate-voter-id"), file: checkDuplicateVoterID},
+	{Rule: failure("duplicate-voter-endpoint"), file: checkDuplicateVoterEndpoint},
+	{Rule: failure("voter-unroutable"), file: checkVoterUnroutable},
 	{Rule: failure("controller-exposes-client-listener")},
 	{Rule: failure("broker-exposes-controller-listener")},
 	{Rule: failure("controller-listener-names-missing")},
@@ -51,82 +59,109 @@ var catalogue = []*Rule{
 	ListenerUnmapped,
 	{Rule: failure("inter-broker-listener-missing")},
 	{Rule: failure("sasl-mechanism-not-enabled")},
-	// addresses
+
+	// Addresses and log directories
 	AdvertisedUnroutable,
-	{Rule: failure("port-out-of-range"), file: portOutOfRange},
+	{Rule: failure("port-out-of-range"), file: checkPortOutOfRange},
 	ipv6UnbracketedRule,
-	{Rule: advice("several-controller-listeners"), file: severalControllerListeners},
-	{Rule: failure("ssl-keystore-missing"), file: sslKeystoreMissing},
-	{Rule: warning("jbod-unsupported"), Range: release.Until(release.V3_6), file: jbodUnsupported},
+	{Rule: advice("several-controller-listeners"), file: checkSeveralControllerListeners},
+	{Rule: failure("ssl-keystore-missing"), file: checkSSLKeystoreMissing},
+	{Rule: warning("jbod-unsupported"), Range: release.Until(release.V3_6), file: checkJBODUnsupported},
 	LogDirOverlap,
 	LogDirInTmp,
-	{Rule: warning("log-dir-relative"), file: logDirRelative},
-	// good practice
-	{Rule: warning("super-users-separator"), file: superUsersSeparator},
-	{Rule: warning("authorizer-on-plaintext"), file: authorizerOnPlaintext},
-	{Rule: warning("min-isr-exceeds-replication"), file: minISRExceedsReplication},
-	{Rule: advice("min-isr-no-spare"), file: minISRNoSpare},
-	// practices of production
-	{Rule: warning("combined-in-production"), Profile: Production, file: combinedInProduction},
-	{Rule: warning("controller-listener-plaintext"), Profile: Production, file: controllerListenerPlaintext},
-	{Rule: warning("voters-by-ip"), Profile: Production, file: votersByIP},
+	{Rule: warning("log-dir-relative"), file: checkLogDirRelative},
+
+	// General best practices
+	{Rule: warning("super-users-separator"), file: checkSuperUsersSeparator},
+	{Rule: warning("authorizer-on-plaintext"), file: checkAuthorizerOnPlaintext},
+	{Rule: warning("min-isr-exceeds-replication"), file: checkMinISRExceedsReplication},
+	{Rule: advice("min-isr-no-spare"), file: checkMinISRNoSpare},
+
+	// Production best practices
+	{Rule: warning("combined-in-production"), Profile: Production, file: checkCombinedInProduction},
+	{
+		Rule:    warning("controller-listener-plaintext"),
+		Profile: Production,
+		file:    checkControllerListenerPlaintext,
+	},
+	{Rule: warning("voters-by-ip"), Profile: Production, file: checkVotersByIP},
 	MetadataDirShared,
-	{Rule: warning("broker-listener-plaintext"), Profile: Production, file: brokerListenerPlaintext},
-	{Rule: advice("sasl-without-tls"), Profile: Production, file: saslWithoutTLS},
-	{Rule: warning("allow-everyone"), Profile: Production, file: allowEveryone},
-	{Rule: warning("unclean-leader-election"), Profile: Production, file: uncleanLeaderElection},
-	{Rule: advice("auto-create-topics"), Profile: Production, file: autoCreateTopics},
-	{Rule: advice("authorizer-missing"), Profile: Production, file: authorizerMissing},
-	// the quorum
+	{Rule: warning("broker-listener-plaintext"), Profile: Production, file: checkBrokerListenerPlaintext},
+	{Rule: advice("sasl-without-tls"), Profile: Production, file: checkSASLWithoutTLS},
+	{Rule: warning("allow-everyone"), Profile: Production, file: checkAllowEveryone},
+	{Rule: warning("unclean-leader-election"), Profile: Production, file: checkUncleanLeaderElection},
+	{Rule: advice("auto-create-topics"), Profile: Production, file: checkAutoCreateTopics},
+	{Rule: advice("authorizer-missing"), Profile: Production, file: checkAuthorizerMissing},
+
+	// The controller quorum
 	EvenQuorum,
-	{Rule: warning("single-controller"), Profile: Production, cluster: singleController},
+	{Rule: warning("single-controller"), Profile: Production, cluster: checkSingleController},
 	QuorumTooLarge,
-	{Rule: warning("controllers-on-one-host"), cluster: controllersOnOneHost},
-	{Rule: failure("voters-differ"), cluster: votersDiffer},
-	{Rule: warning("mixed-quorum-config"), Range: release.Since(release.V3_9), cluster: mixedQuorumConfig},
-	{Rule: failure("voter-endpoint-mismatch"), cluster: voterEndpointMismatch},
-	{Rule: failure("voter-not-a-controller"), cluster: voterNotAController},
-	{Rule: failure("process-roles-missing"), cluster: processRolesMissing},
+	{Rule: warning("controllers-on-one-host"), cluster: checkControllersOnOneHost},
+	{Rule: failure("voters-differ"), cluster: checkVotersDiffer},
+	{Rule: warning("mixed-quorum-config"), Range: release.Since(release.V3_9), cluster: checkMixedQuorumConfig},
+	{Rule: failure("voter-endpoint-mismatch"), cluster: checkVoterEndpointMismatch},
+	{Rule: failure("voter-not-a-controller"), cluster: checkVoterNotAController},
+	{Rule: failure("process-roles-missing"), cluster: checkProcessRolesMissing},
 	ControllerListenerNameDiffers,
-	{Rule: failure("bootstrap-endpoint-mismatch"), Range: release.Since(release.V3_9), cluster: bootstrapEndpointMismatch},
-	{Rule: advice("bootstrap-servers-differ"), Range: release.Since(release.V3_9), cluster: bootstrapServersDiffer},
-	// protocols and mechanisms that have to agree
-	{Rule: failure("security-protocol-differs"), cluster: securityProtocolDiffers},
-	{Rule: failure("sasl-mechanism-differs"), cluster: saslMechanismDiffers},
+	{
+		Rule:    failure("bootstrap-endpoint-mismatch"),
+		Range:   release.Since(release.V3_9),
+		cluster: checkBootstrapEndpointMismatch,
+	},
+	{
+		Rule:    advice("bootstrap-servers-differ"),
+		Range:   release.Since(release.V3_9),
+		cluster: checkBootstrapServersDiffer,
+	},
+
+	// Security protocols and SASL mechanisms
+	{Rule: failure("security-protocol-differs"), cluster: checkSecurityProtocolDiffers},
+	{Rule: failure("sasl-mechanism-differs"), cluster: checkSASLMechanismDiffers},
 	SCRAMBetweenControllers,
-	// node and cluster IDs
+
+	// Node and cluster IDs
 	DuplicateNodeID,
 	ClusterIDDiffers,
 	MetaNodeIDDiffers,
 	DirectoryIDDuplicate,
-	// what brokers advertise, and what two processes on one machine cannot share
+
+	// Advertised addresses, and conflicts between nodes on one machine
 	AdvertisedCollision,
 	AdvertisedLocalhost,
 	AdvertisedMissing,
-	{Rule: failure("inter-broker-listener-differs"), cluster: interBrokerListenerDiffers},
+	{Rule: failure("inter-broker-listener-differs"), cluster: checkInterBrokerListenerDiffers},
 	PortConflict,
-	{Rule: failure("data-dir-shared"), cluster: dataDirShared},
-	// replication factors against the brokers and racks there are
-	{Rule: warning("replication-factor-exceeds-brokers"), cluster: replicationFactorExceedsBrokers},
-	{Rule: failure("consumer-groups-cannot-work"), cluster: consumerGroupsCannotWork},
-	{Rule: advice("default-replication-one"), Profile: Production, cluster: defaultReplicationOne},
-	{Rule: warning("topic-defaults-differ"), cluster: topicDefaultsDiffer},
-	{Rule: advice("min-isr-from-controller"), Range: release.Since(release.V4_1), cluster: minISRFromController},
-	{Rule: warning("rack-partial"), cluster: rackPartial},
+	{Rule: failure("data-dir-shared"), cluster: checkDataDirShared},
+
+	// Replication factors and racks
+	{Rule: warning("replication-factor-exceeds-brokers"), cluster: checkReplicationFactorExceedsBrokers},
+	{Rule: failure("consumer-groups-cannot-work"), cluster: checkConsumerGroupsCannotWork},
+	{Rule: advice("default-replication-one"), Profile: Production, cluster: checkDefaultReplicationOne},
+	{Rule: warning("topic-defaults-differ"), cluster: checkTopicDefaultsDiffer},
+	{Rule: advice("min-isr-from-controller"), Range: release.Since(release.V4_1), cluster: checkMinISRFromController},
+	{Rule: warning("rack-partial"), cluster: checkRackPartial},
 	RackUnbalanced,
-	// settings that have to be the same
-	{Rule: warning("broker-defaults-differ"), cluster: brokerDefaultsDiffer},
-	{Rule: failure("authorizer-differs"), cluster: authorizerDiffers},
-	{Rule: warning("super-users-differ"), cluster: superUsersDiffer},
-	{Rule: warning("delegation-secret-differs"), cluster: delegationSecretDiffers},
-	{Rule: warning("session-timeout-too-short"), cluster: sessionTimeoutTooShort},
-	{Rule: warning("quorum-timeouts-differ"), cluster: quorumTimeoutsDiffer},
-	// a migration from ZooKeeper
-	{Rule: failure("migration-inconsistent"), Range: release.Migrating, cluster: migrationInconsistent},
-	{Rule: failure("migration-zookeeper-differs"), Range: release.Migrating, cluster: migrationZookeeperDiffers},
+
+	// Settings that must agree between nodes
+	{Rule: warning("broker-defaults-differ"), cluster: checkBrokerDefaultsDiffer},
+	{Rule: failure("authorizer-differs"), cluster: checkAuthorizerDiffers},
+	{Rule: warning("super-users-differ"), cluster: checkSuperUsersDiffer},
+	{Rule: warning("delegation-secret-differs"), cluster: checkDelegationSecretDiffers},
+	{Rule: warning("session-timeout-too-short"), cluster: checkSessionTimeoutTooShort},
+	{Rule: warning("quorum-timeouts-differ"), cluster: checkQuorumTimeoutsDiffer},
+
+	// Migration from ZooKeeper
+	{Rule: failure("migration-inconsistent"), Range: release.Migrating, cluster: checkMigrationInconsistent},
+	{Rule: failure("migration-zookeeper-differs"), Range: release.Migrating, cluster: checkMigrationZookeeperDiffers},
 	{Rule: failure("migration-incomplete-settings"), Range: release.Migrating},
-	{Rule: advice("migration-bridge"), Range: release.Range{Since: release.V3_4, Until: release.V3_8}, cluster: migrationBridge},
-	// containers and their files: the reader of manifests finds these
+	{
+		Rule:    advice("migration-bridge"),
+		Range:   release.Range{Since: release.V3_4, Until: release.V3_8},
+		cluster: checkMigrationBridge,
+	},
+
+	// Containers
 	{Rule: failure(manifest.ContainerExits)},
 	{Rule: failure(manifest.ClusterIDRefused)},
 	{Rule: warning(manifest.ClusterIDEmpty)},
@@ -136,17 +171,19 @@ var catalogue = []*Rule{
 	{Rule: warning(manifest.ImageGone)},
 	{Rule: warning(manifest.HeapTooLarge)},
 	{Rule: failure(manifest.YAMLKeyRepeated)},
-	{Rule: warning("clients-sent-to-localhost"), file: clientsSentToLocalhost},
-	{Rule: warning("advertised-port-not-published"), file: advertisedPortNotPublished},
+	{Rule: warning("clients-sent-to-localhost"), file: checkClientsSentToLocalhost},
+	{Rule: warning("advertised-port-not-published"), file: checkAdvertisedPortNotPublished},
 	{Rule: warning(manifest.HealthCheckFails)},
-	{Rule: failure("listener-unreachable"), file: listenerUnreachable},
-	{Rule: failure("internal-topic-segment-too-small"), file: internalTopicSegmentTooSmall},
+	{Rule: failure("listener-unreachable"), file: checkListenerUnreachable},
+	{Rule: failure("internal-topic-segment-too-small"), file: checkInternalTopicSegmentTooSmall},
+
 	// Kubernetes
-	{Rule: failure("pods-never-ready"), cluster: podsNeverReady},
-	{Rule: failure(voterUnreachableSlug), cluster: voterUnreachable},
+	{Rule: failure("pods-never-ready"), cluster: checkPodsNeverReady},
+	{Rule: failure(voterUnreachableSlug), cluster: checkVoterUnreachable},
 	DataInPod,
-	{Rule: warning("disk-root-as-log-dir"), file: diskRootAsLogDir},
-	{Rule: warning("retention-exceeds-disk"), file: retentionExceedsDisk},
+	{Rule: warning("disk-root-as-log-dir"), file: checkDiskRootAsLogDir},
+	{Rule: warning("retention-exceeds-disk"), file: checkRetentionExceedsDisk},
+
 	// Strimzi
 	{Rule: warning(manifest.StrimziNoController)},
 	{Rule: failure(manifest.StrimziMetadataVersion)},

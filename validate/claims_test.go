@@ -55,6 +55,7 @@ func TestClaims(t *testing.T) {
 		const mounts = ", volumeMounts: [{name: data, mountPath: /var/lib/kafka}]"
 		return edit{"initContainers: []", "initContainers: [{" + fields + mounts + "}]"}
 	}
+
 	var (
 		atParent     = edit{"mountPath: /var/lib/kafka/data}", "mountPath: /var/lib/kafka}"}
 		withSubPath  = edit{"/data}", "/data, subPath: data}"}
@@ -71,43 +72,64 @@ func TestClaims(t *testing.T) {
 		rootBusybox  = initContainer("image: busybox, securityContext: {runAsUser: 0}")
 		format       = initContainer("image: 'apache/kafka:4.1.0', command: [kafka-storage.sh, format]")
 	)
-	const hidden, owner, root = " data-not-on-volume", " bind-mount-owner", " disk-root-as-log-dir"
+	const (
+		hidden = " data-not-on-volume"
+		owner  = " bind-mount-owner"
+		root   = " disk-root-as-log-dir"
+	)
 
 	tests := []struct {
 		name  string
 		edits []edit
 		want  string
 	}{
-		{"no problem", []edit{onDisk}, ""},
+		{name: "no problem", edits: []edit{onDisk}, want: ""},
 
-		{"hidden claim", []edit{atParent}, "warning" + hidden},
-		{"hidden claim in Confluent's image", []edit{atParent, confluent}, "warning" + hidden},
-		{"hidden claim with a subPath", []edit{withSubPath, {"/data, subPath", ", subPath"}}, "warning" + hidden},
-		{"hidden claim that ensure formats", []edit{atParent, ensure}, "warning" + hidden},
-		{"claim hidden only from kafka-storage", []edit{withSubPath, format}, "warning" + hidden},
-		{"ensure has no VOLUME", []edit{withSubPath, ensure}, ""},
-		{"unknown image may have no VOLUME", []edit{atParent, unknownImage}, ""},
-		{"log directory next to the VOLUME", []edit{atParent, {"data/logs", "logs"}}, ""},
+		{name: "hidden claim", edits: []edit{atParent}, want: "warning" + hidden},
+		{name: "hidden claim in Confluent's image", edits: []edit{atParent, confluent}, want: "warning" + hidden},
+		{
+			name:  "hidden claim with a subPath",
+			edits: []edit{withSubPath, {"/data, subPath", ", subPath"}},
+			want:  "warning" + hidden,
+		},
+		{name: "hidden claim that ensure formats", edits: []edit{atParent, ensure}, want: "warning" + hidden},
+		{
+			name:  "claim hidden only from kafka-storage",
+			edits: []edit{withSubPath, format},
+			want:  "warning" + hidden,
+		},
+		{name: "ensure has no VOLUME", edits: []edit{withSubPath, ensure}, want: ""},
+		{name: "unknown image may have no VOLUME", edits: []edit{atParent, unknownImage}, want: ""},
+		{name: "log directory next to the VOLUME", edits: []edit{atParent, {"data/logs", "logs"}}, want: ""},
 
-		{"no fsGroup", []edit{noFSGroup}, "warning" + owner},
-		{"no fsGroup with a subPath", []edit{noFSGroup, withSubPath}, "warning" + owner},
-		{"no fsGroup in an unknown image", []edit{noFSGroup, unknownImage}, "warning" + owner},
-		{"no fsGroup on a disk", []edit{noFSGroup, onDisk}, "error" + owner},
-		{"no fsGroup and no user on a disk", []edit{noFSGroup, onDisk, noUser}, "warning" + owner},
-		{"no fsGroup on local-path", []edit{noFSGroup, onLocalPath}, "info" + owner},
-		{"no fsGroup as root", []edit{noFSGroup, {"runAsUser: 1000", "runAsUser: 0"}}, ""},
-		{"ensure cannot chown", []edit{noFSGroup, noUser, ensure}, "warning" + owner},
-		{"init container inherits the user", []edit{noFSGroup, busybox}, "warning" + owner},
-		{"init container is root by default", []edit{noFSGroup, noUser, busybox}, ""},
-		{"init container is root", []edit{noFSGroup, rootBusybox}, ""},
+		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning" + owner},
+		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning" + owner},
+		{name: "no fsGroup in an unknown image", edits: []edit{noFSGroup, unknownImage}, want: "warning" + owner},
+		{name: "no fsGroup on a disk", edits: []edit{noFSGroup, onDisk}, want: "error" + owner},
+		{
+			name:  "no fsGroup and no user on a disk",
+			edits: []edit{noFSGroup, onDisk, noUser},
+			want:  "warning" + owner,
+		},
+		{name: "no fsGroup on local-path", edits: []edit{noFSGroup, onLocalPath}, want: "info" + owner},
+		{name: "no fsGroup as root", edits: []edit{noFSGroup, {"runAsUser: 1000", "runAsUser: 0"}}, want: ""},
+		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensure}, want: "warning" + owner},
+		{name: "init container inherits the user", edits: []edit{noFSGroup, busybox}, want: "warning" + owner},
+		{name: "init container is root by default", edits: []edit{noFSGroup, noUser, busybox}, want: ""},
+		{name: "init container is root", edits: []edit{noFSGroup, rootBusybox}, want: ""},
 
-		{"volume root", []edit{atRoot}, "warning" + root},
-		{"root of a disk", []edit{atRoot, onDisk, ensure}, "error" + root},
-		{"root of a disk that a program may clean", []edit{atRoot, onDisk, rootBusybox}, "warning" + root},
-		{"root of an XFS disk", []edit{atRoot, onDisk, onXFS}, "info" + root},
-		{"root of a local-path volume", []edit{atRoot, onLocalPath}, "info" + root},
-		{"root of a subPath", []edit{atRoot, onDisk, withSubPath}, ""},
+		{name: "volume root", edits: []edit{atRoot}, want: "warning" + root},
+		{name: "root of a disk", edits: []edit{atRoot, onDisk, ensure}, want: "error" + root},
+		{
+			name:  "root of a disk that a program may clean",
+			edits: []edit{atRoot, onDisk, rootBusybox},
+			want:  "warning" + root,
+		},
+		{name: "root of an XFS disk", edits: []edit{atRoot, onDisk, onXFS}, want: "info" + root},
+		{name: "root of a local-path volume", edits: []edit{atRoot, onLocalPath}, want: "info" + root},
+		{name: "root of a subPath", edits: []edit{atRoot, onDisk, withSubPath}, want: ""},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			text := podWithClaim

@@ -8,8 +8,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// pointAt narrows the place of a finding from a comma-separated value to the last entry that matches.
-// The place is unchanged if no entry matches, for example because the value comes from a reference.
+// pointAt narrows the place of a finding from a comma-separated value to the last entry
+// that matches. The place is unchanged if no entry matches, for example because the value
+// comes from a reference.
 func (f *draft) pointAt(matches func(entry string) bool) *draft {
 	property, ok := f.node.props.Lookup(f.Key)
 	if !ok || property.KeyPos.IsZero() || !strings.Contains(property.Value, ",") {
@@ -20,12 +21,14 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 	if entry == "" {
 		return f
 	}
+
 	length := utf8.RuneCountInString(entry)
 
 	if f.node.src.Container.Lines != nil {
 		// The properties of a container are generated, so look for the entry in the YAML line.
 		if i := strings.LastIndex(f.Excerpt, entry); i >= 0 {
-			f.Column, f.Length = utf8.RuneCountInString(f.Excerpt[:i])+1, length
+			f.Column = utf8.RuneCountInString(f.Excerpt[:i]) + 1
+			f.Length = length
 		}
 		return f
 	}
@@ -40,27 +43,31 @@ func (f *draft) pointAt(matches func(entry string) bool) *draft {
 
 	// The finding stays on the line of its key when the entry is on a continuation line.
 	f.Column = property.KeyPos.Column
-	f.also(at, "the affected entry is on this continuation line")
+	f.addRelated(at, "the affected entry is on this continuation line")
 	return f
 }
 
-// lastEntry returns the last matching entry of a comma-separated list and its byte offset, or "" if none matches.
+// lastEntry returns the last matching entry of a comma-separated list and its byte offset,
+// or "" if none matches.
 func lastEntry(list string, matches func(entry string) bool) (found string, start int) {
 	offset := 0
 	for part := range strings.SplitSeq(list, ",") {
 		if entry := strings.TrimSpace(part); entry != "" && matches(entry) {
-			found, start = entry, offset+strings.Index(part, entry)
+			found = entry
+			start = offset + strings.Index(part, entry)
 		}
 		offset += len(part) + len(",")
 	}
 	return found, start
 }
 
+// exactEntry matches an entry that equals want.
 func exactEntry(want string) func(string) bool {
 	return func(entry string) bool { return entry == want }
 }
 
-// listenerEntry matches NAME://host:port in a list of listeners, and NAME:PROTOCOL in the protocol map.
+// listenerEntry matches NAME://host:port in a list of listeners, and NAME:PROTOCOL in the
+// protocol map.
 func listenerEntry(listener string) func(string) bool {
 	return func(entry string) bool {
 		name, _, _ := strings.Cut(entry, ":")
@@ -68,6 +75,7 @@ func listenerEntry(listener string) func(string) bool {
 	}
 }
 
+// portEntry matches an entry that ends in the given port.
 func portEntry(port int) func(string) bool {
 	return func(entry string) bool { return strings.HasSuffix(entry, ":"+strconv.Itoa(port)) }
 }
@@ -80,6 +88,7 @@ func addressEntry(address string) func(string) bool {
 	}
 }
 
+// voterEntry matches the id@host:port entry of a voter.
 func voterEntry(voter config.Voter) func(string) bool {
 	prefix := strconv.Itoa(int(voter.ID)) + "@"
 	hasAddress := addressEntry(voter.HostPort.String())

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -54,6 +55,7 @@ func FindAndRender(
 		consumed: map[string]bool{},
 		covered:  map[string]bool{},
 	}
+
 	for _, p := range paths {
 		if err := f.addPath(p); err != nil {
 			return nil, err
@@ -78,10 +80,11 @@ func FindAndRender(
 	// One YAML file with several nodes may be a whole cluster.
 	isOneFile := len(paths) == 1 && f.named[paths[0]] != nil
 	f.Partial = isOneFile && len(f.Sources) == 1
-	f.own()
+	f.assignMetaOwners()
 	return &f.Found, nil
 }
 
+// finder holds the state of one call to [FindAndRender].
 type finder struct {
 	Found
 	fsys fsx.FS
@@ -105,8 +108,11 @@ type finder struct {
 
 // load reads the named files and the relevant candidates, and returns them sorted by name.
 func (f *finder) load(in io.Reader) []*inputFile {
-	named := only(slices.Collect(maps.Values(f.named)), func(file *inputFile) bool { return !f.consumed[file.name] })
-	each(len(named), func(i int) { readNamed(f.fsys, in, named[i]) })
+	named := sliceutil.Filter(slices.Collect(maps.Values(f.named)), func(file *inputFile) bool {
+		return !f.consumed[file.name]
+	})
+
+	runParallel(len(named), func(i int) { readNamed(f.fsys, in, named[i]) })
 
 	isHandled := func(name string) bool { return f.named[name] != nil || f.consumed[name] }
 	candidates := slices.DeleteFunc(f.candidates, isHandled)
@@ -123,9 +129,10 @@ func (f *finder) addProperties(files []*inputFile) {
 		isFatal := file.named || file.format != noReader && errors.Is(file.err, fs.ErrPermission)
 		switch {
 		case file.err != nil && isFatal:
-			f.Sources = append(f.Sources, Source{Path: file.name, Err: plain(file.err)})
+			f.Sources = append(f.Sources, Source{Path: file.name, Err: withoutPath(file.err)})
 		case file.err != nil:
-			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Unreadable, plain(file.err).Error()))
+			f.unchecked = append(f.unchecked,
+				uncheckedFile(file.name, filekind.Unreadable, withoutPath(file.err).Error()))
 		case file.format == metaFormat:
 			f.Metas = append(f.Metas, Meta{Path: file.name, Text: file.text})
 			f.cover(file.name)
@@ -142,16 +149,18 @@ func (f *finder) addProperties(files []*inputFile) {
 	}
 }
 
-// literalKeys are keys in which Kafka never takes a placeholder for what it says.
+// literalKeys are the keys in which a placeholder is never meant literally.
 var literalKeys = []string{rolesKey, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, listenersKey, advertisedKey}
 
-// isTemplate reports whether something has to fill a file in before Kafka can read it.
+// isTemplate reports whether a file has placeholders that must be filled in before Kafka reads it.
 func isTemplate(text []byte) bool {
 	for line := range bytes.Lines(text) {
-		if line = bytes.TrimSpace(line); bytes.HasPrefix(line, []byte("{%")) || bytes.HasPrefix(line, []byte("{{")) {
+		line = bytes.TrimSpace(line)
+		if bytes.HasPrefix(line, []byte("{%")) || bytes.HasPrefix(line, []byte("{{")) {
 			return true
 		}
 	}
+
 	props, _ := java.ParseProperties(text)
 	if _, resolves := props.Get("config.providers"); resolves {
 		return false
@@ -162,18 +171,18 @@ func isTemplate(text []byte) bool {
 	})
 }
 
-// OneRelease returns the release that every source that could be read names by itself, as image tags do; nil when one names none or
-// another.
+// OneRelease returns the Kafka version that all readable sources specify, for example in
+// image tags. It returns nil if a source specifies none or if they differ.
 func (f *Found) OneRelease() *release.Release {
-	var one *release.Release
+	var common *release.Release
 	for _, s := range f.Sources {
 		if s.Err != nil {
 			continue
 		}
-		if s.Release == nil || one != nil && *one != *s.Release {
+		if s.Release == nil || common != nil && *common != *s.Release {
 			return nil
 		}
-		one = s.Release
+		common = s.Release
 	}
-	return one
+	return common
 }

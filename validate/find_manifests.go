@@ -3,12 +3,12 @@ package validate
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -30,7 +30,10 @@ func (f *Found) AddManifests(files []manifest.File) {
 
 // addManifestFiles adds the nodes in Compose files, Kubernetes manifests and scripts.
 func (f *finder) addManifestFiles(files []*inputFile) {
-	files = only(files, func(file *inputFile) bool { return file.format == manifestFormat && file.err == nil })
+	files = sliceutil.Filter(files, func(file *inputFile) bool {
+		return file.format == manifestFormat && file.err == nil
+	})
+
 	manifests := make([]manifest.File, len(files))
 	for i, file := range files {
 		manifests[i] = manifest.File{Name: file.name, Data: file.text}
@@ -39,10 +42,11 @@ func (f *finder) addManifestFiles(files []*inputFile) {
 		}
 	}
 
-	around := manifest.Surroundings{ReadFile: f.beside, Owner: f.owner, Kustomizations: f.kustomizations}
+	around := manifest.Surroundings{ReadFile: f.readReferenced, Owner: f.owner, Kustomizations: f.kustomizations}
 	if f.env != nil {
 		around.Env = f.lookupEnv
 	}
+
 	results := manifest.Read(manifests, around)
 
 	propertiesFiles := slices.Clone(f.Sources)
@@ -114,7 +118,8 @@ func (f *Found) addNodes(result manifest.Result) {
 	deployments := map[string]*Deployment{}
 	for _, n := range result.Nodes {
 		// A slash in the name would be mistaken for a directory.
-		name := result.File + "#" + strings.NewReplacer("/", ".", " ", ".").Replace(strings.TrimPrefix(n.Name, "service "))
+		name := result.File + "#" + strings.NewReplacer("/", ".", " ", ".").
+			Replace(strings.TrimPrefix(n.Name, "service "))
 		uses[name]++
 		if uses[name] > 1 {
 			name = fmt.Sprintf("%s~%d", name, uses[name])
@@ -135,7 +140,8 @@ func (f *Found) addNodes(result manifest.Result) {
 
 		if n.ClusterID != "" {
 			meta := "version=0\ncluster.id=" + n.ClusterID + "\n" // version 0 does not require a node ID
-			f.Metas = append(f.Metas, Meta{Path: result.File, Owner: name, Text: []byte(meta), Given: &n.ClusterIDPlace})
+			f.Metas = append(f.Metas,
+				Meta{Path: result.File, Owner: name, Text: []byte(meta), Given: &n.ClusterIDPlace})
 		}
 	}
 
@@ -147,6 +153,7 @@ func (f *Found) addNodes(result manifest.Result) {
 		}
 		f.NotChecked = append(f.NotChecked, skipped)
 	}
+
 	f.NotChecked = append(f.NotChecked, result.Unknown...)
 	for _, note := range result.Notes {
 		f.Notes = append(f.Notes, result.File+": "+note)
@@ -165,7 +172,7 @@ func detectedVersions(results []manifest.Result) []string {
 	}
 
 	var notes []string
-	for _, image := range slices.Sorted(maps.Keys(versions)) {
+	for _, image := range sliceutil.SortedKeys(versions) {
 		source := "image " + image
 		if strings.HasPrefix(image, "Kafka ") { // a Strimzi resource has a version in place of an image
 			source = "a Strimzi resource that specifies " + image

@@ -14,7 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func place(t *testing.T, path, text string) {
+// writeFile writes a file, and creates its directory if necessary.
+func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
@@ -24,75 +25,90 @@ func place(t *testing.T, path, text string) {
 	}
 }
 
-// Whatever lies in a directory and cannot be read is named with its reason, and the other files are checked. Only a file that may
-// not be read fails the run: it may be the one that matters.
-func TestFindGoesOnBehindWhatCannotBeRead(t *testing.T) {
+// TestFindContinuesAfterUnreadableFiles verifies that unreadable files are listed with a
+// reason while the others are checked. Only a permission error fails the run, because that
+// file may be the one that matters.
+func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 	dir := t.TempDir()
-	place(t, dir+"/good.properties", "node.id=1\n")
-	place(t, dir+"/junk.properties", strings.Repeat("\x00\x01\x02\x03", 1000))
-	place(t, dir+"/large.properties", "")
+	writeFile(t, dir+"/good.properties", "node.id=1\n")
+	writeFile(t, dir+"/junk.properties", strings.Repeat("\x00\x01\x02\x03", 1000))
+	writeFile(t, dir+"/large.properties", "")
 	if err := os.Truncate(dir+"/large.properties", 100<<20); err != nil {
 		t.Fatal(err)
 	}
 	if err := syscall.Mkfifo(dir+"/pipe.properties", 0o644); err != nil {
 		t.Skip(err)
 	}
+
 	for link, to := range map[string]string{"dangling.properties": "nowhere", "circle": "."} {
 		if err := os.Symlink(to, filepath.Join(dir, link)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	want := map[string]string{
-		"junk.properties": "not a text file", "large.properties": "size limit of 16 MiB", "pipe.properties": "not a regular file",
+		"junk.properties":     "not a text file",
+		"large.properties":    "size limit of 16 MiB",
+		"pipe.properties":     "not a regular file",
 		"dangling.properties": "is a broken symbolic link",
 	}
+
 	locked := os.Getuid() != 0
 	if locked {
-		place(t, dir+"/locked.properties", "node.id=2\n")
+		writeFile(t, dir+"/locked.properties", "node.id=2\n")
 		if err := os.Chmod(dir+"/locked.properties", 0); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	found, err := validate.Find(fsx.OS{}, nil, nil, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9})
 	if report.Unreadable() != locked || len(report.Files) == 0 {
-		t.Errorf("files %+v", report.Files)
+		t.Errorf("Unreadable() = %t for files %+v, want %t", report.Unreadable(), report.Files, locked)
 	}
+
 	notes := strings.Join(found.Summary(), "\n")
 	for name, why := range want {
 		if _, after, found := strings.Cut(notes, name+" ("); !found || !strings.Contains(after, why) {
-			t.Errorf("nothing said of %s: %s", name, notes)
+			t.Errorf("want %s listed with the reason %q, got:\n%s", name, why, notes)
 		}
 	}
 }
 
-// counted counts how often files are looked up.
-type counted struct {
+// statCountingFS counts the calls to Stat.
+type statCountingFS struct {
 	fsx.OS
 	stats int
 }
 
-func (c *counted) Stat(name string) (os.FileInfo, error) {
+func (c *statCountingFS) Stat(name string) (os.FileInfo, error) {
 	c.stats++
 	return c.OS.Stat(name)
 }
 
-// A meta.properties that was found beside its configuration is not read again, and not looked up for each other one.
+// TestOnDiskLooksOnce verifies that OnDisk skips the files that Find has read, with a
+// number of Stat calls that is linear in the number of nodes.
 func TestOnDiskLooksOnce(t *testing.T) {
 	const nodes = "abcdefghij"
-	dir, disk := t.TempDir(), &counted{}
+	dir := t.TempDir()
+	disk := &statCountingFS{}
 	for _, name := range strings.Split(nodes, "") {
-		place(t, filepath.Join(dir, name, "server.properties"), "process.roles=broker\nnode.id=1\nlog.dirs="+filepath.Join(dir, name))
-		place(t, filepath.Join(dir, name, "meta.properties"), "version=0")
+		writeFile(t, filepath.Join(dir, name, "server.properties"),
+			"process.roles=broker\nnode.id=1\nlog.dirs="+filepath.Join(dir, name))
+		writeFile(t, filepath.Join(dir, name, "meta.properties"), "version=0")
 	}
+
 	found, err := validate.Find(fsx.OS{}, nil, nil, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if metas := validate.OnDisk(disk, found, release.Newest(), nil); len(metas) > 0 || len(found.Metas) != len(nodes) || disk.stats > 2*len(nodes) {
-		t.Errorf("%d more, after looking %d times", len(metas), disk.stats)
+
+	metas := validate.OnDisk(disk, found, release.Newest(), nil)
+	if len(metas) > 0 || len(found.Metas) != len(nodes) || disk.stats > 2*len(nodes) {
+		t.Errorf("got %d new files after %d Stat calls, want 0 after at most %d", len(metas), disk.stats, 2*len(nodes))
 	}
 }

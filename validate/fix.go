@@ -11,75 +11,86 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// Fix is one file as it would be after its findings were fixed automatically.
+// Fix is the result of applying automatic fixes to one file.
 type Fix struct {
-	*Source                    // the file as it is
-	After    []byte            // its new text
-	Findings []finding.Finding // those that are fixed
+	*Source                    // the original file
+	After    []byte            // the edited text
+	Findings []finding.Finding // the findings that the edits fix
 }
 
-// Diff returns the change as a unified diff, with three lines of context. Values of secret keys are masked, so it is for
-// reading, not for patching.
+// Diff returns the change as a unified diff. Secret values are masked, so the diff is for
+// reading and cannot be applied as a patch.
 func (f *Fix) Diff() string {
-	shown := func(text []byte) []byte { return []byte(strings.Join(maskedLines(text), "\n") + "\n") }
-	_, changes, _ := bytes.Cut(diff.Diff(f.Path, shown(f.Text), f.Path, shown(f.After)), []byte("\n")) // without the names
+	mask := func(content []byte) []byte { return []byte(strings.Join(maskedLines(content), "\n") + "\n") }
+	unified := diff.Diff(f.Path, mask(f.Text), f.Path, mask(f.After))
+	_, changes, _ := bytes.Cut(unified, []byte("\n")) // drop the "diff OLD NEW" line
 	return string(changes)
 }
 
-// Fixes makes the edits of findings in the sources they are about. Of two edits of one entry the first is made; the other
-// finding remains, and is found again. Findings in other formats than properties have no edits.
+// Fixes applies the edits of findings, and returns the sources that change. If several
+// findings edit the same entry, only the first is fixed. Only properties files have edits.
 func Fixes(sources []Source, findings []finding.Finding) []Fix {
-	edited := map[string][]finding.Finding{}
+	fixable := map[string][]finding.Finding{}
 	for _, f := range findings {
 		if f.Edit != nil {
-			edited[f.File] = append(edited[f.File], f)
+			fixable[f.File] = append(fixable[f.File], f)
 		}
 	}
+
 	var fixes []Fix
 	for i := range sources {
-		if fix := fixText(&sources[i], edited[sources[i].Path]); !bytes.Equal(fix.Text, fix.After) {
+		fix := fixText(&sources[i], fixable[sources[i].Path])
+		if !bytes.Equal(fix.Text, fix.After) {
 			fixes = append(fixes, fix)
 		}
 	}
 	return fixes
 }
 
+// fixText applies the edits of findings, all of which belong to src.
 func fixText(src *Source, findings []finding.Finding) Fix {
 	fix := Fix{Source: src}
 	lines := java.Lines(src.Text)
-	edited := map[int][]byte{} // new texts of entries, by the index of their first line
-	var added []byte
+	edited := map[int][]byte{} // the new text of each entry, by the index of its first line
+	var added []byte           // the lines for keys that the file lacks
 	for _, f := range findings {
-		at := entryOf(lines, f)
-		if _, done := edited[at]; done {
+		start := entryOf(lines, f)
+		if _, done := edited[start]; done {
 			continue
 		}
 		switch {
-		case at >= 0:
-			edited[at] = applyEdit(lines[at:], f.Edit)
-		case f.Edit.Kind == finding.SetValue: // for a key the file lacks
+		case start >= 0:
+			edited[start] = applyEdit(lines[start:], f.Edit)
+		case f.Edit.Kind == finding.SetValue:
 			added = append(added, f.Edit.Key+"="+escapedValue(f.Edit.Text)+"\n"...)
 		default:
 			continue
 		}
 		fix.Findings = append(fix.Findings, f)
 	}
-	for _, l := range lines {
-		if text, ok := edited[l.First-1]; !ok {
-			fix.After = append(append(fix.After, l.Text...), l.End...)
-		} else if !l.Continued {
-			fix.After = append(fix.After, text...)
+
+	for _, line := range lines {
+		replacement, isEdited := edited[line.First-1]
+		if !isEdited {
+			fix.After = append(fix.After, line.Text...)
+			fix.After = append(fix.After, line.End...)
+		} else if !line.Continued {
+			fix.After = append(fix.After, replacement...)
 		}
 	}
-	if n := len(lines); n > 0 && len(lines[n-1].End) == 0 && len(added) > 0 {
+
+	lacksFinalNewline := len(lines) > 0 && len(lines[len(lines)-1].End) == 0
+	if lacksFinalNewline && len(added) > 0 {
 		fix.After = append(fix.After, '\n')
 	}
+
 	fix.After = append(fix.After, added...)
 	return fix
 }
 
-// entryOf returns the index of the line where the entry begins that a finding is about: the one at its line when that has the key, else the
-// last one that has it; -1 when none has.
+// entryOf returns the index of the first line of the entry that f edits, or -1 if the key
+// is missing. Of duplicate keys, it prefers the one on the finding's line, and otherwise
+// the last.
 func entryOf(lines []java.Line, f finding.Finding) int {
 	at := -1
 	for i, l := range lines {
@@ -90,31 +101,41 @@ func entryOf(lines []java.Line, f finding.Finding) int {
 	return at
 }
 
-// applyEdit returns the text of an entry after an edit. The entry begins with the first of the lines.
+// applyEdit returns the edited text of the entry that starts at lines[0].
 func applyEdit(lines []java.Line, edit *finding.Edit) []byte {
-	first, last := lines[0], 0
+	first := lines[0]
+	last := 0
 	for lines[last].Continues && last+1 < len(lines) {
 		last++
 	}
+
+	// The head holds the indentation, the key and the separator, which are preserved.
 	head := first.Text[:len(first.Text)-len(first.Value())]
-	key := bytes.Index(head, []byte(first.Key))
+	keyStart := bytes.Index(head, []byte(first.Key))
+	keyEnd := keyStart + len(first.Key)
+
 	switch edit.Kind {
 	case finding.RenameKey:
-		text := slices.Concat(first.Text[:key], []byte(java.EscapeKey(edit.Text, java.ToWriter)), first.Text[key+len(first.Key):], first.End)
-		for _, l := range lines[1 : last+1] {
-			text = append(append(text, l.Text...), l.End...)
+		newKey := []byte(java.EscapeKey(edit.Text, java.ToWriter))
+		entry := slices.Concat(first.Text[:keyStart], newKey, first.Text[keyEnd:], first.End)
+		for _, line := range lines[1 : last+1] {
+			entry = append(entry, line.Text...)
+			entry = append(entry, line.End...)
 		}
-		return text
+		return entry
 	case finding.SetValue:
-		if len(head) == key+len(first.Key) {
+		if len(head) == keyEnd { // the entry has no separator
 			head = slices.Concat(head, []byte("="))
 		}
 		return slices.Concat(head, []byte(escapedValue(edit.Text)), lines[last].End)
+	default: // finding.DeleteKey
+		return nil
 	}
-	return nil // deleted
 }
 
-// escapedValue writes a value so that Java reads it back; = and : need no escape there, and stay readable without.
+// escapedValue escapes a value for a properties file. The characters =, :, # and ! need no
+// escape in a value, and are more readable without one.
 func escapedValue(value string) string {
-	return strings.NewReplacer(`\=`, "=", `\:`, ":", `\#`, "#", `\!`, "!").Replace(java.EscapeValue(value, java.ToWriter))
+	unescape := strings.NewReplacer(`\=`, "=", `\:`, ":", `\#`, "#", `\!`, "!")
+	return unescape.Replace(java.EscapeValue(value, java.ToWriter))
 }

@@ -1,7 +1,6 @@
 package validate_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -10,25 +9,99 @@ import (
 )
 
 func TestFixes(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		name, before string
 		line         int
 		edit         finding.Edit
 		after        string
 	}{
-		{"set", "a=1\nb = 2\nc=3\n", 2, finding.Edit{Kind: finding.SetValue, Key: "b", Text: "x"}, "a=1\nb = x\nc=3\n"},
-		{"set keeps the separator", "b: 2\r\nc=3\r\n", 1, finding.Edit{Kind: finding.SetValue, Key: "b", Text: "SSL://h:1"}, "b: SSL://h:1\r\nc=3\r\n"},
-		{"set an empty value", "b\nc=3", 1, finding.Edit{Kind: finding.SetValue, Key: "b", Text: "x"}, "b=x\nc=3"},
-		{"set a continued value", "# note\nb=1,\\\n  2\nc=3\n", 2, finding.Edit{Kind: finding.SetValue, Key: "b", Text: "9"}, "# note\nb=9\nc=3\n"},
-		{"set an absent key", "a=1", 1, finding.Edit{Kind: finding.SetValue, Key: "b", Text: "2"}, "a=1\nb=2\n"},
-		{"set what needs escapes", "b=1\n", 1, finding.Edit{Kind: finding.SetValue, Key: "b", Text: `a\b`}, "b=a\\\\b\n"},
-		{"rename", "  a.b=1\nc=3\n", 1, finding.Edit{Kind: finding.RenameKey, Key: "a.b", Text: "A"}, "  A=1\nc=3\n"},
-		{"delete", "a=1\nb=2\\\n 3\nc=3\n", 2, finding.Edit{Kind: finding.DeleteKey, Key: "b"}, "a=1\nc=3\n"},
-		{"delete the last line", "a=1\nb=2", 2, finding.Edit{Kind: finding.DeleteKey, Key: "b"}, "a=1\n"},
-		{"delete the one at the line", "a=1\na=2\na=3\n", 2, finding.Edit{Kind: finding.DeleteKey, Key: "a"}, "a=1\na=3\n"},
-		{"another key than the line's", "node.id=1\nbroker.id=2\n", 1, finding.Edit{Kind: finding.DeleteKey, Key: "broker.id"}, "node.id=1\n"},
-		{"nothing to delete", "a=1\n", 1, finding.Edit{Kind: finding.DeleteKey, Key: "b"}, "a=1\n"},
-	} {
+		{
+			name:   "set",
+			before: "a=1\nb = 2\nc=3\n",
+			line:   2,
+			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "x"},
+			after:  "a=1\nb = x\nc=3\n",
+		},
+		{
+			name:   "set keeps the separator",
+			before: "b: 2\r\nc=3\r\n",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "SSL://h:1"},
+			after:  "b: SSL://h:1\r\nc=3\r\n",
+		},
+		{
+			name:   "set an empty value",
+			before: "b\nc=3",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "x"},
+			after:  "b=x\nc=3",
+		},
+		{
+			name:   "set a continued value",
+			before: "# note\nb=1,\\\n  2\nc=3\n",
+			line:   2,
+			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "9"},
+			after:  "# note\nb=9\nc=3\n",
+		},
+		{
+			name:   "set an absent key",
+			before: "a=1",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: "2"},
+			after:  "a=1\nb=2\n",
+		},
+		{
+			name:   "set what needs escapes",
+			before: "b=1\n",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.SetValue, Key: "b", Text: `a\b`},
+			after:  "b=a\\\\b\n",
+		},
+		{
+			name:   "rename",
+			before: "  a.b=1\nc=3\n",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.RenameKey, Key: "a.b", Text: "A"},
+			after:  "  A=1\nc=3\n",
+		},
+		{
+			name:   "delete",
+			before: "a=1\nb=2\\\n 3\nc=3\n",
+			line:   2,
+			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "b"},
+			after:  "a=1\nc=3\n",
+		},
+		{
+			name:   "delete the last line",
+			before: "a=1\nb=2",
+			line:   2,
+			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "b"},
+			after:  "a=1\n",
+		},
+		{
+			name:   "delete the one at the line",
+			before: "a=1\na=2\na=3\n",
+			line:   2,
+			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "a"},
+			after:  "a=1\na=3\n",
+		},
+		{
+			name:   "another key than the line's",
+			before: "node.id=1\nbroker.id=2\n",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "broker.id"},
+			after:  "node.id=1\n",
+		},
+		{
+			name:   "nothing to delete",
+			before: "a=1\n",
+			line:   1,
+			edit:   finding.Edit{Kind: finding.DeleteKey, Key: "b"},
+			after:  "a=1\n",
+		},
+	}
+
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			f := finding.Finding{Place: finding.Place{File: "f", Line: test.line}, Edit: &test.edit}
 			fixes := validate.Fixes([]validate.Source{{Path: "f", Text: []byte(test.before)}}, []finding.Finding{f})
@@ -44,20 +117,32 @@ func TestFixes(t *testing.T) {
 }
 
 func TestFixDiff(t *testing.T) {
-	text := "log.dir=1\nlog.dirs=2\nnode.id=3\nlisteners=4\nbroker.id=5\nbroker.rack=6\nmetrics=7\nmatch=8\npreallocate=9\nssl.key.password=secret\n"
+	text := "log.dir=1\n" +
+		"log.dirs=2\n" +
+		"node.id=3\n" +
+		"listeners=4\n" +
+		"broker.id=5\n" +
+		"broker.rack=6\n" +
+		"metrics=7\n" +
+		"match=8\n" +
+		"preallocate=9\n" +
+		"ssl.key.password=secret\n"
 	edits := []finding.Edit{
 		{Kind: finding.SetValue, Key: "log.dir", Text: "x"},
 		{Kind: finding.SetValue, Key: "ssl.key.password", Text: "hidden"},
 		{Kind: finding.DeleteKey, Key: "preallocate"},
 	}
+
 	var findings []finding.Finding
 	for i := range edits {
 		findings = append(findings, finding.Finding{Place: finding.Place{File: "f", Line: 1}, Edit: &edits[i]})
 	}
+
 	fixes := validate.Fixes([]validate.Source{{Path: "f", Text: []byte(text)}}, findings)
 	if len(fixes) != 1 || len(fixes[0].Findings) != 3 {
-		t.Fatalf("%v", fixes)
+		t.Fatalf("Fixes = %v, want one fix for 3 findings", fixes)
 	}
+
 	const want = `--- f
 +++ f
 @@ -1,4 +1,4 @@
@@ -78,8 +163,9 @@ func TestFixDiff(t *testing.T) {
 	}
 }
 
-// TestEditsHelp applies each edit of the examples: the finding is gone.
-func TestEditsHelp(t *testing.T) {
+// TestEditsRemoveFindings verifies that the automatic fixes remove the findings from the
+// rules' bad examples.
+func TestEditsRemoveFindings(t *testing.T) {
 	rules := 0
 	for _, r := range validate.Rules() {
 		opts := validate.Options{Release: r.Until, Profile: r.Profile}
@@ -90,9 +176,10 @@ func TestEditsHelp(t *testing.T) {
 			}
 			sources = append(sources, validate.Source{Path: f.Name, Text: []byte(f.Text)})
 		}
+
 		fixed := false
-		left := only(validate.Check(sources, opts).Findings, r.Slug)
-		// A rule that names the first such file finds the next one when it is asked again.
+		left := findingsOfRule(validate.Check(sources, opts).Findings, r.Slug)
+		// Some rules report only the first affected file, so fixing takes several rounds.
 		for range filesOf(r.Bad) {
 			fixes := validate.Fixes(sources, left)
 			for _, fix := range fixes {
@@ -103,8 +190,9 @@ func TestEditsHelp(t *testing.T) {
 					}
 				}
 			}
-			left = only(validate.Check(sources, opts).Findings, r.Slug)
+			left = findingsOfRule(validate.Check(sources, opts).Findings, r.Slug)
 		}
+
 		if !fixed {
 			continue
 		}
@@ -114,10 +202,6 @@ func TestEditsHelp(t *testing.T) {
 		}
 	}
 	if rules < 10 {
-		t.Errorf("only %d rules were fixed", rules)
+		t.Errorf("%d rules have automatic fixes, want at least 10", rules)
 	}
-}
-
-func only(findings []finding.Finding, slug string) []finding.Finding {
-	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool { return f.Rule != slug })
 }

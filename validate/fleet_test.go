@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// expectation is expect.json of a case.
+// expectation is the content of a case's expect.json.
 type expectation struct {
 	KafkaVersion string   `json:"kafka_version"`
 	Profile      string   `json:"profile"`
@@ -35,21 +35,24 @@ type expectation struct {
 
 // fleetCase is one labelled set of files.
 type fleetCase struct {
-	files  memory
+	files  memoryFS
 	expect expectation
 }
 
+// fleetCases reads the labeled cases from testdata/fleet, by name.
 func fleetCases(t testing.TB) map[string]*fleetCase {
 	t.Helper()
 	file, err := os.Open("../testdata/fleet/cases.tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	defer file.Close()
 	unzipped, err := gzip.NewReader(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cases := map[string]*fleetCase{}
 	for archive := tar.NewReader(unzipped); ; {
 		header, err := archive.Next()
@@ -59,17 +62,20 @@ func fleetCases(t testing.TB) map[string]*fleetCase {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		name, rest, found := strings.Cut(path.Clean(header.Name), "/")
 		if !found || header.Typeflag != tar.TypeReg {
 			continue
 		}
+
 		text, err := io.ReadAll(archive)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c := cases[name]
 		if c == nil {
-			c = &fleetCase{files: memory{}}
+			c = &fleetCase{files: memoryFS{}}
 			cases[name] = c
 		}
 		if rest != "expect.json" {
@@ -86,11 +92,13 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	profile := validate.Profile(c.expect.Profile)
 	found, err := validate.Find(c.files.fs(), nil, nil, []string{"fleet"})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	opts := validate.Options{Release: rel, Profile: profile, Metas: found.Metas, Partial: found.Partial}
 	if i := slices.Index(c.expect.Args, "--cluster-id"); i >= 0 {
 		opts.ClusterID = c.expect.Args[i+1]
@@ -98,7 +106,8 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 	return validate.Check(found.Sources, opts)
 }
 
-// Every seeded mistake is found where it is, and nothing else is called an error; clean sets stay silent.
+// TestFleet verifies that every seeded mistake is found at its location, that nothing else
+// is an error, and that clean cases have no warnings.
 func TestFleet(t *testing.T) {
 	for name, c := range fleetCases(t) {
 		t.Run(name, func(t *testing.T) {
@@ -107,27 +116,33 @@ func TestFleet(t *testing.T) {
 			for _, want := range c.expect.Findings {
 				known = append(known, want.Rule)
 				if !slices.ContainsFunc(report.Findings, func(f finding.Finding) bool {
-					return f.Rule == want.Rule && f.Severity.String() == want.Severity && f.Line == want.Line && f.Key == want.Key && names(f, want.Files)
+					return f.Rule == want.Rule && f.Severity.String() == want.Severity && f.Line == want.Line &&
+						f.Key == want.Key && involvesFiles(f, want.Files)
 				}) {
 					t.Errorf("missing: %+v\nfound: %+v", want, report.Findings)
 				}
 			}
+
 			for _, f := range report.Findings {
-				if f.Rule == "scram-between-controllers" { // the sets are older than this rule, and many have controllers that never elect a leader
+				// The cases predate this rule, and many of them violate it.
+				if f.Rule == "scram-between-controllers" {
 					continue
 				}
+
 				file := strings.TrimPrefix(f.File, "fleet/")
-				expected := !c.expect.Clean && (slices.Contains(known, f.Rule) || slices.Contains(known, f.Rule+"@"+file))
+				expected := !c.expect.Clean &&
+					(slices.Contains(known, f.Rule) || slices.Contains(known, f.Rule+"@"+file))
 				if !expected && (f.Severity == finding.Error || c.expect.Clean && f.Severity == finding.Warning) {
-					t.Errorf("not wanted: %+v", f)
+					t.Errorf("unexpected finding: %+v", f)
 				}
 			}
 		})
 	}
 }
 
-// names reports whether a finding is in the first of some files and names the others.
-func names(f finding.Finding, files []string) bool {
+// involvesFiles reports whether f is in the first of files, and is in or refers to each of
+// the others.
+func involvesFiles(f finding.Finding, files []string) bool {
 	for i, file := range files {
 		file = "fleet/" + file
 		elsewhere := slices.ContainsFunc(f.Related, func(r finding.Related) bool { return r.File == file })
@@ -138,10 +153,10 @@ func names(f finding.Finding, files []string) bool {
 	return true
 }
 
-// All sets under one directory, each in its own, are distinguished where they are whole clusters; whatever becomes of them,
-// every file is in one cluster.
+// TestManyClusters puts all clean cases below one directory. Many clusters must be
+// detected, and every file must belong to exactly one.
 func TestManyClusters(t *testing.T) {
-	all := memory{}
+	all := memoryFS{}
 	for name, c := range fleetCases(t) {
 		if c.expect.Clean {
 			for file, text := range c.files {
@@ -149,16 +164,19 @@ func TestManyClusters(t *testing.T) {
 			}
 		}
 	}
+
 	found, err := validate.Find(all.fs(), nil, nil, []string{"fleet"})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	report := validate.Check(found.Sources, validate.Options{Release: release.V3_9, Metas: found.Metas})
 	count := 0
 	for _, c := range report.Clusters {
 		count += len(c.Files)
 	}
 	if len(report.Clusters) < 10 || count != len(report.Files) {
-		t.Errorf("%d clusters with %d of %d files", len(report.Clusters), count, len(report.Files))
+		t.Errorf("got %d clusters with %d of %d files, want at least 10 with all files", len(report.Clusters), count,
+			len(report.Files))
 	}
 }

@@ -3,7 +3,6 @@ package validate
 import (
 	"cmp"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -13,17 +12,20 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// own finds the owner of each meta.properties: the node whose file is X/server.properties, at any depth above, or X.properties.
-func (f *Found) own() {
+// assignMetaOwners sets the owner of each meta.properties file. For the nearest parent
+// directory X that has one, the owner is the source X/server.properties or X.properties.
+func (f *Found) assignMetaOwners() {
 	paths := map[string]string{}
 	for _, s := range f.Sources {
 		paths[s.Path] = s.Path
 	}
+
 	for i := range f.Metas {
 		m := &f.Metas[i]
 		for dir := m.Path; m.Owner == "" && dir != path.Dir(dir); {
@@ -33,42 +35,49 @@ func (f *Found) own() {
 	}
 }
 
-// OnDisk reads the meta.properties in the log directories that the sources configure. A directory that several sources
-// configure is on this machine for one of them at most: the one whose ID it has, or else nobody.
+// OnDisk reads the meta.properties files in the log directories of the sources, except
+// those that found already has. If several sources configure the same directory, its file
+// belongs to the node with the matching ID, or else is skipped. reading is
+// [Options.Reading].
 func OnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
-	users := map[string][]*node{}
+	users := map[string][]*node{} // the nodes that configure each local directory
 	for _, n := range readNodes(found.Sources, Options{Release: rel, Reading: reading}) {
-		n.dataDirs(func(_, dir string) {
-			if dir = n.onMachine(dir); dir != "" && !slices.Contains(users[dir], n) {
+		n.forEachDataDir(func(_, dir string) {
+			dir = n.localPath(dir)
+			if dir != "" && !slices.Contains(users[dir], n) {
 				users[dir] = append(users[dir], n)
 			}
 		})
 	}
+
 	known := make([]fs.FileInfo, len(found.Metas))
 	for i, m := range found.Metas {
-		known[i], _ = fsys.Stat(m.Path) // nil equals no file
+		known[i], _ = fsys.Stat(m.Path) // a nil result matches no file
 	}
+
 	var metas []Meta
-	for _, dir := range slices.Sorted(maps.Keys(users)) {
+	for _, dir := range sliceutil.SortedKeys(users) {
 		name := metaprops.FileIn(dir)
 		info, _ := fsys.Stat(name)
 		text, _, err := readFile(fsys, nil, name)
 		if err != nil || slices.ContainsFunc(known, func(other fs.FileInfo) bool { return os.SameFile(other, info) }) {
-			continue // not formatted here, which is no mistake of the configuration; or found by another path
+			continue // the directory is not formatted on this machine, or was found already
 		}
 		m, err := metaprops.Parse(text)
-		own := func(n *node) bool {
-			return len(users[dir]) == 1 || err == nil && !m.NoNodeID && n.hasID && m.NodeID == n.id
+		hasNodeID := err == nil && !m.NoNodeID
+		isOwner := func(n *node) bool {
+			return len(users[dir]) == 1 || hasNodeID && n.hasID && m.NodeID == n.id
 		}
-		if i := slices.IndexFunc(users[dir], own); i >= 0 {
-			metas = append(metas, Meta{Path: name, Text: text, Owner: users[dir][i].src.Path})
+		if owner, ok := sliceutil.Find(users[dir], isOwner); ok {
+			metas = append(metas, Meta{Path: name, Text: text, Owner: owner.src.Path})
 		}
 	}
 	return metas
 }
 
-// onMachine returns where a directory of the node is on this machine; empty for one of a container that is not mounted from here.
-func (n *node) onMachine(dir string) string {
+// localPath returns the path of a node's directory on this machine. It returns "" for a
+// container directory that is not a bind mount.
+func (n *node) localPath(dir string) string {
 	source := n.src.Container.Storage[dir].Source
 	switch {
 	case n.src.Container.Lines == nil:
@@ -81,20 +90,21 @@ func (n *node) onMachine(dir string) string {
 	return ""
 }
 
-// metaFile is a meta.properties of a node that Kafka can make sense of.
+// metaFile is a valid meta.properties file of a node.
 type metaFile struct {
 	Meta
 	metaprops.Properties
 	owner *node
 }
 
-// place returns where a key stands; the first line when it is absent.
+// place returns the location of key, or the first line if the key is missing.
 func (m *metaFile) place(key string) finding.Place {
 	if m.Given != nil {
 		return *m.Given
 	}
+
 	at := java.Position{Line: 1, Column: 1}
-	props, _ := java.ParseProperties(m.Text) // it was read before
+	props, _ := java.ParseProperties(m.Text) // readNodes has parsed the file successfully
 	if e, ok := props.Lookup(key); ok {
 		at = e.Place()
 	}

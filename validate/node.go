@@ -2,106 +2,100 @@ package validate
 
 import (
 	"bytes"
-	"cmp"
-	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// The keys that more than one rule looks at.
+// Configuration keys that several rules use.
 const (
-	rolesKey         = "process.roles"
-	nodeIDKey        = "node.id"
-	brokerIDKey      = "broker.id"
-	votersKey        = "controller.quorum.voters"
-	bootstrapKey     = "controller.quorum.bootstrap.servers"
-	controllerKey    = "controller.listener.names"
-	listenersKey     = "listeners"
-	advertisedKey    = "advertised.listeners"
-	protocolsKey     = "listener.security.protocol.map"
-	interBrokerKey   = "inter.broker.listener.name"
-	interProtocolKey = "security.inter.broker.protocol"
-	logDirsKey       = "log.dirs"
-	logDirKey        = "log.dir"
-	metadataDirKey   = "metadata.log.dir"
-	authorizerKey    = "authorizer.class.name"
-	superUsersKey    = "super.users"
-	migrationKey     = "zookeeper.metadata.migration.enable"
-	zookeeperKey     = "zookeeper.connect"
-	ibpKey           = "inter.broker.protocol.version"
-	rackKey          = "broker.rack"
-	mechanismsKey    = "sasl.enabled.mechanisms"
-	brokerMechanism  = "sasl.mechanism.inter.broker.protocol"
-	ctrlMechanism    = "sasl.mechanism.controller.protocol"
+	rolesKey               = "process.roles"
+	nodeIDKey              = "node.id"
+	brokerIDKey            = "broker.id"
+	votersKey              = "controller.quorum.voters"
+	bootstrapKey           = "controller.quorum.bootstrap.servers"
+	controllerKey          = "controller.listener.names"
+	listenersKey           = "listeners"
+	advertisedKey          = "advertised.listeners"
+	protocolsKey           = "listener.security.protocol.map"
+	interBrokerKey         = "inter.broker.listener.name"
+	interProtocolKey       = "security.inter.broker.protocol"
+	logDirsKey             = "log.dirs"
+	logDirKey              = "log.dir"
+	metadataDirKey         = "metadata.log.dir"
+	authorizerKey          = "authorizer.class.name"
+	superUsersKey          = "super.users"
+	migrationKey           = "zookeeper.metadata.migration.enable"
+	zookeeperKey           = "zookeeper.connect"
+	ibpKey                 = "inter.broker.protocol.version"
+	rackKey                = "broker.rack"
+	mechanismsKey          = "sasl.enabled.mechanisms"
+	brokerMechanismKey     = "sasl.mechanism.inter.broker.protocol"
+	controllerMechanismKey = "sasl.mechanism.controller.protocol"
 )
 
-// node is what can be read of one configuration, whether Kafka accepts it or not, as its author means it: without quotes around a
-// value or a comment behind it, which are findings of their own and must not lead to others.
+// node is a lenient view of one configuration, whether Kafka accepts it or not. Values
+// appear as their author intended them, without surrounding quotes or inline comments.
+// Those mistakes have their own rules, and must not cause further findings.
 type node struct {
 	*config.Node
 	src     *Source
 	patch   release.Patch
-	verdict *config.Verdict
-	cluster string   // the name of its cluster; empty when there is only one
-	peers   []*node  // the nodes of its cluster, including itself
-	found   []*draft // what rules have found so far
-	// versionAssumption is set if Kafka rejects the configuration only in some versions, and the version is a guess.
+	verdict *config.Verdict // Kafka's verdict on the uncorrected text
+	metas   []*metaFile
+	cluster string   // the name of the node's cluster; empty if there is only one
+	peers   []*node  // the nodes of the cluster, including this node
+	found   []*draft // the findings so far
+	// versionAssumption is set if Kafka rejects the configuration only in some versions,
+	// and the version is a guess.
 	versionAssumption string
-	// props are the properties as they are written, entries those that decide a key, and lines the physical lines of the text.
-	props   *java.Properties
-	entries []java.Entry
-	lines   []java.Line
+
+	props   *java.Properties // the properties as written
+	entries []java.Entry     // the effective entry of each key
+	lines   []java.Line      // the physical lines; nil unless the source is a properties file
 	// fragments are the numbers of the lines that may be part of a secret, and fragmentKeys
 	// are the keys that Java finds on those lines. Neither entries nor lines include them.
 	fragments    map[int]bool
 	fragmentKeys []string
 
-	// kraft says that process.roles names a role, broker and controller which.
-	kraft, broker, controller bool
-	otherRole                 bool // it names something that is no role as well, so that a role may only seem to be missing
-	// migrating says that zookeeper.metadata.migration.enable is on, and zkBroker that this is a ZooKeeper broker for which it is.
-	migrating, zkBroker bool
+	kraft      bool // process.roles is not empty
+	broker     bool
+	controller bool
+	otherRole  bool // process.roles has an invalid entry, which may be a misspelled role
+	migrating  bool // zookeeper.metadata.migration.enable is true
+	zkBroker   bool // the node is a ZooKeeper broker that is migrating
 
 	id    int32
 	hasID bool
-	// voters are those that can be read.
-	voters    []config.Voter
-	bootstrap []config.HostPort
 
+	// The following lists omit the entries that cannot be parsed.
+	voters     []config.Voter
+	bootstrap  []config.HostPort
+	listeners  []config.Endpoint
+	advertised []config.Endpoint // defaults to the listeners
+
+	hasAdvertised   bool   // advertised.listeners is set
+	advertisedBy    string // the key that advertised comes from
 	controllerNames []string
-	// listeners and advertised are the entries that can be read; advertised are the listeners where the file has no others.
-	listeners, advertised []config.Endpoint
-	hasAdvertised         bool
-	advertisedBy          string // the key that advertised come from
-	interBroker           string
-	metas                 []*metaFile
+	interBroker     string // the name of the inter-broker listener; empty if unknown
 }
 
+// newNode parses src. It cannot fail, because Kafka's errors are recorded in the verdict.
 func newNode(src *Source, opts Options) *node {
-	var reading config.Options
-	if opts.Reading != nil && src.Container.Lines == nil { // a container runs elsewhere, with another environment and other files
-		reading = opts.Reading(src.Path)
-	}
-	reading.File, reading.Release, reading.Unknown = src.Path, *cmp.Or(src.Release, &opts.Release), src.Container.Unknown
-	reading.Patch = opts.Patch
-	if src.Release != nil {
-		reading.Patch = src.Container.Patch
-	}
+	reading := readingOptions(src, opts)
 	verdict := config.Check(src.Text, reading)
-	n := &node{src: src, patch: reading.Patch, verdict: verdict, Node: verdict.Node, props: verdict.Node.Props}
-	text, marked := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
-	if marked { // the first key is meant; byte-order-mark says that it is lost
-		n.Node = config.Check(text, reading).Node
+	n := &node{Node: verdict.Node, src: src, patch: reading.Patch, verdict: verdict, props: verdict.Node.Props}
+
+	// A byte order mark hides the first key from Kafka, but the author intended to set it.
+	content, hasBOM := bytes.CutPrefix(src.Text, []byte("\uFEFF"))
+	if hasBOM {
+		n.Node = config.Check(content, reading).Node
 		n.props = n.Props
 	}
-	lines := java.Lines(src.Text)
+
 	n.fragments = config.SecretFragments(src.Text)
 	for _, e := range n.props.Deciding() {
 		if n.fragments[e.KeyPos.Line] {
@@ -110,129 +104,133 @@ func newNode(src *Source, opts Options) *node {
 			n.entries = append(n.entries, e)
 		}
 	}
-	var corrected []config.Property
-	for _, e := range n.entries {
-		value := java.Trim(e.Value)
-		if meant := meant(value); meant != value && !release.LooksSecret(e.Key) {
-			corrected = append(corrected, config.Property{Key: e.Key, Value: meant})
-		}
-	}
-	if corrected != nil {
-		reading.Overrides = slices.Concat(reading.Overrides, corrected)
-		n.Node = config.Check(text, reading).Node
-	}
+
 	if src.Container.Lines == nil {
+		n.lines = java.Lines(src.Text)
 		for number := range n.fragments {
-			lines[number-1] = java.Line{First: number, Comment: true}
+			n.lines[number-1] = java.Line{First: number, Comment: true}
 		}
-		n.lines = lines
 	}
-	n.read()
+
+	if corrected := correctValues(n.entries); corrected != nil {
+		reading.Overrides = slices.Concat(reading.Overrides, corrected)
+		n.Node = config.Check(content, reading).Node
+	}
+
+	n.parseIdentity()
+	n.parseAddresses()
 	return n
 }
 
-// meant returns a value without the quotes around it or the comment behind it.
-func meant(text string) string {
-	if at := commentIn(text); at >= 0 {
+// readingOptions returns the options with which package config reads src.
+func readingOptions(src *Source, opts Options) config.Options {
+	// A container has its own environment and files, so those of this machine do not apply.
+	var reading config.Options
+	if opts.Reading != nil && src.Container.Lines == nil {
+		reading = opts.Reading(src.Path)
+	}
+
+	reading.File = src.Path
+	reading.Unknown = src.Container.Unknown
+	reading.Release = opts.Release
+	reading.Patch = opts.Patch
+	if src.Release != nil {
+		reading.Release = *src.Release
+		reading.Patch = src.Container.Patch
+	}
+	return reading
+}
+
+// correctValues returns an override for each entry that has quotes or an inline comment.
+// Secrets are left alone, because they may contain any character.
+func correctValues(entries []java.Entry) []config.Property {
+	var corrected []config.Property
+	for _, e := range entries {
+		value := java.Trim(e.Value)
+		if intended := intendedValue(value); intended != value && !release.LooksSecret(e.Key) {
+			corrected = append(corrected, config.Property{Key: e.Key, Value: intended})
+		}
+	}
+	return corrected
+}
+
+// intendedValue returns a value without surrounding quotes and without an inline comment.
+func intendedValue(text string) string {
+	if at := inlineCommentIndex(text); at >= 0 {
 		text = java.Trim(text[:at])
 	}
+
 	if isQuoted(text) {
 		text = text[1 : len(text)-1]
 	}
 	return text
 }
 
-// read takes roles, quorum and listeners from the configuration.
-func (n *node) read() {
+// parseIdentity sets the roles and the ID of the node.
+func (n *node) parseIdentity() {
 	roles := n.list(rolesKey)
-	n.broker, n.controller = slices.Contains(roles, "broker"), slices.Contains(roles, "controller")
-	n.otherRole = slices.ContainsFunc(roles, func(role string) bool { return role != "broker" && role != "controller" })
 	n.kraft = len(roles) > 0
+	n.broker = slices.Contains(roles, "broker")
+	n.controller = slices.Contains(roles, "controller")
+	n.otherRole = slices.ContainsFunc(roles, func(role string) bool { return role != "broker" && role != "controller" })
 	n.migrating = n.Bool(migrationKey)
 	n.zkBroker = n.migrating && !n.kraft
+
 	id, ok := n.Int(nodeIDKey)
-	n.id, n.hasID = int32(id), ok && n.IsSet(n.idKey())
-
-	for _, v := range n.Voters {
-		if at, ok := parseHostPort(v.Text); ok && !n.unknown(votersKey) {
-			n.voters = append(n.voters, config.Voter{ID: v.ID, HostPort: at})
-		}
-	}
-	for _, entry := range n.list(bootstrapKey) {
-		if at, ok := parseHostPort(entry); ok && n.Release >= release.V3_9 {
-			n.bootstrap = append(n.bootstrap, at)
-		}
-	}
-
-	n.controllerNames = n.list(controllerKey)
-	n.hasAdvertised, n.advertisedBy = n.IsSet(advertisedKey), n.given(advertisedKey, listenersKey)
-	n.listeners, n.advertised = n.endpoints(listenersKey, n.Listeners), n.endpoints(n.advertisedBy, n.Advertised)
-	if !n.unknown(interBrokerKey) {
-		n.interBroker = n.InterBrokerListenerName
-	}
+	n.id = int32(id)
+	n.hasID = ok && n.IsSet(n.idKey())
 }
 
-func (n *node) endpoints(key string, all []config.Endpoint) []config.Endpoint {
-	if n.unknown(key) {
-		return nil
-	}
-	all = slices.Clone(all)
-	for i, e := range all {
-		all[i].Protocol, all[i].Host = n.protocol(e.Name), canonicalHost(e.Host)
-	}
-	return all
-}
+func isController(n *node) bool { return n.controller }
 
-// onlyBroker and onlyController report whether a node certainly has just the one role.
-func (n *node) onlyBroker() bool     { return n.broker && !n.controller && !n.otherRole }
+func isMigrating(n *node) bool { return n.migrating }
+
+func (n *node) isPropertiesFile() bool { return n.src.Deployment == nil }
+
+// onlyBroker reports whether the node certainly has only the broker role.
+func (n *node) onlyBroker() bool { return n.broker && !n.controller && !n.otherRole }
+
+// onlyController reports whether the node certainly has only the controller role.
 func (n *node) onlyController() bool { return n.controller && !n.broker && !n.otherRole }
 
-// serves reports whether the node is a broker, one of a ZooKeeper cluster that migrates included.
-func (n *node) serves() bool { return n.broker || n.zkBroker }
+// servesClients reports whether the node is a KRaft broker or a migrating ZooKeeper broker.
+func (n *node) servesClients() bool { return n.broker || n.zkBroker }
 
-// unknown reports whether the value of key is not known here: it holds a reference or template that was not replaced.
-func (n *node) unknown(key string) bool {
+// isUnknown reports whether the value of key contains an unresolved reference or template.
+func (n *node) isUnknown(key string) bool {
 	text, _ := n.Given(key)
 	return config.HasReference(text)
 }
 
-// text returns the value of key as the release or a plugin has it: from the file, or the default. It is empty when the value is not
-// known, or null, or nobody reads the key.
+// text returns the configured or default value of key. It returns "" if the value is
+// unknown or null, or if neither Kafka nor a known plugin reads the key.
 func (n *node) text(key string) string {
 	text, ok := n.Text(key)
 	if !ok && release.ReadElsewhere(key) {
 		text, _ = n.Given(key)
 	}
+
 	if config.HasReference(text) {
 		return ""
 	}
 	return text
 }
 
-// list has all entries, also those that Kafka takes out because they are there twice.
+// list returns the entries of a comma-separated value, including the duplicates that Kafka removes.
 func (n *node) list(key string) []string { return java.List(n.text(key), ",") }
 
-// given returns the first of some keys the file has, or else the last.
-func (n *node) given(keys ...string) string {
+// firstSetKey returns the first of keys that is set. If none is set, it returns the last key.
+func (n *node) firstSetKey(keys ...string) string {
 	if i := slices.IndexFunc(keys, n.IsSet); i >= 0 {
 		return keys[i]
 	}
 	return keys[len(keys)-1]
 }
 
-func (n *node) idKey() string { return n.given(nodeIDKey, brokerIDKey, nodeIDKey) }
+// idKey returns the key that sets the node's ID, or node.id if none does.
+func (n *node) idKey() string { return n.firstSetKey(nodeIDKey, brokerIDKey, nodeIDKey) }
 
-// voter returns the entry of an ID; of several the last, as in Kafka.
-func (n *node) voter(id int32) (config.Voter, bool) {
-	for _, v := range slices.Backward(n.voters) {
-		if v.ID == id {
-			return v, true
-		}
-	}
-	return config.Voter{}, false
-}
-
-// place returns where to point for a key: its first line, or the anchor when the file lacks it.
+// place returns the location of key, or the location of [config.Anchor] if the key is missing.
 func (n *node) place(key string) finding.Place {
 	at := config.Anchor(n.props)
 	if e, ok := n.props.Lookup(key); ok && !e.KeyPos.IsZero() {
@@ -241,127 +239,14 @@ func (n *node) place(key string) finding.Place {
 	return n.at(at.Line, at.Column)
 }
 
-// at returns a place of the source's text in the original.
+// at maps a position in the properties text to the original file, which may be a manifest.
 func (n *node) at(line, column int) finding.Place {
 	if n.src.Container.Lines == nil {
 		return finding.Place{File: n.src.Path, Line: line, Column: column}
 	}
+
 	if line < 1 || line > len(n.src.Container.Lines) {
 		return finding.Place{File: n.src.Path, Line: 1, Column: 1}
 	}
 	return n.src.Container.Lines[line-1]
-}
-
-// protocol returns the security protocol of a listener; empty when there is none or it is not known.
-func (n *node) protocol(name string) string {
-	if n.unknown(protocolsKey) {
-		return ""
-	}
-	return n.ProtocolMap[strings.ToUpper(name)]
-}
-
-// isControllerName reports whether controller.listener.names has the name, in whatever case.
-func (n *node) isControllerName(name string) bool {
-	return slices.ContainsFunc(n.controllerNames, func(c string) bool { return strings.EqualFold(c, name) })
-}
-
-// controllerName returns the first of controller.listener.names, which is the one that is used.
-func (n *node) controllerName() string {
-	if len(n.controllerNames) == 0 {
-		return ""
-	}
-	return n.controllerNames[0]
-}
-
-func (n *node) brokerEndpoints(all []config.Endpoint) []config.Endpoint {
-	return only(all, func(e config.Endpoint) bool { return !n.isControllerName(e.Name) })
-}
-
-func find(all []config.Endpoint, name string) (config.Endpoint, bool) {
-	i := slices.IndexFunc(all, func(e config.Endpoint) bool { return strings.EqualFold(e.Name, name) })
-	if i < 0 {
-		return config.Endpoint{}, false
-	}
-	return all[i], true
-}
-
-// listenerSetting returns the key that decides a setting of a listener, and its value: listener.name.<name>.<key>, else the key.
-func (n *node) listenerSetting(listener, key string) (string, string) {
-	key = n.given(listenerPrefix+strings.ToLower(listener)+"."+key, key)
-	text, given := n.Given(key)
-	if !given {
-		text = n.text(key)
-	}
-	return key, text
-}
-
-// controllerEndpoint returns where other nodes reach this controller, and the key that says so: since 3.9 as advertised, else as listened on.
-func (n *node) controllerEndpoint() (key string, e config.Endpoint, ok bool) {
-	if e, ok := find(n.advertised, n.controllerName()); ok && n.hasAdvertised && n.advertisesControllers() {
-		return advertisedKey, e, true
-	}
-	e, ok = find(n.listeners, n.controllerName())
-	return listenersKey, e, ok
-}
-
-// hosts returns the names the node goes by in its own file, loopback and wildcards left out.
-func (n *node) hosts() []string {
-	hosts := text.Each(slices.Concat(n.listeners, n.advertised), func(e config.Endpoint) string { return e.Host })
-	return sortedSet(only(hosts, isNamed))
-}
-
-// quorumAddresses calls say for each address of a controller, with the key that gives it.
-func (n *node) quorumAddresses(say func(key string, at config.HostPort)) {
-	for _, v := range n.voters {
-		say(votersKey, v.HostPort)
-	}
-	for _, b := range n.bootstrap {
-		say(bootstrapKey, b)
-	}
-}
-
-// advertisesControllers reports whether advertised.listeners may name controller listeners (KIP-853, 3.9).
-func (n *node) advertisesControllers() bool { return n.Release >= release.V3_9 }
-
-// parseHostPort reads host:port; the last colon ends the host.
-func parseHostPort(text string) (config.HostPort, bool) {
-	text = text[strings.LastIndexByte(text, '/')+1:] // behind a scheme
-	colon := strings.LastIndexByte(text, ':')
-	port, err := strconv.Atoi(strings.TrimSpace(text[colon+1:]))
-	if colon < 0 || err != nil {
-		return config.HostPort{}, false
-	}
-	return config.HostPort{Host: canonicalHost(strings.TrimSpace(text[:colon])), Port: port}, true
-}
-
-func canonicalHost(host string) string {
-	host = strings.ToLower(strings.TrimSuffix(strings.Trim(host, "[]"), "."))
-	if ip, err := netip.ParseAddr(host); err == nil {
-		return ip.String()
-	}
-	return host
-}
-
-func isIP(host string) bool {
-	_, err := netip.ParseAddr(host)
-	return err == nil
-}
-
-func isLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.IsLoopback() || host == "localhost" || strings.HasPrefix(host, "localhost.")
-}
-
-func isPort(port int) bool { return port > 0 && port <= 65535 }
-
-// isNamed reports whether host distinguishes one machine from another.
-func isNamed(host string) bool { return !config.IsWildcard(host) && !isLoopback(host) }
-
-// hostsDiffer reports whether two hosts are certainly not the same: an IP address against a name, and a short name against
-// its own longer name, may be.
-func hostsDiffer(a, b string) bool {
-	if a == b || isIP(a) != isIP(b) {
-		return false
-	}
-	return isIP(a) || !strings.HasPrefix(a, b+".") && !strings.HasPrefix(b, a+".")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -28,6 +29,7 @@ func (r *Renderer) render(project render.Project, roots []string) (*render.Outpu
 	if err != nil {
 		return nil, err
 	}
+
 	stdout, err := r.Run(job)
 	if err != nil {
 		return nil, err
@@ -38,7 +40,7 @@ func (r *Renderer) render(project render.Project, roots []string) (*render.Outpu
 // readProjects renders the charts and overlays among the found files, or lists them as not
 // checked if renderer is nil. It marks the files that need no further check as consumed.
 func (f *finder) readProjects(renderer *Renderer) {
-	names := only(slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named)), manifest.IsYAML)
+	names := sliceutil.Filter(slices.AppendSeq(slices.Clone(f.candidates), maps.Keys(f.named)), manifest.IsYAML)
 	slices.Sort(names)
 	names = slices.Compact(names)
 	projects := render.Discover(f.fsys, names)
@@ -54,7 +56,8 @@ func (f *finder) readProjects(renderer *Renderer) {
 			f.coverProject(project)
 		}
 	}
-	for _, tool := range slices.Sorted(maps.Keys(unrendered)) {
+
+	for _, tool := range sliceutil.SortedKeys(unrendered) {
 		f.listUnrendered(unrendered[tool])
 	}
 
@@ -89,6 +92,7 @@ func (f *finder) coverProject(project render.Project) {
 	for _, name := range project.Members {
 		f.cover(name)
 	}
+
 	if project.Tool != render.Helm {
 		return
 	}
@@ -108,6 +112,7 @@ func (f *finder) listUnrendered(projects []render.Project) {
 	if len(targets) > 3 {
 		targets = slices.Compact(slices.Clone(f.roots))
 	}
+
 	fix := "Run: kraftctl validate --render " + strings.Join(text.Each(targets, render.Argument), " ")
 	for _, project := range projects {
 		f.listProject(project, "rendering is not enabled", fix)
@@ -129,6 +134,7 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 			err = errors.New("the rendered manifests cannot be read")
 		}
 	}
+
 	if err != nil {
 		next := "if you trust its files, run: " + command
 		if problem, ok := errors.AsType[*render.Problem](err); ok {
@@ -145,17 +151,20 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 		}
 		f.listProject(project, "the rendered manifests have no Kafka node that kraftctl can read", fix)
 	}
+
 	first := len(f.Sources)
 	f.addNodes(result)
 	for i := first; i < len(f.Sources); i++ {
 		f.Sources[i].Rendered = output
 	}
+
 	if project.Tool == render.Helm && len(renderer.Values) == 0 {
 		f.Notes = append(f.Notes, "rendered "+what+" with its default values; pass --values FILE to use other values")
 	}
 	return true
 }
 
+// listProject lists a chart or overlay as not checked.
 func (f *finder) listProject(project render.Project, because, fix string) {
 	f.NotChecked = append(f.NotChecked, finding.Skipped{
 		File:    project.File,
@@ -175,6 +184,7 @@ func (r *Report) locateRendered(sources []Source) {
 			outputs[source.Rendered.File] = source.Rendered
 		}
 	}
+
 	if len(outputs) == 0 {
 		return
 	}
@@ -208,6 +218,7 @@ func (r *Report) locateRendered(sources []Source) {
 	slices.SortStableFunc(located, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})
+
 	r.Findings = located
 }
 
@@ -219,7 +230,8 @@ func locateFinding(f *finding.Finding, output *render.Output) string {
 	if output.Tool == render.Helm && f.Rule == voterUnreachableSlug && f.Severity == finding.Error &&
 		!strings.Contains(output.Line(rendered.Line), render.ReleaseName) {
 		f.Severity = finding.Warning
-		f.Evidence = append(f.Evidence, `assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)
+		f.Evidence = append(f.Evidence,
+			`assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)
 	}
 
 	source, producer := output.Locate(rendered)

@@ -14,18 +14,18 @@ type hostListener struct {
 	advertised config.HostPort
 }
 
-// advertisedPortNotPublished finds containers whose published ports do not match what they
+// checkAdvertisedPortNotPublished finds containers whose published ports do not match what they
 // advertise to clients on the host. Clients in containers may still work, so this is a warning.
-func advertisedPortNotPublished(n *node, r *Rule) {
+func checkAdvertisedPortNotPublished(n *node, r *Rule) {
 	network := n.src.Container.Network
-	if network.Host || network.HasUnknownPorts || !n.hasAdvertised || !n.serves() {
+	if network.Host || network.HasUnknownPorts || !n.hasAdvertised || !n.servesClients() {
 		return
 	}
 
 	var unreachable []hostListener
 	hasReachableListener := false
 	for _, l := range n.brokerEndpoints(n.listeners) {
-		advertised, found := find(n.advertised, l.Name)
+		advertised, found := findEndpoint(n.advertised, l.Name)
 		switch {
 		case !found || !isLoopback(advertised.Host) || isLoopback(l.Host):
 		case network.Proxied[advertised.Port] || n.publishesLoopbackListenerAt(advertised.Port):
@@ -48,6 +48,7 @@ func advertisedPortNotPublished(n *node, r *Rule) {
 	if hasReachableListener || len(unreachable) == 0 {
 		return
 	}
+
 	l := unreachable[0]
 	for _, m := range network.Mappings {
 		if m.Host != l.advertised.Port {
@@ -57,7 +58,7 @@ func advertisedPortNotPublished(n *node, r *Rule) {
 			l.Name, l.advertised, l.Port).
 			pointAt(listenerEntry(l.Name)).
 			advise("Publish the port as %d:%d.", l.advertised.Port, l.Port).
-			also(m.Place, fmt.Sprintf("port %d of the container is published instead", m.Container))
+			addRelated(m.Place, fmt.Sprintf("port %d of the container is published instead", m.Container))
 		return
 	}
 }
@@ -76,11 +77,12 @@ func reportWrongHostPort(n *node, r *Rule, l hostListener, mapping manifest.Port
 		fix = fmt.Sprintf("Use port %d for %s in both listeners and advertised.listeners, "+
 			"and publish it as %[1]d:%[1]d.", mapping.Host, l.Name)
 	}
+
 	r.at(n, advertisedKey, "listener %s advertises %s, but is published on %s of the host",
 		l.Name, l.advertised, published).
 		pointAt(listenerEntry(l.Name)).
 		advise("%s", fix).
-		also(mapping.Place, "the port is published here")
+		addRelated(mapping.Place, "the port is published here")
 }
 
 // publishesLoopbackListenerAt reports whether a port of the host leads to a listener that
@@ -96,7 +98,7 @@ func (n *node) publishesLoopbackListenerAt(hostPort int) bool {
 func (n *node) advertisedFor(port int) (config.Endpoint, bool) {
 	for _, l := range n.brokerEndpoints(n.listeners) {
 		if l.Port == port {
-			return find(n.advertised, l.Name)
+			return findEndpoint(n.advertised, l.Name)
 		}
 	}
 	return config.Endpoint{}, false

@@ -11,13 +11,14 @@ import (
 	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// format says which reader a file goes to.
+// format identifies the reader for a file.
 type format int
 
 const (
@@ -51,13 +52,13 @@ const (
 func scanAll(fsys fsx.FS, candidates []string) []*inputFile {
 	var next atomic.Int64
 	files := make([]*inputFile, len(candidates))
-	each(runtime.GOMAXPROCS(0), func(int) {
+	runParallel(runtime.GOMAXPROCS(0), func(int) {
 		s := scanner{fsys: fsys}
 		for i := next.Add(1) - 1; i < int64(len(candidates)); i = next.Add(1) - 1 {
 			files[i] = s.scan(candidates[i])
 		}
 	})
-	return only(files, func(file *inputFile) bool { return file != nil })
+	return sliceutil.Filter(files, func(file *inputFile) bool { return file != nil })
 }
 
 // scanner searches one file after another. Nearly all files of a repository are unrelated to
@@ -95,8 +96,7 @@ func (s *scanner) scan(name string) *inputFile {
 		file.format = propertiesFormat // reading the file reports the error
 	case byName == filekind.Properties && containsAny(content, propertyWords) && config.OfNode(content):
 		file.format = propertiesFormat
-	case (manifest.IsYAML(name) || manifest.IsScript(name)) && manifest.Mentions(content) &&
-		(file.kind != nil || containsAny(content, containerWords) || containsAny(content, nodeWords)):
+	case mayBeManifest(name, content, file.kind):
 		file.format = manifestFormat
 	case file.kind == nil:
 		return nil
@@ -109,7 +109,17 @@ func (s *scanner) scan(name string) *inputFile {
 	return new(file)
 }
 
-// propertyWords spare the parsing of most properties files. A node has at least one of them.
+// mayBeManifest reports whether a file is worth passing to the manifest reader.
+func mayBeManifest(name string, content []byte, kind *filekind.Kind) bool {
+	isSupported := manifest.IsYAML(name) || manifest.IsScript(name)
+	if !isSupported || !manifest.Mentions(content) {
+		return false
+	}
+	return kind != nil || containsAny(content, containerWords) || containsAny(content, nodeWords)
+}
+
+// propertyWords are a quick filter that avoids parsing most properties files. Every node
+// configuration contains one of them.
 var propertyWords = []string{"process.roles", "node.id", "broker.id", "controller.", "zookeeper", "log.dir", "listener"}
 
 // containerWords are in every file that can define a container or a resource. Other files that
@@ -140,15 +150,18 @@ func (s *scanner) peek(name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	defer file.Close()
 
 	s.buffer.Reset()
 	if _, err := s.buffer.ReadFrom(io.LimitReader(file, sniffSize)); err != nil {
 		return nil, err
 	}
+
 	if isBinary(s.buffer.Bytes()) {
 		return nil, errNotText
 	}
+
 	if s.buffer.Len() == sniffSize {
 		_, err = s.buffer.ReadFrom(io.LimitReader(file, limit-sniffSize))
 	}
@@ -160,6 +173,7 @@ func readNamed(fsys fsx.FS, in io.Reader, file *inputFile) {
 	if file.err != nil {
 		return
 	}
+
 	file.text, file.authority, file.err = readFile(fsys, in, file.name)
 	file.kind = new(filekind.Classifier).Classify(file.name, file.text)
 

@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -21,8 +22,9 @@ func separate(nodes []*node) [][]*node {
 	groups := [][]*node{nodes}
 	steps := []func([]*node) [][]*node{
 		splitOffSamples, splitByEnsemble, splitByVariant, splitByDirectory, splitRepeatedBrokers,
-		splitOffSingleNodes, split,
+		splitOffSingleNodes, splitByQuorum,
 	}
+
 	for _, step := range steps {
 		var next [][]*node
 		for _, group := range groups {
@@ -32,12 +34,10 @@ func separate(nodes []*node) [][]*node {
 				next = append(next, step(group)...)
 			}
 		}
-		groups = only(next, func(group []*node) bool { return len(group) > 0 })
+		groups = sliceutil.Filter(next, func(group []*node) bool { return len(group) > 0 })
 	}
 	return groups
 }
-
-func (n *node) isPropertiesFile() bool { return n.src.Deployment == nil }
 
 // sampleLogDirs are the log directories in the KRaft files that Kafka is shipped with.
 var sampleLogDirs = map[string]string{
@@ -47,21 +47,23 @@ var sampleLogDirs = map[string]string{
 	"reconfig-server.properties": "/tmp/kraft-combined-logs",
 }
 
+// isSample reports whether the node is one of Kafka's sample files with its original log
+// directory and quorum.
 func (n *node) isSample() bool {
 	dir, isSampleName := sampleLogDirs[path.Base(n.src.Path)]
-	return isSampleName && n.text(logDirsKey) == dir && slices.Equal(n.lookedFor(), []string{"localhost:9093"})
+	return isSampleName && n.text(logDirsKey) == dir && slices.Equal(n.knownControllers(), []string{"localhost:9093"})
 }
 
 // splitOffSamples separates Kafka's unedited sample files from nodes that use another quorum.
 func splitOffSamples(nodes []*node) [][]*node {
-	edited := only(nodes, func(n *node) bool { return !n.isSample() })
-	usesSampleQuorum := func(n *node) bool { return slices.Equal(n.lookedFor(), []string{"localhost:9093"}) }
+	edited := sliceutil.Filter(nodes, func(n *node) bool { return !n.isSample() })
+	usesSampleQuorum := func(n *node) bool { return slices.Equal(n.knownControllers(), []string{"localhost:9093"}) }
 	if slices.ContainsFunc(edited, usesSampleQuorum) {
 		return [][]*node{nodes}
 	}
 
 	// A combined sample is an alternative to the controller and the broker in its directory.
-	samples := groupBy(only(nodes, (*node).isSample), func(n *node) string {
+	samples := sliceutil.GroupBy(sliceutil.Filter(nodes, (*node).isSample), func(n *node) string {
 		if n.broker && n.controller {
 			return n.src.Path
 		}
@@ -70,20 +72,22 @@ func splitOffSamples(nodes []*node) [][]*node {
 	return append(samples, edited)
 }
 
+const defaultZooKeeperPort = 2181
+
 // ensemble returns the ZooKeeper servers of a node, each followed by the chroot.
 // It returns nil if zookeeper.connect is not set or not known.
 func (n *node) ensemble() []string {
 	connect, _ := n.Given(zookeeperKey)
-	if connect == "" || n.unknown(zookeeperKey) {
+	if connect == "" || n.isUnknown(zookeeperKey) {
 		return nil
 	}
 
-	servers, chroot, _ := strings.Cut(meant(connect), "/")
+	servers, chroot, _ := strings.Cut(intendedValue(connect), "/")
 	var all []string
 	for server := range strings.SplitSeq(servers, ",") {
 		at, hasPort := parseHostPort(server)
 		if !hasPort {
-			at = config.HostPort{Host: canonicalHost(strings.TrimSpace(server)), Port: 2181}
+			at = config.HostPort{Host: canonicalHost(strings.TrimSpace(server)), Port: defaultZooKeeperPort}
 		}
 		all = append(all, at.String()+"/"+strings.Trim(chroot, "/ "))
 	}
@@ -95,7 +99,7 @@ func (n *node) ensemble() []string {
 func splitByEnsemble(nodes []*node) [][]*node {
 	migrated := map[string]bool{}
 	missingVoters := map[int32]bool{}
-	controllers := countIDs(only(nodes, isController))
+	controllers := countIDs(sliceutil.Filter(nodes, isController))
 	for _, n := range nodes {
 		for _, server := range n.ensemble() {
 			migrated[server] = migrated[server] || n.migrating
@@ -110,7 +114,7 @@ func splitByEnsemble(nodes []*node) [][]*node {
 	groupOf := map[string]int{}
 	for _, n := range nodes {
 		servers := n.ensemble()
-		meantForKRaft := n.kraft || n.unknown(rolesKey) || n.IsSet(votersKey) || n.IsSet(bootstrapKey) ||
+		meantForKRaft := n.kraft || n.isUnknown(rolesKey) || n.IsSet(votersKey) || n.IsSet(bootstrapKey) ||
 			n.hasID && missingVoters[n.id]
 		isMigrated := slices.ContainsFunc(servers, func(server string) bool { return migrated[server] })
 		if servers == nil || meantForKRaft || isMigrated {
@@ -147,8 +151,11 @@ func (n *node) variant() string {
 	if !n.isPropertiesFile() {
 		return ""
 	}
+
 	words := strings.FieldsFunc(strings.ToLower(n.src.Path), func(c rune) bool { return !unicode.IsLetter(c) })
-	return strings.Join(only(words, func(word string) bool { return slices.Contains(variantWords, word) }), " ")
+	return strings.Join(sliceutil.Filter(words, func(word string) bool {
+		return slices.Contains(variantWords, word)
+	}), " ")
 }
 
 // splitByVariant separates files such as server-dev.properties and server-prod.properties if
@@ -158,12 +165,13 @@ func splitByVariant(nodes []*node) [][]*node {
 		id                 int32
 		broker, controller bool
 	}
+
 	variantOf := map[identity]string{}
-	for _, n := range only(nodes, func(n *node) bool { return n.hasID }) {
-		key := identity{n.id, n.broker, n.controller}
+	for _, n := range sliceutil.Filter(nodes, func(n *node) bool { return n.hasID }) {
+		key := identity{id: n.id, broker: n.broker, controller: n.controller}
 		variant := n.variant()
 		if other, isTaken := variantOf[key]; isTaken && other != variant {
-			return groupBy(nodes, (*node).variant)
+			return sliceutil.GroupBy(nodes, (*node).variant)
 		}
 		variantOf[key] = variant
 	}
@@ -177,14 +185,16 @@ func splitByDirectory(nodes []*node) [][]*node {
 	}
 
 	root := commonDir(nodes)
-	groups := groupBy(nodes, func(n *node) string {
+	groups := sliceutil.GroupBy(nodes, func(n *node) string {
 		relative := strings.TrimPrefix(strings.TrimPrefix(n.src.Path, root+"/"), "/")
 		if dir, _, isBelow := strings.Cut(relative, "/"); isBelow {
 			return dir
 		}
 		return ""
 	})
-	complete, ids := 0, 0
+
+	complete := 0
+	ids := 0 // the sum over the complete directories; it exceeds the total if they share IDs
 	for _, group := range groups {
 		usesZooKeeper := !slices.ContainsFunc(group, func(n *node) bool { return n.ensemble() == nil })
 		if count := len(countIDs(group)); count > 1 && (usesZooKeeper || !lacksNodes(group)) {
@@ -192,6 +202,7 @@ func splitByDirectory(nodes []*node) [][]*node {
 			ids += count
 		}
 	}
+
 	if complete < len(groups) || ids <= len(countIDs(nodes)) {
 		return [][]*node{nodes}
 	}
@@ -201,13 +212,15 @@ func splitByDirectory(nodes []*node) [][]*node {
 // isOwnQuorum reports whether a node is a broker whose only controller is the node itself.
 func (n *node) isOwnQuorum() bool {
 	var quorum []config.HostPort
-	n.quorumAddresses(func(_ string, at config.HostPort) { quorum = append(quorum, at) })
-	own, listens := find(n.listeners, n.controllerName())
-	if !n.broker || !n.controller || !n.hasID || !listens || len(quorum) != 1 || quorum[0].Port != own.Port {
+	n.forEachQuorumAddress(func(_ string, at config.HostPort) { quorum = append(quorum, at) })
+	own, listens := findEndpoint(n.listeners, n.controllerName())
+	isCombined := n.broker && n.controller && n.hasID
+	if !isCombined || !listens || len(quorum) != 1 || quorum[0].Port != own.Port {
 		return false
 	}
 
-	host, hosts := quorum[0].Host, n.hosts()
+	host := quorum[0].Host
+	hosts := n.hosts()
 	isOwnHost := isLoopback(host) || slices.Contains(hosts, host)
 	if len(n.voters) == 0 {
 		return isOwnHost
@@ -231,23 +244,25 @@ func splitOffSingleNodes(nodes []*node) [][]*node {
 		isReplica := n.src.Container.Lines != nil && definedAt[n.src.Container.Lines[0]] > 1
 		return !runsWithOthers && !isReplica && n.isOwnQuorum()
 	}
-	rest := only(nodes, func(n *node) bool { return !isSingle(n) })
+
+	rest := sliceutil.Filter(nodes, func(n *node) bool { return !isSingle(n) })
 
 	var groups [][]*node
-	for _, single := range only(nodes, isSingle) {
+	for _, single := range sliceutil.Filter(nodes, isSingle) {
 		if isNeeded(single, rest) {
 			rest = append(rest, single)
 		} else {
 			groups = append(groups, []*node{single})
 		}
 	}
+
 	slices.SortFunc(rest, byPath)
 	return append(groups, rest)
 }
 
 // isNeeded reports whether one of the other nodes may depend on a single node as its controller.
 func isNeeded(single *node, others []*node) bool {
-	address := single.lookedFor()[0]
+	address := single.knownControllers()[0]
 	hasTwin := false // another controller can take the place of the single node
 	for _, other := range others {
 		if other.controller && other.hasID && other.id == single.id {
@@ -260,7 +275,7 @@ func isNeeded(single *node, others []*node) bool {
 			return true
 		}
 		_, namesID := other.voter(single.id)
-		return !hasTwin && (namesID || quorumOf(other) == "" || slices.Contains(other.lookedFor(), address))
+		return !hasTwin && (namesID || quorumOf(other) == "" || slices.Contains(other.knownControllers(), address))
 	})
 }
 
@@ -268,20 +283,23 @@ func isNeeded(single *node, others []*node) bool {
 // ID and address. Examples and tests often reuse host names such as "kafka" and "zookeeper".
 func splitRepeatedBrokers(nodes []*node) [][]*node {
 	dirOf := func(n *node) string { return path.Dir(n.src.Path) }
-	if slices.ContainsFunc(nodes, func(n *node) bool { return n.kraft || n.ensemble() == nil || !n.isPropertiesFile() }) {
+	if slices.ContainsFunc(nodes, func(n *node) bool {
+		return n.kraft || n.ensemble() == nil || !n.isPropertiesFile()
+	}) {
 		return [][]*node{nodes}
 	}
 
-	sameBroker := groupBy(nodes, func(n *node) string { return fmt.Sprint(n.id, n.hosts()) })
+	sameBroker := sliceutil.GroupBy(nodes, func(n *node) string { return fmt.Sprint(n.id, n.hosts()) })
 	for _, same := range sameBroker {
-		hasSameAddress := len(same[0].hosts()) > 0 || len(groupBy(same, portsOf)) < len(same)
-		if hasSameAddress && len(groupBy(same, dirOf)) > 1 {
-			return groupBy(nodes, dirOf)
+		hasSameAddress := len(same[0].hosts()) > 0 || len(sliceutil.GroupBy(same, portsOf)) < len(same)
+		if hasSameAddress && len(sliceutil.GroupBy(same, dirOf)) > 1 {
+			return sliceutil.GroupBy(nodes, dirOf)
 		}
 	}
 	return [][]*node{nodes}
 }
 
+// portsOf returns the listener ports of a node as a [trait].
 func portsOf(n *node) string {
 	return asSet(text.Each(n.listeners, func(e config.Endpoint) string { return strconv.Itoa(e.Port) }))
 }

@@ -15,6 +15,7 @@ func localNode(name, roles string, id, voter int, logDir string) exampleFile {
 		"controller":        "CONTROLLER://:9093",
 		"broker,controller": "PLAINTEXT://:9092,CONTROLLER://:9093",
 	}
+
 	const format = "process.roles=%s\nnode.id=%d\ncontroller.quorum.voters=%d@localhost:9093\n" +
 		"controller.listener.names=CONTROLLER\nlisteners=%s\nlog.dirs=%s\n"
 	return exampleFile{Name: name, Text: fmt.Sprintf(format, roles, id, voter, listeners[roles], logDir)}
@@ -27,27 +28,41 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 			localNode(dir+"/b.properties", "broker", 2, 1, "/data/b"),
 		}
 	}
+
 	samples := []exampleFile{
 		localNode("config/controller.properties", "controller", 1, 1, "/tmp/kraft-controller-logs"),
 		localNode("config/broker.properties", "broker", 2, 1, "/tmp/kraft-broker-logs"),
 		localNode("config/server.properties", "broker,controller", 1, 1, "/tmp/kraft-combined-logs"),
 	}
+
 	own := clusterFiles("a", func(_ int, text string) string { return text })
 
-	for _, test := range []struct {
+	tests := []struct {
 		name      string
 		files     []exampleFile
 		clusters  int
 		duplicate bool
 	}{
-		{"samples", samples, 2, false},
-		{"samples next to a cluster", append(own, samples...), 3, false},
-		{"two complete directories", append(pair("east"), pair("west")...), 2, false},
-		{"an incomplete directory", append(pair("east"), pair("west")[1]), 1, true},
-	} {
+		{name: "samples", files: samples, clusters: 2, duplicate: false},
+		{name: "samples next to a cluster", files: append(own, samples...), clusters: 3, duplicate: false},
+		{
+			name:      "two complete directories",
+			files:     append(pair("east"), pair("west")...),
+			clusters:  2,
+			duplicate: false,
+		},
+		{
+			name:      "an incomplete directory",
+			files:     append(pair("east"), pair("west")[1]),
+			clusters:  1,
+			duplicate: true,
+		},
+	}
+
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := checkFiles(t, test.files, validate.Options{Release: release.V4_1})
-			duplicate := has(report, "duplicate-node-id")
+			duplicate := hasFinding(report, "duplicate-node-id")
 			if len(report.Clusters) != test.clusters || duplicate != test.duplicate {
 				t.Errorf("got %d clusters and duplicate ID %t, want %d and %t",
 					len(report.Clusters), duplicate, test.clusters, test.duplicate)

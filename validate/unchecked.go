@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/render"
@@ -38,6 +39,7 @@ func (f *finder) listUnchecked(files []*inputFile) {
 			f.cover(line.File)
 		}
 	}
+
 	for _, skipped := range slices.Concat(f.NotChecked, f.unchecked) {
 		f.cover(skipped.File)
 	}
@@ -51,6 +53,7 @@ func (f *finder) listUnchecked(files []*inputFile) {
 			f.Notes = append(f.Notes, "found no Kafka node in "+file.name)
 		}
 	}
+
 	f.NotChecked = append(f.NotChecked, f.unchecked...)
 }
 
@@ -64,7 +67,8 @@ func summarizeFiles(files []finding.Skipped) []string {
 	key := func(s finding.Skipped) string {
 		return s.Kind + "\n" + strings.Replace(s.Fix, " "+render.Argument(s.File), "", 1)
 	}
-	for _, same := range groupBy(files, key) {
+
+	for _, same := range sliceutil.GroupBy(files, key) {
 		first := same[0]
 		subject := text.Count(len(same), first.Kind) + " " + wasOrWere(len(same)) + " not checked"
 		names := text.Each(same, func(s finding.Skipped) string { return s.File })
@@ -84,14 +88,14 @@ func summarizeFiles(files []finding.Skipped) []string {
 func summarizeNodes(skipped []finding.Skipped) []string {
 	const maxFiles = 3
 	var lines []string
-	for _, sameReason := range groupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
+	for _, sameReason := range sliceutil.GroupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
 		first := sameReason[0]
 		explanation := first.Because
 		if first.Fix != "" {
 			explanation = strings.TrimSuffix(explanation, ".") + ". " + first.Fix
 		}
 
-		byFile := groupBy(sameReason, func(s finding.Skipped) string { return s.File })
+		byFile := sliceutil.GroupBy(sameReason, func(s finding.Skipped) string { return s.File })
 		if len(byFile) > maxFiles {
 			files := text.Each(byFile, func(same []finding.Skipped) string { return same[0].File })
 			count := text.Count(len(sameReason), cmp.Or(first.Kind, "setting"))
@@ -144,11 +148,13 @@ func (f *Found) Ignore(settings *Settings) {
 	if settings == nil {
 		return
 	}
+
 	isIgnored := func(s finding.Skipped) bool {
 		return slices.ContainsFunc(settings.Ignores, func(i Ignore) bool {
 			return (i.Rule == NotCheckedRule || i.Rule == "*") && i.matches(s.File)
 		})
 	}
+
 	f.NotChecked = slices.DeleteFunc(f.NotChecked, isIgnored)
 }
 
@@ -156,5 +162,5 @@ func (f *Found) Ignore(settings *Settings) {
 func (f *Found) Summary() []string {
 	isFile := func(s finding.Skipped) bool { return s.IsNode() && s.Kind != filekind.Node.Noun }
 	nodes := slices.DeleteFunc(slices.Clone(f.NotChecked), isFile)
-	return slices.Concat(f.Notes, summarizeNodes(nodes), summarizeFiles(only(f.NotChecked, isFile)))
+	return slices.Concat(f.Notes, summarizeNodes(nodes), summarizeFiles(sliceutil.Filter(f.NotChecked, isFile)))
 }

@@ -36,19 +36,23 @@ func (f *finder) addPath(p string) error {
 	return nil
 }
 
+// addNamed records a path that the user named. err is the error from accessing it, or nil.
 func (f *finder) addNamed(name string, err error) {
 	f.named[name] = &inputFile{name: name, named: true, err: err}
 }
 
+// glob adds the files that match pattern. It fails if there are none.
 func (f *finder) glob(pattern string) error {
 	dir := filepath.Dir(pattern)
 	if strings.ContainsAny(dir, "*?[") {
 		return fmt.Errorf("invalid pattern %s: wildcards are supported only in the last path element", pattern)
 	}
+
 	entries, err := f.fsys.ReadDir(dir)
 	if err != nil {
 		return err
 	}
+
 	matched := false
 	for _, entry := range entries {
 		ok, err := filepath.Match(filepath.Base(pattern), entry.Name())
@@ -62,6 +66,7 @@ func (f *finder) glob(pattern string) error {
 			}
 		}
 	}
+
 	if !matched {
 		return fmt.Errorf("no files match %s", pattern)
 	}
@@ -74,9 +79,10 @@ func (f *finder) walk(dir string, isHidden bool) {
 	entries, err := f.fsys.ReadDir(dir)
 	if err != nil && isHidden {
 		// Private directories such as .ssh are common, and must not fail the run.
-		f.unchecked = append(f.unchecked, uncheckedFile(dir, filekind.Unreadable, plain(err).Error()))
+		f.unchecked = append(f.unchecked, uncheckedFile(dir, filekind.Unreadable, withoutPath(err).Error()))
 		return
 	}
+
 	if err != nil {
 		f.addNamed(dir, err)
 		return

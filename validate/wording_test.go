@@ -25,14 +25,21 @@ func TestFindingsNameTheirKey(t *testing.T) {
 }
 
 func TestFindingsPointAtTheListEntry(t *testing.T) {
-	for _, test := range []struct{ rule, config, want string }{
-		{"log-dir-relative", "log.dirs=data,/b", "data"},
-		{"log-dir-in-tmp", "log.dirs=/a, /tmp/b,/c", "/tmp/b"},
-		{"log-dir-in-tmp", "log.dirs=/a,\\\n  /tmp/b", "/tmp/b"},
-		{"duplicate-voter-id", "controller.quorum.voters=1@a:9093,1@B:9093,3@c:9093", "1@B:9093"},
-		{"port-out-of-range", "listeners=PLAINTEXT://:9092,SSL://:99999", "SSL://:99999"},
-	} {
-		files := []exampleFile{{"server.properties", "process.roles=broker\nnode.id=9\n" + test.config + "\n"}}
+	tests := []struct{ rule, config, want string }{
+		{rule: "log-dir-relative", config: "log.dirs=data,/b", want: "data"},
+		{rule: "log-dir-in-tmp", config: "log.dirs=/a, /tmp/b,/c", want: "/tmp/b"},
+		{rule: "log-dir-in-tmp", config: "log.dirs=/a,\\\n  /tmp/b", want: "/tmp/b"},
+		{
+			rule:   "duplicate-voter-id",
+			config: "controller.quorum.voters=1@a:9093,1@B:9093,3@c:9093",
+			want:   "1@B:9093",
+		},
+		{rule: "port-out-of-range", config: "listeners=PLAINTEXT://:9092,SSL://:99999", want: "SSL://:99999"},
+	}
+
+	for _, test := range tests {
+		files := []exampleFile{{Name: "server.properties", Text: "process.roles=broker\nnode.id=9\n" + test.config +
+			"\n"}}
 		got := ""
 		for _, f := range checkFiles(t, files, validate.Options{Release: release.Newest()}).Findings {
 			if f.Rule == test.rule {
@@ -50,11 +57,17 @@ func TestFindingsPointAtTheListEntry(t *testing.T) {
 }
 
 func TestAdviceForUnknownKeys(t *testing.T) {
-	for _, test := range []struct{ rule, config, want string }{
-		{"unknown-key", "logs.dir=/b\n", "Rename logs.dir to log.dir."},
-		{"unknown-key", "log.dir=/a\nlogs.dir=/b\n", "Remove logs.dir."},
-		{"foreign-key", "sasl.jaas.config=a.Module required\n  password=\"secret\";\n", "missing trailing backslash"},
-	} {
+	tests := []struct{ rule, config, want string }{
+		{rule: "unknown-key", config: "logs.dir=/b\n", want: "Rename logs.dir to log.dir."},
+		{rule: "unknown-key", config: "log.dir=/a\nlogs.dir=/b\n", want: "Remove logs.dir."},
+		{
+			rule:   "foreign-key",
+			config: "sasl.jaas.config=a.Module required\n  password=\"secret\";\n",
+			want:   "missing trailing backslash",
+		},
+	}
+
+	for _, test := range tests {
 		got := ""
 		for _, f := range checkFiles(t, filesOf(test.config), validate.Options{Release: release.Newest()}).Findings {
 			if f.Rule == test.rule {

@@ -13,7 +13,7 @@ import (
 // elsewhere are the files whose JSON is no report: formats of Kafka and others, settings, and the page of the timeline.
 var elsewhere = []string{
 	"cmd/internal/gen/", "cmd/internal/output/ci.go", "rescue/export/", "kraft/metalog/state.go", "kraft/coordinator/", "kraft/image/image.go", "inspect/preflight/files.go",
-	"validate/report.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
+	"validate/baseline.go", "inspect/timeline/html.go", "inspect/timeline/history.go",
 	"collect/", "kraft/quorum/findings.go", "kraft/quorum/origin.go", "forecast/decide.go", // the input of checks, not a report
 	"inspect/timeline/recent.go",                         // likewise
 	"kraft/config/dynamic.go", "kraft/remote/brokers.go", // likewise

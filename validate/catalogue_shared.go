@@ -1,0 +1,69 @@
+package validate
+
+import (
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// These rules describe faults that package forecast also detects, from other evidence.
+var (
+	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: checkAdvertisedUnroutable}
+	AdvertisedLocalhost           = &Rule{Rule: failure("advertised-localhost"), cluster: checkAdvertisedLocalhost}
+	AdvertisedMissing             = &Rule{Rule: advice("advertised-missing"), cluster: checkAdvertisedMissing}
+	AdvertisedCollision           = &Rule{Rule: failure("advertised-collision"), cluster: checkAdvertisedCollision}
+	ClusterIDDiffers              = &Rule{Rule: failure("cluster-id-differs"), cluster: checkClusterIDDiffers}
+	ControllerListenerNameDiffers = &Rule{
+		Rule:    failure("controller-listener-name-differs"),
+		cluster: checkControllerListenerNameDiffers,
+	}
+	DuplicateNodeID         = &Rule{Rule: failure("duplicate-node-id"), cluster: checkDuplicateNodeID}
+	KafkaRejects            = &Rule{Rule: failure("kafka-rejects")}
+	LogDirOverlap           = &Rule{Rule: failure("log-dir-overlap"), file: checkLogDirOverlap}
+	MetaNodeIDDiffers       = &Rule{Rule: failure("meta-node-id-differs"), cluster: checkMetaNodeIDDiffers}
+	PortConflict            = &Rule{Rule: failure("port-conflict"), cluster: checkPortConflict}
+	RefusedAtStart          = &Rule{Rule: failure("refused-at-start"), file: checkRefusedAtStart}
+	SCRAMBetweenControllers = &Rule{
+		Rule: failure("scram-between-controllers"),
+		file: checkSCRAMBetweenControllers,
+	}
+
+	DirectoryIDDuplicate = &Rule{
+		Rule:    failure("directory-id-duplicate"),
+		Range:   release.Since(release.V3_7),
+		cluster: checkDirectoryIDDuplicate,
+	}
+)
+
+// These rules also apply during a ZooKeeper migration; see package migration.
+var (
+	ListenerUnmapped    = &Rule{Rule: failure("listener-unmapped")}
+	ZooKeeperAuthorizer = &Rule{Rule: failure("zookeeper-authorizer"), file: checkZookeeperAuthorizer}
+	ZooKeeperLeftover   = &Rule{Rule: warning("zookeeper-leftover"), file: checkZookeeperLeftover}
+)
+
+// Package scaffold has its own advice for these rules.
+var (
+	EvenQuorum        = &Rule{Rule: warning("even-quorum"), cluster: checkEvenQuorum}
+	QuorumTooLarge    = &Rule{Rule: advice("quorum-too-large"), cluster: checkQuorumTooLarge}
+	RackUnbalanced    = &Rule{Rule: advice("rack-unbalanced"), cluster: checkRackUnbalanced}
+	LogDirInTmp       = &Rule{Rule: warning("log-dir-in-tmp"), file: checkLogDirInTmp}
+	MetadataDirShared = &Rule{
+		Rule:    advice("metadata-dir-shared"),
+		Profile: Production,
+		file:    checkMetadataDirShared,
+	}
+)
+
+// These rules explain a syntax error better than Kafka's own message does.
+var (
+	inlineCommentRule     = &Rule{Rule: warning("inline-comment"), Textual: true, file: checkInlineComment}
+	ipv6UnbracketedRule   = &Rule{Rule: warning("ipv6-unbracketed"), file: checkIPv6Unbracketed}
+	quotedValueRule       = &Rule{Rule: warning("quoted-value"), Textual: true, file: checkQuotedValue}
+	trailingBackslashRule = &Rule{
+		Rule:    warning("trailing-backslash"),
+		Textual: true,
+		file:    checkTrailingBackslash,
+	}
+)
+
+// DataInPod gets additional advice from package forecast if the pods are already running.
+var DataInPod = &Rule{Rule: warning("data-in-pod"), cluster: checkDataInPod}

@@ -1,0 +1,23 @@
+// Package validate is the linter for KRaft configurations. It checks each node's
+// configuration as Kafka would, and then compares the nodes of each cluster.
+//
+// # Data flow
+//
+// [Find] searches a file system and returns a [Source] for each node, whether the node is
+// defined by a server.properties file, a Compose service or a Kubernetes workload. [Check]
+// parses each source into a node, divides the nodes into clusters, applies the [Rules] and
+// returns a [Report]. [Fixes] turns the findings of a report into edited files. The package
+// prints nothing, and reads files only through the file system that the caller passes.
+//
+// # Rules
+//
+// A [Rule] consists of a description, which is embedded from the catalogue directory, and a
+// check function. A rule of [ScopeFile] examines one node, and a rule of [ScopeCluster]
+// examines all nodes of a cluster. Each finding has a file, a line and a column. A finding
+// about a disagreement also has the location in the other node.
+//
+// Rules must work on configurations that Kafka rejects, because the other nodes are still
+// compared with them. They therefore use a lenient view that contains whatever could be
+// parsed. A value with an unresolved reference or template is unknown in that view, neither
+// set nor default, so that no rule guesses what the value will be.
+package validate

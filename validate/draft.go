@@ -1,0 +1,137 @@
+package validate
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// draft is a finding that its rule is still completing. The chainable methods replace the
+// rule's default severity, explanation and advice.
+type draft struct {
+	finding.Finding
+	node *node
+	// compared are the other nodes that the finding refers to.
+	compared []*node
+}
+
+// at records a finding about a key of n. If a rule reports the same key several times,
+// only the first of the most severe findings is shown.
+func (r *Rule) at(n *node, key, format string, args ...any) *draft {
+	return r.add(n, key, n.place(key), fmt.Sprintf(format, args...))
+}
+
+// atLine is like at, but places the finding at the start of a line.
+func (r *Rule) atLine(n *node, line int, key, format string, args ...any) *draft {
+	return r.add(n, key, n.at(line, 1), fmt.Sprintf(format, args...))
+}
+
+// atMeta is like at, but places the finding in a meta.properties file.
+func (r *Rule) atMeta(m *metaFile, key, format string, args ...any) *draft {
+	f := r.at(m.owner, key, format, args...)
+	f.Place = m.place(key)
+	return f
+}
+
+// add records a finding in n at an explicit place.
+func (r *Rule) add(n *node, key string, at finding.Place, message string) *draft {
+	f := &draft{node: n, Finding: r.At(at, "%s", release.HideSecrets(message))}
+	f.Key = key
+	if r.cluster != nil {
+		f.Cluster = n.cluster
+	}
+
+	n.found = append(n.found, f)
+	return f
+}
+
+// warn makes the finding a warning.
+func (f *draft) warn() *draft {
+	f.Severity = finding.Warning
+	return f
+}
+
+// severityIf sets the severity of the finding if condition is true.
+func (f *draft) severityIf(condition bool, severity finding.Severity) *draft {
+	if condition {
+		f.Severity = severity
+	}
+	return f
+}
+
+// compareWith adds a labeled reference to a key of another node.
+func (f *draft) compareWith(other *node, key, format string, args ...any) {
+	label := fmt.Sprintf(format, args...)
+	if _, written := other.props.Lookup(key); !written {
+		// The excerpt then shows an unrelated line of the other node.
+		label += " (it does not set " + key + ")"
+	}
+
+	f.compared = append(f.compared, other)
+	f.addRelated(other.place(key), label)
+}
+
+// addRelated adds a labeled reference to another place.
+func (f *draft) addRelated(at finding.Place, message string) {
+	f.Related = append(f.Related, finding.Related{Place: at, Message: message})
+}
+
+// evidence adds a line of detail below the headline.
+func (f *draft) evidence(format string, args ...any) *draft {
+	f.Evidence = append(f.Evidence, release.HideSecrets(fmt.Sprintf(format, args...)))
+	return f
+}
+
+// because replaces the rule's general explanation.
+func (f *draft) because(reason string) *draft {
+	f.Why = reason
+	return f
+}
+
+// advise replaces the rule's general advice.
+func (f *draft) advise(format string, args ...any) *draft {
+	f.Fix = fmt.Sprintf(format, args...)
+	return f
+}
+
+// edit attaches an automatic fix. It does nothing if the source is not a properties file,
+// or if the edit would reveal a secret.
+func (f *draft) edit(kind, key, text string) {
+	if f.node.src.Container.Lines == nil && (kind != finding.SetValue || !release.LooksSecret(key)) {
+		f.Edit = &finding.Edit{Kind: kind, Key: key, Text: text}
+	}
+}
+
+// subject identifies what a finding is about. Findings with the same subject are duplicates.
+type subject struct {
+	Accepted
+	line int // distinguishes the nodes of a manifest; 0 in a properties file
+}
+
+func (f *draft) subject() subject {
+	s := subject{Accepted: identityOf(&f.Finding)}
+	if f.node.src.Container.Lines != nil {
+		s.line = f.Line
+	}
+	return s
+}
+
+// finish returns the finding as it is shown. maskAll masks the resolved values of all nodes.
+func (f *draft) finish(maskAll func(string) string) finding.Finding {
+	softenAssumed(&f.Finding, f.involvedNodes())
+
+	// Two nodes may get the same value from different references, so the node's own
+	// references take precedence.
+	maskOwn := newValueMasker([]*node{f.node})
+	mask := func(s string) string { return maskAll(maskOwn(s)) }
+
+	f.Message = mask(f.Message)
+	f.Fix = f.node.src.adaptAdvice(mask(f.Fix), f.Key)
+	f.Evidence = text.Each(f.Evidence, mask)
+	for i := range f.Related {
+		f.Related[i].Message = mask(f.Related[i].Message)
+	}
+	return f.Finding
+}

@@ -1,0 +1,164 @@
+package validate
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// splitByQuorum divides nodes into clusters if there are certainly several: groups that
+// list different controllers and each include all of them, or whose disks have different
+// cluster IDs. Every other node joins the cluster whose files are nearest.
+func splitByQuorum(nodes []*node) [][]*node {
+	if len(nodes) == 0 {
+		return nil
+	}
+
+	groups := groupByQuorum(nodes)
+	isFormatted := func(group []*node) bool { return clusterIDOf(group) != "" }
+	hasSeveralIDs := len(sliceutil.Filter(groups, isFormatted)) > 1
+
+	var complete [][]*node
+	var rest []*node
+	for _, group := range groups {
+		if hasAllVoters(group) || hasSeveralIDs && isFormatted(group) {
+			complete = append(complete, group)
+		} else {
+			rest = append(rest, group...)
+		}
+	}
+
+	if len(complete) == 1 && len(rest) > 0 && complete[0][0].isStandalone(rest) {
+		return append(complete, rest)
+	}
+
+	if len(complete) < 2 {
+		return [][]*node{nodes}
+	}
+	return assignToNearest(complete, rest)
+}
+
+// assignToNearest adds each node of rest to the group with the nearest directory. It
+// modifies and returns groups.
+func assignToNearest(groups [][]*node, rest []*node) [][]*node {
+	dirs := sliceutil.Map(groups, commonDir)
+
+	// A node whose ID is a duplicate in its group, but free in a nearer group, belongs to
+	// the nearer group. Its file was copied without updating the controllers.
+	for i, group := range groups {
+		ids := countIDs(group)
+		var kept []*node
+		for _, n := range group {
+			if ids[n.id] > 1 {
+				nearest := nearestDir(n, dirs)
+				if nearest != i && countIDs(groups[nearest])[n.id] == 0 {
+					rest = append(rest, n)
+					continue
+				}
+			}
+			kept = append(kept, n)
+		}
+		groups[i] = kept
+	}
+
+	for _, n := range rest {
+		nearest := nearestDir(n, dirs)
+		groups[nearest] = append(groups[nearest], n)
+	}
+	return groups
+}
+
+// nearestDir returns the index of the first directory that shares the longest path with n.
+func nearestDir(n *node, dirs []string) int {
+	sharedLengths := sliceutil.Map(dirs, func(dir string) int {
+		return len(strings.TrimPrefix(commonPath(path.Dir(n.src.Path), dir), "."))
+	})
+	return slices.Index(sharedLengths, slices.Max(sharedLengths))
+}
+
+// groupByQuorum groups nodes that list the same controllers, or whose disks have the same
+// cluster ID.
+func groupByQuorum(nodes []*node) [][]*node {
+	// A node without known controllers is keyed by its path, so it forms its own group.
+	identical := sliceutil.GroupBy(nodes, func(n *node) string {
+		return cmp.Or(strings.Join(n.knownControllers(), ","), n.src.Path)
+	})
+
+	// The most common lists are probably correct, so the others are compared with them.
+	slices.SortStableFunc(identical, func(a, b []*node) int { return len(b) - len(a) })
+	groups := mergeOverlapping(identical)
+
+	var merged [][]*node
+	clusterKey := func(group []*node) string { return cmp.Or(clusterIDOf(group), group[0].src.Path) }
+	for _, sameCluster := range sliceutil.GroupBy(groups, clusterKey) {
+		merged = append(merged, slices.Concat(sameCluster...))
+	}
+	return merged
+}
+
+// mergeOverlapping merges each candidate into the earlier group with which it shares most
+// controller addresses. More than half must match, because a single common address may be
+// left over from copying a file.
+func mergeOverlapping(candidates [][]*node) [][]*node {
+	var groups [][]*node
+	var quorumSizes []int          // the number of addresses of each group
+	groupsOf := map[string][]int{} // the indexes of the groups that list an address
+	for _, candidate := range candidates {
+		addresses := candidate[0].knownControllers()
+		shared := map[int]int{}
+		for _, address := range addresses {
+			for _, i := range groupsOf[address] {
+				shared[i]++
+			}
+		}
+
+		best := -1
+		for i := range groups {
+			sharesMajority := 2*shared[i] > min(len(addresses), quorumSizes[i])
+			if sharesMajority && (best < 0 || shared[i] > shared[best]) {
+				best = i
+			}
+		}
+		if best >= 0 {
+			groups[best] = append(groups[best], candidate...)
+			continue
+		}
+
+		for _, address := range addresses {
+			groupsOf[address] = append(groupsOf[address], len(groups))
+		}
+		groups = append(groups, candidate)
+		quorumSizes = append(quorumSizes, len(addresses))
+	}
+	return groups
+}
+
+// clusterIDOf returns the most common cluster ID on the disks of nodes, or "". IDs that
+// are passed to containers do not count, because they are often copied from documentation.
+func clusterIDOf(nodes []*node) string {
+	var metas []*metaFile
+	for _, n := range nodes {
+		metas = append(metas, sliceutil.Filter(n.metas, func(m *metaFile) bool { return m.Given == nil })...)
+	}
+	return mostCommonID(metas)
+}
+
+// mostCommonID returns the most common cluster ID in metas, or "" if none has one. In a
+// tie, the ID that reaches the count first wins.
+func mostCommonID(metas []*metaFile) string {
+	best := ""
+	count := map[string]int{}
+	for _, m := range metas {
+		if m.NoClusterID {
+			continue
+		}
+		count[m.ClusterID]++
+		if best == "" || count[m.ClusterID] > count[best] {
+			best = m.ClusterID
+		}
+	}
+	return best
+}

@@ -1,0 +1,108 @@
+package validate_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+const (
+	broker = "process.roles=broker\n" +
+		"node.id=11\n" +
+		"controller.quorum.voters=1@c1:9093\n" +
+		"controller.listener.names=CONTROLLER\n" +
+		"log.dirs=/data\n"
+	controller = "process.roles=controller\n" +
+		"node.id=1\n" +
+		"controller.quorum.voters=1@c1:9093\n" +
+		"controller.listener.names=CONTROLLER\n" +
+		"log.dirs=/data\n" +
+		"listeners=CONTROLLER://c1:9093\n"
+)
+
+// alone sets the replication factors of Kafka's internal topics for a single broker.
+const alone = "offsets.topic.replication.factor=1\n" +
+	"transaction.state.log.replication.factor=1\n" +
+	"transaction.state.log.min.isr=1\n"
+
+// memoryFS is an in-memory file system that maps paths to contents.
+type memoryFS map[string]string
+
+func (m memoryFS) fs() fsx.FS {
+	files := fstest.MapFS{}
+	for name, text := range m {
+		files[name] = &fstest.MapFile{Data: []byte(text), Mode: 0o644}
+	}
+	return validate.MapFiles{Files: files}
+}
+
+// exampleFile is one file of an example.
+type exampleFile struct{ Name, Text string }
+
+// filesOf returns the files of a rule's example, which is either a txtar archive or the
+// content of one server.properties file.
+func filesOf(example string) []exampleFile {
+	archive := txtar.Parse([]byte(example))
+	if len(archive.Files) == 0 {
+		return []exampleFile{{Name: "server.properties", Text: example}}
+	}
+
+	var files []exampleFile
+	for _, f := range archive.Files {
+		files = append(files, exampleFile{Name: f.Name, Text: string(f.Data)})
+	}
+	return files
+}
+
+// checkFiles finds and checks files as if each were named on the command line.
+func checkFiles(t *testing.T, files []exampleFile, opts validate.Options) *validate.Report {
+	t.Helper()
+	var paths []string
+	tree := memoryFS{}
+	for _, f := range files {
+		tree[f.Name] = f.Text
+	}
+
+	for name := range tree {
+		paths = append(paths, name)
+	}
+
+	found, err := validate.Find(tree.fs(), nil, nil, paths)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	opts.Metas = found.Metas
+	return validate.Check(found.Sources, opts)
+}
+
+// hasFinding reports whether the report has a finding of the rule.
+func hasFinding(report *validate.Report, slug string) bool {
+	return slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.Rule == slug })
+}
+
+// findingsOfRule returns the findings of one rule.
+func findingsOfRule(findings []finding.Finding, slug string) []finding.Finding {
+	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool { return f.Rule != slug })
+}
+
+// summarizeFindings returns the errors and warnings of a report as sorted "severity rule
+// key:line" strings.
+func summarizeFindings(report *validate.Report) []string {
+	var all []string
+	for _, f := range report.Findings {
+		if f.Severity > finding.Info {
+			all = append(all, fmt.Sprintf("%s %s %s:%d", f.Severity, f.Rule, f.Key, f.Line))
+		}
+	}
+
+	slices.Sort(all)
+	return all
+}

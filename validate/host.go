@@ -1,0 +1,62 @@
+package validate
+
+import (
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// parseHostPort parses [scheme://]host:port and canonicalizes the host. It splits at the
+// last colon, so it accepts IPv6 addresses without brackets.
+func parseHostPort(address string) (config.HostPort, bool) {
+	address = address[strings.LastIndexByte(address, '/')+1:]
+	colon := strings.LastIndexByte(address, ':')
+	port, err := strconv.Atoi(strings.TrimSpace(address[colon+1:]))
+	if colon < 0 || err != nil {
+		return config.HostPort{}, false
+	}
+	return config.HostPort{Host: canonicalHost(strings.TrimSpace(address[:colon])), Port: port}, true
+}
+
+// canonicalHost returns host in a comparable form: in lower case, without brackets or a
+// trailing dot, and with an IP address in its standard notation.
+func canonicalHost(host string) string {
+	host = strings.ToLower(strings.TrimSuffix(strings.Trim(host, "[]"), "."))
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.String()
+	}
+	return host
+}
+
+// isIP reports whether host is an IP address.
+func isIP(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil
+}
+
+// isLoopback reports whether host is a loopback address or a name for one.
+func isLoopback(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return err == nil && ip.IsLoopback() || host == "localhost" || strings.HasPrefix(host, "localhost.")
+}
+
+const maxPort = 65535
+
+// isPort reports whether a client can connect to port.
+func isPort(port int) bool { return port > 0 && port <= maxPort }
+
+// isNamed reports whether host identifies a specific machine, unlike a wildcard or
+// loopback address.
+func isNamed(host string) bool { return !config.IsWildcard(host) && !isLoopback(host) }
+
+// hostsDiffer reports whether two canonical hosts are certainly different. An IP address
+// may belong to any name, and a short name may be the same host as a longer name that
+// starts with it.
+func hostsDiffer(a, b string) bool {
+	if a == b || isIP(a) != isIP(b) {
+		return false
+	}
+	return isIP(a) || !strings.HasPrefix(a, b+".") && !strings.HasPrefix(b, a+".")
+}

@@ -1,0 +1,166 @@
+package validate
+
+import (
+	"embed"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Scope tells whether a rule examines one node or a whole cluster.
+type Scope string
+
+// The scopes.
+const (
+	// ScopeFile rules examine one node.
+	ScopeFile Scope = "file"
+	// ScopeCluster rules examine all nodes of one cluster.
+	ScopeCluster Scope = "cluster"
+)
+
+// Profile selects a set of rules.
+type Profile string
+
+// The profiles.
+const (
+	DefaultProfile Profile = "default"    // the rules that apply to every environment
+	Production     Profile = "production" // the default rules plus production best practices
+)
+
+// Rule is one check of the linter. Its JSON form is a contract: fields may be added, but
+// never changed.
+type Rule struct {
+	finding.Rule
+	Scope   Scope   `json:"scope"`
+	Profile Profile `json:"profile"` // Production if only that profile includes the rule
+	// Range holds the Kafka versions to which the rule applies.
+	release.Range
+	// Textual rules check the syntax of a properties file, and skip other formats.
+	Textual bool `json:"-"`
+	// Bad is an example that violates the rule in the last version of Range, and Good is
+	// its correction. Each is a server.properties file or a txtar archive of several
+	// files.
+	Bad  string `json:"bad,omitempty"`
+	Good string `json:"good,omitempty"`
+	// ExampleNote explains the mistake in Bad.
+	ExampleNote string `json:"-"`
+
+	// At most one of the check functions is set. A rule without one is reported by package
+	// config or package manifest.
+	file    func(n *node, r *Rule)
+	cluster func(c *cluster, r *Rule)
+}
+
+// Rules returns all rules in catalogue order. The caller must not modify them.
+func Rules() []*Rule { return allRules() }
+
+// Slugs returns the names of all rules.
+func Slugs() []string {
+	return text.Each(Rules(), func(r *Rule) string { return r.Slug })
+}
+
+// Lookup returns the rule with the given slug, and reports whether it exists.
+func Lookup(slug string) (*Rule, bool) {
+	i := slices.IndexFunc(Rules(), func(r *Rule) bool { return r.Slug == slug })
+	if i < 0 {
+		return nil, false
+	}
+	return Rules()[i], true
+}
+
+// appliesTo reports whether the rule is active for a Kafka version and a profile.
+func (r *Rule) appliesTo(rel release.Release, profile Profile) bool {
+	return r.Contains(rel) && (r.Profile != Production || profile == Production)
+}
+
+// Finding returns a finding of the rule, for use outside the linter. Unlike At, it first
+// loads the rule's description, which is otherwise read only when the linter runs.
+func (r *Rule) Finding(place finding.Place, format string, args ...any) finding.Finding {
+	allRules()
+	return r.At(place, format, args...)
+}
+
+// failure returns a rule whose findings are errors by default.
+func failure(slug string) finding.Rule { return finding.Rule{Slug: slug, Severity: finding.Error} }
+
+// warning returns a rule whose findings are warnings by default.
+func warning(slug string) finding.Rule { return finding.Rule{Slug: slug, Severity: finding.Warning} }
+
+// advice returns a rule whose findings are informational by default.
+func advice(slug string) finding.Rule { return finding.Rule{Slug: slug, Severity: finding.Info} }
+
+func init() {
+	finding.RegisterAll(func() []*finding.Rule {
+		var rules []*finding.Rule
+		for _, r := range allRules() {
+			rules = append(rules, &r.Rule)
+		}
+		return rules
+	})
+}
+
+// pages holds the documentation and examples of each rule, in catalogue/SLUG.txtar.
+//
+//go:embed catalogue
+var pages embed.FS
+
+// allRules completes the catalogue on first use, so that other commands do not pay for
+// parsing the pages.
+var allRules = sync.OnceValue(func() []*Rule {
+	for _, r := range catalogue {
+		if r.Profile == "" {
+			r.Profile = DefaultProfile
+		}
+		if r.Range == (release.Range{}) {
+			r.Range = release.Since(release.Oldest())
+		}
+		r.Scope = ScopeFile
+		if r.cluster != nil {
+			r.Scope = ScopeCluster
+		}
+		r.loadPage()
+	}
+	return catalogue
+})
+
+// loadPage sets the documentation and the examples from the rule's page. An example is
+// either one file named "bad" or "good", or a directory of that name.
+func (r *Rule) loadPage() {
+	text, err := pages.ReadFile("catalogue/" + r.Slug + ".txtar")
+	if err != nil {
+		return // TestRulesAreDocumented reports a missing page
+	}
+
+	page := txtar.Parse(text)
+	for paragraph := range strings.SplitSeq(string(page.Comment), "\n\n") {
+		paragraph = strings.ReplaceAll(strings.TrimSpace(paragraph), "\n", " ")
+		if why, found := strings.CutPrefix(paragraph, "Why: "); found {
+			r.Why = why
+		} else if fix, found := strings.CutPrefix(paragraph, "Fix: "); found {
+			r.Fix = fix
+		} else if note, found := strings.CutPrefix(paragraph, "Example: "); found {
+			r.ExampleNote = note
+		} else {
+			r.What = paragraph
+		}
+	}
+
+	for _, f := range page.Files {
+		kind, name, isInDirectory := strings.Cut(f.Name, "/")
+		example := string(f.Data)
+		if isInDirectory {
+			example = "-- " + name + " --\n" + example
+		}
+		if kind == "bad" {
+			r.Bad += example
+		} else {
+			r.Good += example
+		}
+	}
+}

@@ -1,0 +1,185 @@
+package validate
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// This file has the rules about the addresses that nodes advertise.
+
+// checkAdvertisedUnroutable reports advertised wildcard addresses, to which no client can
+// connect. Only 0.0.0.0 is an error; other wildcards are warnings.
+func checkAdvertisedUnroutable(n *node, r *Rule) {
+	checkWildcardControllerListener(n, r)
+	if !n.servesClients() && !n.hasAdvertised {
+		return
+	}
+
+	entries := n.advertised
+	if !n.hasAdvertised || !n.advertisesControllers() {
+		entries = n.brokerEndpoints(entries)
+	}
+
+	key := n.advertisedBy
+	for _, e := range entries {
+		if config.IsWildcard(e.Host) && e.Host != "" {
+			r.at(n, key, "this node advertises the wildcard address %s", e).pointAt(listenerEntry(e.Name)).
+				severityIf(e.Host != "0.0.0.0", finding.Warning)
+		}
+	}
+}
+
+// checkWildcardControllerListener reports the controller listeners that some patch
+// releases advertise as 0.0.0.0.
+func checkWildcardControllerListener(n *node, r *Rule) {
+	defect := release.AdvertisesWildcardController
+	if !defect.Affects(n.Release, n.patch) || n.isUnknown(advertisedKey) {
+		return
+	}
+
+	for _, l := range n.listeners {
+		_, isAdvertised := findEndpoint(n.advertised, l.Name)
+		if l.Host != "0.0.0.0" || !n.isControllerName(l.Name) || isAdvertised && n.hasAdvertised {
+			continue
+		}
+		r.at(n, listenersKey, "controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
+			l.Name, n.Release).
+			pointAt(listenerEntry(l.Name)).
+			because("The node will fail to start, because this version advertises the address "+
+				"that the listener binds to ("+defect.Issue+").").
+			advise("Use %s://:%d in listeners, or upgrade to Kafka %s.", l.Name, l.Port, defect.FixedIn())
+	}
+}
+
+// checkAdvertisedLocalhost reports brokers that advertise a loopback address in a cluster
+// that spans several machines.
+func checkAdvertisedLocalhost(c *cluster, r *Rule) {
+	if !c.named || len(c.nodes) < 2 && !c.partial {
+		return
+	}
+
+	for _, n := range c.brokers {
+		for _, e := range n.brokerEndpoints(n.advertised) {
+			if !isLoopback(e.Host) {
+				continue
+			}
+			if e.Name == n.interBroker {
+				r.at(n, n.advertisedBy, "inter-broker listener %s advertises the loopback address %s", e.Name,
+					e.HostPort).
+					pointAt(listenerEntry(e.Name))
+			} else if c.profile == Production {
+				r.at(n, n.advertisedBy, "listener %s advertises the loopback address %s", e.Name, e.HostPort).
+					because("Clients on other hosts will connect to their own host instead of this broker.").
+					pointAt(listenerEntry(e.Name)).
+					warn()
+			}
+		}
+	}
+}
+
+// checkAdvertisedMissing reports brokers that rely on Java to detect the host name that
+// they advertise.
+func checkAdvertisedMissing(c *cluster, r *Rule) {
+	for _, n := range c.brokers {
+		for _, e := range n.brokerEndpoints(n.listeners) {
+			if len(c.nodes) > 1 && !n.hasAdvertised && e.Host == "" {
+				r.at(n, listenersKey,
+					"advertised.listeners is not set, so listener %s advertises an auto-detected host name", e.Name).
+					pointAt(listenerEntry(e.Name))
+			}
+		}
+	}
+}
+
+// addressOwners records the first node that uses each address.
+type addressOwners map[config.HostPort]*node
+
+// claim returns the owner of address, which is n if the address was free.
+func (o addressOwners) claim(address config.HostPort, n *node) *node {
+	if o[address] == nil {
+		o[address] = n
+	}
+	return o[address]
+}
+
+// checkAdvertisedCollision reports addresses that several nodes advertise.
+func checkAdvertisedCollision(c *cluster, r *Rule) {
+	owners := addressOwners{}
+	for _, n := range c.nodes {
+		endpoints := n.advertised
+		if !n.hasAdvertised {
+			endpoints = n.brokerEndpoints(endpoints)
+		}
+		for _, e := range endpoints {
+			// Each machine has its own loopback address; see advertised-localhost.
+			isPerMachine := isLoopback(e.Host) && !c.development
+			if config.IsWildcard(e.Host) || !isPort(e.Port) || isPerMachine {
+				continue
+			}
+			if owner := owners.claim(e.HostPort, n); owner != n {
+				r.at(n, n.advertisedBy, "address %s is also advertised by %s", e.HostPort, owner.src.Path).
+					pointAt(listenerEntry(e.Name)).
+					compareWith(owner, owner.advertisedBy, "the other node that advertises this address")
+			}
+		}
+	}
+}
+
+// checkClientsSentToLocalhost reports listeners that advertise a loopback address although
+// other containers connect to them.
+func checkClientsSentToLocalhost(n *node, r *Rule) {
+	for _, l := range n.brokerEndpoints(n.listeners) {
+		e, advertised := findEndpoint(n.advertised, l.Name)
+		clients := sliceutil.Filter(n.src.Container.Network.Clients, func(c manifest.Client) bool {
+			return c.Port == l.Port
+		})
+		if !advertised || !isLoopback(e.Host) || len(clients) == 0 {
+			continue
+		}
+		var names []string
+		for _, c := range clients {
+			if !slices.Contains(names, c.Name) {
+				names = append(names, c.Name)
+			}
+		}
+		host := clients[0].Host
+		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach", l.Name, e.HostPort).
+			evidence("services that connect to %s:%d: %s", host, l.Port, text.Some(names)).
+			pointAt(listenerEntry(l.Name)).
+			advise("Use %s://%s:%d in advertised.listeners. For clients on the host, add a listener on a "+
+				"separate port, such as HOST://localhost:29092.", l.Name, host, l.Port).
+			addRelated(clients[0].Place, "a client that uses this listener")
+	}
+}
+
+// checkInterBrokerListenerDiffers reports brokers that use another inter-broker listener than most.
+func checkInterBrokerListenerDiffers(c *cluster, r *Rule) {
+	brokers := sliceutil.Filter(c.brokers, func(n *node) bool { return n.advertises(n.interBroker) })
+	forEachDeviating(brokers, brokers, func(n *node) string { return n.interBroker }, nil, func(n, ref *node) {
+		if isSwitchingListeners(c, n, ref) {
+			return
+		}
+		r.at(n, n.firstSetKey(interBrokerKey, listenersKey),
+			"the inter-broker listener is %s on this broker but %s on other brokers", n.interBroker, ref.interBroker).
+			compareWith(ref, ref.firstSetKey(interBrokerKey, listenersKey), "one of the other brokers, for comparison")
+	})
+}
+
+// isSwitchingListeners reports whether n and the brokers that agree with ref advertise
+// each other's inter-broker listener, as they do during a rolling change.
+func isSwitchingListeners(c *cluster, n, ref *node) bool {
+	return n.advertises(ref.interBroker) && !slices.ContainsFunc(c.brokers, func(b *node) bool {
+		return b.interBroker == ref.interBroker && b.advertises(ref.interBroker) && !b.advertises(n.interBroker)
+	})
+}
+
+func (n *node) advertises(listener string) bool {
+	_, ok := findEndpoint(n.advertised, listener)
+	return ok
+}

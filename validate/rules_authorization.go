@@ -1,0 +1,107 @@
+package validate
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// This file has the rules about authorizers and super users.
+
+// standardAuthorizer is the authorizer that stores ACLs in the KRaft metadata log.
+const standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+// ZooKeeperAuthorizerName returns the simple name of an authorizer class, and reports whether
+// the class is one of Kafka's authorizers that store ACLs in ZooKeeper.
+func ZooKeeperAuthorizerName(class string) (name string, needsZooKeeper bool) {
+	name = class[strings.LastIndexByte(class, '.')+1:]
+	isKafkaClass := strings.HasPrefix(class, "kafka.security.auth")
+	return name, isKafkaClass && (name == "AclAuthorizer" || name == "SimpleAclAuthorizer")
+}
+
+// checkZookeeperAuthorizer reports a ZooKeeper-based authorizer on a KRaft node.
+func checkZookeeperAuthorizer(n *node, r *Rule) {
+	if name, needsZooKeeper := ZooKeeperAuthorizerName(n.text(authorizerKey)); n.kraft && needsZooKeeper {
+		r.at(n, authorizerKey, "%s stores ACLs in ZooKeeper and does not work on a KRaft node", name).
+			edit(finding.SetValue, authorizerKey, standardAuthorizer)
+	}
+}
+
+// authorizer returns the authorizer class of a node as a [trait].
+func authorizer(n *node) string {
+	if n.zkBroker {
+		return "" // the broker keeps a ZooKeeper-based authorizer until it has migrated
+	}
+	return n.valueTrait(authorizerKey)
+}
+
+func checkAuthorizerDiffers(c *cluster, r *Rule) {
+	r.reportOptionalDifference(c, authorizer, authorizerKey)
+}
+
+// checkAuthorizerOnPlaintext reports listeners whose clients the authorizer cannot tell apart.
+func checkAuthorizerOnPlaintext(n *node, r *Rule) {
+	if n.valueTrait(authorizerKey) != none {
+		r.reportExposed(n, n.listeners, "PLAINTEXT",
+			"the authorizer treats every client of listener %s as User:ANONYMOUS")
+	}
+}
+
+// checkAuthorizerMissing reports nodes that authenticate clients but do not authorize
+// their requests.
+func checkAuthorizerMissing(n *node, r *Rule) {
+	if n.IsSet(authorizerKey) {
+		return
+	}
+
+	for _, e := range n.listeners {
+		_, clientAuth := n.listenerSetting(e.Name, "ssl.client.auth")
+		if n.usesSASL(e.Name) || e.Protocol == "SSL" && strings.EqualFold(clientAuth, "required") {
+			r.at(n, authorizerKey, "listener %s authenticates clients, but authorizer.class.name is not set", e.Name)
+		}
+	}
+}
+
+// checkAllowEveryone reports nodes that allow any access to resources without ACLs.
+func checkAllowEveryone(n *node, r *Rule) {
+	const key = "allow.everyone.if.no.acl.found"
+	if text, _ := n.Given(key); strings.EqualFold(text, "true") {
+		r.at(n, key, "allow.everyone.if.no.acl.found is true").edit(finding.DeleteKey, key, "")
+	}
+}
+
+// superUsers returns the super users of a node as a [trait]. They are compared only on
+// nodes that have an authorizer.
+func superUsers(n *node) string {
+	if class := authorizer(n); class == "" || class == none || n.isUnknown(superUsersKey) {
+		return ""
+	}
+	return cmp.Or(asSet(java.List(n.text(superUsersKey), ";")), none)
+}
+
+func checkSuperUsersDiffer(c *cluster, r *Rule) {
+	r.reportDifference(c, superUsers, superUsersKey, "super.users differs from other nodes")
+}
+
+// commaBeforePrincipal matches a comma that is followed by a principal type, such as
+// "User:". A comma in a distinguished name does not match, because an attribute and =
+// follow it.
+var commaBeforePrincipal = text.LazyRegexp(`,\s*[A-Za-z]+:`)
+
+// checkSuperUsersSeparator reports super users that are separated by commas.
+func checkSuperUsersSeparator(n *node, r *Rule) {
+	value, ok := n.Given(superUsersKey)
+	if !ok || !commaBeforePrincipal().MatchString(value) {
+		return
+	}
+
+	fixed := commaBeforePrincipal().ReplaceAllStringFunc(value, func(match string) string {
+		return ";" + strings.TrimLeft(match, ", \t")
+	})
+
+	r.at(n, superUsersKey, "super.users is separated by commas instead of semicolons").
+		edit(finding.SetValue, superUsersKey, fixed)
+}

@@ -1,0 +1,247 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// This file has the rules about how Compose and Kubernetes start, connect and recreate nodes.
+
+// readinessNeedsQuorum reports whether the node's health check passes only once there is a
+// quorum. A broker opens its client ports only then, whereas a controller opens its port
+// immediately.
+func (n *node) readinessNeedsQuorum() bool {
+	return n.broker && slices.ContainsFunc(n.brokerEndpoints(n.listeners), func(e config.Endpoint) bool {
+		return slices.Contains(n.src.Container.Probed, e.Port)
+	})
+}
+
+// checkPodsNeverReady reports startup deadlocks, in which a voter becomes ready only with
+// a quorum, and the quorum needs that voter to be ready.
+func checkPodsNeverReady(c *cluster, r *Rule) {
+	if c.quorum == nil {
+		return
+	}
+
+	size, _ := c.quorumSize()
+	voters := sliceutil.Filter(c.controllers, func(n *node) bool {
+		_, isVoter := c.quorum.voter(n.id)
+		return isVoter
+	})
+
+	if reportDependencyDeadlock(r, voters, size) {
+		return
+	}
+
+	waitingPods := sliceutil.Filter(voters, func(n *node) bool {
+		return n.src.Container.InPod && n.readinessNeedsQuorum()
+	})
+
+	reportOrderedPods(r, waitingPods, size)
+	reportUnpublishedPods(r, c.quorum, waitingPods, size)
+}
+
+// lacksMajority reports whether a quorum of size voters has no majority without the absent ones.
+func lacksMajority(size, absent int) bool { return size-absent < size/2+1 }
+
+// reportDependencyDeadlock reports Compose services that wait for a voter to become
+// healthy, although that voter needs them. It returns true if it recorded a finding.
+func reportDependencyDeadlock(r *Rule, voters []*node, size int) bool {
+	for _, n := range sliceutil.Filter(voters, (*node).readinessNeedsQuorum) {
+		service := n.src.Container.Name
+		blocked := sliceutil.Filter(voters, func(other *node) bool {
+			return other.src.Deployment == n.src.Deployment && other.src.Container.After[service].Line > 0
+		})
+		if len(blocked) == 0 || !lacksMajority(size, len(blocked)) {
+			continue
+		}
+
+		first := blocked[0]
+		message := fmt.Sprintf("service %s will never start because it waits for service %s to become healthy",
+			first.src.Container.Name, service)
+		r.add(first, "depends_on", first.src.Container.After[service], message).
+			because(fmt.Sprintf("The health check passes only after a majority of the %s have started.",
+				text.Count(size, "controller"))).
+			advise("Use condition: service_started in depends_on.")
+		return true
+	}
+	return false
+}
+
+// reportOrderedPods reports StatefulSets that create their pods one at a time, although
+// the first pod cannot become ready alone.
+func reportOrderedPods(r *Rule, pods []*node, size int) {
+	for _, statefulSet := range sliceutil.GroupBy(pods, func(n *node) finding.Place {
+		return n.src.Container.Ordered
+	}) {
+		first := statefulSet[0]
+		policy := first.src.Container.Ordered
+		if policy.Line > 0 && lacksMajority(size, len(statefulSet)-1) {
+			r.add(first, "podManagementPolicy", policy, "the StatefulSet will never create its second pod").
+				because(fmt.Sprintf("Kubernetes creates the second pod only after the first pod is ready. The first "+
+					"pod cannot become ready until a majority of the %s are running.", text.Count(size, "controller"))).
+				advise("Set podManagementPolicy: Parallel. The field is immutable, so you must " +
+					"recreate an existing StatefulSet.")
+		}
+	}
+}
+
+// reportUnpublishedPods reports voters behind a Service that routes only to ready pods.
+// ref is the node whose voter list applies.
+func reportUnpublishedPods(r *Rule, ref *node, pods []*node, size int) {
+	unpublished := sliceutil.Filter(pods, func(n *node) bool {
+		voter, _ := ref.voter(n.id)
+		route := n.src.Container.Routes[voter.Host]
+		needsOnlyItself := size == 1 && route.Own
+		return route.Service != nil && !route.Service.Early && !needsOnlyItself
+	})
+
+	if len(unpublished) == 0 || size > 1 && !lacksMajority(size, len(unpublished)-1) {
+		return
+	}
+
+	first := unpublished[0]
+	voter, _ := ref.voter(first.id)
+	route := first.src.Container.Routes[voter.Host]
+	settings := "publishNotReadyAddresses: true"
+	if route.Pod != "" && !route.Service.Headless {
+		settings = "clusterIP: None and " + settings
+	}
+
+	r.at(first, votersKey, "the pods will never become ready because the controllers cannot reach each other").
+		evidence("controller.quorum.voters uses the host %s", voter.Host).
+		because("The Service routes only to ready pods, but a pod becomes ready only after it reaches "+
+			"the controllers.").
+		pointAt(voterEntry(voter)).
+		advise("Set %s in Service %s.", settings, route.Service.Name).
+		addRelated(route.Service.Place, "the Service is defined here")
+}
+
+// checkVoterUnreachable reports voter addresses that a container cannot reach. Each voter
+// is reported once per cluster.
+func checkVoterUnreachable(c *cluster, r *Rule) {
+	seen := map[string]bool{}
+	for _, n := range c.nodes {
+		for _, v := range n.voters {
+			if v.ID == n.id && !n.broker {
+				continue // a controller does not connect to itself
+			}
+
+			// A voter outside the deployment may run on a machine of that name.
+			target := c.ids[v.ID]
+			isSameDeployment := target != nil && target.src.Deployment == n.src.Deployment
+			reason := n.src.Container.Network.Nowhere[v.Host]
+			if reason != "" && isSameDeployment && !seen[v.String()] {
+				seen[v.String()] = true
+				r.at(n, votersKey, "this container cannot resolve host %s in controller.quorum.voters", v.Host).
+					evidence("%s", reason).
+					pointAt(voterEntry(v)).
+					advise("Use the service name of controller %d as its host, and put both services on "+
+						"the same network.", v.ID)
+				break
+			}
+
+			route := n.src.Container.Routes[v.Host]
+			if (route.Service != nil || route.Nowhere != "") && !seen[v.String()] {
+				seen[v.String()] = true
+				checkKubernetesRoute(n, r, v)
+			}
+		}
+	}
+}
+
+// checkKubernetesRoute reports a voter whose host does not exist, or whose Service does
+// not lead to it.
+func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
+	route := n.src.Container.Routes[v.Host]
+	if route.Nowhere != "" {
+		r.at(n, votersKey, "host %s in controller.quorum.voters does not exist", v.Host).
+			evidence("%s", route.Nowhere).
+			pointAt(voterEntry(v))
+		return
+	}
+
+	service := route.Service
+	if route.Own || service.Headless {
+		return
+	}
+
+	switch {
+	case route.Pod == "" && !slices.Contains(service.Ports, v.Port):
+		r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
+			evidence("controller.quorum.voters contains %s", v).
+			pointAt(voterEntry(v)).
+			advise("Add port %d to Service %s.", v.Port, service.Name).
+			addRelated(service.Place, "the Service is defined here")
+	case route.Pod != "" && (service.Early || !n.readinessNeedsQuorum()): // otherwise pods-never-ready applies
+		r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
+			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
+			pointAt(voterEntry(v)).
+			warn().
+			advise("Set clusterIP: None in Service %s.", service.Name).
+			addRelated(service.Place, "the Service is defined here")
+	}
+}
+
+// checkDataInPod reports data that is lost when Kubernetes recreates a pod.
+//
+// Losing the metadata log is worse if the brokers keep their data. That case is an error,
+// and is also reported for Compose files, whose containers are all recreated at once.
+func checkDataInPod(c *cluster, r *Rule) {
+	brokersKeepData := slices.ContainsFunc(c.brokers, (*node).hasPersistentLogDir)
+	ephemeral := sliceutil.Filter(c.controllers, func(n *node) bool { return n.isEphemeral(n.MetadataLogDir) })
+	size, _ := c.quorumSize()
+	losesOnlyMetadata := brokersKeepData && len(ephemeral) > size/2
+
+	isReported := func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
+	for _, n := range c.nodes {
+		if slices.ContainsFunc(n.src.Container.Faults, isReported) {
+			continue
+		}
+		n.forEachDataDir(func(key, dir string) {
+			if !n.isEphemeral(dir) {
+				return
+			}
+			if losesOnlyMetadata && n.controller && dir == n.MetadataLogDir {
+				f := reportEphemeralDir(n, r, key, dir)
+				f.Severity = finding.Error
+				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
+					"their data, will mark all replicas as stray.").
+					advise("Mount a persistent volume at %s.", dir)
+			} else if n.src.Container.InPod {
+				reportEphemeralDir(n, r, key, dir)
+			}
+		})
+	}
+}
+
+func reportEphemeralDir(n *node, r *Rule, key, dir string) *draft {
+	place := n.src.Container.Storage[dir].Place
+	message := key + " directory " + dir + " is on an emptyDir, which is deleted with the pod"
+	if place.Line == 0 {
+		place = n.at(1, 1)
+		message = key + " directory " + dir + " is not on a volume and is deleted with the container"
+	}
+
+	why := "A rescheduled pod starts with an empty directory, so the node loses its data."
+	if n.controller {
+		why += " If that happens to a majority of the controllers, the cluster metadata can be lost."
+	}
+	return r.add(n, key, place, message).severityIf(len(n.voters) < 2, finding.Info).because(why)
+}
+
+// isEphemeral reports whether dir is known to be deleted with the node's container or pod.
+func (n *node) isEphemeral(dir string) bool {
+	volume, isKnown := n.src.Container.Storage[dir]
+	return isKnown && volume.Source == ""
+}
+
+func (n *node) hasPersistentLogDir() bool {
+	return slices.ContainsFunc(n.LogDirs, func(dir string) bool { return n.src.Container.Storage[dir].Source != "" })
+}

@@ -1,0 +1,131 @@
+package validate
+
+import (
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// This file has the rules about node, cluster and directory IDs.
+
+// checkDuplicateNodeID reports each node whose ID an earlier node already has.
+func checkDuplicateNodeID(c *cluster, r *Rule) {
+	for _, n := range c.nodes {
+		first := c.ids[n.id]
+		if !n.hasID || first == n {
+			continue
+		}
+
+		// Replicas of one container share their definition.
+		label := "the other node with this ID"
+		place := n.place(n.idKey())
+		firstPlace := first.place(first.idKey())
+		if place.File == firstPlace.File && place.Line == firstPlace.Line {
+			label = "both nodes take their ID from this line"
+		}
+		r.at(n, n.idKey(), "%s %d is also used by %s", n.idKey(), n.id, first.src.Path).
+			because(EffectOfSharedID(n.Roles, first.Roles)).
+			compareWith(first, first.idKey(), "%s", label)
+	}
+}
+
+// EffectOfSharedID returns a sentence that describes what happens when two nodes with the
+// given roles have the same ID.
+func EffectOfSharedID(a, b config.Roles) string {
+	switch {
+	case a.Controller && b.Controller:
+		return "Two controllers with the same ID count as one voter."
+	case a.Controller && !a.Broker, b.Controller && !b.Broker:
+		return "Node IDs must be unique across brokers and controllers."
+	}
+	return "The broker that starts second will be rejected with DUPLICATE_BROKER_REGISTRATION."
+}
+
+// checkClusterIDDiffers reports nodes whose cluster ID is not the expected or most common ID.
+func checkClusterIDDiffers(c *cluster, r *Rule) {
+	for _, n := range c.nodes {
+		if reportForeignDisk(n, r) {
+			return
+		}
+	}
+
+	generatesID := func(n *node) bool { return n.kraft && n.src.Container.OwnCluster }
+	if n, found := sliceutil.Find(c.nodes, generatesID); found && len(c.nodes) > 1 {
+		r.at(n, "cluster.id", "no cluster.id is set, so the image generates a different ID for each node").
+			advise("Generate an ID with kraftctl random-uuid, and set it on all nodes as " +
+				"KAFKA_KRAFT_CLUSTER_ID (KAFKA_CLUSTER_ID since Kafka 4.0).")
+	}
+
+	want := c.knownID()
+	contrast := "but other nodes have"
+	if c.clusterID != "" {
+		contrast = "but the expected ID is"
+	}
+
+	example, hasExample := sliceutil.Find(c.metas, func(m *metaFile) bool { return m.ClusterID == want })
+	for _, m := range c.metas {
+		if m.NoClusterID || m.ClusterID == want {
+			continue
+		}
+		f := r.atMeta(m, "cluster.id", "cluster.id is %s, %s %s", m.ClusterID, contrast, want)
+		if hasExample && c.clusterID == "" {
+			f.addRelated(example.place("cluster.id"), "a log directory with cluster ID "+want)
+		}
+	}
+}
+
+// reportForeignDisk reports a container whose configured cluster ID differs from the ID on
+// its disk. It returns true if it recorded a finding.
+func reportForeignDisk(n *node, r *Rule) bool {
+	configured, found := sliceutil.Find(n.metas, func(m *metaFile) bool { return m.Given != nil })
+	if !found {
+		return false
+	}
+
+	for _, m := range n.metas {
+		if m.Given == nil && m.ClusterID != configured.ClusterID {
+			r.atMeta(configured, "cluster.id", "cluster.id is %s, but the node's disk has %s",
+				configured.ClusterID, m.ClusterID).
+				because("Kafka's storage tool will reject the disk, and the container will exit.").
+				advise("To keep the data, set the container's cluster ID to %s.", m.ClusterID).
+				addRelated(m.place("cluster.id"), "the cluster ID on the disk")
+			return true
+		}
+	}
+	return false
+}
+
+// checkMetaNodeIDDiffers reports nodes whose log directories were formatted for another
+// node ID. Each node gets one finding, which refers to all such directories.
+func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
+	for _, n := range c.nodes {
+		var f *draft
+		for _, m := range n.metas {
+			if !n.hasID || m.NoNodeID || m.NodeID == n.id {
+				continue
+			}
+			if f == nil {
+				f = r.at(n, n.idKey(), "%s is %d, but the log directory was formatted for node %d", n.idKey(), n.id,
+					m.NodeID).
+					because("The node will fail to start, because its ID must match the ID in meta.properties.")
+			}
+
+			// Version 0 of meta.properties stores the ID as broker.id.
+			key := nodeIDKey
+			if m.Version == 0 {
+				key = brokerIDKey
+			}
+			f.addRelated(m.place(key), "the node ID stored in the log directory")
+		}
+	}
+}
+
+// checkDirectoryIDDuplicate reports log directories that have the same directory ID.
+func checkDirectoryIDDuplicate(c *cluster, r *Rule) {
+	withID := sliceutil.Filter(c.metas, func(m *metaFile) bool { return m.DirectoryID != nil })
+	for _, same := range sliceutil.GroupBy(withID, func(m *metaFile) string { return m.DirectoryID.String() }) {
+		for _, m := range same[1:] {
+			r.atMeta(m, "directory.id", "directory.id is the same as in %s", same[0].Path).
+				addRelated(same[0].place("directory.id"), "the other log directory with this ID")
+		}
+	}
+}

@@ -1,0 +1,246 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file has the rules about keys that Kafka ignores or has deprecated.
+
+const zookeeperPrefix = "zookeeper."
+
+// unreadKey is a key that neither the node's Kafka version nor a known plugin reads.
+type unreadKey struct {
+	name            string
+	inOtherVersions bool          // another Kafka version reads the key
+	versions        release.Range // valid only if inOtherVersions is true
+}
+
+// unreadKeys returns the keys in the node's file that have no known effect.
+func (n *node) unreadKeys() []unreadKey {
+	var keys []unreadKey
+	for _, e := range n.entries {
+		_, isKnown := release.LookupConfigKey(n.Release, e.Key)
+		if isKnown || e.Key == "" || e.KeyPos.IsZero() || release.ReadElsewhere(e.Key) {
+			continue
+		}
+		isPrefix := func(prefix string) bool { return strings.HasPrefix(e.Key, prefix) }
+		if slices.ContainsFunc(n.src.Container.Extensions, isPrefix) {
+			continue
+		}
+
+		versions, exists := release.ConfigKeyReleases(e.Key)
+		keys = append(keys, unreadKey{name: e.Key, inOtherVersions: exists, versions: versions})
+	}
+	return keys
+}
+
+// checkUnknownKey reports keys that look like a misspelling of a Kafka key.
+func checkUnknownKey(n *node, r *Rule) {
+	for _, unread := range n.unreadKeys() {
+		if unread.inOtherVersions {
+			continue
+		}
+		key := unread.name
+		similar, ok := release.SimilarConfigKey(n.Release, key)
+		if !ok {
+			continue
+		}
+
+		if n.IsSet(similar) {
+			r.at(n, key, "unknown key %s is ignored by Kafka %s", key, n.Release).
+				because(fmt.Sprintf("The similar key %s is already set, so renaming this key could "+
+					"override its value.", similar)).
+				advise("Remove %s.", key)
+			continue
+		}
+		r.at(n, key, "unknown key %s; did you mean %s?", key, similar).
+			advise("Rename %s to %s.", key, n.src.adaptAdvice(similar, similar)).
+			edit(finding.RenameKey, key, similar)
+	}
+}
+
+// checkForeignKey reports, in one finding, all keys that do not resemble any Kafka key.
+func checkForeignKey(n *node, r *Rule) {
+	var keys []string
+	for _, unread := range n.unreadKeys() {
+		if unread.inOtherVersions {
+			continue
+		}
+		if _, ok := release.SimilarConfigKey(n.Release, unread.name); !ok {
+			keys = append(keys, unread.name)
+		}
+	}
+
+	// A line of a secret that lacks its continuation backslash is parsed as a key, whose
+	// name must not be shown.
+	names := slices.Concat(keys, slices.Repeat([]string{release.Redacted}, len(n.fragmentKeys)))
+	keys = append(keys, n.fragmentKeys...)
+
+	var f *draft
+	switch len(keys) {
+	case 0:
+		return
+	case 1:
+		f = r.at(n, keys[0], "%s is not a Kafka configuration key", names[0]).
+			advise("Remove %s unless a plugin reads it.", names[0])
+	default:
+		others := text.Count(len(keys)-1, "other key")
+		f = r.at(n, keys[0], "%s and %s are not Kafka configuration keys", names[0], others).
+			evidence("keys: %s", text.Some(names))
+	}
+
+	f.Key = names[0]
+
+	const backslashAdvice = "If a " + release.Redacted + " line continues a multi-line secret, add the missing " +
+		"trailing backslash to the previous line. The text is hidden because it may be part of a secret."
+	if len(n.fragmentKeys) == len(keys) {
+		f.Fix = backslashAdvice
+	} else if len(n.fragmentKeys) > 0 {
+		f.Fix += " " + backslashAdvice
+	}
+}
+
+// checkKeyNotYetSupported reports keys that only a later Kafka version reads.
+func checkKeyNotYetSupported(n *node, r *Rule) {
+	for _, key := range n.unreadKeys() {
+		if since := key.versions.Since; key.inOtherVersions && since > n.Release {
+			r.at(n, key.name, "Kafka %s ignores %s, which was added in Kafka %s", n.Release, key.name, since).
+				advise("Upgrade to Kafka %s or later, or remove %s.", since, key.name)
+		}
+	}
+}
+
+// successors maps each removed key whose absence changes the behavior of a cluster to its
+// replacement, and to the effect of not setting the replacement.
+var successors = map[string]struct{ key, why string }{
+	"delegation.token.master.key": {
+		key: "delegation.token.secret.key",
+		why: "Delegation tokens are disabled unless a secret key is set.",
+	},
+	"log.message.timestamp.difference.max.ms": {
+		key: "log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms",
+		why: "Kafka now rejects records with a timestamp more than one hour in the future.",
+	},
+}
+
+// checkRemovedKey reports keys that only an earlier Kafka version reads. ZooKeeper keys
+// are left to [ZooKeeperLeftover].
+func checkRemovedKey(n *node, r *Rule) {
+	for _, unread := range n.unreadKeys() {
+		key := unread.name
+		if !unread.inOtherVersions || unread.versions.Until >= n.Release || strings.HasPrefix(key, zookeeperPrefix) {
+			continue
+		}
+
+		f := r.at(n, key, "Kafka %s ignores %s, which was removed after Kafka %s", n.Release, key,
+			unread.versions.Until)
+		if successor, found := successors[key]; found {
+			f.warn().because(successor.why).advise("Replace %s with %s.", key, successor.key)
+		} else {
+			f.advise("Remove %s.", key).edit(finding.DeleteKey, key, "")
+		}
+	}
+}
+
+// checkDeprecatedKey reports keys that a KRaft node accepts, but that are obsolete or misleading.
+func checkDeprecatedKey(n *node, r *Rule) {
+	if !n.kraft {
+		return
+	}
+
+	if n.IsSet(ibpKey) && n.Release < release.V4_0 && !n.migrating {
+		r.at(n, ibpKey, "inter.broker.protocol.version has no effect in KRaft mode").
+			advise("Remove inter.broker.protocol.version. KRaft uses metadata.version instead, which you "+
+				"change with kafka-features.sh.").
+			edit(finding.DeleteKey, ibpKey, "")
+	}
+
+	if n.IsSet(brokerIDKey) {
+		f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").
+			because("Kafka treats the two keys as synonyms, but the old name can confuse readers.").
+			advise("Rename broker.id to %s.", n.src.adaptAdvice(nodeIDKey, nodeIDKey))
+		if n.IsSet(nodeIDKey) {
+			f.advise("Remove broker.id, because node.id is already set.").edit(finding.DeleteKey, brokerIDKey, "")
+		} else {
+			f.edit(finding.RenameKey, brokerIDKey, nodeIDKey)
+		}
+	}
+
+	if !n.IsSet(interProtocolKey) || n.IsSet(interBrokerKey) {
+		return
+	}
+
+	for _, e := range n.brokerEndpoints(n.listeners) {
+		if e.Name != e.Protocol {
+			r.at(n, interProtocolKey,
+				"security.inter.broker.protocol is confusing when listeners have custom names, such as %s", e.Name).
+				advise("Replace security.inter.broker.protocol with inter.broker.listener.name.")
+		}
+	}
+}
+
+// listenerPrefix starts the keys that apply to one listener: listener.name.NAME.KEY.
+const listenerPrefix = "listener.name."
+
+// splitListenerKey splits listener.name.NAME.KEY into NAME and KEY. A name may contain
+// dots, so the node's own listeners are tried first. For any other key, the listener is
+// empty.
+func (n *node) splitListenerKey(key string) (listener, setting string) {
+	rest, found := strings.CutPrefix(key, listenerPrefix)
+	if !found {
+		return "", key
+	}
+
+	for _, name := range n.listenerNames() {
+		if len(rest) > len(name) && strings.EqualFold(rest[:len(name)+1], name+".") {
+			return rest[:len(name)], rest[len(name)+1:]
+		}
+	}
+
+	listener, setting, _ = strings.Cut(rest, ".")
+	return listener, setting
+}
+
+// listenerNames returns all listener names that the node mentions, possibly with duplicates.
+func (n *node) listenerNames() []string {
+	endpoints := slices.Concat(n.listeners, n.advertised)
+	names := sliceutil.Map(endpoints, func(e config.Endpoint) string { return e.Name })
+	return append(names, n.controllerNames...)
+}
+
+// checkListenerPrefixCase reports listener-specific keys that Kafka ignores because the
+// listener name is not in lower case.
+func checkListenerPrefixCase(n *node, r *Rule) {
+	for _, e := range n.entries {
+		if name, _ := n.splitListenerKey(e.Key); name != strings.ToLower(name) {
+			fixed := listenerPrefix + strings.ToLower(name) + strings.TrimPrefix(e.Key, listenerPrefix+name)
+			r.at(n, e.Key, "%s is ignored because the listener name is not lowercase", e.Key).
+				advise("Rename the key to %s.", fixed).
+				edit(finding.RenameKey, e.Key, fixed)
+		}
+	}
+}
+
+// checkListenerPrefixUnknown reports listener-specific keys for a listener that the node
+// does not have.
+func checkListenerPrefixUnknown(n *node, r *Rule) {
+	if n.isUnknown(listenersKey) || n.isUnknown(controllerKey) {
+		return
+	}
+
+	for _, e := range n.entries {
+		name, _ := n.splitListenerKey(e.Key)
+		hasName := func(listener string) bool { return strings.EqualFold(listener, name) }
+		if name != "" && name == strings.ToLower(name) && !slices.ContainsFunc(n.listenerNames(), hasName) {
+			r.at(n, e.Key, "%s refers to unknown listener %s", e.Key, strings.ToUpper(name))
+		}
+	}
+}

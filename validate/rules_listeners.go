@@ -1,0 +1,161 @@
+package validate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// This file has the rules about the addresses on which nodes listen.
+
+// checkPortOutOfRange reports invalid ports in listeners and quorum addresses.
+func checkPortOutOfRange(n *node, r *Rule) {
+	for _, e := range n.listeners {
+		if e.Port != 0 && !isPort(e.Port) { // port 0 binds to any free port
+			reportInvalidPort(n, r, listenersKey, e.Port)
+		}
+	}
+
+	for _, e := range n.advertised {
+		if n.hasAdvertised && !isPort(e.Port) {
+			reportInvalidPort(n, r, advertisedKey, e.Port)
+		}
+	}
+
+	n.forEachQuorumAddress(func(key string, address config.HostPort) {
+		isWildcardVoter := key == votersKey && config.IsWildcard(address.Host) // see voter-unroutable
+		if !isWildcardVoter && !isPort(address.Port) {
+			reportInvalidPort(n, r, key, address.Port)
+		}
+	})
+}
+
+func reportInvalidPort(n *node, r *Rule, key string, port int) {
+	why := "No node or client can connect to this port."
+	if key == listenersKey {
+		why = "The node cannot listen on this port."
+	}
+
+	r.at(n, key, "invalid port %d in %s", port, key).
+		because(why).
+		advise("Use a port from 1 to 65535 in %s.", key).
+		pointAt(portEntry(port))
+}
+
+// checkIPv6Unbracketed reports IPv6 addresses that are not enclosed in brackets.
+func checkIPv6Unbracketed(n *node, r *Rule) {
+	for _, key := range []string{listenersKey, advertisedKey, votersKey, bootstrapKey} {
+		for _, entry := range n.list(key) {
+			if _, withoutID, found := strings.Cut(entry, "@"); found && key == votersKey {
+				entry = withoutID
+			}
+			address := entry[strings.LastIndexByte(entry, '/')+1:]
+			if strings.Count(address, ":") > 1 && address[0] != '[' {
+				r.at(n, key, "IPv6 address %s in %s has no brackets", entry, key).
+					advise("Write the address in %s as [address]:port.", key).
+					pointAt(func(written string) bool { return strings.HasSuffix(written, entry) })
+			}
+		}
+	}
+}
+
+// checkSeveralControllerListeners reports brokers with controller listener names that they
+// do not use.
+func checkSeveralControllerListeners(n *node, r *Rule) {
+	if n.onlyBroker() && len(n.controllerNames) > 1 {
+		r.at(n, controllerKey, "controller.listener.names has %d entries, but a broker uses only the first (%s)",
+			len(n.controllerNames), n.controllerName())
+	}
+}
+
+// checkListenerUnreachable reports listeners that bind to a loopback address although they
+// are expected elsewhere, and listeners that bind to an address that their container does
+// not have.
+func checkListenerUnreachable(n *node, r *Rule) {
+	network := n.src.Container.Network
+	hasOwnNetwork := n.src.Deployment != nil && !network.Host
+	for _, l := range n.listeners {
+		remote := n.remoteAddress(l.Name)
+		isForeignIP := isIP(l.Host) && isNamed(l.Host) && !slices.Contains(network.Addresses, l.Host)
+
+		switch {
+		case isLoopback(l.Host) && isNamed(remote.Host):
+			// Voters that use the same port cannot be on the same machine.
+			hasRemoteVoter := slices.ContainsFunc(n.voters, func(v config.Voter) bool {
+				return v.ID != n.id && v.Port == remote.Port
+			})
+			breaksQuorum := n.isControllerName(l.Name) && (hasRemoteVoter || hasOwnNetwork)
+			r.at(n, listenersKey, "listener %s binds to %s, but remote connections use %s", l.Name, l.Host, remote).
+				pointAt(listenerEntry(l.Name)).
+				severityIf(!breaksQuorum, finding.Warning).
+				because("Connections from other hosts will be refused unless a proxy forwards them.").
+				advise("Use %s://:%d in listeners.", l.Name, l.Port)
+
+		case hasOwnNetwork && isForeignIP:
+			r.at(n, listenersKey, "listener %s cannot bind to %s, which is not an address of the container",
+				l.Name, l.Host).
+				pointAt(listenerEntry(l.Name)).
+				because("Kafka will exit with \"Cannot assign requested address\".").
+				advise("Use %s://:%d in listeners, and put the IP address in advertised.listeners.", l.Name, l.Port)
+
+		case hasOwnNetwork && isLoopback(l.Host) && slices.Contains(network.Published, l.Port):
+			r.at(n, listenersKey, "port %d is published, but listener %s binds to %s inside the container",
+				l.Port, l.Name, l.Host).
+				pointAt(listenerEntry(l.Name)).
+				warn().
+				because("Connections from outside the container will be refused.").
+				advise("Use %s://:%d in listeners.", l.Name, l.Port)
+		}
+	}
+}
+
+// remoteAddress returns the address that others use for a listener, from the voter list or
+// advertised.listeners. It returns the zero value if neither has one.
+func (n *node) remoteAddress(listener string) config.HostPort {
+	if voter, isVoter := n.voter(n.id); isVoter && n.isControllerName(listener) {
+		return voter.HostPort
+	}
+
+	if e, ok := findEndpoint(n.advertised, listener); ok && n.hasAdvertised {
+		return e.HostPort
+	}
+	return config.HostPort{}
+}
+
+// machineOf returns a name for the machine on which a listener of n runs. It returns "" if
+// the bind address does not identify the machine, and for a container, which has its own
+// ports and directories.
+func (c *cluster) machineOf(n *node, e config.Endpoint) string {
+	switch {
+	case n.src.Deployment != nil:
+		return ""
+	case c.development:
+		return "this machine"
+	case isNamed(e.Host):
+		return e.Host
+	}
+	return ""
+}
+
+// checkPortConflict reports nodes that listen on the same port of the same machine.
+func checkPortConflict(c *cluster, r *Rule) {
+	owners := addressOwners{}
+	for _, n := range c.nodes {
+		if !n.servesClients() && !n.IsSet(listenersKey) {
+			continue // a controller without listeners fails before it opens the default port
+		}
+		for _, e := range n.listeners {
+			address := config.HostPort{Host: c.machineOf(n, e), Port: e.Port}
+			if address.Host == "" || !isPort(e.Port) {
+				continue
+			}
+			if owner := owners.claim(address, n); owner != n {
+				r.at(n, listenersKey, "port %d on %s is also used by %s", e.Port, address.Host, owner.src.Path).
+					pointAt(listenerEntry(e.Name)).
+					compareWith(owner, listenersKey, "the other node that listens on this port")
+			}
+		}
+	}
+}

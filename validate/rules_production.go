@@ -1,0 +1,82 @@
+package validate
+
+import (
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// This file has best-practice rules of the production profile.
+
+// checkCombinedInProduction reports nodes that are both broker and controller.
+func checkCombinedInProduction(n *node, r *Rule) {
+	if n.broker && n.controller {
+		r.at(n, rolesKey, "process.roles combines the broker and controller roles on one node")
+	}
+}
+
+// checkControllerListenerPlaintext reports a controller listener that uses PLAINTEXT.
+func checkControllerListenerPlaintext(n *node, r *Rule) {
+	if e, ok := findEndpoint(n.listeners, n.controllerName()); ok && n.controller && e.Protocol == "PLAINTEXT" {
+		r.at(n, n.firstSetKey(protocolsKey, controllerKey),
+			"controller listener %s has no encryption or authentication", e.Name).
+			advise("Map listener %s to SSL or SASL_SSL in listener.security.protocol.map.", e.Name).
+			evidence("%s is listed in controller.listener.names and uses PLAINTEXT", e.Name).
+			pointAt(listenerEntry(e.Name))
+	}
+}
+
+// checkBrokerListenerPlaintext reports broker listeners that use PLAINTEXT.
+func checkBrokerListenerPlaintext(n *node, r *Rule) {
+	if n.servesClients() {
+		r.reportExposed(n, n.brokerEndpoints(n.listeners), "PLAINTEXT",
+			"listener %s has no encryption or authentication")
+	}
+}
+
+// checkSASLWithoutTLS reports listeners that use SASL_PLAINTEXT.
+func checkSASLWithoutTLS(n *node, r *Rule) {
+	r.reportExposed(n, n.listeners, "SASL_PLAINTEXT", "listener %s uses SASL without encryption (SASL_PLAINTEXT)")
+}
+
+// reportExposed reports the listeners that use protocol and are reachable from other
+// machines. message is a format with one verb, for the listener name.
+func (r *Rule) reportExposed(n *node, listeners []config.Endpoint, protocol, message string) {
+	for _, e := range listeners {
+		if e.Protocol == protocol && !isLoopback(e.Host) {
+			r.at(n, n.firstSetKey(protocolsKey, listenersKey), message, e.Name).pointAt(listenerEntry(e.Name))
+		}
+	}
+}
+
+// checkVotersByIP reports controllers that are listed by IP address.
+func checkVotersByIP(n *node, r *Rule) {
+	n.forEachQuorumAddress(func(key string, at config.HostPort) {
+		if isIP(at.Host) && isNamed(at.Host) {
+			r.at(n, key, "%s uses the IP address %s instead of a host name", key, at.Host).
+				advise("Use stable DNS names in %s.", key).
+				pointAt(addressEntry(at.String()))
+		}
+	})
+}
+
+// checkUncleanLeaderElection reports nodes that allow an out-of-sync replica to become leader.
+func checkUncleanLeaderElection(n *node, r *Rule) {
+	const key = "unclean.leader.election.enable"
+	if n.IsSet(key) && n.Bool(key) {
+		r.at(n, key, "unclean.leader.election.enable is true").edit(finding.SetValue, key, "false")
+	}
+}
+
+// checkAutoCreateTopics reports brokers that create topics on first use, explicitly or by default.
+func checkAutoCreateTopics(n *node, r *Rule) {
+	const key = "auto.create.topics.enable"
+	if !n.servesClients() || !n.Bool(key) {
+		return
+	}
+
+	if n.IsSet(key) {
+		r.at(n, key, "%s is true", key).edit(finding.SetValue, key, "false")
+	} else {
+		r.at(n, key, "%s defaults to true", key).advise("Add %s=false.", key)
+	}
+}

@@ -1,0 +1,255 @@
+package validate
+
+import (
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// This file has the rules about log directories and disks.
+
+// forEachDataDir calls visit for each log directory and for the metadata directory, with
+// the key that sets the directory. The key of the default directory is log.dirs.
+func (n *node) forEachDataDir(visit func(key, dir string)) {
+	if key := n.firstSetKey(logDirsKey, logDirKey, logDirsKey); !n.isUnknown(key) {
+		for _, dir := range n.LogDirs {
+			if dir != "" {
+				visit(key, dir)
+			}
+		}
+	}
+
+	if dir := n.text(metadataDirKey); dir != "" {
+		visit(metadataDirKey, dir)
+	}
+}
+
+// checkJBODUnsupported reports brokers with several log directories. The catalogue limits
+// the rule to versions without JBOD support.
+func checkJBODUnsupported(n *node, r *Rule) {
+	if n.broker && len(n.LogDirs) > 1 {
+		r.at(n, n.firstSetKey(logDirsKey, logDirKey),
+			"Kafka %s does not support JBOD in KRaft mode, but this broker has %d log directories", n.Release,
+			len(n.LogDirs))
+	}
+}
+
+// checkLogDirOverlap reports log directories that are listed twice or nested in each other.
+func checkLogDirOverlap(n *node, r *Rule) {
+	if !n.IsSet(logDirsKey) {
+		return
+	}
+
+	dirs := n.list(logDirsKey)
+	asWritten := map[string]string{} // by cleaned path
+	for _, dir := range dirs {
+		clean := path.Clean(dir)
+		if earlier, isDuplicate := asWritten[clean]; isDuplicate {
+			// Kafka 4.2 and later tolerate entries that are spelled identically.
+			isTolerated := earlier == dir && n.Release >= release.V4_2
+			r.at(n, logDirsKey, "log.dirs lists the same directory twice (%s and %s)", earlier, dir).
+				pointAt(exactEntry(dir)).
+				severityIf(isTolerated, finding.Warning)
+		}
+		asWritten[clean] = dir
+	}
+
+	reportIfNested := func(key, dir string) {
+		for parent := path.Dir(path.Clean(dir)); len(parent) > 1; parent = path.Dir(parent) {
+			if outer, ok := asWritten[parent]; ok {
+				r.at(n, key, "directory %s in %s is inside log directory %s", dir, key, outer).
+					advise("Change %s so that no log directory is inside another.", key).
+					pointAt(exactEntry(dir))
+			}
+		}
+	}
+
+	for _, dir := range dirs {
+		reportIfNested(logDirsKey, dir)
+	}
+
+	if !n.onlyController() {
+		reportIfNested(metadataDirKey, n.text(metadataDirKey))
+	}
+}
+
+// volatileDirs are the directories that the operating system may empty.
+var volatileDirs = []string{"/tmp", "/var/tmp", "/dev/shm"}
+
+// checkLogDirInTmp reports data directories below one of [volatileDirs].
+func checkLogDirInTmp(n *node, r *Rule) {
+	if n.src.Deployment != nil {
+		return // in a container, /tmp lasts as long as any other directory outside a volume
+	}
+
+	n.forEachDataDir(func(key, dir string) {
+		if !slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }) {
+			return
+		}
+		if n.IsSet(key) {
+			r.at(n, key, "%s uses the temporary directory %s", key, dir).
+				advise("Set %s to a directory on persistent storage.", key).
+				pointAt(exactEntry(dir))
+		} else {
+			r.at(n, key, "%s is not set, so Kafka stores data in the temporary directory %s", key, dir)
+		}
+	})
+}
+
+// checkLogDirRelative reports data directories that depend on Kafka's working directory.
+func checkLogDirRelative(n *node, r *Rule) {
+	n.forEachDataDir(func(key, dir string) {
+		isAbsolute := strings.HasPrefix(dir, "/") || isDrive(dir)
+		hasSyntaxError := isQuoted(dir) || dir[0] == '"' || dir[0] > unicode.MaxASCII // see the syntax rules
+		if isAbsolute || hasSyntaxError {
+			return
+		}
+
+		switch {
+		case strings.HasPrefix(dir, "~"):
+			r.at(n, key, "%s contains %s, but Kafka does not expand ~", key, dir).
+				because("Kafka will store data in a directory named ~ under its working directory.").
+				pointAt(exactEntry(dir))
+		case strings.Contains(dir, ":/"):
+			r.at(n, key, "%s contains the URL %s instead of a path", key, dir).
+				because("Kafka treats a URL as a path relative to its working directory.").
+				pointAt(exactEntry(dir))
+		default:
+			r.at(n, key, "%s contains the relative path %q", key, dir).
+				advise("Use an absolute path in %s.", key).
+				pointAt(exactEntry(dir))
+		}
+	})
+}
+
+// isDrive reports whether dir starts with a Windows drive letter.
+func isDrive(dir string) bool {
+	if len(dir) < 2 || dir[1] != ':' {
+		return false
+	}
+
+	letter := dir[0]
+	return 'a' <= letter && letter <= 'z' || 'A' <= letter && letter <= 'Z'
+}
+
+// checkMetadataDirShared reports combined nodes that store the metadata log alongside topic data.
+func checkMetadataDirShared(n *node, r *Rule) {
+	if !n.broker || !n.controller || n.isUnknown(metadataDirKey) || n.isUnknown(logDirsKey) {
+		return
+	}
+
+	shared := func(dir string) bool { return path.Clean(dir) == path.Clean(n.MetadataLogDir) }
+	if !n.IsSet(metadataDirKey) || slices.ContainsFunc(n.LogDirs, shared) {
+		r.at(n, n.firstSetKey(metadataDirKey, logDirsKey),
+			"the metadata log shares a directory in log.dirs with topic data")
+	}
+}
+
+// checkDataDirShared reports nodes that use the same volume, or the same directory of one machine.
+func checkDataDirShared(c *cluster, r *Rule) {
+	type location struct{ machine, dir string }
+	type owner struct {
+		node *node
+		key  string
+	}
+
+	owners := map[location]owner{}
+	claim := func(n *node, key string, at location, description string) {
+		first, isTaken := owners[at]
+		if !isTaken {
+			owners[at] = owner{node: n, key: key}
+		} else if first.node != n {
+			r.at(n, key, "%s is also used by %s", description, first.node.src.Path).
+				advise("Set %s to a separate directory for each node.", key).
+				compareWith(first.node, first.key, "the other node that uses this directory")
+		}
+	}
+
+	for _, n := range c.nodes {
+		for _, dir := range sliceutil.SortedKeys(n.src.Container.Storage) {
+			if source := n.src.Container.Storage[dir].Source; source != "" {
+				claim(n, logDirsKey, location{machine: "volume", dir: source}, "storage "+source)
+			}
+		}
+		n.forEachDataDir(func(key, dir string) {
+			for _, e := range n.listeners {
+				if machine := c.machineOf(n, e); machine != "" {
+					claim(n, key, location{machine: machine, dir: path.Clean(dir)}, "log directory "+dir+" on "+machine)
+				}
+			}
+		})
+	}
+}
+
+// checkDiskRootAsLogDir reports log directories at the root of a volume, where Kafka may
+// find lost+found.
+func checkDiskRootAsLogDir(n *node, r *Rule) {
+	for _, dir := range n.LogDirs {
+		volume := n.src.Container.Storage[dir]
+		if !n.broker || !volume.Root {
+			continue
+		}
+
+		verb := "may"
+		if volume.LostAndFound == manifest.Proven {
+			verb = "will"
+		}
+		f := r.at(n, n.firstSetKey(logDirsKey, logDirKey, logDirsKey),
+			"log directory %s is the root of a volume and %s contain lost+found", dir, verb)
+		f.pointAt(exactEntry(dir)).advise("Set log.dirs to %s, or mount a subPath.", path.Join(dir, "kraft"))
+		f.Severity = volume.LostAndFound.Severity()
+	}
+}
+
+// checkRetentionExceedsDisk reports a retention size that lets one partition fill a volume.
+func checkRetentionExceedsDisk(n *node, r *Rule) {
+	const key = "log.retention.bytes"
+	retention, isKnown := n.Int(key)
+	if !n.broker || !isKnown || retention <= 0 {
+		return
+	}
+
+	// Kafka deletes whole segments, so a partition can exceed the limit by one segment.
+	const mebibyte = 1 << 20
+	segment, _ := n.Int("log.segment.bytes")
+	partitionSize := retention + segment
+	for _, dir := range n.LogDirs {
+		diskSize := int64(n.src.Container.Storage[dir].Size)
+		if diskSize > 0 && partitionSize >= diskSize {
+			r.at(n, key, "log.retention.bytes lets a single partition grow to %d MiB, but the disk has only %d MiB",
+				partitionSize/mebibyte, diskSize/mebibyte)
+		}
+	}
+}
+
+// internalSegmentKeys set the segment.bytes with which Kafka creates its internal topics.
+var internalSegmentKeys = []struct{ key, topic string }{
+	{"offsets.topic.segment.bytes", "__consumer_offsets"},
+	{"transaction.state.log.segment.bytes", "__transaction_state"},
+	{"share.coordinator.state.topic.segment.bytes", "__share_group_state"},
+}
+
+// checkInternalTopicSegmentTooSmall reports segment sizes that are valid for a broker but
+// not for a topic.
+func checkInternalTopicSegmentTooSmall(n *node, r *Rule) {
+	for _, internal := range internalSegmentKeys {
+		size, isValid := n.Int(internal.key)
+		minimum, isBelow := release.TopicMinimum(n.Release, "segment.bytes", strconv.FormatInt(size, 10))
+		if !n.broker || !isValid || !isBelow {
+			continue
+		}
+
+		f := r.at(n, internal.key, "%s is %d, but a topic needs at least %d", internal.key, size, minimum)
+		f.Why = "Kafka cannot create the topic " + internal.topic + ", so clients that depend on it will not work."
+		f.advise("Set %s=%d.", internal.key, minimum)
+		f.edit(finding.SetValue, internal.key, strconv.FormatInt(minimum, 10))
+	}
+}

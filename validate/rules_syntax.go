@@ -1,0 +1,173 @@
+package validate
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file has the rules about the syntax of a properties file.
+
+// checkDuplicateKey reports keys that are set twice with different values. Java keeps the last.
+func checkDuplicateKey(n *node, r *Rule) {
+	for _, earlier := range n.props.Hidden() {
+		last, _ := n.props.Lookup(earlier.Key)
+		isSameValue := java.Trim(last.Value) == java.Trim(earlier.Value)
+		if isSameValue || last.KeyPos.IsZero() || n.fragments[last.KeyPos.Line] {
+			continue
+		}
+		r.at(n, earlier.Key, "duplicate key %s overrides the value on line %d", earlier.Key, earlier.KeyPos.Line).
+			advise("Keep only one %s line.", earlier.Key).
+			addRelated(n.at(earlier.KeyPos.Line, earlier.KeyPos.Column), "this earlier value is ignored")
+	}
+}
+
+// settingLine matches a line that looks like a setting, and captures its key.
+var settingLine = text.LazyRegexp(`^[ \t\f]*([A-Za-z][A-Za-z0-9._-]*)[ \t\f]*[=:]`)
+
+// checkTrailingBackslash reports a backslash that joins a setting, a comment or the end of
+// the file to a value. Other continuation lines are assumed to be intentional.
+func checkTrailingBackslash(n *node, r *Rule) {
+	for i, line := range n.lines {
+		if !line.Continues {
+			continue
+		}
+		swallowed := "the end of the file"
+		if i+1 < len(n.lines) {
+			next := bytes.TrimLeft(n.lines[i+1].Text, " \t\f")
+			match := settingLine().FindSubmatch(next)
+			switch {
+			case match != nil && isSetting(string(match[1])):
+				swallowed = "the " + string(match[1]) + " line"
+			case bytes.HasPrefix(next, []byte("#")):
+				swallowed = "the following comment"
+			default:
+				continue
+			}
+		}
+		r.atLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", swallowed, line.Key).
+			advise("Remove the backslash at the end of line %d.", i+1).
+			severityIf(n.isRejectedFor(line.Key), finding.Error)
+	}
+}
+
+// isSetting reports whether any Kafka version or known plugin reads key.
+func isSetting(key string) bool {
+	_, known := release.ConfigKeyReleases(key)
+	return known || release.ReadElsewhere(key)
+}
+
+// checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.
+func checkByteOrderMark(n *node, r *Rule) {
+	if !bytes.HasPrefix(n.src.Text, []byte("\uFEFF")) {
+		return
+	}
+
+	key := strings.TrimPrefix(n.lines[0].Key, "\uFEFF")
+	if key == "" || key[0] == '#' || key[0] == '!' {
+		return // the first line is blank or a comment, so no setting is lost
+	}
+
+	r.atLine(n, 1, key, "Kafka ignores %s because the file starts with a byte order mark", key).
+		advise("Save the file without a byte order mark (BOM) so that Kafka reads %s.", key)
+}
+
+// checkNonASCII reports the first non-ASCII character on each line that is not a comment.
+func checkNonASCII(n *node, r *Rule) {
+	for i, line := range n.lines {
+		if i == 0 { // a byte order mark has its own rule
+			line.Text = bytes.TrimPrefix(line.Text, []byte("\uFEFF"))
+			line.Key = strings.TrimPrefix(line.Key, "\uFEFF")
+		}
+		offset := bytes.IndexFunc(line.Text, func(c rune) bool { return c > unicode.MaxASCII })
+		if line.Comment || offset < 0 || bytes.HasPrefix(line.Text, []byte("#")) {
+			continue
+		}
+
+		description := "a non-ASCII character"
+		if !release.LooksSecret(line.Key) {
+			c, _ := utf8.DecodeRune(line.Text[offset:])
+			description = fmt.Sprintf("the non-ASCII character %U", c)
+		}
+		r.atLine(n, line.First, line.Key, "%s contains %s", line.Key, description)
+	}
+}
+
+// drivePath matches a drive letter that is followed by a single backslash.
+var drivePath = text.LazyRegexp(`[=:\s,][A-Za-z]:\\[^\\]`)
+
+// checkWindowsPath reports Windows paths whose backslashes Java reads as escapes.
+func checkWindowsPath(n *node, r *Rule) {
+	for _, line := range n.lines {
+		if line.Comment || !bytes.Contains(line.Text, []byte(`:\`)) || release.LooksSecret(line.Key) {
+			continue
+		}
+		if drivePath().Match(line.Text) {
+			value, _ := n.props.Get(line.Key)
+			r.atLine(n, line.First, line.Key, "Kafka drops the single backslashes in %s and reads the value as %q",
+				line.Key, value)
+		}
+	}
+}
+
+// commentStart matches the start of what the author of a value meant as a comment.
+var commentStart = text.LazyRegexp(`\s#+\s*\S`)
+
+// inlineCommentIndex returns the offset of the space before an inline comment in value, or
+// -1. A # between double quotes does not start a comment.
+func inlineCommentIndex(value string) int {
+	if !strings.Contains(value, "#") {
+		return -1
+	}
+
+	match := commentStart().FindStringIndex(value)
+	if match == nil || strings.Count(value[:match[0]], `"`)%2 != 0 {
+		return -1
+	}
+	return match[0]
+}
+
+// checkInlineComment reports comments after a value, which properties files do not support.
+func checkInlineComment(n *node, r *Rule) {
+	for _, e := range n.entries {
+		at := inlineCommentIndex(e.Value)
+		if at < 0 || e.KeyPos.IsZero() {
+			continue
+		}
+		f := r.at(n, e.Key, "the inline # comment becomes part of the value of %s", e.Key).
+			severityIf(n.isRejectedFor(e.Key), finding.Error)
+		if pos := e.PositionAt(at + 1); pos.Line == f.Line && n.src.Container.Lines == nil {
+			f.Column = pos.Column
+		}
+		f.edit(finding.SetValue, e.Key, java.Trim(e.Value[:at]))
+	}
+}
+
+// checkQuotedValue reports quotes around a value, which Java does not remove.
+func checkQuotedValue(n *node, r *Rule) {
+	for _, e := range n.entries {
+		if text := java.Trim(e.Value); isQuoted(text) && !e.KeyPos.IsZero() {
+			r.at(n, e.Key, "the quotes become part of the value of %s", e.Key).
+				advise("Remove the quotes around the value of %s.", e.Key).
+				severityIf(n.isRejectedFor(e.Key), finding.Error).
+				edit(finding.SetValue, e.Key, text[1:len(text)-1])
+		}
+	}
+}
+
+// isQuoted reports whether value is enclosed in one pair of single or double quotes.
+func isQuoted(value string) bool {
+	if len(value) < 2 {
+		return false
+	}
+
+	quote := value[:1]
+	return strings.ContainsAny(quote, `"'`) && strings.HasSuffix(value, quote) && strings.Count(value, quote) == 2
+}

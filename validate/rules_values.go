@@ -1,0 +1,94 @@
+package validate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file has the rules about values that Kafka cannot use as written.
+
+// placeholder matches ${...} and {{...}}. For ${provider:...}, it captures the provider
+// and the colon.
+var placeholder = text.LazyRegexp(`\$\{([^}:]*)(:?)[^}]*\}|\{\{.*?\}\}`)
+
+// checkUnresolvedPlaceholder reports placeholders that Kafka reads literally.
+func checkUnresolvedPlaceholder(n *node, r *Rule) {
+	for _, e := range n.entries {
+		if text := n.firstUnresolvable(e.Value); text != "" && !slices.Contains(n.src.Container.Unknown, e.Key) {
+			if release.LooksSecret(e.Key) {
+				text = "a placeholder"
+			}
+			r.at(n, e.Key, "no config provider resolves %s in %s", text, e.Key)
+		}
+	}
+}
+
+// firstUnresolvable returns the first placeholder in value that does not refer to a
+// declared config provider, or "" if there is none.
+func (n *node) firstUnresolvable(value string) string {
+	providers, _ := n.props.Get("config.providers")
+	for _, match := range placeholder().FindAllStringSubmatch(value, -1) {
+		provider := match[1]
+		isListed := match[2] == ":" && slices.Contains(java.List(providers, ","), provider)
+		if !isListed || !n.IsSet("config.providers."+provider+".class") {
+			return match[0]
+		}
+	}
+	return ""
+}
+
+// nullLiterals are the strings that template engines print for an undefined variable.
+var nullLiterals = []string{"null", "<no value>", "<nil>", "None", "undefined"}
+
+// checkNullValue reports values that are one of [nullLiterals].
+func checkNullValue(n *node, r *Rule) {
+	for _, e := range n.entries {
+		value := java.Trim(e.Value)
+		if !slices.Contains(nullLiterals, value) || e.KeyPos.IsZero() {
+			continue
+		}
+		if n.isRejectedFor(e.Key) || strings.HasSuffix(e.Key, hostCheckKey) {
+			continue // another rule reports the value
+		}
+
+		f := r.at(n, e.Key, "%s is set to the literal string %q", e.Key, value).
+			because("A template variable was probably undefined. Kafka uses the string as the value.")
+
+		_, setting := n.splitListenerKey(e.Key)
+		usesTLS := slices.ContainsFunc(n.listeners, func(l config.Endpoint) bool {
+			return strings.HasSuffix(l.Protocol, "SSL")
+		})
+		if e.Key == authorizerKey || usesTLS && strings.HasPrefix(setting, "ssl.") {
+			f.Severity = finding.Error
+			f.because("Kafka treats the string as a real name and will not find it, so the node will exit " +
+				"or TLS connections will fail.")
+		}
+	}
+}
+
+// checkRefusedAtStart reports values that pass Kafka's configuration check, but fail when
+// a component uses them.
+func checkRefusedAtStart(n *node, r *Rule) {
+	isVersionGuessed := n.src.Deployment != nil && n.src.Release == nil
+	for _, failure := range n.RefusedLater() {
+		if failure.Stops {
+			r.at(n, failure.Key, "Kafka will exit during startup because of %s", failure.Key).
+				evidence("%s", failure.Message).
+				severityIf(failure.Removed && isVersionGuessed, finding.Warning).
+				advise("%s", failure.Hint)
+		} else {
+			r.at(n, failure.Key, "connections to listener %s will fail because of %s", failure.Listener, failure.Key).
+				evidence("%s", failure.Message).
+				because("The node will start, but clients will not be able to use this listener.").
+				advise("%s", failure.Hint)
+		}
+	}
+
+	checkURLNotAllowed(n, r)
+}

@@ -1,0 +1,246 @@
+package validate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file has the rules about the entries of the voter and bootstrap server lists.
+
+// voterMap returns controller.quorum.voters as a [trait]. As in Kafka, the last entry for
+// an ID wins.
+func voterMap(n *node) string {
+	if len(n.voters) != len(n.list(votersKey)) { // some entries are invalid
+		return ""
+	}
+
+	last := map[int32]string{}
+	for _, v := range n.voters {
+		last[v.ID] = fmt.Sprintf("%d@%s", v.ID, v.HostPort)
+	}
+	return asSet(slices.Collect(maps.Values(last)))
+}
+
+// bootstrapSet returns controller.quorum.bootstrap.servers as a [trait].
+func bootstrapSet(n *node) string { return asSet(text.Strings(n.bootstrap)) }
+
+// checkVotersDiffer reports nodes whose voter list differs from that of the majority.
+func checkVotersDiffer(c *cluster, r *Rule) {
+	forEachDeviating(c.nodes, c.nodes, voterMap, isController, func(n, ref *node) {
+		if difference, voter := compareVoters(n, ref); difference != "" {
+			r.at(n, votersKey, "%s", difference).pointAt(voterEntry(voter)).
+				compareWith(ref, votersKey, "one of the other nodes, for comparison")
+		}
+	})
+}
+
+// compareVoters describes the first certain difference between the voter lists of two
+// nodes, and returns the affected voter. The description is empty if the lists may be
+// equivalent.
+func compareVoters(n, ref *node) (difference string, voter config.Voter) {
+	for _, v := range n.voters {
+		other, ok := ref.voter(v.ID)
+		switch {
+		case !ok:
+			return fmt.Sprintf("voter %d is listed on this node but not on other nodes", v.ID), v
+		case other.Port != v.Port, hostsDiffer(other.Host, v.Host):
+			return fmt.Sprintf("voter %d is %s on this node but %s on other nodes", v.ID, v.HostPort, other.HostPort), v
+		}
+	}
+
+	for _, v := range ref.voters {
+		if _, ok := n.voter(v.ID); !ok {
+			return fmt.Sprintf("voter %d is listed on other nodes but not on this node", v.ID), v
+		}
+	}
+	return "", config.Voter{}
+}
+
+func checkBootstrapServersDiffer(c *cluster, r *Rule) {
+	r.reportDifference(c, bootstrapSet, bootstrapKey, "controller.quorum.bootstrap.servers differs from other nodes")
+}
+
+// checkDuplicateVoterID reports IDs that appear twice in the voter list.
+func checkDuplicateVoterID(n *node, r *Rule) {
+	seen := map[int32]config.Voter{}
+	for _, v := range n.voters {
+		if earlier, twice := seen[v.ID]; twice {
+			r.at(n, votersKey, "voter %d is listed twice, as %s and %s", v.ID, earlier.HostPort, v.HostPort).
+				pointAt(voterEntry(v))
+		}
+		seen[v.ID] = v
+	}
+}
+
+// checkDuplicateVoterEndpoint reports different voters that have the same address.
+func checkDuplicateVoterEndpoint(n *node, r *Rule) {
+	seen := map[config.HostPort]int32{}
+	for _, v := range n.voters {
+		at := v.HostPort
+		if other, twice := seen[at]; twice && other != v.ID {
+			r.at(n, votersKey, "voters %d and %d have the same address, %s", other, v.ID, at).pointAt(voterEntry(v))
+		}
+		seen[at] = v.ID
+	}
+}
+
+// checkVoterUnroutable reports quorum addresses with an empty or wildcard host.
+func checkVoterUnroutable(n *node, r *Rule) {
+	n.forEachQuorumAddress(func(key string, address config.HostPort) {
+		// Up to Kafka 3.7, 0.0.0.0:0 stands for an address that is filled in later.
+		isPlaceholder := n.Release < release.V3_8 && address.Port == 0
+		switch {
+		case address.Host == "":
+			r.at(n, key, "an entry in %s has no host", key).
+				because("Kafka 4.0 and later will exit. Older versions connect to the local host instead "+
+					"of the controller.").
+				pointAt(addressEntry(address.String())).
+				severityIf(n.Release < release.V4_0, finding.Warning)
+		case config.IsWildcard(address.Host) && !isPlaceholder:
+			r.at(n, key, "%s contains the wildcard address %s", key, address).pointAt(addressEntry(address.String()))
+		}
+	})
+}
+
+// checkVoterEndpointMismatch reports controllers whose own voter entry has the wrong port,
+// or the host of another node.
+func checkVoterEndpointMismatch(c *cluster, r *Rule) {
+	owners := hostOwners(c.nodes)
+	for _, n := range c.controllers {
+		voter, isVoter := n.voter(n.id)
+		key, listener, hasListener := n.controllerEndpoint()
+		if !isVoter || !n.hasID || !hasListener {
+			continue
+		}
+
+		if listener.Port != voter.Port && isPort(listener.Port) && isPort(voter.Port) {
+			r.at(n, votersKey, "controller.quorum.voters has port %d for controller %d, but its listener uses port %d",
+				voter.Port, n.id, listener.Port).
+				pointAt(voterEntry(voter)).
+				compareWith(n, key, "the controller listener is defined here")
+			continue
+		}
+
+		// The entry may have been copied from the file of another cluster.
+		owner := owners[voter.Host]
+		if owner == nil && n.isPropertiesFile() {
+			owner = c.neighbours[voter.Host]
+		}
+		hosts := n.hosts()
+		mayBeVoterHost := func(host string) bool { return !hostsDiffer(host, voter.Host) }
+		isElsewhere := len(hosts) > 0 && !slices.ContainsFunc(hosts, mayBeVoterHost)
+		if owner != nil && owner != n && isElsewhere {
+			r.at(n, votersKey, "voter %d is listed with host %s, which belongs to the node in %s",
+				n.id, voter.Host, owner.src.Path).
+				pointAt(voterEntry(voter)).
+				compareWith(owner, owner.advertisedBy, "the node that uses this host")
+		}
+	}
+}
+
+// hostOwners maps each host in the listeners of nodes to its node, or to nil if several
+// nodes use it.
+func hostOwners(nodes []*node) map[string]*node {
+	owners := map[string]*node{}
+	for _, n := range nodes {
+		for _, host := range n.hosts() {
+			if _, taken := owners[host]; taken {
+				owners[host] = nil
+				continue
+			}
+			owners[host] = n
+		}
+	}
+	return owners
+}
+
+// checkVoterNotAController reports voters for which a complete cluster has no node.
+func checkVoterNotAController(c *cluster, r *Rule) {
+	ref := c.quorum
+	hasUnknownID := slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID })
+	if len(c.controllers) == 0 || ref == nil || c.partial || hasUnknownID {
+		return
+	}
+
+	var missing []int32
+	for _, v := range ref.voters {
+		if ref.src.Deployment != nil && isIP(v.Host) {
+			continue // another file may start the voter on that machine
+		}
+		if ref.src.Container.Routes[v.Host].Nowhere != "" {
+			continue // reported by voter-unreachable
+		}
+		if c.ids[v.ID] == nil && !slices.Contains(missing, v.ID) {
+			missing = append(missing, v.ID)
+		}
+	}
+
+	if len(missing) > 0 {
+		r.at(ref, votersKey, "controller.quorum.voters lists %s, but no matching node configuration was found",
+			text.Nodes("voter", missing)).
+			pointAt(func(entry string) bool { return strings.HasPrefix(entry, fmt.Sprintf("%d@", missing[0])) })
+	}
+}
+
+// controllerAddresses returns the ports and the full addresses at which the controllers
+// can be reached according to their own configurations.
+func (c *cluster) controllerAddresses() (ports map[int]bool, addresses map[config.HostPort]bool) {
+	ports = map[int]bool{}
+	addresses = map[config.HostPort]bool{}
+	for _, n := range c.controllers {
+		_, e, ok := n.controllerEndpoint()
+		if !ok {
+			continue
+		}
+
+		ports[e.Port] = true
+		addresses[e.HostPort] = true
+		if !isNamed(e.Host) {
+			for _, host := range n.hosts() {
+				addresses[config.HostPort{Host: host, Port: e.Port}] = true
+			}
+		}
+		if voter, isVoter := n.voter(n.id); isVoter { // the file sets both quorum keys
+			addresses[voter.HostPort] = true
+		}
+	}
+	return ports, addresses
+}
+
+// checkBootstrapEndpointMismatch reports bootstrap servers at which no controller listens.
+// The finding is a warning if other bootstrap servers remain.
+func checkBootstrapEndpointMismatch(c *cluster, r *Rule) {
+	ports, addresses := c.controllerAddresses()
+	if len(ports) == 0 || c.partial {
+		return
+	}
+
+	owners := hostOwners(c.nodes)
+	for _, n := range c.nodes {
+		var wrong []string
+		for _, server := range n.bootstrap {
+			if addresses[server] || !isPort(server.Port) || config.IsWildcard(server.Host) {
+				continue
+			}
+			// An unknown host with a controller's port may be an alias of that controller.
+			_, isKnownHost := owners[server.Host]
+			if isKnownHost || c.neighbours[server.Host] != nil || !ports[server.Port] {
+				wrong = append(wrong, server.String())
+			}
+		}
+
+		if len(wrong) > 0 {
+			r.at(n, bootstrapKey, "no controller listens on %s", text.Some(slices.Compact(wrong))).
+				pointAt(addressEntry(wrong[0])).
+				severityIf(len(wrong) < len(n.bootstrap), finding.Warning).
+				compareWith(c.controllers[0], c.controllers[0].advertisedBy, "a controller's address is set here")
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package validate
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// SettingsName is the name of the file that holds a project's [Settings].
+const SettingsName = ".kraftctl.yaml"
+
+// Settings are a project's choices about rules, as written in .kraftctl.yaml:
+//
+//	kafka-version: "3.9"
+//	profile: production
+//	severities:
+//	  rack-unbalanced: warning
+//	  foreign-key: off
+//	ignore:
+//	  - rule: log-dir-in-tmp
+//	    path: dev/*
+//	    reason: thrown away every night
+type Settings struct {
+	KafkaVersion string `yaml:"kafka-version"` // as written; empty if not set
+	Profile      string
+	// Severities override the severities of findings, by slug. A rule that is "off" also
+	// has an entry in Ignores.
+	Severities map[string]string
+	Ignores    []Ignore `yaml:"ignore"`
+
+	FailOnUnchecked bool `yaml:"fail-on-unchecked"` // the default of --fail-on-unchecked
+}
+
+// Ignore suppresses the findings of a rule.
+type Ignore struct {
+	Rule   string // a slug, or * for all rules
+	Path   string // a path.Match pattern or a directory; empty for all files
+	Reason string
+}
+
+// matches reports whether i applies to file. The pattern may match the whole path, or any
+// suffix that starts after a slash.
+func (i Ignore) matches(file string) bool {
+	dirPrefix := strings.TrimSuffix(i.Path, "/") + "/"
+	for suffix := file; suffix != ""; _, suffix, _ = strings.Cut(suffix, "/") {
+		matched, _ := path.Match(i.Path, suffix) // a malformed pattern matches nothing
+		if matched || strings.HasPrefix(suffix, dirPrefix) {
+			return true
+		}
+	}
+	return i.Path == ""
+}
+
+// ParseSettings parses a settings file. Unknown keys, rules and severities are errors,
+// because a misspelled setting would otherwise be ignored silently.
+func ParseSettings(data []byte) (*Settings, error) {
+	var settings Settings
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	decoder.KnownFields(true)
+	if err := decoder.Decode(&settings); err != nil && !errors.Is(err, io.EOF) {
+		const hint = "write the file as YAML with the keys kafka-version, profile, fail-on-unchecked, " +
+			"severities and ignore"
+		return nil, fault.New(fault.Usage, hint, "%s", settingsProblem(err))
+	}
+
+	for slug, severity := range settings.Severities {
+		if err := CheckSlug(slug); err != nil {
+			return nil, err
+		}
+		if severity == "off" {
+			settings.Ignores = slices.Insert(settings.Ignores, 0, Ignore{Rule: slug, Reason: "off"})
+		} else if err := new(finding.Severity).UnmarshalText([]byte(severity)); err != nil {
+			return nil, fmt.Errorf("invalid severity for rule %s: %w, or off", slug, err)
+		}
+	}
+
+	for _, ignore := range settings.Ignores {
+		if err := CheckSlug(ignore.Rule); err != nil && ignore.Rule != "*" && ignore.Rule != NotCheckedRule {
+			return nil, err
+		}
+	}
+	return &settings, nil
+}
+
+// unknownField matches the YAML decoder's error for an unknown key.
+var unknownField = text.LazyRegexp(`field (\S+) not found in type \S+`)
+
+// settingsProblem formats a YAML decoding error as one line, without Go type names.
+func settingsProblem(err error) string {
+	problem := strings.TrimPrefix(err.Error(), "yaml: unmarshal errors:\n  ")
+	problem = strings.ReplaceAll(problem, "\n  ", "; ")
+	return unknownField().ReplaceAllString(problem, `unknown key "$1"`)
+}
+
+// CheckSlug returns an error, with suggestions if possible, unless slug is the name of a rule.
+func CheckSlug(slug string) error {
+	if _, known := Lookup(slug); known {
+		return nil
+	}
+
+	if names := text.Closest(slug, Slugs()); len(names) > 0 {
+		return fmt.Errorf("unknown rule %q; did you mean %s?", slug, text.Or(names))
+	}
+	return fmt.Errorf("unknown rule %q; run 'kraftctl validate --list-rules' to list the rules", slug)
+}

@@ -1,0 +1,184 @@
+package validate_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// tmpDirConfig is a broker with two findings: log-dir-in-tmp and unknown-key.
+const tmpDirConfig = "process.roles=broker\nlog.dirs=/tmp/x\nnum.netwrok.threads=3\n"
+
+// checkOne checks text as the file dev/a.properties.
+func checkOne(text string, settings *validate.Settings) *validate.Report {
+	sources := []validate.Source{{Path: "dev/a.properties", Text: []byte(text)}}
+	return validate.Check(sources, validate.Options{Release: release.V4_3, Partial: true, Settings: settings})
+}
+
+func TestIgnoreComments(t *testing.T) {
+	tests := []struct {
+		comment string
+		ignored bool
+		reason  string
+	}{
+		{comment: "# kraftctl:ignore log-dir-in-tmp it is a test", ignored: true, reason: "it is a test"},
+		{comment: "  ! kraftctl:ignore   log-dir-in-tmp", ignored: true},
+		{comment: "## kraftctl:ignore * all of it", ignored: true, reason: "all of it"},
+		{comment: "# kraftctl:ignore log-dir-relative other"},
+		{comment: "acme.note=kraftctl:ignore log-dir-in-tmp no comment"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.comment, func(t *testing.T) {
+			report := checkOne(test.comment+"\n"+tmpDirConfig, nil)
+			if ignored := !hasFinding(report, "log-dir-in-tmp"); ignored != test.ignored {
+				t.Fatalf("ignored = %t, want %t", ignored, test.ignored)
+			}
+			if !test.ignored {
+				return
+			}
+			if got := report.Suppressed; len(got) == 0 || got[0].By != "comment" || got[0].Reason != test.reason {
+				t.Errorf("Suppressed = %+v, want a comment with the reason %q", got, test.reason)
+			}
+		})
+	}
+}
+
+func TestMisspelledIgnoreCommentIsReported(t *testing.T) {
+	report := checkOne("# kraftctl:ignore log-dir-in-temp it is a test\n"+
+		"# kraftctl:ignore * why not\n"+tmpDirConfig, nil)
+	want := `dev/a.properties: kraftctl:ignore has no effect: unknown rule "log-dir-in-temp"; ` +
+		`did you mean log-dir-in-tmp?`
+	if !slices.Equal(report.Notes, []string{want}) {
+		t.Errorf("Notes = %q, want only %q", report.Notes, want)
+	}
+}
+
+func TestSettingsChangeFindings(t *testing.T) {
+	const file = `kafka-version: "3.9"
+profile: production
+severities:
+  unknown-key: error
+  foreign-key: off
+ignore:
+  - {rule: log-dir-in-tmp, path: dev/*, reason: tests}
+`
+	settings, err := validate.ParseSettings([]byte(file))
+	if err != nil || settings.KafkaVersion != "3.9" || settings.Profile != "production" {
+		t.Fatalf("ParseSettings = %+v, %v; want version 3.9 and the production profile", settings, err)
+	}
+
+	report := checkOne(tmpDirConfig+"acme.x=1\n", settings)
+	if got := strings.Join(summarizeFindings(report), ", "); !strings.Contains(got, "error unknown-key") {
+		t.Errorf("got findings %q, want unknown-key as an error", got)
+	}
+
+	for _, slug := range []string{"log-dir-in-tmp", "foreign-key"} {
+		if hasFinding(report, slug) {
+			t.Errorf("%s is reported, want it suppressed", slug)
+		}
+	}
+}
+
+func TestParseSettingsErrors(t *testing.T) {
+	for input, want := range map[string]string{
+		"severities: {log-dir-in-temp: error}":  "did you mean log-dir-in-tmp?",
+		"severities: {unknown-key: bad}":        "no severity",
+		"ignore: [{rule: nonsense-altogether}]": "--list-rules",
+		"severity: {unknown-key: error}":        `unknown key "severity"`,
+		"ignore: 7":                             "cannot unmarshal",
+	} {
+		if _, err := validate.ParseSettings([]byte(input)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ParseSettings(%q) returned error %v, want one that contains %q", input, err, want)
+		}
+	}
+	if _, err := validate.ParseSettings(nil); err != nil {
+		t.Errorf("ParseSettings of an empty file returned error %v, want none", err)
+	}
+}
+
+func TestIgnoredPaths(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		"":                 true,
+		"dev/*":            true,
+		"dev":              true,
+		"dev/":             true,
+		"a.properties":     true,
+		"*.properties":     true,
+		"prod/*":           false,
+		"dev/b.properties": false,
+		"v":                false,
+	} {
+		settings := &validate.Settings{Ignores: []validate.Ignore{{Rule: "log-dir-in-tmp", Path: pattern}}}
+		if got := !hasFinding(checkOne(tmpDirConfig, settings), "log-dir-in-tmp"); got != want {
+			t.Errorf("pattern %q ignores dev/a.properties = %t, want %t", pattern, got, want)
+		}
+	}
+}
+
+func TestBaseline(t *testing.T) {
+	report := checkOne(tmpDirConfig, nil)
+	text := report.Baseline()
+	if strings.Contains(string(text), "/tmp/x") {
+		t.Fatalf("the baseline contains a configuration value:\n%s", text)
+	}
+
+	baseline, err := validate.ParseBaseline(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	moved := checkOne("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
+	gone := baseline.Apply(moved)
+	if len(gone) > 0 || len(moved.Findings) != 1 || moved.Findings[0].Rule != "foreign-key" {
+		t.Errorf("after moving lines: got findings %+v and stale entries %v, want only foreign-key", moved.Findings,
+			gone)
+	}
+
+	fixed := checkOne(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
+	if gone := baseline.Apply(fixed); len(gone) != 1 || gone[0].Rule != "log-dir-in-tmp" {
+		t.Errorf("after a fix: got stale entries %v, want only log-dir-in-tmp", gone)
+	}
+
+	for _, bad := range []string{"", "[]", `{"version":2}`} {
+		if _, err := validate.ParseBaseline([]byte(bad)); err == nil {
+			t.Errorf("ParseBaseline(%q) succeeded, want an error", bad)
+		}
+	}
+}
+
+// TestCommentInAnotherFile verifies that a comment suppresses the findings of its own
+// file, even when the node is defined in another file.
+func TestCommentInAnotherFile(t *testing.T) {
+	files := memoryFS{
+		"compose.yaml": "services: {k: {image: 'apache/kafka:4.1.0', env_file: k.env}}\n",
+		"k.env":        "# kraftctl:ignore unknown-key for our plugin\nKAFKA_NUM_NETWERK_THREADS=3\n",
+	}
+
+	found, err := validate.Find(files.fs(), nil, nil, []string{"."})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	report := validate.Check(found.Sources, validate.Options{Release: release.V4_3})
+	if hasFinding(report, "unknown-key") || len(report.Suppressed) != 1 || report.Suppressed[0].File != "k.env" {
+		t.Errorf("got findings %+v and suppressed %+v, want unknown-key suppressed in k.env", report.Findings,
+			report.Suppressed)
+	}
+}
+
+// TestSuperUsersOfSeparators covers a template that joins an empty list, which leaves only
+// the separator.
+func TestSuperUsersOfSeparators(t *testing.T) {
+	const node = "process.roles=broker\n" +
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n" +
+		"super.users="
+	sources := []validate.Source{{Path: "a", Text: []byte(node + "User:admin")}, {Path: "b", Text: []byte(node + ";")}}
+	report := validate.Check(sources, validate.Options{Release: release.V4_3, OneCluster: true})
+	if !hasFinding(report, "super-users-differ") {
+		t.Errorf("got findings %+v, want super-users-differ", report.Findings)
+	}
+}
