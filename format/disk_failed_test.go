@@ -6,12 +6,21 @@ import (
 	"testing"
 )
 
-// ensure skips its check for data loss when a disk has failed, so an error of this process must not count as one.
+// The ensure command skips its check for data loss when a disk has failed, so a resource
+// limit of this process must not count as a disk failure.
 func TestResourceLimitIsNotDiskFailure(t *testing.T) {
-	for errno, want := range map[syscall.Errno]bool{syscall.EIO: true, syscall.EMFILE: false, syscall.ENOMEM: false} {
-		err := &fs.PathError{Op: "open", Path: "meta.properties", Err: errno}
-		if got := diskFailed(err); got != want {
-			t.Errorf("diskFailed(%v) = %t, want %t", err, got, want)
+	tests := []struct {
+		errno syscall.Errno
+		want  bool
+	}{
+		{errno: syscall.EIO, want: true},
+		{errno: syscall.EMFILE, want: false},
+		{errno: syscall.ENOMEM, want: false},
+	}
+	for _, test := range tests {
+		err := &fs.PathError{Op: "open", Path: "meta.properties", Err: test.errno}
+		if got := isDiskFailure(err); got != test.want {
+			t.Errorf("isDiskFailure(%v) = %t, want %t", err, got, test.want)
 		}
 	}
 }

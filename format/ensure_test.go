@@ -14,10 +14,10 @@ import (
 )
 
 func ensureRequest(t *testing.T, r release.Release, root string) format.Request {
-	return format.Request{Release: r, Node: node(t, r, staticConfig, root+"/a", root+"/b"), ClusterID: testCluster}
+	return newRequest(t, r, staticConfig, root+"/a", root+"/b")
 }
 
-func assessed(t *testing.T, req format.Request) *format.Assessment {
+func mustEnsure(t *testing.T, req format.Request) *format.Assessment {
 	t.Helper()
 	a, err := format.Ensure(seeded(req))
 	if err != nil {
@@ -26,7 +26,7 @@ func assessed(t *testing.T, req format.Request) *format.Assessment {
 	return a
 }
 
-func apply(t *testing.T, plan *format.Plan) {
+func mustApply(t *testing.T, plan *format.Plan) {
 	t.Helper()
 	if err := plan.Apply(t.Context(), fsx.OS{}); err != nil {
 		t.Fatal(err)
@@ -40,20 +40,21 @@ func TestEnsureOnEveryRelease(t *testing.T) {
 		if r < release.V3_7 {
 			req.Node.Roles.Broker = r >= release.V3_4
 		}
-		a := assessed(t, req)
+		a := mustEnsure(t, req)
 		if a.Plan == nil || len(a.Plan.Directories) != 2 {
-			t.Fatalf("%s: %+v", r, a)
+			t.Fatalf("Kafka %s: Ensure() = %+v, want a plan for 2 directories", r, a)
 		}
-		apply(t, a.Plan)
-		if again := assessed(t, req); again.Plan != nil || len(again.Conflicts()) != 0 {
-			t.Errorf("%s: a second ensure would work again: %+v", r, again.Directories)
+		mustApply(t, a.Plan)
+		if again := mustEnsure(t, req); again.Plan != nil || len(again.Conflicts()) != 0 {
+			t.Errorf("%s: second Ensure() = %+v, want no plan and no conflicts", r, again.Directories)
 		}
+
 		if err := os.RemoveAll(root + "/b"); err != nil {
 			t.Fatal(err)
 		}
-		after := assessed(t, req)
+		after := mustEnsure(t, req)
 		if after.Plan == nil || len(after.Plan.Directories) != 1 || after.Plan.Directories[0].Dir != root+"/b" {
-			t.Errorf("%s: a replaced directory gives %+v", r, after)
+			t.Errorf("%s: Ensure() after removing b = %+v, want a plan for b", r, after)
 		}
 	}
 }
@@ -74,30 +75,52 @@ func TestEnsureConflicts(t *testing.T) {
 		prepare func(t *testing.T, dir string)
 		want    string
 	}{
-		"another cluster":   {write("version=1\nnode.id=1\ncluster.id=" + otherID + "\n"), "belongs to cluster " + otherID},
-		"another node":      {write("version=1\nnode.id=2\ncluster.id=" + testCluster + "\n"), "belongs to node 2"},
-		"ZooKeeper":         {write("version=0\nbroker.id=1\n"), "ZooKeeper"},
-		"garbage":           {write("version=x\n"), "cannot read meta.properties"},
-		"reserved ID":       {write(v1 + "directory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"), "reserved by Kafka"},
-		"a file":            {func(t *testing.T, dir string) { putFile(t, dir) }, "cannot read"},
-		"a directory there": {func(t *testing.T, dir string) { makeDir(t, dir+"/meta.properties") }, "cannot read meta.properties"},
+		"another cluster": {
+			prepare: write("version=1\nnode.id=1\ncluster.id=" + otherID + "\n"),
+			want:    "belongs to cluster " + otherID,
+		},
+		"another node": {
+			prepare: write("version=1\nnode.id=2\ncluster.id=" + testCluster + "\n"),
+			want:    "belongs to node 2",
+		},
+		"ZooKeeper": {
+			prepare: write("version=0\nbroker.id=1\n"),
+			want:    "ZooKeeper",
+		},
+		"garbage": {
+			prepare: write("version=x\n"),
+			want:    "cannot read meta.properties",
+		},
+		"reserved ID": {
+			prepare: write(v1 + "directory.id=AAAAAAAAAAAAAAAAAAAAAQ\n"),
+			want:    "reserved by Kafka",
+		},
+		"a file": {
+			prepare: func(t *testing.T, dir string) { createFile(t, dir) },
+			want:    "cannot read",
+		},
+		"a directory there": {
+			prepare: func(t *testing.T, dir string) { makeDir(t, dir+"/meta.properties") },
+			want:    "cannot read meta.properties",
+		},
 	}
+
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			test.prepare(t, root+"/b")
-			a := assessed(t, ensureRequest(t, release.Newest(), root))
+			a := mustEnsure(t, ensureRequest(t, release.Newest(), root))
 			if a.Plan != nil || len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, test.want) {
-				t.Fatalf("directories %+v", a.Directories)
+				t.Fatalf("Directories = %+v, want one matching conflict", a.Directories)
 			}
 			if _, err := os.Stat(root + "/a"); err == nil {
-				t.Error("a conflict in one directory let another be made")
+				t.Error("directory a was created despite the conflict in b")
 			}
 		})
 	}
 }
 
-func putFile(t *testing.T, path string) {
+func createFile(t *testing.T, path string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
@@ -114,7 +137,7 @@ func makeDir(t *testing.T, path string) {
 func TestEnsureFindsCopies(t *testing.T) {
 	root := t.TempDir()
 	req := ensureRequest(t, release.Newest(), root)
-	apply(t, assessed(t, req).Plan)
+	mustApply(t, mustEnsure(t, req).Plan)
 	data, err := os.ReadFile(root + "/a/meta.properties")
 	if err != nil {
 		t.Fatal(err)
@@ -122,12 +145,14 @@ func TestEnsureFindsCopies(t *testing.T) {
 	if err := os.WriteFile(root+"/b/meta.properties", data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if a := assessed(t, req); len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, "one directory is a copy of the other") {
-		t.Errorf("directories %+v", a.Directories)
+
+	a := mustEnsure(t, req)
+	if len(a.Conflicts()) != 1 || !strings.Contains(a.Conflicts()[0].Reason, "one directory is a copy of the other") {
+		t.Errorf("Directories = %+v, want one matching conflict", a.Directories)
 	}
 }
 
-// failedDisk is a file system on which one directory gives nothing but I/O errors.
+// failedDisk is a file system that returns an I/O error for every file in dir.
 type failedDisk struct {
 	fsx.FS
 	dir string
@@ -140,18 +165,20 @@ func (d failedDisk) ReadFile(name string) ([]byte, error) {
 	return d.FS.ReadFile(name)
 }
 
-// A broker starts without a disk that failed, unless the metadata log was on it, or it is older than 3.7.
+// Since Kafka 3.7, a broker starts without a failed disk unless it held the metadata log.
 func TestEnsureWithoutAFailedDisk(t *testing.T) {
 	for _, r := range release.All() {
 		root := t.TempDir()
-		req := format.Request{Release: r, Node: node(t, r, staticConfig, root+"/a", root+"/b", root+"/c"), ClusterID: testCluster}
+		req := newRequest(t, r, staticConfig, root+"/a", root+"/b", root+"/c")
 		if r < release.V3_7 {
 			req.Node.Roles.Broker = false
 		}
-		apply(t, assessed(t, req).Plan)
+		mustApply(t, mustEnsure(t, req).Plan)
+
 		if err := os.RemoveAll(root + "/c"); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, failed := range []string{"/a", "/b"} {
 			req.Node.Disk = failedDisk{fsx.OS{}, root + failed}
 			a, err := format.Ensure(seeded(req))
@@ -160,54 +187,59 @@ func TestEnsureWithoutAFailedDisk(t *testing.T) {
 			}
 			if failed == "/a" || r < release.V3_7 {
 				if len(a.Conflicts()) != 1 || a.Plan != nil {
-					t.Errorf("%s %s: %+v", r, failed, a)
+					t.Errorf("Kafka %s with failed disk %s: unexpected assessment %+v", r, failed, a)
 				}
 				continue
 			}
 			if a.Plan == nil || len(a.Plan.Directories) != 1 || a.Plan.Directories[0].Dir != root+"/c" ||
 				a.Directories[1].State != format.StateFailed {
-				t.Errorf("%s %s: %+v", r, failed, a)
+				t.Errorf("Kafka %s with failed disk %s: unexpected assessment %+v", r, failed, a)
 			}
 		}
 	}
 }
 
-// Once others of its directories are formatted, a founder of a quorum must not found it again.
-func TestEnsureDoesNotFoundTwice(t *testing.T) {
+// A node with formatted directories must not bootstrap the quorum a second time.
+func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	root := t.TempDir()
 	r := release.Newest()
-	req := format.Request{
-		Release: r, Node: node(t, r, dynamicConfig+"metadata.log.dir="+root+"/m\n", root+"/d"), ClusterID: testCluster, Standalone: true,
-	}
-	apply(t, assessed(t, req).Plan)
+	req := newRequest(t, r, dynamicConfig+"metadata.log.dir="+root+"/m\n", root+"/d")
+	req.Standalone = true
+
+	mustApply(t, mustEnsure(t, req).Plan)
 	if err := os.RemoveAll(root + "/m"); err != nil {
 		t.Fatal(err)
 	}
-	a := assessed(t, req)
+	a := mustEnsure(t, req)
 	if len(a.Conflicts()) != 1 || a.Conflicts()[0].Path != root+"/m" || a.Plan != nil {
-		t.Fatalf("directories %+v", a.Directories)
+		t.Fatalf("Directories = %+v, want one matching conflict", a.Directories)
 	}
-	req.Standalone, req.NoInitialControllers = false, true
-	if a := assessed(t, req); a.Plan == nil || len(a.Conflicts()) != 0 {
-		t.Errorf("joining again is refused too: %+v", a.Directories)
+
+	req.Standalone = false
+	req.NoInitialControllers = true
+	if a := mustEnsure(t, req); a.Plan == nil || len(a.Conflicts()) != 0 {
+		t.Errorf("Ensure() with --no-initial-controllers = %+v, want a plan", a.Directories)
 	}
 }
 
-// Whatever moment the power fails at, ensure then finishes the node.
+// Ensure completes the formatting after a power failure at any point.
 func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	r := release.Newest()
-	req := format.Request{Release: r, Node: node(t, r, dynamicConfig+"metadata.log.dir=/m\n", "/d", "/e"), ClusterID: testCluster, Standalone: true}
+	req := newRequest(t, r, dynamicConfig+"metadata.log.dir=/m\n", "/d", "/e")
+	req.Standalone = true
+
 	disk := crash.New()
 	req.Node.Disk = disk
 	plan, err := format.NewPlan(seeded(req))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	checked := 0
 	disk.After = func(crash.Operation) {
 		for state := range disk.States(8, uint64(checked)) {
 			checked++
-			finish(t, req, state)
+			checkRecovery(t, req, state)
 		}
 	}
 	if err := plan.Apply(t.Context(), disk); err != nil {
@@ -218,8 +250,8 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	}
 }
 
-// finish runs ensure on what a power cut left, twice.
-func finish(t *testing.T, req format.Request, state *crash.Disk) {
+// checkRecovery verifies that one Ensure completes the state left by a power failure.
+func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 	t.Helper()
 	req.Node.Disk = state
 	a, err := format.Ensure(seeded(req))
@@ -231,7 +263,9 @@ func finish(t *testing.T, req format.Request, state *crash.Disk) {
 			t.Fatal(err)
 		}
 	}
-	if a, err = format.Ensure(seeded(req)); err != nil || a.Plan != nil || len(a.Conflicts()) > 0 {
+
+	a, err = format.Ensure(seeded(req))
+	if err != nil || a.Plan != nil || len(a.Conflicts()) > 0 {
 		t.Fatalf("ensure did not complete the node: %v, %+v", err, a)
 	}
 }

@@ -23,20 +23,33 @@ const (
 		"listeners=CONTROLLER://localhost:9093\ncontroller.listener.names=CONTROLLER\n"
 )
 
-// lived is a node of a real cluster whose directories lie in root.
-func lived(t *testing.T, r release.Release, scenario, config string, id int, dirs ...string) (root string, req format.Request) {
-	t.Helper()
-	root = t.TempDir()
-	if err := os.CopyFS(root, corpus.Load(t, "../testdata/corpus", scenario)); err != nil {
-		t.Fatal(err)
-	}
-	for i := range dirs {
-		dirs[i] = filepath.Join(root, scenario, filepath.FromSlash(dirs[i]))
-	}
-	return dirs[0], format.Request{Release: r, Node: node(t, r, fmt.Sprintf(config, id), dirs...), ClusterID: properties(t, dirs[0]).ClusterID}
+// capturedNode identifies a node of a real cluster in the test corpus.
+type capturedNode struct {
+	release  release.Release
+	scenario string
+	config   string // a template for the node ID
+	id       int
+	dirs     []string // relative to the scenario
 }
 
-func properties(t *testing.T, dir string) metaprops.Properties {
+// restore copies the node's scenario to a temporary directory and returns a request for it.
+func (n capturedNode) restore(t *testing.T) format.Request {
+	t.Helper()
+	root := t.TempDir()
+	if err := os.CopyFS(root, corpus.Load(t, "../testdata/corpus", n.scenario)); err != nil {
+		t.Fatal(err)
+	}
+
+	var dirs []string
+	for _, dir := range n.dirs {
+		dirs = append(dirs, filepath.Join(root, n.scenario, filepath.FromSlash(dir)))
+	}
+	req := newRequest(t, n.release, fmt.Sprintf(n.config, n.id), dirs...)
+	req.ClusterID = readProperties(t, dirs[0]).ClusterID
+	return req
+}
+
+func readProperties(t *testing.T, dir string) metaprops.Properties {
 	t.Helper()
 	data, err := os.ReadFile(metaprops.FileIn(dir))
 	if err != nil {
@@ -49,36 +62,59 @@ func properties(t *testing.T, dir string) metaprops.Properties {
 	return p
 }
 
-// A directory that lost its meta.properties gets the directory ID back that the cluster knows it by, and nothing else is written: voters
-// by the voter set, and directories with partitions by what the log says of those. The directories are those of real clusters.
+// A directory that lost its meta.properties gets its previous directory ID back, from the
+// voter set or from the replica assignments. No other file is written.
 func TestLostProperties(t *testing.T) {
-	for name, c := range map[string]struct {
-		release          release.Release
-		scenario, config string
-		id               int
-		dirs             []string
-	}{
-		"a founding voter":      {release.V4_1, "dynamic-initial-controllers", controllerConfig, 2, []string{"4.1.2/controller2"}},
-		"the first of a log":    {release.V4_3, "dynamic-standalone", controllerConfig, 1, []string{"4.3.1/controller1"}},
-		"a voter added later":   {release.V4_3, "dynamic-standalone", controllerConfig, 2, []string{"4.3.1/controller2"}},
-		"the disks of a broker": {release.V3_9, "jbod", brokerConfig, 12, []string{"3.9.2/broker12/d1", "3.9.2/broker12/d2"}},
+	for name, captured := range map[string]capturedNode{
+		"an initial voter": {
+			release:  release.V4_1,
+			scenario: "dynamic-initial-controllers",
+			config:   controllerConfig,
+			id:       2,
+			dirs:     []string{"4.1.2/controller2"},
+		},
+		"a standalone voter": {
+			release:  release.V4_3,
+			scenario: "dynamic-standalone",
+			config:   controllerConfig,
+			id:       1,
+			dirs:     []string{"4.3.1/controller1"},
+		},
+		"a voter added later": {
+			release:  release.V4_3,
+			scenario: "dynamic-standalone",
+			config:   controllerConfig,
+			id:       2,
+			dirs:     []string{"4.3.1/controller2"},
+		},
+		"the disks of a broker": {
+			release:  release.V3_9,
+			scenario: "jbod",
+			config:   brokerConfig,
+			id:       12,
+			dirs:     []string{"3.9.2/broker12/d1", "3.9.2/broker12/d2"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, req := lived(t, c.release, c.scenario, c.config, c.id, c.dirs...)
+			req := captured.restore(t)
 			for _, standalone := range []bool{false, true} {
 				for _, dir := range req.Node.LogDirs {
-					before := properties(t, dir)
+					before := readProperties(t, dir)
 					if err := os.Remove(metaprops.FileIn(dir)); err != nil {
 						t.Fatal(err)
 					}
-					req.Standalone, req.NoInitialControllers = standalone && req.Node.IsController(), !standalone && req.Node.IsController()
-					a := assessed(t, req)
+
+					req.Standalone = standalone && req.Node.IsController()
+					req.NoInitialControllers = !standalone && req.Node.IsController()
+					a := mustEnsure(t, req)
 					if a.Plan == nil || len(a.Plan.Directories) != 1 || len(a.Plan.Directories[0].Files) != 1 {
-						t.Fatalf("%s: %+v", dir, a)
+						t.Fatalf("Ensure without meta.properties in %s = %+v, want a plan with one file", dir, a)
 					}
-					apply(t, a.Plan)
-					if after := properties(t, dir); *after.DirectoryID != *before.DirectoryID || after.NodeID != before.NodeID {
-						t.Errorf("%s: directory ID %s, it was %s", dir, after.DirectoryID, before.DirectoryID)
+					mustApply(t, a.Plan)
+
+					after := readProperties(t, dir)
+					if *after.DirectoryID != *before.DirectoryID || after.NodeID != before.NodeID {
+						t.Errorf("%s: directory ID %s, want %s", dir, after.DirectoryID, before.DirectoryID)
 					}
 				}
 			}
@@ -86,28 +122,51 @@ func TestLostProperties(t *testing.T) {
 	}
 }
 
-// Partitions that the metadata log does not know as the node's are somebody else's.
+// A directory whose partitions are assigned to another broker must not be formatted.
 func TestForeignPartitions(t *testing.T) {
-	_, req := lived(t, release.V3_9, "jbod", brokerConfig, 13, "3.9.2/broker12/d1", "3.9.2/broker12/d2")
+	req := capturedNode{
+		release:  release.V3_9,
+		scenario: "jbod",
+		config:   brokerConfig,
+		id:       13,
+		dirs:     []string{"3.9.2/broker12/d1", "3.9.2/broker12/d2"},
+	}.restore(t)
+
 	for _, dir := range req.Node.LogDirs {
 		if err := os.Remove(metaprops.FileIn(dir)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for name, plan := range map[string]func() error{
-		"format": func() error { _, err := format.NewPlan(seeded(req)); return err },
-		"ensure": func() error { _, err := format.Ensure(seeded(req)); return err },
+		"format": func() error {
+			_, err := format.NewPlan(seeded(req))
+			return err
+		},
+		"ensure": func() error {
+			_, err := format.Ensure(seeded(req))
+			return err
+		},
 	} {
 		var refused *fault.Error
-		if err := plan(); !errors.As(err, &refused) || refused.Code != fault.Conflict || !strings.Contains(err.Error(), "assigned to broker 12") {
-			t.Errorf("%s: %v", name, err)
+		err := plan()
+		if !errors.As(err, &refused) || refused.Code != fault.Conflict ||
+			!strings.Contains(err.Error(), "assigned to broker 12") {
+			t.Errorf("%s: error = %v, want a conflict that names broker 12", name, err)
 		}
 	}
 }
 
 func TestLevelOfALaterRelease(t *testing.T) {
-	dir, _ := lived(t, release.V4_1, "dynamic-standalone", controllerConfig, 1, "4.3.1/controller1")
-	if level, err := format.Level(fsx.OS{}, dir); err != nil || release.MetadataVersionName(level) != "4.3-IV0" {
-		t.Errorf("level %d, %v", level, err)
+	req := capturedNode{
+		release:  release.V4_1,
+		scenario: "dynamic-standalone",
+		config:   controllerConfig,
+		id:       1,
+		dirs:     []string{"4.3.1/controller1"},
+	}.restore(t)
+
+	level, err := format.Level(fsx.OS{}, req.Node.MetadataLogDir)
+	if err != nil || release.MetadataVersionName(level) != "4.3-IV0" {
+		t.Errorf("Level() = %d, %v; want the level of 4.3-IV0", level, err)
 	}
 }

@@ -2,268 +2,212 @@ package format
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// chooseVersion settles the metadata.version: that of --release-version, of --feature, or the release's default.
-func (p *planner) chooseVersion() error {
-	r := p.Release
-	text, asked := p.releaseVersion()
-	level, byFeature := p.features[release.MetadataVersionFeature]
-	version, known := r.LatestStableMetadataVersion(), true
-	switch {
-	case byFeature && asked && (p.in(release.ChoosesLevels) || p.ReleaseVersion != nil):
-		return refuse("remove either --release-version or --feature",
-			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
-	case byFeature:
-		text = fmt.Sprint(level)
-		version, known = r.MetadataVersionAt(level)
-	case asked:
-		version, known = r.ParseMetadataVersion(text)
-	case p.Node.UnstableFeatureVersions && p.in(release.ChoosesLevels):
-		version = r.LatestMetadataVersion()
+// This file chooses the initial metadata.version and the levels of the other features.
+
+// parseFeatures returns the levels requested with --feature, by name. If a feature is
+// specified more than once, the last level wins.
+func (r *Request) parseFeatures() (map[string]int16, error) {
+	if !r.hasBehavior(release.ChoosesLevels) && len(r.Features) > 0 && r.ReleaseVersion != nil {
+		return nil, usageErrorf("remove either --release-version or --feature",
+			"Kafka %s does not allow --release-version together with --feature", r.Release)
 	}
-	switch {
-	case !known:
-		return unknownVersion(r, text)
-	case version.Level < release.LevelBootstrap:
-		return refuse("use --release-version 3.3 or later",
-			"metadata.version %s is too old for a new cluster", version.Name)
-	case version.Stable(r) || p.in(release.FormatsByName):
-	case !p.Node.UnstableFeatureVersions:
-		return refuse(
-			"use an earlier --release-version, or set unstable.feature.versions.enable=true (on a test cluster only)",
-			"metadata.version %s is not ready for production in Kafka %s", version.Name, r)
+
+	levels := map[string]int16{}
+	for _, argument := range r.Features {
+		name, level, err := parseFeature(argument)
+		if err != nil {
+			return nil, err
+		}
+		levels[name] = level
 	}
-	p.MetadataVersion = version
-	return nil
+	return levels, nil
 }
 
-func unknownVersion(r release.Release, text string) error {
-	return refuse(fmt.Sprintf("the latest stable metadata.version in this Kafka version is %s (the default)",
-		r.LatestStableMetadataVersion().Name),
-		"Kafka %s does not support metadata.version %s", r, text)
-}
-
-// requireOneDirectory refuses several log directories on a broker whose metadata.version has no directory IDs.
-func (p *planner) requireOneDirectory() error {
-	version := p.MetadataVersion
-	if p.in(release.ChoosesLevels) || p.in(release.FormatsByName) || !p.Node.IsBroker() || len(p.Node.LogDirs) < 2 || version.Level >= release.LevelDirectories {
-		return nil
-	}
-	return p.refuseKey("log.dirs", "use --release-version 3.7, or list only one directory in log.dirs",
-		"metadata.version %s does not support multiple log directories on a broker", version.Name)
-}
-
-// parseFeature reads NAME=LEVEL as the storage tool does: the first equals sign separates, both sides are trimmed.
-func parseFeature(text string) (name string, level int16, err error) {
-	name, digits, _ := strings.Cut(text, "=")
+// parseFeature parses NAME=LEVEL like kafka-storage, which splits at the first equals sign
+// and trims both sides.
+func parseFeature(argument string) (name string, level int16, err error) {
+	name, digits, _ := strings.Cut(argument, "=")
 	n, err := java.ParseInt(java.Trim(digits), 16)
 	if err != nil {
-		return "", 0, refuse("for example, --feature group.version=1",
-			"invalid feature %q: must be NAME=LEVEL with a level from 0 to 32767", text)
+		return "", 0, usageErrorf("for example, --feature group.version=1",
+			"invalid feature %q: must be NAME=LEVEL with a level from 0 to 32767", argument)
 	}
 	return java.Trim(name), int16(n), nil
 }
 
-// readFeatures reads --feature; the last level given for a name counts. 3.8 does not allow it beside --release-version.
-func (p *planner) readFeatures() error {
-	if !p.in(release.ChoosesLevels) && len(p.Features) > 0 && p.ReleaseVersion != nil {
-		return refuse("remove either --release-version or --feature",
-			"Kafka %s does not allow --release-version together with --feature", p.Release)
+// requestedVersionName returns the value of --release-version, if there is one. Kafka 3.9
+// and earlier fall back to inter.broker.protocol.version.
+func (r *Request) requestedVersionName() (string, bool) {
+	if r.ReleaseVersion != nil {
+		return *r.ReleaseVersion, true
 	}
-	p.features = map[string]int16{}
-	for _, text := range p.Features {
-		name, level, err := parseFeature(text)
-		if err != nil {
-			return err
-		}
-		p.features[name] = level
+	name, isSet := r.Node.Given("inter.broker.protocol.version")
+	return name, isSet && r.Release <= release.V3_9
+}
+
+// chooseMetadataVersion returns the metadata.version selected by --feature or
+// --release-version, or else the default of the Kafka version.
+func (r *Request) chooseMetadataVersion(requested map[string]int16) (release.MetadataVersion, error) {
+	name, hasName := r.requestedVersionName()
+	level, hasLevel := requested[release.MetadataVersionFeature]
+
+	// Before 3.9, --feature silently overrides inter.broker.protocol.version.
+	if hasLevel && hasName && (r.hasBehavior(release.ChoosesLevels) || r.ReleaseVersion != nil) {
+		return release.MetadataVersion{}, usageErrorf("remove either --release-version or --feature",
+			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
+	}
+
+	version := r.Release.LatestStableMetadataVersion()
+	known := true
+	switch {
+	case hasLevel:
+		name = fmt.Sprint(level)
+		version, known = r.Release.MetadataVersionAt(level)
+	case hasName:
+		version, known = r.Release.ParseMetadataVersion(name)
+	case r.Node.UnstableFeatureVersions && r.hasBehavior(release.ChoosesLevels):
+		version = r.Release.LatestMetadataVersion()
+	}
+	if !known {
+		return release.MetadataVersion{}, unknownVersionError(r.Release, name)
+	}
+
+	if err := r.checkMetadataVersion(version); err != nil {
+		return release.MetadataVersion{}, err
+	}
+	return version, nil
+}
+
+// checkMetadataVersion rejects a version that is too old or too new for a new cluster.
+func (r *Request) checkMetadataVersion(version release.MetadataVersion) error {
+	if version.Level < release.LevelBootstrap {
+		return usageErrorf("use --release-version 3.3 or later",
+			"metadata.version %s is too old for a new cluster", version.Name)
+	}
+
+	allowsUnstable := r.Node.UnstableFeatureVersions || r.hasBehavior(release.FormatsByName)
+	if !version.Stable(r.Release) && !allowsUnstable {
+		return usageErrorf(
+			"use an earlier --release-version, or set unstable.feature.versions.enable=true (on a test cluster only)",
+			"metadata.version %s is not ready for production in Kafka %s", version.Name, r.Release)
 	}
 	return nil
 }
 
-// chooseLevels settles the level of every feature (3.9 and later). kraft.version follows from the kind of quorum: 1 where the voters are kept in
-// the log, 0 where they are configured.
-func (p *planner) chooseLevels() error {
-	if !p.in(release.ChoosesLevels) {
+// checkMultipleLogDirs rejects a broker with several log directories if version does not
+// support directory IDs. Only Kafka 3.7 and 3.8 check this when formatting.
+func (r *Request) checkMultipleLogDirs(version release.MetadataVersion) error {
+	if r.hasBehavior(release.ChoosesLevels) || r.hasBehavior(release.FormatsByName) {
 		return nil
 	}
-	r, version := p.Release, p.MetadataVersion.Level
-	var kraft int16
-	if len(p.Node.Voters) == 0 {
-		kraft = 1
-	}
-	if level, asked := p.features[release.KRaftVersionFeature]; asked && level != kraft {
-		return refuse("remove --feature kraft.version; the level is 0 if controller.quorum.voters is set (static "+
-			"quorum) and 1 otherwise", "kraft.version=%d does not match the configured quorum type", level)
-	}
-	p.Levels = map[string]int16{}
-	for _, f := range r.Features() {
-		level, given := p.features[f.Name]
-		if !given {
-			level = f.Default(r, version)
-		}
-		p.Levels[f.Name] = level
-	}
-	p.Levels[release.KRaftVersionFeature] = kraft
-	for _, name := range slices.Sorted(maps.Keys(p.features)) {
-		if _, known := r.Feature(name); !known && name != release.MetadataVersionFeature {
-			return unknownFeature(r, name)
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(p.Levels)) {
-		if err := checkLevel(r, name, p.Levels[name], version, p.Node.UnstableFeatureVersions); err != nil {
-			return err
-		}
+	if r.Node.IsBroker() && len(r.Node.LogDirs) > 1 && version.Level < release.LevelDirectories {
+		return r.configErrorf("log.dirs", "use --release-version 3.7, or list only one directory in log.dirs",
+			"metadata.version %s does not support multiple log directories on a broker", version.Name)
 	}
 	return nil
 }
 
-func unknownFeature(r release.Release, name string) error {
-	return refuse(fmt.Sprintf("run 'kraftctl version-mapping --kafka-version %s' to list the features",
-		r), "Kafka %s does not support the feature %s", r, name)
+// chooseFeatureLevels returns the level of every feature except metadata.version. It
+// returns nil before Kafka 3.9.
+func (r *Request) chooseFeatureLevels(
+	requested map[string]int16, version release.MetadataVersion,
+) (map[string]int16, error) {
+	if !r.hasBehavior(release.ChoosesLevels) {
+		return nil, nil
+	}
+
+	// kraft.version is 0 for a static quorum and 1 for a dynamic quorum.
+	var kraftVersion int16
+	if len(r.Node.Voters) == 0 {
+		kraftVersion = 1
+	}
+	if level, ok := requested[release.KRaftVersionFeature]; ok && level != kraftVersion {
+		return nil, usageErrorf(
+			"remove --feature kraft.version; the level is 0 if controller.quorum.voters is set (static quorum) "+
+				"and 1 otherwise",
+			"kraft.version=%d does not match the configured quorum type", level)
+	}
+
+	levels := map[string]int16{}
+	for _, feature := range r.Release.Features() {
+		level, ok := requested[feature.Name]
+		if !ok {
+			level = feature.Default(r.Release, version.Level)
+		}
+		levels[feature.Name] = level
+	}
+	levels[release.KRaftVersionFeature] = kraftVersion
+
+	for _, name := range sliceutil.SortedKeys(requested) {
+		if _, known := r.Release.Feature(name); !known && name != release.MetadataVersionFeature {
+			return nil, unknownFeatureError(r.Release, name)
+		}
+	}
+	for _, name := range sliceutil.SortedKeys(levels) {
+		if err := r.checkFeatureLevel(name, levels[name], version); err != nil {
+			return nil, err
+		}
+	}
+	return levels, nil
 }
 
-// checkLevel refuses a level that the release does not know or that needs a newer metadata.version.
+// checkFeatureLevel rejects a level that is unknown or requires a later metadata.version.
 //
 // Source: org.apache.kafka.server.common.Feature.featureVersion and validateVersion.
-func checkLevel(r release.Release, name string, level, metadataVersion int16, unstable bool) error {
+func (r *Request) checkFeatureLevel(name string, level int16, version release.MetadataVersion) error {
 	if level == 0 {
 		return nil
 	}
-	feature, _ := r.Feature(name)
-	known, found := feature.Level(r, level, unstable)
-	if !found {
-		return refuse(fmt.Sprintf(
-			"run 'kraftctl version-mapping --kafka-version %s' to list the default feature levels",
-			r), "Kafka %s does not support level %d of %s", r, level, name)
+
+	feature, _ := r.Release.Feature(name)
+	definition, known := feature.Level(r.Release, level, r.Node.UnstableFeatureVersions)
+	if !known {
+		return unknownLevelError(r.Release, name, level)
 	}
-	base, _ := r.FeatureBase()
-	if needed, _ := r.MetadataVersionAt(max(known.Needs, base.Level)); metadataVersion < needed.Level {
-		return refuse("use a later --release-version", "%s=%d requires metadata.version %s or later",
-			name, level, needed.Name)
+
+	base, _ := r.Release.FeatureBase()
+	required, _ := r.Release.MetadataVersionAt(max(definition.Needs, base.Level))
+	if version.Level < required.Level {
+		return usageErrorf("use a later --release-version",
+			"%s=%d requires metadata.version %s or later", name, level, required.Name)
 	}
 	return nil
 }
 
-// NamedLevel is a feature at a level.
-type NamedLevel struct {
-	Name    string `json:"name"`
-	Level   int16  `json:"level"`
-	Version string `json:"metadataVersion,omitempty"` // the full name of a level of metadata.version
-}
-
-// MetadataVersion returns a level of metadata.version.
-func MetadataVersion(v release.MetadataVersion) NamedLevel {
-	return NamedLevel{Name: release.MetadataVersionFeature, Level: v.Level, Version: v.Name}
-}
-
-func (l *NamedLevel) String() string {
-	text := fmt.Sprintf("%s=%d", l.Name, l.Level)
-	if l.Version != "" {
-		text += " (" + l.Version + ")"
+// featureRecords returns the bootstrap records for metadata.version and for the enabled
+// features, sorted by name. It omits kraft.version, which is stored in a control record.
+func featureRecords(version release.MetadataVersion, levels map[string]int16) []metadata.Record {
+	records := []metadata.Record{
+		&metadata.FeatureLevelRecord{Name: release.MetadataVersionFeature, FeatureLevel: version.Level},
 	}
-	return text
-}
-
-// Mapping is the metadata.version a text means to a release, and the level every other feature gets with it. Its JSON form, and that of
-// a [Dependency], is stable.
-type Mapping struct {
-	Text            string `json:"-"`               // the version as it was asked for; the full name when none was
-	MetadataVersion string `json:"metadataVersion"` // what the text means, with its full name
-	// Features are metadata.version and all others the release knows, in Kafka's order, those of level zero included.
-	Features []NamedLevel `json:"features"`
-}
-
-// Lines returns the mapping as `kafka-storage version-mapping` prints it.
-func (m *Mapping) Lines() []string {
-	lines := []string{fmt.Sprintf("%s=%d (%s)", release.MetadataVersionFeature, m.Features[0].Level, m.Text)}
-	for _, feature := range m.Features[1:] {
-		lines = append(lines, feature.String())
-	}
-	return lines
-}
-
-// VersionMapping finds what a version text means to a release; nil is the release's default. Unstable versions are
-// known by their full names.
-//
-// Source: kafka.tools.StorageTool.runVersionMappingCommand (KIP-1022).
-func VersionMapping(r release.Release, text *string) (*Mapping, error) {
-	version, known := r.LatestStableMetadataVersion(), true
-	if text != nil {
-		version, known = r.ParseMetadataVersion(*text)
-	}
-	if !known || version.Level < release.LevelKRaft {
-		return nil, unknownVersion(r, *text)
-	}
-	m := &Mapping{Text: version.Name, MetadataVersion: version.Name, Features: []NamedLevel{MetadataVersion(version)}}
-	if text != nil {
-		m.Text = *text
-	}
-	for _, feature := range r.Features() {
-		m.Features = append(m.Features, NamedLevel{Name: feature.Name, Level: feature.Default(r, version.Level)})
-	}
-	return m, nil
-}
-
-// Dependency is a level of a feature, and the levels without which it cannot be set.
-type Dependency struct {
-	NamedLevel
-	Requires []NamedLevel `json:"requires"`
-}
-
-// Lines returns the dependency as `kafka-storage feature-dependencies` prints it.
-func (d *Dependency) Lines() []string {
-	if len(d.Requires) == 0 {
-		return []string{d.String() + " has no dependencies."}
-	}
-	lines := []string{d.String() + " requires:"}
-	for _, needed := range d.Requires {
-		lines = append(lines, "    "+needed.String())
-	}
-	return lines
-}
-
-// Dependencies finds what a feature level, written NAME=LEVEL, depends on in a release. Levels that are not ready for
-// production count as known.
-//
-// Source: kafka.tools.StorageTool.runFeatureDependenciesCommand (KIP-1022).
-func Dependencies(r release.Release, text string) (*Dependency, error) {
-	if r < release.V4_2 { // it splits the text, and drops empty parts at the end, but trims none
-		text = strings.TrimRight(text, "=")
-	}
-	name, number, err := parseFeature(text)
-	if err == nil && r < release.V4_2 && strings.Contains(text, " ") {
-		err = refuse("remove the spaces from the --feature value", "invalid feature %q: must be NAME=LEVEL", text)
-	}
-	if err != nil {
-		return nil, err
-	}
-	d := &Dependency{NamedLevel{Name: name, Level: number}, []NamedLevel{}}
-	if name == release.MetadataVersionFeature {
-		version, known := r.MetadataVersionAt(number)
-		if !known || number < release.LevelKRaft {
-			return nil, unknownVersion(r, fmt.Sprint(number))
+	for _, name := range sliceutil.SortedKeys(levels) {
+		if levels[name] > 0 && name != release.KRaftVersionFeature {
+			records = append(records, &metadata.FeatureLevelRecord{Name: name, FeatureLevel: levels[name]})
 		}
-		d.Version = version.Name
-		return d, nil
 	}
-	feature, known := r.Feature(name)
-	if !known {
-		return nil, unknownFeature(r, name)
-	}
-	level, known := feature.Level(r, number, true)
-	if !known && number != 0 {
-		return nil, checkLevel(r, name, number, 0, true)
-	}
-	if needed, found := r.MetadataVersionAt(level.Needs); found {
-		d.Requires = append(d.Requires, MetadataVersion(needed))
-	}
-	return d, nil
+	return records
+}
+
+func unknownVersionError(r release.Release, name string) error {
+	hint := fmt.Sprintf("the latest stable metadata.version in this Kafka version is %s (the default)",
+		r.LatestStableMetadataVersion().Name)
+	return usageErrorf(hint, "Kafka %s does not support metadata.version %s", r, name)
+}
+
+func unknownFeatureError(r release.Release, name string) error {
+	hint := fmt.Sprintf("run 'kraftctl version-mapping --kafka-version %s' to list the features", r)
+	return usageErrorf(hint, "Kafka %s does not support the feature %s", r, name)
+}
+
+func unknownLevelError(r release.Release, name string, level int16) error {
+	hint := fmt.Sprintf("run 'kraftctl version-mapping --kafka-version %s' to list the default feature levels", r)
+	return usageErrorf(hint, "Kafka %s does not support level %d of %s", r, level, name)
 }

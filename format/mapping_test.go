@@ -14,8 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestLevelsAsKafka replays version-mapping and feature-dependencies; testdata/README.md says where the answers come from.
-func TestLevelsAsKafka(t *testing.T) {
+// TestLevelsMatchKafka replays runs of version-mapping and feature-dependencies that were
+// recorded from Kafka (see testdata/README.md).
+func TestLevelsMatchKafka(t *testing.T) {
 	file, err := os.Open("testdata/levels.jsonl.gz")
 	if err != nil {
 		t.Fatal(err)
@@ -25,6 +26,7 @@ func TestLevelsAsKafka(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	count := 0
 	for scanner := bufio.NewScanner(unzipped); scanner.Scan(); count++ {
 		var row struct {
@@ -38,63 +40,69 @@ func TestLevelsAsKafka(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lines, refusal := mappingLines(r, row.Values)
+
+		lines, lookupErr := mappingLines(r, row.Values)
 		if row.Command == "feature-dependencies" {
-			lines, refusal = dependencyLines(r, row.Values)
+			lines, lookupErr = dependencyLines(r, row.Values)
 		}
 		message := ""
-		if refusal != nil {
-			message = refusal.Error()
-			if known, ok := errors.AsType[*fault.Error](refusal); !ok || known.Hint == "" {
+		if lookupErr != nil {
+			message = lookupErr.Error()
+			if known, ok := errors.AsType[*fault.Error](lookupErr); !ok || known.Hint == "" {
 				t.Errorf("%s %s %q: no hint", row.Version, row.Command, row.Values)
 			}
 		}
+
 		got := strings.Join(append(lines, ""), "\n")
 		if got != row.Stdout || (message == "") != (row.Error == "") {
-			t.Errorf("%s %s %q: got\n%s%s\nwant\n%s%s", row.Version, row.Command, row.Values, got, message, row.Stdout, row.Error)
+			t.Errorf("%s %s %q: got\n%s%s\nwant\n%s%s", row.Version, row.Command, row.Values,
+				got, message, row.Stdout, row.Error)
 		}
 	}
+
 	if count == 0 {
 		t.Error("no cases")
 	}
 }
 
+// mappingLines returns the output of version-mapping, which uses only the last value.
 func mappingLines(r release.Release, values []string) ([]string, error) {
 	var asked *string
 	if len(values) > 0 {
 		asked = &values[len(values)-1]
 	}
-	mapping, refusal := format.VersionMapping(r, asked)
-	if refusal != nil {
-		return nil, refusal
+	mapping, lookupErr := format.VersionMapping(r, asked)
+	if lookupErr != nil {
+		return nil, lookupErr
 	}
 	return mapping.Lines(), nil
 }
 
-func dependencyLines(r release.Release, values []string) (lines []string, refusal error) {
+// dependencyLines returns the output of feature-dependencies up to the first error.
+func dependencyLines(r release.Release, values []string) (lines []string, lookupErr error) {
 	for _, value := range values {
-		dependency, refusal := format.Dependencies(r, value)
-		if refusal != nil {
-			return lines, refusal
+		dependency, lookupErr := format.Dependencies(r, value)
+		if lookupErr != nil {
+			return lines, lookupErr
 		}
 		lines = append(lines, dependency.Lines()...)
 	}
 	return lines, nil
 }
 
-// Releases before 4.0 have neither command; asked natively they answer from the same tables.
+// Kafka versions before 4.0 have neither subcommand, but the functions support them too.
 func TestLevelsOfReleasesWithoutTheCommands(t *testing.T) {
 	for _, r := range release.All() {
-		mapping, refusal := format.VersionMapping(r, nil)
-		if refusal != nil || mapping.MetadataVersion != r.LatestStableMetadataVersion().Name {
-			t.Errorf("%s: got %+v, %v", r, mapping, refusal)
+		mapping, lookupErr := format.VersionMapping(r, nil)
+		if lookupErr != nil || mapping.MetadataVersion != r.LatestStableMetadataVersion().Name {
+			t.Errorf("VersionMapping(%s, nil) = %+v, %v; want the latest stable version", r, mapping, lookupErr)
 		}
 		old := "2.8-IV1"
-		if _, refusal := format.VersionMapping(r, &old); refusal == nil {
-			t.Errorf("%s maps %s, which has no level", r, old)
+		if _, lookupErr := format.VersionMapping(r, &old); lookupErr == nil {
+			t.Errorf("VersionMapping(%s, %s) succeeded, want an error", r, old)
 		}
-		if _, refusal := format.Dependencies(r, "metadata.version=-1"); refusal == nil {
-			t.Errorf("%s knows metadata.version=-1", r)
+		if _, lookupErr := format.Dependencies(r, "metadata.version=-1"); lookupErr == nil {
+			t.Errorf("Dependencies(%s, metadata.version=-1) succeeded, want an error", r)
 		}
 	}
 }

@@ -38,8 +38,8 @@ func metaPropertiesOf(t *testing.T, work stage.Work) metaprops.Properties {
 	return properties
 }
 
-// names lists the files of a directory's work by their base names.
-func names(work stage.Work) []string {
+// fileNames returns the base names of the files in work.
+func fileNames(work stage.Work) []string {
 	var all []string
 	for _, file := range work.Files {
 		all = append(all, filepath.Base(file.Path))
@@ -55,12 +55,35 @@ func TestFilesByRelease(t *testing.T) {
 		portable bool
 		want     []string
 	}{
-		{release.Until(release.V4_3), false, false, []string{"bootstrap.checkpoint", "meta.properties"}},
-		{release.Range{Since: release.V3_9, Until: release.V4_3}, true, false, []string{"bootstrap.checkpoint", snapshot, "meta.properties"}},
-		{release.Since(release.V4_4), false, false, []string{snapshot, "meta.properties"}},
-		{release.Since(release.V4_4), true, false, []string{snapshot, "meta.properties"}},
-		{release.Since(release.V4_4), false, true, []string{"bootstrap.checkpoint", "meta.properties"}},
-		{release.Since(release.V4_4), true, true, []string{"bootstrap.checkpoint", snapshot, "meta.properties"}},
+		{
+			releases: release.Until(release.V4_3),
+			want:     []string{"bootstrap.checkpoint", "meta.properties"},
+		},
+		{
+			releases: release.Range{Since: release.V3_9, Until: release.V4_3},
+			dynamic:  true,
+			want:     []string{"bootstrap.checkpoint", snapshot, "meta.properties"},
+		},
+		{
+			releases: release.Since(release.V4_4),
+			want:     []string{snapshot, "meta.properties"},
+		},
+		{
+			releases: release.Since(release.V4_4),
+			dynamic:  true,
+			want:     []string{snapshot, "meta.properties"},
+		},
+		{
+			releases: release.Since(release.V4_4),
+			portable: true,
+			want:     []string{"bootstrap.checkpoint", "meta.properties"},
+		},
+		{
+			releases: release.Since(release.V4_4),
+			dynamic:  true,
+			portable: true,
+			want:     []string{"bootstrap.checkpoint", snapshot, "meta.properties"},
+		},
 	}
 	for _, test := range tests {
 		for _, r := range release.All() {
@@ -71,20 +94,22 @@ func TestFilesByRelease(t *testing.T) {
 			if test.dynamic {
 				config = dynamicConfig
 			}
-			plan := planned(t, format.Request{
-				Release: r, Node: node(t, r, config, t.TempDir()+"/d"), ClusterID: testCluster, Standalone: test.dynamic, Portable: test.portable,
-			})
-			if got := names(plan.Directories[0]); !slices.Equal(got, test.want) {
+			req := newRequest(t, r, config, t.TempDir()+"/d")
+			req.Standalone = test.dynamic
+			req.Portable = test.portable
+
+			plan := mustPlan(t, req)
+			if got := fileNames(plan.Directories[0]); !slices.Equal(got, test.want) {
 				t.Errorf("%s dynamic %v portable %v: %q; want %q", r, test.dynamic, test.portable, got, test.want)
 			}
 		}
 	}
 }
 
-// Every snapshot a plan holds is a valid sequence of batches that begins with a header and ends with a footer.
+// Every planned snapshot is a valid sequence of batches between a header and a footer.
 func TestSnapshotsAreValid(t *testing.T) {
 	for _, r := range release.All() {
-		plan := planned(t, format.Request{Release: r, Node: node(t, r, staticConfig, t.TempDir()+"/d"), ClusterID: testCluster})
+		plan := mustPlan(t, newRequest(t, r, staticConfig, t.TempDir()+"/d"))
 		for _, file := range plan.Directories[0].Files {
 			if file.Path == metaprops.Name {
 				continue
@@ -97,12 +122,13 @@ func TestSnapshotsAreValid(t *testing.T) {
 	}
 }
 
-// readSnapshot checks a snapshot's frame and returns its metadata records.
+// readSnapshot validates the structure of a snapshot and returns its metadata records.
 func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 	t.Helper()
 	var records []metadata.Record
 	var control []int16
 	var next int64
+
 	for len(data) > 0 {
 		batch, whole, err := record.Parse(data)
 		if err != nil || batch.BaseOffset != next {
@@ -111,6 +137,7 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		if err := record.CheckCRC(whole); err != nil {
 			t.Fatal(err)
 		}
+
 		var iterator record.Iterator
 		iterator.Start(&batch, whole)
 		for iterator.Next() {
@@ -129,8 +156,10 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 		if iterator.Err() != nil {
 			t.Fatal(iterator.Err())
 		}
-		next, data = batch.NextOffset(), data[batch.Size():]
+		next = batch.NextOffset()
+		data = data[batch.Size():]
 	}
+
 	if len(control) < 2 || control[0] != 3 || control[len(control)-1] != 4 {
 		t.Fatalf("control records %d; want a header (3) first and a footer (4) last", control)
 	}
@@ -139,18 +168,18 @@ func readSnapshot(t *testing.T, data []byte) []metadata.Record {
 
 func TestPlanWritesNothing(t *testing.T) {
 	root := t.TempDir()
-	planned(t, format.Request{Release: release.Newest(), Node: node(t, release.Newest(), staticConfig, root+"/a", root+"/b"), ClusterID: testCluster})
+	mustPlan(t, newRequest(t, release.Newest(), staticConfig, root+"/a", root+"/b"))
 	entries, err := os.ReadDir(root)
 	if err != nil || len(entries) != 0 {
-		t.Errorf("after planning there is %v, %v", entries, err)
+		t.Errorf("ReadDir after NewPlan = %v, %v; want an empty directory", entries, err)
 	}
 }
 
 func TestMetadataDirectoryFirst(t *testing.T) {
 	root := t.TempDir()
 	r := release.Newest()
-	n := node(t, r, staticConfig+"metadata.log.dir="+root+"/z\n", root+"/a", root+"/b", root+"/c", root+"/d")
-	plan := planned(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
+	n := loadNode(t, r, staticConfig+"metadata.log.dir="+root+"/z\n", root+"/a", root+"/b", root+"/c", root+"/d")
+	plan := mustPlan(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
 	if got := plan.Directories[0].Dir; got != root+"/z" {
 		t.Errorf("first directory is %s; want the metadata directory", got)
 	}
@@ -160,19 +189,20 @@ func TestWarnings(t *testing.T) {
 	root := t.TempDir()
 	makeDir(t, root+"/d/lost+found")
 	r := release.Newest()
-	plan := planned(t, format.Request{Release: r, Node: node(t, r, staticConfig, root+"/d"), ClusterID: "not a uuid"})
+	plan := mustPlan(t, format.Request{Release: r, Node: loadNode(t, r, staticConfig, root+"/d"), ClusterID: "not a uuid"})
 	text := strings.Join(plan.Warnings, "\n")
 	for _, want := range []string{
 		"is not a canonical base64 UUID", "contains lost+found", "which may be cleared on reboot",
 		"stores the bootstrap records only in",
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("no warning says %q:\n%s", want, text)
+			t.Errorf("no warning contains %q:\n%s", want, text)
 		}
 	}
 }
 
-// Before 3.7 a directory counts as formatted whatever its file says; we say what Kafka does not.
+// Before Kafka 3.7, any meta.properties marks a directory as formatted. The plan warns if
+// the file does not match the node.
 func TestForeignDirectoryWarning(t *testing.T) {
 	for content, want := range map[string]string{
 		"version=1\nnode.id=1\ncluster.id=" + otherID + "\n":     "belongs to cluster " + otherID,
@@ -183,21 +213,22 @@ func TestForeignDirectoryWarning(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		plan := planned(t, format.Request{
-			Release: release.V3_6, Node: node(t, release.V3_6, staticConfig, dir), ClusterID: testCluster, IgnoreFormatted: true,
-		})
+		req := newRequest(t, release.V3_6, staticConfig, dir)
+		req.IgnoreFormatted = true
+
+		plan := mustPlan(t, req)
 		if text := strings.Join(plan.Warnings, "\n"); !strings.Contains(text, want) {
-			t.Errorf("no warning says %q:\n%s", want, text)
+			t.Errorf("no warning contains %q:\n%s", want, text)
 		}
 	}
 }
 
 func TestEmptyDirectoryName(t *testing.T) {
 	for _, r := range release.All() {
-		n := node(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d")
-		got := refusal(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
+		n := loadNode(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d")
+		got := mustReject(t, format.Request{Release: r, Node: n, ClusterID: testCluster})
 		if !strings.HasPrefix(got.Error(), "node.properties:6: metadata.log.dir is empty") {
-			t.Errorf("%s: %+v", r, got)
+			t.Errorf("Kafka %s: error = %v, want one about the empty metadata.log.dir in line 6", r, got)
 		}
 	}
 }

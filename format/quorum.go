@@ -2,6 +2,7 @@ package format
 
 import (
 	"cmp"
+	"math"
 	"net"
 	"net/netip"
 	"slices"
@@ -10,188 +11,174 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Voter is one member of the initial set of a dynamic quorum (KIP-853).
+// Voter is an initial voter of a dynamic quorum (KIP-853).
 type Voter struct {
-	ID              int32
-	config.HostPort              // where its controller listener is reached
-	Directory       clusterid.ID // that of its metadata log
+	ID              int32        // node.id
+	config.HostPort              // the address of the controller listener
+	Directory       clusterid.ID // the ID of the metadata log directory
 }
 
 const quorumHint = "for a new cluster, pass --standalone on one controller or --initial-controllers on every " +
-	"initial controller; " +
-	"to join an existing quorum, pass --no-initial-controllers"
+	"initial controller; to join an existing quorum, pass --no-initial-controllers"
 
-// chooseQuorum reads --standalone, --initial-controllers and --no-initial-controllers (KIP-853).
-func (p *planner) chooseQuorum() (err error) {
-	node := p.Node
-	switch asksForVoters := p.Standalone || p.InitialControllers != nil; {
-	case !p.in(release.ChoosesLevels):
-	case asksForVoters && len(node.Voters) > 0:
-		return p.refuseKey("controller.quorum.voters",
+// initialVoters returns the voters selected by --standalone or --initial-controllers, or
+// nil if the node is formatted without voters.
+func (r *Request) initialVoters() ([]Voter, error) {
+	if !r.hasBehavior(release.ChoosesLevels) {
+		return nil, nil // Dynamic quorums were added in Kafka 3.9.
+	}
+
+	isStatic := len(r.Node.Voters) > 0
+	switch {
+	case isStatic && r.hasInitialVoters():
+		return nil, r.configErrorf("controller.quorum.voters",
 			"for a static quorum, remove the flag; for a dynamic quorum, replace controller.quorum.voters "+
 				"with controller.quorum.bootstrap.servers",
 			"--standalone and --initial-controllers require a dynamic quorum, but controller.quorum.voters "+
 				"configures a static quorum")
-	case p.InitialControllers != nil:
-		p.Voters, err = parseVoters(*p.InitialControllers)
-	case p.Standalone:
-		return p.standalone()
-	case node.IsController() && len(node.Voters) == 0 && !p.NoInitialControllers:
-		return refuse(quorumHint, "the initial controllers of the dynamic quorum are not specified")
+	case r.InitialControllers != nil:
+		return parseVoters(*r.InitialControllers)
+	case r.Standalone:
+		return r.standaloneVoters()
+	case !isStatic && r.Node.IsController() && !r.NoInitialControllers:
+		return nil, usageErrorf(quorumHint, "the initial controllers of the dynamic quorum are not specified")
+	default:
+		return nil, nil
 	}
-	return err
 }
 
-// standalone makes this node the only voter, reached at its advertised controller endpoint.
-func (p *planner) standalone() error {
-	node := p.Node
+// standaloneVoters returns this node as the only voter, with its advertised controller
+// endpoint and a new directory ID.
+func (r *Request) standaloneVoters() ([]Voter, error) {
+	node := r.Node
 	if !node.IsController() {
-		return p.refuseKey("process.roles", "remove --standalone when you format a broker",
+		return nil, r.configErrorf("process.roles", "remove --standalone when you format a broker",
 			"--standalone requires the controller role in process.roles")
 	}
 	if len(node.AdvertisedControllerListeners) == 0 {
-		return p.refuseKey("listeners", "add a listener from controller.listener.names to listeners",
+		return nil, r.configErrorf("listeners", "add a listener from controller.listener.names to listeners",
 			"--standalone requires a controller listener, but none is configured")
 	}
+
 	endpoint := node.AdvertisedControllerListeners[0]
-	id, err := clusterid.New(p.Rand)
 	if endpoint.Host == "0.0.0.0" {
-		endpoint.Host = ""
+		endpoint.Host = "" // The wildcard address becomes localhost.
 	}
-	if endpoint.Port < 0 || endpoint.Port > 65535 || p.Exact && strings.Contains(endpoint.Host, ":") {
-		return p.refuseKey("listeners", "correct the host and port of the controller listener",
+	isValidPort := endpoint.Port >= 0 && endpoint.Port <= math.MaxUint16
+	isRejectedIPv6 := r.Exact && strings.Contains(endpoint.Host, ":")
+	if !isValidPort || isRejectedIPv6 {
+		return nil, r.configErrorf("listeners", "correct the host and port of the controller listener",
 			"cannot use %s:%d as the controller's address", endpoint.Host, endpoint.Port)
 	}
-	p.Voters = []Voter{{node.NodeID, config.HostPort{Host: hostText(endpoint.Host), Port: endpoint.Port}, id}}
-	return err
+
+	directoryID, err := clusterid.New(r.Rand)
+	if err != nil {
+		return nil, err
+	}
+	return []Voter{{
+		ID:        node.NodeID,
+		HostPort:  config.HostPort{Host: normalizeHost(endpoint.Host), Port: endpoint.Port},
+		Directory: directoryID,
+	}}, nil
 }
 
-// parseVoters reads the argument of --initial-controllers and returns the voters in order of their IDs.
+// parseVoters parses the value of --initial-controllers and returns the voters sorted by
+// ID.
 //
 // Source: org.apache.kafka.raft.DynamicVoters.parse.
-func parseVoters(text string) ([]Voter, error) {
-	const hint = "write each voter as ID@HOST:PORT:DIRECTORY-ID, for example 1@kafka1:9093:MvDxzVmcRsaTz33bUuRU6A, " +
+func parseVoters(list string) ([]Voter, error) {
+	const syntaxHint = "write each voter as ID@HOST:PORT:DIRECTORY-ID, " +
+		"for example 1@kafka1:9093:MvDxzVmcRsaTz33bUuRU6A, " +
 		"separated by commas; generate directory IDs with 'kraftctl random-uuid'"
+	const duplicateHint = "give each voter in --initial-controllers a different ID " +
+		"(the first part of ID@HOST:PORT:DIRECTORY-ID)"
+
 	var voters []Voter
-	for entry := range strings.SplitSeq(text, ",") {
-		if entry = java.Trim(entry); entry == "" {
+	for entry := range strings.SplitSeq(list, ",") {
+		entry = java.Trim(entry)
+		if entry == "" {
 			continue
 		}
+
 		voter, ok := parseVoter(entry)
 		if !ok {
-			return nil, refuse(hint, "invalid voter %q in --initial-controllers", entry)
+			return nil, usageErrorf(syntaxHint, "invalid voter %q in --initial-controllers", entry)
 		}
-		if slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == voter.ID }) {
-			return nil, refuse("give each voter in --initial-controllers a different ID "+
-				"(the first part of ID@HOST:PORT:DIRECTORY-ID)",
-				"voter %d is listed twice in --initial-controllers", voter.ID)
+		if _, isDuplicate := findVoter(voters, voter.ID); isDuplicate {
+			return nil, usageErrorf(duplicateHint, "voter %d is listed twice in --initial-controllers", voter.ID)
 		}
 		voters = append(voters, voter)
 	}
 	if len(voters) == 0 {
-		return nil, refuse(hint, "--initial-controllers must list at least one voter")
+		return nil, usageErrorf(syntaxHint, "--initial-controllers must list at least one voter")
 	}
+
 	slices.SortFunc(voters, func(a, b Voter) int { return cmp.Compare(a.ID, b.ID) })
 	return voters, nil
 }
 
+// parseVoter parses ID@HOST:PORT:DIRECTORY-ID and reports whether the entry is valid.
 func parseVoter(entry string) (Voter, bool) {
-	id, address, _ := strings.Cut(entry, "@")
-	end := max(0, strings.LastIndexByte(address, ':'))
-	node, err := java.ParseInt(id, 32)
-	host, digits, err2 := net.SplitHostPort(address[:end])
-	port, err3 := strconv.ParseUint(digits, 10, 16)
-	directory, err4 := clusterid.Parse(strings.TrimPrefix(address[end:], ":"))
-	return Voter{int32(node), config.HostPort{Host: hostText(host), Port: int(port)}, directory}, cmp.Or(err, err2, err3, err4) == nil && node >= 0
+	idText, rest, _ := strings.Cut(entry, "@")
+	id, err := java.ParseInt(idText, 32)
+	if err != nil || id < 0 {
+		return Voter{}, false
+	}
+
+	// An IPv6 host contains colons, so the directory ID is split off from the right.
+	lastColon := strings.LastIndexByte(rest, ':')
+	if lastColon < 0 {
+		return Voter{}, false
+	}
+	directoryID, err := clusterid.Parse(rest[lastColon+1:])
+	if err != nil {
+		return Voter{}, false
+	}
+
+	host, portText, err := net.SplitHostPort(rest[:lastColon])
+	if err != nil {
+		return Voter{}, false
+	}
+	port, err := strconv.ParseUint(portText, 10, 16)
+	if err != nil {
+		return Voter{}, false
+	}
+
+	return Voter{
+		ID:        int32(id),
+		HostPort:  config.HostPort{Host: normalizeHost(host), Port: int(port)},
+		Directory: directoryID,
+	}, true
 }
 
-// hostText returns the host as InetSocketAddress.getHostString gives it back: an IPv6 address with all its groups, nothing as localhost.
-func hostText(host string) string {
-	addr, err := netip.ParseAddr(host)
-	switch {
-	case host == "":
+// findVoter returns the voter with the given node ID and reports whether it exists.
+func findVoter(voters []Voter, id int32) (Voter, bool) {
+	return sliceutil.Find(voters, func(voter Voter) bool { return voter.ID == id })
+}
+
+// normalizeHost formats host like Java's InetSocketAddress.getHostString. An empty host
+// becomes "localhost", and "::1" becomes "0:0:0:0:0:0:0:1".
+func normalizeHost(host string) string {
+	if host == "" {
 		return "localhost"
-	case err != nil || addr.Zone() != "":
+	}
+	addr, err := netip.ParseAddr(host)
+	if err != nil || addr.Zone() != "" {
 		return host
-	case addr.Unmap().Is4():
+	}
+	if addr.Unmap().Is4() {
 		return addr.Unmap().String()
 	}
+
 	var groups []string
 	for group := range strings.SplitSeq(addr.StringExpanded(), ":") {
+		// Remove leading zeros, but keep the last of the four digits.
 		groups = append(groups, strings.TrimLeft(group[:3], "0")+group[3:])
 	}
 	return strings.Join(groups, ":")
-}
-
-// bootstrapInSnapshot reports whether the bootstrap records go into the 0-0 snapshot. Only 4.4 reads them there in every
-// kind of cluster, while all of 3.7 … 4.4 load bootstrap.checkpoint alike, which is why a portable directory has that
-// (docs/guides/portable.md).
-func (p *planner) bootstrapInSnapshot() bool {
-	return p.in(release.BootstrapInSnapshot) && !p.Portable
-}
-
-func (p *planner) checkpoints(dir string) []stage.File {
-	var files []stage.File
-	records, first := p.Records, p.Node.IsController()
-	if !p.bootstrapInSnapshot() {
-		files = append(files, file(metalog.BootstrapName, modeFile, p.snapshot(0, nil, records)))
-		records, first = nil, p.Voters != nil
-	}
-	if first && dir == p.Node.MetadataLogDir {
-		files = append(files, file(firstSnapshot, modeFrozen, p.snapshot(p.Now.UnixMilli(), p.quorumRecords(), records)))
-	}
-	return files
-}
-
-// batchRecords is how many records a batch has at most: Kafka takes batches of up to 8 MiB.
-const batchRecords = 10000
-
-// snapshot returns a checkpoint file: batches of epoch 0 with offsets from 0 (org.apache.kafka.snapshot.RecordsSnapshotWriter). last is the
-// time of the last record that it stands for, in ms since 1970.
-func (p *planner) snapshot(last int64, control []metadata.Control, records []metadata.Record) []byte {
-	var batches metalog.Batches
-	now := p.Now.UnixMilli()
-	batches.Control(now, slices.Insert(control, 0, metadata.Control(&metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: last}))...)
-	for chunk := range slices.Chunk(records, batchRecords) {
-		var values [][]byte
-		for _, r := range chunk {
-			values = append(values, metadata.AppendFramed(nil, r, 0))
-		}
-		batches.Values(now, values...)
-	}
-	batches.Control(now, &metadata.SnapshotFooterRecord{})
-	return batches.Data
-}
-
-// quorumRecords are kraft.version, unless it is 0, and the voters of a dynamic quorum. Kafka names their endpoint after the first
-// controller listener, in upper case, and writes them in the order of a hash map (org.apache.kafka.raft.VoterSet).
-func (p *planner) quorumRecords() (control []metadata.Control) {
-	if level := p.Levels[release.KRaftVersionFeature]; level > 0 {
-		control = append(control, &metadata.KRaftVersionRecord{KRaftVersion: level})
-	}
-	if p.Voters == nil {
-		return control
-	}
-	ids := make([]int32, len(p.Voters))
-	for i, v := range p.Voters {
-		ids[i] = v.ID
-	}
-	listener, voters := strings.ToUpper(p.Node.ControllerListenerName()), &metadata.VotersRecord{}
-	ordered := java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
-	for _, id := range java.HashOrder(ordered, java.IntHash, java.CopyBuckets(len(ids))) { // of a copy of the map
-		v := p.Voters[slices.Index(ids, id)]
-		voters.Voters = append(voters.Voters, metadata.Voter{
-			VoterId: v.ID, VoterDirectoryId: v.Directory,
-			Endpoints:           []metadata.VoterEndpoint{{Name: listener, Host: v.Host, Port: uint16(v.Port)}},
-			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
-		})
-	}
-	return append(control, voters)
 }

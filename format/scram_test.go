@@ -16,10 +16,13 @@ import (
 )
 
 func scramRequest(t *testing.T, r release.Release, arguments ...string) format.Request {
-	return format.Request{Release: r, Node: node(t, r, staticConfig, t.TempDir()+"/d"), ClusterID: testCluster, Scram: arguments}
+	t.Helper()
+	req := newRequest(t, r, staticConfig, t.TempDir()+"/d")
+	req.Scram = arguments
+	return req
 }
 
-func users(plan *format.Plan) []*metadata.UserScramCredentialRecord {
+func scramUsers(plan *format.Plan) []*metadata.UserScramCredentialRecord {
 	var found []*metadata.UserScramCredentialRecord
 	for _, record := range plan.Records {
 		if user, ok := record.(*metadata.UserScramCredentialRecord); ok {
@@ -29,10 +32,10 @@ func users(plan *format.Plan) []*metadata.UserScramCredentialRecord {
 	return found
 }
 
-// The keys are held against another implementation of RFC 5802.
+// The keys are compared with an independent implementation of RFC 5802.
 func TestScramKeys(t *testing.T) {
 	r := release.Newest()
-	base := node(t, r, staticConfig, t.TempDir()+"/d")
+	base := loadNode(t, r, staticConfig, t.TempDir()+"/d")
 	rapid.Check(t, func(t *rapid.T) {
 		password := rapid.StringMatching(`[a-zA-Z0-9.]{1,20}`).Draw(t, "password")
 		salt := rapid.SliceOfN(rapid.Byte(), 1, 24).Draw(t, "salt")
@@ -40,12 +43,19 @@ func TestScramKeys(t *testing.T) {
 			name string
 			code int8
 			hash scram.HashGeneratorFcn
-		}{{"SCRAM-SHA-256", 1, scram.SHA256}, {"SCRAM-SHA-512", 2, scram.SHA512}}).Draw(t, "mechanism")
-		argument := fmt.Sprintf("%s=[name=ann,salt=%s,iterations=4097,password=%s]", mechanism.name, base64.StdEncoding.EncodeToString(salt), password)
-		plan, err := format.NewPlan(seeded(format.Request{Release: r, Node: base, ClusterID: testCluster, Scram: []string{argument}}))
+		}{
+			{name: "SCRAM-SHA-256", code: 1, hash: scram.SHA256},
+			{name: "SCRAM-SHA-512", code: 2, hash: scram.SHA512},
+		}).Draw(t, "mechanism")
+		argument := fmt.Sprintf("%s=[name=ann,salt=%s,iterations=4097,password=%s]",
+			mechanism.name, base64.StdEncoding.EncodeToString(salt), password)
+
+		req := format.Request{Release: r, Node: base, ClusterID: testCluster, Scram: []string{argument}}
+		plan, err := format.NewPlan(seeded(req))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		client, err := mechanism.hash.NewClient("ann", password, "")
 		if err != nil {
 			t.Fatal(err)
@@ -54,7 +64,8 @@ func TestScramKeys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := users(plan)[0]
+
+		got := scramUsers(plan)[0]
 		if got.Mechanism != mechanism.code || got.Iterations != 4097 || !bytes.Equal(got.Salt, salt) ||
 			!bytes.Equal(got.StoredKey, want.StoredKey) || !bytes.Equal(got.ServerKey, want.ServerKey) {
 			t.Fatalf("%s: %+v; want %+v", argument, got, want)
@@ -64,38 +75,44 @@ func TestScramKeys(t *testing.T) {
 
 func TestScramDefaults(t *testing.T) {
 	for _, r := range []release.Release{release.V3_5, release.V3_9} {
-		plan := planned(t, scramRequest(t, r, "SCRAM-SHA-256=[name=ann,password=x]", "SCRAM-SHA-512=[name=ann,password=x]"))
-		both := users(plan)
-		if len(both) != 2 || both[0].Iterations != 4096 || len(both[0].Salt) == 0 || bytes.Equal(both[0].Salt, both[1].Salt) {
-			t.Errorf("%s: users %+v", r, both)
+		plan := mustPlan(t, scramRequest(t, r, "SCRAM-SHA-256=[name=ann,password=x]", "SCRAM-SHA-512=[name=ann,password=x]"))
+		both := scramUsers(plan)
+		if len(both) != 2 {
+			t.Fatalf("%s: users = %+v, want two", r, both)
+		}
+		if both[0].Iterations != 4096 || len(both[0].Salt) == 0 || bytes.Equal(both[0].Salt, both[1].Salt) {
+			t.Errorf("%s: users = %+v, want two with 4096 iterations and distinct salts", r, both)
 		}
 	}
 }
 
-// A refusal never repeats the argument: it holds a password.
+// An error must never quote the argument, because it contains a password.
 func TestScramRefusals(t *testing.T) {
 	for argument, want := range map[string]string{
-		"secret":                                                          "must begin with SCRAM-SHA-256=",
-		"SCRAM-SHA-1=[name=ann,password=x]":                               "must begin with SCRAM-SHA-256=",
-		"SCRAM-SHA-256=name=ann,password=secret":                          "must be enclosed in [ ]",
-		"SCRAM-SHA-256=[name=ann,password=a,secret]":                      "a password cannot contain a comma",
-		"SCRAM-SHA-256=[password=secret]":                                 "name is missing",
-		"SCRAM-SHA-256=[name=ann,password=]":                              "password is empty",
-		"SCRAM-SHA-256=[name=ann,saltedpassword=c2Vj]":                    "either password, or",
+		"secret":                                 "must begin with SCRAM-SHA-256=",
+		"SCRAM-SHA-1=[name=ann,password=x]":      "must begin with SCRAM-SHA-256=",
+		"SCRAM-SHA-256=name=ann,password=secret": "must be enclosed in [ ]",
+
+		"SCRAM-SHA-256=[name=ann,password=a,secret]":   "a password cannot contain a comma",
+		"SCRAM-SHA-256=[password=secret]":              "name is missing",
+		"SCRAM-SHA-256=[name=ann,password=]":           "password is empty",
+		"SCRAM-SHA-256=[name=ann,saltedpassword=c2Vj]": "either password, or",
+
 		"SCRAM-SHA-256=[name=ann,salt=N3E=,saltedpassword=!secret]":       "saltedpassword is not valid base64",
 		"SCRAM-SHA-256=[name=ann,salt=!,password=secret]":                 "salt is not valid base64",
 		"SCRAM-SHA-256=[name=ann,salt=N3E=,iterations=1,password=secret]": "from 4096 to 16384",
 	} {
 		req := scramRequest(t, release.Newest(), argument)
 		req.ScramPlaces = map[int]string{0: "users:3: "}
-		got := refusal(t, req)
-		if text := got.Error() + got.Hint; !strings.HasPrefix(text, "users:3: ") || !strings.Contains(text, want) || strings.Contains(text, "secret") {
+		got := mustReject(t, req)
+		text := got.Error() + got.Hint
+		if !strings.HasPrefix(text, "users:3: ") || !strings.Contains(text, want) || strings.Contains(text, "secret") {
 			t.Errorf("%q: %+v; want %q", argument, got, want)
 		}
 	}
 	req := scramRequest(t, release.Newest(), "SCRAM-SHA-256=[name=ann,password=x]")
-	req.ReleaseVersion = pointer("3.4")
-	if got := refusal(t, req); !strings.Contains(got.Error(), "does not support SCRAM users") {
-		t.Errorf("%+v", got)
+	req.ReleaseVersion = new("3.4")
+	if got := mustReject(t, req); !strings.Contains(got.Error(), "does not support SCRAM users") {
+		t.Errorf("error = %v, want one about missing SCRAM support in 3.4", got)
 	}
 }

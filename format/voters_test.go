@@ -16,20 +16,25 @@ import (
 
 const voterDirectory = "MvDxzVmcRsaTz33bUuRU6A"
 
+// quorumRequest returns a request with the given value of --initial-controllers.
 func quorumRequest(t *testing.T, voters string) format.Request {
-	r := release.Newest()
-	return format.Request{
-		Release: r, Node: node(t, r, dynamicConfig, t.TempDir()+"/d"), ClusterID: testCluster, InitialControllers: &voters,
-	}
+	t.Helper()
+	req := newRequest(t, release.Newest(), dynamicConfig, t.TempDir()+"/d")
+	req.InitialControllers = &voters
+	return req
 }
 
-// The hosts on the right are those kafka-storage 4.3.1 wrote into the snapshot.
+// The expected hosts are the ones that kafka-storage 4.3.1 wrote to the snapshot.
 func TestVoterHosts(t *testing.T) {
 	for host, want := range map[string]string{
-		"Kafka1.Example": "Kafka1.Example", "10.0.0.1": "10.0.0.1", "[::1]": "0:0:0:0:0:0:0:1", "": "localhost",
-		"[::ffff:1.2.3.4]": "1.2.3.4", "a b": "a b",
+		"Kafka1.Example":   "Kafka1.Example",
+		"10.0.0.1":         "10.0.0.1",
+		"[::1]":            "0:0:0:0:0:0:0:1",
+		"":                 "localhost",
+		"[::ffff:1.2.3.4]": "1.2.3.4",
+		"a b":              "a b",
 	} {
-		plan := planned(t, quorumRequest(t, fmt.Sprintf("1@%s:9093:%s", host, voterDirectory)))
+		plan := mustPlan(t, quorumRequest(t, fmt.Sprintf("1@%s:9093:%s", host, voterDirectory)))
 		if got := plan.Voters[0].Host; got != want {
 			t.Errorf("host %q became %q; want %q", host, got, want)
 		}
@@ -38,12 +43,20 @@ func TestVoterHosts(t *testing.T) {
 
 func TestVoterRefusals(t *testing.T) {
 	for _, text := range []string{
-		"", " , ", "1", "@a:1:" + voterDirectory, "x@a:1:" + voterDirectory, "-1@a:1:" + voterDirectory, "1@", "1@[::1:1:" + voterDirectory, "1@a",
-		"1@[::1]x:1:" + voterDirectory, "1@a:1", "1@a:b:" + voterDirectory, "1@a:65536:" + voterDirectory, "1@a:1:short",
+		"", " , ",
+		"1", "@a:1:" + voterDirectory,
+		"x@a:1:" + voterDirectory,
+		"-1@a:1:" + voterDirectory,
+		"1@", "1@[::1:1:" + voterDirectory,
+		"1@a",
+		"1@[::1]x:1:" + voterDirectory,
+		"1@a:1", "1@a:b:" + voterDirectory,
+		"1@a:65536:" + voterDirectory,
+		"1@a:1:short",
 		strings.Repeat("1@a:1:"+voterDirectory+",", 2),
 	} {
-		if got := refusal(t, quorumRequest(t, text)); !strings.Contains(got.Hint, "ID@HOST:PORT:DIRECTORY-ID") {
-			t.Errorf("%q: %+v", text, got)
+		if got := mustReject(t, quorumRequest(t, text)); !strings.Contains(got.Hint, "ID@HOST:PORT:DIRECTORY-ID") {
+			t.Errorf("voters %q: hint = %q, want one that shows the syntax", text, got.Hint)
 		}
 	}
 }
@@ -56,21 +69,26 @@ func TestVotersRoundTrip(t *testing.T) {
 		want := map[int32]format.Voter{}
 		for _, id := range ids {
 			v := format.Voter{
-				ID:        id,
-				HostPort:  config.HostPort{Host: rapid.StringMatching(`[a-z][a-z0-9.-]{0,20}`).Draw(t, "host"), Port: int(rapid.Uint16().Draw(t, "port"))},
+				ID: id,
+				HostPort: config.HostPort{
+					Host: rapid.StringMatching(`[a-z][a-z0-9.-]{0,20}`).Draw(t, "host"),
+					Port: int(rapid.Uint16().Draw(t, "port")),
+				},
 				Directory: clusterid.ID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "directory")),
 			}
 			want[id] = v
 			entries = append(entries, fmt.Sprintf("%d@%s:%s", id, v.HostPort, v.Directory))
 		}
 		req := base
-		req.InitialControllers = pointer(strings.Join(entries, " , "))
+		req.InitialControllers = new(strings.Join(entries, " , "))
 		plan, err := format.NewPlan(seeded(req))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.IsSortedFunc(plan.Voters, func(a, b format.Voter) int { return int(a.ID - b.ID) }) || len(plan.Voters) != len(ids) {
-			t.Fatalf("voters %+v", plan.Voters)
+
+		isSorted := slices.IsSortedFunc(plan.Voters, func(a, b format.Voter) int { return int(a.ID - b.ID) })
+		if !isSorted || len(plan.Voters) != len(ids) {
+			t.Fatalf("Voters = %+v, want the IDs %v in ascending order", plan.Voters, ids)
 		}
 		for _, got := range plan.Voters {
 			if got != want[got.ID] {
@@ -80,14 +98,14 @@ func TestVotersRoundTrip(t *testing.T) {
 	})
 }
 
-// A metadata directory of an initial voter carries the voter's directory ID; nothing else does.
+// Only the metadata directory of an initial voter gets the voter's directory ID.
 func TestVoterDirectoryID(t *testing.T) {
-	plan := planned(t, quorumRequest(t, "1@a:1:"+voterDirectory))
+	plan := mustPlan(t, quorumRequest(t, "1@a:1:"+voterDirectory))
 	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() != voterDirectory {
 		t.Errorf("directory.id = %s; want the voter's", got.DirectoryID)
 	}
-	plan = planned(t, quorumRequest(t, "2@a:1:"+voterDirectory))
+	plan = mustPlan(t, quorumRequest(t, "2@a:1:"+voterDirectory))
 	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() == voterDirectory {
-		t.Error("a node that is no voter took a voter's directory ID")
+		t.Error("a node that is not a voter got a voter's directory ID")
 	}
 }

@@ -1,10 +1,10 @@
 package format_test
 
 import (
-	"bytes"
 	"errors"
 	"math/rand/v2"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,36 +34,32 @@ listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093
 controller.listener.names=CONTROLLER
 `
 
-// node reads a configuration as release r; dirs become log.dirs.
-func node(t *testing.T, r release.Release, lines string, dirs ...string) *config.Node {
+// loadNode parses a configuration for Kafka version r, with dirs as log.dirs.
+func loadNode(t *testing.T, r release.Release, properties string, dirs ...string) *config.Node {
 	t.Helper()
-	text := []byte(lines + "log.dirs=" + commaList(dirs) + "\n")
-	got := config.Check(text, config.Options{File: "node.properties", Release: r, Disk: fsx.OS{}})
-	if got.Refusal != nil {
-		t.Fatalf("%s: %s", r, got.Refusal.Message)
+	content := properties + "log.dirs=" + filepath.ToSlash(strings.Join(dirs, ",")) + "\n"
+	verdict := config.Check([]byte(content), config.Options{File: "node.properties", Release: r, Disk: fsx.OS{}})
+	if verdict.Refusal != nil {
+		t.Fatalf("Kafka %s rejects the configuration: %s", r, verdict.Refusal.Message)
 	}
-	return got.Node
+	return verdict.Node
 }
 
-func commaList(dirs []string) string {
-	var b bytes.Buffer
-	for i, dir := range dirs {
-		if i > 0 {
-			b.WriteByte(',')
-		}
-		b.WriteString(filepath.ToSlash(dir))
-	}
-	return b.String()
+// newRequest returns a request to format dirs for the test cluster.
+func newRequest(t *testing.T, r release.Release, properties string, dirs ...string) format.Request {
+	t.Helper()
+	return format.Request{Release: r, Node: loadNode(t, r, properties, dirs...), ClusterID: testCluster}
 }
 
 // seeded returns the request with a fixed time and a seeded source of randomness.
 func seeded(req format.Request) format.Request {
-	req.Now, req.Rand = time.UnixMilli(1_700_000_000_000).UTC(), rand.NewChaCha8([32]byte{1})
+	req.Now = time.UnixMilli(1_700_000_000_000).UTC()
+	req.Rand = rand.NewChaCha8([32]byte{1})
 	return req
 }
 
-// refusal plans a request that must be refused.
-func refusal(t *testing.T, req format.Request) *fault.Error {
+// mustReject returns the usage error or conflict that NewPlan reports for req.
+func mustReject(t *testing.T, req format.Request) *fault.Error {
 	t.Helper()
 	_, err := format.NewPlan(seeded(req))
 	var refused *fault.Error
@@ -73,7 +69,8 @@ func refusal(t *testing.T, req format.Request) *fault.Error {
 	return refused
 }
 
-func planned(t *testing.T, req format.Request) *format.Plan {
+// mustPlan returns the plan for req.
+func mustPlan(t *testing.T, req format.Request) *format.Plan {
 	t.Helper()
 	plan, err := format.NewPlan(seeded(req))
 	if err != nil {
@@ -81,5 +78,3 @@ func planned(t *testing.T, req format.Request) *format.Plan {
 	}
 	return plan
 }
-
-func pointer[T any](v T) *T { return &v }

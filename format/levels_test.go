@@ -29,18 +29,21 @@ type formatRun struct {
 	}
 }
 
-// choice reads what a run asks for; ok is false when it is about more than a version and levels.
-func (c *formatRun) choice() (req format.Request, ok bool) {
-	if len(c.Args) < 5 || c.Args[0] != "format" || c.Args[1] != "-c" || c.Args[3] != "-t" || c.Area != "release" && c.Area != "feature" {
+// request converts the run's arguments. ok is false unless the run is only about the
+// metadata.version and the feature levels.
+func (c *formatRun) request() (req format.Request, ok bool) {
+	isFormat := len(c.Args) >= 5 && c.Args[0] == "format" && c.Args[1] == "-c" && c.Args[3] == "-t"
+	if !isFormat || (c.Area != "release" && c.Area != "feature") {
 		return req, false
 	}
+
 	args := c.Args[5:]
 	for ; len(args) > 1; args = args[2:] {
 		switch args[0] {
 		case "-f":
 			req.Features = append(req.Features, args[1])
 		case "-r":
-			req.ReleaseVersion = pointer(args[1])
+			req.ReleaseVersion = new(args[1])
 		default:
 			return req, false
 		}
@@ -53,8 +56,8 @@ var (
 	chosenLevel   = regexp.MustCompile(`FeatureLevelRecord\(name='([^']+)', featureLevel=(\d+)\)`)
 )
 
-// levels are the levels of a plan as Kafka's tool prints them.
-func levels(plan *format.Plan) string {
+// formatLevels returns the NAME=LEVEL pairs of the plan's bootstrap records.
+func formatLevels(plan *format.Plan) string {
 	var text strings.Builder
 	for _, r := range plan.Records {
 		if level, ok := r.(*metadata.FeatureLevelRecord); ok {
@@ -64,8 +67,8 @@ func levels(plan *format.Plan) string {
 	return text.String()
 }
 
-// TestChoice compares the metadata.version and the levels that a plan settles on with those of the real tool of each release.
-func TestChoice(t *testing.T) {
+// The chosen metadata.version and feature levels must match those of kafka-storage.
+func TestChosenLevelsMatchKafka(t *testing.T) {
 	file, err := os.Open("../testdata/storage/cases.jsonl.gz")
 	if err != nil {
 		t.Fatal(err)
@@ -75,25 +78,31 @@ func TestChoice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chosen, refused := map[release.Release]int{}, 0
+
+	chosen := map[release.Release]int{}
+	refused := 0
 	dir := t.TempDir()
 	for runs := json.NewDecoder(bufio.NewReader(unzipped)); runs.More(); {
 		var c formatRun
 		if err := runs.Decode(&c); err != nil {
 			t.Fatal(err)
 		}
-		req, ok := c.choice()
+		req, ok := c.request()
 		if !ok {
 			continue
 		}
-		if req.Release, err = release.Parse(c.Version); err != nil {
+
+		req.Release, err = release.Parse(c.Version)
+		if err != nil {
 			t.Fatal(err)
 		}
 		text := strings.ReplaceAll(c.Files["c.properties"], "@DIR@", dir)
 		verdict := config.Check([]byte(text), config.Options{File: "c.properties", Release: req.Release})
-		if req.Node = verdict.Node; verdict.Refusal != nil {
+		if verdict.Refusal != nil {
 			continue
 		}
+
+		req.Node = verdict.Node
 		req.ClusterID = testCluster
 		if c.compare(t, req) {
 			chosen[req.Release]++
@@ -101,12 +110,13 @@ func TestChoice(t *testing.T) {
 			refused++
 		}
 	}
+
 	if len(chosen) < 12 || refused < 100 {
 		t.Errorf("choices of %v and %d refusals were compared", chosen, refused)
 	}
 }
 
-// compare plans what the run asked for, and reports whether it was accepted.
+// compare checks the plan for req against the run, and reports whether Kafka accepted it.
 func (c *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
 	t.Helper()
 	plan, err := format.NewPlan(seeded(req))
@@ -117,15 +127,17 @@ func (c *formatRun) compare(t *testing.T, req format.Request) (accepted bool) {
 		}
 		return false
 	}
+
 	version := chosenVersion.FindStringSubmatch(c.Expected.Stdout)
 	if err != nil || version == nil || version[1] != plan.MetadataVersion.Name {
 		t.Errorf("%s %q: metadata.version %s, %v; want %q", c.ID, c.Args, plan.MetadataVersion.Name, err, version)
 	}
+
 	want := ""
 	for _, level := range chosenLevel.FindAllStringSubmatch(c.Expected.Stdout, -1) {
 		want += level[1] + "=" + level[2] + " "
 	}
-	if got := levels(plan); want != "" && got != want {
+	if got := formatLevels(plan); want != "" && got != want {
 		t.Errorf("%s %q: levels %s; want %s", c.ID, c.Args, got, want)
 	}
 	return true

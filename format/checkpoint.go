@@ -1,0 +1,129 @@
+package format
+
+import (
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file encodes the checkpoint files that hold the bootstrap records and the initial
+// voters.
+
+// initialSnapshotPath is the path of the snapshot at offset 0 and epoch 0, relative to the
+// metadata log directory.
+var initialSnapshotPath = metalog.PartitionDir + "/" + metalog.SnapshotName(0, 0)
+
+// The permissions that Kafka creates files with, before the umask is applied.
+const (
+	regularFileMode fs.FileMode = 0o666
+	snapshotMode    fs.FileMode = 0o400 // see FileRawSnapshotWriter.freeze
+)
+
+// maxRecordsPerBatch keeps a batch below Kafka's limit of 8 MiB.
+const maxRecordsPerBatch = 10000
+
+// bootstrapsFromSnapshot reports whether the bootstrap records are stored in the initial
+// snapshot instead of bootstrap.checkpoint. Only Kafka 4.4 reads them from the snapshot in
+// every kind of cluster, whereas 3.7 to 4.4 all load bootstrap.checkpoint. A portable
+// directory therefore uses bootstrap.checkpoint (see docs/guides/portable.md).
+func (p *Plan) bootstrapsFromSnapshot() bool {
+	return p.hasBehavior(release.BootstrapInSnapshot) && !p.Portable
+}
+
+// checkpointFiles returns the checkpoint files to write to the log directory dir.
+func (p *Plan) checkpointFiles(dir string) []stage.File {
+	isMetadataDir := dir == p.Node.MetadataLogDir
+	if p.bootstrapsFromSnapshot() {
+		if isMetadataDir && p.Node.IsController() {
+			return []stage.File{p.initialSnapshot(p.Records)}
+		}
+		return nil
+	}
+
+	bootstrap := p.encodeSnapshot(0, nil, p.Records)
+	files := []stage.File{replacingFile(metalog.BootstrapName, regularFileMode, bootstrap)}
+	if isMetadataDir && p.Voters != nil {
+		files = append(files, p.initialSnapshot(nil))
+	}
+	return files
+}
+
+// initialSnapshot returns the snapshot file that holds the quorum's control records,
+// followed by records.
+func (p *Plan) initialSnapshot(records []metadata.Record) stage.File {
+	data := p.encodeSnapshot(p.Now.UnixMilli(), p.quorumRecords(), records)
+	return replacingFile(initialSnapshotPath, snapshotMode, data)
+}
+
+// encodeSnapshot returns the contents of a checkpoint file: batches of epoch 0 with offsets
+// starting at 0. lastTimestamp is the time of the last log record that the snapshot
+// contains, in Unix milliseconds.
+//
+// Source: org.apache.kafka.snapshot.RecordsSnapshotWriter.
+func (p *Plan) encodeSnapshot(lastTimestamp int64, control []metadata.Control, records []metadata.Record) []byte {
+	var batches metalog.Batches
+	now := p.Now.UnixMilli()
+
+	header := &metadata.SnapshotHeaderRecord{LastContainedLogTimestamp: lastTimestamp}
+	batches.Control(now, append([]metadata.Control{header}, control...)...)
+
+	for chunk := range slices.Chunk(records, maxRecordsPerBatch) {
+		var values [][]byte
+		for _, rec := range chunk {
+			values = append(values, metadata.AppendFramed(nil, rec, 0))
+		}
+		batches.Values(now, values...)
+	}
+
+	batches.Control(now, &metadata.SnapshotFooterRecord{})
+	return batches.Data
+}
+
+// quorumRecords returns the control records of a dynamic quorum: kraft.version unless it
+// is 0, and the initial voters if there are any.
+func (p *Plan) quorumRecords() []metadata.Control {
+	var control []metadata.Control
+	if level := p.Levels[release.KRaftVersionFeature]; level > 0 {
+		control = append(control, &metadata.KRaftVersionRecord{KRaftVersion: level})
+	}
+	if p.Voters != nil {
+		control = append(control, newVotersRecord(p.Voters, p.Node.ControllerListenerName()))
+	}
+	return control
+}
+
+// newVotersRecord returns the record that Kafka writes for voters. Every endpoint is named
+// after listener, in upper case.
+//
+// Source: org.apache.kafka.raft.VoterSet.
+func newVotersRecord(voters []Voter, listener string) *metadata.VotersRecord {
+	// Kafka stores the voters in a HashMap and then iterates over a copy of that map. The
+	// order must be reproduced for the file to be identical.
+	ids := sliceutil.Map(voters, func(voter Voter) int32 { return voter.ID })
+	ids = java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
+	ids = java.HashOrder(ids, java.IntHash, java.CopyBuckets(len(ids)))
+
+	votersRecord := &metadata.VotersRecord{}
+	for _, id := range ids {
+		voter, _ := findVoter(voters, id)
+		endpoint := metadata.VoterEndpoint{
+			Name: strings.ToUpper(listener),
+			Host: voter.Host,
+			Port: uint16(voter.Port),
+		}
+		votersRecord.Voters = append(votersRecord.Voters, metadata.Voter{
+			VoterId:             voter.ID,
+			VoterDirectoryId:    voter.Directory,
+			Endpoints:           []metadata.VoterEndpoint{endpoint},
+			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: 1},
+		})
+	}
+	return votersRecord
+}

@@ -1,0 +1,161 @@
+package format
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// This file reports problems that Kafka's tool does not detect and that do not prevent
+// formatting.
+
+// addWarnings appends to p.Warnings. unformatted lists the directories to be formatted.
+func (p *Plan) addWarnings(unformatted []string) {
+	p.warnClusterID()
+	p.warnScram()
+	if p.Portable {
+		p.warnUnportableVersion()
+	} else if slices.Contains(unformatted, p.Node.MetadataLogDir) {
+		p.warnSnapshotBootstrap()
+	}
+
+	for _, skipped := range p.Skipped {
+		p.warnf("skipping unreadable log directory %s: %v", skipped.Path, skipped.Err)
+	}
+	for _, dir := range sortedDirectories(p.Node) {
+		p.warnTemporaryDir(dir)
+		p.warnLostAndFound(dir)
+	}
+	for _, dir := range p.Formatted {
+		p.warnForeignDir(dir)
+	}
+}
+
+func (p *Plan) warnf(format string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+}
+
+// warnLostProperties warns that meta.properties is recreated in a directory with data. id
+// is the recovered directory ID, or nil if the metadata log has none.
+func (p *Plan) warnLostProperties(dir string, id *clusterid.ID) {
+	if id != nil {
+		p.warnf("log directory %s has lost its meta.properties; recreating the file with directory ID %s "+
+			"from the metadata log", dir, id)
+		return
+	}
+	p.warnf("log directory %s has lost its meta.properties; recreating the file because the metadata log "+
+		"shows that the data belongs to node %d", dir, p.Node.NodeID)
+}
+
+// warnClusterID warns about an ID that some Kafka versions or tools reject.
+func (p *Plan) warnClusterID() {
+	id := p.Request.ClusterID
+	switch {
+	case !clusterid.Canonical(id):
+		p.warnf("cluster ID %q is not a canonical base64 UUID; Kafka %s accepts it, but older versions and "+
+			"many tools reject it. Generate a valid ID with 'kraftctl random-uuid'", id, p.Release)
+	case strings.HasPrefix(id, "-"):
+		p.warnf("cluster ID %q begins with a dash; Kafka's tools mistake it for an option unless you pass "+
+			"it as --cluster-id=%s", id, id)
+	}
+}
+
+// warnScram warns about SCRAM users that will not be created or cannot authenticate. Both
+// cases were observed on real clusters (Kafka 4.3.1, and 3.9.2, 4.1.2 and 4.4.0).
+func (p *Plan) warnScram() {
+	if len(p.Scram) == 0 {
+		return
+	}
+
+	// Only controllers write their bootstrap records to the metadata log.
+	node := p.Node
+	if !node.IsController() {
+		p.warnf("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
+			"when you format the initial controllers, " +
+			"or create the users in the running cluster with kafka-configs.sh")
+		return
+	}
+
+	// Controllers cannot read the credentials from the log until there is a leader, and
+	// they cannot elect one without authenticating to each other.
+	mechanism, _ := node.Text("sasl.mechanism.controller.protocol")
+	hasPeers := len(node.Voters)+len(node.BootstrapServers) > 1
+	usesSASL := strings.HasPrefix(node.ProtocolMap[node.ControllerListenerName()], "SASL_")
+	if hasPeers && usesSASL && strings.HasPrefix(mechanism, "SCRAM-") {
+		p.warnf("no leader can be elected because the controllers authenticate to each other with %s; set "+
+			"sasl.mechanism.controller.protocol to a mechanism other than SCRAM", mechanism)
+	}
+}
+
+// warnUnportableVersion warns if the previous Kafka version does not support the chosen
+// metadata.version.
+func (p *Plan) warnUnportableVersion() {
+	previous := p.Release - 1
+	if previous >= release.Oldest() && !p.MetadataVersion.KnownTo(previous) {
+		p.warnf("metadata.version %[1]s is not supported by Kafka %[2]s, even with --portable. If Kafka %[2]s "+
+			"must read this directory, format it with --release-version %[2]s", p.MetadataVersion.Name, previous)
+	}
+}
+
+// warnSnapshotBootstrap warns if an older Kafka version would start on the new metadata
+// directory and silently ignore its bootstrap records.
+func (p *Plan) warnSnapshotBootstrap() {
+	if !p.bootstrapsFromSnapshot() || !p.Node.IsController() {
+		return
+	}
+
+	ignored := "feature levels"
+	if len(p.Scram) > 0 {
+		ignored = "feature levels and SCRAM users"
+	}
+	p.warnf("use --portable if Kafka 4.3 or earlier may start on this directory; otherwise, no action is needed. "+
+		"Kafka %s stores the bootstrap records only in %s. Kafka 4.3 would silently ignore the initial %s, "+
+		"and brokers on Kafka 4.2 or earlier would fail to start",
+		p.Release, initialSnapshotPath, ignored)
+}
+
+// warnTemporaryDir warns if dir is on storage that may not survive a reboot.
+func (p *Plan) warnTemporaryDir(dir string) {
+	for _, tempDir := range []string{"/tmp", "/var/tmp", "/dev/shm", filepath.Clean(os.TempDir())} {
+		if fsx.Within(dir, tempDir) {
+			p.warnf("log directory %s is under %s, which may be cleared on reboot; set log.dirs to persistent storage",
+				dir, tempDir)
+			return
+		}
+	}
+}
+
+// warnLostAndFound warns if dir contains lost+found, which a broker mistakes for a
+// partition directory.
+func (p *Plan) warnLostAndFound(dir string) {
+	const name = "lost+found"
+	if _, err := p.Node.Disk.Stat(fsx.Join(dir, name)); err == nil {
+		p.warnf("log directory %s contains lost+found, so a broker will fail to start "+
+			"(%q is not in the form of topic-partition). Use a subdirectory of the mount point", dir, name)
+	}
+}
+
+// warnForeignDir warns if a formatted directory is unreadable or belongs to another node
+// or cluster. Before Kafka 3.7, formatting skips such a directory without reading it.
+func (p *Plan) warnForeignDir(dir string) {
+	if !p.hasBehavior(release.FormatsByName) {
+		return
+	}
+
+	found := metaprops.Load(p.Node.Disk, []string{dir})[0]
+	if found.State == metaprops.Unreadable {
+		p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v", dir, found.Err)
+		return
+	}
+	mismatch := found.Properties.Differs(p.ClusterID, p.Node.NodeID)
+	if found.State == metaprops.Formatted && mismatch != "" {
+		p.warnf("log directory %s %s; the node will fail to start", dir, mismatch)
+	}
+}
