@@ -1,174 +1,239 @@
 package stage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Make does the work on one or several directories, all or nothing for each, in three passes over all of them:
+// Work describes the files to create in one directory.
+type Work struct {
+	// Dir is the directory. It is created if necessary.
+	Dir string
+
+	// Alone requires Dir to be empty, apart from lost+found and the leftovers of an
+	// interrupted run. A new Dir is then accessible only to its owner, because a metadata
+	// log contains credentials.
+	Alone bool
+
+	// Temp overrides the suffix of temporary files, so that the leftovers of another tool
+	// are replaced.
+	Temp string
+
+	// Files must not be empty. The last file marks the directory as complete.
+	Files []File
+
+	// Reports are written outside Dir. Their paths are not relative to Dir.
+	Reports []File
+}
+
+// Make creates the files of one or more directories, atomically for each directory. It
+// makes three passes over all directories:
 //
-//   - look: every directory is locked and examined, so that what can be known to fail fails before anything is written;
-//   - prepare: every file is written under a temporary name and synced, so that a full disk shows before the first directory is done;
-//   - commit, one directory after the other: the files get their names, the last one when all others are durable.
+//   - check locks and examines them, so that predictable errors occur before any write;
+//   - prepare writes and syncs all files under temporary names, so that a full disk is
+//     detected before the first directory is complete;
+//   - commit renames the files, the last one only when all others are durable.
 //
-// An error, or the end of ctx, takes back what was done to a directory that is not finished. Errors are those of Check, *fsx.LockedError when another run
-// is at work on a directory, those of writing and one for content that is not what was planned. They name the directories that were finished or could not be left as they were.
+// An error or the cancellation of ctx rolls back every incomplete directory. The error
+// names the directories that were completed or could not be rolled back. In addition to
+// the errors of [Check], Make returns write errors and checksum mismatches.
 func Make(ctx context.Context, fsys fsx.FS, work ...Work) error {
-	dirs := make([]*directory, len(work))
-	for i, w := range work {
-		dirs[i] = newDirectory(ctx, fsys, w)
-		defer dirs[i].locks.release()
+	txns := make([]*dirTxn, len(work))
+	for i := range work {
+		txns[i] = newDirTxn(ctx, fsys, work[i])
+		defer txns[i].locks.release()
 	}
-	for _, pass := range []func(*directory) error{(*directory).look, (*directory).prepare, (*directory).commit} {
-		for _, d := range dirs {
-			err := interrupted(ctx, d.Dir)
-			if err == nil {
-				err = pass(d)
+
+	for _, pass := range []func(*dirTxn) error{(*dirTxn).check, (*dirTxn).prepare, (*dirTxn).commit} {
+		for _, txn := range txns {
+			if err := checkInterrupted(ctx, txn.Dir); err != nil {
+				return abort(txns, err)
 			}
-			if err != nil {
-				return abandon(dirs, err)
+			if err := pass(txn); err != nil {
+				return abort(txns, err)
 			}
 		}
 	}
 	return nil
 }
 
-// abandon takes back what was not finished. The error says which directories are not as they were.
-func abandon(dirs []*directory, cause error) error {
-	var done, undone, left []string
-	for _, d := range slices.Backward(dirs) {
-		if !d.done && !d.undo() {
-			left = append(left, d.Dir)
+// abort rolls back the uncommitted directories. It returns cause, extended by the names of
+// the directories that remain changed.
+func abort(txns []*dirTxn, cause error) error {
+	var dirty []string
+	for _, txn := range slices.Backward(txns) {
+		if !txn.committed && txn.rollBack() != nil {
+			dirty = append(dirty, txn.Dir)
 		}
 	}
-	for _, d := range dirs {
-		if d.done {
-			done = append(done, d.Dir)
-		} else {
-			undone = append(undone, d.Dir)
-		}
-	}
-	more := ""
-	if len(done) > 0 {
-		more = fmt.Sprintf("; completed: %s; not completed: %s", strings.Join(done, ", "), strings.Join(undone, ", "))
-	}
-	if len(left) > 0 {
-		more += "; incomplete files remain in " + strings.Join(left, ", ")
-	}
-	if more == "" {
+
+	summary := describeProgress(txns, dirty)
+	if summary == "" {
 		return cause
 	}
-	reason := &fault.Error{Code: fault.Failure, Hint: tryAgain}
-	errors.As(cause, &reason)
-	return fault.New(reason.Code, reason.Hint, "%w%s", cause, more)
+	if known, ok := errors.AsType[*fault.Error](cause); ok {
+		return fault.New(known.Code, known.Hint, "%w%s", cause, summary)
+	}
+	return fault.New(fault.Failure, retryHint, "%w%s", cause, summary)
 }
 
-type directory struct {
+// describeProgress returns a suffix for an error message that lists the committed and the
+// dirty directories, or "" if there are none.
+func describeProgress(txns []*dirTxn, dirty []string) string {
+	var completed, incomplete []string
+	for _, txn := range txns {
+		if txn.committed {
+			completed = append(completed, txn.Dir)
+		} else {
+			incomplete = append(incomplete, txn.Dir)
+		}
+	}
+
+	var summary string
+	if len(completed) > 0 {
+		summary = fmt.Sprintf("; completed: %s; not completed: %s",
+			strings.Join(completed, ", "), strings.Join(incomplete, ", "))
+	}
+	if len(dirty) > 0 {
+		summary += "; incomplete files remain in " + strings.Join(dirty, ", ")
+	}
+	return summary
+}
+
+// dirTxn is the transaction that creates the files of one directory.
+type dirTxn struct {
 	Work
 	ctx  context.Context
 	fsys fsx.FS
-	// last is the file that makes the directory what it is. Its temporary name, the mark, is there before any other file and until all
-	// others are durable, and so says that the directory is unfinished.
-	last   File
-	others []File
-	mark   string
 
-	locks locks
-	begun bool // an interrupted run left files here, with its mark
-	// undos take back what was done, the last one first. One that fails stops the others, which it may depend on.
-	undos []func() error
-	done  bool
+	lastFile   File   // the file that completes the directory
+	otherFiles []File // all files except lastFile
+
+	// marker is the temporary path of lastFile. It is created before all other files and
+	// exists until they are durable, so it identifies an unfinished directory.
+	marker string
+
+	locks     dirLocks
+	resumed   bool           // the marker of an interrupted run was found
+	undoLog   []func() error // the inverse of each completed step, oldest first
+	committed bool
 }
 
-func newDirectory(ctx context.Context, fsys fsx.FS, work Work) *directory {
-	at := len(work.Files) - 1
-	d := &directory{Work: work, ctx: ctx, fsys: fsys, last: work.Files[at], others: work.Files[:at]}
-	d.mark = d.temp(d.last)
-	return d
+func newDirTxn(ctx context.Context, fsys fsx.FS, work Work) *dirTxn {
+	last := len(work.Files) - 1
+	txn := &dirTxn{Work: work, ctx: ctx, fsys: fsys, lastFile: work.Files[last], otherFiles: work.Files[:last]}
+	txn.marker = txn.tempPath(txn.lastFile)
+	return txn
 }
 
-func (d *directory) undo() bool {
-	for _, undo := range slices.Backward(d.undos) {
-		if undo() != nil {
-			return false
-		}
+// path returns the full path of name, which is relative to the directory.
+func (t *dirTxn) path(name string) string {
+	if name == "." {
+		return t.Dir
 	}
-	return true
+	return fsx.Join(t.Dir, name)
 }
 
-// locks keep other runs, and the node, away from a log directory.
-type locks []io.Closer
+// tempPath returns the full path that file has until it is committed.
+func (t *dirTxn) tempPath(file File) string {
+	if t.Temp != "" {
+		return t.path(file.Path) + t.Temp
+	}
+	return t.path(file.Path) + partSuffix
+}
 
-func (l *locks) take(fsys fsx.FS, dir string) error {
-	for _, take := range []func(string) (io.Closer, error){fsys.LockDir, fsys.LockNode} {
-		lock, err := take(dir)
-		if err != nil {
-			return Failed("lock", err)
+// onRollBack registers the inverse of a step.
+func (t *dirTxn) onRollBack(undo func() error) {
+	t.undoLog = append(t.undoLog, undo)
+}
+
+// rollBack undoes the steps in reverse order. It stops at the first error, because undoing
+// an earlier step is safe only if the later ones are undone.
+func (t *dirTxn) rollBack() error {
+	for _, undo := range slices.Backward(t.undoLog) {
+		if err := undo(); err != nil {
+			return err
 		}
-		*l = append(*l, lock)
 	}
 	return nil
 }
 
-// release lets go of the directory. A lock that cannot be released goes with the process.
-func (l *locks) release() {
-	for _, lock := range *l {
-		_ = lock.Close()
+// prepare creates the directories, writes all files under temporary names, and writes the
+// reports.
+func (t *dirTxn) prepare() error {
+	if err := t.makeDir(t.Dir); err != nil {
+		return err
 	}
-	*l = nil
+	if err := t.writeMarker(); err != nil {
+		return err
+	}
+
+	for _, file := range t.otherFiles {
+		if err := t.makeDir(fsx.Parent(t.path(file.Path))); err != nil {
+			return err
+		}
+		if err := t.writeTemp(t.tempPath(file), file); err != nil {
+			return err
+		}
+	}
+
+	for _, report := range t.Reports {
+		if err := t.makeDir(fsx.Parent(report.Path)); err != nil {
+			return err
+		}
+		placed, err := writeReport(t.ctx, t.fsys, report, t.resumed)
+		if placed {
+			t.onRollBack(func() error {
+				return errors.Join(RemoveIfThere(t.fsys, report.Path), t.fsys.SyncDir(fsx.Parent(report.Path)))
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-func (d *directory) path(name string) string {
-	if name == "." {
-		return d.Dir
-	}
-	return fsx.Join(d.Dir, name)
-}
+// maxMkdirAttempts limits the retries when a concurrent run removes a new directory.
+const maxMkdirAttempts = 5
 
-func (d *directory) temp(file File) string { return d.path(file.Path) + cmp.Or(d.Temp, partSuffix) }
-
-// directoryAttempts bounds how often a directory that others create and remove at the same time is tried for.
-const directoryAttempts = 5
-
-// makeDir makes a directory durably and, when it is the first, locks it.
-func (d *directory) makeDir(name string) error {
+// makeDir durably creates dir and its parents, and locks t.Dir if it is not locked yet.
+func (t *dirTxn) makeDir(dir string) error {
 	perm := fs.FileMode(0o777)
-	if d.Alone && name == d.Dir {
+	if t.Alone && dir == t.Dir {
 		perm = 0o700
 	}
+
 	for attempt := 1; ; attempt++ {
-		created, err := fsx.MkdirAll(d.fsys, name, perm)
-		for _, made := range created {
-			d.undos = append(d.undos, func() error {
-				_ = d.fsys.Remove(made) // others may have begun to use it
+		created, err := fsx.MkdirAll(t.fsys, dir, perm)
+		for _, newDir := range created {
+			t.onRollBack(func() error {
+				_ = t.fsys.Remove(newDir) // Another process may have started to use it.
 				return nil
 			})
 		}
 		if err == nil {
-			err = d.enter()
+			err = t.lockAndExamine()
 		}
 		if err == nil {
-			return syncParents(d.fsys, created)
+			return syncParents(t.fsys, created)
 		}
-		if !errors.Is(err, fs.ErrNotExist) || attempt == directoryAttempts {
+		if !errors.Is(err, fs.ErrNotExist) || attempt == maxMkdirAttempts {
 			return Failed("create the directory", err)
 		}
 	}
 }
 
-// syncParents makes new directories durable in theirs. A parent one may write to but not read cannot be synced.
+// syncParents makes new directories durable. It skips a parent that is writable but not
+// readable, because such a directory cannot be opened for syncing.
 func syncParents(fsys fsx.FS, created []string) error {
 	for _, dir := range created {
 		if err := syncDirs(fsys, fsx.Parent(dir)); err != nil && !errors.Is(err, fs.ErrPermission) {
@@ -178,243 +243,95 @@ func syncParents(fsys fsx.FS, created []string) error {
 	return nil
 }
 
-// prepare makes the directories, and writes all files under temporary names and the reports.
-func (d *directory) prepare() error {
-	if err := d.makeDir(d.Dir); err != nil {
+// writeMarker writes the last file under its temporary name. The marker of an interrupted
+// run is replaced atomically and survives a rollback.
+func (t *dirTxn) writeMarker() error {
+	newMarker := t.marker + partSuffix
+	if err := t.writeTemp(newMarker, t.lastFile); err != nil {
 		return err
 	}
-	if err := d.begin(); err != nil {
+	if err := rename(t.fsys.Rename, newMarker, t.marker); err != nil {
 		return err
 	}
-	for _, file := range d.others {
-		if err := d.makeDir(fsx.Parent(d.path(file.Path))); err != nil {
-			return err
-		}
-		if err := d.write(d.temp(file), file); err != nil {
-			return err
-		}
-	}
-	for _, report := range d.Reports {
-		if err := d.makeDir(fsx.Parent(report.Path)); err != nil {
-			return err
-		}
-		placed, err := putReport(d.ctx, d.fsys, report, d.begun)
-		if placed {
-			d.undos = append(d.undos, func() error {
-				return errors.Join(RemoveIfThere(d.fsys, report.Path), d.fsys.SyncDir(fsx.Parent(report.Path)))
-			})
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
-// begin writes the last file first, as the mark. The mark of an interrupted run is replaced in one step, and stays when this run fails too.
-func (d *directory) begin() error {
-	next := d.mark + partSuffix
-	if err := d.write(next, d.last); err != nil {
-		return err
-	}
-	if err := rename(d.fsys.Rename, next, d.mark); err != nil {
-		return err
-	}
-	if !d.begun {
-		d.undos = append(d.undos, func() error {
-			if err := d.fsys.SyncDir(d.Dir); err != nil { // what it marked is gone for good
+	if !t.resumed {
+		t.onRollBack(func() error {
+			// The removal of the other files must be durable before the marker is removed.
+			if err := t.fsys.SyncDir(t.Dir); err != nil {
 				return err
 			}
-			return d.fsys.Remove(d.mark)
+			return t.fsys.Remove(t.marker)
 		})
 	}
-	return syncDirs(d.fsys, d.Dir)
+	return syncDirs(t.fsys, t.Dir)
 }
 
-func (d *directory) write(temp string, file File) error {
-	remove := func() error { return RemoveIfThere(d.fsys, temp) }
-	if err := remove(); err != nil {
+// writeTemp writes file to tempPath, replacing any leftover.
+func (t *dirTxn) writeTemp(tempPath string, file File) error {
+	if err := RemoveIfThere(t.fsys, tempPath); err != nil {
 		return err
 	}
-	d.undos = append(d.undos, remove)
-	return file.create(d.ctx, d.fsys, temp, d.path(file.Path))
+	t.onRollBack(func() error { return RemoveIfThere(t.fsys, tempPath) })
+	return file.create(t.ctx, t.fsys, tempPath, t.path(file.Path))
 }
 
-func (d *directory) commit() error {
-	dirs := []string{d.Dir}
-	for _, file := range d.others {
-		if err := d.place(file, file.Replace || d.begun); err != nil {
+// commit gives all files their final names.
+func (t *dirTxn) commit() error {
+	dirs := []string{t.Dir}
+	for _, file := range t.otherFiles {
+		if err := t.publish(file, file.Replace || t.resumed); err != nil {
 			return err
 		}
-		dirs = append(dirs, d.path(path.Dir(file.Path)))
+		dirs = append(dirs, t.path(path.Dir(file.Path)))
 	}
+
+	// Reverse order syncs subdirectories before their parents.
 	slices.Sort(dirs)
 	slices.Reverse(dirs)
-	if err := syncDirs(d.fsys, slices.Compact(dirs)...); err != nil {
+	if err := syncDirs(t.fsys, slices.Compact(dirs)...); err != nil {
 		return err
 	}
-	// Until it is certain that the last file is gone again, the others must stay: a power cut may bring it back.
-	d.undos = append(d.undos, func() error { return d.fsys.SyncDir(d.Dir) })
-	if err := d.place(d.last, d.leadsNowhere(d.last)); err != nil {
+
+	// A rollback must durably withdraw the last file before it removes the others.
+	// Otherwise, a power failure could make an incomplete directory look complete.
+	t.onRollBack(func() error { return t.fsys.SyncDir(t.Dir) })
+	if err := t.publish(t.lastFile, t.canReplaceLastFile()); err != nil {
 		return err
 	}
-	if err := syncDirs(d.fsys, d.Dir); err != nil {
+	if err := syncDirs(t.fsys, t.Dir); err != nil {
 		return err
 	}
-	d.done = true
-	for _, file := range d.Files {
-		if err := RemoveIfThere(d.fsys, d.path(file.Path)+replacedSuffix); err != nil {
+	t.committed = true
+
+	for _, file := range t.Files {
+		if err := RemoveIfThere(t.fsys, t.path(file.Path)+replacedSuffix); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// place gives a temporary file its name, after moving away what has it if that may be replaced.
-func (d *directory) place(file File, replace bool) error {
-	name := d.path(file.Path)
+// publish renames a temporary file to its final name. If replace is set, an existing file
+// is first moved aside, so that a rollback can restore it.
+func (t *dirTxn) publish(file File, replace bool) error {
+	finalPath := t.path(file.Path)
 	if replace {
-		if err := RemoveIfThere(d.fsys, name+replacedSuffix); err != nil {
+		backup := finalPath + replacedSuffix
+		if err := RemoveIfThere(t.fsys, backup); err != nil {
 			return err
 		}
-		if err := d.move(name, name+replacedSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := t.move(finalPath, backup); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	return d.move(d.temp(file), name)
+	return t.move(t.tempPath(file), finalPath)
 }
 
-func (d *directory) move(from, to string) error {
-	if err := rename(d.fsys.RenameNew, from, to); err != nil {
+// move renames a file without overwriting, and registers the inverse.
+func (t *dirTxn) move(from, to string) error {
+	if err := rename(t.fsys.RenameNew, from, to); err != nil {
 		return err
 	}
-	d.undos = append(d.undos, func() error { return d.fsys.Rename(to, from) })
+	t.onRollBack(func() error { return t.fsys.Rename(to, from) })
 	return nil
-}
-
-// lostAndFound is the directory that mkfs puts into the root of a file system.
-const lostAndFound = "lost+found"
-
-// Check says, without writing, why Make would refuse the work: ErrExists, *fsx.HeldError, or what cannot be read or
-// written.
-func Check(fsys fsx.FS, work Work) error {
-	d := newDirectory(context.Background(), fsys, work)
-	defer d.locks.release()
-	return d.look()
-}
-
-func (d *directory) look() error {
-	info, err := d.fsys.Stat(d.Dir)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		err = canEnter(d.fsys, d.Dir)
-	case err != nil:
-		err = Failed("access", err)
-	case !info.IsDir():
-		err = exists(d.Dir)
-	default:
-		if err = d.enter(); errors.Is(err, fs.ErrNotExist) {
-			err = nil // another run that gave up has just removed the directory it created; prepare creates it again
-		}
-	}
-	err = withOwnerHint(err, d.Dir)
-	for _, report := range d.Reports {
-		if err == nil {
-			err = isFree(d.fsys, report.Path, d.begun)
-		}
-		if err == nil {
-			err = canEnter(d.fsys, fsx.Parent(report.Path))
-		}
-	}
-	return err
-}
-
-// enter locks the directory once it exists, for other runs and for a Kafka node, and makes sure that nothing there is in the way.
-func (d *directory) enter() error {
-	if d.locks != nil {
-		return nil
-	}
-	if err := d.fsys.Writable(d.Dir); err != nil {
-		return Failed("write to the directory", err)
-	}
-	err := d.locks.take(d.fsys, d.Dir)
-	if errors.As(err, new(*fsx.LockedError)) {
-		d.undos = nil // the directory is the other run's, and not ours to remove
-	}
-	if err == nil {
-		err = d.examine()
-	}
-	if err != nil {
-		d.locks.release()
-	}
-	return err
-}
-
-// examine finds out how far an interrupted run has come, and what stands in the way.
-func (d *directory) examine() error {
-	_, err := d.fsys.Lstat(d.mark)
-	d.begun = err == nil
-	if d.Alone {
-		switch strange, err := d.strangers("."); {
-		case err != nil:
-			return err
-		case len(strange) > 0 && d.begun:
-			return fault.New(fault.Conflict, "move those files away and run the same command again, or remove the directory",
-				"directory %q is left over from an interrupted run and contains unexpected files: %s",
-				d.Dir, text.Some(strange))
-		case len(strange) > 0:
-			return fault.New(fault.Conflict, "specify an empty or new directory",
-				"directory %q is not empty: it contains %s", d.Dir, text.Some(strange))
-		}
-	}
-	for i, file := range d.Files {
-		name := d.path(file.Path)
-		if info, err := d.fsys.Lstat(d.temp(file)); err == nil && info.IsDir() {
-			return cannot("create", d.temp(file), syscall.EISDIR)
-		}
-		info, err := d.fsys.Lstat(name)
-		last := i == len(d.Files)-1
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-		case err != nil:
-			return Failed("access", err)
-		case info.IsDir():
-			return cannot("create", name, syscall.EISDIR)
-		case last && !d.leadsNowhere(file) || !file.Replace && !d.begun:
-			return exists(name)
-		}
-	}
-	return nil
-}
-
-// leadsNowhere reports whether a file that may be replaced is a link to nothing, or not there.
-func (d *directory) leadsNowhere(file File) bool {
-	_, err := d.fsys.Stat(d.path(file.Path))
-	return file.Replace && errors.Is(err, fs.ErrNotExist)
-}
-
-// strangers returns the entries below dir that no run of this work has made.
-func (d *directory) strangers(dir string) ([]string, error) {
-	list, err := d.fsys.ReadDir(d.path(dir))
-	if err != nil {
-		return nil, Failed("read", err)
-	}
-	var strange []string
-	for _, entry := range list {
-		name := path.Join(dir, entry.Name())
-		made, _, temporary := strings.Cut(name, ownSuffix)
-		switch {
-		case entry.IsDir() && name == lostAndFound:
-		case (d.begun || temporary) && slices.ContainsFunc(d.Files, func(f File) bool { return f.Path == made }):
-		case d.begun && slices.ContainsFunc(d.Files, func(f File) bool { return strings.HasPrefix(f.Path, name+"/") }):
-			inner, err := d.strangers(name)
-			if err != nil {
-				return nil, err
-			}
-			strange = append(strange, inner...)
-		default:
-			strange = append(strange, name)
-		}
-	}
-	return strange, nil
 }

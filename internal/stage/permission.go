@@ -36,7 +36,7 @@ func withOwnerHint(err error, dir string) error {
 	return err
 }
 
-// ownerHint returns how to give user the directory dir, or "" if that is not the fix.
+// ownerHint returns advice for making user the owner of dir, or "" if that would not help.
 func ownerHint(dir string, user fsx.User) string {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Sprintf("create the directory for %s. As root, run: install -d -o %d -g %d %s",
@@ -52,14 +52,17 @@ func ownerHint(dir string, user fsx.User) string {
 		return ""
 	}
 	if !isDedicated(dir) {
-		return fmt.Sprintf("%s belongs to root and is not used only by Kafka; specify a new directory that belongs to %s", dir, user)
+		return fmt.Sprintf("%s belongs to root and is not used only by Kafka; "+
+			"specify a new directory that belongs to %s", dir, user)
 	}
 	return fmt.Sprintf("%s belongs to root, but kraftctl is running as user %d. As root, run: chown %[2]d %s "+
 		"(in Kubernetes, set fsGroup; in Podman, add :U to the volume)", dir, user.UID, text.ShellQuote(dir))
 }
 
 // systemDirectories belong to the operating system even when they are empty or unreadable.
-var systemDirectories = []string{"/", "/boot", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/var/lib", "/var/opt"}
+var systemDirectories = []string{
+	"/", "/boot", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/var/lib", "/var/opt",
+}
 
 // isDedicated reports whether dir is a log directory or an unused directory, so that
 // changing its owner does not expose the files of other programs.
@@ -75,7 +78,8 @@ func isDedicated(dir string) bool {
 	entries, _ := fsx.OS{}.ReadDir(dir) // a new volume may be readable only by root
 	hasOtherFiles := false
 	for _, entry := range entries {
-		switch name := entry.Name(); {
+		name := entry.Name()
+		switch {
 		case name == "meta.properties":
 			return true
 		case name != lostAndFound && !strings.HasPrefix(name, "."):

@@ -25,13 +25,13 @@ func InstallProgram(
 	}
 
 	part := path + partSuffix
-	draft, err := newDraft(fsys, part, programMode)
+	draft, err := openDraft(fsys, part, programMode)
 	if err != nil {
 		return false, err
 	}
 	defer func() { _ = draft.Close() }() // the content was synced
 
-	err = fill(ctx, part, draft, func(out io.Writer) error {
+	err = writeAndSync(ctx, part, draft, func(out io.Writer) error {
 		_, _, err := Copy(out, open)
 		return err
 	})
@@ -42,7 +42,7 @@ func InstallProgram(
 		_ = RemoveIfThere(fsys, part) // the next run replaces a leftover file
 		return false, err
 	}
-	return true, errors.Join(still(draft, path), syncDirs(fsys, fsx.Parent(path)))
+	return true, errors.Join(checkSameFile(draft, path), syncDirs(fsys, fsx.Parent(path)))
 }
 
 // isInstalled reports whether path is an executable file with the content that open returns.
@@ -54,8 +54,8 @@ func isInstalled(fsys fsx.FS, path string, open func() (io.ReadCloser, error)) (
 	case err != nil:
 		return false, Failed("access", err)
 	case !info.Mode().IsRegular():
-		return false, cannot("replace", path, fsx.ErrNotRegular)
-	case info.Mode()&0o100 == 0:
+		return false, operationError("replace", path, fsx.ErrNotRegular)
+	case info.Mode()&0o100 == 0: // not executable
 		return false, nil
 	}
 

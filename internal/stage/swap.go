@@ -3,178 +3,206 @@ package stage
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// Swap replaces a directory in the log directory of a node, such as that of its metadata log. A node does not start without Guard, and so
-// never on a half of it:
+// Swap replaces a subdirectory of a log directory, such as the metadata log. Kafka does not
+// start without the guard file, so hiding that file keeps it from using a partial result:
 //
-//	DIR/NEXT/a …             written and synced; a node ignores the name
-//	DIR/GUARD → DIR/HELD     from here on no node starts
-//	DIR/NAME  → DIR/BEFORE   which stays
-//	DIR/NEXT  → DIR/NAME
-//	DIR/HELD  → DIR/GUARD    done
+//  1. Write and sync the new files in Next.
+//  2. Rename Guard to Held. Kafka can no longer start.
+//  3. Rename Name to Before, where the old directory is kept.
+//  4. Rename Next to Name.
+//  5. Rename Held to Guard.
 //
-// What is there shows which of the steps is next, so that the same Swap, run again, finishes what a crash has interrupted.
+// The existing names show which step is next, so running the same Swap again completes it
+// after a crash.
 //
-// The new directory gets the permissions of the old one, and must belong to the same user: the node writes it. Without an old one only its owner
-// may read it.
+// The new directory gets the permissions of the old one and must have the same owner,
+// because Kafka writes to it. If there is no old directory, only the owner can access it.
 type Swap struct {
-	// Dir is the log directory, Name the directory in it to be replaced; there may be none yet.
-	Dir, Name string
-	// Guard is the file without which no node starts, Held its name while the work is not finished.
-	Guard, Held string
-	// Next and Before are names that a node ignores: of the new directory until it is whole, and of the old one from then on.
-	Next, Before string
-	Files        []File // what the new directory holds, and no directories
+	Dir    string // the log directory; all other names are relative to it
+	Name   string // the subdirectory to replace, which need not exist
+	Guard  string // a file without which Kafka does not start
+	Held   string // the name of Guard during the swap
+	Next   string // the name of the new directory until it is complete; Kafka must ignore it
+	Before string // the name of the old directory after the swap; Kafka must ignore it
+	Files  []File // the content of the new directory, without subdirectories
 }
 
-// Run does all of it, or says what is in the way: *fsx.LockedError and *fsx.HeldError for others at work, ErrExists for an old directory
-// that would get the name of another, or what cannot be written. After an error the node starts as before, or not at all; running it again goes on.
+// Run performs or resumes the swap. It returns a [*fsx.LockedError] or [*fsx.HeldError] if
+// another process is using the log directory, and [ErrExists] if s.Before is taken. After
+// an error, Kafka either starts with a complete directory or does not start.
 func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
-	var held locks
-	defer held.release()
-	if err := held.take(fsys, s.Dir); err != nil {
+	var locks dirLocks
+	defer locks.release()
+	if err := locks.acquire(fsys, s.Dir); err != nil {
 		return err
 	}
-	guard, aside := fsx.Join(s.Dir, s.Guard), fsx.Join(s.Dir, s.Held)
-	name, next, before := fsx.Join(s.Dir, s.Name), fsx.Join(s.Dir, s.Next), fsx.Join(s.Dir, s.Before)
-	begun, done := there(fsys, aside), s.in(fsys, name)
+
+	isGuardHeld := s.exists(fsys, s.Held)
+	isInstalled := s.hasNewFiles(fsys, s.Name)
 	switch {
-	case begun && there(fsys, guard):
-		return fault.New(fault.Conflict, "if Kafka has not run on this directory since it was formatted, move "+
-			guard+" elsewhere and run the same command again",
-			"%s was formatted while its %s was being replaced", s.Dir, s.Name)
-	case !begun && !there(fsys, guard):
-		return cannot("find", guard, fs.ErrNotExist)
-	case done && !begun:
+	case isGuardHeld && s.exists(fsys, s.Guard):
+		hint := "if Kafka has not run on this directory since it was formatted, move " +
+			s.path(s.Guard) + " elsewhere and run the same command again"
+		return fault.New(fault.Conflict, hint, "%s was formatted while its %s was being replaced", s.Dir, s.Name)
+	case !isGuardHeld && !s.exists(fsys, s.Guard):
+		return operationError("find", s.path(s.Guard), fs.ErrNotExist)
+	case isInstalled && !isGuardHeld:
 		return nil
-	case !done && there(fsys, name) && there(fsys, before):
-		return exists(before)
+	case !isInstalled && s.exists(fsys, s.Name) && s.exists(fsys, s.Before):
+		return existsError(s.path(s.Before))
 	}
-	// What is there behind a held guard was durable before.
-	if !done && !(begun && s.in(fsys, next)) {
-		if err := s.prepare(ctx, fsys, next); err != nil {
+
+	// The guard is renamed only after Next was synced, so Next is known to be durable only
+	// if the guard is held.
+	isPrepared := isInstalled || (isGuardHeld && s.hasNewFiles(fsys, s.Next))
+	if !isPrepared {
+		if err := s.prepare(ctx, fsys); err != nil {
 			return err
 		}
 	}
-	if err := interrupted(ctx, name); err != nil {
+	if err := checkInterrupted(ctx, s.path(s.Name)); err != nil {
 		return err
 	}
-	for _, move := range []struct {
-		left     bool
+
+	renames := []struct {
 		from, to string
-	}{{!begun, guard, aside}, {!done && there(fsys, name), name, before}, {!done, next, name}, {true, aside, guard}} {
-		if move.left {
-			if err := s.move(fsys, move.from, move.to); err != nil {
-				return err
-			}
+		pending  bool
+	}{
+		{from: s.Guard, to: s.Held, pending: !isGuardHeld},
+		{from: s.Name, to: s.Before, pending: !isInstalled && s.exists(fsys, s.Name)},
+		{from: s.Next, to: s.Name, pending: !isInstalled},
+		{from: s.Held, to: s.Guard, pending: true},
+	}
+	for _, step := range renames {
+		if !step.pending {
+			continue
+		}
+		if err := s.move(fsys, step.from, step.to); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// PutAside gives the old directory its other name, and puts nothing in its place. Errors are those of Run.
+// PutAside renames the old directory to s.Before without installing a new one. It returns
+// the same errors as [Swap.Run].
 func (s *Swap) PutAside(fsys fsx.FS) error {
-	var held locks
-	defer held.release()
-	if err := held.take(fsys, s.Dir); err != nil {
+	var locks dirLocks
+	defer locks.release()
+	if err := locks.acquire(fsys, s.Dir); err != nil {
 		return err
 	}
-	return s.move(fsys, fsx.Join(s.Dir, s.Name), fsx.Join(s.Dir, s.Before))
+	return s.move(fsys, s.Name, s.Before)
 }
 
+func (s *Swap) path(name string) string {
+	return fsx.Join(s.Dir, name)
+}
+
+// move durably renames an entry of the log directory without overwriting.
 func (s *Swap) move(fsys fsx.FS, from, to string) error {
-	if err := rename(fsys.RenameNew, from, to); err != nil {
+	if err := rename(fsys.RenameNew, s.path(from), s.path(to)); err != nil {
 		return err
 	}
 	return syncDirs(fsys, s.Dir)
 }
 
-func there(fsys fsx.FS, name string) bool {
-	_, err := fsys.Lstat(name)
+// exists reports whether the log directory has an entry name. An entry that cannot be
+// examined is assumed to exist.
+func (s *Swap) exists(fsys fsx.FS, name string) bool {
+	_, err := fsys.Lstat(s.path(name))
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// in reports whether a directory holds the files, and nothing else.
-func (s *Swap) in(fsys fsx.FS, dir string) bool {
+// hasNewFiles reports whether the subdirectory name contains exactly s.Files.
+func (s *Swap) hasNewFiles(fsys fsx.FS, name string) bool {
+	dir := s.path(name)
 	entries, err := fsys.ReadDir(dir)
-	return err == nil && len(entries) == len(s.Files) && !slices.ContainsFunc(s.Files, func(f File) bool { return !f.at(fsys, fsx.Join(dir, f.Path)) })
-}
-
-// at reports whether the file at a path has the content of f.
-func (f *File) at(fsys fsx.FS, path string) bool {
-	if info, err := fsys.Lstat(path); err != nil || !info.Mode().IsRegular() || info.Size() != f.Size {
+	if err != nil || len(entries) != len(s.Files) {
 		return false
 	}
-	_, sum, err := Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(path) })
-	return err == nil && sum == f.SHA256
+
+	for _, file := range s.Files {
+		if !file.existsAt(fsys, fsx.Join(dir, file.Path)) {
+			return false
+		}
+	}
+	return true
 }
 
-// prepare makes the new directory under the name that a node ignores. What an interrupted run left of it is written again; when the disk is
-// full, nothing of it stays.
-func (s *Swap) prepare(ctx context.Context, fsys fsx.FS, next string) (err error) {
-	if err := clear(fsys, next); err != nil {
+// prepare writes the new directory as s.Next, replacing the leftovers of an interrupted
+// run. After an error, such as a full disk, it removes the directory again.
+func (s *Swap) prepare(ctx context.Context, fsys fsx.FS) (err error) {
+	next := s.path(s.Next)
+	if err := removeFlatDir(fsys, next); err != nil {
 		return err
 	}
-	perm, old := fs.FileMode(0o700), s.old(fsys)
-	if old != nil {
-		perm |= old.Mode().Perm()
+
+	perm := fs.FileMode(0o700)
+	oldDir := s.statOldDir(fsys)
+	if oldDir != nil {
+		perm |= oldDir.Mode().Perm()
 	}
 	if err := fsys.Mkdir(next, perm); err != nil {
 		return Failed("create the directory", err)
 	}
 	defer func() {
 		if err != nil {
-			_ = clear(fsys, next) // what cannot be removed is removed by the next run
+			_ = removeFlatDir(fsys, next) // The next run removes any leftovers.
 		}
 	}()
-	if err := sameOwner(fsys, old, next); err != nil {
-		return err
+
+	if oldDir != nil {
+		if err := checkSameOwner(fsys, oldDir, next); err != nil {
+			return err
+		}
 	}
 	for _, file := range s.Files {
-		file.Mode = perm &^ 0o111
-		if err := file.create(ctx, fsys, fsx.Join(next, file.Path), fsx.Join(fsx.Join(s.Dir, s.Name), file.Path)); err != nil {
+		file.Mode = perm &^ 0o111 // the directory's permissions, without the execute bits
+		finalPath := fsx.Join(s.path(s.Name), file.Path)
+		if err := file.create(ctx, fsys, fsx.Join(next, file.Path), finalPath); err != nil {
 			return err
 		}
 	}
 	return syncDirs(fsys, next, s.Dir)
 }
 
-// old returns the directory to be replaced, under either name; nil when there is none.
-func (s *Swap) old(fsys fsx.FS) fs.FileInfo {
+// statOldDir describes the old directory under either of its names. It returns nil if
+// there is none.
+func (s *Swap) statOldDir(fsys fsx.FS) fs.FileInfo {
 	for _, name := range []string{s.Name, s.Before} {
-		if info, err := fsys.Lstat(fsx.Join(s.Dir, name)); err == nil {
+		if info, err := fsys.Lstat(s.path(name)); err == nil {
 			return info
 		}
 	}
 	return nil
 }
 
-// sameOwner refuses a new directory of another user than the old one: the node could not write it.
-func sameOwner(fsys fsx.FS, old fs.FileInfo, next string) error {
-	if old == nil {
-		return nil
-	}
-	info, err := fsys.Lstat(next)
+// checkSameOwner returns an error if newDir and oldDir have different owners.
+func checkSameOwner(fsys fsx.FS, oldDir fs.FileInfo, newDir string) error {
+	info, err := fsys.Lstat(newDir)
 	if err != nil {
 		return Failed("access", err)
 	}
-	want, _ := fsx.OwnerOf(old)
-	if is, ok := fsx.OwnerOf(info); ok && is != want {
-		return fault.New(fault.Failure, "run this command as "+fsx.UserWithID(want).String()+", or as root",
+
+	oldOwner, _ := fsx.OwnerOf(oldDir)
+	newOwner, known := fsx.OwnerOf(info)
+	if known && newOwner != oldOwner {
+		return fault.New(fault.Failure, "run this command as "+fsx.UserWithID(oldOwner).String()+", or as root",
 			"%s is owned by %s, but its replacement would be owned by %s, so Kafka could not write to it",
-			old.Name(), fsx.UserWithID(want), fsx.UserWithID(is))
+			oldDir.Name(), fsx.UserWithID(oldOwner), fsx.UserWithID(newOwner))
 	}
 	return nil
 }
 
-func clear(fsys fsx.FS, dir string) error {
+// removeFlatDir removes a directory that contains only files, if it exists.
+func removeFlatDir(fsys fsx.FS, dir string) error {
 	entries, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -182,8 +210,9 @@ func clear(fsys fsx.FS, dir string) error {
 	if err != nil {
 		return Failed("read", err)
 	}
-	for _, e := range entries {
-		if err := RemoveIfThere(fsys, fsx.Join(dir, e.Name())); err != nil {
+
+	for _, entry := range entries {
+		if err := RemoveIfThere(fsys, fsx.Join(dir, entry.Name())); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,193 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// This file implements the first pass of Make, which examines a directory without writing.
+
+// lostAndFound is the directory that mkfs creates in the root of a file system.
+const lostAndFound = "lost+found"
+
+// Check reports whether [Make] could do the work, without writing anything. It returns
+// [ErrExists] if a file is in the way, a [*fsx.HeldError] if Kafka is using the directory,
+// a [*fsx.LockedError] if another kraftctl process is, or an access error.
+func Check(fsys fsx.FS, work Work) error {
+	txn := newDirTxn(context.Background(), fsys, work)
+	defer txn.locks.release()
+	return txn.check()
+}
+
+// check verifies that the files and the reports can be created.
+func (t *dirTxn) check() error {
+	if err := t.checkDir(); err != nil {
+		return withOwnerHint(err, t.Dir)
+	}
+
+	for _, report := range t.Reports {
+		if err := checkFree(t.fsys, report.Path, t.resumed); err != nil {
+			return err
+		}
+		if err := checkCreatable(t.fsys, fsx.Parent(report.Path)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDir locks and examines an existing directory, or verifies that it can be created.
+func (t *dirTxn) checkDir() error {
+	info, err := t.fsys.Stat(t.Dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return checkCreatable(t.fsys, t.Dir)
+	case err != nil:
+		return Failed("access", err)
+	case !info.IsDir():
+		return existsError(t.Dir)
+	}
+
+	err = t.lockAndExamine()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // Another run has just rolled the directory back. prepare recreates it.
+	}
+	return err
+}
+
+// lockAndExamine locks the existing directory and verifies that no file is in the way. It
+// does nothing if the directory is already locked.
+func (t *dirTxn) lockAndExamine() error {
+	if t.locks != nil {
+		return nil
+	}
+	if err := t.fsys.Writable(t.Dir); err != nil {
+		return Failed("write to the directory", err)
+	}
+
+	err := t.locks.acquire(t.fsys, t.Dir)
+	if _, isLocked := errors.AsType[*fsx.LockedError](err); isLocked {
+		t.undoLog = nil // Another run is using the directory, so it must not be removed.
+	}
+	if err == nil {
+		err = t.examine()
+	}
+	if err != nil {
+		t.locks.release()
+	}
+	return err
+}
+
+// examine detects an interrupted run and returns an error if a file is in the way.
+func (t *dirTxn) examine() error {
+	_, err := t.fsys.Lstat(t.marker)
+	t.resumed = err == nil
+
+	if t.Alone {
+		if err := t.checkEmpty(); err != nil {
+			return err
+		}
+	}
+
+	for i, file := range t.Files {
+		if info, err := t.fsys.Lstat(t.tempPath(file)); err == nil && info.IsDir() {
+			return operationError("create", t.tempPath(file), syscall.EISDIR)
+		}
+
+		finalPath := t.path(file.Path)
+		info, err := t.fsys.Lstat(finalPath)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			continue
+		case err != nil:
+			return Failed("access", err)
+		case info.IsDir():
+			return operationError("create", finalPath, syscall.EISDIR)
+		}
+
+		canReplace := file.Replace || t.resumed
+		if i == len(t.Files)-1 {
+			canReplace = t.canReplaceLastFile()
+		}
+		if !canReplace {
+			return existsError(finalPath)
+		}
+	}
+	return nil
+}
+
+// canReplaceLastFile reports whether the last file has Replace set and its path is missing
+// or a broken symbolic link.
+func (t *dirTxn) canReplaceLastFile() bool {
+	_, err := t.fsys.Stat(t.path(t.lastFile.Path))
+	return t.lastFile.Replace && errors.Is(err, fs.ErrNotExist)
+}
+
+// checkEmpty returns a conflict if the directory contains files that are not part of the
+// work.
+func (t *dirTxn) checkEmpty() error {
+	unexpected, err := t.unexpectedEntries(".")
+	if err != nil || len(unexpected) == 0 {
+		return err
+	}
+
+	if t.resumed {
+		return fault.New(fault.Conflict,
+			"move those files away and run the same command again, or remove the directory",
+			"directory %q is left over from an interrupted run and contains unexpected files: %s",
+			t.Dir, text.Some(unexpected))
+	}
+	return fault.New(fault.Conflict, "specify an empty or new directory",
+		"directory %q is not empty: it contains %s", t.Dir, text.Some(unexpected))
+}
+
+// unexpectedEntries returns the entries below subdir that an earlier run of the same work
+// cannot have created. All paths are relative to t.Dir.
+func (t *dirTxn) unexpectedEntries(subdir string) ([]string, error) {
+	entries, err := t.fsys.ReadDir(t.path(subdir))
+	if err != nil {
+		return nil, Failed("read", err)
+	}
+
+	var unexpected []string
+	for _, entry := range entries {
+		name := path.Join(subdir, entry.Name())
+		if (entry.IsDir() && name == lostAndFound) || t.isLeftoverFile(name) {
+			continue
+		}
+		if !t.isLeftoverDir(name) {
+			unexpected = append(unexpected, name)
+			continue
+		}
+
+		nested, err := t.unexpectedEntries(name)
+		if err != nil {
+			return nil, err
+		}
+		unexpected = append(unexpected, nested...)
+	}
+	return unexpected, nil
+}
+
+// isLeftoverFile reports whether name is a planned file that an interrupted run wrote.
+func (t *dirTxn) isLeftoverFile(name string) bool {
+	finalName, _, isTemporary := strings.Cut(name, ownSuffix)
+	isPlanned := slices.ContainsFunc(t.Files, func(file File) bool { return file.Path == finalName })
+	return isPlanned && (t.resumed || isTemporary)
+}
+
+// isLeftoverDir reports whether name is a subdirectory that an interrupted run created.
+func (t *dirTxn) isLeftoverDir(name string) bool {
+	return t.resumed && slices.ContainsFunc(t.Files, func(file File) bool {
+		return strings.HasPrefix(file.Path, name+"/")
+	})
+}

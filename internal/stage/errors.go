@@ -1,0 +1,83 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// ErrExists reports that the path of a result or a report is already in use.
+var ErrExists = errors.New("already exists and will not be overwritten")
+
+const retryHint = "fix the cause and run the same command again"
+
+// existsError returns a conflict that wraps [ErrExists].
+func existsError(path string) error {
+	return fault.New(fault.Conflict, "choose another name, or move the existing file or directory",
+		"path %s %w", path, ErrExists)
+}
+
+// checkInterrupted returns an error if ctx was canceled before path could be written.
+func checkInterrupted(ctx context.Context, path string) error {
+	if ctx.Err() == nil {
+		return nil
+	}
+	return fault.New(fault.Failure, "run the same command again",
+		"interrupted before %s was written: %w", path, context.Cause(ctx))
+}
+
+// NothingWritten returns err with a detail line that tells the user that no file was
+// created. The kind and the hint of err are preserved.
+func NothingWritten(err error) error {
+	out := &fault.Error{Code: fault.Failure, Err: err}
+	if known, ok := errors.AsType[*fault.Error](err); ok {
+		out.Code = known.Code
+		out.Hint = known.Hint
+		out.Details = append(out.Details, known.Details...)
+	}
+	out.Details = append(out.Details, "nothing was written")
+	return out
+}
+
+// Failed converts a file system error to "cannot OP PATH: REASON" with a hint, using the
+// path in err. Other errors, such as a [*fsx.LockedError], and nil are returned unchanged.
+func Failed(op string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return operationError(op, pathErr.Path, pathErr.Err)
+	}
+	if linkErr, ok := errors.AsType[*os.LinkError](err); ok {
+		return operationError(op, linkErr.Old, linkErr.Err)
+	}
+	return err
+}
+
+// operationError returns the error for a failed operation on path. It keeps the kind and
+// the hint of a [*fault.Error]. Otherwise, an invalid path is a usage error.
+func operationError(op, path string, reason error) error {
+	code := fault.Failure
+	hint := retryHint
+
+	known, isFault := errors.AsType[*fault.Error](reason)
+	switch {
+	case isFault:
+		code = known.Code
+		hint = known.Hint
+	case errors.Is(reason, fs.ErrNotExist):
+		code = fault.Usage
+		hint = "choose a path in an existing, writable directory"
+	case errors.Is(reason, syscall.ENOTDIR):
+		code = fault.Usage
+		hint = "part of the path is a file, not a directory; choose a different path"
+	case errors.Is(reason, syscall.ENAMETOOLONG):
+		code = fault.Usage
+		hint = "choose a shorter path"
+	case errors.Is(reason, fs.ErrPermission):
+		hint = fsx.PermissionHint
+	}
+	return fault.New(code, hint, "cannot %s %s: %w", op, path, reason)
+}

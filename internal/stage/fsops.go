@@ -1,0 +1,143 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// This file wraps the file system operations that the package is built from, and converts
+// their errors to messages for users.
+
+// RemoveIfThere removes a file. A missing file is not an error.
+func RemoveIfThere(fsys fsx.FS, path string) error {
+	if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Failed("remove", err)
+	}
+	return nil
+}
+
+// checkFree returns an error if path is inaccessible, or if it exists and overwrite is not
+// set.
+func checkFree(fsys fsx.FS, path string, overwrite bool) error {
+	_, err := fsys.Lstat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return Failed("access", err)
+	}
+	if !overwrite {
+		return existsError(path)
+	}
+	return nil
+}
+
+// checkCreatable returns an error if dir, or its nearest existing parent, is not writable.
+func checkCreatable(fsys fsx.FS, dir string) error {
+	for {
+		err := fsys.Writable(dir)
+
+		// "x/.." cannot be resolved while x is missing, so it has no usable parent.
+		hasParent := dir != fsx.Parent(dir) && !strings.HasSuffix(dir, "..")
+		if !errors.Is(err, fs.ErrNotExist) || !hasParent {
+			return Failed("write to the directory", err)
+		}
+		if info, err := fsys.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			return operationError("write to the directory", dir, errors.New("the path is a broken symbolic link"))
+		}
+		dir = fsx.Parent(dir)
+	}
+}
+
+// openDraft opens and locks the temporary file part.
+func openDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
+	draft, err := fsys.LockFile(part, mode)
+	if errors.Is(err, fs.ErrExist) {
+		return nil, existsError(part)
+	}
+	return draft, Failed("lock", err)
+}
+
+// checkSameFile verifies that path refers to the open draft. Another user with write access
+// to the directory could have substituted a different file before the rename.
+func checkSameFile(draft fsx.Draft, path string) error {
+	isSame, err := draft.Has(path)
+	if isSame || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
+		return Failed("access", err)
+	}
+	return fault.New(fault.Conflict, "remove the file, and use a directory that other users cannot write to",
+		"%s was changed by another process while kraftctl was writing it", path)
+}
+
+// writeAndSync calls write with a writer for file, and then syncs the file. The writer
+// fails once ctx is canceled.
+func writeAndSync(ctx context.Context, path string, file fsx.File, write func(io.Writer) error) error {
+	if err := write(interruptibleWriter{ctx: ctx, path: path, out: file}); err != nil {
+		return err
+	}
+	return Failed("sync", file.Sync())
+}
+
+// interruptibleWriter is a writer that fails once its context is canceled.
+type interruptibleWriter struct {
+	ctx  context.Context
+	path string // for error messages
+	out  io.Writer
+}
+
+// Write implements [io.Writer].
+func (w interruptibleWriter) Write(data []byte) (int, error) {
+	if err := checkInterrupted(w.ctx, w.path); err != nil {
+		return 0, err
+	}
+	n, err := w.out.Write(data)
+	return n, Failed("write", err)
+}
+
+// syncDirs makes the entries of the directories durable, in the order given.
+func syncDirs(fsys fsx.FS, dirs ...string) error {
+	for _, dir := range dirs {
+		if err := fsys.SyncDir(dir); err != nil {
+			return Failed("sync the directory", err)
+		}
+	}
+	return nil
+}
+
+// rename calls renameFunc, which is the Rename or RenameNew method of an [fsx.FS].
+func rename(renameFunc func(from, to string) error, from, to string) error {
+	err := renameFunc(from, to)
+	if errors.Is(err, fs.ErrExist) {
+		return existsError(to)
+	}
+	return Failed("rename", err)
+}
+
+// dirLocks holds the locks that keep Kafka and other kraftctl processes out of a directory.
+type dirLocks []io.Closer
+
+// acquire locks dir. The caller must call release even after an error.
+func (l *dirLocks) acquire(fsys fsx.FS, dir string) error {
+	for _, lockFunc := range []func(string) (io.Closer, error){fsys.LockDir, fsys.LockNode} {
+		lock, err := lockFunc(dir)
+		if err != nil {
+			return Failed("lock", err)
+		}
+		*l = append(*l, lock)
+	}
+	return nil
+}
+
+// release releases all locks. Errors are ignored, because a lock ends with the process.
+func (l *dirLocks) release() {
+	for _, lock := range *l {
+		_ = lock.Close()
+	}
+	*l = nil
+}

@@ -1,0 +1,62 @@
+package stage
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// Replace atomically changes the content of a file from before to after, preserving its
+// owner, group and permissions. It fails without changing the file if the content is no
+// longer before. path must be a regular file, not a symbolic link.
+func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
+	info, err := fsys.Lstat(path)
+	if err != nil {
+		return Failed("access", err)
+	}
+	if !info.Mode().IsRegular() {
+		return operationError("replace", path, errors.New("not a regular file"))
+	}
+
+	// The draft stays private until it receives the permissions of the original.
+	part := path + partSuffix
+	draft, err := openDraft(fsys, part, Secret)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			_ = RemoveIfThere(fsys, part) // The next run replaces a leftover file.
+		}
+		_ = draft.Close() // The content was already synced.
+	}()
+
+	// Compare while holding the draft's lock, which excludes other kraftctl processes.
+	current, err := fsys.ReadFile(path)
+	if err != nil {
+		return Failed("read", err)
+	}
+	if !bytes.Equal(current, before) {
+		return fmt.Errorf("file %s has changed since it was read; run the command again", path)
+	}
+
+	err = writeAndSync(context.Background(), part, draft, func(out io.Writer) error {
+		_, err := out.Write(after)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := draft.Own(info); err != nil {
+		return fmt.Errorf("cannot preserve the owner and permissions of %s: %w", path, Failed("change", err))
+	}
+
+	if err := rename(fsys.Rename, part, path); err != nil {
+		return err
+	}
+	return errors.Join(checkSameFile(draft, path), syncDirs(fsys, fsx.Parent(path)))
+}

@@ -1,0 +1,75 @@
+package stage
+
+import (
+	"bytes"
+	"context"
+	"io"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// JSONReport is the suffix of a machine-readable report.
+const JSONReport = ".report.json"
+
+// textReport is the suffix of a human-readable report.
+const textReport = ".report.txt"
+
+// ReportPaths returns the paths of the files that [Reports] returns for prefix.
+func ReportPaths(prefix string) []string {
+	return []string{prefix + textReport, prefix + JSONReport}
+}
+
+// Reports returns the two forms of a report: PREFIX.report.txt holds text, and
+// PREFIX.report.json holds value as indented JSON. An [encode.Members] value is evaluated
+// again when the report is written, and must not change.
+func Reports(prefix, text string, value any) []File {
+	report := File{Path: prefix + JSONReport, Mode: Shared, Open: jsonOpener(value)}
+	report.Size, report.SHA256, _ = Copy(io.Discard, report.Open) //nolint:errcheck // writing reports the error
+	return []File{Bytes(prefix+textReport, Shared, []byte(text)), report}
+}
+
+// jsonOpener returns a function that opens the indented JSON form of a report. That form is
+// never held in memory, because it takes about 100 MB for a million partitions.
+func jsonOpener(value any) func() (io.ReadCloser, error) {
+	if members, isStreamed := value.(encode.Members); isStreamed {
+		return func() (io.ReadCloser, error) {
+			reader, writer := io.Pipe()
+			go func() { writer.CloseWithError(encode.Indented(writer, members)) }()
+			return reader, nil
+		}
+	}
+
+	var compact bytes.Buffer
+	_ = encode.JSON(&compact, "").Encode(value) // Reports hold only strings, numbers and lists.
+	return func() (io.ReadCloser, error) {
+		return io.NopCloser(encode.IndentReader(compact.Bytes())), nil
+	}
+}
+
+// writeReport creates a report atomically. An existing file is an error unless overwrite
+// is set. placed reports whether the file has its final name, and can be true with an error.
+func writeReport(ctx context.Context, fsys fsx.FS, report File, overwrite bool) (placed bool, err error) {
+	part := report.Path + partSuffix
+	if err := RemoveIfThere(fsys, part); err != nil {
+		return false, err
+	}
+	defer func() {
+		if !placed {
+			_ = RemoveIfThere(fsys, part) // The next run replaces a leftover file.
+		}
+	}()
+
+	if err := report.create(ctx, fsys, part, report.Path); err != nil {
+		return false, err
+	}
+
+	renameFunc := fsys.RenameNew
+	if overwrite {
+		renameFunc = fsys.Rename
+	}
+	if err := rename(renameFunc, part, report.Path); err != nil {
+		return false, err
+	}
+	return true, syncDirs(fsys, fsx.Parent(report.Path))
+}
