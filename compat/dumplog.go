@@ -1,8 +1,3 @@
-// Package compat is all that only equals Kafka's Java tools: their texts, the order of names, and what differs in them from release to
-// release. Only cmd/internal/dropin, which parses their arguments, uses it, so that both can be deleted as one.
-//
-// On valid input the tools' output is equal byte for byte. On damaged files and failed runs nobody depends on that: batches and records that
-// can be read are printed as Kafka prints them, and what is wrong is said in our own words.
 package compat
 
 import (
@@ -23,177 +18,223 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// DumpLog is kafka-dump-log with its options.
+// DumpLog implements kafka-dump-log. The exported fields are its options.
 //
 // Source: kafka.tools.DumpLogSegments, since 4.3 org.apache.kafka.tools.DumpLogSegments.
 type DumpLog struct {
-	Release            release.Release // whose way of printing to follow
-	Topic              string          // the topic whose records to read, such as __cluster_metadata; "" prints keys and values as text
-	PrintData          bool            // the keys and values of records; it implies Deep
-	Deep               bool            // a line for each record
-	SkipRecordMetadata bool            // leaves out all but the payload of records, and control records but for an empty line
-	MaxBytes           int32           // how many bytes of each segment to read at most; math.MaxInt32 is all of it
-	VerifyIndexOnly    bool            // checks indexes without printing them
-	IndexSanityCheck   bool            // only says whether an index is valid
-	Notes              []string        // printed for each segment or snapshot before its header
+	Release            release.Release // the Kafka version to imitate
+	Topic              string          // decode records of this internal topic; "" prints them as text
+	PrintData          bool            // print keys and values; implies Deep
+	Deep               bool            // print a line for each record
+	SkipRecordMetadata bool            // print only keys and values, and an empty line for a control record
+	MaxBytes           int32           // the read limit per segment; math.MaxInt32 reads everything
+	VerifyIndexOnly    bool            // check indexes without printing their entries
+	IndexSanityCheck   bool            // print only whether an index is valid
+	Notes              []string        // lines to print before the header of each segment or snapshot
 
-	FS       func(path string) (fsys fs.FS, name string) // the file system that holds the file of a path, and the file's name in it
-	Dir      string                                      // the absolute path of the working directory, for the names in reports
-	Out, Err io.Writer
-	Workers  int // how many goroutines may print at a time; at least 1
+	// FS returns the file system that contains path, and the name of the file in it.
+	FS func(path string) (fsys fs.FS, name string)
 
-	out     *bufio.Writer
-	damaged bool
-	gaps    strings.Builder // the report of jumps in the offsets of all files
+	Dir      string    // the absolute working directory, used to resolve paths in reports
+	Out, Err io.Writer // standard output and standard error
+	Workers  int       // the number of goroutines that format records
+
+	out     *bufio.Writer   // buffers Out
+	damaged bool            // corruption has been reported
+	gaps    strings.Builder // the report of non-consecutive offsets, printed last
 }
 
-// What kafka-dump-log does in some releases and not in others, as seen with 3.3.2 … 4.4.0.
+// The Kafka versions that have each behavior of kafka-dump-log, observed with 3.3.2 to 4.4.0.
 var (
-	barsPayload        = release.Since(release.V4_3) // with --skip-record-metadata a payload without a key begins with the bar of the record's line
-	printsLeaderChange = release.Since(release.V4_1) // the body of a LeaderChange record, not only its type
-	printsVoters       = release.Since(release.V3_8) // KRaftVersion and KRaftVoters records are known, and printed
+	// With --skip-record-metadata, a payload without a key is preceded by "|".
+	printsBarBeforePayload = release.Since(release.V4_3)
 
-	// namesTransactionStatus: transactionStatus is printed as a string instead of a number.
+	// The body of a LeaderChange record is printed, not only its type.
+	printsLeaderChange = release.Since(release.V4_1)
+
+	// KRaftVersion and KRaftVoters records are recognized and printed.
+	printsVoters = release.Since(release.V3_8)
+
+	// transactionStatus is printed as a string instead of a number.
 	namesTransactionStatus = release.Since(release.V4_4)
 )
 
-// Run dumps files one after the other, and then reports jumps of offsets on the error stream. What cannot be read is reported there
-// too, and makes damaged true. An error ends the run.
-func (t *DumpLog) Run(files []string) (damaged bool, err error) {
-	t.out = bufio.NewWriterSize(t.Out, 64<<10)
-	for _, path := range files {
-		if err := t.file(metaprops.JavaPath(path)); err != nil {
-			return true, errors.Join(err, t.out.Flush())
+const (
+	outputBufferSize = 64 << 10  // in bytes
+	maxSmallFileSize = 256 << 20 // the read limit for files that are loaded into memory, in bytes
+)
+
+// Run prints the files in order, and then reports non-consecutive offsets on d.Err.
+// Corruption is also reported on d.Err and sets damaged. Any other error ends the run.
+func (d *DumpLog) Run(files []string) (damaged bool, err error) {
+	d.out = bufio.NewWriterSize(d.Out, outputBufferSize)
+	for _, file := range files {
+		if err := d.printFile(metaprops.JavaPath(file)); err != nil {
+			return true, errors.Join(err, d.out.Flush())
 		}
 	}
-	fmt.Fprint(t.Err, t.gaps.String())
-	return t.damaged, t.out.Flush()
+
+	fmt.Fprint(d.Err, d.gaps.String())
+	return d.damaged, d.out.Flush()
 }
 
-func (t *DumpLog) file(shown string) error {
-	fmt.Fprintf(t.out, "Dumping %s\n", shown)
-	print := map[string]func(*metalog.File) error{
-		".log": t.segment, ".checkpoint": t.segment,
-		".index": t.index, ".timeindex": t.index, ".snapshot": t.producers, ".txnindex": t.transactions,
-	}[path.Ext(shown)]
-	if print == nil {
-		fmt.Fprintf(t.Err, "Ignoring unknown file %s\n", shown)
+// printFile prints one file in the format that its extension selects.
+func (d *DumpLog) printFile(filePath string) error {
+	fmt.Fprintf(d.out, "Dumping %s\n", filePath)
+
+	var printContents func(*metalog.File) error
+	switch path.Ext(filePath) {
+	case ".log", ".checkpoint":
+		// Kafka prints the header before it opens the file.
+		if err := d.printSegmentHeader(filePath); err != nil {
+			return err
+		}
+		printContents = d.printSegment
+	case ".index", ".timeindex":
+		printContents = d.printIndex
+	case ".snapshot":
+		printContents = d.printProducerSnapshot
+	case ".txnindex":
+		printContents = d.printTransactionIndex
+	default:
+		fmt.Fprintf(d.Err, "Ignoring unknown file %s\n", filePath)
 		return nil
 	}
-	if ext := path.Ext(shown); ext == ".log" || ext == ".checkpoint" {
-		title := dump.AppendTitle(nil, metalog.ParseName(shown))
-		if len(title) == 0 {
-			return fmt.Errorf("%s: Kafka names a log segment after its first offset, such as 00000000000000000000.log", shown)
-		}
-		for _, note := range t.Notes {
-			fmt.Fprintln(t.out, note)
-		}
-		fmt.Fprintf(t.out, "%s", title)
-	}
-	fsys, name := t.FS(shown)
-	f, err := metalog.OpenFile(fsys, name, shown)
-	var at *fs.PathError
-	if errors.As(err, &at) {
-		return fmt.Errorf("%s: %w", shown, at.Err)
+
+	fsys, name := d.FS(filePath)
+	file, err := metalog.OpenFile(fsys, name, filePath)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("%s: %w", filePath, pathErr.Err)
 	}
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	return print(f)
+	defer file.Close()
+	return printContents(file)
 }
 
-func (t *DumpLog) problem(err error) {
-	t.damaged = true
-	fmt.Fprintln(t.Err, err)
+// printSegmentHeader prints d.Notes and the offset that is encoded in the file name.
+func (d *DumpLog) printSegmentHeader(filePath string) error {
+	title := dump.AppendTitle(nil, metalog.ParseName(filePath))
+	if len(title) == 0 {
+		return fmt.Errorf("%s: Kafka names a log segment after its first offset, such as 00000000000000000000.log",
+			filePath)
+	}
+
+	for _, note := range d.Notes {
+		fmt.Fprintln(d.out, note)
+	}
+	fmt.Fprintf(d.out, "%s", title)
+	return nil
 }
 
-// index prints an index, and checks it against its segment.
-func (t *DumpLog) index(f *metalog.File) error {
-	fsys, name := t.FS(f.Path)
-	report, err := verify.One(fsys, name, f.Path)
+// reportDamage prints corruption that does not end the run.
+func (d *DumpLog) reportDamage(err error) {
+	d.damaged = true
+	fmt.Fprintln(d.Err, err)
+}
+
+// printIndex verifies an offset or time index against its segment and prints it.
+func (d *DumpLog) printIndex(file *metalog.File) error {
+	fsys, name := d.FS(file.Path)
+	report, err := verify.One(fsys, name, file.Path)
 	if err != nil {
 		return err
 	}
-	for _, p := range report.Files[0].Problems {
-		t.problem(fmt.Errorf("%s: %s", f.Path, p.Message))
+	for _, problem := range report.Files[0].Problems {
+		d.reportDamage(fmt.Errorf("%s: %s", file.Path, problem.Message))
 	}
-	size, err := f.Size()
+
+	size, err := file.Size()
+	if err != nil {
+		return err
+	}
 	switch {
-	case err != nil:
-		return err
-	case size == 0 && f.Name.Kind == metalog.OffsetIndex:
-		fmt.Fprintf(t.out, "%s is empty.\n", f.Path)
-	case t.IndexSanityCheck && report.Valid:
-		fmt.Fprintf(t.out, "%s passed sanity check.\n", f.Path)
-	case !t.IndexSanityCheck && !t.VerifyIndexOnly && size > 0:
-		return t.entries(f)
+	case size == 0 && file.Name.Kind == metalog.OffsetIndex:
+		fmt.Fprintf(d.out, "%s is empty.\n", file.Path)
+	case d.IndexSanityCheck && report.Valid:
+		fmt.Fprintf(d.out, "%s passed sanity check.\n", file.Path)
+	case !d.IndexSanityCheck && !d.VerifyIndexOnly && size > 0:
+		return d.printIndexEntries(file)
 	}
 	return nil
 }
 
-// entries prints the entries of an index. Where a running node has made room for some but written none, Kafka prints the first zeros.
-func (t *DumpLog) entries(f *metalog.File) error {
-	print := func(e metalog.IndexEntry) {
-		fmt.Fprintf(t.out, "%s\n", dump.AppendIndexEntry(nil, e, f.Name.Kind == metalog.TimeIndex))
-	}
-	found := false
-	for e, err := range metalog.ReadIndex(f, f.Name.Kind, f.Name.Offset) {
+func (d *DumpLog) printIndexEntries(file *metalog.File) error {
+	isTimeIndex := file.Name.Kind == metalog.TimeIndex
+	isEmpty := true
+	for entry, err := range metalog.ReadIndex(file, file.Name.Kind, file.Name.Offset) {
 		if err != nil {
 			return err
 		}
-		found = true
-		print(e)
+		isEmpty = false
+		fmt.Fprintf(d.out, "%s\n", dump.AppendIndexEntry(nil, entry, isTimeIndex))
 	}
-	if !found {
-		print(metalog.IndexEntry{Offset: f.Name.Offset})
+
+	// A running node preallocates the file. If it has no entries yet, Kafka prints the
+	// first zeros as an entry.
+	if isEmpty {
+		zeroEntry := metalog.IndexEntry{Offset: file.Name.Offset}
+		fmt.Fprintf(d.out, "%s\n", dump.AppendIndexEntry(nil, zeroEntry, isTimeIndex))
 	}
 	return nil
 }
 
-// An entry of a transaction index (AbortedTxn): version int16, of which only the first byte counts, producer ID, first offset, last
-// offset and last stable offset, int64 each.
-const abortedTxnSize = 34
+// The layout of an entry of a transaction index (AbortedTxn), in bytes. It starts with an
+// int16 version, of which Kafka reads only the first byte. The other fields are int64.
+const (
+	txnProducerIDPos       = 2
+	txnFirstOffsetPos      = 10
+	txnLastOffsetPos       = 18
+	txnLastStableOffsetPos = 26
+	abortedTxnSize         = 34
+)
 
-func (t *DumpLog) transactions(f *metalog.File) error {
-	data, err := readAll(f)
+// printTransactionIndex prints all complete entries, even if reading fails partway.
+func (d *DumpLog) printTransactionIndex(file *metalog.File) error {
+	data, err := readSmallFile(file)
 	for ; len(data) >= abortedTxnSize; data = data[abortedTxnSize:] {
-		number := func(at int) int64 { return int64(binary.BigEndian.Uint64(data[at:])) }
-		fmt.Fprintf(t.out, "version: %d producerId: %d firstOffset: %d lastOffset: %d lastStableOffset: %d\n",
-			int8(data[0]), number(2), number(10), number(18), number(26))
+		fmt.Fprintf(d.out, "version: %d producerId: %d firstOffset: %d lastOffset: %d lastStableOffset: %d\n",
+			int8(data[0]), int64At(data, txnProducerIDPos), int64At(data, txnFirstOffsetPos),
+			int64At(data, txnLastOffsetPos), int64At(data, txnLastStableOffsetPos))
 	}
 	return err
 }
 
-// maxSize bounds how much of a small file is read, in bytes.
-const maxSize = 256 << 20
-
-func readAll(f *metalog.File) ([]byte, error) {
-	return io.ReadAll(io.NewSectionReader(f, 0, maxSize))
-}
-
-func (t *DumpLog) producers(f *metalog.File) error {
-	data, err := readAll(f)
+func (d *DumpLog) printProducerSnapshot(file *metalog.File) error {
+	data, err := readSmallFile(file)
 	if err != nil {
 		return err
 	}
 	producers, err := metalog.ParseProducerState(data)
 	if err != nil {
-		t.problem(fmt.Errorf("%s: this is not a valid snapshot of producers: %w", f.Path, err))
+		d.reportDamage(fmt.Errorf("%s: this is not a valid snapshot of producers: %w", file.Path, err))
 	}
+
 	for _, p := range producers {
-		transaction := "OptionalLong.empty"
+		txnFirstOffset := "OptionalLong.empty"
 		if p.CurrentTxnFirstOffset >= 0 {
-			transaction = fmt.Sprintf("OptionalLong[%d]", p.CurrentTxnFirstOffset)
+			txnFirstOffset = fmt.Sprintf("OptionalLong[%d]", p.CurrentTxnFirstOffset)
 		}
-		fmt.Fprintf(t.out, "producerId: %d producerEpoch: %d coordinatorEpoch: %d currentTxnFirstOffset: %s lastTimestamp: %d",
-			p.ProducerID, p.ProducerEpoch, p.CoordinatorEpoch, transaction, p.Timestamp)
+		fmt.Fprintf(d.out,
+			"producerId: %d producerEpoch: %d coordinatorEpoch: %d currentTxnFirstOffset: %s lastTimestamp: %d",
+			p.ProducerID, p.ProducerEpoch, p.CoordinatorEpoch, txnFirstOffset, p.Timestamp)
+
 		if p.LastOffset >= 0 {
-			first := (p.LastSequence - p.OffsetDelta) & math.MaxInt32 // sequences start again after 2^31-1
-			fmt.Fprintf(t.out, " firstSequence: %d lastSequence: %d lastOffset: %d offsetDelta: %d timestamp: %d",
-				first, p.LastSequence, p.LastOffset, p.OffsetDelta, p.Timestamp)
+			firstSequence := (p.LastSequence - p.OffsetDelta) & math.MaxInt32 // Sequences wrap after 2^31-1.
+			fmt.Fprintf(d.out, " firstSequence: %d lastSequence: %d lastOffset: %d offsetDelta: %d timestamp: %d",
+				firstSequence, p.LastSequence, p.LastOffset, p.OffsetDelta, p.Timestamp)
 		}
-		fmt.Fprintln(t.out)
+		fmt.Fprintln(d.out)
 	}
 	return nil
+}
+
+func readSmallFile(file *metalog.File) ([]byte, error) {
+	return io.ReadAll(io.NewSectionReader(file, 0, maxSmallFileSize))
+}
+
+// int64At decodes the big-endian integer at data[pos:].
+func int64At(data []byte, pos int) int64 {
+	return int64(binary.BigEndian.Uint64(data[pos:]))
 }

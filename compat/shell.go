@@ -2,81 +2,106 @@ package compat
 
 import (
 	"cmp"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// ShellTree returns what kafka-metadata-shell of the newest release shows of a log segment or a snapshot, whatever the release that wrote it. Damage is
-// reported and skipped.
+// ShellTree returns the tree that kafka-metadata-shell of the newest Kafka version shows for
+// a log segment or a snapshot. Corrupt regions are passed to onDamage and skipped.
 //
-// Source: org.apache.kafka.shell, org.apache.kafka.image.node, and the toString methods of org.apache.kafka.metadata.
-func ShellTree(f *metalog.File, damaged func(*metalog.Damage)) (*image.Node, error) {
-	state := image.NewBuilder(image.Options{})
-	read := int64(0)
-	for rec, err := range f.Records(0) {
-		if read++; f.Name.Kind != metalog.Segment {
-			rec.Offset = read - 1 // Kafka's shell shows the place in the file
+// Source: org.apache.kafka.shell, org.apache.kafka.image.node, and the toString methods in
+// org.apache.kafka.metadata.
+func ShellTree(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Node, error) {
+	builder := image.NewBuilder(image.Options{})
+	var index int64
+	for rec, err := range file.Records(0) {
+		// For a snapshot, Kafka's shell uses the index of a record as its offset.
+		if file.Name.Kind != metalog.Segment {
+			rec.Offset = index
 		}
-		var damage *metalog.Damage
+		index++
+
+		damage, isDamage := errors.AsType[*metalog.Damage](err)
 		switch {
-		case errors.As(err, &damage):
-			damaged(damage)
+		case isDamage:
+			onDamage(damage)
 		case err != nil:
 			return nil, err
-		case rec.Record != nil: // the header of a snapshot is ignored, too
-			state.Apply(rec)
+		case rec.Record != nil: // Control records, including the snapshot header, are ignored.
+			builder.Apply(rec)
 		}
 	}
+
 	newest := release.Newest()
-	return image.Nodes{
-		"local": image.Nodes{"version": image.Scalar(newest.Observed()), "commitId": image.Scalar(newest.Commit())}.Dir(),
-		"image": imageTree(state.Image()),
-	}.Dir(), nil
+	local := image.Nodes{
+		"version":  image.Scalar(newest.Observed()),
+		"commitId": image.Scalar(newest.Commit()),
+	}
+	return image.Nodes{"local": local.Dir(), "image": imageTree(builder.Image())}.Dir(), nil
 }
 
-// leaf returns a leaf whose text is made when it is asked for.
-func leaf[V any](text func(V) string) func(V) *image.Node {
-	return func(v V) *image.Node {
-		return image.Leaf(func() []image.Field { return []image.Field{{Value: text(v)}} })
+// lazyLeaf returns a constructor for leaves that call toString only when they are read.
+func lazyLeaf[V any](toString func(V) string) func(V) *image.Node {
+	return func(value V) *image.Node {
+		return image.Leaf(func() []image.Field { return []image.Field{{Value: toString(value)}} })
 	}
 }
 
+// isoTimeLayout matches Java's ISO_ZONED_DATE_TIME, which omits trailing zeros.
+const isoTimeLayout = "2006-01-02T15:04:05.999Z"
+
+// imageTree returns /image.
 func imageTree(img *image.Image) *image.Node {
-	next := int64(-1)
+	nextProducerID := int64(-1)
 	if img.ProducerIDs != nil {
-		next = *img.ProducerIDs
+		nextProducerID = *img.ProducerIDs
 	}
-	p := img.Provenance
-	at := time.UnixMilli(p.Timestamp).UTC().Format("2006-01-02T15:04:05.999Z") // an ISO_ZONED_DATE_TIME has as many digits as it needs
+	provenance := fmt.Sprintf("offset %d, epoch %d, time %s[UTC]", img.Provenance.Offset, img.Provenance.Epoch,
+		time.UnixMilli(img.Provenance.Timestamp).UTC().Format(isoTimeLayout))
+
+	cluster := image.Nodes{
+		"brokers":     image.DirOf(img.Brokers, image.ByNumber, lazyLeaf(brokerText)),
+		"controllers": image.DirOf(img.Controllers, image.ByNumber, lazyLeaf(controllerText)),
+	}
+	topics := img.Topics.Tree(func(partition *image.Partition) []image.Field {
+		return []image.Field{{Value: partitionText(partition)}}
+	})
+	credentials := image.Nodes{
+		"SCRAM-SHA-256": scramTree(img, image.ScramSHA256),
+		"SCRAM-SHA-512": scramTree(img, image.ScramSHA512),
+	}
+
 	return image.Nodes{
-		"provenance":      image.Scalar(fmt.Sprintf("offset %d, epoch %d, time %s[UTC]", p.Offset, p.Epoch, at)),
+		"provenance":      image.Scalar(provenance),
 		"features":        featuresTree(img.Features),
-		"cluster":         image.Nodes{"brokers": image.DirOf(img.Brokers, image.ByNumber, leaf(brokerText)), "controllers": image.DirOf(img.Controllers, image.ByNumber, leaf(controllerText))}.Dir(),
-		"topics":          img.Topics.Tree(func(p *image.Partition) []image.Field { return []image.Field{{Value: partitionText(p)}} }),
+		"cluster":         cluster.Dir(),
+		"topics":          topics,
 		"configs":         configsTree(img.Configs),
 		"clientQuotas":    quotasTree(img.Quotas),
-		"producerIds":     image.Nodes{"nextProducerId": image.Scalar(next)}.Dir(),
-		"acls":            image.Nodes{"byId": image.DirOf(img.ACLs, clusterid.Parse, leaf(aclText))}.Dir(),
-		"scram":           image.Nodes{"SCRAM-SHA-256": scramTree(img, image.ScramSHA256), "SCRAM-SHA-512": scramTree(img, image.ScramSHA512)}.Dir(),
-		"delegationToken": image.DirOf(img.Tokens, image.ByName, leaf(tokenText)),
+		"producerIds":     image.Nodes{"nextProducerId": image.Scalar(nextProducerID)}.Dir(),
+		"acls":            image.Nodes{"byId": image.DirOf(img.ACLs, clusterid.Parse, lazyLeaf(aclText))}.Dir(),
+		"scram":           credentials.Dir(),
+		"delegationToken": image.DirOf(img.Tokens, image.ByName, lazyLeaf(tokenText)),
 	}.Dir()
 }
 
+// featuresTree returns /image/features.
 func featuresTree(levels map[string]int16) *image.Node {
 	version := "Optional.empty"
 	if v, known := release.Newest().MetadataVersionAt(levels[release.MetadataVersionFeature]); known {
 		version = "Optional[" + v.Name + "]"
 	}
+
 	features := image.Nodes{"metadataVersion": image.Scalar(version)}
 	for name, level := range levels {
 		if name != release.MetadataVersionFeature && name != release.KRaftVersionFeature {
@@ -86,123 +111,158 @@ func featuresTree(levels map[string]int16) *image.Node {
 	return features.Dir()
 }
 
+// scramTree returns the directory of one mechanism in /image/scram.
 func scramTree(img *image.Image, mechanism int8) *image.Node {
 	users := image.Nodes{}
-	for u, c := range img.Users {
-		if u.Mechanism == mechanism {
-			users[u.Name] = image.Scalar(fmt.Sprintf("ScramCredentialData(salt=%s, storedKey=%s, serverKey=%s, iterations=%d)",
-				hex.EncodeToString(c.Salt), hex.EncodeToString(c.StoredKey), hex.EncodeToString(c.ServerKey), c.Iterations))
+	for user, credential := range img.Users {
+		if user.Mechanism != mechanism {
+			continue
 		}
+		users[user.Name] = image.Scalar(fmt.Sprintf(
+			"ScramCredentialData(salt=%x, storedKey=%x, serverKey=%x, iterations=%d)",
+			credential.Salt, credential.StoredKey, credential.ServerKey, credential.Iterations))
 	}
 	return users.Dir()
 }
 
-// knownConfigs are the configurations that are shown, by type of resource: all of brokers, none of types that are not named here
-// (org.apache.kafka.server.config.DefaultSupportedConfigChecker).
+// knownConfigs holds the keys that the shell shows, by resource type. It shows every key of
+// a broker, and no keys of any other type.
+//
+// Source: org.apache.kafka.server.config.DefaultSupportedConfigChecker.
 var knownConfigs = map[int8]release.ResourceConfigs{
-	image.TopicConfig: release.TopicConfigs, image.GroupConfig: release.GroupConfigs, image.ClientMetricsConfig: release.ClientMetricsConfigs,
+	image.TopicConfig:         release.TopicConfigs,
+	image.GroupConfig:         release.GroupConfigs,
+	image.ClientMetricsConfig: release.ClientMetricsConfigs,
 }
 
-// configsTree is /image/configs: TYPE for the default of a type, TYPE:NAME for others (org.apache.kafka.common.config.ConfigResource.Type).
+// configsTree returns /image/configs. Its entries are named TYPE:NAME, or TYPE for the
+// default of a type (see org.apache.kafka.common.config.ConfigResource.Type).
 func configsTree(configs map[image.Resource]map[string]string) *image.Node {
 	resources := image.Nodes{}
-	for r, settings := range configs {
-		shown := image.Nodes{}
-		for name, value := range settings {
-			if r.Type == image.BrokerConfig || knownConfigs[r.Type].Knows(release.Newest(), name) {
-				shown[name] = image.Scalar(value)
+	for resource, settings := range configs {
+		visible := image.Nodes{}
+		for key, value := range settings {
+			if resource.Type == image.BrokerConfig || knownConfigs[resource.Type].Knows(release.Newest(), key) {
+				visible[key] = image.Scalar(value)
 			}
 		}
-		if len(shown) == 0 {
+		if len(visible) == 0 {
 			continue
 		}
-		name := strings.ToUpper(strings.ReplaceAll(cmp.Or(image.ConfigTypes[r.Type], "unknown"), "-", "_"))
-		if r.Name != "" {
-			name += ":" + r.Name
+
+		typeName := cmp.Or(image.ConfigTypes[resource.Type], "unknown")
+		name := strings.ToUpper(strings.ReplaceAll(typeName, "-", "_"))
+		if resource.Name != "" {
+			name += ":" + resource.Name
 		}
-		resources[name] = shown.Dir()
+		resources[name] = visible.Dir()
 	}
 	return resources.Dir()
 }
 
 var quotaEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`)
 
-// quotasTree is /image/clientQuotas. Names leave default entities out, so that some lead nowhere or elsewhere: Kafka's own way
-// (ClientQuotasImageNode.clientQuotaEntityToString).
+// quotasTree returns /image/clientQuotas.
+//
+// Source: org.apache.kafka.image.node.ClientQuotasImageNode.clientQuotaEntityToString.
 func quotasTree(quotas map[string]*image.Quota) *image.Node {
+	newLimit := func(limit float64) *image.Node { return image.Scalar(limit) }
+
 	entities := image.Nodes{}
-	for _, q := range quotas {
+	for _, quota := range quotas {
 		var parts []string
-		for _, e := range q.Entity {
-			if !e.Default {
-				parts = append(parts, strings.Replace(e.Type, "client-id", "clientId", 1)+"("+quotaEscapes.Replace(*e.Name)+")")
+		for _, entity := range quota.Entity {
+			if !entity.Default {
+				typeName := strings.Replace(entity.Type, "client-id", "clientId", 1)
+				parts = append(parts, typeName+"("+quotaEscapes.Replace(*entity.Name)+")")
 			}
 		}
 		name := strings.Join(parts, "_")
-		if len(parts) == len(q.Entity) {
-			entities[name] = image.DirOf(q.Values, image.ByName, func(limit float64) *image.Node { return image.Scalar(limit) })
-		} else if entities[name] == nil {
+
+		// Kafka omits default entities from the name. Such a name is listed, but it resolves
+		// to another quota or to nothing.
+		hasDefaultEntity := len(parts) < len(quota.Entity)
+		if !hasDefaultEntity {
+			entities[name] = image.DirOf(quota.Values, image.ByName, newLimit)
+		} else if _, isListed := entities[name]; !isListed {
 			entities[name] = nil
 		}
 	}
 	return entities.Dir()
 }
 
-// partitionText is org.apache.kafka.metadata.PartitionRegistration.toString.
+// partitionText matches org.apache.kafka.metadata.PartitionRegistration.toString.
 func partitionText(p *image.Partition) string {
-	list := func(numbers []int32) string { return "[" + image.Numbers(numbers) + "]" }
-	return fmt.Sprintf("PartitionRegistration(replicas=%s, directories=%s, isr=%s, removingReplicas=%s, addingReplicas=%s, elr=%s, lastKnownElr=%s, "+
+	return fmt.Sprintf("PartitionRegistration(replicas=[%s], directories=%s, isr=[%s], "+
+		"removingReplicas=[%s], addingReplicas=[%s], elr=[%s], lastKnownElr=[%s], "+
 		"leader=%d, leaderRecoveryState=%s, leaderEpoch=%d, partitionEpoch=%d)",
-		list(p.Replicas), idList(p.Directories), list(p.ISR), list(p.Removing), list(p.Adding), list(p.ELR), list(p.LastKnownELR),
+		image.Numbers(p.Replicas), idList(p.Directories), image.Numbers(p.ISR),
+		image.Numbers(p.Removing), image.Numbers(p.Adding), image.Numbers(p.ELR), image.Numbers(p.LastKnownELR),
 		p.Leader, image.Name(image.RecoveryStates, p.Recovery), p.LeaderEpoch, p.Epoch)
 }
 
-func idList(ids []clusterid.ID) string { return "[" + strings.Join(image.IDTexts(ids), ", ") + "]" }
+// idList formats ids like a Java list.
+func idList(ids []clusterid.ID) string {
+	return "[" + strings.Join(image.IDTexts(ids), ", ") + "]"
+}
 
-// brokerText is org.apache.kafka.metadata.BrokerRegistration.toString.
+// brokerText matches org.apache.kafka.metadata.BrokerRegistration.toString.
 func brokerText(b *image.Broker) string {
-	rack, cordoned := "Optional.empty", "null"
+	rack := "Optional.empty"
 	if b.Rack.Valid {
 		rack = "Optional[" + b.Rack.String + "]"
 	}
+	cordoned := "null"
 	if b.Cordoned != nil {
 		cordoned = idList(b.Cordoned)
 	}
-	return fmt.Sprintf("BrokerRegistration(id=%d, epoch=%d, incarnationId=%s, %s, rack=%s, fenced=%t, inControlledShutdown=%t, isMigratingZkBroker=%t, "+
-		"directories=%s, cordonedDirectories=%s)", b.ID, b.Epoch, b.Incarnation, listenersAndFeatures(b.Endpoints, b.Features), rack,
+
+	return fmt.Sprintf("BrokerRegistration(id=%d, epoch=%d, incarnationId=%s, %s, rack=%s, "+
+		"fenced=%t, inControlledShutdown=%t, isMigratingZkBroker=%t, directories=%s, cordonedDirectories=%s)",
+		b.ID, b.Epoch, b.Incarnation, listenersAndFeatures(b.Endpoints, b.Features), rack,
 		b.Fenced, b.InControlledShutdown, b.MigratingZK, idList(b.Directories), cordoned)
 }
 
-// controllerText is org.apache.kafka.metadata.ControllerRegistration.toString.
+// controllerText matches org.apache.kafka.metadata.ControllerRegistration.toString.
 func controllerText(c *image.Controller) string {
 	return fmt.Sprintf("ControllerRegistration(id=%d, incarnationId=%s, zkMigrationReady=%t, %s)",
 		c.ID, c.Incarnation, c.MigrationReady, listenersAndFeatures(c.Endpoints, c.Features))
 }
 
+// listenersAndFeatures formats the fields that broker and controller registrations share.
 func listenersAndFeatures(endpoints []image.Endpoint, features map[string]image.Range) string {
-	var listeners, ranges []string
-	for _, e := range slices.SortedFunc(slices.Values(endpoints), func(a, b image.Endpoint) int { return strings.Compare(a.Name, b.Name) }) {
-		listeners = append(listeners, fmt.Sprintf("Endpoint(listenerName='%s', securityProtocol=%s, host='%s', port=%d)",
+	byName := func(a, b image.Endpoint) int { return strings.Compare(a.Name, b.Name) }
+	var listeners []string
+	for _, e := range slices.SortedFunc(slices.Values(endpoints), byName) {
+		listeners = append(listeners, fmt.Sprintf(
+			"Endpoint(listenerName='%s', securityProtocol=%s, host='%s', port=%d)",
 			e.Name, image.ProtocolName(e.Protocol), e.Host, e.Port))
 	}
-	for _, name := range slices.Sorted(maps.Keys(features)) {
-		text := features[name].String()
-		if r := features[name]; r.Max == 1<<15-1 && r.Min != r.Max { // VersionRange.toString
-			text = fmt.Sprintf("%d+", r.Min)
-		}
-		ranges = append(ranges, name+": "+text)
+
+	var ranges []string
+	for _, name := range sliceutil.SortedKeys(features) {
+		ranges = append(ranges, name+": "+versionRangeText(features[name]))
 	}
 	return "listeners=[" + strings.Join(listeners, ", ") + "], supportedFeatures={" + strings.Join(ranges, ", ") + "}"
 }
 
-// aclText is org.apache.kafka.metadata.authorizer.StandardAcl.toString.
+// versionRangeText matches Kafka's VersionRange.toString.
+func versionRangeText(r image.Range) string {
+	if r.Max == math.MaxInt16 && r.Min != r.Max {
+		return fmt.Sprintf("%d+", r.Min)
+	}
+	return r.String()
+}
+
+// aclText matches org.apache.kafka.metadata.authorizer.StandardAcl.toString.
 func aclText(a *image.ACL) string {
-	return fmt.Sprintf("StandardAcl[resourceType=%s, resourceName=%s, patternType=%s, principal=%s, host=%s, operation=%s, permissionType=%s]",
+	return fmt.Sprintf("StandardAcl[resourceType=%s, resourceName=%s, patternType=%s, "+
+		"principal=%s, host=%s, operation=%s, permissionType=%s]",
 		a.ResourceType, a.ResourceName, a.PatternType,
 		a.Principal, a.Host, a.Operation, a.Permission)
 }
 
-// tokenText returns what a delegation token prints, without the brackets that Kafka forgets.
+// tokenText formats a delegation token like Kafka, including the unbalanced parentheses.
 func tokenText(t *image.Token) string {
 	return fmt.Sprintf("DelegationTokenDatatokenId=%s(owner=%s(tokenRequester=%s(renewers=%s, "+
 		"issueTimestamp=%d, maxTimestamp=%d), expiryTimestamp=%d",

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestShellTreeOfDamagedFiles shows what can be read, where Kafka's shell hangs.
+// Kafka's shell hangs on a corrupt file. ShellTree must return the readable records.
 func TestShellTreeOfDamagedFiles(t *testing.T) {
 	files := corpus.Load(t, "../testdata/corpus", "damage")
 	tried := 0
@@ -24,7 +24,7 @@ func TestShellTreeOfDamagedFiles(t *testing.T) {
 		}
 		root, err := ShellTree(f, func(*metalog.Damage) {})
 		if err != nil || root == nil || root.Find("/image/features/metadataVersion") == nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("ShellTree(%s) = %v, %v; want a tree with a metadataVersion", name, root, err)
 		}
 		tried++
 		if err := f.Close(); err != nil {
@@ -32,32 +32,38 @@ func TestShellTreeOfDamagedFiles(t *testing.T) {
 		}
 	}
 	if tried < 5 {
-		t.Errorf("only %d files", tried)
+		t.Errorf("tested %d segments, want at least 5", tried)
 	}
 }
 
-// A name that leaves out a default entity leads to what is called so without one.
+// Like Kafka, quotasTree omits default entities from names. Such names are listed but do not
+// resolve.
 func TestQuotaNames(t *testing.T) {
-	name := func(s string) *string { return &s }
+	entities := map[string][]image.QuotaEntity{
+		"1": {{Type: "client-id", Name: new("x")}, {Type: "user", Name: new("y")}},
+		"2": {{Type: "ip", Name: new("1)2")}},
+		"3": {{Type: "user", Name: new("")}},
+		"4": {{Type: "client-id", Name: new("z")}, {Type: "user", Default: true}},
+		"5": {{Type: "user", Default: true}},
+	}
 	quotas := map[string]*image.Quota{}
-	for key, entity := range map[string][]image.QuotaEntity{
-		"1": {{Type: "client-id", Name: name("x")}, {Type: "user", Name: name("y")}}, "2": {{Type: "ip", Name: name("1)2")}},
-		"3": {{Type: "user", Name: name("")}}, "4": {{Type: "client-id", Name: name("z")}, {Type: "user", Default: true}}, "5": {{Type: "user", Default: true}},
-	} {
+	for key, entity := range entities {
 		quotas[key] = &image.Quota{Entity: entity, Values: map[string]float64{key: 1}}
 	}
 	tree := quotasTree(quotas)
-	if got := tree.Sorted(); !slices.Equal(got, []string{"", "clientId(x)_user(y)", "clientId(z)", `ip(1\)2)`, "user()"}) {
-		t.Errorf("%q", got)
+
+	want := []string{"", "clientId(x)_user(y)", "clientId(z)", `ip(1\)2)`, "user()"}
+	if got := tree.Sorted(); !slices.Equal(got, want) {
+		t.Errorf("Sorted() = %q, want %q", got, want)
 	}
 	for name, key := range map[string]string{"clientId(x)_user(y)": "1", `ip(1\)2)`: "2", "user()": "3"} {
 		if node := tree.Child(name); node == nil || !slices.Equal(node.Names(), []string{key}) {
-			t.Errorf("%q: %v", name, node)
+			t.Errorf("Child(%q) = %v, want quota %s", name, node, key)
 		}
 	}
-	for _, lost := range []string{"", "clientId(z)", "user", "user(a)"} {
-		if tree.Child(lost) != nil {
-			t.Errorf("%q leads somewhere", lost)
+	for _, name := range []string{"", "clientId(z)", "user", "user(a)"} {
+		if node := tree.Child(name); node != nil {
+			t.Errorf("Child(%q) = %v, want nil", name, node)
 		}
 	}
 }

@@ -1,0 +1,163 @@
+package compat
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file reproduces the output of kafka-metadata-quorum.
+
+// Version-specific behavior of remove-controller, observed with Kafka 3.9.2 to 4.4.0.
+var (
+	// UnregistersControllers is the range of versions that have the --unregister flag.
+	UnregistersControllers = release.Since(release.V4_4)
+
+	// doublesSpace is the range of versions that print two spaces before "KRaft controller".
+	doublesSpace = release.Until(release.V4_3)
+)
+
+// RemovedController returns the line that remove-controller prints after it has removed a voter.
+func RemovedController(version release.Release, dryRun bool, id int32, directory clusterid.ID) string {
+	verb := "Removed"
+	if dryRun {
+		verb = "DRY RUN of removing"
+	}
+	if doublesSpace.Contains(version) {
+		verb += " "
+	}
+	return fmt.Sprintf("%s KRaft controller %d with directory id %s", verb, id, directory)
+}
+
+// UnregisteredController returns the second line that remove-controller --unregister prints.
+func UnregisteredController(dryRun bool, id int32) string {
+	if dryRun {
+		return fmt.Sprintf("DRY RUN of unregistering KRaft controller %d", id)
+	}
+	return fmt.Sprintf("Unregistered KRaft controller %d", id)
+}
+
+// AddedController returns the line that add-controller prints after it has added a voter.
+func AddedController(dryRun bool, member quorum.Member) string {
+	verb := "Added"
+	if dryRun {
+		verb = "DRY RUN of adding"
+	}
+	endpoints := make([]string, len(member.Endpoints))
+	for i, e := range member.Endpoints {
+		endpoints[i] = quorum.EndpointText(e.Name, e.Host, e.Port)
+	}
+	return fmt.Sprintf("%s controller %d with directory id %s and endpoints: %s",
+		verb, member.ID, member.DirectoryID, strings.Join(endpoints, ", "))
+}
+
+const statusFormat = `ClusterId:              %s
+LeaderId:               %d
+LeaderEpoch:            %d
+HighWatermark:          %d
+MaxFollowerLag:         %d
+MaxFollowerLagTimeMs:   %d
+CurrentVoters:          %s
+CurrentObservers:       %s
+`
+
+// QuorumStatus returns the output of describe --status.
+func QuorumStatus(status *quorum.Status, version release.Release) string {
+	var maxLag, maxLagTimeMs int64
+	for _, voter := range status.Voters {
+		if voter.Lag > maxLag {
+			maxLag = voter.Lag
+			maxLagTimeMs = voter.CaughtUpAgo
+		}
+	}
+
+	return fmt.Sprintf(statusFormat, status.ClusterID, status.LeaderID, status.LeaderEpoch, status.HighWatermark,
+		maxLag, maxLagTimeMs, replicaListText(status.Voters, version), replicaListText(status.Observers, version))
+}
+
+// replicaListText formats voters or observers in the JSON-like syntax of describe --status.
+func replicaListText(replicas []quorum.Replica, version release.Release) string {
+	var objects []string
+	for _, replica := range replicas {
+		fields := fmt.Sprintf(`"id": %d`, replica.ID)
+		switch {
+		case replica.DirectoryID != "":
+			fields += fmt.Sprintf(`, "directoryId": "%s"`, replica.DirectoryID)
+		case version < release.V4_0:
+			fields += `, "directoryId": null`
+		}
+		if len(replica.Endpoints) > 0 {
+			fields += `, "endpoints": ["` + strings.Join(replica.Endpoints, `", "`) + `"]`
+		}
+		objects = append(objects, "{"+fields+"}")
+	}
+	return "[" + strings.Join(objects, ", ") + "]"
+}
+
+// QuorumReplication returns the output of describe --replication. If humanReadable is set,
+// timestamps are printed relative to now.
+func QuorumReplication(status *quorum.Status, humanReadable bool, now time.Time) string {
+	// ageMs is relative to the leader's clock, and negative if the time is unknown.
+	formatTime := func(ageMs int64) string {
+		if ageMs < 0 {
+			return "-1"
+		}
+		timestamp := status.Now - ageMs
+		if humanReadable {
+			return fmt.Sprintf("%d ms ago", now.UnixMilli()-timestamp)
+		}
+		return strconv.FormatInt(timestamp, 10)
+	}
+	newRow := func(replica quorum.Replica, role string) []string {
+		return []string{
+			strconv.Itoa(int(replica.ID)),
+			cmp.Or(replica.DirectoryID, clusterid.Zero.String()),
+			strconv.FormatInt(replica.LogEndOffset, 10),
+			strconv.FormatInt(replica.Lag, 10),
+			formatTime(replica.FetchedAgo),
+			formatTime(replica.CaughtUpAgo),
+			role,
+		}
+	}
+
+	rows := [][]string{
+		{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"},
+	}
+	if leader := status.Voter(status.LeaderID); leader != nil {
+		rows = append(rows, newRow(*leader, "Leader"))
+	}
+	for _, voter := range status.Voters {
+		if voter.ID != status.LeaderID {
+			rows = append(rows, newRow(voter, "Follower"))
+		}
+	}
+	for _, observer := range status.Observers {
+		rows = append(rows, newRow(observer, "Observer"))
+	}
+	return formatTable(rows)
+}
+
+// formatTable pads each cell to the width of its column and terminates it with a tab.
+func formatTable(rows [][]string) string {
+	widths := make([]int, len(rows[0]))
+	for _, row := range rows {
+		for i, cell := range row {
+			widths[i] = max(widths[i], len(cell))
+		}
+	}
+
+	var table strings.Builder
+	for _, row := range rows {
+		for i, cell := range row {
+			fmt.Fprintf(&table, "%-*s\t", widths[i], cell)
+		}
+		table.WriteByte('\n')
+	}
+	return table.String()
+}

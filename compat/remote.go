@@ -1,0 +1,124 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+)
+
+// This file prints the records of __remote_log_metadata (tiered storage), for which
+// kafka-dump-log uses the Java toString methods instead of JSON.
+
+// remoteMetadata is the union of the fields of all record types in the topic.
+type remoteMetadata struct {
+	RemoteLogSegmentID         remoteSegmentID
+	TopicIDPartition           topicIDPartition
+	SegmentID                  string
+	StartOffset                int64
+	EndOffset                  int64
+	SegmentSizeInBytes         int64
+	BrokerID                   int64
+	MaxTimestampMs             int64
+	EventTimestampMs           int64
+	SegmentLeaderEpochs        []struct{ LeaderEpoch, Offset int64 }
+	CustomMetadata             []byte
+	RemoteLogSegmentState      uint8
+	RemotePartitionDeleteState uint8
+	TxnIndexEmpty              bool
+}
+
+type remoteSegmentID struct {
+	TopicIDPartition topicIDPartition
+	ID               string
+}
+
+// String matches Kafka's RemoteLogSegmentId.toString.
+func (id remoteSegmentID) String() string {
+	return fmt.Sprintf("RemoteLogSegmentId{topicIdPartition=%s, id=%s}", id.TopicIDPartition, id.ID)
+}
+
+type topicIDPartition struct {
+	Name      string
+	ID        string
+	Partition int32
+}
+
+// String matches Kafka's TopicIdPartition.toString.
+func (t topicIDPartition) String() string {
+	return fmt.Sprintf("%s:%s-%d", t.ID, t.Name, t.Partition)
+}
+
+// The names of Kafka's RemoteLogSegmentState and RemotePartitionDeleteState, by ID.
+var (
+	segmentStates = []string{
+		"COPY_SEGMENT_STARTED", "COPY_SEGMENT_FINISHED", "DELETE_SEGMENT_STARTED", "DELETE_SEGMENT_FINISHED",
+	}
+	partitionStates = []string{"DELETE_PARTITION_MARKED", "DELETE_PARTITION_STARTED", "DELETE_PARTITION_FINISHED"}
+)
+
+// appendRemoteMetadata appends the text of rec to dst. After an error, dst is unchanged.
+func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
+	var m remoteMetadata
+	if err := json.Unmarshal(rec.Value, &m); err != nil {
+		return dst, err
+	}
+
+	stateNames := segmentStates
+	stateID := m.RemoteLogSegmentState
+	if rec.Type.Name == "RemotePartitionDeleteMetadata" {
+		stateNames = partitionStates
+		stateID = m.RemotePartitionDeleteState
+	}
+	if int(stateID) >= len(stateNames) {
+		return dst, fmt.Errorf("state %d is not known", stateID)
+	}
+	state := stateNames[stateID]
+
+	custom := "Optional.empty"
+	if m.CustomMetadata != nil {
+		custom = fmt.Sprintf("Optional[CustomMetadata{%d bytes}]", len(m.CustomMetadata))
+	}
+
+	switch rec.Type.Name {
+	case "RemoteLogSegmentMetadata":
+		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadata{remoteLogSegmentId=%s, startOffset=%d, endOffset=%d, "+
+			"brokerId=%d, maxTimestampMs=%d, eventTimestampMs=%d, segmentLeaderEpochs={%s}, "+
+			"segmentSizeInBytes=%d, customMetadata=%s, state=%s, txnIdxEmpty=%t}",
+			m.RemoteLogSegmentID, m.StartOffset, m.EndOffset,
+			m.BrokerID, m.MaxTimestampMs, m.EventTimestampMs, m.formatLeaderEpochs(),
+			m.SegmentSizeInBytes, custom, state, m.TxnIndexEmpty)
+	case "RemoteLogSegmentMetadataUpdate":
+		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadataUpdate{remoteLogSegmentId=%s, customMetadata=%s, state=%s, "+
+			"eventTimestampMs=%d, brokerId=%d}",
+			m.RemoteLogSegmentID, custom, state, m.EventTimestampMs, m.BrokerID)
+	case "RemotePartitionDeleteMetadata":
+		dst = fmt.Appendf(dst,
+			"RemotePartitionDeleteMetadata{topicPartition=%s, state=%s, eventTimestampMs=%d, brokerId=%d}",
+			m.TopicIDPartition, state, m.EventTimestampMs, m.BrokerID)
+	default:
+		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadataSnapshot{segmentId=%s, startOffset=%d, endOffset=%d, "+
+			"maxTimestampMs=%d, segmentLeaderEpochs={%s}, "+
+			"segmentSizeInBytes=%d, customMetadata=%s, state=%s, txnIdxEmpty=%t}",
+			m.SegmentID, m.StartOffset, m.EndOffset,
+			m.MaxTimestampMs, m.formatLeaderEpochs(),
+			m.SegmentSizeInBytes, custom, state, m.TxnIndexEmpty)
+	}
+	return dst, nil
+}
+
+// formatLeaderEpochs returns the segment's EPOCH=START_OFFSET pairs, sorted by epoch.
+func (m *remoteMetadata) formatLeaderEpochs() string {
+	startOffsets := map[int64]int64{}
+	for _, entry := range m.SegmentLeaderEpochs {
+		startOffsets[entry.LeaderEpoch] = entry.Offset
+	}
+
+	var pairs []string
+	for _, epoch := range sliceutil.SortedKeys(startOffsets) {
+		pairs = append(pairs, fmt.Sprintf("%d=%d", epoch, startOffsets[epoch]))
+	}
+	return strings.Join(pairs, ", ")
+}
