@@ -14,19 +14,14 @@ import (
 // If several installations are found, the result covers all of them, so that a class is
 // missing from it only if it is missing whichever installation runs.
 func (q Question) ClassPath(version release.Release) []string {
-	env := func(key string) string {
-		value, _ := q.LookupEnv(key)
-		return value
-	}
-
 	var installations []Answer
 	for _, path := range q.Paths {
 		installations = append(installations, installationOf(path))
 	}
-	if home := env(Home); home != "" {
-		installations = append(installations, jarIn(home, places[:archivePlaces]))
+	if home := q.getenv(Home); home != "" {
+		installations = append(installations, findClientsJAR(home, archiveLibDirs))
 	}
-	if script := StartScriptOnPath(env("PATH")); script != "" {
+	if script := StartScriptOnPath(q.getenv("PATH")); script != "" {
 		installations = append(installations, installationOf(script))
 	}
 
@@ -46,10 +41,10 @@ func (q Question) ClassPath(version release.Release) []string {
 		return nil
 	}
 
-	entries = append(slices.Compact(entries), filepath.SplitList(env("CLASSPATH"))...)
+	entries = append(slices.Compact(entries), filepath.SplitList(q.getenv("CLASSPATH"))...)
 
 	// Java adds the JAR file of an agent to the class path.
-	for option := range strings.FieldsSeq(env("KAFKA_OPTS")) {
+	for option := range strings.FieldsSeq(q.getenv("KAFKA_OPTS")) {
 		if agent, isAgent := strings.CutPrefix(option, "-javaagent:"); isAgent {
 			jar, _, _ := strings.Cut(agent, "=")
 			entries = append(entries, jar)

@@ -1,7 +1,6 @@
 package whichkafka_test
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -11,15 +10,8 @@ import (
 )
 
 func TestClassPath(t *testing.T) {
-	apache, confluent := t.TempDir(), t.TempDir()
-	for _, libs := range []string{filepath.Join(apache, "libs"), filepath.Join(confluent, "share", "java", "kafka")} {
-		if err := os.MkdirAll(libs, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(libs, "kafka-clients-4.3.1.jar"), nil, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	apache := createTree(t, "libs/kafka-clients-4.3.1.jar")
+	confluent := createTree(t, "share/java/kafka/kafka-clients-4.3.1.jar")
 
 	for _, test := range []struct {
 		home    string
@@ -40,7 +32,7 @@ func TestClassPath(t *testing.T) {
 			"CLASSPATH":  "plugin.jar",
 			"KAFKA_OPTS": "-Da=b -javaagent:agent.jar=7071",
 		}
-		question := whichkafka.Question{LookupEnv: func(key string) (string, bool) { return env[key], env[key] != "" }}
+		question := whichkafka.Question{LookupEnv: lookupIn(env)}
 		if got := question.ClassPath(test.version); !slices.Equal(got, test.want) {
 			t.Errorf("KAFKA_HOME=%s, Kafka %s: got %q, want %q", test.home, test.version, got, test.want)
 		}

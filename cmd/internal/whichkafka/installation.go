@@ -1,0 +1,143 @@
+package whichkafka
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file locates Kafka installations and reads their version from the name of the
+// kafka-clients JAR. Its functions return the zero Answer if they find no installation.
+
+var (
+	// archiveLibDirs are the JAR directories relative to a directory that holds only Kafka:
+	// an Apache archive, a Homebrew keg and a Confluent archive.
+	archiveLibDirs = []string{"libs", "libexec/libs", "share/java/kafka"}
+
+	// prefixLibDirs also covers packages, which share bin and etc with other programs.
+	prefixLibDirs = []string{
+		"libs", "libexec/libs", "share/java/kafka", "usr/share/java/kafka", "opt/kafka/libexec/libs",
+	}
+)
+
+const (
+	maxLinks  = 40 // symbolic links to follow, which ends a loop
+	maxLevels = 3  // parent directories to search; config/kraft/server.properties needs three
+)
+
+// StartScripts are the names of the script that starts a node, in Apache Kafka and in the
+// Confluent and Homebrew packages.
+var StartScripts = []string{"kafka-server-start.sh", "kafka-server-start"}
+
+// StartScriptOnPath returns the first start script in searchPath, which is a value of PATH,
+// or "" if there is none. Relative entries are skipped.
+func StartScriptOnPath(searchPath string) string {
+	for _, dir := range filepath.SplitList(searchPath) {
+		if !filepath.IsAbs(dir) {
+			continue
+		}
+		for _, name := range StartScripts {
+			if script, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
+				return script
+			}
+		}
+	}
+	return ""
+}
+
+// Links returns path, followed by each target in its chain of symbolic links.
+func Links(path string) []string {
+	paths := []string{path}
+	for len(paths) <= maxLinks {
+		target, err := os.Readlink(path)
+		if err != nil {
+			break
+		}
+		if !filepath.IsAbs(target) {
+			target = filepath.Join(filepath.Dir(path), target)
+		}
+		path = target
+		paths = append(paths, path)
+	}
+	return paths
+}
+
+// installationOf returns the version of the installation that contains path or a target of
+// its symbolic links.
+func installationOf(path string) Answer {
+	for _, link := range Links(path) {
+		if answer := searchParents(link); answer.From != "" {
+			return answer
+		}
+	}
+	return Answer{}
+}
+
+// searchParents looks for an installation in the directories that contain path.
+func searchParents(path string) Answer {
+	dir, err := filepath.Abs(path)
+	if err != nil {
+		return Answer{}
+	}
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		dir = filepath.Dir(dir)
+	}
+
+	for range maxLevels {
+		if answer := findClientsJAR(dir, archiveLibDirs); answer.From != "" {
+			return answer
+		}
+
+		// The parent of bin or etc is an installation prefix, where the search ends.
+		parent := filepath.Dir(dir)
+		if name := filepath.Base(dir); name == "bin" || name == "etc" {
+			return findClientsJAR(parent, prefixLibDirs)
+		}
+		dir = parent
+	}
+	return Answer{}
+}
+
+// findClientsJAR returns the version in the first of libDirs below root that contains a
+// kafka-clients JAR.
+func findClientsJAR(root string, libDirs []string) Answer {
+	for _, libDir := range libDirs {
+		if answer := newestClientsJAR(filepath.Join(root, filepath.FromSlash(libDir))); answer.From != "" {
+			return answer
+		}
+	}
+	return Answer{}
+}
+
+// newestClientsJAR returns the newest supported kafka-clients version in dir. If there are
+// only unsupported versions, it returns a guess.
+func newestClientsJAR(dir string) Answer {
+	entries, _ := fsx.OS{}.ReadDir(dir) // Most candidate directories do not exist.
+
+	var best Answer
+	for _, entry := range entries {
+		versionText, hasPrefix := strings.CutPrefix(entry.Name(), "kafka-clients-")
+		versionText, hasSuffix := strings.CutSuffix(versionText, ".jar")
+		if !hasPrefix || !hasSuffix {
+			continue
+		}
+
+		jar := filepath.Join(dir, entry.Name())
+		version, err := release.Parse(versionText)
+		hasSupported := best.From != "" && best.Guess == ""
+		switch {
+		case err == nil && (!hasSupported || version > best.Release):
+			best = Answer{Release: version, Patch: release.PatchOf(versionText), From: jar}
+		case best.From == "":
+			guess := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
+				jar, release.Oldest(), release.Newest())
+			best = Answer{Release: release.Newest(), From: jar, Guess: guess}
+		}
+	}
+	return best
+}

@@ -1,0 +1,113 @@
+// Package whichkafka determines the Kafka version that a command works with. It uses the
+// first of these sources that specifies a version:
+//
+//  1. the --kafka-version flag
+//  2. the environment variable KRAFTCTL_KAFKA_VERSION
+//  3. kafka-version in .kraftctl.yaml
+//  4. the image tags in the manifests that contain the configurations
+//  5. the kafka-clients JAR of the installation that contains the program or configuration
+//  6. the kafka-clients JAR in $KAFKA_HOME
+//  7. the kafka-clients JAR of the installation whose kafka-server-start is on the PATH
+//  8. the metadata.version in the log directory
+//
+// The result names its source. If no source applies, the result is marked as a guess,
+// which commands that write to disk must not use.
+package whichkafka
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// The names of the flag and of the environment variables that select a version.
+const (
+	Flag     = "--kafka-version"
+	Variable = "KRAFTCTL_KAFKA_VERSION"
+	Home     = "KAFKA_HOME"
+)
+
+// Question holds the sources of the Kafka version. All fields except LookupEnv are optional.
+type Question struct {
+	Flag         string                          // the value of --kafka-version
+	LookupEnv    func(key string) (string, bool) // like [os.LookupEnv]
+	Settings     string                          // the value of kafka-version in the settings file
+	SettingsName string                          // the name of the settings file
+	Images       *release.Release                // the version that all image tags agree on
+
+	// Paths lists files that may be part of a Kafka installation: the configurations, and
+	// the program if it replaces one of Kafka's tools.
+	Paths []string
+
+	// Directory reads the version from the log directory. It returns an Answer with an
+	// empty From if there is none.
+	Directory func() Answer
+}
+
+// Answer is a Kafka version and its source.
+type Answer struct {
+	Release release.Release
+	Patch   release.Patch // the zero value if the source has no patch number
+	From    string        // a flag, a variable, a file or "image tags", to be printed after "from"
+
+	// Guess explains why the version is unknown, and is empty otherwise. For a guess,
+	// Release is the newest version, and From is empty or the JAR of an unsupported version.
+	Guess string
+}
+
+// Find returns the version from the first source that has one. It returns a
+// [*release.UnknownError] if the flag, the variable or the setting is invalid.
+func (q Question) Find() (Answer, error) {
+	explicit := []struct{ value, source string }{
+		{value: q.Flag, source: Flag},
+		{value: q.getenv(Variable), source: Variable},
+		{value: q.Settings, source: q.SettingsName},
+	}
+	for _, setting := range explicit {
+		if setting.value == "" {
+			continue
+		}
+		version, err := release.Parse(setting.value)
+		if err != nil {
+			return Answer{}, fmt.Errorf("%s: %w", setting.source, err)
+		}
+		return Answer{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, nil
+	}
+
+	if q.Images != nil {
+		return Answer{Release: *q.Images, From: "image tags"}, nil
+	}
+	if answer := q.findInstallation(); answer.From != "" {
+		return answer, nil
+	}
+	if q.Directory != nil {
+		if answer := q.Directory(); answer.From != "" {
+			return answer, nil
+		}
+	}
+	return Answer{Release: release.Newest(), Guess: "cannot detect the Kafka version"}, nil
+}
+
+// findInstallation returns the version of the first installation found through q.Paths,
+// $KAFKA_HOME or $PATH, or the zero Answer.
+func (q Question) findInstallation() Answer {
+	for _, path := range q.Paths {
+		if answer := installationOf(path); answer.From != "" {
+			return answer
+		}
+	}
+	if home := q.getenv(Home); home != "" {
+		if answer := findClientsJAR(home, archiveLibDirs); answer.From != "" {
+			return answer
+		}
+	}
+	if script := StartScriptOnPath(q.getenv("PATH")); script != "" {
+		return installationOf(script)
+	}
+	return Answer{}
+}
+
+func (q Question) getenv(key string) string {
+	value, _ := q.LookupEnv(key)
+	return value
+}
