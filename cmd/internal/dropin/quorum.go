@@ -1,0 +1,247 @@
+package dropin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/compat"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// quorumTool holds the flags that all subcommands of kafka-metadata-quorum share.
+type quorumTool struct {
+	*invocation
+	brokers     []string // --bootstrap-server
+	controllers []string // --bootstrap-controller
+	configPath  string   // --command-config
+}
+
+// quorumCommand returns the command that replaces kafka-metadata-quorum.
+//
+// Source: org.apache.kafka.tools.MetadataQuorumCommand.
+func (inv *invocation) quorumCommand() *cobra.Command {
+	q := &quorumTool{invocation: inv}
+	root := &cobra.Command{
+		Use:   "kafka-metadata-quorum",
+		Short: "Describe the controller quorum of a running cluster, and add or remove voters.",
+	}
+
+	flags := root.Flags()
+	flags.StringSliceVar(&q.brokers, "bootstrap-server", nil, "connect to the brokers at `HOST:PORT,...`")
+	flags.StringSliceVar(&q.controllers, "bootstrap-controller", nil, "connect to the controllers at `HOST:PORT,...`")
+	flags.StringVar(&q.configPath, "command-config", "",
+		"client properties `file`; for add-controller, the new controller's configuration file")
+	root.MarkFlagsOneRequired("bootstrap-server", "bootstrap-controller")
+	root.MarkFlagsMutuallyExclusive("bootstrap-server", "bootstrap-controller")
+
+	root.AddCommand(q.describeCommand(), q.addControllerCommand(), q.removeControllerCommand())
+	return root
+}
+
+// connect connects to the bootstrap servers and fetches the state of the quorum from its
+// leader. The caller must close the cluster.
+func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
+	options := remote.Options{Servers: slices.Concat(q.brokers, q.controllers)}
+	if q.configPath != "" {
+		settings, err := q.ClientSettings(q.configPath)
+		if err != nil {
+			return nil, nil, err
+		}
+		options.Use(settings)
+	}
+	cluster, err := q.Connect(options)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	status, err := quorum.Describe(context.Background(), cluster, cluster.Servers()...)
+	if err == nil {
+		err = q.checkNodeType(cluster)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, cluster.Close())
+	}
+	return cluster, status, nil
+}
+
+// checkNodeType verifies that the first server has the role that its flag implies.
+func (q *quorumTool) checkNodeType(cluster *remote.Cluster) error {
+	isBroker, err := cluster.IsBroker(context.Background(), cluster.Servers()[0])
+	if err != nil {
+		return err
+	}
+	expectsBroker := q.brokers != nil
+	if isBroker != expectsBroker {
+		return errors.New("wrong node type: use --bootstrap-server for brokers " +
+			"and --bootstrap-controller for controllers")
+	}
+	return nil
+}
+
+func (q *quorumTool) describeCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "describe", Short: "Describe the controller quorum, as reported by its leader."}
+	flags := cmd.Flags()
+	flags.Bool("status", false, "show the quorum leader, high watermark and voters")
+	replication := flags.Bool("replication", false, "show the replication status of each voter and observer")
+	human := flags.Bool("human-readable", false, "show elapsed times instead of timestamps (requires --replication)")
+	cmd.MarkFlagsOneRequired("status", "replication")
+	cmd.MarkFlagsMutuallyExclusive("status", "replication")
+	cmd.MarkFlagsMutuallyExclusive("status", "human-readable")
+
+	cmd.RunE = func(*cobra.Command, []string) error {
+		cluster, status, err := q.connect()
+		if err != nil {
+			return err
+		}
+		defer cluster.Close()
+
+		report := compat.QuorumStatus(status, q.release)
+		if *replication {
+			report = compat.QuorumReplication(status, *human, q.Now())
+		}
+		_, err = fmt.Fprint(q.Out, report)
+		return err
+	}
+	return cmd
+}
+
+func (q *quorumTool) addControllerCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "add-controller",
+		Short: "Add a controller as a voter. Pass its configuration file with --command-config.",
+	}
+	dryRun := cmd.Flags().Bool("dry-run", false, "print the change without connecting to the cluster")
+
+	cmd.RunE = func(*cobra.Command, []string) error {
+		if q.configPath == "" {
+			return errors.New("missing --command-config: pass the configuration file of the controller to add")
+		}
+
+		options := cli.ConfigOptions{File: q.configPath}
+		node, err := options.Node(q.App, q.release)
+		if err != nil {
+			return err
+		}
+		if !node.IsController() {
+			return fmt.Errorf("cannot add the node as a voter: process.roles in %s does not include controller",
+				q.configPath)
+		}
+		member, err := quorum.MemberOf(node, "localhost")
+		if err != nil {
+			return err
+		}
+
+		if !*dryRun {
+			cluster, status, err := q.connect()
+			if err != nil {
+				return err
+			}
+			defer cluster.Close()
+			if err := quorum.AddVoter(context.Background(), cluster, status.Answered, member); err != nil {
+				return err
+			}
+		}
+		_, err = fmt.Fprintln(q.Out, compat.AddedController(*dryRun, member))
+		return err
+	}
+	return cmd
+}
+
+func (q *quorumTool) removeControllerCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "remove-controller", Short: "Remove a voter."}
+	id := cmd.Flags().Int32P("controller-id", "i", 0, "node `ID` of the controller to remove")
+	directory := cmd.Flags().StringP("controller-directory-id", "d", "", "directory `ID` of the controller to remove")
+	dryRun := cmd.Flags().Bool("dry-run", false, "print the change without connecting to the cluster")
+	var unregister bool
+	if compat.UnregistersControllers.Contains(q.release) {
+		cmd.Flags().BoolVar(&unregister, "unregister", false,
+			"also unregister the controller; stop the controller first")
+	}
+	requireFlags(cmd, "controller-id", "controller-directory-id")
+
+	cmd.RunE = func(*cobra.Command, []string) error {
+		directoryID, err := clusterid.Parse(*directory)
+		if err != nil {
+			return err
+		}
+		if *id < 0 {
+			return fmt.Errorf("invalid value %d for --controller-id: must not be negative", *id)
+		}
+		if !*dryRun {
+			return q.removeVoter(*id, directoryID, unregister)
+		}
+
+		lines := []string{compat.RemovedController(q.release, *dryRun, *id, directoryID)}
+		if unregister {
+			lines = append(lines, compat.UnregisteredController(*dryRun, *id))
+		}
+		return cli.Lines(lines)(q.Out)
+	}
+	return cmd
+}
+
+// unregisterTimeout leaves time for the election that follows the removal of the leader.
+// It is the default of default.api.timeout.ms, which bounds the same wait in Kafka's tool.
+const unregisterTimeout = time.Minute
+
+// removeVoter removes a voter and optionally unregisters it. Each step is printed when it
+// completes, so the output of a failed run shows whether the voter was removed.
+func (q *quorumTool) removeVoter(id int32, directoryID clusterid.ID, unregister bool) error {
+	cluster, status, err := q.connect()
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+
+	err = quorum.RemoveVoter(context.Background(), cluster, status.Answered, id, directoryID.String())
+	isNotRemovable := status.Voter(id) == nil || !status.Dynamic()
+	if err != nil && unregister && isNotRemovable {
+		return fmt.Errorf("cannot remove voter %d: %w\nTo unregister the controller without removing a voter, run: %s",
+			id, err, q.unregisterCommand(id))
+	}
+	if err != nil {
+		return err
+	}
+
+	const dryRun = false
+	_, err = fmt.Fprintln(q.Out, compat.RemovedController(q.release, dryRun, id, directoryID))
+	if err != nil || !unregister {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), unregisterTimeout)
+	defer cancel()
+	if err := quorum.UnregisterController(ctx, cluster, id); err != nil {
+		return fmt.Errorf("controller %d was removed from the voters but could not be unregistered: %w\n"+
+			"To retry, run: %s", id, err, q.unregisterCommand(id))
+	}
+	_, err = fmt.Fprintln(q.Out, compat.UnregisteredController(dryRun, id))
+	return err
+}
+
+// unregisterCommand returns the Kafka command that only unregisters a controller,
+// with the connection flags of this run.
+func (q *quorumTool) unregisterCommand(id int32) string {
+	flag := "--bootstrap-controller"
+	servers := q.controllers
+	if q.brokers != nil {
+		flag = "--bootstrap-server"
+		servers = q.brokers
+	}
+	command := fmt.Sprintf("kafka-cluster.sh unregister-controller %s %s --id %d",
+		flag, text.ShellQuote(strings.Join(servers, ",")), id)
+	if q.configPath != "" {
+		command += " --command-config " + text.ShellQuote(q.configPath)
+	}
+	return command
+}

@@ -1,0 +1,122 @@
+package dropin
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
+	"github.com/kraftctl/kraftctl/compat"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// storageCommand returns the command that replaces kafka-storage.
+//
+// Source: kafka.tools.StorageTool.
+func (inv *invocation) storageCommand() *cobra.Command {
+	root := &cobra.Command{Use: "kafka-storage", Short: "Format and inspect the log directories of a node."}
+	root.AddCommand(inv.infoCommand(), inv.formatCommand(), inv.randomUUIDCommand())
+	if inv.release >= release.V4_0 {
+		root.AddCommand(inv.lookupCommand(setup.VersionMapping()), inv.lookupCommand(setup.FeatureDependencies()))
+	}
+	return root
+}
+
+func (inv *invocation) infoCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "info",
+		Short: "Show the cluster ID and node ID in each log directory, and report problems.",
+	}
+	return inv.withNodeConfig(cmd, func(node *config.Node) error {
+		isKRaft := node.Roles != config.Roles{}
+		info, err := metaprops.Inspect(node.Disk, inv.release, isKRaft, node.Directories())
+		if err != nil {
+			return err
+		}
+		fmt.Fprint(inv.Out, info.Text())
+		return cli.Verdict(nil, len(info.Problems) == 0)
+	})
+}
+
+func (inv *invocation) formatCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "format", Short: "Format the log directories of a node."}
+	req := format.Request{Release: inv.release, Exact: true}
+	setup.RegisterRequest(cmd, &req)
+	cmd.Flags().BoolVarP(&req.IgnoreFormatted, "ignore-formatted", "g", false,
+		"skip directories that are already formatted instead of failing")
+
+	return inv.withNodeConfig(cmd, func(node *config.Node) error {
+		req.Node = node
+		req.Now = inv.Now()
+		req.Rand = inv.Rand
+		plan, err := format.NewPlan(req)
+		if err != nil {
+			return err
+		}
+
+		ctx, stop := cli.Interruptible()
+		defer stop()
+		if err := plan.Apply(ctx, node.Disk); err != nil {
+			return err
+		}
+		return cli.Lines(compat.FormatLines(plan))(inv.Out)
+	})
+}
+
+func (inv *invocation) randomUUIDCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "random-uuid",
+		Short: "Print a random UUID.",
+		RunE: func(*cobra.Command, []string) error {
+			id, err := compat.RandomUUID(inv.release, inv.Rand)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprintln(inv.Out, id)
+			return err
+		},
+	}
+}
+
+// lookupCommand adapts version-mapping or feature-dependencies. If an argument is invalid,
+// the results for the preceding arguments are still printed.
+func (inv *invocation) lookupCommand(lookup setup.Lookup) *cobra.Command {
+	lookup.RunE = func(*cobra.Command, []string) error {
+		_, lines, err := lookup.Look(inv.release)
+		return errors.Join(cli.Lines(lines)(inv.Out), err)
+	}
+	return lookup.Command
+}
+
+// withNodeConfig adds the --config flag to cmd, and makes cmd call run with the validated
+// configuration.
+func (inv *invocation) withNodeConfig(cmd *cobra.Command, run func(node *config.Node) error) *cobra.Command {
+	path := cmd.Flags().StringP("config", "c", "", "path to the node's server.properties `file`")
+	requireFlags(cmd, "config")
+
+	cmd.RunE = func(*cobra.Command, []string) error {
+		file, err := inv.ReadConfig(*path)
+		if err != nil {
+			return err
+		}
+		verdict := file.Check(inv.release)
+
+		// A third-party config provider is a Java class, which kraftctl cannot load.
+		for _, value := range verdict.Unresolved {
+			if value.Class != "" && format.Reads(value.Key) {
+				err := fmt.Errorf("%s: %s needs %s, which only Kafka can run", value.Key, value.Reference, value.Class)
+				return needsJavaError{err}
+			}
+		}
+		if verdict.Refusal != nil {
+			return errors.New(verdict.Refusal.Message)
+		}
+		return run(verdict.Node)
+	}
+	return cmd
+}
