@@ -40,7 +40,7 @@ func TestDirectoryLayouts(t *testing.T) {
 		"inside another": {
 			config: staticConfig,
 			dirs:   "@/a,@/a/b/c",
-			want:   "log directory @/a/b/test is inside log directory @/a",
+			want:   "log directory @/a/b/c is inside log directory @/a",
 		},
 		"inside a link to another": {
 			config: staticConfig,

@@ -189,7 +189,10 @@ func TestWarnings(t *testing.T) {
 	root := t.TempDir()
 	makeDir(t, root+"/d/lost+found")
 	r := release.Newest()
-	plan := mustPlan(t, format.Request{Release: r, Node: loadNode(t, r, staticConfig, root+"/d"), ClusterID: "not a uuid"})
+	req := newRequest(t, r, staticConfig, root+"/d")
+	req.ClusterID = "not a uuid"
+
+	plan := mustPlan(t, req)
 	text := strings.Join(plan.Warnings, "\n")
 	for _, want := range []string{
 		"is not a canonical base64 UUID", "contains lost+found", "which may be cleared on reboot",

@@ -75,7 +75,8 @@ func TestScramKeys(t *testing.T) {
 
 func TestScramDefaults(t *testing.T) {
 	for _, r := range []release.Release{release.V3_5, release.V3_9} {
-		plan := mustPlan(t, scramRequest(t, r, "SCRAM-SHA-256=[name=ann,password=x]", "SCRAM-SHA-512=[name=ann,password=x]"))
+		req := scramRequest(t, r, "SCRAM-SHA-256=[name=ann,password=x]", "SCRAM-SHA-512=[name=ann,password=x]")
+		plan := mustPlan(t, req)
 		both := scramUsers(plan)
 		if len(both) != 2 {
 			t.Fatalf("%s: users = %+v, want two", r, both)
