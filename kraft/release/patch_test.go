@@ -8,9 +8,17 @@ import (
 
 func TestPatchDefectAffects(t *testing.T) {
 	for version, want := range map[string]bool{
-		"3.9.0": true, "v3.9.0": true, "3.9.0-debian-12-r4": true, "7.9.0-ccs": true,
-		"3.9": false, "3.9.1": false, "3.9.10": false, "7.9.1-ccs": false, "3.9.0.redhat-00001": false,
-		"3.8.0": false, "4.0.0": false,
+		"3.9.0":              true,
+		"v3.9.0":             true,
+		"3.9.0-debian-12-r4": true,
+		"7.9.0-ccs":          true,
+		"3.9":                false,
+		"3.9.1":              false,
+		"3.9.10":             false,
+		"7.9.1-ccs":          false,
+		"3.9.0.redhat-00001": false,
+		"3.8.0":              false,
+		"4.0.0":              false,
 	} {
 		line, err := release.Parse(version)
 		if err != nil {

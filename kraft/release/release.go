@@ -1,6 +1,10 @@
-// Package release holds what every Apache Kafka release line knows, as tables: metadata versions,
-// feature levels, behaviour of the storage tool, and configuration keys. Nothing here decides;
-// callers look a row up and act on it.
+// Package release describes how the release lines of Apache Kafka differ: their metadata
+// versions, feature levels, configuration keys and storage tool behavior.
+//
+// A [Release] identifies a line such as 3.9. The facts are kept in tables whose rows each
+// apply to a [Range] of releases, and callers look up the row for their release. The
+// table of configuration keys is generated from the released jars. See
+// docs/contributing/new-release.md for how to add a release.
 package release
 
 import (
@@ -10,12 +14,12 @@ import (
 	"strings"
 )
 
-// Release is one line of Apache Kafka releases, such as 3.9. Patch releases of a line read and write
-// the same files and, except for each [PatchDefect], read a configuration alike.
-// Lines are ordered: a < b means a was released before b.
+// Release is a line of Apache Kafka releases, such as 3.9. Patch releases of a line use
+// the same file formats and, except for each [PatchDefect], interpret a configuration in
+// the same way. Releases are ordered: a < b means that a is older than b.
 type Release int8
 
-// The release lines that can run a KRaft node in production form.
+// The release lines in which KRaft is ready for production.
 const (
 	V3_3 Release = iota
 	V3_4
@@ -31,7 +35,8 @@ const (
 	V4_4
 )
 
-// lines names each line, the patch release whose behaviour the tables record, and the commit that was built from.
+// lines has the name of each line, the patch release whose behavior the tables record,
+// and the commit from which that patch release was built.
 var lines = [...]struct{ name, observed, commit string }{
 	V3_3: {"3.3", "3.3.2", "b66af662e61082cb"},
 	V3_4: {"3.4", "3.4.1", "8a516edc2755df89"},
@@ -87,17 +92,19 @@ type Range struct {
 }
 
 // Contains reports whether r lies within the range.
-func (g Range) Contains(r Release) bool { return g.Since <= r && r <= g.Until }
+func (span Range) Contains(r Release) bool { return span.Since <= r && r <= span.Until }
 
 // Since returns the range from r to the newest line.
-func Since(r Release) Range { return Range{r, Newest()} }
+func Since(r Release) Range { return Range{Since: r, Until: Newest()} }
 
 // Until returns the range from the oldest line to r.
-func Until(r Release) Range { return Range{Oldest(), r} }
+func Until(r Release) Range { return Range{Since: Oldest(), Until: r} }
 
-// UnknownError reports that a text names no release line the tables describe.
+// UnknownError reports that Text is not the version of a known release line.
 type UnknownError struct{ Text string }
 
+// Error lists the valid versions, and adds a hint if the text looks like a version of
+// Confluent Platform.
 func (e *UnknownError) Error() string {
 	text := fmt.Sprintf("unknown Kafka version %q: must be %s to %s, with an optional patch number (such as %s)",
 		e.Text, Oldest(), Newest(), Newest().Observed())
@@ -107,9 +114,10 @@ func (e *UnknownError) Error() string {
 	return text
 }
 
-// Parse reads a release such as "3.9" or "3.9.2". What follows the first two numbers selects the same line: a patch number, "-rc1", and
-// what vendors add, as in "3.9.0.redhat-00001" and "3.7.2.1". "7.9.1-ccs" and "7.9.1-ce" are the Kafka in Confluent Platform 7.9.
-// The error is an *UnknownError.
+// Parse returns the release line of a version such as "3.9" or "3.9.2". It ignores the
+// patch number and suffixes, as in "4.1.0-rc1", "3.9.0.redhat-00001" and "3.7.2.1".
+// Versions that end in "-ccs" or "-ce" are parsed by [ParseConfluent]. The error is an
+// [*UnknownError].
 func Parse(text string) (Release, error) {
 	_, suffix, _ := strings.Cut(text, "-")
 	if suffix == "ccs" || suffix == "ce" {
@@ -118,30 +126,34 @@ func Parse(text string) (Release, error) {
 	return parse(text, 0)
 }
 
-// confluentAhead is by how much the first number of Confluent Platform is ahead of that of the Kafka in it; the second is the same.
-// Source: its page "Supported Versions and Interoperability", 7.3 … 8.1.
-const confluentAhead = 4
+// confluentMajorOffset is the difference between the major version of Confluent Platform
+// and that of the Kafka it includes. The minor versions are equal. The source is
+// Confluent's "Supported Versions and Interoperability" for 7.3 to 8.1.
+const confluentMajorOffset = 4
 
-// ParseConfluent returns the Kafka in a release of Confluent Platform: "7.9.1" has 3.9 and "8.1" has 4.1. The error is an *UnknownError.
-func ParseConfluent(text string) (Release, error) { return parse(text, confluentAhead) }
+// ParseConfluent returns the Kafka release that a version of Confluent Platform includes:
+// 3.9 for "7.9.1", and 4.1 for "8.1". The error is an [*UnknownError].
+func ParseConfluent(text string) (Release, error) { return parse(text, confluentMajorOffset) }
 
-// parse reads a version whose first number is ahead of Kafka's.
-func parse(text string, ahead int) (Release, error) {
+// parse parses a version whose major number exceeds Kafka's by majorOffset.
+func parse(text string, majorOffset int) (Release, error) {
 	parts := strings.SplitN(strings.TrimPrefix(text, "v"), ".", 3)
-	if len(parts) < 2 || len(parts) == 3 && strings.TrimLeft(parts[2], "0123456789") == parts[2] {
-		return 0, &UnknownError{text}
+	hasInvalidPatch := len(parts) == 3 && strings.TrimLeft(parts[2], "0123456789") == parts[2]
+	if len(parts) < 2 || hasInvalidPatch {
+		return 0, &UnknownError{Text: text}
 	}
 	major, err := strconv.Atoi(parts[0])
 	if err != nil {
-		return 0, &UnknownError{text}
+		return 0, &UnknownError{Text: text}
 	}
-	name := strconv.Itoa(major-ahead) + "." + parts[1]
+
+	name := strconv.Itoa(major-majorOffset) + "." + parts[1]
 	for i, line := range lines {
 		if line.name == name {
 			return Release(i), nil
 		}
 	}
-	return 0, &UnknownError{text}
+	return 0, &UnknownError{Text: text}
 }
 
 // MetadataVersion is one value of the feature metadata.version
@@ -150,10 +162,11 @@ type MetadataVersion struct {
 	Name  string // the full name, such as "4.0-IV3"
 	Level int16  // the feature level; −1 for the versions before KRaft, which have none
 
-	known, stable Range
+	known  Range // the releases that recognize the version
+	stable Range // the releases in which it is ready for production
 }
 
-// Levels a rule of the storage tool is tied to.
+// The levels of metadata.version at which the behavior of the storage tool changes.
 const (
 	LevelKRaft       int16 = 1  // 3.0-IV1, the first metadata.version of a KRaft cluster
 	LevelBootstrap   int16 = 4  // 3.3-IV0, the first one that can be written into a bootstrap snapshot
@@ -162,13 +175,16 @@ const (
 	LevelDirectories int16 = 17 // 3.7-IV2, the first one with several log directories on a broker (KIP-858)
 )
 
-// Migrating are the releases that can take a cluster from ZooKeeper to KRaft.
-var Migrating = Range{V3_4, V3_9}
+// Migrating is the range of releases that can migrate a cluster from ZooKeeper to KRaft.
+var Migrating = Range{Since: V3_4, Until: V3_9}
 
-// metadataVersions lists every version in order, with the releases that know its name and those that hold it
-// to be stable. Seen in `kafka-storage format -r` and `version-mapping` of each release.
+// metadataVersions lists all versions in order. The columns are the name, the level, the
+// releases that recognize the version, and those in which it is stable. The source is
+// `kafka-storage format -r` and `version-mapping` of each release.
 var metadataVersions = slices.Concat(
-	preKRaft("0.8.0", "0.8.1", "0.8.2", "0.9.0", "0.10.0-IV0", "0.10.0-IV1", "0.10.1-IV0", "0.10.1-IV1", "0.10.1-IV2",
+	preKRaftVersions(
+		"0.8.0", "0.8.1", "0.8.2", "0.9.0", "0.10.0-IV0",
+		"0.10.0-IV1", "0.10.1-IV0", "0.10.1-IV1", "0.10.1-IV2",
 		"0.10.2-IV0", "0.11.0-IV0", "0.11.0-IV1", "0.11.0-IV2", "1.0-IV0", "1.1-IV0", "2.0-IV0", "2.0-IV1", "2.1-IV0",
 		"2.1-IV1", "2.1-IV2", "2.2-IV0", "2.2-IV1", "2.3-IV0", "2.3-IV1", "2.4-IV0", "2.4-IV1", "2.5-IV0", "2.6-IV0",
 		"2.7-IV0", "2.7-IV1", "2.7-IV2", "2.8-IV0", "2.8-IV1", "3.0-IV0"),
@@ -210,10 +226,10 @@ var metadataVersions = slices.Concat(
 	},
 )
 
-func preKRaft(names ...string) []MetadataVersion {
+func preKRaftVersions(names ...string) []MetadataVersion {
 	versions := make([]MetadataVersion, len(names))
 	for i, name := range names {
-		versions[i] = MetadataVersion{name, -1, Until(V3_9), Until(V3_9)}
+		versions[i] = MetadataVersion{Name: name, Level: -1, known: Until(V3_9), stable: Until(V3_9)}
 	}
 	return versions
 }
@@ -237,15 +253,16 @@ func (r Release) MetadataVersions() []MetadataVersion {
 
 // LatestMetadataVersion returns the newest version release r knows, stable or not.
 func (r Release) LatestMetadataVersion() MetadataVersion {
-	return r.newest(MetadataVersion.KnownTo)
+	return r.newestMetadataVersion(MetadataVersion.KnownTo)
 }
 
-// LatestStableMetadataVersion returns the version release r formats with when none is asked for.
+// LatestStableMetadataVersion returns the version with which r formats storage by default.
 func (r Release) LatestStableMetadataVersion() MetadataVersion {
-	return r.newest(MetadataVersion.Stable)
+	return r.newestMetadataVersion(MetadataVersion.Stable)
 }
 
-func (r Release) newest(wanted func(MetadataVersion, Release) bool) MetadataVersion {
+// newestMetadataVersion returns the highest version for which wanted is true in r.
+func (r Release) newestMetadataVersion(wanted func(MetadataVersion, Release) bool) MetadataVersion {
 	for _, v := range slices.Backward(metadataVersions) {
 		if wanted(v, r) {
 			return v
@@ -264,7 +281,8 @@ func (r Release) MetadataVersionAt(level int16) (MetadataVersion, bool) {
 	return MetadataVersion{}, false
 }
 
-// MetadataVersionName returns the name of a level of metadata.version, in whichever release has it; "" when none has.
+// MetadataVersionName returns the name of a metadata.version level in the newest release
+// that has it, or "" if the level is unknown.
 func MetadataVersionName(level int16) string {
 	for _, r := range slices.Backward(All()) {
 		if v, ok := r.MetadataVersionAt(level); ok {
@@ -274,21 +292,22 @@ func MetadataVersionName(level int16) string {
 	return ""
 }
 
-// ParseMetadataVersion finds the version a text such as "3.5", "3.5.1" or "3.5-IV2" means to release r, as
-// MetadataVersion.fromVersionString does: segments beyond the second (the third after "0.") are dropped, then the
-// text is either a full name or a line, which means that line's last stable version.
+// ParseMetadataVersion resolves a text such as "3.5", "3.5.1" or "3.5-IV2" as
+// MetadataVersion.fromVersionString does in release r. After the patch number is dropped,
+// the text is either a full name or a release line. A line stands for its last stable
+// version.
 func (r Release) ParseMetadataVersion(text string) (MetadataVersion, bool) {
 	key := versionKey(text)
 	for _, v := range slices.Backward(metadataVersions) {
-		if v.KnownTo(r) && (v.Name == key || v.Stable(r) && v.Line() == key) {
+		if v.KnownTo(r) && (v.Name == key || (v.Stable(r) && v.Line() == key)) {
 			return v, true
 		}
 	}
 	return MetadataVersion{}, false
 }
 
-// versionKey drops the segments of a version that say nothing about its metadata.version. As with
-// String.split, empty segments at the end do not count.
+// versionKey keeps the first two segments of a version, or three if it starts with "0.".
+// As with Java's String.split, trailing empty segments do not count.
 func versionKey(text string) string {
 	segments := strings.Split(strings.TrimRight(text, "."), ".")
 	keep := 2
@@ -301,7 +320,7 @@ func versionKey(text string) string {
 	return strings.Join(segments[:keep], ".")
 }
 
-// Names of features the storage tool treats in a way of their own.
+// The features that the storage tool treats specially.
 const (
 	MetadataVersionFeature = "metadata.version"
 	KRaftVersionFeature    = "kraft.version"
@@ -314,42 +333,42 @@ type Feature struct {
 	levels []FeatureLevel
 }
 
-// FeatureLevel is one level above zero of a feature, as a span of releases knows it.
+// FeatureLevel describes a nonzero level of a feature in a range of releases.
 type FeatureLevel struct {
 	Level       int16
-	Needs       int16 // the metadata.version level this level depends on; 0 is none
+	Needs       int16 // the required metadata.version level, or 0
 	defaultFrom int16 // the metadata.version level from which this level is the default
-	// known and production are the releases that know the level, and that accept it without the unstable switch.
-	known, production Range
+	known       Range // the releases that recognize the level
+	production  Range // the releases that accept it without enabling unstable features
 }
 
-// never is the range of no release.
+// never is an empty range.
 var never = Range{Since: 1, Until: 0}
 
-// features lists them in the order of Kafka's enumeration, which version-mapping prints. Seen in
+// features lists the features in the order of Kafka's enumeration. The source is
 // `kafka-storage version-mapping` and `format --feature` of each release.
 var features = []Feature{
-	{KRaftVersionFeature, []FeatureLevel{
-		{1, 0, 21, Since(V3_9), Since(V3_9)},
+	{Name: KRaftVersionFeature, levels: []FeatureLevel{
+		{Level: 1, defaultFrom: 21, known: Since(V3_9), production: Since(V3_9)},
 	}},
-	{"transaction.version", []FeatureLevel{
-		{1, 0, 22, Range{V3_9, V3_9}, never},
-		{2, 0, 22, Range{V3_9, V3_9}, never},
-		{1, 0, 24, Since(V4_0), Since(V4_0)},
-		{2, 0, 24, Since(V4_0), Since(V4_0)},
+	{Name: "transaction.version", levels: []FeatureLevel{
+		{Level: 1, defaultFrom: 22, known: Range{Since: V3_9, Until: V3_9}, production: never},
+		{Level: 2, defaultFrom: 22, known: Range{Since: V3_9, Until: V3_9}, production: never},
+		{Level: 1, defaultFrom: 24, known: Since(V4_0), production: Since(V4_0)},
+		{Level: 2, defaultFrom: 24, known: Since(V4_0), production: Since(V4_0)},
 	}},
-	{"group.version", []FeatureLevel{
-		{1, 0, 22, Since(V4_0), Since(V4_0)},
+	{Name: "group.version", levels: []FeatureLevel{
+		{Level: 1, defaultFrom: 22, known: Since(V4_0), production: Since(V4_0)},
 	}},
-	{"eligible.leader.replicas.version", []FeatureLevel{
-		{1, 23, 26, Since(V4_0), Since(V4_0)},
+	{Name: "eligible.leader.replicas.version", levels: []FeatureLevel{
+		{Level: 1, Needs: 23, defaultFrom: 26, known: Since(V4_0), production: Since(V4_0)},
 	}},
-	{"share.version", []FeatureLevel{
-		{1, 0, 28, Since(V4_1), Since(V4_1)},
-		{2, 0, 31, Since(V4_4), Since(V4_4)},
+	{Name: "share.version", levels: []FeatureLevel{
+		{Level: 1, defaultFrom: 28, known: Since(V4_1), production: Since(V4_1)},
+		{Level: 2, defaultFrom: 31, known: Since(V4_4), production: Since(V4_4)},
 	}},
-	{"streams.version", []FeatureLevel{
-		{1, 0, 29, Since(V4_1), Since(V4_2)},
+	{Name: "streams.version", levels: []FeatureLevel{
+		{Level: 1, defaultFrom: 29, known: Since(V4_1), production: Since(V4_2)},
 	}},
 }
 
@@ -370,7 +389,8 @@ func (r Release) Feature(name string) (Feature, bool) {
 	return Feature{}, false
 }
 
-// Level finds a level above zero as release r knows it; unstable includes those not ready for production.
+// Level looks up a nonzero level in release r. Levels that are not ready for production
+// are found only if unstable is set.
 func (f Feature) Level(r Release, level int16, unstable bool) (FeatureLevel, bool) {
 	for _, l := range f.levels {
 		if l.Level == level && l.known.Contains(r) && (unstable || l.production.Contains(r)) {
@@ -380,8 +400,9 @@ func (f Feature) Level(r Release, level int16, unstable bool) (FeatureLevel, boo
 	return FeatureLevel{}, false
 }
 
-// Default returns the level release r gives the feature at a metadata.version level: the highest whose time has come.
-// Whether it is ready for production does not matter, since an unready one needs an unready metadata.version.
+// Default returns the default level of the feature in release r at a metadata.version
+// level. It need not check for stability, because an unstable level is the default only
+// for an unstable metadata.version.
 func (f Feature) Default(r Release, metadataVersion int16) int16 {
 	var level int16
 	for _, l := range f.levels {
@@ -392,23 +413,38 @@ func (f Feature) Default(r Release, metadataVersion int16) int16 {
 	return level
 }
 
-// FeatureBase returns the metadata.version every level above zero of a feature needs in release r
-// (Feature.validateVersion); false before features could be chosen (3.9).
+// FeatureBase returns the lowest metadata.version with which r accepts a nonzero feature
+// level (Feature.validateVersion). It returns false before Kafka 3.9, where feature
+// levels cannot be chosen.
 func (r Release) FeatureBase() (MetadataVersion, bool) {
 	switch {
 	case r >= V4_0:
-		return r.MetadataVersionAt(7)
+		return r.MetadataVersionAt(7) // 3.3-IV3
 	case r >= V3_9:
 		return r.MetadataVersionAt(LevelBootstrap)
 	}
 	return MetadataVersion{}, false
 }
 
-// What Kafka does in some releases when it formats directories, as seen with 3.3.2 … 4.4.0.
+// The releases in which the storage tool has a certain behavior, as observed with Kafka
+// 3.3.2 to 4.4.0.
 var (
-	FormatsByName          = Until(V3_6) // a directory is formatted when something in it is called meta.properties; the cluster ID has to be a UUID
-	DirectoryIDs           = Since(V3_7) // meta.properties carries a directory.id (KIP-858)
-	SkipsBrokenDirectories = Since(V3_8) // an unreadable directory is passed over instead of ending the run
-	ChoosesLevels          = Since(V3_9) // the levels of features and the first voters can be chosen (KIP-1022, KIP-853)
-	BootstrapInSnapshot    = Since(V4_4) // a controller has its bootstrap records in the 0-0 snapshot, and no bootstrap.checkpoint
+	// FormatsByName means that a directory counts as formatted if it has any entry named
+	// meta.properties, and that the cluster ID must be a UUID.
+	FormatsByName = Until(V3_6)
+
+	// DirectoryIDs means that meta.properties has a directory.id (KIP-858).
+	DirectoryIDs = Since(V3_7)
+
+	// SkipsBrokenDirectories means that an unreadable directory is skipped instead of
+	// causing a failure.
+	SkipsBrokenDirectories = Since(V3_8)
+
+	// ChoosesLevels means that feature levels and initial voters can be specified
+	// (KIP-1022, KIP-853).
+	ChoosesLevels = Since(V3_9)
+
+	// BootstrapInSnapshot means that a controller has its bootstrap records in the
+	// snapshot at offset 0 and epoch 0 instead of in bootstrap.checkpoint.
+	BootstrapInSnapshot = Since(V4_4)
 )

@@ -2,31 +2,38 @@ package release
 
 import "testing"
 
-// A name with one letter too few, too many or another one, or two swapped, is still that of a secret.
-func TestSensitiveSlipsOfThePen(t *testing.T) {
+// TestMisspelledPasswordsAreSensitive deletes, inserts, replaces and swaps one letter at
+// each position of every password key.
+func TestMisspelledPasswordsAreSensitive(t *testing.T) {
 	for _, key := range configKeys {
-		k := fold(key.Name)
+		k := normalizeName(key.Name)
 		for i := 1; key.Type == TypePassword && i+1 < len(k); i++ {
 			for _, name := range []string{
 				k[:i] + k[i+1:], k[:i] + "z" + k[i:], k[:i] + "z" + k[i+1:],
 				k[:i] + k[i+1:i+2] + k[i:i+1] + k[i+2:],
 			} {
 				if _, known := ConfigKeyReleases(name); !known && !Sensitive(name) {
-					t.Errorf("%s is not taken for %s", name, k)
+					t.Errorf("Sensitive(%q) = false, want true for a typo of %s", name, k)
 				}
 			}
 		}
 	}
 }
 
-// Where a person asks to see what no release knows, a name that sounds like a secret is one all the same.
+// TestLooksSecret checks the heuristic for known and unknown names.
 func TestLooksSecret(t *testing.T) {
 	for name, want := range map[string]bool{
-		"my.plugin.url": false, "my.plugin.timeout": false, "ldap.bypass.cache": false, "my.keys.count": false,
-		"ldap.bind.pass": true, "s3.access.key": true, "ssl.key.password": true, "password.encoder.iterations": false,
+		"my.plugin.url":               false,
+		"my.plugin.timeout":           false,
+		"ldap.bypass.cache":           false,
+		"my.keys.count":               false,
+		"ldap.bind.pass":              true,
+		"s3.access.key":               true,
+		"ssl.key.password":            true,
+		"password.encoder.iterations": false,
 	} {
 		if got := LooksSecret(name); got != want {
-			t.Errorf("%s: %t", name, got)
+			t.Errorf("LooksSecret(%q) = %t, want %t", name, got, want)
 		}
 	}
 }
@@ -43,60 +50,65 @@ func BenchmarkSensitive(b *testing.B) {
 
 func TestSensitive(t *testing.T) {
 	for name, want := range map[string]bool{
-		"ssl.keystore.password": true, "ssl.key.password": true, "sasl.jaas.config": true,
+		"ssl.keystore.password":                                 true,
+		"ssl.key.password":                                      true,
+		"sasl.jaas.config":                                      true,
 		"listener.name.internal.ssl.keystore.password":          true,
 		"listener.name.internal.scram-sha-256.sasl.jaas.config": true,
 		"listener.name.internal.ssl.keystore.location":          false,
-		"log.retention.ms":                   false,
-		"retention.ms":                       false,
-		"password.encoder.secret":            true,
-		"password.encoder.iterations":        false,
-		"my.plugin.api.key":                  true,
-		"my.plugin.Password":                 true,
-		"my.plugin.timeout":                  true,
-		"delegation.token.max.lifetime.ms":   false,
-		"delegation.token.secret.key":        true,
-		"listener.name.":                     true,
-		"ssl.truststore.certificates":        true,
-		"my.plugin.passphrase":               true,
-		"confluent.license.secret.somewhere": true,
-		"my.plugin.passwd":                   true,
-		"ldap.bind.pass":                     true,
-		"ldap.bind_pass":                     true,
-		"ldap.bypass.cache":                  true,
-		"my.pwd":                             true,
-		"s3.access.key":                      true,
-		"my.encryptionKey":                   true,
-		"my.keys.count":                      true,
-		"sasl.login.creds":                   true,
-		"basic.auth.user.info":               true,
-		"confluent.license":                  true,
-		"ssl.keystore.pasword":               true,
-		"ssl.kye.pasword":                    true,
-		"SSL_TRUSTSTORE_PASSWRD":             true,
-		"listener.name.a.ssl.key.passwrd":    true,
-		"sl.keystore.type":                   false,
-		"num.netwrok.threads":                false,
-		"super.users":                        false,
-		"opa.bearer":                         true,
-		"my.plugin.url":                      true,
-		"consumer.session.timeout.ms":        false,
-		"leader.replication.throttled.rate":  false,
-		"metrics":                            false,
+		"log.retention.ms":                                      false,
+		"retention.ms":                                          false,
+		"password.encoder.secret":                               true,
+		"password.encoder.iterations":                           false,
+		"my.plugin.api.key":                                     true,
+		"my.plugin.Password":                                    true,
+		"my.plugin.timeout":                                     true,
+		"delegation.token.max.lifetime.ms":                      false,
+		"delegation.token.secret.key":                           true,
+		"listener.name.":                                        true,
+		"ssl.truststore.certificates":                           true,
+		"my.plugin.passphrase":                                  true,
+		"confluent.license.secret.somewhere":                    true,
+		"my.plugin.passwd":                                      true,
+		"ldap.bind.pass":                                        true,
+		"ldap.bind_pass":                                        true,
+		"ldap.bypass.cache":                                     true,
+		"my.pwd":                                                true,
+		"s3.access.key":                                         true,
+		"my.encryptionKey":                                      true,
+		"my.keys.count":                                         true,
+		"sasl.login.creds":                                      true,
+		"basic.auth.user.info":                                  true,
+		"confluent.license":                                     true,
+		"ssl.keystore.pasword":                                  true,
+		"ssl.kye.pasword":                                       true,
+		"SSL_TRUSTSTORE_PASSWRD":                                true,
+		"listener.name.a.ssl.key.passwrd":                       true,
+		"sl.keystore.type":                                      false,
+		"num.netwrok.threads":                                   false,
+		"super.users":                                           false,
+		"opa.bearer":                                            true,
+		"my.plugin.url":                                         true,
+		"consumer.session.timeout.ms":                           false,
+		"leader.replication.throttled.rate":                     false,
+		"metrics":                                               false,
 	} {
 		if got := Sensitive(name); got != want {
-			t.Errorf("%s: %t", name, got)
+			t.Errorf("Sensitive(%q) = %t, want %t", name, got, want)
 		}
 	}
 }
 
 func TestHideSecrets(t *testing.T) {
 	for text, want := range map[string]string{
-		`node.id=1`: `node.id=1`, `ssl.key.password=hunter2 x`: `ssl.key.password=(redacted) x`, `{"token": "a b"}`: `{"token": (redacted)}`,
-		`password.encoder.iterations=4096`: `password.encoder.iterations=4096`, `required password='a b';`: `required password=(redacted);`,
+		`node.id=1`:                        `node.id=1`,
+		`ssl.key.password=hunter2 x`:       `ssl.key.password=(redacted) x`,
+		`{"token": "a b"}`:                 `{"token": (redacted)}`,
+		`password.encoder.iterations=4096`: `password.encoder.iterations=4096`,
+		`required password='a b';`:         `required password=(redacted);`,
 	} {
 		if got := HideSecrets(text); got != want {
-			t.Errorf("%s became %s", text, got)
+			t.Errorf("HideSecrets(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
