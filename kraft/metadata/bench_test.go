@@ -9,16 +9,18 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// values are the values of all metadata records of one real log.
-func values(tb testing.TB) (all [][]byte, size int) {
+// corpusValues returns the encoded metadata records of a real log, and their total size.
+func corpusValues(tb testing.TB) (all [][]byte, size int) {
 	tb.Helper()
-	log := corpus.Load(tb, "../../testdata/corpus", "quorum-3c2b")["quorum-3c2b/4.3.1/controller1/__cluster_metadata-0/00000000000000000000.log"].Data
+	const segment = "quorum-3c2b/4.3.1/controller1/__cluster_metadata-0/00000000000000000000.log"
+	log := corpus.Load(tb, "../../testdata/corpus", "quorum-3c2b")[segment].Data
 	var it record.Iterator
 	for len(log) > 0 {
 		b, data, err := record.Parse(log)
 		if err != nil {
 			tb.Fatal(err)
 		}
+
 		for it.Start(&b, data); !b.Control() && it.Next(); {
 			all = append(all, it.Record().Value)
 			size += len(it.Record().Value)
@@ -28,17 +30,19 @@ func values(tb testing.TB) (all [][]byte, size int) {
 	return all, size
 }
 
-// TestNoAllocations: decoding and printing any record costs no memory once the decoder has seen its like.
+// TestNoAllocations checks that a warmed-up decoder decodes, prints and encodes records
+// without allocating.
 func TestNoAllocations(t *testing.T) {
-	all, _ := values(t)
-	f := filler{rand.New(rand.NewPCG(3, 4))}
+	all, _ := corpusValues(t)
+	f := randomFiller{rand.New(rand.NewPCG(3, 4))}
 	for _, typ := range metadata.Types() {
 		for version := int16(0); version <= typ.Highest(); version++ {
-			if typ.Name != "ClientQuotaRecord" { // whose random doubles take more than quotas do
+			if typ.Name != "ClientQuotaRecord" { // formatting extreme doubles allocates
 				all = append(all, metadata.AppendFramed(nil, f.record(&typ), version))
 			}
 		}
 	}
+
 	var d metadata.Decoder
 	var buf []byte
 	run := func() {
@@ -53,17 +57,20 @@ func TestNoAllocations(t *testing.T) {
 	}
 	run()
 	if n := testing.AllocsPerRun(10, run); n != 0 {
-		t.Errorf("%v allocations for %d records", n, len(all))
+		t.Errorf("got %v allocations for %d records, want 0", n, len(all))
 	}
 }
 
 func TestNoAllocationsControl(t *testing.T) {
 	var d metadata.Decoder
-	voters := &metadata.VotersRecord{Voters: []metadata.Voter{{VoterId: 1, Endpoints: []metadata.VoterEndpoint{{Name: "C", Host: "h", Port: 1}}}, {VoterId: 2}}}
+	voters := &metadata.VotersRecord{Voters: []metadata.Voter{
+		{VoterId: 1, Endpoints: []metadata.VoterEndpoint{{Name: "C", Host: "h", Port: 1}}},
+		{VoterId: 2},
+	}}
 	value := voters.Append(nil, 0)
 	var buf []byte
 	run := func() {
-		body, err := d.DecodeControl(6, value)
+		body, err := d.DecodeControl(voters.ControlType(), value)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,12 +78,12 @@ func TestNoAllocationsControl(t *testing.T) {
 	}
 	run()
 	if n := testing.AllocsPerRun(10, run); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }
 
 func BenchmarkDecode(b *testing.B) {
-	all, size := values(b)
+	all, size := corpusValues(b)
 	b.SetBytes(int64(size))
 	b.ReportMetric(float64(len(all)), "records/op")
 	var d metadata.Decoder
@@ -90,7 +97,7 @@ func BenchmarkDecode(b *testing.B) {
 }
 
 func BenchmarkDecodeJSON(b *testing.B) {
-	all, size := values(b)
+	all, size := corpusValues(b)
 	b.SetBytes(int64(size))
 	var d metadata.Decoder
 	var buf []byte

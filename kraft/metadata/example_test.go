@@ -14,7 +14,6 @@ func Example() {
 		fmt.Println(topic.Name, version, err)
 	}
 	fmt.Println(string(metadata.AppendDump(nil, rec, version)))
-	// Output:
-	// orders 0 <nil>
+	// Output: orders 0 <nil>
 	// {"type":"TOPIC_RECORD","version":0,"data":{"name":"orders","topicId":"AAAAAAAAAAAAAAAAAAAAAQ"}}
 }

@@ -9,19 +9,23 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// FuzzDecode decodes anything as every type: no panic, JSON that parses, and an encoding that decodes to the same.
+// FuzzDecode checks that any value that decodes can be printed as valid JSON and survives
+// another round of encoding and decoding.
 func FuzzDecode(f *testing.F) {
-	random := filler{rand.New(rand.NewPCG(5, 6))}
+	random := randomFiller{rand.New(rand.NewPCG(5, 6))}
 	for _, typ := range metadata.Types() {
 		for version := int16(0); version <= typ.Highest(); version++ {
 			f.Add(metadata.AppendFramed(nil, random.record(&typ), version))
 		}
 	}
-	strict, loose := metadata.Decoder{}, metadata.Decoder{AnyVersion: true}
+
+	strict := metadata.Decoder{}
+	loose := metadata.Decoder{AnyVersion: true}
 	f.Fuzz(func(t *testing.T, value []byte) {
 		if rec, version, err := loose.Decode(value); err == nil {
 			checkJSON(t, metadata.AppendDump(nil, rec, version))
 		}
+
 		rec, version, err := strict.Decode(value)
 		if err != nil {
 			if err.Error() == "" {
@@ -29,6 +33,7 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
+
 		text := metadata.AppendDump(nil, rec, version)
 		checkJSON(t, text)
 		encoded := metadata.AppendFramed(nil, rec, version)
@@ -50,12 +55,17 @@ func FuzzDecodeControl(f *testing.F) {
 	for _, typ := range metadata.ControlTypes() {
 		f.Add(typ.Number, typ.New().Append(nil, 0))
 	}
-	f.Add(int16(6), (&metadata.VotersRecord{Voters: []metadata.Voter{{VoterId: 1, Endpoints: []metadata.VoterEndpoint{{Name: "C", Host: "h"}}}}}).Append(nil, 0))
+
+	voter := metadata.Voter{VoterId: 1, Endpoints: []metadata.VoterEndpoint{{Name: "C", Host: "h"}}}
+	voters := &metadata.VotersRecord{Voters: []metadata.Voter{voter}}
+	f.Add(voters.ControlType(), voters.Append(nil, 0))
+
 	f.Fuzz(func(t *testing.T, number int16, value []byte) {
 		body, err := metadata.DecodeControl(number, value)
 		if err != nil {
 			return
 		}
+
 		text := body.AppendJSON(nil, 0)
 		checkJSON(t, text)
 		again, err := metadata.DecodeControl(number, body.Append(nil, 0))
@@ -68,6 +78,6 @@ func FuzzDecodeControl(f *testing.F) {
 func checkJSON(t *testing.T, text []byte) {
 	t.Helper()
 	if !json.Valid(text) {
-		t.Errorf("no JSON: %s", text)
+		t.Errorf("invalid JSON: %s", text)
 	}
 }

@@ -14,21 +14,25 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// TestGoldenJSON compares the JSON of every record of the corpus with what kafka-dump-log printed for it.
+// TestGoldenJSON compares the JSON of every record of the corpus with what kafka-dump-log
+// printed for it.
 func TestGoldenJSON(t *testing.T) {
 	files := corpus.Load(t, "../../testdata/corpus")
 	compared := 0
 	for name, f := range files {
 		dir, base := path.Split(name)
-		if path.Base(dir) != "oracle" || !strings.HasSuffix(base, ".dump.txt") || strings.Contains(base, ".printdata.") {
+		isDump := strings.HasSuffix(base, ".dump.txt") && !strings.Contains(base, ".printdata.")
+		if path.Base(dir) != "oracle" || !isDump {
 			continue
 		}
-		golden, source := payloads(f.Data)
+
+		golden, source := parseDump(f.Data)
 		log, err := fs.ReadFile(files, source)
 		if err != nil || len(golden) == 0 {
 			continue
 		}
-		ours := dump(t, log)
+
+		ours := dumpLog(t, log)
 		for offset, want := range golden {
 			compared++
 			if got, ok := ours[offset]; !ok || got != want {
@@ -42,8 +46,9 @@ func TestGoldenJSON(t *testing.T) {
 	t.Logf("%d payloads", compared)
 }
 
-// payloads are the JSON texts of a dump by offset, and the file that was dumped.
-func payloads(text []byte) (byOffset map[int64]string, source string) {
+// parseDump returns the JSON payloads in the output of kafka-dump-log by offset, and the
+// name of the dumped file.
+func parseDump(text []byte) (byOffset map[int64]string, source string) {
 	byOffset = map[int64]string{}
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	lines.Buffer(nil, 16<<20)
@@ -52,10 +57,12 @@ func payloads(text []byte) (byOffset map[int64]string, source string) {
 		if dumping, ok := strings.CutPrefix(line, "Dumping "); ok {
 			source = dumping
 		}
+
 		rest, ok := strings.CutPrefix(line, "| offset: ")
 		if !ok {
 			continue
 		}
+
 		number, _, _ := strings.Cut(rest, " ")
 		offset, err := strconv.ParseInt(number, 10, 64)
 		_, json, found := strings.Cut(rest, "headerKeys: [] ")
@@ -67,8 +74,8 @@ func payloads(text []byte) (byOffset map[int64]string, source string) {
 	return byOffset, source
 }
 
-// dump is our JSON of every record of a log by offset.
-func dump(t *testing.T, log []byte) map[int64]string {
+// dumpLog returns the JSON of every record of a log segment by offset.
+func dumpLog(t *testing.T, log []byte) map[int64]string {
 	t.Helper()
 	byOffset := map[int64]string{}
 	var dec metadata.Decoder
@@ -78,6 +85,7 @@ func dump(t *testing.T, log []byte) map[int64]string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		it.Start(&b, data)
 		for it.Next() {
 			rec := it.Record()
@@ -90,6 +98,7 @@ func dump(t *testing.T, log []byte) map[int64]string {
 				byOffset[b.Offset(rec)] = string(body.AppendJSON(nil, metadata.ControlVersion))
 				continue
 			}
+
 			m, version, err := dec.Decode(rec.Value)
 			if err != nil {
 				t.Fatal(err)

@@ -21,7 +21,7 @@ func TestPlainPartitionAgreesWithShape(t *testing.T) {
 		}
 
 		check := func(value []byte) {
-			if isPlainPartition(value) && !shape.fits(value[3:], version) {
+			if isPlainPartition(value) && !shape.matches(value[3:], version) {
 				t.Fatalf("only the shortcut accepted %x", value)
 			}
 		}

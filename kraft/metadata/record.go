@@ -1,6 +1,8 @@
-// Package metadata has every record that a KRaft metadata log or snapshot holds, in all versions from Kafka 3.3 to 4.4:
-// metadata records such as [PartitionRecord], and the control records of the Raft layer such as [LeaderChangeMessage].
-// The types are generated from the files in schema/; `go generate ./metadata` after a change there.
+// Package metadata encodes and decodes the records of KRaft metadata logs and snapshots,
+// in all versions from Kafka 3.3 to 4.4. There are metadata records, such as
+// [PartitionRecord], and control records of the Raft layer, such as
+// [LeaderChangeMessage]. Their types are generated from the files in schema/ by go
+// generate.
 //
 // The value of a metadata record is framed (org.apache.kafka.metadata.MetadataRecordSerde):
 //
@@ -9,21 +11,24 @@
 //	| uvarint = 1   | uvarint | uvarint | version (see schema/)  |
 //	+---------------+---------+---------+------------------------+
 //
-// A control record has no frame: its key holds the type, its value is the body (see package record).
+// A control record has no frame. Its key holds the type, and its value is the body (see
+// package record).
 //
 // # Decoding
 //
-// [Decode] gives an independent record. On hot paths a [Decoder] reuses one record per type, so that decoding and
-// AppendJSON allocate nothing; what it returns is valid until its next call. In both cases strings and byte slices
-// alias the value that was decoded: keep it unchanged, or decode a clone of it.
+// [Decode] returns a new record. For hot paths, a [Decoder] reuses one record per type,
+// so that decoding and AppendJSON do not allocate. In both cases, strings and byte slices
+// alias the input, which must not be modified while they are in use.
 //
-// Nothing is lost: a type or a version from a later Kafka becomes [Unknown], and tagged fields the schema does not
-// know stay in UnknownTags, so that encoding what was decoded gives the same bytes.
+// Decoding is lossless. A type or version from a later Kafka becomes [Unknown], and
+// unknown tagged fields are kept in UnknownTags, so encoding a decoded record reproduces
+// its bytes.
 //
 // # JSON
 //
-// AppendJSON prints what Kafka's own converters print (and so kafka-dump-log): fields in the order of the schema, fields of
-// later versions left out, tagged fields only when set, UUIDs in base64url, bytes in base64, doubles as Java prints them.
+// AppendJSON matches Kafka's JSON converters, and therefore kafka-dump-log. Fields are in
+// schema order, and fields of later versions and unset tagged fields are omitted. UUIDs
+// are in base64url, bytes are in base64, and doubles are formatted as in Java.
 package metadata
 
 import (
@@ -35,7 +40,8 @@ import (
 
 //go:generate go run ../../cmd/internal/gen/metadata -dir .
 
-// UUID identifies a topic, directory, incarnation or ACL entry; it prints as base64url like in Kafka.
+// UUID identifies a topic, directory, incarnation or ACL entry; it prints as base64url
+// like in Kafka.
 type UUID = clusterid.ID
 
 // NullString is a string that may be null. Its zero value is null.
@@ -57,7 +63,7 @@ type Tag = struct {
 
 // Record is a metadata record: one of the generated types, or [*Unknown].
 type Record interface {
-	// APIKey numbers the type.
+	// APIKey returns the number that identifies the record type.
 	APIKey() int16
 	// Append appends the body of the record, without its frame, at the given version.
 	// Fields the version does not have are left out.
@@ -70,7 +76,7 @@ type Record interface {
 
 // Control is the body of a control record: one of the generated types, or [*UnknownControl].
 type Control interface {
-	// ControlType numbers the type; it is in the record's key.
+	// ControlType returns the type number, which is stored in the record's key.
 	ControlType() int16
 	// Append appends the body at the given version of its schema.
 	Append(dst []byte, version int16) []byte
@@ -80,13 +86,15 @@ type Control interface {
 	decode(rd *wire.Reader, version int16)
 }
 
-// ControlVersion is the schema version at which Kafka writes and reads every control record to this day
-// (ControlRecordUtils.*_CURRENT_VERSION).
+// ControlVersion is the schema version with which all Kafka releases so far read and
+// write control records (ControlRecordUtils.*_CURRENT_VERSION).
 const ControlVersion int16 = 0
 
+// frameVersion is the first byte of every metadata record.
 const frameVersion = 1
 
-// AppendFramed appends the record as the value of a log record: frame version, API key, version, body.
+// AppendFramed appends the record as the value of a log record: frame version, API key,
+// version, body.
 func AppendFramed(dst []byte, rec Record, version int16) []byte {
 	dst = append(dst, frameVersion)
 	dst = wire.AppendUvarint(dst, uint32(int32(rec.APIKey())))
@@ -94,7 +102,8 @@ func AppendFramed(dst []byte, rec Record, version int16) []byte {
 	return rec.Append(dst, version)
 }
 
-// AppendDump appends the record as kafka-dump-log prints its payload: {"type":…,"version":…,"data":{…}}.
+// AppendDump appends the record as kafka-dump-log prints its payload:
+// {"type":…,"version":…,"data":{…}}.
 func AppendDump(dst []byte, rec Record, version int16) []byte {
 	dst = append(dst, `{"type":"`...)
 	dst = append(dst, DumpName(rec.APIKey())...)
@@ -115,7 +124,7 @@ type Unknown struct {
 // APIKey returns the key that was read.
 func (x *Unknown) APIKey() int16 { return x.Key }
 
-// Append appends the body as it was read, whatever the version.
+// Append appends the body as it was read. It ignores the version.
 func (x *Unknown) Append(dst []byte, _ int16) []byte { return append(dst, x.Raw...) }
 
 // AppendJSON appends {"raw":…} with the body in base64.
@@ -130,11 +139,12 @@ func (x *Unknown) String() string {
 }
 
 func (x *Unknown) decode(rd *wire.Reader, version int16) {
-	x.Version, x.Raw = version, rd.Rest()
+	x.Version = version
+	x.Raw = rd.Rest()
 }
 
-// UnknownControl is a control record whose type this package does not know, or one of a transaction
-// (abort 0, commit 1), which a metadata log does not hold.
+// UnknownControl is a control record of an unknown type. That includes the transaction
+// markers (abort 0, commit 1), which do not occur in a metadata log.
 type UnknownControl struct {
 	Number int16  // the control type
 	Raw    []byte // the body
@@ -143,7 +153,7 @@ type UnknownControl struct {
 // ControlType returns the number that was read.
 func (x *UnknownControl) ControlType() int16 { return x.Number }
 
-// Append appends the body as it was read, whatever the version.
+// Append appends the body as it was read. It ignores the version.
 func (x *UnknownControl) Append(dst []byte, _ int16) []byte { return append(dst, x.Raw...) }
 
 // AppendJSON appends {"raw":…} with the body in base64.
@@ -151,9 +161,10 @@ func (x *UnknownControl) AppendJSON(dst []byte, _ int16) []byte { return appendR
 
 func (x *UnknownControl) decode(rd *wire.Reader, _ int16) { x.Raw = rd.Rest() }
 
-// A HeaderError reports that a number before the body of a record cannot be read, or is a frame version that is not known.
+// A HeaderError reports that the header of a record is unreadable or has an unknown frame
+// version.
 type HeaderError struct {
 	error
-	Field string // the number that is cut off or does not end, as Kafka names it: "frame version", "type" or "version"
-	Frame int16  // without a field, the frame version
+	Field string // the unreadable field: "frame version", "type" or "version"
+	Frame int16  // the unknown frame version, if Field is empty
 }

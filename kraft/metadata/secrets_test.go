@@ -10,16 +10,16 @@ func TestSecrets(t *testing.T) {
 		rec  Record
 		want []string
 	}{
-		{&ConfigRecord{Name: "ssl.key.password", Value: Str("hunter2")}, []string{"value"}},
-		{&ConfigRecord{Name: "ssl.key.password"}, nil},
-		{&ConfigRecord{Name: "retention.ms", Value: Str("1")}, nil},
-		{&UserScramCredentialRecord{Name: "alice"}, []string{"salt", "storedKey", "serverKey"}},
-		{&DelegationTokenRecord{TokenId: "t"}, nil},
-		{&TopicRecord{Name: "t"}, nil},
-		{&Unknown{Key: 9999}, nil},
+		{rec: &ConfigRecord{Name: "ssl.key.password", Value: Str("hunter2")}, want: []string{"value"}},
+		{rec: &ConfigRecord{Name: "ssl.key.password"}, want: nil},
+		{rec: &ConfigRecord{Name: "retention.ms", Value: Str("1")}, want: nil},
+		{rec: &UserScramCredentialRecord{Name: "alice"}, want: []string{"salt", "storedKey", "serverKey"}},
+		{rec: &DelegationTokenRecord{TokenId: "t"}, want: nil},
+		{rec: &TopicRecord{Name: "t"}, want: nil},
+		{rec: &Unknown{Key: 9999}, want: nil},
 	} {
 		if got := Secrets(c.rec); !slices.Equal(got, c.want) {
-			t.Errorf("%+v: %v, want %v", c.rec, got, c.want)
+			t.Errorf("Secrets(%+v) = %v, want %v", c.rec, got, c.want)
 		}
 	}
 }
