@@ -22,7 +22,8 @@ type logWriter struct {
 }
 
 func (w *logWriter) add(rec metadata.Record, version int16) {
-	w.records = append(w.records, record.Record{OffsetDelta: int64(len(w.records)), Value: metadata.AppendFramed(nil, rec, version)})
+	value := metadata.AppendFramed(nil, rec, version)
+	w.records = append(w.records, record.Record{OffsetDelta: int64(len(w.records)), Value: value})
 	if len(w.records) == 500 {
 		w.flush()
 	}
@@ -33,11 +34,13 @@ func (w *logWriter) flush() {
 		return
 	}
 	w.out = record.AppendBatch(w.out, record.NewBatch(w.next, 1, 1000+w.next), w.records)
-	w.next, w.records = w.next+int64(len(w.records)), w.records[:0]
+	w.next = w.next + int64(len(w.records))
+	w.records = w.records[:0]
 }
 
-// manyPartitions is a directory with the log of a large cluster: 100 brokers, replication 3, a directory for each replica.
-func manyPartitions(tb testing.TB, topics, partitions int) string {
+// writeLargeLog returns a directory with the log of a cluster of 100 brokers, with
+// replication factor 3 and a log directory for each replica.
+func writeLargeLog(tb testing.TB, topics, partitions int) string {
 	tb.Helper()
 	w := &logWriter{}
 	w.add(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25}, 0)
@@ -52,12 +55,20 @@ func manyPartitions(tb testing.TB, topics, partitions int) string {
 				binary.BigEndian.PutUint64(dir[:], uint64(r)+1)
 				dirs[i] = dir
 			}
+
 			rec := metadata.NewPartitionRecord()
-			rec.PartitionId, rec.TopicId, rec.Replicas, rec.Isr = int32(p), id, replicas, replicas
-			rec.Leader, rec.LeaderEpoch, rec.PartitionEpoch, rec.Directories = replicas[0], 0, 0, dirs
+			rec.PartitionId = int32(p)
+			rec.TopicId = id
+			rec.Replicas = replicas
+			rec.Isr = replicas
+			rec.Leader = replicas[0]
+			rec.LeaderEpoch = 0
+			rec.PartitionEpoch = 0
+			rec.Directories = dirs
 			w.add(rec, 1)
 		}
 	}
+
 	w.flush()
 	dir := filepath.Join(tb.TempDir(), metalog.PartitionDir)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -69,22 +80,26 @@ func manyPartitions(tb testing.TB, topics, partitions int) string {
 	return dir
 }
 
-// BenchmarkMillionPartitions is the bar of issue 6: a million partitions within 4 s and 1.5 GiB.
+// BenchmarkMillionPartitions measures loading a million partitions. The goal is at most 4
+// seconds and 1.5 GiB.
 func BenchmarkMillionPartitions(b *testing.B) {
-	dir := manyPartitions(b, 1000, 1000)
+	dir := writeLargeLog(b, 1000, 1000)
 	log, err := metalog.OpenLog(os.DirFS(dir), ".", dir)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	var img *image.Image
 	for b.Loop() {
-		if img, err = image.Load(log, image.End, nil); err != nil {
+		img, err = image.Load(log, image.End, nil)
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
 	if n := img.Topics.Partitions(); n != 1_000_000 {
-		b.Fatalf("%d partitions", n)
+		b.Fatalf("got %d partitions, want 1000000", n)
 	}
+
 	runtime.GC()
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)

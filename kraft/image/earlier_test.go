@@ -10,26 +10,30 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A log as it was before an offset leads to the state at that offset, and ends with a whole batch.
+// TestEarlierLogs checks that the view of a log before an offset ends at a batch boundary
+// and replays to the state at that boundary.
 func TestEarlierLogs(t *testing.T) {
-	files := corpus.Load(t, archives, "snapshots", "quorum-3c2b")
-	for _, node := range nodes(files) {
+	files := corpus.Load(t, corpusDir, "snapshots", "quorum-3c2b")
+	for _, node := range corpusNodes(files) {
 		log := openLog(t, files, node)
-		begun, n := int64(0), 0
+		batchStart := int64(0)
+		n := 0
 		for b, err := range log.Batches(0) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			begun, n = b.BaseOffset, n+1
+			batchStart = b.BaseOffset
+			n = n + 1
 			if n%50 == 0 {
 				checkEarlier(t, log, files, node, b.NextOffset(), b.NextOffset())
-				checkEarlier(t, log, files, node, b.NextOffset()-1, begun)
+				checkEarlier(t, log, files, node, b.NextOffset()-1, batchStart)
 			}
 		}
 	}
 }
 
-func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end, whole int64) {
+// checkEarlier checks that the view of log before end has the log end offset wantEnd.
+func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end, wantEnd int64) {
 	t.Helper()
 	view, err := log.Earlier(files, end)
 	var unknown *metalog.UnknownError
@@ -40,12 +44,12 @@ func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end,
 		t.Fatalf("%s before %d: %v", node, end, err)
 	}
 	defer view.Close()
-	then := openLog(t, view, node)
-	logEnd, err := then.End()
-	if err != nil || logEnd.Offset != whole {
-		t.Errorf("%s before %d: it ends at %d, not %d (%v)", node, end, logEnd.Offset, whole, err)
+	earlier := openLog(t, view, node)
+	logEnd, err := earlier.End()
+	if err != nil || logEnd.Offset != wantEnd {
+		t.Errorf("%s before %d: got end offset %d, want %d (%v)", node, end, logEnd.Offset, wantEnd, err)
 	}
-	if changes := image.Diff(load(t, log, whole), load(t, then, image.End)); len(changes) > 0 {
+	if changes := image.Diff(load(t, log, wantEnd), load(t, earlier, image.End)); len(changes) > 0 {
 		t.Errorf("%s before %d: %d changes, %s first", node, end, len(changes), changes[0].Path)
 	}
 }

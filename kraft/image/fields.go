@@ -1,18 +1,23 @@
 package image
 
 import (
-	"maps"
-	"slices"
 	"strconv"
-	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
+// This file defines the fields that each kind of leaf shows in the tree of [Image.Root].
+// Their names and order are part of the stable output.
+
 func (img *Image) provenanceFields() []Field {
 	p := img.Provenance
-	return []Field{{Name: "offset", Value: p.Offset}, {Name: "epoch", Value: int64(p.Epoch)}, {Name: "time", Value: Time(p.Timestamp)}}
+	return []Field{
+		{Name: "offset", Value: p.Offset},
+		{Name: "epoch", Value: int64(p.Epoch)},
+		{Name: "time", Value: Time(p.Timestamp)},
+	}
 }
 
 func (img *Image) quorumFields() []Field {
@@ -69,7 +74,7 @@ func (b *Broker) fields() []Field {
 	return fields
 }
 
-// State returns how a broker stands in one word: "fenced", "shutting-down" or "active".
+// State returns "fenced", "shutting-down" or "active".
 func (b *Broker) State() string {
 	switch {
 	case b.Fenced:
@@ -90,13 +95,11 @@ func (c *Controller) fields() []Field {
 	}
 }
 
-// HasDirectories reports whether any replica is assigned to a log directory (KIP-858).
-func (p *Partition) HasDirectories() bool { return !unassigned(p.Directories) }
-
 // fields must stay in step with partitionEncoder in 'kraftctl inspect state', which writes
 // the same fields without allocating.
 func (p *Partition) fields() []Field {
-	fields := append(make([]Field, 0, 7), // most have directories, too
+	fields := make([]Field, 0, 7) // six fixed fields, and usually the directories
+	fields = append(fields,
 		Field{Name: "leader", Value: int64(p.Leader)},
 		Field{Name: "leaderEpoch", Value: int64(p.LeaderEpoch)},
 		Field{Name: "partitionEpoch", Value: int64(p.Epoch)},
@@ -104,18 +107,22 @@ func (p *Partition) fields() []Field {
 		Field{Name: "isr", Value: p.ISR},
 		Field{Name: "recovery", Value: Name(RecoveryStates, p.Recovery)},
 	)
-	for _, more := range []struct {
-		name string
-		list []int32
-	}{{"adding", p.Adding}, {"removing", p.Removing}, {"elr", p.ELR}, {"lastKnownElr", p.LastKnownELR}} {
-		if len(more.list) > 0 {
-			fields = append(fields, Field{Name: more.name, Value: more.list})
-		}
-	}
+
+	fields = appendIfNotEmpty(fields, "adding", p.Adding)
+	fields = appendIfNotEmpty(fields, "removing", p.Removing)
+	fields = appendIfNotEmpty(fields, "elr", p.ELR)
+	fields = appendIfNotEmpty(fields, "lastKnownElr", p.LastKnownELR)
 	if p.HasDirectories() {
 		fields = append(fields, Field{Name: "directories", Value: IDTexts(p.Directories)})
 	}
 	return fields
+}
+
+func appendIfNotEmpty(fields []Field, name string, brokers []int32) []Field {
+	if len(brokers) == 0 {
+		return fields
+	}
+	return append(fields, Field{Name: name, Value: brokers})
 }
 
 func (a *ACL) fields() []Field {
@@ -158,40 +165,10 @@ func nullable(s metadata.NullString) any {
 	return s.String
 }
 
-// Time returns a time in ms since 1970 as people and programs read it, in UTC; "" for -1.
-func Time(ms int64) string {
-	if ms == -1 {
-		return ""
-	}
-	at := time.UnixMilli(ms).UTC()
-	b := at.AppendFormat(make([]byte, 0, 32), time.RFC3339) // quicker than any other format
-	ms = int64(at.Nanosecond() / 1e6)
-	return string(append(b[:len(b)-1], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z'))
-}
-
-// Timestamp is a time in ms since 1970 that reports have as RFC 3339 text. One that is not positive is not known, and left out.
-type Timestamp int64
-
-// IsZero reports whether the time is not known, or no RFC 3339 text can say it.
-func (t Timestamp) IsZero() bool { return t <= 0 || t >= 253402300800000 } // the year 10000
-
-// String returns the time as [Time] does.
-func (t Timestamp) String() string { return Time(int64(t)) }
-
-// MarshalText returns the time as RFC 3339 text.
-func (t Timestamp) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
-
-// UnmarshalText reads RFC 3339 text.
-func (t *Timestamp) UnmarshalText(text []byte) error {
-	at, err := time.Parse(time.RFC3339, string(text))
-	*t = Timestamp(at.UnixMilli())
-	return err
-}
-
 // Has reports whether a level is in the range.
 func (r Range) Has(level int16) bool { return r.Min <= level && level <= r.Max }
 
-// String is the range as Kafka prints it: "1-30", or "1" when it is a single level.
+// String formats the range as Kafka does: "1-30", or "1" for a single level.
 func (r Range) String() string {
 	if r.Min == r.Max {
 		return strconv.Itoa(int(r.Min))
@@ -199,7 +176,8 @@ func (r Range) String() string {
 	return strconv.Itoa(int(r.Min)) + "-" + strconv.Itoa(int(r.Max))
 }
 
-// String is the address as "NAME://host:port", with the protocol in brackets where it is not the name.
+// String formats the endpoint as "NAME://host:port". The security protocol follows in
+// parentheses if it differs from the listener name.
 func (e Endpoint) String() string {
 	text := e.Name + "://" + e.Host + ":" + strconv.Itoa(int(e.Port))
 	if p := ProtocolName(e.Protocol); p != "" && p != e.Name {
@@ -208,10 +186,12 @@ func (e Endpoint) String() string {
 	return text
 }
 
-// rangeTexts returns feature ranges as text, by name.
+// rangeTexts formats each feature as "name min-max", sorted by name.
 func rangeTexts(ranges map[string]Range) []string {
-	return text.Each(slices.Sorted(maps.Keys(ranges)), func(name string) string { return name + " " + ranges[name].String() })
+	return text.Each(sliceutil.SortedKeys(ranges), func(name string) string {
+		return name + " " + ranges[name].String()
+	})
 }
 
-// IDTexts returns IDs as text.
+// IDTexts formats each ID in base64url, as Kafka does.
 func IDTexts(ids []metadata.UUID) []string { return text.Each(ids, metadata.UUID.String) }

@@ -11,20 +11,23 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// FuzzReplay applies any records in any order; data is values of records, each after its length. Whatever they say, the image can be
-// walked through and compared, and says nothing of records that are left out.
+// FuzzReplay checks that any sequence of records yields an image that can be traversed
+// and compared. The input is a sequence of encoded records, each preceded by a 16-bit
+// length.
 func FuzzReplay(f *testing.F) {
 	for _, rec := range realRecords(f) {
 		f.Add(rec)
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var dec metadata.Decoder
 		opts := image.Options{Release: release.Newest()}
 		opts.OnProblem = func(p image.Problem) {
 			if p.Error() == "" {
-				t.Error("a problem without words")
+				t.Error("got a problem with an empty message")
 			}
 		}
+
 		b := image.NewBuilder(opts)
 		for offset := int64(0); len(data) >= 2; offset++ {
 			n := min(int(binary.BigEndian.Uint16(data)), len(data)-2)
@@ -40,27 +43,30 @@ func FuzzReplay(f *testing.F) {
 			leaves++
 		}
 		if leaves == 0 || len(image.Diff(b.Image(), b.Image())) != 0 {
-			t.Errorf("%d leaves", leaves)
+			t.Errorf("got %d leaves, want a non-empty image that equals itself", leaves)
 		}
 		image.Diff(image.New(), b.Image())
 	})
 }
 
-// realRecords are some stretches of a real log, in the form FuzzReplay takes.
+// realRecords returns runs of 40 records from a real log, encoded for FuzzReplay.
 func realRecords(f *testing.F) [][]byte {
-	log := openLog(f, corpus.Load(f, archives, "combined-1node"), "combined-1node/4.3.1/node1")
-	var stretches [][]byte
-	var stretch []byte
+	log := openLog(f, corpus.Load(f, corpusDir, "combined-1node"), "combined-1node/4.3.1/node1")
+	var seeds [][]byte
+	var seed []byte
 	n := 0
 	for r, err := range log.Records(metalog.Until(metalog.End)) {
 		if err != nil || r.Record == nil {
 			continue
 		}
+
 		value := metadata.AppendFramed(nil, r.Record, r.Version)
-		stretch = append(binary.BigEndian.AppendUint16(stretch, uint16(len(value))), value...)
-		if n++; n%40 == 0 {
-			stretches, stretch = append(stretches, stretch), nil
+		seed = append(binary.BigEndian.AppendUint16(seed, uint16(len(value))), value...)
+		n++
+		if n%40 == 0 {
+			seeds = append(seeds, seed)
+			seed = nil
 		}
 	}
-	return stretches
+	return seeds
 }

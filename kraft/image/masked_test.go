@@ -9,9 +9,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-func TestAChangeOfAnInfiniteQuotaIsJSON(t *testing.T) {
-	changes := image.Masked([]image.Change{{Fields: []image.FieldChange{{Old: math.NaN(), New: math.Inf(1)}}}}, false)
-	if got, err := json.Marshal(changes); err != nil || !strings.Contains(string(got), `"before":"NaN","after":"+Inf"`) {
-		t.Errorf("%s, %v", got, err)
+func TestMaskedEncodesNonFiniteQuotas(t *testing.T) {
+	field := image.FieldChange{Old: math.NaN(), New: math.Inf(1)}
+	changes := image.Masked([]image.Change{{Fields: []image.FieldChange{field}}}, false)
+
+	const want = `"before":"NaN","after":"+Inf"`
+	got, err := json.Marshal(changes)
+	if err != nil || !strings.Contains(string(got), want) {
+		t.Errorf("Marshal() = %s, %v; want it to contain %s", got, err, want)
 	}
 }

@@ -7,31 +7,61 @@ import (
 )
 
 func TestRedacted(t *testing.T) {
+	type users = map[User]*Credential
 	marker := []byte(release.Redacted)
-	alice, bob := User{Name: "alice"}, User{Name: "bob"}
-	node := Resource{Type: 4, Name: "1"}
-	for _, c := range []struct {
+	alice := User{Name: "alice"}
+	bob := User{Name: "bob"}
+	config := func(name, value string) map[Resource]map[string]string {
+		return map[Resource]map[string]string{{Type: BrokerConfig, Name: "1"}: {name: value}}
+	}
+
+	tests := []struct {
+		name string
 		img  Image
 		want string
 	}{
-		{Image{}, ""},
-		{Image{Users: map[User]*Credential{alice: {Salt: []byte("salt"), StoredKey: []byte("key")}}}, ""},
-		{Image{Users: map[User]*Credential{alice: {Salt: []byte("salt"), StoredKey: marker}}}, "SCRAM user alice"},
-		{Image{Users: map[User]*Credential{bob: {Salt: marker}, alice: {Salt: marker}}}, "SCRAM user alice"},
-		{Image{Configs: map[Resource]map[string]string{node: {"retention.ms": "1"}}}, ""},
-		{Image{Configs: map[Resource]map[string]string{node: {"ssl.key.password": release.Redacted}}}, "configuration ssl.key.password"},
-		{Image{Configs: map[Resource]map[string]string{node: {"a": release.Redacted}}, Users: map[User]*Credential{bob: {Salt: marker}}}, "SCRAM user bob"},
-	} {
-		if got := c.img.Redacted(); got != c.want {
-			t.Errorf("%q, want %q", got, c.want)
+		{name: "empty"},
+		{name: "intact user", img: Image{Users: users{alice: {Salt: []byte("salt"), StoredKey: []byte("key")}}}},
+		{name: "intact config", img: Image{Configs: config("retention.ms", "1")}},
+		{
+			name: "stored key",
+			img:  Image{Users: users{alice: {Salt: []byte("salt"), StoredKey: marker}}},
+			want: "SCRAM user alice",
+		},
+		{
+			name: "two users",
+			img:  Image{Users: users{bob: {Salt: marker}, alice: {Salt: marker}}},
+			want: "SCRAM user alice",
+		},
+		{
+			name: "config",
+			img:  Image{Configs: config("ssl.key.password", release.Redacted)},
+			want: "configuration ssl.key.password",
+		},
+		{
+			name: "config and user",
+			img:  Image{Configs: config("a", release.Redacted), Users: users{bob: {Salt: marker}}},
+			want: "SCRAM user bob",
+		},
+	}
+
+	for _, test := range tests {
+		if got := test.img.Redacted(); got != test.want {
+			t.Errorf("%s: Redacted() = %q, want %q", test.name, got, test.want)
 		}
 	}
 }
 
 func TestRedactedValue(t *testing.T) {
-	for value, want := range map[string]bool{"": false, "redacted": false, release.Redacted: true, "https://joe:" + release.Redacted + "@host": true} {
+	tests := map[string]bool{
+		"":               false,
+		"redacted":       false,
+		release.Redacted: true,
+		"https://joe:" + release.Redacted + "@host": true,
+	}
+	for value, want := range tests {
 		if got := RedactedValue(value); got != want {
-			t.Errorf("%q: %v", value, got)
+			t.Errorf("RedactedValue(%q) = %t, want %t", value, got, want)
 		}
 	}
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// player feeds records to a builder, one an offset.
-type player struct {
+// testBuilder applies records at consecutive offsets and collects the problems.
+type testBuilder struct {
 	*image.Builder
 	problems []image.Problem
 	offset   int64
 }
 
-func newPlayer(opts image.Options) *player {
-	p := &player{}
+func newTestBuilder(opts image.Options) *testBuilder {
+	p := &testBuilder{}
 	opts.OnProblem = func(problem image.Problem) { p.problems = append(p.problems, problem) }
 	p.Builder = image.NewBuilder(opts)
 	return p
 }
 
-func (p *player) play(records ...metadata.Record) *player {
+func (p *testBuilder) apply(records ...metadata.Record) *testBuilder {
 	for _, rec := range records {
 		p.Apply(&metalog.Record{Offset: p.offset, Epoch: 1, Timestamp: 1000 + p.offset, Record: rec})
 		p.offset++
@@ -33,195 +33,402 @@ func (p *player) play(records ...metadata.Record) *player {
 	return p
 }
 
+// replay applies records to a new builder for the newest release.
+func replay(records ...metadata.Record) *testBuilder {
+	return newTestBuilder(image.Options{Release: release.Newest()}).apply(records...)
+}
+
 func uuid(b byte) metadata.UUID { return metadata.UUID{15: b} }
 
+// partition is the stored form of a [Partition]. There may be millions, so it is small
+// and has no pointers for the garbage collector to scan. It refers to its lists by their
+// numbers in a [listPool].
 func partition(topic byte, id int32, replicas ...int32) *metadata.PartitionRecord {
 	r := metadata.NewPartitionRecord()
-	r.TopicId, r.PartitionId, r.Replicas, r.Isr, r.Leader, r.LeaderEpoch, r.PartitionEpoch = uuid(topic), id, replicas, replicas, replicas[0], 0, 0
+	r.TopicId = uuid(topic)
+	r.PartitionId = id
+	r.Replicas = replicas
+	r.Isr = replicas
+	r.Leader = replicas[0]
+	r.LeaderEpoch = 0
+	r.PartitionEpoch = 0
 	return r
 }
 
+// change returns a PartitionChangeRecord for the topic uuid(topic), modified by edit.
 func change(topic byte, id int32, edit func(*metadata.PartitionChangeRecord)) *metadata.PartitionChangeRecord {
 	r := metadata.NewPartitionChangeRecord()
-	r.TopicId, r.PartitionId = uuid(topic), id
+	r.TopicId = uuid(topic)
+	r.PartitionId = id
 	edit(r)
 	return r
 }
 
 func broker(id int32, epoch int64) *metadata.RegisterBrokerRecord {
 	r := metadata.NewRegisterBrokerRecord()
-	r.BrokerId, r.BrokerEpoch = id, epoch
+	r.BrokerId = id
+	r.BrokerEpoch = epoch
 	return r
 }
 
 var foo = &metadata.TopicRecord{Name: "foo", TopicId: uuid(1)}
 
 func TestProblems(t *testing.T) {
-	for name, c := range map[string]struct {
-		records []metadata.Record
+	type records = []metadata.Record
+	noEdit := func(*metadata.PartitionChangeRecord) {}
+	setLeader7 := func(r *metadata.PartitionChangeRecord) { r.Leader = 7 }
+	setRecovery5 := func(r *metadata.PartitionChangeRecord) { r.LeaderRecoveryState = 5 }
+	oneDirectory := partition(1, 0, 1, 2)
+	oneDirectory.Directories = []metadata.UUID{uuid(3)}
+
+	// The last record of each case causes the problem.
+	tests := []struct {
+		name    string
+		records records
 		kind    image.ProblemKind
 		skipped bool
 	}{
-		"topic ID twice":        {[]metadata.Record{foo, &metadata.TopicRecord{Name: "bar", TopicId: uuid(1)}}, image.DuplicateTopicID, false},
-		"topic name twice":      {[]metadata.Record{foo, &metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}}, image.DuplicateTopicName, false},
-		"unknown topic removed": {[]metadata.Record{&metadata.RemoveTopicRecord{TopicId: uuid(9)}}, image.UnknownTopic, true},
-		"partition of nothing":  {[]metadata.Record{partition(9, 0, 1)}, image.UnknownTopic, true},
-		"change of nothing":     {[]metadata.Record{foo, change(9, 0, func(*metadata.PartitionChangeRecord) {})}, image.UnknownTopic, true},
-		"unknown partition":     {[]metadata.Record{foo, change(1, 0, func(*metadata.PartitionChangeRecord) {})}, image.UnknownPartition, true},
-		"partition twice":       {[]metadata.Record{foo, partition(1, 0, 1), partition(1, 0, 1)}, image.DuplicatePartition, false},
-		"leader elsewhere":      {[]metadata.Record{foo, partition(1, 0, 1), change(1, 0, func(r *metadata.PartitionChangeRecord) { r.Leader = 7 })}, image.LeaderNotReplica, false},
-		"too few directories": {[]metadata.Record{foo, change(1, 0, func(*metadata.PartitionChangeRecord) {}), func() metadata.Record {
-			r := partition(1, 0, 1, 2)
-			r.Directories = []metadata.UUID{uuid(3)}
-			return r
-		}()}, image.BadDirectories, true},
-		"recovery state":        {[]metadata.Record{foo, partition(1, 0, 1), change(1, 0, func(r *metadata.PartitionChangeRecord) { r.LeaderRecoveryState = 5 })}, image.BadRecoveryState, true},
-		"fence nobody":          {[]metadata.Record{&metadata.FenceBrokerRecord{Id: 1, Epoch: 1}}, image.UnknownBroker, true},
-		"fence of old epoch":    {[]metadata.Record{broker(1, 5), &metadata.FenceBrokerRecord{Id: 1, Epoch: 4}}, image.WrongBrokerEpoch, true},
-		"change of old epoch":   {[]metadata.Record{broker(1, 5), &metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 6}}, image.WrongBrokerEpoch, true},
-		"odd change":            {[]metadata.Record{broker(1, 5), &metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 5, Fenced: 2}}, image.BadRegistration, true},
-		"broker epoch back":     {[]metadata.Record{broker(1, 5), broker(1, 4)}, image.BrokerEpochBack, false},
-		"unregister nobody":     {[]metadata.Record{&metadata.UnregisterBrokerRecord{BrokerId: 3}}, image.UnknownBroker, false},
-		"unregister controller": {[]metadata.Record{&metadata.UnregisterControllerRecord{ControllerId: 3}}, image.UnknownController, false},
-		"unknown version":       {[]metadata.Record{&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 999}}, image.UnknownFeatureLevel, false},
-		"unknown feature":       {[]metadata.Record{&metadata.FeatureLevelRecord{Name: "odd.version", FeatureLevel: 1}}, image.UnknownFeatureLevel, false},
-		"unknown ACL":           {[]metadata.Record{&metadata.RemoveAccessControlEntryRecord{Id: uuid(1)}}, image.UnknownACL, true},
-		"migration state":       {[]metadata.Record{&metadata.ZkMigrationStateRecord{ZkMigrationState: 9}}, image.BadMigrationState, true},
-		"unknown record":        {[]metadata.Record{&metadata.Unknown{Key: 126}}, image.UnknownRecord, true},
-		"ELR of nothing":        {[]metadata.Record{&metadata.ClearElrRecord{TopicName: "x"}}, image.UnknownTopic, true},
-		"end of nothing":        {[]metadata.Record{&metadata.EndTransactionRecord{}}, image.BadTransaction, true},
-		"abort of nothing":      {[]metadata.Record{&metadata.AbortTransactionRecord{}}, image.BadTransaction, true},
-		"begin within":          {[]metadata.Record{&metadata.BeginTransactionRecord{}, &metadata.BeginTransactionRecord{}}, image.BadTransaction, true},
-	} {
-		p := newPlayer(image.Options{Release: release.Newest()}).play(c.records...)
-		if len(p.problems) == 0 {
-			t.Errorf("%s: no problem", name)
-			continue
-		}
-		last := p.problems[len(p.problems)-1]
-		if last.Kind != c.kind || last.Skipped != c.skipped || last.Offset != int64(len(c.records))-1 || last.Consequence == "" {
-			t.Errorf("%s: %+v", name, last)
-		}
-		if text := last.Error(); !strings.HasPrefix(text, "offset ") || strings.Contains(text, "%!") {
-			t.Errorf("%s: %s", name, text)
-		}
+		{
+			name:    "duplicate topic ID",
+			records: records{foo, &metadata.TopicRecord{Name: "bar", TopicId: uuid(1)}},
+			kind:    image.DuplicateTopicID,
+		},
+		{
+			name:    "duplicate topic name",
+			records: records{foo, &metadata.TopicRecord{Name: "foo", TopicId: uuid(2)}},
+			kind:    image.DuplicateTopicName,
+		},
+		{
+			name:    "remove unknown topic",
+			records: records{&metadata.RemoveTopicRecord{TopicId: uuid(9)}},
+			kind:    image.UnknownTopic,
+			skipped: true,
+		},
+		{
+			name:    "partition of unknown topic",
+			records: records{partition(9, 0, 1)},
+			kind:    image.UnknownTopic,
+			skipped: true,
+		},
+		{
+			name:    "change of unknown topic",
+			records: records{foo, change(9, 0, noEdit)},
+			kind:    image.UnknownTopic,
+			skipped: true,
+		},
+		{
+			name:    "unknown partition",
+			records: records{foo, change(1, 0, noEdit)},
+			kind:    image.UnknownPartition,
+			skipped: true,
+		},
+		{
+			name:    "duplicate partition",
+			records: records{foo, partition(1, 0, 1), partition(1, 0, 1)},
+			kind:    image.DuplicatePartition,
+		},
+		{
+			name:    "leader is not a replica",
+			records: records{foo, partition(1, 0, 1), change(1, 0, setLeader7)},
+			kind:    image.LeaderNotReplica,
+		},
+		{
+			name:    "too few directories",
+			records: records{foo, change(1, 0, noEdit), oneDirectory},
+			kind:    image.BadDirectories,
+			skipped: true,
+		},
+		{
+			name:    "invalid recovery state",
+			records: records{foo, partition(1, 0, 1), change(1, 0, setRecovery5)},
+			kind:    image.BadRecoveryState,
+			skipped: true,
+		},
+		{
+			name:    "fence unknown broker",
+			records: records{&metadata.FenceBrokerRecord{Id: 1, Epoch: 1}},
+			kind:    image.UnknownBroker,
+			skipped: true,
+		},
+		{
+			name:    "fence with old epoch",
+			records: records{broker(1, 5), &metadata.FenceBrokerRecord{Id: 1, Epoch: 4}},
+			kind:    image.WrongBrokerEpoch,
+			skipped: true,
+		},
+		{
+			name:    "change with wrong epoch",
+			records: records{broker(1, 5), &metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 6}},
+			kind:    image.WrongBrokerEpoch,
+			skipped: true,
+		},
+		{
+			name: "invalid fencing value",
+			records: records{
+				broker(1, 5),
+				&metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 5, Fenced: 2},
+			},
+			kind:    image.BadRegistration,
+			skipped: true,
+		},
+		{
+			name:    "broker epoch decreases",
+			records: records{broker(1, 5), broker(1, 4)},
+			kind:    image.BrokerEpochBack,
+		},
+		{
+			name:    "unregister unknown broker",
+			records: records{&metadata.UnregisterBrokerRecord{BrokerId: 3}},
+			kind:    image.UnknownBroker,
+		},
+		{
+			name:    "unregister unknown controller",
+			records: records{&metadata.UnregisterControllerRecord{ControllerId: 3}},
+			kind:    image.UnknownController,
+		},
+		{
+			name:    "unknown metadata version",
+			records: records{&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 999}},
+			kind:    image.UnknownFeatureLevel,
+		},
+		{
+			name:    "unknown feature",
+			records: records{&metadata.FeatureLevelRecord{Name: "odd.version", FeatureLevel: 1}},
+			kind:    image.UnknownFeatureLevel,
+		},
+		{
+			name:    "unknown ACL",
+			records: records{&metadata.RemoveAccessControlEntryRecord{Id: uuid(1)}},
+			kind:    image.UnknownACL,
+			skipped: true,
+		},
+		{
+			name:    "unknown migration state",
+			records: records{&metadata.ZkMigrationStateRecord{ZkMigrationState: 9}},
+			kind:    image.BadMigrationState,
+			skipped: true,
+		},
+		{
+			name:    "unknown record",
+			records: records{&metadata.Unknown{Key: 126}},
+			kind:    image.UnknownRecord,
+			skipped: true,
+		},
+		{
+			name:    "clear ELR of unknown topic",
+			records: records{&metadata.ClearElrRecord{TopicName: "x"}},
+			kind:    image.UnknownTopic,
+			skipped: true,
+		},
+		{
+			name:    "end without begin",
+			records: records{&metadata.EndTransactionRecord{}},
+			kind:    image.BadTransaction,
+			skipped: true,
+		},
+		{
+			name:    "abort without begin",
+			records: records{&metadata.AbortTransactionRecord{}},
+			kind:    image.BadTransaction,
+			skipped: true,
+		},
+		{
+			name:    "nested begin",
+			records: records{&metadata.BeginTransactionRecord{}, &metadata.BeginTransactionRecord{}},
+			kind:    image.BadTransaction,
+			skipped: true,
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			problems := replay(test.records...).problems
+			if len(problems) == 0 {
+				t.Fatalf("got no problem, want %s", test.kind)
+			}
+
+			got := problems[len(problems)-1]
+			offset := int64(len(test.records)) - 1
+			if got.Kind != test.kind || got.Skipped != test.skipped || got.Offset != offset || got.Consequence == "" {
+				t.Errorf("got %+v, want %s at offset %d with a consequence and Skipped=%t",
+					got, test.kind, offset, test.skipped)
+			}
+			if text := got.Error(); !strings.HasPrefix(text, "offset ") || strings.Contains(text, "%!") {
+				t.Errorf("Error() = %q, want an offset and a well-formed message", text)
+			}
+		})
 	}
 }
 
 func TestTransactions(t *testing.T) {
-	begin, end, abort := &metadata.BeginTransactionRecord{}, &metadata.EndTransactionRecord{}, &metadata.AbortTransactionRecord{}
-	p := newPlayer(image.Options{Release: release.Newest()}).play(broker(1, 5), begin, foo, partition(1, 0, 1))
-	if start, inside := p.InTransaction(); !inside || start != 1 {
-		t.Errorf("in a transaction: %t since %d", inside, start)
+	begin := &metadata.BeginTransactionRecord{}
+	removeFoo := &metadata.RemoveTopicRecord{TopicId: foo.TopicId}
+
+	p := replay(broker(1, 5), begin, foo, partition(1, 0, 1))
+	check := func(state string, wantTopics int, wantOffset int64) {
+		t.Helper()
+		topics := p.Image().Topics.Len()
+		offset := p.Image().Provenance.Offset
+		if topics != wantTopics || offset != wantOffset {
+			t.Errorf("%s transaction: got %d topics at offset %d, want %d at offset %d",
+				state, topics, offset, wantTopics, wantOffset)
+		}
 	}
-	if p.Image().Topics.Len() != 0 || p.Image().Provenance.Offset != 0 {
-		t.Error("a transaction shows before its end")
+
+	if start, open := p.InTransaction(); !open || start != 1 {
+		t.Errorf("InTransaction() = %d, %t; want 1, true", start, open)
 	}
-	p.play(end)
-	if p.Image().Topics.ByName("foo").Len() != 1 || p.Image().Provenance.Offset != 4 {
-		t.Error("a transaction does not show after its end")
+	check("open", 0, 0)
+
+	p.apply(&metadata.EndTransactionRecord{})
+	check("ended", 1, 4)
+	if got := p.Image().Topics.ByName("foo").Len(); got != 1 {
+		t.Errorf("got %d partitions, want 1", got)
 	}
-	p.play(begin, &metadata.RemoveTopicRecord{TopicId: uuid(1)}, abort)
-	if p.Image().Topics.Len() != 1 || p.Image().Provenance.Offset != 7 {
-		t.Error("an aborted transaction shows")
-	}
-	p.play(begin, &metadata.RemoveTopicRecord{TopicId: uuid(1)})
+
+	p.apply(begin, removeFoo, &metadata.AbortTransactionRecord{})
+	check("aborted", 1, 7)
+
+	p.apply(begin, removeFoo)
 	p.Finish()
-	if p.Image().Topics.Len() != 1 || len(p.problems) != 1 || p.problems[0].Kind != image.UnfinishedTransaction || p.problems[0].Offset != 8 {
-		t.Errorf("unfinished: %+v", p.problems)
+	check("unfinished", 1, 7)
+	if len(p.problems) != 1 || p.problems[0].Kind != image.UnfinishedTransaction || p.problems[0].Offset != 8 {
+		t.Errorf("got problems %+v, want an unfinished transaction at offset 8", p.problems)
 	}
 }
 
 func TestPartitionChanges(t *testing.T) {
-	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, partition(1, 0, 1, 2, 3),
+	p := replay(foo, partition(1, 0, 1, 2, 3),
 		change(1, 0, func(r *metadata.PartitionChangeRecord) {
-			r.Isr, r.Leader, r.EligibleLeaderReplicas = []int32{2}, 2, []int32{1, 3}
+			r.Isr = []int32{2}
+			r.Leader = 2
+			r.EligibleLeaderReplicas = []int32{1, 3}
 		}),
 		change(1, 0, func(r *metadata.PartitionChangeRecord) {
-			r.Replicas, r.AddingReplicas = []int32{1, 2, 3, 4}, []int32{4}
+			r.Replicas = []int32{1, 2, 3, 4}
+			r.AddingReplicas = []int32{4}
 		}))
 	got, ok := p.Image().Topics.ByName("foo").Partition(0)
-	if !ok || got.Leader != 2 || got.LeaderEpoch != 1 || got.Epoch != 2 || !slices.Equal(got.ISR, []int32{2}) || !slices.Equal(got.ELR, []int32{1, 3}) {
-		t.Errorf("%+v", got)
+	if !ok || got.Leader != 2 || got.LeaderEpoch != 1 || got.Epoch != 2 {
+		t.Errorf("got %+v, want leader 2, leader epoch 1 and epoch 2", got)
+	}
+	if !slices.Equal(got.ISR, []int32{2}) || !slices.Equal(got.ELR, []int32{1, 3}) {
+		t.Errorf("got %+v, want ISR [2] and ELR [1 3]", got)
 	}
 	if !got.Reassigning() || !got.UnderReplicated() || got.Offline() || len(got.Directories) != 4 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want an online, under-replicated reassignment with 4 directories", got)
 	}
-	p.play(&metadata.ClearElrRecord{})
-	if got, _ = p.Image().Topics.ByName("foo").Partition(0); len(got.ELR) != 0 || got.Epoch != 3 {
-		t.Errorf("after ClearElr: %+v", got)
+
+	p.apply(&metadata.ClearElrRecord{})
+	got, _ = p.Image().Topics.ByName("foo").Partition(0)
+	if len(got.ELR) != 0 || got.Epoch != 3 {
+		t.Errorf("after ClearElr: got %+v, want no ELR and epoch 3", got)
 	}
 	if len(p.problems) != 0 {
-		t.Error(p.problems)
+		t.Errorf("got problems %v and brokers %v, want none", p.problems, p.Image().Brokers)
 	}
 }
 
 // Partitions may come in any order, and with any number.
 func TestSparsePartitions(t *testing.T) {
-	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, partition(1, 3, 1), partition(1, 1<<30, 1), partition(1, 0, 1), partition(1, 2, 1), partition(1, 1, 1))
+	p := replay(foo, partition(1, 3, 1), partition(1, 1<<30, 1),
+		partition(1, 0, 1), partition(1, 2, 1), partition(1, 1, 1))
 	topic := p.Image().Topics.ByID(uuid(1))
-	if ids := topic.IDs(); !slices.Equal(ids, []int32{0, 1, 2, 3, 1 << 30}) || topic.Len() != 5 || p.Image().Topics.Partitions() != 5 {
-		t.Error(ids)
+	want := []int32{0, 1, 2, 3, 1 << 30}
+	if got := topic.IDs(); !slices.Equal(got, want) {
+		t.Errorf("IDs() = %v, want %v", got, want)
 	}
+	if topic.Len() != 5 || p.Image().Topics.Partitions() != 5 {
+		t.Errorf("got %d partitions, %d in total; want 5", topic.Len(), p.Image().Topics.Partitions())
+	}
+
 	n := 0
 	for range topic.Partitions() {
 		n++
 	}
 	if _, ok := topic.Partition(7); ok || n != 5 {
-		t.Errorf("%d partitions", n)
+		t.Errorf("got %d partitions (partition 7 exists: %t), want 5 without partition 7", n, ok)
 	}
 }
 
 func TestBrokers(t *testing.T) {
 	r := broker(1, 5)
 	r.LogDirs = []metadata.UUID{{0: 0x80}, {0: 0x01}}
-	p := newPlayer(image.Options{Release: release.Newest()}).play(r)
+
+	p := replay(r)
 	b := p.Image().Brokers[1]
 	if b.State() != "fenced" || b.Directories[0][0] != 0x80 {
-		t.Errorf("halves of IDs are signed: %+v", b)
+		t.Errorf("got %+v, want a fenced broker with directories in signed order", b)
 	}
-	p.play(&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 5})
+
+	p.apply(&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 5})
 	if b.State() != "active" {
-		t.Error(b.State())
+		t.Errorf("State() = %q, want active", b.State())
 	}
-	p.play(&metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 5, InControlledShutdown: 1, LogDirs: []metadata.UUID{uuid(4)}, CordonedLogDirs: []metadata.UUID{}})
+
+	p.apply(&metadata.BrokerRegistrationChangeRecord{
+		BrokerId: 1, BrokerEpoch: 5, InControlledShutdown: 1,
+		LogDirs:         []metadata.UUID{uuid(4)},
+		CordonedLogDirs: []metadata.UUID{},
+	})
 	if b.State() != "shutting-down" || len(b.Directories) != 1 || b.Cordoned == nil {
-		t.Errorf("%+v", b)
+		t.Errorf("got %+v, want a broker in shutdown with one directory and an empty Cordoned", b)
 	}
-	p.play(&metadata.UnregisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5})
+
+	p.apply(&metadata.UnregisterBrokerRecord{BrokerId: 1, BrokerEpoch: 5})
 	if len(p.Image().Brokers) != 0 || len(p.problems) != 0 {
-		t.Error(p.problems)
+		t.Errorf("got problems %v and brokers %v, want none", p.problems, p.Image().Brokers)
 	}
 }
 
 func TestConfigsAndQuotas(t *testing.T) {
 	set := func(name, value string) *metadata.ConfigRecord {
-		return &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "foo", Name: name, Value: metadata.Str(value)}
+		return &metadata.ConfigRecord{
+			ResourceType: image.TopicConfig, ResourceName: "foo", Name: name, Value: metadata.Str(value),
+		}
 	}
-	quota := &metadata.ClientQuotaRecord{Entity: []metadata.QuotaEntity{{EntityType: "user"}, {EntityType: "client-id", EntityName: metadata.Str("a(b)")}}, Key: "k", Value: 2}
-	p := newPlayer(image.Options{Release: release.Newest()}).play(foo, set("a", "1"), set("b", "2"), quota)
+
+	quota := &metadata.ClientQuotaRecord{
+		Entity: []metadata.QuotaEntity{
+			{EntityType: "user"},
+			{EntityType: "client-id", EntityName: metadata.Str("a(b)")},
+		},
+		Key: "k", Value: 2,
+	}
+
+	p := replay(foo, set("a", "1"), set("b", "2"), quota)
 	root := p.Image().Root()
 	if len(root.Find("/configs/topic/foo").Names()) != 2 || root.Find("/configs/topic/foo/b").Fields()[0].Value != "2" {
-		t.Error("configs")
+		t.Errorf("got configs %v, want a, and b with the value 2", root.Find("/configs/topic/foo").Names())
 	}
 	if root.Find(`/quotas/client-id(a\(b\))_user(<default>)/k`) == nil {
-		t.Error(root.Find("/quotas").Names())
+		t.Errorf("got quotas %v, want one with an escaped client ID and the default user", root.Find("/quotas").Names())
 	}
+
 	removed := *quota
 	removed.Remove = true
-	p.play(&removed, &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "foo", Name: "a"}, &metadata.RemoveTopicRecord{TopicId: uuid(1)})
+	p.apply(&removed,
+		&metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "foo", Name: "a"},
+		&metadata.RemoveTopicRecord{TopicId: uuid(1)})
 	if len(p.Image().Configs) != 0 || len(p.Image().Quotas) != 0 {
-		t.Error("what is empty stays")
+		t.Errorf("got configs %v and quotas %v, want none", p.Image().Configs, p.Image().Quotas)
 	}
 }
 
-// A release knows its own levels. The cluster has others all the same.
+// An unsupported feature level is reported, but is still applied.
 func TestFeatureLevels(t *testing.T) {
-	latest := &metadata.FeatureLevelRecord{Name: image.MetadataVersionFeature, FeatureLevel: release.Newest().LatestMetadataVersion().Level}
-	if p := newPlayer(image.Options{Release: release.V3_3}).play(latest); len(p.problems) != 1 || len(p.Image().Features) != 1 {
-		t.Error(p.problems)
+	latest := &metadata.FeatureLevelRecord{
+		Name:         image.MetadataVersionFeature,
+		FeatureLevel: release.Newest().LatestMetadataVersion().Level,
 	}
-	if p := newPlayer(image.Options{Release: release.Newest()}).play(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1}); len(p.problems) != 0 || len(p.Image().Features) != 2 {
-		t.Error(p.problems)
+
+	p := newTestBuilder(image.Options{Release: release.V3_3}).apply(latest)
+	if len(p.problems) != 1 || len(p.Image().Features) != 1 {
+		t.Errorf("Kafka 3.3: got problems %v and features %v, want one of each", p.problems, p.Image().Features)
+	}
+
+	p = replay(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1})
+	if len(p.problems) != 0 || len(p.Image().Features) != 2 {
+		t.Errorf("got problems %v and features %v, want only two features", p.problems, p.Image().Features)
 	}
 }

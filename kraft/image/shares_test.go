@@ -15,13 +15,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// seen is what replaying a log shows on a number of cores: two states, the second one going on from the first, and all that is reported.
-type seen struct {
+// replayResult holds two consecutive states of a log, and all faults that were reported.
+type replayResult struct {
 	images  [2]*image.Image
 	reports []string
 }
 
-func replayed(t *testing.T, log *metalog.Log, cores int) (s seen) {
+func replayOnCores(t *testing.T, log *metalog.Log, cores int) (s replayResult) {
 	t.Helper()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
 	opts := image.Options{Release: release.Newest()}
@@ -38,28 +38,36 @@ func replayed(t *testing.T, log *metalog.Log, cores int) (s seen) {
 	return s
 }
 
-// Several cores see what one sees, whether the log is valid or not.
+// TestReplayOnSeveralCores checks that a parallel replay gives the same states and
+// reports as a sequential one, for a valid and for a corrupt log.
 func TestReplayOnSeveralCores(t *testing.T) {
 	dir := t.TempDir()
 	if err := simulate.Write(dir, simulate.Options{Size: 20 << 20, SegmentSize: 18 << 20, Seed: 2}); err != nil {
 		t.Fatal(err)
 	}
+
 	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	check := func(state string, reports bool) {
-		one, four := replayed(t, log, 1), replayed(t, log, 4)
+
+	check := func(state string, wantReports bool) {
+		one := replayOnCores(t, log, 1)
+		four := replayOnCores(t, log, 4)
 		for i := range one.images {
-			a, b := one.images[i], four.images[i]
+			a := one.images[i]
+			b := four.images[i]
 			if changes := image.Diff(a, b); len(changes) > 0 || a.Provenance != b.Provenance {
-				t.Errorf("%s log, state %d: %d differences, %+v and %+v", state, i, len(changes), a.Provenance, b.Provenance)
+				t.Errorf("%s log, state %d: got %d differences, want none; provenances %+v and %+v",
+					state, i, len(changes), a.Provenance, b.Provenance)
 			}
 		}
-		if !reflect.DeepEqual(one.reports, four.reports) || len(one.reports) > 0 != reports {
-			t.Errorf("%s log: %d and %d reports", state, len(one.reports), len(four.reports))
+		if !reflect.DeepEqual(one.reports, four.reports) || (len(one.reports) > 0) != wantReports {
+			t.Errorf("%s log: got %d reports on one core and %d on four, want equal reports (any: %t)",
+				state, len(one.reports), len(four.reports), wantReports)
 		}
 	}
+
 	check("valid", false)
 	f, err := os.OpenFile(filepath.Join(dir, metalog.PartitionDir, log.Segments[0].Base), os.O_RDWR, 0)
 	if err != nil {
@@ -72,12 +80,14 @@ func TestReplayOnSeveralCores(t *testing.T) {
 	check("damaged", true)
 }
 
-// A node goes on writing while its log is read. The state is that at one offset all the same.
+// TestReplayWhileTheLogGrows checks that a parallel replay yields the state at a single
+// offset while a node appends to the log.
 func TestReplayWhileTheLogGrows(t *testing.T) {
 	dir := t.TempDir()
 	if err := simulate.Write(dir, simulate.Options{Size: 24 << 20, SegmentSize: 1 << 30, Seed: 3}); err != nil {
 		t.Fatal(err)
 	}
+
 	name := filepath.Join(dir, metalog.PartitionDir, metalog.SegmentName(0))
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -86,10 +96,12 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 	if err := os.Truncate(name, 17<<20); err != nil {
 		t.Fatal(err)
 	}
+
 	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	done := make(chan error)
 	go func() {
 		f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
@@ -109,6 +121,7 @@ func TestReplayWhileTheLogGrows(t *testing.T) {
 		t.Fatal(err)
 	}
 	if changes := image.Diff(alone, img); len(changes) > 0 || alone.Provenance != img.Provenance {
-		t.Errorf("%d differences, %+v and %+v", len(changes), alone.Provenance, img.Provenance)
+		t.Errorf("got %d differences, want none; provenances %+v and %+v",
+			len(changes), alone.Provenance, img.Provenance)
 	}
 }

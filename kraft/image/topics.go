@@ -5,22 +5,22 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Topics are the topics of an image.
+// Topics holds the topics of an image, indexed by ID and by name.
 type Topics struct {
-	byID   map[metadata.UUID]*Topic
-	byName map[string]*Topic
-	made   int // counts the topics that were created
-	lists  *lists
-	// free is the memory of partitions whose topics were removed. Where topics come and go, it is still in the processor's cache.
+	byID    map[metadata.UUID]*Topic
+	byName  map[string]*Topic
+	created int // the number of topics ever added
+	lists   *listPool
+	// free holds the partition slices of removed topics for reuse. If topics are created
+	// and deleted often, that memory is still in the CPU cache.
 	free [][]partition
-	// sorted caches the result of [Topics.inOrder]. It is atomic because readers may share an image.
+	// sorted caches the result of [Topics.inOrder]. It is atomic because readers may
+	// share an image.
 	sorted *atomic.Pointer[[]*Topic]
 }
 
@@ -28,20 +28,42 @@ func newTopics() Topics {
 	return Topics{
 		byID:   map[metadata.UUID]*Topic{},
 		byName: map[string]*Topic{},
-		lists:  &lists{},
+		lists:  &listPool{},
 		sorted: new(atomic.Pointer[[]*Topic]),
+	}
+}
+
+// clone returns an independent copy. The copy has all topics, but only the partitions of
+// those for which keepPartitions returns true.
+func (t *Topics) clone(keepPartitions func(topic metadata.UUID) bool) Topics {
+	pool := &listPool{ids: t.lists.ids.clone(), dirs: t.lists.dirs.clone(), rare: t.lists.rare.clone()}
+	byID := cloneEach(t.byID, func(topic *Topic) *Topic {
+		copied := &Topic{ID: topic.ID, Name: topic.Name, lists: pool}
+		if keepPartitions(topic.ID) {
+			copied.dense = slices.Clone(topic.dense)
+			copied.sparse = cloneEach(topic.sparse, func(p *partition) *partition { return new(*p) })
+		}
+		return copied
+	})
+
+	return Topics{
+		byID:    byID,
+		byName:  cloneEach(t.byName, func(topic *Topic) *Topic { return byID[topic.ID] }),
+		created: t.created,
+		lists:   pool,
+		sorted:  new(atomic.Pointer[[]*Topic]),
 	}
 }
 
 // Topic is a topic with its partitions.
 type Topic struct {
 	ID metadata.UUID
-	// dense holds the partitions 0, 1, 2 … without a gap, sparse the others.
+	// dense holds the consecutive partitions from 0, and sparse holds all others.
 	dense  []partition
 	sparse map[int32]*partition
 
 	Name  string
-	lists *lists
+	lists *listPool
 }
 
 // Len returns the number of topics.
@@ -145,7 +167,7 @@ func (t *Topics) findUnsettled() [][]unsettledPartition {
 }
 
 // forgetUnsettled must be called whenever a topic or a partition changes.
-func (l *lists) forgetUnsettled() {
+func (l *listPool) forgetUnsettled() {
 	// An atomic load is much cheaper than a store, and this runs for nearly every record.
 	if l.unsettled.Load() != nil {
 		l.unsettled.Store(nil)
@@ -194,15 +216,19 @@ func (t *Topics) Partitions() int {
 	return n
 }
 
+// add creates a topic without partitions.
 func (t *Topics) add(id metadata.UUID, name string) {
-	t.made++
+	t.created++
 	t.lists.forgetUnsettled()
 	t.sorted.Store(nil)
+
 	topic := &Topic{ID: id, Name: name, lists: t.lists}
 	if n := len(t.free) - 1; n >= 0 {
-		topic.dense, t.free = t.free[n], t.free[:n]
+		topic.dense = t.free[n]
+		t.free = t.free[:n]
 	}
-	t.byID[id], t.byName[name] = topic, topic
+	t.byID[id] = topic
+	t.byName[name] = topic
 }
 
 // Put adds a topic to an image that is not being built from records. No other topic may
@@ -211,7 +237,7 @@ func (t *Topics) Put(id metadata.UUID, name string, partitions []Partition) {
 	t.add(id, name)
 	topic := t.byID[id]
 	for _, p := range partitions {
-		*topic.put(p.ID) = t.lists.made(&metadata.PartitionRecord{
+		*topic.put(p.ID) = t.lists.fromRecord(&metadata.PartitionRecord{
 			Leader:                 p.Leader,
 			LeaderEpoch:            p.LeaderEpoch,
 			PartitionEpoch:         p.Epoch,
@@ -227,7 +253,7 @@ func (t *Topics) Put(id metadata.UUID, name string, partitions []Partition) {
 	}
 }
 
-// remove takes a topic away. The name stays when another topic has taken it over.
+// remove deletes a topic. It keeps the name if a newer topic has taken that name.
 func (t *Topics) remove(topic *Topic) {
 	if topic.dense != nil {
 		t.free = append(t.free, topic.dense[:0])
@@ -253,7 +279,8 @@ func (t *Topic) IDs() []int32 {
 	return append(ids, slices.Sorted(maps.Keys(t.sparse))...)
 }
 
-// Partition returns one partition; false when there is none with that number, or the topic is nil.
+// Partition returns the partition with the given number and whether it exists. The topic
+// may be nil.
 func (t *Topic) Partition(id int32) (Partition, bool) {
 	if p := t.find(id); p != nil {
 		return t.lists.view(id, p), true
@@ -289,6 +316,7 @@ func (t *Topic) stored(yield func(int32, *partition) bool) {
 	}
 }
 
+// find returns the stored partition with the given number, or nil. The topic may be nil.
 func (t *Topic) find(id int32) *partition {
 	switch {
 	case t == nil:
@@ -299,12 +327,13 @@ func (t *Topic) find(id int32) *partition {
 	return t.sparse[id]
 }
 
-// put returns the memory for a partition, new or not.
+// put returns the stored partition with the given number, creating it if necessary.
 func (t *Topic) put(id int32) *partition {
 	t.lists.forgetUnsettled()
 	if p := t.find(id); p != nil {
 		return p
 	}
+
 	if int(id) != len(t.dense) {
 		if t.sparse == nil {
 			t.sparse = map[int32]*partition{}
@@ -313,12 +342,13 @@ func (t *Topic) put(id int32) *partition {
 		t.sparse[id] = p
 		return p
 	}
-	t.dense = t.lists.more(t.dense)
+
+	t.dense = t.lists.grow(t.dense)
 	t.closeGap()
 	return &t.dense[id]
 }
 
-// closeGap moves the partitions that follow without a gap now.
+// closeGap moves partitions from sparse to dense for as long as their numbers are consecutive.
 func (t *Topic) closeGap() {
 	for len(t.sparse) > 0 {
 		next := int32(len(t.dense))
@@ -328,103 +358,5 @@ func (t *Topic) closeGap() {
 		}
 		t.dense = append(t.dense, *p)
 		delete(t.sparse, next)
-	}
-}
-
-// mostShares is how many cores replay a log at once. Each of them reads all of it, so that more would gain little.
-const mostShares = 8
-
-// share is one of several builders that replay the same records at once. Nearly all records change one partition: each share applies those of some
-// topics, and the first one everything else, too.
-type share struct {
-	*Builder
-	index int
-	// The share has the topics whose place, a byte of their random IDs, is from first on and before behind.
-	first, behind int
-	tail          *metalog.Damage // what a running node was writing
-}
-
-func (s *share) has(topic metadata.UUID) bool {
-	place := int(topic[7] ^ topic[15])
-	return place >= s.first && place < s.behind
-}
-
-// boundary returns the place at which the topics of the i-th of several shares begin. The first share has everything else to do, too: in a busy cluster
-// that takes as long as three eighths of the topics of another one.
-func boundary(i, shares int) int { return 256 * max(0, 8*i-3) / (8*shares - 3) }
-
-// notEverybodys passes over the records that only the first share needs. The others need to know which topics there are, and where transactions
-// begin and end.
-var notEverybodys = metadata.Except((*metadata.TopicRecord)(nil), (*metadata.RemoveTopicRecord)(nil), (*metadata.ClearElrRecord)(nil),
-	(*metadata.BeginTransactionRecord)(nil), (*metadata.EndTransactionRecord)(nil), (*metadata.AbortTransactionRecord)(nil))
-
-// skip passes over the records of other shares.
-func (s *share) skip(value []byte) bool {
-	if topic, _, ok := metadata.PartitionOf(value); ok {
-		return !s.has(topic)
-	}
-	return s.index > 0 && notEverybodys(value)
-}
-
-// begin makes the share go on from the state of b.
-func (s *share) begin(b *Builder) {
-	s.Builder = NewBuilder(b.opts)
-	if s.opts.OnProblem != nil {
-		s.opts.OnProblem = func(Problem) { s.failed = true }
-	}
-	s.opts.Damaged = func(d *metalog.Damage) { s.tail, s.failed = d, s.failed || !d.Tail }
-	if s.index == 0 {
-		*s.img = *b.img
-	}
-	s.img.Topics = b.img.Topics
-	s.img = s.img.clone(s.has)
-}
-
-// inShares replays a part of a log on as many cores as there are shares; only a single one can skip records. False means that something is wrong:
-// then b is as it was, and the records have to be replayed one after the other, so that problems are reported in their order.
-func (b *Builder) inShares(r *metalog.Reader, shares []share, skip func([]byte) bool) bool {
-	var wg sync.WaitGroup
-	for i := range shares {
-		s := &shares[i]
-		s.index, s.first, s.behind = i, boundary(i, len(shares)), boundary(i+1, len(shares))
-		skip := skip
-		if len(shares) > 1 {
-			skip = s.skip
-		}
-		wg.Go(func() {
-			s.begin(b)
-			if _, err := s.load(r.Records(skip, s.Repeated), End); err != nil {
-				s.failed = true
-			}
-		})
-	}
-	wg.Wait()
-	whole := shares[0].img
-	for i := range shares { // a running node may also have replaced records meanwhile
-		s := &shares[i]
-		if s.failed || s.inside || s.img.Provenance != whole.Provenance || s.img.Topics.made != whole.Topics.made {
-			return false
-		}
-	}
-	for i := 1; i < len(shares); i++ {
-		whole.Topics.take(&shares[i])
-	}
-	b.img = whole
-	if shares[0].tail != nil && b.opts.Damaged != nil {
-		b.opts.Damaged(shares[0].tail)
-	}
-	return true
-}
-
-// take takes over the partitions of a share's topics.
-func (t *Topics) take(s *share) {
-	t.lists.forgetUnsettled()
-	for id, topic := range t.byID {
-		if applied := s.img.Topics.byID[id]; s.has(id) {
-			topic.dense, topic.sparse = applied.dense, applied.sparse
-			for _, number := range topic.IDs() {
-				t.lists.adopt(topic.find(number), applied.lists)
-			}
-		}
 	}
 }

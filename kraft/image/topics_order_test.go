@@ -11,8 +11,10 @@ import (
 func TestAllSortsOnlyAfterAChange(t *testing.T) {
 	state := New()
 	put := func(id byte, name string) {
-		state.Topics.Put(metadata.UUID{15: id}, name, []Partition{{Replicas: []int32{1}, Directories: []metadata.UUID{{1}}}})
+		partition := Partition{Replicas: []int32{1}, Directories: []metadata.UUID{{1}}}
+		state.Topics.Put(metadata.UUID{15: id}, name, []Partition{partition})
 	}
+
 	check := func(state *Image, want ...string) {
 		t.Helper()
 		var got []string
@@ -36,6 +38,7 @@ func TestAllSortsOnlyAfterAChange(t *testing.T) {
 	for id := range byte(100) {
 		put(10+id, fmt.Sprint("topic", id))
 	}
+
 	allocations := testing.AllocsPerRun(3, func() {
 		for range state.Topics.All() {
 		}
@@ -72,16 +75,22 @@ func TestPlacedEvaluatesEachPlacementOnce(t *testing.T) {
 	var partitions []Partition
 	for id := range int32(600) {
 		disk := metadata.UUID{byte(1 + id%2)}
-		partitions = append(partitions, Partition{ID: id, Replicas: []int32{id % 3}, Directories: []metadata.UUID{disk}})
+		partitions = append(
+			partitions,
+			Partition{ID: id, Replicas: []int32{id % 3}, Directories: []metadata.UUID{disk}},
+		)
 	}
+
 	state := New()
 	state.Topics.Put(metadata.UUID{15: 1}, "t", partitions)
 
-	calls, yielded := 0, 0
+	calls := 0
+	yielded := 0
 	matches := func(placement *Partition) bool {
 		calls++
 		return placement.Replicas[0] == 0 && placement.Directories[0] == metadata.UUID{1}
 	}
+
 	for _, partition := range state.Topics.Placed(matches) {
 		yielded++
 		if partition.ID%6 != 0 {
@@ -115,10 +124,11 @@ func TestUnsettledSearchesOnlyAfterAChange(t *testing.T) {
 		t.Errorf("a repeated search made %v allocations, want 0", allocations)
 	}
 
-	a, b := state.Topics.ByName("a"), state.Topics.ByName("b")
+	a := state.Topics.ByName("a")
+	b := state.Topics.ByName("b")
 	b.clearELR()
 	check("b-0 []")
-	a.lists.merge(a.find(0), &metadata.PartitionChangeRecord{Leader: keepLeader, Isr: []int32{1}})
+	a.lists.merge(a.find(0), &metadata.PartitionChangeRecord{Leader: noLeaderChange, Isr: []int32{1}})
 	check("a-0 []", "b-0 []")
 	a.put(1).leader = NoLeader
 	check("a-0 []", "a-1 []", "b-0 []")

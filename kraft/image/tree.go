@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Root returns the tree of everything in the image, whose paths are stable (see the package's documentation).
+// Root returns the image as a tree. The package documentation lists the paths.
 func (img *Image) Root() *Node {
 	return Nodes{
 		"provenance":  Leaf(img.provenanceFields),
@@ -21,28 +21,30 @@ func (img *Image) Root() *Node {
 		"brokers":     DirOf(img.Brokers, ByNumber, leafOf((*Broker).fields)),
 		"controllers": DirOf(img.Controllers, ByNumber, leafOf((*Controller).fields)),
 		"topics":      img.Topics.Tree((*Partition).fields),
-		"configs":     img.configs(),
+		"configs":     img.configsNode(),
 		"quotas": DirOf(img.Quotas, ByName, func(q *Quota) *Node {
 			return DirOf(q.Values, ByName, func(limit float64) *Node { return Scalar(limit) })
 		}),
 		"producerIds": Leaf(img.producerFields),
 		"acls":        DirOf(img.ACLs, clusterid.Parse, leafOf((*ACL).fields)),
-		"users":       img.users(),
+		"users":       img.usersNode(),
 		"tokens":      DirOf(img.Tokens, ByName, leafOf((*Token).fields)),
 	}.Dir()
 }
 
-// leafOf makes leaves whose values are made when they are asked for.
+// leafOf turns a function that lists the fields of a value into a node function for [DirOf].
 func leafOf[V any](fields func(V) []Field) func(V) *Node {
 	return func(v V) *Node { return Leaf(func() []Field { return fields(v) }) }
 }
 
-// Tree returns the topics by name and by ID, with what fields shows of their partitions.
+// Tree returns a directory of the topics by name and by ID. The fields function supplies
+// the value of each partition.
 func (t *Topics) Tree(fields func(*Partition) []Field) *Node {
 	node := func(topic *Topic) *Node { return topic.Node(fields) }
 	return Nodes{"byName": DirOf(t.byName, ByName, node), "byId": DirOf(t.byID, clusterid.Parse, node)}.Dir()
 }
 
+// node returns the topic's directory with the default fields, or nil for a nil topic.
 func (t *Topic) node() *Node {
 	if t == nil {
 		return nil
@@ -50,16 +52,19 @@ func (t *Topic) node() *Node {
 	return t.Node((*Partition).fields)
 }
 
-// Node returns the directory of a topic, with what fields shows of its partitions.
+// Node returns a directory with the name, the ID and the partitions of the topic. The
+// fields function supplies the value of each partition.
 func (t *Topic) Node(fields func(*Partition) []Field) *Node {
-	dir := Dir(func() []string {
+	list := func() []string {
 		names := make([]string, 0, t.Len()+2)
 		names = append(names, "name", "id")
 		for _, id := range t.IDs() {
 			names = append(names, strconv.Itoa(int(id)))
 		}
 		return names
-	}, func(name string) *Node {
+	}
+
+	child := func(name string) *Node {
 		switch name {
 		case "id":
 			return Scalar(t.ID.String())
@@ -72,13 +77,15 @@ func (t *Topic) Node(fields func(*Partition) []Field) *Node {
 			return nil
 		}
 		return Leaf(func() []Field { return fields(&p) })
-	})
+	}
+	dir := Dir(list, child)
 	dir.topic = t
 	return dir
 }
 
-// distinct lists the names of the keys of a map, each once.
-func distinct[K comparable, V any](m map[K]V, name func(K) string) func() []string {
+// distinctNames returns a list function for [Dir] that names the keys of m and removes
+// duplicates.
+func distinctNames[K comparable, V any](m map[K]V, name func(K) string) func() []string {
 	return func() []string {
 		names := map[string]bool{}
 		for key := range m {
@@ -88,20 +95,24 @@ func distinct[K comparable, V any](m map[K]V, name func(K) string) func() []stri
 	}
 }
 
-func (img *Image) configs() *Node {
-	return Dir(distinct(img.Configs, func(r Resource) string { return NameOr(ConfigTypes, r.Type) }), func(name string) *Node {
+// configsNode returns /configs, which has a directory for each resource type in use.
+func (img *Image) configsNode() *Node {
+	list := distinctNames(img.Configs, func(r Resource) string { return NameOr(ConfigTypes, r.Type) })
+
+	child := func(name string) *Node {
 		for r := range img.Configs {
 			if NameOr(ConfigTypes, r.Type) == name {
-				return img.configsOf(r.Type)
+				return img.resourcesNode(r.Type)
 			}
 		}
 		return nil
-	})
+	}
+	return Dir(list, child)
 }
 
-// configsOf returns the directory of the resources of a type.
-func (img *Image) configsOf(resourceType int8) *Node {
-	return Dir(func() []string {
+// resourcesNode returns the directory of the configured resources of one type.
+func (img *Image) resourcesNode(resourceType int8) *Node {
+	list := func() []string {
 		var names []string
 		for r := range img.Configs {
 			if r.Type == resourceType {
@@ -109,7 +120,9 @@ func (img *Image) configsOf(resourceType int8) *Node {
 			}
 		}
 		return names
-	}, func(name string) *Node {
+	}
+
+	child := func(name string) *Node {
 		if name == defaultName {
 			name = ""
 		}
@@ -122,11 +135,15 @@ func (img *Image) configsOf(resourceType int8) *Node {
 			leaves[key] = Leaf(func() []Field { return []Field{{Value: value, Secret: release.Sensitive(key)}} })
 		}
 		return leaves.Dir()
-	})
+	}
+	return Dir(list, child)
 }
 
-func (img *Image) users() *Node {
-	return Dir(distinct(img.Users, func(u User) string { return u.Name }), func(name string) *Node {
+// usersNode returns /users, which has the SCRAM credentials by user and mechanism.
+func (img *Image) usersNode() *Node {
+	list := distinctNames(img.Users, func(u User) string { return u.Name })
+
+	child := func(name string) *Node {
 		mechanisms := map[string]*Credential{}
 		for number, mechanism := range Mechanisms {
 			if c, ok := img.Users[User{Name: name, Mechanism: number}]; ok {
@@ -137,5 +154,6 @@ func (img *Image) users() *Node {
 			return nil
 		}
 		return DirOf(mechanisms, ByName, leafOf((*Credential).fields))
-	})
+	}
+	return Dir(list, child)
 }

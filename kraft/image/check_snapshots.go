@@ -1,0 +1,108 @@
+package image
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// CheckedSnapshot is the result of comparing a snapshot with the replayed log.
+type CheckedSnapshot struct {
+	Name     string   `json:"snapshot"`
+	Compared bool     `json:"compared"` // false if the log lacks the records that it covers
+	Changes  []Change `json:"changes"`  // from the replayed state to the snapshot
+}
+
+// CheckSnapshots replays the whole log and compares each snapshot with the replayed state
+// at the same offset. It returns the final image and one result per snapshot. Each
+// difference is also reported as [SnapshotDiffers] to opts.OnProblem, which must not be
+// nil.
+func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, error) {
+	checked := make([]CheckedSnapshot, len(log.Snapshots))
+	for i, snapshot := range log.Snapshots {
+		checked[i].Name = snapshot.Base
+	}
+
+	b := NewBuilder(opts)
+	next := 0 // the first snapshot that the replay has not passed
+	sawLogRecord := false
+	for r, err := range log.Records(metalog.Since(0)) {
+		if err != nil {
+			if err := b.reportDamage(err); err != nil {
+				return nil, nil, err
+			}
+			continue
+		}
+
+		for ; !r.InSnapshot() && next < len(checked) && log.Snapshots[next].Offset <= r.Offset; next++ {
+			// A snapshot before the first log record is the start of the replay or is
+			// older, so there is no state to compare it with.
+			if !sawLogRecord {
+				continue
+			}
+			if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
+				return nil, nil, err
+			}
+		}
+		sawLogRecord = sawLogRecord || !r.InSnapshot()
+		b.Apply(r)
+	}
+	b.Finish()
+
+	// The loop does not reach a snapshot that was taken at the very end of the log.
+	if sawLogRecord && next < len(checked) && log.Snapshots[next].Offset == b.img.Provenance.Offset+1 {
+		return b.img, checked, b.compareSnapshot(log, log.Snapshots[next], &checked[next])
+	}
+	return b.img, checked, nil
+}
+
+// compareSnapshot compares snapshot n with the current state and stores the result in c.
+func (b *Builder) compareSnapshot(log *metalog.Log, n metalog.Name, c *CheckedSnapshot) error {
+	f, err := log.Open(n)
+	if errors.Is(err, fs.ErrNotExist) { // a running node removed it
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+
+	img, err := LoadFile(f, End, Options{Damaged: b.opts.Damaged})
+	if err != nil {
+		return err
+	}
+
+	// Values that the snapshot does not record must not count as differences.
+	img.Leader = b.img.Leader
+	if len(img.Voters) == 0 {
+		img.Voters = b.img.Voters
+		img.KRaftVersion = b.img.KRaftVersion
+	}
+
+	c.Compared = true
+	c.Changes = Diff(b.img, img)
+	for _, change := range c.Changes {
+		b.opts.OnProblem(Problem{
+			Offset:  n.Offset - 1,
+			Kind:    SnapshotDiffers,
+			Path:    change.Path,
+			Message: describeSnapshotChange(log.Path(n.Base), change.Operation),
+			Consequence: "a node that loads the snapshot will have different metadata " +
+				"than a node that replayed the log",
+		})
+	}
+	return nil
+}
+
+// describeSnapshotChange explains how one entry of a snapshot differs from the replayed log.
+func describeSnapshotChange(snapshot string, operation Operation) string {
+	switch operation {
+	case Added:
+		return "snapshot " + snapshot + " contains an entry that is not in the log"
+	case Removed:
+		return "snapshot " + snapshot + " lacks an entry that is in the log"
+	default:
+		return "snapshot " + snapshot + " and the log have different values for an entry"
+	}
+}

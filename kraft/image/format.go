@@ -1,0 +1,93 @@
+package image
+
+import (
+	"encoding/base64"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Shown returns the value to print. A secret is redacted unless showSecrets is set, and a
+// nil list of brokers becomes an empty list so that JSON does not show null.
+func (f Field) Shown(showSecrets bool) any {
+	if f.Secret && !showSecrets && f.Value != nil {
+		return release.Redacted
+	}
+	if list, ok := f.Value.([]int32); ok && list == nil {
+		return []int32{}
+	}
+	return f.Value
+}
+
+// Text formats the result of [Field.Shown] for humans. A nil value is "-".
+func (f Field) Text(showSecrets bool) string {
+	switch v := f.Shown(showSecrets).(type) {
+	case nil:
+		return "-"
+	case string:
+		return v
+	case float64:
+		return string(java.AppendDouble(nil, v))
+	case int64:
+		return strconv.FormatInt(v, 10)
+	case []byte:
+		return base64.StdEncoding.EncodeToString(v)
+	case []int32:
+		return "[" + Numbers(v) + "]"
+	case []string:
+		return "[" + strings.Join(v, ", ") + "]"
+	}
+	return fmt.Sprint(f.Value)
+}
+
+// Line returns the name, separator and [Field.Text], or only the text if the field has no name.
+func (f Field) Line(separator string, showSecrets bool) string {
+	if f.Name == "" {
+		return f.Text(showSecrets)
+	}
+	return f.Name + separator + f.Text(showSecrets)
+}
+
+// jsonValue is like [Field.Shown], but converts infinities and NaN to strings, because
+// JSON has no such numbers.
+func (f Field) jsonValue(showSecrets bool) any {
+	value := f.Shown(showSecrets)
+	if n, ok := value.(float64); ok && (math.IsInf(n, 0) || math.IsNaN(n)) {
+		return fmt.Sprint(n)
+	}
+	return value
+}
+
+// Masked returns a copy of changes that is ready for JSON encoding. Secrets are redacted
+// unless showSecrets is set.
+func Masked(changes []Change, showSecrets bool) []Change {
+	masked := make([]Change, len(changes))
+	for i, c := range changes {
+		fields := make([]FieldChange, len(c.Fields))
+		for j, f := range c.Fields {
+			f.Old = Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets)
+			f.New = Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets)
+			fields[j] = f
+		}
+		masked[i] = Change{Path: c.Path, Operation: c.Operation, Fields: fields}
+	}
+	return masked
+}
+
+// Numbers joins numbers with commas.
+func Numbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
+
+// AppendNumbers appends numbers with a separator between them.
+func AppendNumbers(text []byte, list []int32, separator string) []byte {
+	for i, n := range list {
+		if i > 0 {
+			text = append(text, separator...)
+		}
+		text = strconv.AppendInt(text, int64(n), 10)
+	}
+	return text
+}

@@ -1,0 +1,112 @@
+package image
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// Touches returns the paths that a metadata record or control record affects. The image
+// must be the state before the record, because it supplies the topic names. Transaction
+// markers and records that do not change the state have no paths.
+func (img *Image) Touches(rec any) []string {
+	switch r := rec.(type) {
+	case *metadata.TopicRecord:
+		return topicPaths(r.Name, r.TopicId, "")
+	case *metadata.RemoveTopicRecord:
+		if t := img.Topics.ByID(r.TopicId); t != nil {
+			// Deleting a topic also deletes its configuration.
+			return append(topicPaths(t.Name, t.ID, ""), "/configs/topic/"+t.Name)
+		}
+	case *metadata.PartitionRecord:
+		return img.topicPathsByID(r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
+	case *metadata.PartitionChangeRecord:
+		return img.topicPathsByID(r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
+	case *metadata.ClearElrRecord:
+		if t := img.Topics.ByName(r.TopicName); t != nil {
+			return topicPaths(t.Name, t.ID, "")
+		}
+		return []string{"/topics/byName", "/topics/byId"}
+	case *metadata.RegisterBrokerRecord:
+		return []string{brokerPath(r.BrokerId)}
+	case *metadata.UnregisterBrokerRecord:
+		return []string{brokerPath(r.BrokerId)}
+	case *metadata.FenceBrokerRecord:
+		return []string{brokerPath(r.Id)}
+	case *metadata.UnfenceBrokerRecord:
+		return []string{brokerPath(r.Id)}
+	case *metadata.BrokerRegistrationChangeRecord:
+		return []string{brokerPath(r.BrokerId)}
+	case *metadata.RegisterControllerRecord:
+		return []string{controllerPath(r.ControllerId)}
+	case *metadata.UnregisterControllerRecord:
+		return []string{controllerPath(r.ControllerId)}
+	}
+	return fixedPaths(rec)
+}
+
+// fixedPaths implements [Image.Touches] for records that concern neither topics nor node
+// registrations. Their paths do not depend on the image.
+func fixedPaths(rec any) []string {
+	switch r := rec.(type) {
+	case *metadata.ConfigRecord:
+		resource := cmp.Or(r.ResourceName, defaultName)
+		return []string{"/configs/" + NameOr(ConfigTypes, r.ResourceType) + "/" + resource + "/" + r.Name}
+	case *metadata.ClientQuotaRecord:
+		return []string{"/quotas/" + QuotaOf(r) + "/" + r.Key}
+	case *metadata.FeatureLevelRecord:
+		return []string{"/features/" + r.Name}
+	case *metadata.ProducerIdsRecord:
+		return []string{"/producerIds"}
+	case *metadata.AccessControlEntryRecord:
+		return []string{"/acls/" + r.Id.String()}
+	case *metadata.RemoveAccessControlEntryRecord:
+		return []string{"/acls/" + r.Id.String()}
+	case *metadata.UserScramCredentialRecord:
+		return []string{"/users/" + r.Name + "/" + NameOr(Mechanisms, r.Mechanism)}
+	case *metadata.RemoveUserScramCredentialRecord:
+		return []string{"/users/" + r.Name + "/" + NameOr(Mechanisms, r.Mechanism)}
+	case *metadata.DelegationTokenRecord:
+		return []string{"/tokens/" + r.TokenId}
+	case *metadata.RemoveDelegationTokenRecord:
+		return []string{"/tokens/" + r.TokenId}
+	case *metadata.ZkMigrationStateRecord:
+		return []string{"/migration"}
+	case *metadata.LeaderChangeMessage, *metadata.KRaftVersionRecord:
+		return []string{"/quorum"}
+	case *metadata.VotersRecord:
+		return []string{"/voters"}
+	}
+	return nil
+}
+
+// topicPathsByID is like topicPaths, but looks up the name. An unknown topic has only the
+// path by ID.
+func (img *Image) topicPathsByID(id metadata.UUID, suffix string) []string {
+	if t := img.Topics.ByID(id); t != nil {
+		return topicPaths(t.Name, id, suffix)
+	}
+	return []string{"/topics/byId/" + id.String() + suffix}
+}
+
+// topicPaths returns the two paths of a topic, by name and by ID, followed by suffix.
+func topicPaths(name string, id metadata.UUID, suffix string) []string {
+	return []string{"/topics/byName/" + name + suffix, "/topics/byId/" + id.String() + suffix}
+}
+
+// path returns the path by topic name of partition id.
+func (t *Topic) path(id int32) string { return fmt.Sprintf("/topics/byName/%s/%d", t.Name, id) }
+
+// partitionPath returns the path by topic ID of a partition.
+func partitionPath(id metadata.UUID, partition int32) string {
+	return fmt.Sprintf("/topics/byId/%s/%d", id.String(), partition)
+}
+
+func controllerPath(id int32) string { return fmt.Sprintf("/controllers/%d", id) }
+
+func brokerPath(id int32) string { return fmt.Sprintf("/brokers/%d", id) }
+
+// defaultName stands for the default entity or resource in paths.
+const defaultName = "<default>"

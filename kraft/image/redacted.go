@@ -1,0 +1,42 @@
+package image
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Redacted describes a secret that was replaced with [release.Redacted], such as "SCRAM
+// user alice", or returns "" if there is none. Such an image comes from an incident
+// bundle, and a node restored from it would lose the secret.
+func (img *Image) Redacted() string {
+	var found []string
+	for user, c := range img.Users {
+		if c.Redacted() {
+			found = append(found, "SCRAM user "+user.Name)
+		}
+	}
+	for _, configs := range img.Configs {
+		for name, value := range configs {
+			if RedactedValue(value) {
+				found = append(found, "configuration "+name)
+			}
+		}
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	return slices.Min(found)
+}
+
+// Redacted reports whether the salt or the stored key was replaced with [release.Redacted].
+func (c *Credential) Redacted() bool {
+	marker := []byte(release.Redacted)
+	return bytes.HasPrefix(c.StoredKey, marker) || bytes.HasPrefix(c.Salt, marker)
+}
+
+// RedactedValue reports whether all or part of a configuration value was replaced with
+// [release.Redacted].
+func RedactedValue(value string) bool { return strings.Contains(value, release.Redacted) }

@@ -1,0 +1,204 @@
+package image
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// This file replays the records that describe the nodes of a cluster: broker and
+// controller registrations, and the control records of the quorum.
+
+func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
+	path := brokerPath(r.BrokerId)
+	if old := b.img.Brokers[r.BrokerId]; old != nil && old.Epoch > r.BrokerEpoch {
+		b.reportApplied(BrokerEpochBack, path,
+			"broker %d registered with epoch %d, but its previous epoch was %d", r.BrokerId, r.BrokerEpoch, old.Epoch)
+	}
+
+	broker := &Broker{
+		ID:                   r.BrokerId,
+		Epoch:                r.BrokerEpoch,
+		Incarnation:          r.IncarnationId,
+		Rack:                 r.Rack,
+		Fenced:               r.Fenced,
+		InControlledShutdown: r.InControlledShutdown,
+		MigratingZK:          r.IsMigratingZkBroker,
+		Directories:          sortedIDs(r.LogDirs),
+		Cordoned:             slices.Clone(r.CordonedLogDirs),
+		Features:             map[string]Range{},
+	}
+	broker.Rack.String = b.intern(r.Rack.String)
+	for _, e := range r.EndPoints {
+		broker.Endpoints = append(broker.Endpoints, Endpoint{
+			Name:     b.intern(e.Name),
+			Host:     b.intern(e.Host),
+			Port:     e.Port,
+			Protocol: e.SecurityProtocol,
+		})
+	}
+	for _, f := range r.Features {
+		broker.Features[b.intern(f.Name)] = Range{Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion}
+	}
+
+	b.img.Brokers[r.BrokerId] = broker
+}
+
+func (b *Builder) unregisterBroker(r *metadata.UnregisterBrokerRecord) {
+	if b.img.Brokers[r.BrokerId] == nil {
+		b.reportApplied(UnknownBroker, brokerPath(r.BrokerId),
+			"tried to unregister broker %d, which is not registered", r.BrokerId)
+	}
+	delete(b.img.Brokers, r.BrokerId)
+}
+
+// brokerToChange returns the broker with the given ID and epoch. If there is none, it
+// reports the failed action and returns nil.
+func (b *Builder) brokerToChange(id int32, epoch int64, action string) *Broker {
+	broker := b.img.Brokers[id]
+	switch {
+	case broker == nil:
+		b.reportSkipped(UnknownBroker, brokerPath(id), "tried to %s broker %d, which is not registered", action, id)
+		return nil
+	case broker.Epoch != epoch:
+		b.reportSkipped(WrongBrokerEpoch, brokerPath(id),
+			"tried to %s broker %d with epoch %d, but the broker is registered with epoch %d",
+			action, id, epoch, broker.Epoch)
+		return nil
+	}
+	return broker
+}
+
+func (b *Builder) fenceBroker(id int32, epoch int64) {
+	if broker := b.brokerToChange(id, epoch, "fence"); broker != nil {
+		broker.Fenced = true
+	}
+}
+
+func (b *Builder) unfenceBroker(id int32, epoch int64) {
+	if broker := b.brokerToChange(id, epoch, "unfence"); broker != nil {
+		broker.Fenced = false
+	}
+}
+
+// replayBrokerChange follows ClusterDelta.replay(BrokerRegistrationChangeRecord).
+func (b *Builder) replayBrokerChange(r *metadata.BrokerRegistrationChangeRecord) {
+	broker := b.brokerToChange(r.BrokerId, r.BrokerEpoch, "change")
+	if broker == nil {
+		return
+	}
+
+	// In both fields, 0 means no change. Fenced is 1 to fence and -1 to unfence.
+	isInvalid := r.Fenced < -1 || r.Fenced > 1 || r.InControlledShutdown < 0 || r.InControlledShutdown > 1
+	if isInvalid {
+		b.reportSkipped(BadRegistration, brokerPath(r.BrokerId),
+			"registration change for broker %d has an invalid value (fenced=%d, inControlledShutdown=%d)",
+			r.BrokerId, r.Fenced, r.InControlledShutdown)
+		return
+	}
+
+	if r.Fenced != 0 {
+		broker.Fenced = r.Fenced == 1
+	}
+	if r.InControlledShutdown == 1 {
+		broker.InControlledShutdown = true
+	}
+	if len(r.LogDirs) > 0 {
+		broker.Directories = sortedIDs(r.LogDirs)
+	}
+	if r.CordonedLogDirs != nil {
+		broker.Cordoned = slices.Clone(r.CordonedLogDirs)
+	}
+}
+
+func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
+	c := &Controller{
+		ID:             r.ControllerId,
+		Incarnation:    r.IncarnationId,
+		MigrationReady: r.ZkMigrationReady,
+		Features:       map[string]Range{},
+	}
+	for _, e := range r.EndPoints {
+		if e.SecurityProtocol < 0 || int(e.SecurityProtocol) >= len(SecurityProtocols) {
+			b.reportSkipped(BadRegistration, controllerPath(r.ControllerId),
+				"controller %d registered a listener with unknown security protocol %d",
+				r.ControllerId, e.SecurityProtocol)
+			return
+		}
+		c.Endpoints = append(c.Endpoints, Endpoint{
+			Name:     b.intern(e.Name),
+			Host:     b.intern(e.Host),
+			Port:     e.Port,
+			Protocol: e.SecurityProtocol,
+		})
+	}
+	for _, f := range r.Features {
+		c.Features[b.intern(f.Name)] = Range{Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion}
+	}
+
+	b.img.Controllers[r.ControllerId] = c
+}
+
+func (b *Builder) unregisterController(r *metadata.UnregisterControllerRecord) {
+	if b.img.Controllers[r.ControllerId] == nil {
+		b.reportApplied(UnknownController, controllerPath(r.ControllerId),
+			"tried to unregister controller %d, which is not registered", r.ControllerId)
+	}
+	delete(b.img.Controllers, r.ControllerId)
+}
+
+// replayControl applies a control record. In Kafka, this state belongs to the Raft layer
+// and not to the MetadataImage.
+func (b *Builder) replayControl(body metadata.Control) {
+	switch c := body.(type) {
+	case *metadata.LeaderChangeMessage:
+		if b.current.Epoch < b.img.Leader.Epoch {
+			b.reportApplied(LeaderEpochBack, "/quorum",
+				"node %d became leader in epoch %d, but the log had already reached epoch %d",
+				c.LeaderId, b.current.Epoch, b.img.Leader.Epoch)
+		}
+		b.img.Leader = Leader{ID: c.LeaderId, Epoch: b.current.Epoch, Offset: b.current.Offset}
+	case *metadata.KRaftVersionRecord:
+		b.img.KRaftVersion = c.KRaftVersion
+	case *metadata.SnapshotHeaderRecord:
+		b.snapshotTime = new(c.LastContainedLogTimestamp)
+	case *metadata.VotersRecord:
+		b.replayVoters(c)
+	}
+}
+
+// replayVoters replaces the whole voter set.
+func (b *Builder) replayVoters(c *metadata.VotersRecord) {
+	b.img.Voters = make(map[int32]*Voter, len(c.Voters))
+	for _, v := range c.Voters {
+		versions := Range{
+			Min: v.KRaftVersionFeature.MinSupportedVersion,
+			Max: v.KRaftVersionFeature.MaxSupportedVersion,
+		}
+		voter := &Voter{ID: v.VoterId, Directory: v.VoterDirectoryId, Versions: versions}
+		for _, e := range v.Endpoints {
+			voter.Endpoints = append(voter.Endpoints, Endpoint{
+				Name:     b.intern(e.Name),
+				Host:     b.intern(e.Host),
+				Port:     e.Port,
+				Protocol: -1,
+			})
+		}
+		b.img.Voters[v.VoterId] = voter
+	}
+}
+
+// sortedIDs returns a copy of ids in the order of org.apache.kafka.common.Uuid, which
+// compares the two halves as signed 64-bit numbers.
+func sortedIDs(ids []metadata.UUID) []metadata.UUID {
+	return slices.SortedFunc(slices.Values(ids), func(a, b metadata.UUID) int {
+		// Flipping the sign bit of each half turns signed order into byte order.
+		const signBit = 0x80
+		a[0] ^= signBit
+		a[8] ^= signBit
+		b[0] ^= signBit
+		b[8] ^= signBit
+		return bytes.Compare(a[:], b[:])
+	})
+}

@@ -1,0 +1,126 @@
+package image
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file replays the records for cluster settings: dynamic configurations, client
+// quotas, feature levels and the ZooKeeper migration state.
+
+// replayConfig sets a dynamic configuration, or deletes it if the value is null.
+func (b *Builder) replayConfig(r *metadata.ConfigRecord) {
+	resource := Resource{Type: r.ResourceType, Name: r.ResourceName}
+	values := b.img.Configs[resource]
+	if !r.Value.Valid {
+		delete(values, r.Name)
+		if len(values) == 0 {
+			delete(b.img.Configs, resource)
+		}
+		return
+	}
+
+	if values == nil {
+		values = map[string]string{}
+		resource.Name = strings.Clone(resource.Name)
+		b.img.Configs[resource] = values
+	}
+	values[b.intern(r.Name)] = b.intern(r.Value.String)
+}
+
+// replayQuota sets or removes one quota. An entity is deleted with its last quota.
+func (b *Builder) replayQuota(r *metadata.ClientQuotaRecord) {
+	key := QuotaOf(r)
+	q := b.img.Quotas[key]
+	if r.Remove {
+		if q != nil {
+			delete(q.Values, r.Key)
+			if len(q.Values) == 0 {
+				delete(b.img.Quotas, key)
+			}
+		}
+		return
+	}
+
+	if q == nil {
+		q = &Quota{Entity: entityOf(r), Values: map[string]float64{}}
+		b.img.Quotas[key] = q
+	}
+	q.Values[b.intern(r.Key)] = r.Value
+}
+
+// entityOf returns the entity of a quota record, with its components sorted by type.
+func entityOf(r *metadata.ClientQuotaRecord) []QuotaEntity {
+	entity := make([]QuotaEntity, len(r.Entity))
+	for i, e := range r.Entity {
+		entity[i] = QuotaEntity{Type: strings.Clone(e.EntityType), Default: !e.EntityName.Valid}
+		if e.EntityName.Valid {
+			entity[i].Name = new(strings.Clone(e.EntityName.String))
+		}
+	}
+	slices.SortStableFunc(entity, func(x, y QuotaEntity) int { return strings.Compare(x.Type, y.Type) })
+	return entity
+}
+
+// QuotaOf returns the name that the entity of r has in paths and in Image.Quotas, such as
+// "client-id(app)_user(<default>)".
+func QuotaOf(r *metadata.ClientQuotaRecord) string {
+	components := sliceutil.Map(entityOf(r), func(e QuotaEntity) string {
+		if e.Default {
+			return e.Type + "(" + defaultName + ")"
+		}
+		return e.Type + "(" + entityEscapes.Replace(*e.Name) + ")"
+	})
+	return strings.Join(components, "_")
+}
+
+// entityEscapes escapes the characters that would make an entity name ambiguous in a path.
+var entityEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`, `<`, `\<`, `/`, `\s`)
+
+// replayFeatureLevel sets the level of a feature. Level 0 removes the feature.
+func (b *Builder) replayFeatureLevel(r *metadata.FeatureLevelRecord) {
+	name := b.intern(r.Name)
+
+	// A node of this release would fail to start, but the cluster still has the level.
+	if !supportsLevel(b.opts.Release, name, r.FeatureLevel) {
+		b.reportApplied(UnknownFeatureLevel, "/features/"+name, "%s level %d is not supported by Kafka %s",
+			name, r.FeatureLevel, b.opts.Release)
+	}
+	if r.FeatureLevel == 0 {
+		delete(b.img.Features, name)
+		return
+	}
+	b.img.Features[name] = r.FeatureLevel
+}
+
+// supportsLevel reports whether r supports a level of the named feature, even if only as
+// an unstable level.
+func supportsLevel(r release.Release, name string, level int16) bool {
+	if name == MetadataVersionFeature {
+		_, ok := r.MetadataVersionAt(level)
+		return ok
+	}
+	if level == 0 {
+		return true
+	}
+
+	feature, ok := r.Feature(name)
+	if !ok {
+		return false
+	}
+	const includeUnstable = true
+	_, ok = feature.Level(r, level, includeUnstable)
+	return ok
+}
+
+func (b *Builder) replayMigrationState(r *metadata.ZkMigrationStateRecord) {
+	if r.ZkMigrationState < 0 || int(r.ZkMigrationState) >= len(MigrationStates) {
+		b.reportSkipped(BadMigrationState, "/migration", "unknown ZooKeeper migration state %d", r.ZkMigrationState)
+		return
+	}
+	b.img.Migration = new(r.ZkMigrationState)
+}
