@@ -1,4 +1,9 @@
-// Package encode writes reports as JSON and YAML.
+// Package encode writes reports as JSON, JSON Lines and YAML.
+//
+// A report is any value that encoding/json accepts. A large report can be built from
+// [Members] and [Items], which produce their content while it is written, so that it is
+// never in memory as a whole. YAML is converted from the JSON form and therefore has the
+// same keys.
 package encode
 
 import (
@@ -12,7 +17,8 @@ import (
 	"strings"
 )
 
-// JSON returns an encoder for reports. Without an indent each takes a line.
+// JSON returns an encoder that does not escape HTML. With an empty indent, it writes each
+// report on one line.
 func JSON(out io.Writer, indent string) *json.Encoder {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
@@ -20,14 +26,16 @@ func JSON(out io.Writer, indent string) *json.Encoder {
 	return encoder
 }
 
-// Members is an object whose parts are made while [Indented], [Lines] or [YAML] writes them: there may be millions. It is a report itself, or a
-// part of other Members or Items.
+// Members is an object that produces its members, by calling add, while [Indented],
+// [Lines] or [YAML] writes it. It can be a whole report, or a value in other Members or
+// [Items].
 type Members func(add func(key string, value any))
 
-// Items is a list that is made in the same way. It is a part of Members.
+// Items is a list that produces its items, by calling add, while it is written. It can be
+// a value in [Members], or the argument of [Lines].
 type Items func(add func(item any))
 
-// Sorted returns the members of a map by their keys, as JSON has them.
+// Sorted returns the entries of a map sorted by key, as encoding/json orders them.
 func Sorted[T any](object map[string]T) Members {
 	return func(add func(string, any)) {
 		for _, key := range slices.Sorted(maps.Keys(object)) {
@@ -36,13 +44,13 @@ func Sorted[T any](object map[string]T) Members {
 	}
 }
 
-// Indented writes a report as JSON with a line for each value.
+// Indented writes a report as JSON with an indent of two spaces.
 func Indented(out io.Writer, report any) error {
-	if _, long := report.(Members); !long {
+	if _, isStreamed := report.(Members); !isStreamed {
 		return JSON(out, "  ").Encode(report)
 	}
 	w := writer{out: out, indented: true}
-	w.json(report, 0)
+	w.writeJSON(report, 0)
 	return w.endLine()
 }
 
@@ -50,32 +58,15 @@ func Indented(out io.Writer, report any) error {
 func Lines(out io.Writer, items Items) error {
 	w := writer{out: out}
 	items(func(item any) {
-		w.json(item, 0)
+		w.writeJSON(item, 0)
 		w.buf = append(w.buf, '\n')
-		_ = w.flush(chunk) // the error stays
+		_ = w.flush(flushSize) // w.err keeps the error
 	})
 	return w.flush(1)
 }
 
-// YAML writes a report as a YAML document with the keys of its JSON form. Lists of simple values, and what is said of a partition, take a line
-// each. It is what the library writes, a line at a time, in a fraction of the time.
-func YAML(out io.Writer, report any) error {
-	return NewYAMLEncoder(out).Encode(report)
-}
-
-// YAMLEncoder writes many documents faster than [YAML], because they share buffers and caches.
-type YAMLEncoder struct{ w writer }
-
-// NewYAMLEncoder returns an encoder that writes to out.
-func NewYAMLEncoder(out io.Writer) *YAMLEncoder { return &YAMLEncoder{writer{out: out}} }
-
-// Encode writes a report as [YAML] does. It does not write a document separator.
-func (e *YAMLEncoder) Encode(report any) error {
-	e.w.yaml(report, 0, 0)
-	return e.w.endLine()
-}
-
-// writer writes values as [JSON] does, the frequent ones in a fraction of the time. It keeps the first error.
+// writer buffers the output of a report. It produces the same JSON as encoding/json, but
+// has fast paths for common types. After an error, it discards all output.
 type writer struct {
 	out      io.Writer
 	indented bool
@@ -86,16 +77,16 @@ type writer struct {
 	scalars     scalarCache
 	encoder     *json.Encoder // writes to encoded
 	encoded     bytes.Buffer
-	addMember   func(key string, value any) // the method value of member
+	addMember   func(key string, value any) // the method value of writeMember
 	memberDepth int                         // the indentation of the innermost open object
 }
 
-// chunk is how many bytes are written at a time.
-const chunk = 64 << 10
+// flushSize is the amount of buffered output, in bytes, that triggers a write.
+const flushSize = 64 << 10
 
-// flush writes what there is, if that is so many bytes.
-func (w *writer) flush(least int) error {
-	if len(w.buf) >= least {
+// flush writes the buffer if it has at least minSize bytes, and returns the first error so far.
+func (w *writer) flush(minSize int) error {
+	if len(w.buf) >= minSize {
 		if w.err == nil {
 			_, w.err = w.out.Write(w.buf)
 		}
@@ -104,72 +95,73 @@ func (w *writer) flush(least int) error {
 	return w.err
 }
 
+// endLine appends a newline and flushes all output.
 func (w *writer) endLine() error {
 	w.buf = append(w.buf, '\n')
 	return w.flush(1)
 }
 
-// json writes a value on a line that is indented by depth.
-func (w *writer) json(value any, depth int) {
+// writeJSON writes a value that starts on a line indented by depth spaces.
+func (w *writer) writeJSON(value any, depth int) {
 	switch v := value.(type) {
 	case Members:
-		w.object(v, depth)
+		w.writeObject(v, depth)
 	case Items:
 		w.buf = append(w.buf, '[')
 		v(func(item any) {
-			w.next(depth)
-			w.json(item, depth+2)
+			w.beginElement(depth)
+			w.writeJSON(item, depth+2)
 		})
-		w.end(']', depth)
+		w.closeBracket(']', depth)
 	case *[]int32:
-		w.numbers(*v, depth)
+		w.writeNumbers(*v, depth)
 	case []int32:
-		w.numbers(v, depth)
+		w.writeNumbers(v, depth)
 	case *[]string:
 		if v == nil {
 			v = new([]string)
 		}
-		w.texts(*v, depth)
+		w.writeStrings(*v, depth)
 	case []string:
-		w.texts(v, depth)
+		w.writeStrings(v, depth)
 	case *int32:
-		w.optionalNumber(v)
+		w.writeOptionalNumber(v)
 	case *string:
-		w.optionalText(v)
+		w.writeOptionalString(v)
 	case int, int32, int64:
 		w.buf = strconv.AppendInt(w.buf, reflect.ValueOf(v).Int(), 10)
 	case string:
-		w.text(v)
+		w.writeString(v)
 	default:
-		w.other(v, depth)
+		w.writeWithEncoder(v, depth)
 	}
 }
 
-func (w *writer) object(members Members, depth int) {
+func (w *writer) writeObject(members Members, depth int) {
 	if w.addMember == nil {
-		w.addMember = w.member
+		w.addMember = w.writeMember
 	}
 
 	outerDepth := w.memberDepth
 	w.memberDepth = depth
 	w.buf = append(w.buf, '{')
 	members(w.addMember)
-	w.end('}', depth)
+	w.closeBracket('}', depth)
 	w.memberDepth = outerDepth
 }
 
-// member writes a member of the innermost open object.
-func (w *writer) member(key string, value any) {
-	w.next(w.memberDepth)
-	w.text(key)
+// writeMember writes a member of the innermost open object.
+func (w *writer) writeMember(key string, value any) {
+	w.beginElement(w.memberDepth)
+	w.writeString(key)
 	w.buf = append(w.buf, ':')
 	if w.indented {
 		w.buf = append(w.buf, ' ')
 	}
-	w.json(value, w.memberDepth+2)
+	w.writeJSON(value, w.memberDepth+2)
 }
 
-func (w *writer) optionalNumber(n *int32) {
+func (w *writer) writeOptionalNumber(n *int32) {
 	if n == nil {
 		w.buf = append(w.buf, "null"...)
 		return
@@ -177,24 +169,25 @@ func (w *writer) optionalNumber(n *int32) {
 	w.buf = strconv.AppendInt(w.buf, int64(*n), 10)
 }
 
-func (w *writer) optionalText(s *string) {
+func (w *writer) writeOptionalString(s *string) {
 	if s == nil {
 		w.buf = append(w.buf, "null"...)
 		return
 	}
-	w.text(*s)
+	w.writeString(*s)
 }
 
-func (w *writer) numbers(list []int32, depth int) {
+// writeNumbers writes a list of numbers. Unlike encoding/json, it writes nil as [].
+func (w *writer) writeNumbers(list []int32, depth int) {
 	w.buf = append(w.buf, '[')
 	for _, n := range list {
-		w.next(depth)
+		w.beginElement(depth)
 		w.buf = strconv.AppendInt(w.buf, int64(n), 10)
 	}
-	w.end(']', depth)
+	w.closeBracket(']', depth)
 }
 
-func (w *writer) texts(list []string, depth int) {
+func (w *writer) writeStrings(list []string, depth int) {
 	if list == nil {
 		w.buf = append(w.buf, "null"...)
 		return
@@ -202,34 +195,35 @@ func (w *writer) texts(list []string, depth int) {
 
 	w.buf = append(w.buf, '[')
 	for _, s := range list {
-		w.next(depth)
-		w.text(s)
+		w.beginElement(depth)
+		w.writeString(s)
 	}
-	w.end(']', depth)
+	w.closeBracket(']', depth)
 }
 
-// next begins a part of an object or list.
-func (w *writer) next(depth int) {
+// beginElement writes the comma and line break before an element of an object or list.
+func (w *writer) beginElement(depth int) {
 	if last := w.buf[len(w.buf)-1]; last != '{' && last != '[' {
 		w.buf = append(w.buf, ',')
 	}
 	if w.indented {
-		if len(w.buf) >= chunk { // saves a call for each line
-			_ = w.flush(chunk) // the error stays
+		if len(w.buf) >= flushSize { // saves a call for each line
+			_ = w.flush(flushSize) // w.err keeps the error
 		}
-		w.buf = newLine(w.buf, depth+2)
+		w.buf = appendNewline(w.buf, depth+2)
 	}
 }
 
-// end closes an object or list.
-func (w *writer) end(bracket byte, depth int) {
+// closeBracket ends an object or list.
+func (w *writer) closeBracket(bracket byte, depth int) {
 	if last := w.buf[len(w.buf)-1]; w.indented && last != '{' && last != '[' {
-		w.buf = newLine(w.buf, depth)
+		w.buf = appendNewline(w.buf, depth)
 	}
 	w.buf = append(w.buf, bracket)
 }
 
-func newLine(b []byte, depth int) []byte {
+// appendNewline appends a line break and depth spaces.
+func appendNewline(b []byte, depth int) []byte {
 	const indented = "\n                                "
 	if depth < len(indented) {
 		return append(b, indented[:1+depth]...)
@@ -245,17 +239,19 @@ var needsEncoder = func() (table [256]bool) {
 	return table
 }()
 
-func (w *writer) text(s string) {
+// writeString writes a JSON string, directly if it needs no escaping.
+func (w *writer) writeString(s string) {
 	for i := range len(s) {
 		if needsEncoder[s[i]] {
-			w.other(s, 0)
+			w.writeWithEncoder(s, 0)
 			return
 		}
 	}
 	w.buf = append(append(append(w.buf, '"'), s...), '"')
 }
 
-func (w *writer) other(value any, depth int) {
+// writeWithEncoder writes a value with encoding/json, or null if that fails.
+func (w *writer) writeWithEncoder(value any, depth int) {
 	if w.encoder == nil {
 		w.encoder = JSON(&w.encoded, "")
 	}
@@ -265,162 +261,11 @@ func (w *writer) other(value any, depth int) {
 
 	w.encoded = *bytes.NewBuffer(w.buf) // appends in place, because the value may be large
 	if err := w.encoder.Encode(value); err != nil {
-		if _, number := value.(float64); !number { // a quota can be infinite, which JSON has no number for
+		// A quota can be infinite. JSON has no such number, but that is not an error.
+		if _, isFloat := value.(float64); !isFloat {
 			w.err = err
 		}
 		w.encoded.WriteString("null")
 	}
 	w.buf = bytes.TrimSuffix(w.encoded.Bytes(), []byte("\n"))
-}
-
-// yaml writes a value as [document.value] does.
-func (w *writer) yaml(value any, depth int, after byte) {
-	_ = w.flush(chunk) // the error stays
-	switch v := value.(type) {
-	case Members:
-		if after != 0 {
-			depth += 2
-		}
-		empty := " {}"
-		v(func(key string, value any) {
-			w.buf, empty = beginPart(w.buf, depth, after, empty != ""), ""
-			w.yaml(key, 0, 0)
-			w.buf = append(w.buf, ':')
-			w.yaml(value, depth, ':')
-		})
-		w.buf = append(w.buf, empty...)
-	case Items:
-		empty := " []"
-		v(func(item any) {
-			w.buf, empty = append(newLine(w.buf, depth), '-'), ""
-			w.yaml(item, depth, '-')
-		})
-		w.buf = append(w.buf, empty...)
-	default:
-		start := len(w.buf)
-		w.json(v, 0)
-		w.raw = append(append(w.raw[:0], w.buf[start:]...), '\n')
-		d := document{in: w.raw, out: w.buf[:start], scalars: &w.scalars}
-		d.value(depth, after)
-		w.buf = d.out
-	}
-}
-
-// beginPart begins a part of a block: on a new line, unless it is the first of the document or of an item.
-func beginPart(b []byte, depth int, after byte, first bool) []byte {
-	switch {
-	case !first || after == ':':
-		return newLine(b, depth)
-	case after == '-':
-		return append(b, ' ')
-	}
-	return b
-}
-
-// document turns the JSON that is left of a valid document into YAML.
-type document struct {
-	in, out []byte
-	scalars *scalarCache
-}
-
-// value writes the next value. It stands in a block that is indented by depth, after a key (':'), as an item of a list ('-'), or begins the
-// document (0).
-func (d *document) value(depth int, after byte) {
-	kind := d.in[0]
-	if !d.block() {
-		if after != 0 {
-			d.out = append(d.out, ' ')
-		}
-		d.line(false)
-		return
-	}
-	if after == '-' || after == ':' && kind == '{' {
-		depth += 2
-	}
-	for first := true; d.more(); first = false {
-		d.out = beginPart(d.out, depth, after, first)
-		if kind == '[' {
-			d.out = append(d.out, '-')
-			d.value(depth, '-')
-			continue
-		}
-		d.text(false)
-		d.out, d.in = append(d.out, ':'), d.in[1:]
-		d.value(depth, ':')
-	}
-}
-
-// more goes on to the next item of a list or an object; false behind the last.
-func (d *document) more() bool {
-	c := d.in[0]
-	if d.in = d.in[1:]; c != '[' && c != '{' {
-		return c == ','
-	}
-	if d.in[0] == ']' || d.in[0] == '}' {
-		d.in = d.in[1:]
-		return false
-	}
-	return true
-}
-
-// block reports whether the next value takes several lines.
-func (d *document) block() bool {
-	if d.in[0] == '{' {
-		return d.in[1] != '}' && !bytes.HasPrefix(d.in, []byte(`{"partition":`))
-	}
-	for at := 1; d.in[0] == '['; at++ {
-		switch d.in[at] {
-		case '"':
-			at += quoted(d.in[at:]) - 1
-		case '[', '{':
-			return true
-		case ']':
-			return false
-		}
-	}
-	return false
-}
-
-// line writes the next value on one line.
-func (d *document) line(inside bool) {
-	switch kind := d.in[0]; kind {
-	case '{', '[':
-		d.out = append(d.out, kind)
-		for first := true; d.more(); first = false {
-			if !first {
-				d.out = append(d.out, ", "...)
-			}
-			if kind == '{' {
-				d.text(true)
-				d.out, d.in = append(d.out, ": "...), d.in[1:]
-			}
-			d.line(true)
-		}
-		d.out = append(d.out, kind+2) // the bracket that closes it
-	case '"':
-		d.text(inside)
-	default:
-		end := slices.IndexFunc(d.in, func(c byte) bool { return c == ',' || c == ']' || c == '}' || c == '\n' })
-		d.out, d.in = append(d.out, d.in[:end]...), d.in[end:]
-	}
-}
-
-// quoted returns the size of the text at the start of some JSON.
-func quoted(in []byte) int {
-	for at := 1; ; at++ {
-		switch in[at] {
-		case '\\':
-			at++
-		case '"':
-			return at + 1
-		}
-	}
-}
-
-// text writes the next value, which is a text; inside means between brackets.
-func (d *document) text(inside bool) {
-	size := quoted(d.in)
-	raw := d.in[:size]
-	d.in = d.in[size:]
-	d.out = append(d.out, d.scalars.toYAML(raw, inside)...)
 }

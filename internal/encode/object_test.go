@@ -7,15 +7,24 @@ import (
 	"slices"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"pgregory.net/rapid"
 )
 
-// TestLongReports: what is made while it is written is the same as a map or a slice, in every form.
+// TestLongReports checks that Members and Items produce the same output as the equivalent
+// maps and slices in every format.
 func TestLongReports(t *testing.T) {
-	value := rapid.OneOf(rapid.Int32().AsAny(), rapid.Int64().AsAny(), rapid.Int().AsAny(), rapid.String().AsAny(), rapid.Bool().AsAny(),
-		rapid.SliceOf(rapid.Int32()).AsAny(), rapid.SliceOf(rapid.StringN(0, 3, -1)).AsAny(), rapid.MapOf(rapid.StringN(0, 3, -1), rapid.Int()).AsAny())
+	value := rapid.OneOf(
+		rapid.Int32().AsAny(),
+		rapid.Int64().AsAny(),
+		rapid.Int().AsAny(),
+		rapid.String().AsAny(),
+		rapid.Bool().AsAny(),
+		rapid.SliceOf(rapid.Int32()).AsAny(),
+		rapid.SliceOf(rapid.StringN(0, 3, -1)).AsAny(),
+		rapid.MapOf(rapid.StringN(0, 3, -1), rapid.Int()).AsAny(),
+	)
+
 	rapid.Check(t, func(t *rapid.T) {
 		fields := rapid.MapOf(rapid.StringN(1, 5, -1), value).Draw(t, "fields")
 		count := rapid.IntRange(0, 3).Draw(t, "count")
@@ -24,16 +33,25 @@ func TestLongReports(t *testing.T) {
 				add(encode.Sorted(fields))
 			}
 		})
-		long := encode.Sorted(map[string]any{"object": encode.Sorted(map[string]any{"inner": encode.Sorted(fields), "list": items}), "list": items})
+
+		inner := encode.Sorted(map[string]any{"inner": encode.Sorted(fields), "list": items})
+		streamed := encode.Sorted(map[string]any{"object": inner, "list": items})
 		list := append([]any{}, slices.Repeat([]any{fields}, count)...)
 		plain := map[string]any{"object": map[string]any{"inner": fields, "list": list}, "list": list}
+
 		var got, want bytes.Buffer
-		err := errors.Join(encode.Indented(&got, long), encode.YAML(&got, long), encode.Lines(&got, items), encode.Indented(&want, plain), encode.YAML(&want, plain))
+		err := errors.Join(
+			encode.Indented(&got, streamed),
+			encode.YAML(&got, streamed),
+			encode.Lines(&got, items),
+			encode.Indented(&want, plain),
+			encode.YAML(&want, plain),
+		)
 		for _, item := range list {
 			err = errors.Join(err, encode.JSON(&want, "").Encode(item))
 		}
 		if err != nil || got.String() != want.String() {
-			t.Fatalf("%v: %q, want %q", err, got.String(), want.String())
+			t.Fatalf("got %q, want %q (error: %v)", got.String(), want.String(), err)
 		}
 	})
 }
@@ -43,6 +61,6 @@ func TestAnInfiniteNumberIsNull(t *testing.T) {
 	report := encode.Sorted(map[string]any{"a": math.Inf(1), "b": 1})
 	err := errors.Join(encode.Indented(&got, report), encode.YAML(&got, report))
 	if want := "{\n  \"a\": null,\n  \"b\": 1\n}\na: null\nb: 1\n"; err != nil || got.String() != want {
-		t.Errorf("%v: %q, want %q", err, got.String(), want)
+		t.Errorf("got %q, want %q (error: %v)", got.String(), want, err)
 	}
 }

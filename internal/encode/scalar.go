@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/kraftctl/kraftctl/internal/text"
+	"go.yaml.in/yaml/v3"
 )
 
 // The YAML library decides how a string is quoted. It allocates several kilobytes for each

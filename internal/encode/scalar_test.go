@@ -13,7 +13,8 @@ func TestScalarsMatchLibrary(t *testing.T) {
 	check := func(t rapid.TB, s string) {
 		raw := []byte(strconv.Quote(s))
 		for _, inFlow := range []bool{false, true} {
-			got, want := cache.toYAML(raw, inFlow), marshalScalar(raw, inFlow)
+			got := cache.toYAML(raw, inFlow)
+			want := marshalScalar(raw, inFlow)
 			if string(got) != string(want) {
 				t.Fatalf("toYAML(%s, %t) = %s, want %s", raw, inFlow, got, want)
 			}
@@ -46,7 +47,8 @@ func TestScalarCacheIsBounded(t *testing.T) {
 }
 
 func TestCommonValuesDoNotAllocate(t *testing.T) {
-	number, name := int32(1000), "name"
+	number := int32(1000)
+	name := "name"
 	values := []any{&number, &name, &[]int32{1, 2}, &[]string{"a", "b"}, "*"}
 	report := Members(func(add func(string, any)) {
 		for _, value := range values {
@@ -55,7 +57,7 @@ func TestCommonValuesDoNotAllocate(t *testing.T) {
 	})
 
 	encoder := NewYAMLEncoder(io.Discard)
-	allocs := testing.AllocsPerRun(10, func() { encoder.w.json(report, 0) })
+	allocs := testing.AllocsPerRun(10, func() { encoder.w.writeJSON(report, 0) })
 	if allocs > 0 {
 		t.Errorf("writing JSON allocated %v times, want 0", allocs)
 	}
