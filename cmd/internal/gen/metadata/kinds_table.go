@@ -1,16 +1,18 @@
 package main
 
-// kind is how a primitive type is written in Go. In the expressions %[1]s is the field, %[2]s its JSON name.
+// kind has the Go code for a field type. The expressions are format strings, in which
+// %[1]s is the field, %[2]s is its JSON name and %[3]s is its default.
 type kind struct {
 	goType string
-	read   string
-	append string
-	json   string
-	set    string // true when the field has another value than its default, %[3]s
-	zero   string
-	part   string // of a shape, see metadata.part; "" for what no shape has
+	read   string // reads the value from rd
+	append string // appends the encoded value to dst
+	json   string // appends the value to dst as JSON
+	set    string // reports whether the value differs from the default
+	zero   string // the zero value
+	part   string // the metadata.part of the encoding, or "" if there is none
 }
 
+// Expressions that several kinds share.
 const (
 	appendInt = "appendInt(dst, %[1]s)"
 	notEqual  = "%[1]s != %[3]s"
@@ -18,22 +20,150 @@ const (
 	notNil    = "%[1]s != nil"
 )
 
-// kinds has every primitive type; those that may be null end in "?".
+// kinds has all primitive types by their names in the schemas. Nullable types end in "?".
 var kinds = map[string]kind{
-	"bool":     {"bool", "rd.Bool()", "wire.AppendBool(dst, %[1]s)", "appendBool(dst, %[1]s)", notEqual, "false", "1"},
-	"int8":     {"int8", "rd.Int8()", "wire.AppendInt8(dst, %[1]s)", appendInt, notEqual, "0", "1"},
-	"int16":    {"int16", "rd.Int16()", "wire.AppendInt16(dst, %[1]s)", appendInt, notEqual, "0", "2"},
-	"uint16":   {"uint16", "rd.Uint16()", "wire.AppendUint16(dst, %[1]s)", appendInt, notEqual, "0", "2"},
-	"int32":    {"int32", "rd.Int32()", "wire.AppendInt32(dst, %[1]s)", appendInt, notEqual, "0", "4"},
-	"int64":    {"int64", "rd.Int64()", "wire.AppendInt64(dst, %[1]s)", appendInt, notEqual, "0", "8"},
-	"float64":  {"float64", "rd.Float64()", "wire.AppendFloat64(dst, %[1]s)", "appendDouble(dst, %[1]s)", notEqual, "0", "8"},
-	"string":   {"string", "rd.CompactString(%[2]q)", "wire.AppendString(dst, %[1]s)", "AppendJSONString(dst, %[1]s)", notEqual, `""`, "text"},
-	"string?":  {"NullString", "nullString(rd.CompactNullString(%[2]q))", "wire.AppendNullString(dst, %[1]s.String, %[1]s.Valid)", "appendNullString(dst, %[1]s)", "%[1]s.Valid", "NullString{}", "nullText"},
-	"bytes":    {"[]byte", "rd.CompactBytes(%[2]q)", "wire.AppendBytes(dst, %[1]s)", "appendBase64(dst, %[1]s)", notEmpty, "nil", "text"},
-	"uuid":     {"UUID", "rd.UUID()", "wire.AppendUUID(dst, %[1]s)", "appendUUID(dst, %[1]s)", notEqual, "UUID{}", "16"},
-	"[]int32":  {"[]int32", "rd.Int32s(%[2]q)", "wire.AppendArray(dst, %[1]s, wire.AppendInt32)", "appendArray(dst, %[1]s, appendInt)", notEmpty, "nil", "ints"},
-	"[]int32?": {"[]int32", "rd.NullInt32s(%[2]q)", "wire.AppendArray(dst, %[1]s, wire.AppendInt32)", "appendArray(dst, %[1]s, appendInt)", notNil, "nil", "nullInts"},
-	"[]uuid":   {"[]UUID", "wire.UUIDs[UUID](rd, %[2]q)", "wire.AppendArray(dst, %[1]s, wire.AppendUUID)", "appendArray(dst, %[1]s, appendUUID)", notEmpty, "nil", "ids"},
-	"[]uuid?":  {"[]UUID", "wire.NullUUIDs[UUID](rd, %[2]q)", "wire.AppendArray(dst, %[1]s, wire.AppendUUID)", "appendArray(dst, %[1]s, appendUUID)", notNil, "nil", "nullIDs"},
-	"[]string": {"[]string", "rd.Strings(%[2]q)", "wire.AppendArray(dst, %[1]s, wire.AppendString)", "appendArray(dst, %[1]s, AppendJSONString)", notEmpty, "nil", ""},
+	"bool": {
+		goType: "bool",
+		read:   "rd.Bool()",
+		append: "wire.AppendBool(dst, %[1]s)",
+		json:   "appendBool(dst, %[1]s)",
+		set:    notEqual,
+		zero:   "false",
+		part:   "1",
+	},
+	"int8": {
+		goType: "int8",
+		read:   "rd.Int8()",
+		append: "wire.AppendInt8(dst, %[1]s)",
+		json:   appendInt,
+		set:    notEqual,
+		zero:   "0",
+		part:   "1",
+	},
+	"int16": {
+		goType: "int16",
+		read:   "rd.Int16()",
+		append: "wire.AppendInt16(dst, %[1]s)",
+		json:   appendInt,
+		set:    notEqual,
+		zero:   "0",
+		part:   "2",
+	},
+	"uint16": {
+		goType: "uint16",
+		read:   "rd.Uint16()",
+		append: "wire.AppendUint16(dst, %[1]s)",
+		json:   appendInt,
+		set:    notEqual,
+		zero:   "0",
+		part:   "2",
+	},
+	"int32": {
+		goType: "int32",
+		read:   "rd.Int32()",
+		append: "wire.AppendInt32(dst, %[1]s)",
+		json:   appendInt,
+		set:    notEqual,
+		zero:   "0",
+		part:   "4",
+	},
+	"int64": {
+		goType: "int64",
+		read:   "rd.Int64()",
+		append: "wire.AppendInt64(dst, %[1]s)",
+		json:   appendInt,
+		set:    notEqual,
+		zero:   "0",
+		part:   "8",
+	},
+	"float64": {
+		goType: "float64",
+		read:   "rd.Float64()",
+		append: "wire.AppendFloat64(dst, %[1]s)",
+		json:   "appendDouble(dst, %[1]s)",
+		set:    notEqual,
+		zero:   "0",
+		part:   "8",
+	},
+	"string": {
+		goType: "string",
+		read:   "rd.CompactString(%[2]q)",
+		append: "wire.AppendString(dst, %[1]s)",
+		json:   "AppendJSONString(dst, %[1]s)",
+		set:    notEqual,
+		zero:   `""`,
+		part:   "text",
+	},
+	"string?": {
+		goType: "NullString",
+		read:   "nullString(rd.CompactNullString(%[2]q))",
+		append: "wire.AppendNullString(dst, %[1]s.String, %[1]s.Valid)",
+		json:   "appendNullString(dst, %[1]s)",
+		set:    "%[1]s.Valid",
+		zero:   "NullString{}",
+		part:   "nullText",
+	},
+	"bytes": {
+		goType: "[]byte",
+		read:   "rd.CompactBytes(%[2]q)",
+		append: "wire.AppendBytes(dst, %[1]s)",
+		json:   "appendBase64(dst, %[1]s)",
+		set:    notEmpty,
+		zero:   "nil",
+		part:   "text",
+	},
+	"uuid": {
+		goType: "UUID",
+		read:   "rd.UUID()",
+		append: "wire.AppendUUID(dst, %[1]s)",
+		json:   "appendUUID(dst, %[1]s)",
+		set:    notEqual,
+		zero:   "UUID{}",
+		part:   "16",
+	},
+	"[]int32": {
+		goType: "[]int32",
+		read:   "rd.Int32s(%[2]q)",
+		append: "wire.AppendArray(dst, %[1]s, wire.AppendInt32)",
+		json:   "appendArray(dst, %[1]s, appendInt)",
+		set:    notEmpty,
+		zero:   "nil",
+		part:   "ints",
+	},
+	"[]int32?": {
+		goType: "[]int32",
+		read:   "rd.NullInt32s(%[2]q)",
+		append: "wire.AppendArray(dst, %[1]s, wire.AppendInt32)",
+		json:   "appendArray(dst, %[1]s, appendInt)",
+		set:    notNil,
+		zero:   "nil",
+		part:   "nullInts",
+	},
+	"[]uuid": {
+		goType: "[]UUID",
+		read:   "wire.UUIDs[UUID](rd, %[2]q)",
+		append: "wire.AppendArray(dst, %[1]s, wire.AppendUUID)",
+		json:   "appendArray(dst, %[1]s, appendUUID)",
+		set:    notEmpty,
+		zero:   "nil",
+		part:   "ids",
+	},
+	"[]uuid?": {
+		goType: "[]UUID",
+		read:   "wire.NullUUIDs[UUID](rd, %[2]q)",
+		append: "wire.AppendArray(dst, %[1]s, wire.AppendUUID)",
+		json:   "appendArray(dst, %[1]s, appendUUID)",
+		set:    notNil,
+		zero:   "nil",
+		part:   "nullIDs",
+	},
+	"[]string": {
+		goType: "[]string",
+		read:   "rd.Strings(%[2]q)",
+		append: "wire.AppendArray(dst, %[1]s, wire.AppendString)",
+		json:   "appendArray(dst, %[1]s, AppendJSONString)",
+		set:    notEmpty,
+		zero:   "nil",
+		part:   "",
+	},
 }

@@ -1,9 +1,11 @@
-// Command metadata generates the Go types of Kafka's metadata and control records from metadata/schema.
+// Command metadata generates the Go types of Kafka's metadata and control records.
 //
-// Usage: go run ./cmd/internal/gen/metadata [-dir kraft/metadata]
+// Usage:
 //
-// It reads DIR/schema/*.json and writes one DIR/NAME.gen.go for each, and DIR/types.gen.go with the tables of all
-// of them. Files that no schema asks for any more are removed.
+//	go run ./cmd/internal/gen/metadata -dir kraft/metadata
+//
+// It writes DIR/NAME.gen.go for each DIR/schema/NAME.json, and DIR/types.gen.go with the
+// tables of all types. It removes generated files that no longer have a schema.
 package main
 
 import (
@@ -33,6 +35,7 @@ func main() {
 	}
 }
 
+// run replaces the generated files in dir.
 func run(dir string) error {
 	schemas, err := load(os.DirFS(filepath.Join(dir, "schema")))
 	if err != nil {
@@ -42,7 +45,8 @@ func run(dir string) error {
 	if err != nil {
 		return err
 	}
-	old, err := filepath.Glob(filepath.Join(dir, "*"+suffix))
+
+	old, err := filepath.Glob(filepath.Join(dir, "*"+generatedSuffix))
 	if err != nil {
 		return err
 	}
@@ -51,6 +55,7 @@ func run(dir string) error {
 			return err
 		}
 	}
+
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), text, 0o644); err != nil {
 			return err
@@ -59,50 +64,66 @@ func run(dir string) error {
 	return nil
 }
 
-const suffix = ".gen.go"
+const generatedSuffix = ".gen.go"
 
-// code is what the files look like.
+// templateText defines the templates "record" and "types".
 //
 //go:embed code.tmpl
-var code string
+var templateText string
 
+// generate returns the generated files by name.
 func generate(schemas []*schema) (map[string][]byte, error) {
 	files := map[string][]byte{}
-	write := func(name, kind string, data any) (err error) {
-		var text bytes.Buffer
-		if err = templates.ExecuteTemplate(&text, kind, data); err == nil {
-			files[name+suffix], err = format.Source(text.Bytes())
-		}
-		if err != nil {
-			err = fmt.Errorf("%s: %w", name, err)
-		}
-		return err
-	}
 	for _, s := range schemas {
-		if err := write(s.File, "record", s); err != nil {
-			return nil, err
+		source, err := render("record", s)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.File, err)
 		}
+		files[s.File+generatedSuffix] = source
 	}
-	return files, write("types", "types", slices.SortedFunc(slices.Values(schemas), func(a, b *schema) int { return cmp.Compare(a.Number(), b.Number()) }))
+
+	byNumber := slices.SortedFunc(slices.Values(schemas), func(a, b *schema) int {
+		return cmp.Compare(a.Number(), b.Number())
+	})
+	source, err := render("types", byNumber)
+	if err != nil {
+		return nil, fmt.Errorf("types: %w", err)
+	}
+	files["types"+generatedSuffix] = source
+	return files, nil
 }
 
-var templates = template.Must(template.New("").Funcs(template.FuncMap{"dumpName": dumpName, "constant": constant}).Parse(code))
+// render executes the named template and formats the result as Go source.
+func render(name string, data any) ([]byte, error) {
+	var source bytes.Buffer
+	if err := templates.ExecuteTemplate(&source, name, data); err != nil {
+		return nil, err
+	}
+	return format.Source(source.Bytes())
+}
+
+var templates = template.Must(template.New("").Funcs(template.FuncMap{
+	"dumpName": dumpName,
+	"constant": constant,
+}).Parse(templateText))
 
 // constant returns the Go name of a release such as 3.9.
 func constant(name string) string { return "release.V" + strings.ReplaceAll(name, ".", "_") }
 
-// dumpName returns the name of a record type in Kafka's MetadataRecordType, such as PARTITION_CHANGE_RECORD.
+// dumpName returns the name of a record type in Kafka's MetadataRecordType, such as
+// PARTITION_CHANGE_RECORD.
 func dumpName(name string) string {
 	return strings.ToUpper(regexp.MustCompile(`\B[A-Z]`).ReplaceAllString(name, "_$0"))
 }
 
-// schema is one record type, as a file of metadata/schema describes it.
+// schema is the content of a schema file, which describes one record type. The templates
+// call its exported methods.
 type schema struct {
-	File string `json:"-"`    // that it is in, without .json
+	File string `json:"-"`    // the name of the schema file without .json
 	Name string `json:"name"` // the class name in Kafka
-	// APIKey numbers a metadata record; nil for a control record.
+	// APIKey identifies a metadata record; nil for a control record.
 	APIKey *int16 `json:"apiKey"`
-	// ControlType numbers a control record; nil for a metadata record.
+	// ControlType identifies a control record; nil for a metadata record.
 	ControlType *int16 `json:"controlType"`
 	ControlName string `json:"controlName"` // the control type in Kafka's ControlRecordType
 	Label       string `json:"label"`       // how kafka-dump-log names a control record
@@ -113,30 +134,34 @@ type schema struct {
 	Fields   []*field `json:"fields"`   // in the order of Kafka's schema
 }
 
+// field is a field of a record or of a nested structure.
 type field struct {
 	Name     string  `json:"name"`
 	Type     string  `json:"type"`     // a primitive, the name of a structure, or either after "[]"
-	Go       string  `json:"go"`       // the Go name of the structure, where Kafka's is taken by another one
+	Go       string  `json:"go"`       // the Go name of the structure, if Kafka's name is already in use
 	Since    int     `json:"since"`    // the first version that has the field
 	Nullable bool    `json:"nullable"` // the field can be null; null is then the default
 	Tag      *uint32 `json:"tag"`      // the number of a tagged field; nil for a plain one
-	Default  string  `json:"default"`  // the value of a field that is absent, where it is not zero, false, empty or null
-	// Secret marks what must not be shown unless asked for.
+	Default  string  `json:"default"`  // the value if absent, unless that is the zero value
+	// Secret means that the value is redacted by default.
 	Secret bool     `json:"secret"`
-	Fields []*field `json:"fields"` // those of the structure that Type names
+	Fields []*field `json:"fields"` // the fields of the structure, if Type names one
 }
 
+// load reads and validates all schema files in dir.
 func load(dir fs.FS) ([]*schema, error) {
 	names, err := fs.Glob(dir, "*.json")
 	if err != nil {
 		return nil, err
 	}
+
 	var all []*schema
 	for _, name := range names {
 		text, err := fs.ReadFile(dir, name)
 		if err != nil {
 			return nil, err
 		}
+
 		s := &schema{File: strings.TrimSuffix(name, ".json")}
 		d := json.NewDecoder(bytes.NewReader(text))
 		d.DisallowUnknownFields()
@@ -148,13 +173,14 @@ func load(dir fs.FS) ([]*schema, error) {
 		}
 		all = append(all, s)
 	}
+
 	if len(all) == 0 {
 		return nil, errors.New("schema: no *.json file")
 	}
 	return all, nil
 }
 
-// check refuses what the generator could not translate faithfully.
+// check rejects a schema that the generator cannot translate correctly.
 func (s *schema) check() error {
 	if (s.APIKey == nil) == (s.ControlType == nil) {
 		return errors.New("exactly one of apiKey and controlType is needed")
@@ -165,6 +191,7 @@ func (s *schema) check() error {
 	return checkFields(s.Name, s.Fields)
 }
 
+// checkFields validates fields recursively. Errors name them with the prefix parent.
 func checkFields(parent string, fields []*field) error {
 	for _, f := range fields {
 		where := parent + "." + f.Name
@@ -187,8 +214,13 @@ func checkFields(parent string, fields []*field) error {
 	return nil
 }
 
-// Number is that of the record type.
-func (s *schema) Number() int16 { return *cmp.Or(s.APIKey, s.ControlType) }
+// Number returns the API key or the control type.
+func (s *schema) Number() int16 {
+	if s.APIKey != nil {
+		return *s.APIKey
+	}
+	return *s.ControlType
+}
 
 // Latest returns the highest version.
 func (s *schema) Latest() int { return len(s.Releases) - 1 }
@@ -203,32 +235,39 @@ func (s *schema) Secrets() (names []string) {
 	return names
 }
 
-// HasShape reports whether package metadata can pass over a record without decoding it; see metadata.part.
+// HasShape reports whether metadata.Plain can validate the record without decoding it.
 func (s *schema) HasShape() bool {
 	return !slices.ContainsFunc(s.Fields, func(f *field) bool { return f.Part() == "" })
 }
 
-// object is a Go type: that of the record, or of a structure in it.
+// object is a generated Go type, either for a record or for a nested structure.
 type object struct {
 	Name, About string
 	Element     string // the JSON name of the field that holds a structure; "" for the record
 	Fields      []*field
 }
 
-// Objects returns the types of a record, each structure once.
+// Objects returns the type of the record, followed by each distinct nested structure.
 func (s *schema) Objects() []object {
-	all := []object{{Name: s.Name, About: s.About, Fields: s.Fields}}
-	var add func(fields []*field)
-	add = func(fields []*field) {
-		for _, f := range fields {
-			if name := f.structName(); f.Fields != nil && !slices.ContainsFunc(all, func(o object) bool { return o.Name == name }) {
-				all = append(all, object{name, "one element of " + f.Name + " in " + s.Name, f.JSONName(), f.Fields})
-			}
-			add(f.Fields)
+	return s.appendStructures([]object{{Name: s.Name, About: s.About, Fields: s.Fields}}, s.Fields)
+}
+
+// appendStructures appends the structures in fields that are not yet in objects.
+func (s *schema) appendStructures(objects []object, fields []*field) []object {
+	for _, f := range fields {
+		name := f.structName()
+		isListed := slices.ContainsFunc(objects, func(o object) bool { return o.Name == name })
+		if f.Fields != nil && !isListed {
+			objects = append(objects, object{
+				Name:    name,
+				About:   "one element of " + f.Name + " in " + s.Name,
+				Element: f.JSONName(),
+				Fields:  f.Fields,
+			})
 		}
+		objects = s.appendStructures(objects, f.Fields)
 	}
-	add(s.Fields)
-	return all
+	return objects
 }
 
 // Plain returns the fields that are not tagged.
@@ -243,6 +282,7 @@ func (o object) Tagged() []*field {
 	return all
 }
 
+// kindKey returns the key of the field's type in kinds.
 func (f *field) kindKey() string {
 	if f.Nullable {
 		return f.Type + "?"
@@ -272,18 +312,22 @@ func (f *field) GoType() string { return f.kind().goType }
 // Remark returns the comment at the end of a field's line.
 func (f *field) Remark() string {
 	var notes []string
-	add := func(holds bool, format string, args ...any) {
-		if holds {
-			notes = append(notes, fmt.Sprintf(format, args...))
-		}
+	if f.Since > 0 {
+		notes = append(notes, fmt.Sprintf("versions %d+", f.Since))
 	}
-	add(f.Since > 0, "versions %d+", f.Since)
 	if f.Tag != nil {
-		add(true, "tag %d", *f.Tag)
+		notes = append(notes, fmt.Sprintf("tag %d", *f.Tag))
 	}
-	add(f.Nullable, "may be null")
-	add(f.Default != "", "default %s", f.Default)
-	add(f.Secret, "secret")
+	if f.Nullable {
+		notes = append(notes, "may be null")
+	}
+	if f.Default != "" {
+		notes = append(notes, fmt.Sprintf("default %s", f.Default))
+	}
+	if f.Secret {
+		notes = append(notes, "secret")
+	}
+
 	if notes == nil {
 		return ""
 	}
@@ -293,10 +337,11 @@ func (f *field) Remark() string {
 // Zero returns the field's default as a Go expression.
 func (f *field) Zero() string { return cmp.Or(f.Default, f.kind().zero) }
 
-// JSONName returns the name Kafka's JSON converters give a field: the schema's, with a small first letter.
+// JSONName returns the name that Kafka's JSON converters use, which starts with a
+// lower-case letter.
 func (f *field) JSONName() string { return strings.ToLower(f.Name[:1]) + f.Name[1:] }
 
-// Condition is that under which the field is written; "" for always.
+// Condition returns the Go condition under which the field is written, or "" if it always is.
 func (f *field) Condition() string {
 	var all []string
 	if f.Since > 0 {
@@ -308,15 +353,20 @@ func (f *field) Condition() string {
 	return strings.Join(all, " && ")
 }
 
-// Read, Append and JSON are the expressions that read a primitive value and append it to dst.
-func (f *field) Read() string   { return f.expr(f.kind().read) }
-func (f *field) Append() string { return f.expr(f.kind().append) }
-func (f *field) JSON() string   { return f.expr(f.kind().json) }
+// Read returns the expression that reads the field.
+func (f *field) Read() string { return f.expr(f.kind().read) }
 
-// Part returns the part of a shape that the field is; see metadata.part.
+// Append returns the expression that appends the encoded field to dst.
+func (f *field) Append() string { return f.expr(f.kind().append) }
+
+// JSON returns the expression that appends the field to dst as JSON.
+func (f *field) JSON() string { return f.expr(f.kind().json) }
+
+// Part returns the metadata.part that describes the field's encoding, or "" if there is none.
 func (f *field) Part() string { return f.kind().part }
 
-// expr fills a kind's expression in for field f of receiver x.
+// expr expands an expression of a [kind] for this field of the receiver x.
 func (f *field) expr(layout string) string {
+	// The empty verbs use every argument, so that fmt does not report unused ones.
 	return fmt.Sprintf(layout+"%.0[1]s%.0[2]s%.0[3]s", "x."+f.Name, f.JSONName(), f.Zero())
 }

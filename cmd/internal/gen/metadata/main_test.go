@@ -11,31 +11,35 @@ import (
 
 const packageDir = "../../../../kraft/metadata"
 
-// TestFresh fails when the checked-in code is not what the schema gives.
+// TestFresh checks that the committed files match the output of the generator.
 func TestFresh(t *testing.T) {
 	schemas, err := load(os.DirFS(filepath.Join(packageDir, "schema")))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files, err := generate(schemas)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, want := range files {
 		got, err := os.ReadFile(filepath.Join(packageDir, name))
 		if err != nil {
 			t.Error(err)
 		} else if !bytes.Equal(got, want) {
-			t.Errorf("%s is out of date: run go generate ./metadata", name)
+			t.Errorf("%s is out of date: run go generate ./kraft/metadata", name)
 		}
 	}
-	checkedIn, err := filepath.Glob(filepath.Join(packageDir, "*"+suffix))
+
+	checkedIn, err := filepath.Glob(filepath.Join(packageDir, "*"+generatedSuffix))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, path := range checkedIn {
 		if files[filepath.Base(path)] == nil {
-			t.Errorf("%s has no schema any more: run go generate ./metadata", path)
+			t.Errorf("%s has no schema any more: run go generate ./kraft/metadata", path)
 		}
 	}
 }
@@ -66,21 +70,54 @@ func TestRun(t *testing.T) {
 func TestSchemaErrors(t *testing.T) {
 	const head = `{"name":"R","about":"a","releases":["3.3"],"apiKey":1,`
 	for name, c := range map[string]struct{ text, want string }{
-		"not JSON":          {`{`, "schema/r.json"},
-		"misspelled key":    {head + `"feilds":[]}`, "unknown field"},
-		"no number":         {`{"name":"R","about":"a","releases":["3.3"]}`, "exactly one"},
-		"two numbers":       {head + `"controlType":2}`, "exactly one"},
-		"no releases":       {`{"name":"R","about":"a","apiKey":1}`, "releases"},
-		"unknown type":      {head + `"fields":[{"name":"A","type":"int128"}]}`, "R.A: unknown type int128"},
-		"nullable int":      {head + `"fields":[{"name":"A","type":"int8","nullable":true}]}`, "unknown type"},
-		"nullable array":    {head + `"fields":[{"name":"A","type":"[]uuid","nullable":true}]}`, "must be tagged"},
-		"tagged struct":     {head + `"fields":[{"name":"A","type":"S","tag":1,"fields":[{"name":"B","type":"int8"}]}]}`, "not supported"},
-		"small struct":      {head + `"fields":[{"name":"A","type":"s","fields":[{"name":"B","type":"int8"}]}]}`, "capital"},
-		"wrong in a struct": {head + `"fields":[{"name":"A","type":"S","fields":[{"name":"B","type":"T"}]}]}`, "R.A.B: unknown type T"},
+		"not JSON": {
+			text: `{`,
+			want: "schema/r.json",
+		},
+		"misspelled key": {
+			text: head + `"feilds":[]}`,
+			want: "unknown field",
+		},
+		"no number": {
+			text: `{"name":"R","about":"a","releases":["3.3"]}`,
+			want: "exactly one",
+		},
+		"two numbers": {
+			text: head + `"controlType":2}`,
+			want: "exactly one",
+		},
+		"no releases": {
+			text: `{"name":"R","about":"a","apiKey":1}`,
+			want: "releases",
+		},
+		"unknown type": {
+			text: head + `"fields":[{"name":"A","type":"int128"}]}`,
+			want: "R.A: unknown type int128",
+		},
+		"nullable int": {
+			text: head + `"fields":[{"name":"A","type":"int8","nullable":true}]}`,
+			want: "unknown type",
+		},
+		"nullable array": {
+			text: head + `"fields":[{"name":"A","type":"[]uuid","nullable":true}]}`,
+			want: "must be tagged",
+		},
+		"tagged struct": {
+			text: head + `"fields":[{"name":"A","type":"S","tag":1,"fields":[{"name":"B","type":"int8"}]}]}`,
+			want: "not supported",
+		},
+		"small struct": {
+			text: head + `"fields":[{"name":"A","type":"s","fields":[{"name":"B","type":"int8"}]}]}`,
+			want: "capital",
+		},
+		"wrong in a struct": {
+			text: head + `"fields":[{"name":"A","type":"S","fields":[{"name":"B","type":"T"}]}]}`,
+			want: "R.A.B: unknown type T",
+		},
 	} {
 		_, err := load(fstest.MapFS{"r.json": {Data: []byte(c.text)}})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, expected %q", name, err, c.want)
+			t.Errorf("%s: got error %v, want %q", name, err, c.want)
 		}
 	}
 	if _, err := load(fstest.MapFS{}); err == nil {
@@ -90,7 +127,9 @@ func TestSchemaErrors(t *testing.T) {
 
 func TestDumpName(t *testing.T) {
 	for name, want := range map[string]string{
-		"NoOpRecord": "NO_OP_RECORD", "ZkMigrationStateRecord": "ZK_MIGRATION_STATE_RECORD", "TopicRecord": "TOPIC_RECORD",
+		"NoOpRecord":             "NO_OP_RECORD",
+		"ZkMigrationStateRecord": "ZK_MIGRATION_STATE_RECORD",
+		"TopicRecord":            "TOPIC_RECORD",
 	} {
 		if got := dumpName(name); got != want {
 			t.Errorf("dumpName(%s) = %s, expected %s", name, got, want)
