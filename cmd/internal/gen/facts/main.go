@@ -1,9 +1,15 @@
-// Facts keeps the tables of kraft/release equal to what released Kafka jars know. "make facts KAFKA=4.5.0" runs it:
+// Command facts updates the tables of kraft/release from a released Kafka jar. It is run
+// by "make facts KAFKA=4.5.0".
 //
-//	facts TABLE < FACTS         replace the server.properties keys of one release in TABLE; print what the other tables lack
-//	facts -is-newest VERSION    print whether VERSION belongs to the newest release line
+// Usage:
 //
-// FACTS is what KafkaFacts.java prints.
+//	facts TABLE < FACTS
+//	facts -is-newest VERSION
+//
+// The first form reads the output of KafkaFacts.java. It replaces the server.properties
+// keys of that release in the file TABLE, and prints how the hand-written tables differ
+// from the release. The second form prints whether VERSION belongs to the newest release
+// line.
 package main
 
 import (
@@ -38,14 +44,16 @@ func run(args []string, in io.Reader, out io.Writer) error {
 		_, err = fmt.Fprintln(out, r == release.Newest())
 		return err
 	}
+
 	if len(args) != 1 {
 		return errors.New("usage: facts TABLE < FACTS, or facts -is-newest VERSION")
 	}
+
 	f, err := readFacts(in)
 	if err != nil {
 		return err
 	}
-	table, err := f.table()
+	table, err := f.generateTable()
 	if err != nil {
 		return err
 	}
@@ -55,6 +63,7 @@ func run(args []string, in io.Reader, out io.Writer) error {
 	return f.compare(out)
 }
 
+// facts is the output of KafkaFacts.java for one Kafka version.
 type facts struct {
 	Version string          `json:"version"`
 	Commit  string          `json:"commit"`
@@ -64,8 +73,9 @@ type facts struct {
 	release release.Release
 }
 
+// key is the definition of a configuration key, as KafkaFacts.java prints it.
 type key struct {
-	Place     int      `json:"def_order"` // that in the release's configDef
+	Order     int      `json:"def_order"` // the position in the release's ConfigDef
 	Type      string   `json:"type"`
 	Required  bool     `json:"required"`
 	Default   *string  `json:"default"`
@@ -84,6 +94,7 @@ type key struct {
 	row release.ConfigKey
 }
 
+// readFacts parses the output of KafkaFacts.java and translates its keys.
 func readFacts(in io.Reader) (*facts, error) {
 	var f facts
 	err := json.NewDecoder(in).Decode(&f)
@@ -99,28 +110,60 @@ func readFacts(in io.Reader) (*facts, error) {
 	return &f, err
 }
 
-// validators are the checks by the end of a validator's class, and by the beginning of its text where the class says nothing.
+// validators maps Kafka's validators to checks. A validator matches by the suffix of its
+// class name and, for lambdas, by the prefix of its description.
 var validators = []struct {
 	class, text string
 	check       release.ConfigCheck
 }{
-	{"$Range", "", release.CheckRange},
-	{"$CaseInsensitiveValidString", "", release.CheckValidStringFold},
-	{"$ValidString", "", release.CheckValidString},
-	{"$ValidList", "", release.CheckValidList},
-	{"$NonEmptyString", "", release.CheckNonEmpty},
-	{"$NonNullValidator", "", release.CheckNonNull},
-	{"$ControllerQuorumVotersValidator", "", release.CheckVoters},
-	{"$ControllerQuorumBootstrapServersValidator", "", release.CheckBootstrap},
-	{".MetadataVersionValidator", "", release.CheckMetadataVersion},
-	{".CompressionType$1$1", "", release.CheckGzipLevel},
-	{"$LambdaValidator", "[1,...,9] or -1", release.CheckGzipLevel},
-	{"$LambdaValidator", "The default value of -1 means", release.CheckPoolSize},
+	{class: "$Range", check: release.CheckRange},
+	{class: "$CaseInsensitiveValidString", check: release.CheckValidStringFold},
+	{class: "$ValidString", check: release.CheckValidString},
+	{class: "$ValidList", check: release.CheckValidList},
+	{class: "$NonEmptyString", check: release.CheckNonEmpty},
+	{class: "$NonNullValidator", check: release.CheckNonNull},
+	{class: "$ControllerQuorumVotersValidator", check: release.CheckVoters},
+	{class: "$ControllerQuorumBootstrapServersValidator", check: release.CheckBootstrap},
+	{class: ".MetadataVersionValidator", check: release.CheckMetadataVersion},
+	{class: ".CompressionType$1$1", check: release.CheckGzipLevel},
+	{class: "$LambdaValidator", text: "[1,...,9] or -1", check: release.CheckGzipLevel},
+	{class: "$LambdaValidator", text: "The default value of -1 means", check: release.CheckPoolSize},
 }
 
+// updateModes maps Kafka's names of the update modes to their constants.
+var updateModes = map[string]release.UpdateMode{
+	"read-only":    release.ReadOnly,
+	"per-broker":   release.PerBroker,
+	"cluster-wide": release.ClusterWide,
+}
+
+// translate sets k.row from the other fields of k.
 func (k *key) translate(name string) error {
+	configType, err := parseType(k.Type)
+	if err != nil {
+		return err
+	}
+	mode, ok := updateModes[k.Mode]
+	if !ok {
+		return fmt.Errorf("unknown update mode %q", k.Mode)
+	}
 	v := &k.Validator
-	k.row = release.ConfigKey{Name: name, Min: v.Min, Max: v.Max, Values: strings.Join(v.Values, ", "), Internal: k.Internal, Topic: strings.Join(k.Topic, " ")}
+	check, err := parseValidator(v.Class, v.Text)
+	if err != nil {
+		return err
+	}
+
+	k.row = release.ConfigKey{
+		Name:     name,
+		Type:     configType,
+		Check:    check,
+		Min:      v.Min,
+		Max:      v.Max,
+		Values:   strings.Join(v.Values, ", "),
+		Internal: k.Internal,
+		Mode:     mode,
+		Topic:    strings.Join(k.Topic, " "),
+	}
 	switch {
 	case k.Required:
 		k.row.Kind = release.DefaultRequired
@@ -129,39 +172,48 @@ func (k *key) translate(name string) error {
 	default:
 		k.row.Default = *k.Default
 	}
-	for k.row.Type.String() != k.Type {
-		if k.row.Type == release.TypeClass {
-			return fmt.Errorf("unknown type %q", k.Type)
-		}
-		k.row.Type++
-	}
-	var known bool
-	if k.row.Mode, known = map[string]release.UpdateMode{"read-only": release.ReadOnly, "per-broker": release.PerBroker, "cluster-wide": release.ClusterWide}[k.Mode]; !known {
-		return fmt.Errorf("unknown update mode %q", k.Mode)
-	}
-	for _, one := range validators {
-		if k.row.Check == release.CheckNone && strings.HasSuffix(v.Class, one.class) && strings.HasPrefix(v.Text, one.text) {
-			k.row.Check = one.check
-		}
-	}
-	if v.Class != "" && k.row.Check == release.CheckNone {
-		return fmt.Errorf("unknown validator %s: %s", v.Class, v.Text)
-	}
-	if k.row.Check == release.CheckMetadataVersion {
+
+	if check == release.CheckMetadataVersion {
 		k.row.Values = strings.Trim(v.Text, "[]")
 	}
 	if v.EmptyAllowed != nil {
-		k.row.Check, k.row.EmptyAllowed = release.CheckDistinctList, *v.EmptyAllowed
+		k.row.Check = release.CheckDistinctList
+		k.row.EmptyAllowed = *v.EmptyAllowed
 	}
 	return nil
 }
 
-// compare prints what the release knows and our tables do not, and the reverse.
+// parseType returns the type with Kafka's name, such as "INT".
+func parseType(name string) (release.ConfigType, error) {
+	for t := release.TypeString; t <= release.TypeClass; t++ {
+		if t.String() == name {
+			return t, nil
+		}
+	}
+	return 0, fmt.Errorf("unknown type %q", name)
+}
+
+// parseValidator returns the check for a validator. An empty class means no validator.
+func parseValidator(class, description string) (release.ConfigCheck, error) {
+	if class == "" {
+		return release.CheckNone, nil
+	}
+	for _, v := range validators {
+		if strings.HasSuffix(class, v.class) && strings.HasPrefix(description, v.text) {
+			return v.check, nil
+		}
+	}
+	return release.CheckNone, fmt.Errorf("unknown validator %s: %s", class, description)
+}
+
+// compare prints the facts that the hand-written tables lack, and those that the tables
+// have but the release does not.
 func (f *facts) compare(out io.Writer) error {
 	if f.Version == f.release.Observed() && f.Commit != f.release.Commit() {
 		fmt.Fprintln(out, "missing: commit", f.Commit)
 	}
-	ours := tables(f.release)
+
+	ours := knownFacts(f.release)
 	for _, fact := range f.Facts {
 		if !slices.Contains(ours, fact) {
 			fmt.Fprintln(out, "missing:", fact)
@@ -175,8 +227,9 @@ func (f *facts) compare(out io.Writer) error {
 	return nil
 }
 
-// tables returns what our tables say of a release, in the words of KafkaFacts.java.
-func tables(r release.Release) []string {
+// knownFacts returns the content of the hand-written tables for r, in the format of
+// KafkaFacts.java.
+func knownFacts(r release.Release) []string {
 	var facts []string
 	add := func(stable bool, format string, args ...any) {
 		fact := fmt.Sprintf(format, args...)
@@ -185,28 +238,31 @@ func tables(r release.Release) []string {
 		}
 		facts = append(facts, fact)
 	}
+
 	for _, v := range r.MetadataVersions() {
 		add(v.Stable(r), "metadata.version %d %s", v.Level, v.Name)
 	}
+
 	for _, f := range r.Features() {
 		for level := int16(1); ; level++ {
-			if _, known := f.Level(r, level, true); !known {
+			if _, known := f.Level(r, level, true /* unstable */); !known {
 				break
 			}
-			_, stable := f.Level(r, level, false)
+			_, stable := f.Level(r, level, false /* unstable */)
 			add(stable, "feature %s %d", f.Name, level)
 		}
 	}
+
 	for _, t := range metadata.Types() {
 		if version, known := t.HighestIn(r); known {
-			add(true, "record %s up to version %d", t.DumpName, version)
+			facts = append(facts, fmt.Sprintf("record %s up to version %d", t.DumpName, version))
 		}
 	}
 	for _, name := range release.TopicConfigs.Names(r) {
-		add(true, "topic config %s", name)
+		facts = append(facts, fmt.Sprintf("topic config %s", name))
 	}
 	for _, name := range release.GroupConfigs.Names(r) {
-		add(true, "group config %s", name)
+		facts = append(facts, fmt.Sprintf("group config %s", name))
 	}
 	return facts
 }
@@ -217,11 +273,13 @@ package release
 
 `
 
-// lookup returns what a release says of a key, and the key's place in its configDef; -1 for a key it does not know.
+// lookup returns the definition of a key in r and its position in the ConfigDef, or nil
+// and -1. It uses f for the release that is being replaced, and the current table for the
+// others.
 func (f *facts) lookup(r release.Release, name string) (*release.ConfigKey, int) {
 	if r == f.release {
 		if k := f.Keys[name]; k != nil {
-			return &k.row, k.Place
+			return &k.row, k.Order
 		}
 	} else if k, ok := release.LookupConfigKey(r, name); ok {
 		return k, slices.Index(release.ConfigKeys(r), k)
@@ -229,8 +287,9 @@ func (f *facts) lookup(r release.Release, name string) (*release.ConfigKey, int)
 	return nil, -1
 }
 
-// table returns the file with the keys of all releases: those of one are the facts', the others stay as they are.
-func (f *facts) table() ([]byte, error) {
+// generateTable returns the source of the table of configuration keys. The keys of
+// f.release come from f, and those of the other releases are unchanged.
+func (f *facts) generateTable() ([]byte, error) {
 	names := slices.Collect(maps.Keys(f.Keys))
 	for _, r := range release.All() {
 		for _, k := range release.ConfigKeys(r) {
@@ -238,40 +297,56 @@ func (f *facts) table() ([]byte, error) {
 		}
 	}
 	slices.Sort(names)
-	var rows bytes.Buffer
-	row, orders := 0, make([][]string, len(release.All()))
+
+	// orders[r][position] is the row number of a key, as an element of a Go literal.
+	orders := make([][]string, len(release.All()))
 	for r := range orders {
 		orders[r] = make([]string, len(names))
 	}
+
+	// Consecutive releases with the same definition of a key share a row.
+	var rows []tableRow
 	for _, name := range slices.Compact(names) {
-		before := ""
-		var since, until release.Release
-		end := func() {
-			if before != "" {
-				fmt.Fprintf(&rows, "{Name: %q, Range: Range{%s, %s}, %s},\n", name, constant(since), constant(until), before)
-				row++
-			}
-		}
+		previous := ""
 		for _, r := range release.All() {
-			now := ""
-			k, place := f.lookup(r, name)
-			if k != nil {
-				now = fields(k)
+			k, position := f.lookup(r, name)
+			if k == nil {
+				previous = ""
+				continue
 			}
-			if now != before {
-				end()
-				before, since = now, r
+			if fields := formatFields(k); fields != previous {
+				rows = append(rows, tableRow{name: name, since: r, fields: fields})
+				previous = fields
 			}
-			if until = r; k != nil {
-				orders[r][place] = fmt.Sprintf("%d, ", row)
-			}
+			last := len(rows) - 1
+			rows[last].until = r
+			orders[r][position] = fmt.Sprintf("%d, ", last)
 		}
-		end()
 	}
+	return formatTable(rows, orders)
+}
+
+// tableRow is the definition of a key in a range of releases.
+type tableRow struct {
+	name         string
+	since, until release.Release
+	fields       string // the result of formatFields
+}
+
+// formatTable returns the Go source that declares the rows and their order in each release.
+func formatTable(rows []tableRow, orders [][]string) ([]byte, error) {
 	var out bytes.Buffer
 	out.WriteString(header)
-	fmt.Fprintf(&out, "// configKeys has the rows of each key, sorted by name and then by release.\nvar configKeys = [...]ConfigKey{\n%s}\n\n", &rows)
-	out.WriteString("// configKeyOrder has, for each release, the rows of its keys in the order of its configDef.\nvar configKeyOrder = [...][]int16{\n")
+	out.WriteString("// configKeys has the rows of each key, sorted by name and then by release.\n")
+	out.WriteString("var configKeys = [...]ConfigKey{\n")
+	for _, row := range rows {
+		fmt.Fprintf(&out, "{Name: %q, Range: Range{%s, %s}, %s},\n",
+			row.name, constant(row.since), constant(row.until), row.fields)
+	}
+	out.WriteString("}\n\n")
+
+	out.WriteString("// configKeyOrder has, for each release, the rows of its keys in the order of its configDef.\n")
+	out.WriteString("var configKeyOrder = [...][]int16{\n")
 	for r, order := range orders {
 		fmt.Fprintf(&out, "%d: {%s},\n", r, strings.Join(order, ""))
 	}
@@ -279,28 +354,30 @@ func (f *facts) table() ([]byte, error) {
 	return format.Source(out.Bytes())
 }
 
-// fields returns those of a row in Go, without name, releases and number.
-func fields(k *release.ConfigKey) string {
+// formatFields returns the fields of k, except for its name and range, as the elements of
+// a Go literal.
+func formatFields(k *release.ConfigKey) string {
 	kind := k.Type.String()
 	list := []string{"Type: Type" + kind[:1] + strings.ToLower(kind[1:])}
-	add := func(given bool, format string, args ...any) {
+	addIf := func(given bool, format string, args ...any) {
 		if given {
 			list = append(list, fmt.Sprintf(format, args...))
 		}
 	}
-	add(k.Kind == release.DefaultRequired, "Kind: DefaultRequired")
-	add(k.Kind == release.DefaultNull, "Kind: DefaultNull")
-	add(k.Default != "", "Default: %q", k.Default)
-	add(k.Check != release.CheckNone, "Check: Check%s", k.Check)
-	add(k.Min != "", "Min: %q", k.Min)
-	add(k.Max != "", "Max: %q", k.Max)
-	add(k.Values != "", "Values: %q", k.Values)
-	add(k.EmptyAllowed, "EmptyAllowed: true")
-	add(k.Internal, "Internal: true")
-	add(k.Mode == release.PerBroker, "Mode: PerBroker")
-	add(k.Mode == release.ClusterWide, "Mode: ClusterWide")
-	add(k.Topic != "", "Topic: %q", k.Topic)
+	addIf(k.Kind == release.DefaultRequired, "Kind: DefaultRequired")
+	addIf(k.Kind == release.DefaultNull, "Kind: DefaultNull")
+	addIf(k.Default != "", "Default: %q", k.Default)
+	addIf(k.Check != release.CheckNone, "Check: Check%s", k.Check)
+	addIf(k.Min != "", "Min: %q", k.Min)
+	addIf(k.Max != "", "Max: %q", k.Max)
+	addIf(k.Values != "", "Values: %q", k.Values)
+	addIf(k.EmptyAllowed, "EmptyAllowed: true")
+	addIf(k.Internal, "Internal: true")
+	addIf(k.Mode == release.PerBroker, "Mode: PerBroker")
+	addIf(k.Mode == release.ClusterWide, "Mode: ClusterWide")
+	addIf(k.Topic != "", "Topic: %q", k.Topic)
 	return strings.Join(list, ", ")
 }
 
+// constant returns the name of the Go constant for r, such as "V3_9".
 func constant(r release.Release) string { return "V" + strings.ReplaceAll(r.String(), ".", "_") }

@@ -36,6 +36,7 @@ func (r *rehearsal) runGo(stdin, command string, args ...string) (string, error)
 	if err != nil {
 		r.t.Fatal(err)
 	}
+
 	cmd := exec.Command("go", append([]string{command, "-overlay", writeTemp(r.t, overlay)}, args...)...)
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
@@ -76,8 +77,10 @@ func insertAfter(t *testing.T, source, pattern, line string) string {
 	t.Helper()
 	matches := regexp.MustCompile(`(?m)^`+pattern+`\n`).FindAllStringIndex(source, -1)
 	if len(matches) != 1 {
-		t.Fatalf("%d lines of release.go match %q, want 1; update this test and docs/contributing/new-release.md", len(matches), pattern)
+		t.Fatalf("%d lines of release.go match %q, want 1; update this test and docs/contributing/new-release.md",
+			len(matches), pattern)
 	}
+
 	end := matches[0][1]
 	return source[:end] + line + "\n" + source[end:]
 }
@@ -91,13 +94,15 @@ func mustContain(t *testing.T, what, got string, wants ...string) {
 	}
 }
 
-// TestAddRelease follows steps 1 to 3 of docs/contributing/new-release.md for the release after the newest.
+// TestAddRelease follows steps 1 to 3 of docs/contributing/new-release.md for the release
+// after the newest.
 func TestAddRelease(t *testing.T) {
 	const releaseFile = "../../../../kraft/release/release.go"
 	var major, minor int
 	if _, err := fmt.Sscanf(release.Newest().String(), "%d.%d", &major, &minor); err != nil {
 		t.Fatal(err)
 	}
+
 	next := fmt.Sprintf("%d.%d", major, minor+1)
 	nextConstant := fmt.Sprintf("V%d_%d", major, minor+1)
 	newest := constant(release.Newest())
@@ -106,7 +111,8 @@ func TestAddRelease(t *testing.T) {
 	// Step 1: add the constant and its row. The commit is not known yet.
 	source := readFile(t, releaseFile)
 	source = insertAfter(t, source, `\t`+newest, "\t"+nextConstant)
-	source = insertAfter(t, source, `\t`+newest+`: +\{.*`, fmt.Sprintf(`%s: {"%s", "%[2]s.0", ""},`, nextConstant, next))
+	row := fmt.Sprintf(`%s: {"%s", "%[2]s.0", ""},`, nextConstant, next)
+	source = insertAfter(t, source, `\t`+newest+`: +\{.*`, row)
 	repo.replace(releaseFile, source)
 
 	// Step 2: the generator adds the keys and reports what the other tables lack.
@@ -114,7 +120,8 @@ func TestAddRelease(t *testing.T) {
 		"keys": {"new.key": {"type": "INT", "default": "5", "dynamic_update_mode": "read-only"}}}`, next)
 	report, table := repo.generate(facts)
 	mustContain(t, "the report", report, "missing: commit 0123456789abcdef\n", "missing: feature new.version 1\n")
-	mustContain(t, "the table", table, fmt.Sprintf(`{Name: "new.key", Range: Range{%s, %[1]s}, Type: TypeInt`, nextConstant))
+	mustContain(t,
+		"the table", table, fmt.Sprintf(`{Name: "new.key", Range: Range{%s, %[1]s}, Type: TypeInt`, nextConstant))
 	for line := range strings.Lines(readFile(t, tableFile)) {
 		if strings.HasPrefix(line, "\t{Name: ") && !strings.Contains(table, line) {
 			t.Errorf("the row of an older release was lost: %s", line)
