@@ -1,56 +1,65 @@
-// Package impact predicts what a cluster loses while some of its nodes are down, from the state in its metadata.
+// Package impact predicts what a cluster loses while some of its nodes are down.
+//
+// A [Cluster] wraps the state from the metadata log. [Cluster.Of] returns a [Report] with
+// the [Effect] of an outage on each partition and on the controller quorum.
+// [Cluster.Rolling], [Cluster.Parallel] and [Cluster.Next] use such reports to order the
+// steps of a rolling restart. The package does not contact the cluster.
 package impact
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// Effect is what a partition loses; the greater, the worse.
+// An Effect is the consequence of an outage for a partition. Greater values are worse.
 type Effect uint8
 
+// The effects, from the mildest to the worst.
 const (
-	None          Effect = iota // it is read and written as before
-	LastCopy                    // a single in-sync replica is left of several
+	None          Effect = iota // reads and writes work as before
+	LastCopy                    // only one of several replicas remains in sync
 	RefusesWrites               // producers with acks=all get NOT_ENOUGH_REPLICAS
-	LosesRecords                // a replica that lacks the latest records may become the leader (unclean.leader.election.enable)
-	Offline                     // it has no leader
+	LosesRecords                // an unclean election may choose a replica that lacks records
+	Offline                     // the partition has no leader
 )
 
 var effectNames = []string{"none", "last-copy", "refuses-writes", "loses-records", "offline"}
 
-// String is the effect as JSON spells it.
+// String returns the name of the effect, as used in JSON.
 func (e Effect) String() string { return effectNames[e] }
 
-// MarshalText makes encoding/json write the name.
+// MarshalText implements [encoding.TextMarshaler].
 func (e Effect) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
-// Cluster is what a prediction rests on.
+// A Cluster is the input of a prediction.
 type Cluster struct {
-	State  *image.Image
-	Voters []int32 // the voters of a quorum that has them in its configuration; those of others are in State
-	// Defaults are the values of MinISR and Unclean in the server.properties of the brokers. They are not in the metadata.
+	// State is the cluster's metadata.
+	State *image.Image
+	// Voters lists the voters of a static quorum. Those of a dynamic quorum are in State.
+	Voters []int32
+	// Defaults holds the values of [MinISR] and [Unclean] from the brokers'
+	// server.properties, which are not part of the metadata.
 	Defaults map[string]string
-	Silent   []int32 // nodes from which the leader of the controllers hears nothing now, whatever State says
+	// Silent lists nodes that are not fetching from the active controller. They count as
+	// down, regardless of State.
+	Silent []int32
 
-	restarted []int32 // nodes that are up and in sync again, whatever State says
-
-	evaluations *int // set by tests, to count how often the effect on a partition is computed
+	restarted   []int32 // nodes that are up and in sync again, regardless of State
+	evaluations *int    // set by tests, to count how often the effect on a partition is computed
 }
 
-// The configurations that decide what a partition loses.
+// The configs that determine the effect on a partition.
 const (
 	MinISR  = "min.insync.replicas"
 	Unclean = "unclean.leader.election.enable"
 )
 
-// Configure adds the Defaults that the configuration of a node gives.
+// Configure copies the relevant values from a node's configuration to c.Defaults, which
+// must not be nil.
 func (c *Cluster) Configure(node *config.Node) {
 	for _, key := range []string{MinISR, Unclean} {
 		if value, ok := node.Given(key); ok {
@@ -59,43 +68,47 @@ func (c *Cluster) Configure(node *config.Node) {
 	}
 }
 
-// Partition is what becomes of a partition.
+// A Partition is the predicted state of a partition during an outage.
 type Partition struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Effect    Effect `json:"effect"`
-	// Leader and InSync are those it has then; the leader is -1 for none.
-	Leader   int32   `json:"leader"`
-	InSync   []int32 `json:"isr"`
-	MinISR   int     `json:"minIsr"`          // how many in-sync replicas a write with acks=all needs
-	WaitsFor []int32 `json:"waitsForNodeIds"` // the replicas, down or fenced, that can lead an offline partition when they return
+	Topic     string  `json:"topic"`
+	Partition int32   `json:"partition"`
+	Effect    Effect  `json:"effect"`
+	Leader    int32   `json:"leader"` // -1 if there is no leader
+	InSync    []int32 `json:"isr"`
+	MinISR    int     `json:"minIsr"` // in-sync replicas required for acks=all
+	// WaitsFor lists the unavailable replicas that can lead an offline partition when they
+	// return.
+	WaitsFor []int32 `json:"waitsForNodeIds"`
 }
 
-// Quorum is what becomes of the controllers.
+// A Quorum is the predicted state of the controller quorum during an outage.
 type Quorum struct {
 	Voters   []int32 `json:"voterIds"`
 	Left     []int32 `json:"remainingNodeIds"` // the voters that stay up
-	Majority bool    `json:"hasMajority"`      // they can elect a leader and commit, if all of them are up now
+	Majority bool    `json:"hasMajority"`      // whether Left can elect a leader and commit
 }
 
-// Report is what happens while some nodes are down. Its JSON form is stable at Version 1.
+// A Report describes an outage of some nodes. Its JSON form is stable at version 1.
 type Report struct {
 	Version int     `json:"version"`
 	Down    []int32 `json:"downNodeIds"`
-	// Partitions are those that lose something by it, worst first. Already counts those that had lost as much before.
+	// Partitions lists the partitions that the outage makes worse, worst first.
 	Partitions []Partition `json:"partitions"`
-	Already    int         `json:"alreadyAffectedCount"`
-	// Pausing are the partitions that go on, but that stand still first when a node crashes instead of being stopped: until its
-	// session ends (broker.session.timeout.ms).
-	Pausing int     `json:"pausingAfterCrashCount"`
-	Quorum  *Quorum `json:"quorum,omitempty"` // nil when the voters are not known
-	// Assumed are settings of which neither the metadata nor Defaults has a value, with the one Kafka takes.
+	// Already counts the partitions that are affected equally without the outage.
+	Already int `json:"alreadyAffectedCount"`
+	// Pausing counts the partitions that stay online, but would stall until the broker's
+	// session expires (broker.session.timeout.ms) if a node crashed instead of shutting down.
+	Pausing int `json:"pausingAfterCrashCount"`
+	// Quorum is nil if the voters are unknown.
+	Quorum *Quorum `json:"quorum,omitempty"`
+	// Assumed lists, as key=value, Kafka's defaults that were used because neither the
+	// metadata nor [Cluster.Defaults] has a value.
 	Assumed []string `json:"assumed"`
 
-	worst Effect // of Partitions
+	worst Effect // worst effect in Partitions
 }
 
-// Loss reports whether something does not work meanwhile, or is lost for good.
+// Loss reports whether the outage affects availability or can lose records.
 func (r *Report) Loss() bool { return r.losses() != losses{} }
 
 // losses summarizes a report, so that outages can be ranked. The zero value means that
@@ -128,20 +141,21 @@ func (l losses) isLessThan(other losses) bool {
 
 func (r *Report) losses() losses { return lossesOf(r.Quorum, r.worst, len(r.Partitions)) }
 
-// Of predicts what happens while nodes are down.
+// Of predicts the outage of the nodes in down.
 func (c *Cluster) Of(down []int32) *Report {
-	before, after := c.situation(), c.situation(down...)
+	before := c.newScenario()
+	after := c.newScenario(down...)
 	for topic, p := range c.State.Topics.All() {
-		if after.hits(&p) || len(p.ISR) < len(p.Replicas) {
-			after.add(topic.Name, &p, before.of(topic.Name, &p).Effect)
+		if after.stopsInSyncReplica(&p) || len(p.ISR) < len(p.Replicas) {
+			after.add(topic.Name, &p, before.predict(topic.Name, &p).Effect)
 		}
 	}
 	return after.report()
 }
 
-// Now lists the partitions that have lost something already, worst first.
+// Now returns the partitions that are affected without any further outage, worst first.
 func (c *Cluster) Now() []Partition {
-	now := c.situation()
+	now := c.newScenario()
 	for topic, p := range c.State.Topics.Unsettled() {
 		if p.Offline() || len(p.ISR) < len(p.Replicas) {
 			now.add(topic.Name, &p, None)
@@ -150,13 +164,17 @@ func (c *Cluster) Now() []Partition {
 	return now.report().Partitions
 }
 
+// quorum predicts the quorum without the nodes in down, or returns nil if the voters are
+// unknown.
 func (c *Cluster) quorum(down []int32) *Quorum {
 	q := &Quorum{Voters: c.voters(), Left: []int32{}}
 	if len(q.Voters) == 0 {
 		return nil
 	}
+
 	for _, id := range q.Voters {
-		if !slices.Contains(down, id) && (slices.Contains(c.restarted, id) || !slices.Contains(c.Silent, id)) {
+		isUp := slices.Contains(c.restarted, id) || !slices.Contains(c.Silent, id)
+		if isUp && !slices.Contains(down, id) {
 			q.Left = append(q.Left, id)
 		}
 	}
@@ -164,179 +182,10 @@ func (c *Cluster) quorum(down []int32) *Quorum {
 	return q
 }
 
+// voters returns the voters from the metadata, or else those from the configuration.
 func (c *Cluster) voters() []int32 {
 	if len(c.State.Voters) > 0 {
-		return slices.Sorted(maps.Keys(c.State.Voters))
+		return sliceutil.SortedKeys(c.State.Voters)
 	}
 	return c.Voters
-}
-
-// situation is a cluster of which some brokers can lead and others cannot, and what the partitions that were added lose by that.
-type situation struct {
-	*Cluster
-	Report
-	brokers map[int32]brokerState // before the nodes in Down stop
-	assumed map[string]bool
-
-	// topic is the one that was looked at last, with its settings; general are those settings that topics without their own have.
-	topic   string
-	own     map[string]string
-	general map[applied]string
-}
-
-// applied is a key of a configuration, and the node that applies it.
-type applied struct {
-	key  string
-	node int32
-}
-
-// brokerState is a registered broker. The zero value is a broker that is not registered.
-type brokerState struct {
-	*image.Broker
-	isUp         bool
-	hasRestarted bool // the broker is in sync again, whatever the ISRs list
-}
-
-// canServe reports whether the broker is up and its replica of a partition is on a working disk.
-func (b brokerState) canServe(p *image.Partition) bool { return b.isUp && b.Keeps(p) }
-
-func (c *Cluster) brokerStates() map[int32]brokerState {
-	states := map[int32]brokerState{}
-	for id, b := range c.State.Brokers {
-		hasRestarted := slices.Contains(c.restarted, id)
-		isActive := !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id)
-		states[id] = brokerState{Broker: b, isUp: hasRestarted || isActive, hasRestarted: hasRestarted}
-	}
-	return states
-}
-
-func (c *Cluster) situation(down ...int32) *situation {
-	return c.situationOf(c.brokerStates(), down...)
-}
-
-// situationOf lets many situations share the states of the brokers.
-func (c *Cluster) situationOf(brokers map[int32]brokerState, down ...int32) *situation {
-	return &situation{
-		Cluster: c,
-		Report:  Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
-		brokers: brokers,
-		assumed: map[string]bool{},
-		general: map[applied]string{},
-	}
-}
-
-// hits reports whether a replica that is in sync goes down.
-func (s *situation) hits(p *image.Partition) bool {
-	return slices.ContainsFunc(p.ISR, func(id int32) bool { return slices.Contains(s.Down, id) })
-}
-
-// add adds what a partition loses; before is what it had lost while the nodes were up.
-func (s *situation) add(topic string, p *image.Partition, before Effect) {
-	is := s.of(topic, p)
-	switch {
-	case is.Effect > before:
-		s.Partitions, s.worst = append(s.Partitions, is), max(s.worst, is.Effect)
-	case is.Effect > None:
-		s.Already++
-	}
-	if is.Effect < Offline && s.hits(p) {
-		s.Pausing++
-	}
-}
-
-// report returns the report when all partitions are added.
-func (s *situation) report() *Report {
-	slices.SortFunc(s.Partitions, func(a, b Partition) int {
-		return cmp.Or(cmp.Compare(b.Effect, a.Effect), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
-	s.Assumed = append([]string{}, slices.Sorted(maps.Keys(s.assumed))...)
-	return &s.Report
-}
-
-// of returns what a partition has lost. Who is in sync is only said if it has lost something.
-func (s *situation) of(topic string, p *image.Partition) Partition {
-	if s.evaluations != nil {
-		*s.evaluations++
-	}
-
-	out := Partition{Topic: topic, Partition: p.ID, InSync: []int32{}, WaitsFor: []int32{}}
-	var room [8]int32
-	inSync, first := room[:0], image.NoLeader
-	serves := func(id int32) bool { return s.brokers[id].canServe(p) && !slices.Contains(s.Down, id) }
-	for _, id := range p.Replicas {
-		if !serves(id) {
-			continue
-		}
-		if first == image.NoLeader {
-			first = id
-		}
-		if slices.Contains(p.ISR, id) || s.brokers[id].hasRestarted {
-			inSync = append(inSync, id)
-		}
-	}
-	out.MinISR, _ = strconv.Atoi(s.setting(topic, MinISR, "1", p.Leader))
-	out.MinISR = min(out.MinISR, len(p.Replicas))
-	now := *p
-	now.ISR = inSync
-	out.Leader = now.Elect(serves)
-	switch {
-	case len(inSync) > 0:
-	case out.Leader >= 0:
-		inSync = append(inSync, out.Leader)
-	case first != image.NoLeader && s.setting(topic, Unclean, "false", s.State.Leader.ID) == "true":
-		out.Leader, inSync, out.Effect = first, append(inSync, first), LosesRecords
-	default:
-		out.Effect = Offline
-		out.WaitsFor = append(append(out.WaitsFor, p.ISR...), p.ELR...)
-		if len(out.WaitsFor) == 0 {
-			out.WaitsFor = append(out.WaitsFor, p.LastKnownELR...)
-		}
-		return out
-	}
-	switch {
-	case out.Effect > None:
-	case len(inSync) < out.MinISR:
-		out.Effect = RefusesWrites
-	case len(inSync) == 1 && len(p.Replicas) > 1:
-		out.Effect = LastCopy
-	default:
-		return out
-	}
-	out.InSync = append(out.InSync, inSync...)
-	return out
-}
-
-// selectTopic provides the configurations of a topic, so that setting need not look them up.
-func (s *situation) selectTopic(name string, configs map[string]string) {
-	s.topic = name
-	s.own = configs
-}
-
-// setting returns a configuration of a topic: its own, or else the default of the node that applies it, or of all nodes.
-func (s *situation) setting(topic, key, kafkas string, node int32) string {
-	if topic != s.topic {
-		s.selectTopic(topic, s.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
-	}
-	if value, ok := s.own[key]; ok {
-		return value
-	}
-	value, ok := s.general[applied{key, node}]
-	if !ok {
-		value = s.inherited(key, kafkas, node)
-		s.general[applied{key, node}] = value
-	}
-	return value
-}
-
-func (s *situation) inherited(key, kafkas string, node int32) string {
-	for _, name := range []string{strconv.Itoa(int(node)), ""} {
-		if value, ok := s.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
-			return value
-		}
-	}
-	if value, ok := s.Defaults[key]; ok {
-		return value
-	}
-	s.assumed[key+"="+kafkas] = true
-	return kafkas
 }

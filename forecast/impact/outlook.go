@@ -10,7 +10,7 @@ import (
 // outlook predicts the stop of each single node during a rolling restart. Its total work is
 // proportional to the number of replicas, not to the number of nodes times partitions.
 //
-// A healthy partition loses the same whichever nodes have restarted, so it is evaluated once
+// The effect on a healthy partition is independent of earlier restarts, so it is computed once
 // for each replica. A degraded partition is evaluated again only when the node of one of its
 // replicas restarts.
 type outlook struct {
@@ -18,14 +18,14 @@ type outlook struct {
 	nodes map[int32]*nodeOutlook
 
 	// probe evaluates degraded partitions. Its brokers reflect the restarts so far.
-	probe *situation
+	probe *scenario
 	// already is the number of under-replicated partitions that are affected while no node stops.
 	already int
 }
 
-// nodeOutlook is what the stop of a node does to the partitions that have a replica on it.
+// nodeOutlook is the effect of stopping a node on the partitions that have a replica on it.
 type nodeOutlook struct {
-	healthy  *situation
+	healthy  *scenario
 	degraded []*degradedPartition
 	// worsened counts the degraded partitions by their entry in [degradedPartition.afterStop].
 	worsened [Offline + 1]int
@@ -45,11 +45,12 @@ type degradedPartition struct {
 	afterStop []Effect
 }
 
+// outlook evaluates all partitions for the state before the first restart.
 func (c *Cluster) outlook() *outlook {
 	o := &outlook{Cluster: *c, nodes: map[int32]*nodeOutlook{}}
-	o.probe = o.situation()
+	o.probe = o.newScenario()
 	for _, step := range c.Nodes() {
-		o.nodes[step.Node] = &nodeOutlook{healthy: o.situationOf(o.probe.brokers, step.Node)}
+		o.nodes[step.Node] = &nodeOutlook{healthy: o.newScenarioWith(o.probe.brokers, step.Node)}
 	}
 
 	for topic, p := range c.State.Topics.All() {
@@ -77,7 +78,7 @@ func (c *Cluster) outlook() *outlook {
 // restart records that a node is up and in sync again.
 func (o *outlook) restart(node int32) {
 	o.restarted = append(o.restarted, node)
-	o.probe = o.situation()
+	o.probe = o.newScenario()
 	for _, degraded := range o.nodes[node].degraded {
 		o.evaluate(degraded)
 	}
@@ -89,7 +90,7 @@ func (o *outlook) evaluate(degraded *degradedPartition) {
 	o.probe.selectTopic(degraded.topic.Name, degraded.configs)
 	effectWithout := func(down []int32) Effect {
 		o.probe.Down = down
-		return o.probe.of(degraded.topic.Name, &p).Effect
+		return o.probe.predict(degraded.topic.Name, &p).Effect
 	}
 
 	if degraded.isAlready {
@@ -133,7 +134,7 @@ func (o *outlook) lossesWithout(id int32) losses {
 // without predicts what happens while one node is down.
 func (o *outlook) without(id int32) *Report {
 	node := o.nodes[id]
-	s := o.situationOf(o.probe.brokers, id)
+	s := o.newScenarioWith(o.probe.brokers, id)
 	s.Partitions = slices.Clip(node.healthy.Partitions)
 	s.worst = node.healthy.worst
 	s.Pausing = node.healthy.Pausing
@@ -163,8 +164,8 @@ func (c *Cluster) predictions() *predictions {
 	return &predictions{cluster: c, byName: map[string]*Report{}}
 }
 
-// of returns the report for the step with a name, which stops some nodes.
-func (p *predictions) of(name string, nodes []int32) *Report {
+// reportFor returns the report for the named step, which stops nodes.
+func (p *predictions) reportFor(name string, nodes []int32) *Report {
 	if known := p.byName[name]; known != nil && slices.Equal(known.Down, nodes) {
 		return known
 	}

@@ -6,83 +6,99 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// Step is the restart of one node.
+// A Step is the restart of one node.
 type Step struct {
 	Node   int32    `json:"nodeId"`
 	Roles  []string `json:"roles"`
-	Active bool     `json:"isLeader"`
-	Down   bool     `json:"isDown"` // it is down already
-	Report *Report  `json:"impact"` // what does not work until the node is back
+	Active bool     `json:"isLeader"` // whether the node is the active controller
+	Down   bool     `json:"isDown"`   // whether the node is already down
+	Report *Report  `json:"impact"`   // the impact until the node is back
 }
 
-// Loss reports whether something does not work meanwhile.
+// Loss reports whether the step affects availability or can lose records.
 func (s Step) Loss() bool { return s.Report.Loss() }
 
-// Rolling returns an order in which all nodes can be restarted, one at a time, if each is back and in sync before the next one stops. What is
-// down already comes first, the active controller as late as it can. A step loses something only where no order avoids it.
+// Rolling returns an order in which to restart all nodes one at a time, assuming that each
+// node is back in sync before the next one stops. Nodes that are already down come first,
+// and the active controller comes as late as possible. A step causes a loss only if no
+// order avoids it.
 func (c *Cluster) Rolling() []Step {
-	left, o := c.needed(), c.outlook()
+	pending := c.nodesInService()
+	o := c.outlook()
+
 	var steps []Step
-	for len(left) > 0 {
-		// The impact of a restart can only get smaller as others return to the replicas in sync.
+	for len(pending) > 0 {
+		// A greedy choice is enough, because the impact of a restart can only shrink as
+		// other nodes rejoin the ISRs.
 		next := 0
-		least := o.lossesWithout(left[0].Node)
-		for i := 1; i < len(left) && least != (losses{}); i++ {
-			if candidate := o.lossesWithout(left[i].Node); candidate.isLessThan(least) {
+		least := o.lossesWithout(pending[0].Node)
+		for i := 1; i < len(pending) && least != (losses{}); i++ {
+			if candidate := o.lossesWithout(pending[i].Node); candidate.isLessThan(least) {
 				next = i
 				least = candidate
 			}
 		}
 
-		step := left[next]
+		step := pending[next]
 		step.Report = o.without(step.Node)
 		steps = append(steps, step)
 		o.restart(step.Node)
-		left = slices.Delete(left, next, next+1)
+		pending = slices.Delete(pending, next, next+1)
 	}
 	return steps
 }
 
-// Parallel returns an order in which all nodes can be restarted, those of a step together: the brokers of a rack where that stops nothing, else one
-// node. If a node or replica is missing now, it ends with what to wait for.
+// Parallel returns an order in which to restart all nodes, where the nodes of a step
+// restart together. A step has the brokers of a rack, unless a single node causes a smaller
+// loss. If a node or replica is missing now, the only step is to wait for it.
 func (c *Cluster) Parallel() []*Next {
-	left := c.needed()
-	if missing := c.missing(left); len(missing) > 0 {
-		return []*Next{Wait(text.Some(missing))}
+	pending := c.nodesInService()
+	if reasons := c.reasonsToWait(pending); len(reasons) > 0 {
+		return []*Next{Wait(text.Some(reasons))}
 	}
+
 	var steps []*Next
-	known := c.predictions()
-	for len(left) > 0 {
-		next := c.least(left, true, known)
+	cache := c.predictions()
+	for len(pending) > 0 {
+		next := c.safestStep(pending, byRack, cache)
 		if next.Report.Loss() {
-			if one := c.least(left, false, known); one.Report.losses().isLessThan(next.Report.losses()) {
-				next = one
+			single := c.safestStep(pending, byNode, cache)
+			if single.Report.losses().isLessThan(next.Report.losses()) {
+				next = single
 			}
 		}
 		steps = append(steps, next)
-		left = slices.DeleteFunc(left, func(s Step) bool { return slices.Contains(next.Nodes, s.Node) })
+		pending = slices.DeleteFunc(pending, func(s Step) bool { return slices.Contains(next.Nodes, s.Node) })
 	}
 	return steps
 }
 
-// Nodes returns all nodes, in the order in which they should be restarted if nothing else matters.
+// Nodes returns a step without a report for every node, in the preferred restart order:
+// nodes that are down, then the others by ID, then the active controller.
 func (c *Cluster) Nodes() []Step {
 	controllers := slices.AppendSeq(slices.Clone(c.voters()), maps.Keys(c.State.Controllers))
 	all := slices.AppendSeq(slices.Clone(controllers), maps.Keys(c.State.Brokers))
 	slices.Sort(all)
+
 	var nodes []Step
 	for _, id := range slices.Compact(all) {
-		b := c.State.Brokers[id]
-		roles := config.Roles{Broker: b != nil, Controller: slices.Contains(controllers, id)}
-		nodes = append(nodes, Step{Node: id, Roles: roles.Names(), Active: id == c.State.Leader.ID, Down: slices.Contains(c.Silent, id) || b != nil && b.Fenced})
+		broker := c.State.Brokers[id]
+		roles := config.Roles{Broker: broker != nil, Controller: slices.Contains(controllers, id)}
+		nodes = append(nodes, Step{
+			Node:   id,
+			Roles:  roles.Names(),
+			Active: id == c.State.Leader.ID,
+			Down:   slices.Contains(c.Silent, id) || (broker != nil && broker.Fenced),
+		})
 	}
+
 	rank := func(s Step) int {
 		switch {
 		case s.Down:
@@ -99,13 +115,15 @@ func (c *Cluster) Nodes() []Step {
 // Next reports which nodes may restart now. Its JSON form is stable at Version 1.
 type Next struct {
 	Version int `json:"version"`
-	// Nodes may restart now, all at once. Without any, Reason says what to wait for, unless all is done.
+	// Nodes may restart now, all at once. If it is empty and Done is false, Reason
+	// explains why no node may restart.
 	Nodes  []int32 `json:"nodeIds"`
 	Done   bool    `json:"done"`
 	Reason string  `json:"reason"`
-	Report *Report `json:"impact,omitempty"` // what does not work until they are back
+	Report *Report `json:"impact,omitempty"` // the impact until Nodes are back
 }
 
+// The prefixes of a [Next.Reason] that allows no restart.
 const (
 	waitPrefix = "wait: "
 	stopPrefix = "stop: "
@@ -116,13 +134,13 @@ func Wait(reason string) *Next {
 	return &Next{Version: 1, Nodes: []int32{}, Reason: waitPrefix + reason}
 }
 
-// Loss reports whether something does not work meanwhile, or no node may restart.
+// Loss reports whether the step causes a loss, or has no report because no node may restart.
 func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
 
 // StopOnImpact returns n if its nodes can restart without affecting availability. Otherwise,
 // it returns an answer that has no nodes and explains the impact.
 func (n *Next) StopOnImpact() *Next {
-	if len(n.Nodes) == 0 || !n.Report.Loss() && n.Report.Quorum != nil {
+	if len(n.Nodes) == 0 || (!n.Report.Loss() && n.Report.Quorum != nil) {
 		return n
 	}
 
@@ -140,52 +158,72 @@ func (n *Next) IsStopped() bool {
 	return len(n.Nodes) == 0 && n.Report != nil
 }
 
-// Next returns the step of a rolling restart that the state of this moment allows: one node, or with racks the brokers of one. While any node or
-// replica is missing, none may stop. Brokers go first, the active controller last; where every step loses something, the least does.
-// restarted are the nodes that are done.
+// Next returns the step of a rolling restart that the current state allows: one node or,
+// if racks is true, the brokers of one rack. restarted holds the nodes that are done.
+//
+// No node may stop while any node or replica is missing. Otherwise, Next chooses the first
+// step with the smallest loss, in the order of [Cluster.Nodes].
 func (c *Cluster) Next(restarted map[int32]bool, racks bool) *Next {
-	left := c.needed()
-	if missing := c.missing(left); len(missing) > 0 {
-		return Wait(text.Some(missing))
+	nodes := c.nodesInService()
+	if reasons := c.reasonsToWait(nodes); len(reasons) > 0 {
+		return Wait(text.Some(reasons))
 	}
-	return c.least(slices.DeleteFunc(left, func(s Step) bool { return restarted[s.Node] }), racks, c.predictions())
+
+	pending := slices.DeleteFunc(nodes, func(s Step) bool { return restarted[s.Node] })
+	return c.safestStep(pending, grouping(racks), c.predictions())
 }
 
-// least returns the step among the nodes that are left that loses least.
-func (c *Cluster) least(left []Step, racks bool, known *predictions) *Next {
-	n := &Next{Version: 1, Nodes: []int32{}, Done: len(left) == 0, Reason: "all nodes have restarted"}
+// A grouping selects whether the brokers of a rack restart together.
+type grouping bool
+
+const (
+	byNode grouping = false
+	byRack grouping = true
+)
+
+// safestStep returns the first step among the pending nodes that has the smallest loss.
+func (c *Cluster) safestStep(pending []Step, group grouping, cache *predictions) *Next {
+	best := &Next{Version: 1, Nodes: []int32{}, Done: len(pending) == 0, Reason: "all nodes have restarted"}
 	tried := map[string]bool{}
-	for _, step := range left {
-		nodes, name := []int32{step.Node}, fmt.Sprintf("node %d (%s)", step.Node, strings.Join(step.Roles, ", "))
-		if b := c.State.Brokers[step.Node]; racks && b != nil && b.Rack.Valid && len(step.Roles) == 1 {
-			name = "the brokers of rack " + b.Rack.String
-			if !tried[name] {
-				nodes = c.rack(b.Rack, left)
-			}
+	for _, step := range pending {
+		broker := c.State.Brokers[step.Node]
+		isRackStep := group == byRack && broker != nil && broker.Rack.Valid && len(step.Roles) == 1
+		name := fmt.Sprintf("node %d (%s)", step.Node, strings.Join(step.Roles, ", "))
+		if isRackStep {
+			name = "the brokers of rack " + broker.Rack.String
 		}
 		if tried[name] {
 			continue
 		}
 		tried[name] = true
-		if r := known.of(name, nodes); n.Report == nil || r.losses().isLessThan(n.Report.losses()) {
-			n.Nodes = nodes
-			n.Report = r
-			n.Reason = "restart " + name + " next"
+
+		nodes := []int32{step.Node}
+		if isRackStep {
+			nodes = c.brokersInRack(broker.Rack, pending)
 		}
-		if !n.Report.Loss() {
-			return n
+		report := cache.reportFor(name, nodes)
+		if best.Report == nil || report.losses().isLessThan(best.Report.losses()) {
+			best.Nodes = nodes
+			best.Report = report
+			best.Reason = "restart " + name + " next"
+		}
+		if !best.Report.Loss() {
+			return best
 		}
 	}
-	if !n.Done {
-		n.Reason += ", although this will affect availability: " + strings.Join(n.Report.lines(), "; ")
+
+	if !best.Done {
+		best.Reason += ", although this will affect availability: " + strings.Join(best.Report.lines(), "; ")
 	}
-	return n
+	return best
 }
 
-// rack returns those of some nodes that are brokers of a rack, and do not vote.
-func (c *Cluster) rack(name metadata.NullString, nodes []Step) (ids []int32) {
+// brokersInRack returns the sorted IDs of the nodes that are non-voting brokers in rack.
+func (c *Cluster) brokersInRack(rack metadata.NullString, nodes []Step) []int32 {
+	var ids []int32
 	for _, s := range nodes {
-		if b := c.State.Brokers[s.Node]; b != nil && b.Rack == name && !slices.Contains(c.voters(), s.Node) {
+		broker := c.State.Brokers[s.Node]
+		if broker != nil && broker.Rack == rack && !slices.Contains(c.voters(), s.Node) {
 			ids = append(ids, s.Node)
 		}
 	}
@@ -193,10 +231,10 @@ func (c *Cluster) rack(name metadata.NullString, nodes []Step) (ids []int32) {
 	return ids
 }
 
-// missing returns which nodes are not there, and in how many partitions a replica is not in sync. A broker that is gone and has no replicas is
-// missed by nobody.
-func (c *Cluster) missing(needed []Step) (reasons []string) {
-	partitions := map[int32]int{}
+// reasonsToWait describes the reassignments in progress, the nodes in inService that are
+// down, and the replicas that are out of sync. It returns nil if there are none.
+func (c *Cluster) reasonsToWait(inService []Step) []string {
+	outOfSync := map[int32]int{} // number of partitions by broker
 	var moving []string
 	receivers := map[int32]bool{}
 	for topic, p := range c.State.Topics.Unsettled() {
@@ -204,11 +242,12 @@ func (c *Cluster) missing(needed []Step) (reasons []string) {
 		for _, id := range p.Replicas {
 			switch {
 			case slices.Contains(p.ISR, id):
+				// The replica needs no waiting.
 			case slices.Contains(p.Adding, id):
 				isMoving = true
 				receivers[id] = true
 			default:
-				partitions[id]++
+				outOfSync[id]++
 			}
 		}
 		if isMoving {
@@ -216,40 +255,49 @@ func (c *Cluster) missing(needed []Step) (reasons []string) {
 		}
 	}
 
+	var reasons []string
 	if len(moving) > 0 {
 		reasons = append(reasons, fmt.Sprintf("a reassignment is still copying %s (%s) to %s",
 			text.Count(len(moving), "partition"), text.Some(moving),
-			text.Nodes("broker", slices.Sorted(maps.Keys(receivers)))))
+			text.Nodes("broker", sliceutil.SortedKeys(receivers))))
 	}
 	for _, id := range c.Silent {
-		if partitions[id] == 0 && slices.ContainsFunc(needed, func(s Step) bool { return s.Node == id }) {
-			reasons = append(reasons, fmt.Sprintf("node %d is down or is not fetching metadata from the active controller", id))
+		isInService := slices.ContainsFunc(inService, func(s Step) bool { return s.Node == id })
+		if isInService && outOfSync[id] == 0 {
+			reasons = append(reasons,
+				fmt.Sprintf("node %d is down or is not fetching metadata from the active controller", id))
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(partitions)) {
-		reasons = append(reasons, fmt.Sprintf("broker %d is not in the ISR of %s", id, text.Count(partitions[id], "partition")))
+	for _, id := range sliceutil.SortedKeys(outOfSync) {
+		reasons = append(reasons,
+			fmt.Sprintf("broker %d is not in the ISR of %s", id, text.Count(outOfSync[id], "partition")))
 	}
 	return reasons
 }
 
-// needed returns all nodes but those that were taken out of service, and whose registration stays: brokers that are fenced and have no replicas, and
-// controllers that are silent and do not vote.
-func (c *Cluster) needed() []Step {
-	replicas, voters := map[int32]bool{}, c.voters()
+// nodesInService is like [Cluster.Nodes], but omits decommissioned nodes that are still
+// registered: fenced brokers without replicas, and silent controllers that are not voters.
+func (c *Cluster) nodesInService() []Step {
+	hasReplicas := map[int32]bool{}
 	for _, p := range c.State.Topics.All() {
 		for _, id := range p.Replicas {
-			replicas[id] = true
+			hasReplicas[id] = true
 		}
 	}
+
+	voters := c.voters()
 	return slices.DeleteFunc(c.Nodes(), func(s Step) bool {
-		b := c.State.Brokers[s.Node]
-		removed := len(voters) > 0 && !slices.Contains(voters, s.Node) && slices.Contains(c.Silent, s.Node)
-		return !replicas[s.Node] && (b == nil || b.Fenced) && (removed || !slices.Contains(s.Roles, "controller"))
+		broker := c.State.Brokers[s.Node]
+		servesAsBroker := hasReplicas[s.Node] || (broker != nil && !broker.Fenced)
+		leftQuorum := len(voters) > 0 && !slices.Contains(voters, s.Node) && slices.Contains(c.Silent, s.Node)
+		servesAsController := slices.Contains(s.Roles, "controller") && !leftQuorum
+		return !servesAsBroker && !servesAsController
 	})
 }
 
-// Restarted returns the nodes that run as another process than in an earlier state: a process registers once. Controllers register from
-// metadata.version 3.7-IV0 on; before, nobody can say when they started.
+// Restarted reports for each node in now whether it has registered with a new incarnation
+// ID since the state then. Controllers register only from metadata.version 3.7-IV0 on, so
+// their restarts cannot be detected at earlier levels.
 func Restarted(then, now *image.Image) map[int32]bool {
 	restarted := map[int32]bool{}
 	for id, b := range now.Brokers {
@@ -261,160 +309,4 @@ func Restarted(then, now *image.Image) map[int32]bool {
 		restarted[id] = restarted[id] || old == nil || old.Incarnation != c.Incarnation
 	}
 	return restarted
-}
-
-const shown = 10
-
-// Text returns the report for people.
-func (r *Report) Text() string {
-	r = text.Escaped(r)
-	var b strings.Builder
-	fmt.Fprintf(&b, "While %s down:\n", nodesAre(r.Down))
-	for _, line := range r.lines() {
-		fmt.Fprintf(&b, "  %s\n", line)
-	}
-	if r.Already > 0 {
-		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage; see 'kraftctl inspect partitions "+
-			"--under-replicated'.\n", text.Are("other partition", r.Already))
-	}
-	if r.Pausing > 0 {
-		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session expires (broker.session.timeout.ms, 9 s by default).\n",
-			text.Count(r.Pausing, "partition"))
-	}
-	if len(r.Assumed) > 0 {
-		fmt.Fprintf(&b, "Assuming Kafka's defaults (%s). If the brokers override them, pass a broker's server.properties with --config.\n",
-			strings.Join(r.Assumed, ", "))
-	}
-	return b.String()
-}
-
-func (r *Report) lines() []string {
-	var lines []string
-	for rest := r.Partitions; len(rest) > 0; {
-		n := slices.IndexFunc(rest, func(p Partition) bool { return p.Effect != rest[0].Effect })
-		if n < 0 {
-			n = len(rest)
-		}
-		lines = append(lines, text.Count(n, "partition")+" "+effectWords[rest[0].Effect])
-		for _, p := range rest[:min(n, shown)] {
-			lines = append(lines, "  "+p.line(r.Down))
-		}
-		if n > shown {
-			lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", n-shown))
-		}
-		rest = rest[n:]
-	}
-	if len(lines) == 0 {
-		lines = append(lines, "all available partitions will remain available")
-	}
-	switch q := r.Quorum; {
-	case q == nil:
-		lines = append(lines, "the quorum was not checked because its voters are unknown; pass a controller's log directory")
-	case !q.Majority:
-		lines = append(lines, fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so partition "+
-			"leaders, ISRs, topics and configs cannot change",
-			len(q.Left), len(q.Voters)))
-	case len(q.Left) < len(q.Voters):
-		lines = append(lines, fmt.Sprintf("the quorum will keep its majority as long as %s up", nodesAre(q.Left)))
-	}
-	return lines
-}
-
-var effectWords = [...]string{
-	LastCopy:      "will have only 1 in-sync replica",
-	RefusesWrites: "will reject writes with acks=all",
-	LosesRecords:  "may lose records because an out-of-sync replica will become leader (" + Unclean + ")",
-	Offline:       "will go offline",
-}
-
-// line describes the effect on the partition while the nodes in down are stopped.
-func (p *Partition) line(down []int32) string {
-	name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
-	switch p.Effect {
-	case Offline:
-		line := fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
-		others := slices.DeleteFunc(slices.Clone(p.WaitsFor), func(id int32) bool { return slices.Contains(down, id) })
-		if len(others) > 0 {
-			line += fmt.Sprintf(" (%s already unavailable)", nodesAre(others))
-		}
-		return line
-	case RefusesWrites:
-		return fmt.Sprintf("%s: only %s (%s); %s is %d", name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), MinISR, p.MinISR)
-	}
-	return fmt.Sprintf("%s: broker %d will be the leader", name, p.Leader)
-}
-
-// nodesAre is "node 3 is" or "nodes 1 and 3 are".
-func nodesAre(ids []int32) string {
-	return text.Nodes("node", ids) + map[bool]string{true: " is", false: " are"}[len(ids) == 1]
-}
-
-// Source is what the state was read from.
-type Source struct {
-	Arguments string // the shell words with which another command reads the same source
-	IsCluster bool
-}
-
-// RollingText returns an order of restarts for people.
-func RollingText(steps []Step, source Source) string {
-	var b strings.Builder
-	b.WriteString("Restart one node at a time, in this order:\n")
-	for i, s := range steps {
-		fmt.Fprintf(&b, "%3d. node %d (%s)", i+1, s.Node, strings.Join(s.Roles, ", "))
-		if s.Active {
-			b.WriteString(", the active controller")
-		}
-		if s.Down {
-			b.WriteString(", currently down; start it and wait until it is ready")
-		}
-		b.WriteByte('\n')
-		if s.Report.Loss() {
-			for _, line := range s.Report.lines() {
-				fmt.Fprintf(&b, "       %s\n", line)
-			}
-		}
-	}
-	b.WriteString(between(source))
-	return b.String()
-}
-
-// ParallelText returns an order of restarts for people, in which several nodes may restart together.
-func ParallelText(steps []*Next, source Source) string {
-	var b strings.Builder
-	b.WriteString("Restart the nodes in this order. Nodes in the same step can restart together:\n")
-	for i, s := range steps {
-		step := strings.Replace(text.Escape(s.Reason), " next", "", 1)
-		if reason, waits := strings.CutPrefix(step, waitPrefix); waits {
-			step = "wait before you restart any node, because " + reason
-		}
-		fmt.Fprintf(&b, "%3d. %s\n", i+1, step)
-		if len(s.Nodes) > 1 {
-			fmt.Fprintf(&b, "       nodes %s\n", text.IDs(s.Nodes))
-		}
-	}
-	b.WriteString(between(source))
-	return b.String()
-}
-
-func between(source Source) string {
-	cluster := remote.Scheme + "HOST:PORT"
-	if source.IsCluster {
-		cluster = source.Arguments
-	}
-	return fmt.Sprintf(`Before you stop the next node, check that all nodes are back and no partitions are under-replicated:
-  kraftctl quorum status %[2]s
-  kraftctl inspect partitions %[1]s --under-replicated
-The order can change after each restart. To get the next step from the live cluster, run 'kraftctl restart --next %[2]s'.
-`, source.Arguments, cluster)
-}
-
-// Sentence returns the reason in a form that can be printed on its own.
-func (n *Next) Sentence() string {
-	if reason, waits := strings.CutPrefix(n.Reason, waitPrefix); waits {
-		return "do not restart any node yet: " + reason
-	}
-	if reason, stops := strings.CutPrefix(n.Reason, stopPrefix); stops {
-		return "do not restart any node: " + reason
-	}
-	return n.Reason
 }

@@ -1,0 +1,217 @@
+package impact
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// A scenario builds the report for one outage, one partition at a time.
+type scenario struct {
+	*Cluster
+	Report
+	brokers map[int32]brokerState // states before the nodes in Down stop
+	assumed map[string]bool       // set of entries for Report.Assumed
+
+	// These fields cache config lookups, which would otherwise be repeated per partition.
+	topic        string                // most recently used topic
+	topicConfigs map[string]string     // configs of that topic
+	inherited    map[nodeConfig]string // values for topics that do not override them
+}
+
+// A nodeConfig identifies a config as seen by the node that applies it.
+type nodeConfig struct {
+	key  string
+	node int32
+}
+
+// brokerState is a registered broker. The zero value is a broker that is not registered.
+type brokerState struct {
+	*image.Broker
+	isUp         bool
+	hasRestarted bool // the broker is in sync again, whatever the ISRs list
+}
+
+// canServe reports whether the broker is up and its replica of a partition is on a working disk.
+func (b brokerState) canServe(p *image.Partition) bool { return b.isUp && b.Keeps(p) }
+
+// brokerStates returns the state of each registered broker, by ID.
+func (c *Cluster) brokerStates() map[int32]brokerState {
+	states := map[int32]brokerState{}
+	for id, b := range c.State.Brokers {
+		hasRestarted := slices.Contains(c.restarted, id)
+		isActive := !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id)
+		states[id] = brokerState{Broker: b, isUp: hasRestarted || isActive, hasRestarted: hasRestarted}
+	}
+	return states
+}
+
+// newScenario returns an empty scenario in which the nodes in down are stopped.
+func (c *Cluster) newScenario(down ...int32) *scenario {
+	return c.newScenarioWith(c.brokerStates(), down...)
+}
+
+// newScenarioWith is like newScenario, but lets many scenarios share the broker states.
+func (c *Cluster) newScenarioWith(brokers map[int32]brokerState, down ...int32) *scenario {
+	return &scenario{
+		Cluster:   c,
+		Report:    Report{Version: 1, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
+		brokers:   brokers,
+		assumed:   map[string]bool{},
+		inherited: map[nodeConfig]string{},
+	}
+}
+
+// stopsInSyncReplica reports whether the outage includes a member of the partition's ISR.
+func (s *scenario) stopsInSyncReplica(p *image.Partition) bool {
+	return slices.ContainsFunc(p.ISR, func(id int32) bool { return slices.Contains(s.Down, id) })
+}
+
+// add adds a partition to the report. before is the partition's effect without the outage.
+func (s *scenario) add(topic string, p *image.Partition, before Effect) {
+	after := s.predict(topic, p)
+	switch {
+	case after.Effect > before:
+		s.Partitions = append(s.Partitions, after)
+		s.worst = max(s.worst, after.Effect)
+	case after.Effect > None:
+		s.Already++
+	}
+
+	if after.Effect < Offline && s.stopsInSyncReplica(p) {
+		s.Pausing++
+	}
+}
+
+// report returns the finished report. Call it after adding all partitions.
+func (s *scenario) report() *Report {
+	slices.SortFunc(s.Partitions, func(a, b Partition) int {
+		return cmp.Or(
+			cmp.Compare(b.Effect, a.Effect),
+			strings.Compare(a.Topic, b.Topic),
+			cmp.Compare(a.Partition, b.Partition),
+		)
+	})
+	s.Assumed = append([]string{}, sliceutil.SortedKeys(s.assumed)...)
+	return &s.Report
+}
+
+// predict returns the state of a partition during the outage. To avoid an allocation, it
+// leaves InSync empty if the partition is not affected.
+func (s *scenario) predict(topic string, p *image.Partition) Partition {
+	if s.evaluations != nil {
+		*s.evaluations++
+	}
+
+	var buffer [8]int32 // keeps the ISR on the stack for common replication factors
+	inSync := buffer[:0]
+	firstAlive := image.NoLeader
+	serves := func(id int32) bool { return s.brokers[id].canServe(p) && !slices.Contains(s.Down, id) }
+	for _, id := range p.Replicas {
+		if !serves(id) {
+			continue
+		}
+		if firstAlive == image.NoLeader {
+			firstAlive = id
+		}
+		if slices.Contains(p.ISR, id) || s.brokers[id].hasRestarted {
+			inSync = append(inSync, id)
+		}
+	}
+
+	remaining := *p
+	remaining.ISR = inSync
+	minISR, _ := strconv.Atoi(s.topicConfig(topic, MinISR, "1", p.Leader)) // 0 if invalid
+	result := Partition{
+		Topic:     topic,
+		Partition: p.ID,
+		Leader:    remaining.Elect(serves),
+		InSync:    []int32{},
+		MinISR:    min(minISR, len(p.Replicas)),
+		WaitsFor:  []int32{},
+	}
+
+	// A leader that is elected from outside the ISR becomes its only member.
+	if len(inSync) == 0 && result.Leader >= 0 {
+		inSync = append(inSync, result.Leader)
+	}
+
+	switch {
+	case len(inSync) == 0 && firstAlive != image.NoLeader && s.allowsUncleanElection(topic):
+		result.Effect = LosesRecords
+		result.Leader = firstAlive
+		inSync = append(inSync, firstAlive)
+	case len(inSync) == 0:
+		result.Effect = Offline
+		result.WaitsFor = leaderCandidates(p)
+	case len(inSync) < result.MinISR:
+		result.Effect = RefusesWrites
+	case len(inSync) == 1 && len(p.Replicas) > 1:
+		result.Effect = LastCopy
+	default:
+		return result
+	}
+	result.InSync = append(result.InSync, inSync...)
+	return result
+}
+
+// leaderCandidates returns the replicas that can lead an offline partition when they
+// return. The result is never nil.
+func leaderCandidates(p *image.Partition) []int32 {
+	candidates := append([]int32{}, p.ISR...)
+	candidates = append(candidates, p.ELR...)
+	if len(candidates) == 0 {
+		candidates = append(candidates, p.LastKnownELR...)
+	}
+	return candidates
+}
+
+// allowsUncleanElection reports whether the active controller, which applies this config,
+// may elect an out-of-sync replica of the topic.
+func (s *scenario) allowsUncleanElection(topic string) bool {
+	return s.topicConfig(topic, Unclean, "false", s.State.Leader.ID) == "true"
+}
+
+// selectTopic provides the configs of a topic, so that topicConfig need not look them up.
+func (s *scenario) selectTopic(name string, configs map[string]string) {
+	s.topic = name
+	s.topicConfigs = configs
+}
+
+// topicConfig returns the effective value of a topic config on the node that applies it.
+func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) string {
+	if topic != s.topic {
+		s.selectTopic(topic, s.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
+	}
+	if value, ok := s.topicConfigs[key]; ok {
+		return value
+	}
+
+	cacheKey := nodeConfig{key: key, node: node}
+	value, ok := s.inherited[cacheKey]
+	if !ok {
+		value = s.brokerConfig(key, kafkaDefault, node)
+		s.inherited[cacheKey] = value
+	}
+	return value
+}
+
+// brokerConfig returns the first value of key among the node's dynamic configs, the
+// cluster-wide dynamic configs and s.Defaults. Otherwise, it assumes kafkaDefault.
+func (s *scenario) brokerConfig(key, kafkaDefault string, node int32) string {
+	for _, name := range []string{strconv.Itoa(int(node)), ""} {
+		if value, ok := s.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
+			return value
+		}
+	}
+	if value, ok := s.Defaults[key]; ok {
+		return value
+	}
+
+	s.assumed[key+"="+kafkaDefault] = true
+	return kafkaDefault
+}

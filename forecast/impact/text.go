@@ -1,0 +1,189 @@
+package impact
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// maxShownPartitions limits how many partitions the text lists for each effect.
+const maxShownPartitions = 10
+
+// effectPhrases completes a sentence whose subject is a number of partitions.
+var effectPhrases = [...]string{
+	LastCopy:      "will have only 1 in-sync replica",
+	RefusesWrites: "will reject writes with acks=all",
+	LosesRecords:  "may lose records because an out-of-sync replica will become leader (" + Unclean + ")",
+	Offline:       "will go offline",
+}
+
+// Text formats the report for a terminal.
+func (r *Report) Text() string {
+	r = text.Escaped(r)
+
+	var b strings.Builder
+	fmt.Fprintf(&b, "While %s down:\n", nodesAre(r.Down))
+	for _, line := range r.lines() {
+		fmt.Fprintf(&b, "  %s\n", line)
+	}
+
+	if r.Already > 0 {
+		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage; see 'kraftctl inspect partitions "+
+			"--under-replicated'.\n", text.Are("other partition", r.Already))
+	}
+	if r.Pausing > 0 {
+		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session "+
+			"expires (broker.session.timeout.ms, 9 s by default).\n",
+			text.Count(r.Pausing, "partition"))
+	}
+	if len(r.Assumed) > 0 {
+		fmt.Fprintf(&b, "Assuming Kafka's defaults (%s). If the brokers override them, pass a broker's "+
+			"server.properties with --config.\n",
+			strings.Join(r.Assumed, ", "))
+	}
+	return b.String()
+}
+
+// lines describes the affected partitions, grouped by effect, and then the quorum.
+func (r *Report) lines() []string {
+	var lines []string
+	for rest := r.Partitions; len(rest) > 0; {
+		effect := rest[0].Effect
+		count := slices.IndexFunc(rest, func(p Partition) bool { return p.Effect != effect })
+		if count < 0 {
+			count = len(rest)
+		}
+
+		lines = append(lines, text.Count(count, "partition")+" "+effectPhrases[effect])
+		for _, p := range rest[:min(count, maxShownPartitions)] {
+			lines = append(lines, "  "+p.line(r.Down))
+		}
+		if omitted := count - maxShownPartitions; omitted > 0 {
+			lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", omitted))
+		}
+		rest = rest[count:]
+	}
+	if len(lines) == 0 {
+		lines = append(lines, "all available partitions will remain available")
+	}
+
+	q := r.Quorum
+	switch {
+	case q == nil:
+		lines = append(lines,
+			"the quorum was not checked because its voters are unknown; pass a controller's log directory")
+	case !q.Majority:
+		lines = append(lines, fmt.Sprintf("the quorum will lose its majority (%d of %d voters left), so partition "+
+			"leaders, ISRs, topics and configs cannot change",
+			len(q.Left), len(q.Voters)))
+	case len(q.Left) < len(q.Voters):
+		lines = append(lines, fmt.Sprintf("the quorum will keep its majority as long as %s up", nodesAre(q.Left)))
+	}
+	return lines
+}
+
+// line describes the effect on the partition while the nodes in down are stopped.
+func (p *Partition) line(down []int32) string {
+	name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+	switch p.Effect {
+	case Offline:
+		line := fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
+		others := sliceutil.Reject(p.WaitsFor, func(id int32) bool { return slices.Contains(down, id) })
+		if len(others) > 0 {
+			line += fmt.Sprintf(" (%s already unavailable)", nodesAre(others))
+		}
+		return line
+	case RefusesWrites:
+		return fmt.Sprintf("%s: only %s (%s); %s is %d",
+			name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), MinISR, p.MinISR)
+	}
+	return fmt.Sprintf("%s: broker %d will be the leader", name, p.Leader)
+}
+
+// nodesAre returns a phrase such as "node 3 is" or "nodes 1 and 3 are".
+func nodesAre(ids []int32) string {
+	if len(ids) == 1 {
+		return text.Nodes("node", ids) + " is"
+	}
+	return text.Nodes("node", ids) + " are"
+}
+
+// A Source identifies where the state was read from, for use in suggested commands.
+type Source struct {
+	Arguments string // shell words with which another command reads the same source
+	IsCluster bool   // whether the source is a running cluster rather than files
+}
+
+// RollingText formats the result of [Cluster.Rolling] for a terminal.
+func RollingText(steps []Step, source Source) string {
+	var b strings.Builder
+	b.WriteString("Restart one node at a time, in this order:\n")
+	for i, s := range steps {
+		fmt.Fprintf(&b, "%3d. node %d (%s)", i+1, s.Node, strings.Join(s.Roles, ", "))
+		if s.Active {
+			b.WriteString(", the active controller")
+		}
+		if s.Down {
+			b.WriteString(", currently down; start it and wait until it is ready")
+		}
+		b.WriteByte('\n')
+
+		if s.Report.Loss() {
+			for _, line := range s.Report.lines() {
+				fmt.Fprintf(&b, "       %s\n", line)
+			}
+		}
+	}
+	b.WriteString(adviceBetweenSteps(source))
+	return b.String()
+}
+
+// ParallelText formats the result of [Cluster.Parallel] for a terminal.
+func ParallelText(steps []*Next, source Source) string {
+	var b strings.Builder
+	b.WriteString("Restart the nodes in this order. Nodes in the same step can restart together:\n")
+	for i, s := range steps {
+		// The reason reads "restart ... next", which does not suit a numbered list.
+		step := strings.Replace(text.Escape(s.Reason), " next", "", 1)
+		if reason, waits := strings.CutPrefix(step, waitPrefix); waits {
+			step = "wait before you restart any node, because " + reason
+		}
+		fmt.Fprintf(&b, "%3d. %s\n", i+1, step)
+		if len(s.Nodes) > 1 {
+			fmt.Fprintf(&b, "       nodes %s\n", text.IDs(s.Nodes))
+		}
+	}
+	b.WriteString(adviceBetweenSteps(source))
+	return b.String()
+}
+
+// adviceBetweenSteps returns the checks to run before each restart.
+func adviceBetweenSteps(source Source) string {
+	cluster := remote.Scheme + "HOST:PORT"
+	if source.IsCluster {
+		cluster = source.Arguments
+	}
+
+	return fmt.Sprintf("Before you stop the next node, "+
+		"check that all nodes are back and no partitions are under-replicated:\n"+
+		"  kraftctl quorum status %[2]s\n"+
+		"  kraftctl inspect partitions %[1]s --under-replicated\n"+
+		"The order can change after each restart. "+
+		"To get the next step from the live cluster, run 'kraftctl restart --next %[2]s'.\n",
+		source.Arguments, cluster)
+}
+
+// Sentence returns the reason in a form that can be printed on its own.
+func (n *Next) Sentence() string {
+	if reason, waits := strings.CutPrefix(n.Reason, waitPrefix); waits {
+		return "do not restart any node yet: " + reason
+	}
+	if reason, stops := strings.CutPrefix(n.Reason, stopPrefix); stops {
+		return "do not restart any node: " + reason
+	}
+	return n.Reason
+}
