@@ -1,250 +1,201 @@
 package compare
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"slices"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// Difference is the first place where a copy and the reference are not the same.
-type Difference struct {
-	// Kind is the relation of the copy: Diverged or Damaged.
-	Kind   Relation `json:"kind"`
-	Offset int64    `json:"offset"`
-	// Sides are the batches there: of the reference, and of the other copy. A side without a batch has none there.
-	Sides [2]Side `json:"sides"`
-}
-
-// Side is one copy's version.
-type Side struct {
-	Copy  string     `json:"copy"`
-	Batch *BatchView `json:"batch,omitempty"`
-}
-
-// BatchView is a batch as a person looks at it.
-type BatchView struct {
-	File        string `json:"file"`
-	Position    int64  `json:"position"`
-	BaseOffset  int64  `json:"firstOffset"`
-	LastOffset  int64  `json:"lastOffset"`
-	LeaderEpoch int32  `json:"epoch"`
-	// Time is the greatest timestamp in ms since 1970.
-	Time    image.Timestamp `json:"time,omitzero"`
-	Size    int             `json:"size"`
-	CRC     uint32          `json:"crc"`
-	Damage  string          `json:"error,omitempty"`
-	Count   int32           `json:"recordCount"`
-	Records []RecordView    `json:"records"`
-}
-
-// RecordView is a record as a person looks at it.
-type RecordView struct {
-	Offset int64           `json:"offset"`
-	Type   string          `json:"type"`
-	Data   json.RawMessage `json:"data,omitempty"`
-}
-
-// maxRecords bounds how many records of a batch are shown.
-const maxRecords = 100
-
-// difference finds the earliest difference and looks at both sides of it.
-func (r *Report) difference(all []*copies.Copy, ref *copies.Copy, secrets bool) (*Difference, error) {
-	first := -1
-	for i, c := range r.Copies {
-		if (c.Relation == Diverged || c.Relation == Damaged) && (first < 0 || c.AgreesUntil < r.Copies[first].AgreesUntil) {
-			first = i
-		}
-	}
-	if first < 0 {
-		return nil, nil
-	}
-	d := &Difference{Kind: r.Copies[first].Relation, Offset: r.Copies[first].AgreesUntil}
-	for i, c := range []*copies.Copy{ref, all[first]} {
-		batch, err := view(c, d.Offset, secrets)
-		if err != nil {
-			return nil, err
-		}
-		d.Sides[i] = Side{Copy: c.Name, Batch: batch}
-	}
-	return d, nil
-}
-
-// view looks at the batch with an offset; nil when there is none.
-func view(c *copies.Copy, offset int64, secrets bool) (*BatchView, error) {
-	for b, err := range c.Log.Batches(offset) {
-		var damage *metalog.Damage
-		if err != nil && !errors.As(err, &damage) {
-			return nil, err
-		}
-		if b.Data == nil {
-			continue
-		}
-		if b.BaseOffset > offset {
-			return nil, nil
-		}
-		v := &BatchView{
-			File: b.File.Path, Position: b.Position, BaseOffset: b.BaseOffset, LastOffset: b.LastOffset(), LeaderEpoch: b.LeaderEpoch,
-			Time: image.Timestamp(b.MaxTimestamp), Size: len(b.Data), CRC: b.CRC, Count: b.Count, Records: []RecordView{},
-		}
-		if damage != nil {
-			v.Damage = fmt.Sprintf("%s: %v", damage.Kind, damage.Err)
-			return v, nil
-		}
-		v.records(&b, secrets)
-		return v, nil
-	}
-	return nil, nil
-}
-
-func (v *BatchView) records(b *metalog.Batch, secrets bool) {
-	var it record.Iterator
-	for it.Start(&b.Batch, b.Data); it.Next() && len(v.Records) < maxRecords; {
-		rec := it.Record()
-		name, data, err := dump.Describe(b, rec, secrets)
-		if err != nil {
-			name = fmt.Sprintf("unreadable %s (%v)", name, err)
-		}
-		v.Records = append(v.Records, RecordView{Offset: b.Offset(rec), Type: name, Data: data})
-	}
-	if err := it.Err(); err != nil {
-		v.Damage = err.Error()
-	}
-}
-
-// StateDifference is how the state of the cluster differs between a copy and the reference.
+// A StateDifference describes how the cluster state of a copy differs from the reference's.
 type StateDifference struct {
 	Copy string `json:"copy"`
-	// SameOffset is set when both states were taken at the end of what all copies agree on, where they should be equal: a snapshot
-	// does not fit the log. Else each was taken at the end of its copy.
+	// SameOffset reports whether both states were taken at the common end of all copies.
+	// They should be equal there, so a snapshot contradicts the log. Otherwise, each state
+	// was taken at the end of its copy.
 	SameOffset bool  `json:"sameOffset"`
 	Offset     int64 `json:"offset"`
 	Added      int   `json:"addedCount"`
 	Removed    int   `json:"removedCount"`
 	Changed    int   `json:"changedCount"`
-	// Changes are the first of them, from the reference to the copy.
+	// Changes lists the first changes that lead from the reference to the copy.
 	Changes []image.Change `json:"changes"`
 }
 
-// maxChanges bounds how many differences of state are kept for each copy.
+// maxChanges limits the length of [StateDifference.Changes].
 const maxChanges = 1000
 
-// compareStates compares the state of each copy with that of the reference: at its end, when the copy does not have the same log, and
-// at the end of what all agree on, when one of them begins with another snapshot, which may not fit the log. It does where the states are the same
-// once the last of these snapshots is read, as the log behind that is the same.
-func (r *Report) compareStates(all []*copies.Copy, ref *copies.Copy, secrets bool) error {
-	newest := int64(0)
-	for _, c := range all {
-		n, _ := c.Log.SnapshotBefore(r.CommonUntil)
-		newest = max(newest, n.Offset)
+// A stateLoader returns a cluster state, or nil if the log does not determine that state.
+type stateLoader func() (*image.Image, error)
+
+// lazyState returns a loader for the state of c before offset that loads it at most once.
+func lazyState(c *copies.Copy, offset int64) stateLoader {
+	return sync.OnceValues(func() (*image.Image, error) { return loadState(c, offset) })
+}
+
+// compareStates compares the state of each copy with that of ref. all is in the order of
+// r.Copies. The result is never nil. States can be large, so each step finishes with one
+// state of ref before the next step loads another.
+func (r *Report) compareStates(all []*copies.Copy, ref *copies.Copy, showSecrets bool) ([]StateDifference, error) {
+	suspects, err := findSuspectSnapshots(all, ref, r.CommonUntil)
+	if err != nil {
+		return nil, err
 	}
-	found, fits := make([][]StateDifference, len(all)), make([]bool, len(all))
-	for pass, at := range []int64{newest, r.CommonUntil, image.End} {
-		reference := sync.OnceValues(func() (*image.Image, error) { return stateOf(ref, at) }) // only one at a time, as each may be large
-		for i, c := range all {
-			var err error
-			var d *StateDifference
-			switch {
-			case c == ref || c.End == 0:
-			case pass == 0:
-				fits[i], err = sameState(c, ref, reference, at)
-			case pass == 1 && !fits[i], pass == 2 && (c.End != ref.End || r.Copies[i].Relation == Diverged):
-				d, err = compareState(c, reference, at, secrets)
-			}
+
+	byCopy := make([][]StateDifference, len(all))
+	compareAt := func(offset int64, indexes []int) error {
+		refState := lazyState(ref, offset)
+		for _, i := range indexes {
+			difference, err := compareState(all[i], refState, offset, showSecrets)
 			if err != nil {
 				return err
 			}
-			if d != nil && len(d.Changes) > 0 {
-				found[i] = append(found[i], *d)
+			if difference != nil && len(difference.Changes) > 0 {
+				byCopy[i] = append(byCopy[i], *difference)
 			}
 		}
+		return nil
 	}
-	r.States = append(r.States, slices.Concat(found...)...)
-	return nil
+	if err := compareAt(r.CommonUntil, suspects); err != nil {
+		return nil, err
+	}
+
+	var withDifferentEnd []int
+	for i, c := range all {
+		if c != ref && c.End != 0 && (c.End != ref.End || r.Copies[i].Relation == Diverged) {
+			withDifferentEnd = append(withDifferentEnd, i)
+		}
+	}
+	if err := compareAt(image.End, withDifferentEnd); err != nil {
+		return nil, err
+	}
+	return append([]StateDifference{}, slices.Concat(byCopy...)...), nil
 }
 
-// sameState reports whether a copy and the reference, whose state is given, are certain to have the same state before an offset. Where only one of
-// them has a snapshot there, that is compared with the state of the other.
-func sameState(c, ref *copies.Copy, state func() (*image.Image, error), at int64) (bool, error) {
-	if sameSnapshot(c.Log, ref.Log, at) {
+// findSuspectSnapshots returns the indexes of the copies whose state at commonEnd may differ
+// from that of ref. The logs are equal up to commonEnd, so only a snapshot can cause a
+// difference, and it is enough to compare the states at the newest snapshot.
+func findSuspectSnapshots(all []*copies.Copy, ref *copies.Copy, commonEnd int64) ([]int, error) {
+	var newest int64
+	for _, c := range all {
+		snapshot, _ := c.Log.SnapshotBefore(commonEnd)
+		newest = max(newest, snapshot.Offset)
+	}
+
+	var suspects []int
+	refState := lazyState(ref, newest)
+	for i, c := range all {
+		if c == ref || c.End == 0 {
+			continue
+		}
+		isSame, err := haveSameState(c, ref, refState, newest)
+		if err != nil {
+			return nil, err
+		}
+		if !isSame {
+			suspects = append(suspects, i)
+		}
+	}
+	return suspects, nil
+}
+
+// haveSameState reports whether c and ref certainly have the same state before offset.
+func haveSameState(c, ref *copies.Copy, refState stateLoader, offset int64) (bool, error) {
+	if haveSameSnapshot(c.Log, ref.Log, offset) {
 		return true, nil
 	}
-	if n, _ := c.Log.SnapshotBefore(at); n.Offset < at {
-		own := c
-		c, state = ref, func() (*image.Image, error) { return stateOf(own, at) }
+
+	// Load the state of one copy and compare it with the snapshot of the other. If c has no
+	// snapshot at offset, c is the copy to load.
+	load := refState
+	snapshotLog := c.Log
+	if snapshot, _ := c.Log.SnapshotBefore(offset); snapshot.Offset < offset {
+		load = lazyState(c, offset)
+		snapshotLog = ref.Log
 	}
-	img, err := state()
-	if err != nil || img == nil {
+	state, err := load()
+	if err != nil || state == nil {
 		return false, err
 	}
-	same, err := img.Equals(c.Log, at)
+
+	same, err := state.Equals(snapshotLog, offset)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return false, nil
 	}
 	return same, err
 }
 
-// sameSnapshot reports whether two logs lead to the state at an offset from the same snapshot, or from none.
-func sameSnapshot(a, b *metalog.Log, at int64) bool {
-	one, _ := a.SnapshotBefore(at)
-	other, _ := b.SnapshotBefore(at)
-	if one.Offset != other.Offset || one.Epoch != other.Epoch {
+// haveSameSnapshot reports whether two logs load the state before offset from equal
+// snapshots, or both from the start of the log.
+func haveSameSnapshot(a, b *metalog.Log, offset int64) bool {
+	inA, _ := a.SnapshotBefore(offset)
+	inB, _ := b.SnapshotBefore(offset)
+	if inA.Offset != inB.Offset || inA.Epoch != inB.Epoch {
 		return false
 	}
-	if one.Offset == 0 {
+	if inA.Offset == 0 {
 		return true
 	}
-	sum := content(a, one)
-	return sum > 0 && sum == content(b, other)
+
+	sum := hashSnapshot(a, inA)
+	return sum > 0 && sum == hashSnapshot(b, inB)
 }
 
-var seed = maphash.MakeSeed()
+var hashSeed = maphash.MakeSeed()
 
-// content returns a number for the records of a snapshot in any order, as each controller writes them in its own; 0 when not all can be read.
-func content(log *metalog.Log, n metalog.Name) (sum uint64) {
-	f, err := log.Open(n)
+// hashSnapshot returns a hash of a snapshot's records, or 0 if any of them is unreadable.
+// The hash ignores their order, because each controller writes them in a different one.
+func hashSnapshot(log *metalog.Log, name metalog.Name) uint64 {
+	f, err := log.Open(name)
 	if err != nil {
 		return 0
 	}
 	defer f.Close()
+
+	var sum uint64
 	var it record.Iterator
 	for b, err := range f.Batches(0) {
 		if err != nil {
 			return 0
 		}
-		for it.Start(&b.Batch, b.Data); it.Next(); {
-			sum += maphash.Bytes(seed, it.Record().Value)
+		it.Start(&b.Batch, b.Data)
+		for it.Next() {
+			sum += maphash.Bytes(hashSeed, it.Record().Value)
 		}
 		if it.Err() != nil {
 			return 0
 		}
 	}
+
 	if unfinished, err := f.Unfinished(); unfinished != nil || err != nil {
 		return 0
 	}
 	return sum
 }
 
-// compareState compares the state of a copy before an offset with that of the reference. It is nil when one of them is not known, as its log begins
-// later.
-func compareState(c *copies.Copy, reference func() (*image.Image, error), at int64, secrets bool) (*StateDifference, error) {
-	own, err := stateOf(c, at)
+// compareState compares the state of c before offset with the reference's. It returns nil
+// if either state is unknown because its log begins later.
+func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecrets bool) (*StateDifference, error) {
+	own, err := loadState(c, offset)
 	if err != nil || own == nil {
 		return nil, err
 	}
-	state, err := reference()
+	state, err := refState()
 	if err != nil || state == nil {
 		return nil, err
 	}
-	d := &StateDifference{Copy: c.Name, SameOffset: at != image.End, Offset: min(at, c.End), Changes: []image.Change{}}
+
+	d := &StateDifference{
+		Copy:       c.Name,
+		SameOffset: offset != image.End,
+		Offset:     min(offset, c.End),
+		Changes:    []image.Change{},
+	}
 	for change := range image.Changes(state, own) {
 		switch change.Operation {
 		case image.Added:
@@ -255,15 +206,15 @@ func compareState(c *copies.Copy, reference func() (*image.Image, error), at int
 			d.Changed++
 		}
 		if len(d.Changes) < maxChanges {
-			d.Changes = append(d.Changes, image.Masked([]image.Change{change}, secrets)...)
+			d.Changes = append(d.Changes, image.Masked([]image.Change{change}, showSecrets)...)
 		}
 	}
 	return d, nil
 }
 
-// stateOf returns the state before an offset; nil when it is not known.
-func stateOf(c *copies.Copy, at int64) (*image.Image, error) {
-	img, err := image.Load(c.Log, at, nil)
+// loadState returns the state of c before offset, or nil if the log does not determine it.
+func loadState(c *copies.Copy, offset int64) (*image.Image, error) {
+	img, err := image.Load(c.Log, offset, nil)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return nil, nil
 	}

@@ -12,12 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// shownChanges is how many differences of state the text shows for a copy.
-const shownChanges = 10
+// maxShownChanges limits how many state changes the text lists for each copy.
+const maxShownChanges = 10
 
-// Text returns the report for people.
+// Text formats the report for a terminal.
 func (r *Report) Text() string {
 	r = text.Escaped(r)
+
 	var b strings.Builder
 	out := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
 	if r.ClusterID != "" {
@@ -28,40 +29,28 @@ func (r *Report) Text() string {
 		fmt.Fprintf(out, ", dead voters %s", text.IDList(r.Dead))
 	}
 	fmt.Fprint(out, "\n\n")
+
 	r.writeCopies(out)
 	r.writeLeaders(out)
 	r.writeDifference(out)
 	r.writeStates(out)
 	r.writeElection(out)
 	fmt.Fprintf(out, "\nConclusion\n- %s\n", strings.Join(r.Verdict.Words, "\n- "))
-	_ = out.Flush() // a strings.Builder takes everything
+
+	_ = out.Flush() // writing to a strings.Builder cannot fail
 	return b.String()
 }
 
+// writeCopies writes the table of copies, followed by their notes and findings.
 func (r *Report) writeCopies(out io.Writer) {
 	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST RECORD\tKNOWN LEADER\tVOTED FOR\tCOMPARISON\tSOURCE")
 	for _, c := range r.Copies {
-		node, role, leader, voted := "?", "observer", "?", "?"
-		if c.NodeID != nil {
-			node = fmt.Sprint(*c.NodeID)
-		}
-		if c.Voter {
-			role = "voter"
-		}
-		if q := c.Quorum; q != nil {
-			leader, voted = fmt.Sprintf("%s, epoch %d", whom(q.LeaderID), q.LeaderEpoch), whom(q.VotedID)
-		}
-		relation := string(c.Relation)
-		if c.Relation == Diverged || c.Relation == Damaged {
-			relation += fmt.Sprintf(" at offset %d (%s missing, %d extra)",
-				c.AgreesUntil, text.Count(c.Lacks, "batch"), c.Extra)
-		}
-		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\n", node, role, copies.Span(c.StartOffset, c.EndOffset), c.LastEpoch,
-			cmp.Or(image.Time(int64(c.LastTime)), "-"), leader, voted, relation, c.Name)
+		fmt.Fprintln(out, strings.Join(tableRow(c), "\t"))
 	}
+
 	for _, c := range r.Copies {
-		for _, t := range c.Notes {
-			fmt.Fprintf(out, "- %s: %s\n", c.Name, t)
+		for _, note := range c.Notes {
+			fmt.Fprintf(out, "- %s: %s\n", c.Name, note)
 		}
 		for _, f := range c.Findings {
 			fmt.Fprintf(out, "- %s is incomplete: %s\n", c.Name, f.Message)
@@ -72,14 +61,43 @@ func (r *Report) writeCopies(out io.Writer) {
 	}
 }
 
-func whom(id int32) string {
+// tableRow returns the cells of a copy's row in the table of copies.
+func tableRow(c CopyReport) []string {
+	node := "?"
+	if c.NodeID != nil {
+		node = fmt.Sprint(*c.NodeID)
+	}
+	role := "observer"
+	if c.Voter {
+		role = "voter"
+	}
+
+	leader := "?"
+	votedFor := "?"
+	if c.Quorum != nil {
+		leader = fmt.Sprintf("%s, epoch %d", nodeOrNone(c.Quorum.LeaderID), c.Quorum.LeaderEpoch)
+		votedFor = nodeOrNone(c.Quorum.VotedID)
+	}
+
+	relation := string(c.Relation)
+	if c.Relation == Diverged || c.Relation == Damaged {
+		relation += fmt.Sprintf(" at offset %d (%s missing, %d extra)",
+			c.AgreesUntil, text.Count(c.Lacks, "batch"), c.Extra)
+	}
+
+	offsets := copies.Span(c.StartOffset, c.EndOffset)
+	lastTime := cmp.Or(image.Time(int64(c.LastTime)), "-")
+	return []string{node, role, offsets, fmt.Sprint(c.LastEpoch), lastTime, leader, votedFor, relation, c.Name}
+}
+
+func nodeOrNone(id int32) string {
 	if id < 0 {
 		return "none"
 	}
 	return fmt.Sprintf("node %d", id)
 }
 
-// writeLeaders shows who led when, according to the reference.
+// writeLeaders lists the leader and the offsets of each epoch in the reference.
 func (r *Report) writeLeaders(out io.Writer) {
 	for _, c := range r.Copies {
 		if c.Name != r.Reference || len(c.Epochs) == 0 {
@@ -101,6 +119,7 @@ func (r *Report) writeLeaders(out io.Writer) {
 	}
 }
 
+// writeDifference writes where the logs stop agreeing, and both versions of that batch.
 func (r *Report) writeDifference(out io.Writer) {
 	fmt.Fprint(out, "\n")
 	if r.CommonUntil > 0 {
@@ -108,10 +127,12 @@ func (r *Report) writeDifference(out io.Writer) {
 	} else {
 		fmt.Fprint(out, "The metadata logs do not begin with the same records.\n")
 	}
+
 	d := r.Difference
 	if d == nil {
 		return
 	}
+
 	cause := "the logs diverge"
 	if d.Kind == Damaged {
 		cause = "a log is damaged"
@@ -122,8 +143,10 @@ func (r *Report) writeDifference(out io.Writer) {
 			fmt.Fprintf(out, "  %s: no readable batch at this offset\n", s.Copy)
 			continue
 		}
+
 		v := s.Batch
-		fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n", s.Copy, v.BaseOffset, v.LastOffset, v.LeaderEpoch,
+		fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n",
+			s.Copy, v.BaseOffset, v.LastOffset, v.LeaderEpoch,
 			image.Time(int64(v.Time)), v.Size, v.Position, v.File, v.CRC)
 		if v.Damage != "" {
 			fmt.Fprintf(out, "    corrupt: %s\n", v.Damage)
@@ -134,6 +157,7 @@ func (r *Report) writeDifference(out io.Writer) {
 	}
 }
 
+// writeStates writes the counts and the first changes of each state difference.
 func (r *Report) writeStates(out io.Writer) {
 	for _, s := range r.States {
 		if s.SameOffset {
@@ -144,32 +168,45 @@ func (r *Report) writeStates(out io.Writer) {
 			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", s.Copy, r.Reference)
 		}
 		fmt.Fprintf(out, "%s added, %d removed, %d changed\n", text.Count(s.Added, "entry"), s.Removed, s.Changed)
+
 		for i, c := range s.Changes {
-			if i == shownChanges {
+			if i == maxShownChanges {
 				fmt.Fprintf(out, "  ... and %d more\n", s.Added+s.Removed+s.Changed-i)
 				break
 			}
-			fmt.Fprintf(out, "  %s\n", line(c))
+			fmt.Fprintf(out, "  %s\n", formatChange(c))
 		}
 	}
 }
 
-// line returns a change on one line.
-func line(c image.Change) string {
-	sign := map[image.Operation]string{image.Added: "+", image.Removed: "-"}[c.Operation]
-	if sign != "" {
-		return sign + " " + c.Path
+// formatChange returns a change as one line that starts with "+", "-" or "~".
+func formatChange(c image.Change) string {
+	switch c.Operation {
+	case image.Added:
+		return "+ " + c.Path
+	case image.Removed:
+		return "- " + c.Path
 	}
-	parts := text.Each(c.Fields, func(f image.FieldChange) string {
-		return strings.TrimSpace(fmt.Sprintf("%s %v → %v", f.Name, cmp.Or[any](f.Old, "none"), cmp.Or[any](f.New, "none")))
+
+	fields := text.Each(c.Fields, func(f image.FieldChange) string {
+		return strings.TrimSpace(fmt.Sprintf("%s %v → %v", f.Name, valueOrNone(f.Old), valueOrNone(f.New)))
 	})
-	return "~ " + c.Path + ": " + strings.Join(parts, ", ")
+	return "~ " + c.Path + ": " + strings.Join(fields, ", ")
 }
 
+func valueOrNone(value any) any {
+	if value == nil {
+		return "none"
+	}
+	return value
+}
+
+// writeElection writes each voter's chance of winning an election, with the reason.
 func (r *Report) writeElection(out io.Writer) {
 	if len(r.Election) == 0 {
 		return
 	}
+
 	fmt.Fprint(out, "\nPossible results of a quorum election with these logs\n")
 	unpredictable := false
 	for _, c := range r.Election {
@@ -189,6 +226,7 @@ func (r *Report) writeElection(out io.Writer) {
 		}
 		fmt.Fprintf(out, "  node %d %s: %s\n", c.Voter, strings.ReplaceAll(string(c.Chance), "-", " "), why)
 	}
+
 	if unpredictable {
 		fmt.Fprint(out, "  A vote is unknown unless the logs of both the voter and the candidate were provided.\n")
 	}

@@ -1,0 +1,148 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// A Verdict states whether the copies contain every committed record, and which to use.
+type Verdict struct {
+	// Complete reports whether the copy named by Trust certainly has every committed record.
+	Complete bool `json:"complete"`
+	// WithoutDead is like Complete, but ignores the copies of dead voters.
+	WithoutDead bool `json:"withoutDead"`
+	// Electable reports whether enough voters survive to elect a leader.
+	Electable bool `json:"electable"`
+	// Trust is the name of the most recent copy, or "" after a split brain.
+	Trust string `json:"bestCopy"`
+	// Missing lists the voters without a complete copy.
+	Missing []int32 `json:"missingNodeIds"`
+	// Start lists the surviving voters that can start now without losing a committed record.
+	Start []int32 `json:"startNodeIds"`
+	// Hold lists the surviving voters that must not start before those in Start.
+	Hold []int32 `json:"holdNodeIds"`
+	// Words explains the verdict in short paragraphs.
+	Words []string `json:"explanation"`
+}
+
+// verdict summarizes the assessment of all, which is in the order of r.Copies.
+func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
+	v := Verdict{
+		Complete:    a.Complete,
+		WithoutDead: a.CompleteWithoutDead,
+		Electable:   len(a.Voters) > 0 && len(a.Surviving) >= a.Majority,
+		Missing:     append([]int32{}, a.Missing...),
+		Start:       append([]int32{}, a.Start...),
+		Hold:        append([]int32{}, a.Hold...),
+		Words:       a.Words(),
+	}
+	if a.Conflict == nil {
+		v.Trust = a.Best().Name
+	}
+	if len(a.Voters) == 0 {
+		return v
+	}
+
+	if v.Complete && !v.WithoutDead && len(a.Dead) > 0 {
+		v.addParagraph("This conclusion depends on the metadata logs of dead %s.", text.Nodes("node", a.Dead))
+	}
+	for _, c := range all {
+		if c.NodeID < 0 && c.End > 0 {
+			v.addParagraph("The node ID of %s is unknown because it has no meta.properties file, "+
+				"so its metadata log is not counted as a voter's log. "+
+				"Specify the node ID with ID=%s.", c.Name, c.Name)
+		}
+	}
+	if a.Conflict == nil {
+		v.Words = append(v.Words, recommendLog(a))
+		v.explainUncertainOffsets(a)
+		v.explainDivergence(all, r.Copies, a.Best())
+	}
+
+	running := runningNodes(all)
+	if len(running) > 0 {
+		v.addParagraph("Kafka was running on %s, so the logs were not captured at the same time "+
+			"and may have grown since.",
+			text.Nodes("node", running))
+	}
+
+	// Advice on starting is pointless if all voters are running and nothing is wrong.
+	isStopped := func(id int32) bool { return !slices.Contains(running, id) }
+	allVotersRun := len(running) > 0 && !slices.ContainsFunc(a.Voters, isStopped)
+	if a.Conflict != nil || len(a.Hold) > 0 || !allVotersRun {
+		v.Words = append(v.Words, a.SayStart())
+	}
+	return v
+}
+
+// explainUncertainOffsets describes the records after those that are known to be committed.
+func (v *Verdict) explainUncertainOffsets(a *copies.Assessment) {
+	best := a.Best()
+	c := a.Committed
+	if c.Possible > c.Certain {
+		v.addParagraph("Offsets %d to %d may be committed. "+
+			"Later offsets are not committed, assuming that all logs were "+
+			"captured at the same time.", c.Certain, c.Possible-1)
+	} else if c.Possible >= 0 && c.Possible < best.End {
+		v.addParagraph("The records of %s from offset %d onward were not committed "+
+			"because too few voters have them, "+
+			"assuming that all logs were captured at the same time.", best.Title(), max(c.Possible, c.Certain))
+	}
+}
+
+// explainDivergence describes each copy that diverges from best. reports[i] describes all[i].
+func (v *Verdict) explainDivergence(all []*copies.Copy, reports []CopyReport, best *copies.Copy) {
+	for i, c := range all {
+		if reports[i].Relation != Diverged {
+			continue
+		}
+
+		at := reports[i].AgreesUntil
+		v.addParagraph("The log of %s diverges from the log of %s at offset %d (epoch %d versus epoch %d). "+
+			"If both nodes run and %s is not the leader, it will truncate its log at that offset and fetch "+
+			"the leader's records.",
+			c.Title(), best.Title(), at, c.EpochAt(at), best.EpochAt(at), c.Title())
+	}
+}
+
+// runningNodes returns the nodes whose log was read while Kafka was using it, in ascending order.
+func runningNodes(all []*copies.Copy) []int32 {
+	var ids []int32
+	for _, c := range all {
+		if c.InUse != "" && c.NodeID >= 0 {
+			ids = append(ids, c.NodeID)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// recommendLog returns which metadata log to use. If that log may lack committed records,
+// the result also names the voters that could still have them.
+func recommendLog(a *copies.Assessment) string {
+	best := a.Best()
+	if a.Complete {
+		return fmt.Sprintf("Use the metadata log of %s. It ends at offset %d in epoch %d, "+
+			"and no other log is more recent.",
+			best.Title(), best.End-1, best.LastEpoch)
+	}
+
+	latest := fmt.Sprintf("The most recent metadata log is from %s and ends at offset %d in epoch %d.",
+		best.Title(), best.End-1, best.LastEpoch)
+	missing := slices.Concat(a.Missing, a.EarlierMissing)
+	if len(missing) == 0 {
+		return latest + " Even that log may lack committed records."
+	}
+	slices.Sort(missing)
+	return fmt.Sprintf("%s Before you rely on that log, "+
+		"check whether you can still retrieve a complete metadata log from %s.",
+		latest, text.Nodes("node", slices.Compact(missing)))
+}
+
+// addParagraph appends a formatted paragraph to the explanation.
+func (v *Verdict) addParagraph(format string, args ...any) {
+	v.Words = append(v.Words, fmt.Sprintf(format, args...))
+}
