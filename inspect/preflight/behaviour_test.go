@@ -56,10 +56,10 @@ var otherVoters = withVoters(1, 2)
 // turns are the columns of the table of behaviours, one after the other; what they say was seen in starts (conformance/preflight_test.go
 // and testdata/starts.jsonl).
 var turns = []turn{
-	{"nothing odd", made(nil, batch(1, mv(7))), nil, []outcome{{newest, preflight.Loads, "", ""}}},
+	{"nothing odd", newDirectory(nil, batch(1, mv(7))), nil, []outcome{{newest, preflight.Loads, "", ""}}},
 	{
 		"logFirst: an unknown record behind a snapshot",
-		made(map[string]string{snapshot(3): snapshotOf(mv(7))}, batch(1, mv(7)), batch(2, unknownRecord), batch(3, noOp())), nil,
+		newDirectory(map[string]string{snapshot(3): snapshotOf(mv(7))}, batch(1, mv(7)), batch(2, unknownRecord), batch(3, noOp())), nil,
 		[]outcome{
 			{"3.3", preflight.LoadsIgnoring, "record-type", "Unknown metadata id 77"},
 			{"3.5", preflight.Fails, "record-type", "Unknown metadata id 77"},
@@ -68,50 +68,50 @@ var turns = []turn{
 	},
 	{
 		"logFirst: the log no longer begins at offset 0",
-		made(map[string]string{snapshot(3): snapshotOf(mv(7)), metalog.PartitionDir + "/00000000000000000002.log": string(batch(2, unknownRecord))}), nil,
+		newDirectory(map[string]string{snapshot(3): snapshotOf(mv(7)), metalog.PartitionDir + "/00000000000000000002.log": string(batch(2, unknownRecord))}), nil,
 		[]outcome{{newest, preflight.Loads, "", ""}},
 	},
 	{
-		"passesOver: an unknown record", made(nil, batch(1, mv(7)), batch(2, unknownRecord)), nil, []outcome{
+		"passesOver: an unknown record", newDirectory(nil, batch(1, mv(7)), batch(2, unknownRecord)), nil, []outcome{
 			{"3.3", preflight.LoadsIgnoring, "record-type", "Unknown metadata id 77"},
 			{newest, preflight.Fails, "record-type", "Unknown metadata id 77"},
 		},
 	},
 	{
-		"scansFirst: a level, and an unknown record after it", made(nil, batch(1, mv(7), level("foo.version", 3)), batch(3, unknownRecord)), nil, []outcome{
+		"scansFirst: a level, and an unknown record after it", newDirectory(nil, batch(1, mv(7), level("foo.version", 3)), batch(3, unknownRecord)), nil, []outcome{
 			{"3.7", preflight.Fails, "feature-level", supports("foo.version", 3, "0")},
 			{newest, preflight.Fails, "record-type", "Unknown metadata id 77"},
 		},
 	},
 	{
-		"bootstrap: its level is not known", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(35))}, batch(1, mv(7))), nil, []outcome{
+		"bootstrap: its level is not known", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(35))}, batch(1, mv(7))), nil, []outcome{
 			{"3.7", preflight.Fails, "feature-level", "No MetadataVersion with metadata version 35"},
 			{"3.9", preflight.Fails, "feature-level", "No MetadataVersion with feature level 35"},
 			{newest, preflight.Loads, "", ""},
 		},
 	},
 	{
-		"bootstrap: another level is not known", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), level("foo.version", 3))}, batch(1, mv(7))), nil,
+		"bootstrap: another level is not known", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), level("foo.version", 3))}, batch(1, mv(7))), nil,
 		[]outcome{{newest, preflight.Loads, "", ""}},
 	},
 	{
-		"bootstrap: a record is not known", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)}, batch(1, mv(7))), nil,
+		"bootstrap: a record is not known", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)}, batch(1, mv(7))), nil,
 		[]outcome{{newest, preflight.Fails, "record-type", "Unknown metadata id 77"}},
 	},
 	{
-		"bootstrap: a record is not known, and a 0-0 snapshot has some", made(map[string]string{
+		"bootstrap: a record is not known, and a 0-0 snapshot has some", newDirectory(map[string]string{
 			"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord), zeroSnapshot: snapshotOf(mv(7)),
 		}, batch(1, mv(7))), nil, []outcome{{"4.3", preflight.Fails, "record-type", "Unknown metadata id 77"}, {newest, preflight.Loads, "", ""}},
 	},
 	{
-		"zero: records only in a 0-0 snapshot, with a log", made(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, noOp())), nil, []outcome{
+		"zero: records only in a 0-0 snapshot, with a log", newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, noOp())), nil, []outcome{
 			{"3.5", preflight.LoadsIgnoring, "records-ignored", ""},
 			{"4.2", preflight.Loads, "", ""},
 			{newest, preflight.Fails, "no-metadata-version", "Unknown metadata version for FeaturesImage: metadataVersion(Optional.empty)"},
 		},
 	},
 	{
-		"zero: records only in a 0-0 snapshot, without a log", made(map[string]string{zeroSnapshot: snapshotOf(mv(7), level("foo.version", 0))}), nil, []outcome{
+		"zero: records only in a 0-0 snapshot, without a log", newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(7), level("foo.version", 0))}), nil, []outcome{
 			{"3.3", preflight.Loads, "", ""}, // its own default is the same level
 			{"3.5", preflight.LoadsIgnoring, "records-ignored", ""},
 			{"4.2", preflight.Loads, "", ""},
@@ -120,64 +120,64 @@ var turns = []turn{
 		},
 	},
 	{
-		"quorumVersion: 1, as 3.8 writes it", made(map[string]string{quorumState: dynamicState}, batch(1, mv(7))), nil, []outcome{
+		"quorumVersion: 1, as 3.8 writes it", newDirectory(map[string]string{quorumState: dynamicState}, batch(1, mv(7))), nil, []outcome{
 			{"3.6", preflight.Fails, "quorum-state", "QuorumStateData: unable to locate field 'clusterId', which is mandatory in version 1"},
 			{"3.7", preflight.Fails, "quorum-state", "Unknown data version of 1"},
 			{newest, preflight.Loads, "", ""},
 		},
 	},
 	{
-		"comparesVoters: one more is configured", made(map[string]string{quorumState: staticState}, batch(1, mv(7))), otherVoters, []outcome{
+		"comparesVoters: one more is configured", newDirectory(map[string]string{quorumState: staticState}, batch(1, mv(7))), otherVoters, []outcome{
 			{"3.7", preflight.Fails, "voters-changed", "is different from the voter set read from the state file"},
 			{newest, preflight.Loads, "", ""},
 		},
 	},
 	{
-		"dynamic: the voters are in a 0-0 snapshot", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(7))), nil, []outcome{
+		"dynamic: the voters are in a 0-0 snapshot", newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1)}, batch(1, mv(7))), nil, []outcome{
 			{"3.7", preflight.Fails, "dynamic-quorum", "controller.quorum.voters must contain a parseable set of voters"},
 			{"3.8", preflight.Fails, "dynamic-quorum", "Next offset -1 must be greater than or equal to 0"},
 			{newest, preflight.Loads, "", ""},
 		},
 	},
 	{
-		"lowest: a level of before 3.3", made(nil, batch(1, mv(6))), nil, []outcome{
+		"lowest: a level of before 3.3", newDirectory(nil, batch(1, mv(6))), nil, []outcome{
 			{"3.9", preflight.Loads, "", ""},
 			{newest, preflight.Fails, "feature-level", supports("metadata.version", 6, "7-25 7-27 7-29 7-30 7-33")},
 		},
 	},
 	{
-		"migrates: a migration that runs", made(nil, batch(1, mv(7), migration(1))), nil, []outcome{
+		"migrates: a migration that runs", newDirectory(nil, batch(1, mv(7), migration(1))), nil, []outcome{
 			{"3.3", preflight.LoadsIgnoring, "record-type", "Unknown metadata id 21"},
 			{"3.9", preflight.Loads, "", ""},
 			{newest, preflight.LoadsIgnoring, "migration-unfinished", ""},
 		},
 	},
 	{
-		"migrates: one that is over; 3.3 leaves the level out with the batch", made(nil, batch(1, mv(8), migration(2)), batch(3, migration(3))), nil, []outcome{
+		"migrates: one that is over; 3.3 leaves the level out with the batch", newDirectory(nil, batch(1, mv(8), migration(2)), batch(3, migration(3))), nil, []outcome{
 			{"3.3", preflight.LoadsIgnoring, "record-type", "Unknown metadata id 21"},
 			{newest, preflight.Loads, "", ""},
 		},
 	},
 	{
-		"noVersion: records, and no level", made(nil, batch(1, noOp())), nil, []outcome{
+		"noVersion: records, and no level", newDirectory(nil, batch(1, noOp())), nil, []outcome{
 			{"3.9", preflight.Loads, "", ""},
 			{newest, preflight.Fails, "no-metadata-version", "Unknown metadata version for FeaturesImage: metadataVersion(Optional.empty)"},
 		},
 	},
 	{
-		"noMeta: no meta.properties", made(map[string]string{"meta.properties": ""}, batch(1, mv(7))), nil, []outcome{
+		"noMeta: no meta.properties", newDirectory(map[string]string{"meta.properties": ""}, batch(1, mv(7))), nil, []outcome{
 			{"3.6", preflight.Fails, "meta-properties", "No `meta.properties` found in"},
 			{newest, preflight.Fails, "meta-properties", "No readable meta.properties files found."},
 		},
 	},
 	{
-		"oldMeta: a meta.properties of ZooKeeper mode", made(map[string]string{"meta.properties": "version=0\nbroker.id=1\ncluster.id=x\n"}, batch(1, mv(7))), nil, []outcome{
+		"oldMeta: a meta.properties of ZooKeeper mode", newDirectory(map[string]string{"meta.properties": "version=0\nbroker.id=1\ncluster.id=x\n"}, batch(1, mv(7))), nil, []outcome{
 			{"3.3", preflight.Fails, "meta-properties", "Expected version 1, but got version 0"},
 			{newest, preflight.Loads, "", ""},
 		},
 	},
 	{
-		"relaid: a SCRAM user", made(nil, batch(1, mv(7)), batch(2, versioned{metadata.NewUserScramCredentialRecord(), 0})), nil, []outcome{
+		"relaid: a SCRAM user", newDirectory(nil, batch(1, mv(7)), batch(2, versioned{metadata.NewUserScramCredentialRecord(), 0})), nil, []outcome{
 			{"3.3", preflight.LoadsIgnoring, "record-layout", "Failed to deserialize record with type 11"},
 			{"3.4", preflight.Fails, "record-layout", "Failed to deserialize record with type 11"},
 			{newest, preflight.Loads, "", ""},
@@ -217,7 +217,7 @@ func (o outcome) compare(t *testing.T, rel release.Release, r *preflight.Report)
 	t.Helper()
 	f := &preflight.Finding{}
 	for _, effect := range []preflight.Effect{preflight.Hides, preflight.Stops} {
-		if found := first(r, effect); found != nil {
+		if found := firstWithEffect(r, effect); found != nil {
 			f = found
 		}
 	}
@@ -231,6 +231,6 @@ func (o outcome) compare(t *testing.T, rel release.Release, r *preflight.Report)
 		fits = found && strings.Contains(" "+ranges+" ", " "+supported+" ")
 	}
 	if r.Verdict != o.verdict || f.Rule != o.id || !fits {
-		t.Errorf("on %s: %s for %s, the log says %q; want %s for %s, %q\n%s", rel, r.Verdict, f.Rule, got, o.verdict, o.id, o.log, said(t, r))
+		t.Errorf("on %s: %s for %s, the log says %q; want %s for %s, %q\n%s", rel, r.Verdict, f.Rule, got, o.verdict, o.id, o.log, r.Text())
 	}
 }

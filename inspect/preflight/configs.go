@@ -62,13 +62,13 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	}
 	f.Fix = "Raise " + key + " while the brokers run Kafka 4.0 or earlier, then repeat this check: " + command
 
-	kafkaMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
+	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
 		invalid[topics[0]], key, minimum)
-	return &f, kafkaMessage
+	return &f, logMessage
 }
 
-// config notes what later checks need from a ConfigRecord.
-func (s *scan) config(r *metalog.Record, record *metadata.ConfigRecord) {
+// noteConfig records what later checks need from a ConfigRecord.
+func (s *scanner) noteConfig(r *metalog.Record, record *metadata.ConfigRecord) {
 	if !record.Value.Valid {
 		return
 	}
@@ -89,7 +89,8 @@ func (s *scan) config(r *metalog.Record, record *metadata.ConfigRecord) {
 	}
 }
 
-// checkTopics replays the log only if a record had an invalid value. The value may have been
+// checkTopics reports topic configs that the release rejects. It replays the log, but only
+// if the scan saw an invalid value. The replay is needed because the value may have been
 // corrected since, or the topic deleted.
 func (c *checker) checkTopics() error {
 	if !c.loaded.sawInvalidTopicConfig || c.loaded.damaged {
@@ -101,7 +102,7 @@ func (c *checker) checkTopics() error {
 		return err
 	}
 
-	invalid, kafkaMessage := CheckTopicConfigs(state, c.rel, "HOST:PORT")
+	invalid, logMessage := CheckTopicConfigs(state, c.rel, "HOST:PORT")
 	if invalid == nil {
 		return nil
 	}
@@ -111,8 +112,8 @@ func (c *checker) checkTopics() error {
 	if c.node.IsController() && !c.node.IsBroker() {
 		f.Effect = Harms // the controller itself will start
 	} else {
-		f.Log = []string{kafkaMessage}
+		f.Log = []string{logMessage}
 	}
-	c.find(f)
+	c.addFindings(f)
 	return nil
 }

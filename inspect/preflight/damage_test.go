@@ -14,11 +14,11 @@ import (
 func TestDamage(t *testing.T) {
 	torn := batch(2, noOp())
 	torn[30] ^= 1
-	r := check(t, made(nil, batch(1, mv(7)), torn, batch(3, noOp())), ".", "4.4")
+	r := check(t, newDirectory(nil, batch(1, mv(7)), torn, batch(3, noOp())), ".", "4.4")
 	if r.Verdict != preflight.Damaged || finding(t, r, "damage").Type != "bad-crc" {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	mustSay(t, r, "kraftctl inspect verify .", "lost from the metadata log: offset")
+	assertTextContains(t, r, "kraftctl inspect verify .", "lost from the metadata log: offset")
 }
 
 // Kafka rebuilds indexes and producer snapshots, and a snapshot that it does not begin with may be damaged (seen on 4.2.1).
@@ -32,20 +32,20 @@ func TestDamageThatIsNoObstacle(t *testing.T) {
 		"will skip this data because it loads the newer snapshot": {snapshot(2): broken, snapshot(3): snapshotOf(mv(21))},
 	} {
 		t.Run(say, func(t *testing.T) {
-			r := check(t, made(others, log...), ".", "4.2")
+			r := check(t, newDirectory(others, log...), ".", "4.2")
 			if f := finding(t, r, "damage"); r.Verdict != preflight.Loads || f.Effect != preflight.Note {
-				t.Errorf("%s", said(t, r))
+				t.Errorf("unexpected report:\n%s", r.Text())
 			}
-			mustSay(t, r, say)
+			assertTextContains(t, r, say)
 		})
 	}
 	for name, others := range map[string]map[string]string{
 		"newest snapshot": {snapshot(2): snapshotOf(mv(21)), snapshot(3): broken},
-		"0-0 snapshot":    {zeroSnapshot: zeroOf(1)[:180], snapshot(3): snapshotOf(mv(21))},
+		"0-0 snapshot":    {zeroSnapshot: bootstrapSnapshotOf(1)[:180], snapshot(3): snapshotOf(mv(21))},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if r := check(t, made(others, log...), ".", "4.2"); r.Verdict != preflight.Damaged {
-				t.Errorf("%s", said(t, r))
+			if r := check(t, newDirectory(others, log...), ".", "4.2"); r.Verdict != preflight.Damaged {
+				t.Errorf("unexpected report:\n%s", r.Text())
 			}
 		})
 	}
@@ -55,9 +55,9 @@ func TestDamageThatIsNoObstacle(t *testing.T) {
 func TestDamageTakesTheLevel(t *testing.T) {
 	broken := []byte(snapshotOf(mv(21)))
 	broken[len(broken)-80] ^= 1
-	r := check(t, made(map[string]string{snapshot(3): string(broken)}, batch(1, mv(21)), batch(2, noOp()), batch(3, noOp())), ".", "4.2")
+	r := check(t, newDirectory(map[string]string{snapshot(3): string(broken)}, batch(1, mv(21)), batch(2, noOp()), batch(3, noOp())), ".", "4.2")
 	if len(r.Findings) != 1 || finding(t, r, "damage").Effect != preflight.Breaks {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 }
 
@@ -66,19 +66,19 @@ func TestDamageLeavesTooLittle(t *testing.T) {
 	whole := snapshotOf(mv(21))
 	header := whole[:12+int(binary.BigEndian.Uint32([]byte(whole[8:])))]
 	remove := versioned{&metadata.RemoveTopicRecord{}, 0}
-	r := check(t, made(map[string]string{snapshot(3): header}, batch(1, mv(21)), batch(2, noOp()), batch(3, remove)), ".", "4.2")
+	r := check(t, newDirectory(map[string]string{snapshot(3): header}, batch(1, mv(21)), batch(2, noOp()), batch(3, remove)), ".", "4.2")
 	if r.Verdict != preflight.Damaged {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	mustSay(t, r, "at startup, Kafka will fail to start: offset 3: ")
+	assertTextContains(t, r, "at startup, Kafka will fail to start: offset 3: ")
 }
 
 // A quorum-state of a newer Kafka is not damage (4.2.1 ends with these words).
 func TestNewerQuorumState(t *testing.T) {
 	state := `{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":2}`
-	r := check(t, made(map[string]string{metalog.PartitionDir + "/quorum-state": state}, batch(1, mv(21))), ".", "4.2")
-	f := first(r, preflight.Stops)
+	r := check(t, newDirectory(map[string]string{metalog.PartitionDir + "/quorum-state": state}, batch(1, mv(21))), ".", "4.2")
+	f := firstWithEffect(r, preflight.Stops)
 	if f == nil || f.Rule != "quorum-state" || f.Log[0] != "data_version (2) is not within the min (0) and max (1) supported version" || len(r.Findings) != 1 {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 }

@@ -19,48 +19,48 @@ var fileCases = []struct {
 	fsys           fstest.MapFS
 	files          []string
 }{
-	{"a log", "4.4", made(nil, batch(1, mv(7))), []string{
+	{"a log", "4.4", newDirectory(nil, batch(1, mv(7))), []string{
 		"read meta.properties: version 1; Kafka 4.4 adds a directory.id at startup", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"directory.id", "3.7 4.4", made(map[string]string{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}), []string{"read meta.properties: version 1"}},
-	{"directory.id for an old release", "3.3 3.6", made(map[string]string{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}), []string{
+	{"directory.id", "3.7 4.4", newDirectory(map[string]string{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}), []string{"read meta.properties: version 1"}},
+	{"directory.id for an old release", "3.3 3.6", newDirectory(map[string]string{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}), []string{
 		"read meta.properties: version 1; Kafka % ignores directory.id and leaves it in place",
 	}},
-	{"no meta.properties", "3.3 4.4", made(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
+	{"no meta.properties", "3.3 4.4", newDirectory(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
 		"missing meta.properties: the directory is not formatted", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"a broken meta.properties", "4.4", made(map[string]string{"meta.properties": "version=1\n"}, batch(1, mv(7))), []string{
+	{"a broken meta.properties", "4.4", newDirectory(map[string]string{"meta.properties": "version=1\n"}, batch(1, mv(7))), []string{
 		"read meta.properties: rejected as invalid", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"meta.properties of ZooKeeper mode", "3.3", made(map[string]string{"meta.properties": "version=0\nbroker.id=1\n"}, batch(1, mv(7))), []string{
+	{"meta.properties of ZooKeeper mode", "3.3", newDirectory(map[string]string{"meta.properties": "version=0\nbroker.id=1\n"}, batch(1, mv(7))), []string{
 		"misread meta.properties: version 0 (ZooKeeper mode)", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"quorum-state", "3.3 3.7", made(map[string]string{quorumState: staticState}), []string{"read quorum-state: data_version 0"}},
-	{"quorum-state of 3.8", "3.3 3.7", made(map[string]string{quorumState: dynamicState}), []string{"misread quorum-state: data_version 1"}},
-	{"quorum-state of 3.8 for 3.8", "3.8 4.4", made(map[string]string{quorumState: dynamicState}), []string{"read quorum-state: data_version 1"}},
-	{"bootstrap.checkpoint without a log", "3.3 4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}), []string{"read bootstrap.checkpoint: provides the initial metadata records"}},
-	{"bootstrap.checkpoint with a log", "3.3 4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}, batch(1, mv(7))), []string{
+	{"quorum-state", "3.3 3.7", newDirectory(map[string]string{quorumState: staticState}), []string{"read quorum-state: data_version 0"}},
+	{"quorum-state of 3.8", "3.3 3.7", newDirectory(map[string]string{quorumState: dynamicState}), []string{"misread quorum-state: data_version 1"}},
+	{"quorum-state of 3.8 for 3.8", "3.8 4.4", newDirectory(map[string]string{quorumState: dynamicState}), []string{"read quorum-state: data_version 1"}},
+	{"bootstrap.checkpoint without a log", "3.3 4.4", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}), []string{"read bootstrap.checkpoint: provides the initial metadata records"}},
+	{"bootstrap.checkpoint with a log", "3.3 4.4", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}, batch(1, mv(7))), []string{
 		"read bootstrap.checkpoint: not applied; the log already has metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"bootstrap.checkpoint with a 0-0 snapshot", "4.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
+	{"bootstrap.checkpoint with a 0-0 snapshot", "4.4", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
 		"ignored bootstrap.checkpoint: the bootstrap snapshot contains the initial metadata records", "read 00000000000000000000-0000000000.checkpoint: provides the initial metadata records",
 	}},
-	{"the same on 4.3", "4.3", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
+	{"the same on 4.3", "4.3", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
 		"read bootstrap.checkpoint: provides the initial metadata records", "read 00000000000000000000-0000000000.checkpoint: only the voters are used; Kafka 4.3 skips metadata records in a bootstrap snapshot",
 	}},
-	{"the same on 4.2", "3.6 4.2", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
+	{"the same on 4.2", "3.6 4.2", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
 		"read bootstrap.checkpoint: not applied; the log already has metadata records", "read 00000000000000000000-0000000000.checkpoint: loading starts from this snapshot",
 	}},
-	{"the same on 3.5", "3.3 3.5", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
+	{"the same on 3.5", "3.3 3.5", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7)), zeroSnapshot: snapshotOf(mv(7))}), []string{
 		"read bootstrap.checkpoint: provides the initial metadata records", "ignored 00000000000000000000-0000000000.checkpoint: Kafka % replays the log from offset 0 instead",
 	}},
-	{"a 0-0 snapshot with a log", "4.4", made(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, mv(7))), []string{
+	{"a 0-0 snapshot with a log", "4.4", newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(7))}, batch(1, mv(7))), []string{
 		"read 00000000000000000000-0000000000.checkpoint: only the voters are used; the log already has metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"a 0-0 snapshot of voters", "4.3 4.4", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(7))), []string{
+	{"a 0-0 snapshot of voters", "4.3 4.4", newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1)}, batch(1, mv(7))), []string{
 		"read 00000000000000000000-0000000000.checkpoint: provides the voters; contains no metadata records", "read 00000000000000000000.log: starting at offset 0",
 	}},
-	{"a 0-0 snapshot and a newer one", "3.6 4.2", made(map[string]string{zeroSnapshot: snapshotOf(mv(7)), snapshot(3): snapshotOf(mv(7))}), []string{
+	{"a 0-0 snapshot and a newer one", "3.6 4.2", newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(7)), snapshot(3): snapshotOf(mv(7))}), []string{
 		"ignored 00000000000000000000-0000000000.checkpoint: a newer snapshot exists", "read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot",
 	}},
 	{"two snapshots and three segments", "3.3 3.5", rolled(0), []string{
@@ -72,7 +72,7 @@ var fileCases = []struct {
 		"ignored 00000000000000000002-0000000001.checkpoint: a newer snapshot exists", "read 00000000000000000004-0000000001.checkpoint: loading starts from this snapshot",
 		"ignored 00000000000000000000.log: its records are included in the snapshot", "read 00000000000000000003.log: starting at offset 4", "read 00000000000000000005.log: starting at offset 5",
 	}},
-	{"a snapshot that ends where a segment begins", "3.6 4.4", made(map[string]string{
+	{"a snapshot that ends where a segment begins", "3.6 4.4", newDirectory(map[string]string{
 		snapshot(3): snapshotOf(mv(7)), metalog.PartitionDir + "/00000000000000000003.log": string(batch(3, noOp())),
 	}, batch(1, mv(7), noOp())), []string{
 		"read 00000000000000000003-0000000001.checkpoint: loading starts from this snapshot", "ignored 00000000000000000000.log: its records are included in the snapshot",
@@ -86,7 +86,7 @@ var fileCases = []struct {
 
 // rolled is a log in segments from 0, 3 and 5 on, without the first so many, with snapshots that end at 2 and 4.
 func rolled(without int) fstest.MapFS {
-	fsys := made(map[string]string{snapshot(2): snapshotOf(mv(7)), snapshot(4): snapshotOf(mv(7))})
+	fsys := newDirectory(map[string]string{snapshot(2): snapshotOf(mv(7)), snapshot(4): snapshotOf(mv(7))})
 	segments := map[int64][]byte{
 		0: append(control(0, metadata.NewLeaderChangeMessage()), batch(1, mv(7), noOp())...),
 		3: batch(3, noOp(), noOp()), 5: batch(5, noOp()),
@@ -126,13 +126,13 @@ func TestReads(t *testing.T) {
 		fsys          fstest.MapFS
 		want          preflight.Reads
 	}{
-		{"a log", "4.4", made(nil, batch(1, mv(7), noOp())), preflight.Reads{EndOffset: 3, Records: 2}},
-		{"nothing", "4.4", made(nil), preflight.Reads{Bootstrap: "default"}},
-		{"bootstrap.checkpoint", "4.3", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}), preflight.Reads{Bootstrap: "bootstrap.checkpoint"}},
+		{"a log", "4.4", newDirectory(nil, batch(1, mv(7), noOp())), preflight.Reads{EndOffset: 3, Records: 2}},
+		{"nothing", "4.4", newDirectory(nil), preflight.Reads{Bootstrap: "default"}},
+		{"bootstrap.checkpoint", "4.3", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7))}), preflight.Reads{Bootstrap: "bootstrap.checkpoint"}},
 		{"snapshots", "3.6", rolled(0), preflight.Reads{Snapshot: "00000000000000000004-0000000001.checkpoint", FirstOffset: 4, EndOffset: 6, Records: 3}},
 		{"snapshots on 3.5", "3.5", rolled(0), preflight.Reads{EndOffset: 6, Records: 5}},
 		{"snapshots on 3.5, without the beginning", "3.5", rolled(1), preflight.Reads{Snapshot: "00000000000000000004-0000000001.checkpoint", FirstOffset: 4, EndOffset: 6, Records: 3}},
-		{"a snapshot alone", "4.4", made(map[string]string{snapshot(9): snapshotOf(mv(7))}), preflight.Reads{
+		{"a snapshot alone", "4.4", newDirectory(map[string]string{snapshot(9): snapshotOf(mv(7))}), preflight.Reads{
 			Snapshot: "00000000000000000009-0000000001.checkpoint", FirstOffset: 9, EndOffset: 9, Records: 1,
 		}},
 	} {
@@ -164,8 +164,8 @@ func (u unreadable) ReadFile(name string) ([]byte, error) {
 
 // A file that cannot be read is an error, not a verdict.
 func TestFilesThatCannotBeRead(t *testing.T) {
-	whole := made(map[string]string{
-		quorumState: staticState, zeroSnapshot: zeroOf(1), snapshot(3): snapshotOf(mv(21)), "bootstrap.checkpoint": snapshotOf(mv(21)),
+	whole := newDirectory(map[string]string{
+		quorumState: staticState, zeroSnapshot: bootstrapSnapshotOf(1), snapshot(3): snapshotOf(mv(21)), "bootstrap.checkpoint": snapshotOf(mv(21)),
 	}, batch(1, mv(21), noOp()), batch(3, noOp()))
 	for _, name := range []string{"meta.properties", zeroSnapshot, snapshot(3), segment, "bootstrap.checkpoint", quorumState} {
 		log, err := metalog.OpenLog(unreadable{whole, name}, metalog.PartitionDir, metalog.PartitionDir)

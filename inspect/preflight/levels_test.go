@@ -8,85 +8,109 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// What UpdateFeatures with validateOnly answered on each release, for the levels it allows at its own default.
-func TestLowestFrom(t *testing.T) {
-	for from, lowest := range map[int16]int16{33: 33, 31: 30, 30: 30, 29: 23, 27: 23, 25: 23, 21: 17, 20: 17, 19: 17, 14: 14, 11: 11, 10: 8, 8: 8, 7: 7} {
-		if got := lowestFrom(from); got != lowest {
-			t.Errorf("from %d down to %d, Kafka says %d", from, got, lowest)
+// TestLowestDowngrade uses the responses of each release to UpdateFeatures with
+// validateOnly, starting from the release's default level.
+func TestLowestDowngrade(t *testing.T) {
+	lowestByLevel := map[int16]int16{
+		7: 7, 8: 8, 10: 8, 11: 11, 14: 14, 19: 17, 20: 17, 21: 17,
+		25: 23, 27: 23, 29: 23, 30: 30, 31: 30, 33: 33,
+	}
+	for level, want := range lowestByLevel {
+		if got := lowestDowngrade(level); got != want {
+			t.Errorf("lowestDowngrade(%d) = %d, want %d", level, got, want)
 		}
 	}
 }
 
-// The ranges that ApiVersions of the released servers answers.
-func TestSupported(t *testing.T) {
-	for _, c := range []struct {
+// TestSupportedLevels uses the ranges in the ApiVersions responses of the released servers.
+func TestSupportedLevels(t *testing.T) {
+	tests := []struct {
 		release release.Release
 		feature string
 		want    string
 	}{
-		{release.V3_3, "metadata.version", "1-7"},
-		{release.V3_5, "metadata.version", "1-11"},
-		{release.V3_9, "metadata.version", "1-21"},
-		{release.V4_0, "metadata.version", "7-25"},
-		{release.V4_3, "metadata.version", "7-30"},
-		{release.V4_4, "metadata.version", "7-33"},
-		{release.V3_9, "kraft.version", "0-1"},
-		{release.V3_9, "transaction.version", "0"},
-		{release.V4_0, "transaction.version", "0-2"},
-		{release.V4_0, "share.version", "0"},
-		{release.V4_1, "share.version", "0-1"},
-		{release.V4_1, "streams.version", "0"},
-		{release.V4_2, "streams.version", "0-1"},
-		{release.V4_4, "share.version", "0-2"},
-	} {
-		if got := supported(c.release, c.feature, false).String(); got != c.want {
-			t.Errorf("%s %s: %s, the server says %s", c.release, c.feature, got, c.want)
+		{release: release.V3_3, feature: "metadata.version", want: "1-7"},
+		{release: release.V3_5, feature: "metadata.version", want: "1-11"},
+		{release: release.V3_9, feature: "metadata.version", want: "1-21"},
+		{release: release.V4_0, feature: "metadata.version", want: "7-25"},
+		{release: release.V4_3, feature: "metadata.version", want: "7-30"},
+		{release: release.V4_4, feature: "metadata.version", want: "7-33"},
+		{release: release.V3_9, feature: "kraft.version", want: "0-1"},
+		{release: release.V3_9, feature: "transaction.version", want: "0"},
+		{release: release.V4_0, feature: "transaction.version", want: "0-2"},
+		{release: release.V4_0, feature: "share.version", want: "0"},
+		{release: release.V4_1, feature: "share.version", want: "0-1"},
+		{release: release.V4_1, feature: "streams.version", want: "0"},
+		{release: release.V4_2, feature: "streams.version", want: "0-1"},
+		{release: release.V4_4, feature: "share.version", want: "0-2"},
+	}
+	for _, c := range tests {
+		if got := supportedLevels(c.release, c.feature, false).String(); got != c.want {
+			t.Errorf("supportedLevels(%s, %s) = %s, want %s", c.release, c.feature, got, c.want)
 		}
 	}
-	if got := supported(release.V4_3, "metadata.version", true); got.Max != 31 {
-		t.Errorf("with unstable levels 4.3 goes to %d", got.Max)
+
+	if got := supportedLevels(release.V4_3, "metadata.version", true); got.Max != 31 {
+		t.Errorf("highest unstable metadata.version of Kafka 4.3 = %d, want 31", got.Max)
 	}
 }
 
-// The tables name what exists, and every release has its wording.
-func TestTables(t *testing.T) {
-	for _, r := range release.All() {
-		for i, w := range []wording{unknownLevel, noMeta, quorumText} {
-			if w.of(r) == "" {
-				t.Errorf("%s has no text in table %d", r, i)
+func TestEveryReleaseHasKafkaMessages(t *testing.T) {
+	messages := map[string]kafkaMessage{
+		"unknownLevelMessage":     unknownLevelMessage,
+		"noMetaPropertiesMessage": noMetaPropertiesMessage,
+		"quorumVersionMessage":    quorumVersionMessage,
+	}
+	for name, message := range messages {
+		for _, r := range release.All() {
+			if message.forRelease(r) == "" {
+				t.Errorf("%s has no wording for Kafka %s", name, r)
 			}
 		}
 	}
-	said := 0
+}
+
+func TestNewerVersionTablesMatchRecordTypes(t *testing.T) {
+	versionedTypes := 0
 	for _, known := range metadata.Types() {
-		_, refused := refusals[known.Name]
-		_, passes := unseen[known.Name]
-		if later := known.Highest() > 0; later != (refused || passes) {
-			t.Errorf("%s: it has later versions: %t, and what becomes of them is said: %t", known.Name, later, !later)
-		} else if later {
-			said++
+		_, isRejected := newerVersionErrors[known.Name]
+		_, isIgnored := ignoredTaggedFields[known.Name]
+		hasNewerVersions := known.Highest() > 0
+		if isListed := isRejected || isIgnored; isListed != hasNewerVersions {
+			t.Errorf("%s: listed in a table = %t, want %t", known.Name, isListed, hasNewerVersions)
+		}
+		if hasNewerVersions {
+			versionedTypes++
 		}
 	}
-	if said != len(refusals)+len(unseen) {
-		t.Error("the tables name a type that does not exist, or one twice")
+
+	if got := len(newerVersionErrors) + len(ignoredTaggedFields); got != versionedTypes {
+		t.Errorf("the tables have %d entries, want one for each of %d record types", got, versionedTypes)
 	}
-	for _, l := range losses {
-		if _, ok := release.Newest().Feature(l.feature); !ok {
-			t.Errorf("there is no feature %s", l.feature)
+}
+
+func TestDowngradeLossesNameKnownFeatures(t *testing.T) {
+	for _, loss := range downgradeLosses {
+		if _, ok := release.Newest().Feature(loss.feature); !ok {
+			t.Errorf("downgradeLosses lists the unknown feature %s", loss.feature)
 		}
 	}
 }
 
-func TestFirstToSupport(t *testing.T) {
-	first := func(feature string, level int16) int {
-		return slices.IndexFunc(release.All(), func(r release.Release) bool { return supported(r, feature, false).Has(level) })
+func TestFirstReleaseThatSupportsLevel(t *testing.T) {
+	firstIndex := func(feature string, level int16) int {
+		return slices.IndexFunc(release.All(), func(r release.Release) bool {
+			return supportedLevels(r, feature, false).Has(level)
+		})
 	}
-	for level, want := range map[int16]release.Release{7: release.V3_3, 21: release.V3_9, 30: release.V4_3, 33: release.V4_4} {
-		if got := first(release.MetadataVersionFeature, level); got != int(want) {
-			t.Errorf("level %d: %d", level, got)
+
+	wantByLevel := map[int16]release.Release{7: release.V3_3, 21: release.V3_9, 30: release.V4_3, 33: release.V4_4}
+	for level, want := range wantByLevel {
+		if got := firstIndex(release.MetadataVersionFeature, level); got != int(want) {
+			t.Errorf("first release with metadata.version %d has index %d, want %d (Kafka %s)", level, got, want, want)
 		}
 	}
-	if first("foo.version", 1) >= 0 {
-		t.Error("no release supports foo.version")
+	if got := firstIndex("foo.version", 1); got >= 0 {
+		t.Errorf("first release with foo.version has index %d, want -1", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // from another file than image.Load does.
 func CheckAndLoad(log *metalog.Log, opts Options) (*Report, *image.Image, error) {
 	c := newChecker(log, opts)
-	if !c.data() && c.startsLikeImageLoad() {
+	if !c.isDataDirectory() && c.startsLikeImageLoad() {
 		c.builder = image.NewBuilder(image.Options{})
 	}
 
@@ -27,7 +27,7 @@ func CheckAndLoad(log *metalog.Log, opts Options) (*Report, *image.Image, error)
 // startsLikeImageLoad reports whether the Kafka version and [image.Load] replay the same
 // records of an intact log.
 func (c *checker) startsLikeImageLoad() bool {
-	kafka, err := c.view().Start(wholeLog)
+	kafka, err := c.visibleLog().Start(wholeLog)
 	if err != nil || kafka.Unknown {
 		return false
 	}
@@ -39,7 +39,7 @@ func (c *checker) startsLikeImageLoad() bool {
 func (c *checker) spanToScan() metalog.Span {
 	span := wholeLog
 	if c.builder == nil {
-		span.Skip = c.loaded.plain
+		span.Skip = c.loaded.skipPartition
 		return span
 	}
 

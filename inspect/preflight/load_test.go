@@ -20,8 +20,8 @@ func compareWithSinglePass(t *testing.T, log *metalog.Log, opts preflight.Option
 	if err != nil {
 		t.Fatal(err)
 	}
-	if said(t, got) != said(t, want) || got.Reads != want.Reads {
-		t.Errorf("CheckAndLoad reports %+v\n%s\nwant %+v\n%s", got.Reads, said(t, got), want.Reads, said(t, want))
+	if got.Text() != want.Text() || got.Reads != want.Reads {
+		t.Errorf("CheckAndLoad reports %+v\n%s\nwant %+v\n%s", got.Reads, got.Text(), want.Reads, want.Text())
 	}
 	if state == nil {
 		return
@@ -53,7 +53,7 @@ func (c *segmentCounter) Open(name string) (fs.File, error) {
 }
 
 func TestCheckAndLoadReadsTheLogOnce(t *testing.T) {
-	files := &segmentCounter{MapFS: made(nil, batch(1, mv(20)))}
+	files := &segmentCounter{MapFS: newDirectory(nil, batch(1, mv(20)))}
 	log, err := metalog.OpenLog(files, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
 		t.Fatal(err)

@@ -31,12 +31,12 @@ func TestEveryLevelCounts(t *testing.T) {
 				loaded = levels[covered-1:]
 			}
 		}
-		r := checkMade(t, made(others, batches...), rel)
+		r := checkDirectory(t, newDirectory(others, batches...), rel)
 		highest := rel.LatestStableMetadataVersion().Level
 		bad := slices.IndexFunc(loaded, func(l int16) bool { return l > highest })
-		f := first(r, preflight.Stops)
+		f := firstWithEffect(r, preflight.Stops)
 		if (bad < 0) != (r.Verdict == preflight.Loads) || bad >= 0 && *f.Level != loaded[bad] {
-			rt.Fatalf("%v covered %d on %s:\n%s", levels, covered, rel, said(t, r))
+			rt.Fatalf("%v covered %d on %s:\n%s", levels, covered, rel, r.Text())
 		}
 		if last := loaded[len(loaded)-1]; r.Features[0].Level != last {
 			rt.Fatalf("level %d, want %d", r.Features[0].Level, last)
@@ -49,7 +49,7 @@ func TestAdviceHelps(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rel := rapid.SampledFrom(release.All()).Draw(rt, "release")
 		level := rapid.Int16Range(7, 33).Draw(rt, "level")
-		r := checkMade(t, made(nil, batch(1, mv(level))), rel)
+		r := checkDirectory(t, newDirectory(nil, batch(1, mv(level))), rel)
 		if r.Verdict == preflight.Loads {
 			return
 		}
@@ -57,13 +57,13 @@ func TestAdviceHelps(t *testing.T) {
 		if r.Steps[0].Risk == preflight.Impossible {
 			return
 		}
-		helped := made(map[string]string{snapshot(3): snapshotOf(mv(highest))}, batch(1, mv(level)), batch(2, mv(highest)), batch(3, noOp()))
+		helped := newDirectory(map[string]string{snapshot(3): snapshotOf(mv(highest))}, batch(1, mv(level)), batch(2, mv(highest)), batch(3, noOp()))
 		if rel < release.V3_6 {
 			helped[metalog.PartitionDir+"/00000000000000000003.log"] = &fstest.MapFile{Data: batch(3, noOp())}
 			delete(helped, segment)
 		}
-		if r := checkMade(t, helped, rel); r.Verdict == preflight.Fails {
-			rt.Fatalf("level %d on %s:\n%s", level, rel, said(t, r))
+		if r := checkDirectory(t, helped, rel); r.Verdict == preflight.Fails {
+			rt.Fatalf("level %d on %s:\n%s", level, rel, r.Text())
 		}
 	})
 }
@@ -71,7 +71,7 @@ func TestAdviceHelps(t *testing.T) {
 // No bytes make it panic.
 func FuzzCheck(f *testing.F) {
 	f.Add(batch(1, mv(33), noOp()), []byte(snapshotOf(mv(7))), []byte(metaProperties), uint8(3))
-	f.Add([]byte{}, []byte(zeroOf(1)), []byte("version=0"), uint8(11))
+	f.Add([]byte{}, []byte(bootstrapSnapshotOf(1)), []byte("version=0"), uint8(11))
 	f.Add(batch(0, level("share.version", 2)), []byte{}, []byte{}, uint8(0))
 	f.Fuzz(func(t *testing.T, log, zero, meta []byte, number uint8) {
 		fsys := fstest.MapFS{
@@ -79,14 +79,14 @@ func FuzzCheck(f *testing.F) {
 			metalog.PartitionDir + "/quorum-state": {Data: meta},
 		}
 		all := release.All()
-		r := checkMade(t, fsys, all[int(number)%len(all)])
-		if (r.Verdict == preflight.Loads) != (first(r, preflight.Stops) == nil && first(r, preflight.Hides) == nil && first(r, preflight.Breaks) == nil) {
-			t.Errorf("verdict %s: %s", r.Verdict, said(t, r))
+		r := checkDirectory(t, fsys, all[int(number)%len(all)])
+		if (r.Verdict == preflight.Loads) != (firstWithEffect(r, preflight.Stops) == nil && firstWithEffect(r, preflight.Hides) == nil && firstWithEffect(r, preflight.Breaks) == nil) {
+			t.Errorf("verdict %s: %s", r.Verdict, r.Text())
 		}
 	})
 }
 
-func checkMade(t *testing.T, fsys fstest.MapFS, rel release.Release) *preflight.Report {
+func checkDirectory(t *testing.T, fsys fstest.MapFS, rel release.Release) *preflight.Report {
 	t.Helper()
 	log, err := metalog.OpenLog(fsys, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {

@@ -35,11 +35,11 @@ func TestEveryVersionOfEveryType(t *testing.T) {
 			if !ok || highest == kind.Highest() || kind.Name == "FeatureLevelRecord" {
 				continue
 			}
-			atHighest := check(t, made(nil, batch(1, mv(7), versioned{kind.New(), highest})), ".", rel.String())
+			atHighest := check(t, newDirectory(nil, batch(1, mv(7), versioned{kind.New(), highest})), ".", rel.String())
 			if slices.ContainsFunc(atHighest.Findings, func(f preflight.Finding) bool { return f.Rule == "record-version" }) {
-				t.Errorf("%s, which it knows: %s", kind.Name, said(t, atHighest))
+				t.Errorf("%s, which it knows: %s", kind.Name, atHighest.Text())
 			}
-			r := check(t, made(nil, batch(1, mv(7), versioned{kind.New(), highest + 1})), ".", rel.String())
+			r := check(t, newDirectory(nil, batch(1, mv(7), versioned{kind.New(), highest + 1})), ".", rel.String())
 			f := finding(t, r, "record-version")
 			want := fmt.Sprintf("%s has version %d, but Kafka %s supports at most version %d", kind.Name, highest+1, rel, highest)
 			unseen, passed := hides[kind.Name]
@@ -47,7 +47,7 @@ func TestEveryVersionOfEveryType(t *testing.T) {
 				want += " (Kafka will read the record but ignore " + unseen + ")"
 			}
 			if f.MessageWithEvidence() != want || *f.Offset != 2 || *f.RecordVersion != highest+1 || f.Type != kind.Name || passed != (f.Effect == preflight.Hides) || passed == (len(f.Log) > 0) {
-				t.Errorf("%s", said(t, r))
+				t.Errorf("unexpected report:\n%s", r.Text())
 			}
 		}
 	}
@@ -58,10 +58,10 @@ func TestEveryTypeHasItsFirstRelease(t *testing.T) {
 	for _, kind := range metadata.Types() {
 		for _, rel := range release.All() {
 			_, knows := kind.HighestIn(rel)
-			r := check(t, made(nil, batch(1, mv(7)), batch(2, versioned{kind.New(), 0})), ".", rel.String())
+			r := check(t, newDirectory(nil, batch(1, mv(7)), batch(2, versioned{kind.New(), 0})), ".", rel.String())
 			found := slices.ContainsFunc(r.Findings, func(f preflight.Finding) bool { return f.Rule == "record-type" })
 			if found == knows {
-				t.Errorf("%s on %s, which knows it: %t\n%s", kind.Name, rel, knows, said(t, r))
+				t.Errorf("%s on %s, which knows it: %t\n%s", kind.Name, rel, knows, r.Text())
 			}
 		}
 	}
@@ -81,19 +81,19 @@ func TestPassedOverBatch(t *testing.T) {
 		{"the same level, in both", "3.3", [][]byte{batch(1, mv(7)), batch(2, mv(8)), batch(3, mv(8), unknownRecord)}, "stops feature-level @2, ignored record-type @4", 8},
 		{"later releases end", "3.4", [][]byte{batch(1, mv(7)), batch(2, mv(9), unknownRecord)}, "stops record-type @3, stops feature-level @2", 9},
 	} {
-		r := check(t, made(nil, c.batches...), ".", c.release)
+		r := check(t, newDirectory(nil, c.batches...), ".", c.release)
 		if got := ids(r); got != c.want {
-			t.Errorf("%s: %s; want %s\n%s", c.name, got, c.want, said(t, r))
+			t.Errorf("%s: %s; want %s\n%s", c.name, got, c.want, r.Text())
 		}
-		if first(r, preflight.Hides) != nil {
-			mustSay(t, r, "Kafka will log a fault and skip the whole batch")
+		if firstWithEffect(r, preflight.Hides) != nil {
+			assertTextContains(t, r, "Kafka will log a fault and skip the whole batch")
 		}
 	}
 }
 
 // The order in which a node finds findings: up to 3.7 batch by batch, from 3.8 on all that cannot be decoded comes first.
 func TestOrder(t *testing.T) {
-	fsys := made(map[string]string{quorumState: strings.Replace(staticState, `version":0`, `version":9`, 1), "bootstrap.checkpoint": snapshotOf(unknownRecord)},
+	fsys := newDirectory(map[string]string{quorumState: strings.Replace(staticState, `version":0`, `version":9`, 1), "bootstrap.checkpoint": snapshotOf(unknownRecord)},
 		batch(1, mv(7)), batch(2, level("foo.version", 1), noOp()), batch(4, level("bar.version", 1), unknownRecord), batch(6, level("foo.version", 1)))
 	const before = "stops record-type @1, stops quorum-state, "
 	for version, want := range map[string]string{
@@ -127,36 +127,36 @@ func TestMigrationStates(t *testing.T) {
 		{"two of them", "4.0", []versioned{zkBroker(), zkBroker()}, "note zookeeper-broker @2"},
 		{"one on a release that has them", "3.9", []versioned{zkBroker()}, ""},
 	} {
-		r := check(t, made(nil, batch(1, mv(11)), batch(2, c.records...)), ".", c.release)
+		r := check(t, newDirectory(nil, batch(1, mv(11)), batch(2, c.records...)), ".", c.release)
 		if got := ids(r); got != c.want {
 			t.Errorf("%s: %q; want %q", c.name, got, c.want)
 		}
 	}
-	inSnapshot := check(t, made(map[string]string{snapshot(3): snapshotOf(mv(11), migration(2))}), ".", "4.0")
+	inSnapshot := check(t, newDirectory(map[string]string{snapshot(3): snapshotOf(mv(11), migration(2))}), ".", "4.0")
 	if f := finding(t, inSnapshot, "migration-unfinished"); f.Offset != nil || !strings.HasSuffix(f.File, "0003-0000000001.checkpoint") {
-		t.Errorf("%s", said(t, inSnapshot))
+		t.Errorf("unexpected report:\n%s", inSnapshot.Text())
 	}
-	mustSay(t, inSnapshot, "the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
+	assertTextContains(t, inSnapshot, "the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
 }
 
 // A kraft.version of 0 in the log is no dynamic quorum, nor is a control record of another kind.
 func TestControlRecords(t *testing.T) {
 	version, voters := metadata.NewKRaftVersionRecord(), metadata.NewVotersRecord()
 	voters.Voters = []metadata.Voter{{VoterId: 1}, {VoterId: 2}}
-	static := made(nil, batch(1, mv(19)), control(2, version), control(3, metadata.NewLeaderChangeMessage()))
+	static := newDirectory(nil, batch(1, mv(19)), control(2, version), control(3, metadata.NewLeaderChangeMessage()))
 	if r := check(t, static, ".", "3.8"); r.Verdict != preflight.Loads {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 	up := metadata.NewKRaftVersionRecord()
 	up.KRaftVersion = 1
-	dynamic := made(nil, batch(1, mv(19)), control(2, up, voters))
+	dynamic := newDirectory(nil, batch(1, mv(19)), control(2, up, voters))
 	if r := check(t, dynamic, ".", "3.8"); ids(r) != "stops dynamic-quorum @2" || *r.Findings[0].LastOffset != 3 {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 	if r := check(t, dynamic, ".", "3.9"); r.Verdict != preflight.Loads || r.Features[0].Name != "kraft.version" || r.Features[0].Level != 1 {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	lowered := made(nil, batch(1, mv(19)), control(2, up), control(3, version))
+	lowered := newDirectory(nil, batch(1, mv(19)), control(2, up), control(3, version))
 	if r := check(t, lowered, ".", "3.9"); len(r.Features) != 1 {
 		t.Errorf("%v", r.Features)
 	}
@@ -170,7 +170,7 @@ func TestQuorumStateThatIsNone(t *testing.T) {
 		`{"data_version":9}`: "stops quorum-state",
 		strings.Replace(staticState, `"leaderEpoch":1,`, "", 1): "damaged damage",
 	} {
-		fsys := made(nil, batch(1, mv(7)))
+		fsys := newDirectory(nil, batch(1, mv(7)))
 		fsys[quorumState] = &fstest.MapFile{Data: []byte(text)}
 		if r := check(t, fsys, ".", "4.4"); ids(r) != want {
 			t.Errorf("%q: %s; want %s", text, ids(r), want)
@@ -181,15 +181,15 @@ func TestQuorumStateThatIsNone(t *testing.T) {
 // A data directory of a broker, and a metadata directory that has the broker's files too.
 func TestDataDirectory(t *testing.T) {
 	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint", "other"} {
-		data := made(map[string]string{name: "0\n0\n"})
+		data := newDirectory(map[string]string{name: "0\n0\n"})
 		if r := check(t, data, ".", "4.4"); (r.Reads.Bootstrap == "elsewhere") != (name != "other") || len(r.Features) > 0 != (name == "other") {
 			t.Errorf("%s: %+v", name, r.Reads)
 		}
-		if r := check(t, made(map[string]string{name: "0\n0\n"}, batch(1, mv(7))), ".", "4.4"); r.Reads.Records != 1 {
+		if r := check(t, newDirectory(map[string]string{name: "0\n0\n"}, batch(1, mv(7))), ".", "4.4"); r.Reads.Records != 1 {
 			t.Errorf("%s: %+v", name, r.Reads)
 		}
 	}
-	log, err := metalog.OpenLog(made(map[string]string{"recovery-point-offset-checkpoint": "0\n0\n"}), ".", "there")
+	log, err := metalog.OpenLog(newDirectory(map[string]string{"recovery-point-offset-checkpoint": "0\n0\n"}), ".", "there")
 	if err != nil {
 		t.Fatal(err)
 	}

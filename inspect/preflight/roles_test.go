@@ -11,32 +11,32 @@ import (
 // A broker of its own takes nothing from bootstrap.checkpoint, though 3.x looks at it; a further data directory is not looked at at all.
 func TestNotTheMetadataOfAController(t *testing.T) {
 	broker := configured(config.Node{Roles: config.Roles{Broker: true}})
-	fsys := made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(30))})
+	fsys := newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(30))})
 	r := check(t, fsys, ".", "4.2", broker)
 	if r.Verdict != preflight.Loads {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	mustSay(t, r, "the node fetches its initial records from the active controller")
+	assertTextContains(t, r, "the node fetches its initial records from the active controller")
 	if r := check(t, fsys, ".", "3.9", broker); r.Verdict != preflight.Fails {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	mustSay(t, check(t, fsys, ".", "4.2"), "Broker-only nodes and controllers that join an existing cluster do not use this file")
+	assertTextContains(t, check(t, fsys, ".", "4.2"), "Broker-only nodes and controllers that join an existing cluster do not use this file")
 	fsys["recovery-point-offset-checkpoint"] = &fstest.MapFile{Data: []byte("0\n0\n")}
 	r = check(t, fsys, ".", "3.9")
 	if r.Verdict != preflight.Loads {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	mustSay(t, r, "this is not the node's metadata log directory", "ignored bootstrap.checkpoint")
+	assertTextContains(t, r, "this is not the node's metadata log directory", "ignored bootstrap.checkpoint")
 }
 
 // A controller that joins a quorum never begins the log, so what would begin it does not count (seen with leaders of 4.1.2 and 4.3.1);
 // but 3.6 … 4.2 load a 0-0 snapshot with records before they have the leader's.
 func TestControllerThatJoins(t *testing.T) {
 	joining := configured(config.Node{Roles: config.Roles{Controller: true}, BootstrapServers: []string{"c1:9093"}})
-	by42 := made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29), level("share.version", 1))})
-	by44 := made(map[string]string{zeroSnapshot: zeroOf(0, mv(33))})
-	at39 := made(map[string]string{zeroSnapshot: zeroOf(0, mv(21))})
-	first := made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29)), zeroSnapshot: zeroOf(1)})
+	by42 := newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29), level("share.version", 1))})
+	by44 := newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(0, mv(33))})
+	at39 := newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(0, mv(21))})
+	first := newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(29)), zeroSnapshot: bootstrapSnapshotOf(1)})
 	for _, c := range []struct {
 		name, release string
 		fsys          fstest.MapFS
@@ -52,25 +52,25 @@ func TestControllerThatJoins(t *testing.T) {
 		{"the first voter by 4.2", "4.0", first, preflight.Fails},
 	} {
 		if r := check(t, c.fsys, ".", c.release, joining); r.Verdict != c.verdict {
-			t.Errorf("%s on %s:\n%s", c.name, c.release, said(t, r))
+			t.Errorf("%s on %s:\n%s", c.name, c.release, r.Text())
 		}
 	}
 	if r := check(t, by44, ".", "4.3"); r.Verdict != preflight.Loads {
-		t.Errorf("the snapshot alone shows it:\n%s", said(t, r))
+		t.Errorf("the snapshot alone shows it:\n%s", r.Text())
 	}
-	mustSay(t, check(t, by44, ".", "4.4"), "not applied; the node fetches its initial records from the active controller")
+	assertTextContains(t, check(t, by44, ".", "4.4"), "not applied; the node fetches its initial records from the active controller")
 }
 
 // One of several voters keeps what it loads from the 0-0 snapshot to itself: the others never come up.
 func TestSeveralVotersAreApart(t *testing.T) {
 	for voters, want := range map[int]preflight.Verdict{1: preflight.Loads, 3: preflight.LoadsIgnoring} {
-		fsys := made(map[string]string{zeroSnapshot: zeroOf(voters, mv(21))})
+		fsys := newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(voters, mv(21))})
 		if r := check(t, fsys, ".", "4.1"); r.Verdict != want {
-			t.Errorf("%d voters:\n%s", voters, said(t, r))
+			t.Errorf("%d voters:\n%s", voters, r.Text())
 		}
 	}
-	static := made(map[string]string{zeroSnapshot: snapshotOf(mv(21))})
+	static := newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(21))})
 	if r := check(t, static, ".", "4.1", withVoters(1, 2, 3)); r.Verdict != preflight.LoadsIgnoring {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 }

@@ -64,11 +64,11 @@ func TestStarts(t *testing.T) {
 		t.Run(s.dir+" on "+s.release, func(t *testing.T) {
 			r := check(t, fsys, s.dir, s.release)
 			if r.Verdict != s.verdict {
-				t.Fatalf("verdict %s, the real start: %s\n%s", r.Verdict, s.verdict, said(t, r))
+				t.Fatalf("verdict %s, the real start: %s\n%s", r.Verdict, s.verdict, r.Text())
 			}
-			f := first(r, preflight.Stops)
+			f := firstWithEffect(r, preflight.Stops)
 			if s.log != "" && (f == nil || !slices.Contains(f.Log, s.log)) {
-				t.Errorf("it does not name %q first:\n%s", s.log, said(t, r))
+				t.Errorf("it does not name %q first:\n%s", s.log, r.Text())
 			}
 		})
 	}
@@ -123,7 +123,7 @@ func parse(t *testing.T, version string) release.Release {
 	return r
 }
 
-func first(r *preflight.Report, effect preflight.Effect) *preflight.Finding {
+func firstWithEffect(r *preflight.Report, effect preflight.Effect) *preflight.Finding {
 	for i := range r.Findings {
 		if r.Findings[i].Effect == effect {
 			return &r.Findings[i]
@@ -139,21 +139,16 @@ func finding(t *testing.T, r *preflight.Report, id string) *preflight.Finding {
 			return &r.Findings[i]
 		}
 	}
-	t.Fatalf("no finding %s:\n%s", id, said(t, r))
+	t.Fatalf("no finding %s:\n%s", id, r.Text())
 	return nil
 }
 
-func said(t *testing.T, r *preflight.Report) string {
+func assertTextContains(t *testing.T, r *preflight.Report, parts ...string) {
 	t.Helper()
-	return r.Text()
-}
-
-func mustSay(t *testing.T, r *preflight.Report, parts ...string) {
-	t.Helper()
-	flat := strings.Join(strings.Fields(said(t, r)), " ")
+	flat := strings.Join(strings.Fields(r.Text()), " ")
 	for _, p := range parts {
 		if !strings.Contains(flat, p) {
-			t.Errorf("it does not say %q:\n%s", p, said(t, r))
+			t.Errorf("the report does not contain %q:\n%s", p, r.Text())
 		}
 	}
 }

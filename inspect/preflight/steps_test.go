@@ -33,100 +33,100 @@ var stepCases = []struct {
 	fsys          fstest.MapFS
 	steps         []string
 }{
-	{"all is well", "4.1", made(nil, batch(1, mv(27))), nil},
-	{"a level that Kafka lowers", "4.1", made(nil, batch(1, mv(29))), []string{
+	{"all is well", "4.1", newDirectory(nil, batch(1, mv(27))), nil},
+	{"a level that Kafka lowers", "4.1", newDirectory(nil, batch(1, mv(29))), []string{
 		"safe " + features + "downgrade --feature metadata.version=27" + wayDown + " Kafka allows this downgrade, and no records are lost.", waitLower, lookAgain,
 	}},
-	{"a level that can be lowered, and not as far", "3.9", made(nil, batch(1, mv(29))), []string{
+	{"a level that can be lowered, and not as far", "3.9", newDirectory(nil, batch(1, mv(29))), []string{
 		"impossible " + features + "downgrade --feature metadata.version=21: metadata.version 29 (4.2-IV1) cannot be downgraded below 23 (4.0-IV1)" + refused,
 		"safe Stay on Kafka 4.2 or later.", fromBackup, newCluster,
 	}},
-	{"a level that cannot be lowered", "4.2", made(nil, batch(1, mv(30))), []string{
+	{"a level that cannot be lowered", "4.2", newDirectory(nil, batch(1, mv(30))), []string{
 		"impossible " + features + "downgrade --feature metadata.version=29: metadata.version 30 (4.3-IV0) cannot be downgraded" + refused,
 		"safe Stay on Kafka 4.3 or later.", fromBackup, newCluster,
 	}},
-	{"a level of a release that is not known", "4.4", made(nil, batch(1, mv(99))), []string{
+	{"a level of a release that is not known", "4.4", newDirectory(nil, batch(1, mv(99))), []string{
 		"loses " + features + "downgrade --feature metadata.version=33" + wayDown +
 			" metadata.version level 99 is newer than this kraftctl build, so it is unknown whether it can be downgraded and what would be lost.", waitLower, lookAgain,
 	}},
-	{"the same on a release that is too far back", "4.2", made(nil, batch(1, mv(99))), []string{
+	{"the same on a release that is too far back", "4.2", newDirectory(nil, batch(1, mv(99))), []string{
 		"impossible " + features + "downgrade --feature metadata.version=29: metadata.version 99 cannot be downgraded below 33 (4.4-IV2)" + refused,
 		"safe Stay on the current Kafka version.", fromBackup, newCluster,
 	}},
-	{"an unstable level", "4.4", made(nil, batch(1, mv(34))), []string{
+	{"an unstable level", "4.4", newDirectory(nil, batch(1, mv(34))), []string{
 		"safe " + features + "downgrade --feature metadata.version=33" + wayDown + " Kafka allows this downgrade, and no records are lost.", waitLower, lookAgain,
 	}},
-	{"other features", "3.9", made(nil, batch(1, mv(21), level("transaction.version", 2), level("group.version", 1))), []string{
+	{"other features", "3.9", newDirectory(nil, batch(1, mv(21), level("transaction.version", 2), level("group.version", 1))), []string{
 		"loses " + features + "downgrade --feature group.version=0 --feature transaction.version=0" + wayDown + " Kafka allows this downgrade, and no records are lost." +
 			" Downgrading group.version means that consumers with group.protocol=consumer (KIP-848) can no longer join and must use the classic protocol." +
 			" Downgrading transaction.version means that producers no longer use transaction protocol version 2 (KIP-890), which fences late writes from an earlier transaction." +
 			" Downgrading transaction.version means that transaction state is written in the old format.", waitLower, lookAgain,
 	}},
-	{"one level of a feature less", "4.3", made(nil, batch(1, mv(30), level("share.version", 2))), []string{
+	{"one level of a feature less", "4.3", newDirectory(nil, batch(1, mv(30), level("share.version", 2))), []string{
 		"loses " + features + "downgrade --feature share.version=1" + wayDown + " Kafka allows this downgrade, and no records are lost. Downgrading share.version means that dead-letter queues for share groups are disabled.",
 		waitLower, lookAgain,
 	}},
-	{"a feature that no release has", "4.4", made(nil, batch(1, mv(33), level("foo.version", 2))), []string{
+	{"a feature that no release has", "4.4", newDirectory(nil, batch(1, mv(33), level("foo.version", 2))), []string{
 		"loses " + features + "downgrade --feature foo.version=0" + wayDown + " foo.version level 2 is newer than this kraftctl build, …", waitLower, lookAgain,
 	}},
-	{"levels lowered already", "4.0", made(nil, batch(1, mv(29)), batch(2, mv(25)), batch(3, noOp())), []string{waitFor + "ends after offset 1, …", lookAgain}},
-	{"several records, of which the last counts", "4.0", made(nil, batch(1, mv(7)), batch(2, unknownRecord), batch(3, mv(29)), batch(4, mv(25)), batch(5, unknownRecord)), []string{
+	{"levels lowered already", "4.0", newDirectory(nil, batch(1, mv(29)), batch(2, mv(25)), batch(3, noOp())), []string{waitFor + "ends after offset 1, …", lookAgain}},
+	{"several records, of which the last counts", "4.0", newDirectory(nil, batch(1, mv(7)), batch(2, unknownRecord), batch(3, mv(29)), batch(4, mv(25)), batch(5, unknownRecord)), []string{
 		waitFor + "ends after offset 5, …", lookAgain,
 	}},
-	{"a snapshot", "4.0", made(map[string]string{snapshot(3): snapshotOf(mv(7), unknownRecord)}), []string{
+	{"a snapshot", "4.0", newDirectory(map[string]string{snapshot(3): snapshotOf(mv(7), unknownRecord)}), []string{
 		waitFor + "is newer than the current one, …", lookAgain,
 	}},
-	{"a release that reads the log from its beginning", "3.5", made(nil, batch(1, mv(7)), batch(2, unknownRecord)), []string{
+	{"a release that reads the log from its beginning", "3.5", newDirectory(nil, batch(1, mv(7)), batch(2, unknownRecord)), []string{
 		waitFor + "ends after offset 2, because Kafka 3.5 rejects some of the earlier records. By default, Kafka writes a snapshot every hour (metadata.log.max.snapshot.interval.ms) " +
 			"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots). Then wait until the older segments are deleted (metadata.max.retention.ms, 7 days by default), " +
 			"because Kafka 3.5 replays the log from offset 0 as long as that offset exists.", lookAgain,
 	}},
-	{"one that does not", "3.6", made(nil, batch(1, mv(7)), batch(2, unknownRecord)), []string{
+	{"one that does not", "3.6", newDirectory(nil, batch(1, mv(7)), batch(2, unknownRecord)), []string{
 		waitFor + "ends after offset 2, because Kafka 3.6 rejects some of the earlier records. By default, Kafka writes a snapshot every hour (metadata.log.max.snapshot.interval.ms) " +
 			"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots).", lookAgain,
 	}},
-	{"a level that is no longer known", "4.0", made(nil, batch(1, mv(3))), []string{
+	{"a level that is no longer known", "4.0", newDirectory(nil, batch(1, mv(3))), []string{
 		"safe " + features + "upgrade --feature metadata.version=7: Upgrade metadata.version while the cluster is still on Kafka 3.3 to 3.9. Kafka 4.0 requires metadata.version 7 (3.3-IV3) or later, but the cluster is at 3 (3.2-IV0).",
 		waitFor + "includes the metadata.version upgrade, …", "safe kraftctl preflight . --kafka-version 4.0: Check the log directory again.",
 	}},
-	{"voters in the log", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(19))), []string{
+	{"voters in the log", "3.8", newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1)}, batch(1, mv(19))), []string{
 		keptDynamic, "safe Stay on Kafka 3.9 or later.", fromBackup, newCluster,
 	}},
-	{"voters in the log, and a level of 4.2", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(29))), []string{
+	{"voters in the log, and a level of 4.2", "3.8", newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1)}, batch(1, mv(29))), []string{
 		"impossible " + features + "downgrade --feature metadata.version=20: metadata.version 29 (4.2-IV1) cannot be downgraded below 23 (4.0-IV1)" + refused,
 		keptDynamic, "safe Stay on Kafka 4.2 or later.", fromBackup, newCluster,
 	}},
-	{"voters in the log, and another feature of 4.4", "3.8", made(map[string]string{zeroSnapshot: zeroOf(1)}, batch(1, mv(19), level("share.version", 2))), []string{
+	{"voters in the log, and another feature of 4.4", "3.8", newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1)}, batch(1, mv(19), level("share.version", 2))), []string{
 		keptDynamic, "safe Stay on Kafka 4.4 or later.", fromBackup, newCluster,
 	}},
-	{"bootstrap.checkpoint", "3.7", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}, batch(1, mv(19))), []string{
+	{"bootstrap.checkpoint", "3.7", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}, batch(1, mv(19))), []string{
 		"safe mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old: Rename bootstrap.checkpoint on every node while the node is stopped. The metadata log no longer needs the file, " +
 			"but Kafka 3.7 reads it at every start.", lookAgain,
 	}},
-	{"formatted by a newer release", "3.7", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}), []string{formatAnew, lookAgain}},
-	{"formatted by 4.4", "4.3", made(map[string]string{zeroSnapshot: snapshotOf(mv(29), level("group.version", 1))}), []string{formatAnew, lookAgain}},
-	{"formatted with a newer record", "4.3", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)}), []string{formatAnew, lookAgain}},
-	{"formatted with a record of another layout", "3.4", made(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), user("alice"))}), []string{formatAnew, lookAgain}},
-	{"one level of a feature, which is its first", "4.0", made(nil, batch(1, mv(25), level("share.version", 1))), []string{
+	{"formatted by a newer release", "3.7", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(21))}), []string{formatAnew, lookAgain}},
+	{"formatted by 4.4", "4.3", newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(29), level("group.version", 1))}), []string{formatAnew, lookAgain}},
+	{"formatted with a newer record", "4.3", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), unknownRecord)}), []string{formatAnew, lookAgain}},
+	{"formatted with a record of another layout", "3.4", newDirectory(map[string]string{"bootstrap.checkpoint": snapshotOf(mv(7), user("alice"))}), []string{formatAnew, lookAgain}},
+	{"one level of a feature, which is its first", "4.0", newDirectory(nil, batch(1, mv(25), level("share.version", 1))), []string{
 		"loses " + features + "downgrade --feature share.version=0" + wayDown + " Kafka allows this downgrade, and no records are lost. Downgrading share.version means that share groups (KIP-932) are disabled.", waitLower, lookAgain,
 	}},
-	{"run on 4.2 after it was formatted by 4.4", "4.3", made(map[string]string{zeroSnapshot: snapshotOf(mv(29))}, batch(1, noOp())), []string{
+	{"run on 4.2 after it was formatted by 4.4", "4.3", newDirectory(map[string]string{zeroSnapshot: snapshotOf(mv(29))}, batch(1, noOp())), []string{
 		"safe Run the node on its previous Kafka version until it writes a snapshot, which will contain all metadata records.", lookAgain,
 	}},
-	{"formatted for several nodes", "4.1", made(map[string]string{zeroSnapshot: zeroOf(3, mv(21))}), []string{
+	{"formatted for several nodes", "4.1", newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(3, mv(21))}), []string{
 		"safe If the cluster has more than one node, format with 'kraftctl format --portable'.", lookAgain,
 	}},
-	{"a migration that runs", "4.0", made(nil, batch(1, mv(8), migration(1))), []string{
+	{"a migration that runs", "4.0", newDirectory(nil, batch(1, mv(8), migration(1))), []string{
 		"safe Finish the ZooKeeper migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps.", lookAgain,
 	}},
-	{"no meta.properties", "4.0", made(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
+	{"no meta.properties", "4.0", newDirectory(map[string]string{"meta.properties": ""}, batch(1, mv(7))), []string{
 		"safe If the directory is a copy, copy meta.properties too. Otherwise, run 'kraftctl format' to format it.", lookAgain,
 	}},
-	{"a level from before 3.3", "4.0", made(nil, batch(1, noOp())), []string{
+	{"a level from before 3.3", "4.0", newDirectory(nil, batch(1, noOp())), []string{
 		"safe The metadata log was created before Kafka 3.3, at metadata.version 1 (3.0-IV1). While the cluster runs Kafka 3.3 to 3.9, run '" +
 			features + "upgrade --feature metadata.version=7', then wait for a snapshot.", lookAgain,
 	}},
-	{"damage", "4.0", made(nil, batch(1, mv(7)), torn(batch(2, noOp())), batch(3, noOp())), []string{
+	{"damage", "4.0", newDirectory(nil, batch(1, mv(7)), torn(batch(2, noOp())), batch(3, noOp())), []string{
 		"safe kraftctl inspect verify .: Find out which records are lost and how Kafka will handle each damaged file at startup.", lookAgain,
 	}},
 }
@@ -143,7 +143,7 @@ func TestSteps(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := check(t, c.fsys, ".", c.release)
 			if len(r.Steps) != len(c.steps) {
-				t.Fatalf("%d steps, want %q:\n%s", len(r.Steps), c.steps, said(t, r))
+				t.Fatalf("%d steps, want %q:\n%s", len(r.Steps), c.steps, r.Text())
 			}
 			for i, s := range r.Steps {
 				want, open := strings.CutSuffix(strings.ReplaceAll(c.steps[i], "%s", c.release), "…")
@@ -161,7 +161,7 @@ func TestSteps(t *testing.T) {
 
 // The copy of a formatted directory without its meta.properties: the cluster ID is left to be filled in.
 func TestFormatAnewWithoutClusterID(t *testing.T) {
-	r := check(t, made(map[string]string{"meta.properties": "", "bootstrap.checkpoint": snapshotOf(mv(21))}), ".", "3.7")
+	r := check(t, newDirectory(map[string]string{"meta.properties": "", "bootstrap.checkpoint": snapshotOf(mv(21))}), ".", "3.7")
 	if want := "kraftctl format --portable --release-version 3.7 -c server.properties -t CLUSTER_ID"; r.Steps[0].Command != want {
 		t.Errorf("%q, want %q", r.Steps[0].Command, want)
 	}
@@ -169,14 +169,14 @@ func TestFormatAnewWithoutClusterID(t *testing.T) {
 
 // Two findings with one remedy give one step, and a note gives none.
 func TestStepsAreNamedOnce(t *testing.T) {
-	r := check(t, made(map[string]string{zeroSnapshot: zeroOf(1)}, control(1, metadata.NewVotersRecord())), ".", "3.7")
+	r := check(t, newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1)}, control(1, metadata.NewVotersRecord())), ".", "3.7")
 	if len(r.Findings) != 2 || len(r.Steps) != 2 || r.Steps[0].Text != r.Findings[1].Fix {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
-	r = check(t, made(map[string]string{zeroSnapshot: zeroOf(1, mv(21))}), ".", "4.1", func(o *preflight.Options) {
+	r = check(t, newDirectory(map[string]string{zeroSnapshot: bootstrapSnapshotOf(1, mv(21))}), ".", "4.1", func(o *preflight.Options) {
 		o.Config = &config.Verdict{Node: &config.Node{File: "server.properties"}, Refusal: &config.Problem{Message: "it names another directory"}}
 	})
 	if len(r.Findings) != 2 || r.Verdict != preflight.Fails || r.Raises == nil || len(r.Raises) > 0 || len(r.Steps) != 2 || r.Steps[0].Text != r.Findings[0].Fix {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 }

@@ -28,7 +28,7 @@ var reports = []struct{ dir, release string }{
 func TestText(t *testing.T) {
 	directories := corpus.Load(t, "testdata", "directories")
 	for _, c := range reports {
-		golden.Check(t, fmt.Sprintf("%s-on-%s.txt", c.dir, c.release), said(t, check(t, directories, c.dir, c.release)))
+		golden.Check(t, fmt.Sprintf("%s-on-%s.txt", c.dir, c.release), (*preflight.Report).Text(check(t, directories, c.dir, c.release)))
 	}
 }
 
@@ -46,14 +46,14 @@ func TestJSON(t *testing.T) {
 	if err := strict.Decode(&back); err != nil {
 		t.Fatal(err)
 	}
-	if said(t, &back) != said(t, r) {
-		t.Errorf("the text of what was read back:\n%s", said(t, &back))
+	if (*preflight.Report).Text(&back) != r.Text() {
+		t.Errorf("the text of what was read back:\n%s", (*preflight.Report).Text(&back))
 	}
 }
 
 // Lists without elements are [] for whoever reads the JSON, and what is not known is not there.
 func TestJSONOfALittle(t *testing.T) {
-	r := check(t, made(map[string]string{"meta.properties": ""}), ".", "4.4")
+	r := check(t, newDirectory(map[string]string{"meta.properties": ""}), ".", "4.4")
 	text, err := json.Marshal(r)
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func TestJSONOfALittle(t *testing.T) {
 			t.Errorf("it has %s: %s", part, text)
 		}
 	}
-	if r = check(t, made(nil, batch(1, mv(33))), ".", "4.4"); r.Findings == nil || r.Steps == nil || r.NodeID == nil || *r.NodeID != 1 {
+	if r = check(t, newDirectory(nil, batch(1, mv(33))), ".", "4.4"); r.Findings == nil || r.Steps == nil || r.NodeID == nil || *r.NodeID != 1 {
 		t.Errorf("%+v", r)
 	}
 }
@@ -98,12 +98,12 @@ func TestWhereFindingsAre(t *testing.T) {
 		"meta.properties: the file is missing":                                                           {"meta.properties": ""},
 		"fatal quorum-state: the file has data_version 7, but Kafka 4.1 supports at most data_version 1": {quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
 	} {
-		r := check(t, made(fsys), ".", "4.1")
-		mustSay(t, r, say)
+		r := check(t, newDirectory(fsys), ".", "4.1")
+		assertTextContains(t, r, say)
 	}
-	both := made(map[string]string{snapshot(3): snapshotOf(mv(7), unknownRecord)}, batch(1, mv(7), noOp()), batch(3, unknownRecord))
+	both := newDirectory(map[string]string{snapshot(3): snapshotOf(mv(7), unknownRecord)}, batch(1, mv(7), noOp()), batch(3, unknownRecord))
 	if r := check(t, both, ".", "4.1"); len(r.Findings) != 2 || r.Findings[0].Offset != nil || r.Findings[1].Offset == nil {
-		t.Errorf("%s", said(t, r))
+		t.Errorf("unexpected report:\n%s", r.Text())
 	}
 }
 
@@ -118,11 +118,11 @@ func TestLongListsAreCut(t *testing.T) {
 	for end := int64(2); end < 9; end++ {
 		others[snapshot(end)] = snapshotOf(mv(7))
 	}
-	r := check(t, made(others, batch(1, mv(7))), ".", "4.4")
+	r := check(t, newDirectory(others, batch(1, mv(7))), ".", "4.4")
 	if len(r.Files) != 9 {
 		t.Errorf("%d files", len(r.Files))
 	}
-	mustSay(t, r, "ignored __cluster_metadata-0/00000000000000000002-0000000001.checkpoint a newer snapshot exists",
+	assertTextContains(t, r, "ignored __cluster_metadata-0/00000000000000000002-0000000001.checkpoint a newer snapshot exists",
 		"ignored __cluster_metadata-0/00000000000000000004-0000000001.checkpoint a newer snapshot exists ignored ... and 3 more a newer snapshot exists read __cluster_metadata-0/00000000000000000008")
 	var users []versioned
 	for i := range 14 {
@@ -130,7 +130,7 @@ func TestLongListsAreCut(t *testing.T) {
 		u.Name, u.Mechanism, u.Iterations, u.Salt = fmt.Sprintf("user%02d", i), 1, 4096, []byte("salt")
 		users = append(users, versioned{u, 0})
 	}
-	r = check(t, made(map[string]string{zeroSnapshot: snapshotOf(append(users, mv(30))...)}), ".", "4.3")
+	r = check(t, newDirectory(map[string]string{zeroSnapshot: snapshotOf(append(users, mv(30))...)}), ".", "4.3")
 	d := finding(t, r, "records-ignored").Details
 	if len(d) != 13 || d[0] != "/users/user00/SCRAM-SHA-256" || d[11] != "/users/user11/SCRAM-SHA-256" || d[12] != "... and 2 more" {
 		t.Errorf("details %q", d)
@@ -150,8 +150,8 @@ func TestWhoEnds(t *testing.T) {
 		{"a level that 3.7 looks up", "3.7", map[string]string{segment: log(), "bootstrap.checkpoint": snapshotOf(mv(21))}, 0, 0},
 		{"an unknown record", "4.0", map[string]string{segment: log(batch(2, unknownRecord))}, 0, 0},
 	} {
-		r := check(t, made(c.others), ".", c.release)
-		got := said(t, r)
+		r := check(t, newDirectory(c.others), ".", c.release)
+		got := r.Text()
 		if r.Verdict != preflight.Fails || strings.Count(got, controller) != c.controller || strings.Count(got, begins) != c.begins {
 			t.Errorf("%s: %s", c.name, got)
 		}

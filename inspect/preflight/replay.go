@@ -1,0 +1,175 @@
+// This file selects the snapshot and segments that a release loads, and scans them.
+
+package preflight
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// wholeLog selects the records that a node reads on startup.
+var wholeLog = metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true}
+
+// checkMetadataLog checks quorum-state, the records that the release loads, and the files
+// that hold the initial records.
+func (c *checker) checkMetadataLog() error {
+	if c.isDataDirectory() {
+		c.Reads.Bootstrap = initializedElsewhere
+		if c.log.Bootstrap.Kind == metalog.Bootstrap {
+			c.addFileUse(c.checkpointPath(), useIgnored, "Kafka reads this file only from the metadata log directory")
+		}
+		return nil
+	}
+	if err := c.checkQuorumState(); err != nil {
+		return err
+	}
+
+	err := c.readFile(c.bootstrapSnapshot, func(r *metalog.Record) {
+		if r.Record != nil {
+			c.bootstrapSnapshotRecords++
+		}
+	})
+	if err != nil {
+		return err
+	}
+
+	visible := c.visibleLog()
+	if err := c.scanLog(visible); err != nil {
+		return err
+	}
+	c.Reads = summarizeReads(visible, c.loaded)
+	c.addFindings(c.loaded.findings...)
+
+	if err := c.checkBootstrap(); err != nil {
+		return err
+	}
+	c.addLogFileUses(visible)
+	return c.checkIgnoredRecords(visible)
+}
+
+// visibleLog returns a copy of the log without the snapshots that the release skips.
+func (c *checker) visibleLog() *metalog.Log {
+	visible := *c.log
+	newest, hasSnapshot := visible.SnapshotBefore(math.MaxInt64)
+	startsAtZero := hasSnapshot && newest.Offset == 0
+	if len(visible.Segments) > 0 {
+		startsAtZero = visible.Segments[0].Offset == 0
+	}
+
+	switch {
+	case replaysFromZero.Contains(c.rel) && startsAtZero:
+		visible.Snapshots = nil
+	case skipsBootstrapSnapshot.Contains(c.rel):
+		visible.Snapshots = sliceutil.Reject(visible.Snapshots, isBootstrapSnapshot)
+	}
+	return &visible
+}
+
+// scanLog passes the records of the visible log to c.loaded and to c.builder.
+func (c *checker) scanLog(visible *metalog.Log) error {
+	for r, err := range visible.Records(c.spanToScan()) {
+		switch {
+		case err == nil:
+			c.loaded.scanRecord(r)
+			if c.builder != nil {
+				c.builder.Apply(r)
+			}
+		case errors.As(err, new(*metalog.Damage)):
+			c.loaded.damaged = true
+		default:
+			return err
+		}
+	}
+
+	// A release that skips the metadata records of the bootstrap snapshot still sees its
+	// control records, which define the voters.
+	if !slices.ContainsFunc(visible.Snapshots, isBootstrapSnapshot) {
+		return c.readControlRecords(c.bootstrapSnapshot, c.loaded.scanRecord)
+	}
+	return nil
+}
+
+// summarizeReads describes the part of the visible log that loaded has scanned.
+func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
+	reads := Reads{Records: loaded.records, EndOffset: loaded.endOffset}
+	if snapshot, ok := visible.SnapshotBefore(math.MaxInt64); ok {
+		reads.Snapshot = snapshot.Base
+		reads.FirstOffset = snapshot.Offset
+		reads.EndOffset = max(loaded.endOffset, snapshot.Offset)
+	} else if len(visible.Segments) > 0 {
+		reads.FirstOffset = visible.Segments[0].Offset
+	}
+	return reads
+}
+
+// addLogFileUses records how the release uses each snapshot and segment.
+func (c *checker) addLogFileUses(visible *metalog.Log) {
+	start, hasSnapshot := visible.SnapshotBefore(math.MaxInt64)
+	for _, snapshot := range c.log.Snapshots {
+		path := c.log.Path(snapshot.Base)
+		switch {
+		case hasSnapshot && snapshot == start:
+			c.addFileUse(path, useRead, "loading starts from this snapshot")
+		case isBootstrapSnapshot(snapshot):
+			use, why := c.bootstrapSnapshotUse()
+			c.addFileUse(path, use, why)
+		case replaysFromZero.Contains(c.rel) && len(visible.Snapshots) == 0:
+			c.addFileUse(path, useIgnored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel))
+		default:
+			c.addFileUse(path, useIgnored, "a newer snapshot exists")
+		}
+	}
+
+	segments := c.log.Segments
+	for i, segment := range segments {
+		path := c.log.Path(segment.Base)
+		isInSnapshot := hasSnapshot && i+1 < len(segments) && segments[i+1].Offset <= start.Offset
+		if isInSnapshot {
+			c.addFileUse(path, useIgnored, "its records are included in the snapshot")
+		} else {
+			c.addFileUse(path, useRead, fmt.Sprintf("starting at offset %d", max(segment.Offset, start.Offset)))
+		}
+	}
+}
+
+// readFile calls visit for each readable record of a file. It does nothing if name is zero.
+func (c *checker) readFile(name metalog.Name, visit func(*metalog.Record)) error {
+	if name.Base == "" {
+		return nil
+	}
+
+	file, err := c.log.Open(name)
+	if err != nil {
+		return err
+	}
+	err = visitRecords(file.Records(0), visit)
+	return errors.Join(err, file.Close())
+}
+
+// readControlRecords is like readFile, but visits only control records.
+func (c *checker) readControlRecords(name metalog.Name, visit func(*metalog.Record)) error {
+	return c.readFile(name, func(r *metalog.Record) {
+		if r.Control != nil {
+			visit(r)
+		}
+	})
+}
+
+// visitRecords calls visit for each readable record. It skips damage, which checkDamage
+// reports, and returns any other error.
+func visitRecords(records iter.Seq2[*metalog.Record, error], visit func(*metalog.Record)) error {
+	for r, err := range records {
+		if err == nil {
+			visit(r)
+		} else if !errors.As(err, new(*metalog.Damage)) {
+			return err
+		}
+	}
+	return nil
+}

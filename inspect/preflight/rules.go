@@ -1,0 +1,149 @@
+package preflight
+
+import "github.com/kraftctl/kraftctl/internal/finding"
+
+// A rule extends a [finding.Rule] with the defaults for its findings. A check can override
+// them for a particular finding.
+type rule struct {
+	*finding.Rule
+	effect Effect
+	role   Role
+	phase  phase
+}
+
+// newRule registers a rule whose severity follows from its effect.
+func newRule(effect Effect, role Role, when phase, slug, what, why, fix string) *rule {
+	registered := finding.Register(finding.Rule{
+		Slug:     slug,
+		Severity: severities[effect],
+		What:     what,
+		Why:      why,
+		Fix:      fix,
+	})
+	return &rule{Rule: registered, effect: effect, role: role, phase: when}
+}
+
+// at returns a finding of the rule in file, with a formatted message.
+func (r *rule) at(file, format string, args ...any) Finding {
+	return Finding{
+		Finding: r.At(finding.Place{File: file}, format, args...),
+		Effect:  r.effect,
+		Role:    r.role,
+		rule:    r,
+		phase:   r.phase,
+	}
+}
+
+// Consequences that several rules share.
+const (
+	loadingStops  = "The node will exit while loading the metadata log, or will never become ready."
+	startingStops = "The node will exit during startup."
+)
+
+// VotersChanged is the rule for a static quorum whose configured voters have changed.
+var VotersChanged = finding.Register(finding.Rule{
+	Slug:     "voters-changed",
+	Severity: finding.Warning,
+	What: "In a static quorum, controller.quorum.voters differs from the voters recorded on disk. Kafka 3.7 " +
+		"and earlier fails to start; later versions do not check.",
+	Why: "New voters with empty disks can elect a leader among themselves, and the cluster then loses all of " +
+		"its metadata.",
+	Fix: "To add voters safely, keep the existing voters running with their old configuration. " +
+		"Start the new voters, wait until " +
+		"'kraftctl quorum status' shows no lag, then restart the existing voters with the new configuration.",
+})
+
+// These rules are also used by package migration.
+var (
+	ConfigRefused  = configRefused.Rule
+	MetaProperties = metaProperties.Rule
+)
+
+// Rules about the configuration and about whole files.
+var (
+	configRefused = newRule(Stops, AnyRole, atDirectory, "configuration-refused",
+		"The Kafka version that you plan to run rejects the node's configuration file.",
+		startingStops,
+		"Run 'kraftctl validate' on the configuration file and fix the errors that it reports.")
+	votersRefused  = &rule{Rule: VotersChanged, effect: Stops, role: AnyRole, phase: atQuorum}
+	metaProperties = newRule(Stops, AnyRole, atDirectory, "meta-properties",
+		"A log directory has no meta.properties, or has one that the Kafka version that you plan to run cannot use.",
+		startingStops,
+		"If you copied the directory, copy its meta.properties too. "+
+			"Otherwise, format the directory with 'kraftctl format'.")
+	quorumState = newRule(Stops, AnyRole, atQuorum, "quorum-state",
+		"The quorum-state file has a data_version that the Kafka version that you plan to run does not support.",
+		startingStops,
+		"Use a Kafka version that supports the file. data_version 1 requires Kafka 3.8 or later.")
+	damage = newRule(Breaks, AnyRole, atEnd, "damage",
+		"A file in the metadata log directory is corrupt, truncated or missing.",
+		"Metadata records may be lost, or the node may fail to start.",
+		"Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.")
+)
+
+// Rules about records that the release does not support.
+var (
+	recordType = newRule(Stops, AnyRole, atReplay, "record-type",
+		"The metadata log contains a record type that the Kafka version that you plan to run does not support.",
+		loadingStops,
+		"Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.")
+	recordVersion = newRule(Stops, AnyRole, atReplay, "record-version",
+		"The metadata log contains a record version that the Kafka version that you plan to run does not support.",
+		loadingStops,
+		"Use a later Kafka version, or wait until Kafka writes a snapshot without the unsupported records.")
+	recordLayout = newRule(Stops, AnyRole, atReplay, "record-layout",
+		"The metadata log contains SCRAM credentials in a format that Kafka 3.4 and earlier cannot read.",
+		loadingStops,
+		"Use Kafka 3.5 or later.")
+	featureLevel = newRule(Stops, ControllerRole, atReplay, "feature-level",
+		"The metadata log sets a feature level that the Kafka version that you plan to run does not support.",
+		loadingStops,
+		"Downgrade the feature level while the current Kafka version is still running, then wait for a snapshot.")
+	bootstrapLevel = newRule(Stops, ControllerRole, atReplay, "bootstrap-level",
+		"A new node was formatted with a feature level that the Kafka version that you plan to run does not support.",
+		"The controller will exit when it tries to bootstrap the cluster.",
+		"Format the node again for the Kafka version that you plan to run, with 'kraftctl format --portable'.")
+	bootstrapDamaged = newRule(Stops, AnyRole, atBootstrap, "bootstrap-damaged",
+		"bootstrap.checkpoint has no metadata.version record. This can happen after a power failure.",
+		startingStops,
+		"If the metadata log contains records, rename bootstrap.checkpoint. Otherwise, format the node again.")
+	kraftVersionRecord = newRule(Note, ControllerRole, atReplay, "kraft-version-record",
+		"The metadata log shows an attempt to upgrade kraft.version of a static quorum on Kafka 3.9 or 4.0.",
+		"Kafka 3.9 and 4.0 record the upgrade but do not apply it, so the quorum is still static.",
+		"Run 'kraftctl quorum make-dynamic' to convert the quorum to a dynamic quorum.")
+	noVersionSet = newRule(Stops, AnyRole, atReplay, "no-metadata-version",
+		"The Kafka version that you plan to run would not find a metadata.version record in the metadata log.",
+		"Kafka 4.0 and later fails to start. Earlier versions assume 3.0-IV1.",
+		"Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9, then wait for a snapshot.")
+	dynamicQuorum = newRule(Stops, AnyRole, atReplay, "dynamic-quorum",
+		"The cluster uses a dynamic quorum, but the Kafka version that you plan to run supports only static quorums.",
+		startingStops,
+		"Use Kafka 3.9 or later. kraft.version cannot be downgraded.")
+)
+
+// Rules about metadata that the release ignores.
+var (
+	recordsIgnored = newRule(Hides, ControllerRole, atReplay, "records-ignored",
+		"Some metadata records exist only in the bootstrap snapshot (00000000000000000000-0000000000.checkpoint), "+
+			"and the Kafka version that you plan to run ignores them.",
+		"The node will start without these metadata records.",
+		"Run 'kraftctl preflight' on the log directory and follow the steps that it prints.")
+	recordsNotInLog = newRule(Hides, ControllerRole, atReplay, "records-not-in-log",
+		"The initial metadata records exist only in the bootstrap snapshot "+
+			"(00000000000000000000-0000000000.checkpoint), "+
+			"and the Kafka version that you plan to run never writes them to the metadata log.",
+		"Other nodes will not receive the records, and broker-only nodes will never start.",
+		"If the cluster has more than one node, format the nodes with 'kraftctl format --portable'.")
+	zkMigration = newRule(Hides, ControllerRole, atReplay, "migration-unfinished",
+		"A ZooKeeper migration is still in progress, "+
+			"but the Kafka version that you plan to run does not support migration.",
+		"The cluster will lose the brokers that are still in ZooKeeper mode, and the migration cannot be rolled back.",
+		"Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate' to see the remaining steps.")
+	zkBroker = newRule(Note, ControllerRole, atReplay, "zookeeper-broker",
+		"The metadata log shows that a broker registered in ZooKeeper mode during a migration to KRaft. "+
+			"'kraftctl preflight' reports this when you check the log against Kafka 4.0 or later.",
+		"The old record is harmless. However, a broker that still runs in ZooKeeper mode cannot register with "+
+			"controllers on Kafka 4.0 or later.",
+		"If the broker already runs in KRaft mode, no action is needed. Otherwise, restart the broker in KRaft "+
+			"mode before you upgrade the controllers.")
+)

@@ -1,0 +1,303 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// maxSimilarFiles limits how many consecutive files with the same use the text lists.
+const maxSimilarFiles = 3
+
+// fetchesFromLeader explains why a node does not write the initial records itself.
+const fetchesFromLeader = "the node fetches its initial records from the active controller"
+
+// verdictLabels name the verdicts in the text report.
+var verdictLabels = map[Verdict]string{
+	Loads:         "loads",
+	LoadsIgnoring: "LOADS, BUT IGNORES METADATA",
+	Damaged:       "HAS DAMAGED FILES",
+	Fails:         "DOES NOT LOAD",
+	MustNot:       "UNSAFE TO START",
+}
+
+// effectLabels name the effects in the text report. JSON has the Effect values themselves.
+var effectLabels = map[Effect]string{
+	Stops:  "fatal",
+	Harms:  "unsafe",
+	Breaks: "damaged",
+	Hides:  "warning",
+	Note:   "note",
+}
+
+// roleNotes explain, by rule, how a finding for [ControllerRole] affects each kind of node.
+var roleNotes = map[string]string{
+	featureLevel.Slug: "A controller or combined node will exit. A broker-only node will log a fault and never " +
+		"become ready.",
+	bootstrapLevel.Slug: "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that " +
+		"join an existing cluster do not use this file. Pass --config to check which applies.",
+}
+
+// upgradeSideEffects describe, by feature, what else Kafka changes during an upgrade.
+var upgradeSideEffects = map[string]string{
+	release.KRaftVersionFeature: "converts a static quorum to a dynamic quorum.\n" +
+		"    Note that 'kafka-features.sh upgrade --release-version' includes this upgrade.",
+	"eligible.leader.replicas.version": "sets the cluster-wide min.insync.replicas to the value in\n" +
+		"    the active controller's server.properties (1 if unset). A downgrade does not revert min.insync.replicas.",
+}
+
+// trailingSpaces matches the padding that tables leave in an empty last column.
+var trailingSpaces = text.LazyRegexp(` +\n`)
+
+// Text formats the report for a terminal.
+func (r *Report) Text() string {
+	r = text.Escaped(r)
+
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s on Kafka %s: %s\n%s", r.title(), r.Release, verdictLabels[r.Verdict], r.Reads.describe())
+	r.writeFindings(&b)
+	r.writeFeatures(&b)
+	r.writeFiles(&b)
+	r.writeSteps(&b)
+	r.writeUpgrades(&b)
+	return trailingSpaces().ReplaceAllString(b.String(), "\n")
+}
+
+// Line formats the release, the verdict and the decisive finding as one line, for a list of
+// several releases.
+func (r *Report) Line() string {
+	r = text.Escaped(r)
+	line := fmt.Sprintf("  %-4s  %-28s", r.Release, verdictLabels[r.Verdict])
+	if f, _ := r.decisiveFinding(); f != nil {
+		line += "  " + f.locationPrefix() + f.MessageWithEvidence()
+	}
+	return strings.TrimRight(line, " ") + "\n"
+}
+
+// title returns the directory, followed by its node and cluster IDs if they are known.
+func (r *Report) title() string {
+	var ids []string
+	if r.NodeID != nil {
+		ids = append(ids, fmt.Sprintf("node %d", *r.NodeID))
+	}
+	if r.ClusterID != "" {
+		ids = append(ids, "cluster "+r.ClusterID)
+	}
+
+	if len(ids) == 0 {
+		return r.Directory
+	}
+	return fmt.Sprintf("%s (%s)", r.Directory, strings.Join(ids, ", "))
+}
+
+// describe returns indented lines that state which records were checked.
+func (r Reads) describe() string {
+	var parts []string
+	if r.Snapshot != "" {
+		parts = append(parts, "snapshot "+r.Snapshot)
+	}
+	if r.EndOffset > r.FirstOffset {
+		parts = append(parts, fmt.Sprintf("the metadata log from offset %d to %d", r.FirstOffset, r.EndOffset-1))
+	}
+
+	checked := ""
+	if len(parts) > 0 {
+		checked = fmt.Sprintf("  Checked %s (%s).\n",
+			strings.Join(parts, " and "), text.Count(r.Records, "metadata record"))
+	}
+
+	const empty = "  The metadata log has no metadata records yet; "
+	switch r.Bootstrap {
+	case "":
+		return checked
+	case initializedByDefault:
+		return checked + empty + "Kafka would initialize it with default settings.\n"
+	case initializedByLeader:
+		return checked + empty + fetchesFromLeader + ".\n"
+	case initializedElsewhere:
+		return checked + "  No metadata records were checked, because this is not the node's metadata log directory.\n"
+	}
+	return checked + empty + "Kafka would initialize it from " + r.Bootstrap + ".\n"
+}
+
+func (r *Report) writeFindings(b *strings.Builder) {
+	if len(r.Findings) > 0 {
+		b.WriteString("\nFindings, in the order that Kafka encounters them\n")
+	}
+
+	shownNotes := map[string]bool{}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		writeFinding(b, f)
+
+		note := roleNotes[f.Rule]
+		if note != "" && f.Role == ControllerRole && !shownNotes[note] {
+			shownNotes[note] = true
+			fmt.Fprintf(b, "           %s\n", note)
+		}
+	}
+}
+
+func writeFinding(b *strings.Builder, f *Finding) {
+	fmt.Fprintf(b, "  %-8s ", effectLabels[f.Effect])
+	if location := f.locationPrefix(); location != "" {
+		fmt.Fprintf(b, "%s\n           ", strings.TrimSpace(location))
+	}
+	fmt.Fprintln(b, f.Message)
+
+	lines := f.Evidence
+	if f.Rule == recordsIgnored.Slug {
+		lines = append(slices.Clone(lines), "the node would start without this metadata:")
+	}
+	for _, line := range slices.Concat(lines, f.Details) {
+		fmt.Fprintf(b, "             %s\n", line)
+	}
+
+	if f.Effect == Harms {
+		fmt.Fprintf(b, "           %s\n", f.Why)
+	}
+	if len(f.Log) > 0 {
+		fmt.Fprintf(b, "           Kafka will log: %s\n", strings.Join(f.Log, "\n                       or: "))
+	}
+}
+
+func (r *Report) writeFeatures(b *strings.Builder) {
+	text.Table(b, "\nFeature levels\n", "", r.Features, func(f Feature) string {
+		var problem string
+		switch {
+		case f.Level > f.Highest:
+			problem = "too high"
+		case f.Level < f.Lowest:
+			problem = "too low"
+		}
+
+		supported := formatLevelRange(image.Range{Min: f.Lowest, Max: f.Highest})
+		return fmt.Sprintf("  %s\t%s\tKafka %s supports %s\t%s",
+			f.Name, formatLevel(f.Name, f.Level), r.Release, supported, problem)
+	})
+}
+
+func (r *Report) writeFiles(b *strings.Builder) {
+	title := fmt.Sprintf("\nFiles, and how Kafka %s would use them at startup\n", r.Release)
+	text.Table(b, title, "", r.abbreviatedFiles(), func(f FileUse) string {
+		return fmt.Sprintf("  %s\t%s\t%s", f.Use, f.File, f.Why)
+	})
+}
+
+// abbreviatedFiles returns r.Files with relative paths. It shortens each sequence of files
+// with the same use and reason to maxSimilarFiles entries and a summary.
+func (r *Report) abbreviatedFiles() []FileUse {
+	var shown []FileUse
+	for rest := r.Files; len(rest) > 0; {
+		first := rest[0]
+		similar := slices.IndexFunc(rest, func(f FileUse) bool { return f.Use != first.Use || f.Why != first.Why })
+		if similar < 0 {
+			similar = len(rest)
+		}
+
+		for _, f := range rest[:min(similar, maxSimilarFiles)] {
+			f.File = strings.TrimPrefix(f.File, r.Directory+"/")
+			shown = append(shown, f)
+		}
+		if omitted := similar - maxSimilarFiles; omitted > 0 {
+			summary := fmt.Sprintf("... and %d more", omitted)
+			shown = append(shown, FileUse{File: summary, Use: first.Use, Why: first.Why})
+		}
+		rest = rest[similar:]
+	}
+	return shown
+}
+
+func (r *Report) writeSteps(b *strings.Builder) {
+	if len(r.Steps) > 0 {
+		b.WriteString("\nWhat to do\n")
+	}
+
+	for i, step := range r.Steps {
+		fmt.Fprintf(b, "  %d. %s\n", i+1, step.Text)
+		switch step.Risk {
+		case Loses:
+			b.WriteString("     Warning: this step loses data or features.\n")
+		case Impossible:
+			b.WriteString("     This command would therefore fail:\n")
+		}
+		if step.Command != "" {
+			fmt.Fprintf(b, "       %s\n", step.Command)
+		}
+	}
+}
+
+func (r *Report) writeUpgrades(b *strings.Builder) {
+	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
+	text.Table(b, title, "", r.Raises, func(upgrade Raise) string {
+		reversibility := "can be downgraded later"
+		if !upgrade.Back {
+			reversibility = "cannot be downgraded later"
+		}
+		return fmt.Sprintf("  %s\t%s → %s\t%s",
+			upgrade.Name, formatLevel(upgrade.Name, upgrade.From), formatLevel(upgrade.Name, upgrade.To), reversibility)
+	})
+	if len(r.Raises) == 0 {
+		return
+	}
+
+	// If metadata.version can be upgraded, it is the first entry.
+	first := r.Raises[0]
+	if len(first.BlockedBy) > 0 {
+		fmt.Fprintf(b, "  Kafka will reject the upgrade because of the old registration of %s "+
+			"(no longer in the quorum).\n"+
+			"  If a controller is permanently gone, format an empty controller with its node ID\n"+
+			"  (kraftctl format --no-initial-controllers), start it once on Kafka %s, then stop it.\n",
+			text.Nodes("controller", first.BlockedBy), r.Release)
+	}
+	if first.Name == release.MetadataVersionFeature {
+		fmt.Fprintf(b, "  To upgrade metadata.version, run: %supgrade --feature metadata.version=%d\n",
+			featuresTool, first.To)
+	}
+
+	for _, upgrade := range r.Raises {
+		if sideEffect := upgradeSideEffects[upgrade.Name]; sideEffect != "" {
+			fmt.Fprintf(b, "  Upgrading %s %s\n", upgrade.Name, sideEffect)
+		}
+	}
+}
+
+// WithLocation returns the finding for use outside a report. If the finding is about
+// particular records, their location is the first line of evidence.
+func (f *Finding) WithLocation() finding.Finding {
+	located := f.Finding
+	if f.Offset != nil || f.Count > 1 {
+		location := "in " + strings.TrimSuffix(f.locationPrefix(), ": ")
+		located.Evidence = slices.Concat([]string{location}, f.Evidence)
+	}
+	return located
+}
+
+// locationPrefix returns the file name and the affected offsets, followed by ": ". It
+// returns "" if the finding has no location.
+func (f *Finding) locationPrefix() string {
+	var parts []string
+	if f.File != "" {
+		parts = append(parts, f.File[strings.LastIndexByte(f.File, '/')+1:])
+	}
+
+	switch {
+	case f.Offset != nil && f.LastOffset != nil && *f.LastOffset > *f.Offset:
+		parts = append(parts, fmt.Sprintf("%s at offsets %d to %d",
+			text.Count(f.Count, "record"), *f.Offset, *f.LastOffset))
+	case f.Offset != nil:
+		parts = append(parts, fmt.Sprintf("offset %d", *f.Offset))
+	case f.Count > 1:
+		parts = append(parts, text.Count(f.Count, "record"))
+	}
+
+	if len(parts) == 0 {
+		return ""
+	}
+	return strings.Join(parts, ", ") + ": "
+}
