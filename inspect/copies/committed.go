@@ -1,234 +1,211 @@
 package copies
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Committed is what can be said of the high watermark.
+// Committed holds a lower and an upper bound for the high watermark.
 type Committed struct {
-	Certain int64  `json:"certainEndOffset"`
-	Why     string `json:"why"`
-	// Possible is the offset from which on nothing can have been committed when the copies were made, all being from the same
-	// moment; -1 when too many copies are missing to know.
+	// Certain is the offset before which all records are known to be committed.
+	Certain int64 `json:"certainEndOffset"`
+	// Why describes the evidence for Certain, as a clause without a final period.
+	Why string `json:"why"`
+	// Possible is the first offset that cannot have been committed, assuming that all
+	// copies were captured at the same time. It is -1 if too many copies are missing.
 	Possible int64 `json:"possibleEndOffset"`
 }
 
-// noEvidence is why nothing is certain.
+// noEvidence is the value of [Committed.Why] if no record is known to be committed.
 const noEvidence = "the provided logs do not show which records were committed"
 
-// findCommitted weighs the evidence for the history of the best copy. What another history proves counts as far as the two agree.
-func (a *Assessment) findCommitted() {
-	best := a.Best()
-	a.Committed = Committed{Possible: -1, Why: noEvidence}
+// anyEpoch is the epoch limit with which provenCommitted accepts evidence from all epochs.
+const anyEpoch = math.MaxInt32
+
+// findCommitted bounds the high watermark of the best copy. Evidence from another history
+// counts up to the offset at which that history diverges from the best copy.
+func (a *Assessment) findCommitted() Committed {
+	committed := Committed{Possible: -1, Why: noEvidence}
 	for _, c := range a.Histories() {
-		if one := a.certain(c, math.MaxInt32); min(one.Certain, a.agree(best, c).Until) > a.Committed.Certain {
-			a.Committed.Certain, a.Committed.Why = min(one.Certain, a.agree(best, c).Until), one.Why
+		proven := a.provenCommitted(c, anyEpoch)
+		end := min(proven.Certain, a.agree(a.Best(), c).Until)
+		if end > committed.Certain {
+			committed.Certain = end
+			committed.Why = proven.Why
 		}
 	}
+
 	if a.Conflict == nil {
-		a.Committed.Possible = a.possible()
+		committed.Possible = a.possiblyCommittedEnd()
 	}
+	return committed
 }
 
-// Histories returns the copies that stand for the histories there are: the best one, and those that have something else than it.
+// Histories returns one copy for each version of the log: the best copy, followed by each
+// usable copy that is not a prefix of an earlier result.
 func (a *Assessment) Histories() []*Copy {
-	list := []*Copy{a.Best()}
+	histories := []*Copy{a.Best()}
 	for _, c := range a.Ranked[1:] {
-		if c.Prefix != nil && !slices.ContainsFunc(list, func(one *Copy) bool { return a.agree(one, c).Until >= c.End }) {
-			list = append(list, c)
+		containsCopy := func(history *Copy) bool { return a.agree(history, c).Until >= c.End }
+		if c.Prefix != nil && !slices.ContainsFunc(histories, containsCopy) {
+			histories = append(histories, c)
 		}
 	}
-	return list
+	return histories
 }
 
-// certain returns what was certainly committed before the given epoch of the history that a copy stands for: what a snapshot covers, and
-// what a majority of the voters took in the epoch it was written in. A snapshot's own epoch says when its last record was written, and
-// a later leader may have committed that; so a snapshot counts when its node has heard of no such epoch.
-func (a *Assessment) certain(ref *Copy, before int32) Committed {
-	c := Committed{Possible: -1, Why: noEvidence}
+// provenCommitted returns how much of the history of ref was certainly committed before
+// epochLimit began. It does not compute Possible, which is always -1.
+func (a *Assessment) provenCommitted(ref *Copy, epochLimit int32) Committed {
+	committed := Committed{Possible: -1, Why: noEvidence}
 	if ref.Prefix == nil {
-		return c
+		return committed
 	}
-	holds := map[int32]int64{}
-	voters := a.voterCopies()
-	for _, one := range a.Ranked {
-		until := a.agree(ref, one).Until
-		if end := one.snapshotEnd(); end > c.Certain && until >= end && (before == math.MaxInt32 || one.Quorum != nil && one.CurrentEpoch() < before) {
-			c.Certain = end
-			c.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots contain only committed records",
-				one.Title(), one.Prefix.Snapshots[0].Base)
-		}
-		if voters[one.NodeID] == one && one.Prefix != nil && !one.has(Unconfirmed) {
-			holds[one.NodeID] = until
-		}
-	}
-	ends := ends(holds)
-	if len(ends) < a.Majority {
-		return c
-	}
-	tries := []int64{ends[a.Majority-1]}
-	for _, e := range slices.Backward(ref.Epochs) {
-		if e.Start < tries[0] {
-			tries = append(tries, e.Start)
+
+	for _, c := range a.Ranked {
+		// The epoch of a snapshot is the epoch in which its last record was written, but a
+		// later leader may have committed that record. Only the node's quorum-state shows
+		// that the commit happened before epochLimit.
+		isEarlyEnough := epochLimit == anyEpoch || (c.Quorum != nil && c.CurrentEpoch() < epochLimit)
+		end := c.snapshotEnd()
+		if isEarlyEnough && end > committed.Certain && a.agree(ref, c).Until >= end {
+			committed.Certain = end
+			committed.Why = fmt.Sprintf("%s has the snapshot %s, and snapshots contain only committed records",
+				c.Title(), c.Prefix.Snapshots[0].Base)
 		}
 	}
-	for _, end := range tries {
+
+	if end, voters := a.replicatedByMajority(ref, epochLimit); end > committed.Certain {
+		committed.Certain = end
+		committed.Why = a.describeReplication(voters, ref.EpochAt(end-1))
+	}
+	return committed
+}
+
+// replicatedByMajority finds the last batch of ref, from an epoch before epochLimit, that a
+// majority of the voters replicated during the batch's own epoch. It returns the offset
+// after that batch and those voters, or 0 and nil if there is no such batch.
+func (a *Assessment) replicatedByMajority(ref *Copy, epochLimit int32) (int64, []int32) {
+	byVoter := a.voterCopies()
+	commonEnds := map[int32]int64{}
+	for id, c := range byVoter {
+		if c.Prefix != nil && !c.hasFinding(Unconfirmed) {
+			commonEnds[id] = a.agree(ref, c).Until
+		}
+	}
+	if len(commonEnds) < a.Majority {
+		return 0, nil
+	}
+
+	// Try the highest offset that a majority has, then the end of each earlier epoch.
+	majorityEnd := nthHighest(commonEnds, a.Majority)
+	candidateEnds := []int64{majorityEnd}
+	for _, epoch := range slices.Backward(ref.Epochs) {
+		if epoch.Start < majorityEnd {
+			candidateEnds = append(candidateEnds, epoch.Start)
+		}
+	}
+
+	for _, end := range candidateEnds {
 		epoch := ref.EpochAt(end - 1)
-		if end <= c.Certain || epoch < 0 {
+		if epoch < 0 {
 			break
 		}
-		if epoch >= before {
+		if epoch >= epochLimit {
 			continue
 		}
-		var took []int32
-		for _, v := range a.Voters {
-			if until, ok := holds[v]; ok && until >= end && voters[v].tookIn(end, epoch) {
-				took = append(took, v)
-			}
-		}
-		if len(took) >= a.Majority {
-			c.Certain, c.Why = end, fmt.Sprintf("the only voter, %s, wrote those records", text.Nodes("node", took))
-			if len(a.Voters) > 1 {
-				c.Why = fmt.Sprintf("%s, a majority of the %s, replicated those records in epoch %d",
-					text.Nodes("node", took), text.Count(len(a.Voters), "voter"), epoch)
-			}
-			break
+
+		voters := sliceutil.Filter(a.Voters, func(id int32) bool {
+			commonEnd, ok := commonEnds[id]
+			return ok && commonEnd >= end && byVoter[id].replicatedDuring(epoch, end)
+		})
+		if len(voters) >= a.Majority {
+			return end, voters
 		}
 	}
-	return c
+	return 0, nil
 }
 
-// ends returns the offsets up to which voters have a history, the furthest first.
-func ends(holds map[int32]int64) []int64 {
-	return slices.SortedFunc(maps.Values(holds), func(a, b int64) int { return cmp.Compare(b, a) })
+// describeReplication returns the [Committed.Why] for records that voters replicated.
+func (a *Assessment) describeReplication(voters []int32, epoch int32) string {
+	if len(a.Voters) == 1 {
+		return fmt.Sprintf("the only voter, %s, wrote those records", text.Nodes("node", voters))
+	}
+	return fmt.Sprintf("%s, a majority of the %s, replicated those records in epoch %d",
+		text.Nodes("node", voters), text.Count(len(a.Voters), "voter"), epoch)
 }
 
-// tookIn reports whether the voter certainly had the batch before offset end, of the given epoch, while that epoch lasted: it has
-// heard of none since, or it won the very next election itself, so that nobody could give it the batch later.
-func (c *Copy) tookIn(end int64, epoch int32) bool {
+// replicatedDuring reports whether the node certainly received the batch before offset end
+// while epoch lasted. That is the case if the node never reached a later epoch, or if it
+// won the very next election, because no later leader can have sent the batch then.
+func (c *Copy) replicatedDuring(epoch int32, end int64) bool {
 	if c.Quorum != nil && c.CurrentEpoch() == epoch {
 		return true
 	}
-	return slices.ContainsFunc(c.Epochs, func(e Epoch) bool { return e.Epoch == epoch+1 && e.Leader == c.NodeID && e.Start >= end })
+	return slices.ContainsFunc(c.Epochs, func(e Epoch) bool {
+		return e.Epoch == epoch+1 && e.Leader == c.NodeID && e.Start >= end
+	})
 }
 
-// possible returns the offset from which on less than a majority can have a batch of the best copy. Voters without a whole copy may have
-// all of it, and so may those of an earlier voter set.
-func (a *Assessment) possible() int64 {
-	if len(a.Voters) == 0 || !a.enough(a.Voters, a.Missing) {
+// possiblyCommittedEnd returns the first offset of the best copy that no majority of the
+// current or the previous voter set can have, or -1 if that offset is unknown.
+func (a *Assessment) possiblyCommittedEnd() int64 {
+	if len(a.Voters) == 0 || a.canCommitAlone(a.Missing, a.Voters) {
 		return -1
 	}
-	most := int64(-1)
-	sets := [][]int32{a.Voters}
-	if s := a.Best().sets; len(s) > 1 {
-		sets = append(sets, s[len(s)-2].ids)
+
+	best := a.Best()
+	voterSets := [][]int32{a.Voters}
+	if n := len(best.voterSets); n > 1 {
+		voterSets = append(voterSets, best.voterSets[n-2].ids)
 	}
-	copies := a.voterCopies()
-	for _, voters := range sets {
-		holds := map[int32]int64{}
-		for _, v := range voters {
-			if c := copies[v]; c != nil && c.Whole() {
-				holds[v] = min(a.Best().End, c.End)
-				if g := a.agree(a.Best(), c); g.Diverged {
-					holds[v] = g.At
-				}
-			}
+
+	end := int64(-1)
+	for _, voters := range voterSets {
+		// A voter without a complete copy may have every record.
+		knownEnds := a.completeCopyEnds(voters)
+		unknown := len(voters) - len(knownEnds)
+		needed := len(voters)/2 + 1 - unknown
+
+		// In a dynamic quorum of even size, a leader whose copy is missing may have added or
+		// removed a voter, after which it needs one voter fewer.
+		if len(best.voterSets) > 0 && unknown > 0 && len(voters)%2 == 0 {
+			needed--
 		}
-		ends := ends(holds)
-		rank := len(voters)/2 + 1 - (len(voters) - len(ends))
-		if len(a.Best().sets) > 0 && len(ends) < len(voters) && len(voters)%2 == 0 {
-			rank-- // a leader whose copy is missing may have added or removed a voter: then one voter less is enough
-		}
-		if rank <= 0 {
+		if needed <= 0 {
 			return -1
 		}
-		most = max(most, ends[rank-1])
+		end = max(end, nthHighest(knownEnds, needed))
 	}
-	return most
+	return end
 }
 
-// Chance is whether a voter can become the active controller.
-type Chance string
-
-const (
-	Can    Chance = "can-win"    // the surviving voters whose copies are here are a majority that would vote for it
-	Might  Chance = "might-win"  // it depends on voters whose copies are not here
-	Cannot Chance = "cannot-win" // too many voters would refuse it, or it is dead
-)
-
-// Candidate is a voter in an election that was held now.
-type Candidate struct {
-	Voter  int32  `json:"nodeId"`
-	Chance Chance `json:"chance"`
-	// Grants are the surviving voters that would vote for it, itself among them; Refuses those that would not, because their logs
-	// go further; Unknown those whose copies are not here.
-	Grants  []int32 `json:"grantedBy"`
-	Refuses []int32 `json:"refusedBy"`
-	Unknown []int32 `json:"unknownFrom"`
-	// Dead is set when it is dead; Seen when its copy is here.
-	Dead bool `json:"dead"`
-	Seen bool `json:"seen"`
-}
-
-// Election says of every voter whether it could win an election now. A damaged log counts as far as Kafka keeps it at start-up.
-func (a *Assessment) Election() []Candidate {
-	copies := a.voterCopies()
-	list := make([]Candidate, 0, len(a.Voters))
-	for _, id := range a.Voters {
-		own := copies[id]
-		c := Candidate{Voter: id, Dead: slices.Contains(a.Dead, id), Seen: own != nil, Grants: []int32{}, Refuses: []int32{}, Unknown: []int32{}}
-		for _, v := range a.Surviving {
-			other := copies[v]
-			switch {
-			case v != id && (own == nil || other == nil):
-				c.Unknown = append(c.Unknown, v)
-			case v != id && other.keeps.Compare(own.keeps) > 0:
-				c.Refuses = append(c.Refuses, v)
-			default:
-				c.Grants = append(c.Grants, v)
-			}
+// completeCopyEnds returns, for each of voters with a complete copy, the offset up to
+// which that copy may contain the records of the best copy.
+func (a *Assessment) completeCopyEnds(voters []int32) map[int32]int64 {
+	byVoter := a.voterCopies()
+	ends := map[int32]int64{}
+	for _, id := range voters {
+		c := byVoter[id]
+		if c == nil || !c.Whole() {
+			continue
 		}
-		switch {
-		case c.Dead || len(a.Surviving) < a.Majority || len(c.Grants)+len(c.Unknown) < a.Majority:
-			c.Chance = Cannot
-		case len(c.Grants) >= a.Majority:
-			c.Chance = Can
-		default:
-			c.Chance = Might
-		}
-		list = append(list, c)
-	}
-	return list
-}
 
-// findStart finds the voters that can be started now. A majority whose logs are whole elects a leader that has every committed
-// record; a voter without a copy here is taken to be whole.
-func (a *Assessment) findStart() {
-	copies := a.voterCopies()
-	for _, id := range a.Surviving {
-		// Kafka removes a part of the valid log at start-up when there is damage before it.
-		if c := copies[id]; a.Has(id) && (c == nil || !c.Whole() || c.logEnd().Compare(c.keeps) > 0) {
-			a.Hold = append(a.Hold, id)
-		} else {
-			a.Start = append(a.Start, id)
+		ends[id] = min(a.Best().End, c.End)
+		if agreement := a.agree(a.Best(), c); agreement.Diverged {
+			ends[id] = agreement.At
 		}
 	}
-	if len(a.Start) < a.Majority || a.Conflict != nil || a.unseenVote() != "" {
-		a.Start = nil
-	}
+	return ends
 }
 
-// Even reports whether the voters to start all have the same: then none of them can win without a committed record, whoever else votes.
-func (a *Assessment) Even() bool {
-	copies := a.voterCopies()
-	return len(a.Start) > 0 && !slices.ContainsFunc(a.Start, func(id int32) bool {
-		c := copies[id]
-		return c == nil || Further(c, copies[a.Start[0]]) != 0
-	})
+// nthHighest returns the highest offset that at least n voters have reached.
+func nthHighest(offsetByVoter map[int32]int64, n int) int64 {
+	offsets := slices.Sorted(maps.Values(offsetByVoter))
+	return offsets[len(offsets)-n]
 }

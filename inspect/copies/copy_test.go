@@ -14,101 +14,141 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// voting is the directory of a running node that votes after its quorum-state was read for the first time.
-type voting struct {
+// votingDirectory is the directory of a running node that votes after the first read of
+// its quorum-state. Later reads return the file quorum-state.later.
+type votingDirectory struct {
 	fstest.MapFS
 	reads int
 }
 
-func (v *voting) Open(name string) (fs.File, error) {
+func (v *votingDirectory) Open(name string) (fs.File, error) {
 	if strings.HasSuffix(name, "quorum-state") {
-		if v.reads++; v.reads > 1 {
+		v.reads++
+		if v.reads > 1 {
 			name += ".later"
 		}
 	}
 	return v.MapFS.Open(name)
 }
 
-// TestVoteWhileReading reads running nodes: 2 votes for 1 between the reading of its own files and that of the log of 1.
-func TestVoteWhileReading(t *testing.T) {
-	state := func(epoch int32) *fstest.MapFile {
-		return &fstest.MapFile{Data: metalog.Quorum{LeaderID: -1, LeaderEpoch: epoch, VotedID: -1, Voters: []int32{1, 2, 3}}.Marshal()}
+// readAndAssess returns the copies in the order of logs, and their assessment.
+func readAndAssess(t *testing.T, logs ...*metalog.Log) ([]*copies.Copy, *copies.Assessment) {
+	t.Helper()
+	all, err := copies.Read(logs)
+	if err != nil {
+		t.Fatal(err)
 	}
-	dir := &voting{MapFS: fstest.MapFS{
-		"meta.properties":                               {Data: []byte("version=1\ncluster.id=" + lab.ClusterID + "\nnode.id=2\n")},
-		"__cluster_metadata-0/quorum-state":             state(1),
-		"__cluster_metadata-0/quorum-state.later":       state(2),
+	assessment, err := copies.Assess(all, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all, assessment
+}
+
+func isOutdated(c *copies.Copy) bool {
+	return slices.ContainsFunc(c.Findings, func(f finding.Finding) bool { return f.Rule == copies.Outdated.Slug })
+}
+
+// TestVoteWhileReading checks that a running node is not reported as rolled back if it votes
+// after its own files were read, but before the leader's log is read.
+func TestVoteWhileReading(t *testing.T) {
+	quorumState := func(epoch int32) *fstest.MapFile {
+		quorum := metalog.Quorum{LeaderID: -1, LeaderEpoch: epoch, VotedID: -1, Voters: []int32{1, 2, 3}}
+		return &fstest.MapFile{Data: quorum.Marshal()}
+	}
+	properties := []byte("version=1\ncluster.id=" + lab.ClusterID + "\nnode.id=2\n")
+	dir := &votingDirectory{MapFS: fstest.MapFS{
+		"meta.properties":                               {Data: properties},
+		"__cluster_metadata-0/quorum-state":             quorumState(1),
+		"__cluster_metadata-0/quorum-state.later":       quorumState(2),
 		"__cluster_metadata-0/partition.metadata":       {},
 		"__cluster_metadata-0/00000000000000000000.log": {},
 	}}
-	second, err := metalog.OpenLog(dir, "__cluster_metadata-0", "node2/__cluster_metadata-0")
+	voter, err := metalog.OpenLog(dir, "__cluster_metadata-0", "node2/__cluster_metadata-0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).Heard(2, 1, 1).Log(t)
-	all, err := copies.Read([]*metalog.Log{second, first})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := copies.Assess(all, nil); err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range all[0].Findings {
-		if f.Rule == copies.Outdated.Slug {
-			t.Errorf("node 2 runs, and it is said: %s", f.Message)
-		}
+	leader := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).Heard(2, 1, 1).Log(t)
+
+	all, _ := readAndAssess(t, voter, leader)
+	if isOutdated(all[0]) {
+		t.Errorf("findings of node 2 = %v, want no %s", all[0].Findings, copies.Outdated.Slug)
 	}
 	if dir.reads < 2 {
-		t.Error("quorum-state was read once: the test shows nothing")
+		t.Errorf("quorum-state was read %d times, want at least 2", dir.reads)
 	}
 }
 
-// TestVoteInDamagedEpoch puts the disk of a voter back to before an election that it decided. The one log that proves it has a damaged
-// epoch there. In the second case, the voter has heard of an epoch between, in which nobody was elected.
+// TestVoteInDamagedEpoch rolls node 2 back to before an election in which it voted. The only
+// log that proves the vote has a corrupt epoch in that batch.
 func TestVoteInDamagedEpoch(t *testing.T) {
-	for _, c := range []struct{ before, heard, elected, damaged int32 }{{3, 3, 4, 5}, {1, 2, 3, 259}} {
-		node := func(id int32) *lab.Node { return lab.NewNode(id).ElectBy(c.before, 1, []int32{1, 2}, 1, 2, 3) }
-		all, err := copies.Read([]*metalog.Log{
-			node(1).ElectBy(c.damaged, 1, []int32{1, 2}, 1, 2, 3).Heard(c.elected, 1, 1).Log(t), node(2).Heard(c.heard, 1, 1).Log(t), node(3).Heard(c.heard, 1, 1).Log(t),
+	tests := []struct {
+		name     string
+		first    int32 // epoch of the first election
+		restored int32 // epoch in the quorum-state of nodes 2 and 3
+		elected  int32 // real epoch of the second election
+		corrupt  int32 // epoch of that election in the log of node 1
+	}{
+		{name: "consecutive epochs", first: 3, restored: 3, elected: 4, corrupt: 5},
+		{name: "leaderless epoch in between", first: 1, restored: 2, elected: 3, corrupt: 259},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			node := func(id int32) *lab.Node { return lab.NewNode(id).ElectBy(test.first, 1, []int32{1, 2}, 1, 2, 3) }
+			all, assessment := readAndAssess(t,
+				node(1).ElectBy(test.corrupt, 1, []int32{1, 2}, 1, 2, 3).Heard(test.elected, 1, 1).Log(t),
+				node(2).Heard(test.restored, 1, 1).Log(t),
+				node(3).Heard(test.restored, 1, 1).Log(t),
+			)
+
+			if !isOutdated(all[1]) {
+				t.Errorf("findings of node 2 = %v, want %s", all[1].Findings, copies.Outdated.Slug)
+			}
+			if assessment.Complete {
+				t.Error("Complete = true, want false")
+			}
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		a, err := copies.Assess(all, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if forgot := slices.ContainsFunc(all[1].Findings, func(f finding.Finding) bool { return f.Rule == copies.Outdated.Slug }); !forgot || a.Complete {
-			t.Errorf("%+v: complete: %v, node 2: %v", c, a.Complete, all[1].Findings)
-		}
 	}
 }
 
-// TestDisksOfLastWeek puts the disks of two of three voters back. Neither has forgotten a vote, and the log of the third proves that both had read
-// further: their brokers were let in.
-func TestDisksOfLastWeek(t *testing.T) {
-	old := func(id int32) *lab.Node {
+// TestRollbackWithoutLostVote restores old disks of voters that have not voted since. The log
+// of node 3 proves that they had read further, because their brokers were unfenced.
+func TestRollbackWithoutLostVote(t *testing.T) {
+	oldState := func(id int32) *lab.Node {
 		return lab.NewNode(id).ElectBy(1, 3, []int32{2, 3}, 1, 2, 3).Append(1, &metadata.NoOpRecord{})
 	}
-	last := old(3)
+	current := oldState(3)
 	for _, id := range []int32{1, 2} {
-		last.Append(1, &metadata.RegisterBrokerRecord{BrokerId: id, BrokerEpoch: int64(id) * 2}).Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: id, BrokerEpoch: int64(id) * 2, Fenced: -1})
+		epoch := int64(id) * 2 // offset of the registration
+		current.Append(1, &metadata.RegisterBrokerRecord{BrokerId: id, BrokerEpoch: epoch})
+		current.Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: id, BrokerEpoch: epoch, Fenced: -1})
 	}
-	for _, test := range []struct {
-		name   string
-		second *lab.Node
-		start  []int32
-	}{{"both", old(2), nil}, {"one", last.Clone(2), []int32{2, 3}}} {
-		all, err := copies.Read([]*metalog.Log{old(1).Heard(1, 3, -1).Log(t), test.second.Heard(1, 3, 3).Log(t), last.Heard(1, 3, 3).Log(t)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		a, err := copies.Assess(all, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.Equal(a.Start, test.start) || all[0].Whole() || !all[2].Whole() {
-			t.Errorf("%s: start %v, want %v; %v", test.name, a.Start, test.start, all[0].Findings)
-		}
+
+	tests := []struct {
+		name      string
+		node2     *lab.Node
+		wantStart []int32
+	}{
+		{name: "nodes 1 and 2 restored", node2: oldState(2), wantStart: nil},
+		{name: "node 1 restored", node2: current.Clone(2), wantStart: []int32{2, 3}},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			all, assessment := readAndAssess(t,
+				oldState(1).Heard(1, 3, -1).Log(t),
+				test.node2.Heard(1, 3, 3).Log(t),
+				current.Heard(1, 3, 3).Log(t),
+			)
+
+			if !slices.Equal(assessment.Start, test.wantStart) {
+				t.Errorf("Start = %v, want %v", assessment.Start, test.wantStart)
+			}
+			if all[0].Whole() {
+				t.Error("the copy of node 1 has no findings, want it to be incomplete")
+			}
+			if !all[2].Whole() {
+				t.Errorf("findings of node 3 = %v, want none", all[2].Findings)
+			}
+		})
 	}
 }

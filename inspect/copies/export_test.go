@@ -1,8 +1,9 @@
 package copies
 
-// SetFewPrints sets how many prints a run has before batches share them, and returns what sets it back.
-func SetFewPrints(n int) (restore func()) {
-	old := fewPrints
-	fewPrints = n
-	return func() { fewPrints = old }
+// SetFingerprintLimit sets how many fingerprints a run can have before batches share them.
+// It returns a function that restores the previous limit.
+func SetFingerprintLimit(n int) (restore func()) {
+	old := fingerprintLimit
+	fingerprintLimit = n
+	return func() { fingerprintLimit = old }
 }

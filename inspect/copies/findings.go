@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// The reasons why a copy may lack something that its node once had.
+// These rules are the reasons why a copy may lack records that its node once had.
 var (
 	Empty = rule("copy-empty",
 		"A node's metadata log contains no records, as on a newly formatted disk.",
@@ -57,17 +57,20 @@ var (
 			"stale metadata log alongside the other voters.")
 )
 
+// rule registers a rule with severity warning.
 func rule(slug, what, why, fix string) *finding.Rule {
 	return finding.Register(finding.Rule{Slug: slug, Severity: finding.Warning, What: what, Why: why, Fix: fix})
 }
 
-func (c *Copy) has(r *finding.Rule) bool {
+// Whole reports whether the copy is complete, that is, whether nothing suggests that its
+// node once had more records. The result is valid only after [Assess].
+func (c *Copy) Whole() bool { return len(c.Findings) == 0 }
+
+func (c *Copy) hasFinding(r *finding.Rule) bool {
 	return slices.ContainsFunc(c.Findings, func(f finding.Finding) bool { return f.Rule == r.Slug })
 }
 
-// Whole reports whether the copy can be all that its node had. It is known once the copies were assessed.
-func (c *Copy) Whole() bool { return len(c.Findings) == 0 }
-
+// report adds a finding of rule r to the copy.
 func (c *Copy) report(r *finding.Rule, format string, args ...any) {
 	c.Findings = append(c.Findings, r.At(finding.Place{File: c.Name}, format, args...))
 }
@@ -78,78 +81,88 @@ func (c *Copy) addEvidence(format string, args ...any) {
 	*last = last.WithEvidence(fmt.Sprintf(format, args...))
 }
 
-// checkCopies says of each copy why it does not count as whole.
+// checkCopies sets the Findings of every copy.
 func (a *Assessment) checkCopies() {
-	votes := a.votes()
+	votes := a.collectVotes()
 	for _, c := range a.Ranked {
 		c.Findings = []finding.Finding{}
-		if c.broken.Offset > c.End {
+		if c.corruptSnapshot.Offset > c.End {
 			c.report(Damaged, "the latest snapshot is corrupt, and the log segments cannot replace it")
-			c.addEvidence("snapshot %s", c.broken.Base)
+			c.addEvidence("snapshot %s", c.corruptSnapshot.Base)
 		}
+
 		switch {
 		case c.Prefix != nil && c.End > 0:
-			a.checkLog(c)
+			c.checkLogEnd()
+			a.checkEpochs(c)
+			a.checkOrigin(c)
 		case c.Damage != nil:
 			c.report(Damaged, "the metadata log is corrupt from the start, so no node can start from it")
 		case c.End > 0:
-			c.report(Damaged, "the metadata log starts at offset %d, but no snapshot covers the earlier records", c.Start)
-		case !c.has(Damaged):
+			c.report(Damaged, "the metadata log starts at offset %d, but no snapshot covers the earlier records",
+				c.Start)
+		case !c.hasFinding(Damaged):
 			c.report(Empty, "the metadata log is empty, so this node would vote for any candidate")
 		}
-		c.findForgotten(votes)
-		a.findShorter(c)
+
+		// These checks depend on the findings above.
+		c.checkLostVotes(votes)
+		a.checkLostProgress(c)
 	}
 }
 
-// findShorter finds proof in other copies that the node had read further than its copy goes. Only voters are sure to have it on the disk.
-func (a *Assessment) findShorter(c *Copy) {
-	if c.Backup || c.has(Outdated) || c.has(Replaced) || !slices.Contains(a.Voters, c.NodeID) {
-		return
-	}
-	for _, other := range a.Ranked {
-		for _, proof := range other.reads {
-			switch {
-			case proof.node != c.NodeID || c.has(Outdated):
-			case c.Quorum != nil && c.CurrentEpoch() < proof.epoch && other.Quorum != nil && other.Quorum.LeaderEpoch >= proof.epoch:
-				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
-				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
-					"directory has only reached epoch %d",
-					proof.offset, other.Title(), c.NodeID, proof.epoch, c.CurrentEpoch())
-			case proof.upTo >= c.reached:
-				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
-				c.addEvidence("offset %d in the log of %s shows that node %d had read up to offset %d, but the "+
-					"provided log ends before offset %d",
-					proof.offset, other.Title(), c.NodeID, proof.upTo, c.reached)
-			}
-		}
-	}
-}
-
-func (a *Assessment) checkLog(c *Copy) {
+// checkLogEnd reports evidence that the log once continued after its valid part.
+func (c *Copy) checkLogEnd() {
 	switch {
 	case c.Tail != nil:
 		c.report(Damaged, "the metadata log is corrupt at offset %d", c.End)
-		c.addEvidence("%s", c.sayTail())
+		c.addEvidence("%s", c.describeTail())
 	case c.Prefix.Truncated:
-		c.report(Truncated, "the batch after offset %d is truncated or corrupt, and it may have been committed", c.End-1)
-	case c.missing != nil:
+		c.report(Truncated, "the batch after offset %d is truncated or corrupt, and it may have been committed",
+			c.End-1)
+	case c.missingSegments != nil:
 		c.report(Damaged, "metadata records after offset %d may be lost", c.End-1)
-		c.addEvidence("%v", c.missing)
+		c.addEvidence("%v", c.missingSegments)
 	}
-	if d := c.Damage; d != nil && d.Kind == metalog.Overlap && !c.has(Damaged) {
+
+	if c.Damage != nil && c.Damage.Kind == metalog.Overlap && !c.hasFinding(Damaged) {
 		c.report(Damaged, "the end of the metadata log is unknown because two batches have the same offset")
-		c.addEvidence("%v", d)
+		c.addEvidence("%v", c.Damage)
 	}
+}
+
+// describeTail summarizes c.Tail, which must not be nil.
+func (c *Copy) describeTail() string {
+	description := fmt.Sprintf("Kafka cannot read %[3]s between offset %[1]d and offset %[2]d",
+		c.End, c.Tail.Until-1, text.Count(c.Tail.Records, "record"))
+	if len(c.Tail.Topics) > 0 {
+		description += ", which affect " + formatTopics(c.Tail.Topics)
+	}
+	return description
+}
+
+// checkEpochs reports epochs in c that may be too high. No checksum covers the epoch of a
+// batch, so only quorum-state and the other copies can reveal that it is corrupt.
+func (a *Assessment) checkEpochs(c *Copy) {
 	if q := c.Quorum; q != nil && q.LeaderEpoch < c.LastEpoch {
 		c.report(Unconfirmed, "the log ends in epoch %d, but quorum-state has epoch %d", c.LastEpoch, q.LeaderEpoch)
 		c.addEvidence("either quorum-state is stale or the epoch in the log is corrupt")
 	}
-	if other, at := a.otherEpoch(c); other != nil {
-		c.report(Unconfirmed, "the epoch of the batch at offset %d is corrupt", at)
-		c.addEvidence("the batch has epoch %d here, but %s has the same batch in epoch %d",
-			c.EpochAt(at), other.Title(), other.EpochAt(at))
+
+	for _, other := range a.Ranked {
+		agreement := a.agree(c, other)
+		at := agreement.At
+		if other != c && agreement.SameContent && c.EpochAt(at) > other.EpochAt(at) {
+			c.report(Unconfirmed, "the epoch of the batch at offset %d is corrupt", at)
+			c.addEvidence("the batch has epoch %d here, but %s has the same batch in epoch %d",
+				c.EpochAt(at), other.Title(), other.EpochAt(at))
+			return
+		}
 	}
+}
+
+// checkOrigin reports a copy that is not the current state of its node's original disk.
+func (a *Assessment) checkOrigin(c *Copy) {
 	if c.Backup && c.InUse != "" {
 		c.report(Backup, "the node was running, so the metadata log lacks any records written later")
 		c.addEvidence("stop the node, and read its log directory again")
@@ -157,103 +170,130 @@ func (a *Assessment) checkLog(c *Copy) {
 		c.report(Backup, "the metadata log is a backup or an earlier state, so it lacks any records written later")
 		c.addEvidence("if the node's disk is readable, pass its log directory as well")
 	}
-	if dir := a.Best().directoryOf(c.NodeID); dir != "" && c.DirectoryID != "" && dir != c.DirectoryID {
+
+	registeredID := a.Best().voterDirectoryID(c.NodeID)
+	if registeredID != "" && c.DirectoryID != "" && registeredID != c.DirectoryID {
 		c.report(Replaced, "this disk replaced the original disk of voter %d", c.NodeID)
-		c.addEvidence("its directory ID is %s, but the voter set lists %s", c.DirectoryID, dir)
+		c.addEvidence("its directory ID is %s, but the voter set lists %s", c.DirectoryID, registeredID)
 	}
 }
 
-// otherEpoch finds a copy that has the same batch in an earlier epoch, and where; nil when there is none.
-func (a *Assessment) otherEpoch(c *Copy) (*Copy, int64) {
+// checkLostProgress reports the first record in any copy that proves that the node of c
+// once had a later epoch or offset. It checks only voters, because other nodes are not
+// certain to have stored what they read.
+func (a *Assessment) checkLostProgress(c *Copy) {
+	if c.Backup || c.hasFinding(Outdated) || c.hasFinding(Replaced) || !a.isVoter(c.NodeID) {
+		return
+	}
+
 	for _, other := range a.Ranked {
-		if g := a.agree(c, other); other != c && g.SameContent && c.EpochAt(g.At) > other.EpochAt(g.At) {
-			return other, g.At
+		for _, proof := range other.progress {
+			if proof.node != c.NodeID {
+				continue
+			}
+
+			if c.Quorum != nil && c.CurrentEpoch() < proof.epoch && other.confirmsEpoch(proof.epoch) {
+				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
+				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
+					"directory has only reached epoch %d",
+					proof.offset, other.Title(), c.NodeID, proof.epoch, c.CurrentEpoch())
+				return
+			}
+			if proof.readOffset >= c.latestEnd {
+				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
+				c.addEvidence("offset %d in the log of %s shows that node %d had read up to offset %d, but the "+
+					"provided log ends before offset %d",
+					proof.offset, other.Title(), c.NodeID, proof.readOffset, c.latestEnd)
+				return
+			}
 		}
 	}
-	return nil, 0
 }
 
-func (c *Copy) sayTail() string {
-	words := fmt.Sprintf("Kafka cannot read %[3]s between offset %[1]d and offset %[2]d",
-		c.End, c.Tail.Until-1, text.Count(c.Tail.Records, "record"))
-	if len(c.Tail.Topics) > 0 {
-		words += ", which affect " + topics(c.Tail.Topics)
-	}
-	return words
-}
-
-func topics(names []string) string {
-	if len(names) == 1 {
-		return "topic " + names[0]
-	}
-	return "topics " + text.Some(names)
-}
-
-// vote is proof that nodes took part in an epoch.
+// A vote is proof, from a LeaderChange record, that some nodes took part in an election.
 type vote struct {
-	nodes []int32
-	// epoch is the earliest that it can have been, possible the latest: no checksum covers epochs, so that one which the copy's quorum-state does
-	// not confirm can be wrong. It is certain only that the election came after the batch before it.
-	epoch, possible int32
-	offset          int64
-	in              *Copy
+	nodes  []int32
+	source *Copy // copy that contains the record
+	offset int64 // offset of the record
+
+	// minEpoch and maxEpoch bound the epoch of the election. If quorum-state does not
+	// confirm the epoch of the record, it is only certain to exceed that of the batch before.
+	minEpoch, maxEpoch int32
 }
 
-// votes returns those that the elections in all logs report.
-func (a *Assessment) votes() []vote {
+// collectVotes returns the votes of all elections in all copies.
+func (a *Assessment) collectVotes() []vote {
 	var votes []vote
 	for _, c := range a.Ranked {
 		for _, e := range c.elections {
-			v := vote{nodes: append([]int32{e.leader}, e.granted...), epoch: e.epoch, possible: e.epoch, offset: e.offset, in: c}
-			if !c.confirms(e) {
-				if slices.ContainsFunc(a.Ranked, func(other *Copy) bool { return other.hasConfirmed(e) }) {
-					continue
+			minEpoch := e.epoch
+			if !c.confirmsEpoch(e.epoch) {
+				if a.hasConfirmedElection(e) {
+					continue // another copy provides a reliable epoch
 				}
-				v.epoch = min(e.epoch, c.EpochAt(e.offset-1)+1)
+				minEpoch = min(e.epoch, c.EpochAt(e.offset-1)+1)
 			}
-			votes = append(votes, v)
+
+			votes = append(votes, vote{
+				nodes:    append([]int32{e.leader}, e.granted...),
+				source:   c,
+				offset:   e.offset,
+				minEpoch: minEpoch,
+				maxEpoch: e.epoch,
+			})
 		}
 	}
 	return votes
 }
 
-// confirms reports whether the node had heard of the epoch of an election in its log.
-func (c *Copy) confirms(e election) bool { return c.Quorum != nil && c.Quorum.LeaderEpoch >= e.epoch }
-
-// hasConfirmed reports whether the log has the same election, in a confirmed epoch.
-func (c *Copy) hasConfirmed(e election) bool {
-	return slices.ContainsFunc(c.elections, func(own election) bool {
-		return own.offset == e.offset && own.leader == e.leader && slices.Equal(own.granted, e.granted) && c.confirms(own)
-	})
+// confirmsEpoch reports whether the node's quorum-state has reached epoch.
+func (c *Copy) confirmsEpoch(epoch int32) bool {
+	return c.Quorum != nil && c.Quorum.LeaderEpoch >= epoch
 }
 
-// findForgotten finds a vote of the node that this copy knows nothing of.
-func (c *Copy) findForgotten(votes []vote) {
-	if c.Quorum == nil || c.Backup || c.has(Replaced) {
-		return
-	}
-	var last, possible *vote
-	for i := range votes {
-		switch v := &votes[i]; {
-		case !slices.Contains(v.nodes, c.NodeID):
-		case c.CurrentEpoch() < v.epoch && (last == nil || last.epoch < v.epoch):
-			last = v
-		case c.CurrentEpoch() < v.possible:
-			possible = v
+// hasConfirmedElection reports whether any copy contains want with a confirmed epoch.
+func (a *Assessment) hasConfirmedElection(want election) bool {
+	for _, c := range a.Ranked {
+		for _, e := range c.elections {
+			isSame := e.offset == want.offset && e.leader == want.leader && slices.Equal(e.granted, want.granted)
+			if isSame && c.confirmsEpoch(e.epoch) {
+				return true
+			}
 		}
 	}
+	return false
+}
+
+// checkLostVotes reports a vote that the node cast in an epoch that c has not reached.
+func (c *Copy) checkLostVotes(votes []vote) {
+	if c.Quorum == nil || c.Backup || c.hasFinding(Replaced) {
+		return
+	}
+
+	var lost, possiblyLost *vote
+	for i := range votes {
+		v := &votes[i]
+		if !slices.Contains(v.nodes, c.NodeID) {
+			continue
+		}
+		switch {
+		case c.CurrentEpoch() < v.minEpoch && (lost == nil || lost.minEpoch < v.minEpoch):
+			lost = v
+		case c.CurrentEpoch() < v.maxEpoch:
+			possiblyLost = v
+		}
+	}
+
 	switch {
-	case last != nil:
+	case lost != nil:
 		c.report(Outdated, "node %d has lost the record of its vote in epoch %d because its disk is stale or was "+
-			"rolled back",
-			c.NodeID, last.epoch)
+			"rolled back", c.NodeID, lost.minEpoch)
 		c.addEvidence("offset %d in the log of %s records the vote, but the provided directory has only reached "+
-			"epoch %d",
-			last.offset, last.in.Title(), c.CurrentEpoch())
-	case possible != nil:
+			"epoch %d", lost.offset, lost.source.Title(), c.CurrentEpoch())
+	case possiblyLost != nil:
 		c.report(Outdated, "node %d may have lost the record of a vote", c.NodeID)
 		c.addEvidence("offset %d in the log of %s records a vote in an epoch that is corrupt or later than that "+
 			"node's quorum-state, but the provided directory has only reached epoch %d",
-			possible.offset, possible.in.Title(), c.CurrentEpoch())
+			possiblyLost.offset, possiblyLost.source.Title(), c.CurrentEpoch())
 	}
 }

@@ -17,7 +17,7 @@ import (
 func TestAnswersHoldInModel(t *testing.T) {
 	for name, inLog := range map[string]bool{"configured voters": false, "voters in the log": true} {
 		t.Run(name, func(t *testing.T) {
-			defer copies.SetFewPrints(3)() // so that batches share prints, as in a large log
+			defer copies.SetFingerprintLimit(3)() // so that batches share fingerprints, as in a large log
 			count := map[string]int{}
 			for range 10 { // a hundred quorums may all be too simple
 				rapid.Check(t, func(rt *rapid.T) {

@@ -8,8 +8,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// What is taken to remain of a damaged log is what Kafka kept of it, see TestStartUpOnDamage in package conformance.
-func TestKafkaKeepsOfADamagedLog(t *testing.T) {
+// TestEndAfterStartupMatchesKafka compares the predicted end of a damaged log with the offset
+// at which Kafka continued. See TestStartUpOnDamage in package conformance.
+func TestEndAfterStartupMatchesKafka(t *testing.T) {
 	files := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
 	for _, c := range corpus.SpoiledDirectories {
 		log, err := metalog.OpenLog(c.Spoil(files), "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
@@ -20,8 +21,9 @@ func TestKafkaKeepsOfADamagedLog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := copies[0].keeps.Offset; c.Starts && got != c.End {
-			t.Errorf("%s: it keeps what is before offset %d; Kafka went on at offset %d", c.Name, got, c.End)
+
+		if got := copies[0].endAfterStartup.Offset; c.Starts && got != c.End {
+			t.Errorf("%s: end offset after startup = %d, want %d", c.Name, got, c.End)
 		}
 	}
 }

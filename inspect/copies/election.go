@@ -1,0 +1,113 @@
+package copies
+
+// A Chance indicates whether a voter can become the active controller.
+type Chance string
+
+// The possible outcomes of an election for a candidate.
+const (
+	Can    Chance = "can-win"    // a majority of the voters is known to grant its vote
+	Might  Chance = "might-win"  // the outcome depends on voters whose copies are missing
+	Cannot Chance = "cannot-win" // the candidate is dead, or too few voters would grant their vote
+)
+
+// A Candidate is the predicted result for one voter if an election were held now.
+type Candidate struct {
+	Voter  int32  `json:"nodeId"`
+	Chance Chance `json:"chance"`
+
+	// Grants lists the surviving voters that would vote for the candidate, including itself.
+	Grants []int32 `json:"grantedBy"`
+	// Refuses lists the surviving voters whose logs are more recent than the candidate's.
+	Refuses []int32 `json:"refusedBy"`
+	// Unknown lists the surviving voters whose vote cannot be predicted, because their copy
+	// or the candidate's copy is missing.
+	Unknown []int32 `json:"unknownFrom"`
+
+	Dead bool `json:"dead"` // whether the candidate was declared dead
+	Seen bool `json:"seen"` // whether the candidate's copy was provided
+}
+
+// Election predicts for every voter whether it could win an election now. A damaged log
+// counts up to the offset at which Kafka would truncate it on startup.
+func (a *Assessment) Election() []Candidate {
+	byVoter := a.voterCopies()
+	candidates := make([]Candidate, 0, len(a.Voters))
+	for _, id := range a.Voters {
+		candidates = append(candidates, a.predictVotes(id, byVoter))
+	}
+	return candidates
+}
+
+// predictVotes returns how the surviving voters would respond to the candidate with an ID.
+func (a *Assessment) predictVotes(id int32, byVoter map[int32]*Copy) Candidate {
+	own := byVoter[id]
+	candidate := Candidate{
+		Voter:   id,
+		Grants:  []int32{},
+		Refuses: []int32{},
+		Unknown: []int32{},
+		Dead:    a.isDead(id),
+		Seen:    own != nil,
+	}
+
+	for _, voter := range a.Surviving {
+		other := byVoter[voter]
+		switch {
+		case voter == id:
+			candidate.Grants = append(candidate.Grants, voter)
+		case own == nil || other == nil:
+			candidate.Unknown = append(candidate.Unknown, voter)
+		case other.endAfterStartup.Compare(own.endAfterStartup) > 0:
+			candidate.Refuses = append(candidate.Refuses, voter)
+		default:
+			candidate.Grants = append(candidate.Grants, voter)
+		}
+	}
+
+	possibleVotes := len(candidate.Grants) + len(candidate.Unknown)
+	switch {
+	case candidate.Dead || possibleVotes < a.Majority:
+		candidate.Chance = Cannot
+	case len(candidate.Grants) >= a.Majority:
+		candidate.Chance = Can
+	default:
+		candidate.Chance = Might
+	}
+	return candidate
+}
+
+// planStart returns the surviving voters that can be started now, and those that must
+// wait. A majority with complete logs elects a leader that has every committed record. A
+// voter without a copy is assumed to have a complete log.
+func (a *Assessment) planStart() (start, hold []int32) {
+	byVoter := a.voterCopies()
+	for _, id := range a.Surviving {
+		// On startup, Kafka also removes valid batches if there is damage before them.
+		c := byVoter[id]
+		keepsAllRecords := c != nil && c.Whole() && c.logEnd().Compare(c.endAfterStartup) <= 0
+		if keepsAllRecords || !a.Has(id) {
+			start = append(start, id)
+		} else {
+			hold = append(hold, id)
+		}
+	}
+
+	if len(start) < a.Majority || a.Conflict != nil || a.unverifiableRollback() != "" {
+		return nil, hold
+	}
+	return start, hold
+}
+
+// Even reports whether a.Start is not empty and the logs of all its voters are known to be
+// equally recent. Whichever of them wins then has every committed record, regardless of
+// which other nodes vote.
+func (a *Assessment) Even() bool {
+	byVoter := a.voterCopies()
+	for _, id := range a.Start {
+		c := byVoter[id]
+		if c == nil || Further(c, byVoter[a.Start[0]]) != 0 {
+			return false
+		}
+	}
+	return len(a.Start) > 0
+}

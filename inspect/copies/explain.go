@@ -1,0 +1,285 @@
+// This file turns an Assessment into the sentences that compare and recover print.
+
+package copies
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Words returns paragraphs that explain whether the best copy contains every committed
+// record, and why.
+func (a *Assessment) Words() []string {
+	if len(a.Voters) == 0 {
+		return []string{"None of the metadata logs lists the voters, so it is unknown which records are committed."}
+	}
+	if a.Conflict != nil {
+		return a.Conflict.Words()
+	}
+
+	lines := []string{a.describeCompleteness()}
+	lines = append(lines, a.describeOverwrittenCommits()...)
+	lines = append(lines, a.describeLostTails()...)
+	if line := a.describeObserverRecords(); line != "" {
+		lines = append(lines, line)
+	}
+	lines = append(lines, a.describeCommitted())
+	if line := a.describeEpochWithoutRecords(); line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// describeCompleteness gives the reason for the value of a.Complete.
+func (a *Assessment) describeCompleteness() string {
+	voterCount := len(a.Voters)
+	best := a.Best()
+
+	switch {
+	case a.Complete && voterCount == 1:
+		return "No committed records are missing: the metadata log of the only voter is complete. " +
+			"This assumes that the log was not modified or restored after the node stopped."
+	case a.Complete && len(a.Missing) == 0:
+		return fmt.Sprintf("No committed records are missing: the metadata logs of all %d voters are complete. "+
+			"This assumes that no log was modified or restored after its node stopped.", voterCount)
+	case a.Complete:
+		return fmt.Sprintf("No committed records are missing: every committed record is on at least %[2]d of %[3]d "+
+			"voters, and complete metadata logs were provided for all voters except %[1]s. "+
+			"This assumes that no log was modified or restored after its node stopped.",
+			text.Nodes("node", a.Missing), a.Majority, voterCount)
+	case a.unverifiableRollback() != "":
+		return fmt.Sprintf("Committed records may be missing: %s. That vote may have elected another leader, and "+
+			"metadata logs that have no offsets in common cannot be checked for divergence.", a.unverifiableRollback())
+	case a.canCommitAlone(a.Missing, a.Voters):
+		return fmt.Sprintf("Committed records may be missing: no complete metadata log was provided for %s, and %s.",
+			text.Nodes("voter", a.Missing), describeCommitRule(a.Missing, a.Voters))
+	case a.earlierVotersCanHaveMore():
+		return fmt.Sprintf("Committed records may be missing. The last voter change may not have been committed, "+
+			"so the previous voters %s also count. No complete metadata log was provided for %s, and %s.",
+			text.IDList(a.Earlier), text.Nodes("voter", a.EarlierMissing),
+			describeCommitRule(a.EarlierMissing, a.Earlier))
+	case a.Committed.Certain > best.End:
+		return fmt.Sprintf("Committed records are missing: all records before offset %d were committed (%s), but "+
+			"the most recent metadata log ends before offset %d.", a.Committed.Certain, a.Committed.Why, best.End)
+	default:
+		return fmt.Sprintf("Committed records may be missing: the metadata log of %s may not be the most recent, "+
+			"because the node's quorum-state file does not confirm the last epoch in the log.", best.Title())
+	}
+}
+
+// describeCommitRule explains why the missing voters can have committed records without
+// the other voters.
+func describeCommitRule(missing, voters []int32) string {
+	n := len(voters)
+	switch {
+	case n == 1:
+		return "a single voter commits records on its own"
+	case len(missing) <= n/2:
+		return fmt.Sprintf("half of %d voters can add or remove a voter on their own and then commit records with "+
+			"the new voter set", n)
+	}
+	return fmt.Sprintf("%d of %d voters are enough to commit records", n/2+1, n)
+}
+
+// describeOverwrittenCommits returns a paragraph for each history with committed records
+// at offsets where the best copy has different records.
+func (a *Assessment) describeOverwrittenCommits() []string {
+	var lines []string
+	best := a.Best()
+	for _, c := range a.Histories()[1:] {
+		agreement := a.agree(best, c)
+		committed := a.provenCommitted(c, anyEpoch)
+		if agreement.Diverged && committed.Certain > agreement.At {
+			lines = append(lines, fmt.Sprintf("The metadata log of %s is the most recent but lacks committed records. "+
+				"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset "+
+				"%d. Compare the logs with 'kraftctl inspect diff', then select the log to keep with 'kraftctl "+
+				"recover --copy'.",
+				best.Title(), c.Title(), committed.Certain-1, committed.Why, best.Title(), agreement.At))
+		}
+	}
+	return lines
+}
+
+// describeLostTails returns a paragraph for each damaged copy with readable records beyond
+// the end of the best copy.
+func (a *Assessment) describeLostTails() []string {
+	var lines []string
+	bestEnd := a.Best().End
+	for _, c := range a.Ranked {
+		tail := c.Tail
+		if tail == nil || tail.Until <= bestEnd {
+			continue
+		}
+
+		line := fmt.Sprintf("Records are lost: %s had records up to offset %d, but the most recent usable metadata "+
+			"log ends at offset %d.", c.Title(), tail.Until-1, bestEnd-1)
+		if len(tail.Created) > 0 {
+			line += fmt.Sprintf(" The lost records include the creation of %s.", formatTopics(tail.Created))
+		}
+		if len(tail.Topics) > 0 {
+			line += fmt.Sprintf(" Some lost records can still be decoded, and they affect %s. To list those records, "+
+				"run 'kraftctl inspect dump --from %d'.", formatTopics(tail.Topics), bestEnd)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// describeObserverRecords reports records that only an observer has, or returns "".
+func (a *Assessment) describeObserverRecords() string {
+	var votersEnd int64
+	bestVoter, found := sliceutil.Find(a.Ranked, func(c *Copy) bool { return a.isVoter(c.NodeID) })
+	if found {
+		votersEnd = bestVoter.End
+	}
+
+	best := a.Best()
+	if a.isVoter(best.NodeID) || votersEnd >= best.End {
+		return ""
+	}
+	return fmt.Sprintf("The metadata log of %s, an observer, contains offsets %d to %d, which are not in the "+
+		"provided log of any voter. Either the log of the leader that wrote those records was not provided, or "+
+		"that leader has lost them.", best.Title(), votersEnd, best.End-1)
+}
+
+// describeCommitted states which offsets are known to be committed.
+func (a *Assessment) describeCommitted() string {
+	if a.Committed.Certain > 0 {
+		return fmt.Sprintf("All records before offset %d are known to be committed: %s.",
+			a.Committed.Certain, a.Committed.Why)
+	}
+	return fmt.Sprintf("The provided logs do not show which records were committed. They contain neither a usable "+
+		"snapshot nor proof that a majority (%s) replicated the records.", text.Count(a.Majority, "voter"))
+}
+
+// describeEpochWithoutRecords reports an epoch that appears in a quorum-state file but is
+// later than the last epoch of the best copy. It returns "" if there is no such epoch.
+func (a *Assessment) describeEpochWithoutRecords() string {
+	epoch := a.CurrentEpoch()
+	if epoch <= a.Best().LastEpoch {
+		return ""
+	}
+
+	consequence := "Any records written in that epoch are missing."
+	if a.Complete {
+		consequence = "Any records written in that epoch are missing, but they were not committed."
+	}
+
+	var candidate, bystander *Copy
+	for _, c := range a.Ranked {
+		if c.Quorum == nil || c.Quorum.LeaderEpoch != epoch {
+			continue
+		}
+		switch {
+		case c.Quorum.LeaderID >= 0:
+			return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
+				"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
+		case c.Quorum.VotedID == c.NodeID && c.NodeID >= 0:
+			candidate = c
+		case bystander == nil:
+			bystander = c
+		}
+	}
+
+	if candidate != nil {
+		return fmt.Sprintf("No provided log contains records from epoch %[2]d, in which %[1]s was a candidate. This "+
+			"alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch about "+
+			"once per second.", candidate.Title(), epoch)
+	}
+	if bystander != nil {
+		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
+			"the leader was. %s", epoch, bystander.Title(), consequence)
+	}
+	return ""
+}
+
+// SayStart returns a paragraph that explains which surviving voters can be started now,
+// and in which order.
+func (a *Assessment) SayStart() string {
+	voterCount := len(a.Voters)
+	survivors := "any voter"
+	if len(a.Surviving) > 0 {
+		survivors = text.Nodes("node", a.Surviving)
+	}
+
+	switch {
+	case a.Conflict != nil:
+		return fmt.Sprintf("Do not start %s. The metadata logs have diverged, and more than one version of "+
+			"the log may contain committed records.", survivors)
+	case len(a.Surviving) < a.Majority:
+		return fmt.Sprintf("No leader can be elected: only %d of %s survived, and a majority requires %d.",
+			len(a.Surviving), text.Count(voterCount, "voter"), a.Majority)
+	case len(a.Start) > 0:
+		return a.describeSafeStart()
+	case len(a.Surviving)-len(a.Hold) >= a.Majority:
+		return fmt.Sprintf("Do not start %s: %s. The elected leader could lack committed "+
+			"records, and the followers would then delete those records.", survivors, a.unverifiableRollback())
+	case voterCount == 1:
+		return fmt.Sprintf("Do not start %[1]s: its metadata log is incomplete. As the only voter, %[1]s would "+
+			"become the leader even if it lacks committed records.", survivors)
+	default:
+		return fmt.Sprintf("Do not start %s: the metadata log is incomplete on %s, and a safe "+
+			"election requires %s. The voters could elect a leader that lacks committed records, and the followers "+
+			"would then delete those records.",
+			survivors, text.Nodes("node", a.Hold), text.Count(a.Majority, "complete log"))
+	}
+}
+
+// describeSafeStart explains how to start the voters in a.Start, which must not be empty.
+func (a *Assessment) describeSafeStart() string {
+	nodes := text.Nodes("node", a.Start)
+	var advice string
+	switch {
+	case len(a.Hold) > 0:
+		advice = fmt.Sprintf("Start %s first, so that the elected leader has every committed record. "+
+			"Start %s only after a leader is elected.", nodes, text.Nodes("node", a.Hold))
+	case len(a.Start) == 1:
+		advice = fmt.Sprintf("It is safe to start %s, which has every committed record.", nodes)
+	default:
+		advice = fmt.Sprintf("It is safe to start %s. Whichever node is elected leader will have every "+
+			"committed record.", nodes)
+	}
+
+	if unchecked := sliceutil.Reject(a.Start, a.Has); len(unchecked) > 0 {
+		advice += fmt.Sprintf(" This advice assumes a complete metadata log on %s, which kraftctl could not check "+
+			"because no log was provided.", text.Nodes("node", unchecked))
+	}
+	return strings.Join(append([]string{advice}, a.SayBroken()...), " ")
+}
+
+// SayBroken returns an instruction for each voter in a.Start whose newest snapshot is
+// corrupt. Such a node fails to start until the snapshot is removed.
+func (a *Assessment) SayBroken() []string {
+	var lines []string
+	byVoter := a.voterCopies()
+	for _, id := range a.Start {
+		c := byVoter[id]
+		if c != nil && c.corruptSnapshot.Offset > 0 {
+			lines = append(lines, fmt.Sprintf("Before you start node %d, move its corrupt snapshot %s out of the log "+
+				"directory. The log segments contain the same metadata.", id, c.Log.Path(c.corruptSnapshot.Base)))
+		}
+	}
+	return lines
+}
+
+// Span formats the offsets from start up to end (exclusive), for example as "0-41".
+func Span(start, end int64) string {
+	switch {
+	case end <= 0:
+		return "none"
+	case end <= start:
+		return fmt.Sprintf("snapshot at offset %d", end)
+	}
+	return fmt.Sprintf("%d-%d", start, end-1)
+}
+
+// formatTopics returns "topic a" or "topics" followed by an abbreviated list.
+func formatTopics(names []string) string {
+	if len(names) == 1 {
+		return "topic " + names[0]
+	}
+	return "topics " + text.Some(names)
+}

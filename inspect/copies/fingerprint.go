@@ -1,0 +1,182 @@
+// This file summarizes the batches of a log in bounded memory, so that two logs can be
+// compared without reading more than the batches around their first difference again.
+
+package copies
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A fingerprint summarizes consecutive batches of one epoch.
+type fingerprint struct {
+	base    int64  // first offset
+	next    int64  // offset after the last record
+	sum     uint64 // sum of the hashes of the batches' offsets and checksums
+	epoch   int32
+	batches int32 // number of batches
+}
+
+// fingerprintOf returns the fingerprint of a single batch.
+func fingerprintOf(b *metalog.Batch) fingerprint {
+	// The splitmix64 finalizer spreads each difference over all bits, so that different
+	// batches are unlikely to have the same sum.
+	h := uint64(b.BaseOffset)*0x9e3779b97f4a7c15 ^ uint64(b.NextOffset()-b.BaseOffset)<<32 ^ uint64(b.CRC)
+	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
+	h = (h ^ h>>27) * 0x94d049bb133111eb
+
+	return fingerprint{
+		base:    b.BaseOffset,
+		next:    b.NextOffset(),
+		sum:     h ^ h>>31,
+		epoch:   b.LeaderEpoch,
+		batches: 1,
+	}
+}
+
+// tryMerge adds next to f if it directly follows f, in the same epoch and in the same
+// window of 1<<shift offsets. It reports whether it did so.
+func (f *fingerprint) tryMerge(next *fingerprint, shift uint) bool {
+	if f.epoch != next.epoch || f.next != next.base || f.base>>shift != next.base>>shift {
+		return false
+	}
+
+	f.next = next.next
+	f.sum += next.sum
+	f.batches += next.batches
+	return true
+}
+
+// A fingerprintList summarizes a [Run]. Batches whose first offsets are in the same window
+// share a fingerprint, and the windows grow with the log to keep the list short. Equal
+// logs have equal fingerprints at the same window size.
+type fingerprintList struct {
+	list  []fingerprint
+	shift uint // a window has 1<<shift offsets
+	limit int  // length of list at which the windows grow
+}
+
+// fingerprintLimit is the initial limit of a fingerprintList. Tests lower it.
+var fingerprintLimit = 1 << 14
+
+// maxWindowShift stops the windows from growing when fingerprints cannot be merged.
+const maxWindowShift = 40
+
+// add appends the fingerprint of the next batch.
+func (l *fingerprintList) add(next fingerprint) {
+	if n := len(l.list); n > 0 && l.list[n-1].tryMerge(&next, l.shift) {
+		return
+	}
+
+	l.list = append(l.list, next)
+	l.limit = max(l.limit, fingerprintLimit)
+	if len(l.list) < l.limit {
+		return
+	}
+
+	for len(l.list) > l.limit/2 && l.shift < maxWindowShift {
+		l.list = l.atShift(l.shift + 1)
+		l.shift++
+	}
+
+	// Different epochs never share a fingerprint, so the list can still be long.
+	l.limit = max(fingerprintLimit, 2*len(l.list))
+}
+
+// atShift returns the fingerprints for windows of 1<<shift offsets without modifying l.
+// shift must not be less than l.shift.
+func (l *fingerprintList) atShift(shift uint) []fingerprint {
+	if shift == l.shift {
+		return l.list
+	}
+
+	var merged []fingerprint
+	for _, next := range l.list {
+		if n := len(merged); n > 0 && merged[n-1].tryMerge(&next, shift) {
+			continue
+		}
+		merged = append(merged, next)
+	}
+	return merged
+}
+
+// fingerprintsFrom returns the fingerprints of the batches that end after offset.
+func (c *Copy) fingerprintsFrom(offset int64, shift uint) []fingerprint {
+	list := endingAfter(c.fingerprints.atShift(shift), offset)
+	if len(list) > 0 && list[0].base < offset {
+		list = endingAfter(c.splitFirst(list), offset)
+	}
+	return list
+}
+
+// endingAfter returns the suffix of list whose fingerprints end after offset.
+func endingAfter(list []fingerprint, offset int64) []fingerprint {
+	first := sort.Search(len(list), func(i int) bool { return list[i].next > offset })
+	return list[first:]
+}
+
+// splitFirst replaces the first fingerprint of list with one for each of its batches. It
+// returns list unchanged if the batches cannot be read again, for example because a
+// running node has deleted them.
+func (c *Copy) splitFirst(list []fingerprint) []fingerprint {
+	first := list[0]
+	if first.batches <= 1 {
+		return list
+	}
+
+	// Earlier damage can mislead the search for an offset, so fall back to the log start.
+	for _, from := range []int64{first.base, 0} {
+		if batches := c.rereadBatches(first, from); len(batches) > 0 {
+			return append(batches, list[1:]...)
+		}
+	}
+	return list
+}
+
+// rereadBatches reads the log starting at offset from, and returns a fingerprint for each
+// batch of window. It returns nil if the batches no longer match window.
+func (c *Copy) rereadBatches(window fingerprint, from int64) []fingerprint {
+	var batches []fingerprint
+	var sum uint64
+	for b, err := range c.Log.Batches(from) {
+		if ignoreDamage(err) != nil {
+			break
+		}
+		if b.Data == nil {
+			continue
+		}
+		if b.BaseOffset >= window.next && c.isInValidPart(&b) {
+			break
+		}
+
+		if b.BaseOffset >= window.base && b.LeaderEpoch == window.epoch && c.isInValidPart(&b) {
+			batch := fingerprintOf(&b)
+			batches = append(batches, batch)
+			sum += batch.sum
+		}
+	}
+
+	if sum != window.sum {
+		return nil
+	}
+	return batches
+}
+
+// isInValidPart reports whether b belongs to the valid part. It compares file positions,
+// because a damaged batch can have the same offset as a valid one.
+func (c *Copy) isInValidPart(b *metalog.Batch) bool {
+	return slices.ContainsFunc(c.Pieces, func(p Piece) bool {
+		return p.Segment == b.File.Name && b.Position >= p.From && b.Position < p.To
+	})
+}
+
+// countBatches returns the number of batches that list summarizes.
+func countBatches(list []fingerprint) int {
+	total := 0
+	for _, f := range list {
+		total += int(f.batches)
+	}
+	return total
+}
