@@ -102,7 +102,7 @@ func TestDamageInCoveredSegment(t *testing.T) {
 
 // A level at the lowest of a release is not too low, nor one below it just that; what no release knows is said in its words.
 func TestLowestLevel(t *testing.T) {
-	if got := (*preflight.Report).Text(check(t, newDirectory(nil, batch(1, mv(7))), ".", "4.0")); strings.Contains(got, "too low") {
+	if got := check(t, newDirectory(nil, batch(1, mv(7))), ".", "4.0").Text(); strings.Contains(got, "too low") {
 		t.Error(got)
 	}
 	r := check(t, newDirectory(nil, batch(1, mv(6))), ".", "4.0")
@@ -131,7 +131,7 @@ func TestThreeFiles(t *testing.T) {
 	for end := int64(2); end < 6; end++ {
 		others[snapshot(end)] = snapshotOf(mv(7))
 	}
-	if got := (*preflight.Report).Text(check(t, newDirectory(others), ".", "4.4")); strings.Contains(got, "... and") {
+	if got := check(t, newDirectory(others), ".", "4.4").Text(); strings.Contains(got, "... and") {
 		t.Error(got)
 	}
 	others[snapshot(6)] = snapshotOf(mv(7))

@@ -28,7 +28,7 @@ var reports = []struct{ dir, release string }{
 func TestText(t *testing.T) {
 	directories := corpus.Load(t, "testdata", "directories")
 	for _, c := range reports {
-		golden.Check(t, fmt.Sprintf("%s-on-%s.txt", c.dir, c.release), (*preflight.Report).Text(check(t, directories, c.dir, c.release)))
+		golden.Check(t, fmt.Sprintf("%s-on-%s.txt", c.dir, c.release), check(t, directories, c.dir, c.release).Text())
 	}
 }
 
@@ -46,8 +46,8 @@ func TestJSON(t *testing.T) {
 	if err := strict.Decode(&back); err != nil {
 		t.Fatal(err)
 	}
-	if (*preflight.Report).Text(&back) != r.Text() {
-		t.Errorf("the text of what was read back:\n%s", (*preflight.Report).Text(&back))
+	if back.Text() != r.Text() {
+		t.Errorf("the text of what was read back:\n%s", back.Text())
 	}
 }
 
