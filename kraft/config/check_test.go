@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// combined is a configuration every release accepts.
+// combined configures a combined broker and controller. Every Kafka version accepts it.
 const combined = `process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@localhost:9093
@@ -27,37 +27,109 @@ func TestProblemPlaces(t *testing.T) {
 		release    release.Release
 		key        string
 		pos        java.Position
-		message    string // a part of it
+		message    string // a substring of the message
 	}{
-		{"value of a key", combined + "num.io.threads = x\n", release.V4_4, "num.io.threads", at(7, 18), "Not a number of type INT"},
-		{"item of a list", strings.Replace(combined, "broker,controller", "broker, ctrl", 1), release.V4_4, "process.roles", at(1, 23), "ctrl"},
-		{"voter on a continued line", strings.Replace(combined, "1@localhost:9093", "1@localhost:9093,\\\n  2:x", 1), release.V3_9, votersKey, at(4, 3), "{id}@{host}:{port}"},
-		{"synonym stands in the file", strings.Replace(combined, "node.id=1", "node.id=one", 1), release.V4_4, "node.id", at(2, 9), "configuration broker.id"},
-		{"listener without protocol", strings.Replace(combined, "CONTROLLER://", "CTRL://", 1), release.V4_4, listenersKey, at(4, 38), "No security protocol defined for listener CTRL"},
-		{"advertised nowhere", combined + "advertised.listeners=PLAINTEXT://0.0.0.0:1\n", release.V4_4, advertisedKey, at(7, 22), "0.0.0.0"},
-		{"missing key", "node.id=1\n", release.V4_4, rolesKey, java.Position{}, "process.roles"},
-		{"last of a duplicated key", combined + "node.id=2\nnode.id=3x\n", release.V4_4, "node.id", at(8, 9), "3x"},
-		{"two listeners on a port", strings.Replace(combined, "localhost:9093\ncontroller.l", "localhost:9092\ncontroller.l", 1), release.V4_4, listenersKey, at(4, 38), "different port"},
-		{"malformed escape", "log.dirs=C:\\users\n", release.V4_4, "log.dirs", at(1, 12), "Malformed"},
+		{
+			name:    "value of a key",
+			text:    combined + "num.io.threads = x\n",
+			release: release.V4_4,
+			key:     "num.io.threads",
+			pos:     at(7, 18),
+			message: "Not a number of type INT",
+		},
+		{
+			name:    "item of a list",
+			text:    strings.Replace(combined, "broker,controller", "broker, ctrl", 1),
+			release: release.V4_4,
+			key:     "process.roles",
+			pos:     at(1, 23),
+			message: "ctrl",
+		},
+		{
+			name:    "voter on a continued line",
+			text:    strings.Replace(combined, "1@localhost:9093", "1@localhost:9093,\\\n  2:x", 1),
+			release: release.V3_9,
+			key:     votersKey,
+			pos:     at(4, 3),
+			message: "{id}@{host}:{port}",
+		},
+		{
+			name:    "synonym stands in the file",
+			text:    strings.Replace(combined, "node.id=1", "node.id=one", 1),
+			release: release.V4_4,
+			key:     "node.id",
+			pos:     at(2, 9),
+			message: "configuration broker.id",
+		},
+		{
+			name:    "listener without protocol",
+			text:    strings.Replace(combined, "CONTROLLER://", "CTRL://", 1),
+			release: release.V4_4,
+			key:     listenersKey,
+			pos:     at(4, 38),
+			message: "No security protocol defined for listener CTRL",
+		},
+		{
+			name:    "advertised nowhere",
+			text:    combined + "advertised.listeners=PLAINTEXT://0.0.0.0:1\n",
+			release: release.V4_4,
+			key:     advertisedKey,
+			pos:     at(7, 22),
+			message: "0.0.0.0",
+		},
+		{
+			name:    "missing key",
+			text:    "node.id=1\n",
+			release: release.V4_4,
+			key:     rolesKey,
+			pos:     java.Position{},
+			message: "process.roles",
+		},
+		{
+			name:    "last of a duplicated key",
+			text:    combined + "node.id=2\nnode.id=3x\n",
+			release: release.V4_4,
+			key:     "node.id",
+			pos:     at(8, 9),
+			message: "3x",
+		},
+		{
+			name: "two listeners on a port",
+			text: strings.Replace(combined,
+				"localhost:9093\ncontroller.l", "localhost:9092\ncontroller.l", 1),
+			release: release.V4_4,
+			key:     listenersKey,
+			pos:     at(4, 38),
+			message: "different port",
+		},
+		{
+			name:    "malformed escape",
+			text:    "log.dirs=C:\\users\n",
+			release: release.V4_4,
+			key:     "log.dirs",
+			pos:     at(1, 12),
+			message: "Malformed",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, problem := load([]byte(test.text), Options{Release: test.release})
 			if problem == nil {
-				t.Fatal("accepted")
+				t.Fatalf("Check accepted %q", test.text)
 			}
 			if problem.Key != test.key || problem.Pos != test.pos || !strings.Contains(problem.Error(), test.message) {
-				t.Errorf("%s at %v: %s", problem.Key, problem.Pos, problem)
+				t.Errorf("got %s at %v: %s\nwant %s at %v: %s",
+					problem.Key, problem.Pos, problem, test.key, test.pos, test.message)
 			}
 			if problem.Hint == "" {
-				t.Error("no hint")
+				t.Errorf("problem %q has no hint", problem)
 			}
 		})
 	}
 }
 
-// TestOtherProblems wants every mistake reported once, and none that only follows from another.
-func TestOtherProblems(t *testing.T) {
+// TestReportsEachMistakeOnce also checks that follow-up errors are not reported.
+func TestReportsEachMistakeOnce(t *testing.T) {
 	text := `process.roles=broker,controler
 node.id=1x
 controller.quorum.voters=1@a:99999
@@ -70,20 +142,21 @@ num.partitions=many
 `
 	verdict := Check([]byte(text), Options{Release: release.V4_4})
 	if verdict.Refusal == nil {
-		t.Fatal("accepted")
+		t.Fatalf("Check accepted %q", text)
 	}
+
 	keys := []string{verdict.Refusal.Key}
 	for _, p := range verdict.Problems[1:] {
 		keys = append(keys, p.Key)
 	}
 	want := "node.id process.roles num.partitions controller.quorum.voters log.retention.ms queued.max.request.bytes"
-	if have := strings.Join(keys, " "); have != want {
-		t.Errorf("problems of %s\nwant        %s", have, want)
+	if got := strings.Join(keys, " "); got != want {
+		t.Errorf("problems of %s\nwant        %s", got, want)
 	}
 }
 
-// TestRefusedNode reads what is right in a file that Kafka refuses for each of its lines.
-func TestRefusedNode(t *testing.T) {
+// TestRejectedFileKeepsValidValues uses a file with a mistake on almost every line.
+func TestRejectedFileKeepsValidValues(t *testing.T) {
 	text := `process.roles=broker,controler
 node.id=7x
 controller.quorum.voters=1@a:9093,2@b,3@c:9095
@@ -96,96 +169,116 @@ num.partitions=many
 	for _, r := range release.All() {
 		n := Check([]byte(text), Options{Release: r}).Node
 		if n.NodeID != -1 || n.Roles != (Roles{Broker: true}) || len(n.LogDirs) != 2 {
-			t.Errorf("%s: node %d, roles %v, directories %q", r, n.NodeID, n.Roles, n.LogDirs)
+			t.Errorf("%s: got node %d, roles %v, directories %q; want -1, broker and 2 directories",
+				r, n.NodeID, n.Roles, n.LogDirs)
 		}
 		if len(n.Voters) != 2 || n.Voters[1].ID != 3 {
-			t.Errorf("%s: voters %v", r, n.Voters)
+			t.Errorf("%s: got voters %v, want [1,3]", r, n.Voters)
 		}
-		if len(n.Listeners) != 2 || n.Listeners[0].Port != 9092 || n.Listeners[0].Protocol != "" || n.Listeners[1].Protocol != "SASL_SSL" {
-			t.Errorf("%s: listeners %v", r, n.Listeners)
+		if len(n.Listeners) != 2 || n.Listeners[0].Port != 9092 ||
+			n.Listeners[0].Protocol != "" || n.Listeners[1].Protocol != "SASL_SSL" {
+			t.Errorf("%s: got listeners %v, want port 9092 without a protocol, then SASL_SSL", r, n.Listeners)
 		}
 		if _, ok := n.Int("num.partitions"); ok {
-			t.Errorf("%s: many partitions are a number", r)
+			t.Errorf("%s: Int(num.partitions) succeeded for the value many", r)
 		}
 	}
 }
 
 func TestOverrides(t *testing.T) {
 	node, problem := load([]byte(combined), Options{Release: release.V4_4, Overrides: []Property{
-		{"node.id", "7"}, {votersKey, "7@localhost:9093"}, {"log.dirs", "/a, /b"},
+		{Key: "node.id", Value: "7"},
+		{Key: votersKey, Value: "7@localhost:9093"},
+		{Key: "log.dirs", Value: "/a, /b"},
 	}})
 	if problem != nil {
 		t.Fatal(problem)
 	}
 	if node.NodeID != 7 || strings.Join(node.LogDirs, "|") != "/a|/b" || node.MetadataLogDir != "/a" {
-		t.Errorf("node %d with %q", node.NodeID, node.LogDirs)
+		t.Errorf("got node %d with directories %q, want node 7 with /a and /b", node.NodeID, node.LogDirs)
 	}
 	if !node.Pos("node.id").IsZero() {
-		t.Error("an override has no place in the file")
+		t.Errorf("position of an override = %v, want none", node.Pos("node.id"))
 	}
-	_, problem = load([]byte(combined), Options{Release: release.V4_4, Overrides: []Property{{"num.io.threads", "0"}}})
+
+	invalid := []Property{{Key: "num.io.threads", Value: "0"}}
+	_, problem = load([]byte(combined), Options{Release: release.V4_4, Overrides: invalid})
 	if problem == nil || !problem.Pos.IsZero() {
-		t.Errorf("problem of an override: %+v", problem)
+		t.Errorf("invalid override: got %+v, want a problem without a position", problem)
 	}
 }
 
 func TestNodeGetters(t *testing.T) {
-	text := combined + "num.io.threads=12\nauto.create.topics.enable=FALSE\nlog.cleaner.min.cleanable.ratio=.25\nbroker.rack= r1 \nlog.cleanup.policy=compact , delete\nzookeeper.connect=x\n"
+	text := combined + "num.io.threads=12\n" +
+		"auto.create.topics.enable=FALSE\n" +
+		"log.cleaner.min.cleanable.ratio=.25\n" +
+		"broker.rack= r1 \n" +
+		"log.cleanup.policy=compact , delete\n" +
+		"zookeeper.connect=x\n"
 	node, problem := load([]byte(text), Options{File: "s.properties", Release: release.V4_4})
 	if problem != nil {
 		t.Fatal(problem)
 	}
-	if n, ok := node.Int("num.io.threads"); !ok || n != 12 || !node.IsSet("num.io.threads") || node.Pos("num.io.threads") != at(7, 16) {
-		t.Errorf("num.io.threads is %d at %v", n, node.Pos("num.io.threads"))
+
+	if n, ok := node.Int("num.io.threads"); !ok || n != 12 {
+		t.Errorf("Int(num.io.threads) = %d, %t, want 12", n, ok)
+	}
+	if pos := node.Pos("num.io.threads"); !node.IsSet("num.io.threads") || pos != at(7, 16) {
+		t.Errorf("num.io.threads is at %v, want it set at 7:16", pos)
 	}
 	if n, ok := node.Int("num.network.threads"); !ok || n != 3 || node.IsSet("num.network.threads") {
-		t.Errorf("the default of num.network.threads is %d", n)
+		t.Errorf("num.network.threads = %d, want the unset default 3", n)
 	}
 	if node.Bool("auto.create.topics.enable") || !node.Bool("delete.topic.enable") {
-		t.Error("booleans")
+		t.Error("want auto.create.topics.enable=false (explicit) and delete.topic.enable=true (default)")
 	}
+
 	if rack, ok := node.Text("broker.rack"); !ok || rack != "r1" {
-		t.Errorf("rack %q", rack)
+		t.Errorf("broker.rack = %q, want r1", rack)
 	}
 	if _, ok := node.Text("metadata.log.dir"); ok {
-		t.Error("metadata.log.dir has a value")
+		t.Error("metadata.log.dir has a value, want none")
 	}
 	if _, ok := node.Text("zookeeper.connect"); ok {
-		t.Error("4.4 does not know zookeeper.connect")
+		t.Error("zookeeper.connect has a value, although Kafka 4.4 does not define it")
 	}
 	if got := node.List("log.cleanup.policy"); strings.Join(got, "|") != "compact|delete" {
-		t.Errorf("policy %q", got)
+		t.Errorf("log.cleanup.policy = %q, want compact and delete", got)
 	}
-	if voter := node.Voters[0]; voter.ID != 1 || voter.Host != "localhost" || voter.Port != 9093 || voter.Pos != at(3, 26) {
-		t.Errorf("voter %+v", voter)
+
+	voter := node.Voters[0]
+	if voter.ID != 1 || voter.Host != "localhost" || voter.Port != 9093 || voter.Pos != at(3, 26) {
+		t.Errorf("got voter %+v, want 1@localhost:9093 at 3:26", voter)
 	}
 	if len(node.Voters) != 1 || !node.IsBroker() || !node.IsController() {
-		t.Error("roles and voters")
+		t.Errorf("got %d voters and roles %+v, want 1 voter and both roles", len(node.Voters), node.Roles)
 	}
 }
 
 func TestAnchor(t *testing.T) {
-	for text, want := range map[string]java.Position{
+	tests := map[string]java.Position{
 		"a=1\nnode.id=1\nprocess.roles=x\n": at(3, 1),
 		"a=1\n node.id=1\n":                 at(2, 2),
 		"a=1\nbroker.id=1\n":                at(2, 1),
 		"":                                  at(1, 1),
-	} {
+	}
+	for text, want := range tests {
 		props, err := java.ParseProperties([]byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if have := Anchor(props); have != want {
-			t.Errorf("%q: %v, want %v", text, have, want)
+		if got := Anchor(props); got != want {
+			t.Errorf("Anchor(%q) = %v, want %v", text, got, want)
 		}
 	}
 }
 
-// TestFixingLeadsOn removes the line of each first problem: what Kafka says next is among the others reported before,
-// or follows from the line being gone.
-func TestFixingLeadsOn(t *testing.T) {
+// TestProblemsAreInKafkaOrder checks that fixing the first problem makes the second
+// problem the one that Kafka reports.
+func TestProblemsAreInKafkaOrder(t *testing.T) {
 	bad := []string{
-		"num.io.threads=0", "log.retention.ms=0", "queued.max.request.bytes=1", "compression.type=zip", "log.cleaner.threads=0",
+		"num.io.threads=0", "log.retention.ms=0", "queued.max.request.bytes=1", "compression.type=zip",
+		"log.cleaner.threads=0",
 		"group.consumer.session.timeout.ms=1", "auto.leader.rebalance.enable=yes", "max.connections.per.ip=0",
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -193,8 +286,9 @@ func TestFixingLeadsOn(t *testing.T) {
 		r := release.Release(rapid.IntRange(int(release.V3_9), int(release.Newest())).Draw(t, "release"))
 		verdict := Check([]byte(combined+strings.Join(lines, "\n")), Options{Release: r})
 		if got := len(verdict.Problems); verdict.Refusal == nil || got != len(lines) {
-			t.Fatalf("%d problems of %q: %v, %v", got, lines, verdict.Refusal, verdict.Problems[1:])
+			t.Fatalf("got %d problems for %q, want one per line: %v", got, lines, verdict.Problems)
 		}
+
 		var rest []string
 		for _, line := range lines {
 			if !strings.HasPrefix(line, verdict.Refusal.Key+"=") {
@@ -202,17 +296,28 @@ func TestFixingLeadsOn(t *testing.T) {
 			}
 		}
 		next := Check([]byte(combined+strings.Join(rest, "\n")), Options{Release: r})
-		if len(rest) == 0 != (next.Refusal == nil) || len(rest) > 0 && next.Refusal.Message != verdict.Problems[1].Message {
-			t.Fatalf("next is %v, reported was %v", next.Refusal, verdict.Problems[1:])
+		if len(rest) == 0 {
+			if next.Refusal != nil {
+				t.Fatalf("after fixing %q: got %v, want no problem", lines, next.Refusal)
+			}
+			return
+		}
+		if next.Refusal == nil || next.Refusal.Message != verdict.Problems[1].Message {
+			t.Fatalf("first problem of %q = %v, want %v", rest, next.Refusal, verdict.Problems[1])
 		}
 	})
 }
 
 func FuzzCheck(f *testing.F) {
-	for _, seed := range []string{
-		combined, "node.id=\\u12", "config.providers=a\nconfig.providers.a.class=x\nk=${a:b:c}", "listeners=://,::\ncontroller.listener.names=,\nprocess.roles=controller",
-		"process.roles=broker\nlistener.security.protocol.map=:\nmax.connections.per.ip.overrides=a:b,", "controller.quorum.voters=1@[::1]:1,@,1@h:0",
-	} {
+	seeds := []string{
+		combined,
+		"node.id=\\u12",
+		"config.providers=a\nconfig.providers.a.class=x\nk=${a:b:c}",
+		"listeners=://,::\ncontroller.listener.names=,\nprocess.roles=controller",
+		"process.roles=broker\nlistener.security.protocol.map=:\nmax.connections.per.ip.overrides=a:b,",
+		"controller.quorum.voters=1@[::1]:1,@,1@h:0",
+	}
+	for _, seed := range seeds {
 		for _, r := range []release.Release{release.V3_3, release.V3_9, release.V4_1, release.V4_4} {
 			f.Add([]byte(seed), int8(r))
 		}
@@ -221,9 +326,11 @@ func FuzzCheck(f *testing.F) {
 		if r < 0 || r > int8(release.Newest()) {
 			t.Skip()
 		}
-		verdict := Check(text, Options{Release: release.Release(r), Env: func(string) (string, bool) { return "v", true }})
+
+		env := func(string) (string, bool) { return "v", true }
+		verdict := Check(text, Options{Release: release.Release(r), Env: env})
 		if verdict.Node == nil {
-			t.Fatal("no node")
+			t.Fatalf("Check(%q) returned no node", text)
 		}
 		for _, p := range verdict.Problems {
 			if p != nil && p.Message == "" {
@@ -249,10 +356,12 @@ func load(text []byte, opts Options) (*Node, *Problem) {
 	return verdict.Node, nil
 }
 
-// A pod's name ends in the number that is wanted.
-func TestPodNameForID(t *testing.T) {
-	_, problem := load([]byte(strings.Replace(combined, "node.id=1", "node.id=kafka-0", 1)), Options{Release: release.V4_4})
+// TestPodNameAsNodeID checks the hint for a node.id that is the name of a StatefulSet
+// pod.
+func TestPodNameAsNodeID(t *testing.T) {
+	text := strings.Replace(combined, "node.id=1", "node.id=kafka-0", 1)
+	_, problem := load([]byte(text), Options{Release: release.V4_4})
 	if problem == nil || !strings.Contains(problem.Hint, "pod-index") {
-		t.Errorf("%+v", problem)
+		t.Errorf("node.id=kafka-0: got %#v, want a hint that mentions pod-index", problem)
 	}
 }

@@ -316,7 +316,7 @@ func (r reconfiguration) missing(wanted map[string]Setting) []Setting {
 
 // valueOf is like Text, but also returns the keys that Kafka does not define.
 func (n *Node) valueOf(key string) (string, bool) {
-	if value, ok := n.set[key]; ok {
+	if value, ok := n.originals[key]; ok {
 		return java.Trim(value), true
 	}
 	return n.Text(key)
@@ -351,11 +351,11 @@ func (v *Verdict) overlay(settings map[string]Setting) *Verdict {
 		Lookups:  map[string]Lookup{},
 	}
 	maps.Copy(options.Lookups, v.Lookups)
-	result := newConfig(props, options).check()
+	result := newChecker(props, options).check()
 
 	for _, setting := range references {
-		result.Node.set[setting.Key] = setting.Value
-		result.Node.missing[setting.Key] = "the value of the dynamic config"
+		result.Node.originals[setting.Key] = setting.Value
+		result.Node.unresolvedRefs[setting.Key] = "the value of the dynamic config"
 	}
 	return result
 }

@@ -175,7 +175,7 @@ func whyInvalid(version release.Release, key, value string) string {
 
 	props := &Properties{}
 	props.Add(java.Entry{Key: key, Value: value})
-	c := newConfig(props, Options{Release: version})
+	c := newChecker(props, Options{Release: version})
 	if c.parseKey(definition) || len(c.problems) == 0 {
 		return ""
 	}
@@ -215,6 +215,6 @@ func SameValue(version release.Release, key, a, b string) bool {
 
 // listItems returns the distinct items of a comma-separated list.
 func listItems(list string) []string {
-	items := unique(texts(splitOnCommas(java.Trim(list))))
+	items := unique(itemTexts(splitOnCommas(java.Trim(list))))
 	return slices.DeleteFunc(items, func(item string) bool { return item == "" })
 }

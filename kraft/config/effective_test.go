@@ -21,55 +21,74 @@ func TestEffective(t *testing.T) {
 			if problem != nil {
 				continue // reported by TestVerdicts
 			}
+
 			compared++
-			want, have := row.Effective.summary(), summary(node)
-			if want != have {
-				t.Errorf("%s\n  Kafka: %s\n   ours: %s", row.ID, want, have)
+			want := row.Effective.summary()
+			got := summarizeNode(node)
+			if want != got {
+				t.Errorf("%s\n  Kafka: %s\n   ours: %s", row.ID, want, got)
 			}
 		}
 	}
 	t.Logf("%d configurations", compared)
 }
 
+// summary formats the values for comparison, with the roles and voters sorted.
 func (e *effectiveRow) summary() string {
 	var voters []string
 	for id, address := range e.QuorumVoters {
 		if strings.HasPrefix(address, "unknown:") {
 			address = "0.0.0.0:0" // up to 3.7 this address means unknown
 		}
-		voters = append(voters, id+"@"+resolved(address))
+		voters = append(voters, id+"@"+normalizeAddress(address))
 	}
 	slices.Sort(voters)
 	roles := slices.Clone(e.Roles)
 	slices.Sort(roles)
-	return fmt.Sprint("roles ", roles, " id ", e.NodeID, " listeners ", e.Listeners, " advertised ", e.Advertised, " controllers ", strings.Join(e.Controllers, ","),
-		" between ", e.InterBroker, " dirs ", strings.Join(e.LogDirs, ","), " metadata ", e.MetadataDir, " map ", e.ProtocolMap, " voters ", voters)
+
+	return fmt.Sprint(
+		"roles ", roles,
+		" id ", e.NodeID,
+		" listeners ", e.Listeners,
+		" advertised ", e.Advertised,
+		" controllers ", strings.Join(e.Controllers, ","),
+		" inter-broker ", e.InterBroker,
+		" dirs ", strings.Join(e.LogDirs, ","),
+		" metadata ", e.MetadataDir,
+		" map ", e.ProtocolMap,
+		" voters ", voters,
+	)
 }
 
-// resolved is an address whose host, when it is a number, is written the one way Java resolves it to.
-func resolved(address string) string {
-	host, port := address[:strings.LastIndex(address, ":")], address[strings.LastIndex(address, ":"):]
+// normalizeAddress writes a numeric host in the canonical form that Java resolves it to.
+func normalizeAddress(address string) string {
+	colon := strings.LastIndex(address, ":")
+	host := address[:colon]
 	if n, err := strconv.ParseUint(host, 10, 32); err == nil {
 		host = netip.AddrFrom4([4]byte{byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)}).String()
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		host = ip.String()
 	}
-	return host + port
+	return host + address[colon:]
 }
 
-func summary(n *Node) string {
+// summarizeNode formats n in the same way as effectiveRow.summary.
+func summarizeNode(n *Node) string {
 	e := effectiveRow{
-		NodeID: n.NodeID, Controllers: n.ControllerListenerNames, InterBroker: n.InterBrokerListenerName, LogDirs: n.LogDirs,
-		MetadataDir: n.MetadataLogDir, ProtocolMap: n.ProtocolMap, QuorumVoters: map[string]string{},
+		Roles:        n.Roles.Names(),
+		NodeID:       n.NodeID,
+		Controllers:  n.ControllerListenerNames,
+		InterBroker:  n.InterBrokerListenerName,
+		LogDirs:      n.LogDirs,
+		MetadataDir:  n.MetadataLogDir,
+		ProtocolMap:  n.ProtocolMap,
+		QuorumVoters: map[string]string{},
 	}
-	if n.IsBroker() {
-		e.Roles = append(e.Roles, "broker")
+
+	address := func(p Endpoint) effectiveAddress {
+		return effectiveAddress{Name: p.Name, Host: p.Host, Protocol: p.Protocol, Port: p.Port}
 	}
-	if n.IsController() {
-		e.Roles = append(e.Roles, "controller")
-	}
-	address := func(p Endpoint) effectiveAddress { return effectiveAddress{p.Name, p.Host, p.Protocol, p.Port} }
 	for _, p := range n.Listeners {
 		e.Listeners = append(e.Listeners, address(p))
 	}

@@ -108,7 +108,8 @@ func (jvm JVM) addLogin(properties map[string]string, sectionNames ...string) (o
 		origin = fmt.Sprintf("section %s of JAAS file %s", name, path)
 		login := selectLogin(sections[name], properties["sasl.mechanism"])
 		for key, value := range login.Options {
-			if login.Options[key], err = jvm.expand(value); err != nil {
+			login.Options[key], err = jvm.expand(value)
+			if err != nil {
 				return "", fault.New(fault.Usage, "", "%s: %w", origin, err)
 			}
 		}
@@ -138,7 +139,8 @@ func (jvm JVM) readJAASFile() (path string, sections map[string][]*Login, err er
 	if err != nil {
 		return "", nil, fmt.Errorf("cannot read the JAAS file: %w", err)
 	}
-	if sections, err = parseJAASFile(string(data)); err != nil {
+	sections, err = parseJAASFile(string(data))
+	if err != nil {
 		return "", nil, fault.New(fault.Usage, "correct the JAAS file", "invalid JAAS file %s: %w", path, err)
 	}
 	return path, sections, nil

@@ -18,18 +18,21 @@ import (
 // quotedToken is the part of Kafka's errors that ParseLogin masks.
 var quotedToken = regexp.MustCompile(`(?s)'.*'`)
 
-// TestParseLogin compares with what org.apache.kafka.common.security.JaasConfig of Kafka 4.3.1 made of random texts (on Java 17): each line
-// of the file has the text, and the module with its options or the message. Of 40,000 such texts none was read differently.
+// TestParseLogin compares ParseLogin with JaasConfig of Kafka 4.3.1 on Java 17. Each
+// line of the file holds a random input and either the parsed module or the error
+// message.
 func TestParseLogin(t *testing.T) {
 	data, err := os.ReadFile("testdata/jaas.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for lines := bufio.NewScanner(bytes.NewReader(data)); lines.Scan(); {
 		var row [2]string
 		if err := json.Unmarshal(lines.Bytes(), &row); err != nil {
 			t.Fatal(err)
 		}
+
 		var got string
 		if login, err := config.ParseLogin(row[0]); err != nil {
 			got = "error: " + err.Error()
@@ -40,6 +43,7 @@ func TestParseLogin(t *testing.T) {
 			}
 			got = fmt.Sprintf("%s {%s}", login.Module, strings.Join(options, ", "))
 		}
+
 		want := row[1]
 		if strings.HasPrefix(want, "error: ") {
 			want = quotedToken.ReplaceAllString(want, "…")

@@ -2,275 +2,313 @@ package config
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// nonRoutableHost is valid in listeners, but Kafka refuses to advertise it.
+const nonRoutableHost = "0.0.0.0"
+
 const (
-	listenersKey        = "listeners"
-	advertisedKey       = "advertised.listeners"
-	protocolMapKey      = "listener.security.protocol.map"
-	controllerKey       = "controller.listener.names"
-	emptyListener       = "The provided listener name is null or empty string"
-	plaintext           = "PLAINTEXT"
-	emptyControllerHint = "remove the extra comma from " + controllerKey + ", or add the missing listener name"
-	nonRoutable         = "0.0.0.0"
-	endpointForm        = "write each entry of listeners and advertised.listeners as NAME://host:port, separated " +
+	emptyControllerNameHint = "remove the extra comma from " + controllerNamesKey + ", or add the missing listener name"
+	endpointFormHint        = "write each entry of listeners and advertised.listeners as NAME://host:port, separated " +
 		"by commas"
-	derivedListeners = "all listeners" // marks in config.failed that they could not be read
 )
 
-var securityProtocols = map[string]bool{plaintext: true, "SSL": true, "SASL_PLAINTEXT": true, "SASL_SSL": true}
+// Endpoint is one entry of listeners or advertised.listeners.
+type Endpoint struct {
+	Name string // the listener name, in uppercase
 
-// controllerListenerNames returns the list of controller.listener.names. Up to 4.0 blanks around a comma belong to
-// the names, and an empty name is one.
-func (c *config) controllerListenerNames() []string {
+	// HostPort is the address as written. An empty host means all interfaces in listeners,
+	// and the canonical host name in advertised.listeners. Kafka does not check the port.
+	HostPort
+
+	Protocol string   // PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
+	Pos      Position // the position of the entry; zero for a default
+}
+
+// String returns the endpoint as NAME://host:port.
+func (e Endpoint) String() string { return e.Name + "://" + e.HostPort.String() }
+
+// endpointNames returns the distinct listener names of endpoints.
+func endpointNames(endpoints []Endpoint) []string {
+	return unique(sliceutil.Map(endpoints, func(e Endpoint) string { return e.Name }))
+}
+
+// listenerPrefix returns the prefix of the keys that apply to only one listener.
+func listenerPrefix(name string) string { return "listener.name." + strings.ToLower(name) + "." }
+
+// controllerListenerNames parses controller.listener.names. Up to Kafka 4.0, spaces around
+// a comma are part of the names, and an empty name counts as an entry.
+func (c *checker) controllerListenerNames() []string {
 	if c.since(release.V4_1) {
-		return c.List(controllerKey)
+		return c.List(controllerNamesKey)
 	}
-	if names := c.value(controllerKey); names != "" {
+	if names := c.value(controllerNamesKey); names != "" {
 		return java.Split(names, ",")
 	}
 	return nil
 }
 
-// normalised is ListenerName.normalised: the upper case of a name. Since 3.6 it refuses a blank one.
-func (c *config) normalised(name, hint string) (string, *Problem) {
+// normalizeListenerName returns name in uppercase. Since Kafka 3.6 a blank name is a
+// problem, which gets the given hint.
+//
+// Source: ListenerName.normalised.
+func (c *checker) normalizeListenerName(name, hint string) (string, *Problem) {
 	if java.Trim(name) == "" && c.since(release.V3_6) {
-		return "", thrown(emptyListener, hint)
+		return "", newProblem("The provided listener name is null or empty string", hint)
 	}
 	return strings.ToUpper(name), nil
 }
 
-// readProtocolMap computes effectiveListenerSecurityProtocolMap, and returns the first problem.
-func (c *config) readProtocolMap() *Problem {
-	entries, first := c.readMap(protocolMapKey)
-	c.ProtocolMap = make(map[string]string, len(entries))
-	written := make(map[string]piece, len(entries))
-	for _, e := range entries {
-		written[e.key] = piece{e.value, e.at}
+// parseEndpoints returns the readable entries of listeners or advertised.listeners, and
+// reports the first problem.
+func (c *checker) parseEndpoints(key string) []Endpoint {
+	endpoints, problem := parseList(c, key, c.parseEndpoint)
+	isParseError := problem != nil
+	if !isParseError {
+		problem = c.findEndpointConflict(key, endpoints)
 	}
-	keys := pairKeys(entries)
-	if c.since(release.V3_8) { // a Scala map before, which keeps the order of a few entries
-		keys = java.HashOrder(keys, java.StringHash, java.DefaultBuckets)
+	if problem == nil {
+		return endpoints
 	}
-	for _, key := range keys {
-		if t := c.mapListener(key, written[key].text); t != nil && first == nil {
-			first = t
-			first.Key, first.Pos = protocolMapKey, c.placeOf(protocolMapKey, written[key].at)
-		}
-	}
-	if first != nil || c.isSet(protocolMapKey) || c.Roles == (Roles{}) && c.until(release.V3_9) {
-		return first
-	}
-	return c.addImplicitProtocols()
-}
 
-func (c *config) mapListener(key, protocol string) *Problem {
-	name, t := c.normalised(key, "write each entry of "+protocolMapKey+" as NAME:PROTOCOL")
-	if t != nil {
-		return t
+	// Kafka wraps parse errors in another exception, and since 4.3 also conflicts.
+	if isParseError || c.since(release.V4_3) {
+		problem.Message = fmt.Sprintf("Error creating broker listeners from '%s': %s",
+			c.formatListeners(key), problem.Message)
 	}
-	upper := strings.ToUpper(protocol)
-	if !securityProtocols[upper] {
-		return thrown(fmt.Sprintf("Invalid security protocol `%s` defined in %s", protocol, protocolMapKey),
-			"map each listener in listener.security.protocol.map to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
-	}
-	if earlier, ok := c.ProtocolMap[name]; ok && c.since(release.V4_1) {
-		return duplicateKey(name, earlier, upper)
-	}
-	c.ProtocolMap[name] = upper
-	return nil
-}
-
-// duplicateKey returns what Collectors.toMap throws.
-func duplicateKey(name, first, second string) *Problem {
-	return thrown(fmt.Sprintf("Duplicate key ListenerName(%s) (attempted merging values %s and %s)", name, first, second),
-		fmt.Sprintf("list %s only once in listener.security.protocol.map", name))
-}
-
-// addImplicitProtocols maps the controller listeners to PLAINTEXT when no map is given and nothing points to
-// another protocol. Names keep their case here, while lookups use upper case.
-func (c *config) addImplicitProtocols() (first *Problem) {
-	if slices.ContainsFunc(c.ControllerListenerNames, isSSLOrSASL) {
-		return nil
-	}
-	for _, l := range c.pieces(listenersKey) {
-		name, ok := c.listenerName(l.text)
-		if !ok && first == nil {
-			first = c.thrownAt(listenersKey, l.at, "Unable to parse a listener name from "+l.text, endpointForm)
-		}
-		if isSSLOrSASL(name) {
-			return first
-		}
-	}
-	for i, name := range c.ControllerListenerNames {
-		if name == plaintext {
-			continue
-		}
-		if first == nil && c.since(release.V4_1) && slices.Contains(c.ControllerListenerNames[:i], name) {
-			first = duplicateKey(name, plaintext, plaintext)
-			first.Key = controllerKey
-		}
-		c.ProtocolMap[name] = plaintext
-	}
-	return first
-}
-
-func isSSLOrSASL(name string) bool { return name != plaintext && securityProtocols[name] }
-
-// listenerName is EndPoint.parseListenerName: what stands before the first colon, or up to 3.8 the name in a
-// whole endpoint.
-func (c *config) listenerName(entry string) (string, bool) {
-	if c.until(release.V3_8) {
-		if m := endpointPattern().FindStringSubmatch(entry); m != nil {
-			return strings.ToUpper(m[1]), true
-		}
-		return "", false
-	}
-	name, _, found := strings.Cut(entry, ":")
-	return strings.ToUpper(name), found
-}
-
-// Address returns a HOST:PORT for a command or a setting that a person copies, or else blank: a log or a server can call a host anything, and a
-// shell would run it. Kafka's listeners have no such characters.
-func Address(server, blank string) string {
-	host, port, err := net.SplitHostPort(server)
-	if _, noPort := strconv.ParseUint(port, 10, 16); err != nil || noPort != nil || host == "" || !hostPattern().MatchString(host) {
-		return blank
-	}
-	return server
-}
-
-// endpointPattern is EndPoint.uriParseExp: NAME://host:port, the host perhaps in brackets.
-var endpointPattern = text.LazyRegexp(`^(` + javaDot + `*)://\[?(` + hostText + `)\]?:(-?[0-9]+)$`)
-
-func (c *config) parseEndpoints(key string) []Endpoint {
-	endpoints, t := readEntries(c, key, c.parseEndpoint)
-	wrapped := t != nil || c.since(release.V4_3) // in another exception
-	if t == nil {
-		t = c.checkEndpoints(key, endpoints)
-	}
-	if t != nil && wrapped {
-		t.Message = fmt.Sprintf("Error creating broker listeners from '%s': %s", c.listText(key), t.Message)
-	}
-	c.accept(key, t)
+	c.report(key, problem)
 	return endpoints
 }
 
-// listText returns how Kafka prints the whole value: since 4.2 as a list.
-func (c *config) listText(key string) string {
+// formatListeners returns the value of key as Kafka prints it, which is a list since 4.2.
+func (c *checker) formatListeners(key string) string {
 	if c.since(release.V4_2) {
 		return javaList(c.List(key))
 	}
 	return c.value(key)
 }
 
-// parseEndpoint reads an entry of listeners or advertised.listeners. One without a protocol is a problem, and can be read all the same.
-func (c *config) parseEndpoint(entry string, at Position) (Endpoint, *Problem) {
-	m := endpointPattern().FindStringSubmatch(entry)
-	if m == nil {
-		return Endpoint{}, thrown("Unable to parse "+entry+" to a broker endpoint", endpointForm)
+// endpointPattern matches NAME://host:port, with optional brackets around the host.
+//
+// Source: EndPoint.uriParseExp.
+var endpointPattern = text.LazyRegexp(`^(` + javaDot + `*)://\[?(` + hostChars + `)\]?:(-?[0-9]+)$`)
+
+// parseEndpoint parses an entry of listeners or advertised.listeners. If the listener has
+// no security protocol, it returns both the endpoint and a problem.
+func (c *checker) parseEndpoint(entry string, pos Position) (Endpoint, *Problem) {
+	match := endpointPattern().FindStringSubmatch(entry)
+	if match == nil {
+		return Endpoint{}, newProblem("Unable to parse "+entry+" to a broker endpoint", endpointFormHint)
 	}
-	upper, t := c.normalised(m[1], "add a listener name before :// in "+entry)
-	if t != nil {
-		return Endpoint{}, t
+	name, problem := c.normalizeListenerName(match[1], "add a listener name before :// in "+entry)
+	if problem != nil {
+		return Endpoint{}, problem
 	}
-	number, err := java.ParseInt(m[3], 32)
+	port, err := java.ParseInt(match[3], 32)
 	if err != nil {
-		return Endpoint{}, thrown(err.Error(), "use a port from 1 to 65535 for listener "+upper)
+		return Endpoint{}, newProblem(err.Error(), "use a port from 1 to 65535 for listener "+name)
 	}
-	endpoint := Endpoint{Name: upper, HostPort: HostPort{m[2], int(number)}, Protocol: c.ProtocolMap[upper], Pos: at}
+
+	endpoint := Endpoint{
+		Name:     name,
+		HostPort: HostPort{Host: match[2], Port: int(port)},
+		Protocol: c.ProtocolMap[name],
+		Pos:      pos,
+	}
 	if endpoint.Protocol == "" {
-		return endpoint, c.unmapped("No security protocol defined for listener "+upper, upper)
+		return endpoint, c.unmappedListenerProblem(name, "No security protocol defined for listener "+name)
 	}
 	return endpoint, nil
 }
 
-// unmapped returns an exception about a listener without a protocol. Kafka maps the controllers' by itself, if it knows them.
-func (c *config) unmapped(message, name string) *Problem {
-	for _, written := range c.ControllerListenerNames {
-		if written != name && strings.EqualFold(java.Trim(written), name) {
-			return thrown(message, fmt.Sprintf(
-				"change %q to %s in controller.listener.names; the name must match exactly",
-				written, name)).as(ControllerListenerMissing)
-		}
-	}
-	if c.Roles.Controller && len(c.ControllerListenerNames) == 0 && !c.isSet(protocolMapKey) {
-		return thrown(message, "set controller.listener.names to the name of the controllers' listener").as(ControllerNamesMissing)
-	}
-	return thrown(message, fmt.Sprintf(
-		"add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s, or use a listener name that is already mapped",
-		name, protocolMapKey)).as(ListenerUnmapped)
-}
-
-// checkEndpoints wants names, and for listeners ports, to be distinct. Since 3.6 one port may serve an IPv4 and an
-// IPv6 address.
+// findEndpointConflict returns a problem if two endpoints have the same name or, in
+// listeners only, conflicting ports.
 //
 // Source: CoreUtils.listenerListToEndPoints, since 4.3 AbstractKafkaConfig.validate.
-func (c *config) checkEndpoints(key string, endpoints []Endpoint) *Problem {
-	names := make(map[string]bool, len(endpoints))
+func (c *checker) findEndpointConflict(key string, endpoints []Endpoint) *Problem {
+	seen := make(map[string]bool, len(endpoints))
 	byPort := make(map[int][]Endpoint, len(endpoints))
-	for _, e := range endpoints {
-		if names[e.Name] {
-			p := thrown("Each listener must have a different name, listeners: "+c.listText(key),
-				"use a different name for each entry in "+key)
-			p.Pos = e.Pos
-			return p
-		}
-		names[e.Name] = true
-		byPort[e.Port] = append(byPort[e.Port], e)
-	}
-	for _, e := range endpoints {
-		if group := byPort[e.Port]; key == listenersKey && e.Port != 0 && len(group) > 1 {
-			if p := c.checkSharedPort(key, group); p != nil {
-				return p
+	for _, endpoint := range endpoints {
+		if seen[endpoint.Name] {
+			return &Problem{
+				Message: "Each listener must have a different name, listeners: " + c.formatListeners(key),
+				Hint:    "use a different name for each entry in " + key,
+				Pos:     endpoint.Pos,
 			}
+		}
+		seen[endpoint.Name] = true
+		byPort[endpoint.Port] = append(byPort[endpoint.Port], endpoint)
+	}
+	if key != listenersKey {
+		return nil
+	}
+
+	for _, endpoint := range endpoints {
+		// Port 0 lets the operating system choose a free port.
+		group := byPort[endpoint.Port]
+		if endpoint.Port == 0 || len(group) == 1 {
+			continue
+		}
+		if problem := c.findPortConflict(group); problem != nil {
+			return problem
 		}
 	}
 	return nil
 }
 
-func (c *config) checkSharedPort(key string, group []Endpoint) *Problem {
-	var addresses []netip.Addr
-	for _, e := range group {
-		if address, err := netip.ParseAddr(e.Host); err == nil && c.since(release.V3_6) {
-			addresses = append(addresses, address)
+// findPortConflict returns a problem unless the listeners in group may share their port.
+// Since Kafka 3.6, one IPv4 address and one IPv6 address may.
+func (c *checker) findPortConflict(group []Endpoint) *Problem {
+	var ips []netip.Addr
+	for _, endpoint := range group {
+		if ip, err := netip.ParseAddr(endpoint.Host); err == nil && c.since(release.V3_6) {
+			ips = append(ips, ip)
 		}
 	}
-	last, named := group[len(group)-1], len(group)-len(addresses)
-	var message string
-	switch text := c.listText(key); {
-	case named > 1:
-		message = "Each listener must have a different port, listeners: " + text
-	case len(addresses) == 2 && named == 0 && addresses[0].Is4() != addresses[1].Is4():
+	hostNames := len(group) - len(ips)
+	if hostNames == 0 && len(ips) == 2 && ips[0].Is4() != ips[1].Is4() {
 		return nil
-	case len(addresses) == 2:
-		message = fmt.Sprintf("If you have two listeners on the same port then one needs to be IPv4 and the other IPv6, listeners: %s, port: %d", text, last.Port)
+	}
+
+	last := group[len(group)-1]
+	listeners := c.formatListeners(listenersKey)
+	problem := &Problem{
+		Pos:  last.Pos,
+		Hint: "use a different port for each entry in listeners; only an IPv4 and an IPv6 address can share a port",
+	}
+	switch {
+	case hostNames > 1:
+		problem.Message = "Each listener must have a different port, listeners: " + listeners
+	case len(ips) == 2:
+		problem.Message = fmt.Sprintf("If you have two listeners on the same port then one needs to be IPv4 and the "+
+			"other IPv6, listeners: %s, port: %d", listeners, last.Port)
 	default:
-		message = fmt.Sprintf("Each listener must have a different port unless exactly one listener has an IPv4 address and the other IPv6 address, listeners: %s, port: %d", text, last.Port)
+		problem.Message = fmt.Sprintf("Each listener must have a different port unless exactly one listener has an "+
+			"IPv4 address and the other IPv6 address, listeners: %s, port: %d", listeners, last.Port)
 	}
-	p := thrown(message,
-		"use a different port for each entry in "+key+"; only an IPv4 and an IPv6 address can share a port")
-	p.Pos = last.Pos
-	if slices.ContainsFunc(group, c.forControllers) {
-		p.Code = ControllerPortShared
+	if slices.ContainsFunc(group, c.isControllerEndpoint) {
+		problem.Code = ControllerPortShared
 	}
-	return p
+	return problem
 }
 
-// IsWildcard reports whether a host of listeners means all addresses of the machine.
-func IsWildcard(host string) bool {
-	if host == "" || host == "0" {
+// readInterBrokerListener sets the name and the security protocol of the inter-broker
+// listener, if they are not set yet. It returns false if it reported a problem.
+//
+// Source: KafkaConfig.getInterBrokerListenerNameAndSecurityProtocol.
+func (c *checker) readInterBrokerListener() bool {
+	if c.InterBrokerListenerName != "" {
 		return true
 	}
-	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.IsUnspecified()
+
+	value, ok := c.Text(interBrokerKey)
+	if !ok {
+		// By default, the listener is named after its protocol.
+		c.interBrokerProtocol = c.value(interBrokerProtocolKey)
+		c.InterBrokerListenerName = c.interBrokerProtocol
+		return true
+	}
+	if c.isSet(interBrokerProtocolKey) {
+		c.fail(interBrokerProtocolKey,
+			"Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.",
+			"remove security.inter.broker.protocol; listener.security.protocol.map sets the listener's protocol")
+		c.failed[interBrokerKey] = true
+		return false
+	}
+
+	name, problem := c.normalizeListenerName(value, "set "+interBrokerKey+" to a listener name, or remove the line")
+	if problem == nil && c.ProtocolMap[name] == "" {
+		problem = c.unmappedListenerProblem(name,
+			fmt.Sprintf("Listener with name %s defined in %s not found in %s.", name, interBrokerKey, protocolMapKey))
+	}
+	if problem != nil {
+		problem.Code = InterBrokerListenerMissing
+		c.report(interBrokerKey, problem)
+		return false
+	}
+
+	c.InterBrokerListenerName = name
+	c.interBrokerProtocol = c.ProtocolMap[name]
+	return true
+}
+
+// advertisedToClients returns the endpoints that clients and other brokers connect to.
+// Up to 3.8, Kafka does not remove controller listeners from advertised.listeners.
+func (c *checker) advertisedToClients() []Endpoint {
+	if c.hasAdvertised && c.until(release.V3_8) {
+		return c.Advertised
+	}
+	return slices.DeleteFunc(slices.Clone(c.Advertised), c.isControllerEndpoint)
+}
+
+// advertisedControllerListeners returns the endpoint that Kafka 3.9 and later advertise
+// for each controller listener. It returns false if a name or a voter is invalid, in
+// which case the problem has been reported.
+//
+// Source: KafkaConfig.effectiveAdvertisedControllerListeners.
+func (c *checker) advertisedControllerListeners() (endpoints []Endpoint, ok bool) {
+	var explicit []Endpoint
+	if c.hasAdvertised {
+		explicit = c.Advertised
+	}
+	if !slices.ContainsFunc(slices.Concat(c.Listeners, explicit), c.isControllerEndpoint) {
+		return nil, true
+	}
+
+	keepsWildcard := release.AdvertisesWildcardController.Affects(c.Release, c.opts.Patch)
+	for _, written := range c.ControllerListenerNames {
+		name, problem := c.normalizeListenerName(written, emptyControllerNameHint)
+		if !c.requireNoProblem(controllerNamesKey, problem) {
+			return nil, false
+		}
+
+		hasName := func(e Endpoint) bool { return e.Name == name && c.isControllerName(name) }
+		if endpoint, found := sliceutil.Find(explicit, hasName); found {
+			endpoints = append(endpoints, endpoint)
+			continue
+		}
+		listener, found := sliceutil.Find(c.Listeners, hasName)
+		if !found {
+			continue
+		}
+
+		if listener.Host == nonRoutableHost && !keepsWildcard {
+			listener.Host = ""
+		}
+
+		// Since 4.2, if the first controller listener is bound to all addresses, Kafka
+		// advertises the node's address from controller.quorum.voters.
+		usesVoterAddress := listener.Host == "" && written == c.ControllerListenerName() && c.since(release.V4_2)
+		if usesVoterAddress && !c.checkVotersAreRoutable() {
+			return nil, false
+		}
+		endpoints = append(endpoints, listener)
+	}
+	return endpoints, true
+}
+
+// checkVotersAreRoutable rejects 0.0.0.0 as the host of a voter. It reports whether the
+// voters are valid.
+func (c *checker) checkVotersAreRoutable() bool {
+	if c.failed[votersKey] {
+		return false
+	}
+	voter, found := sliceutil.Find(c.Voters, func(v Voter) bool { return v.Host == nonRoutableHost })
+	if !found {
+		return true
+	}
+
+	problem := c.failAt(votersKey, voter.Pos,
+		"Host string (0.0.0.0) is not routeable",
+		"replace 0.0.0.0 in controller.quorum.voters with an address at which other nodes can reach the voter")
+	problem.Code = VoterUnroutable
+	return false
 }

@@ -2,87 +2,77 @@ package config
 
 import (
 	"fmt"
-	"maps"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Roles are the values of process.roles. No role at all is ZooKeeper mode up to 3.9.
+// Roles is the value of process.roles. Up to Kafka 3.9, having no role means ZooKeeper mode.
 type Roles struct{ Broker, Controller bool }
 
-// HostPort is an address, whose host has no brackets.
-type HostPort struct {
-	Host string
-	Port int
+func parseRoles(names []string) Roles {
+	return Roles{Broker: slices.Contains(names, "broker"), Controller: slices.Contains(names, "controller")}
 }
 
-func (a HostPort) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
-
-// Endpoint is one entry of listeners or advertised.listeners.
-type Endpoint struct {
-	Name string // the listener name, in upper case as Kafka holds it
-	// The host is as written; empty means all interfaces, or the canonical host name when advertised. Kafka does not check the port.
-	HostPort
-	Protocol string   // the security protocol the name maps to: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
-	Pos      Position // the place of the entry in the file; zero for a default
+// Names returns the roles as they are spelled in process.roles. The result is never nil.
+func (r Roles) Names() []string {
+	names := []string{}
+	if r.Broker {
+		names = append(names, "broker")
+	}
+	if r.Controller {
+		names = append(names, "controller")
+	}
+	return names
 }
 
-func (e Endpoint) String() string { return e.Name + "://" + e.HostPort.String() }
-
-// Voter is one entry of controller.quorum.voters.
-type Voter struct {
-	ID int32
-	// The host is as Kafka parsed it (from junk before the host an empty one remains, up to 3.7 and in 3.9).
-	HostPort
-	Text string // the entry's host:port as written
-	Pos  Position
-}
-
-// Node is the configuration of one node as its Kafka release holds it.
+// Node is the configuration of one node, as its Kafka version interprets it. Settings
+// without a field are available through [Node.Text], [Node.Int], [Node.Bool] and [Node.List].
 type Node struct {
-	// File and Release are those of the Options.
-	File    string
-	Release release.Release
-	// Disk is the file system of the node's machine, with the rights of its user. Whoever acts for the node uses no other.
+	File    string          // see Options.File
+	Release release.Release // see Options.Release
+
+	// Disk is the file system of the node's machine, with the permissions of the node's
+	// user. Code that acts on behalf of the node must not use any other file system.
 	Disk FS
 
 	Roles  Roles
-	NodeID int32 // node.id, or broker.id; -1 when the file gives none
+	NodeID int32 // node.id or broker.id; -1 if neither is set
 
-	LogDirs        []string // log.dirs, or else log.dir, in the order written and trimmed
-	MetadataLogDir string
+	LogDirs        []string // log.dirs, or else log.dir, in the order written
+	MetadataLogDir string   // metadata.log.dir, or else the first log directory
 
-	// Voters are the entries of controller.quorum.voters in the order written; of one id given twice the last counts.
+	// Voters are the entries of controller.quorum.voters in the order written. If an ID
+	// appears twice, Kafka uses the last entry.
 	Voters           []Voter
 	BootstrapServers []string // the host:port entries of controller.quorum.bootstrap.servers
 
-	ControllerListenerNames []string
-	// Listeners are all listeners, those for controllers included. Advertised are the entries of advertised.listeners, or Listeners
-	// without it, and AdvertisedListeners those of them that brokers advertise.
-	Listeners           []Endpoint
-	Advertised          []Endpoint
-	AdvertisedListeners []Endpoint
-	// AdvertisedControllerListeners is where other nodes reach this controller, in the order of ControllerListenerNames: as
-	// advertised, else as listened on (KafkaConfig.effectiveAdvertisedControllerListeners).
+	ControllerListenerNames []string   // controller.listener.names, as written
+	Listeners               []Endpoint // all listeners, including controller listeners
+	Advertised              []Endpoint // advertised.listeners, or else Listeners
+	AdvertisedListeners     []Endpoint // the part of Advertised that a broker advertises to clients
+
+	// AdvertisedControllerListeners are the endpoints at which other nodes reach this
+	// controller, in the order of ControllerListenerNames. Each comes from Advertised, or
+	// else from Listeners (KafkaConfig.effectiveAdvertisedControllerListeners).
 	AdvertisedControllerListeners []Endpoint
-	// InterBrokerListenerName is the listener brokers use among one another.
-	InterBrokerListenerName string
-	ProtocolMap             map[string]string
 
-	UnstableFeatureVersions bool        // unstable.feature.versions.enable, or by release unstable.metadata.versions.enable
-	Props                   *Properties // the properties of the file with their places; overrides stand at the end, without one
+	InterBrokerListenerName string            // the listener that brokers use among themselves
+	ProtocolMap             map[string]string // the security protocol for each listener name
 
-	set     map[string]string // the originals, after synonyms and config providers; texts are converted when they are asked for
-	broken  map[string]bool   // keys that failed to parse: their defaults count instead
-	missing map[string]string // has for a key the reference in its value that a provider would have to resolve, and did not
+	// UnstableFeatureVersions is unstable.feature.versions.enable, which some Kafka
+	// versions call unstable.metadata.versions.enable.
+	UnstableFeatureVersions bool
+
+	// Props holds the entries of the file, followed by the overrides, which have no position.
+	Props *Properties
+
+	originals      map[string]string // the explicit values, after providers and synonyms are applied
+	unparsable     map[string]bool   // keys with invalid values, for which the default is used
+	unresolvedRefs map[string]string // for each key, a reference that its provider did not resolve
 
 	readFile func(name string) ([]byte, error) // see Options.ReadFile
 	findJVM  func(*Node) JVM                   // see Options.FindJVM
@@ -119,40 +109,56 @@ func (n *Node) IsControllerListener(listener string) bool {
 	return slices.ContainsFunc(n.ControllerListenerNames, isListener)
 }
 
-// VoterIDs returns the IDs of controller.quorum.voters, sorted, each once.
-func (n *Node) VoterIDs() (ids []int32) {
-	for _, v := range n.Voters {
-		ids = append(ids, v.ID)
+// isControllerName is like [Node.IsControllerListener], but case-sensitive, as Kafka's
+// validation is.
+func (n *Node) isControllerName(name string) bool {
+	return slices.Contains(n.ControllerListenerNames, name)
+}
+
+func (n *Node) isControllerEndpoint(e Endpoint) bool { return n.isControllerName(e.Name) }
+
+// hasListener reports whether listeners has an entry with exactly this name.
+func (n *Node) hasListener(name string) bool {
+	return slices.ContainsFunc(n.Listeners, func(e Endpoint) bool { return e.Name == name })
+}
+
+// VoterIDs returns the distinct IDs in controller.quorum.voters in ascending order.
+func (n *Node) VoterIDs() []int32 {
+	var ids []int32
+	for _, voter := range n.Voters {
+		ids = append(ids, voter.ID)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }
 
-// IsSet reports whether the file, or an override, gives key. A synonym does not count.
+// IsSet reports whether the file or an override sets key. A synonym does not count.
 func (n *Node) IsSet(key string) bool {
 	_, ok := n.Props.Get(key)
 	return ok
 }
 
-// Pos returns where the value of the first of some keys stands that the file has: zero when it has none.
-func (n *Node) Pos(keys ...string) (at Position) {
-	for i := 0; i < len(keys) && at.IsZero(); i++ {
-		e, _ := n.Props.Lookup(keys[i])
-		at = e.ValuePos
+// Pos returns the position of the value of the first of keys that is in the file, or the
+// zero Position if none is.
+func (n *Node) Pos(keys ...string) Position {
+	for _, key := range keys {
+		if entry, _ := n.Props.Lookup(key); !entry.ValuePos.IsZero() {
+			return entry.ValuePos
+		}
 	}
-	return at
+	return Position{}
 }
 
-// Place is a position with its file.
+// Place is a position together with its file.
 type Place = finding.Place
 
-// Place is Pos with the file.
+// Place is like [Node.Pos], but includes the name of the file.
 func (n *Node) Place(keys ...string) Place {
-	at := n.Pos(keys...)
-	return Place{File: n.File, Line: at.Line, Column: at.Column}
+	pos := n.Pos(keys...)
+	return Place{File: n.File, Line: pos.Line, Column: pos.Column}
 }
 
-// Title returns how sentences call the node.
+// Title returns a name for the node in messages, such as "node 1".
 func (n *Node) Title() string {
 	if n.NodeID < 0 {
 		return "the node configured in " + n.File
@@ -160,122 +166,19 @@ func (n *Node) Title() string {
 	return fmt.Sprintf("node %d", n.NodeID)
 }
 
-// Directories returns the log directories and that of the metadata log, each once.
+// Directories returns the log directories and the metadata log directory, without duplicates.
 func (n *Node) Directories() []string {
-	return slices.DeleteFunc(unique(append(slices.Clone(n.LogDirs), n.MetadataLogDir)), func(dir string) bool { return dir == "" })
+	dirs := unique(append(slices.Clone(n.LogDirs), n.MetadataLogDir))
+	return slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
 }
 
-// Given returns the value that the file, or an override, gives for key, whether Kafka knows the key or not: trimmed, its providers resolved.
+// Given returns the trimmed value that the file or an override sets for key, with provider
+// references resolved. Unlike [Node.Text], it ignores defaults and works for any key.
 func (n *Node) Given(key string) (string, bool) {
-	text, ok := n.set[key]
-	return java.Trim(text), ok && n.IsSet(key)
+	value, ok := n.originals[key]
+	return java.Trim(value), ok && n.IsSet(key)
 }
 
-// Unresolved reports whether the value of a key is a reference that was not resolved, so that only its text is known.
-func (n *Node) Unresolved(key string) bool { return n.missing[key] != "" }
-
-// ClientProperties returns the settings with which the node itself connects to a listener, as a client.properties has them. A reference that was
-// not resolved is an error: its text is no password and no path.
-//
-// Source: ChannelBuilders.clientChannelBuilder and JaasContext.loadServerContext.
-func (n *Node) ClientProperties(listener string) (map[string]string, error) {
-	properties, _, err := n.clientProperties(listener)
-	return properties, err
-}
-
-// clientProperties also returns the key in the node's configuration for each property.
-func (n *Node) clientProperties(listener string) (found, from map[string]string, err error) {
-	mechanism := "sasl.mechanism.inter.broker.protocol"
-	if n.IsControllerListener(listener) {
-		mechanism = "sasl.mechanism.controller.protocol"
-	}
-	found = map[string]string{}
-	from = map[string]string{}
-	method := n.value(mechanism)
-	prefix := "listener.name." + strings.ToLower(listener) + "."
-	for _, prefix := range []string{"", prefix, prefix + strings.ToLower(method) + "."} { // the last one counts
-		for key, value := range n.set {
-			if name, ok := strings.CutPrefix(key, prefix); ok && (strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")) {
-				found[name], from[name] = java.Trim(value), key
-			}
-		}
-	}
-	found["security.protocol"], found["sasl.mechanism"] = n.ProtocolMap[strings.ToUpper(listener)], method
-	for _, name := range slices.Sorted(maps.Keys(from)) {
-		layer, _, _ := strings.Cut(name, ".")
-		if reference := n.missing[from[name]]; reference != "" && strings.Contains(found["security.protocol"], strings.ToUpper(layer)) {
-			return found, from, fault.New(fault.Usage,
-				"run the command as the Kafka user in the node's environment, or pass --command-config",
-				"%s: %s: cannot resolve %s in this environment", n.File, from[name], reference)
-		}
-	}
-	from["sasl.mechanism"] = mechanism
-	return found, from, nil
-}
-
-// Names returns the roles as process.roles has them.
-func (r Roles) Names() []string {
-	names := []string{}
-	if r.Broker {
-		names = append(names, "broker")
-	}
-	if r.Controller {
-		names = append(names, "controller")
-	}
-	return names
-}
-
-// readRest reads what the checks of a refused file have left out. What is wrong with it has been reported.
-func (c *config) readRest() {
-	c.broken = nil // a text that is of no use to Kafka may still be the one to show
-	roles := c.List(rolesKey)
-	c.Roles = Roles{Broker: slices.Contains(roles, "broker"), Controller: slices.Contains(roles, "controller")}
-	c.ControllerListenerNames = c.controllerListenerNames()
-	_ = c.readProtocolMap()
-	c.Voters, _ = readEntries(c, votersKey, c.parseVoter)
-	c.Listeners, _ = readEntries(c, listenersKey, c.parseEndpoint)
-	c.Advertised, c.hasAdvert = c.Listeners, c.isSet(advertisedKey)
-	if c.hasAdvert {
-		c.Advertised, _ = readEntries(c, advertisedKey, c.parseEndpoint)
-	}
-	name, named := c.Text(interBrokerKey)
-	if !named {
-		name = c.value(interProtoKey)
-	}
-	c.InterBrokerListenerName = strings.ToUpper(name)
-}
-
-func (c *config) node() *Node {
-	n := &c.Node
-	if n.Disk = c.opts.Disk; n.Disk == nil {
-		n.Disk = fsx.OS{}
-	}
-	n.readFile = c.opts.ReadFile
-	n.findJVM = c.opts.FindJVM
-	n.NodeID = -1
-	if id, ok := c.Int("node.id"); ok {
-		n.NodeID = int32(id)
-	}
-	n.BootstrapServers = c.List(bootstrapKey)
-	n.AdvertisedListeners, n.AdvertisedControllerListeners = c.advertisedToClients(), c.advertisedToControllers()
-	n.UnstableFeatureVersions = c.Bool("unstable.feature.versions.enable") || c.Bool("unstable.metadata.versions.enable")
-	n.LogDirs, _ = c.logDirs()
-	if dir, ok := c.Text("metadata.log.dir"); ok {
-		n.MetadataLogDir = dir
-	} else if len(n.LogDirs) > 0 {
-		n.MetadataLogDir = n.LogDirs[0]
-	}
-	return n
-}
-
-// advertisedToControllers finds each controller listener among the advertised ones, then among the others.
-func (c *config) advertisedToControllers() []Endpoint {
-	var found []Endpoint
-	endpoints := slices.Concat(c.Advertised, c.Listeners)
-	for _, name := range c.ControllerListenerNames {
-		if e, ok := find(endpoints, func(e Endpoint) bool { return strings.EqualFold(e.Name, name) }); ok {
-			found = append(found, e)
-		}
-	}
-	return found
-}
+// Unresolved reports whether the value of key contains a reference that its config
+// provider did not resolve, so that the real value is unknown.
+func (n *Node) Unresolved(key string) bool { return n.unresolvedRefs[key] != "" }

@@ -15,7 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// verdictRow is what a real Kafka said of a file: KafkaConfig of the released jars, fed by Utils.loadProps.
+// verdictRow records how the KafkaConfig of a released Kafka judged one file, which was
+// loaded with Utils.loadProps.
 type verdictRow struct {
 	ID         string        `json:"id"`
 	Version    string        `json:"version"`
@@ -27,7 +28,7 @@ type verdictRow struct {
 	Effective  *effectiveRow `json:"effective"`
 }
 
-// effectiveRow is what an accepted configuration came to.
+// effectiveRow holds the values that Kafka computed for an accepted file.
 type effectiveRow struct {
 	Mode         string             `json:"mode"`
 	Roles        []string           `json:"process_roles"`
@@ -47,21 +48,23 @@ type effectiveAddress struct {
 	Port                 int
 }
 
-var byClassPath = regexp.MustCompile(`could not be found|Could not load config provider|NoClassDefFound|cannot be found`)
+// classPathError matches errors that depend on the classpath, which a file does not reveal.
+var classPathError = regexp.MustCompile(
+	`could not be found|Could not load config provider|NoClassDefFound|cannot be found`)
 
-// checked reports whether a row says something of KafkaConfig itself. Later stages count as accepted here, and what
-// depends on the classes of a node cannot be known from a file.
-func (r *verdictRow) decided() bool {
-	if r.FromSource || !r.Accepted && byClassPath.MatchString(r.Error) {
-		return false
-	}
-	return true
+// isComparable reports whether the verdict was observed and depends only on the file.
+func (r *verdictRow) isComparable() bool {
+	dependsOnClassPath := !r.Accepted && classPathError.MatchString(r.Error)
+	return !r.FromSource && !dependsOnClassPath
 }
 
+// refused reports whether Kafka rejected the file before or in KafkaConfig. A failure at
+// a later stage counts as accepted.
 func (r *verdictRow) refused() bool {
 	return !r.Accepted && (r.Stage == "load" || r.Stage == "config")
 }
 
+// readRows reads a gzipped file with one JSON verdict per line.
 func readRows(t testing.TB, path string) []verdictRow {
 	t.Helper()
 	file, err := os.Open(path)
@@ -69,10 +72,12 @@ func readRows(t testing.TB, path string) []verdictRow {
 		t.Fatal(err)
 	}
 	defer file.Close()
+
 	unzipped, err := gzip.NewReader(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var rows []verdictRow
 	lines := bufio.NewScanner(unzipped)
 	lines.Buffer(nil, 1<<24)
@@ -89,7 +94,8 @@ func readRows(t testing.TB, path string) []verdictRow {
 	return rows
 }
 
-// oracleFiles are the sample in testdata, or all rows when KRAFTCTL_ORACLE_DIR names the directory that has them.
+// oracleFiles returns the sample in testdata, or the complete recordings if
+// KRAFTCTL_ORACLE_DIR names their directory.
 func oracleFiles(t testing.TB) []string {
 	if dir := os.Getenv("KRAFTCTL_ORACLE_DIR"); dir != "" {
 		return []string{filepath.Join(dir, "cases.jsonl.gz"), filepath.Join(dir, "keyprobes.jsonl.gz")}
@@ -103,10 +109,15 @@ func (r *verdictRow) options(t testing.TB) Options {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	environment := map[string]string{"HOME": "/root"}
 	return Options{
-		File: "server.properties", Release: line,
-		Env:  func(name string) (string, bool) { v, ok := environment[name]; return v, ok },
+		File:    "server.properties",
+		Release: line,
+		Env: func(name string) (string, bool) {
+			value, ok := environment[name]
+			return value, ok
+		},
 		Disk: disk{read: func(string) ([]byte, error) { return nil, fs.ErrNotExist }},
 	}
 }
@@ -116,28 +127,31 @@ var (
 	separators  = regexp.MustCompile(`[\s,\[\]()]+`)
 )
 
-// fold makes two messages equal that differ in blanks and in the order of what a list or set prints.
-func fold(message string) string {
+// normalizeMessage removes differences in white space and in the order of printed collections.
+func normalizeMessage(message string) string {
 	message = strings.ReplaceAll(message, "requirement failed: ", "")
 	words := separators.Split(collections.ReplaceAllString(message, "("), -1)
 	slices.Sort(words)
 	return strings.TrimSpace(strings.Join(words, " "))
 }
 
-// TestVerdicts replays files a real Kafka checked: the verdict and the message must be Kafka's.
+// TestVerdicts replays files that a real Kafka checked, and compares verdicts and
+// messages.
 func TestVerdicts(t *testing.T) {
 	var total, refused, verdicts, messages int
 	for _, path := range oracleFiles(t) {
 		for _, row := range readRows(t, path) {
-			if !row.decided() {
+			if !row.isComparable() {
 				continue
 			}
+
 			total++
 			node, problem := load([]byte(row.Text), row.options(t))
 			if (problem != nil) != row.refused() {
 				t.Errorf("%s: Kafka: %q\n   ours: %v", row.ID, row.Error, problem)
 				continue
 			}
+
 			verdicts++
 			if problem == nil {
 				if node == nil {
@@ -145,8 +159,9 @@ func TestVerdicts(t *testing.T) {
 				}
 				continue
 			}
+
 			refused++
-			if fold(problem.Message) != fold(row.Error) {
+			if normalizeMessage(problem.Message) != normalizeMessage(row.Error) {
 				t.Errorf("%s\n  Kafka: %s\n   ours: %s", row.ID, row.Error, problem.Message)
 				continue
 			}
@@ -156,8 +171,9 @@ func TestVerdicts(t *testing.T) {
 	t.Logf("verdict %d of %d; message %d of %d refused", verdicts, total, messages, refused)
 }
 
-// TestUnknown takes the value of one key after the other out of files that Kafka accepted: what is left is no reason to refuse them.
-func TestUnknown(t *testing.T) {
+// TestUnknownValuesCauseNoRefusal marks each key of each accepted file as unknown in
+// turn. The file must still be accepted.
+func TestUnknownValuesCauseNoRefusal(t *testing.T) {
 	for _, path := range oracleFiles(t) {
 		for _, row := range readRows(t, path) {
 			if !row.Accepted {
@@ -165,7 +181,8 @@ func TestUnknown(t *testing.T) {
 			}
 			opts := row.options(t)
 			for _, e := range Check([]byte(row.Text), opts).Node.Props.Deciding() {
-				opts.Overrides, opts.Unknown = []Property{{e.Key, "${X}"}}, []string{e.Key}
+				opts.Overrides = []Property{{Key: e.Key, Value: "${X}"}}
+				opts.Unknown = []string{e.Key}
 				if v := Check([]byte(row.Text), opts); v.Refusal != nil {
 					t.Errorf("%s without the value of %s: %s", row.ID, e.Key, v.Refusal.Message)
 				}

@@ -11,7 +11,7 @@ import (
 
 var (
 	// kraftKeys are keys that no program other than a Kafka node has.
-	kraftKeys = []string{rolesKey, votersKey, bootstrapKey, controllerKey}
+	kraftKeys = []string{rolesKey, votersKey, bootstrapKey, controllerNamesKey}
 
 	// nodeKeys are typical of a Kafka node, but other programs use some of them too.
 	nodeKeys = []string{
@@ -60,6 +60,7 @@ func OfNode(text []byte) bool {
 
 	own, foreign := countBrokerKeys(props)
 	if own == 1 && foreign == 0 {
+		// A lone node.id counts only if it is a number, as Kafka requires.
 		id, _ := props.Get("node.id")
 		_, err := strconv.Atoi(java.Trim(id))
 		return err == nil || has("broker.id") || has(listenersKey) || has(logDirsKey)
@@ -74,6 +75,7 @@ func countBrokerKeys(props *java.Properties) (own, foreign int) {
 		_, isKnown := release.ConfigKeyReleases(entry.Key)
 		switch {
 		case entry.Key != zookeeperKey && slices.ContainsFunc(sharedPrefixes, hasPrefix):
+			continue
 		case isKnown:
 			own++
 		case !release.ReadElsewhere(entry.Key):

@@ -7,257 +7,207 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// lookup returns the trimmed text of a key, whether it has a value at all, and its definition. A key the release does
-// not know has no value, whatever the file says.
-func (n *Node) lookup(key string) (string, bool, *release.ConfigKey) {
-	def, known := release.LookupConfigKey(n.Release, key)
-	if !known {
-		return "", false, nil
+// This file converts the text of a setting to its typed value on demand.
+
+// lookup returns the trimmed value or the default of key, and the key's definition. It
+// returns false if the value is null or the node's Kafka version does not define the key.
+func (n *Node) lookup(key string) (value string, def *release.ConfigKey, ok bool) {
+	def, ok = release.LookupConfigKey(n.Release, key)
+	if !ok {
+		return "", nil, false
 	}
-	if text, ok := n.set[key]; ok && !n.broken[key] {
-		return java.Trim(text), true, def
+	if original, isSet := n.originals[key]; isSet && !n.unparsable[key] {
+		return java.Trim(original), def, true
 	}
-	return def.Default, def.Kind == release.DefaultValue, def
+	return def.Default, def, def.Kind == release.DefaultValue
 }
 
-// Text returns the value of key as Kafka holds it, trimmed, its providers resolved, or its default; false when
-// the release does not know the key or the value is null.
+// Text returns the trimmed value of key with provider references resolved, or the default.
+// It returns false if the value is null or the node's Kafka version does not define key.
 func (n *Node) Text(key string) (string, bool) {
-	text, ok, _ := n.lookup(key)
-	return text, ok
+	value, _, ok := n.lookup(key)
+	return value, ok
 }
 
-// Int returns the value of a key of type INT, SHORT or LONG; false when it has none.
+// Int returns the value of an INT, SHORT or LONG key. It returns false if the key has no
+// valid value.
 func (n *Node) Int(key string) (int64, bool) {
-	text, ok, def := n.lookup(key)
+	value, def, ok := n.lookup(key)
 	if !ok {
 		return 0, false
 	}
-	return parseInteger(text, integerBits[def.Type])
+	return parseInteger(value, integerBits[def.Type])
 }
 
-// Bool is the value of a key of type BOOLEAN; false when it has none.
+// Bool returns the value of a BOOLEAN key, or false if the key has no value.
 func (n *Node) Bool(key string) bool { return strings.EqualFold(n.value(key), "true") }
 
-// List returns the value of a key of type LIST, or for a key that is a text in this release what Csv.parseCsvList makes of it.
-func (n *Node) List(key string) []string { return texts(n.pieces(key)) }
+// List returns the items of a LIST key. If the key is a STRING in the node's Kafka
+// version, List splits it as Kafka's Csv.parseCsvList does.
+func (n *Node) List(key string) []string { return itemTexts(n.listItems(key)) }
 
-// isSet is originals().containsKey.
+// isSet reports whether key is set explicitly. Unlike [Node.IsSet], it also counts a value
+// that was copied from a synonym, as Kafka's originals().containsKey does.
 func (n *Node) isSet(key string) bool {
-	_, ok := n.set[key]
+	_, ok := n.originals[key]
 	return ok
 }
 
-func (n *Node) has(key string) bool {
+// hasValue reports whether key has an explicit value or a default.
+func (n *Node) hasValue(key string) bool {
 	_, ok := n.Text(key)
 	return ok
 }
 
-// value is the text of a key, empty when it has none.
+// value is like [Node.Text], but returns "" if the key has no value.
 func (n *Node) value(key string) string {
-	text, _ := n.Text(key)
-	return text
+	value, _ := n.Text(key)
+	return value
 }
 
+// integer is like [Node.Int], but returns 0 if the key has no value.
 func (n *Node) integer(key string) int64 {
 	number, _ := n.Int(key)
 	return number
 }
 
-func (n *Node) pieces(key string) []piece {
-	text, ok, def := n.lookup(key)
-	if !ok || text == "" {
+// A listItem is one item of a comma-separated value.
+type listItem struct {
+	text   string
+	offset int // in bytes from the start of the trimmed value
+}
+
+// listItems is like [Node.List], but also returns the offset of each item.
+func (n *Node) listItems(key string) []listItem {
+	value, def, ok := n.lookup(key)
+	if !ok || value == "" {
 		return nil
 	}
-	if def.Type != release.TypeList { // Csv.parseCsvList leaves out what is empty
-		return slices.DeleteFunc(splitOnCommas(text), func(p piece) bool { return p.text == "" })
-	}
-	items := splitOnCommas(text)
-	if def.Check == release.CheckDistinctList {
-		return distinct(items, func(p piece) string { return p.text })
+
+	items := splitOnCommas(value)
+	switch {
+	case def.Type != release.TypeList:
+		// Csv.parseCsvList drops empty items.
+		return slices.DeleteFunc(items, func(item listItem) bool { return item.text == "" })
+	case def.Check == release.CheckDistinctList:
+		return uniqueBy(items, func(item listItem) string { return item.text })
 	}
 	return items
 }
 
-// unique returns a list without the repetitions.
-func unique(list []string) []string { return distinct(list, func(s string) string { return s }) }
+// commaPattern is \s*,\s* with Java's definition of \s.
+var commaPattern = text.LazyRegexp(`[ \t-\r]*,[ \t-\r]*`)
 
-// distinct returns a list without the items whose text was there before.
-func distinct[T any](items []T, text func(T) string) []T {
+// splitOnCommas splits a value as ConfigDef splits a LIST. It keeps empty items.
+func splitOnCommas(value string) []listItem {
+	var items []listItem
+	start := 0
+	for _, comma := range commaPattern().FindAllStringIndex(value, -1) {
+		items = append(items, listItem{text: value[start:comma[0]], offset: start})
+		start = comma[1]
+	}
+	return append(items, listItem{text: value[start:], offset: start})
+}
+
+// itemTexts returns the text of each item. The result is never nil.
+func itemTexts(items []listItem) []string {
+	return text.Each(items, func(item listItem) string { return item.text })
+}
+
+// parseList applies parse to each item of a list. It returns all non-zero results and the
+// first problem, without reporting it.
+func parseList[T comparable](c *checker, key string, parse func(string, Position) (T, *Problem)) ([]T, *Problem) {
+	var (
+		values       []T
+		zero         T
+		firstProblem *Problem
+	)
+	for _, item := range c.listItems(key) {
+		pos := c.valuePosAt(key, item.offset)
+		value, problem := parse(item.text, pos)
+		if problem != nil && firstProblem == nil {
+			problem.Pos = pos
+			firstProblem = problem
+		}
+		if value != zero {
+			values = append(values, value)
+		}
+	}
+	return values, firstProblem
+}
+
+// A mapEntry is one key:value item of a comma-separated value.
+type mapEntry struct {
+	key, value string
+	offset     int // in bytes from the start of the trimmed value
+}
+
+// entryKeys returns the distinct keys of entries, in order.
+func entryKeys(entries []mapEntry) []string {
+	return unique(sliceutil.Map(entries, func(entry mapEntry) string { return entry.key }))
+}
+
+// parseMap splits each item in the value of key at its last colon. It returns the valid
+// entries and the first problem, without reporting it.
+//
+// Source: Csv.parseCsvMap.
+func (c *checker) parseMap(key string) (entries []mapEntry, firstProblem *Problem) {
+	// Java's String.split drops trailing empty items.
+	items := splitOnCommas(c.value(key))
+	for len(items) > 0 && items[len(items)-1].text == "" {
+		items = items[:len(items)-1]
+	}
+
+	for _, item := range items {
+		colon := strings.LastIndexByte(item.text, ':')
+		if colon >= 0 {
+			entries = append(entries, mapEntry{
+				key:    java.Trim(item.text[:colon]),
+				value:  java.Trim(item.text[colon+1:]),
+				offset: item.offset,
+			})
+		} else if firstProblem == nil {
+			// Kafka passes on JDK 17's message for a substring that ends at -1.
+			message := fmt.Sprintf("Error parsing configuration property '%s': begin 0, end -1, length %d",
+				key, len(item.text))
+			hint := fmt.Sprintf("write %q as NAME:VALUE in %s", item.text, key)
+			firstProblem = c.problemAt(key, item.offset, message, hint)
+		}
+	}
+	return entries, firstProblem
+}
+
+// unique returns a copy of list that keeps only the first occurrence of each string.
+func unique(list []string) []string { return uniqueBy(list, func(s string) string { return s }) }
+
+// uniqueBy returns a copy of items that keeps only the first item for each key.
+func uniqueBy[T any](items []T, keyOf func(T) string) []T {
 	seen := make(map[string]bool, len(items))
 	return slices.DeleteFunc(slices.Clone(items), func(item T) bool {
-		twice := seen[text(item)]
-		seen[text(item)] = true
-		return twice
+		key := keyOf(item)
+		isRepeated := seen[key]
+		seen[key] = true
+		return isRepeated
 	})
 }
 
-const (
-	rolesKey     = "process.roles"
-	earlyKey     = "early.start.listeners"
-	overridesKey = "max.connections.per.ip.overrides"
-	ibpKey       = "inter.broker.protocol.version"
-	protocolsKey = "group.coordinator.rebalance.protocols"
-)
-
-// fieldSteps are the checks made while the fields of KafkaConfig are computed, in the order of the class; those of roles and groups come before.
-var fieldSteps = []step{
-	{in: always, needs: []string{controllerKey}, run: func(c *config) { c.ControllerListenerNames = c.controllerListenerNames() }},
-	{in: always, needs: []string{rolesKey, controllerKey, listenersKey, protocolMapKey}, run: func(c *config) {
-		if problem := c.readProtocolMap(); problem != nil {
-			c.report(problem.Key, problem)
-			c.failed[protocolMapKey] = true
-			return
-		}
-		c.Listeners = c.parseEndpoints(listenersKey)
-		c.failed[derivedListeners] = c.failed[listenersKey]
-	}},
-	{in: always, needs: []string{earlyKey, derivedListeners}, run: func(c *config) { // names are compared as written
-		for _, p := range c.pieces(earlyKey) {
-			name := java.Trim(p.text)
-			if name == "" || c.listens(name) {
-				continue
-			}
-			c.fail(earlyKey, fmt.Sprintf("early.start.listeners contains listener %s, but this is not contained in listeners or controller.listener.names", name),
-				fmt.Sprintf(
-					"add a listener named %s to listeners, or remove it from early.start.listeners; use uppercase names",
-					name)).Pos = c.placeOf(earlyKey, p.at)
-			return
-		}
-	}},
-	{in: release.Until(release.V4_0), needs: []string{overridesKey}, run: (*config).checkOverrides},
-	{in: release.Until(release.V3_9), who: inKRaft, needs: []string{ibpKey}, run: func(c *config) {
-		c.require(!c.isSet(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
-			fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey),
-			"remove "+ibpKey+"; KRaft mode does not use it")
-	}},
-	{in: release.Since(release.V3_7), needs: []string{rolesKey, protocolsKey}, run: func(c *config) {
-		protocols := c.List(protocolsKey)
-		inZooKeeper := c.Roles == (Roles{}) && c.since(release.V3_8) && c.until(release.V3_9)
-		if c.require(slices.Contains(protocols, "classic"), protocolsKey,
-			"Disabling the 'classic' protocol is not supported.",
-			"add classic to group.coordinator.rebalance.protocols") {
-			c.require(!inZooKeeper || !slices.Contains(protocols, "consumer"), protocolsKey,
-				"The new 'consumer' rebalance protocol is only supported in KRaft cluster.",
-				"remove consumer from group.coordinator.rebalance.protocols, or run in KRaft mode")
-		}
-	}},
-	{in: release.Range{Since: release.V3_6, Until: release.V3_8}, needs: []string{assignorsKey}, run: consumerAssignors.check},
-	{in: release.Until(release.V3_8), needs: []string{offsetsCodecKey}, run: checkCodec(offsetsCodecKey)},
-}
-
-// checkRoles computes the roles. Up to 4.1 a role given twice is an error; later the list is made distinct.
-func (c *config) checkRoles() {
-	roles := c.List(rolesKey)
-	c.Roles = Roles{Broker: slices.Contains(roles, "broker"), Controller: slices.Contains(roles, "controller")}
-	shown := strings.Join(roles, ", ")
-	if c.until(release.V3_3) {
-		shown = strings.NewReplacer("broker", "BrokerRole", "controller", "ControllerRole").Replace(shown)
-	}
-	c.require(len(unique(roles)) == len(roles), rolesKey,
-		"Duplicate role names found in `process.roles`: ArrayBuffer("+shown+")",
-		"list each role only once in process.roles")
-}
-
-type pair struct {
-	key, value string
-	at         int
-}
-
-// pairKeys returns the keys of pairs, each once.
-func pairKeys(pairs []pair) []string {
-	return unique(text.Each(pairs, func(p pair) string { return p.key }))
-}
-
-// readMap splits the key:value pairs of a key at the last colon of each, and returns the first problem.
-//
-// Source: Csv.parseCsvMap; the message is JDK 17's for a substring that begins at -1.
-func (c *config) readMap(key string) (pairs []pair, first *Problem) {
-	entries := splitOnCommas(c.value(key))
-	for len(entries) > 0 && entries[len(entries)-1].text == "" {
-		entries = entries[:len(entries)-1]
-	}
-	for _, e := range entries {
-		colon := strings.LastIndexByte(e.text, ':')
-		if colon >= 0 {
-			pairs = append(pairs, pair{java.Trim(e.text[:colon]), java.Trim(e.text[colon+1:]), e.at})
-		} else if first == nil {
-			first = c.thrownAt(key, e.at, fmt.Sprintf("Error parsing configuration property '%s': begin 0, end -1, length %d", key, len(e.text)),
-				fmt.Sprintf("write %q as NAME:VALUE in "+key, e.text))
-		}
-	}
-	return pairs, first
-}
-
-func (c *config) checkOverrides() {
-	pairs, problem := c.readMap(overridesKey)
-	for _, p := range pairs {
-		if _, ok := parseInteger(p.value, 32); !ok && problem == nil {
-			problem = c.thrownAt(overridesKey, p.at, fmt.Sprintf("For input string: %q", p.value),
-				"write each entry of "+overridesKey+" as host:number")
-		}
-	}
-	c.accept(overridesKey, problem)
-}
-
-// protocolAtLeast compares inter.broker.protocol.version, or its default, with a level of metadata.version.
-func (c *config) protocolAtLeast(level int16) bool {
-	text, given := c.Text(ibpKey)
-	version, known := c.Release.ParseMetadataVersion(text)
-	return !given || known && version.Level >= level
-}
-
-type piece struct {
-	text string
-	at   int
-}
-
-// comma is \s*,\s* of java.util.regex.
-var comma = text.LazyRegexp(`[ \t-\r]*,[ \t-\r]*`)
-
-// splitOnCommas keeps trailing empty parts, as ConfigDef's LIST does.
-func splitOnCommas(s string) (pieces []piece) {
-	at := 0
-	for _, m := range comma().FindAllStringIndex(s, -1) {
-		pieces = append(pieces, piece{s[at:m[0]], at})
-		at = m[1]
-	}
-	return append(pieces, piece{s[at:], at})
-}
-
-// Parts of Kafka's patterns: what a dot of java.util.regex matches, and a host.
-const (
-	javaDot  = `[^\n\r\x{85}\x{2028}\x{2029}]`
-	hostText = `[0-9a-zA-Z\-%._:]*`
-)
-
-var hostPattern = text.LazyRegexp(`^` + hostText + `$`)
-
-// find returns the first item of a list that fits.
-func find[T any](list []T, fits func(T) bool) (item T, ok bool) {
-	if i := slices.IndexFunc(list, fits); i >= 0 {
-		return list[i], true
-	}
-	return item, false
-}
-
+// javaList formats items as Java prints a List.
 func javaList(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
 
-func texts(pieces []piece) []string {
-	return text.Each(pieces, func(p piece) string { return p.text })
-}
-
-// parseInteger is Integer.parseInt and its kin for a number of bits, but for digits of other scripts than Latin.
+// parseInteger parses a decimal integer with the given size in bits. Unlike Java's
+// Integer.parseInt, it accepts only ASCII digits.
 func parseInteger(s string, bits int) (int64, bool) {
 	n, err := java.ParseInt(s, bits)
 	return n, err == nil
 }
 
-// parseDouble is Double.parseDouble of a decimal number.
+// parseDouble parses a decimal number as Java's Double.parseDouble does. It rejects the
+// underscores and hexadecimal forms that Go accepts.
 func parseDouble(s string) (float64, bool) {
 	value, err := strconv.ParseFloat(java.Trim(s), 64)
 	return value, err == nil && !strings.ContainsAny(s, "_xX")

@@ -1,0 +1,52 @@
+package config
+
+import (
+	"net"
+	"net/netip"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// HostPort is a network address. An IPv6 host is stored without brackets.
+type HostPort struct {
+	Host string
+	Port int
+}
+
+// String returns host:port, with brackets around an IPv6 host.
+func (a HostPort) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+
+// Parts of Kafka's regular expressions for addresses.
+const (
+	javaDot   = `[^\n\r\x{85}\x{2028}\x{2029}]` // the meaning of . in java.util.regex
+	hostChars = `[0-9a-zA-Z\-%._:]*`
+)
+
+var hostPattern = text.LazyRegexp(`^` + hostChars + `$`)
+
+// isValidHost reports whether host has only the characters that Kafka allows in a host.
+func isValidHost(host string) bool { return hostPattern().MatchString(host) }
+
+// Address returns server if it is a valid HOST:PORT, and placeholder otherwise. Use it for
+// an address in a command or setting that the user will copy: a host name from a log or a
+// server can contain characters that a shell would interpret.
+func Address(server, placeholder string) string {
+	host, port, err := net.SplitHostPort(server)
+	if err != nil || host == "" || !isValidHost(host) {
+		return placeholder
+	}
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return placeholder
+	}
+	return server
+}
+
+// IsWildcard reports whether the host of a listener stands for all local addresses.
+func IsWildcard(host string) bool {
+	if host == "" || host == "0" {
+		return true
+	}
+	ip, err := netip.ParseAddr(host)
+	return err == nil && ip.IsUnspecified()
+}

@@ -1,0 +1,100 @@
+package config
+
+import (
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// Client reads a client.properties file as Kafka's tools do, and resolves its provider
+// references. An unresolved reference in a security setting is an error, because its text
+// would be mistaken for a password or a path. All errors have the kind [fault.Usage].
+func Client(text []byte, opts Options) (map[string]string, error) {
+	props, err := java.ParseProperties(text)
+	if err != nil {
+		return nil, fault.New(fault.Usage, "", "%s: %w", opts.File, err)
+	}
+
+	c := newChecker(props, opts)
+	c.resolveProviders()
+	if len(c.problems) > 0 {
+		problem := c.problems[0]
+		return nil, fault.New(fault.Usage, problem.Hint, "%s: %s: %w", opts.File, problem.Key, problem)
+	}
+
+	settings := map[string]string{}
+	for _, entry := range props.Deciding() {
+		if ref := c.unresolvedRefs[entry.Key]; ref != "" && isSecuritySetting(entry.Key) {
+			return nil, unresolvedClientSettingError(opts, entry.Key, ref)
+		}
+		settings[entry.Key] = java.Trim(c.originals[entry.Key])
+	}
+	return settings, nil
+}
+
+func isSecuritySetting(key string) bool {
+	group, _, _ := strings.Cut(key, ".")
+	return group == "security" || group == "ssl" || group == "sasl"
+}
+
+func unresolvedClientSettingError(opts Options, key, ref string) error {
+	if opts.Shared {
+		return fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
+			opts.File, key, ref, fsx.ErrSharedConfig)
+	}
+	return fault.New(fault.Usage, "correct the reference, or add its provider to config.providers",
+		"%s: %s: no value found for %s", opts.File, key, ref)
+}
+
+// ClientProperties returns the settings with which the node itself connects to a listener,
+// under the keys that a client.properties file uses. If a setting that the listener's
+// protocol needs has an unresolved reference, it returns the settings and an error.
+//
+// Source: ChannelBuilders.clientChannelBuilder and JaasContext.loadServerContext.
+func (n *Node) ClientProperties(listener string) (map[string]string, error) {
+	settings, _, err := n.clientProperties(listener)
+	return settings, err
+}
+
+// clientProperties is like [Node.ClientProperties], but also returns the key in the node's
+// configuration from which each setting comes.
+func (n *Node) clientProperties(listener string) (settings, sourceKeys map[string]string, err error) {
+	mechanismSource := mechanismKey
+	if n.IsControllerListener(listener) {
+		mechanismSource = "sasl.mechanism.controller.protocol"
+	}
+	mechanism := n.value(mechanismSource)
+	protocol := n.ProtocolMap[strings.ToUpper(listener)]
+
+	// Each prefix overrides the less specific ones before it.
+	prefixes := []string{"", listenerPrefix(listener), listenerPrefix(listener) + strings.ToLower(mechanism) + "."}
+	settings = map[string]string{}
+	sourceKeys = map[string]string{}
+	for _, prefix := range prefixes {
+		for key, value := range n.originals {
+			name, ok := strings.CutPrefix(key, prefix)
+			if ok && (strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")) {
+				settings[name] = java.Trim(value)
+				sourceKeys[name] = key
+			}
+		}
+	}
+	settings["security.protocol"] = protocol
+	settings["sasl.mechanism"] = mechanism
+
+	for _, name := range sliceutil.SortedKeys(sourceKeys) {
+		layer, _, _ := strings.Cut(name, ".") // "ssl" or "sasl"
+		isNeeded := strings.Contains(protocol, strings.ToUpper(layer))
+		if ref := n.unresolvedRefs[sourceKeys[name]]; ref != "" && isNeeded {
+			return settings, sourceKeys, fault.New(fault.Usage,
+				"run the command as the Kafka user in the node's environment, or pass --command-config",
+				"%s: %s: cannot resolve %s in this environment", n.File, sourceKeys[name], ref)
+		}
+	}
+
+	sourceKeys["sasl.mechanism"] = mechanismSource
+	return settings, sourceKeys, nil
+}

@@ -1,0 +1,95 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Login is a JAAS login module with its options, as configured in sasl.jaas.config.
+type Login struct {
+	Module  string // the class, such as org.apache.kafka.common.security.plain.PlainLoginModule
+	Options map[string]string
+}
+
+// swallowedOption matches a password option that a missing quotation mark has made part
+// of the preceding value.
+var swallowedOption = text.LazyRegexp(`(?is)(password|\suser_\S*)\s*=.*`)
+
+// PrintableUsername returns the username option for use in messages. If the value has
+// swallowed a password option, as in username="admin password=secret", that part is masked.
+func (l *Login) PrintableUsername() string {
+	return swallowedOption().ReplaceAllString(l.Options["username"], "${1}="+release.Redacted)
+}
+
+// ParseLogin parses the value of sasl.jaas.config, which must contain exactly one login
+// module. Its errors use the messages of Kafka's JaasConfig and JaasContext.load.
+//
+// Unlike Kafka, ParseLogin never quotes the text in an error: after a misplaced
+// quotation mark, any token can be part of a password.
+//
+//nolint:staticcheck // Kafka's messages are capitalized
+func ParseLogin(text string) (*Login, error) {
+	tokens := java.NewTokenizer(text)
+	var logins []*Login
+	for tokens.Next() != java.EOF {
+		login, err := parseLogin(tokens)
+		if err != nil {
+			return nil, err
+		}
+		logins = append(logins, login)
+	}
+
+	switch len(logins) {
+	case 0:
+		return nil, errors.New("Login module not specified in JAAS config")
+	case 1:
+		return logins[0], nil
+	}
+	return nil, fmt.Errorf("JAAS config property contains %d login modules, should be 1 module", len(logins))
+}
+
+// controlFlags are the valid JAAS control flags, in uppercase.
+var controlFlags = []string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}
+
+// parseLogin parses one entry of the form "Module flag key=value ...;". The current
+// token must be the name of the module.
+//
+//nolint:staticcheck // Kafka's messages are capitalized
+func parseLogin(tokens *java.Tokenizer) (*Login, error) {
+	login := &Login{Module: tokens.Text, Options: map[string]string{}}
+	if tokens.Next() == java.EOF {
+		return nil, errors.New("Login module control flag not specified in JAAS config")
+	}
+	if !tokens.HasText() {
+		return nil, errors.New("Login module control flag is not available in the JAAS config")
+	}
+	if !slices.Contains(controlFlags, strings.ToUpper(tokens.Text)) {
+		return nil, errors.New("Invalid login module control flag … in JAAS config")
+	}
+
+	for tokens.Next() != java.EOF && tokens.Type != ';' {
+		// Java uses null as the key for a token without text, such as a number.
+		key := "null"
+		if tokens.HasText() {
+			key = tokens.Text
+		}
+		if tokens.Next() != '=' || tokens.Next() == java.EOF || !tokens.HasText() {
+			return nil, errors.New("Value not specified for key … in JAAS config")
+		}
+		login.Options[key] = tokens.Text
+	}
+
+	if tokens.Type != ';' {
+		return nil, errors.New("JAAS config entry not terminated by semi-colon")
+	}
+	if login.Module == "" {
+		return nil, errors.New("the login module has no name")
+	}
+	return login, nil
+}

@@ -1,0 +1,70 @@
+package config
+
+// Configuration keys that identify a node and its quorum.
+const (
+	rolesKey     = "process.roles"
+	votersKey    = "controller.quorum.voters"
+	bootstrapKey = "controller.quorum.bootstrap.servers"
+	autoJoinKey  = "controller.quorum.auto.join.enable"
+)
+
+// Configuration keys for listeners and their security.
+const (
+	listenersKey           = "listeners"
+	advertisedKey          = "advertised.listeners"
+	protocolMapKey         = "listener.security.protocol.map"
+	controllerNamesKey     = "controller.listener.names"
+	controlPlaneKey        = "control.plane.listener.name"
+	earlyStartKey          = "early.start.listeners"
+	interBrokerKey         = "inter.broker.listener.name"
+	interBrokerProtocolKey = "security.inter.broker.protocol"
+	mechanismKey           = "sasl.mechanism.inter.broker.protocol"
+	enabledMechanismsKey   = "sasl.enabled.mechanisms"
+	principalBuilderKey    = "principal.builder.class"
+)
+
+// Configuration keys that limit connections and requests.
+const (
+	queuedBytesKey      = "queued.max.request.bytes"
+	requestBytesKey     = "socket.request.max.bytes"
+	connectionsPerIPKey = "max.connections.per.ip"
+	ipOverridesKey      = "max.connections.per.ip.overrides"
+	authDelayKey        = "connection.failed.authentication.delay.ms"
+	maxIdleKey          = "connections.max.idle.ms"
+)
+
+// Configuration keys for storage and replication.
+const (
+	logDirsKey        = "log.dirs"
+	logDirKey         = "log.dir"
+	cordonedKey       = "cordoned.log.dirs"
+	dedupeBufferKey   = "log.cleaner.dedupe.buffer.size"
+	cleanerThreadsKey = "log.cleaner.threads"
+	tieredKey         = "remote.log.storage.system.enable"
+	fetchWaitKey      = "replica.fetch.wait.max.ms"
+	socketTimeoutKey  = "replica.socket.timeout.ms"
+	replicaLagKey     = "replica.lag.time.max.ms"
+)
+
+// Configuration keys for ZooKeeper mode and the migration to KRaft.
+const (
+	zookeeperKey = "zookeeper.connect"
+	migrationKey = "zookeeper.metadata.migration.enable"
+	ibpKey       = "inter.broker.protocol.version"
+)
+
+// Configuration keys for the group and share coordinators.
+const (
+	rebalanceProtocolsKey = "group.coordinator.rebalance.protocols"
+	consumerAssignorsKey  = "group.consumer.assignors"
+	shareAssignorsKey     = "group.share.assignors"
+	streamsAssignorsKey   = "group.streams.assignors"
+	streamsTagsKey        = "group.streams.rack.aware.assignment.tags"
+	offsetsCodecKey       = "offsets.topic.compression.codec"
+	offsetsReplicasKey    = "offsets.topic.replication.factor"
+	requiredAcksKey       = "offsets.commit.required.acks"
+	shareCodecKey         = "share.coordinator.state.topic.compression.codec"
+)
+
+// synonymOf maps a key to the key that Kafka treats as interchangeable with it.
+var synonymOf = map[string]string{"node.id": "broker.id", "broker.id": "node.id"}

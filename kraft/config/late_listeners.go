@@ -1,0 +1,175 @@
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file finds the SASL and TLS settings that fail only when a listener uses them.
+
+// listenerFailures returns at most one SASL failure and one TLS failure of a listener.
+func (n *Node) listenerFailures(listener string) []Late {
+	settings, err := n.ClientProperties(listener)
+	protocol := settings["security.protocol"]
+
+	var failures []Late
+	if strings.HasPrefix(protocol, "SASL") {
+		if problem, wasRemoved := n.findMissingSASLClass(listener); problem != nil {
+			problem.Pos = n.Pos(problem.Key)
+			failures = append(failures, Late{Problem: problem, Listener: listener, Stops: true, Removed: wasRemoved})
+		}
+	}
+
+	// Nothing is known about unresolved settings, or about the rules of a custom engine.
+	if err != nil || !strings.HasSuffix(protocol, "SSL") || n.IsSet("ssl.engine.factory.class") {
+		return failures
+	}
+
+	stops := true
+	problem := findTLSSetupProblem(settings)
+	if problem == nil {
+		// At start-up, Kafka tests a handshake only on the inter-broker listener.
+		stops = n.IsBroker() && listener == n.InterBrokerListenerName
+		problem = findTLSHandshakeProblem(settings)
+	}
+	if problem == nil {
+		return failures
+	}
+
+	if listenerKey := listenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
+		problem.Key = listenerKey
+	}
+	problem.Pos = n.Pos(problem.Key)
+	return append(failures, Late{Problem: problem, Listener: listener, Stops: stops})
+}
+
+// loginPackage is the Java package that contains Kafka's loginModules.
+const loginPackage = "org.apache.kafka.common.security."
+
+var loginModules = []string{"plain.PlainLoginModule", "scram.ScramLoginModule", "oauthbearer.OAuthBearerLoginModule"}
+
+// findMissingSASLClass returns a problem for the first class in the settings of a listener
+// that is in Kafka's namespace but does not exist, and whether earlier versions had it.
+func (n *Node) findMissingSASLClass(listener string) (problem *Problem, wasRemoved bool) {
+	prefix := listenerPrefix(listener)
+	for _, key := range sliceutil.SortedKeys(n.originals) {
+		if !strings.HasPrefix(key, prefix) {
+			continue
+		}
+
+		value := n.originals[key]
+		if n.Release >= release.V4_0 && strings.HasPrefix(value, removedOAuthPackage) {
+			return &Problem{Key: key, Message: classNotFound(value), Hint: movedOAuthClassHint(value)}, true
+		}
+		if !strings.HasSuffix(key, ".sasl.jaas.config") {
+			continue
+		}
+
+		login, err := ParseLogin(value)
+		if err != nil {
+			continue
+		}
+		module, isKafkaClass := strings.CutPrefix(login.Module, loginPackage)
+		if isKafkaClass && !slices.Contains(loginModules, module) {
+			hint := "correct the login module in " + key + "; Kafka provides " + loginPackage + text.Or(loginModules)
+			return &Problem{Key: key, Message: "No LoginModule found for " + login.Module, Hint: hint}, false
+		}
+	}
+	return nil, false
+}
+
+var (
+	// sslContextNames are Java's values for ssl.protocol, which is case-insensitive.
+	sslContextNames = []string{"SSL", "SSLV2", "SSLV3", "TLS", "TLSV1", "TLSV1.1", "TLSV1.2", "TLSV1.3", "DEFAULT"}
+
+	// tlsProtocolNames are Java's values for ssl.enabled.protocols, which is case-sensitive.
+	tlsProtocolNames = []string{"SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"}
+)
+
+// findTLSSetupProblem returns the first setting that prevents Kafka from setting up TLS for
+// a listener, or nil.
+func findTLSSetupProblem(settings map[string]string) *Problem {
+	if rules := settings[mappingRulesKey]; settings["security.protocol"] == "SSL" && !HasReference(rules) {
+		if problem := findInvalidMappingRule(rules); problem != nil {
+			return problem
+		}
+	}
+
+	// A custom provider can define context names of its own.
+	name := settings["ssl.protocol"]
+	isCheckable := name != "" && !HasReference(name) && settings["ssl.provider"] == ""
+	if isCheckable && !slices.Contains(sslContextNames, strings.ToUpper(name)) {
+		return &Problem{
+			Key:     "ssl.protocol",
+			Message: name + " SSLContext not available",
+			Hint:    "set ssl.protocol to TLSv1.3 or TLSv1.2, or remove the line",
+		}
+	}
+
+	for _, store := range []string{"ssl.keystore", "ssl.truststore"} {
+		if _, problem := StoreOf(settings, store); problem != nil && !HasReference(settings[store+".type"]) {
+			return problem
+		}
+	}
+	return nil
+}
+
+const mappingRulesKey = "ssl.principal.mapping.rules"
+
+// mappingRulePattern matches the first principal mapping rule and its separator. Group 1
+// is the rule as written, and group 2 is the part of it that is invalid.
+var mappingRulePattern = text.LazyRegexp(
+	`^\s*((?:DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[^\\/])*/[LU]?)?(.*?))\s*(?:,\s*|$)`)
+
+// findInvalidMappingRule returns a problem for the first invalid rule, or nil.
+func findInvalidMappingRule(rules string) *Problem {
+	for rules != "" {
+		match := mappingRulePattern().FindStringSubmatch(rules)
+		if match[2] != "" {
+			return &Problem{
+				Key:     mappingRulesKey,
+				Message: "Invalid rule: `" + match[1] + "`, unmatched substring: `" + match[2] + "`",
+				Hint: "write each rule in " + mappingRulesKey + " as DEFAULT or RULE:PATTERN/REPLACEMENT/, " +
+					"optionally followed by L or U",
+			}
+		}
+		rules = rules[len(match[0]):]
+	}
+	return nil
+}
+
+// findTLSHandshakeProblem returns the first setting that makes every connection to a
+// listener fail, or nil.
+func findTLSHandshakeProblem(settings map[string]string) *Problem {
+	const (
+		protocolsKey = "ssl.enabled.protocols"
+		suitesKey    = "ssl.cipher.suites"
+	)
+
+	for _, name := range java.List(settings[protocolsKey], ",") {
+		if !HasReference(name) && !slices.Contains(tlsProtocolNames, name) {
+			return &Problem{
+				Key:     protocolsKey,
+				Message: "Unsupported protocol" + name, // Java's message lacks the space
+				Hint:    "use Java's protocol names in ssl.enabled.protocols: TLSv1.3 and TLSv1.2",
+			}
+		}
+	}
+
+	for _, name := range java.List(settings[suitesKey], ",") {
+		if !HasReference(name) && !strings.HasPrefix(name, "TLS_") && !strings.HasPrefix(name, "SSL_") {
+			return &Problem{
+				Key:     suitesKey,
+				Message: "Unsupported CipherSuite: " + name,
+				Hint: "use Java's cipher suite names in ssl.cipher.suites, such as " +
+					"TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+			}
+		}
+	}
+	return nil
+}

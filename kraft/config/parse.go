@@ -1,0 +1,216 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file checks each key on its own, as ConfigDef.parse does: first the type of the
+// value, then the key's validator.
+
+// parseKeys checks all keys in the order in which the Kafka version defines them. A
+// missing required key is reported at its place in that order.
+func (c *checker) parseKeys() {
+	for _, def := range release.ConfigKeys(c.Release) {
+		if !c.isSet(def.Name) && def.Kind != release.DefaultRequired {
+			continue
+		}
+
+		// A value that was copied from an invalid synonym has already been reported.
+		synonym := synonymOf[def.Name]
+		isInvalidCopy := c.failed[synonym] && c.keyAsWritten(def.Name) == c.keyAsWritten(synonym)
+		if c.failed[def.Name] || isInvalidCopy || !c.parseKey(def) {
+			c.unparsable[def.Name] = true
+			c.failed[def.Name] = true
+		}
+	}
+}
+
+// parseKey checks one key and reports whether its value is valid.
+func (c *checker) parseKey(def *release.ConfigKey) bool {
+	value, ok := c.originals[def.Name]
+	if !ok {
+		c.failMissing(def.Name)
+		return false
+	}
+
+	trimmed := java.Trim(value)
+	number, printed, reason := parseType(def, value)
+	if c.since(release.V4_0) && strings.HasPrefix(trimmed, removedOAuthPackage) {
+		reason = classNotFound(value)
+	}
+	if reason != "" {
+		problem := c.failInvalid(def.Name, value, reason, typeHint(def, value))
+		if problem.Key != def.Name {
+			// Kafka copies node.id to broker.id and may report the key that is not in the file.
+			problem.Hint = strings.ReplaceAll(problem.Hint, def.Name, problem.Key) +
+				" (Kafka's message uses the synonym " + def.Name + ")"
+		}
+		return false
+	}
+
+	switch def.Check {
+	case release.CheckValidList, release.CheckDistinctList:
+		return c.checkList(def, trimmed)
+	case release.CheckVoters:
+		voters, problem := parseList(c, votersKey, c.parseVoter)
+		if problem == nil {
+			c.Voters = voters
+		}
+		return c.requireNoProblem(votersKey, problem)
+	case release.CheckBootstrap:
+		_, problem := parseList(c, bootstrapKey, c.parseBootstrapServer)
+		return c.requireNoProblem(bootstrapKey, problem)
+	}
+
+	reason, hint := c.runValidator(def, trimmed, number)
+	if reason != "" {
+		c.failInvalid(def.Name, printed, reason, hint)
+		return false
+	}
+	return true
+}
+
+// failMissing reports that a required key is not set.
+func (c *checker) failMissing(key string) {
+	problem := c.fail(key,
+		fmt.Sprintf("Missing required configuration %q which has no default value.", key),
+		fmt.Sprintf("add %s=VALUE; Kafka %s will not start without it", key, c.Release))
+
+	switch key {
+	case rolesKey:
+		problem.Code = RolesMissing
+	case controllerNamesKey:
+		problem.Code = ControllerNamesMissing
+	}
+}
+
+// failInvalid reports an invalid value in the format of Kafka's ConfigException.
+func (c *checker) failInvalid(key, value, reason, hint string) *Problem {
+	return c.fail(key, fmt.Sprintf("Invalid value %s for configuration %s: %s", value, key, reason), hint)
+}
+
+// integerBits maps each integer type to its size in bits.
+var integerBits = map[release.ConfigType]int{release.TypeInt: 32, release.TypeLong: 64, release.TypeShort: 16}
+
+// parseType checks that value has the type of def. It returns the numeric value, if the
+// type has one, and the parsed value as Kafka prints it. If the value has the wrong type,
+// reason is Kafka's explanation.
+//
+// Source: ConfigDef.parseType.
+func parseType(def *release.ConfigKey, value string) (number float64, printed, reason string) {
+	trimmed := java.Trim(value)
+	switch def.Type {
+	case release.TypeBoolean:
+		if !strings.EqualFold(trimmed, "true") && !strings.EqualFold(trimmed, "false") {
+			return 0, "", "Expected value to be either true or false"
+		}
+
+	case release.TypeInt, release.TypeLong, release.TypeShort:
+		n, ok := parseInteger(trimmed, integerBits[def.Type])
+		if !ok {
+			return 0, "", "Not a number of type " + def.Type.String()
+		}
+		return float64(n), fmt.Sprint(n), ""
+
+	case release.TypeDouble:
+		f, ok := parseDouble(trimmed)
+		if !ok {
+			return 0, "", "Not a number of type DOUBLE"
+		}
+		return f, string(java.AppendDouble(nil, f)), ""
+
+	case release.TypeClass:
+		if !isClassName(trimmed) {
+			return 0, "", classNotFound(value)
+		}
+	}
+	return 0, trimmed, ""
+}
+
+// runValidator applies the validator of def to a value or a list item. If the validator
+// rejects it, runValidator returns Kafka's explanation and a hint. Numbers are compared
+// as in Java, so NaN is within every range.
+func (c *checker) runValidator(def *release.ConfigKey, value string, number float64) (reason, hint string) {
+	choices := strings.Split(def.Values, ", ")
+	switch def.Check {
+	case release.CheckRange:
+		if low, ok := parseDouble(def.Min); ok && number < low {
+			return "Value must be at least " + def.Min, rangeHint(def)
+		}
+		if high, ok := parseDouble(def.Max); ok && number > high {
+			return "Value must be no more than " + def.Max, rangeHint(def)
+		}
+
+	case release.CheckGzipLevel:
+		if number != -1 && (number < 1 || number > 9) {
+			return "Value must be between 1 and 9 or equal to -1",
+				"set " + def.Name + " to a level from 1 (fastest) to 9 (smallest), or to -1 for the zlib default"
+		}
+
+	case release.CheckPoolSize:
+		if number < -1 || number == 0 {
+			return "Value can be -1 or greater than 0",
+				"set " + def.Name + " to 1 or more, or to -1 to use remote.log.manager.thread.pool.size"
+		}
+
+	case release.CheckValidStringFold:
+		if !slices.ContainsFunc(choices, func(choice string) bool { return strings.EqualFold(choice, value) }) {
+			return "String must be one of (case insensitive): " + def.Values,
+				"set " + def.Name + " to one of " + def.Values
+		}
+
+	case release.CheckValidString, release.CheckValidList, release.CheckDistinctList:
+		if !slices.Contains(choices, value) {
+			return "String must be one of: " + def.Values, choiceHint(def, value)
+		}
+
+	case release.CheckNonEmpty:
+		if value == "" {
+			return "String must be non-empty", emptyValueHint(def)
+		}
+
+	case release.CheckMetadataVersion:
+		if _, ok := c.Release.ParseMetadataVersion(value); !ok {
+			return "Version " + value + " is not a valid version",
+				fmt.Sprintf("set %s to a version that Kafka %s supports (up to %s)", def.Name, c.Release, def.Default)
+		}
+	}
+	return "", ""
+}
+
+// checkList reports whether a list is valid. It implements ConfigDef.ValidList, both
+// before KIP-1161 (CheckValidList) and since (CheckDistinctList).
+func (c *checker) checkList(def *release.ConfigKey, value string) bool {
+	isDistinct := def.Check == release.CheckDistinctList
+	if value == "" {
+		validValues := "any non-empty value"
+		if def.Values != "" {
+			validValues = "[" + def.Values + "]"
+		}
+		return c.require(!isDistinct || def.EmptyAllowed, def.Name,
+			"Configuration '"+def.Name+"' must not be empty. Valid values include: "+validValues,
+			emptyValueHint(def))
+	}
+
+	for _, item := range splitOnCommas(value) {
+		if item.text == "" && isDistinct {
+			c.failAt(def.Name, c.valuePosAt(def.Name, item.offset),
+				"Configuration '"+def.Name+"' values must not be empty.",
+				"remove the extra comma from "+def.Name)
+			return false
+		}
+
+		reason, hint := c.runValidator(def, item.text, 0)
+		if def.Values != "" && reason != "" {
+			problem := c.failInvalid(def.Name, item.text, reason, hint)
+			problem.Pos = c.valuePosAt(def.Name, item.offset)
+			return false
+		}
+	}
+	return true
+}

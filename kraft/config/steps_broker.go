@@ -1,0 +1,259 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// brokerSteps returns the last checks of KafkaConfig.validateValues, which concern the
+// advertised listeners, the inter-broker listener and the connection limits.
+func brokerSteps() []step {
+	return []step{
+		{
+			releases: always,
+			onlyIf:   isAnyBroker,
+			needs:    []string{derivedAdvertised, controllerNamesKey},
+			run:      (*checker).checkHasBrokerListener,
+		},
+		{
+			releases: always,
+			onlyIf:   isAnyBroker,
+			needs:    []string{derivedAdvertised, interBrokerKey, interBrokerProtocolKey, controllerNamesKey},
+			code:     InterBrokerListenerMissing,
+			run:      (*checker).checkInterBrokerListenerIsAdvertised,
+		},
+		{
+			releases: always,
+			onlyIf:   isAnyBroker,
+			needs:    []string{derivedAdvertised, controllerNamesKey},
+			run:      (*checker).checkAdvertisedListenersExist,
+		},
+		{
+			releases: since43,
+			onlyIf:   hasBrokerRole,
+			needs:    []string{cordonedKey, logDirsKey, logDirKey},
+			run:      (*checker).checkCordonedLogDirs,
+		},
+		{
+			releases: always,
+			needs:    []string{derivedAdvertised, controllerNamesKey},
+			code:     AdvertisedUnroutable,
+			run:      (*checker).checkAdvertisedHostsAreRoutable,
+		},
+		{
+			releases: always,
+			needs: []string{
+				interBrokerKey, interBrokerProtocolKey, derivedListeners, mechanismKey, enabledMechanismsKey,
+			},
+			code: SASLMechanismDisabled,
+			run:  (*checker).checkInterBrokerMechanism,
+		},
+		{
+			releases: always,
+			needs:    []string{queuedBytesKey, requestBytesKey},
+			run:      (*checker).checkQueuedRequestBytes,
+		},
+		{
+			releases: since41,
+			needs:    []string{ipOverridesKey},
+			run:      (*checker).checkIPOverrideLimits,
+		},
+		{
+			releases: always,
+			needs:    []string{connectionsPerIPKey, ipOverridesKey},
+			run:      (*checker).checkConnectionsPerIP,
+		},
+		{
+			releases: always,
+			needs:    []string{ipOverridesKey},
+			run:      (*checker).checkIPOverrideHosts,
+		},
+		{
+			releases: always,
+			needs:    []string{authDelayKey, maxIdleKey},
+			run:      (*checker).checkAuthenticationDelay,
+		},
+		{
+			releases: always,
+			needs:    []string{principalBuilderKey},
+			run:      (*checker).checkPrincipalBuilder,
+		},
+	}
+}
+
+func (c *checker) checkHasBrokerListener() {
+	if len(c.advertisedToClients()) > 0 {
+		return
+	}
+
+	message := "There must be at least one broker advertised listener."
+	if c.until(release.V3_8) {
+		message = "There must be at least one advertised listener."
+	}
+	if c.Roles.Broker {
+		message += " Perhaps all listeners appear in controller.listener.names?"
+	}
+
+	problem := c.fail(c.firstSetKey(advertisedKey, listenersKey), message,
+		"add a broker listener to listeners, with a name that is not in controller.listener.names")
+	if c.Roles.Controller {
+		problem.Code = ControllerPortShared
+	}
+	c.failed[derivedAdvertised] = true
+}
+
+func (c *checker) checkInterBrokerListenerIsAdvertised() {
+	if !c.readInterBrokerListener() {
+		return
+	}
+	names := endpointNames(c.advertisedToClients())
+	if slices.Contains(names, c.InterBrokerListenerName) {
+		return
+	}
+
+	c.fail(c.firstSetKey(interBrokerKey, interBrokerProtocolKey),
+		"inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options "+
+			"based on currently configured listeners are "+strings.Join(names, ","),
+		fmt.Sprintf("the inter-broker listener %s is not advertised; set inter.broker.listener.name to one of %s",
+			c.InterBrokerListenerName, strings.Join(names, ", ")))
+	c.failed[interBrokerKey] = true
+}
+
+func (c *checker) checkAdvertisedListenersExist() {
+	advertised := c.advertisedToClients()
+	unknown, found := sliceutil.Find(advertised, func(e Endpoint) bool { return !c.hasListener(e.Name) })
+	if !found {
+		return
+	}
+
+	c.failAt(advertisedKey, unknown.Pos,
+		fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in "+
+			"listeners. Found %s. The valid options based on the current configuration are %s",
+			strings.Join(endpointNames(advertised), ","), strings.Join(endpointNames(c.Listeners), ",")),
+		fmt.Sprintf("add %s to listeners, or remove it from advertised.listeners", unknown.Name))
+}
+
+// checkCordonedLogDirs requires either a list of log directories or a single *, which
+// stands for all of them.
+func (c *checker) checkCordonedLogDirs() {
+	cordoned := c.List(cordonedKey)
+	if slices.Contains(cordoned, "*") {
+		c.require(len(cordoned) == 1, cordonedKey,
+			"When cordoned.log.dirs is set to *, it must not contain other values",
+			"set cordoned.log.dirs to either * or a list of directories")
+		return
+	}
+
+	dirs, _ := c.logDirs()
+	missing := sliceutil.Reject(cordoned, func(dir string) bool { return slices.Contains(dirs, dir) })
+	c.require(len(missing) == 0, cordonedKey,
+		"All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : "+
+			strings.Join(missing, ", "),
+		"list each directory in cordoned.log.dirs exactly as it appears in log.dirs")
+}
+
+// checkAdvertisedHostsAreRoutable rejects 0.0.0.0 as an advertised host. Since Kafka 3.9
+// the check includes the controller listeners.
+func (c *checker) checkAdvertisedHostsAreRoutable() {
+	endpoints := c.advertisedToClients()
+	if c.since(release.V3_9) {
+		controllers, ok := c.advertisedControllerListeners()
+		if !ok {
+			return
+		}
+		endpoints = slices.Concat(endpoints, controllers)
+	}
+
+	endpoint, found := sliceutil.Find(endpoints, func(e Endpoint) bool { return e.Host == nonRoutableHost })
+	if !found {
+		return
+	}
+
+	key := c.firstSetKey(advertisedKey, listenersKey)
+	hint := "set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 " +
+		"only in listeners"
+
+	// Some versions advertise the wildcard host of a controller listener by mistake.
+	isExplicit := c.hasAdvertised && slices.Contains(c.Advertised, endpoint)
+	if c.isControllerEndpoint(endpoint) && !isExplicit {
+		key = listenersKey
+		hint = fmt.Sprintf("use %s://:%d in listeners, or upgrade to Kafka %s",
+			endpoint.Name, endpoint.Port, release.AdvertisesWildcardController.FixedIn())
+	}
+	c.failAt(key, endpoint.Pos,
+		"advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.", hint)
+}
+
+// checkInterBrokerMechanism requires the SASL mechanism that brokers use among themselves
+// to be enabled on the inter-broker listener.
+func (c *checker) checkInterBrokerMechanism() {
+	if !c.readInterBrokerListener() || !strings.HasPrefix(c.interBrokerProtocol, "SASL_") {
+		return
+	}
+	listenerKey := listenerPrefix(c.InterBrokerListenerName) + enabledMechanismsKey
+	if c.failed[listenerKey] {
+		return
+	}
+
+	key := enabledMechanismsKey
+	enabled := c.List(enabledMechanismsKey)
+	if c.isSet(listenerKey) {
+		key = listenerKey
+		enabled = itemTexts(splitOnCommas(java.Trim(c.originals[listenerKey])))
+	}
+
+	mechanism := c.value(mechanismKey)
+	c.require(slices.Contains(enabled, mechanism), key,
+		"sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is used for "+
+			"inter-broker communication",
+		fmt.Sprintf("add %s to %s, or set sasl.mechanism.inter.broker.protocol to an enabled mechanism",
+			mechanism, key))
+}
+
+func (c *checker) checkQueuedRequestBytes() {
+	queuedBytes := c.integer(queuedBytesKey)
+	requestBytes := c.integer(requestBytesKey)
+	c.require(queuedBytes <= 0 || queuedBytes >= requestBytes, c.firstSetKey(queuedBytesKey, requestBytesKey),
+		"queued.max.request.bytes must be larger or equal to socket.request.max.bytes",
+		fmt.Sprintf("set queued.max.request.bytes to %d or more, or to -1 for no limit", requestBytes))
+}
+
+func (c *checker) checkConnectionsPerIP() {
+	overrides, _ := c.parseMap(ipOverridesKey) // checkIPOverrideLimits reports errors
+	c.require(c.integer(connectionsPerIPKey) != 0 || len(overrides) > 0, connectionsPerIPKey,
+		"max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.",
+		"set max.connections.per.ip to 1 or more, or list the allowed hosts in max.connections.per.ip.overrides")
+}
+
+func (c *checker) checkIPOverrideHosts() {
+	overrides, _ := c.parseMap(ipOverridesKey) // checkIPOverrideLimits reports errors
+	invalid := sliceutil.Reject(entryKeys(overrides), isValidHost)
+	c.require(len(invalid) == 0, ipOverridesKey,
+		"max.connections.per.ip.overrides contains invalid addresses : "+strings.Join(invalid, ","),
+		"use host names or IP addresses in max.connections.per.ip.overrides, and write IPv6 addresses "+
+			"without brackets")
+}
+
+func (c *checker) checkAuthenticationDelay() {
+	delay := c.integer(authDelayKey)
+	maxIdle := c.integer(maxIdleKey)
+	c.require(maxIdle < 0 || delay < maxIdle, c.firstSetKey(authDelayKey, maxIdleKey),
+		fmt.Sprintf("connection.failed.authentication.delay.ms=%d should always be less than "+
+			"connections.max.idle.ms=%d to prevent failed authentication responses from timing out", delay, maxIdle),
+		fmt.Sprintf("set connections.max.idle.ms to more than %d, or to -1 for no limit", delay))
+}
+
+// checkPrincipalBuilder requires a class that can serialize principals. Only for a JDK
+// class does the name alone show that it cannot.
+func (c *checker) checkPrincipalBuilder() {
+	c.require(!isJDKClass(c.value(principalBuilderKey)), principalBuilderKey,
+		principalBuilderKey+" must implement KafkaPrincipalSerde",
+		"set principal.builder.class to "+
+			"org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder or another class "+
+			"that implements KafkaPrincipalSerde")
+}

@@ -1,0 +1,190 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// valueSteps returns the first checks of KafkaConfig.validateValues, which concern single
+// values and pairs of values.
+func valueSteps() []step {
+	return []step{
+		{
+			releases: always,
+			needs:    []string{"node.id", "broker.id"},
+			code:     IDsDiffer,
+			run:      (*checker).checkIDsMatch,
+		},
+		{
+			releases: release.Until(release.V3_9),
+			needs: []string{
+				rolesKey, zookeeperKey, migrationKey,
+				"broker.id", "node.id", "broker.id.generation.enable", "reserved.broker.max.id",
+			},
+			run: (*checker).checkModeRequirements,
+		},
+		{
+			releases: always,
+			needs:    []string{"log.roll.ms", "log.roll.hours"},
+			run:      (*checker).checkLogRoll,
+		},
+		{
+			releases: always,
+			needs:    []string{"log.roll.jitter.ms", "log.roll.jitter.hours"},
+			run:      (*checker).checkLogRollJitter,
+		},
+		{
+			releases: always,
+			needs:    []string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
+			run:      (*checker).checkLogRetention,
+		},
+		{
+			releases: always,
+			needs:    []string{logDirsKey, logDirKey},
+			run:      (*checker).checkHasLogDir,
+		},
+		{
+			releases: release.Range{Since: release.V3_6, Until: release.V3_7},
+			needs:    []string{logDirsKey, logDirKey, tieredKey},
+			run:      (*checker).checkTieredStorageLogDirs,
+		},
+		{
+			releases: always,
+			needs:    []string{dedupeBufferKey, cleanerThreadsKey},
+			run:      (*checker).checkCleanerBuffer,
+		},
+		{
+			releases: always,
+			needs:    []string{socketTimeoutKey, fetchWaitKey},
+			run:      (*checker).checkReplicaSocketTimeout,
+		},
+		{
+			releases: always,
+			needs:    []string{fetchWaitKey, replicaLagKey},
+			run:      (*checker).checkReplicaFetchWait,
+		},
+		{
+			releases: release.Until(release.V3_8),
+			needs:    []string{requiredAcksKey, offsetsReplicasKey},
+			run:      (*checker).checkRequiredAcks,
+		},
+	}
+}
+
+func (c *checker) checkIDsMatch() {
+	message := "You must set `node.id` to the same value as `broker.id`."
+	if c.since(release.V4_4) {
+		message = "`node.id` and `broker.id` must be set to the same value. " +
+			"`broker.id` is deprecated, please use `node.id` instead."
+	}
+	c.require(c.integer("node.id") == c.integer("broker.id"), "broker.id", message,
+		"remove broker.id and keep only node.id")
+}
+
+// checkModeRequirements checks the keys that are required only in ZooKeeper mode or only
+// in KRaft mode, in the versions that support both.
+func (c *checker) checkModeRequirements() {
+	switch {
+	case inZooKeeperMode(c):
+		c.checkZooKeeperMode()
+
+	case c.integer("node.id") < 0:
+		c.fail("node.id",
+			"Missing configuration `node.id` which is required when `process.roles` is defined "+
+				"(i.e. when running in KRaft mode).",
+			"add node.id=N, where N is 0 or more and unique in the cluster")
+
+	case c.Bool(migrationKey) && !c.hasValue(zookeeperKey):
+		problem := c.failAt(zookeeperKey, c.valuePos(migrationKey),
+			"If using `zookeeper.metadata.migration.enable` in KRaft mode, `zookeeper.connect` must also be set.",
+			"add zookeeper.connect, or remove zookeeper.metadata.migration.enable once the migration is done")
+		problem.Code = MigrationIncomplete
+	}
+}
+
+func (c *checker) checkLogRoll() {
+	key := c.durationKey("log.roll.ms", "log.roll.hours")
+	c.require(c.integer(key) >= 1, key,
+		"log.roll.ms must be greater than or equal to 1",
+		"set log.roll.ms (or log.roll.hours) to 1 or more")
+}
+
+func (c *checker) checkLogRollJitter() {
+	key := c.durationKey("log.roll.jitter.ms", "log.roll.jitter.hours")
+	c.require(c.integer(key) >= 0, key,
+		"log.roll.jitter.ms must be greater than or equal to 0",
+		"set log.roll.jitter.ms (or log.roll.jitter.hours) to 0 or more")
+}
+
+func (c *checker) checkLogRetention() {
+	key := c.durationKey("log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	c.require(c.integer(key) != 0, key,
+		"log.retention.ms must be unlimited (-1) or, greater than or equal to 1",
+		"set log.retention.ms (or log.retention.minutes or log.retention.hours) to 1 or more, or to -1 for "+
+			"unlimited retention")
+}
+
+// durationKey returns the key that takes effect among keys that express one duration in
+// different units, which is the first key with a value. The last key must have a default.
+func (c *checker) durationKey(keys ...string) string {
+	return keys[slices.IndexFunc(keys, c.hasValue)]
+}
+
+// logDirs returns the log directories and the key that they come from.
+func (c *checker) logDirs() (dirs []string, key string) {
+	if c.hasValue(logDirsKey) {
+		return c.List(logDirsKey), logDirsKey
+	}
+	return c.List(logDirKey), logDirKey
+}
+
+func (c *checker) checkHasLogDir() {
+	dirs, key := c.logDirs()
+	c.require(len(dirs) > 0, key,
+		"At least one log directory must be defined via log.dirs or log.dir.",
+		"set log.dirs to at least one directory; an empty log.dirs overrides log.dir")
+}
+
+func (c *checker) checkTieredStorageLogDirs() {
+	dirs, key := c.logDirs()
+	c.require(len(dirs) <= 1 || !c.Bool(tieredKey), key,
+		"Multiple log directories `"+strings.Join(dirs, ",")+"` are not supported when remote log storage is enabled",
+		"keep only one directory in log.dirs, set remote.log.storage.system.enable=false, or upgrade to "+
+			"Kafka 3.8 or later")
+}
+
+// checkCleanerBuffer requires more than 1 MiB of buffer for each log cleaner thread.
+func (c *checker) checkCleanerBuffer() {
+	const mebibyte = 1024 * 1024
+
+	// Kafka divides without checking, so the user sees Java's ArithmeticException.
+	threads := c.integer(cleanerThreadsKey)
+	if threads == 0 {
+		c.fail(cleanerThreadsKey, "/ by zero", "set log.cleaner.threads to 1 or more")
+		return
+	}
+
+	c.require(c.integer(dedupeBufferKey)/threads > mebibyte, c.firstSetKey(dedupeBufferKey, cleanerThreadsKey),
+		"log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.",
+		fmt.Sprintf("set log.cleaner.dedupe.buffer.size to more than %d, or reduce log.cleaner.threads (currently %d)",
+			mebibyte*threads, threads))
+}
+
+func (c *checker) checkReplicaSocketTimeout() {
+	if c.integer(socketTimeoutKey) < c.integer(fetchWaitKey) {
+		c.failComparison(socketTimeoutKey, fetchWaitKey,
+			"replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent "+
+				"unnecessary socket timeouts")
+	}
+}
+
+func (c *checker) checkReplicaFetchWait() {
+	if c.integer(fetchWaitKey) > c.integer(replicaLagKey) {
+		c.failComparison(fetchWaitKey, replicaLagKey,
+			"replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent "+
+				"frequent changes in ISR")
+	}
+}

@@ -1,0 +1,137 @@
+package config
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file has the checks of KafkaConfig.validateValues for brokers in ZooKeeper mode,
+// including brokers that are migrating to KRaft. They apply up to Kafka 3.9.
+
+// checkZooKeeperMode checks zookeeper.connect and the range of broker.id.
+func (c *checker) checkZooKeeperMode() {
+	isMigrating := c.Bool(migrationKey)
+	if !c.hasValue(zookeeperKey) {
+		problem := c.fail(zookeeperKey,
+			"Missing required configuration `zookeeper.connect` which has no default value.",
+			"to run in KRaft mode, set process.roles to broker, controller or both; for a ZooKeeper broker, set "+
+				"zookeeper.connect")
+		problem.Code = RolesMissing
+		if isMigrating {
+			problem.Code = MigrationIncomplete
+		}
+		return
+	}
+
+	id := c.integer("broker.id")
+	if !c.Bool("broker.id.generation.enable") {
+		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0", "set broker.id to 0 or more")
+		return
+	}
+	if isMigrating && !c.checkMigrationBrokerID() {
+		return
+	}
+
+	maxID := c.integer("reserved.broker.max.id")
+	c.require(id >= -1 && id <= maxID, "broker.id",
+		"broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id",
+		fmt.Sprintf("set broker.id to a value from 0 to %d, or set broker.id.generation.enable=false", maxID))
+}
+
+// checkZooKeeperQuorumKeys requires a migrating broker to have the KRaft settings, and
+// forbids controller listeners on any other ZooKeeper broker.
+func (c *checker) checkZooKeeperQuorumKeys() {
+	if c.Bool(migrationKey) {
+		c.checkMigration()
+		return
+	}
+
+	if len(c.ControllerListenerNames) > 0 {
+		problem := c.fail(controllerNamesKey,
+			"controller.listener.names must be empty when not running in KRaft mode: "+
+				javaList(c.ControllerListenerNames),
+			"add process.roles to run in KRaft mode, or remove controller.listener.names")
+		problem.Code = RolesMissing
+	}
+}
+
+// checkMigration reports the first prerequisite for a migration that the broker lacks.
+func (c *checker) checkMigration() {
+	if c.Release == release.V3_4 && c.isSet("authorizer.class.name") {
+		c.fail("authorizer.class.name",
+			"ZooKeeper migration does not yet support authorizers. "+
+				"Remove authorizer.class.name before performing a migration.",
+			"remove authorizer.class.name, or upgrade to Kafka 3.5 or later before you migrate")
+		return
+	}
+	if !c.checkMigrationBrokerID() || !c.checkMigrationQuorum() {
+		return
+	}
+
+	if len(c.ControllerListenerNames) == 0 {
+		problem := c.fail(controllerNamesKey,
+			"controller.listener.names must not be empty when running in ZooKeeper migration mode: []",
+			"set controller.listener.names to the name of the controllers' listener")
+		problem.Code = MigrationIncomplete
+		return
+	}
+
+	if !c.protocolAtLeast(release.LevelMigration) {
+		problem := c.fail(ibpKey,
+			"Cannot enable ZooKeeper migration without setting 'inter.broker.protocol.version' to 3.4 or higher",
+			"set inter.broker.protocol.version to 3.4 or later before you migrate")
+		problem.Code = MigrationProtocolOld
+		return
+	}
+
+	c.checkMigrationLogDirs()
+}
+
+// checkMigrationBrokerID requires an explicit broker.id, as Kafka 3.9 does for a
+// migration. It reports whether the check passed.
+func (c *checker) checkMigrationBrokerID() bool {
+	return c.require(c.integer("broker.id") >= 0 || c.until(release.V3_8), "broker.id",
+		"broker.id generation is incompatible with ZooKeeper migration. Please stop using it before enabling "+
+			"migration (set broker.id to a value greater or equal to 0).",
+		"set broker.id to the ID in the broker's meta.properties")
+}
+
+// checkMigrationQuorum requires the addresses of the KRaft controllers. It reports whether
+// the check passed.
+func (c *checker) checkMigrationQuorum() bool {
+	usesBootstrapServers := c.since(release.V3_9) && len(c.List(bootstrapKey)) > 0
+	if len(c.Voters) > 0 || usesBootstrapServers {
+		return true
+	}
+
+	message := "If using zookeeper.metadata.migration.enable, controller.quorum.voters must contain a parseable " +
+		"set of voters."
+	if c.since(release.V3_9) {
+		message = "If using zookeeper.metadata.migration.enable, either controller.quorum.bootstrap.servers must " +
+			"contain the set of bootstrap controllers or controller.quorum.voters must contain a parseable set " +
+			"of controllers."
+	}
+	problem := c.fail(votersKey, message, "list the KRaft controllers in controller.quorum.voters")
+	problem.Code = MigrationIncomplete
+	return false
+}
+
+// checkMigrationLogDirs checks that a broker with several log directories can migrate.
+func (c *checker) checkMigrationLogDirs() {
+	dirs, key := c.logDirs()
+	if len(dirs) <= 1 || c.until(release.V3_4) {
+		return
+	}
+
+	if c.until(release.V3_6) {
+		c.fail(key,
+			"Cannot enable ZooKeeper migration when multiple log directories (aka JBOD) are in use.",
+			"upgrade to Kafka 3.7 or later before you migrate a broker with multiple directories in log.dirs")
+		return
+	}
+	c.require(c.protocolAtLeast(release.LevelDirectories), ibpKey,
+		"Cannot enable ZooKeeper migration with multiple log directories (aka JBOD) without setting "+
+			"'inter.broker.protocol.version' to 3.7-IV2 or higher",
+		"set inter.broker.protocol.version to 3.7 or later before you migrate")
+}

@@ -1,0 +1,119 @@
+package config
+
+import "cmp"
+
+// Store is a keystore or truststore. Either File or Text holds its contents.
+type Store struct {
+	Key      string // the setting that has the file name or the text
+	File     string
+	Text     string
+	Password string
+	PEM      bool // the format is PEM rather than JKS or PKCS12
+}
+
+// StoreOf returns the store in the settings of a client or listener. The name is
+// "ssl.keystore" or "ssl.truststore". It returns nil and nil if no store is configured,
+// and a problem if the settings contradict each other.
+//
+// Source: DefaultSslEngineFactory.createKeystore and createTruststore.
+func StoreOf(settings map[string]string, name string) (*Store, *Problem) {
+	s := storeSettings{all: settings, name: name}
+	if problem := s.findConflict(); problem != nil {
+		return nil, problem
+	}
+
+	switch {
+	case s.has("location"):
+		return &Store{Key: s.key("location"), File: s.get("location"), Password: s.get("password"), PEM: s.isPEM()}, nil
+	case s.has("key"):
+		return &Store{Key: s.key("key"), Text: s.get("certificate.chain") + "\n" + s.get("key"), PEM: true}, nil
+	case s.has("certificates"):
+		return &Store{Key: s.key("certificates"), Text: s.get("certificates"), PEM: true}, nil
+	}
+	return nil, nil //nolint:nilnil // there is no store
+}
+
+// storeSettings gives access to the settings of one store by their suffix, such as "location".
+type storeSettings struct {
+	all  map[string]string
+	name string // "ssl.keystore" or "ssl.truststore"
+}
+
+func (s storeSettings) key(suffix string) string { return s.name + "." + suffix }
+func (s storeSettings) get(suffix string) string { return s.all[s.key(suffix)] }
+func (s storeSettings) format() string           { return cmp.Or(s.get("type"), "JKS") }
+func (s storeSettings) isPEM() bool              { return s.format() == "PEM" }
+
+func (s storeSettings) has(suffix string) bool {
+	_, ok := s.all[s.key(suffix)]
+	return ok
+}
+
+func (s storeSettings) problem(suffix, message, hint string) *Problem {
+	return &Problem{Key: s.key(suffix), Message: message, Hint: hint}
+}
+
+// findConflict returns Kafka's error for the first contradiction in the settings, or nil.
+func (s storeSettings) findConflict() *Problem {
+	const noPasswordHint = "; PEM stores have no password (for an encrypted key, use ssl.key.password)"
+
+	isKeystore := s.name == "ssl.keystore"
+	isPEM := s.isPEM()
+	hasFile := s.has("location")
+	hasPassword := s.has("password")
+	hasKey := s.has("key")
+	hasChain := s.has("certificate.chain")
+	hasCertificates := s.has("certificates")
+	hasPEMPassword := hasPassword && isPEM
+
+	switch {
+	// Keystores.
+	case hasKey && !isPEM:
+		return s.problem("key",
+			"SSL private key can be specified only for PEM, but key store type is "+s.format()+".",
+			"set ssl.keystore.type=PEM")
+	case hasKey && !hasChain:
+		return s.problem("key",
+			"SSL private key is specified, but certificate chain is not specified.",
+			"set ssl.keystore.certificate.chain as well")
+	case hasKey && hasFile:
+		return s.problem("location",
+			"Both SSL key store location and separate private key are specified.",
+			"remove either ssl.keystore.location or ssl.keystore.key")
+	case hasChain && !hasKey:
+		return s.problem("certificate.chain",
+			"SSL certificate chain is specified, but private key is not specified",
+			"set ssl.keystore.key as well")
+	case isKeystore && hasPEMPassword && (hasKey || hasFile):
+		return s.problem("password",
+			"SSL key store password cannot be specified with PEM format, only key password may be specified",
+			"remove ssl.keystore.password"+noPasswordHint)
+	case isKeystore && hasPassword && !hasFile:
+		return s.problem("password",
+			"SSL key store is not specified, but key store password is specified.",
+			"set ssl.keystore.location, or remove ssl.keystore.password")
+	case isKeystore && hasFile && !hasPassword && !isPEM:
+		return s.problem("location",
+			"SSL key store is specified, but key store password is not specified.",
+			"set ssl.keystore.password")
+
+	// Truststores.
+	case hasCertificates && !isPEM:
+		return s.problem("certificates",
+			"SSL trust store certs can be specified only for PEM, but trust store type is "+s.format()+".",
+			"set ssl.truststore.type=PEM")
+	case hasCertificates && hasFile:
+		return s.problem("location",
+			"Both SSL trust store location and separate trust certificates are specified.",
+			"remove either ssl.truststore.location or ssl.truststore.certificates")
+	case !isKeystore && hasPEMPassword && (hasCertificates || hasFile):
+		return s.problem("password",
+			"SSL trust store password cannot be specified for PEM format.",
+			"remove ssl.truststore.password"+noPasswordHint)
+	case !isKeystore && hasPassword && !hasFile:
+		return s.problem("password",
+			"SSL trust store is not specified, but trust store password is specified.",
+			"set ssl.truststore.location, or remove ssl.truststore.password")
+	}
+	return nil
+}
