@@ -14,9 +14,11 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// uuidFault is why a text is not a UUID, which is said in our own words.
+// uuidFault matches the reason why a text is not a UUID, which is worded differently
+// from Kafka's message.
 var uuidFault = regexp.MustCompile(`(?m)( as a Uuid: ).*`)
 
+// TestInspectAsKafka compares Inspect with the recorded output of kafka-storage info.
 func TestInspectAsKafka(t *testing.T) {
 	type row struct {
 		Version, ID, Stdout, Error string
@@ -34,6 +36,7 @@ func TestInspectAsKafka(t *testing.T) {
 			mustMkdir(t, disk, path.Dir("/case/"+name))
 			mustWrite(t, disk, "/case/"+name, text)
 		}
+
 		var dirs []string
 		for _, dir := range row.Dirs {
 			dirs = append(dirs, strings.ReplaceAll(dir, "@DIR@", "/case"))
@@ -42,32 +45,34 @@ func TestInspectAsKafka(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, message := "", ""
+
+		var got, message string
 		if info, err := metaprops.Inspect(disk, rel, row.Kraft, dirs); err != nil {
 			message = err.Error()
 		} else {
 			got = strings.ReplaceAll(info.Text(), "/case", "@DIR@")
 		}
-		if uuidFault.ReplaceAllString(got, "") != uuidFault.ReplaceAllString(row.Stdout, "") || message != row.Error {
+		sameReport := uuidFault.ReplaceAllString(got, "") == uuidFault.ReplaceAllString(row.Stdout, "")
+		if !sameReport || message != row.Error {
 			t.Errorf("%s:\n%s%s\nwant\n%s%s", row.ID, got, message, row.Stdout, row.Error)
 		}
 	}
 }
 
-func TestInspectStopsAtAFileItMayNotRead(t *testing.T) {
+func TestInspectFailsOnUnreadableFile(t *testing.T) {
 	disk := crash.New()
 	mustMkdir(t, disk, "/d")
 	mustWrite(t, disk, "/d/meta.properties", "version=1\n")
 	for _, rel := range []release.Release{release.V3_6, release.V4_4} {
-		// The third operation is the reading, after the two looks at the directory and at the file.
+		// The third operation is the read, after a stat of the directory and of the file.
 		disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 3}
 		if info, err := metaprops.Inspect(disk, rel, true, []string{"/d"}); !errors.Is(err, fs.ErrPermission) {
-			t.Errorf("%s: got %v, %v", rel, info, err)
+			t.Errorf("%s: Inspect = %v, %v, want a permission error", rel, info, err)
 		}
 	}
 }
 
-func TestInspectTakesWhatItCannotSeeForAbsent(t *testing.T) {
+func TestInspectTreatsStatErrorAsMissing(t *testing.T) {
 	disk := crash.New()
 	mustMkdir(t, disk, "/d")
 	mustWrite(t, disk, "/d/meta.properties", "version=1\n")

@@ -16,7 +16,10 @@ import (
 
 var (
 	now       = time.Date(2026, 11, 1, 6, 1, 1, 0, time.UTC)
-	directory = clusterid.ID{0x32, 0xf0, 0xf1, 0xcd, 0x59, 0x9c, 0x46, 0xc6, 0x93, 0xcf, 0x7d, 0xdb, 0xb9, 0x44, 0x54, 0xe8}
+	directory = clusterid.ID{
+		0x32, 0xf0, 0xf1, 0xcd, 0x59, 0x9c, 0x46, 0xc6,
+		0x93, 0xcf, 0x7d, 0xdb, 0xb9, 0x44, 0x54, 0xe8,
+	}
 )
 
 func TestMarshal(t *testing.T) {
@@ -29,28 +32,54 @@ func TestMarshal(t *testing.T) {
 		want       string
 	}{
 		{
-			"with a directory ID",
-			metaprops.Properties{Version: 1, ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", NodeID: 1, DirectoryID: &directory},
-			release.V4_3, now,
-			"#\n#Sun Nov 01 06:01:01 UTC 2026\nnode.id=1\ndirectory.id=MvDxzVmcRsaTz33buURU6A\nversion=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n",
+			name: "with a directory ID",
+			properties: metaprops.Properties{
+				Version:     1,
+				ClusterID:   "XcZZOzUqS4yHOjhMQB6JLQ",
+				NodeID:      1,
+				DirectoryID: &directory,
+			},
+			release: release.V4_3,
+			now:     now,
+			want: "#\n" +
+				"#Sun Nov 01 06:01:01 UTC 2026\n" +
+				"node.id=1\n" +
+				"directory.id=MvDxzVmcRsaTz33buURU6A\n" +
+				"version=1\n" +
+				"cluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n",
 		},
 		{
-			"before there were any",
-			metaprops.Properties{Version: 1, ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", NodeID: 3000},
-			release.V3_6, now.In(berlin),
-			"#\n#Sun Nov 01 07:01:01 CET 2026\nnode.id=3000\nversion=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n",
+			name:       "without a directory ID",
+			properties: metaprops.Properties{Version: 1, ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", NodeID: 3000},
+			release:    release.V3_6,
+			now:        now.In(berlin),
+			want: "#\n" +
+				"#Sun Nov 01 07:01:01 CET 2026\n" +
+				"node.id=3000\n" +
+				"version=1\n" +
+				"cluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n",
 		},
 		{
-			"an ID that is not a UUID",
-			metaprops.Properties{Version: 1, ClusterID: " a=b:c#d!e\\f g\tä😀"},
-			release.V3_9, now,
-			"#\n#Sun Nov 01 06:01:01 UTC 2026\nnode.id=0\nversion=1\ncluster.id=\\ a\\=b\\:c\\#d\\!e\\\\f g\\tä😀\n",
+			name:       "an ID that is not a UUID",
+			properties: metaprops.Properties{Version: 1, ClusterID: " a=b:c#d!e\\f g\tä😀"},
+			release:    release.V3_9,
+			now:        now,
+			want: "#\n" +
+				"#Sun Nov 01 06:01:01 UTC 2026\n" +
+				"node.id=0\n" +
+				"version=1\n" +
+				"cluster.id=\\ a\\=b\\:c\\#d\\!e\\\\f g\\tä😀\n",
 		},
 		{
-			"escaped until 3.6",
-			metaprops.Properties{Version: 1, ClusterID: "ä😀"},
-			release.V3_3, now,
-			"#\n#Sun Nov 01 06:01:01 UTC 2026\nnode.id=0\nversion=1\ncluster.id=\\u00E4\\uD83D\\uDE00\n",
+			name:       "escaped until 3.6",
+			properties: metaprops.Properties{Version: 1, ClusterID: "ä😀"},
+			release:    release.V3_3,
+			now:        now,
+			want: "#\n" +
+				"#Sun Nov 01 06:01:01 UTC 2026\n" +
+				"node.id=0\n" +
+				"version=1\n" +
+				"cluster.id=\\u00E4\\uD83D\\uDE00\n",
 		},
 	}
 	for _, test := range tests {
@@ -62,24 +91,27 @@ func TestMarshal(t *testing.T) {
 	}
 }
 
-// What is written is read back, but for characters beyond ASCII: Kafka writes UTF-8 and reads Latin-1.
+// TestMarshalParseRoundTrip uses only ASCII, because Kafka writes UTF-8 but reads
+// Latin-1.
 func TestMarshalParseRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		asciiRune := rapid.Map(rapid.IntRange(0, 0x7f), func(i int) rune { return rune(i) })
 		want := metaprops.Properties{
 			Version:   1,
-			ClusterID: rapid.StringOf(rapid.Map(rapid.IntRange(0, 0x7f), func(i int) rune { return rune(i) })).Draw(t, "cluster"),
+			ClusterID: rapid.StringOf(asciiRune).Draw(t, "cluster"),
 			NodeID:    rapid.Int32Min(0).Draw(t, "node"),
 		}
 		if rapid.Bool().Draw(t, "has a directory ID") {
 			id := clusterid.ID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "directory"))
 			want.DirectoryID = &id
 		}
+
 		rel := rapid.SampledFrom(release.All()).Draw(t, "release")
 		got, err := metaprops.Parse(want.Marshal(rel, now))
 		if err != nil {
 			t.Fatal(err)
 		}
-		sameID := (got.DirectoryID == nil) == (want.DirectoryID == nil) && (got.DirectoryID == nil || *got.DirectoryID == *want.DirectoryID)
+		sameID := got.Directory() == want.Directory()
 		if got.ClusterID != want.ClusterID || got.NodeID != want.NodeID || got.Version != 1 || !sameID {
 			t.Fatalf("read back %+v; wrote %+v", got, want)
 		}
@@ -108,6 +140,7 @@ func TestLoadStates(t *testing.T) {
 	mustMkdir(t, disk, "/odd/meta.properties")
 	mustMkdir(t, disk, "/bad")
 	mustWrite(t, disk, "/bad/meta.properties", "version=7")
+
 	want := map[string]metaprops.State{
 		"/formatted": metaprops.Formatted, "/empty": metaprops.Empty, "/missing": metaprops.Empty,
 		"/file": metaprops.Unreadable, "/odd": metaprops.Unreadable, "/bad": metaprops.Unreadable,
@@ -118,14 +151,16 @@ func TestLoadStates(t *testing.T) {
 			t.Errorf("%s is %s (%v); want %s", path, dir.State, dir.Err, state)
 		}
 	}
+
 	disk.Fault = &crash.Fault{Errno: syscall.EACCES, At: 1}
-	if dir := metaprops.Load(disk, []string{"/formatted"})[0]; dir.State != metaprops.Unreadable || !errors.Is(dir.Err, syscall.EACCES) {
+	dir := metaprops.Load(disk, []string{"/formatted"})[0]
+	if dir.State != metaprops.Unreadable || !errors.Is(dir.Err, syscall.EACCES) {
 		t.Errorf("a file that may not be read is %s (%v); want unreadable", dir.State, dir.Err)
 	}
 }
 
-// TestRaw: 3.3 … 3.6 show all that a file says, and check nothing but its version.
-func TestRaw(t *testing.T) {
+// TestInspectBeforeKafka37 checks that Kafka 3.3 to 3.6 show every entry and validate only the version.
+func TestInspectBeforeKafka37(t *testing.T) {
 	inspect := func(text string) (string, error) {
 		disk := crash.New()
 		mustMkdir(t, disk, "/d")
@@ -136,9 +171,11 @@ func TestRaw(t *testing.T) {
 		}
 		return info.Metadata, nil
 	}
+
 	if got, err := inspect("b=2\nversion=1\na=1\nb=3\n"); err != nil || got != "{a=1, b=3, version=1}" {
-		t.Errorf("%s, %v; the last value counts", got, err)
+		t.Errorf("metadata = %s, %v; want {a=1, b=3, version=1}", got, err)
 	}
+
 	// Texts as kafka-storage 3.3.2 printed them.
 	for text, message := range map[string]string{
 		"version=abc": `Failed to parse version property as an int: For input string: "abc"`,
@@ -153,7 +190,15 @@ func TestRaw(t *testing.T) {
 }
 
 func TestJavaPath(t *testing.T) {
-	for path, want := range map[string]string{"/a//b/": "/a/b", "a": "a", "./d1": "./d1", "/": "/", "": "", "/x/../y//": "/x/../y"} {
+	tests := map[string]string{
+		"/a//b/":    "/a/b",
+		"a":         "a",
+		"./d1":      "./d1",
+		"/":         "/",
+		"":          "",
+		"/x/../y//": "/x/../y",
+	}
+	for path, want := range tests {
 		if got := metaprops.JavaPath(path); got != want {
 			t.Errorf("JavaPath(%q) = %q; want %q", path, got, want)
 		}

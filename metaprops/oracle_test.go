@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// rows reads a recorded table; testdata/README.md says where it comes from.
+// rows reads a gzipped file of JSON lines recorded from Kafka; see testdata/README.md.
 func rows[T any](t *testing.T, name string) []T {
 	t.Helper()
 	packed, err := os.ReadFile("testdata/" + name)
@@ -28,6 +28,7 @@ func rows[T any](t *testing.T, name string) []T {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var all []T
 	lines := bufio.NewScanner(unpacked)
 	for lines.Scan() {
@@ -59,6 +60,8 @@ func TestParseAsKafka(t *testing.T) {
 	}
 }
 
+// TestVerifyAsKafka compares Load and Verify with Kafka's recorded results for the same
+// files.
 func TestVerifyAsKafka(t *testing.T) {
 	type row struct {
 		Version, ID, Cluster, Verify string
@@ -80,10 +83,12 @@ func TestVerifyAsKafka(t *testing.T) {
 			mustMkdir(t, disk, path.Dir("/case/"+name))
 			mustWrite(t, disk, "/case/"+name, text)
 		}
+
 		ensemble := metaprops.Load(disk, dirs)
 		if err := ensemble.Verify(row.Cluster, row.Node); (err == nil) != (row.Verify == "") {
 			t.Errorf("%s: %v; Kafka says %q", row.ID, err, row.Verify)
 		}
+
 		if row.Unreadable != nil {
 			unreadable := ensemble.In(metaprops.Unreadable)
 			for i := range unreadable {

@@ -1,0 +1,161 @@
+package metaprops
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// State is the condition of a log directory when a node starts.
+type State int
+
+const (
+	// Empty directories have no meta.properties, or do not exist.
+	Empty State = iota
+	// Formatted directories have a valid meta.properties.
+	Formatted
+	// Unreadable directories have an invalid meta.properties, are inaccessible, or are not
+	// directories at all.
+	Unreadable
+)
+
+// String returns "unformatted", "formatted" or "unreadable".
+func (s State) String() string { return [...]string{"unformatted", "formatted", "unreadable"}[s] }
+
+// Directory is one log directory.
+type Directory struct {
+	Path       string     // the directory as configured
+	State      State      // determines whether Properties or Err is set
+	Properties Properties // the content of the file, if State is Formatted
+	Err        error      // why the directory is unreadable: an error of [Parse] or of the file system
+}
+
+// Ensemble holds the log directories of a node in their configured order. It corresponds
+// to Kafka's MetaPropertiesEnsemble.
+type Ensemble []Directory
+
+// FS is the part of a file system that this package reads. Names are operating system
+// paths. This implementation reads the local disk:
+//
+//	type disk struct{}
+//
+//	func (disk) ReadFile(name string) ([]byte, error)   { return os.ReadFile(name) }
+//	func (disk) Stat(name string) (fs.FileInfo, error) { return os.Stat(name) }
+type FS interface {
+	ReadFile(name string) ([]byte, error)
+	Stat(name string) (fs.FileInfo, error)
+}
+
+// Load reads the meta.properties of each directory as Kafka 3.7 and later do. Errors are
+// recorded in [Directory.Err].
+func Load(fsys FS, dirs []string) Ensemble {
+	ensemble := make(Ensemble, len(dirs))
+	for i, dir := range dirs {
+		ensemble[i] = load(fsys, dir)
+	}
+	return ensemble
+}
+
+// Held is the suffix that a recovery appends to the name of meta.properties while it
+// replaces the metadata log. It keeps Kafka from starting, and shows that the directory
+// must not be formatted as a new one.
+const Held = ".recovering"
+
+// ErrRecoveryUnfinished is the error of a directory in which a recovery was interrupted.
+var ErrRecoveryUnfinished = errors.New(
+	"a recovery has not finished replacing the metadata log; run 'kraftctl recover --continue SEED " +
+		"-c server.properties' to finish")
+
+func load(fsys FS, path string) Directory {
+	data, err := fsys.ReadFile(FileIn(path))
+	if errors.Is(err, fs.ErrNotExist) {
+		if _, err := fsys.Stat(FileIn(path) + Held); err == nil {
+			return Directory{Path: path, State: Unreadable, Err: ErrRecoveryUnfinished}
+		}
+		return Directory{Path: path, State: Empty}
+	}
+	if err != nil {
+		return Directory{Path: path, State: Unreadable, Err: err}
+	}
+
+	properties, err := Parse(data)
+	if err != nil {
+		return Directory{Path: path, State: Unreadable, Err: err}
+	}
+	return Directory{Path: path, State: Formatted, Properties: properties}
+}
+
+// In returns the paths of the directories that are in the given state.
+func (e Ensemble) In(state State) []string {
+	var paths []string
+	for _, dir := range e {
+		if dir.State == state {
+			paths = append(paths, dir.Path)
+		}
+	}
+	return paths
+}
+
+// Conflicts finds the formatted directories that belong to another cluster or node, or
+// whose directory ID is reserved or repeated. It maps each path to a phrase such as
+// "belongs to node 2, not to node 1".
+func (e Ensemble) Conflicts(cluster string, node int32) map[string]string {
+	conflicts := map[string]string{}
+	pathByID := map[clusterid.ID]string{}
+	for _, dir := range e {
+		if dir.State != Formatted {
+			continue
+		}
+
+		id := dir.Properties.DirectoryID
+		mismatch := dir.Properties.Differs(cluster, node)
+		switch {
+		case mismatch != "":
+			conflicts[dir.Path] = mismatch
+		case id == nil:
+		// Files written before Kafka 3.7 have no directory ID.
+		case id.ReservedDirectory():
+			conflicts[dir.Path] = fmt.Sprintf("has the directory ID %s, which is reserved by Kafka", id)
+		case pathByID[*id] != "":
+			conflicts[dir.Path] = fmt.Sprintf("has the same directory ID as %s (one directory is a copy of the other)",
+				pathByID[*id])
+		default:
+			pathByID[*id] = dir.Path
+		}
+	}
+	return conflicts
+}
+
+// Verify returns an error for the first of the [Ensemble.Conflicts]. Kafka 3.7 and later
+// make the same check before they format.
+func (e Ensemble) Verify(cluster string, node int32) error {
+	conflicts := e.Conflicts(cluster, node)
+	for _, dir := range e {
+		if conflict := conflicts[dir.Path]; conflict != "" {
+			return fmt.Errorf("log directory %s %s", dir.Path, conflict)
+		}
+	}
+	return nil
+}
+
+// Host searches the ancestors of dir for a formatted log directory and returns its path.
+//
+// A broker does not start if its log directory has an unknown subdirectory. The result
+// breaks is true if creating dir would add a new subdirectory to host.
+func Host(fsys FS, dir string) (host string, breaks, found bool) {
+	child := dir
+	for {
+		parent := fsx.Parent(child)
+		if parent == "." || parent == fsx.Parent(parent) {
+			return "", false, false
+		}
+		if _, err := fsys.Stat(FileIn(parent)); err == nil {
+			_, childErr := fsys.Stat(child)
+			return parent, childErr != nil, true
+		}
+		child = parent
+	}
+}
