@@ -10,53 +10,65 @@ import (
 	"testing"
 )
 
-// TestTheLibraryHasNoInternalTypeInItsAPI: whoever imports a package of the library can name every type it takes and returns.
-func TestTheLibraryHasNoInternalTypeInItsAPI(t *testing.T) {
-	files := token.NewFileSet()
+// TestPublicAPIHasNoInternalTypes checks that an importer of the library packages can name
+// every type that they accept or return.
+func TestPublicAPIHasNoInternalTypes(t *testing.T) {
+	visit := func(path string, _ fs.DirEntry, err error) error {
+		isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
+		if err == nil && isProductCode && !strings.Contains(path, "/internal/") {
+			checkFileAPI(t, path)
+		}
+		return err
+	}
+
 	for _, root := range []string{".", "../metaprops", "../kraft"} {
-		err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "/internal/") {
-				return err
-			}
-			file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
-			if err != nil {
-				return err
-			}
-			internal := map[string]bool{}
-			for _, spec := range file.Imports {
-				if name := strings.Trim(spec.Path.Value, `"`); strings.Contains(name, "/internal/") {
-					internal[name[strings.LastIndexByte(name, '/')+1:]] = true
-				}
-			}
-			for _, decl := range file.Decls {
-				for _, public := range exported(decl) {
-					ast.Inspect(public, func(n ast.Node) bool {
-						if field, ok := n.(*ast.Field); ok && len(field.Names) > 0 && !field.Names[0].IsExported() && public != decl {
-							return false // of a struct
-						}
-						if s, ok := n.(*ast.SelectorExpr); ok {
-							if of, ok := s.X.(*ast.Ident); ok && internal[of.Name] {
-								t.Errorf("%s: %s.%s is internal", files.Position(s.Pos()), of.Name, s.Sel.Name)
-							}
-						}
-						return true
-					})
-				}
-			}
-			return nil
-		})
-		if err != nil {
+		if err := filepath.WalkDir(root, visit); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-// exported are the types that the exported names of a declaration show: of parameters and results, and of fields.
-func exported(decl ast.Decl) []ast.Node {
+// checkFileAPI reports each internal type in the exported declarations of a Go file.
+func checkFileAPI(t *testing.T, path string) {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	isInternal := map[string]bool{}
+	for _, spec := range file.Imports {
+		if importPath := strings.Trim(spec.Path.Value, `"`); strings.Contains(importPath, "/internal/") {
+			isInternal[filepath.Base(importPath)] = true
+		}
+	}
+
+	checkNode := func(node ast.Node) bool {
+		switch node := node.(type) {
+		case *ast.Field:
+			// Unexported struct fields are not part of the API.
+			return len(node.Names) == 0 || node.Names[0].IsExported()
+		case *ast.SelectorExpr:
+			if pkg, ok := node.X.(*ast.Ident); ok && isInternal[pkg.Name] {
+				t.Errorf("%s: %s.%s is internal", files.Position(node.Pos()), pkg.Name, node.Sel.Name)
+			}
+		}
+		return true
+	}
+	for _, decl := range file.Decls {
+		for _, typeExpr := range exportedTypes(decl) {
+			ast.Inspect(typeExpr, checkNode)
+		}
+	}
+}
+
+// exportedTypes returns the type expressions that the exported names in decl expose.
+func exportedTypes(decl ast.Decl) []ast.Node {
 	var found []ast.Node
 	switch decl := decl.(type) {
 	case *ast.FuncDecl:
-		if !decl.Name.IsExported() || decl.Recv != nil && !receiver(decl).IsExported() {
+		if !decl.Name.IsExported() || decl.Recv != nil && !receiverType(decl).IsExported() {
 			return nil
 		}
 		for _, list := range []*ast.FieldList{decl.Type.TypeParams, decl.Type.Params, decl.Type.Results} {
@@ -66,11 +78,13 @@ func exported(decl ast.Decl) []ast.Node {
 				}
 			}
 		}
+
 	case *ast.GenDecl:
 		for _, spec := range decl.Specs {
 			switch spec := spec.(type) {
 			case *ast.TypeSpec:
-				if spec.Name.IsExported() && !spec.Assign.IsValid() { // an alias gives an internal type a public name
+				// An alias is allowed, because it gives an internal type a public name.
+				if spec.Name.IsExported() && !spec.Assign.IsValid() {
 					found = append(found, spec.Type)
 				}
 			case *ast.ValueSpec:
@@ -83,16 +97,17 @@ func exported(decl ast.Decl) []ast.Node {
 	return found
 }
 
-func receiver(decl *ast.FuncDecl) *ast.Ident {
+// receiverType returns the name of the receiver's type, without a pointer or type parameter.
+func receiverType(decl *ast.FuncDecl) *ast.Ident {
 	name := decl.Recv.List[0].Type
 	for {
-		switch of := name.(type) {
+		switch expr := name.(type) {
 		case *ast.StarExpr:
-			name = of.X
+			name = expr.X
 		case *ast.IndexExpr:
-			name = of.X
+			name = expr.X
 		case *ast.Ident:
-			return of
+			return expr
 		default:
 			return ast.NewIdent("_")
 		}

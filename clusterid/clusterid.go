@@ -1,5 +1,5 @@
-// Package clusterid knows Kafka's 16-byte UUID: the form of cluster IDs, directory IDs and topic IDs
-// (org.apache.kafka.common.Uuid).
+// Package clusterid implements the 16-byte UUIDs that Kafka uses as cluster IDs, directory
+// IDs and topic IDs (org.apache.kafka.common.Uuid). Their text form is unpadded base64url.
 package clusterid
 
 import (
@@ -16,15 +16,19 @@ import (
 // ID is a UUID as Kafka stores it: 16 bytes, big-endian.
 type ID [16]byte
 
-// Values with a meaning of their own (org.apache.kafka.common.Uuid, DirectoryId).
+// IDs that Kafka reserves (org.apache.kafka.common.Uuid and DirectoryId).
 var (
-	Zero = ID{}      // the absent ID; as a directory ID it is MIGRATING
-	One  = ID{15: 1} // reserved by Uuid; it is the topic ID of __cluster_metadata, and as a directory ID UNASSIGNED
-	Lost = ID{15: 2} // the directory ID of a replica whose directory is offline
+	// Zero stands for a missing ID. As a directory ID, it means MIGRATING.
+	Zero = ID{}
+	// One is the topic ID of __cluster_metadata. As a directory ID, it means UNASSIGNED.
+	One = ID{15: 1}
+	// Lost is the directory ID of a replica whose directory is offline.
+	Lost = ID{15: 2}
 )
 
-// New returns a random version-4 UUID from random, drawn again while its text begins with a dash or it is
-// reserved, as Uuid.randomUuid does. The error is random's.
+// New returns a version 4 UUID made of bytes from random. Like Kafka's Uuid.randomUuid,
+// it never returns a reserved ID or one whose text starts with a dash. It fails only if
+// random does.
 func New(random io.Reader) (ID, error) {
 	for {
 		u, err := uuid.NewRandomFromReader(random)
@@ -38,8 +42,9 @@ func New(random io.Reader) (ID, error) {
 	}
 }
 
-// NewDirectory returns a random directory ID: 128 random bits (not a version-4 UUID), drawn again while the
-// text begins with a dash or the ID is reserved, as org.apache.kafka.common.DirectoryId.random does.
+// NewDirectory returns a directory ID made of 128 bits from random, which need not be a
+// version 4 UUID. Like Kafka's DirectoryId.random, it never returns a reserved ID or one
+// whose text starts with a dash. It fails only if random does.
 func NewDirectory(random io.Reader) (ID, error) {
 	for {
 		var id ID
@@ -52,7 +57,7 @@ func NewDirectory(random io.Reader) (ID, error) {
 	}
 }
 
-// String is the base64url text without padding, 22 characters.
+// String returns the ID as 22 characters of unpadded base64url.
 func (id ID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
 // MarshalText returns the same text as [ID.String].
@@ -64,14 +69,19 @@ func (id *ID) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// ReservedDirectory reports whether Kafka keeps the value from being a directory's ID: high half zero and
-// low half, as a signed number, below 100 (org.apache.kafka.common.DirectoryId.reserved).
+// ReservedDirectory reports whether Kafka reserves id, so that no directory may use it
+// (DirectoryId.reserved).
 func (id ID) ReservedDirectory() bool {
-	return binary.BigEndian.Uint64(id[:8]) == 0 && int64(binary.BigEndian.Uint64(id[8:])) < 100
+	const firstUnreserved = 100
+
+	// Java compares the low half as a signed number, so negative values are reserved too.
+	high := binary.BigEndian.Uint64(id[:8])
+	low := int64(binary.BigEndian.Uint64(id[8:]))
+	return high == 0 && low < firstUnreserved
 }
 
-// Parse decodes a UUID as org.apache.kafka.common.Uuid.fromString does: base64url with or without padding,
-// spare bits of the last character ignored.
+// Parse decodes an ID as Kafka's Uuid.fromString does. Padding is optional, and the
+// unused bits of the last character are ignored.
 func Parse(text string) (ID, error) {
 	raw, err := java.DecodeBase64(text, base64.URLEncoding)
 	if err != nil || len(raw) != len(ID{}) {
@@ -80,7 +90,7 @@ func Parse(text string) (ID, error) {
 	return ID(raw), nil
 }
 
-// Canonical reports whether text is exactly what String prints for some ID.
+// Canonical reports whether text is exactly what [ID.String] returns for some ID.
 func Canonical(text string) bool {
 	id, err := Parse(text)
 	return err == nil && id.String() == text

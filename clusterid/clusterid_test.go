@@ -12,13 +12,22 @@ import (
 )
 
 func TestParse(t *testing.T) {
-	// What kafka-storage 3.6.2 takes and refuses for `format -t X`.
-	for text, want := range map[string]string{
-		"XcZZOzUqS4yHOjhMQB6JLQ": "XcZZOzUqS4yHOjhMQB6JLQ", "XcZZOzUqS4yHOjhMQB6JLQ==": "XcZZOzUqS4yHOjhMQB6JLQ",
-		"XcZZOzUqS4yHOjhMQB6JLR": "XcZZOzUqS4yHOjhMQB6JLQ", "AAAAAAAAAAAAAAAAAAAAAA": "AAAAAAAAAAAAAAAAAAAAAA",
-		"XcZZOzUqS4yHOjhMQB6JLQXXX": "", "abcd": "", "XcZZOzUqS4yHOjhMQB6J+Q": "", "XcZZOzUqS4yHOjhMQB6JL\nQ": "", "": "",
-	} {
-		if id, err := clusterid.Parse(text); (err == nil) != (want != "") || err == nil && id.String() != want {
+	// The results of `kafka-storage format -t X` in Kafka 3.6.2. "" stands for an error.
+	tests := map[string]string{
+		"XcZZOzUqS4yHOjhMQB6JLQ":    "XcZZOzUqS4yHOjhMQB6JLQ",
+		"XcZZOzUqS4yHOjhMQB6JLQ==":  "XcZZOzUqS4yHOjhMQB6JLQ",
+		"XcZZOzUqS4yHOjhMQB6JLR":    "XcZZOzUqS4yHOjhMQB6JLQ",
+		"AAAAAAAAAAAAAAAAAAAAAA":    "AAAAAAAAAAAAAAAAAAAAAA",
+		"XcZZOzUqS4yHOjhMQB6JLQXXX": "",
+		"abcd":                      "",
+		"XcZZOzUqS4yHOjhMQB6J+Q":    "",
+		"XcZZOzUqS4yHOjhMQB6JL\nQ":  "",
+		"":                          "",
+	}
+	for text, want := range tests {
+		id, err := clusterid.Parse(text)
+		wantErr := want == ""
+		if (err != nil) != wantErr || err == nil && id.String() != want {
 			t.Errorf("Parse(%q) = %s, %v; want %q", text, id, err, want)
 		}
 	}
@@ -52,13 +61,13 @@ func TestReservedDirectory(t *testing.T) {
 		id   clusterid.ID
 		want bool
 	}{
-		{clusterid.Zero, true},
-		{clusterid.One, true},
-		{clusterid.Lost, true},
-		{clusterid.ID{15: 99}, true},
-		{clusterid.ID{15: 100}, false},
-		{clusterid.ID{8: 0x80}, true},
-		{clusterid.ID{7: 1}, false},
+		{id: clusterid.Zero, want: true},
+		{id: clusterid.One, want: true},
+		{id: clusterid.Lost, want: true},
+		{id: clusterid.ID{15: 99}, want: true},
+		{id: clusterid.ID{15: 100}, want: false},
+		{id: clusterid.ID{8: 0x80}, want: true},
+		{id: clusterid.ID{7: 1}, want: false},
 	}
 	for _, test := range tests {
 		if got := test.id.ReservedDirectory(); got != test.want {
@@ -67,32 +76,34 @@ func TestReservedDirectory(t *testing.T) {
 	}
 }
 
-// dashes is a text of random bytes whose first 16-byte draw would print with a leading dash (0xf8 → '-').
-func dashes() *bytes.Reader {
+// dashFirstSource returns bytes for two IDs. The text of the first ID starts with a
+// dash.
+func dashFirstSource() *bytes.Reader {
 	draw := bytes.Repeat([]byte{0xfb}, 16)
 	return bytes.NewReader(append(draw, bytes.Repeat([]byte{0x11}, 16)...))
 }
 
 func TestRandomIDsNeverBeginWithDash(t *testing.T) {
-	id, err := clusterid.New(dashes())
+	id, err := clusterid.New(dashFirstSource())
 	if err != nil || id.String()[0] == '-' {
-		t.Errorf("New = %s, %v", id, err)
+		t.Errorf("New = %s, %v; want no leading dash", id, err)
 	}
 	if id[6]>>4 != 4 || id[8]>>6 != 2 {
 		t.Errorf("New = %x, not a version-4 UUID", id[:])
 	}
-	dir, err := clusterid.NewDirectory(dashes())
+
+	dir, err := clusterid.NewDirectory(dashFirstSource())
 	if err != nil || dir != clusterid.ID(bytes.Repeat([]byte{0x11}, 16)) {
-		t.Errorf("NewDirectory = %s, %v", dir, err)
+		t.Errorf("NewDirectory = %s, %v; want the second ID of the source", dir, err)
 	}
 }
 
 func TestRandomSourceFails(t *testing.T) {
 	broken := errors.New("no entropy")
 	if _, err := clusterid.New(iotest.ErrReader(broken)); !errors.Is(err, broken) {
-		t.Errorf("New error = %v", err)
+		t.Errorf("New error = %v; want %v", err, broken)
 	}
 	if _, err := clusterid.NewDirectory(iotest.ErrReader(broken)); !errors.Is(err, broken) {
-		t.Errorf("NewDirectory error = %v", err)
+		t.Errorf("NewDirectory error = %v; want %v", err, broken)
 	}
 }
