@@ -14,30 +14,38 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// TestGolden compares with Double.toString of JDK 17.0.15: bits in hex, a tab, the text. Some of its texts have a digit more than needed,
-// and those of the greatest and the least numbers another last digit.
-func TestGolden(t *testing.T) {
+// TestAppendDoubleMatchesJava compares AppendDouble with Double.toString of JDK 17.0.15.
+// Each line of the file has the bits in hexadecimal, a tab, and the text.
+func TestAppendDoubleMatchesJava(t *testing.T) {
 	f, err := os.Open("testdata/double-jdk17.txt.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	z, err := gzip.NewReader(f)
+	unzipped, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	bad := 0
-	lines := bufio.NewScanner(z)
+
+	const maxFailures = 20
+	failures := 0
+	lines := bufio.NewScanner(unzipped)
 	for lines.Scan() {
 		hex, want, _ := strings.Cut(lines.Text(), "\t")
 		bits, err := strconv.ParseUint(hex, 16, 64)
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := math.Abs(math.Float64frombits(bits))
-		if got := string(java.AppendDouble(nil, math.Float64frombits(bits))); got != want && len(got) >= len(want) && v > 1e-300 && v < 1e25 {
+		value := math.Float64frombits(bits)
+		got := string(java.AppendDouble(nil, value))
+
+		// JDK 17 sometimes prints an unnecessary digit, and a different last digit for
+		// extreme magnitudes.
+		isModerate := math.Abs(value) > 1e-300 && math.Abs(value) < 1e25
+		if got != want && len(got) >= len(want) && isModerate {
 			t.Errorf("%s: got %s, want %s", hex, got, want)
-			if bad++; bad > 20 {
+			failures++
+			if failures > maxFailures {
 				t.FailNow()
 			}
 		}
@@ -47,8 +55,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestReadBack checks that the text still distinguishes a value from all others.
-func TestReadBack(t *testing.T) {
+// TestAppendDoubleRoundTrip checks that the text still distinguishes a value from all others.
+func TestAppendDoubleRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := rapid.Float64().Draw(t, "v")
 		if math.IsInf(v, 0) || math.IsNaN(v) {
@@ -62,12 +70,12 @@ func TestReadBack(t *testing.T) {
 	})
 }
 
-// TestAllocs: values as they occur in quotas cost no memory.
-func TestAllocs(t *testing.T) {
+// TestAppendDoubleDoesNotAllocate uses values that are typical of quotas.
+func TestAppendDoubleDoesNotAllocate(t *testing.T) {
 	buf := make([]byte, 0, 64)
 	for _, v := range []float64{7, 0.25, 1048576, 12345.678, 1e9, 200.5} {
 		if n := testing.AllocsPerRun(100, func() { buf = java.AppendDouble(buf[:0], v) }); n != 0 {
-			t.Errorf("%v: %v allocations", v, n)
+			t.Errorf("%v: got %v allocations, want 0", v, n)
 		}
 	}
 }

@@ -9,13 +9,15 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// testdata/hash-orders.tsv was printed by JDK 17: lines of four, the keys in insertion order, then the iteration order of
-// a HashSet they were added to, of new HashSet<>(list) and of new HashMap<>(linkedMap).
-func TestOrderIsJavas(t *testing.T) {
+// TestHashOrderMatchesJava reads output of JDK 17 in groups of four lines: the keys in
+// insertion order, and the iteration orders of a HashSet that they were added to, of new
+// HashSet<>(list) and of new HashMap<>(linkedMap).
+func TestHashOrderMatchesJava(t *testing.T) {
 	text, err := os.ReadFile("testdata/hash-orders.tsv")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	orders := map[string]func([]string) []string{
 		"added": func(keys []string) []string { return java.HashOrder(keys, java.StringHash, java.DefaultBuckets) },
 		"set": func(keys []string) []string {
@@ -25,6 +27,7 @@ func TestOrderIsJavas(t *testing.T) {
 			return java.HashOrder(keys, java.StringHash, java.CopyBuckets(len(keys)))
 		},
 	}
+
 	var keys []string
 	for line := range strings.Lines(string(text)) {
 		label, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
@@ -44,7 +47,15 @@ func TestOrderIsJavas(t *testing.T) {
 
 func TestStringHash(t *testing.T) {
 	// Values printed by String.hashCode of JDK 17.
-	for text, want := range map[string]int32{"": 0, "a": 97, "Aa": 2112, "BB": 2112, "/var/lib/kafka/data": -1236548332, "😀": 1772899} {
+	tests := map[string]int32{
+		"":                    0,
+		"a":                   97,
+		"Aa":                  2112,
+		"BB":                  2112,
+		"/var/lib/kafka/data": -1236548332,
+		"😀":                   1772899,
+	}
+	for text, want := range tests {
 		if got := java.StringHash(text); got != want {
 			t.Errorf("StringHash(%q) = %d; want %d", text, got, want)
 		}

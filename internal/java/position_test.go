@@ -7,20 +7,22 @@ import (
 	"pgregory.net/rapid"
 )
 
+func at(line, column int) Position { return Position{Line: line, Column: column} }
+
 func TestPositions(t *testing.T) {
 	tests := []struct {
 		name, text string
 		key, value Position // of the last entry
 	}{
-		{"plain", "a=b\n", Position{1, 1}, Position{1, 3}},
-		{"blanks around", "# c\n\n  key : value\n", Position{3, 3}, Position{3, 9}},
-		{"CRLF lines", "a=1\r\nb=2\r\n", Position{2, 1}, Position{2, 3}},
-		{"CR lines", "a=1\rb=2\r", Position{2, 1}, Position{2, 3}},
-		{"value on the next line", "key=\\\n   value\n", Position{1, 1}, Position{2, 4}},
-		{"empty value", "key=\nx=1", Position{2, 1}, Position{2, 3}},
-		{"empty value at the end", "key=", Position{1, 1}, Position{1, 5}},
-		{"key alone", "key", Position{1, 1}, Position{1, 4}},
-		{"UTF-8 counts characters", "# zürich\nké=ü x\n", Position{2, 1}, Position{2, 4}},
+		{name: "plain", text: "a=b\n", key: at(1, 1), value: at(1, 3)},
+		{name: "blanks around", text: "# c\n\n  key : value\n", key: at(3, 3), value: at(3, 9)},
+		{name: "CRLF lines", text: "a=1\r\nb=2\r\n", key: at(2, 1), value: at(2, 3)},
+		{name: "CR lines", text: "a=1\rb=2\r", key: at(2, 1), value: at(2, 3)},
+		{name: "value on the next line", text: "key=\\\n   value\n", key: at(1, 1), value: at(2, 4)},
+		{name: "empty value", text: "key=\nx=1", key: at(2, 1), value: at(2, 3)},
+		{name: "empty value at the end", text: "key=", key: at(1, 1), value: at(1, 5)},
+		{name: "key alone", text: "key", key: at(1, 1), value: at(1, 4)},
+		{name: "UTF-8 counts characters", text: "# zürich\nké=ü x\n", key: at(2, 1), value: at(2, 4)},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -43,15 +45,23 @@ func TestPositionAt(t *testing.T) {
 	}
 	e := entries[0]
 	if e.Value != "1@a:1,2@b:2,3@c:3" {
-		t.Fatalf("value %q", e.Value)
+		t.Fatalf("value = %q, want 1@a:1,2@b:2,3@c:3", e.Value)
 	}
-	for i, want := range map[int]Position{0: {1, 8}, 6: {2, 5}, 12: {3, 2}, 14: {3, 4}, 15: {3, 10}, len(e.Value): {3, 12}} {
-		if have := e.PositionAt(i); have != want {
-			t.Errorf("byte %d at %v, want %v", i, have, want)
+	tests := map[int]Position{
+		0:            at(1, 8),
+		6:            at(2, 5),
+		12:           at(3, 2),
+		14:           at(3, 4),
+		15:           at(3, 10),
+		len(e.Value): at(3, 12),
+	}
+	for i, want := range tests {
+		if got := e.PositionAt(i); got != want {
+			t.Errorf("byte %d at %v, want %v", i, got, want)
 		}
 	}
-	if (Entry{ValuePos: Position{4, 2}}).PositionAt(3) != (Position{4, 2}) {
-		t.Error("an entry that was not scanned has one place only")
+	if (Entry{ValuePos: at(4, 2)}).PositionAt(3) != at(4, 2) {
+		t.Error("PositionAt of an added entry differs from its ValuePos")
 	}
 }
 
@@ -59,13 +69,13 @@ func TestMalformedEscape(t *testing.T) {
 	entries, err := ScanProperties([]byte("good=1\npath=C:\\users\\x\nalso=2\n"))
 	var malformed *MalformedEscapeError
 	if !errors.As(err, &malformed) {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got error %v, want a MalformedEscapeError", err)
 	}
-	if malformed.Pos != (Position{2, 8}) || malformed.Key != "path" || malformed.Sequence != `\users` {
-		t.Errorf("error is %+v", malformed)
+	if malformed.Pos != at(2, 8) || malformed.Key != "path" || malformed.Sequence != `\users` {
+		t.Errorf("got %#v, want key path and sequence \\users at 2:8", malformed)
 	}
 	if len(entries) != 2 || entries[1].Key != "also" {
-		t.Errorf("the other entries are %+v", entries)
+		t.Errorf("got entries %+v, want good and also", entries)
 	}
 }
 
@@ -74,34 +84,38 @@ func TestProperties(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if v, ok := props.Get("a"); !ok || v != "2" {
-		t.Errorf("a is %q", v)
+		t.Errorf("Get(a) = %q, want 2", v)
 	}
 	if _, ok := props.Get("x"); ok {
-		t.Error("x is there")
+		t.Error("Get found the missing key x")
 	}
 	if e, ok := props.Lookup("a"); !ok || e.KeyPos.Line != 3 {
-		t.Errorf("a is decided at %v", e.KeyPos)
+		t.Errorf("Lookup(a) is at %v, want line 3", e.KeyPos)
 	}
 	if _, ok := props.Lookup("x"); ok {
-		t.Error("x is there")
+		t.Error("Lookup found the missing key x")
 	}
+
 	if hidden := props.Hidden(); len(hidden) != 1 || hidden[0].Value != "1" {
-		t.Errorf("hidden %+v", hidden)
+		t.Errorf("overridden entries = %+v, want a=1", hidden)
 	}
 	if len(props.Deciding()) != 3 || len(props.Entries()) != 4 {
-		t.Errorf("%d of %d entries decide", len(props.Deciding()), len(props.Entries()))
+		t.Errorf("%d of %d entries are effective, want 3 of 4", len(props.Deciding()), len(props.Entries()))
 	}
 	if v, ok := props.Get("b"); !ok || v != "${c}" {
-		t.Errorf("b is %q", v)
+		t.Errorf("Get(b) = %q, want ${c}", v)
 	}
+
 	props.Add(Entry{Key: "b", Value: "over"})
 	if v, _ := props.Get("b"); v != "over" {
-		t.Errorf("b is %q after it was added again", v)
+		t.Errorf("Get(b) after Add = %q, want over", v)
 	}
 }
 
-// TestPositionsPointAtKeys checks on random files that each key and value is found where it is said to be.
+// TestPositionsPointAtKeys checks on random files that each key and value is at its
+// reported position.
 func TestPositionsPointAtKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		lines := rapid.SliceOfN(rapid.StringMatching(`[a-z]{1,5}[=: ][A-Z]{1,5}|#[a-z ]{0,5}|`), 1, 8).Draw(t, "lines")

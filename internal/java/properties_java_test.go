@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// readGolden reads a table testdata/PropsGolden.java wrote; each row is the hexadecimal input and the columns after it.
+// readGolden reads a table written by testdata/PropsGolden.java. The first column of
+// each row is the input in hexadecimal.
 func readGolden(t *testing.T, name string) [][]string {
 	t.Helper()
 	file, err := os.Open(filepath.Join("testdata", name))
@@ -23,6 +24,7 @@ func readGolden(t *testing.T, name string) [][]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var rows [][]string
 	lines := bufio.NewScanner(unzipped)
 	for lines.Scan() {
@@ -43,8 +45,8 @@ func unhex(t *testing.T, text string) []byte {
 	return data
 }
 
-// TestScanLikeJava compares with what java.util.Properties.load made of hand-picked and random files. A lone
-// surrogate, which Java holds and writes as ?, is U+FFFD here.
+// TestScanLikeJava compares with the results of Properties.load for selected and random
+// files. Java prints a lone surrogate as ?, whereas this package uses U+FFFD.
 func TestScanLikeJava(t *testing.T) {
 	for _, row := range readGolden(t, "props-load.tsv.gz") {
 		input := unhex(t, row[0])
@@ -59,21 +61,24 @@ func TestScanLikeJava(t *testing.T) {
 			t.Errorf("%q: %v, Java reads it", input, err)
 			continue
 		}
-		var want, have []string
+
+		var want, got []string
 		for i := 2; i+1 < len(row); i += 2 {
-			if key := string(unhex(t, row[i])); !strings.Contains(key, "?") { // lone surrogates make keys equal here
+			// Skip keys with lone surrogates, which all become the same character in Go.
+			if key := string(unhex(t, row[i])); !strings.Contains(key, "?") {
 				want = append(want, key+"→"+string(unhex(t, row[i+1])))
 			}
 		}
 		for _, e := range props.Deciding() {
 			if !strings.ContainsAny(e.Key, "?\uFFFD") {
-				have = append(have, e.Key+"→"+strings.ReplaceAll(e.Value, "\uFFFD", "?"))
+				got = append(got, e.Key+"→"+strings.ReplaceAll(e.Value, "\uFFFD", "?"))
 			}
 		}
+
 		slices.Sort(want)
-		slices.Sort(have)
-		if !slices.Equal(want, have) {
-			t.Errorf("%q\n Java: %q\n ours: %q", input, want, have)
+		slices.Sort(got)
+		if !slices.Equal(want, got) {
+			t.Errorf("%q\n Java: %q\n ours: %q", input, want, got)
 		}
 	}
 }
@@ -84,8 +89,8 @@ func TestEscapeLikeJava(t *testing.T) {
 		text := string(unhex(t, row[0]))
 		for i, escaping := range []Escaping{ToWriter, ToStream} {
 			want := string(unhex(t, row[i+1]))
-			if have := EscapeKey(text, escaping) + "=" + EscapeValue(text, escaping); have != want {
-				t.Errorf("%q: wrote %q, Java %q", text, have, want)
+			if got := EscapeKey(text, escaping) + "=" + EscapeValue(text, escaping); got != want {
+				t.Errorf("%q: wrote %q, Java %q", text, got, want)
 			}
 		}
 	}

@@ -1,0 +1,139 @@
+package java
+
+import (
+	"bytes"
+	"slices"
+	"unicode/utf8"
+)
+
+// Line is one physical line of a properties file. An entry can span several lines.
+type Line struct {
+	Text []byte // the line without its terminator
+	End  []byte // the terminator: LF, CR or CR LF, or empty at the end of the file
+
+	Comment   bool // Java ignores the line: it is a comment, blank, or a lone backslash
+	Continued bool // the line continues the previous line
+	Continues bool // the next line continues this line
+
+	First int    // the number of the entry's first line, starting at 1
+	Key   string // the entry's key, not unescaped, because Kafka's keys need no escapes
+}
+
+// blanks are the white space characters of a properties file.
+const blanks = " \t\f"
+
+// Lines splits a properties file into lines. The results share memory with data.
+func Lines(data []byte) []Line {
+	var lines []Line
+	for len(data) > 0 {
+		end, next := findLineEnd(data)
+		line := Line{Text: data[:end], End: data[end:next], First: len(lines) + 1}
+		content := bytes.TrimLeft(line.Text, blanks)
+		isLoneBackslash := string(content) == `\` && end+1 < len(data)
+
+		previous := len(lines) - 1
+		switch {
+		case previous >= 0 && lines[previous].Continues:
+			line.Continued = true
+			line.First = lines[previous].First
+			line.Key = lines[previous].Key
+		case len(content) == 0 || content[0] == '#' || content[0] == '!' || isLoneBackslash:
+			line.Comment = true
+		default:
+			line.Key = string(content[:keyEnd(content)])
+		}
+
+		// Pairs of backslashes are literal, so only an odd number escapes the line break.
+		trailingBackslashes := len(line.Text) - len(bytes.TrimRight(line.Text, `\`))
+		line.Continues = !line.Comment && trailingBackslashes%2 == 1
+
+		lines = append(lines, line)
+		data = data[next:]
+	}
+	return lines
+}
+
+// findLineEnd returns the offsets of the first line's terminator and of the next line.
+func findLineEnd(data []byte) (end, next int) {
+	end = bytes.IndexAny(data, "\r\n")
+	switch {
+	case end < 0:
+		return len(data), len(data)
+	case bytes.HasPrefix(data[end:], []byte("\r\n")):
+		return end, end + 2
+	}
+	return end, end + 1
+}
+
+// Value returns the part of the line that belongs to the value.
+func (l Line) Value() []byte {
+	rest := bytes.TrimLeft(l.Text, blanks)
+	if l.Continued {
+		return rest
+	}
+	return rest[valueStart(rest, len(l.Key)):]
+}
+
+// keyEnd returns the offset of the first unescaped white space, = or : in entry.
+func keyEnd(entry []byte) int {
+	for i := 0; i < len(entry); i++ {
+		switch entry[i] {
+		case '\\':
+			i++
+		case '=', ':', ' ', '\t', '\f':
+			return i
+		}
+	}
+	return len(entry)
+}
+
+// valueStart returns the offset of the value, which follows the key, optional white
+// space, an optional = or :, and more optional white space.
+func valueStart(entry []byte, keyEnd int) int {
+	rest := bytes.TrimLeft(entry[keyEnd:], blanks)
+	if len(rest) > 0 && (rest[0] == '=' || rest[0] == ':') {
+		rest = bytes.TrimLeft(rest[1:], blanks)
+	}
+	return len(entry) - len(rest)
+}
+
+// content returns the line without its indentation and its continuation backslash.
+func (l Line) content() []byte {
+	text := bytes.TrimLeft(l.Text, blanks)
+	if l.Continues {
+		return text[:len(text)-1]
+	}
+	return text
+}
+
+// A logicalLine is the first line of an entry followed by its continuation lines.
+type logicalLine []Line
+
+// text joins the contents of the lines.
+func (lines logicalLine) text() []byte {
+	text := lines[0].content()
+	for _, line := range lines[1:] {
+		// Clip makes append copy, so that it cannot overwrite the file's data.
+		text = append(slices.Clip(text), line.content()...)
+	}
+	return text
+}
+
+// position returns the position in the file of a byte offset in lines.text().
+func (lines logicalLine) position(offset int) Position {
+	i := 0
+	for i < len(lines)-1 && offset >= len(lines[i].content()) {
+		offset -= len(lines[i].content())
+		i++
+	}
+
+	text := lines[i].Text
+	indent := len(text) - len(bytes.TrimLeft(text, blanks))
+	column := 1
+	for _, b := range text[:indent+offset] {
+		if utf8.RuneStart(b) {
+			column++
+		}
+	}
+	return Position{Line: lines[0].First + i, Column: column}
+}
