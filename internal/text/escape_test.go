@@ -20,12 +20,12 @@ func TestEscape(t *testing.T) {
 		"\ufffd":                   "\ufffd",
 	} {
 		if got := text.Escape(given); got != want {
-			t.Errorf("%q: %s, want %s", given, got, want)
+			t.Errorf("Escape(%q) = %s, want %s", given, got, want)
 		}
 	}
 }
 
-func TestPlainFindsEveryByteThatIsNot(t *testing.T) {
+func TestPlainStopsAtUnprintableByte(t *testing.T) {
 	for at := range 20 {
 		for c := range 256 {
 			line := []byte("~ twenty characters ")
@@ -35,7 +35,7 @@ func TestPlainFindsEveryByteThatIsNot(t *testing.T) {
 				want = len(line)
 			}
 			if got := text.Plain(line); got != want {
-				t.Errorf("%q: %d, want %d", line, got, want)
+				t.Errorf("Plain(%q) = %d, want %d", line, got, want)
 			}
 		}
 	}
@@ -56,7 +56,7 @@ func FuzzEscape(f *testing.F) {
 	})
 }
 
-func TestEscapedReachesEveryText(t *testing.T) {
+func TestEscapedReachesNestedStrings(t *testing.T) {
 	type inner struct{ Name string }
 	type report struct {
 		Name   string
@@ -67,14 +67,26 @@ func TestEscapedReachesEveryText(t *testing.T) {
 		None   *inner
 		hidden string
 	}
+
 	given := report{
-		Name: "a\n", List: []inner{{"b\n"}}, Map: map[string]*inner{"c\n": {"d\n"}}, Any: []any{"e\n", 1}, Bytes: []byte("f\n"), hidden: "g\n",
+		Name:   "a\n",
+		List:   []inner{{"b\n"}},
+		Map:    map[string]*inner{"c\n": {"d\n"}},
+		Any:    []any{"e\n", 1},
+		Bytes:  []byte("f\n"),
+		hidden: "g\n",
 	}
 	want := report{
-		Name: `a\n`, List: []inner{{`b\n`}}, Map: map[string]*inner{`c\n`: {`d\n`}}, Any: []any{`e\n`, 1}, Bytes: []byte("f\n"), hidden: "g\n",
+		Name:   `a\n`,
+		List:   []inner{{`b\n`}},
+		Map:    map[string]*inner{`c\n`: {`d\n`}},
+		Any:    []any{`e\n`, 1},
+		Bytes:  []byte("f\n"),
+		hidden: "g\n",
 	}
+
 	if got := text.Escaped(&given); !reflect.DeepEqual(got, &want) {
-		t.Errorf("%+v, want %+v", got, want)
+		t.Errorf("Escaped = %+v, want %+v", got, want)
 	}
 	if given.List[0].Name != "b\n" || given.Map["c\n"].Name != "d\n" {
 		t.Errorf("the report itself was changed: %+v", given)

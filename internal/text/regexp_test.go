@@ -7,22 +7,24 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// TestLazy compiles once, and not before it is asked.
-func TestLazy(t *testing.T) {
+// TestLazyRegexp checks that an expression is compiled once, on first use.
+func TestLazyRegexp(t *testing.T) {
 	digits := text.LazyRegexp(`^\d+$`)
 	if !digits().MatchString("42") || digits().MatchString("x") {
-		t.Error("it does not match what the expression matches")
+		t.Error("the expression must match 42 and must not match x")
 	}
-	var all sync.WaitGroup
+
+	var wg sync.WaitGroup
 	first := digits()
 	for range 8 {
-		all.Go(func() {
+		wg.Go(func() {
 			if digits() != first {
-				t.Error("it was compiled again")
+				t.Error("the expression was compiled more than once")
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
+
 	bad := text.LazyRegexp(`(`)
 	defer func() {
 		if recover() == nil {

@@ -3,23 +3,27 @@ package text
 import "testing"
 
 func TestDistance(t *testing.T) {
-	for _, c := range []struct {
+	tests := []struct {
 		a, b string
 		want int
 	}{
-		{"", "", 0},
-		{"", "abc", 3},
-		{"abc", "abc", 0},
-		{"node.id", "nod.id", 1},
-		{"node.id", "noed.id", 1},
-		{"node.id", "node_id", 1},
-		{"kye", "key", 1},
-		{"broker", "brokers", 1},
-		{"log.dirs", "log.dir", 1},
-		{"abcd", "wxyz", 4},
-	} {
-		if got, back := Distance(c.a, c.b), Distance(c.b, c.a); got != c.want || back != c.want {
-			t.Errorf("%q %q: %d and %d, want %d", c.a, c.b, got, back, c.want)
+		{a: "", b: "", want: 0},
+		{a: "", b: "abc", want: 3},
+		{a: "abc", b: "abc", want: 0},
+		{a: "node.id", b: "nod.id", want: 1},
+		{a: "node.id", b: "noed.id", want: 1},
+		{a: "node.id", b: "node_id", want: 1},
+		{a: "kye", b: "key", want: 1},
+		{a: "broker", b: "brokers", want: 1},
+		{a: "log.dirs", b: "log.dir", want: 1},
+		{a: "abcd", b: "wxyz", want: 4},
+	}
+
+	for _, test := range tests {
+		got := Distance(test.a, test.b)
+		back := Distance(test.b, test.a)
+		if got != test.want || back != test.want {
+			t.Errorf("Distance(%q, %q) = %d, and %d in reverse, want %d", test.a, test.b, got, back, test.want)
 		}
 	}
 }

@@ -1,0 +1,64 @@
+package text
+
+import "strings"
+
+// Closest returns suggestions for input: up to five words that contain it or, if there are
+// none, the word with the smallest [Distance], provided that the distance is at most 3.
+func Closest(input string, words []string) []string {
+	const (
+		maxSuggestions = 5
+		maxDistance    = 3
+	)
+
+	var containing []string
+	nearest := ""
+	nearestDistance := maxDistance + 1
+	for _, word := range words {
+		if strings.Contains(word, input) {
+			containing = append(containing, word)
+		}
+		if distance := Distance(input, word); distance < nearestDistance {
+			nearest = word
+			nearestDistance = distance
+		}
+	}
+
+	if len(containing) == 0 && nearest != "" {
+		return []string{nearest}
+	}
+	return containing[:min(maxSuggestions, len(containing))]
+}
+
+// Distance returns the number of edits that turn a into b. An edit inserts, deletes or
+// replaces a byte, or swaps two adjacent bytes (optimal string alignment distance).
+func Distance(a, b string) int {
+	// row[j] is the distance between a[:i] and b[:j]. Only the last three rows are kept.
+	twoAbove := make([]int, len(b)+1)
+	above := make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+
+	for i := 1; i <= len(a); i++ {
+		reused := twoAbove
+		twoAbove = above
+		above = row
+		row = reused
+
+		row[0] = i
+		for j := 1; j <= len(b); j++ {
+			replaceCost := 1
+			if a[i-1] == b[j-1] {
+				replaceCost = 0
+			}
+			row[j] = min(above[j]+1, row[j-1]+1, above[j-1]+replaceCost)
+
+			isSwap := i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1]
+			if isSwap {
+				row[j] = min(row[j], twoAbove[j-2]+1)
+			}
+		}
+	}
+	return row[len(b)]
+}
