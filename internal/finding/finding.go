@@ -1,32 +1,36 @@
-// Package finding has the one type for something that is wrong: with a configuration, a directory, a running cluster, or with what will
-// happen next. All packages that find something use it, so that one thing has the same name and the same advice everywhere.
+// Package finding defines how kraftctl describes a problem with a configuration, a log
+// directory, a running cluster or a planned action.
+//
+// A [Rule] describes a kind of problem and how to fix it. A [Finding] is one occurrence at
+// a [Place]. Packages add their rules to a shared catalogue with [Register], so that a
+// problem has the same name and the same advice in every command.
 package finding
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 )
 
-// Severity reports how bad a finding is; a greater one is worse.
+// Severity ranks findings. A greater value is more severe.
 type Severity int8
 
+// The severities, from least to most severe.
 const (
-	Info Severity = iota // advice
-	// Warning works now, or partly, and bites later.
-	Warning
-	Error // the node will not start or join, or data or clients certainly break
+	Info    Severity = iota // advice
+	Warning                 // works for now, or in part, but will cause problems later
+	Error                   // the node will not start or join, or data or clients certainly break
 )
 
 var severityNames = [...]string{Info: "info", Warning: "warning", Error: "error"}
 
+// String returns "info", "warning" or "error".
 func (s Severity) String() string { return severityNames[s] }
 
 // MarshalText returns the name of the severity.
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads the name of a severity.
+// UnmarshalText parses the name of a severity.
 func (s *Severity) UnmarshalText(text []byte) error {
 	for i, name := range severityNames {
 		if name == string(text) {
@@ -37,18 +41,20 @@ func (s *Severity) UnmarshalText(text []byte) error {
 	return fmt.Errorf("%q is no severity; use error, warning or info", text)
 }
 
-// Place is a file or directory, or a place in it.
+// Place identifies a file or directory, a position in a text file, or a record in a log.
 type Place struct {
 	File string `json:"file"`
-	// Line and Column are as an editor shows them: they start at 1, and the column counts characters. 0 is no line.
+	// Line and Column start at 1, and Column counts characters. Both are 0 if the place is
+	// not a position in a text file.
 	Line    int    `json:"line,omitempty"`
 	Column  int    `json:"column,omitempty"`
-	Offset  *int64 `json:"offset,omitempty"` // that of a record; nil when it is about none
+	Offset  *int64 `json:"offset,omitempty"` // the offset of a record; nil if the place is not a record
 	Excerpt string `json:"-"`                // the line itself, with the values of secret keys masked
 	Length  int    `json:"-"`                // the number of characters to underline; 0 to derive it from the excerpt
 }
 
-// String is the place as an editor or inspect dump understands it.
+// String returns "offset N" for a record, "FILE:LINE" for a position, and otherwise the
+// name of the file.
 func (p Place) String() string {
 	switch {
 	case p.Offset != nil:
@@ -59,7 +65,8 @@ func (p Place) String() string {
 	return p.File
 }
 
-// Related is another place a finding rests on, such as the other node's line of a disagreement.
+// Related is another place that supports a finding, such as the conflicting line in the
+// file of another node.
 type Related struct {
 	Place
 	Message string `json:"message"`
@@ -87,36 +94,39 @@ type Edit struct {
 	Text string `json:"text,omitempty"` // the new key or value; empty for delete-key
 }
 
+// Values for [Edit.Kind].
 const (
 	RenameKey = "rename-key"
 	SetValue  = "set-value"
 	DeleteKey = "delete-key"
 )
 
-// Finding is one thing that a rule has to say about one place. Its JSON form is a contract: fields are added, never changed.
+// Finding is one violation of a rule at one place. Its JSON form is stable: fields may
+// be added, but not changed.
 type Finding struct {
-	Rule     string   `json:"rule"` // the slug of the rule; "kraftctl explain" knows it
+	Rule     string   `json:"rule"` // the rule's slug, as accepted by "kraftctl explain"
 	Severity Severity `json:"severity"`
-	// Message is the headline: one claim of at most 100 characters. It never contains the value of a secret key.
+	// Message is the headline: one claim of at most 100 characters. It never contains the
+	// value of a secret key.
 	Message string `json:"message"`
 	// Evidence supports the headline, for example with a list of partitions or an underlying
 	// error. Each element is printed on its own line.
 	Evidence []string `json:"evidence,omitempty"`
 	Place
-	NodeID  *int32    `json:"nodeId,omitempty"` // the node it is about, where it is about one of several
+	NodeID  *int32    `json:"nodeId,omitempty"` // the affected node, if several were checked
 	Key     string    `json:"key,omitempty"`
 	Related []Related `json:"related,omitempty"`
 	// Changes are the recent changes to the cluster that concern the finding, newest first.
 	Changes []Change `json:"recentChanges,omitempty"`
-	// Why says what happens if nothing is done, Fix what to do.
+	// Why describes what happens if nothing is done, and Fix describes what to do.
 	Why string `json:"why"`
 	Fix string `json:"fix"`
-	// Edit fixes the finding automatically; nil when a person has to decide.
+	// Edit fixes the finding automatically. It is nil if the fix needs a human decision.
 	Edit    *Edit  `json:"edit,omitempty"`
-	Cluster string `json:"cluster,omitempty"` // the name of the cluster the file belongs to; empty when there is only one
+	Cluster string `json:"cluster,omitempty"` // the file's cluster, if several were checked
 }
 
-// String is the finding on a line.
+// String formats the finding as one line.
 func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s: %s [%s]", f.Place, f.Severity, f.MessageWithEvidence(), f.Rule)
 }
@@ -143,7 +153,7 @@ func (f Finding) Duplicates(other Finding) bool {
 
 // Skipped is something that could not be checked.
 type Skipped struct {
-	File    string `json:"file,omitempty"` // where it stands; empty for what is in no file
+	File    string `json:"file,omitempty"` // the file that contains the item, if any
 	What    string `json:"what"`
 	Because string `json:"because"`
 	// Kind is set if a whole node is affected. It is "node" or a kind of file, such as "shell script".
@@ -153,55 +163,3 @@ type Skipped struct {
 
 // IsNode reports whether a whole node, or a file that configures nodes, was not checked.
 func (s Skipped) IsNode() bool { return s.Kind != "" }
-
-// Rule is what all findings of one kind have in common. "kraftctl explain" prints it, and docs/rules has a page for each. Its JSON form is a
-// contract: fields are added, never changed.
-type Rule struct {
-	Slug     string   `json:"rule"`
-	Severity Severity `json:"severity"` // the usual one; a finding may be milder or harsher
-	// What is the situation, Why what comes of it, Fix what to do: sentences.
-	What string `json:"what"`
-	Why  string `json:"why"`
-	Fix  string `json:"fix"`
-}
-
-// At returns a finding of the rule at a place. Where more is known than the rule says, change its Severity, Why or Fix.
-func (r *Rule) At(place Place, format string, args ...any) Finding {
-	return Finding{Rule: r.Slug, Severity: r.Severity, Place: place, Message: fmt.Sprintf(format, args...), Why: r.Why, Fix: r.Fix}
-}
-
-var catalogue []func() []*Rule
-
-// Register adds a rule to the catalogue. Call it for a variable beside the code that finds it, and that is all a new rule takes:
-//
-//	var diskFull = finding.Register(finding.Rule{Slug: "disk-full", Severity: finding.Error, What: "…", Why: "…", Fix: "…"})
-//
-// A rule that packages beside each other find belongs into the highest package below both.
-func Register(r Rule) *Rule {
-	RegisterAll(func() []*Rule { return []*Rule{&r} })
-	return &r
-}
-
-// RegisterAll adds rules that are read when somebody asks for them.
-func RegisterAll(rules func() []*Rule) { catalogue = append(catalogue, rules) }
-
-// Rules lists all rules by name.
-func Rules() []*Rule {
-	var all []*Rule
-	for _, rules := range catalogue {
-		all = append(all, rules()...)
-	}
-	slices.SortFunc(all, func(a, b *Rule) int { return cmp.Compare(a.Slug, b.Slug) })
-	return all
-}
-
-// Lookup finds a rule by a name that a user, a file or a finding supplies. Code that means a
-// particular rule refers to its variable instead.
-func Lookup(slug string) (*Rule, bool) {
-	all := Rules()
-	i, ok := slices.BinarySearchFunc(all, slug, func(r *Rule, slug string) int { return cmp.Compare(r.Slug, slug) })
-	if !ok {
-		return nil, false
-	}
-	return all[i], true
-}

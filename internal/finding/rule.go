@@ -1,0 +1,75 @@
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Rule describes a kind of finding. "kraftctl explain" prints it, and each rule has a page
+// in docs/rules. Its JSON form is stable: fields may be added, but not changed.
+type Rule struct {
+	Slug     string   `json:"rule"`     // the unique name, such as "disk-full"
+	Severity Severity `json:"severity"` // the default, which a finding can override
+	What     string   `json:"what"`     // the situation, in complete sentences
+	Why      string   `json:"why"`      // the consequences
+	Fix      string   `json:"fix"`      // the remedy
+}
+
+// At returns a finding of the rule at place, with a formatted message. Severity, Why and
+// Fix are copied from the rule; callers that know more can overwrite them.
+func (r *Rule) At(place Place, format string, args ...any) Finding {
+	return Finding{
+		Rule:     r.Slug,
+		Severity: r.Severity,
+		Place:    place,
+		Message:  fmt.Sprintf(format, args...),
+		Why:      r.Why,
+		Fix:      r.Fix,
+	}
+}
+
+// catalogue holds the sources of all rules. It changes only during initialization.
+var catalogue []func() []*Rule
+
+// Register adds a rule to the catalogue and returns it. Call it to initialize a variable
+// next to the code that detects the problem:
+//
+//	var diskFull = finding.Register(finding.Rule{
+//		Slug:     "disk-full",
+//		Severity: finding.Error,
+//		What:     "...",
+//		Why:      "...",
+//		Fix:      "...",
+//	})
+//
+// If several packages report a rule, define it in the highest package that they all import.
+func Register(r Rule) *Rule {
+	RegisterAll(func() []*Rule { return []*Rule{&r} })
+	return &r
+}
+
+// RegisterAll adds a set of rules to the catalogue. The function is not called until the
+// rules are needed.
+func RegisterAll(rules func() []*Rule) { catalogue = append(catalogue, rules) }
+
+// Rules returns all registered rules, sorted by slug.
+func Rules() []*Rule {
+	var all []*Rule
+	for _, rules := range catalogue {
+		all = append(all, rules()...)
+	}
+	slices.SortFunc(all, func(a, b *Rule) int { return cmp.Compare(a.Slug, b.Slug) })
+	return all
+}
+
+// Lookup finds a rule by a slug that comes from a user, a file or a finding. Code that
+// needs a particular rule should refer to its variable instead.
+func Lookup(slug string) (*Rule, bool) {
+	all := Rules()
+	i, ok := slices.BinarySearchFunc(all, slug, func(r *Rule, slug string) int { return cmp.Compare(r.Slug, slug) })
+	if !ok {
+		return nil, false
+	}
+	return all[i], true
+}
