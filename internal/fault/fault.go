@@ -1,5 +1,6 @@
-// Package fault is how an error says more than what is wrong: what kind of thing it is, and what a person can do next. Commands exit
-// with the number of the kind, and need to know nothing else about the errors of the packages they call.
+// Package fault attaches a kind and a hint to an error. A command exits with the number of
+// the kind and prints the hint, so it needs to know nothing else about the errors of the
+// packages that it calls.
 package fault
 
 import (
@@ -7,30 +8,31 @@ import (
 	"fmt"
 )
 
-// Kind is what kind of thing an error is.
+// Kind classifies an error. Its value is the exit code of the process.
 type Kind int
 
-// The kinds. An error without one is a Failure.
+// The kinds of error. An error that has no kind counts as a Failure.
 const (
-	Findings Kind = iota + 1 // the work was done, and what was examined has problems
-	Usage                    // the arguments, or what they name, cannot be used
-	Conflict                 // what is on disk contradicts what was asked for; nothing was changed
-	Failure                  // the work was begun and could not be completed
+	Findings Kind = iota + 1 // the command completed and found problems
+	Usage                    // an argument, or a file that it names, is invalid
+	Conflict                 // the state on disk contradicts the request; nothing was changed
+	Failure                  // the command started but could not complete
 )
 
 // Error is an error with its kind and a hint.
 type Error struct {
 	Code    Kind
-	Err     error // says what is wrong and where; nil means that everything was said before
-	Details []string
-	Hint    string // says what to do next; it may be empty
+	Err     error    // the cause; nil if the command has already reported it
+	Details []string // further lines of explanation
+	Hint    string   // what to do next; optional
 }
 
-// New returns an Error with a text of its own.
+// New returns an Error whose cause is formatted as by [fmt.Errorf].
 func New(code Kind, hint, format string, args ...any) *Error {
 	return &Error{Code: code, Err: fmt.Errorf(format, args...), Hint: hint}
 }
 
+// Error returns the message of the cause, without the details and the hint.
 func (e *Error) Error() string {
 	if e.Err == nil {
 		return fmt.Sprintf("exit code %d", e.Code)
@@ -38,9 +40,11 @@ func (e *Error) Error() string {
 	return e.Err.Error()
 }
 
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// KindOf returns the kind of an error; 0 for none.
+// KindOf returns the kind of the first [Error] in the chain of err. It returns Failure
+// if there is none, and 0 if err is nil.
 func KindOf(err error) Kind {
 	if err == nil {
 		return 0
@@ -51,7 +55,9 @@ func KindOf(err error) Kind {
 	return Failure
 }
 
-// As is for the method As of an error type with data of its own: it makes [errors.As] find err as an *Error.
+// As helps another error type to implement the As method, so that [errors.As] can
+// convert it to an *Error. If target is an **Error, As stores an Error with the given
+// fields in it and returns true.
 func As(target any, code Kind, err error, hint string) bool {
 	into, ok := target.(**Error)
 	if ok {
