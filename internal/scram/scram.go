@@ -1,4 +1,5 @@
-// Package scram computes what Kafka keeps of a password (RFC 5802, KIP-84).
+// Package scram derives the SCRAM credentials that Kafka stores in place of a password
+// (RFC 5802, KIP-84).
 package scram
 
 import (
@@ -9,27 +10,32 @@ import (
 	"hash"
 )
 
-// Mechanism is one of the two mechanisms that Kafka knows. Code is its number in records.
+// Mechanism is a SCRAM mechanism that Kafka supports.
 type Mechanism struct {
-	Code int8
+	Code int8 // the number of the mechanism in metadata records
 	hash func() hash.Hash
 }
 
-// Mechanisms are both, by their names.
-var Mechanisms = map[string]Mechanism{"SCRAM-SHA-256": {1, sha256.New}, "SCRAM-SHA-512": {2, sha512.New}}
+// Mechanisms maps the SASL name of each mechanism to its definition.
+var Mechanisms = map[string]Mechanism{
+	"SCRAM-SHA-256": {Code: 1, hash: sha256.New},
+	"SCRAM-SHA-512": {Code: 2, hash: sha512.New},
+}
 
-// Salted returns the salted password.
+// Salted returns the SaltedPassword of RFC 5802, section 3. Errors come from
+// [pbkdf2.Key].
 func (m Mechanism) Salted(password string, salt []byte, iterations int) ([]byte, error) {
 	return pbkdf2.Key(m.hash, password, salt, iterations, m.hash().Size())
 }
 
-// Keys returns the stored key and the server key of a salted password.
+// Keys derives the StoredKey and ServerKey of RFC 5802 from a salted password.
 func (m Mechanism) Keys(salted []byte) (stored, server []byte) {
-	client := m.hash()
-	client.Write(m.mac(salted, "Client Key"))
-	return client.Sum(nil), m.mac(salted, "Server Key")
+	clientKeyHash := m.hash()
+	clientKeyHash.Write(m.mac(salted, "Client Key"))
+	return clientKeyHash.Sum(nil), m.mac(salted, "Server Key")
 }
 
+// mac returns the HMAC of text with the hash function of the mechanism.
 func (m Mechanism) mac(key []byte, text string) []byte {
 	mac := hmac.New(m.hash, key)
 	mac.Write([]byte(text))
