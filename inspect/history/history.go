@@ -74,7 +74,7 @@ func Of(
 func Between(from, to *image.Image, path string) iter.Seq[image.Change] {
 	return func(yield func(image.Change) bool) {
 		for change := range image.Changes(from, to) {
-			if isAtOrBelow(change.Path, path) && !yield(change) {
+			if Under(change.Path, path) && !yield(change) {
 				return
 			}
 		}
@@ -120,7 +120,7 @@ func newWatcher(path string, onChange func(*Change) error) *watcher {
 
 // overlaps reports whether a change to path can change the watched path.
 func (w *watcher) overlaps(path string) bool {
-	return isAtOrBelow(path, w.path) || isAtOrBelow(w.path, path)
+	return Under(path, w.path) || Under(w.path, path)
 }
 
 // canSkip reports whether an encoded record does not have to be replayed. Most records of a log
@@ -227,11 +227,11 @@ func (w *watcher) affectedPaths(step *metalog.Step) []string {
 	var paths []string
 	for _, touched := range w.builder.Image().Touches(rec) {
 		switch {
-		case isAtOrBelow(touched, topicsByID) && !isAtOrBelow(w.path, topicsByID):
+		case Under(touched, topicsByID) && !Under(w.path, topicsByID):
 			// The tree lists each topic twice. Report the change only under the topic's name.
-		case isAtOrBelow(touched, w.path):
+		case Under(touched, w.path):
 			paths = append(paths, touched)
-		case isAtOrBelow(w.path, touched):
+		case Under(w.path, touched):
 			paths = append(paths, w.path)
 		}
 	}

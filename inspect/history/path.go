@@ -112,8 +112,8 @@ func PartitionPath(path string) (string, bool) {
 	return fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition), true
 }
 
-// isAtOrBelow reports whether path is dir or a descendant of dir.
-func isAtOrBelow(path, dir string) bool {
+// Under reports whether path is dir or a descendant of dir.
+func Under(path, dir string) bool {
 	dir = strings.TrimSuffix(dir, "/")
 	return path == dir || strings.HasPrefix(path, dir+"/")
 }
