@@ -60,6 +60,7 @@ func NewAgent(app *cli.App) *cobra.Command {
 	return cmd
 }
 
+// idleFor blocks until duration has elapsed or the process is interrupted.
 func idleFor(duration string) error {
 	lifetime, err := time.ParseDuration(duration)
 	if err != nil {
@@ -75,6 +76,8 @@ func idleFor(duration string) error {
 	return nil
 }
 
+// collectForAgent reads a kube.CollectRequest from standard input and writes the node's
+// collection archive to standard output.
 func collectForAgent(app *cli.App) error {
 	if output.Terminal(app.Out) {
 		return cli.UsageError(errors.New("refusing to write the archive to a terminal"), "")
@@ -102,6 +105,7 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 	if err != nil {
 		version = release.Newest()
 	}
+
 	disk := fsx.Mounted{Mounts: received.Mounts}
 	assumption := fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version)
 	request := collection.Request{Disk: disk, Version: collect.Assume(version, assumption)}
@@ -134,14 +138,16 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 	return request, nil
 }
 
+// receivePlan stores the recovery files from standard input next to logDir. With
+// requireStopped, it holds Kafka's lock on logDir meanwhile, and fails if Kafka has it.
 func receivePlan(app *cli.App, logDir string, requireStopped bool) error {
 	if requireStopped {
-		lock, user, err := lockNode(logDir)
+		lock, holder, err := lockNode(logDir)
 		if err != nil {
 			return err
 		}
 		defer lock.Close()
-		if user != "" {
+		if holder != "" {
 			return fault.New(fault.Conflict, "", "Kafka is running on log directory %s; nothing was written", logDir)
 		}
 	}

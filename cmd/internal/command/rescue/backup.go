@@ -1,22 +1,18 @@
 package rescue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -24,13 +20,19 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
+// backupRetryPause is multiplied by the attempt number to get the pause before the files
+// of a running node are read again.
+const backupRetryPause = 20 * time.Millisecond
+
+// backupFlags holds the flags of the backup command.
 type backupFlags struct {
-	series
 	backup.Options
-	dryRun, stopped bool
+	series  backupSeries
+	dryRun  bool
+	stopped bool
 }
 
-// NewBackup builds the command backup.
+// NewBackup returns the backup command, with its subcommands verify and ls.
 func NewBackup(app *cli.App) *cobra.Command {
 	var flags backupFlags
 	cmd := &cobra.Command{
@@ -81,15 +83,18 @@ Exit codes (no archive is written unless the code is 0):
   kraftctl backup ls node1.tar.zst`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if len(args) == 2 && flags.out == "" {
-				flags.out = args[1]
+			// The output file can also be passed as a second argument.
+			if len(args) == 2 && flags.series.pattern.out == "" {
+				flags.series.pattern.out = args[1]
 			}
 			return runBackup(app, args[0], &flags)
 		},
 	}
+
 	f := cmd.Flags()
-	f.StringVar(&flags.out, "out", "", "archive `file` to create, such as node1.tar.zst or 'kafka-{time}.tar.zst'")
-	f.IntVar(&flags.keep, "keep", 0,
+	f.StringVar(&flags.series.pattern.out, "out", "",
+		"archive `file` to create, such as node1.tar.zst or 'kafka-{time}.tar.zst'")
+	f.IntVar(&flags.series.keep, "keep", 0,
 		"keep the newest `N` backups and delete older ones; requires {time} in --out (default: keep all)")
 	f.BoolVar(&flags.Whole, "all", false,
 		"also include older log segments and snapshots that the current state does not need")
@@ -98,9 +103,10 @@ Exit codes (no archive is written unless the code is 0):
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be backed up without writing anything")
 	f.BoolVar(&flags.stopped, "stopped", false,
 		"fail if Kafka is still running on DIR, which ensures that you back up the node's final state")
-	f.StringVar(&flags.report, "report", "",
+	f.StringVar(&flags.series.pattern.report, "report", "",
 		"write the summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without "+
 			".tar.zst)")
+
 	app.RegisterOutput(cmd)
 	cmd.AddCommand(newBackupVerify(app), newBackupLs(app))
 	app.RegisterRemote(cmd.Flags())
@@ -108,86 +114,114 @@ Exit codes (no archive is written unless the code is 0):
 	return cmd
 }
 
+// runBackup backs up the metadata log at dir, which may also be a cluster address, and
+// then deletes the backups that exceed --keep.
 func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	if err := flags.check(dir); err != nil {
 		return err
 	}
-	every, now := flags.series, app.Now().UTC().Format(timeForm)
-	flags.result = every.at(now)
-	if flags.out != "" {
-		if err := flags.checkArchive("backup", dir); err != nil {
+
+	timestamp := app.Now().UTC().Format(timestampLayout)
+	paths := flags.series.pathsAt(timestamp)
+	if paths.out != "" {
+		if err := paths.checkArchive("backup", dir); err != nil {
 			return err
 		}
 	}
-	t, log, err := openLog(app, dir, "a backup")
+
+	targets, log, err := openBackupSource(app, dir)
 	if err != nil {
 		return err
 	}
+
+	// Holding Kafka's lock also keeps the node from starting during the backup.
 	if flags.stopped {
 		lock, err := fsx.OS{}.LockNode(filepath.FromSlash(log.LogDir().Path))
 		if err != nil {
-			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "wait until the node has stopped, then run " +
-				"the command again"}
+			return &cli.ExitError{
+				Code: cli.ExitConflict,
+				Err:  err,
+				Hint: "wait until the node has stopped, then run the command again",
+			}
 		}
 		defer func() { err = errors.Join(err, lock.Close()) }()
 	}
-	out := &backupJSON{Version: 1, Source: dir, Archive: flags.out, DryRun: flags.dryRun}
-	src := t.List[0].Src
-	flags.Pause = func(attempt int) { time.Sleep(time.Duration(attempt) * 20 * time.Millisecond) }
+
+	report := &backupReport{Version: 1, Source: dir, Archive: paths.out, DryRun: flags.dryRun}
+	src := targets.List[0].Src
+	flags.Pause = func(attempt int) { time.Sleep(time.Duration(attempt) * backupRetryPause) }
 	err = backup.Take(src.FS, log.Dir, src.Path("."), flags.Options, func(plan *backup.Plan) error {
-		out.Details, out.Files = &plan.Details, plan.Files.Entries()
+		report.Details = &plan.Details
+		report.Files = plan.Files.Entries()
 		if flags.dryRun {
 			return nil
 		}
-		write := func(w io.Writer) (archive.Manifest, error) {
-			return plan.Write(w, "kraftctl "+cli.VersionText(), app.Now())
-		}
-		return flags.writeArchive(stage.Secret, out, write, func(a *archive.Archive) error {
-			out.Created, out.Digest, out.Files = a.Manifest.Created, a.Manifest.Digest, a.Manifest.Files
-			return backup.Fits(a)
-		})
+		return writeBackup(app, plan, paths, report)
 	})
 	if err != nil {
 		return err
 	}
+
+	// The new backup is reported even if old ones cannot be deleted.
+	var pruneErr error
 	if !flags.dryRun {
-		out.Removed, err = every.prune(app, now, out.Details)
+		report.Removed, pruneErr = flags.series.prune(app, timestamp, report.Details)
 	}
-	return errors.Join(app.Print(out, cli.Text(out.text())), err)
+	return errors.Join(app.Print(report, cli.Text(report.text())), pruneErr)
 }
 
-// openLog opens the one log that a path means, for what is made of one.
-func openLog(app *cli.App, path, what string) (*cli.Targets, *metalog.Log, error) {
-	t, logs, err := cli.Logs(cli.OpenTargets(app, []string{path}))
+// writeBackup writes and verifies the archive, and completes report from its manifest.
+func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *backupReport) error {
+	write := func(w io.Writer) (archive.Manifest, error) {
+		return plan.Write(w, "kraftctl "+cli.VersionText(), app.Now())
+	}
+	check := func(written *archive.Archive) error {
+		report.Created = written.Manifest.Created
+		report.Digest = written.Manifest.Digest
+		report.Files = written.Manifest.Files
+		return backup.Fits(written)
+	}
+	return paths.writeArchive(stage.Secret, report, write, check)
+}
+
+// openBackupSource opens the metadata log at path. It returns a usage error if path
+// contains more than one.
+func openBackupSource(app *cli.App, path string) (*cli.Targets, *metalog.Log, error) {
+	targets, logs, err := cli.Logs(cli.OpenTargets(app, []string{path}))
 	if err != nil {
-		return t, nil, err
+		return nil, nil, err
 	}
+
 	if len(logs) > 1 {
-		names := text.Each(logs, func(log *metalog.Log) string { return log.LogDir().Path })
-		return t, nil, cli.UsageError(fmt.Errorf("path %q contains %d metadata logs, but %s can include only one: %s",
-			path, len(logs), what, text.Some(names)), "pass one of these log directories")
+		dirs := sliceutil.Map(logs, func(log *metalog.Log) string { return log.LogDir().Path })
+		err := fmt.Errorf("path %q contains %d metadata logs, but a backup can include only one: %s",
+			path, len(logs), text.Some(dirs))
+		return nil, nil, cli.UsageError(err, "pass one of these log directories")
 	}
-	return t, logs[0], nil
+	return targets, logs[0], nil
 }
 
+// check returns a usage error if the flags are invalid for a backup of dir.
 func (f *backupFlags) check(dir string) error {
+	hasOutput := f.series.pattern.out != ""
 	switch {
 	case dir == "":
 		return cli.UsageError(errors.New("the DIR argument must not be empty"), "pass the log directory of a node")
 	case f.stopped && cli.IsCluster(dir):
-		return cli.UsageError(fmt.Errorf("cannot use --stopped with the running cluster %s",
-			dir), "remove --stopped, or pass the log directory of a stopped node")
-	case f.out == "" && f.dryRun:
+		return cli.UsageError(fmt.Errorf("cannot use --stopped with the running cluster %s", dir),
+			"remove --stopped, or pass the log directory of a stopped node")
+	case !hasOutput && f.dryRun:
 		return nil
-	case f.out == "":
+	case !hasOutput:
 		return cli.UsageError(errors.New("missing required flag --out"),
 			"pass the file to write (for example, --out controller1.tar.zst), or use --dry-run")
 	}
 	return f.series.check()
 }
 
-type backupJSON struct {
-	Version int             `json:"version"`
+// backupReport is the output of the backup command. It is also saved next to the archive.
+type backupReport struct {
+	Version int             `json:"version"` // of the JSON format
 	Source  string          `json:"source"`
 	Archive string          `json:"archive,omitempty"`
 	DryRun  bool            `json:"dryRun"`
@@ -195,103 +229,30 @@ type backupJSON struct {
 	Digest  string          `json:"digest,omitempty"`
 	Details *backup.Details `json:"details"`
 	Files   []archive.Entry `json:"files"`
-	Removed []string        `json:"removed,omitempty"`
+	Removed []string        `json:"removed,omitempty"` // the archives that --keep deleted
 }
 
-func (b *backupJSON) text() string {
-	b = text.Escaped(b)
+// text formats the report for a terminal.
+func (r *backupReport) text() string {
+	r = text.Escaped(r)
+
 	var out strings.Builder
-	fmt.Fprintf(&out, "metadata backup of \"%s\"\n", b.Source)
-	for _, line := range b.Details.Lines() {
+	fmt.Fprintf(&out, "metadata backup of \"%s\"\n", r.Source)
+	for _, line := range r.Details.Lines() {
 		fmt.Fprintf(&out, "  %s\n", line)
 	}
 	out.WriteString("  files:\n")
-	for _, f := range b.Files {
-		fmt.Fprintf(&out, "  %12d bytes  %s\n", f.Size, f.Name)
+	for _, file := range r.Files {
+		fmt.Fprintf(&out, "  %12d bytes  %s\n", file.Size, file.Name)
 	}
-	if b.DryRun {
+
+	if r.DryRun {
 		return out.String() + "dry run: no backup archive was written\n"
 	}
-	fmt.Fprintf(&out, "backup written and verified: %s\ndigest %s\n", b.Archive, b.Digest)
-	for _, old := range b.Removed {
+
+	fmt.Fprintf(&out, "backup written and verified: %s\ndigest %s\n", r.Archive, r.Digest)
+	for _, old := range r.Removed {
 		fmt.Fprintf(&out, "removed old backup: %s\n", old)
 	}
 	return out.String()
-}
-
-// result is where the result of a command goes, and the reports beside it: --out and --report.
-type result struct{ out, report string }
-
-func (r *result) prefix() string {
-	return cmp.Or(r.report, strings.TrimSuffix(strings.TrimRight(r.out, "/"), ".tar.zst"))
-}
-
-// outside refuses a result, or a report, within what a command reads: the log directory of a node, or where its log lies.
-func (r *result) outside(dirs ...string) error {
-	var places []string
-	for _, dir := range dirs {
-		dir, _ = cli.SplitPoint(dir)
-		places = append(places, dir, filepath.Join(dir, metalog.PartitionDir))
-		if abs, err := filepath.Abs(dir); err == nil && filepath.Base(abs) == metalog.PartitionDir {
-			places = append(places, filepath.Join(dir, ".."))
-		}
-	}
-	for _, file := range append([]string{r.out}, stage.ReportPaths(r.prefix())...) {
-		at, err := filepath.Abs(file)
-		if err != nil {
-			return cli.UsageError(err, "")
-		}
-		for at != filepath.Dir(at) {
-			at = filepath.Dir(at)
-			if i := slices.IndexFunc(places, func(place string) bool { return fsx.Same(fsx.OS{}, place, at) }); i >= 0 {
-				return cli.UsageError(fmt.Errorf("cannot write %s inside the source directory %s",
-					file, places[i]), "choose a path outside the source directory, preferably on another disk")
-			}
-		}
-	}
-	return nil
-}
-
-// checkArchive refuses an archive that cannot be written, before anything is read. what is its kind.
-func (r *result) checkArchive(what string, dirs ...string) error {
-	if r.out == source.Stdin {
-		return cli.UsageError(fmt.Errorf("cannot write a %s to standard output because it must be read back for "+
-			"verification", what), "pass a file name, for example --out controller1.tar.zst")
-	}
-	if err := r.outside(dirs...); err != nil {
-		return err
-	}
-	err := stage.CheckFile(fsx.OS{}, r.out, stage.ReportPaths(r.prefix())...)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ENAMETOOLONG) {
-		return cli.UsageError(err, "pass a file name in an existing directory to --out")
-	}
-	return err
-}
-
-// An archiveReport describes an archive as text; the value itself is its JSON form.
-type archiveReport interface{ text() string }
-
-// writeArchive makes an archive, with a report beside it. Before it gets its name, it is read back, verified, and handed to check.
-func (r *result) writeArchive(mode fs.FileMode, report archiveReport,
-	write func(io.Writer) (archive.Manifest, error), check func(*archive.Archive) error,
-) error {
-	ctx, stop := cli.Interruptible()
-	defer stop()
-	var written archive.Manifest
-	return stage.NewFile(ctx, fsx.OS{}, stage.Result{
-		Path: r.out, Mode: mode,
-		Write: func(w io.Writer) (err error) { written, err = write(w); return err },
-		Check: func(in io.Reader) error {
-			a, err := archive.Read(in, r.out, source.Options{TempDir: filepath.Dir(r.out)})
-			if err != nil {
-				return err
-			}
-			if err = check(a); err == nil && a.Manifest.Digest != written.Digest {
-				err = fmt.Errorf("verification of %s failed: wrote digest %s but read back digest %s",
-					r.out, written.Digest, a.Manifest.Digest)
-			}
-			return errors.Join(err, a.Close())
-		},
-		Reports: func() []stage.File { return stage.Reports(r.prefix(), report.text(), report) },
-	})
 }

@@ -1,26 +1,24 @@
+// This file implements the subcommands that read existing archives: backup ls and
+// backup verify.
+
 package rescue
 
 import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
-	"slices"
-	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
-	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
+// newBackupLs returns the backup ls command.
 func newBackupLs(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls FILE...",
@@ -48,150 +46,67 @@ Exit codes:
 	return cmd
 }
 
-// listedBackup is an archive by its manifest. Its JSON form is stable, version 1 of the list.
+// listedBackup is the path and the manifest of one archive.
 type listedBackup struct {
 	File string `json:"file"`
 	*archive.Manifest
 }
 
+// listedBackups is the JSON output of backup ls. The format is stable within a Version.
 type listedBackups struct {
 	Version int            `json:"version"`
 	Backups []listedBackup `json:"backups"`
 }
 
+// runBackupLs lists the archives that can be opened, and then reports the others as errors.
 func runBackupLs(app *cli.App, paths []string) error {
-	out := listedBackups{Version: 1, Backups: []listedBackup{}}
-	var unusable []error
+	list := listedBackups{Version: 1, Backups: []listedBackup{}}
+	var failures []error
 	for _, path := range paths {
-		a, err := cli.OpenArchive(app, path)
-		if err == nil {
-			out.Backups = append(out.Backups, listedBackup{path, &a.Manifest})
-			err = a.Close()
-		}
+		opened, err := cli.OpenArchive(app, path)
 		if err != nil {
-			unusable = append(unusable, err)
+			failures = append(failures, err)
+			continue
+		}
+
+		list.Backups = append(list.Backups, listedBackup{File: path, Manifest: &opened.Manifest})
+		if err := opened.Close(); err != nil {
+			failures = append(failures, err)
 		}
 	}
-	if err := app.Print(out, func(w io.Writer) error { return writeBackups(w, out.Backups) }); err != nil {
+
+	if err := app.Print(list, list.writeText); err != nil {
 		return err
 	}
-	return cli.Joined(unusable)
+	return cli.Joined(failures)
 }
 
-func writeBackups(w io.Writer, backups []listedBackup) error {
+// writeText writes a summary and a table of files for each archive.
+func (l listedBackups) writeText(w io.Writer) error {
 	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
-	for i, one := range backups {
+	for i, listed := range l.Backups {
 		if i > 0 {
 			fmt.Fprintln(out)
 		}
-		fmt.Fprintf(out, "%s: %s created %s by %s, digest %s\n", one.File, one.Kind, one.Created, one.Tool, one.Digest)
-		if d, err := backup.ParseDetails(one.Manifest); err == nil {
-			for _, line := range d.Lines() {
+		fmt.Fprintf(out, "%s: %s created %s by %s, digest %s\n",
+			listed.File, listed.Kind, listed.Created, listed.Tool, listed.Digest)
+
+		// Other kinds of archives, such as incident bundles, have no backup details.
+		if details, err := backup.ParseDetails(listed.Manifest); err == nil {
+			for _, line := range details.Lines() {
 				fmt.Fprintf(out, "  %s\n", line)
 			}
 		}
+
 		fmt.Fprintf(out, "FILE\tMODE\tMODIFIED\tSIZE\tSHA-256\n")
-		for _, f := range one.Files {
+		for _, f := range listed.Files {
 			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", f.Name, f.Mode, f.Modified, inspect.ByteSize(f.Size), f.SHA256)
 		}
 	}
 	return out.Flush()
 }
 
-const (
-	// timeMark stands for the time of a backup in --out and --report, so that the same command can be given every night.
-	timeMark = "{time}"
-	timeForm = "20060102T150405Z" // how that time is written: in UTC, and so that names are in the order of time
-)
-
-// series are the backups that one command makes, run again and again.
-type series struct {
-	result
-	keep int
-}
-
-// check refuses names that would be the same the next time.
-func (s *series) check() error {
-	switch {
-	case s.keep < 0:
-		return cli.UsageError(fmt.Errorf("invalid value %d for --keep: must be 0 or greater", s.keep),
-			"pass the number of backups to keep, for example --keep 14")
-	case strings.Contains(filepath.Dir(s.out), timeMark) || strings.Count(s.out, timeMark) > 1:
-		return cli.UsageError(fmt.Errorf("invalid value %q for --out: {time} can appear only once, and only in the "+
-			"file name", s.out), "for example, --out 'backups/kafka-{time}.tar.zst'")
-	case s.keep > 0 && !strings.Contains(s.out, timeMark):
-		return cli.UsageError(errors.New("--keep requires the {time} placeholder in --out to identify older backups"),
-			"for example, --out 'kafka-{time}.tar.zst'")
-	case s.report != "" && strings.Contains(s.out, timeMark) != strings.Contains(s.report, timeMark):
-		return cli.UsageError(errors.New("the {time} placeholder must appear in both --out and --report, or in neither"),
-			"add {time} to both file names, or remove --report to write the reports next to the backup archive")
-	}
-	return nil
-}
-
-func (s *series) at(stamp string) result {
-	return result{out: strings.ReplaceAll(s.out, timeMark, stamp), report: strings.ReplaceAll(s.report, timeMark, stamp)}
-}
-
-// prune removes the oldest backups of the cluster, with their reports, until there are as many as shall be kept, and names them. One with
-// records that the present one lacks is left alone, as it is needed after a loss, and so are other files.
-func (s *series) prune(app *cli.App, now string, d *backup.Details) (removed []string, err error) {
-	if s.keep == 0 {
-		return nil, nil
-	}
-	entries, err := fsx.OS{}.ReadDir(filepath.Dir(s.out))
-	if err != nil {
-		return nil, err
-	}
-	before, after, _ := strings.Cut(filepath.Base(s.out), timeMark)
-	count := 1
-	for _, e := range slices.Backward(entries) { // the newest first
-		stamp, ok := strings.CutPrefix(e.Name(), before)
-		stamp, ok2 := strings.CutSuffix(stamp, after)
-		if _, err := time.Parse(timeForm, stamp); !ok || !ok2 || err != nil || stamp == now || !e.Type().IsRegular() {
-			continue
-		}
-		old := s.at(stamp)
-		was, err := detailsOf(app, old.out)
-		switch {
-		case err != nil:
-			fmt.Fprintf(app.Err, "kraftctl: note: %v; --keep will not delete this file\n", err)
-			continue
-		case was.ClusterID != d.ClusterID:
-			fmt.Fprintf(app.Err, "kraftctl: note: %s is from another cluster (%s); --keep will not delete this file\n",
-				old.out, was.ClusterID)
-			continue
-		case was.EndOffset > d.EndOffset:
-			fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
-				"offset %d, but an older backup reached offset %d (%s); --keep will not delete the older backup\n",
-				d.EndOffset-1, was.EndOffset-1, old.out)
-			continue
-		}
-		if count++; count <= s.keep {
-			continue
-		}
-		for _, name := range append(stage.ReportPaths(old.prefix()), old.out) {
-			if err := stage.RemoveIfThere(fsx.OS{}, name); err != nil {
-				return removed, err
-			}
-		}
-		removed = append(removed, old.out)
-	}
-	return removed, nil
-}
-
-func detailsOf(app *cli.App, name string) (*backup.Details, error) {
-	a, err := cli.OpenArchive(app, name)
-	if err != nil {
-		return nil, err
-	}
-	d, err := backup.ParseDetails(&a.Manifest)
-	if err != nil {
-		err = fmt.Errorf("%s: %w", name, err)
-	}
-	return d, errors.Join(err, a.Close())
-}
-
+// newBackupVerify returns the backup verify command.
 func newBackupVerify(app *cli.App) *cobra.Command {
 	var digest string
 	cmd := &cobra.Command{
@@ -229,72 +144,83 @@ Exit codes:
 	return cmd
 }
 
-type verifiedJSON struct {
+// verifiedBackups is the JSON output of backup verify.
+type verifiedBackups struct {
 	Version int            `json:"version"`
 	Valid   bool           `json:"valid"`
 	Backups []verifiedFile `json:"backups"`
 }
 
+// verifiedFile is the result of verifying one archive.
 type verifiedFile struct {
 	File   string       `json:"file"`
-	Usable bool         `json:"usable"`
-	Valid  bool         `json:"valid"`
+	Usable bool         `json:"usable"` // the archive matches its checksums and --digest
+	Valid  bool         `json:"valid"`  // in addition, its metadata logs are not corrupt
 	Error  string       `json:"error,omitempty"`
 	Kind   archive.Kind `json:"kind,omitempty"`
 	Digest string       `json:"digest,omitempty"`
 	Files  int          `json:"fileCount,omitempty"`
 	backup.Findings
-	err error
 }
 
+// runBackupVerify verifies every archive. An archive that cannot be verified takes
+// precedence over a corrupt metadata log in the exit code.
 func runBackupVerify(app *cli.App, paths []string, digest string) error {
-	out := verifiedJSON{Version: 1, Valid: true}
-	var unusable []error
+	report := verifiedBackups{Version: 1, Valid: true}
+	var failures []error
 	for _, path := range paths {
-		one := verifyBackup(app, path, digest)
-		out.Backups = append(out.Backups, one)
-		out.Valid = out.Valid && one.Valid
-		if one.err != nil {
-			unusable = append(unusable, one.err)
+		file, err := verifyBackup(app, path, digest)
+		if err != nil {
+			file.Error = err.Error()
+			failures = append(failures, err)
 		}
+		report.Backups = append(report.Backups, file)
+		report.Valid = report.Valid && file.Valid
 	}
-	err := app.Print(out, verifiedText(out.Backups))
-	if err == nil && len(unusable) > 0 {
-		return cli.Joined(unusable)
+
+	err := app.Print(report, cli.Lines(describeVerified(report.Backups)))
+	if err == nil && len(failures) > 0 {
+		return cli.Joined(failures)
 	}
-	return cli.Verdict(err, out.Valid)
+	return cli.Verdict(err, report.Valid)
 }
 
-func verifyBackup(app *cli.App, path, digest string) verifiedFile {
-	out := verifiedFile{File: path, Findings: backup.Findings{Problems: []string{}, Notes: []string{}}}
-	fail := func(err error) verifiedFile {
-		out.err, out.Error = err, err.Error()
-		return out
-	}
-	a, err := cli.OpenArchive(app, path)
+// verifyBackup checks the archive at path and the metadata logs in it. An empty digest
+// matches any archive. On error, the result has the fields that were determined so far.
+func verifyBackup(app *cli.App, path, digest string) (verifiedFile, error) {
+	// Empty slices are encoded as [] instead of null.
+	file := verifiedFile{File: path, Findings: backup.Findings{Problems: []string{}, Notes: []string{}}}
+
+	opened, err := cli.OpenArchive(app, path)
 	if err != nil {
-		return fail(err)
+		return file, err
 	}
-	defer a.Close()
-	m := &a.Manifest
-	out.Kind, out.Digest, out.Files = m.Kind, m.Digest, len(m.Files)
-	if err := a.Expect(digest); err != nil {
-		return fail(err)
+	defer opened.Close()
+
+	file.Kind = opened.Manifest.Kind
+	file.Digest = opened.Manifest.Digest
+	file.Files = len(opened.Manifest.Files)
+	if err := opened.Expect(digest); err != nil {
+		return file, err
 	}
-	out.Usable = true
-	findings, err := backup.Check(a)
+	file.Usable = true
+
+	findings, err := backup.Check(opened)
 	if err != nil {
-		return fail(err)
+		return file, err
 	}
-	out.Findings, out.Valid = *findings, len(findings.Problems) == 0
-	return out
+	file.Findings = *findings
+	file.Valid = len(findings.Problems) == 0
+	return file, nil
 }
 
-func verifiedText(files []verifiedFile) func(io.Writer) error {
+// describeVerified returns the text output of backup verify. It omits the archives that
+// could not be verified, because their errors are printed separately.
+func describeVerified(files []verifiedFile) []string {
 	var lines []string
 	for _, f := range files {
 		switch {
-		case f.err != nil:
+		case f.Error != "":
 			continue
 		case f.Valid:
 			lines = append(lines, fmt.Sprintf("%s: valid %s (%s, %s), digest %s",
@@ -303,12 +229,13 @@ func verifiedText(files []verifiedFile) func(io.Writer) error {
 			lines = append(lines, fmt.Sprintf("%s: %s contains a corrupt metadata log, digest %s",
 				f.File, f.Kind, f.Digest))
 		}
-		for _, p := range f.Problems {
-			lines = append(lines, "  "+p)
+
+		for _, problem := range f.Problems {
+			lines = append(lines, "  "+problem)
 		}
-		for _, n := range f.Notes {
-			lines = append(lines, "  note: "+n)
+		for _, note := range f.Notes {
+			lines = append(lines, "  note: "+note)
 		}
 	}
-	return cli.Lines(lines)
+	return lines
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,8 +23,9 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/bundle"
 )
 
+// bundleFlags holds the flags of the inspect bundle command.
 type bundleFlags struct {
-	result
+	outputPaths
 	bundle.Options
 	configs []string
 	dryRun  bool
@@ -48,7 +51,7 @@ Exit codes (nothing is written unless the exit code is 0):
   3  the bundle or a report already exists
   4  reading or writing failed, or the scan found an unredacted secret`
 
-// NewInspectBundle builds the command bundle.
+// NewInspectBundle returns the inspect bundle command.
 func NewInspectBundle(app *cli.App) *cobra.Command {
 	var flags bundleFlags
 	cmd := &cobra.Command{
@@ -63,9 +66,11 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 			return runBundle(app, args, &flags)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&flags.out, "out", "", "write the bundle to `FILE`, such as incident.tar.zst")
-	f.StringArrayVarP(&flags.configs, "config", "c", nil, "node configuration `FILE` (repeatable; can also be an argument)")
+	f.StringArrayVarP(&flags.configs, "config", "c", nil,
+		"node configuration `FILE` (repeatable; can also be an argument)")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would be included and redacted without writing anything")
 	f.StringVar(&flags.report, "report", "",
 		"write a summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without .tar.zst)")
@@ -73,31 +78,39 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 		"keep the values of unknown configuration keys unless they look like secrets")
 	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle even if the final scan finds a secret in it")
 	app.RegisterOutput(cmd)
-	_ = cmd.MarkFlagRequired("out") // the flag is there
+	_ = cmd.MarkFlagRequired("out") // fails only for an undefined flag
 	return cmd
 }
 
+// runBundle creates a bundle from args, which are log directories and configuration files.
 func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
-	paths, more, err := cli.SplitConfigs(args)
+	paths, configArgs, err := cli.SplitConfigs(args)
 	if err != nil {
 		return err
 	}
-	for _, name := range append(flags.configs, more...) {
+
+	options := flags.Options
+	for _, name := range slices.Concat(flags.configs, configArgs) {
 		data, err := app.ReadFile(name)
 		if err != nil {
 			return cli.UsageError(err, "")
 		}
-		flags.Configs = append(flags.Configs, bundle.Config{Source: name, Data: data})
+		options.Configs = append(options.Configs, bundle.Config{Source: name, Data: data})
 	}
 	if err := flags.checkArchive("bundle", paths...); err != nil {
 		return err
 	}
+
 	_, logs, err := cli.Logs(cli.OpenMetadata(app, paths))
-	flags.Logs, flags.Tool, flags.Created, flags.TempDir = logs, "kraftctl "+cli.VersionText(), app.Now(), filepath.Dir(flags.out)
 	if err != nil {
 		return err
 	}
-	b, err := bundle.New(flags.Options)
+	options.Logs = logs
+	options.Tool = "kraftctl " + cli.VersionText()
+	options.Created = app.Now()
+	options.TempDir = filepath.Dir(flags.out)
+
+	b, err := bundle.New(options)
 	if err != nil {
 		return err
 	}
@@ -105,16 +118,22 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 	if err := addReports(b); err != nil {
 		return err
 	}
-	out := &bundleJSON{Archive: flags.out, DryRun: flags.dryRun, Bundled: b.Files.Entries(), Summary: &b.Summary}
+
+	report := &bundleReport{Archive: flags.out, DryRun: flags.dryRun, Bundled: b.Files.Entries(), Summary: &b.Summary}
 	if !flags.dryRun {
-		if err := flags.writeArchive(stage.Shared, out, b.Write, func(a *archive.Archive) error { out.Digest = a.Manifest.Digest; return nil }); err != nil {
+		recordDigest := func(written *archive.Archive) error {
+			report.Digest = written.Manifest.Digest
+			return nil
+		}
+		if err := flags.writeArchive(stage.Shared, report, b.Write, recordDigest); err != nil {
 			return err
 		}
 	}
-	return app.Print(out, cli.Text(out.text()))
+	return app.Print(report, cli.Text(report.text()))
 }
 
-type bundleJSON struct {
+// bundleReport is the output of inspect bundle. It is also saved next to the archive.
+type bundleReport struct {
 	Archive string          `json:"archive"`
 	DryRun  bool            `json:"dryRun"`
 	Digest  string          `json:"digest,omitempty"`
@@ -122,33 +141,36 @@ type bundleJSON struct {
 	*bundle.Summary
 }
 
-func (b *bundleJSON) text() string {
-	files, size, verb := b.Bundled, int64(0), "wrote"
-	for _, f := range files {
-		size += f.Size
+// text formats the report for a terminal.
+func (r *bundleReport) text() string {
+	var size int64
+	for _, file := range r.Bundled {
+		size += file.Size
 	}
-	if b.DryRun {
+	verb := "wrote"
+	if r.DryRun {
 		verb = "would write"
 	}
-	text := fmt.Sprintf("%s %s: %d files, %d bytes before compression\n", verb, b.Archive, len(files), size)
-	if b.Digest != "" {
-		text += fmt.Sprintf("digest %s\n", b.Digest)
+
+	var out strings.Builder
+	fmt.Fprintf(&out, "%s %s: %d files, %d bytes before compression\n", verb, r.Archive, len(r.Bundled), size)
+	if r.Digest != "" {
+		fmt.Fprintf(&out, "digest %s\n", r.Digest)
 	}
-	for _, f := range files {
-		text += fmt.Sprintf("  %12d  %s\n", f.Size, f.Name)
+	for _, file := range r.Bundled {
+		fmt.Fprintf(&out, "  %12d  %s\n", file.Size, file.Name)
 	}
-	return text + b.Text()
+	return out.String() + r.Text()
 }
 
-// maxBundledOffsets is of how many offsets, the last ones, the timeline in a bundle covers. The bundle has the log to make the
-// whole of.
-const maxBundledOffsets = 100_000
+// maxTimelineOffsets limits the timeline in a bundle to the most recent offsets. The
+// recipient can generate the full timeline from the bundled logs.
+const maxTimelineOffsets = 100_000
 
-// addReports adds what the other inspect commands say of the bundle. They read the files that are in it, so that no secret gets into a
-// report. One that cannot be made leaves its reason instead.
+// addReports adds the output of inspect verify, timeline and compare to the bundle. The
+// reports are generated from the bundle's redacted files, so they cannot contain secrets.
 func addReports(b *bundle.Bundle) error {
-	fsys := b.Files.FS()
-	dirs, err := metalog.Find(fsys, ".", "")
+	dirs, err := metalog.Find(b.Files.FS(), ".", "")
 	if err != nil {
 		return err
 	}
@@ -158,55 +180,73 @@ func addReports(b *bundle.Bundle) error {
 			logs = append(logs, dir.Log)
 		}
 	}
-	add := func(name, json string, write func(text, asJSON io.Writer) error) {
-		var text, asJSON bytes.Buffer
-		if err := write(&text, &asJSON); err != nil {
-			b.AddReport(name+".txt", fmt.Appendf(nil, "This report could not be generated: %v\n", err))
-			return
-		}
-		b.AddReport(name+".txt", text.Bytes())
-		b.AddReport(name+json, asJSON.Bytes())
-	}
-	add("verify", ".json", func(text, asJSON io.Writer) error {
-		r := verify.NewReport()
-		for _, log := range logs {
-			r.Add(verify.Log(log))
-		}
-		return errors.Join(cli.Text(r.Text(false))(text), encode.Indented(asJSON, r))
-	})
-	logs = metalog.OnePerNode(logs)
-	add("timeline", ".jsonl", func(text, asJSON io.Writer) error { return writeTimeline(logs, text, asJSON) })
-	if len(logs) > 1 {
-		add("compare", ".json", func(text, asJSON io.Writer) error {
-			all, err := copies.Read(logs)
-			if err != nil {
-				return err
-			}
-			r, err := compare.Copies(all, compare.Options{})
-			if err != nil {
-				return err
-			}
-			return errors.Join(cli.Text(r.Text())(text), encode.Indented(asJSON, r))
-		})
+
+	addReport(b, "verify", ".json", logs, writeVerification)
+
+	nodeLogs := metalog.OnePerNode(logs)
+	addReport(b, "timeline", ".jsonl", nodeLogs, writeTimeline)
+	if len(nodeLogs) > 1 {
+		addReport(b, "compare", ".json", nodeLogs, writeComparison)
 	}
 	return nil
 }
 
-func writeTimeline(logs []*metalog.Log, text, asJSON io.Writer) error {
+// A reportWriter writes a report about logs in both text and JSON form.
+type reportWriter func(logs []*metalog.Log, asText, asJSON io.Writer) error
+
+// addReport adds both forms of a report to the bundle. If write fails, the text file
+// contains the error instead, because the bundle is still useful without the report.
+func addReport(b *bundle.Bundle, name, jsonSuffix string, logs []*metalog.Log, write reportWriter) {
+	var asText, asJSON bytes.Buffer
+	if err := write(logs, &asText, &asJSON); err != nil {
+		b.AddReport(name+".txt", fmt.Appendf(nil, "This report could not be generated: %v\n", err))
+		return
+	}
+	b.AddReport(name+".txt", asText.Bytes())
+	b.AddReport(name+jsonSuffix, asJSON.Bytes())
+}
+
+// writeVerification is the reportWriter for inspect verify.
+func writeVerification(logs []*metalog.Log, asText, asJSON io.Writer) error {
+	report := verify.NewReport()
+	for _, log := range logs {
+		report.Add(verify.Log(log))
+	}
+	return errors.Join(cli.Text(report.Text(false))(asText), encode.Indented(asJSON, report))
+}
+
+// writeComparison is the reportWriter for inspect compare.
+func writeComparison(logs []*metalog.Log, asText, asJSON io.Writer) error {
+	logCopies, err := copies.Read(logs)
+	if err != nil {
+		return err
+	}
+	report, err := compare.Copies(logCopies, compare.Options{})
+	if err != nil {
+		return err
+	}
+	return errors.Join(cli.Text(report.Text())(asText), encode.Indented(asJSON, report))
+}
+
+// writeTimeline is the reportWriter for inspect timeline.
+func writeTimeline(logs []*metalog.Log, asText, asJSON io.Writer) error {
 	opts := timeline.Everything()
 	for _, log := range logs {
 		end, err := log.End()
 		if err != nil {
 			return err
 		}
-		opts.From = max(opts.From, end.Offset-maxBundledOffsets)
+		opts.From = max(opts.From, end.Offset-maxTimelineOffsets)
 	}
-	line, err := timeline.Read(logs, opts)
+
+	report, err := timeline.Read(logs, opts)
 	if err != nil {
 		return err
 	}
 	if opts.From > 0 {
-		line.Notes = append(line.Notes, fmt.Sprintf("events before offset %d are omitted; run 'kraftctl inspect timeline' on the bundle to see them", opts.From))
+		report.Notes = append(report.Notes, fmt.Sprintf(
+			"events before offset %d are omitted; run 'kraftctl inspect timeline' on the bundle to see them",
+			opts.From))
 	}
-	return errors.Join(timeline.WriteText(text, line, false, nil), timeline.WriteJSONLines(asJSON, line))
+	return errors.Join(timeline.WriteText(asText, report, false, nil), timeline.WriteJSONLines(asJSON, report))
 }

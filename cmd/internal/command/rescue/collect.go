@@ -21,6 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
+// collectOptions holds the flags of the collect command.
 type collectOptions struct {
 	configs      []string
 	overrides    cli.Overrides
@@ -78,6 +79,7 @@ Exit codes:
 	return cmd
 }
 
+// run writes the archive, and warns about the parts of the node that could not be read.
 func (o *collectOptions) run(app *cli.App, args []string) error {
 	request, err := o.newRequest(app, args)
 	if err != nil {
@@ -118,6 +120,7 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 	return cli.Lines(describeCollection(collected, o.out))(app.Out)
 }
 
+// newRequest builds the request from either one configuration file or log directories.
 func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Request, error) {
 	request := collection.Request{Disk: fsx.OS{}, Time: app.Now(), Tool: "kraftctl " + cli.VersionText()}
 	configs := o.configs
@@ -178,12 +181,15 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 	return request, nil
 }
 
+// writeFile creates the --out file with write, after checking that it is outside the
+// directories of the request.
 func (o *collectOptions) writeFile(request collection.Request, write func(io.Writer) error) error {
 	dirs := request.Directories
 	if request.Config != nil {
 		dirs = request.Config.Node.Directories()
 	}
-	if err := (&result{out: o.out}).outside(dirs...); err != nil {
+	paths := outputPaths{out: o.out}
+	if err := paths.checkOutside(dirs...); err != nil {
 		return err
 	}
 
@@ -194,9 +200,12 @@ func (o *collectOptions) writeFile(request collection.Request, write func(io.Wri
 	if err != nil {
 		return err
 	}
-	return cli.NewFile(o.out, true, write)
+
+	const isSecret = true // the metadata log contains credentials
+	return cli.NewFile(o.out, isSecret, write)
 }
 
+// describeCollection returns the lines that summarize an archive that was written to file.
 func describeCollection(collected *collection.Collection, file string) []string {
 	node := collected.Node
 	id := node.StoredNodeID()

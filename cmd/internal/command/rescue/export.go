@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -20,27 +21,35 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
-// formCommands is the form of an export that other exports do not have.
-const formCommands = "commands"
+// formatCommands is the value of --output that selects a shell script.
+const formatCommands = "commands"
 
+// exportKinds maps the first argument of export to the kinds of objects that it selects.
 var exportKinds = map[string][]export.Kind{
 	"topics":  {export.KindTopic},
 	"configs": {export.KindConfig},
 	"acls":    {export.KindACL},
 	"quotas":  {export.KindQuota},
 	"users":   {export.KindUser, export.KindToken},
-	"all":     {export.KindTopic, export.KindConfig, export.KindQuota, export.KindUser, export.KindToken, export.KindACL},
+	"all": {
+		export.KindTopic, export.KindConfig, export.KindQuota, export.KindUser, export.KindToken, export.KindACL,
+	},
 }
 
-var exportWords = []string{"topics", "configs", "acls", "quotas", "users", "all"}
+// exportObjectTypes lists the keys of exportKinds in the order of the help text.
+var exportObjectTypes = []string{"topics", "configs", "acls", "quotas", "users", "all"}
 
+// exportFlags holds the flags of the export command.
 type exportFlags struct {
 	export.Options
-	form, at, out, kafka string
-	topics               []string // names, IDs and globs of those to export
+	format       string
+	at           string
+	out          string
+	kafkaVersion string
+	topics       []string // names, IDs and globs; empty selects all topics
 }
 
-// NewExport builds the command export.
+// NewExport returns the export command.
 func NewExport(app *cli.App) *cobra.Command {
 	var flags exportFlags
 	cmd := &cobra.Command{
@@ -88,7 +97,7 @@ Exit codes:
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveDefault
 			}
-			return exportWords, cobra.ShellCompDirectiveNoFileComp
+			return exportObjectTypes, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -98,19 +107,22 @@ Exit codes:
 			return runExport(app, args[0], args[1], &flags)
 		},
 	}
+
 	flags.register(cmd)
 	app.RegisterRemote(cmd.Flags())
 	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 
+// register defines the flags on cmd.
 func (f *exportFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	cli.RegisterChoice(cmd, &f.form, "output", "o", "output `format`: yaml, json or commands (a shell script)", cli.OutputYAML, cli.OutputJSON, formCommands)
+	cli.RegisterChoice(cmd, &f.format, "output", "o", "output `format`: yaml, json or commands (a shell script)",
+		cli.OutputYAML, cli.OutputJSON, formatCommands)
 	flags.StringArrayVar(&f.topics, "topic", nil, inspect.TopicUsage+" (repeatable; can also be an argument)")
 	flags.StringVar(&f.out, "out", "", "write to this new `file` instead of standard output")
 	flags.StringVar(&f.at, "at", "", inspect.AtUsage)
-	flags.StringVar(&f.kafka, "kafka-version", "",
+	flags.StringVar(&f.kafkaVersion, "kafka-version", "",
 		"Kafka `version` of the target cluster (default: auto-detect, or else the latest)")
 	flags.StringVar(&f.Bootstrap, "bootstrap-server", "",
 		"broker `HOST:PORT` that the generated script connects to (default: $BOOTSTRAP_SERVER)")
@@ -120,20 +132,23 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "include SCRAM keys and secret configuration values")
 }
 
-func (f *exportFlags) check(app *cli.App, word string) (release.Release, error) {
-	if exportKinds[word] == nil {
-		return 0, cli.UsageError(fmt.Errorf("unknown object type %q", word), "specify one of "+strings.Join(exportWords, ", "))
+// check validates the flags for an export of objectType, and returns the Kafka version of
+// the target cluster.
+func (f *exportFlags) check(app *cli.App, objectType string) (release.Release, error) {
+	if exportKinds[objectType] == nil {
+		return 0, cli.UsageError(fmt.Errorf("unknown object type %q", objectType),
+			"specify one of "+strings.Join(exportObjectTypes, ", "))
 	}
-	if len(f.topics) > 0 && word != "topics" && word != "all" {
-		return 0, cli.UsageError(fmt.Errorf("cannot export %s for specific topics",
-			word), "to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
+	if len(f.topics) > 0 && objectType != "topics" && objectType != "all" {
+		return 0, cli.UsageError(fmt.Errorf("cannot export %s for specific topics", objectType),
+			"to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
 	}
-	if f.form != formCommands {
+	if f.format != formatCommands {
 		if err := f.rejectScriptFlags(); err != nil {
 			return 0, err
 		}
 	}
-	return app.ReleaseOr(f.kafka, release.Newest())
+	return app.ReleaseOr(f.kafkaVersion, release.Newest())
 }
 
 // rejectScriptFlags returns an error if a flag is set that affects only a generated script.
@@ -144,7 +159,8 @@ func (f *exportFlags) rejectScriptFlags() error {
 	case f.Bootstrap != "":
 		return cli.UsageError(errors.New("--bootstrap-server requires --output commands"), clusterHint)
 	case f.CommandConfig != "":
-		return cli.UsageError(errors.New("--command-config requires --output commands or a running cluster"), clusterHint)
+		return cli.UsageError(errors.New("--command-config requires --output commands or a running cluster"),
+			clusterHint)
 	case f.FactorOnly:
 		return cli.UsageError(errors.New("--replication-factor-only requires --output commands"), hint)
 	case f.Internal:
@@ -154,11 +170,17 @@ func (f *exportFlags) rejectScriptFlags() error {
 	}
 }
 
-func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
-	if !cli.IsCluster(path) { // else it is for reading
+// runExport exports the objects of objectType from the metadata at path. An export from
+// corrupt metadata is still written, but results in exit code 1.
+func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error) {
+	// For a running cluster, --command-config is for kraftctl's own connection. Otherwise,
+	// the generated script passes it to Kafka's tools.
+	if !cli.IsCluster(path) {
 		f.CommandConfig = app.CommandConfig()
 	}
-	if f.Release, err = f.check(app, word); err != nil {
+
+	f.Release, err = f.check(app, objectType)
+	if err != nil {
 		return err
 	}
 	if f.out != "" {
@@ -166,67 +188,91 @@ func runExport(app *cli.App, word, path string, f *exportFlags) (err error) {
 			return err
 		}
 	}
-	h, err := inspect.OpenChronicle(app, path, release.Newest())
+
+	history, err := inspect.OpenChronicle(app, path, release.Newest())
 	if err != nil {
 		return err
 	}
 	defer app.CollectLessOften()()
 
-	if n := metalog.ParseName(h.Path); h.Log == nil && n.Kind == metalog.Segment && n.Offset > 0 {
-		h.Damages++
-		h.Report("the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
-			h.Path, n.Offset)
+	name := metalog.ParseName(history.Path)
+	isLoneSegment := history.Log == nil && name.Kind == metalog.Segment
+	if isLoneSegment && name.Offset > 0 {
+		history.Damages++
+		history.Report(
+			"the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
+			history.Path, name.Offset)
 	}
-	img, err := h.At(f.at)
-	if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
-		exit.Code = cli.ExitUsage // there is no result that damage could be reported for
+
+	img, err := history.At(f.at)
+	if err != nil {
+		// Exit code 1 means that an incomplete export was written, and here there is none.
+		if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
+			exit.Code = cli.ExitUsage
+		}
+		return err
 	}
+	if example := img.Redacted(); f.ShowSecrets && example != "" {
+		fmt.Fprintf(app.Err, "kraftctl: warning: cannot show secrets from %s, because it is an incident bundle in "+
+			"which they were replaced with %s (for example, for %s)\n", path, release.Redacted, example)
+	}
+
+	f.Kinds, f.Topics, err = f.selectObjects(img, objectType)
 	if err != nil {
 		return err
 	}
-	if what := img.Redacted(); f.ShowSecrets && what != "" {
-		fmt.Fprintf(app.Err, "kraftctl: warning: cannot show secrets from %s, because it is an incident bundle in "+
-			"which they were replaced with %s (for example, for %s)\n", path, release.Redacted, what)
-	}
-	if f.Kinds, f.Topics, err = f.selected(img, word); err != nil {
+	f.Origin = path
+	f.Tool = "kraftctl " + cli.VersionText()
+
+	// Inconsistent and unknown records can make the state incomplete, as corruption can.
+	f.Damaged = history.Damages + history.Problems
+
+	if err := writeExport(app, img, f); err != nil {
 		return err
 	}
-	// What may have made the state incomplete is damage, and records that do not fit the others or are not known.
-	f.Origin, f.Tool, f.Damaged = path, "kraftctl "+cli.VersionText(), h.Damages+h.Problems
-	if err := writeExport(app, img, f); err != nil || f.Damaged == 0 {
-		return err
+	if f.Damaged == 0 {
+		return nil
 	}
 	return &cli.ExitError{
-		Code: cli.ExitFindings, Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may "+
-			"be missing or stale", h.Path),
+		Code: cli.ExitFindings,
+		Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may be missing or stale",
+			history.Path),
 		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's log directory or a " +
 			"snapshot",
 	}
 }
 
-// selected returns the kinds of objects to export, and the names of the topics; nil for all.
-func (f *exportFlags) selected(img *image.Image, word string) (kinds []export.Kind, topics []string, err error) {
+// selectObjects returns the kinds of objects to export and the sorted names of the topics.
+// The names are nil if the export is not limited to specific topics.
+func (f *exportFlags) selectObjects(img *image.Image, objectType string) ([]export.Kind, []string, error) {
 	if len(f.topics) == 0 {
-		return exportKinds[word], nil, nil
+		return exportKinds[objectType], nil, nil
 	}
+
+	var topics []string
 	for _, name := range f.topics {
 		found := inspect.TopicsNamed(img, name)
 		if len(found) == 0 {
 			return nil, nil, &cli.ExitError{
-				Code: cli.ExitFindings, Err: fmt.Errorf("topic %q does not exist in the metadata as of offset %d",
-					name, img.Provenance.Offset), Hint: "list the topics with 'kraftctl inspect topics DIR'",
+				Code: cli.ExitFindings,
+				Err: fmt.Errorf("topic %q does not exist in the metadata as of offset %d",
+					name, img.Provenance.Offset),
+				Hint: "list the topics with 'kraftctl inspect topics DIR'",
 			}
 		}
-		topics = append(topics, text.Each(found, func(t *image.Topic) string { return t.Name })...)
+		topics = append(topics, sliceutil.Map(found, func(t *image.Topic) string { return t.Name })...)
 	}
+
 	slices.Sort(topics)
 	return exportKinds["topics"], slices.Compact(topics), nil
 }
 
+// writeExport writes the export to --out or standard output. For a script, it also prints
+// to standard error what the script cannot recreate.
 func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 	var result export.Result
 	write := func(out io.Writer) (err error) {
-		switch f.form {
+		switch f.format {
 		case cli.OutputYAML:
 			return export.WriteYAML(out, img, f.Options)
 		case cli.OutputJSON:
@@ -235,18 +281,21 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 		result, err = export.WriteCommands(out, img, f.Options)
 		return err
 	}
+
 	var err error
 	switch {
 	case f.out != "":
 		err = cli.NewFile(f.out, f.ShowSecrets, write)
-	case f.form == formCommands: // the shell does not undo an escape
+	case f.format == formatCommands:
+		// app.Out escapes control characters, and a shell would not undo that.
 		err = write(app.Data())
 	default:
 		err = write(app.Out)
 	}
-	if err != nil || f.form != formCommands {
+	if err != nil || f.format != formatCommands {
 		return err
 	}
+
 	fmt.Fprintf(app.Err, "kraftctl: the script contains %s\n", text.Count(result.Commands, "command"))
 	for _, loss := range result.Losses {
 		fmt.Fprintf(app.Err, "kraftctl: note: the script cannot recreate %s\n", loss)

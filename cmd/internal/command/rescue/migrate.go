@@ -10,18 +10,21 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
+// migrateOptions holds the flags of the migrate command.
 type migrateOptions struct {
-	kafkaVersion, backup string
-	configs              []string
+	kafkaVersion string
+	backup       string // the value of --compare
+	configs      []string
 }
 
-// NewMigrate builds the command migrate.
+// NewMigrate returns the migrate command.
 func NewMigrate(app *cli.App) *cobra.Command {
 	var o migrateOptions
 	cmd := &cobra.Command{
@@ -58,10 +61,12 @@ Exit codes:
 			return runMigrate(app, args, &o)
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.StringVar(&o.kafkaVersion, "kafka-version", "",
 		"Kafka `version` that the nodes run (default: auto-detect, or else 3.9)")
-	flags.StringArrayVarP(&o.configs, "config", "c", nil, "node configuration `FILE` (repeatable; can also be an argument)")
+	flags.StringArrayVarP(&o.configs, "config", "c", nil,
+		"node configuration `FILE` (repeatable; can also be an argument)")
 	flags.StringVar(&o.backup, "compare", "", "show changes since this `BACKUP` (an archive or a directory)")
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
@@ -69,70 +74,77 @@ Exit codes:
 	return cmd
 }
 
+// runMigrate examines the log directories and configuration files in args, and prints the
+// status of the migration.
 func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
-	configs := slices.Clone(o.configs)
-	for _, arg := range args {
-		if cli.IsConfig(arg) {
-			configs = append(configs, arg)
-		}
-	}
-	rel, err := app.ReleaseOr(o.kafkaVersion, release.V3_9, configs...)
+	// Kafka 3.9 is the last version that supports ZooKeeper.
+	configs := slices.Concat(o.configs, sliceutil.Filter(args, cli.IsConfig))
+	version, err := app.ReleaseOr(o.kafkaVersion, release.V3_9, configs...)
 	if err != nil {
 		return err
 	}
-	m := &migrateInput{app: app, Input: migration.Input{Release: rel}}
-	if err := m.open(args, o.configs); err != nil {
+
+	m := &migrateInput{app: app, Input: migration.Input{Release: version}}
+	if err := m.addArguments(args, o.configs); err != nil {
 		return err
 	}
 	if o.backup != "" {
-		if _, m.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup})); err != nil {
+		_, m.Backup, err = cli.Logs(cli.OpenTargets(app, []string{o.backup}))
+		if err != nil {
 			return err
 		}
 	}
+
 	report, err := migration.Examine(m.Input)
-	var damage *metalog.Damage
-	if errors.As(err, &damage) {
+	if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
 		return cli.UsageError(err, "run 'kraftctl inspect verify' on the log directory to locate the corruption")
 	}
 	if err != nil {
 		return err
 	}
+
 	err = app.Print(report, func(out io.Writer) error { return migration.WriteText(out, report) })
 	return cli.Verdict(err, report.Valid())
 }
 
+// migrateInput accumulates a migration.Input from the arguments of the command.
 type migrateInput struct {
 	migration.Input
 	app *cli.App
 }
 
-func (m *migrateInput) open(args, configs []string) error {
-	paths, more, err := cli.SplitConfigs(args)
+// addArguments reads the positional arguments and the files that were passed with -c.
+func (m *migrateInput) addArguments(args, configs []string) error {
+	paths, configArgs, err := cli.SplitConfigs(args)
 	if err != nil {
 		return err
 	}
-	for _, file := range append(configs, more...) {
-		if err := m.config(file); err != nil {
+
+	for _, file := range slices.Concat(configs, configArgs) {
+		if err := m.addConfig(file); err != nil {
 			return err
 		}
 	}
 	for _, path := range paths {
-		if err := m.directory(path); err != nil {
+		if err := m.addPath(path); err != nil {
 			return err
 		}
 	}
+
 	if len(m.Logs)+len(m.Directories) == 0 {
 		return cli.UsageError(errors.New("cannot determine the migration stage without a log directory"),
 			"also pass the log directory of a controller or broker")
 	}
-	return m.checkConfigs()
+	return m.checkDuplicateConfigs()
 }
 
-func (m *migrateInput) config(file string) error {
+// addConfig reads the configuration file of one node.
+func (m *migrateInput) addConfig(file string) error {
 	if filepath.Base(file) == metaprops.Name {
 		return cli.UsageError(fmt.Errorf("file %s is not a configuration file", file),
 			"pass the log directory that contains meta.properties")
 	}
+
 	read, err := m.app.ReadConfig(file)
 	if err != nil {
 		return err
@@ -145,7 +157,8 @@ func (m *migrateInput) config(file string) error {
 	return nil
 }
 
-func (m *migrateInput) checkConfigs() error {
+// checkDuplicateConfigs returns a usage error if two files configure the same node.
+func (m *migrateInput) checkDuplicateConfigs() error {
 	for i, a := range m.Configs {
 		for _, b := range m.Configs[:i] {
 			if a.ID == b.ID && a.ID >= 0 && a.Controller == b.Controller {
@@ -157,46 +170,56 @@ func (m *migrateInput) checkConfigs() error {
 	return nil
 }
 
-// directory opens a directory or archive: logs, log directories without one, or else configurations.
-func (m *migrateInput) directory(name string) error {
-	const what = "pass a node's log directory, an archive of it, or its server.properties"
-	at, err := cli.OpenTarget(m.app, name, what)
+// addPath reads the log directories in a directory or archive. If there are none, it
+// reads the configuration files in the directory instead.
+func (m *migrateInput) addPath(path string) error {
+	const hint = "pass a node's log directory, an archive of it, or its server.properties"
+	target, err := cli.OpenTarget(m.app, path, hint)
 	if err != nil {
 		return err
 	}
-	if at.File != "" {
-		return cli.UsageError(fmt.Errorf("path %s is not a directory, archive or configuration file", at.Src.Shown), what)
+	if target.File != "" {
+		err := fmt.Errorf("path %s is not a directory, archive or configuration file", target.Src.Shown)
+		return cli.UsageError(err, hint)
 	}
-	for _, log := range at.Logs {
-		if dir := log.LogDir(); dir.HasMetadata() {
+	if len(target.Logs) == 0 {
+		return m.addConfigsIn(path, target.Src.Shown)
+	}
+
+	for _, log := range target.Logs {
+		dir := log.LogDir()
+		if dir.HasMetadata() {
 			m.Logs = append(m.Logs, log)
-		} else if p, err := dir.Properties(); err == nil {
-			m.Directories = append(m.Directories, metaprops.Directory{Path: dir.Path, Properties: p})
-		} else {
+			continue
+		}
+
+		// A directory without a metadata log contributes only its meta.properties.
+		properties, err := dir.Properties()
+		if err != nil {
 			return cli.UsageError(err, "")
 		}
+		m.Directories = append(m.Directories, metaprops.Directory{Path: dir.Path, Properties: properties})
 	}
-	if len(at.Logs) > 0 {
-		return nil
-	}
-	return m.configsIn(name, at.Src.Shown)
+	return nil
 }
 
-// configsIn reads the *.properties of a directory that configure Kafka nodes.
-func (m *migrateInput) configsIn(dir, shown string) error {
+// addConfigsIn reads the *.properties files in dir, and skips those that do not configure
+// a Kafka node. displayPath names dir in messages.
+func (m *migrateInput) addConfigsIn(dir, displayPath string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*.properties"))
 	if err != nil {
 		return cli.UsageError(err, "")
 	}
+
 	before := len(m.Configs)
 	for _, file := range files {
-		if err := m.config(file); err != nil && !errors.Is(err, migration.ErrNoNode) {
+		if err := m.addConfig(file); err != nil && !errors.Is(err, migration.ErrNoNode) {
 			return err
 		}
 	}
 	if len(m.Configs) == before {
-		return cli.UsageError(fmt.Errorf("found no metadata log, meta.properties or node configuration file in %s",
-			shown),
+		return cli.UsageError(
+			fmt.Errorf("found no metadata log, meta.properties or node configuration file in %s", displayPath),
 			"pass a node's log directory, an archive of it, or a directory of node configuration files")
 	}
 	return nil

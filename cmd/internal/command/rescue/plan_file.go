@@ -1,3 +1,5 @@
+// This file locates and reads the plan files that 'recover --apply' writes.
+
 package rescue
 
 import (
@@ -30,12 +32,13 @@ const defaultPlanName = recovery.DefaultOut + stage.JSONReport
 // errBrokenLink reports that the plan file is a symbolic link whose target does not exist.
 var errBrokenLink = errors.New("a broken symbolic link")
 
-// reportedPlan reads and verifies a plan. name is either the plan file or the seed
+// readPlanFile reads and verifies a plan. name is either the plan file or the seed
 // directory next to it. The result seed is the path of that directory, which need not exist.
-func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
+func readPlanFile(name string) (plan *recovery.Plan, seed string, err error) {
 	seed, isReport := strings.CutSuffix(name, stage.JSONReport)
 	if !isReport {
-		name = (&result{out: name}).prefix() + stage.JSONReport
+		paths := outputPaths{out: name}
+		name = paths.reportPrefix() + stage.JSONReport
 	}
 
 	file, err := fsx.OS{}.Open(name)
@@ -54,13 +57,14 @@ func reportedPlan(name string) (plan *recovery.Plan, seed string, err error) {
 		return nil, "", err
 	}
 
-	if plan, err = recovery.ParsePlan(data); err != nil {
+	plan, err = recovery.ParsePlan(data)
+	if err != nil {
 		return nil, "", fmt.Errorf("%s: %w", name, err)
 	}
 	return plan, seed, nil
 }
 
-// planHint returns the fix for an error from reportedPlan.
+// planHint returns the fix for an error from readPlanFile.
 func planHint(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
@@ -92,7 +96,7 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 	}
 
 	for _, file := range files {
-		plan, seed, err := reportedPlan(file)
+		plan, seed, err := readPlanFile(file)
 		if errors.Is(err, recovery.ErrNotPlan) && filepath.Base(file) != defaultPlanName {
 			continue
 		}
@@ -102,7 +106,8 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 				dismiss = "remove the link " + text.ShellQuote(file)
 			}
 			hint := planHint(err) + "; if no recovery is in progress, " + dismiss
-			return nil, "", fault.New(fault.Usage, hint, "cannot check whether node %d is part of a recovery: %w", node.NodeID, err)
+			return nil, "", fault.New(fault.Usage, hint,
+				"cannot check whether node %d is part of a recovery: %w", node.NodeID, err)
 		}
 
 		isSameCluster := clusterID == "" || clusterID == plan.ClusterID
@@ -150,7 +155,8 @@ func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 	case errors.Is(err, fs.ErrPermission):
 		// A parent directory with mode 0711 is a valid setup and must not keep the node
 		// down. A file in such a directory can still be opened by name.
-		fmt.Fprintf(app.Err, "kraftctl: warning: no permission to list %s; a recovery plan there is found only if it is named %s\n",
+		fmt.Fprintf(app.Err,
+			"kraftctl: warning: no permission to list %s; a recovery plan there is found only if it is named %s\n",
 			text.Escape(dir), defaultPlanName)
 		file := filepath.Join(dir, defaultPlanName)
 		if _, err := disk.Lstat(file); errors.Is(err, fs.ErrNotExist) {
@@ -182,16 +188,21 @@ func checkPlanOwner(file, logDir string) error {
 
 	// If the file is a symbolic link, the owners of the target and of the link both
 	// control the content.
-	for _, check := range []struct {
+	checks := []struct {
 		stat  func(string) (fs.FileInfo, error)
-		chown string
-	}{{os.Stat, "chown"}, {os.Lstat, "chown -h"}} {
+		chown string // the command that changes the owner that stat reports
+	}{
+		{stat: os.Stat, chown: "chown"},
+		{stat: os.Lstat, chown: "chown -h"},
+	}
+	for _, check := range checks {
 		info, err := check.stat(file)
 		if err != nil {
 			return fmt.Errorf("cannot check the owner of the recovery plan: %w", err)
 		}
 		if uid, _ := fsx.OwnerOf(info); !slices.Contains(trusted, uid) {
-			hint := fmt.Sprintf("move the file to another directory if the plan is not yours; otherwise run as root: %s %d %s",
+			hint := fmt.Sprintf(
+				"move the file to another directory if the plan is not yours; otherwise run as root: %s %d %s",
 				check.chown, os.Geteuid(), text.ShellQuote(file))
 			return fault.New(fault.Conflict, hint, "the recovery plan %s is owned by untrusted user %d", file, uid)
 		}

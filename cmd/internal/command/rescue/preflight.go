@@ -16,21 +16,23 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// allReleases is the value of --kafka-version that selects every supported version.
 const allReleases = "all"
 
+// preflightOptions holds the flags of the preflight command.
 type preflightOptions struct {
 	kafkaVersion string
 	configs      []string
 	overrides    cli.Overrides
 }
 
-// NewPreflight builds the command preflight.
+// NewPreflight returns the preflight command.
 func NewPreflight(app *cli.App) *cobra.Command {
 	var opts preflightOptions
 	cmd := &cobra.Command{
@@ -71,16 +73,12 @@ Exit codes:
   kraftctl preflight backup.tar.zst --kafka-version 3.9
   kraftctl preflight kafka://controller1:9093 --kafka-version 4.4
   kraftctl preflight /var/lib/kafka
-  kraftctl preflight /var/lib/kafka -c server.properties --kafka-version 4.0 --output json | jq -r '.reports[].verdict'`,
+  kraftctl preflight /var/lib/kafka -c server.properties --kafka-version 4.0 ` +
+			`--output json | jq -r '.reports[].verdict'`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			var paths []string
-			for _, arg := range args {
-				if cli.IsConfig(arg) {
-					opts.configs = append(opts.configs, arg)
-				} else {
-					paths = append(paths, arg)
-				}
-			}
+			paths := sliceutil.Reject(args, cli.IsConfig)
+			opts.configs = append(opts.configs, sliceutil.Filter(args, cli.IsConfig)...)
+
 			switch {
 			case len(paths) == 0:
 				return runForecast(app, &opts)
@@ -90,10 +88,12 @@ Exit codes:
 			return runPreflight(app, paths, &opts)
 		},
 	}
+
 	cmd.Flags().StringVar(&opts.kafkaVersion, "kafka-version", "",
 		fmt.Sprintf("Kafka `version` to check against: %s to %s, or all (default: auto-detect)",
 			release.Oldest(), release.Newest()))
-	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil, "server.properties `file` of a node; can also be passed as an argument (repeatable)")
+	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil,
+		"server.properties `file` of a node; can also be passed as an argument (repeatable)")
 	opts.overrides.Register(cmd)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
@@ -107,6 +107,7 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 	if opts.kafkaVersion == allReleases {
 		return release.All(), nil
 	}
+
 	answer, err := app.Which(whichkafka.Question{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
 		return nil, err
@@ -114,13 +115,16 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 	if answer.Guess != "" {
 		return release.All(), nil
 	}
+
 	if answer.From != whichkafka.Flag {
-		fmt.Fprintf(app.Err, "kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
+		fmt.Fprintf(app.Err,
+			"kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
 			answer.Release, answer.From)
 	}
 	return []release.Release{answer.Release}, nil
 }
 
+// runPreflight checks whether the target Kafka versions can load the metadata in paths.
 func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
 	releases, err := preflightReleases(app, opts)
 	if err != nil {
@@ -130,51 +134,64 @@ func runPreflight(app *cli.App, paths []string, opts *preflightOptions) error {
 	if err != nil {
 		return err
 	}
-	reports, err := preflightAll(app, logs, releases, opts)
+
+	reports, err := checkLogs(app, logs, releases, opts)
 	if err != nil {
 		return err
 	}
-	err = app.Print(map[string]any{"version": 1, "reports": reports}, cli.Text(preflightText(reports, len(releases))))
-	well := true
-	for directory := range slices.Chunk(reports, len(releases)) {
-		well = well && slices.ContainsFunc(directory, func(r *preflight.Report) bool { return r.Verdict == preflight.Loads })
-	}
-	return cli.Verdict(err, well)
+
+	document := map[string]any{"version": 1, "reports": reports}
+	err = app.Print(document, cli.Text(preflightText(reports, len(releases))))
+	return cli.Verdict(err, allDirectoriesLoad(reports, len(releases)))
 }
 
-func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release, opts *preflightOptions) (reports []*preflight.Report, err error) {
+// allDirectoriesLoad reports whether every directory can be loaded by at least one of the
+// versions. reports has releaseCount consecutive elements for each directory.
+func allDirectoriesLoad(reports []*preflight.Report, releaseCount int) bool {
+	loads := func(r *preflight.Report) bool { return r.Verdict == preflight.Loads }
+	for dirReports := range slices.Chunk(reports, releaseCount) {
+		if !slices.ContainsFunc(dirReports, loads) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkLogs checks every log against every version. The reports are grouped by log.
+func checkLogs(
+	app *cli.App, logs []*metalog.Log, releases []release.Release, opts *preflightOptions,
+) ([]*preflight.Report, error) {
 	overrides, err := opts.overrides.Properties()
 	if err != nil {
 		return nil, err
 	}
-	var read *cli.Configuration
-	if len(opts.configs) > 0 { // there is one at most
-		if read, err = app.ReadConfig(opts.configs[0]); err != nil {
+
+	// The command accepts at most one configuration file together with directories.
+	var file *cli.Configuration
+	if len(opts.configs) > 0 {
+		file, err = app.ReadConfig(opts.configs[0])
+		if err != nil {
 			return nil, err
 		}
 	}
+
+	var reports []*preflight.Report
 	for _, log := range logs {
 		verified := verify.Log(log)
-		for _, r := range releases {
-			o := preflight.Options{Release: r, Verified: verified}
+		for _, version := range releases {
+			options := preflight.Options{Release: version, Verified: verified}
 			var parsed *collect.Config
-			if read != nil {
-				parsed = read.Parse(r, overrides)
-				o.Config = parsed.Verdict
+			if file != nil {
+				parsed = file.Parse(version, overrides)
+				options.Config = parsed.Verdict
 			}
-			report, err := preflight.Check(log, o)
+
+			report, err := preflight.Check(log, options)
 			if err != nil {
 				return nil, err
 			}
-			own := func(dir string) bool { return fsx.Same(fsx.OS{}, dir, report.Directory) } // it is no copy
-			if read != nil && o.Config.Refusal == nil && slices.ContainsFunc(o.Config.Node.Directories(), own) {
-				cluster := collect.Collect(collect.Request{
-					Kinds:   forecast.Needs(forecast.VersionChange),
-					Version: collect.Observe(r),
-					Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
-				})
-				cluster.Partial = true
-				report.Add(forecast.Run(cluster, forecast.VersionChange).Findings)
+			if parsed != nil {
+				addVersionChangeFindings(app, report, parsed, version)
 			}
 			reports = append(reports, report)
 		}
@@ -182,22 +199,46 @@ func preflightAll(app *cli.App, logs []*metalog.Log, releases []release.Release,
 	return reports, nil
 }
 
-// preflightText returns a page for each report, or a line for each release that was asked about.
-func preflightText(reports []*preflight.Report, releases int) string {
-	if releases == 1 {
-		return strings.Join(text.Each(reports, (*preflight.Report).Text), "\n")
+// addVersionChangeFindings adds to report what would happen if the configured node started
+// with version. The checks read the node's disks, so they are skipped if the report is
+// about a copy instead of one of the node's own directories.
+func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *collect.Config, version release.Release) {
+	if parsed.Refusal != nil || !containsDir(parsed.Node.Directories(), report.Directory) {
+		return
 	}
+
+	cluster := collect.Collect(collect.Request{
+		Kinds:   forecast.Needs(forecast.VersionChange),
+		Version: collect.Observe(version),
+		Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
+	})
+	cluster.Partial = true
+	report.Add(forecast.Run(cluster, forecast.VersionChange).Findings)
+}
+
+// preflightText returns the full reports if one version was checked, and otherwise one
+// line for each directory and version.
+func preflightText(reports []*preflight.Report, releaseCount int) string {
+	if releaseCount == 1 {
+		return strings.Join(sliceutil.Map(reports, (*preflight.Report).Text), "\n")
+	}
+
 	var b strings.Builder
-	for directory := range slices.Chunk(reports, releases) {
-		b.WriteString(text.Escape(directory[0].Directory) + "\n" + strings.Join(text.Each(directory, (*preflight.Report).Line), ""))
+	for dirReports := range slices.Chunk(reports, releaseCount) {
+		b.WriteString(text.Escape(dirReports[0].Directory) + "\n")
+		for _, report := range dirReports {
+			b.WriteString(report.Line())
+		}
 	}
 	return b.String()
 }
 
+// runForecast predicts what happens when the nodes in the configuration files start.
 func runForecast(app *cli.App, opts *preflightOptions) error {
 	if len(opts.configs) == 0 {
 		return cli.UsageError(errors.New("missing configuration file or log directory"),
-			"pass the configuration file of each node to start, or a log directory: kraftctl preflight -c server.properties")
+			"pass the configuration file of each node to start, or a log directory: "+
+				"kraftctl preflight -c server.properties")
 	}
 	if opts.kafkaVersion == allReleases {
 		return cli.UsageError(errors.New("--kafka-version all requires a log directory"),
@@ -212,7 +253,8 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 	cluster.QueryOtherControllers(app)
 	report := forecast.Run(cluster, forecast.Preflight)
 	if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
-		report.NotChecked = append(report.NotChecked, finding.Skipped{What: "the other controllers", Because: live.Reason.Message})
+		skipped := finding.Skipped{What: "the other controllers", Because: live.Reason.Message}
+		report.NotChecked = append(report.NotChecked, skipped)
 	}
 
 	err = app.Print(report, cli.Text(forecastText(app, report)))
@@ -265,23 +307,28 @@ var outcomeLabels = map[forecast.Outcome]string{
 	forecast.OutcomeUnknown: "unknown (see below)",
 }
 
+// forecastText formats the findings, followed by the outcome for each node.
 func forecastText(app *cli.App, r *forecast.Report) string {
 	var b strings.Builder
 	b.WriteString(output.Findings(r.Findings, output.Colored(app.Out, app.LookupEnv)))
+
 	r = text.Escaped(r)
-	text.Table(&b, "", "NODE\tROLES\tON KAFKA "+r.KafkaVersion.String()+"\tFILE", r.Nodes, func(n forecast.NodeOutcome) string {
+	header := "NODE\tROLES\tON KAFKA " + r.KafkaVersion.String() + "\tFILE"
+	text.Table(&b, "", header, r.Nodes, func(n forecast.NodeOutcome) string {
 		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
 	})
+
 	for _, n := range r.Nodes {
 		if n.KafkaMessage != "" {
 			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.KafkaMessage)
 		}
 	}
 	if r.Leader != nil {
-		fmt.Fprintf(&b, "Node %d can be elected quorum leader (metadata log end offset: %d).\n", r.Leader.NodeID, r.Leader.EndOffset)
+		fmt.Fprintf(&b, "Node %d can be elected quorum leader (metadata log end offset: %d).\n",
+			r.Leader.NodeID, r.Leader.EndOffset)
 	}
-	for _, one := range r.NotChecked {
-		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", one.What, one.Because)
+	for _, skipped := range r.NotChecked {
+		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
 	}
 	return b.String()
 }

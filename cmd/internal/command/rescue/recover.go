@@ -1,8 +1,6 @@
-// Package rescue has the commands for bad days and for the days before them.
 package rescue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,34 +19,38 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
-	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
+// recoverOptions holds the flags of the recover command.
 type recoverOptions struct {
-	result
+	outputPaths
 	recovery.Options
-	// What is to be parsed.
-	dead, endpoints, configs, brokers []string
 
+	// These flag values are parsed into Options by prepare.
+	dead      []string
+	endpoints []string
+	configs   []string
+
+	brokers []string // the values of --broker-dir
 	consent recovery.Consent
 	rebuild rebuildFlags
+	apply   string // the hash of the plan to apply; empty to only print the plan
 
-	apply  string
-	next   string // the seed with which a recovery goes on
-	wait   time.Duration
-	dryRun bool
+	// These flags are for --continue.
+	continueFrom string // the seed directory or its plan file
+	wait         time.Duration
+	dryRun       bool
 }
 
-// NewRecover builds the command recover.
+// NewRecover returns the recover command.
 func NewRecover(app *cli.App) *cobra.Command {
 	o := &recoverOptions{}
 	cmd := &cobra.Command{
@@ -128,9 +130,10 @@ Exit codes for step 3 (--continue):
   kraftctl recover controller1/ controller2/ controller3/ --set-endpoint 2=CONTROLLER://10.0.0.2:9093
 
   # Clone the cluster for staging.
-  kraftctl recover controller1/ --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093 --out staging`,
+  kraftctl recover controller1/ --cluster-id "$(kraftctl random-uuid)" ` +
+			`--set-endpoint 1=CONTROLLER://staging:9093 --out staging`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if o.next != "" {
+			if o.continueFrom != "" {
 				return cobra.MaximumNArgs(1)(cmd, args)
 			}
 			if len(o.brokers) > 0 {
@@ -139,11 +142,14 @@ Exit codes for step 3 (--continue):
 			return cobra.MinimumNArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.next != "" {
+			if o.continueFrom != "" {
 				o.configs = append(o.configs, args...)
 				return o.runContinue(app)
 			}
-			o.Command = cli.Retyped(cmd, args, "apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
+
+			// The plan repeats the command line, and adds its own values for these flags.
+			o.Command = cli.Retyped(cmd, args,
+				"apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
 			o.Command += app.InheritedHostFlags()
 			return runRecover(app, args, o)
 		},
@@ -152,6 +158,7 @@ Exit codes for step 3 (--continue):
 	return cmd
 }
 
+// register defines the flags on cmd.
 func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&o.dead, "dead", nil,
@@ -176,25 +183,31 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
 		"start over, ignoring the metadata written since the recovery that began in this Raft `epoch` (repeatable)")
+
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
 	f.StringVar(&o.apply, "apply", "", "apply the reviewed plan; pass the `HASH` that was printed with the plan")
 	f.StringVar(&o.report, "report", "",
 		"save the plan as `PREFIX`.report.txt and PREFIX.report.json (default: the --out path)")
-	f.StringVar(&o.next, "continue", "",
+
+	f.StringVar(&o.continueFrom, "continue", "",
 		"run this node's next recovery step; pass the `SEED` directory that --apply created, or SEED.report.json")
 	f.DurationVar(&o.wait, "wait", 0, "maximum time that --continue waits for elections and replication")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the next step of --continue without changing anything")
+
 	o.rebuild.register(cmd)
 	app.RegisterRemote(f)
 	app.RegisterHosts(f)
 	app.RegisterOutput(cmd)
+
 	cmd.MarkFlagsMutuallyExclusive("continue", "apply")
 	cmd.MarkFlagsMutuallyExclusive("continue", "dead")
 	cmd.MarkFlagsMutuallyExclusive("apply", "dry-run")
 }
 
+// runRecover creates a recovery plan. It prints the plan, or applies it if --apply is set.
 func runRecover(app *cli.App, args []string, o *recoverOptions) error {
-	if len(o.brokers) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !cli.IsConfig(arg) }) {
+	hasOnlyConfigs := len(sliceutil.Reject(args, cli.IsConfig)) == 0
+	if len(o.brokers) > 0 && hasOnlyConfigs {
 		// All logs, if there are any, are in the --broker-dir directories.
 		o.configs = append(o.configs, args...)
 		args = nil
@@ -235,7 +248,7 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 			return o.applyToPods(app, pods, plan)
 		}
 		if o.apply != "" {
-			return o.carryOut(app, plan)
+			return o.createSeed(app, plan)
 		}
 		const next = "Nothing was written. To recover the cluster, follow the steps above.\n"
 		err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+next))
@@ -247,12 +260,14 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 	return err
 }
 
-// readNodeConfig reads the configuration of a node, or of standard input for "-".
+// readNodeConfig reads a node's configuration file, or standard input for "-", and checks
+// it against the detected Kafka version.
 func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 	file, err := app.ReadConfig(name)
 	if err != nil {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
+
 	answer, err := app.Which(whichkafka.Question{Paths: []string{name}})
 	if err != nil {
 		return nil, err
@@ -261,7 +276,8 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 		return file.Check(answer.Release), nil
 	}
 
-	// Releases before 4.0 take some configurations that later ones refuse, and the other way round.
+	// The version is unknown, and Kafka 3.x and 4.x each accept some configurations that the
+	// other rejects, so both are tried.
 	verdict := file.Check(release.Newest())
 	if verdict.Refusal != nil {
 		if before := file.Check(release.V3_9); before.Refusal == nil {
@@ -271,6 +287,7 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 	return verdict, nil
 }
 
+// planHash matches a valid value of --apply.
 var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
 
 // prepare parses the flags and reads the configuration files. It must precede withPlan.
@@ -279,188 +296,130 @@ func (o *recoverOptions) prepare(app *cli.App) error {
 
 	switch {
 	case o.Node < -1:
-		return cli.UsageError(fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node), "")
+		err := fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node)
+		return cli.UsageError(err, "")
 	case o.apply != "" && !planHash().MatchString(o.apply):
 		return cli.UsageError(fmt.Errorf("invalid value %q for --apply: must be a plan hash of 64 hexadecimal digits",
 			o.apply), "run the same command without --apply, and copy the hash from the line that starts with 'Plan'")
 	}
-	for _, word := range o.dead {
-		if id, err := strconv.ParseInt(word, 10, 32); err == nil && id >= 0 {
-			o.Dead = append(o.Dead, int32(id))
-		} else if dir, err := clusterid.Parse(word); err == nil {
-			o.DeadDirectories = append(o.DeadDirectories, dir)
-		} else {
-			return cli.UsageError(fmt.Errorf("invalid value %q for --dead: must be a node ID or a directory ID",
-				word), "separate IDs with commas, for example --dead 2,3")
-		}
+
+	if err := o.parseDead(); err != nil {
+		return err
 	}
-	for _, text := range o.endpoints {
-		e, err := recovery.ParseEndpoint(text)
+	for _, value := range o.endpoints {
+		endpoint, err := recovery.ParseEndpoint(value)
 		if err != nil {
-			return cli.UsageError(err,
-				"for example, --set-endpoint 1=CONTROLLER://controller1.example.com:9093")
+			return cli.UsageError(err, "for example, --set-endpoint 1=CONTROLLER://controller1.example.com:9093")
 		}
-		o.Endpoints = append(o.Endpoints, e)
+		o.Endpoints = append(o.Endpoints, endpoint)
 	}
+
+	// A file that Kafka would reject is accepted, as long as it identifies the node.
 	o.Configs = map[int32]config.Node{}
 	for _, name := range o.configs {
-		verdict, err := readNodeConfig(app, name) // one that Kafka refuses has what the plan needs, too
-		if err == nil && (verdict.Node.NodeID < 0 || len(verdict.Node.Roles.Names()) == 0) {
-			err = fmt.Errorf("configuration file %s must set node.id and process.roles", name)
-		}
+		verdict, err := readNodeConfig(app, name)
 		if err != nil {
 			return cli.UsageError(err, "")
 		}
-		o.Configs[verdict.Node.NodeID] = *verdict.Node
+		node := verdict.Node
+		if node.NodeID < 0 || len(node.Roles.Names()) == 0 {
+			return cli.UsageError(fmt.Errorf("configuration file %s must set node.id and process.roles", name), "")
+		}
+		o.Configs[node.NodeID] = *node
 	}
+
 	o.Out = o.out
 	return nil
 }
 
-// readBrokerDirectory returns the facts about a directory that was passed with --broker-dir.
-func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
-	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
-	if !isRunning {
-		dir.ValidateUnflushed(fsx.OS{})
-	}
-	return dir
-}
-
-// readInventories lists the replicas in the directories that were passed with --broker-dir, and
-// in the log directories of logs that have any. inUse says which of logs a node holds.
-func readInventories(logs []*metalog.Log, brokerDirs, inUse []string) ([]reconcile.Inventory, error) {
-	var inventories []reconcile.Inventory
-	var known []string
-	for i, log := range logs {
-		path := filepath.FromSlash(log.LogDir().Path)
-
-		// An archive, or a directory into which only the metadata log was copied, says nothing
-		// about the broker's replicas.
-		dir := readBrokerDirectory(path, inUse[i] != "")
-		isBrokerDir := slices.ContainsFunc(brokerDirs, func(other string) bool { return fsx.Same(fsx.OS{}, path, other) })
-		hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0 && dir.Meta.Value.NodeID != nil
-		if hasReplicas || isBrokerDir {
-			if err := checkNoDifferingCopy(inventories, dir); err != nil {
-				return nil, err
-			}
-			inventories = reconcile.AddDirectory(inventories, dir, inUse[i] != "")
-			known = append(known, path)
-		}
-	}
-
-	for _, path := range brokerDirs {
-		if slices.ContainsFunc(known, func(other string) bool { return fsx.Same(fsx.OS{}, path, other) }) {
+// parseDead sorts the values of --dead into node IDs and directory IDs.
+func (o *recoverOptions) parseDead() error {
+	for _, value := range o.dead {
+		if nodeID, err := strconv.ParseInt(value, 10, 32); err == nil && nodeID >= 0 {
+			o.Dead = append(o.Dead, int32(nodeID))
 			continue
 		}
-		lock, user, err := lockNode(path)
+
+		directoryID, err := clusterid.Parse(value)
 		if err != nil {
-			return nil, err
+			return cli.UsageError(fmt.Errorf("invalid value %q for --dead: must be a node ID or a directory ID", value),
+				"separate IDs with commas, for example --dead 2,3")
 		}
-		if err := lock.Close(); err != nil {
-			return nil, err
-		}
-
-		dir := readBrokerDirectory(path, user != "")
-		if err := checkNoDifferingCopy(inventories, dir); err != nil {
-			return nil, err
-		}
-		inventories = reconcile.AddDirectory(inventories, dir, user != "")
-	}
-
-	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
-	return inventories, nil
-}
-
-// checkNoDifferingCopy refuses a directory if the inventories have another path with the same
-// directory ID but different replicas. Only the operator knows which one the broker will use.
-func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Directory) error {
-	id := dir.Meta.Value.DirectoryID
-	if id == nil || !dir.Contents.Known() {
-		return nil
-	}
-
-	isSameReplica := func(a, b *collect.Replica) bool {
-		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(a) == reconcile.PositionOf(b)
-	}
-	for _, inventory := range inventories {
-		for _, other := range inventory.Directories {
-			otherID := other.Meta.Value.DirectoryID
-			isCopy := otherID != nil && *otherID == *id && !fsx.Same(fsx.OS{}, other.Path, dir.Path)
-			if !isCopy || !other.Contents.Known() {
-				continue
-			}
-			if !slices.EqualFunc(other.Contents.Value.Replicas, dir.Contents.Value.Replicas, isSameReplica) {
-				return fault.New(fault.Conflict, "pass only the directory with which the broker will start",
-					"log directories %q and %q have the same directory ID %s, but their replicas differ",
-					other.Path, dir.Path, *id)
-			}
-		}
+		o.DeadDirectories = append(o.DeadDirectories, directoryID)
 	}
 	return nil
 }
 
-// withPlan makes the plan and hands it to use while the copies are open. With --apply, no node can start on them meanwhile.
+// withPlan creates the plan and calls use while the metadata logs are still open. With
+// --apply, their directories stay locked until use returns, so that no node can start.
 func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) error {
 	defer app.LimitMemory()()
 
 	sources, err := openSources(app, args, o.brokers, o.rebuild.withoutMetadata)
 	if err != nil {
-		return o.begun(err)
+		return o.hintAtExistingSeed(err)
 	}
 	sources.addConfigs(o.Configs)
 
-	brokerLogs := brokerCopies(args, sources.brokerDirs, o.rebuild.withoutMetadata)
+	brokerLogs := brokerLogDirs(args, sources.brokerDirs, o.rebuild.withoutMetadata)
 	paths, nodes := inspect.Owners(slices.Concat(sources.logs, brokerLogs))
 	if len(paths) == 0 && sources.hasFailedHost {
 		return errNoLogs
 	}
-	t, _, err := o.rebuild.openLogs(app, paths)
+	targets, _, err := o.rebuild.openLogs(app, paths)
 	if err != nil {
-		return o.begun(err)
+		return o.hintAtExistingSeed(err)
 	}
-	if i := slices.IndexFunc(t.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
+	if i := slices.IndexFunc(targets.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
 		return cli.UsageError(fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
 			"earlier point in it", paths[i]),
 			"remove the @ suffix from the path; to save an earlier state as a backup, run 'kraftctl backup DIR@POINT'")
 	}
 
 	// Hiding records replaces the logs of the targets, so they are listed afterward.
-	if err := hideAbandonedRecords(t, o.AbandonedEpochs); err != nil {
+	if err := hideAbandonedRecords(targets, o.AbandonedEpochs); err != nil {
 		return err
 	}
-	logs, err := t.Logs()
+	logs, err := targets.Logs()
 	if err != nil {
 		return err
 	}
 
-	inUse := make([]string, len(logs))
+	lockHolders := make([]string, len(logs))
 	for i, log := range logs {
 		dir := filepath.FromSlash(log.LogDir().Path)
-		if err := o.outside(dir); err != nil {
+		if err := o.checkOutside(dir); err != nil {
 			return err
 		}
-		lock, user, err := lockNode(dir)
+
+		lock, holder, err := lockNode(dir)
 		if err != nil {
 			return err
 		}
-		inUse[i] = user
+		lockHolders[i] = holder
 		if o.apply != "" {
-			defer lock.Close() // a lock that cannot be released goes with the process
+			defer lock.Close() // if this fails, the lock is released when the process exits
 		} else if err := lock.Close(); err != nil {
 			return err
 		}
 	}
-	copies, err := inspect.ReadCopies(t, logs, nodes)
+
+	copies, err := inspect.ReadCopies(targets, logs, nodes)
 	if err != nil {
 		return err
 	}
-	for i, c := range copies {
-		c.InUse = cmp.Or(c.InUse, inUse[i])
+	for i, logCopy := range copies {
+		if logCopy.InUse == "" {
+			logCopy.InUse = lockHolders[i]
+		}
 	}
-	if o.Inventories, err = readInventories(logs, sources.brokerDirs, inUse); err != nil {
+
+	localInventories, err := readInventories(logs, sources.brokerDirs, lockHolders)
+	if err != nil {
 		return err
 	}
-	o.Inventories = sources.addInventories(app, o.Inventories)
+	o.Inventories = sources.addInventories(app, localInventories)
+
 	plan, err := o.rebuild.newPlan(copies, o.Options)
 	if err != nil {
 		return err
@@ -468,76 +427,98 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 	return use(plan)
 }
 
-// begun adds to the error of a copy that cannot be read that a seed was made already, of a copy that may be in use elsewhere by now.
-func (o *recoverOptions) begun(err error) error {
-	plan, _, none := reportedPlan(o.out)
-	if none != nil {
+// hintAtExistingSeed adds a hint to the error for an unreadable metadata log if --out
+// already contains a seed. The operator probably wants to continue that recovery.
+func (o *recoverOptions) hintAtExistingSeed(err error) error {
+	plan, _, planErr := readPlanFile(o.out)
+	if planErr != nil {
 		return err
 	}
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: fmt.Sprintf("correct the path to start a new "+
-		"recovery. Directory %s already contains a recovered metadata log; to continue that recovery, run this on "+
-		"node %d: %s",
-		text.ShellQuote(o.out), plan.Seed.NodeID, o.continued())}
+
+	hint := fmt.Sprintf("correct the path to start a new recovery. Directory %s already contains a recovered "+
+		"metadata log; to continue that recovery, run this on node %d: %s",
+		text.ShellQuote(o.out), plan.Seed.NodeID, o.continueCommand())
+	return &cli.ExitError{Code: cli.ExitUsage, Err: err, Hint: hint}
 }
 
-// lockNode makes sure that no node runs on a copy, or says which does.
-func lockNode(dir string) (lock io.Closer, user string, err error) {
+// lockNode tries to take Kafka's lock on a log directory. If a running node has the lock,
+// holder is a phrase such as "by process 123". Unless err is set, the caller must close
+// lock, which has no effect if the lock was not acquired.
+func lockNode(dir string) (lock io.Closer, holder string, err error) {
 	lock, err = fsx.OS{}.LockNode(dir)
-	var held *fsx.HeldError
+	held, isHeld := errors.AsType[*fsx.HeldError](err)
+
 	switch {
-	case errors.As(err, &held) && held.PID > 0:
-		user = fmt.Sprintf("by process %d", held.PID)
-	case held != nil:
-		user = "by a running node"
+	case isHeld && held.PID > 0:
+		holder = fmt.Sprintf("by process %d", held.PID)
+	case isHeld:
+		holder = "by a running node"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		// Who may not write cannot know; on a read-only file system no node runs.
+	// The lock cannot be tested without write permission, and no node can run on a
+	// read-only file system.
 	default:
 		return lock, "", err
 	}
-	return io.NopCloser(nil), user, nil
+	return io.NopCloser(nil), holder, nil
 }
 
-// brokerCopies returns the broker directories with a metadata log that are no arguments already.
+// brokerLogDirs returns the brokerDirs that have a metadata log and are not also in args.
 // With includeAll, it also returns those without a metadata log.
-func brokerCopies(args, dirs []string, includeAll bool) []string {
-	return slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
+func brokerLogDirs(args, brokerDirs []string, includeAll bool) []string {
+	cleanArgs := sliceutil.Map(args, filepath.Clean)
+	return sliceutil.Filter(brokerDirs, func(dir string) bool {
 		_, err := os.Stat(filepath.Join(dir, metalog.PartitionDir))
-		return err != nil && !includeAll || slices.ContainsFunc(args, func(a string) bool { return filepath.Clean(a) == filepath.Clean(dir) })
+		hasMetadataLog := err == nil
+		return (hasMetadataLog || includeAll) && !slices.Contains(cleanArgs, filepath.Clean(dir))
 	})
 }
 
-func (o *recoverOptions) carryOut(app *cli.App, plan *recovery.Plan) error {
+// createSeed writes the recovered metadata log to --out, provided that --apply matches the
+// plan's hash and the operator has accepted the plan's risks.
+func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
 	if err := plan.Agree(o.apply, o.consent); err != nil {
 		return err
 	}
+
 	ctx, stop := cli.Interruptible()
 	defer stop()
-	if err := stage.Make(ctx, fsx.OS{}, plan.Work(o.out, o.prefix())); err != nil {
-		if there, _, none := reportedPlan(o.out); none == nil && there.Hash == plan.Hash && cli.ExitCode(err) == int(cli.ExitConflict) {
-			return &cli.ExitError{Code: cli.ExitConflict, Err: err, Hint: "pass a new or empty directory to --out, " +
-				"or continue with the existing directory, which already contains the result of this plan: " + o.continued()}
-		}
-		return err
+	err := stage.Make(ctx, fsx.OS{}, plan.Work(o.out, o.reportPrefix()))
+	if err == nil {
+		return app.Print(plan.Report(), cli.Text(o.createdText(plan)))
 	}
-	return app.Print(plan.Report(), cli.Text(o.createdText(plan)))
+
+	existing, _, planErr := readPlanFile(o.out)
+	isAlreadyApplied := planErr == nil && existing.Hash == plan.Hash
+	if isAlreadyApplied && cli.ExitCode(err) == int(cli.ExitConflict) {
+		return &cli.ExitError{
+			Code: cli.ExitConflict,
+			Err:  err,
+			Hint: "pass a new or empty directory to --out, or continue with the existing directory, " +
+				"which already contains the result of this plan: " + o.continueCommand(),
+		}
+	}
+	return err
 }
 
 // createdText reports the directory that a plan has created, and the next command to run.
 func (o *recoverOptions) createdText(plan *recovery.Plan) string {
 	node := plan.Seed.NodeID
-	reports := stage.ReportPaths(o.prefix())
+	reports := stage.ReportPaths(o.reportPrefix())
+
 	what := "the recovered metadata log"
 	next := fmt.Sprintf("Do not start the controllers yet. First install the recovered log on node %d:", node)
 	if o.ClusterID != "" {
 		what = "the metadata log of the cloned cluster"
-		next = fmt.Sprintf("To start the clone, configure node %d as described in %s. Then install the log on that node:",
+		next = fmt.Sprintf(
+			"To start the clone, configure node %d as described in %s. Then install the log on that node:",
 			node, reports[0])
 	}
+
 	return fmt.Sprintf("Created %s for node %d in directory %q (reports: %s).\n%s\n  %s\n",
-		what, node, o.out, strings.Join(reports, ", "), next, o.continued())
+		what, node, o.out, strings.Join(reports, ", "), next, o.continueCommand())
 }
 
-// continued returns what to type on each machine when the seed is made.
-func (o *recoverOptions) continued() string {
+// continueCommand returns the command to run on each node after the seed was created.
+func (o *recoverOptions) continueCommand() string {
 	return "kraftctl recover --continue " + text.ShellQuote(o.out) + " -c server.properties"
 }

@@ -29,7 +29,8 @@ func hideAbandonedRecords(targets *cli.Targets, epochs []int32) error {
 
 			if _, isGone := errors.AsType[*metalog.UnknownError](err); isGone {
 				return cli.UsageError(
-					fmt.Errorf("the metadata log in %s no longer contains the records from before the abandoned recovery",
+					fmt.Errorf(
+						"the metadata log in %s no longer contains the records from before the abandoned recovery",
 						log.LogDir().Path),
 					fmt.Sprintf("move %[1]s out of that directory; if the directory contains %[1]s.HASH-stray, "+
 						"rename that to %[1]s", metalog.PartitionDir))

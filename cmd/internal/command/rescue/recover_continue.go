@@ -1,3 +1,6 @@
+// This file implements the last phase of a recovery, which runs on each node: either as
+// 'recover --continue', or as part of 'ensure' in an init container.
+
 package rescue
 
 import (
@@ -7,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -22,6 +24,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -33,8 +36,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// follower performs the steps of a recovery on the machine of one node.
-type follower struct {
+// nodeRecovery performs the steps of a recovery on the machine of one node.
+type nodeRecovery struct {
 	*recoverOptions
 	app  *cli.App
 	plan *recovery.Plan
@@ -46,50 +49,52 @@ type follower struct {
 	// owner is the user ID for the files that root creates. It is empty if the user is unknown,
 	// or if the command does not run as root.
 	owner string
-	done  []string
+
+	// done describes the steps that this run has performed.
+	done []string
 
 	// The answer of the controllers is reused after a step that changes only the local disk,
 	// because querying lost controllers takes a long time.
-	asked         bool
-	cluster       *recovery.Cluster
-	seedIsRunning bool
+	hasQueried    bool
+	cluster       *recovery.Cluster // nil if the quorum has no leader
+	seedIsRunning bool              // a controller has reached the seed's epoch
 }
 
 // runContinue performs a node's next steps, and prints what the operator has to do then.
 func (o *recoverOptions) runContinue(app *cli.App) error {
-	f, err := o.newFollower(app)
+	r, err := o.newNodeRecovery(app)
 	if err != nil {
 		return err
 	}
-	turn, err := f.untilDone()
+	turn, err := r.runSteps()
 	if err != nil {
 		return err
 	}
 
-	if turn.Task == recovery.Start && !f.dryRun {
-		if err := f.ensure(turn.Leader >= 0); err != nil {
+	if turn.Task == recovery.Start && !r.dryRun {
+		if err := r.ensure(turn.Leader >= 0); err != nil {
 			return err
 		}
-		if len(f.done) > 0 && f.owner == "" && os.Geteuid() == 0 {
+		if len(r.done) > 0 && r.owner == "" && os.Geteuid() == 0 {
 			turn.Next = append(turn.Next, "The new files are owned by root. If Kafka runs as another user, change "+
 				"their owner with chown -R before you start Kafka.")
 		}
 	}
 
-	turn.Done = append(turn.Done, f.done...)
-	turn.Commands = append(turn.Commands, operatorCommands(turn.Task, f.file)...)
+	turn.Done = append(turn.Done, r.done...)
+	turn.Commands = append(turn.Commands, operatorCommands(turn.Task, r.file)...)
 	return cli.Verdict(app.Print(turn, cli.Text(turn.Text())), turn.Continue)
 }
 
-// newFollower reads the plan and the configuration file that were passed to --continue.
-func (o *recoverOptions) newFollower(app *cli.App) (*follower, error) {
+// newNodeRecovery reads the plan and the configuration file that were passed to --continue.
+func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	if len(o.configs) != 1 {
 		return nil, cli.UsageError(errors.New("--continue requires exactly one configuration file"),
 			"pass this node's configuration file, for example -c server.properties")
 	}
 	file := o.configs[0]
 
-	plan, seed, err := reportedPlan(o.next)
+	plan, seed, err := readPlanFile(o.continueFrom)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
 			stage.JSONReport+" file next to that directory, to --continue")
@@ -107,8 +112,8 @@ func (o *recoverOptions) newFollower(app *cli.App) (*follower, error) {
 		return nil, cli.UsageError(err, "")
 	}
 
-	f := &follower{recoverOptions: o, app: app, plan: plan, seed: seed, file: file, node: verdict.Node}
-	return f, f.findOwner()
+	r := &nodeRecovery{recoverOptions: o, app: app, plan: plan, seed: seed, file: file, node: verdict.Node}
+	return r, r.findOwner()
 }
 
 // operatorCommands returns the shell commands for a task that kraftctl does not perform.
@@ -128,38 +133,42 @@ func operatorCommands(task recovery.Task, configFile string) []string {
 	}
 }
 
-// untilDone performs steps until the operator has to act, or until --wait has elapsed.
-func (f *follower) untilDone() (*recovery.Turn, error) {
+// runSteps performs steps until the operator has to act, or until --wait has elapsed.
+func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 	const minPause = 200 * time.Millisecond
-	deadline := f.app.Now().Add(f.wait)
+	deadline := r.app.Now().Add(r.wait)
 	taken := recovery.TakenSteps{}
 
 	for {
-		started := f.app.Now()
-		machine, turn, err := f.nextTurn()
+		started := r.app.Now()
+		machine, turn, err := r.nextTurn()
 		if err != nil {
 			return nil, err
 		}
-		if turn, err = taken.PreventRepeat(turn, machine); err != nil {
+		turn, err = taken.PreventRepeat(turn, machine)
+		if err != nil {
 			return nil, err
 		}
 
 		mayResolveItself := turn.Task == recovery.Wait || turn.Task == recovery.Unverified
 		switch {
 		case turn.Task == recovery.CheckOffsets:
-			if f.cluster.EndOffsets, err = f.queryEndOffsets(); err != nil {
+			r.cluster.EndOffsets, err = r.queryEndOffsets()
+			if err != nil {
 				return nil, err
 			}
-		case turn.ChangesNode() && !f.dryRun:
-			if err := f.act(turn.Task, machine); err != nil {
+		case turn.ChangesNode() && !r.dryRun:
+			if err := r.perform(turn.Task, machine); err != nil {
 				return nil, err
 			}
 			taken.Add(turn.Task, machine)
-			f.asked = turn.Task != recovery.Join
-		case mayResolveItself && f.app.Now().Before(deadline):
+
+			// Of these steps, only joining the voters changes the state of the cluster.
+			r.hasQueried = turn.Task != recovery.Join
+		case mayResolveItself && r.app.Now().Before(deadline):
 			// Each attempt reads the leader's entire log, so a slow one earns a longer pause.
-			f.asked = false
-			time.Sleep(max(f.app.Now().Sub(started), minPause))
+			r.hasQueried = false
+			time.Sleep(max(r.app.Now().Sub(started), minPause))
 		default:
 			return turn, nil
 		}
@@ -167,33 +176,34 @@ func (f *follower) untilDone() (*recovery.Turn, error) {
 }
 
 // nextTurn examines the machine and the cluster, and returns the node's next step.
-func (f *follower) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
-	machine, err := f.plan.Look(f.node, f.disk)
+func (r *nodeRecovery) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
+	machine, err := r.plan.Look(r.node, r.disk)
 	if err != nil {
 		return nil, nil, err
 	}
-	if !f.asked {
-		if f.cluster, f.seedIsRunning, err = f.queryControllers(); err != nil {
+	if !r.hasQueried {
+		r.cluster, r.seedIsRunning, err = r.queryControllers()
+		if err != nil {
 			return nil, nil, err
 		}
-		f.asked = true
+		r.hasQueried = true
 	}
 
 	// Kafka locks its directories only some seconds after its process has started.
-	machine.Runs = machine.Runs || collect.HasProcess(f.file, f.node.MetadataLogDir)
+	machine.Runs = machine.Runs || collect.HasProcess(r.file, r.node.MetadataLogDir)
 
 	// If this run has installed the log, no other plan can have replaced it.
-	machine.IsSuperseded = machine.IsSuperseded && len(f.done) == 0
+	machine.IsSuperseded = machine.IsSuperseded && len(r.done) == 0
 
-	turn, err := f.plan.Turn(machine, f.cluster, f.seedIsRunning)
+	turn, err := r.plan.Turn(machine, r.cluster, r.seedIsRunning)
 	return machine, turn, err
 }
 
 // queryControllers asks the controllers in the node's configuration. If there is no leader,
-// cluster is nil, and seedIsRunning says whether a controller has reached the seed's epoch.
-func (f *follower) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
-	controllers := quorum.Controllers(f.node)
-	client, err := f.app.Connect(controllers)
+// cluster is nil, and seedIsRunning reports whether a controller has reached the seed's epoch.
+func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
+	controllers := quorum.Controllers(r.node)
+	client, err := r.app.Connect(controllers)
 	if err != nil {
 		return nil, false, err
 	}
@@ -206,20 +216,22 @@ func (f *follower) queryControllers() (cluster *recovery.Cluster, seedIsRunning 
 		return nil, false, err
 	}
 	if err != nil {
-		seedIsRunning, err = anyHasReachedEpoch(ctx, client, f.plan.Seed.Epoch)
+		seedIsRunning, err = anyHasReachedEpoch(ctx, client, r.plan.Seed.Epoch)
 		return nil, seedIsRunning, err
 	}
 
-	app, end := f.app.Scope()
+	app, end := r.app.Scope()
 	defer end()
 	log, err := cli.OpenCluster(app, controllers)
 	if err != nil {
 		return nil, false, err
 	}
-	cluster, err = f.plan.See(status, log)
+	cluster, err = r.plan.See(status, log)
 	return cluster, false, err
 }
 
+// anyHasReachedEpoch reports whether a connected controller is in the given Raft epoch or
+// a later one.
 func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch int32) (bool, error) {
 	for _, server := range controllers.Connected() {
 		current, err := controllers.CurrentEpoch(ctx, server)
@@ -235,9 +247,9 @@ func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch 
 
 // queryEndOffsets asks the partition leaders for the end offsets that the plan has to check.
 // A failed query is part of the result. The error is set only if the command is interrupted.
-func (f *follower) queryEndOffsets() (*recovery.EndOffsets, error) {
+func (r *nodeRecovery) queryEndOffsets() (*recovery.EndOffsets, error) {
 	byLeader := map[int32][]remote.TopicPartition{}
-	for _, query := range f.plan.OffsetQueries(f.cluster) {
+	for _, query := range r.plan.OffsetQueries(r.cluster) {
 		partition := remote.TopicPartition{Topic: query.Topic, Partition: query.Partition}
 		byLeader[query.Leader] = append(byLeader[query.Leader], partition)
 	}
@@ -246,8 +258,8 @@ func (f *follower) queryEndOffsets() (*recovery.EndOffsets, error) {
 	defer stop()
 
 	result := &recovery.EndOffsets{ByPartition: map[string]int64{}}
-	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
-		offsets, err := f.queryLeader(ctx, f.cluster.State.Brokers[leader], byLeader[leader])
+	for _, leader := range sliceutil.SortedKeys(byLeader) {
+		offsets, err := r.queryLeader(ctx, r.cluster.State.Brokers[leader], byLeader[leader])
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
@@ -262,10 +274,10 @@ func (f *follower) queryEndOffsets() (*recovery.EndOffsets, error) {
 }
 
 // queryLeader connects to a broker as this node would, on the inter-broker listener.
-func (f *follower) queryLeader(
+func (r *nodeRecovery) queryLeader(
 	ctx context.Context, broker *image.Broker, partitions []remote.TopicPartition,
 ) (map[remote.TopicPartition]int64, error) {
-	listener := f.node.InterBrokerListenerName
+	listener := r.node.InterBrokerListenerName
 	isInterBroker := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener) }
 	index := slices.IndexFunc(broker.Endpoints, isInterBroker)
 	if index < 0 {
@@ -274,76 +286,77 @@ func (f *follower) queryLeader(
 	server := remote.Server(broker.Endpoints[index].Host, broker.Endpoints[index].Port)
 
 	options := remote.Options{Servers: []string{server}}
-	options.UseListener(f.node, listener)
-	client, err := f.app.Connect(options)
+	options.UseListener(r.node, listener)
+	client, err := r.app.Connect(options)
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
 
-	return client.LogEndOffsets(ctx, server, f.node.NodeID, partitions)
+	return client.LogEndOffsets(ctx, server, r.node.NodeID, partitions)
 }
 
-// act performs a task that changes the node.
-func (f *follower) act(task recovery.Task, machine *recovery.Machine) error {
+// perform carries out a task that changes the node.
+func (r *nodeRecovery) perform(task recovery.Task, machine *recovery.Machine) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
 	switch task {
 	case recovery.PlaceSeed:
-		if info, err := os.Stat(f.seed); err != nil || !info.IsDir() {
-			return cli.UsageError(fmt.Errorf("cannot find the directory %q with the recovered metadata log", f.seed),
-				"copy the directory created by 'kraftctl recover --apply' and its "+stage.JSONReport+" file to this machine")
+		if info, err := os.Stat(r.seed); err != nil || !info.IsDir() {
+			return cli.UsageError(fmt.Errorf("cannot find the directory %q with the recovered metadata log", r.seed),
+				"copy the directory created by 'kraftctl recover --apply' and its "+
+					stage.JSONReport+" file to this machine")
 		}
-		if err := f.plan.Place(ctx, machine, f.seed); err != nil {
+		if err := r.plan.Place(ctx, machine, r.seed); err != nil {
 			return err
 		}
-		f.done = append(f.done, "installed the recovered metadata log in log directory "+f.node.MetadataLogDir)
+		r.done = append(r.done, "installed the recovered metadata log in log directory "+r.node.MetadataLogDir)
 
 	case recovery.SetAside:
-		if err := f.plan.PutAside(machine); err != nil {
+		if err := r.plan.PutAside(machine); err != nil {
 			return err
 		}
-		f.done = append(f.done, "moved the old metadata log to "+f.plan.Kept(machine))
+		r.done = append(r.done, "moved the old metadata log to "+r.plan.Kept(machine))
 
 	case recovery.Join:
-		return f.join(ctx)
+		return r.join(ctx)
 	}
 	return nil
 }
 
 // join adds the node to the voters of a dynamic quorum.
-func (f *follower) join(ctx context.Context) error {
-	client, err := f.app.Connect(quorum.Controllers(f.node))
+func (r *nodeRecovery) join(ctx context.Context) error {
+	client, err := r.app.Connect(quorum.Controllers(r.node))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 
-	member, err := voters.Member(f.node)
+	member, err := voters.Member(r.node)
 	if err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, max(f.wait, time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, max(r.wait, time.Minute))
 	defer cancel()
 	change, err := quorum.Join(ctx, client, member, false)
 	if change != nil {
-		f.done = append(f.done, change.Steps...)
+		r.done = append(r.done, change.Steps...)
 	}
 	return err
 }
 
 // ensure runs the ensure command, which formats the node's empty directories and checks that
 // the node can start.
-func (f *follower) ensure(hasLeader bool) error {
-	args, err := f.ensureArguments(hasLeader)
+func (r *nodeRecovery) ensure(hasLeader bool) error {
+	args, err := r.ensureArguments(hasLeader)
 	if err != nil {
 		return err
 	}
 
 	var out, notes bytes.Buffer
-	quiet := *f.app
+	quiet := *r.app
 	quiet.Out = &out
 	quiet.Err = &notes
 
@@ -354,7 +367,7 @@ func (f *follower) ensure(hasLeader bool) error {
 	cmd.SilenceUsage = true
 	cmd.SetArgs(args)
 	if err := cmd.Execute(); err != nil {
-		_, _ = f.app.Err.Write(notes.Bytes()) // the notes only add context to the error
+		_, _ = r.app.Err.Write(notes.Bytes()) // the notes only add context to the error
 		return err
 	}
 
@@ -363,48 +376,49 @@ func (f *follower) ensure(hasLeader bool) error {
 		return err
 	}
 	if report.Changed {
-		f.done = append(f.done, "formatted the empty log directories")
+		r.done = append(r.done, "formatted the empty log directories")
 	}
 	return nil
 }
 
-func (f *follower) ensureArguments(hasLeader bool) ([]string, error) {
-	version, err := f.app.ReleaseOr("", f.plan.FormatRelease(), f.file)
+// ensureArguments returns the command line with which ensure prepares the node.
+func (r *nodeRecovery) ensureArguments(hasLeader bool) ([]string, error) {
+	version, err := r.app.ReleaseOr("", r.plan.FormatRelease(), r.file)
 	if err != nil {
 		return nil, err
 	}
 
 	args := []string{
-		"--config", f.file,
-		"--cluster-id", f.plan.ClusterID,
+		"--config", r.file,
+		"--cluster-id", r.plan.ClusterID,
 		"--kafka-version", version.String(),
 		"--output", "json",
-		"--command-config", f.app.CommandConfig(),
+		"--command-config", r.app.CommandConfig(),
 	}
-	if f.plan.Mode != recovery.Static && f.node.IsController() {
+	if r.plan.Mode != recovery.Static && r.node.IsController() {
 		args = append(args, "--no-initial-controllers")
 	}
 	if hasLeader {
 		// If the controllers stop answering now, that must not count as a new cluster.
 		args = append(args, "--first-deployment-until", "2000-01-01T00:00:00Z")
 	}
-	if f.owner != "" {
-		args = append(args, "--owner", f.owner)
+	if r.owner != "" {
+		args = append(args, "--owner", r.owner)
 	}
 	return args, nil
 }
 
-// findOwner sets f.disk and f.owner, so that the files that root creates belong to the owner
+// findOwner sets r.disk and r.owner, so that the files that root creates belong to the owner
 // of the node's log directory. If root owns that directory, as on a Kubernetes volume, the
 // owner of its contents is used.
-func (f *follower) findOwner() error {
-	f.disk = f.node.Disk
-	if os.Geteuid() != 0 || f.disk != (fsx.OS{}) {
+func (r *nodeRecovery) findOwner() error {
+	r.disk = r.node.Disk
+	if os.Geteuid() != 0 || r.disk != (fsx.OS{}) {
 		return nil
 	}
 
 	// The directory of a new disk may not exist yet.
-	dir := f.node.MetadataLogDir
+	dir := r.node.MetadataLogDir
 	info, err := os.Stat(dir)
 	for err != nil && dir != fsx.Parent(dir) {
 		dir = fsx.Parent(dir)
@@ -414,24 +428,25 @@ func (f *follower) findOwner() error {
 		return err
 	}
 	if uid, _ := fsx.OwnerOf(info); uid != 0 {
-		f.owner = strconv.Itoa(uid)
-		f.disk, err = fsx.As(fsx.UserWithID(uid).Who("owns directory " + dir))
+		r.owner = strconv.Itoa(uid)
+		r.disk, err = fsx.As(fsx.UserWithID(uid).Who("owns directory " + dir))
 		return err
 	}
 
 	for _, name := range []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.Held} {
-		if info, err := os.Lstat(fsx.Join(f.node.MetadataLogDir, name)); err == nil {
+		if info, err := os.Lstat(fsx.Join(r.node.MetadataLogDir, name)); err == nil {
 			uid, _ := fsx.OwnerOf(info)
-			f.owner = strconv.Itoa(uid)
-			f.disk = fsx.Owned{UID: uid, GID: -1}
+			r.owner = strconv.Itoa(uid)
+			r.disk = fsx.Owned{UID: uid, GID: -1}
 			return nil
 		}
 	}
 	return nil
 }
 
-// NewEnsure builds the ensure command. If a recovery plan is next to the log directory, ensure
-// performs the steps of recover --continue, which nobody can run in an init container.
+// NewEnsure returns the ensure command. If a recovery plan is next to the log directory,
+// ensure performs the steps of recover --continue, which an operator cannot run in an init
+// container.
 func NewEnsure(app *cli.App) *cobra.Command {
 	return setup.NewEnsure(app, func(start *setup.Start) (setup.Recovery, error) {
 		plan, seed, err := findPlan(app, start.Node, start.ClusterID)
@@ -439,7 +454,7 @@ func NewEnsure(app *cli.App) *cobra.Command {
 			return setup.Recovery{}, err
 		}
 
-		f := &follower{
+		r := &nodeRecovery{
 			recoverOptions: &recoverOptions{wait: start.Wait, dryRun: start.DryRun},
 			app:            app,
 			plan:           plan,
@@ -447,23 +462,23 @@ func NewEnsure(app *cli.App) *cobra.Command {
 			file:           start.Node.File,
 			node:           start.Node,
 		}
-		startsFirst, err := f.prepareStart()
-		if fault.KindOf(err) == fault.Conflict && f.cluster != nil && plan.IsCompleteFor(f.node.NodeID, f.cluster) {
-			// The plan was left on the disk. What has happened since is for the usual checks.
+		startsFirst, err := r.prepareStart()
+		if fault.KindOf(err) == fault.Conflict && r.cluster != nil && plan.IsCompleteFor(r.node.NodeID, r.cluster) {
+			// The plan is left over from a finished recovery, so the usual checks apply.
 			return setup.Recovery{}, nil
 		}
-		return setup.Recovery{HasPlan: plan.HasNode(f.node.NodeID), StartsFirst: startsFirst}, err
+		return setup.Recovery{HasPlan: plan.HasNode(r.node.NodeID), StartsFirst: startsFirst}, err
 	})
 }
 
 // prepareStart performs the steps that precede the start of the node, and returns an error
 // unless the node may start now. startsFirst is true if it starts before a leader is elected.
-func (f *follower) prepareStart() (startsFirst bool, err error) {
-	if err := f.findOwner(); err != nil {
+func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
+	if err := r.findOwner(); err != nil {
 		return false, err
 	}
 
-	machine, err := f.plan.Look(f.node, f.disk)
+	machine, err := r.plan.Look(r.node, r.disk)
 	switch {
 	case fault.KindOf(err) == fault.Conflict:
 		// The plan does not apply to these directories. For example, they belong to
@@ -471,17 +486,17 @@ func (f *follower) prepareStart() (startsFirst bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
-			f.node.NodeID, f.seed+stage.JSONReport, err)
+			r.node.NodeID, r.seed+stage.JSONReport, err)
 	case machine.Runs:
 		return false, nil
-	case machine.Disk == recovery.Recovered, !f.plan.HasNode(f.node.NodeID):
+	case machine.Disk == recovery.Recovered, !r.plan.HasNode(r.node.NodeID):
 		// The node has no steps to take, but it may have exited because of its newer log.
-		return false, f.plan.CheckDisks(machine)
+		return false, r.plan.CheckDisks(machine)
 	}
 
-	turn, err := f.untilDone()
-	for _, done := range f.done {
-		fmt.Fprintf(f.app.Err, "kraftctl: note: %s\n", text.Escape(done))
+	turn, err := r.runSteps()
+	for _, done := range r.done {
+		fmt.Fprintf(r.app.Err, "kraftctl: note: %s\n", text.Escape(done))
 	}
 	if err != nil {
 		return false, err
@@ -495,6 +510,6 @@ func (f *follower) prepareStart() (startsFirst bool, err error) {
 		Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
 			turn.NodeID, strings.Join(turn.Next, " ")),
 		Hint: "retry after that step is complete; if the recovery has already finished, remove " +
-			text.ShellQuote(f.seed+stage.JSONReport),
+			text.ShellQuote(r.seed+stage.JSONReport),
 	}
 }

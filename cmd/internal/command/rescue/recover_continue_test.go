@@ -11,15 +11,18 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
+// TestStepWithoutEffectIsNotRepeated verifies that --continue fails instead of looping
+// forever if a step succeeds but leaves the node in the same state.
 func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 	testdata := filepath.Join("..", "..", "..", "..", "testdata")
 	dir := t.TempDir()
 	for _, archive := range []string{"examples/incident/controller3.tar.gz", "plans/legacy-static-seed.tar.gz"} {
-		if out, err := exec.Command("tar", "-xzf", filepath.Join(testdata, archive), "-C", dir).CombinedOutput(); err != nil {
+		tar := exec.Command("tar", "-xzf", filepath.Join(testdata, archive), "-C", dir)
+		if out, err := tar.CombinedOutput(); err != nil {
 			t.Fatalf("cannot unpack %s: %v\n%s", archive, err, out)
 		}
 	}
-	plan, _, err := reportedPlan(filepath.Join(testdata, "plans", "legacy-static.report.json"))
+	plan, _, err := readPlanFile(filepath.Join(testdata, "plans", "legacy-static.report.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +31,7 @@ func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 	plan.Seed.CRC++
 
 	logDir := filepath.Join(dir, "controller3")
-	f := &follower{
+	r := &nodeRecovery{
 		recoverOptions: &recoverOptions{},
 		app:            cli.System(),
 		plan:           plan,
@@ -36,12 +39,12 @@ func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 		file:           filepath.Join(dir, "server.properties"),
 		node:           &config.Node{NodeID: 3, LogDirs: []string{logDir}, MetadataLogDir: logDir},
 		disk:           fsx.OS{},
-		asked:          true,
+		hasQueried:     true,
 	}
-	_, err = f.untilDone()
+	_, err = r.runSteps()
 
 	const want = "still does not match the plan"
-	if err == nil || !strings.Contains(err.Error(), want) || len(f.done) != 1 {
-		t.Errorf("untilDone() = %v after the steps %q, want %q after one step", err, f.done, want)
+	if err == nil || !strings.Contains(err.Error(), want) || len(r.done) != 1 {
+		t.Errorf("runSteps() = %v after the steps %q, want %q after one step", err, r.done, want)
 	}
 }

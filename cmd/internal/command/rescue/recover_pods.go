@@ -1,7 +1,9 @@
+// This file implements recover for k8s:// addresses. The plan is created from the pods'
+// volumes and written back to them, and each pod's init container then carries it out.
+
 package rescue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
@@ -89,6 +92,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 func awaitTermination(app *cli.App, address string) (*kube.Workload, error) {
 	// The kubelet needs some time to report that it has killed a container.
 	const afterGracePeriod = 30 * time.Second
+	const pollInterval = 2 * time.Second
 
 	workload, err := app.FindWorkload(address)
 	for isFirst := true; err == nil; isFirst = false {
@@ -102,7 +106,7 @@ func awaitTermination(app *cli.App, address string) (*kube.Workload, error) {
 			fmt.Fprintf(app.Err, "kraftctl: note: waiting for %s to terminate\n", text.And(names))
 		}
 
-		time.Sleep(2 * time.Second)
+		time.Sleep(pollInterval)
 		workload, err = app.RefreshWorkload(workload.Address)
 	}
 	return nil, err
@@ -159,10 +163,13 @@ func (nodes podNodes) workloadsOf(nodeIDs []int32) []*kube.Workload {
 	return workloads
 }
 
+// StopCommands returns the kubectl commands that stop the workloads of the given nodes.
 func (nodes podNodes) StopCommands(nodeIDs []int32) []string {
 	return text.Each(nodes.workloadsOf(nodeIDs), func(w *kube.Workload) string { return w.ScaleCommand(0) })
 }
 
+// StartCommands returns the kubectl commands that scale up the stopped workloads of the
+// needed nodes.
 func (nodes podNodes) StartCommands(needed []recovery.Node) []string {
 	var ids []int32
 	for _, node := range needed {
@@ -202,6 +209,7 @@ func (nodes podNodes) replicasToRun(workload *kube.Workload, needed []recovery.N
 	return replicas
 }
 
+// CheckCommand returns the doctor command that checks the workloads after the recovery.
 func (nodes podNodes) CheckCommand() string {
 	words := []string{"kraftctl", "doctor"}
 	for _, node := range nodes {
@@ -209,15 +217,14 @@ func (nodes podNodes) CheckCommand() string {
 			words = append(words, address)
 		}
 	}
-	return strings.Join(text.Each(append(words, nodes[0].workload.ClusterFlags()...), text.ShellQuote), " ")
+	words = append(words, nodes[0].workload.ClusterFlags()...)
+	return strings.Join(sliceutil.Map(words, text.ShellQuote), " ")
 }
 
+// find returns the node with the given ID, or nil.
 func (nodes podNodes) find(id int32) *podNode {
-	index := slices.IndexFunc(nodes, func(node *podNode) bool { return node.id == id })
-	if index < 0 {
-		return nil
-	}
-	return nodes[index]
+	node, _ := sliceutil.Find(nodes, func(node *podNode) bool { return node.id == id })
+	return node
 }
 
 // checkCanApply returns an error unless --apply can write to the pods.
@@ -240,10 +247,12 @@ type delivery struct {
 	isRequired bool // the recovery must not proceed without it
 }
 
+// isControllerIn reports whether the node is a controller by its configuration or by plan.
 func (n *podNode) isControllerIn(plan *recovery.Plan) bool {
 	return n.isController || n.id == plan.Seed.NodeID || slices.Contains(plan.Quorum.Voters, n.id)
 }
 
+// FindObstacle returns the first reason why the pods cannot carry out plan, or nil.
 func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 	for _, id := range append([]int32{plan.Seed.NodeID}, plan.Quorum.Surviving...) {
 		if nodes.find(id) == nil {
@@ -276,7 +285,11 @@ func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 		if node != nil && !node.HasNoVolume() {
 			continue
 		}
-		if node = cmp.Or(node, seed); !node.mayBootstrap {
+		if node == nil {
+			// The missing pod is assumed to have the same deadline as the seed's pod.
+			node = seed
+		}
+		if !node.mayBootstrap {
 			continue
 		}
 
@@ -290,7 +303,8 @@ func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 	return nil
 }
 
-// explainUndeclaredLosses replaces a refusal that takes controllers without data for survivors.
+// explainUndeclaredLosses replaces a refusal with a more helpful error if controllers with
+// empty volumes are missing from --dead, and were therefore counted as survivors.
 func (nodes podNodes) explainUndeclaredLosses(refusal error, dead []int32) error {
 	var lost []int32
 	for _, node := range nodes {
@@ -313,8 +327,8 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 	files := plan.Delivery()
 	for _, node := range nodes {
 		isSeed := node.id == plan.Seed.NodeID
-		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id) ||
-			node.isControllerIn(plan) && node.mayBootstrap && !node.HasNoVolume()
+		couldBootstrap := node.isControllerIn(plan) && node.mayBootstrap && !node.HasNoVolume()
+		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id) || couldBootstrap
 		if node.HasNoVolume() && !isRequired {
 			continue
 		}
@@ -358,13 +372,11 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 	// with their old logs, so an interrupted run cannot result in two quorums.
 	var received []string
 	for _, round := range [][]delivery{others, {seed}} {
-		var tasks []*kube.Task
-		for _, d := range round {
-			tasks = append(tasks, d.Task)
-		}
+		tasks := sliceutil.Map(round, func(d delivery) *kube.Task { return d.Task })
 		if err := app.RunOnVolumes(tasks); err != nil {
 			return err
 		}
+
 		for _, d := range round {
 			name := d.Member.Name()
 			switch {

@@ -22,11 +22,14 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
+// restoreFlags holds the flags of the restore command.
 type restoreFlags struct {
 	restore.Options
-	kafkaVersion, digest string
-	endpoints, brokers   []string
-	dryRun               bool
+	kafkaVersion string
+	digest       string
+	endpoints    []string // the values of --set-endpoint
+	brokers      []string // the values of --broker-dir
+	dryRun       bool
 }
 
 const restoreLong = `Restore a node's metadata from a backup, for a cluster that has no topic data left or for a clone.
@@ -63,7 +66,7 @@ Exit codes:
   3  DIR is not empty or is in use, the quorum is running, or a broker's data survives
   4  reading or writing failed or was interrupted`
 
-// NewRestore builds the command restore.
+// NewRestore returns the restore command.
 func NewRestore(app *cli.App) *cobra.Command {
 	var flags restoreFlags
 	cmd := &cobra.Command{
@@ -73,7 +76,8 @@ func NewRestore(app *cli.App) *cobra.Command {
 		Example: `  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --dry-run
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --digest 5f0c...
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --as-node 2
-  kraftctl restore node1.tar.zst staging --cluster-id "$(kraftctl random-uuid)" --set-endpoint 1=CONTROLLER://staging:9093`,
+  kraftctl restore node1.tar.zst staging --cluster-id "$(kraftctl random-uuid)" ` +
+			`--set-endpoint 1=CONTROLLER://staging:9093`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("as-node") && flags.Node < 0 {
@@ -83,6 +87,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 			return runRestore(app, args[0], args[1], &flags)
 		},
 	}
+
 	f := cmd.Flags()
 	cli.RegisterNodeID(f, &flags.Node, "as-node", "`ID` of the node to restore (default: the node that was backed up)")
 	f.StringVar(&flags.DirectoryID, "directory-id", "",
@@ -97,6 +102,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 	f.BoolVar(&flags.dryRun, "dry-run", false, "verify the backup and print the plan without writing anything")
 	f.StringVar(&flags.Report, "report", "",
 		"write a summary to `PREFIX`.report.txt and PREFIX.report.json (default: the path of DIR)")
+
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(f)
 	f.StringVar(&flags.kafkaVersion, "kafka-version", "",
@@ -104,47 +110,68 @@ func NewRestore(app *cli.App) *cobra.Command {
 	return cmd
 }
 
+// runRestore restores the backup in file to the log directory dir.
 func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error) {
-	if flags.Release, err = app.ReleaseOr(flags.kafkaVersion, release.Newest()); err != nil {
+	flags.Release, err = app.ReleaseOr(flags.kafkaVersion, release.Newest())
+	if err != nil {
 		return err
 	}
 	if dir == "" {
 		return cli.UsageError(errors.New("the DIR argument must not be empty"),
 			"pass the path of the log directory to create")
 	}
-	if err := outsideLogDirs(dir); err != nil {
+	if err := checkOutsideLogDirs(dir); err != nil {
 		return err
 	}
-	a, err := cli.OpenArchive(app, file)
+
+	opened, err := cli.OpenArchive(app, file)
 	if err != nil {
 		return stage.NothingWritten(err)
 	}
-	defer func() { err = errors.Join(err, a.Close()) }()
-	if err := a.Expect(flags.digest); err != nil {
+	defer func() { err = errors.Join(err, opened.Close()) }()
+	if err := opened.Expect(flags.digest); err != nil {
 		return stage.NothingWritten(err)
 	}
-	switch of, err := backup.ParseDetails(&a.Manifest); {
-	case err == nil && flags.ClusterID != "" && of.ClusterID != "":
-		return restoreCopy(app, file, dir, flags)
-	case len(flags.endpoints) > 0:
+
+	// If the backup has no cluster ID, --cluster-id supplies it and does not create a clone.
+	// Invalid details are reported when the plan is created.
+	details, detailsErr := backup.ParseDetails(&opened.Manifest)
+	if detailsErr == nil && details.ClusterID != "" && flags.ClusterID != "" {
+		return restoreClone(app, file, dir, flags)
+	}
+	if len(flags.endpoints) > 0 {
 		return cli.UsageError(errors.New("--set-endpoint requires --cluster-id"),
 			"to change the voter addresses of an existing cluster, use 'kraftctl recover --set-endpoint'")
 	}
+
 	flags.File = file
 	flags.Dir = dir
 	flags.Report = strings.TrimRight(flags.Report, "/")
-	flags.Tool, flags.Now, flags.Rand = "kraftctl "+cli.VersionText(), app.Now(), app.Rand
-	plan, err := restore.NewPlan(a, flags.Options)
-	if err == nil {
-		err = validLog(a)
-	}
-	if err == nil {
-		err = checkNoTopicData(plan, dir, flags.brokers)
-	}
+	flags.Tool = "kraftctl " + cli.VersionText()
+	flags.Now = app.Now()
+	flags.Rand = app.Rand
+
+	plan, err := planRestore(opened, flags)
 	if err != nil {
 		return stage.NothingWritten(err)
 	}
-	return carryOut(app, plan, flags)
+	return applyRestore(app, plan, flags)
+}
+
+// planRestore returns the plan for restoring a backup, or an error if the backup is
+// corrupt or restoring it would endanger topic data.
+func planRestore(opened *archive.Archive, flags *restoreFlags) (*restore.Plan, error) {
+	plan, err := restore.NewPlan(opened, flags.Options)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkArchivedLog(opened); err != nil {
+		return nil, err
+	}
+	if err := checkNoTopicData(plan, flags.Dir, flags.brokers); err != nil {
+		return nil, err
+	}
+	return plan, nil
 }
 
 // checkNoTopicData refuses to restore if a broker's log directory was passed, or if the target
@@ -152,8 +179,7 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) error {
 	// A target that cannot be read is reported when the restore checks that it is empty.
 	partitions, _ := metalog.Partitions(fsx.Dir(fsx.OS{}, target))
-	isListed := slices.ContainsFunc(brokerDirs, func(dir string) bool { return fsx.Same(fsx.OS{}, dir, target) })
-	if len(partitions) > 0 && !isListed {
+	if len(partitions) > 0 && !containsDir(brokerDirs, target) {
 		brokerDirs = append([]string{target}, brokerDirs...)
 	}
 
@@ -172,8 +198,9 @@ func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) er
 	return plan.TopicDataError(brokerDirs)
 }
 
-// restoreCopy makes a copy with an identity of its own, which is the work of recover.
-func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
+// restoreClone restores a backup under a new cluster ID. That requires rewriting the
+// metadata log, so it creates and applies a recovery plan.
+func restoreClone(app *cli.App, file, dir string, flags *restoreFlags) error {
 	switch {
 	case flags.DirectoryID != "" && flags.DirectoryID != restore.New:
 		return cli.UsageError(errors.New("cannot use --directory-id with --cluster-id because a clone always gets a "+
@@ -185,31 +212,41 @@ func restoreCopy(app *cli.App, file, dir string, flags *restoreFlags) error {
 		return cli.UsageError(errors.New("cannot use --cluster-id with standard input because the backup must be "+
 			"read twice"), "save the backup to a file and pass the file name")
 	}
+
 	o := &recoverOptions{
-		result:  result{dir, flags.Report},
-		Options: recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node}, endpoints: flags.endpoints,
+		outputPaths: outputPaths{out: dir, report: flags.Report},
+		Options:     recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node},
+		endpoints:   flags.endpoints,
 	}
 	if err := o.prepare(app); err != nil {
 		return err
 	}
+
 	return o.withPlan(app, []string{file}, func(plan *recovery.Plan) error {
 		// This command creates the directory itself, so there is no 'recover --apply' to run.
-		plan.Steps = slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {
-			return slices.ContainsFunc(step.Commands, func(c recovery.Command) bool {
-				return strings.Contains(c.Line, "--apply "+plan.Hash)
-			})
-		})
+		plan.Steps = withoutApplyStep(plan)
+
 		if flags.dryRun {
 			const next = "Nothing was written. To create the clone, run the command without --dry-run, and then " +
 				"follow the steps above.\n"
 			return app.Print(plan, cli.Text(recovery.Text(plan)+next))
 		}
 		o.apply = plan.Hash
-		return o.carryOut(app, plan)
+		return o.createSeed(app, plan)
 	})
 }
 
-func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
+// withoutApplyStep returns the steps of plan except for the one that runs recover --apply.
+func withoutApplyStep(plan *recovery.Plan) []recovery.Step {
+	isApply := func(c recovery.Command) bool { return strings.Contains(c.Line, "--apply "+plan.Hash) }
+	return slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {
+		return slices.ContainsFunc(step.Commands, isApply)
+	})
+}
+
+// applyRestore checks the target directory and the original quorum, and then creates the
+// directory unless this is a dry run.
+func applyRestore(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 	work, done, err := plan.Work()
 	if err != nil {
 		return err
@@ -220,9 +257,11 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 	if err := checkQuorumIsDown(app, plan); err != nil {
 		return err
 	}
+
 	if flags.dryRun {
 		return app.Print(plan, cli.Text(plan.Text()))
 	}
+
 	ctx, stop := cli.Interruptible()
 	defer stop()
 	if err := stage.Make(ctx, fsx.OS{}, work); err != nil {
@@ -231,30 +270,37 @@ func carryOut(app *cli.App, plan *restore.Plan, flags *restoreFlags) error {
 	return app.Print(done, cli.Text(done.Text()))
 }
 
-// outsideLogDirs refuses to make a directory within a log directory: Kafka takes one that it does not know there for a failed disk.
-func outsideLogDirs(dir string) error {
-	at, err := filepath.Abs(dir)
+// checkOutsideLogDirs returns a conflict if dir is inside a Kafka log directory. Kafka
+// treats a log directory with an unknown subdirectory as failed.
+func checkOutsideLogDirs(dir string) error {
+	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return cli.UsageError(err, "")
 	}
-	host, breaks, found := metaprops.Host(fsx.OS{}, at)
-	if !found || !breaks {
+
+	logDir, breaksLogDir, found := metaprops.Host(fsx.OS{}, abs)
+	if !found || !breaksLogDir {
 		return nil
 	}
 	return &cli.ExitError{
-		Code: cli.ExitConflict, Err: fmt.Errorf("cannot restore into directory %s because it is inside the Kafka log directory %s",
-			dir, host),
-		Hint: "choose a path outside " + host + ". If no Kafka node uses that directory, " +
+		Code: cli.ExitConflict,
+		Err: fmt.Errorf("cannot restore into directory %s because it is inside the Kafka log directory %s",
+			dir, logDir),
+		Hint: "choose a path outside " + logDir + ". If no Kafka node uses that directory, " +
 			"move its meta.properties file elsewhere so that it is no longer treated as a log directory",
 	}
 }
 
-// validLog refuses a backup whose log a node could not start with. None is written with such a log.
-func validLog(a *archive.Archive) error {
-	findings, err := backup.Check(a)
-	if err == nil && len(findings.Problems) > 0 {
+// checkArchivedLog returns a usage error if a node could not start with the metadata log
+// in a backup. The backup command never writes such an archive.
+func checkArchivedLog(opened *archive.Archive) error {
+	findings, err := backup.Check(opened)
+	if err != nil {
+		return err
+	}
+	if len(findings.Problems) > 0 {
 		return cli.UsageError(fmt.Errorf("the metadata log in the backup is corrupt: %s", findings.Problems[0]),
 			"use another backup; to list all problems, run 'kraftctl backup verify'")
 	}
-	return err
+	return nil
 }

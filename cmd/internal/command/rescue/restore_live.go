@@ -36,15 +36,19 @@ func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
 
 	running, err := quorum.Describe(context.Background(), cluster, addresses...)
 	if err != nil {
-		warnQuorumUnchecked(app, err.Error(), doNotStart+"; pass --command-config if the controllers require TLS or SASL")
+		warnQuorumUnchecked(app, err.Error(),
+			doNotStart+"; pass --command-config if the controllers require TLS or SASL")
 		return nil
 	}
 	return plan.CheckRunningQuorum(running)
 }
 
+// doNotStart is the hint for a restore that could not rule out a running quorum.
 const doNotStart = "do not start the restored node while a controller with newer metadata is running"
 
+// warnQuorumUnchecked warns that the state of the original quorum is unknown.
 func warnQuorumUnchecked(app *cli.App, reason, hint string) {
-	fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n", text.Escape(reason))
+	fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n",
+		text.Escape(reason))
 	fmt.Fprintf(app.Err, "  hint: %s\n", hint)
 }

@@ -1,7 +1,6 @@
 package rescue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,6 +18,7 @@ type recoverySources struct {
 	brokerDirs  []string      // the values of --broker-dir that are not collections
 	collections []*cli.Target // from 'kraftctl collect' or ssh://, positional or not
 
+	// hasFailedHost is true if an ssh:// argument could not be collected.
 	hasFailedHost bool
 }
 
@@ -59,12 +59,15 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 	return sources, nil
 }
 
+// addCollection records a collection, and also lists its argument in s.logs if it
+// contributes a metadata log.
 func (s *recoverySources) addCollection(app *cli.App, argument string, target *cli.Target, withoutMetadata bool) {
 	s.collections = append(s.collections, target)
 
 	// A recovery without metadata takes the feature levels from bootstrap.checkpoint.
 	collected := target.Collection
-	if collected.HasMetadataLog() || target.Earlier || withoutMetadata && len(target.Logs) > 0 {
+	mayHaveBootstrap := withoutMetadata && len(target.Logs) > 0
+	if collected.HasMetadataLog() || target.Earlier || mayHaveBootstrap {
 		s.logs = append(s.logs, argument)
 	}
 	if collected.LogError != "" {
@@ -95,8 +98,10 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 
 		for _, dir := range collected.Directories {
 			if isInventoried(inventories, dir) {
-				app.Warn(fmt.Errorf("log directory %q of broker %d is contained in two arguments", dir.Path, *dir.Meta.Value.NodeID),
-					"Ignoring its replicas in "+target.Src.Shown+", because the other argument has a newer state of it.")
+				duplicate := fmt.Errorf("log directory %q of broker %d is contained in two arguments",
+					dir.Path, *dir.Meta.Value.NodeID)
+				app.Warn(duplicate, "Ignoring its replicas in "+target.Src.Shown+
+					", because the other argument has a newer state of it.")
 				continue
 			}
 			inventories = reconcile.AddDirectory(inventories, dir, node.Running)
@@ -109,14 +114,16 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 		}
 	}
 
-	slices.SortFunc(inventories, func(a, b reconcile.Inventory) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
+	slices.SortFunc(inventories, compareBrokerIDs)
 	return inventories
 }
 
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
 // plan does not depend on which of them answered first.
 func mostRecentFirst(a, b *cli.Target) int {
-	aIsHost, bIsHost := cli.IsHost(a.Src.Shown), cli.IsHost(b.Src.Shown)
+	aIsHost := cli.IsHost(a.Src.Shown)
+	bIsHost := cli.IsHost(b.Src.Shown)
+
 	switch {
 	case aIsHost && bIsHost:
 		return 0
@@ -129,11 +136,14 @@ func mostRecentFirst(a, b *cli.Target) int {
 	}
 }
 
+// isInventoried reports whether the inventory of dir's broker already has a directory with
+// the same path or directory ID.
 func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bool {
 	meta := dir.Meta.Value
 	isSame := func(other *collect.Directory) bool {
 		otherID := other.Meta.Value.DirectoryID
-		return other.Path == dir.Path || meta.DirectoryID != nil && otherID != nil && *meta.DirectoryID == *otherID
+		hasSameID := meta.DirectoryID != nil && otherID != nil && *meta.DirectoryID == *otherID
+		return hasSameID || other.Path == dir.Path
 	}
 	return slices.ContainsFunc(inventories, func(inventory reconcile.Inventory) bool {
 		return inventory.BrokerID == *meta.NodeID && slices.ContainsFunc(inventory.Directories, isSame)

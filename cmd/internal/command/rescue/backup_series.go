@@ -1,0 +1,150 @@
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/rescue/backup"
+)
+
+const (
+	// timePlaceholder is replaced by the time of the backup in --out and --report, so
+	// that the same command line can run on a schedule.
+	timePlaceholder = "{time}"
+
+	// timestampLayout formats that time, in UTC. File names then sort chronologically.
+	timestampLayout = "20060102T150405Z"
+)
+
+// A backupSeries is the set of backups that repeated runs of one command line create.
+type backupSeries struct {
+	pattern outputPaths // may contain timePlaceholder
+	keep    int         // the number of backups to retain; 0 retains all
+}
+
+// check returns a usage error if --out, --report and --keep are inconsistent.
+func (s *backupSeries) check() error {
+	out := s.pattern.out
+	outHasTime := strings.Contains(out, timePlaceholder)
+	reportHasTime := strings.Contains(s.pattern.report, timePlaceholder)
+
+	switch {
+	case s.keep < 0:
+		return cli.UsageError(fmt.Errorf("invalid value %d for --keep: must be 0 or greater", s.keep),
+			"pass the number of backups to keep, for example --keep 14")
+	case strings.Contains(filepath.Dir(out), timePlaceholder) || strings.Count(out, timePlaceholder) > 1:
+		return cli.UsageError(
+			fmt.Errorf("invalid value %q for --out: {time} can appear only once, and only in the file name", out),
+			"for example, --out 'backups/kafka-{time}.tar.zst'")
+	case s.keep > 0 && !outHasTime:
+		return cli.UsageError(errors.New("--keep requires the {time} placeholder in --out to identify older backups"),
+			"for example, --out 'kafka-{time}.tar.zst'")
+	case s.pattern.report != "" && outHasTime != reportHasTime:
+		return cli.UsageError(
+			errors.New("the {time} placeholder must appear in both --out and --report, or in neither"),
+			"add {time} to both file names, or remove --report to write the reports next to the backup archive")
+	}
+	return nil
+}
+
+// pathsAt returns the paths of the backup with the given timestamp.
+func (s *backupSeries) pathsAt(timestamp string) outputPaths {
+	return outputPaths{
+		out:    strings.ReplaceAll(s.pattern.out, timePlaceholder, timestamp),
+		report: strings.ReplaceAll(s.pattern.report, timePlaceholder, timestamp),
+	}
+}
+
+// parseTimestamp returns the timestamp in a file name, and whether the name belongs to
+// the series.
+func (s *backupSeries) parseTimestamp(name string) (string, bool) {
+	prefix, suffix, _ := strings.Cut(filepath.Base(s.pattern.out), timePlaceholder)
+	rest, hasPrefix := strings.CutPrefix(name, prefix)
+	timestamp, hasSuffix := strings.CutSuffix(rest, suffix)
+	_, err := time.Parse(timestampLayout, timestamp)
+	return timestamp, hasPrefix && hasSuffix && err == nil
+}
+
+// prune deletes the oldest backups and their reports until s.keep backups remain, and
+// returns the paths of the deleted archives. latest describes the backup that was just
+// written with the timestamp now. Files that it does not supersede are neither counted
+// nor deleted.
+func (s *backupSeries) prune(app *cli.App, now string, latest *backup.Details) (removed []string, err error) {
+	if s.keep == 0 {
+		return nil, nil
+	}
+	entries, err := fsx.OS{}.ReadDir(filepath.Dir(s.pattern.out))
+	if err != nil {
+		return nil, err
+	}
+
+	// The entries are sorted by name, so this loop visits the newest backup first.
+	kept := 1 // the latest backup
+	for _, entry := range slices.Backward(entries) {
+		timestamp, isInSeries := s.parseTimestamp(entry.Name())
+		if !isInSeries || timestamp == now || !entry.Type().IsRegular() {
+			continue
+		}
+
+		old := s.pathsAt(timestamp)
+		if !confirmSuperseded(app, old.out, latest) {
+			continue
+		}
+		if kept < s.keep {
+			kept++
+			continue
+		}
+
+		for _, name := range append(stage.ReportPaths(old.reportPrefix()), old.out) {
+			if err := stage.RemoveIfThere(fsx.OS{}, name); err != nil {
+				return removed, err
+			}
+		}
+		removed = append(removed, old.out)
+	}
+	return removed, nil
+}
+
+// confirmSuperseded reports whether the latest backup makes the archive at path
+// redundant. If it does not, the reason is printed to standard error.
+func confirmSuperseded(app *cli.App, path string, latest *backup.Details) bool {
+	old, err := readBackupDetails(app, path)
+	switch {
+	case err != nil:
+		fmt.Fprintf(app.Err, "kraftctl: note: %v; --keep will not delete this file\n", err)
+		return false
+	case old.ClusterID != latest.ClusterID:
+		fmt.Fprintf(app.Err, "kraftctl: note: %s is from another cluster (%s); --keep will not delete this file\n",
+			path, old.ClusterID)
+		return false
+	case old.EndOffset > latest.EndOffset:
+		// The older backup may be the only remaining copy of the lost records.
+		fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
+			"offset %d, but an older backup reached offset %d (%s); --keep will not delete the older backup\n",
+			latest.EndOffset-1, old.EndOffset-1, path)
+		return false
+	default:
+		return true
+	}
+}
+
+// readBackupDetails returns the details in the manifest of the archive at path.
+func readBackupDetails(app *cli.App, path string) (*backup.Details, error) {
+	opened, err := cli.OpenArchive(app, path)
+	if err != nil {
+		return nil, err
+	}
+
+	details, err := backup.ParseDetails(&opened.Manifest)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", path, err)
+	}
+	return details, errors.Join(err, opened.Close())
+}

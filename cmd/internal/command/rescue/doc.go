@@ -1,0 +1,12 @@
+// Package rescue implements the commands that save, restore and recover KRaft metadata:
+// backup, restore, collect, export, inspect bundle, migrate, preflight and recover.
+//
+// Each command parses its flags, opens its inputs through package cli, and prints the
+// result. The decisions are made by the libraries in the top-level rescue, inspect and
+// forecast directories.
+//
+// A recovery uses three terms. The plan describes how the quorum is rebuilt and which
+// data is lost, and is identified by a hash. The seed is the log directory with the
+// recovered metadata log, which 'recover --apply' creates from the plan. A turn is the
+// next step for one node, which 'recover --continue' or 'ensure' performs or prints.
+package rescue

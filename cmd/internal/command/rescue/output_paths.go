@@ -1,0 +1,152 @@
+package rescue
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+)
+
+// outputPaths locates the file or directory that a command creates, and its reports.
+type outputPaths struct {
+	out    string // the value of --out
+	report string // the value of --report; empty for the default
+}
+
+// reportPrefix returns the path of the reports without their ".report.*" suffix.
+func (p *outputPaths) reportPrefix() string {
+	if p.report != "" {
+		return p.report
+	}
+	return strings.TrimSuffix(strings.TrimRight(p.out, "/"), ".tar.zst")
+}
+
+// checkOutside returns a usage error if the output or a report would be written inside
+// one of sourceDirs, which are the log directories that the command reads.
+func (p *outputPaths) checkOutside(sourceDirs ...string) error {
+	protected := protectedDirs(sourceDirs)
+	files := append([]string{p.out}, stage.ReportPaths(p.reportPrefix())...)
+
+	for _, file := range files {
+		ancestor, err := filepath.Abs(file)
+		if err != nil {
+			return cli.UsageError(err, "")
+		}
+
+		for ancestor != filepath.Dir(ancestor) {
+			ancestor = filepath.Dir(ancestor)
+			if dir, found := findSameDir(protected, ancestor); found {
+				return cli.UsageError(fmt.Errorf("cannot write %s inside the source directory %s", file, dir),
+					"choose a path outside the source directory, preferably on another disk")
+			}
+		}
+	}
+	return nil
+}
+
+// protectedDirs returns each source directory together with its counterpart: a source
+// can be a log directory or the metadata partition in it, and both must be protected.
+func protectedDirs(sourceDirs []string) []string {
+	var dirs []string
+	for _, argument := range sourceDirs {
+		dir, _ := cli.SplitPoint(argument)
+		dirs = append(dirs, dir, filepath.Join(dir, metalog.PartitionDir))
+
+		abs, err := filepath.Abs(dir)
+		if err == nil && filepath.Base(abs) == metalog.PartitionDir {
+			dirs = append(dirs, filepath.Join(dir, ".."))
+		}
+	}
+	return dirs
+}
+
+// findSameDir returns the first of dirs that refers to the same local directory as dir.
+func findSameDir(dirs []string, dir string) (string, bool) {
+	return sliceutil.Find(dirs, func(other string) bool { return fsx.Same(fsx.OS{}, other, dir) })
+}
+
+// containsDir reports whether any of dirs refers to the same local directory as dir.
+func containsDir(dirs []string, dir string) bool {
+	_, found := findSameDir(dirs, dir)
+	return found
+}
+
+// checkArchive returns an error if an archive cannot be created at the output path, so
+// that a command can fail before it reads sourceDirs. kind names the archive in messages.
+func (p *outputPaths) checkArchive(kind string, sourceDirs ...string) error {
+	if p.out == source.Stdin {
+		return cli.UsageError(
+			fmt.Errorf("cannot write a %s to standard output because it must be read back for verification", kind),
+			"pass a file name, for example --out controller1.tar.zst")
+	}
+	if err := p.checkOutside(sourceDirs...); err != nil {
+		return err
+	}
+
+	err := stage.CheckFile(fsx.OS{}, p.out, stage.ReportPaths(p.reportPrefix())...)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ENAMETOOLONG) {
+		return cli.UsageError(err, "pass a file name in an existing directory to --out")
+	}
+	return err
+}
+
+// An archiveReport describes an archive as text; the value itself is its JSON form.
+type archiveReport interface {
+	text() string
+}
+
+// writeArchive creates the archive with write, and saves report next to it. Before the
+// archive gets its final name, it is read back, verified and passed to check. The report
+// is rendered afterward, so check may add to it.
+func (p *outputPaths) writeArchive(
+	mode fs.FileMode,
+	report archiveReport,
+	write func(io.Writer) (archive.Manifest, error),
+	check func(*archive.Archive) error,
+) error {
+	ctx, stop := cli.Interruptible()
+	defer stop()
+
+	var written archive.Manifest
+	return stage.NewFile(ctx, fsx.OS{}, stage.Result{
+		Path: p.out,
+		Mode: mode,
+		Write: func(w io.Writer) (err error) {
+			written, err = write(w)
+			return err
+		},
+		Check: func(r io.Reader) error {
+			return p.verifyArchive(r, written.Digest, check)
+		},
+		Reports: func() []stage.File {
+			return stage.Reports(p.reportPrefix(), report.text(), report)
+		},
+	})
+}
+
+// verifyArchive reads an archive from r, calls check, and compares the archive's digest
+// with the digest that was computed while writing it.
+func (p *outputPaths) verifyArchive(r io.Reader, digest string, check func(*archive.Archive) error) error {
+	readBack, err := archive.Read(r, p.out, source.Options{TempDir: filepath.Dir(p.out)})
+	if err != nil {
+		return err
+	}
+
+	err = check(readBack)
+	if err == nil && readBack.Manifest.Digest != digest {
+		err = fmt.Errorf("verification of %s failed: wrote digest %s but read back digest %s",
+			p.out, digest, readBack.Manifest.Digest)
+	}
+	return errors.Join(err, readBack.Close())
+}

@@ -1,0 +1,109 @@
+// This file lists the replicas in the brokers' log directories on this machine, which a
+// recovery plan compares with the metadata.
+
+package rescue
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// readInventories lists the replicas in brokerDirs, and in the log directories of logs that
+// have any. lockHolders[i] is not empty if a running node has locked the directory of
+// logs[i]. The result is sorted by broker ID.
+func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]reconcile.Inventory, error) {
+	var inventories []reconcile.Inventory
+	var listed []string
+	for i, log := range logs {
+		path := filepath.FromSlash(log.LogDir().Path)
+		isRunning := lockHolders[i] != ""
+		dir := readBrokerDirectory(path, isRunning)
+
+		// An archive, or a directory into which only the metadata log was copied, is no
+		// evidence that the broker has no replicas.
+		hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0 && dir.Meta.Value.NodeID != nil
+		if !hasReplicas && !containsDir(brokerDirs, path) {
+			continue
+		}
+
+		if err := checkNoDifferingCopy(inventories, dir); err != nil {
+			return nil, err
+		}
+		inventories = reconcile.AddDirectory(inventories, dir, isRunning)
+		listed = append(listed, path)
+	}
+
+	for _, path := range brokerDirs {
+		if containsDir(listed, path) {
+			continue
+		}
+
+		// The lock is taken only to find out whether the broker is running.
+		lock, holder, err := lockNode(path)
+		if err != nil {
+			return nil, err
+		}
+		if err := lock.Close(); err != nil {
+			return nil, err
+		}
+		isRunning := holder != ""
+
+		dir := readBrokerDirectory(path, isRunning)
+		if err := checkNoDifferingCopy(inventories, dir); err != nil {
+			return nil, err
+		}
+		inventories = reconcile.AddDirectory(inventories, dir, isRunning)
+	}
+
+	slices.SortFunc(inventories, compareBrokerIDs)
+	return inventories, nil
+}
+
+func compareBrokerIDs(a, b reconcile.Inventory) int {
+	return cmp.Compare(a.BrokerID, b.BrokerID)
+}
+
+// readBrokerDirectory reads a broker's log directory. The unflushed segments are validated
+// only if the broker is stopped, because a running broker is still writing them.
+func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
+	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), true)
+	if !isRunning {
+		dir.ValidateUnflushed(fsx.OS{})
+	}
+	return dir
+}
+
+// checkNoDifferingCopy refuses a directory if the inventories have another path with the same
+// directory ID but different replicas. Only the operator knows which one the broker will use.
+func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Directory) error {
+	id := dir.Meta.Value.DirectoryID
+	if id == nil || !dir.Contents.Known() {
+		return nil
+	}
+
+	isSameReplica := func(a, b *collect.Replica) bool {
+		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(a) == reconcile.PositionOf(b)
+	}
+	for _, inventory := range inventories {
+		for _, other := range inventory.Directories {
+			otherID := other.Meta.Value.DirectoryID
+			isCopy := otherID != nil && *otherID == *id && !fsx.Same(fsx.OS{}, other.Path, dir.Path)
+			if !isCopy || !other.Contents.Known() {
+				continue
+			}
+			if !slices.EqualFunc(other.Contents.Value.Replicas, dir.Contents.Value.Replicas, isSameReplica) {
+				return fault.New(fault.Conflict, "pass only the directory with which the broker will start",
+					"log directories %q and %q have the same directory ID %s, but their replicas differ",
+					other.Path, dir.Path, *id)
+			}
+		}
+	}
+	return nil
+}
