@@ -1,3 +1,5 @@
+// This file orders the findings of doctor, and groups symptoms under their causes.
+
 package forecast
 
 import (
@@ -11,7 +13,10 @@ import (
 )
 
 var (
-	quorumRules     = append([]*finding.Rule{controllersUnavailable}, quorum.Rules...)
+	// quorumRules report problems of the controller quorum.
+	quorumRules = append([]*finding.Rule{controllersUnavailable}, quorum.Rules...)
+
+	// leaderlessRules report that the quorum has no usable leader.
 	leaderlessRules = []*finding.Rule{controllersUnavailable, StaleLeader, NoVoters, NoLeader}
 
 	// rootCauseRules and symptomRules list rules in the order in which one problem leads to
@@ -77,11 +82,13 @@ func (a causeAnalysis) compare(x, y finding.Finding) int {
 		cmp.Compare(a.rank(x), a.rank(y)),
 		cmp.Compare(x.File, y.File),
 		cmp.Compare(x.Rule, y.Rule),
+		// min(n, 1) compares only whether a line or an excerpt is present.
 		cmp.Compare(min(y.Line, 1), min(x.Line, 1)),
 		cmp.Compare(min(len(y.Excerpt), 1), min(len(x.Excerpt), 1)),
 	)
 }
 
+// rank returns the position of a finding in the order from root causes to symptoms.
 func (a causeAnalysis) rank(f finding.Finding) int {
 	isRuleOfFinding := func(rule *finding.Rule) bool { return hasRule(f, rule) }
 	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
@@ -98,6 +105,7 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 	return len(rootCauseRules)
 }
 
+// ownerOf returns the node to which the file of a finding belongs, or nil.
 func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 	for _, n := range a.nodes {
 		if n.Owns(f.File) {

@@ -14,6 +14,7 @@ func TestGroupByCause(t *testing.T) {
 		f.Severity = severity
 		return f
 	}
+
 	tests := []struct {
 		name     string
 		findings []finding.Finding
@@ -55,16 +56,20 @@ func TestGroupByCause(t *testing.T) {
 			want: []string{"controllers in b", "not-ready in a"},
 		},
 	}
+
 	for _, test := range tests {
-		var got []string
-		for _, cause := range groupByCause(test.findings, nil) {
-			got = append(got, cause.Message)
-			for _, effect := range cause.Related {
-				got = append(got, "  "+effect.Message)
+		t.Run(test.name, func(t *testing.T) {
+			var got []string
+			for _, cause := range groupByCause(test.findings, nil) {
+				got = append(got, cause.Message)
+				for _, effect := range cause.Related {
+					got = append(got, "  "+effect.Message)
+				}
 			}
-		}
-		if !slices.Equal(got, test.want) {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
-		}
+
+			if !slices.Equal(got, test.want) {
+				t.Errorf("groupByCause() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -1,3 +1,6 @@
+// This file assesses the recent changes in the metadata log: whether each one is still in
+// effect, and whether it should be reverted.
+
 package forecast
 
 import (
@@ -7,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -32,6 +34,8 @@ type recentChange struct {
 	canFailClients bool
 }
 
+// isUnregistration reports whether the change unregistered a broker and is still in
+// effect.
 func (c *recentChange) isUnregistration() bool {
 	return c.Kind == timeline.BrokerUnregistered && !c.summary.Superseded
 }
@@ -58,8 +62,9 @@ func (p *pass) recentChanges() []recentChange {
 	return p.changes
 }
 
-// assessChanges takes changes in the order of the log, and returns them newest first.
-// Among simultaneous changes, the most harmful one comes first.
+// assessChanges rates the risk of each change and finds the command that reverts it. It
+// takes the changes in log order and returns them newest first. Among simultaneous
+// changes, the most harmful one comes first.
 func assessChanges(changes []timeline.Change, metadata *image.Image) []recentChange {
 	assessed := make([]recentChange, len(changes))
 	for i, change := range changes {
@@ -116,7 +121,8 @@ func isRepair(change *recentChange, metadata *image.Image) bool {
 		wasTooLow := edit.Before != nil && assessLimit(storedValue{key: edit.Key, value: *edit.Before}) != nil
 
 		inverse := edit
-		inverse.Before, inverse.After = edit.After, edit.Before
+		inverse.Before = edit.After
+		inverse.After = edit.Before
 		isRevertHarmful := riskOfValue(inverse, metadata) != "" && canValueFailClients(inverse)
 		return change.restoresValue || wasTooLow || change.summary.Risk == "" && isRevertHarmful
 	default:
@@ -124,12 +130,13 @@ func isRepair(change *recentChange, metadata *image.Image) bool {
 	}
 }
 
+// replacesPassword reports whether a change replaces an existing SCRAM credential.
 func replacesPassword(change timeline.Change) bool {
 	return change.Kind == timeline.UserChanged && change.Edit.Before != nil && change.Edit.After != nil
 }
 
-// markReplacedChanges takes changes in the order of the log. It marks those that a later
-// change of the same value has replaced, and those that restore the earlier value.
+// markReplacedChanges marks the changes that a later change of the same value has
+// replaced, and those that restore the earlier value. changes must be in log order.
 func markReplacedChanges(changes []recentChange) {
 	latest := map[string]*recentChange{}
 	for i := range changes {
@@ -209,6 +216,7 @@ func sortSimultaneousChanges(changes []recentChange) {
 	}
 }
 
+// summarizeChange converts a change to the form that appears in findings.
 func summarizeChange(change timeline.Change) finding.Change {
 	summary := finding.Change{
 		Time:   change.Time.String(),
@@ -217,8 +225,8 @@ func summarizeChange(change timeline.Change) finding.Change {
 		Text:   change.Text,
 	}
 	if hasNewEndpoints(change) {
-		const most = 400
-		summary.Text = text.Shortened(strings.Join(describeEndpointChanges(change), "; "), most)
+		const maxLength = 400
+		summary.Text = text.Shortened(strings.Join(describeEndpointChanges(change), "; "), maxLength)
 		if len(change.Nodes) > 0 {
 			summary.Text = fmt.Sprintf("broker %d: %s", change.Nodes[0], summary.Text)
 		}
@@ -269,14 +277,20 @@ func dropsEndpoint(change timeline.Change) bool {
 	return false
 }
 
+// hasNewEndpoints reports whether a broker registered with other endpoints than before.
 func hasNewEndpoints(change timeline.Change) bool {
-	before, after := change.Edit.Before, change.Edit.After
+	before := change.Edit.Before
+	after := change.Edit.After
 	return change.Kind == timeline.BrokerRegistered && before != nil && after != nil &&
 		!maps.Equal(endpointsByListener(before), endpointsByListener(after))
 }
 
+// sameValue reports whether two optional values are equal. nil equals only nil.
 func sameValue(a, b *string) bool {
-	return a == nil && b == nil || a != nil && b != nil && *a == *b
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }
 
 // aclResource is the resource pattern of an ACL.
@@ -286,7 +300,8 @@ func resourceOf(acl *image.ACL) aclResource {
 	return aclResource{resourceType: acl.ResourceType, patternType: acl.PatternType, name: acl.ResourceName}
 }
 
-// countEarlierACLs counts the current ACLs of each resource that none of the changes added.
+// countEarlierACLs counts, for each resource, the current ACLs that none of the changes
+// added.
 func countEarlierACLs(changes []recentChange, metadata *image.Image) map[aclResource]int {
 	counts := map[aclResource]int{}
 	for _, acl := range metadata.ACLs {
@@ -300,103 +315,6 @@ func countEarlierACLs(changes []recentChange, metadata *image.Image) map[aclReso
 	return counts
 }
 
-// riskOf returns a clause that describes how a change can stop clients or lose records. It
-// returns "" if no such effect is known.
-func riskOf(change *recentChange, isFirstACL bool, metadata *image.Image) string {
-	edit := change.Edit
-	switch change.Kind {
-	case timeline.ConfigChanged, timeline.QuotaChanged:
-		if change.restoresValue {
-			return ""
-		}
-		return riskOfValue(edit, metadata)
-	case timeline.ACLAdded:
-		if edit.ACL != nil && edit.ACL.Permission == "DENY" {
-			return "a DENY rule overrides every ALLOW rule for the principal"
-		}
-		if isFirstACL {
-			return "with the first ACL on a resource, allow.everyone.if.no.acl.found no longer applies to the resource"
-		}
-	case timeline.ACLRemoved:
-		if edit.ACL != nil && edit.ACL.Permission == "ALLOW" {
-			return "the principal loses access unless another ACL allows it"
-		}
-	case timeline.UserChanged:
-		if edit.Before != nil && edit.After == nil {
-			return "clients can no longer authenticate as this user with this SCRAM mechanism"
-		}
-		if edit.Before != nil {
-			return "clients that use the previous password can no longer authenticate"
-		}
-	case timeline.TopicDeleted:
-		return "the topic's records are deleted, and its clients fail or create an empty topic"
-	case timeline.PartitionsAdded:
-		return "producers now map keys to different partitions"
-	case timeline.LeaderUnclean:
-		return "acknowledged records may have been lost"
-	case timeline.BrokerUnregistered:
-		if len(change.Nodes) > 0 && len(partitionsByBroker(metadata)[change.Nodes[0]]) > 0 {
-			return "the broker's replicas are unavailable until the broker restarts"
-		}
-	case timeline.BrokerRegistered:
-		if hasNewEndpoints(change.Change) && !change.restoresValue && dropsEndpoint(change.Change) {
-			return "clients of the listener fail unless they can connect to the address that the broker now advertises"
-		}
-	case timeline.DirectoryCordoned:
-		return "Kafka cannot create topics if too few brokers have an uncordoned log directory"
-	case timeline.FeatureChanged:
-		before, _ := numberOf(edit.Before)
-		if after, _ := numberOf(edit.After); after < before {
-			return "clients that rely on the feature can fail"
-		}
-	}
-	return ""
-}
-
-func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
-	before, hadNumber := numberOf(edit.Before)
-	after, hasNumber := numberOf(edit.After)
-	if l := limitOf(edit.Key); l != nil {
-		isRaised := hasNumber && (after < 0 || hadNumber && before >= 0 && after >= before)
-		isLifted := edit.After == nil && !strings.Contains(edit.Key, "retention")
-		if isRaised || isLifted {
-			return ""
-		}
-		return l.effect
-	}
-
-	value := ""
-	if edit.After != nil {
-		value = *edit.After
-	}
-	switch key := strings.TrimPrefix(edit.Key, "log."); {
-	case key == impact.MinISR && after > max(before, 1):
-		return riskOfMinISR(int(after), metadata.Topics.ByName(edit.Resource.Name))
-	case key == impact.Unclean && strings.EqualFold(value, "true"):
-		return "a replica that lacks acknowledged records can be elected leader"
-	case key == "cleanup.policy" && strings.Contains(value, "compact"):
-		return "brokers reject records without a key, and keep only the last record of each key"
-	case key == "cleanup.policy" && edit.Before != nil && strings.Contains(*edit.Before, "compact"):
-		return "brokers now delete records that compaction kept"
-	case key == "max.connections.per.ip.overrides" && value != "":
-		return limitOf("max.connections").effect
-	case strings.Contains(key, "listener"), strings.Contains(key, "ssl."), strings.Contains(key, "sasl."):
-		return "clients and other brokers may no longer be able to connect or authenticate"
-	default:
-		return ""
-	}
-}
-
-// riskOfMinISR describes a higher min.insync.replicas. topic is nil for a broker's value.
-func riskOfMinISR(required int, topic *image.Topic) string {
-	if topic != nil {
-		if partition, exists := topic.Partition(0); exists && len(partition.Replicas) <= required {
-			return "writes with acks=all fail as soon as one replica is out of sync"
-		}
-	}
-	return "writes with acks=all fail if fewer replicas are in sync"
-}
-
 // RecentChanges lists what was changed in one cluster.
 type RecentChanges struct {
 	// Source is the address or the directory from which the metadata was read.
@@ -408,7 +326,8 @@ type RecentChanges struct {
 	Changes []finding.Change `json:"recentChanges"`
 }
 
-// listChanges returns nil if the history of the cluster is unknown.
+// listChanges returns the cluster's recent changes for the report, or nil if its history
+// is unknown.
 func (p *pass) listChanges() *RecentChanges {
 	metadata, place := p.lastKnownMetadata()
 	if !p.cluster.Recent.Known() || metadata == nil {

@@ -11,6 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
+// brokerConfigChange returns a change of a cluster-wide broker config. second is both its
+// time and its offset. A nil value means that the key is not set.
 func brokerConfigChange(second int64, key string, before, after *string) timeline.Change {
 	return timeline.Change{
 		Time:   image.Timestamp(second * time.Second.Milliseconds()),
@@ -26,6 +28,8 @@ func brokerConfigChange(second int64, key string, before, after *string) timelin
 	}
 }
 
+// TestFindSuspect checks which changes are blamed for a degradation of broker 3 at second
+// 1000.
 func TestFindSuspect(t *testing.T) {
 	const key = "max.connections.per.ip"
 	limit := brokerConfigChange(960, key, nil, new("1"))
@@ -35,18 +39,35 @@ func TestFindSuspect(t *testing.T) {
 		degradation timeline.Kind
 		want        bool
 	}{
-		{"directly before", []timeline.Change{limit}, timeline.ISRShrunk, true},
-		{"long before", []timeline.Change{brokerConfigChange(100, key, nil, new("1"))}, timeline.ISRShrunk, false},
-		{"afterward", []timeline.Change{brokerConfigChange(1010, key, nil, new("1"))}, timeline.ISRShrunk, false},
-		{"reverted", []timeline.Change{limit, brokerConfigChange(970, key, new("1"), nil)}, timeline.ISRShrunk, false},
-		{"raised", []timeline.Change{brokerConfigChange(960, key, new("1"), new("99"))}, timeline.ISRShrunk, false},
-		{"the broker died", []timeline.Change{limit}, timeline.BrokerFenced, false},
+		{name: "directly before", changes: []timeline.Change{limit}, degradation: timeline.ISRShrunk, want: true},
 		{
-			"a throttle",
-			[]timeline.Change{brokerConfigChange(960, "leader.replication.throttled.rate", nil, new("1"))},
-			timeline.ISRShrunk, false,
+			name:        "long before",
+			changes:     []timeline.Change{brokerConfigChange(100, key, nil, new("1"))},
+			degradation: timeline.ISRShrunk,
+		},
+		{
+			name:        "afterward",
+			changes:     []timeline.Change{brokerConfigChange(1010, key, nil, new("1"))},
+			degradation: timeline.ISRShrunk,
+		},
+		{
+			name:        "reverted",
+			changes:     []timeline.Change{limit, brokerConfigChange(970, key, new("1"), nil)},
+			degradation: timeline.ISRShrunk,
+		},
+		{
+			name:        "raised",
+			changes:     []timeline.Change{brokerConfigChange(960, key, new("1"), new("99"))},
+			degradation: timeline.ISRShrunk,
+		},
+		{name: "the broker died", changes: []timeline.Change{limit}, degradation: timeline.BrokerFenced},
+		{
+			name:        "a throttle",
+			changes:     []timeline.Change{brokerConfigChange(960, "leader.replication.throttled.rate", nil, new("1"))},
+			degradation: timeline.ISRShrunk,
 		},
 	}
+
 	for _, test := range tests {
 		degradations := []timeline.Change{{Time: 1_000_000, Offset: 1000, Kind: test.degradation, Nodes: []int32{3}}}
 		found := findSuspect(3, assessChanges(test.changes, image.New()), degradations)
@@ -64,15 +85,18 @@ func TestRevertCommand(t *testing.T) {
 		isSecret bool
 		want     string
 	}{
-		{"log.retention.ms", new("1000"), false, prefix + "--add-config log.retention.ms=1000"},
-		{"a", new("compact,delete"), false, prefix + "--add-config 'a=[compact,delete]'"},
-		{"a", new("$(id)'"), false, prefix + `--add-config 'a=$(id)'\'''`},
-		{"a", new("\x1b[2J"), false, ""},
-		{"a", new("x\ny"), false, ""},
-		{"a,b", nil, false, ""},
-		{"ssl.key.password", nil, true, prefix + "--delete-config ssl.key.password"},
-		{"ssl.key.password", new(""), true, ""},
+		{key: "log.retention.ms", before: new("1000"), want: prefix + "--add-config log.retention.ms=1000"},
+		{key: "a", before: new("compact,delete"), want: prefix + "--add-config 'a=[compact,delete]'"},
+		{key: "a", before: new("$(id)'"), want: prefix + `--add-config 'a=$(id)'\'''`},
+		{key: "ssl.key.password", isSecret: true, want: prefix + "--delete-config ssl.key.password"},
+
+		// No command can be printed safely for these changes.
+		{key: "a", before: new("\x1b[2J")},
+		{key: "a", before: new("x\ny")},
+		{key: "a,b"},
+		{key: "ssl.key.password", before: new(""), isSecret: true},
 	}
+
 	for _, test := range tests {
 		change := brokerConfigChange(1, test.key, test.before, new("new"))
 		change.Edit.IsSecret = test.isSecret
@@ -116,7 +140,10 @@ func password(second int64) timeline.Change {
 
 func TestRepairHasNoRevertCommand(t *testing.T) {
 	type changes = []timeline.Change
-	const size, retention = "message.max.bytes", "log.retention.ms"
+	const (
+		size      = "message.max.bytes"
+		retention = "log.retention.ms"
+	)
 	acl := func(kind timeline.Kind, permission string) timeline.Change {
 		change := aclChange(1, kind, permission)
 		change.Edit.ACL.PatternType = "LITERAL"
@@ -132,16 +159,33 @@ func TestRepairHasNoRevertCommand(t *testing.T) {
 		changes    changes
 		wantRevert bool // for the last change
 	}{
-		{"a new limit", changes{brokerConfigChange(1, size, nil, new("5000"))}, true},
-		{"a lifted limit", changes{brokerConfigChange(1, size, new("5000"), nil)}, false},
-		{"a raised limit", changes{brokerConfigChange(1, size, new("5000"), new("900000"))}, false},
-		{"a longer retention", changes{brokerConfigChange(1, retention, new("600000"), new("900000"))}, true},
-		{"a restored value", changes{shortened, brokerConfigChange(2, retention, new("600000"), nil)}, false},
-		{"an added DENY", changes{acl(timeline.ACLAdded, "DENY")}, true},
-		{"a removed DENY", changes{acl(timeline.ACLRemoved, "DENY")}, false},
-		{"a removed ALLOW", changes{acl(timeline.ACLRemoved, "ALLOW")}, true},
-		{"a withdrawn ALLOW", changes{acl(timeline.ACLAdded, "ALLOW"), acl(timeline.ACLRemoved, "ALLOW")}, false},
+		{name: "a new limit", changes: changes{brokerConfigChange(1, size, nil, new("5000"))}, wantRevert: true},
+		{name: "a lifted limit", changes: changes{brokerConfigChange(1, size, new("5000"), nil)}, wantRevert: false},
+		{
+			name:       "a raised limit",
+			changes:    changes{brokerConfigChange(1, size, new("5000"), new("900000"))},
+			wantRevert: false,
+		},
+		{
+			name:       "a longer retention",
+			changes:    changes{brokerConfigChange(1, retention, new("600000"), new("900000"))},
+			wantRevert: true,
+		},
+		{
+			name:       "a restored value",
+			changes:    changes{shortened, brokerConfigChange(2, retention, new("600000"), nil)},
+			wantRevert: false,
+		},
+		{name: "an added DENY", changes: changes{acl(timeline.ACLAdded, "DENY")}, wantRevert: true},
+		{name: "a removed DENY", changes: changes{acl(timeline.ACLRemoved, "DENY")}, wantRevert: false},
+		{name: "a removed ALLOW", changes: changes{acl(timeline.ACLRemoved, "ALLOW")}, wantRevert: true},
+		{
+			name:       "a withdrawn ALLOW",
+			changes:    changes{acl(timeline.ACLAdded, "ALLOW"), acl(timeline.ACLRemoved, "ALLOW")},
+			wantRevert: false,
+		},
 	}
+
 	for _, test := range tests {
 		for _, change := range assessChanges(test.changes, image.New()) {
 			if got := change.summary.Revert; !change.summary.Superseded && (got != "") != test.wantRevert {
@@ -153,7 +197,10 @@ func TestRepairHasNoRevertCommand(t *testing.T) {
 
 func TestChangesThatCanFailClients(t *testing.T) {
 	type changes = []timeline.Change
-	const old, moved = "A://a:1,B://b:2", "A://a:1,B://c:2"
+	const (
+		old   = "A://a:1,B://b:2"
+		moved = "A://a:1,B://c:2"
+	)
 	set := func(key, value string) timeline.Change { return brokerConfigChange(1, key, nil, &value) }
 	compact := set("log.cleanup.policy", "compact")
 	setup := compact
@@ -167,35 +214,68 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		changes changes
 		want    string // in the effect of the first change that can fail clients; "" if there is none
 	}{
-		{"compaction", changes{compact}, "without a key"},
-		{"a new compacted topic", changes{setup}, ""},
-		{"compaction, undone", changes{compact, brokerConfigChange(2, compact.Edit.Key, new("compact"), nil)}, ""},
-		{"smaller messages", changes{set("message.max.bytes", "5000")}, "MESSAGE_TOO_LARGE"},
-		{"larger messages", changes{set("message.max.bytes", "5000000")}, ""},
-		{"a renewed certificate", changes{set("listener.name.a.ssl.keystore.location", "/a")}, ""},
-		{"another trust store", changes{set("listener.name.a.ssl.truststore.location", "/a")}, "authenticate"},
-		{"a deleted credential", changes{deletedUser}, "as this user"},
-		{"a new password", changes{password(1)}, "previous password"},
-		{"a corrected password", changes{password(1), password(2)}, ""},
-		{"a third password", changes{password(1), password(2), password(3)}, "previous password"},
-		{"another password much later", changes{password(1), password(9000)}, "previous password"},
-		{"a low quota", changes{quotaChange(1, nil, new("10240"))}, "throttle"},
-		{"a generous quota", changes{quotaChange(1, nil, new("50000000"))}, ""},
-		{"a lowered quota", changes{quotaChange(1, new("50000000"), new("5000000"))}, "throttle"},
-		{"a raised quota", changes{quotaChange(1, new("10240"), new("20480"))}, ""},
-		{"ALLOW", changes{allow}, ""},
-		{"DENY", changes{deny, allow}, "DENY"},
-		{"DENY, undone", changes{deny, aclChange(2, timeline.ACLRemoved, "DENY")}, ""},
-		{"ALLOW, withdrawn", changes{allow, aclChange(2, timeline.ACLRemoved, "ALLOW")}, ""},
-		{"ALLOW, removed much later", changes{allow, aclChange(9000, timeline.ACLRemoved, "ALLOW")}, "loses access"},
-		{"a moved listener", changes{registration(1, old, moved), registration(2, moved, moved)}, "advertises"},
-		{"an added listener", changes{registration(1, old, old+",C://c:3")}, ""},
+		{name: "compaction", changes: changes{compact}, want: "without a key"},
+		{name: "a new compacted topic", changes: changes{setup}, want: ""},
+		{
+			name:    "compaction, undone",
+			changes: changes{compact, brokerConfigChange(2, compact.Edit.Key, new("compact"), nil)},
+			want:    "",
+		},
+		{name: "smaller messages", changes: changes{set("message.max.bytes", "5000")}, want: "MESSAGE_TOO_LARGE"},
+		{name: "larger messages", changes: changes{set("message.max.bytes", "5000000")}, want: ""},
+		{
+			name:    "a renewed certificate",
+			changes: changes{set("listener.name.a.ssl.keystore.location", "/a")},
+			want:    "",
+		},
+		{
+			name:    "another trust store",
+			changes: changes{set("listener.name.a.ssl.truststore.location", "/a")},
+			want:    "authenticate",
+		},
+		{name: "a deleted credential", changes: changes{deletedUser}, want: "as this user"},
+		{name: "a new password", changes: changes{password(1)}, want: "previous password"},
+		{name: "a corrected password", changes: changes{password(1), password(2)}, want: ""},
+		{
+			name:    "a third password",
+			changes: changes{password(1), password(2), password(3)},
+			want:    "previous password",
+		},
+		{
+			name:    "another password much later",
+			changes: changes{password(1), password(9000)},
+			want:    "previous password",
+		},
+		{name: "a low quota", changes: changes{quotaChange(1, nil, new("10240"))}, want: "throttle"},
+		{name: "a generous quota", changes: changes{quotaChange(1, nil, new("50000000"))}, want: ""},
+		{
+			name:    "a lowered quota",
+			changes: changes{quotaChange(1, new("50000000"), new("5000000"))},
+			want:    "throttle",
+		},
+		{name: "a raised quota", changes: changes{quotaChange(1, new("10240"), new("20480"))}, want: ""},
+		{name: "ALLOW", changes: changes{allow}, want: ""},
+		{name: "DENY", changes: changes{deny, allow}, want: "DENY"},
+		{name: "DENY, undone", changes: changes{deny, aclChange(2, timeline.ACLRemoved, "DENY")}, want: ""},
+		{name: "ALLOW, withdrawn", changes: changes{allow, aclChange(2, timeline.ACLRemoved, "ALLOW")}, want: ""},
+		{
+			name:    "ALLOW, removed much later",
+			changes: changes{allow, aclChange(9000, timeline.ACLRemoved, "ALLOW")},
+			want:    "loses access",
+		},
+		{
+			name:    "a moved listener",
+			changes: changes{registration(1, old, moved), registration(2, moved, moved)},
+			want:    "advertises",
+		},
+		{name: "an added listener", changes: changes{registration(1, old, old+",C://c:3")}, want: ""},
 		{
 			"a moved listener, undone",
 			changes{registration(1, old, moved), registration(2, moved, moved), registration(3, moved, old)},
 			"",
 		},
 	}
+
 	for _, test := range tests {
 		got := ""
 		for _, change := range assessChanges(test.changes, image.New()) {
@@ -203,6 +283,7 @@ func TestChangesThatCanFailClients(t *testing.T) {
 				got = change.summary.Risk
 			}
 		}
+
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got the effect %q, want %q", test.name, got, test.want)
 		}
@@ -224,12 +305,14 @@ func TestEndpointChangeNamesOneListener(t *testing.T) {
 }
 
 func TestUndoneCordonHasNoEffect(t *testing.T) {
-	directory, other := metadata.UUID{1}, metadata.UUID{2}
+	directory := metadata.UUID{1}
+	other := metadata.UUID{2}
 	cordon := timeline.Change{
 		Kind:  timeline.DirectoryCordoned,
 		Nodes: []int32{3},
 		Edit:  timeline.Edit{After: new(directory.String())},
 	}
+
 	for _, cordoned := range []metadata.UUID{directory, other} {
 		state := image.New()
 		state.Brokers[3] = &image.Broker{Cordoned: []metadata.UUID{cordoned}}
@@ -253,14 +336,30 @@ func TestCanCause(t *testing.T) {
 		finding finding.Finding
 		want    bool
 	}{
-		{"a cordon", timeline.Change{Kind: timeline.DirectoryCordoned, Nodes: []int32{3}}, lag, false},
-		{"retention", brokerConfigChange(1, "log.retention.ms", nil, new("99999")), lag, false},
-		{"a connection limit", connections, lag, true},
-		{"a connection limit", connections, skew, false},
-		{"a moved listener", registration(1, "A://a:1", "A://b:1"), advertisedHostUnknown.At(lag.Place, "b"), true},
-		{"a reassignment of the topic", reassignment("new-orders"), lag, true},
-		{"a reassignment of another topic", reassignment("orders"), lag, false},
+		{
+			name:    "a cordon",
+			change:  timeline.Change{Kind: timeline.DirectoryCordoned, Nodes: []int32{3}},
+			finding: lag,
+			want:    false,
+		},
+		{
+			name:    "retention",
+			change:  brokerConfigChange(1, "log.retention.ms", nil, new("99999")),
+			finding: lag,
+			want:    false,
+		},
+		{name: "a connection limit", change: connections, finding: lag, want: true},
+		{name: "a connection limit", change: connections, finding: skew, want: false},
+		{
+			name:    "a moved listener",
+			change:  registration(1, "A://a:1", "A://b:1"),
+			finding: advertisedHostUnknown.At(lag.Place, "b"),
+			want:    true,
+		},
+		{name: "a reassignment of the topic", change: reassignment("new-orders"), finding: lag, want: true},
+		{name: "a reassignment of another topic", change: reassignment("orders"), finding: lag, want: false},
 	}
+
 	for _, test := range tests {
 		changes := assessChanges([]timeline.Change{test.change}, image.New())
 		if got := len(relevantChanges(test.finding, new(int32(3)), changes)) > 0; got != test.want {

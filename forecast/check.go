@@ -12,11 +12,12 @@ import (
 // Command is a set of the kraftctl commands that run checks.
 type Command uint8
 
+// The commands that run checks. They can be combined with the | operator.
 const (
-	Ensure Command = 1 << iota
-	Preflight
-	Validate
-	Doctor
+	Ensure    Command = 1 << iota // prepares and checks one node directly before it starts
+	Preflight                     // predicts the start of several nodes
+	Validate                      // lints configurations, and optionally the disks
+	Doctor                        // diagnoses running or stopped nodes
 
 	// Disks is inspect disks, which may have only log directories to examine.
 	Disks
@@ -62,7 +63,7 @@ const (
 	stageChanges
 )
 
-// metadataNeed says which cluster metadata a check requires.
+// metadataNeed describes which cluster metadata a check requires.
 type metadataNeed int
 
 const (
@@ -106,6 +107,7 @@ type check struct {
 	cluster  func(*pass)
 }
 
+// registered holds all checks in the order of their registration.
 var registered []*check
 
 // register adds a check to those that [Run] performs. Call it from the init function of
@@ -121,6 +123,7 @@ var orderedChecks = sync.OnceValue(func() []*check {
 	})
 })
 
+// runsIn reports whether a command runs the check.
 func (c *check) runsIn(command Command) bool {
 	if c.commands != 0 {
 		return c.commands&command != 0
@@ -147,6 +150,7 @@ func (c *check) examinesOnlyDisks() bool {
 	return diskFacts.Has(c.needs) && (isBeforeNetwork || c.stage >= stageLoadLogs)
 }
 
+// appliesTo reports whether the check's eachNode function is called for n.
 func (c *check) appliesTo(n *node) bool {
 	switch {
 	case c.brokersOnly && !n.IsBroker():

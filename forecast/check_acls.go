@@ -18,7 +18,8 @@ var brokersLockedOut = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
 	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
-	Fix:      "Revert the ACL change, or add the brokers' principal to super.users on every node and restart the nodes.",
+	Fix: "Revert the ACL change, or add the brokers' principal to super.users " +
+		"on every node and restart the nodes.",
 })
 
 var everyoneDenied = finding.Register(finding.Rule{
@@ -38,6 +39,8 @@ func init() {
 	registerDiagnosis(check{subject: "the ACLs", rules: []*finding.Rule{everyoneDenied}, cluster: checkDenyAllACLs})
 }
 
+// coversClusterAction reports whether an ACL applies to the ClusterAction operation, which
+// brokers need for replication and for requests to the controller.
 func coversClusterAction(acl *image.ACL) bool {
 	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
 }
@@ -84,12 +87,15 @@ func deniedPrincipal(client, server *node, metadata *image.Image) (principal str
 
 	// A broker's own settings stand in for those of the other brokers if they are not known.
 	if server.IsBroker() && len(metadata.Brokers) > 1 {
-		principal, isKnown := principalOn(client, client.InterBrokerListenerName, server, server.InterBrokerListenerName)
+		principal, isKnown := principalOn(client, client.InterBrokerListenerName,
+			server, server.InterBrokerListenerName)
 		return principal, isKnown && !allowsClusterAction(server, principal, metadata)
 	}
 	return "", false
 }
 
+// lockoutFinding describes the denial of ClusterAction to principal on server, with the
+// ACL changes that may have caused it and the commands that undo it.
 func lockoutFinding(
 	principal string, server *node, place finding.Place, metadata *image.Image, changes []recentChange,
 ) finding.Finding {
@@ -134,7 +140,8 @@ func lockoutFinding(
 	return f
 }
 
-// deniesClusterAction ignores a rule for a single host, because a broker's address is not known.
+// deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
+// rule for a single host, because a broker's address is not known.
 func deniesClusterAction(acl *image.ACL, principal string) bool {
 	coversPrincipal := acl.Principal == principal || acl.Principal == "User:*"
 	return acl.Permission == "DENY" && acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL" &&
@@ -143,9 +150,8 @@ func deniesClusterAction(acl *image.ACL, principal string) bool {
 
 // denyRules returns the DENY rules in a stable order.
 func denyRules(metadata *image.Image) []*image.ACL {
-	acls := slices.DeleteFunc(slices.Collect(maps.Values(metadata.ACLs)), func(acl *image.ACL) bool {
-		return acl.Permission != "DENY"
-	})
+	acls := slices.Collect(maps.Values(metadata.ACLs))
+	acls = slices.DeleteFunc(acls, func(acl *image.ACL) bool { return acl.Permission != "DENY" })
 	slices.SortFunc(acls, func(a, b *image.ACL) int { return slices.Compare(a.ID[:], b.ID[:]) })
 	return acls
 }
@@ -157,12 +163,14 @@ var essentialOperations = map[string][]string{
 	"TRANSACTIONAL_ID": {"ALL", "WRITE", "DESCRIBE"},
 }
 
+// checkDenyAllACLs reports the ACLs that deny an essential operation to every principal.
 func checkDenyAllACLs(p *pass) {
 	metadata, place := p.observedMetadata()
 	if metadata == nil {
 		return
 	}
 
+	const maxNameLength = 40
 	reported := 0
 	for _, acl := range denyRules(metadata) {
 		isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
@@ -171,7 +179,7 @@ func checkDenyAllACLs(p *pass) {
 		}
 
 		f := everyoneDenied.At(place, "an ACL denies %s on %s %s (%s) to all principals",
-			acl.Operation, acl.ResourceType, text.Shortened(acl.ResourceName, 40), acl.PatternType)
+			acl.Operation, acl.ResourceType, text.Shortened(acl.ResourceName, maxNameLength), acl.PatternType)
 		if command := aclCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
 			f.Fix = "Remove the ACL: " + command
 		}

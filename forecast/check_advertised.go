@@ -40,6 +40,7 @@ const (
 	addressWrong
 )
 
+// stateOfAddress classifies the result of connecting to a broker's advertised address.
 func (p *pass) stateOfAddress(broker *collect.AdvertisedBroker) addressState {
 	if broker.Failure == nil {
 		return addressWorks
@@ -64,11 +65,15 @@ func (p *pass) stateOfAddress(broker *collect.AdvertisedBroker) addressState {
 	return addressWrong
 }
 
+// advertisedPlace returns the broker's advertised.listeners setting if its file is known,
+// and otherwise its address.
 func (p *pass) advertisedPlace(broker *collect.AdvertisedBroker) finding.Place {
 	address := finding.Place{File: remote.Scheme + broker.Address}
 	return p.placeOfNode(broker.NodeID, address, "advertised.listeners", "listeners")
 }
 
+// checkAdvertisedAddresses reports the brokers that cannot be reached, or that reject the
+// credentials, at the address that they advertise.
 func checkAdvertisedAddresses(p *pass) {
 	var rejecting []*collect.AdvertisedBroker
 	firstAt := map[string]*collect.AdvertisedBroker{}
@@ -113,6 +118,8 @@ func checkAdvertisedAddresses(p *pass) {
 	}
 }
 
+// reportSharedAddress reports two brokers that advertise the same address. It blames
+// culprit, unless other is known to set advertised.listeners explicitly.
 func reportSharedAddress(p *pass, other, culprit *collect.AdvertisedBroker) {
 	// A broker without advertised.listeners advertises the address that it listens on.
 	if n := p.localNode(other.NodeID); n != nil && n.IsSet("advertised.listeners") {
@@ -124,7 +131,8 @@ func reportSharedAddress(p *pass, other, culprit *collect.AdvertisedBroker) {
 	p.report(f)
 }
 
-// reportRejectedLogins blames the client if several brokers reject it, and otherwise the server.
+// reportRejectedLogins reports failed authentication on brokers. It blames the client if
+// several brokers reject it, and otherwise the server.
 func reportRejectedLogins(p *pass, rejecting []*collect.AdvertisedBroker) {
 	var ids []int32
 	for _, broker := range rejecting {

@@ -28,6 +28,8 @@ func init() {
 	})
 }
 
+// checkHostsResolve reports an advertised host name that does not resolve, provided that
+// the names of most other brokers on the same listener do.
 func checkHostsResolve(p *pass) {
 	for _, host := range p.cluster.AdvertisedHosts {
 		if !host.Resolves.Known() || host.Resolves.Value {

@@ -21,9 +21,15 @@ var notAuthorized = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check{subject: "the authorizer", stage: stageAuthorization, needs: collect.KindConfig, eachNode: checkAuthorization})
+	register(check{
+		subject:  "the authorizer",
+		stage:    stageAuthorization,
+		needs:    collect.KindConfig,
+		eachNode: checkAuthorization,
+	})
 }
 
+// anonymous is the principal of a connection that is not authenticated.
 const anonymous = "User:ANONYMOUS"
 
 // checkAuthorization finds the nodes whose requests a voter's authorizer will deny.
@@ -41,6 +47,7 @@ func checkAuthorization(p *pass, controller *node) {
 		if client.exits() || client == controller && !client.IsBroker() {
 			continue
 		}
+
 		principal, isKnown := principalOf(client, controller)
 		if !isKnown || controller.IsSet("principal.builder.class") {
 			// Other controllers may have ACLs that this one has not replicated yet.
@@ -70,7 +77,8 @@ func deniesEveryPrincipal(controller *node) bool {
 	return !controller.IsSet("super.users") && !mayAllowEveryone && !mayHaveACLs
 }
 
-// deniedFinding takes an empty principal if the principal is not known.
+// deniedFinding reports that a controller's authorizer will deny a client. principal is
+// empty if the client's principal is not known.
 func deniedFinding(client, controller *node, principal string) finding.Finding {
 	requests := "requests from " + client.Title()
 	if client == controller {
@@ -80,6 +88,7 @@ func deniedFinding(client, controller *node, principal string) finding.Finding {
 		"the authorizer on %s will deny %s (principal %s)", controller.Title(), requests, principal)
 	f.Key = "super.users"
 	f.Fix = fmt.Sprintf("Add %s to super.users on every node.", principal)
+
 	if principal == "" {
 		f.Message = fmt.Sprintf("the authorizer on %s will deny %s (super.users is not set)",
 			controller.Title(), requests)
@@ -155,6 +164,8 @@ func allowsClusterAction(server *node, principal string, metadata *image.Image) 
 	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
 }
 
+// isSuperUser reports whether principal is in the server's super.users, which is separated
+// by semicolons.
 func isSuperUser(server *node, principal string) bool {
 	superUsers, _ := server.Given("super.users")
 	for user := range strings.SplitSeq(superUsers, ";") {
@@ -187,7 +198,8 @@ func rejectsBeforeLoadingACLs(controller, client *node) bool {
 	return isKnown && !controller.IsSet("principal.builder.class") && !isSuperUser(controller, principal)
 }
 
-// voteAuthorizationFailure returns a failure only if the voter will certainly reject the candidate.
+// voteAuthorizationFailure returns why a voter's authorizer will reject a candidate's vote
+// requests. It returns nil unless the rejection is certain.
 func voteAuthorizationFailure(candidate, voter *node) *connectionFailure {
 	// A running voter may have loaded the ACLs from an earlier leader.
 	mayHaveLoadedACLs := voter.facts.Readiness.Value.Listening

@@ -1,7 +1,6 @@
 package forecast
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -47,6 +46,7 @@ func checkBrokerAuthentication(p *pass) {
 			if client == server {
 				continue
 			}
+
 			l := brokerLink(client, server)
 			failure := p.authenticationFailure(l, p.metadata)
 			if failure != nil && (client.hasDynamicCredentials() || server.hasDynamicCredentials()) {
@@ -54,7 +54,10 @@ func checkBrokerAuthentication(p *pass) {
 					"the credentials in the files do not match, but dynamic configs override them")
 				failure = nil
 			}
-			if failure = cmp.Or(failure, handshakeFailure(l)); failure != nil {
+			if failure == nil {
+				failure = handshakeFailure(l)
+			}
+			if failure != nil {
 				rejectedBy[client] = append(rejectedBy[client], server.NodeID)
 				failures[client] = failure
 				mostRejections = max(mostRejections, len(rejectedBy[client]))
@@ -69,7 +72,8 @@ func checkBrokerAuthentication(p *pass) {
 		const key = "sasl.jaas.config"
 		listener := n.InterBrokerListenerName
 		mechanism, _ := n.Text("sasl.mechanism.inter.broker.protocol")
-		place := n.Place(mechanismPrefix(listener, mechanism)+key, listenerPrefix(listener)+key, key, "inter.broker.listener.name")
+		place := n.Place(mechanismPrefix(listener, mechanism)+key, listenerPrefix(listener)+key, key,
+			"inter.broker.listener.name")
 		headline := n.Title() + " cannot replicate from " + text.Nodes("broker", rejectedBy[n])
 		p.report(failures[n].finding(BrokerLoginRefused, place, headline))
 	}

@@ -93,11 +93,14 @@ func (h *brokerHealth) describe(partitions []impact.Partition) []string {
 	return describeEffects(partitions)
 }
 
+// isDown reports whether a broker is unregistered, fenced or unreachable.
 func (h *brokerHealth) isDown(id int32) bool {
 	broker := h.metadata.Brokers[id]
 	return broker == nil || broker.Fenced || h.unreachable[id]
 }
 
+// checkBrokers reports the brokers that are down or lagging, and the partitions that are
+// affected by them.
 func checkBrokers(p *pass) {
 	metadata, source := p.observedMetadata()
 	if metadata == nil {
@@ -129,6 +132,7 @@ func checkBrokers(p *pass) {
 			health.unreachable[broker.NodeID] = true
 		}
 	}
+
 	health.affected = affectedPartitions(model)
 
 	reportFailedDisks(p, health)
@@ -157,6 +161,8 @@ func isUnsettled(metadata *image.Image) bool {
 	return false
 }
 
+// reportFailedDisks reports running brokers whose failed disk has the last replica of a
+// partition.
 func reportFailedDisks(p *pass, health *brokerHealth) {
 	for _, id := range slices.Sorted(maps.Keys(disks.BrokersWithFailedDisk(health.metadata))) {
 		if health.isDown(id) {
@@ -169,6 +175,7 @@ func reportFailedDisks(p *pass, health *brokerHealth) {
 	}
 }
 
+// reportDownBrokers reports the fenced brokers that no other check reports as unreachable.
 func reportDownBrokers(p *pass, health *brokerHealth) {
 	metadata := health.metadata
 	hasLiveBroker := slices.ContainsFunc(slices.Collect(maps.Keys(metadata.Brokers)), func(id int32) bool {
@@ -199,6 +206,8 @@ func unregisterCommand(id int32, metadata *image.Image) string {
 		disks.BootstrapServer(metadata, "--config"), id)
 }
 
+// adviceForLostBroker returns a clause that tells the operator how to remove a broker that
+// is permanently lost.
 func adviceForLostBroker(id int32, metadata *image.Image) string {
 	advice := "reassign its partitions to other brokers."
 	if metadata.Brokers[id] != nil {
@@ -207,6 +216,8 @@ func adviceForLostBroker(id int32, metadata *image.Image) string {
 	return cmp.Or(disks.LostBrokerAdvice(id, metadata), advice)
 }
 
+// downBrokerFinding describes a fenced broker. The finding is an error if a partition
+// rejects requests or is at risk of losing records.
 func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
 	metadata := health.metadata
 	f := brokerDown.At(place, "broker %d is down", id)
@@ -226,10 +237,10 @@ var effectDescriptions = []struct {
 	effect      impact.Effect
 	description string
 }{
-	{impact.Offline, "without a leader"},
-	{impact.LosesRecords, "at risk of losing records"},
-	{impact.RefusesWrites, "below min.insync.replicas"},
-	{impact.LastCopy, "with only 1 in-sync replica"},
+	{effect: impact.Offline, description: "without a leader"},
+	{effect: impact.LosesRecords, description: "at risk of losing records"},
+	{effect: impact.RefusesWrites, description: "below min.insync.replicas"},
+	{effect: impact.LastCopy, description: "with only 1 in-sync replica"},
 }
 
 // describeEffects returns one line for each effect that some of the partitions have.
@@ -327,11 +338,15 @@ func (h *brokerHealth) hasThrottledReplica(id int32) bool {
 	return h.throttled[id]
 }
 
+// findThrottledBrokers returns the brokers that are out of sync for a topic with throttled
+// replicas.
 func findThrottledBrokers(metadata *image.Image) map[int32]bool {
 	throttled := map[int32]bool{}
 	for topic, partition := range metadata.Topics.Unsettled() {
 		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
-		if configs["leader.replication.throttled.replicas"]+configs["follower.replication.throttled.replicas"] == "" {
+		hasThrottle := configs["leader.replication.throttled.replicas"] != "" ||
+			configs["follower.replication.throttled.replicas"] != ""
+		if !hasThrottle {
 			continue
 		}
 		for _, id := range partition.Replicas {

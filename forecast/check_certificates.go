@@ -53,6 +53,8 @@ const (
 	expiryWarningPeriod = 30 * 24 * time.Hour
 )
 
+// checkCertificates checks that each TLS listener of a node has a certificate that loads,
+// is currently valid, and matches the advertised host.
 func checkCertificates(p *pass, n *node) {
 	for _, listener := range n.Listeners {
 		stores := loadedStores(p, n, listener.Name)
@@ -142,7 +144,8 @@ func loadedStores(p *pass, n *node, listener string) *remote.Stores {
 
 	p.markChecked(areaCertificates)
 	if failure := fact.Value.Failure; failure != nil {
-		f := Certificate.At(keystorePlace(n, listener), "cannot load the keystore or truststore of listener %s", listener)
+		f := Certificate.At(keystorePlace(n, listener),
+			"cannot load the keystore or truststore of listener %s", listener)
 		f = f.WithEvidence(failure.Message)
 		f.Why = failsToStartWhy
 		f.Fix = cmp.Or(failure.Hint, f.Fix)
@@ -151,18 +154,23 @@ func loadedStores(p *pass, n *node, listener string) *remote.Stores {
 	return fact.Value.Opened
 }
 
+// keystorePlace returns the setting that names the keystore of a listener.
 func keystorePlace(n *node, listener string) finding.Place {
 	return n.Place(listenerPrefix(listener)+keystoreKey, keystoreKey, "listeners")
 }
 
 func rejectedCertificateFinding(owner *node, listener string, failure *connectionFailure) finding.Finding {
-	f := failure.finding(Certificate, keystorePlace(owner, listener), "the certificate of listener "+listener+" is not accepted")
+	headline := "the certificate of listener " + listener + " is not accepted"
+	f := failure.finding(Certificate, keystorePlace(owner, listener), headline)
 	f.Why = handshakeFailsWhy
 	return f
 }
 
+// reportMissingCertificate reports a TLS listener without a certificate. isTested is true
+// if Kafka tests the listener at startup, in which case the node exits.
 func reportMissingCertificate(p *pass, n *node, listener string, isTested bool) {
-	f := Certificate.At(keystorePlace(n, listener), "listener %s has no certificate because %s is not set", listener, keystoreKey)
+	f := Certificate.At(keystorePlace(n, listener),
+		"listener %s has no certificate because %s is not set", listener, keystoreKey)
 	f.Fix = fmt.Sprintf("Set %s to a keystore that contains the certificate for listener %s.", keystoreKey, listener)
 	if isTested {
 		f.Why = failsToStartWhy
@@ -174,6 +182,8 @@ func reportMissingCertificate(p *pass, n *node, listener string, isTested bool) 
 	p.report(f)
 }
 
+// checkValidityPeriod reports the certificates that have expired, will expire soon, or are
+// not valid yet. evidence is added to each finding.
 func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Stores, evidence ...string) {
 	now := p.cluster.Time
 	if now.IsZero() {
@@ -182,7 +192,8 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 
 	for _, certificate := range stores.Own {
 		expiry := certificate.NotAfter.UTC().Format(time.DateOnly)
-		f := Certificate.At(keystorePlace(n, listener), "the certificate of listener %s expired on %s", listener, expiry)
+		f := Certificate.At(keystorePlace(n, listener),
+			"the certificate of listener %s expired on %s", listener, expiry)
 		f = f.WithEvidence("subject: " + certificate.Subject.String()).WithEvidence(evidence...)
 		f.Why = handshakeFailsWhy
 		f.Fix = "Renew the certificate and restart " + n.Title() + "."
@@ -191,7 +202,8 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 		case now.After(certificate.NotAfter):
 			if stores.Holds(certificate) {
 				f.Severity = finding.Warning
-				f.Why = "Kafka still accepts the certificate, but only because the certificate itself is in the truststore."
+				f.Why = "Kafka still accepts the certificate, but only because the certificate " +
+					"itself is in the truststore."
 			}
 		case now.Before(certificate.NotBefore):
 			f.Message = fmt.Sprintf("the certificate of listener %s is not valid until %s",
@@ -208,6 +220,8 @@ func checkValidityPeriod(p *pass, n *node, listener string, stores *remote.Store
 	}
 }
 
+// checkAdvertisedHosts reports the advertised hosts of a listener that its certificate
+// does not cover. evidence is added to each finding.
 func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stores, evidence ...string) {
 	if stores.AnyName {
 		return
@@ -238,12 +252,17 @@ func checkMutualTrust(p *pass) {
 				failure = handshakeFailure(brokerLink(client, server))
 			}
 
-			// checkValidityPeriod reports an expired certificate.
-			if failure == nil || failure.rejected == nil || failure.rejected.isExpired || reported[failure.rejected.owner] {
+			if failure == nil || failure.rejected == nil {
 				continue
 			}
-			reported[failure.rejected.owner] = true
-			p.report(rejectedCertificateFinding(failure.rejected.owner, failure.rejected.listener, failure))
+
+			// checkValidityPeriod reports an expired certificate.
+			rejected := failure.rejected
+			if rejected.isExpired || reported[rejected.owner] {
+				continue
+			}
+			reported[rejected.owner] = true
+			p.report(rejectedCertificateFinding(rejected.owner, rejected.listener, failure))
 		}
 	}
 }

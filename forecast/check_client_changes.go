@@ -86,6 +86,7 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 	}
 }
 
+// canValueFailClients is like canFailClients for a change of a configuration or a quota.
 func canValueFailClients(edit timeline.Edit) bool {
 	if l := limitOf(edit.Key); l != nil {
 		after, hasNumber := numberOf(edit.After)

@@ -68,6 +68,8 @@ var clientBounds = []clientBound{
 	},
 }
 
+// rejectsDefault reports whether a broker with the given limit rejects the client's
+// default.
 func (b clientBound) rejectsDefault(limit int64) bool {
 	if b.isMinimum {
 		return limit > b.clientDefault
@@ -75,8 +77,9 @@ func (b clientBound) rejectsDefault(limit int64) bool {
 	return limit < b.clientDefault
 }
 
-// checkClientLimits uses the values that the brokers report, because a change to a
-// configuration file leaves no record in the metadata log.
+// checkClientLimits reports static limits that reject clients with default settings. It
+// uses the values that the brokers report, because a change to a configuration file leaves
+// no record in the metadata log.
 func checkClientLimits(p *pass) {
 	configs := p.runningConfigs()
 	_, clusterPlace := p.observedMetadata()
@@ -98,6 +101,7 @@ func checkClientLimits(p *pass) {
 	}
 }
 
+// rejectionFinding reports that the brokers with the given limit reject default clients.
 func (b clientBound) rejectionFinding(limit int64, brokers []int32, place finding.Place) finding.Finding {
 	direction := "at least"
 	if b.isMinimum {
@@ -110,6 +114,5 @@ func (b clientBound) rejectionFinding(limit int64, brokers []int32, place findin
 	f.Fix = fmt.Sprintf("Set %s to %s %d on the affected brokers and restart them, or set %s=%d in the clients.",
 		b.brokerKey, direction, b.clientDefault, b.clientKey, limit)
 
-	ids := text.Each(brokers, func(id int32) string { return fmt.Sprint(id) })
-	return f.WithEvidence("affected brokers: " + text.Some(ids))
+	return f.WithEvidence("affected brokers: " + text.Some(text.Strings(brokers)))
 }

@@ -21,6 +21,7 @@ func init() {
 	registerDiagnosis(check{subject: "the clocks", rules: []*finding.Rule{clockSkew}, cluster: checkClock})
 }
 
+// tolerableClockSkew is the largest clock difference that is not reported.
 const tolerableClockSkew = 30 * time.Second
 
 // clockOffset returns how far the active controller's clock is ahead of this machine's.
@@ -36,6 +37,7 @@ func (p *pass) clusterTime() time.Time {
 	return p.cluster.Time.Add(p.clockOffset())
 }
 
+// checkClock compares the active controller's clock with this machine's.
 func checkClock(p *pass) {
 	offset := p.clockOffset()
 	if offset.Abs() <= tolerableClockSkew {
@@ -47,6 +49,7 @@ func checkClock(p *pass) {
 	if leader.IsForwarded {
 		place.File = leader.Address
 	}
+
 	direction := "ahead of"
 	if offset < 0 {
 		direction = "behind"

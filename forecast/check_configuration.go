@@ -38,28 +38,33 @@ func init() {
 	})
 }
 
+// checkConfigurationIsAccepted predicts an exit if KafkaConfig rejects the node's file.
 func checkConfigurationIsAccepted(p *pass, n *node) {
 	problem := n.facts.Config.Value.Refusal
 	if problem == nil {
 		return
 	}
+
 	p.exit(n, finding.Finding{
 		Rule:     cmp.Or(string(problem.Code), validate.KafkaRejects.Slug),
 		Severity: finding.Error,
 		Key:      problem.Key,
 		Place:    finding.Place{File: n.File, Line: problem.Pos.Line, Column: problem.Pos.Column},
 		Message:  problem.Message,
-		Why:      fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.", p.version),
-		Fix:      cmp.Or(problem.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
+		Why: fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.",
+			p.version),
+		Fix: cmp.Or(problem.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
 	}, problem.Message)
 }
 
-// checkDuplicateLogDirs covers Kafka 4.1 and earlier. Later versions drop the duplicate.
+// checkDuplicateLogDirs predicts an exit if log.dirs lists a directory twice. This affects
+// Kafka 4.1 and earlier; later versions drop the duplicate.
 func checkDuplicateLogDirs(p *pass, n *node) {
 	distinct := slices.Compact(slices.Sorted(slices.Values(n.LogDirs)))
 	if p.version > release.V4_1 || len(distinct) == len(n.LogDirs) {
 		return
 	}
+
 	f := validate.LogDirOverlap.Finding(n.Place("log.dirs"), "log.dirs lists the same directory twice")
 	f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.version)
 	f.Fix = "Remove the duplicate entry from log.dirs."

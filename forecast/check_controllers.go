@@ -54,6 +54,7 @@ func (p *pass) clientOf(query *collect.QuorumQuery) *node {
 	return nil
 }
 
+// placeOfQuery returns the setting or the argument from which a query took its addresses.
 func (p *pass) placeOfQuery(query *collect.QuorumQuery) finding.Place {
 	if client := p.clientOf(query); client != nil {
 		return client.quorumPlace()
@@ -61,6 +62,8 @@ func (p *pass) placeOfQuery(query *collect.QuorumQuery) finding.Place {
 	return finding.Place{File: query.Address}
 }
 
+// checkControllersRespond reports the queries of the controllers that found no leader or
+// were rejected.
 func checkControllersRespond(p *pass) {
 	for _, query := range p.cluster.Quorums {
 		client := p.clientOf(query)
@@ -87,6 +90,8 @@ func checkControllersRespond(p *pass) {
 	}
 }
 
+// reportMissingLeader reports that a query found no leader, with the likely cause if the
+// nodes' files show one.
 func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
 	var down, rejectingVotes []int32
 	for _, n := range p.allNodes {
@@ -97,6 +102,7 @@ func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
 			rejectingVotes = append(rejectingVotes, n.NodeID)
 		}
 	}
+
 	toStart := "the controllers that are down"
 	if len(down) > 0 {
 		toStart = text.Nodes("node", down)
@@ -120,6 +126,7 @@ func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
 	p.report(f)
 }
 
+// reportBrokerListeners reports configured controller addresses that lead to a broker.
 func reportBrokerListeners(p *pass, query *collect.QuorumQuery) {
 	for _, server := range query.BrokerListeners {
 		f := brokerForController.At(p.placeOfQuery(query),
@@ -132,6 +139,8 @@ func reportBrokerListeners(p *pass, query *collect.QuorumQuery) {
 	}
 }
 
+// checkQuorumHealth reports the problems that the leader's view of the quorum shows, such
+// as lagging voters.
 func checkQuorumHealth(p *pass) {
 	leader := p.cluster.LeaderQuery()
 	if leader == nil {
@@ -159,11 +168,14 @@ func checkQuorumHealth(p *pass) {
 	}
 }
 
+// checkClusterIDOfLeader reports a node whose disk has another cluster ID than its
+// controllers.
 func checkClusterIDOfLeader(p *pass, n *node) {
 	leader := p.cluster.LeaderQuery()
 	if leader == nil {
 		return
 	}
+
 	own := n.metadataDirectory().Meta.Value.ClusterID
 	expected := leader.Status.Value.ClusterID
 	if own == "" || expected == "" || own == expected {
@@ -177,6 +189,8 @@ func checkClusterIDOfLeader(p *pass, n *node) {
 	p.report(f)
 }
 
+// checkLeaderMetadata reports why the metadata log could not be fetched from the active
+// controller.
 func checkLeaderMetadata(p *pass) {
 	for _, query := range p.cluster.Quorums {
 		failure := query.MetadataFailure

@@ -35,11 +35,14 @@ const (
 	defaultFactorKey = "default.replication.factor"
 )
 
+// checkCordons reports that cordoned log directories leave too few brokers for the
+// replication factor of new topics.
 func checkCordons(p *pass) {
 	metadata, place := p.observedMetadata()
 	if metadata == nil {
 		return
 	}
+
 	var cordoned []int32
 	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
 		if isFullyCordoned(metadata.Brokers[id]) {
@@ -89,7 +92,8 @@ func checkCordons(p *pass) {
 	p.report(f)
 }
 
-// isFullyCordoned is the opposite of BrokerRegistration.hasUncordonedDirs in Kafka 4.3.
+// isFullyCordoned reports whether all log directories of a broker are cordoned. It is the
+// opposite of BrokerRegistration.hasUncordonedDirs in Kafka 4.3.
 func isFullyCordoned(broker *image.Broker) bool {
 	for _, directory := range broker.Directories {
 		if !slices.Contains(broker.Cordoned, directory) {

@@ -21,7 +21,8 @@ func init() {
 	})
 }
 
-// checkDisksAreWritable also covers running nodes, unlike checkDiskAccess.
+// checkDisksAreWritable reports full and inaccessible log directories. Unlike
+// checkDiskAccess, it also covers running nodes.
 func checkDisksAreWritable(p *pass, n *node) {
 	for _, dir := range n.facts.Directories {
 		reportDiskProblems(p, dir)
@@ -45,6 +46,8 @@ func reportDiskProblems(p *pass, dir *collect.Directory) {
 	}
 }
 
+// checkDetachedDirectories reports the problems of the log directories that were passed
+// without a configuration file.
 func checkDetachedDirectories(p *pass) {
 	for _, dir := range p.cluster.DetachedDirectories {
 		reportDiskProblems(p, dir)
@@ -57,6 +60,8 @@ func checkDetachedDirectories(p *pass) {
 	}
 }
 
+// checkDetachedVersions reports the metadata logs without a configuration file that the
+// Kafka version cannot load.
 func checkDetachedVersions(p *pass) {
 	for _, log := range p.cluster.DetachedLogs {
 		for _, f := range log.VersionProblems {
@@ -89,6 +94,7 @@ func checkDetachedClusterIDs(p *pass) {
 			suspects = append(suspects, dirs[0])
 		}
 	}
+
 	if len(logsByCluster) < 2 || len(suspects) == 0 {
 		return
 	}

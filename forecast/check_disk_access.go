@@ -23,9 +23,10 @@ var DiskFull = finding.Register(finding.Rule{
 var FileOwner = finding.Register(finding.Rule{
 	Slug:     "file-owner",
 	Severity: finding.Error,
-	What:     "A file in a log directory has a different owner than the other files, and Kafka cannot read or write it.",
-	Why:      "The node will exit when it accesses the file. This usually happens after a command was run as root.",
-	Fix:      "Change the owner of the files to the user that runs Kafka.",
+	What: "A file in a log directory has a different owner than the other files, " +
+		"and Kafka cannot read or write it.",
+	Why: "The node will exit when it accesses the file. This usually happens after a command was run as root.",
+	Fix: "Change the owner of the files to the user that runs Kafka.",
 })
 
 func init() {
@@ -34,6 +35,8 @@ func init() {
 	register(check{subject: "the disks", stage: stageDiskAccess, eachNode: checkDiskAccess})
 }
 
+// checkDiskAccess marks the log directories that Kafka cannot use as offline. The node
+// exits if its metadata log directory is one of them.
 func checkDiskAccess(p *pass, n *node) {
 	for _, dir := range n.facts.Directories {
 		// Kafka does not notice a full disk until it has to write.
@@ -53,8 +56,12 @@ func checkDiskAccess(p *pass, n *node) {
 	}
 }
 
+// fullDiskFinding returns a finding and true if the free space is below both 1% and 1 GiB.
 func fullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
-	const mebibyte, gibibyte = 1 << 20, 1 << 30
+	const (
+		mebibyte = 1 << 20
+		gibibyte = 1 << 30
+	)
 	if dir.FreeBytes >= dir.TotalBytes/100 || dir.FreeBytes >= gibibyte {
 		return finding.Finding{}, false
 	}
@@ -62,6 +69,8 @@ func fullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
 		dir.FreeBytes/mebibyte, dir.TotalBytes/mebibyte), true
 }
 
+// unusableDirectoryFinding returns a finding and true if a directory is read-only or has a
+// file that Kafka's user cannot access.
 func unusableDirectoryFinding(dir *collect.Directory) (finding.Finding, bool) {
 	if dir.ReadOnly {
 		return offlineFinding(dir.Path, "the file system is read-only, possibly because of disk errors",
@@ -72,11 +81,13 @@ func unusableDirectoryFinding(dir *collect.Directory) (finding.Finding, bool) {
 	if file == nil {
 		return finding.Finding{}, false
 	}
+
 	target := dir.Path
 	if file.SharedDirectory {
 		// Other programs use the log directory too, so only Kafka's file changes its owner.
 		target = file.Path
 	}
+
 	f := FileOwner.At(finding.Place{File: file.Path}, "%s is not accessible to user %s, who owns the other Kafka files",
 		filepath.Base(file.Path), file.KafkaUser)
 	f.Fix = fmt.Sprintf("Change the owner to the user that runs Kafka: chown -R %s %s",

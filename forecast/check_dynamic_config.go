@@ -84,6 +84,8 @@ func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]c
 	return replaced
 }
 
+// checkDynamicConfigs predicts which dynamic configs a broker will discard at startup, and
+// which deleted ones it will load from its snapshot.
 func checkDynamicConfigs(p *pass, n *node) {
 	if p.metadata == nil {
 		return
@@ -164,6 +166,8 @@ func (p *pass) assumeCurrentConfigs(n *node, key string) {
 	}
 }
 
+// predictRejection describes the dynamic config that a broker will reject at startup, and
+// the values that are discarded with it.
 func predictRejection(p *pass, n *node, effective *config.Effective) finding.Finding {
 	rejection := effective.Rejection
 	f := dynamicConfigRejected.At(n.Place(rejection.Key),
@@ -208,6 +212,8 @@ func predictRejection(p *pass, n *node, effective *config.Effective) finding.Fin
 	return f
 }
 
+// predictReturn describes the deleted dynamic configs that a broker will load from its
+// snapshot. returned must not be empty.
 func predictReturn(n *node, returned []config.Setting) finding.Finding {
 	f := deletedConfigReturns.At(n.Place(), "broker %d will start with the deleted dynamic config %s",
 		n.NodeID, returned[0].Key)
@@ -258,6 +264,8 @@ func alterThroughBroker(metadata *image.Image, brokerID int32, source config.Sou
 	return alterBrokerConfigs("--bootstrap-server "+server, brokerID, source)
 }
 
+// alterBrokerConfigs returns the start of a kafka-configs.sh command for either one broker
+// or all brokers, depending on source.
 func alterBrokerConfigs(connection string, brokerID int32, source config.Source) string {
 	entity := fmt.Sprintf("--entity-name %d", brokerID)
 	if source.IsClusterWide() {
@@ -274,6 +282,7 @@ func severityOfSettings(version release.Release, settings []config.Setting) find
 	return finding.Warning
 }
 
+// isTopicDefault reports whether a broker setting is the default of a topic config.
 func isTopicDefault(version release.Release, key string) bool {
 	definition := config.Definition(version, key)
 	return definition != nil && definition.Topic != ""
@@ -291,6 +300,7 @@ func topicDefaultsFirst(version release.Release, a, b string) int {
 	}
 }
 
+// describeSettings returns a shortened list of KEY=VALUE pairs without secrets.
 func describeSettings(version release.Release, settings []config.Setting) string {
 	sorted := slices.SortedFunc(slices.Values(settings), func(a, b config.Setting) int {
 		return topicDefaultsFirst(version, a.Key, b.Key)
@@ -300,6 +310,7 @@ func describeSettings(version release.Release, settings []config.Setting) string
 	}))
 }
 
+// shownValue returns the value of a key in a form that is safe to print.
 func shownValue(key, value string) string {
 	if release.Sensitive(key) {
 		return release.Redacted

@@ -27,8 +27,9 @@ func init() {
 	})
 }
 
-// checkEarlyObserver predicts a race, which the new controller lost in 4 of 5 recorded starts
-// on 3.9.2 and 4.3.1. New brokers were not affected.
+// checkEarlyObserver predicts that a new controller exits if it starts before the existing
+// voters have elected a leader. This is a race, which the new controller lost in 4 of 5
+// recorded starts on 3.9.2 and 4.3.1. New brokers were not affected.
 func checkEarlyObserver(p *pass, n *node) {
 	if !n.IsController() || n.hasMetadataRecords() || len(n.voterIDs()) > 0 {
 		return

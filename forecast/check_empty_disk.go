@@ -42,7 +42,11 @@ func checkEmptyDisk(p *pass, n *node) {
 
 	// The only controller has no cluster to wait for; see checkEmptyLogElection.
 	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.election.leader == n
-	if live.Known() || intent.StartsRecovery || isOwnQuorum || len(n.offline) > 0 || n.hasAllData() {
+	hasFailedDisk := len(n.offline) > 0
+	if live.Known() || intent.StartsRecovery || isOwnQuorum {
+		return
+	}
+	if hasFailedDisk || n.hasAllData() {
 		return
 	}
 
@@ -50,7 +54,12 @@ func checkEmptyDisk(p *pass, n *node) {
 		return dir.WillBeFormatted && !dir.HasData
 	})
 	startsOnEmptyDisk := n.IsBroker() && !n.exits() && !n.hasMetadataRecords() && n.hasUnusedFirstDisk()
-	if !formatsEmptyDisk && !startsOnEmptyDisk || !n.IsBroker() && !p.cluster.IsDeployed() {
+	if !formatsEmptyDisk && !startsOnEmptyDisk {
+		return
+	}
+
+	// A dedicated controller waits only if the cluster is known to exist already.
+	if !n.IsBroker() && !p.cluster.IsDeployed() {
 		return
 	}
 
@@ -79,10 +88,14 @@ func checkEmptyDisk(p *pass, n *node) {
 	}
 }
 
+// emptyDiskFinding explains why a node with an empty disk must wait. reason is why the
+// cluster metadata is unavailable.
 func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
-	f := emptyDisk.At(finding.Place{File: n.File}, "%s has an empty disk and must wait until the cluster is running", n.Title())
+	f := emptyDisk.At(finding.Place{File: n.File},
+		"%s has an empty disk and must wait until the cluster is running", n.Title())
 	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
-	f.Why = "A broker with an empty disk can become a partition's leader, and the other replicas then delete their records."
+	f.Why = "A broker with an empty disk can become a partition's leader, " +
+		"and the other replicas then delete their records."
 	if !n.IsBroker() {
 		f.Why = "A controller with an empty disk can help to elect a leader that lacks committed metadata."
 	}
@@ -123,6 +136,8 @@ func (n *node) hasAllData() bool {
 	return n.hasAssignedReplicas(n.log.State.Image)
 }
 
+// hasAssignedReplicas reports whether the node has every replica that metadata assigns to
+// it.
 func (n *node) hasAssignedReplicas(metadata *image.Image) bool {
 	for topic, partition := range metadata.Topics.All() {
 		if !slices.Contains(partition.Replicas, n.NodeID) {

@@ -48,7 +48,8 @@ func checkEmptyLogElection(p *pass, n *node) {
 	// A formatted node with both roles may be a whole new cluster that starts late. If it
 	// has replicas, checkStrayReplicas protects them.
 	case p.cluster.IsDeployed() && (n.metadataDirectory().WillBeFormatted || !n.IsBroker()):
-		f = f.WithEvidence(fmt.Sprintf("the cluster should already exist, because --first-deployment-until (%s) has passed",
+		f = f.WithEvidence(fmt.Sprintf(
+			"the cluster should already exist, because --first-deployment-until (%s) has passed",
 			intent.FirstDeploymentUntil.UTC().Format(time.RFC3339)))
 		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
 

@@ -37,7 +37,8 @@ func init() {
 	})
 }
 
-// checkFormatting follows kafka.server.KafkaRaftServer.initializeLogDirs.
+// checkFormatting predicts an exit if a meta.properties file is missing or unusable. It
+// follows kafka.server.KafkaRaftServer.initializeLogDirs.
 func checkFormatting(p *pass, n *node) {
 	hasAnyFile := slices.ContainsFunc(n.facts.Directories, func(dir *collect.Directory) bool {
 		return dir.Meta.Value.State != collect.Unformatted
@@ -59,7 +60,8 @@ func checkFormatting(p *pass, n *node) {
 		switch {
 		case meta.State == collect.Unformatted:
 			exitUnformatted(p, n, dir, fmt.Sprintf(
-				"No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)", dir.Path))
+				"No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)",
+				dir.Path))
 
 		case meta.State == collect.Recovering:
 			f := notFormatted.At(finding.Place{File: dir.Path}, "the log directory is part of an unfinished recovery")
@@ -89,9 +91,12 @@ func checkFormatting(p *pass, n *node) {
 }
 
 func recreateMetaPropertiesFix(n *node, file string) string {
-	return "Rename meta.properties and recreate it (existing data is kept): " + text.Aside(file) + " && " + n.ensureCommand()
+	return "Rename meta.properties and recreate it (existing data is kept): " +
+		text.Aside(file) + " && " + n.ensureCommand()
 }
 
+// exitUnformatted records that a node will exit because dir has no meta.properties. The
+// fix depends on whether the directory exists and has data.
 func exitUnformatted(p *pass, n *node, dir *collect.Directory, kafkaMessage string) {
 	f := notFormatted.At(finding.Place{File: dir.Path}, "")
 	switch {

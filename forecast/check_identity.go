@@ -69,18 +69,22 @@ func checkDirectoryOwners(p *pass, n *node) {
 			}
 			reject(f, "")
 		case expected == "" && meta.ClusterID != n.facts.ClusterID():
-			f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
+			f := validate.ClusterIDDiffers.Finding(place,
+				"the log directories of %s have different cluster IDs", n.Title())
 			f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
 				dir.Path, metaprops.ShowClusterID(meta.ClusterID), n.facts.ClusterID()))
-			reject(f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s", file, n.facts.ClusterID(), meta.ClusterID))
+			reject(f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
+				file, n.facts.ClusterID(), meta.ClusterID))
 		}
 
 		if meta.NodeID != nil && n.NodeID >= 0 && *meta.NodeID != n.NodeID {
-			f := validate.MetaNodeIDDiffers.Finding(place, "the log directory belongs to node %d, but %s has node.id=%d",
+			f := validate.MetaNodeIDDiffers.Finding(place,
+				"the log directory belongs to node %d, but %s has node.id=%d",
 				*meta.NodeID, n.File, n.NodeID)
 			f.Fix = fmt.Sprintf("Mount the disk of node %d, or correct node.id. If Kafka is started with "+
 				"--override node.id=%d, pass --set node.id=%[2]d to kraftctl.", n.NodeID, *meta.NodeID)
-			reject(f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.", *meta.NodeID, n.NodeID, file))
+			reject(f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.",
+				*meta.NodeID, n.NodeID, file))
 		}
 	}
 }
@@ -99,8 +103,10 @@ func checkDirectoryIDs(p *pass, n *node) {
 		}
 		if other, isTaken := paths[*id]; isTaken {
 			place := finding.Place{File: metaprops.FileIn(dir.Path)}
-			f := validate.DirectoryIDDuplicate.Finding(place, "directory.id=%s is also used by log directory %s", id, other)
-			p.exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s", id, dir.Path, other))
+			f := validate.DirectoryIDDuplicate.Finding(place,
+				"directory.id=%s is also used by log directory %s", id, other)
+			p.exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s",
+				id, dir.Path, other))
 		}
 		paths[*id] = dir.Path
 	}

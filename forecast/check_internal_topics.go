@@ -22,11 +22,17 @@ func init() {
 }
 
 // internalTopics are created when a client first uses their feature.
-var internalTopics = []struct{ name, factorKey, feature string }{
-	{"__consumer_offsets", "offsets.topic.replication.factor", "Consumer groups"},
-	{"__transaction_state", "transaction.state.log.replication.factor", "Transactions"},
+var internalTopics = []struct {
+	name      string
+	factorKey string // the broker setting for the topic's replication factor
+	feature   string // what fails without the topic
+}{
+	{name: "__consumer_offsets", factorKey: "offsets.topic.replication.factor", feature: "Consumer groups"},
+	{name: "__transaction_state", factorKey: "transaction.state.log.replication.factor", feature: "Transactions"},
 }
 
+// checkInternalTopics reports an internal topic that does not exist yet and cannot be
+// created, because its replication factor exceeds the number of brokers.
 func checkInternalTopics(p *pass) {
 	metadata, _ := p.observedMetadata()
 	if metadata == nil || len(metadata.Brokers) == 0 {

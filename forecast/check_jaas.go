@@ -21,7 +21,12 @@ var loginMissing = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check{subject: "the SASL credentials", stage: stageSecurity, needs: collect.KindConfig, eachNode: checkJAAS})
+	register(check{
+		subject:  "the SASL credentials",
+		stage:    stageSecurity,
+		needs:    collect.KindConfig,
+		eachNode: checkJAAS,
+	})
 }
 
 // checkJAAS verifies that each mechanism of each SASL listener has a JAAS entry
@@ -45,6 +50,7 @@ func checkJAAS(p *pass, n *node) {
 	}
 }
 
+// checkJAASEntry checks the JAAS entry for one mechanism of one listener.
 func checkJAASEntry(p *pass, n *node, listener, mechanism string) {
 	subject := "the SASL credentials of " + n.Title()
 	key := mechanismPrefix(listener, mechanism) + "sasl.jaas.config"

@@ -18,9 +18,16 @@ var neverJoins = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check{subject: "the controller connection", stage: stageJoin, needs: collect.KindConfig, eachNode: checkJoin})
+	register(check{
+		subject:  "the controller connection",
+		stage:    stageJoin,
+		needs:    collect.KindConfig,
+		eachNode: checkJoin,
+	})
 }
 
+// checkJoin predicts whether a node can connect and authenticate to the leader and, for a
+// broker, to the voters that may become leader later.
 func checkJoin(p *pass, n *node) {
 	leader := p.election.leader
 
@@ -60,6 +67,7 @@ func checkJoin(p *pass, n *node) {
 	}
 }
 
+// reportJoinFailure reports that a node cannot connect to the leader.
 func reportJoinFailure(p *pass, n, leader *node, failure *connectionFailure) {
 	// A dedicated controller that the leader can still connect to starts and learns of the
 	// leader, although it cannot fetch the log (seen on 3.9.2 and 4.3.1). The cluster works,

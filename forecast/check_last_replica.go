@@ -35,9 +35,9 @@ func init() {
 	})
 }
 
-// leadershipRisk says what happens if a broker starts without all records of a partition.
-// Kafka elects an in-sync replica as leader without looking at its log, and the followers
-// then truncate their logs to match (seen on 3.9.2 and 4.3.1).
+// leadershipRisk describes what happens if a broker starts without all records of a
+// partition. Kafka elects an in-sync replica as leader without looking at its log, and the
+// followers then truncate their logs to match (seen on 3.9.2 and 4.3.1).
 type leadershipRisk int
 
 const (
@@ -49,6 +49,8 @@ const (
 	leaderIfFirstUp                // another eligible replica exists, but may start later
 )
 
+// checkLastReplicas finds the partitions for which a broker can be elected leader although
+// it lacks committed records.
 func checkLastReplicas(p *pass, n *node) {
 	if n.outcome != Starts && !n.isUnformatted {
 		return
@@ -60,20 +62,21 @@ func checkLastReplicas(p *pass, n *node) {
 	isExtract := p.mayBeExtract(n)
 	if isExtract {
 		p.skip("the topic records of "+n.Title(), "no partition directory has any segment or index file, as in a copy "+
-			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' before you start it")
+			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' "+
+			"before you start it")
 	}
 
 	partitions := map[leadershipRisk][]string{}
 	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
 	for topic, partition := range p.metadata.Topics.Placed(isOnNode) {
-		if slices.Contains(partition.Candidates(), n.NodeID) {
-			if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && isExtract {
-				continue
-			}
-			risk := p.leadershipRiskOf(n, topic, &partition)
-			if risk != noRisk {
-				partitions[risk] = append(partitions[risk], partitionName(topic, &partition))
-			}
+		if !slices.Contains(partition.Candidates(), n.NodeID) {
+			continue
+		}
+		if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && isExtract {
+			continue
+		}
+		if risk := p.leadershipRiskOf(n, topic, &partition); risk != noRisk {
+			partitions[risk] = append(partitions[risk], partitionName(topic, &partition))
 		}
 	}
 
@@ -99,6 +102,7 @@ func (p *pass) mayBeExtract(n *node) bool {
 	return true
 }
 
+// leadershipRiskOf returns the risk for a partition of which n is an eligible leader.
 func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Partition) leadershipRisk {
 	gap := p.findRecordGap(n, topic, partition)
 	if gap == noGap {
@@ -145,6 +149,8 @@ func (p *pass) hasRunningCandidate(n *node, partition *image.Partition) bool {
 	})
 }
 
+// reportLeadershipRisk reports the partitions that share a risk. The risks that destroy
+// records on other brokers are hazards.
 func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []string) {
 	count := text.Count(len(partitions), "partition")
 	place := finding.Place{File: n.File}
@@ -156,28 +162,32 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 		p.report(f.WithEvidence(evidence))
 
 	case onlyReplica:
-		f := disks.LastReplica.At(place, "%s is missing committed topic records of %s and has the only replica", n.Title(), count)
+		f := disks.LastReplica.At(place,
+			"%s is missing committed topic records of %s and has the only replica", n.Title(), count)
 		f.Why = "No other broker has a replica, so Kafka will continue without the missing records."
 		f.Fix = fmt.Sprintf("Before you start %s, look for its missing topic records on another disk, in a *-stray "+
-			"directory or in a backup. If you cannot find the records, starting the broker causes no further loss.", n.Title())
+			"directory or in a backup. If you cannot find the records, starting the broker causes no further loss.",
+			n.Title())
 		p.report(f.WithEvidence(evidence))
 
 	case leaderIfFirstUp:
-		f := disks.LastReplica.At(place, "%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
+		f := disks.LastReplica.At(place,
+			"%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
 		f.Severity = finding.Warning
 		f.Fix = "Start the other brokers before " + n.Title() + "."
 		p.report(f.WithEvidence(evidence))
 
 	case notFencedYet:
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
-		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, it could become " +
-			"leader with an empty log, and the other replicas would delete their records."
+		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, " +
+			"it could become leader with an empty log, and the other replicas would delete their records."
 		f.Fix = keepRecordsFix(p, n, partitions, true)
 		p.askControllers()
 		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Remedy: WaitOrOverride, Affected: partitions})
 
 	case erasesOthers:
-		f := disks.LastReplica.At(place, "%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
+		f := disks.LastReplica.At(place,
+			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
 		f.Fix = keepRecordsFix(p, n, partitions, false)
 		p.askControllers()
 		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Affected: partitions})

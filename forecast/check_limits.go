@@ -43,6 +43,8 @@ type storedValue struct {
 	value  string
 }
 
+// checkLimits reports the dynamic configs and quotas that are too restrictive for clients
+// to work.
 func checkLimits(p *pass) {
 	metadata, place := p.observedMetadata()
 	if metadata == nil {
@@ -61,7 +63,8 @@ func checkLimits(p *pass) {
 	hasOlderBroker := hasBrokerBeforeKafka37(metadata)
 	for resource, configs := range metadata.Configs {
 		for key, value := range configs {
-			if key != impact.MinISR && limitOf(key) == nil || hasNoEffect(resource, key, metadata) {
+			isRestriction := key == impact.MinISR || limitOf(key) != nil
+			if !isRestriction || hasNoEffect(resource, key, metadata) {
 				continue
 			}
 			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
@@ -92,6 +95,7 @@ func checkLimits(p *pass) {
 	}
 }
 
+// ownerName names a config resource in messages, as in "topic orders".
 func ownerName(resource image.Resource) string {
 	if resource.Name == "" {
 		return "all brokers"
@@ -114,7 +118,8 @@ func hasNoEffect(resource image.Resource, key string, metadata *image.Image) boo
 	}
 }
 
-// assessLimit returns nil unless a value is too low for clients to work.
+// assessLimit returns a finding if a value is too low for clients to work, and otherwise
+// nil.
 func assessLimit(stored storedValue) *finding.Finding {
 	l := limitOf(stored.key)
 	number, isNumber := numberOf(&stored.value)
@@ -122,7 +127,9 @@ func assessLimit(stored storedValue) *finding.Finding {
 		return nil
 	}
 
-	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, text.Shortened(stored.owner, 60))
+	const maxOwnerLength = 60
+	owner := text.Shortened(stored.owner, maxOwnerLength)
+	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, owner)
 	f.Why = sentenceOf(l.effect) + " The limit is so low that no client can work."
 	if number >= l.blocksBelow {
 		f.Severity = finding.Warning
@@ -136,6 +143,8 @@ func sentenceOf(clause string) string {
 	return strings.ToUpper(clause[:1]) + clause[1:] + "."
 }
 
+// hasBrokerBeforeKafka37 reports whether a registered broker runs Kafka 3.6 or earlier,
+// judging by the highest metadata.version that it supports.
 func hasBrokerBeforeKafka37(metadata *image.Image) bool {
 	const firstLevelOfKafka37 = 15
 	return slices.ContainsFunc(slices.Collect(maps.Values(metadata.Brokers)), func(b *image.Broker) bool {
@@ -196,7 +205,8 @@ func withValueFix(
 	return f
 }
 
-// sameArguments ignores the order, because a quota record lists its entities in any order.
+// sameArguments reports whether a and b have the same elements. It ignores the order,
+// because a quota record lists its entities in any order.
 func sameArguments(a, b []string) bool {
 	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }

@@ -43,7 +43,7 @@ func checkVoterListenerNames(p *pass) {
 	}
 
 	unknownTo := map[*node][]int32{}
-	most := 0
+	mostUnknown := 0
 	for _, n := range p.nodes {
 		name := n.ControllerListenerName()
 		if name == "" || !n.isVoter() {
@@ -52,13 +52,13 @@ func checkVoterListenerNames(p *pass) {
 		for _, other := range p.nodes {
 			if other.isVoterFor(n) && !other.isControllerListener(name) {
 				unknownTo[n] = append(unknownTo[n], other.NodeID)
-				most = max(most, len(unknownTo[n]))
+				mostUnknown = max(mostUnknown, len(unknownTo[n]))
 			}
 		}
 	}
 
 	for _, n := range p.nodes {
-		if most == 0 || len(unknownTo[n]) < most {
+		if mostUnknown == 0 || len(unknownTo[n]) < mostUnknown {
 			continue
 		}
 		f := unknownListenerFinding(n, unknownTo[n])
@@ -67,6 +67,8 @@ func checkVoterListenerNames(p *pass) {
 	}
 }
 
+// checkBrokerListenerName predicts an exit if no voter of a dynamic quorum has a listener
+// with the name of the broker's controller listener.
 func checkBrokerListenerName(p *pass, n *node) {
 	voters := p.metadata.Voters
 	if n.IsController() || len(voters) == 0 || n.ControllerListenerName() == "" {
@@ -108,6 +110,8 @@ func unknownListenerFinding(n *node, controllers []int32) finding.Finding {
 	return f
 }
 
+// unknownEndpointMessage returns the error that Kafka logs if the leader has no listener
+// with the name that n uses.
 func unknownEndpointMessage(leaderID int32, n *node) string {
 	return fmt.Sprintf("Unknown endpoint for leader %d and listener ListenerName(%s)",
 		leaderID, n.ControllerListenerName())

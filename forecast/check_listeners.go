@@ -27,7 +27,12 @@ var cannotListen = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check{subject: "the ports", stage: stagePortConflicts, needs: collect.KindConfig, eachNode: checkPortConflicts})
+	register(check{
+		subject:  "the ports",
+		stage:    stagePortConflicts,
+		needs:    collect.KindConfig,
+		eachNode: checkPortConflicts,
+	})
 
 	// Only preflight is known to run on the network that the node will use.
 	register(check{
@@ -47,6 +52,8 @@ const (
 	addressUnresolved = "Unresolved address"
 )
 
+// bindErrorMessage returns the error that Kafka logs if it cannot bind to a listener's
+// address.
 func bindErrorMessage(listener config.Endpoint, javaError string) string {
 	address := remote.Server(cmp.Or(listener.Host, "0.0.0.0"), listener.Port)
 	return fmt.Sprintf("Socket server failed to bind to %s: %s.", address, javaError)
@@ -96,11 +103,14 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 // bindsTo reports whether one of the node's listeners occupies the address of other.
 func (n *node) bindsTo(other config.Endpoint) bool {
 	return other.Port > 0 && slices.ContainsFunc(n.effective.Listeners(), func(own config.Endpoint) bool {
-		sameHost := strings.EqualFold(own.Host, other.Host) || config.IsWildcard(own.Host) || config.IsWildcard(other.Host)
+		hasWildcard := config.IsWildcard(own.Host) || config.IsWildcard(other.Host)
+		sameHost := hasWildcard || strings.EqualFold(own.Host, other.Host)
 		return own.Port == other.Port && sameHost
 	})
 }
 
+// checkListeners predicts whether a node can resolve its advertised host name and bind its
+// listeners on this machine.
 func checkListeners(p *pass, n *node) {
 	network := n.facts.Network.Value
 
@@ -128,6 +138,7 @@ func checkListeners(p *pass, n *node) {
 	}
 }
 
+// checkBind reports the result of trying to bind to the address of one listener.
 func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[collect.Bind]) {
 	subject := fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), listener.Host, listener.Port)
 	if !bind.Known() {
@@ -167,10 +178,12 @@ func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[col
 
 	// The disks of several nodes may be copies from machines with other addresses.
 	if len(p.nodes) > 1 && bind.Value.Result != collect.PortInUse {
-		p.skip(subject, fmt.Sprintf("this machine cannot bind to %s (%s), which is expected if %s runs on another machine",
+		p.skip(subject, fmt.Sprintf(
+			"this machine cannot bind to %s (%s), which is expected if %s runs on another machine",
 			listener.Host, strings.ToLower(javaError), n.Title()))
 		return
 	}
-	f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s", n.Title(), listener.Host, listener.Port, strings.ToLower(javaError))
+	f.Message = fmt.Sprintf("%s cannot listen on %s:%d: %s",
+		n.Title(), listener.Host, listener.Port, strings.ToLower(javaError))
 	p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, javaError))
 }

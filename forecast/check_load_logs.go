@@ -139,7 +139,8 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 
 	switch file.Fault {
 	case collect.ReadFailed:
-		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, "Check dmesg for disk errors, and repair or replace the disk.")
+		n.offline[dir.Path] = offlineFinding(file.Path, file.Error,
+			"Check dmesg for disk errors, and repair or replace the disk.")
 	case collect.CorruptCheckpoint:
 		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, renameFix)
 	case collect.CorruptTopicIDFile:
@@ -181,6 +182,7 @@ func exitOnForeignFile(p *pass, n *node, path string) {
 	p.exit(n, f, kafkaMessage)
 }
 
+// offlineFinding reports that the file or directory at path takes a log directory offline.
 func offlineFinding(path, message, fix string) finding.Finding {
 	f := LogDirectoryOffline.At(finding.Place{File: path}, "%s", message)
 	f.Fix = fix

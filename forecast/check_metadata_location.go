@@ -27,14 +27,16 @@ func init() {
 	})
 }
 
-// checkMetadataLocation follows kafka.server.KafkaRaftServer.initializeLogDirs.
+// checkMetadataLocation predicts an exit if a log directory other than metadata.log.dir
+// has a metadata log. It follows kafka.server.KafkaRaftServer.initializeLogDirs.
 func checkMetadataLocation(p *pass, n *node) {
 	for _, dir := range n.facts.Directories {
 		if !dir.HasMetadataLog || dir.Path == n.MetadataLogDir || dir.Meta.Value.State != collect.Formatted {
 			continue
 		}
 		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),
-			"the metadata log of %s is in directory %s, but Kafka expects it in %s", n.Title(), dir.Path, n.MetadataLogDir)
+			"the metadata log of %s is in directory %s, but Kafka expects it in %s",
+			n.Title(), dir.Path, n.MetadataLogDir)
 		f.Fix = fmt.Sprintf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
 		p.exit(n, f, fmt.Sprintf(
 			"Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).",

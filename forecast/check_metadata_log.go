@@ -36,6 +36,8 @@ func init() {
 	})
 }
 
+// checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact
+// metadata log.
 func checkMetadataLogIsSupported(p *pass, n *node) {
 	for _, failure := range n.log.Failures {
 		if failure.Corrupt {
@@ -45,13 +47,16 @@ func checkMetadataLogIsSupported(p *pass, n *node) {
 		// A version that was pinned in a manifest is easily forgotten during an upgrade.
 		f := failure.Finding
 		if p.cluster.Version.Certainty == collect.Assumed {
-			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version and ignore the following advice. " + f.Fix
+			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version " +
+				"and ignore the following advice. " + f.Fix
 		}
 		p.exit(n, f, failure.KafkaMessage)
 		return
 	}
 }
 
+// checkMetadataLogIsIntact reports foreign files, corruption and missing records in a
+// node's metadata log.
 func checkMetadataLogIsIntact(p *pass, n *node) {
 	for _, path := range n.log.ForeignFiles {
 		exitOnForeignFile(p, n, path)

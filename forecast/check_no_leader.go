@@ -41,7 +41,9 @@ func init() {
 
 // checkLeaderExists reports why no leader can be elected. All running nodes then wait.
 func checkLeaderExists(p *pass) {
-	if p.election.leader != nil || p.isPartial && !slices.ContainsFunc(p.nodes, p.isWholeQuorum) {
+	// With only some of the nodes known, the others may still elect a leader.
+	mayHaveRemoteLeader := p.isPartial && !slices.ContainsFunc(p.nodes, p.isWholeQuorum)
+	if p.election.leader != nil || mayHaveRemoteLeader {
 		return
 	}
 	if reportReplacedDisks(p) || reportMissingDisks(p) {
@@ -115,7 +117,8 @@ func reportReplacedDisks(p *pass) bool {
 	case reference.hasMetadataRecords():
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
-		f.Fix = "If the original disks are permanently lost, recover the quorum. " + recoverFromNodes(p.nodes, replaced, true)
+		f.Fix = "If the original disks are permanently lost, recover the quorum. " +
+			recoverFromNodes(p.nodes, replaced, true)
 	default:
 		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
 		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
@@ -197,6 +200,7 @@ func recoverAdvice(paths []string, lost []int32, hasSurvivingVoter, isDynamic bo
 	return "Follow the plan printed by: " + strings.Join(args, " ")
 }
 
+// describeAvailableVoters returns the evidence for a missing majority.
 func describeAvailableVoters(nodes []*node, voters []int32) string {
 	var available []int32
 	for _, n := range nodes {

@@ -53,6 +53,8 @@ func (p *pass) isReplicatingMetadata(id int32) bool {
 	return leader != nil && !leader.Status.Value.Silent(id)
 }
 
+// reportUnregisteredBrokers reports the brokers that have replicas or are running, but
+// have no registration.
 func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
 	isRunning := func(id int32) bool {
 		if n := p.localNode(id); n != nil && n.facts.Readiness.Known() {

@@ -27,6 +27,7 @@ func init() {
 	})
 }
 
+// checkPlugins predicts an exit if a setting names a class that is not installed.
 func checkPlugins(p *pass, n *node) {
 	for _, plugin := range n.facts.Plugins {
 		switch {

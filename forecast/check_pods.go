@@ -1,3 +1,6 @@
+// This file diagnoses Kubernetes pods. Unlike other checks, these are not registered,
+// because they examine pods instead of nodes; runCollected and Diagnose call them.
+
 package forecast
 
 import (
@@ -96,6 +99,7 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 	return findings, notChecked
 }
 
+// explainPod describes why a pod is not ready.
 func explainPod(pod *collect.Pod) podProblem {
 	describe := "See the events with: " + pod.DescribeCommand
 
@@ -166,10 +170,11 @@ const (
 
 // explainExit describes the last failure of a container.
 func explainExit(pod *collect.Pod) podProblem {
+	const quotedLines = 3
 	problem := podProblem{
 		rule:     podFailed,
 		claim:    fmt.Sprintf("container %s exited with code %d", pod.Container, pod.ExitCode),
-		evidence: pod.LastOutput[max(0, len(pod.LastOutput)-3):],
+		evidence: pod.LastOutput[max(0, len(pod.LastOutput)-quotedLines):],
 		fix:      "Read the container's log with: " + cmp.Or(pod.LogCommand, pod.DescribeCommand),
 	}
 
@@ -192,8 +197,9 @@ func explainExit(pod *collect.Pod) podProblem {
 		problem.why = "A signal stopped the container. Possible cause: a liveness or startup probe failed."
 		problem.fix = "See the events with: " + pod.DescribeCommand
 	}
-	reported := strings.Join(problem.evidence, "\n")
 
+	// Some failures have a known cause, which replaces the general description.
+	reported := strings.Join(problem.evidence, "\n")
 	switch {
 	case pod.Reason == "OOMKilled":
 		problem.claim = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
@@ -267,7 +273,7 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 			names = append(names, pod.Name)
 		}
 	}
-	if len(lost) == 0 || len(voters)-len(lost) > len(voters)/2 {
+	if len(lost) == 0 || isMajority(len(voters)-len(lost), len(voters)) {
 		return nil
 	}
 

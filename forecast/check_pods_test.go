@@ -13,7 +13,13 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		noMetaLogged = "[2026-01-31 12:00:00,000] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\n" +
 			"java.lang.RuntimeException: No readable meta.properties files found.\n"
 	)
-	ensure := collect.Pod{Container: "ensure", IsInit: true, RunsEnsure: true, ExitCode: 2, ClaimMounts: []string{"/data"}}
+	ensure := collect.Pod{
+		Container:   "ensure",
+		IsInit:      true,
+		RunsEnsure:  true,
+		ExitCode:    2,
+		ClaimMounts: []string{"/data"},
+	}
 	kafka := collect.Pod{Container: "kafka", ExitCode: 1}
 
 	tests := []struct {
@@ -21,34 +27,73 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		pod    collect.Pod
 		change func(*collect.Pod)
 		log    string
-		want   string
+		want   string // part of the finding's text
 	}{
-		{"no fsGroup", ensure, nil, denied, "error: pod kafka-0: the volume is not writable"},
-		{"denied despite fsGroup", ensure, func(p *collect.Pod) { p.HasFSGroup = true }, denied, "does not allow the node"},
-		{"denied elsewhere", ensure, func(p *collect.Pod) { p.ClaimMounts = nil }, denied, "does not allow the node"},
+		{name: "no fsGroup", pod: ensure, log: denied, want: "error: pod kafka-0: the volume is not writable"},
 		{
-			"ensure waits", ensure, func(p *collect.Pod) { p.ExitCode = 1 }, "kraftctl: no controller is reachable\n",
-			"warning: pod kafka-0: 'kraftctl ensure' is waiting",
+			name:   "denied despite fsGroup",
+			pod:    ensure,
+			change: func(p *collect.Pod) { p.HasFSGroup = true },
+			log:    denied,
+			want:   "does not allow the node",
 		},
-		{"hidden claim", kafka, func(p *collect.Pod) { p.PassedCheck = true }, noMetaLogged, "Kafka does not see the log"},
-		{"never formatted", kafka, nil, noMetaLogged, "container kafka exited with code 1"},
-		{"out of memory", kafka, func(p *collect.Pod) { p.Reason = "OOMKilled" }, "", "exceeded its memory limit"},
-		{"probe failed", kafka, func(p *collect.Pod) { p.ExitCode = 143 }, "", "liveness or startup probe"},
-		{"survived error", kafka, nil, "[2026-01-31 12:00:00,000] ERROR Too many open files\n", "Possible cause"},
-		{"start script", kafka, nil, "KAFKA_NODE_ID is required\n", "(KAFKA_NODE_ID is required)"},
+		{
+			name:   "denied elsewhere",
+			pod:    ensure,
+			change: func(p *collect.Pod) { p.ClaimMounts = nil },
+			log:    denied,
+			want:   "does not allow the node",
+		},
+		{
+			name:   "ensure waits",
+			pod:    ensure,
+			change: func(p *collect.Pod) { p.ExitCode = 1 },
+			log:    "kraftctl: no controller is reachable\n",
+			want:   "warning: pod kafka-0: 'kraftctl ensure' is waiting",
+		},
+		{
+			name:   "hidden claim",
+			pod:    kafka,
+			change: func(p *collect.Pod) { p.PassedCheck = true },
+			log:    noMetaLogged,
+			want:   "Kafka does not see the log",
+		},
+		{name: "never formatted", pod: kafka, log: noMetaLogged, want: "container kafka exited with code 1"},
+		{
+			name:   "out of memory",
+			pod:    kafka,
+			change: func(p *collect.Pod) { p.Reason = "OOMKilled" },
+			want:   "exceeded its memory limit",
+		},
+		{
+			name:   "probe failed",
+			pod:    kafka,
+			change: func(p *collect.Pod) { p.ExitCode = exitAfterSIGTERM },
+			want:   "liveness or startup probe",
+		},
+		{
+			name: "survived error",
+			pod:  kafka,
+			log:  "[2026-01-31 12:00:00,000] ERROR Too many open files\n",
+			want: "Possible cause",
+		},
+		{name: "start script", pod: kafka, log: "KAFKA_NODE_ID is required\n", want: "(KAFKA_NODE_ID is required)"},
 	}
-	for _, test := range tests {
-		pod := test.pod
-		pod.Name = "kafka-0"
-		pod.State = collect.PodExited
-		if test.change != nil {
-			test.change(&pod)
-		}
-		pod.SetLog(test.log, nil)
 
-		findings, _ := checkPods([]*collect.Pod{&pod, {Name: "kafka-1", State: collect.PodReady}})
-		if len(findings) != 1 || !strings.Contains(findings[0].String()+findings[0].Why, test.want) {
-			t.Errorf("%s: checkPods() = %v, want one finding with %q", test.name, findings, test.want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			pod := test.pod
+			pod.Name = "kafka-0"
+			pod.State = collect.PodExited
+			if test.change != nil {
+				test.change(&pod)
+			}
+			pod.SetLog(test.log, nil)
+
+			findings, _ := checkPods([]*collect.Pod{&pod, {Name: "kafka-1", State: collect.PodReady}})
+			if len(findings) != 1 || !strings.Contains(findings[0].String()+findings[0].Why, test.want) {
+				t.Errorf("checkPods() = %v, want one finding with %q", findings, test.want)
+			}
+		})
 	}
 }

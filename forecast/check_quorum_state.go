@@ -48,7 +48,8 @@ func checkQuorumState(p *pass, n *node) {
 			"the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
 			n.Title(), other.Title(), theirs.LeaderID, theirs.LeaderEpoch)
 		p.exit(n, f, fmt.Sprintf(
-			"Received request or response with leader OptionalInt[%d] and epoch %d which is inconsistent with current leader",
+			"Received request or response with leader OptionalInt[%d] and epoch %d "+
+				"which is inconsistent with current leader",
 			theirs.LeaderID, theirs.LeaderEpoch))
 	}
 }

@@ -21,6 +21,8 @@ func init() {
 	registerDiagnosis(check{subject: "the readiness", needs: collect.KindReadiness, eachNode: checkReadiness})
 }
 
+// checkReadiness reports a node that is stopped, is not ready, or rejects its own
+// credentials.
 func checkReadiness(p *pass, n *node) {
 	p.markChecked(areaNodes)
 	if n.facts.Ready {

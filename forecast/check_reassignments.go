@@ -62,15 +62,19 @@ func (t throttle) String() string {
 	return fmt.Sprintf("%s=%d on broker %s", t.key, t.rate, t.entity)
 }
 
+// checkReassignments compares the replica sizes of two queries to find the reassignments
+// that make too little progress.
 func checkReassignments(p *pass) {
 	if len(p.cluster.BrokerProbes) == 0 {
 		return
 	}
 	metadata := p.cluster.LiveMetadata.Value.Image
+
 	before := replicaSizes(p.cluster.BrokerProbes)
 	if len(findIncomingMoves(metadata, before, before)) == 0 {
 		return
 	}
+
 	look := p.secondLook()
 	if look == nil {
 		return
@@ -96,6 +100,7 @@ func checkReassignments(p *pass) {
 // sizesByBroker has an entry for each broker that has reported its log directories.
 type sizesByBroker map[int32]map[remote.TopicPartition]int64
 
+// replicaSizes returns the size in bytes of each replica that the brokers have reported.
 func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
 	sizes := sizesByBroker{}
 	for _, probe := range probes {
@@ -165,6 +170,8 @@ func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker in
 	}
 }
 
+// stalledMoveFinding returns a finding and true if the replicas that move to a broker do
+// not grow, or if a throttle makes the move take too long.
 func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image) (finding.Finding, bool) {
 	slices.Sort(move.partitions)
 	progress := fmt.Sprintf("%s left to copy for %s (%s)",
@@ -195,6 +202,7 @@ func stalledMoveFinding(broker int32, move *incomingMove, metadata *image.Image)
 	return f, true
 }
 
+// raiseThrottlesCommand returns the commands that raise each throttle to suggestedRate.
 func raiseThrottlesCommand(throttles []throttle, metadata *image.Image) string {
 	var commands []string
 	for _, quota := range throttles {

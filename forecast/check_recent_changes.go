@@ -194,7 +194,8 @@ func (p *pass) suspectFor(broker int32) *suspect {
 	return findSuspect(broker, p.recentChanges(), p.cluster.Recent.Value.Degradations)
 }
 
-// findSuspect takes the changes newest first, and the degradations oldest first.
+// findSuspect returns the change that most likely caused the last degradation of a broker,
+// or nil. changes are sorted newest first, and degradations oldest first.
 func findSuspect(broker int32, changes []recentChange, degradations []timeline.Change) *suspect {
 	for _, degradation := range slices.Backward(degradations) {
 		if !slices.Contains(degradation.Nodes, broker) {
@@ -252,6 +253,7 @@ func canBreakBrokers(change recentChange) bool {
 	}
 }
 
+// suspectFinding reports a change as the possible cause of a degradation.
 func suspectFinding(found *suspect, source finding.Place) finding.Finding {
 	summary := found.change.summary
 	delay := timeBetween(found.change.Time, found.degradation.Time).Round(time.Second)

@@ -40,6 +40,7 @@ func init() {
 	})
 }
 
+// checkRunningConfig compares a running broker's settings with its configuration file.
 func checkRunningConfig(p *pass, n *node) {
 	edited, overridden := remote.Edited(n.Node, n.facts.RunningConfig.Value)
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -33,7 +34,7 @@ func init() {
 	})
 }
 
-// mismatchKind says with what the value of a running broker disagrees.
+// mismatchKind describes what the value of a running broker disagrees with.
 type mismatchKind int
 
 const (
@@ -74,6 +75,8 @@ func (p *pass) runningConfigs() collect.BrokerConfigs {
 	return configs
 }
 
+// checkRunningDynamicConfigs reports the running brokers whose settings do not match the
+// dynamic configs in the cluster metadata.
 func checkRunningDynamicConfigs(p *pass) {
 	configs := p.runningConfigs()
 
@@ -212,6 +215,7 @@ func (b runningBroker) received(key string) (string, bool) {
 	return b.value(key)
 }
 
+// rejectionFinding reports that the broker has discarded the values in rejected.
 func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	f := dynamicConfigRejected.At(b.place, "broker %d has discarded its dynamic configs", b.id)
 	f.Severity = severityOfSettings(b.version, settingsOf(rejected))
@@ -241,6 +245,7 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
 }
 
+// returnFinding reports that the broker is using dynamic configs that were deleted.
 func (b runningBroker) returnFinding(returned []mismatch) finding.Finding {
 	settings := settingsOf(returned)
 	f := deletedConfigReturns.At(b.place, "broker %d is running with the deleted dynamic config %s",
@@ -256,6 +261,8 @@ func (b runningBroker) returnFinding(returned []mismatch) finding.Finding {
 	return f
 }
 
+// ignoredFinding reports that the broker does not use dynamic configs that are in the
+// metadata.
 func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
 	first := ignored[0]
 	f := dynamicConfigIgnored.At(b.place, "broker %d does not use the dynamic config %s",
@@ -280,11 +287,7 @@ func (b runningBroker) harmlessSetting() string {
 }
 
 func settingsOf(mismatches []mismatch) []config.Setting {
-	var settings []config.Setting
-	for _, m := range mismatches {
-		settings = append(settings, m.Setting)
-	}
-	return settings
+	return sliceutil.Map(mismatches, func(m mismatch) config.Setting { return m.Setting })
 }
 
 // describeMismatches returns one line for each value.

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -40,6 +41,8 @@ func (p *pass) placeOfProbe(probe *collect.BrokerProbe) finding.Place {
 	return p.placeOfNode(probe.NodeID, source)
 }
 
+// checkReportedLogDirs reports the log directories that running brokers describe as
+// offline or nearly full.
 func checkReportedLogDirs(p *pass) {
 	unreached := brokerSkips{}
 	unknown := brokerSkips{}
@@ -87,6 +90,7 @@ func reportOfflineLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir)
 	p.report(f)
 }
 
+// reportFullLogDir reports a nearly full disk together with its largest replicas.
 func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	place := p.placeOfProbe(probe)
 	if p.localNode(probe.NodeID) != nil {
@@ -101,7 +105,8 @@ func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	f := DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent)
 	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
 		dir.Path, formatBytes(dir.FreeBytes), formatBytes(dir.TotalBytes)))
-	if usedPercent < 97 {
+	const errorPercent = 97
+	if usedPercent < errorPercent {
 		f.Severity = finding.Warning
 	}
 
@@ -110,13 +115,15 @@ func reportFullLogDir(p *pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), byName)
 	})
 	if len(largest) > 0 {
-		f = f.WithEvidence("largest replicas: " + strings.Join(text.Each(largest[:min(3, len(largest))], sizeOf), ", "))
+		const maxListed = 3
+		listed := sliceutil.Map(largest[:min(maxListed, len(largest))], describeReplicaSize)
+		f = f.WithEvidence("largest replicas: " + strings.Join(listed, ", "))
 	}
 	f.Fix = freeSpaceAdvice(p.cluster.LiveMetadata.Value.Image, probe.NodeID, dir, largest)
 	p.report(f)
 }
 
-func sizeOf(replica remote.ReplicaSize) string {
+func describeReplicaSize(replica remote.ReplicaSize) string {
 	return fmt.Sprintf("%s-%d (%s)", replica.Topic, replica.Partition, formatBytes(replica.Bytes))
 }
 

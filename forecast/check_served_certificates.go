@@ -59,6 +59,8 @@ func (p *pass) storedCertificate(listener *collect.TLSListener) *x509.Certificat
 	return stores.Own[0]
 }
 
+// servedCertificateFinding returns a finding and true if a listener serves a certificate
+// that is invalid or expires soon. stored is the certificate in the keystore, or nil.
 func servedCertificateFinding(
 	p *pass, listener *collect.TLSListener, stored *x509.Certificate,
 ) (finding.Finding, bool) {
@@ -86,6 +88,7 @@ func servedCertificateFinding(
 	warningPeriod := min(expiryWarningPeriod, served.NotAfter.Sub(served.NotBefore)/10)
 	switch {
 	case now.After(served.NotAfter):
+		// The finding above already describes this case.
 	case now.Before(served.NotBefore):
 		f.Message = fmt.Sprintf("%s serves a certificate that is not valid until %s",
 			server, served.NotBefore.UTC().Format(time.RFC3339))
@@ -106,7 +109,8 @@ func servedCertificateFinding(
 	}
 
 	// Kafka rejects a reload that changes the subject (SslFactory.validateReconfiguration).
-	switch path, reload := reloadKeystoreCommand(p, listener); {
+	path, reload := reloadKeystoreCommand(p, listener)
+	switch {
 	case isRenewed && reload != "" && stored.Subject.String() == served.Subject:
 		f.Fix = "Reload the keystore: " + reload
 	case isRenewed:

@@ -29,6 +29,7 @@ func init() {
 	registerDiagnosis(check{subject: "the server logs", cluster: checkUnattributedLogs})
 }
 
+// checkServerLog reports the errors in the server log of a node that is not ready.
 func checkServerLog(p *pass, n *node) {
 	wasQueried := n.facts.Readiness.Known() || n.facts.Readiness.Reason.Cause != collect.NotCollected
 	switch {
@@ -44,6 +45,8 @@ func checkServerLog(p *pass, n *node) {
 	}
 }
 
+// checkUnattributedLogs reports the errors in the server logs that belong to no known
+// node.
 func checkUnattributedLogs(p *pass) {
 	for _, log := range p.cluster.ServerLogs {
 		if log.Errors.Known() {

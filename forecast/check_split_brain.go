@@ -23,8 +23,9 @@ func init() {
 	})
 }
 
-const splitBrainWhy = "Each broker joins the quorum that it reaches first and marks replicas that are unknown to that " +
-	"quorum as stray."
+// splitBrainWhy describes the consequence of two quorums in one cluster.
+const splitBrainWhy = "Each broker joins the quorum that it reaches first and marks replicas that are unknown " +
+	"to that quorum as stray."
 
 // checkSeparateQuorums finds controllers that each lead a quorum of their own, because each
 // was formatted as the only voter (seen on 4.3.1).
@@ -63,7 +64,8 @@ func checkStandaloneBootstrap(p *pass, n *node) {
 	if !live.Known() && live.Reason.Cause != collect.NoLeader {
 		return
 	}
-	f := quorum.SecondCluster.At(n.quorumPlace(), "formatting %s as a standalone voter would bootstrap a second cluster", n.Title())
+	f := quorum.SecondCluster.At(n.quorumPlace(),
+		"formatting %s as a standalone voter would bootstrap a second cluster", n.Title())
 	f = f.WithEvidence("the controllers in the node's configuration already belong to a cluster")
 	f.Severity = finding.Error
 	f.Why = splitBrainWhy

@@ -50,7 +50,8 @@ func checkElectedLog(p *pass) {
 				continue
 			}
 			f := StaleLeader.At(finding.Place{File: c.MetadataLogDir},
-				"%s could be elected leader with a metadata log that is missing %s", c.Title(), text.Count(len(topics), "topic"))
+				"%s could be elected leader with a metadata log that is missing %s",
+				c.Title(), text.Count(len(topics), "topic"))
 			p.report(f.WithEvidence(
 				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.log.EndOffset),
 				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.Some(topics))))
@@ -67,6 +68,8 @@ func topicsNeverSeen(controller, other *node) []string {
 	}
 	missing := other.log.State.TopicsMissingFrom(controller.log.State)
 
+	// If the controller's log is the longer one, a topic is missing only if the controller
+	// also lacked it at the offset where the other log ends.
 	if controller.log.EndOffset > other.log.EndOffset && controller.log.EndEpoch >= other.log.EndEpoch {
 		earlier, isKnown := controller.log.EarlierTopics[other.log.EndOffset]
 		missing = slices.DeleteFunc(missing, func(id clusterid.ID) bool {

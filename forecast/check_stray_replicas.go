@@ -35,7 +35,7 @@ func init() {
 	})
 }
 
-// strayCause says why a broker will mark a replica as stray
+// strayCause is the reason why a broker will mark a replica as stray
 // (kafka.log.LogManager.isStrayKraftReplica).
 type strayCause int
 
@@ -59,11 +59,13 @@ var strayEvidence = map[strayCause]string{
 	staleAssignment:  "newer than the cluster metadata, which assigns the replica to other brokers",
 }
 
+// checkStrayReplicas predicts which replicas a broker will rename to *-stray at startup.
+// Those that may be the last copy of their records are a hazard.
 func checkStrayReplicas(p *pass, n *node) {
-	var lastCopies, others []strayFinding
+	var lastCopies, others []strayCandidate
 	for _, dir := range n.loadedDirectories() {
 		for _, r := range dir.Contents.Value.Replicas {
-			stray := strayFinding{replica: replica{Replica: r, dir: dir}}
+			stray := strayCandidate{replica: replica{Replica: r, dir: dir}}
 			stray.cause = p.strayCauseOf(n, stray.replica)
 			switch {
 			case stray.cause == notStray:
@@ -77,7 +79,7 @@ func checkStrayReplicas(p *pass, n *node) {
 
 	if len(lastCopies) > 0 {
 		p.askControllers()
-		names := text.Each(lastCopies, func(s strayFinding) string { return s.Name })
+		names := text.Each(lastCopies, func(s strayCandidate) string { return s.Name })
 		p.hazard(Hazard{Finding: p.describeStrays(n, lastCopies, "will"), Affected: names})
 	}
 
@@ -87,8 +89,8 @@ func checkStrayReplicas(p *pass, n *node) {
 		why := "The broker will rename each directory to *-stray and copy the records from the partition's leader."
 		if p.metadataSource == fromOwnCopy {
 			verb = "may"
-			why = "If the topic was recreated just before the broker's unclean shutdown, nothing is wrong. Otherwise, " +
-				"the broker will rename each directory to *-stray."
+			why = "If the topic was recreated just before the broker's unclean shutdown, nothing is wrong. " +
+				"Otherwise, the broker will rename each directory to *-stray."
 		}
 		f := p.describeStrays(n, others, verb)
 		f.Severity = finding.Warning
@@ -98,11 +100,13 @@ func checkStrayReplicas(p *pass, n *node) {
 	}
 }
 
-type strayFinding struct {
+// strayCandidate is a replica together with the reason why it will be marked as stray.
+type strayCandidate struct {
 	replica
 	cause strayCause
 }
 
+// strayCauseOf compares a replica with the cluster metadata.
 func (p *pass) strayCauseOf(n *node, r replica) strayCause {
 	if !r.HasRecords {
 		return notStray // nothing can be lost
@@ -176,7 +180,7 @@ func (p *pass) wasOnOtherBroker(n *node, dir *collect.Directory, partition *imag
 }
 
 // mayBeLastCopy reports whether marking a replica as stray is likely to lose records.
-func (p *pass) mayBeLastCopy(n *node, stray strayFinding) bool {
+func (p *pass) mayBeLastCopy(n *node, stray strayCandidate) bool {
 	// A broker does not flush its own copy of the metadata log. After an unclean shutdown,
 	// the copy can therefore lack the recreation of a topic.
 	if p.metadataSource == fromOwnCopy {
@@ -188,8 +192,9 @@ func (p *pass) mayBeLastCopy(n *node, stray strayFinding) bool {
 }
 
 // describeStrays returns a finding about some replicas. verb is "will" or "may".
-func (p *pass) describeStrays(n *node, strays []strayFinding, verb string) finding.Finding {
-	f := strayReplica.At(finding.Place{File: n.File}, "%s %s mark %s as stray", n.Title(), verb, text.Count(len(strays), "replica"))
+func (p *pass) describeStrays(n *node, strays []strayCandidate, verb string) finding.Finding {
+	f := strayReplica.At(finding.Place{File: n.File},
+		"%s %s mark %s as stray", n.Title(), verb, text.Count(len(strays), "replica"))
 
 	names := map[strayCause][]string{}
 	for _, stray := range strays {

@@ -32,8 +32,13 @@ func init() {
 	})
 }
 
+// checkTieredStorage reports a broker without tiered storage in a cluster with tiered
+// topics.
 func checkTieredStorage(p *pass, n *node) {
-	const brokerKey, topicKey = "remote.log.storage.system.enable", "remote.storage.enable"
+	const (
+		brokerKey = "remote.log.storage.system.enable"
+		topicKey  = "remote.storage.enable"
+	)
 	if n.Bool(brokerKey) {
 		return
 	}
@@ -50,7 +55,8 @@ func checkTieredStorage(p *pass, n *node) {
 	slices.Sort(topics)
 
 	f := tieredStorageOff.At(n.Place(brokerKey, "process.roles"),
-		"%s is not true on %s, but tiered storage is enabled for %s", brokerKey, n.Title(), text.Count(len(topics), "topic"))
+		"%s is not true on %s, but tiered storage is enabled for %s",
+		brokerKey, n.Title(), text.Count(len(topics), "topic"))
 	f.Key = brokerKey
 	p.report(f.WithEvidence("topics: " + text.Some(topics)))
 }

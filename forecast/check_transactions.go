@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -56,6 +57,8 @@ type transactionVerdict struct {
 	state     *remote.Transaction // nil if no coordinator has listed the producer
 }
 
+// checkTransactions reports the open transactions that are hanging or have outlived their
+// timeout.
 func checkTransactions(p *pass) {
 	incomplete := brokerSkips{}
 	reported := map[int64]bool{}
@@ -81,8 +84,9 @@ func checkTransactions(p *pass) {
 	incomplete.record(p, "the open transactions")
 }
 
-// confirmTransaction uses the second look, because a transaction can end between the query
-// of the partition leader and that of the coordinator.
+// confirmTransaction judges an open transaction, and confirms a hanging one with a second
+// query. A transaction can end between the query of the partition leader and that of the
+// coordinator.
 func confirmTransaction(p *pass, leader int32, open remote.OpenTransaction) transactionVerdict {
 	metadata := p.cluster.LiveMetadata.Value.Image
 	first := judgeTransaction(open, p.cluster.BrokerProbes, metadata, p.clusterTime())
@@ -106,15 +110,14 @@ func confirmTransaction(p *pass, leader int32, open remote.OpenTransaction) tran
 	}
 }
 
+// findProbe returns the probe of the broker with the given ID, or nil.
 func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
-	for _, probe := range probes {
-		if probe.NodeID == id {
-			return probe
-		}
-	}
-	return nil
+	probe, _ := sliceutil.Find(probes, func(probe *collect.BrokerProbe) bool { return probe.NodeID == id })
+	return probe
 }
 
+// judgeTransaction compares a transaction that is open in a partition with the
+// transactions that the coordinators list.
 func judgeTransaction(
 	open remote.OpenTransaction, probes []*collect.BrokerProbe, metadata *image.Image, now time.Time,
 ) transactionVerdict {
@@ -150,6 +153,8 @@ func expiryOf(state *remote.Transaction) time.Time {
 	return time.UnixMilli(state.StartTimestamp).Add(time.Duration(state.TimeoutMillis) * time.Millisecond)
 }
 
+// doubtAboutCoordinators returns why the coordinators' lists of transactions may be
+// incomplete, or "" if they are complete.
 func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) string {
 	topic := metadata.Topics.ByName("__transaction_state")
 	if topic == nil {

@@ -30,8 +30,9 @@ func init() {
 	})
 }
 
-// checkVoterDirectoryID reports only a warning, because the other voters may still be a
-// majority. If they are not, checkLeaderExists reports an error.
+// checkVoterDirectoryID finds a voter whose meta.properties has no directory.id. This is
+// only a warning, because the other voters may still be a majority. If they are not,
+// checkLeaderExists reports an error.
 func checkVoterDirectoryID(p *pass, n *node) {
 	voter := n.log.State.Voters[n.NodeID]
 	if !n.IsController() || !n.hasDynamicQuorum() || voter == nil || !n.lacksDirectoryID() {

@@ -41,7 +41,8 @@ func checkRecordedListenerName(p *pass, n *node) {
 			continue
 		}
 
-		configured, recorded := n.ControllerListenerName(), endpoints[0].Name
+		configured := n.ControllerListenerName()
+		recorded := endpoints[0].Name
 		f := validate.ControllerListenerNameDiffers.Finding(n.Place("controller.listener.names"),
 			"controller.listener.names is %s on %s, but the metadata log has %s", configured, n.Title(), recorded)
 		f.Why = "The node will exit as soon as it tries to contact another controller."
@@ -58,7 +59,8 @@ func checkRecordedHosts(p *pass) {
 	for _, c := range p.election.candidates {
 		var outdated []config.Voter
 		for _, voter := range c.supporters {
-			if address, ok := c.recordedAddress(voter.NodeID); ok && voter != c.node && wasRenamed(voter, address.Host) {
+			address, isRecorded := c.recordedAddress(voter.NodeID)
+			if isRecorded && voter != c.node && wasRenamed(voter, address.Host) {
 				outdated = append(outdated, address)
 			}
 		}
@@ -93,6 +95,8 @@ func wasRenamed(n *node, oldHost string) bool {
 	})
 }
 
+// isHostName reports whether host is a DNS name other than localhost, and not an IP
+// address.
 func isHostName(host string) bool {
 	_, err := netip.ParseAddr(host)
 	return err != nil && !config.IsWildcard(host) && host != "localhost"

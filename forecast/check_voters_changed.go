@@ -26,7 +26,9 @@ func init() {
 func checkStaticVoters(p *pass, n *node) {
 	state := n.log.QuorumState
 	configured := n.voterIDs()
-	if !n.IsController() || n.hasDynamicQuorum() || state == nil || len(state.Voters) == 0 || len(configured) == 0 {
+	isStaticController := n.IsController() && !n.hasDynamicQuorum()
+	hasRecordedVoters := state != nil && len(state.Voters) > 0
+	if !isStaticController || !hasRecordedVoters || len(configured) == 0 {
 		return
 	}
 	recorded := slices.Sorted(slices.Values(state.Voters))
@@ -55,7 +57,8 @@ func checkStaticVoters(p *pass, n *node) {
 	if p.isPartial && isMajority(len(removed), len(recorded)) && !p.cluster.Intent.StartsRecovery {
 		f.Severity = finding.Error
 		f.Why = fmt.Sprintf("If %s still run with the old list, they will form a second quorum (split brain). "+
-			"They may also have committed metadata records that %s lacks.", text.Nodes("controller", removed), n.Title())
+			"They may also have committed metadata records that %s lacks.",
+			text.Nodes("controller", removed), n.Title())
 		f.Fix = "Restore the previous controller.quorum.voters. If the other controllers are permanently lost, " +
 			"use 'kraftctl recover'."
 		p.hazard(Hazard{Finding: f, Affected: text.Strings(configured)})
@@ -66,8 +69,9 @@ func checkStaticVoters(p *pass, n *node) {
 	isSoleVoter := slices.Equal(configured, []int32{n.NodeID})
 	if !isSoleVoter && state.LeaderID >= 0 && !slices.Contains(configured, state.LeaderID) {
 		f.Severity = finding.Error
-		f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the leader. "+
-			"Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".", state.LeaderID, n.Title())
+		f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the "+
+			"leader. Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".",
+			state.LeaderID, n.Title())
 		f.Fix = "Start the controllers first. Start the other nodes after 'kraftctl ready' reports a quorum leader."
 	}
 	p.report(f)

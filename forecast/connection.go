@@ -81,9 +81,10 @@ func (p *pass) controllerFailure(client, controller *node, metadata *image.Image
 
 	if len(client.ControllerListenerNames) == 0 || len(controller.ControllerListenerNames) == 0 {
 		return &connectionFailure{
-			cause:  "controller.listener.names is not set",
-			detail: fmt.Sprintf("%s cannot connect to %s without a controller listener", client.Title(), controller.Title()),
-			fix:    "Set controller.listener.names on every node.",
+			cause: "controller.listener.names is not set",
+			detail: fmt.Sprintf("%s cannot connect to %s without a controller listener",
+				client.Title(), controller.Title()),
+			fix: "Set controller.listener.names on every node.",
 		}
 	}
 
@@ -94,10 +95,13 @@ func (p *pass) controllerFailure(client, controller *node, metadata *image.Image
 // link is a connection from one node to a listener of another. The two nodes can use
 // different names for the listener.
 type link struct {
-	client, server                 *node
-	clientListener, serverListener string
+	client         *node
+	server         *node
+	clientListener string
+	serverListener string
 }
 
+// controllerLink returns the connection from a node to a controller's listener.
 func controllerLink(client, controller *node) link {
 	return link{
 		client:         client,
@@ -107,6 +111,7 @@ func controllerLink(client, controller *node) link {
 	}
 }
 
+// brokerLink returns the connection between the inter-broker listeners of two brokers.
 func brokerLink(client, server *node) link {
 	return link{
 		client:         client,

@@ -25,8 +25,9 @@ func (p *pass) authenticationFailure(l link, metadata *image.Image) *connectionF
 	}
 	if protocol != expected {
 		return &connectionFailure{
-			cause:  "security protocol mismatch",
-			detail: fmt.Sprintf("%s connects with %s, but %s expects %s", l.client.Title(), protocol, l.server.Title(), expected),
+			cause: "security protocol mismatch",
+			detail: fmt.Sprintf("%s connects with %s, but %s expects %s",
+				l.client.Title(), protocol, l.server.Title(), expected),
 			fix: fmt.Sprintf("Map listener %s to the same protocol in listener.security.protocol.map on %s and %s.",
 				l.clientListener, l.client.Title(), l.server.Title()),
 		}
@@ -63,7 +64,8 @@ func (p *pass) authenticationFailure(l link, metadata *image.Image) *connectionF
 // authentication to a plugin, or "". The credentials are then not in the JAAS entry.
 func callbackHandlerKey(l link, mechanism string) string {
 	find := func(n *node, listener, name string) string {
-		for _, key := range []string{mechanismPrefix(listener, mechanism) + name, listenerPrefix(listener) + name, name} {
+		keys := []string{mechanismPrefix(listener, mechanism) + name, listenerPrefix(listener) + name, name}
+		for _, key := range keys {
 			if n.IsSet(key) {
 				return key
 			}
@@ -76,10 +78,12 @@ func callbackHandlerKey(l link, mechanism string) string {
 	)
 }
 
+// listenerPrefix returns the prefix of the settings that apply to one listener.
 func listenerPrefix(listener string) string {
 	return "listener.name." + strings.ToLower(listener) + "."
 }
 
+// mechanismPrefix returns the prefix of the settings for one SASL mechanism of a listener.
 func mechanismPrefix(listener, mechanism string) string {
 	return listenerPrefix(listener) + strings.ToLower(mechanism) + "."
 }
@@ -88,6 +92,8 @@ func rejectedCredentials(detail, fix string) *connectionFailure {
 	return &connectionFailure{cause: "authentication will fail", detail: detail, fix: fix}
 }
 
+// scramFailure checks a client's SCRAM login against the credentials in metadata, which is
+// nil while there is no leader.
 func scramFailure(client *node, login *config.Login, mechanismName string, metadata *image.Image) *connectionFailure {
 	if metadata == nil {
 		return rejectedCredentials(
@@ -133,13 +139,17 @@ func isWrongPassword(credential *image.Credential, mechanism scram.Mechanism, pa
 	return !hmac.Equal(storedKey, credential.StoredKey)
 }
 
+// plainFailure checks a client's PLAIN login against the user_NAME options in the server's
+// JAAS entry.
 func plainFailure(l link, login *config.Login, serverEntry string) *connectionFailure {
 	serverLogin, err := config.ParseLogin(serverEntry)
 	if err != nil || serverLogin.Module != login.Module || !strings.HasSuffix(login.Module, ".PlainLoginModule") {
 		return nil // only the users of Kafka's own module are listed in the entry
 	}
 
-	client, server, user := l.client.Title(), l.server.Title(), login.PrintableUsername()
+	client := l.client.Title()
+	server := l.server.Title()
+	user := login.PrintableUsername()
 	fix := fmt.Sprintf("Set the same user and password in sasl.jaas.config on %s and %s.", client, server)
 	if l.client == l.server {
 		fix = fmt.Sprintf("In sasl.jaas.config on %s, set the options password and user_%s to the same value.",
@@ -147,15 +157,16 @@ func plainFailure(l link, login *config.Login, serverEntry string) *connectionFa
 	}
 
 	password, isDefined := serverLogin.Options["user_"+login.Options["username"]]
-	if !isDefined {
-		return rejectedCredentials(fmt.Sprintf("%s authenticates as user %s, which is not defined on %s", client, user, server), fix)
+	var detail string
+	switch {
+	case !isDefined:
+		detail = fmt.Sprintf("%s authenticates as user %s, which is not defined on %s", client, user, server)
+	case password == login.Options["password"]:
+		return nil
+	case l.client == l.server:
+		detail = fmt.Sprintf("the options password and user_%s differ in the JAAS entry of %s", user, client)
+	default:
+		detail = fmt.Sprintf("%s and %s have different passwords for user %s", client, server, user)
 	}
-	if password != login.Options["password"] && l.client == l.server {
-		detail := fmt.Sprintf("the options password and user_%s differ in the JAAS entry of %s", user, client)
-		return rejectedCredentials(detail, fix)
-	}
-	if password != login.Options["password"] {
-		return rejectedCredentials(fmt.Sprintf("%s and %s have different passwords for user %s", client, server, user), fix)
-	}
-	return nil
+	return rejectedCredentials(detail, fix)
 }

@@ -56,8 +56,9 @@ func handshakeFailure(l link) *connectionFailure {
 	clientAuth := l.server.clientAuth(l.serverListener)
 	if clientAuth == "required" && len(clientStores.Own) == 0 {
 		return &connectionFailure{
-			detail: fmt.Sprintf("%s has no certificate, but %s has ssl.client.auth=required", l.client.Title(), l.server.Title()),
-			fix:    "Set ssl.keystore.location on " + l.client.Title() + ".",
+			detail: fmt.Sprintf("%s has no certificate, but %s has ssl.client.auth=required",
+				l.client.Title(), l.server.Title()),
+			fix: "Set ssl.keystore.location on " + l.client.Title() + ".",
 		}
 	}
 
@@ -76,7 +77,8 @@ func handshakeFailure(l link) *connectionFailure {
 // owner presents in the given role.
 func untrustedCertificate(err error, verifier, owner *node, listener, role string) *connectionFailure {
 	failure := &connectionFailure{
-		detail: fmt.Sprintf("%s does not trust the %s certificate of %s: %v", verifier.Title(), role, owner.Title(), err),
+		detail: fmt.Sprintf("%s does not trust the %s certificate of %s: %v",
+			verifier.Title(), role, owner.Title(), err),
 		fix: "Add the CA that signed the certificate to the truststore (ssl.truststore.location) of " +
 			verifier.Title() + ".",
 		rejected: &rejectedCertificate{owner: owner, listener: listener},

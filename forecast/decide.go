@@ -13,6 +13,7 @@ import (
 // Action is what ensure does with a node.
 type Action string
 
+// The actions that [DecideStart] can choose.
 const (
 	Start  Action = "start"  // the node can start, and nothing has to be formatted
 	Format Action = "format" // the node can start once the planned directories are formatted
@@ -108,6 +109,8 @@ func DecideStart(cluster *collect.Cluster, report *Report, policy Policy) Decisi
 	return decision
 }
 
+// chooseAction returns the action that follows from the blockers. Waiting is enough only
+// if it can resolve all of them.
 func chooseAction(n *collect.Node, blockers []Blocker) Action {
 	switch {
 	case slices.ContainsFunc(blockers, func(b Blocker) bool { return b.Remedy != WaitOrOverride }):
@@ -126,6 +129,8 @@ func asWarning(f finding.Finding) finding.Finding {
 	return f
 }
 
+// failedGuardHazard returns the hazard for a check that should have ruled out data loss
+// but could not run.
 func failedGuardHazard(n *collect.Node, guard FailedGuard) Hazard {
 	f := checkFailed.At(finding.Place{File: n.Settings().File}, "cannot check %s", guard.Subject)
 	f = f.WithEvidence(guard.Reason.String())

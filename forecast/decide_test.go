@@ -14,10 +14,12 @@ import (
 
 // healthyNode returns the facts about one node of a healthy cluster.
 func healthyNode(t *testing.T, command Command) *collect.Cluster {
+	t.Helper()
 	s := scenario{files: map[string]string{"facts.yaml": "nodes: {1: {}}"}}
 	return s.facts(t, command)
 }
 
+// hazardReport returns a report whose only finding is a hazard.
 func hazardReport(rule *finding.Rule, remedy Remedy, affected ...string) Report {
 	f := rule.At(finding.Place{}, "harm")
 	return Report{Findings: []finding.Finding{f}, Hazards: []Hazard{{Finding: f, Remedy: remedy, Affected: affected}}}
@@ -51,7 +53,7 @@ func TestDecideStart(t *testing.T) {
 	unreadable := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Certainty = collect.Unknown }
 	noLog := func(_ *collect.Cluster, dir *collect.Directory) { dir.HasMetadataLog = false }
 
-	for _, test := range []struct {
+	tests := []struct {
 		name     string
 		report   Report
 		policy   Policy
@@ -71,16 +73,25 @@ func TestDecideStart(t *testing.T) {
 
 		{name: "token today", report: stray, policy: printed, want: Start, warnings: 1},
 		{name: "token tomorrow", report: stray, policy: printed, change: daysLater(1), want: Start, warnings: 1},
-		{name: "token with strict", report: stray, policy: Policy{Strict: true, Allow: printed.Allow}, want: Start, warnings: 1},
+		{
+			name:     "token with strict",
+			report:   stray,
+			policy:   Policy{Strict: true, Allow: printed.Allow},
+			want:     Start,
+			warnings: 1,
+		},
 		{name: "token ends waiting", report: waiting, policy: allow(waiting), want: Start, warnings: 1},
 		{name: "token for one of two hazards", report: both, policy: printed, want: Wait, warnings: 1, tokens: 1},
 		{name: "token after two days", report: stray, policy: printed, change: daysLater(2), want: Refuse, tokens: 1},
 		{name: "token of another node", report: stray, policy: printed, change: otherNode, want: Refuse, tokens: 1},
-		{name: "token of another cluster", report: stray, policy: printed, change: otherCluster, want: Refuse, tokens: 1},
+		{name: "token of other cluster", report: stray, policy: printed, change: otherCluster, want: Refuse, tokens: 1},
 		{name: "token of another rule", report: stray, policy: allow(waiting), want: Refuse, tokens: 1},
 		{
 			name:   "token of another partition",
-			report: hazardReport(strayReplica, FixOrOverride, "orders-1"), policy: printed, want: Refuse, tokens: 1,
+			report: hazardReport(strayReplica, FixOrOverride, "orders-1"),
+			policy: printed,
+			want:   Refuse,
+			tokens: 1,
 		},
 		{name: "token after the node has run", report: stray, policy: printed, change: hasRun, want: Refuse, tokens: 1},
 		{name: "token of another disk", report: stray, policy: printed, change: otherDisk, want: Refuse, tokens: 1},
@@ -88,13 +99,21 @@ func TestDecideStart(t *testing.T) {
 
 		{name: "failed guard", report: unguarded, want: Start, warnings: 1},
 		{name: "failed guard, strict", report: unguarded, policy: Policy{Strict: true}, want: Refuse},
-		{name: "failed guard, recovery", report: unguarded, policy: Policy{HasRecoveryPlan: true}, want: Refuse, tokens: 1},
+		{
+			name:   "failed guard, recovery",
+			report: unguarded,
+			policy: Policy{HasRecoveryPlan: true},
+			want:   Refuse,
+			tokens: 1,
+		},
 		{name: "failed guard, unreadable", report: unguarded, change: unreadable, want: Refuse, tokens: 1},
 		{name: "failed guard, other node", report: unguarded, change: otherNode, want: Refuse, tokens: 1},
 		{name: "failed guard, other cluster", report: unguarded, change: otherCluster, want: Refuse, tokens: 1},
 		{name: "failed guard, empty disk", report: unguarded, change: planned, want: Refuse, tokens: 1},
 		{name: "failed guard, no metadata log", report: unguarded, change: noLog, want: Refuse, tokens: 1},
-	} {
+	}
+
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := healthyNode(t, Ensure)
 			if test.change != nil {
@@ -105,12 +124,15 @@ func TestDecideStart(t *testing.T) {
 			description := describeDecision(got)
 			tokens := strings.Count(description, "--allow")
 			if got.Action != test.want || len(got.Warnings) != test.warnings || tokens != test.tokens {
-				t.Errorf("got %swant %s with %d warnings and %d tokens", description, test.want, test.warnings, test.tokens)
+				t.Errorf("got %swant %s with %d warnings and %d tokens",
+					description, test.want, test.warnings, test.tokens)
 			}
 		})
 	}
 }
 
+// TestFrameworkHandlesUncertainty checks what becomes of a hazard if the facts that its
+// check needs are assumed or unknown, or if the check panics.
 func TestFrameworkHandlesUncertainty(t *testing.T) {
 	harm := func(p *pass, n *node) {
 		f := strayReplica.At(finding.Place{}, "harm")
@@ -122,20 +144,45 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 		outcome                                          Outcome
 	}
 
-	for _, test := range []struct {
+	tests := []struct {
 		name      string
 		certainty collect.Certainty
 		cause     collect.Cause
 		run       func(*pass, *node)
 		want      result
 	}{
-		{"observed", collect.Observed, "", harm, result{errors: 1, hazards: 1, outcome: Exits}},
-		{"assumed", collect.Assumed, "", harm, result{warnings: 1, outcome: Starts}},
-		{"unknown", collect.Unknown, collect.NotAvailable, harm, result{skipped: 1, outcome: Starts}},
-		{"read error", collect.Unknown, collect.LocalError, harm, result{skipped: 1, failedGuards: 1, outcome: Starts}},
-		{"not collected", collect.Unknown, collect.NotCollected, harm, result{outcome: Starts}},
-		{"panic", collect.Observed, "", func(*pass, *node) { panic("bug") }, result{skipped: 1, failedGuards: 1, outcome: Starts}},
-	} {
+		{name: "observed", certainty: collect.Observed, run: harm, want: result{errors: 1, hazards: 1, outcome: Exits}},
+		{name: "assumed", certainty: collect.Assumed, run: harm, want: result{warnings: 1, outcome: Starts}},
+		{
+			name:      "unknown",
+			certainty: collect.Unknown,
+			cause:     collect.NotAvailable,
+			run:       harm,
+			want:      result{skipped: 1, outcome: Starts},
+		},
+		{
+			name:      "read error",
+			certainty: collect.Unknown,
+			cause:     collect.LocalError,
+			run:       harm,
+			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
+		},
+		{
+			name:      "not collected",
+			certainty: collect.Unknown,
+			cause:     collect.NotCollected,
+			run:       harm,
+			want:      result{outcome: Starts},
+		},
+		{
+			name:      "panic",
+			certainty: collect.Observed,
+			run:       func(*pass, *node) { panic("bug") },
+			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
+		},
+	}
+
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := healthyNode(t, Preflight)
 			cluster.Version.Certainty = test.certainty
@@ -187,7 +234,8 @@ func FuzzRunOnJSON(f *testing.F) {
 		for _, command := range scenarioCommands {
 			for _, skipped := range Run(&cluster, command).NotChecked {
 				// Run recovers from a panic in a check. The input can also contain this text.
-				if strings.Contains(skipped.Because, "runtime error") && !strings.Contains(string(data), "runtime error") {
+				const panicText = "runtime error"
+				if strings.Contains(skipped.Because, panicText) && !strings.Contains(string(data), panicText) {
 					t.Errorf("the check of %s panicked: %s", skipped.What, skipped.Because)
 				}
 			}

@@ -126,11 +126,15 @@ func (d *Diagnosis) SuspectsChange() bool {
 	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return hasRule(f, clientChange) })
 }
 
+// isUnqueried reports whether a cluster has controller addresses, but neither a leader nor
+// a node could be queried.
 func isUnqueried(cluster *collect.Cluster) bool {
 	wasQueried := func(n *collect.Node) bool { return n.Readiness.Known() }
 	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)
 }
 
+// diagnoseCluster runs the checks that are possible for the kind of facts that cluster
+// has.
 func diagnoseCluster(cluster *collect.Cluster) *Report {
 	if !cluster.Combined {
 		return Run(cluster, Doctor)
@@ -200,7 +204,10 @@ func (p *pass) observedMetadata() (*image.Image, finding.Place) {
 	if stored := p.cluster.StoredMetadata; stored.Known() {
 		return stored.Value.State.Image, finding.Place{File: stored.Value.Directory}
 	}
-	if live, leader := p.cluster.LiveMetadata, p.cluster.LeaderQuery(); live.Known() && leader != nil {
+
+	live := p.cluster.LiveMetadata
+	leader := p.cluster.LeaderQuery()
+	if live.Known() && leader != nil {
 		if leader.IsForwarded {
 			return live.Value.Image, finding.Place{File: leader.Address}
 		}
@@ -237,6 +244,7 @@ func (p *pass) findingOf(rule *finding.Rule) *finding.Finding {
 	return nil
 }
 
+// hasRule reports whether f is a finding of one of the rules.
 func hasRule(f finding.Finding, rules ...*finding.Rule) bool {
 	return slices.ContainsFunc(rules, func(rule *finding.Rule) bool { return rule.Slug == f.Rule })
 }

@@ -1,7 +1,6 @@
 package forecast
 
 import (
-	"cmp"
 	"slices"
 )
 
@@ -60,11 +59,16 @@ func (p *pass) elect() election {
 
 		c := candidate{node: n}
 		for _, voter := range p.nodes {
-			if !voter.isVoterFor(n) || !voter.facts.MetadataLog.Known() || voter.log.End().Compare(n.log.End()) > 0 {
+			if !voter.isVoterFor(n) || !voter.facts.MetadataLog.Known() {
+				continue
+			}
+			if hasNewerLog := voter.log.End().Compare(n.log.End()) > 0; hasNewerLog {
 				continue
 			}
 			if failure := p.voteRequestFailure(n, voter); failure != nil {
-				result.firstFailure = cmp.Or(result.firstFailure, failure)
+				if result.firstFailure == nil {
+					result.firstFailure = failure
+				}
 				continue
 			}
 			c.supporters = append(c.supporters, voter)

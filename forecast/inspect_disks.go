@@ -77,6 +77,7 @@ func InspectDisks(cluster *collect.Cluster) *DiskReport {
 	return report
 }
 
+// addInventories compares each log directory of a broker with metadata.
 func (r *DiskReport) addInventories(p *pass, n *node, metadata *image.Image) {
 	for _, path := range n.LogDirs {
 		dir := n.facts.Directory(path)

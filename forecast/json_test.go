@@ -10,12 +10,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 )
 
+// TestReportsSurviveJSON checks that encoding and decoding the facts does not change the
+// forecast.
 func TestReportsSurviveJSON(t *testing.T) {
 	bases, situations := starts.Load(t, "../testdata/starts")
 	for _, s := range situations {
 		t.Run(s.ID, func(t *testing.T) {
 			t.Parallel()
-			original := facts(t, s, bases)
+			original := situationFacts(t, s, bases)
 			data, err := json.Marshal(original)
 			if err != nil {
 				t.Fatal(err)

@@ -30,6 +30,8 @@ type limit struct {
 // minBatchSize is the size of a batch header and one record without a key or a value.
 const minBatchSize = 61 + 7
 
+// limits lists the known limits. The keys of one entry are the broker and topic variants
+// of a setting, or are related settings with the same effect.
 var limits = []limit{
 	{
 		keys:          []string{"message.max.bytes", "max.message.bytes"},

@@ -8,7 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// Locality says whether the storage of a configured node can be examined on this machine.
+// Locality describes whether the storage of a configured node can be examined on this
+// machine.
 type Locality int
 
 const (

@@ -3,7 +3,6 @@ package forecast_test
 import (
 	"fmt"
 	"maps"
-	"math/bits"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -17,111 +16,189 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestSafeStartsInModel lets quorums live at random, spoils some of their disks, and starts some of the nodes. Where the forecast has no objection,
-// no controller can win that lacks a committed record which another of these nodes still has.
+// TestSafeStartsInModel runs a random Raft history, damages some of the disks, and starts a
+// random subset of the nodes. If the forecast reports no error, then no controller may be
+// electable that lacks a committed record which another starting node still has.
 func TestSafeStartsInModel(t *testing.T) {
-	for name, inLog := range map[string]bool{"configured voters": false, "voters in the log": true} {
-		t.Run(name, func(t *testing.T) {
-			count := map[string]int{}
-			for range 10 { // a hundred quorums may all be too simple
-				rapid.Check(t, func(rt *rapid.T) {
-					q := raft.New(rapid.IntRange(1, 5).Draw(rt, "voters"), rapid.IntRange(0, 1).Draw(rt, "observers"), inLog)
-					q.Run(rt, 40)
-					q.Spoil(rt, 3)
-					start := raft.Set(1)
-					for i := range q.Nodes {
-						if rapid.IntRange(0, 4).Draw(rt, "starts") > 0 {
-							start |= 1 << i
-						}
-					}
-					snapshots := map[int32]int{}
-					for _, id := range start.IDs() {
-						snapshots[id] = q.Snapshot(rt, int(id))
-					}
-					r := forecast.Run(modelFacts(q, start, snapshots), forecast.Preflight)
-					lost := ""
-					for _, id := range start.IDs() {
-						if wins(q, start, int(id)) {
-							lost += lacks(q, start, id, snapshots[id])
-						}
-					}
-					count[fmt.Sprintf("fine %t, lost %t", r.OK(), lost != "")]++
-					if r.OK() && lost != "" {
-						rt.Fatalf("the nodes %v may start, it is said; %s", start.IDs(), lost)
-					}
-				})
+	// One call of rapid.Check may generate only histories that lose nothing.
+	const rounds = 10
+
+	tests := []struct {
+		name      string
+		isDynamic bool
+	}{
+		{name: "static quorum", isDynamic: false},
+		{name: "dynamic quorum", isDynamic: true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var safeStarts, preventedLosses int
+			property := func(t *rapid.T) {
+				q, starting, snapshots := drawRestart(t, test.isDynamic)
+				isAllowed := forecast.Run(modelFacts(q, starting, snapshots), forecast.Preflight).OK()
+				loss := describePossibleLoss(q, starting, snapshots)
+
+				switch {
+				case isAllowed && loss != "":
+					t.Fatalf("the forecast allows nodes %v to start, but %s", starting.IDs(), loss)
+				case isAllowed:
+					safeStarts++
+				case loss != "":
+					preventedLosses++
+				}
 			}
-			if count["fine true, lost false"] == 0 || count["fine false, lost true"] == 0 {
-				t.Errorf("%v: the test shows nothing", count)
+			for range rounds {
+				rapid.Check(t, property)
 			}
-			t.Log(count)
+
+			t.Logf("%d safe starts, %d prevented losses", safeStarts, preventedLosses)
+			if safeStarts == 0 || preventedLosses == 0 {
+				t.Error("want both safe starts and prevented losses among the generated cases")
+			}
 		})
 	}
 }
 
-// TestTopicInSnapshotOnly: the log of one controller was deleted behind a snapshot with a topic that those of the other two never had.
+// TestTopicInSnapshotOnly checks that a lost topic is found if only a snapshot contains it.
+// Node 1 has the topic, but nodes 0 and 2 have a later epoch and would win the election.
 func TestTopicInSnapshotOnly(t *testing.T) {
+	const allNodes = 0b111
 	q := raft.New(3, 0, false)
-	q.Nodes[1].Log = []raft.Entry{{Epoch: 1, Leader: 1, Granted: 7}, {Epoch: 1, Leader: 1}}
-	q.Nodes[0].Log = []raft.Entry{{Epoch: 1, Granted: 5}, {Epoch: 1}, {Epoch: 2, Granted: 7}}
+	q.Nodes[1].Log = []raft.Entry{{Epoch: 1, Leader: 1, Granted: allNodes}, {Epoch: 1, Leader: 1}}
+	q.Nodes[0].Log = []raft.Entry{{Epoch: 1, Granted: 0b101}, {Epoch: 1}, {Epoch: 2, Granted: allNodes}}
 	q.Nodes[2].Log = q.Nodes[0].Log
-	if r := forecast.Run(modelFacts(q, 7, map[int32]int{1: 2}), forecast.Preflight); r.OK() {
-		t.Errorf("got no error about the lost topic; findings: %+v", r.Findings)
+	snapshots := map[int32]int{1: len(q.Nodes[1].Log)}
+
+	if report := forecast.Run(modelFacts(q, allNodes, snapshots), forecast.Preflight); report.OK() {
+		t.Errorf("findings = %+v, want an error about the lost topic", report.Findings)
 	}
 }
 
-// modelFacts are the nodes that start, with their disks, on which logs begin after a snapshot.
-func modelFacts(q *raft.Quorum, start raft.Set, snapshots map[int32]int) *collect.Cluster {
+// drawRestart generates a quorum with damaged disks, the nodes that start, and the offset
+// at which each of these nodes has a snapshot.
+func drawRestart(t *rapid.T, isDynamic bool) (q *raft.Quorum, starting raft.Set, snapshots map[int32]int) {
+	const (
+		maxSteps   = 40
+		maxDamages = 3
+	)
+	voters := rapid.IntRange(1, 5).Draw(t, "voters")
+	observers := rapid.IntRange(0, 1).Draw(t, "observers")
+	q = raft.New(voters, observers, isDynamic)
+	q.Run(t, maxSteps)
+	q.Spoil(t, maxDamages)
+
+	// Node 0 always starts, and the others do in most cases.
+	starting = raft.Set(1)
+	for id := range q.Nodes {
+		if rapid.IntRange(0, 4).Draw(t, "starts") > 0 {
+			starting |= 1 << id
+		}
+	}
+
+	snapshots = map[int32]int{}
+	for _, id := range starting.IDs() {
+		snapshots[id] = q.Snapshot(t, int(id))
+	}
+	return q, starting, snapshots
+}
+
+// modelNodeConfig is a format whose arguments are the role, the node ID, the listener name,
+// the log directory and the quorum setting.
+const modelNodeConfig = `process.roles=%[1]s
+node.id=%[2]d
+listeners=%[3]s://c%[2]d:9093
+controller.listener.names=CONTROLLER
+log.dirs=/%[4]s
+%[5]s
+`
+
+// modelFacts writes the disks of the starting nodes to memory and collects their facts.
+// Each node's log begins at its offset in snapshots.
+func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *collect.Cluster {
 	var voters, servers []string
 	for _, id := range q.First.IDs() {
 		servers = append(servers, fmt.Sprintf("c%d:9093", id))
 		voters = append(voters, fmt.Sprintf("%d@c%d:9093", id, id))
 	}
-	quorum := "controller.quorum.voters=" + strings.Join(voters, ",")
+	quorumSetting := "controller.quorum.voters=" + strings.Join(voters, ",")
 	if q.InLog {
-		quorum = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
+		quorumSetting = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 	}
+
 	files := fstest.MapFS{}
 	var configs []*collect.Config
-	for _, id := range start.IDs() {
-		role, listener := "controller", "CONTROLLER"
+	for _, id := range starting.IDs() {
+		// In a static quorum, only brokers can be observers.
+		role := "controller"
+		listener := "CONTROLLER"
 		if !q.InLog && !q.First.Has(int(id)) {
-			role, listener = "broker", "PLAINTEXT"
+			role = "broker"
+			listener = "PLAINTEXT"
 		}
-		n := q.Disk(int(id), snapshots[id])
-		maps.Copy(files, n.Files())
-		text := fmt.Sprintf("process.roles=%s\nnode.id=%d\nlisteners=%s://c%d:9093\ncontroller.listener.names=CONTROLLER\nlog.dirs=/%s\n%s\n", role, id, listener, id, n.Dir(), quorum)
-		configs = append(configs, collect.ParseConfig([]byte(text), config.Options{File: fmt.Sprint(id), Release: release.V4_1, Disk: memory{files: files}}))
+
+		disk := q.Disk(int(id), snapshots[id])
+		maps.Copy(files, disk.Files())
+
+		text := fmt.Sprintf(modelNodeConfig, role, id, listener, disk.Dir(), quorumSetting)
+		options := config.Options{File: fmt.Sprint(id), Release: release.V4_1, Disk: memoryDisk{files: files}}
+		configs = append(configs, collect.ParseConfig([]byte(text), options))
 	}
 	return collectFacts(release.V4_1, configs...)
 }
 
-// wins reports whether a node can win the first election, in some order of starts.
-func wins(q *raft.Quorum, start raft.Set, id int) bool {
-	voters, _ := q.VotersOf(q.Nodes[id].Log)
-	granted := raft.Set(0)
-	for _, other := range start.IDs() {
-		v := q.Nodes[other]
-		if voters.Has(int(other)) && !raft.Further(v.Log, q.Nodes[id].Log) && !(q.InLog && v.Replaced) {
-			granted |= 1 << other
+// describePossibleLoss describes a committed record that the first election could lose. It
+// returns "" if there is none.
+func describePossibleLoss(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) string {
+	for _, id := range starting.IDs() {
+		if !canWinElection(q, starting, int(id)) {
+			continue
+		}
+		if missing := describeMissingRecord(q, starting, id, snapshots[id]); missing != "" {
+			return missing
 		}
 	}
-	return granted.Has(id) && bits.OnesCount16(uint16(granted)) > bits.OnesCount16(uint16(voters))/2
+	return ""
 }
 
-// lacks names a committed record that one of the nodes has, and a certain one not; "" for none. When its log begins after the end of the other one,
-// nobody can see whether what it lacks was deleted.
-func lacks(q *raft.Quorum, start raft.Set, id int32, begin int) string {
-	own := q.Nodes[id].Log
+// canWinElection reports whether candidate wins the first election in some order of starts.
+func canWinElection(q *raft.Quorum, starting raft.Set, candidate int) bool {
+	candidateLog := q.Nodes[candidate].Log
+	voters, _ := q.VotersOf(candidateLog)
+
+	var votes raft.Set
+	for _, id := range starting.IDs() {
+		node := q.Nodes[id]
+
+		// A dynamic quorum does not recognize a voter whose disk was replaced.
+		hasNewDirectoryID := q.InLog && node.Replaced
+		if voters.Has(int(id)) && !hasNewDirectoryID && !raft.Further(node.Log, candidateLog) {
+			votes |= 1 << id
+		}
+	}
+	return votes.Has(candidate) && len(votes.IDs()) > len(voters.IDs())/2
+}
+
+// describeMissingRecord describes a committed data record that a starting node has and
+// candidate lacks, or returns "". logStart is the offset of the candidate's snapshot.
+func describeMissingRecord(q *raft.Quorum, starting raft.Set, candidate int32, logStart int) string {
+	candidateLog := q.Nodes[candidate].Log
 	for _, committed := range q.Committed {
-		for _, other := range start.IDs() {
-			log := q.Nodes[other].Log
-			for at, e := range log {
-				if at >= len(committed) || committed[at] != e || begin >= len(log) {
+		for _, id := range starting.IDs() {
+			// If the logs do not overlap, a missing record looks like a deleted topic.
+			log := q.Nodes[id].Log
+			if logStart >= len(log) {
+				continue
+			}
+
+			for offset, entry := range log {
+				if offset >= len(committed) || committed[offset] != entry {
 					break
 				}
-				if e.Granted == 0 && e.Voters == 0 && (at >= len(own) || own[at] != e) {
-					return fmt.Sprintf("node %d can win with %v, and node %d has %v at offset %d, which was committed. ", id, own, other, e, at)
+				isData := entry.Granted == 0 && entry.Voters == 0
+				isMissing := offset >= len(candidateLog) || candidateLog[offset] != entry
+				if isData && isMissing {
+					return fmt.Sprintf("node %d can win with log %v, and node %d has committed entry %v at offset %d",
+						candidate, candidateLog, id, entry, offset)
 				}
 			}
 		}

@@ -50,6 +50,7 @@ type replica struct {
 	dir *collect.Directory
 }
 
+// newNode returns a node that is assumed to start until a check predicts otherwise.
 func newNode(facts *collect.Node, version release.Release) *node {
 	n := &node{
 		Node:    facts.Settings(),
@@ -65,6 +66,7 @@ func newNode(facts *collect.Node, version release.Release) *node {
 	return n
 }
 
+// exits reports whether an earlier check has predicted that the node will exit.
 func (n *node) exits() bool {
 	return n.outcome == Exits
 }

@@ -49,7 +49,7 @@ type pass struct {
 	checked          []Area
 }
 
-// metadataSource says where pass.metadata comes from.
+// metadataSource identifies where pass.metadata comes from.
 type metadataSource int
 
 const (

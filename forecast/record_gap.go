@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// recordGap says whether a broker lacks committed records of a partition, and why.
+// recordGap describes whether a broker lacks committed records of a partition, and why.
 type recordGap int
 
 const (
@@ -34,7 +34,8 @@ func (p *pass) findRecordGap(n *node, topic *image.Topic, partition *image.Parti
 	}
 
 	checkpoint := n.checkpoint(name)
-	committed, longest := checkpoint.HighWatermark, int64(0)
+	committed := checkpoint.HighWatermark
+	var longest int64 // the highest end offset among the other replicas
 	for _, other := range p.nodes {
 		theirs, ok := other.replicas()[name]
 		if ok && other != n && theirs.TopicID == topic.ID && slices.Contains(partition.Replicas, other.NodeID) {

@@ -48,6 +48,7 @@ func (r *Report) OK() bool {
 // Outcome is what happens to a node that is started.
 type Outcome string
 
+// The outcomes. Their values are part of the JSON output.
 const (
 	Starts         Outcome = "starts"  // the node joins the quorum leader, and a broker serves its partitions
 	Exits          Outcome = "refuses" // the process exits
@@ -87,7 +88,7 @@ type Hazard struct {
 	Cause collect.Cause
 }
 
-// Remedy says what resolves a [Hazard].
+// Remedy describes what resolves a [Hazard].
 type Remedy int
 
 const (

@@ -53,6 +53,8 @@ func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass 
 // hazards depend on its result.
 var electionStep = &check{findsHazards: true}
 
+// runNodeCheck runs a check for one node, with the lowest certainty of the facts that it
+// needs.
 func (p *pass) runNodeCheck(c *check, n *node) {
 	certainty, reason := p.cluster.Certainty(n.facts, c.needs)
 	if metadataCertainty, metadataReason := p.metadataCertainty(c.metadata, n); metadataCertainty < certainty {
@@ -62,6 +64,7 @@ func (p *pass) runNodeCheck(c *check, n *node) {
 	p.runWithCertainty(c, c.subject+" of "+n.Title(), certainty, reason, func() { c.eachNode(p, n) })
 }
 
+// runClusterCheck runs a check once, with the lowest certainty of the facts of all nodes.
 func (p *pass) runClusterCheck(c *check) {
 	certainty, reason := p.cluster.Certainty(nil, c.needs)
 	for _, n := range p.nodes {
@@ -78,7 +81,9 @@ func (p *pass) runClusterCheck(c *check) {
 }
 
 // runWithCertainty calls run unless the facts that the check needs are unknown.
-func (p *pass) runWithCertainty(c *check, subject string, certainty collect.Certainty, reason collect.Reason, run func()) {
+func (p *pass) runWithCertainty(
+	c *check, subject string, certainty collect.Certainty, reason collect.Reason, run func(),
+) {
 	if certainty == collect.Unknown {
 		p.recordSkip(c, subject, reason)
 		return
@@ -101,6 +106,9 @@ func (p *pass) runProtected(c *check, subject string, run func()) {
 	run()
 }
 
+// recordSkip lists a check as not run, unless the command did not collect its facts on
+// purpose. A check for hazards that failed because of a local error is also a failed
+// guard.
 func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
 	if reason.Cause == collect.NotCollected {
 		return
@@ -121,7 +129,7 @@ func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty,
 	switch {
 	case need == noMetadata:
 		return collect.Observed, collect.Reason{}
-	case p.metadata == nil && n != nil && p.isPartial && len(n.replicas()) > 0 && (!n.exits() || n.isUnformatted):
+	case p.metadata == nil && n != nil && p.isPartial && n.willLoadReplicas():
 		const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
 		return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
 	case p.metadata == nil:
@@ -134,6 +142,14 @@ func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty,
 	}
 }
 
+// willLoadReplicas reports whether the node has replicas and will start, at the latest
+// after its directories were formatted.
+func (n *node) willLoadReplicas() bool {
+	return len(n.replicas()) > 0 && (!n.exits() || n.isUnformatted)
+}
+
+// buildReport returns the results of all checks. Its slices are empty instead of nil, so
+// that they are encoded as JSON arrays.
 func (p *pass) buildReport() *Report {
 	report := &Report{
 		Version:          1,
@@ -154,7 +170,8 @@ func (p *pass) buildReport() *Report {
 
 	for _, n := range p.nodes {
 		outcome := n.outcome
-		certainty, reason := p.cluster.Certainty(n.facts, collect.KindDirectories|collect.KindReplicas|collect.KindMetadataLog)
+		const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+		certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
 		if outcome == Starts && certainty == collect.Unknown && reason.Cause != collect.NotCollected {
 			outcome = OutcomeUnknown
 		}

@@ -104,13 +104,17 @@ func limitToEnsure(cluster *collect.Cluster) {
 	cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, namedID("cluster"))
 
 	first := cluster.Nodes[0]
-	first.Config = collect.Assume(first.Config.Value, "Kafka is started without other overrides or environment variables")
+	first.Config = collect.Assume(first.Config.Value,
+		"Kafka is started without other overrides or environment variables")
 	if version := cluster.Version; version.Certainty == collect.Observed {
 		cluster.Version = collect.Assume(version.Value, "the node runs Kafka "+version.Value.String())
 	}
 }
 
+// expandNode fills in the defaults for one entry of "nodes" in facts.yaml.
 func (s *scenario) expandNode(t testing.TB, id int, given object, voters []any, version, metadata any) any {
+	t.Helper()
+
 	given = merge(object{}, given).(object)
 	roles, _ := take(given, "roles").(string)
 	if roles == "" {
@@ -235,6 +239,7 @@ func parseYAML(t testing.TB, text string) object {
 	return parsed
 }
 
+// withStringKeys converts the keys of nested YAML mappings to strings, as JSON requires.
 func withStringKeys(value any) any {
 	converted := object{}
 	switch value := value.(type) {
@@ -333,6 +338,8 @@ func namedID(name string) string {
 // namedCertificate returns a certificate for a host, signed by the certificate for "ca".
 // The result is the same on every call.
 func namedCertificate(t testing.TB, host, expiry string) []byte {
+	t.Helper()
+
 	notAfter, err := time.Parse(time.DateOnly, expiry)
 	if err != nil {
 		t.Fatal(err)

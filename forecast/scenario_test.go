@@ -24,13 +24,22 @@ type scenario struct {
 	files   map[string]string
 }
 
-var scenarioCommands = map[string]Command{"ensure": Ensure, "preflight": Preflight, "validate": Validate, "doctor": Doctor}
+// scenarioCommands maps the first word of a section's name to the command that it runs.
+var scenarioCommands = map[string]Command{
+	"ensure":    Ensure,
+	"preflight": Preflight,
+	"validate":  Validate,
+	"doctor":    Doctor,
+}
 
 func isInputFile(section string) bool {
 	return section == "facts.yaml" || strings.HasSuffix(section, ".properties")
 }
 
+// loadScenarios parses all files in testdata/scenarios.
 func loadScenarios(t testing.TB) []*scenario {
+	t.Helper()
+
 	paths, err := filepath.Glob("testdata/scenarios/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no scenarios (error: %v)", err)
@@ -56,6 +65,8 @@ func loadScenarios(t testing.TB) []*scenario {
 	return scenarios
 }
 
+// TestScenarios compares the result of each command in each scenario with the expected
+// text.
 func TestScenarios(t *testing.T) {
 	for _, s := range loadScenarios(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(s.path), ".txtar"), func(t *testing.T) {
@@ -80,6 +91,8 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
+// TestEveryCheckHasAScenario fails if a registered check reports no finding in any
+// scenario.
 func TestEveryCheckHasAScenario(t *testing.T) {
 	hasReported := map[*check]bool{}
 	var observed []*check
@@ -142,6 +155,7 @@ func (s *scenario) run(t *testing.T, commandLine string, checks []*check) string
 	return describeReport(report) + query + describeDecision(DecideStart(cluster, report, parsePolicy(t, words[1:])))
 }
 
+// parsePolicy parses the flags in the name of an ensure section.
 func parsePolicy(t *testing.T, flags []string) Policy {
 	var policy Policy
 	for _, flag := range flags {

@@ -14,15 +14,17 @@ import (
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// byChance are situations in which it is a matter of chance which controller or broker comes first. Kafka was lucky when they were recorded.
-var byChance = map[string]string{
+// timingDependent lists the recorded situations whose outcome depends on which node starts
+// first. The recording shows the harmless order, but the forecast has to assume the other.
+var timingDependent = map[string]string{
 	"4.1.2-7c59f8e016": "two of three controllers lost their logs",
-	"4.3.1-a525f14a4e": "the metadata is put back to a moment at which another broker was in sync, too",
+	"4.3.1-a525f14a4e": "the metadata is rolled back to a time at which another broker was also in sync",
 	"4.3.1-ec70f30fca": "a controller with a new disk starts before the others have elected a leader",
 }
 
@@ -35,35 +37,48 @@ var knownDifferences = map[string]string{
 	"4.3.1-9ebd9f531e": "not predicted: a future replica in the same log directory as the current one",
 }
 
-// TestStarts compares the forecast with what Kafka did.
+// TestStarts compares the forecast with the recorded outcomes of starting real Kafka nodes
+// on modified disks and configurations.
 func TestStarts(t *testing.T) {
 	bases, situations := starts.Load(t, "../testdata/starts")
 	situations = append(situations, starts.LoadHandMade(t, "../testdata/starts")...)
+
 	for _, s := range situations {
 		t.Run(s.ID, func(t *testing.T) {
 			t.Parallel()
-			r := forecast.Run(facts(t, s, bases), forecast.Preflight)
-			isScored := s.Free == "" && byChance[s.ID] == "" && knownDifferences[s.ID] == ""
-			if fine := s.Outcome == "starts"; r.OK() != fine && isScored {
-				t.Errorf("%s starts what %s wrote; %s\n Kafka: %s: %s\n forecast: %+v %+v", s.Release, s.Base, strings.Join(s.Changes, "; "), s.Outcome, s.Message, r.Nodes, r.Findings)
+
+			// The forecast also runs for unscored situations, because it must not panic.
+			report := forecast.Run(situationFacts(t, s, bases), forecast.Preflight)
+			isScored := s.Free == "" && timingDependent[s.ID] == "" && knownDifferences[s.ID] == ""
+			wantOK := s.Outcome == "starts"
+			if isScored && report.OK() != wantOK {
+				t.Errorf("Kafka %s on %s with changes %q: OK() = %t, want %t\n Kafka: %s: %s\n forecast: %+v %+v",
+					s.Release, s.Base, s.Changes, report.OK(), wantOK,
+					s.Outcome, s.Message, report.Nodes, report.Findings)
 			}
 		})
 	}
 }
 
-// facts lays a situation out in memory.
-func facts(t *testing.T, s *starts.Situation, bases starts.Bases) *collect.Cluster {
-	r, err := release.Parse(s.Release)
+// situationFacts writes the files of a situation to memory and collects their facts.
+func situationFacts(t *testing.T, s *starts.Situation, bases starts.Bases) *collect.Cluster {
+	t.Helper()
+
+	version, err := release.Parse(s.Release)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := s.Files(bases)
 	var configs []*collect.Config
-	for _, n := range s.Nodes {
-		text := bytes.ReplaceAll(files[n+".properties"].Data, []byte("@DIR@"), nil)
-		configs = append(configs, collect.ParseConfig(text, config.Options{File: n + ".properties", Release: r, Disk: memory{files: files}}))
+	for _, node := range s.Nodes {
+		// The situation's directory is the root of the in-memory disk.
+		name := node + ".properties"
+		text := bytes.ReplaceAll(files[name].Data, []byte("@DIR@"), nil)
+		options := config.Options{File: name, Release: version, Disk: memoryDisk{files: files}}
+		configs = append(configs, collect.ParseConfig(text, options))
 	}
-	return collectFacts(r, configs...)
+	return collectFacts(version, configs...)
 }
 
 // collectFacts collects what preflight would, apart from the state of the network.
@@ -83,37 +98,42 @@ func collectFacts(version release.Release, configs ...*collect.Config) *collect.
 	return collect.Collect(request)
 }
 
-// memory is a disk whose files are only read.
-type memory struct {
+// memoryDisk is an in-memory disk. It implements only the methods of fsx.FS that read.
+type memoryDisk struct {
 	fsx.FS
 	files fstest.MapFS
 }
 
-func inner(name string) string { return strings.TrimPrefix(path.Clean(name), "/") }
+// toKey converts an absolute path to a key of fstest.MapFS.
+func toKey(name string) string { return strings.TrimPrefix(path.Clean(name), "/") }
 
-func (m memory) Writable(string) error                      { return nil }
-func (m memory) Stat(name string) (fs.FileInfo, error)      { return m.files.Stat(inner(name)) }
-func (m memory) ReadFile(name string) ([]byte, error)       { return m.files.ReadFile(inner(name)) }
-func (m memory) ReadDir(name string) ([]fs.DirEntry, error) { return m.files.ReadDir(inner(name)) }
-func (m memory) Open(name string) (io.ReadCloser, error)    { return m.files.Open(inner(name)) }
+func (m memoryDisk) Writable(string) error                 { return nil }
+func (m memoryDisk) Stat(name string) (fs.FileInfo, error) { return m.files.Stat(toKey(name)) }
+func (m memoryDisk) ReadFile(name string) ([]byte, error) { return m.files.ReadFile(toKey(name)) }
 
-// TestTopicIDAgain: without its partition.metadata, a replica is put aside. What to write into the file is known.
-func TestTopicIDAgain(t *testing.T) {
+func (m memoryDisk) ReadDir(name string) ([]fs.DirEntry, error) { return m.files.ReadDir(toKey(name)) }
+func (m memoryDisk) Open(name string) (io.ReadCloser, error)    { return m.files.Open(toKey(name)) }
+
+// TestFixRecreatesPartitionMetadata checks the fix for a replica that would be marked as
+// stray because its partition.metadata is missing: a command that recreates the file.
+func TestFixRecreatesPartitionMetadata(t *testing.T) {
 	bases, situations := starts.Load(t, "../testdata/starts")
-	tried := 0
-	for _, s := range situations {
-		if len(s.Changes) != 1 || !strings.HasSuffix(s.Changes[0], "partition.metadata is missing") {
-			continue
-		}
-		tried++
-		r := forecast.Run(facts(t, s, bases), forecast.Preflight)
-		if !slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
-			return f.Rule == "replica-put-aside" && strings.Contains(f.Fix, `printf 'version: 0\ntopic_id: `) && strings.HasSuffix(f.Fix, "/partition.metadata")
-		}) {
-			t.Errorf("%s: no finding says how to write partition.metadata: %+v", s.ID, r.Findings)
-		}
+	situations = sliceutil.Filter(situations, func(s *starts.Situation) bool {
+		return len(s.Changes) == 1 && strings.HasSuffix(s.Changes[0], "partition.metadata is missing")
+	})
+	if len(situations) == 0 {
+		t.Fatal("no recorded situation has a missing partition.metadata")
 	}
-	if tried == 0 {
-		t.Error("there is no such situation")
+
+	recreatesFile := func(f finding.Finding) bool {
+		return f.Rule == "replica-put-aside" &&
+			strings.Contains(f.Fix, `printf 'version: 0\ntopic_id: `) &&
+			strings.HasSuffix(f.Fix, "/partition.metadata")
+	}
+	for _, s := range situations {
+		report := forecast.Run(situationFacts(t, s, bases), forecast.Preflight)
+		if !slices.ContainsFunc(report.Findings, recreatesFile) {
+			t.Errorf("%s: findings = %+v, want one whose fix writes partition.metadata", s.ID, report.Findings)
+		}
 	}
 }

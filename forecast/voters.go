@@ -76,7 +76,8 @@ func (n *node) controllerAddresses() []config.Voter {
 			continue
 		}
 		if port, err := strconv.Atoi(portText); err == nil {
-			addresses = append(addresses, config.Voter{ID: anyVoterID, HostPort: config.HostPort{Host: host, Port: port}})
+			hostPort := config.HostPort{Host: host, Port: port}
+			addresses = append(addresses, config.Voter{ID: anyVoterID, HostPort: hostPort})
 		}
 	}
 	return append(addresses, n.Voters...)

@@ -14,6 +14,8 @@ import (
 
 // allocationsOfDiagnosis diagnoses a cluster in which every topic has an under-replicated partition.
 func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
+	t.Helper()
+
 	state := image.New()
 	for id := range brokers {
 		state.Brokers[id] = &image.Broker{ID: id}
@@ -37,10 +39,17 @@ func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
 }
 
 func TestDiagnosisAllocatesLittlePerTopic(t *testing.T) {
-	const brokers, topics, limit = 100, 2000, 5
+	const (
+		brokers = 100
+		topics  = 2000
+		limit   = 5 // allocations per topic
+	)
+
+	// Taking the difference between two cluster sizes cancels out the fixed costs.
 	added := allocationsOfDiagnosis(t, brokers, 2*topics) - allocationsOfDiagnosis(t, brokers, topics)
-	t.Logf("%.1f allocations per topic", added/topics)
-	if added/topics > limit {
-		t.Errorf("with %d brokers, each topic costs %.1f allocations, want at most %d", brokers, added/topics, limit)
+	perTopic := added / topics
+	t.Logf("%.1f allocations per topic", perTopic)
+	if perTopic > limit {
+		t.Errorf("with %d brokers, each topic costs %.1f allocations, want at most %d", brokers, perTopic, limit)
 	}
 }

@@ -1,3 +1,6 @@
+// This file builds the command lines of Kafka's tools that appear in fixes, mainly those
+// that revert a change to the cluster metadata.
+
 package forecast
 
 import (
@@ -135,6 +138,8 @@ func setValueCommand(connection string, entity []string, key string, value *stri
 	return toolCommand("kafka-configs.sh", connection, slices.Concat([]string{"--alter"}, entity, action)...)
 }
 
+// aclCommand returns a kafka-acls.sh command that applies action, such as "--add", to acl.
+// It returns "" if the ACL cannot be expressed as a command.
 func aclCommand(connection string, acl *image.ACL, action ...string) string {
 	if acl == nil {
 		return ""
@@ -163,6 +168,7 @@ func aclCommand(connection string, acl *image.ACL, action ...string) string {
 	return toolCommand("kafka-acls.sh", connection, args...)
 }
 
+// revertFeatureCommand returns a command that restores the previous feature level, or "".
 func revertFeatureCommand(connection string, edit timeline.Edit) string {
 	// Kafka refuses most downgrades of metadata.version, and all of kraft.version.
 	isIrreversible := edit.Key == image.MetadataVersionFeature || edit.Key == "kraft.version"
@@ -179,6 +185,7 @@ func revertFeatureCommand(connection string, edit timeline.Edit) string {
 	return toolCommand("kafka-features.sh", connection, direction, "--feature", fmt.Sprintf("%s=%v", edit.Key, before))
 }
 
+// numberOf parses an optional configuration value, and reports whether it is a number.
 func numberOf(value *string) (float64, bool) {
 	if value == nil {
 		return 0, false
