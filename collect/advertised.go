@@ -22,14 +22,14 @@ type AdvertisedBroker struct {
 	NodeID  int32  `json:"nodeId"`
 	Address string `json:"address"`
 
-	// Failure says why the broker did not answer. It is also nil if no connection was
+	// Failure is the reason why the broker did not answer. It is also nil if no connection was
 	// attempted, because the broker is a local node that is not ready, or because an
 	// earlier broker has the same address.
 	Failure *Reason `json:"failure,omitempty"`
 }
 
-// probeAdvertised returns a fact that is not collected if no broker is available to list
-// the addresses.
+// probeAdvertised connects to each broker at its advertised address. The fact is not
+// collected if no broker is available to list the addresses.
 func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] {
 	options, clientID, found := c.findBroker(connector)
 	if !found {
@@ -61,7 +61,7 @@ func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] 
 			targets = append(targets, broker)
 		}
 	}
-	forEach(targets, func(broker *AdvertisedBroker) {
+	forEachQuery(targets, func(broker *AdvertisedBroker) {
 		if _, err := conn.Versions(context.Background(), broker.Address); err != nil {
 			broker.Failure = new(ReasonOf(classifyConnectionError(err), err))
 		}
@@ -69,8 +69,8 @@ func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] 
 	return Observe(Advertised{ClientID: clientID, Brokers: brokers})
 }
 
-// findBroker returns the way to a ready local broker, or else to a broker whose address
-// the user passed.
+// findBroker returns the connection options for a ready local broker, together with its
+// ID, or else for a broker whose address the user passed.
 func (c *surveyedCluster) findBroker(connector Connector) (options remote.Options, clientID *int32, found bool) {
 	for _, node := range c.nodes {
 		if node.isReadyBroker() {
@@ -85,6 +85,7 @@ func (c *surveyedCluster) findBroker(connector Connector) (options remote.Option
 	return remote.Options{}, nil, false
 }
 
+// isBrokerListener reports whether the first server in options answers as a broker.
 func isBrokerListener(connector Connector, options remote.Options) bool {
 	conn, err := connector.Connect(options)
 	if err != nil {
@@ -96,6 +97,8 @@ func isBrokerListener(connector Connector, options remote.Options) bool {
 	return err == nil && isBroker
 }
 
+// listBrokers returns the live brokers with the addresses that they advertise on the
+// listener that options connect to.
 func listBrokers(connector Connector, options remote.Options) ([]*AdvertisedBroker, error) {
 	conn, err := connector.Connect(options)
 	if err != nil {
@@ -107,6 +110,7 @@ func listBrokers(connector Connector, options remote.Options) ([]*AdvertisedBrok
 	if err != nil {
 		return nil, err
 	}
+
 	var brokers []*AdvertisedBroker
 	for _, broker := range described.Brokers {
 		address := remote.Server(broker.Host, broker.Port)
@@ -115,6 +119,7 @@ func listBrokers(connector Connector, options remote.Options) ([]*AdvertisedBrok
 	return brokers, nil
 }
 
+// classifyConnectionError returns the cause of a failure to connect to one server.
 func classifyConnectionError(err error) Cause {
 	switch {
 	case remote.IsLate(err):

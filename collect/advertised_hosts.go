@@ -47,10 +47,11 @@ func (c *surveyedCluster) lookUpAdvertisedHosts(connector Connector) []*Advertis
 	// All lookups share one deadline, so that a silent name server delays doctor only once.
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	forEachLimited(hosts, func(host *AdvertisedHost) { host.Resolves = host.lookUp(ctx, connector) })
+	forEachProbe(hosts, func(host *AdvertisedHost) { host.Resolves = host.lookUp(ctx, connector) })
 	return hosts
 }
 
+// lookUp returns [AdvertisedHost.Resolves].
 func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[bool] {
 	_, err := net.DefaultResolver.LookupHost(ctx, h.Host)
 	if err == nil {

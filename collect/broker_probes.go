@@ -63,7 +63,8 @@ func IsNearlyFull(dir remote.LogDir) bool {
 	return dir.TotalBytes > 0 && dir.FreeBytes <= dir.TotalBytes/20
 }
 
-// brokerTarget holds the means to query a broker, and the questions for it.
+// brokerTarget holds the connection to a broker, and the partitions to query there: those
+// that it leads, and those that are being reassigned.
 type brokerTarget struct {
 	*BrokerProbe
 	broker *image.Broker
@@ -73,7 +74,7 @@ type brokerTarget struct {
 	moving []remote.TopicPartition
 }
 
-// brokerAccess is the way to the brokers that are not local nodes.
+// brokerAccess holds the settings for connecting to the brokers that are not local nodes.
 type brokerAccess struct {
 	options remote.Options
 	// addresses has the listener of each broker that options are known to fit.
@@ -99,7 +100,7 @@ func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, only func
 	targets = targets[:min(limit, len(targets))]
 
 	access := sync.OnceValue(func() brokerAccess { return s.findBrokerAccess(c, connector) })
-	forEachLimited(targets, func(target *brokerTarget) {
+	forEachProbe(targets, func(target *brokerTarget) {
 		if err := c.connectToBroker(connector, target, access); err != nil {
 			target.Failure = new(ReasonOf(classifyConnectionError(err), err))
 			return
@@ -117,7 +118,7 @@ func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, only func
 			producerIDs = append(producerIDs, open.ProducerID)
 		}
 	}
-	forEachLimited(targets, func(target *brokerTarget) {
+	forEachProbe(targets, func(target *brokerTarget) {
 		if target.conn == nil {
 			return
 		}
@@ -129,11 +130,15 @@ func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, only func
 	return probes
 }
 
+// limitReason explains that something was not queried because there are more than limit
+// things.
 func limitReason(limit int, things string) *Reason {
 	return &Reason{Cause: NotAvailable, Message: fmt.Sprintf("doctor queries at most %d %s", limit, things)}
 }
 
-// brokerTargets omits the local nodes that are not ready, which have a finding of their own.
+// brokerTargets returns the unfenced brokers in the order of their IDs. If only is not
+// nil, it selects some of them. Local nodes that are not ready are omitted, because they
+// have a finding of their own.
 func (c *surveyedCluster) brokerTargets(only func(id int32) bool) []*brokerTarget {
 	metadata := c.metadata.Value.Image
 	var targets []*brokerTarget
@@ -165,6 +170,7 @@ func (c *surveyedCluster) brokerTargets(only func(id int32) bool) []*brokerTarge
 	return targets
 }
 
+// localNode returns the node on this machine that has the given ID, or nil.
 func (c *surveyedCluster) localNode(id int32) *surveyedNode {
 	for _, node := range c.nodes {
 		if node.member.ID == id {
@@ -174,8 +180,9 @@ func (c *surveyedCluster) localNode(id int32) *surveyedNode {
 	return nil
 }
 
-// findBrokerAccess prefers the settings with which a broker has answered. Otherwise, it
-// falls back to those with which the active controller has answered.
+// findBrokerAccess chooses the settings for connecting to remote brokers. It prefers those
+// with which a broker has answered, and falls back to those with which the active
+// controller has answered.
 func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) brokerAccess {
 	if options, _, found := c.findBroker(connector); found {
 		access := brokerAccess{options: options, addresses: map[int32]string{}}
@@ -250,8 +257,8 @@ func (c *surveyedCluster) tryServers(
 	return nil
 }
 
-// verifyBroker guards against an address such as localhost:9092, which leads to a different
-// broker on each machine.
+// verifyBroker returns an error if server may not be the broker with the given ID. An
+// address such as localhost:9092 leads to a different broker on each machine.
 func (c *surveyedCluster) verifyBroker(ctx context.Context, conn *remote.Cluster, server string, id int32) error {
 	described, err := conn.DescribeCluster(ctx, server)
 	if err != nil {
@@ -271,6 +278,7 @@ func (c *surveyedCluster) verifyBroker(ctx context.Context, conn *remote.Cluster
 	return nil
 }
 
+// queryLogDirs sets [BrokerProbe.LogDirs].
 func (t *brokerTarget) queryLogDirs(metadata *image.Image) {
 	slices.SortFunc(t.moving, comparePartitions)
 	partitions := t.moving[:min(maxSizedReplicas, len(t.moving))]
@@ -300,8 +308,9 @@ func comparePartitions(a, b remote.TopicPartition) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// queryOpenTransactions first compares offsets, because a partition can have any number of
-// producers, and most partitions have no open transaction.
+// queryOpenTransactions sets [BrokerProbe.OpenTransactions] for at most limit partitions.
+// It first compares offsets, because a partition can have any number of producers, and
+// most partitions have no open transaction.
 func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 	ctx := context.Background()
 	if len(t.led) > limit {
@@ -338,6 +347,7 @@ func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 	})
 }
 
+// queryCoordinator sets [BrokerProbe.Coordinated] for the given producers.
 func (t *brokerTarget) queryCoordinator(producerIDs []int64) {
 	ctx := context.Background()
 	transactions, err := t.conn.Transactions(ctx, t.Address, producerIDs)
@@ -367,16 +377,6 @@ func (s *Survey) probeBrokersAgain(c *surveyedCluster) []*BrokerProbe {
 		return nil
 	}
 	return s.probeBrokers(c, s.request.Connector, func(id int32) bool { return answered[id] })
-}
-
-// forEachLimited is like [forEach], but limits the number of concurrent calls.
-func forEachLimited[T any](items []T, visit func(T)) {
-	slots := make(chan struct{}, maxConcurrentProbes)
-	forEach(items, func(item T) {
-		slots <- struct{}{}
-		defer func() { <-slots }()
-		visit(item)
-	})
 }
 
 func isLoopback(server string) bool {

@@ -40,6 +40,7 @@ func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
 	return Observe(recent)
 }
 
+// readLocalChanges reads the recent changes in a node's own metadata log, up to end.
 func readLocalChanges(node *Node, end image.Provenance) (*timeline.Recent, error) {
 	log, err := openMetadataLog(node)
 	if log == nil || err != nil {

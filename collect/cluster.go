@@ -95,7 +95,7 @@ type Node struct {
 	// are treated as about to start.
 	Ready bool `json:"ready,omitempty"`
 
-	// UsesJAASFile says whether Kafka is started with java.security.auth.login.config.
+	// UsesJAASFile is true if Kafka is started with java.security.auth.login.config.
 	// That file can contain credentials that the configuration file does not show.
 	UsesJAASFile Fact[bool] `json:"usesJaasFile,omitzero"`
 
@@ -124,7 +124,7 @@ type Node struct {
 	// Plugins are the classes in the configuration that are not part of Kafka.
 	Plugins []Plugin `json:"plugins,omitempty"`
 
-	// Network says whether the node can open its listeners on this machine.
+	// Network describes whether the node can open its listeners on this machine.
 	Network Fact[*NodeNetwork] `json:"network,omitzero"`
 
 	NodeSurvey
@@ -193,6 +193,7 @@ type Stores struct {
 // reads only the kinds that some check needs.
 type Kinds uint32
 
+// The kinds of facts.
 const (
 	// KindVersion is [Cluster.Version].
 	KindVersion Kinds = 1 << iota

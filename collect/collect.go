@@ -73,7 +73,8 @@ func Collect(request Request) *Cluster {
 	return cluster
 }
 
-// collectNode also returns the node's metadata log, or nil if that was not opened.
+// collectNode reads the facts about one node. It also returns the node's metadata log, or
+// nil if that was not opened.
 func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log) {
 	node := &Node{Config: nodeRequest.Config, UsesJAASFile: nodeRequest.UsesJAASFile, Ready: nodeRequest.Ready}
 
@@ -103,6 +104,8 @@ func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log)
 	return node, log
 }
 
+// collectDirectories reads a node's log directories in the order of their paths. See
+// readDirectory for own.
 func collectDirectories(node *Node, kinds Kinds, own *brokerMetadata) []*Directory {
 	if !kinds.Has(KindDirectories) {
 		return nil

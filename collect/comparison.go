@@ -27,7 +27,7 @@ type LogComparison struct {
 	// HasIncompleteVoter is true if one of UnsafeVoters has lost records that it once
 	// had, and another log has more.
 	HasIncompleteVoter bool `json:"hasIncompleteVoter,omitempty"`
-	// Advice is a sentence that says which voters are safe to start.
+	// Advice is a sentence that names the voters that are safe to start.
 	Advice string `json:"advice,omitempty"`
 
 	// Diverged is true if more than one of the logs may contain committed records that
@@ -59,7 +59,8 @@ func summarizeComparison(assessment *copies.Assessment) *LogComparison {
 	return comparison
 }
 
-// provesLostRecords excludes the findings about a log's unflushed tail. A voter never
+// provesLostRecords reports whether a finding shows that a voter lost acknowledged
+// records. Findings about a log's unflushed tail do not, because a voter never
 // acknowledges records that it has not flushed.
 func provesLostRecords(f finding.Finding) bool {
 	return f.Rule != copies.Truncated.Slug && f.Rule != copies.Unconfirmed.Slug

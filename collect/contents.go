@@ -55,9 +55,10 @@ type BadFile struct {
 	Topic string    `json:"topic,omitempty"` // set for the files of a partition
 }
 
-// FileFault says what is wrong with a [BadFile]. Kafka's reaction depends on it.
+// FileFault describes what is wrong with a [BadFile]. Kafka's reaction depends on it.
 type FileFault string
 
+// The faults that a file in a log directory can have.
 const (
 	ReadFailed            FileFault = "read-failed"           // the disk returned an error
 	CorruptCheckpoint     FileFault = "corrupt-checkpoint"    // a checkpoint file is malformed
@@ -99,7 +100,8 @@ type contentsReader struct {
 	contents Contents
 }
 
-// read returns an error only if kraftctl cannot read something that Kafka may be able to.
+// read returns the contents of the directory that has the given entries. It returns an
+// error only if kraftctl cannot read something that Kafka may be able to.
 func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 	if err := r.readCheckpoints(); err != nil {
 		return nil, err
@@ -266,6 +268,7 @@ type partitionDirectory struct {
 
 func (p partitionDirectory) isActive() bool { return p.suffix == "" }
 
+// inactiveDirectoryPattern matches TOPIC-PARTITION.UNIQUE_ID-SUFFIX.
 var inactiveDirectoryPattern = text.LazyRegexp(`^(\S+-\S+)\.\S+-(delete|stray|future)$`)
 
 // parsePartitionDirectory parses a name as UnifiedLog.parseTopicPartitionName does.

@@ -39,6 +39,7 @@ func QueryControllers(connector Connector, settings *config.Node) Fact[*Metadata
 	return fact
 }
 
+// queryControllersOnce is one attempt of [QueryControllers].
 func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact[*Metadata]) {
 	defer func() {
 		if problem := recover(); problem != nil {
@@ -64,7 +65,8 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 			return NotKnown[*Metadata](ReasonOf(classifyQueryError(err), err))
 		}
 		reason := ReasonOf(Unreachable, err)
-		reason.Message = "no controller is reachable, and kraftctl cannot use the security settings (" + err.Error() + ")"
+		reason.Message = "no controller is reachable, and kraftctl cannot use the security settings (" +
+			err.Error() + ")"
 		reason.HasUnusableSettings = true
 		return NotKnown[*Metadata](reason)
 	}
@@ -82,6 +84,7 @@ func queryControllersOnce(connector Connector, settings *config.Node) (fact Fact
 	}
 }
 
+// classifyQueryError returns the cause of a failed request to a cluster.
 func classifyQueryError(err error) Cause {
 	switch {
 	case remote.IsLocal(err):

@@ -79,6 +79,7 @@ func (s *Survey) readDetached(rest *Cluster) []*Cluster {
 	return clusters
 }
 
+// readDetachedLog checks whether the given Kafka version can load a metadata log.
 func readDetachedLog(log *metalog.Log, version release.Release) (*DetachedLog, error) {
 	report, err := preflight.Check(log, preflight.Options{Release: version})
 	if err != nil {
@@ -142,6 +143,7 @@ func (s *Survey) readStoredCluster(logs []*metalog.Log) *Cluster {
 	return cluster
 }
 
+// loadStoredMetadata replays a log to its end.
 func loadStoredMetadata(log *metalog.Log) (StoredMetadata, error) {
 	dir := log.LogDir()
 

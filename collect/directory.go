@@ -61,7 +61,7 @@ type Meta struct {
 	// accepts that ID, and cp-kafka 8.1 and later writes it if CLUSTER_ID is not set.
 	EmptyClusterID bool `json:"emptyClusterId,omitempty"`
 
-	// Error says why the file cannot be read, in the states [Unreadable] and [Recovering].
+	// Error is why the file cannot be read, in the states [Unreadable] and [Recovering].
 	Error string `json:"error,omitempty"`
 }
 
@@ -71,6 +71,7 @@ func (m Meta) HasClusterID() bool { return m.ClusterID != "" || m.EmptyClusterID
 // MetaState is the state of a meta.properties file.
 type MetaState string
 
+// The states of a meta.properties file.
 const (
 	Unformatted MetaState = "unformatted" // the file does not exist
 	Formatted   MetaState = "formatted"   // the file can be parsed, although it may be empty
@@ -96,7 +97,8 @@ func ReadDirectory(disk fsx.FS, path string, withReplicas bool) *Directory {
 	return readDirectory(disk, path, withReplicas, nil)
 }
 
-// readDirectory does not read the unchanged replicas if own is not nil.
+// readDirectory implements [ReadDirectory]. If own is not nil, the replicas that have not
+// changed since a clean shutdown are inferred from it instead of being read.
 func readDirectory(disk fsx.FS, path string, withReplicas bool, own *brokerMetadata) *Directory {
 	dir := &Directory{Path: path, Meta: ReadMeta(disk, path)}
 
@@ -116,7 +118,7 @@ func readDirectory(disk fsx.FS, path string, withReplicas bool, own *brokerMetad
 	}
 
 	// Several steps need the owner or the change time of each entry.
-	forEachConcurrently(len(entries), func(i int) { entries[i] = describe(entries[i]) })
+	forEachRead(len(entries), func(i int) { entries[i] = cacheInfo(entries[i]) })
 
 	files := fsx.Dir(disk, path)
 	dir.summarize(files, entries)
@@ -186,6 +188,7 @@ func ReadMeta(disk fsx.FS, path string) Fact[Meta] {
 	}
 }
 
+// metaOf converts a parsed meta.properties file.
 func metaOf(properties metaprops.Properties) Meta {
 	meta := Meta{State: Formatted, DirectoryID: properties.DirectoryID}
 	if !properties.NoClusterID {

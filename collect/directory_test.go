@@ -36,6 +36,8 @@ func newTestDisk(files map[string]string) *testDisk {
 	return disk
 }
 
+// openWith counts an access to a file, and then returns the injected failure or calls
+// open.
 func openWith[T any](d *testDisk, name string, open func(string) (T, error)) (T, error) {
 	d.mu.Lock()
 	d.opened[name]++
@@ -59,15 +61,26 @@ func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
 
 // batch returns a version 2 record batch with one record, whose value is shorter than 50 bytes.
 func batch(offset uint64, epoch uint32, value []byte) string {
+	// The fields of a batch header are at these positions.
+	const (
+		lengthAt     = 8
+		epochAt      = 12
+		magicAt      = 16
+		crcAt        = 17
+		attributesAt = 21 // the CRC covers everything from here on
+		headerSize   = 61 // the header ends with the number of records
+	)
+
+	// Lengths in a record are zigzag varints, so n is encoded as 2n, and a null key as 1.
 	record := slices.Concat([]byte{0, 0, 0, 1, byte(2 * len(value))}, value, []byte{0})
-	data := slices.Concat(make([]byte, 61), []byte{byte(2 * len(record))}, record)
+	data := slices.Concat(make([]byte, headerSize), []byte{byte(2 * len(record))}, record)
 
 	binary.BigEndian.PutUint64(data, offset)
-	binary.BigEndian.PutUint32(data[8:], uint32(len(data)-12))
-	binary.BigEndian.PutUint32(data[12:], epoch)
-	data[16] = 2 // the version
-	data[60] = 1 // the number of records
-	binary.BigEndian.PutUint32(data[17:], crc32.Checksum(data[21:], crc32.MakeTable(crc32.Castagnoli)))
+	binary.BigEndian.PutUint32(data[lengthAt:], uint32(len(data)-epochAt))
+	binary.BigEndian.PutUint32(data[epochAt:], epoch)
+	data[magicAt] = 2
+	data[headerSize-1] = 1
+	binary.BigEndian.PutUint32(data[crcAt:], crc32.Checksum(data[attributesAt:], crc32.MakeTable(crc32.Castagnoli)))
 	return string(data)
 }
 
@@ -133,16 +146,18 @@ func TestReadAbsentDirectory(t *testing.T) {
 }
 
 func TestBadFiles(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		file, content string
 		want          FileFault
 	}{
-		{highWatermarkFile, "0\n2\norders 0 2\n", CorruptCheckpoint},
-		{"orders-0/" + topicIDFile, "", EmptyTopicIDFile},
-		{"orders-0/" + topicIDFile, "\x00\x00", CorruptTopicIDFile},
-		{"orders-0/" + leaderEpochFile, "0\n1\nx 0\n", NonNumericLeaderEpoch},
-		{"orders-0/dump.log", "text", InvalidSegmentName},
-	} {
+		{file: highWatermarkFile, content: "0\n2\norders 0 2\n", want: CorruptCheckpoint},
+		{file: "orders-0/" + topicIDFile, content: "", want: EmptyTopicIDFile},
+		{file: "orders-0/" + topicIDFile, content: "\x00\x00", want: CorruptTopicIDFile},
+		{file: "orders-0/" + leaderEpochFile, content: "0\n1\nx 0\n", want: NonNumericLeaderEpoch},
+		{file: "orders-0/dump.log", content: "text", want: InvalidSegmentName},
+	}
+
+	for _, test := range tests {
 		files := brokerFiles()
 		files[test.file] = test.content
 		got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.BadFiles
@@ -170,30 +185,67 @@ func TestReadErrors(t *testing.T) {
 }
 
 func TestEndOfReplica(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		name, file, content string
 		wantEnd             int64
 		wantRecords         bool
 		wantUntrimmed       string
 	}{
-		{"rolled segment", "00000000000000000007.log", "", 7, true, ""},
-		{"no records", firstSegment + ".log", "", 0, false, ""},
-		{"torn batch", firstSegment + ".log", batch(0, 3, nil) + batch(1, 3, nil)[:30], 1, true, ""},
-		{"untrimmed index", firstSegment + ".timeindex", strings.Repeat("\x00", 24), 2, true, firstSegment},
-	} {
-		files := brokerFiles()
-		files["orders-0/"+test.file] = test.content
-		got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.Replicas[0]
-		if got.EndOffset != test.wantEnd || got.HasRecords != test.wantRecords || got.UntrimmedSegment != test.wantUntrimmed {
-			t.Errorf("%s: got %+v, want end offset %d, records %t and untrimmed segment %q",
-				test.name, got, test.wantEnd, test.wantRecords, test.wantUntrimmed)
-		}
+		{
+			name:          "rolled segment",
+			file:          "00000000000000000007.log",
+			content:       "",
+			wantEnd:       7,
+			wantRecords:   true,
+			wantUntrimmed: "",
+		},
+		{
+			name:          "no records",
+			file:          firstSegment + ".log",
+			content:       "",
+			wantEnd:       0,
+			wantRecords:   false,
+			wantUntrimmed: "",
+		},
+		{
+			name:          "torn batch",
+			file:          firstSegment + ".log",
+			content:       batch(0, 3, nil) + batch(1, 3, nil)[:30],
+			wantEnd:       1,
+			wantRecords:   true,
+			wantUntrimmed: "",
+		},
+		{
+			name:          "untrimmed index",
+			file:          firstSegment + ".timeindex",
+			content:       strings.Repeat("\x00", 24),
+			wantEnd:       2,
+			wantRecords:   true,
+			wantUntrimmed: firstSegment,
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			files := brokerFiles()
+			files["orders-0/"+test.file] = test.content
+
+			got := ReadDirectory(newTestDisk(files), "/data", true).Contents.Value.Replicas[0]
+			hasEnd := got.EndOffset == test.wantEnd && got.HasRecords == test.wantRecords
+			if !hasEnd || got.UntrimmedSegment != test.wantUntrimmed {
+				t.Errorf("got %+v, want end offset %d, records %t and untrimmed segment %q",
+					got, test.wantEnd, test.wantRecords, test.wantUntrimmed)
+			}
+		})
 	}
 }
 
 func TestFindDeletedTopics(t *testing.T) {
 	removal := func(id clusterid.ID) []byte {
-		const frameVersion, removeTopicRecord = 1, 9
+		const (
+			frameVersion      = 1
+			removeTopicRecord = 9 // the API key
+		)
 		return slices.Concat([]byte{frameVersion, removeTopicRecord, 0}, id[:], []byte{0})
 	}
 	segment := batch(0, 1, removal(clusterid.ID{8})) + batch(1, 1, removal(ordersID))
@@ -208,4 +260,3 @@ func TestFindDeletedTopics(t *testing.T) {
 		t.Errorf("got %v (error: %v), want [%v]", got, err, ordersID)
 	}
 }
-

@@ -19,7 +19,8 @@ func DynamicConfigs(state *image.Image, brokerID int32) config.Dynamic {
 }
 
 // NewestMetadata returns the live metadata, or else the state at the end of the most
-// up-to-date metadata log. It returns nil if neither is known.
+// up-to-date metadata log. It returns nil if neither is known. Unlike
+// [Cluster.NodeWithNewestLog], it also accepts a log that is empty or has another cluster ID.
 func (c *Cluster) NewestMetadata() *image.Image {
 	if c.LiveMetadata.Known() {
 		return c.LiveMetadata.Value.Image

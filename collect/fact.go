@@ -10,9 +10,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// Certainty says how well a fact is established. A greater value is more certain.
+// Certainty describes how well a fact is established. A greater value is more certain.
 type Certainty int8
 
+// The levels of certainty, in ascending order.
 const (
 	Unknown  Certainty = iota // the fact could not be determined, or was not requested
 	Assumed                   // the fact is probably true, but was not seen
@@ -63,6 +64,7 @@ type Reason struct {
 // Cause classifies a [Reason], so that decisions do not depend on the wording of errors.
 type Cause string
 
+// The causes of unknown facts.
 const (
 	// NotCollected means that the fact was not requested.
 	NotCollected Cause = ""

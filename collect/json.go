@@ -1,3 +1,6 @@
+// This file defines the JSON form of facts, in which 'kraftctl collect' transfers them to
+// another machine.
+
 package collect
 
 import (
@@ -56,6 +59,8 @@ func (c *Cluster) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
+// validateNode returns an error if a decoded node lacks a value that the checks
+// dereference.
 func validateNode(node *Node) error {
 	switch {
 	case node == nil || node.Config.Value == nil:
@@ -114,9 +119,13 @@ func (f *Fact[T]) UnmarshalJSON(data []byte) error {
 	*f = Fact[T]{}
 
 	var uncertain uncertainFactJSON
+	isObserved := true
+
 	// Searching the replicas of a large broker for the keys would take as long as decoding them.
-	isObserved := bytes.HasPrefix(data, []byte(`{"replicas":`)) ||
-		json.Unmarshal(data, &uncertain) != nil || uncertain.Assumed == nil && uncertain.Unknown == nil
+	isContents := bytes.HasPrefix(data, []byte(`{"replicas":`))
+	if !isContents && json.Unmarshal(data, &uncertain) == nil {
+		isObserved = uncertain.Assumed == nil && uncertain.Unknown == nil
+	}
 	if isObserved {
 		f.Certainty = Observed
 		return decodeStrictly(data, &f.Value)

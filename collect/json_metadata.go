@@ -1,3 +1,6 @@
+// This file defines the JSON form of Metadata. Most of its types mirror a type of package
+// image field by field, so that the two can be converted directly.
+
 package collect
 
 import (
@@ -125,6 +128,7 @@ func (m *Metadata) MarshalJSON() ([]byte, error) {
 		Quotas:        convertValues(m.Quotas, func(_ string, quota *image.Quota) image.Quota { return *quota }),
 		Users:         map[string]map[int8]credentialJSON{},
 	}
+
 	for _, name := range m.Topics.Names() {
 		encoded.Topics[name] = encodeTopic(m.Topics.ByName(name))
 	}
@@ -151,9 +155,11 @@ func (m *Metadata) UnmarshalJSON(data []byte) error {
 	state.KRaftVersion = encoded.KRaftVersion
 	state.Migration = encoded.Migration
 	maps.Copy(state.Features, encoded.Features)
+
 	for name, quota := range encoded.Quotas {
 		state.Quotas[name] = &quota
 	}
+
 	state.Voters = convertValues(encoded.Voters, decodeVoter)
 	state.Brokers = convertValues(encoded.Brokers, decodeBroker)
 	state.Controllers = convertValues(encoded.Controllers, decodeController)
@@ -183,6 +189,7 @@ func (m *Metadata) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
+// convertValues returns a map with the same keys and converted values.
 func convertValues[K comparable, From, To any](values map[K]From, convert func(K, From) To) map[K]To {
 	converted := make(map[K]To, len(values))
 	for key, value := range values {
@@ -200,7 +207,8 @@ func convertEndpoints[To, From image.Endpoint | endpointJSON](endpoints []From) 
 }
 
 func encodeVoter(_ int32, v *image.Voter) voterJSON {
-	return voterJSON{Directory: v.Directory, Endpoints: convertEndpoints[endpointJSON](v.Endpoints), Versions: v.Versions}
+	endpoints := convertEndpoints[endpointJSON](v.Endpoints)
+	return voterJSON{Directory: v.Directory, Endpoints: endpoints, Versions: v.Versions}
 }
 
 func decodeVoter(id int32, v voterJSON) *image.Voter {
@@ -276,6 +284,7 @@ func encodeTopic(topic *image.Topic) topicJSON {
 	return encoded
 }
 
+// decodeTopic validates a topic and adds it to topics.
 func decodeTopic(topics *image.Topics, name string, encoded topicJSON) error {
 	if other := topics.ByID(encoded.ID); other != nil {
 		return fmt.Errorf("topics %q and %q have the same ID", other.Name, name)
@@ -294,6 +303,7 @@ func decodeTopic(topics *image.Topics, name string, encoded topicJSON) error {
 	return nil
 }
 
+// encodeConfigs returns the dynamic configs of one type of resource, by resource name.
 func encodeConfigs(state *image.Image, resourceType int8) map[string]map[string]string {
 	configs := map[string]map[string]string{}
 	for resource, values := range state.Configs {

@@ -10,14 +10,16 @@ import (
 )
 
 func TestFactJSON(t *testing.T) {
-	for text, fact := range map[string]Fact[bool]{
+	tests := map[string]Fact[bool]{
 		`false`:                             Observe(false),
 		`{"assumed":true,"assumption":"a"}`: Assume(true, "a"),
 		`{"unknown":{"cause":"no-answer"}}`: NotKnown[bool](Reason{Cause: NoAnswer}),
-	} {
+	}
+	for text, fact := range tests {
 		if got, err := json.Marshal(fact); err != nil || string(got) != text {
 			t.Errorf("%+v is encoded as %s (error: %v), want %s", fact, got, err, text)
 		}
+
 		var got Fact[bool]
 		if err := json.Unmarshal([]byte(text), &got); err != nil || !reflect.DeepEqual(got, fact) {
 			t.Errorf("%s is decoded as %+v (error: %v), want %+v", text, got, err, fact)
@@ -43,15 +45,19 @@ func TestInvalidClusterJSON(t *testing.T) {
 		node + `"stores":{"SSL":{"chain":["AAAA"]}}}]}`,
 	} {
 		if json.Unmarshal([]byte(text), new(Cluster)) == nil {
-			t.Errorf("%s was accepted", text)
+			t.Errorf("Unmarshal(%s) succeeded, want an error", text)
 		}
 	}
 }
 
+// TestConfigJSONReplaysProviders checks that a decoded configuration has the values and
+// errors of its config providers without reading their files, and that text which is not
+// UTF-8 survives.
 func TestConfigJSONReplaysProviders(t *testing.T) {
 	const text = "# Latin-1: \xe4\nconfig.providers=file\n" +
 		"config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider\n" +
-		"node.id=${file:/data/ids:node}\nbroker.rack=${file:/data/ids:rack}\nssl.key.password=${file:/data/missing:key}\n"
+		"node.id=${file:/data/ids:node}\nbroker.rack=${file:/data/ids:rack}\n" +
+		"ssl.key.password=${file:/data/missing:key}\n"
 	original := ParseConfig([]byte(text), config.Options{
 		File:      "server.properties",
 		Release:   release.V4_3,

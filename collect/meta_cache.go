@@ -22,6 +22,7 @@ func newMetaCache(disk fsx.FS) *metaCache {
 	return &metaCache{FS: disk}
 }
 
+// ReadFile returns the cached content of a meta.properties, and reads any other file.
 func (c *metaCache) ReadFile(name string) ([]byte, error) {
 	if filepath.Base(name) != metaprops.Name {
 		return c.FS.ReadFile(name)
@@ -31,6 +32,7 @@ func (c *metaCache) ReadFile(name string) ([]byte, error) {
 	return bytes.Clone(data), err
 }
 
+// Open is like ReadFile, but returns a reader.
 func (c *metaCache) Open(name string) (io.ReadCloser, error) {
 	if filepath.Base(name) != metaprops.Name {
 		return c.FS.Open(name)

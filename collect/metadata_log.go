@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -75,7 +76,8 @@ type LoadFailure struct {
 	Corrupt bool `json:"corrupt,omitempty"`
 }
 
-// openMetadataLog returns nil if the node's metadata log directory does not exist.
+// openMetadataLog opens a node's metadata log. It returns nil without an error if the
+// metadata log directory does not exist.
 func openMetadataLog(node *Node) (*metalog.Log, error) {
 	settings := node.Settings()
 	files := fsx.Dir(settings.Disk, settings.MetadataLogDir)
@@ -90,6 +92,8 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 	return nil, nil //nolint:nilnil // documented above
 }
 
+// readMetadataLog loads a log as the node will at startup. A nil log counts as empty. See
+// [Request.VerifyAllSegments] for the last argument.
 func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*MetadataLog, error) {
 	if log == nil {
 		return &MetadataLog{EndEpoch: -1, State: &Metadata{image.New()}}, nil
@@ -99,9 +103,12 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if err != nil {
 		return nil, err
 	}
-	result := &MetadataLog{EndOffset: end.Offset, EndEpoch: end.Epoch, ForeignFiles: findForeignFiles(log)}
-
-	result.LastEpochStart = lastEpochStart(log)
+	result := &MetadataLog{
+		EndOffset:      end.Offset,
+		EndEpoch:       end.Epoch,
+		ForeignFiles:   findForeignFiles(log),
+		LastEpochStart: lastEpochStart(log),
+	}
 
 	quorumState, quorumErr := log.Quorum()
 	if quorumErr == nil {
@@ -130,6 +137,7 @@ func (l *MetadataLog) addDeletedTopics(log *metalog.Log, dirs []*Directory) (err
 	return err
 }
 
+// findForeignFiles returns [MetadataLog.ForeignFiles].
 func findForeignFiles(log *metalog.Log) []string {
 	if log.Dir != metalog.PartitionDir {
 		return nil // the node has never run, and log is the log directory itself
@@ -162,7 +170,8 @@ func hasValidSmallFiles(log *metalog.Log) bool {
 	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
 
-// lastEpochStart returns 0 if leader-epoch-checkpoint is missing, empty, or corrupt.
+// lastEpochStart returns [MetadataLog.LastEpochStart], or 0 if leader-epoch-checkpoint is
+// missing, empty or corrupt.
 func lastEpochStart(log *metalog.Log) int64 {
 	data, err := log.ReadFile(leaderEpochFile)
 	if err != nil {
@@ -223,7 +232,7 @@ func preflightOptions(node *Node, verified *verify.Report) preflight.Options {
 }
 
 // addLoadProblems sets Failures, Corruption and SnapshotConfigs for the node's Kafka version.
-// corruptionIsFatal says whether Kafka will exit because of the corruption in report.
+// corruptionIsFatal is true if Kafka will exit because of the corruption in report.
 func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corruptionIsFatal bool) {
 	l.SnapshotConfigs = config.Dynamic{
 		Default: report.SnapshotConfigs(""),
@@ -239,7 +248,9 @@ func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corr
 			l.Corruption = append(l.Corruption, f.WithEvidence(found.Details...))
 		case isCorrupt, found.Effect == preflight.Stops:
 			f.Severity = finding.Error
-			l.Failures = append(l.Failures, LoadFailure{Finding: f, KafkaMessage: cmp.Or(found.Log...), Corrupt: isCorrupt})
+			failure := LoadFailure{Finding: f, Corrupt: isCorrupt}
+			failure.KafkaMessage, _ = sliceutil.Find(found.Log, func(message string) bool { return message != "" })
+			l.Failures = append(l.Failures, failure)
 		}
 	}
 }

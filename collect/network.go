@@ -20,7 +20,7 @@ type NodeNetwork struct {
 	// Listeners is keyed by listener name.
 	Listeners map[string]Fact[Bind] `json:"listeners,omitempty"`
 
-	// HostNameError says why this machine cannot resolve its own host name. It is empty
+	// HostNameError is why this machine cannot resolve its own host name. It is empty
 	// if the name resolves, or if that cannot be determined.
 	HostNameError string `json:"hostNameError,omitempty"`
 
@@ -38,6 +38,7 @@ type Bind struct {
 // BindResult classifies a [Bind].
 type BindResult string
 
+// The results of trying to listen on an address.
 const (
 	Binds            BindResult = "binds"
 	BindsToLoopback  BindResult = "loopback" // a host name other than localhost resolves to a loopback address
@@ -51,6 +52,7 @@ const (
 	bindTimeout   = 2 * time.Second
 )
 
+// probeNetwork returns [Node.Network] for the given listeners.
 func probeNetwork(settings *config.Node, listeners []config.Endpoint) Fact[*NodeNetwork] {
 	network := &NodeNetwork{UnresolvedVoters: findUnresolvedVoters(settings)}
 	if isRunning(settings) {
@@ -141,6 +143,7 @@ func lookUpOwnHostName() string {
 	return ""
 }
 
+// findUnresolvedVoters returns [NodeNetwork.UnresolvedVoters].
 func findUnresolvedVoters(settings *config.Node) map[int32]string {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()

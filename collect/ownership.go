@@ -36,6 +36,8 @@ type ownershipScan struct {
 	found     *InaccessibleFile
 }
 
+// newOwnershipScan determines Kafka's user, and examines the entries of the log directory
+// and the files of the metadata log.
 func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershipScan {
 	// A broker may have no metadata log in this directory.
 	metadataFiles, _ := disk.ReadDir(filepath.Join(path, metalog.PartitionDir))
@@ -56,6 +58,7 @@ func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershi
 	return scan
 }
 
+// isDone reports whether examining further files cannot change the result.
 func (s *ownershipScan) isDone() bool {
 	const root = 0 // root can access every file
 	return s.found != nil || s.remaining <= 0 || s.user.UID == root

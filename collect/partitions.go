@@ -3,8 +3,6 @@ package collect
 import (
 	"io/fs"
 	"slices"
-	"sync"
-	"sync/atomic"
 )
 
 const (
@@ -31,7 +29,7 @@ func (r *contentsReader) readActiveReplicas(partitions []partitionDirectory) []p
 	needsOwners := !r.owners.isDone()
 
 	results := make([]partitionResult, len(partitions))
-	forEachConcurrently(len(partitions), func(i int) {
+	forEachRead(len(partitions), func(i int) {
 		if !partitions[i].isActive() {
 			return
 		}
@@ -48,35 +46,6 @@ func (r *contentsReader) readActiveReplicas(partitions []partitionDirectory) []p
 	return results
 }
 
-// forEachConcurrently calls do with each index below count, in up to maxReaders goroutines.
-// If a call panics, so does forEachConcurrently, so that [gather] can recover.
-func forEachConcurrently(count int, do func(i int)) {
-	var (
-		next    atomic.Int64
-		readers sync.WaitGroup
-	)
-	panics := make([]any, count)
-	call := func(i int) {
-		defer func() { panics[i] = recover() }()
-		do(i)
-	}
-
-	for range min(maxReaders, max(1, count/partitionsPerReader)) {
-		readers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < count; i = int(next.Add(1)) - 1 {
-				call(i)
-			}
-		})
-	}
-	readers.Wait()
-
-	for _, problem := range panics {
-		if problem != nil {
-			panic(problem)
-		}
-	}
-}
-
 // describedEntry is a directory entry that remembers its description. Otherwise, each call
 // of Info is a system call.
 type describedEntry struct {
@@ -87,7 +56,8 @@ type describedEntry struct {
 
 func (e *describedEntry) Info() (fs.FileInfo, error) { return e.info, e.err }
 
-func describe(entry fs.DirEntry) fs.DirEntry {
+// cacheInfo returns an entry whose Info method does no I/O.
+func cacheInfo(entry fs.DirEntry) fs.DirEntry {
 	info, err := entry.Info()
 	return &describedEntry{DirEntry: entry, info: info, err: err}
 }
@@ -96,7 +66,7 @@ func describe(entry fs.DirEntry) fs.DirEntry {
 func withInfo(entries []fs.DirEntry) []fs.DirEntry {
 	described := slices.Clone(entries)
 	for i, entry := range entries {
-		described[i] = describe(entry)
+		described[i] = cacheInfo(entry)
 	}
 	return described
 }

@@ -19,7 +19,7 @@ type Plugin struct {
 	Key   string `json:"key"` // the setting that names the class
 	Class string `json:"class"`
 
-	// IsInstalled says whether the class is on Kafka's class path.
+	// IsInstalled is true if the class is on Kafka's class path.
 	IsInstalled Fact[bool] `json:"isInstalled,omitzero"`
 }
 
@@ -105,6 +105,7 @@ func entryHasFile(disk fsx.FS, entry, classFile string) (bool, error) {
 	return jarHasFile(disk, entry, info.Size(), classFile)
 }
 
+// anyJARHasFile searches the JAR files in dir, without descending into subdirectories.
 func anyJARHasFile(disk fsx.FS, dir, classFile string) (bool, error) {
 	files, err := disk.ReadDir(dir)
 	if err != nil {

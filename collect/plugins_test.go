@@ -14,12 +14,13 @@ import (
 
 func TestPlugins(t *testing.T) {
 	root := t.TempDir()
-	for name, content := range map[string][]byte{
+	files := map[string][]byte{
 		"libs/kafka.jar":                     jarWith(t, "kafka/Kafka.class"),
 		"plugins/reporter.jar":               jarWith(t, "com/example/Reporter.class"),
 		"classes/com/example/Reporter.class": nil,
 		"corrupt/a.jar":                      []byte("not a ZIP file"),
-	} {
+	}
+	for name, content := range files {
 		path := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
@@ -33,7 +34,7 @@ func TestPlugins(t *testing.T) {
 		"metric.reporters=org.apache.kafka.common.metrics.JmxReporter, com.example.Reporter\n"
 	parsed := collect.ParseConfig([]byte(settings), config.Options{Release: release.V4_3})
 
-	for _, test := range []struct {
+	tests := []struct {
 		classPath   []string // nil if it is unknown
 		isKnown     bool
 		isInstalled bool
@@ -46,7 +47,9 @@ func TestPlugins(t *testing.T) {
 		{classPath: []string{"classes"}, isKnown: true, isInstalled: true},
 		{classPath: []string{"corrupt/*"}},
 		{classPath: []string{"corrupt/*", "plugins/*"}, isKnown: true, isInstalled: true},
-	} {
+	}
+
+	for _, test := range tests {
 		node := collect.NodeRequest{Config: collect.Observe(parsed)}
 		for _, entry := range test.classPath {
 			node.ClassPath = collect.Observe(append(node.ClassPath.Value, filepath.Join(root, entry)))
@@ -62,7 +65,10 @@ func TestPlugins(t *testing.T) {
 	}
 }
 
+// jarWith returns a JAR file that contains one empty class file.
 func jarWith(t *testing.T, classFile string) []byte {
+	t.Helper()
+
 	var jar bytes.Buffer
 	writer := zip.NewWriter(&jar)
 	if _, err := writer.Create(classFile); err != nil {

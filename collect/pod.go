@@ -53,6 +53,7 @@ type Pod struct {
 // PodState summarizes the status of a pod and its containers.
 type PodState string
 
+// The states of a pod.
 const (
 	PodAbsent      PodState = "absent"      // the StatefulSet has not created the pod
 	PodUnscheduled PodState = "unscheduled" // no Kubernetes node can run the pod
@@ -65,7 +66,10 @@ const (
 
 // SetLog sets LastOutput and Errors from the end of the container's log. settings may be nil.
 func (p *Pod) SetLog(log string, settings *config.Node) {
-	const maxLines, maxLineBytes = 12, 400
+	const (
+		maxLines     = 12
+		maxLineBytes = 400
+	)
 
 	var secrets []*config.Node
 	if settings != nil {
@@ -75,7 +79,8 @@ func (p *Pod) SetLog(log string, settings *config.Node) {
 
 	var lines []string
 	for line := range strings.Lines(log) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

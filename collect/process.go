@@ -77,9 +77,9 @@ func (p *Process) uses(configFile string) bool {
 	return fsx.Same(fsx.OS{}, p.ConfigFile, configFile)
 }
 
-// readProcess returns nil unless args have the form
-//
-//	java [OPTION]... kafka.Kafka FILE [--override KEY=VALUE]...
+// readProcess returns the Kafka process whose directory in /proc is procDir. It returns
+// nil unless args have the form "java [OPTION]... kafka.Kafka FILE [--override
+// KEY=VALUE]...".
 func readProcess(procDir string, args []string) *Process {
 	mainClass := slices.Index(args, "kafka.Kafka")
 	if mainClass < 0 || mainClass+1 == len(args) {
@@ -127,8 +127,8 @@ func readProcess(procDir string, args []string) *Process {
 	return process
 }
 
-// mayBeJava excludes programs such as sudo, which run as root with arguments that another
-// user has chosen.
+// mayBeJava reports whether a process may be a JVM. It excludes programs such as sudo,
+// which run as root with arguments that another user has chosen.
 func mayBeJava(procDir string, user fsx.User) bool {
 	program, err := os.Readlink(filepath.Join(procDir, "exe"))
 	if err != nil {
@@ -137,6 +137,7 @@ func mayBeJava(procDir string, user fsx.User) bool {
 	return strings.HasPrefix(filepath.Base(program), "java")
 }
 
+// parseOverrides returns the settings in "--override KEY=VALUE" arguments.
 func parseOverrides(args []string) []config.Property {
 	var overrides []config.Property
 	for i := 1; i < len(args); i++ {

@@ -70,6 +70,7 @@ func (c *surveyedCluster) leaderRoute() *route {
 	return nil
 }
 
+// describeQuorum asks the servers in options for the state of the quorum.
 func describeQuorum(connector Connector, options remote.Options) Fact[*quorum.Status] {
 	if len(options.Servers) == 0 {
 		return NotKnown[*quorum.Status](ReasonOf(ClientSettings, options.Unusable))
@@ -87,6 +88,7 @@ func describeQuorum(connector Connector, options remote.Options) Fact[*quorum.St
 	return Observe(status)
 }
 
+// quorumErrorReason classifies an error of describeQuorum.
 func quorumErrorReason(err error) Reason {
 	explained, isExplained := errors.AsType[*fault.Error](err)
 	switch {
@@ -143,6 +145,7 @@ func (r *route) probe(connector Connector, isLeaderRoute bool) {
 	}
 }
 
+// fetchMetadata replays the metadata log of the active controller.
 func fetchMetadata(connector Connector, options remote.Options) Fact[*Metadata] {
 	state, err := connector.ClusterState(options)
 	switch {

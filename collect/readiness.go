@@ -66,7 +66,8 @@ func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.
 // connections may have just started, so it gets some time to become ready.
 func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time) {
 	var err error
-	if n.listeners, err = quorum.Listeners(n.settings()); err != nil {
+	n.listeners, err = quorum.Listeners(n.settings())
+	if err != nil {
 		n.Readiness = NotKnown[Readiness](ReasonOf(ClientSettings, err))
 		return
 	}
@@ -95,6 +96,7 @@ func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time)
 	}
 }
 
+// readReadiness queries a node's listeners once.
 func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readiness] {
 	checks, err := CheckListeners(connector, listeners)
 	if remote.RefusesLogin(err) {
@@ -105,9 +107,12 @@ func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readin
 	}
 
 	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return check.State != quorum.NotReady })
-	if len(unready) > 0 && !slices.ContainsFunc(unready, func(check quorum.Check) bool { return !check.IsLate }) {
+	// If every failed check merely ran out of time, the node may well be ready.
+	isConclusive := func(check quorum.Check) bool { return !check.IsLate }
+	if len(unready) > 0 && !slices.ContainsFunc(unready, isConclusive) {
 		return NotKnown[Readiness](Reason{Cause: TimedOut, Message: unready[0].Reason, Hint: unready[0].Hint})
 	}
+
 	isListening := len(unready) == 0 || slices.ContainsFunc(listeners, func(listener quorum.Listener) bool {
 		return acceptsConnections(connector, listener)
 	})

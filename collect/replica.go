@@ -51,7 +51,9 @@ const (
 	segmentExtension = ".log"
 )
 
-// readReplica also returns the entries of the replica's directory.
+// readReplica reads the directory of an active replica. It also returns the entries of
+// that directory. An error means that kraftctl cannot read a file that Kafka may be able
+// to.
 func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.DirEntry, error) {
 	replica := &Replica{Name: parsed.partition, Topic: parsed.topic, Partition: parsed.number}
 
@@ -84,6 +86,7 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 	return replica, entries, nil
 }
 
+// readTopicID sets the replica's topic ID from partition.metadata, or records a bad file.
 func (r *contentsReader) readTopicID(replica *Replica) error {
 	name := path.Join(replica.Name, topicIDFile)
 	data, found, err := r.readOptionalFile(name)
@@ -95,14 +98,17 @@ func (r *contentsReader) readTopicID(replica *Replica) error {
 		return nil
 	}
 
-	if id, parseErr := metalog.ParsePartitionMetadata(data); parseErr != nil {
-		r.addBadFile(name, replica.Topic, CorruptTopicIDFile, parseErr)
-	} else {
-		replica.TopicID = id
+	id, err := metalog.ParsePartitionMetadata(data)
+	if err != nil {
+		r.addBadFile(name, replica.Topic, CorruptTopicIDFile, err)
+		return nil //nolint:nilerr // a corrupt file is a fact about the directory
 	}
+	replica.TopicID = id
 	return nil
 }
 
+// readLeaderEpochs sets the replica's epochs from leader-epoch-checkpoint, and records a
+// bad file if that is corrupt.
 func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 	name := path.Join(replica.Name, leaderEpochFile)
 	data, found, err := r.readOptionalFile(name)
@@ -202,6 +208,8 @@ func (r *contentsReader) readEnd(replica *Replica, segments []metalog.Name) erro
 	return nil
 }
 
+// readSegmentEnd returns the end of the last batch in a segment. found is false if the
+// segment has no batch.
 func readSegmentEnd(files fs.FS, name string) (end metalog.OffsetAndEpoch, found bool, err error) {
 	segment, err := metalog.OpenTopicSegment(files, name, name)
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+// maxProbedListeners limits the TLS listeners whose certificates a [Survey] fetches.
 const maxProbedListeners = 600
 
 // TLSListener is a listener of a running node that uses TLS.
@@ -57,7 +58,7 @@ func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener 
 	for _, listener := range listeners[min(limit, len(listeners)):] {
 		listener.Certificate = NotKnown[ServedCertificate](*limitReason(limit, "TLS listeners"))
 	}
-	forEachLimited(listeners[:min(limit, len(listeners))], func(listener *TLSListener) {
+	forEachProbe(listeners[:min(limit, len(listeners))], func(listener *TLSListener) {
 		listener.Certificate = readCertificate(connector, listener.Address, dial)
 	})
 
@@ -137,6 +138,7 @@ func (c *surveyedCluster) registeredTLSListeners() []*TLSListener {
 	return listeners
 }
 
+// readCertificate fetches the certificate that a server presents. dial may be nil.
 func readCertificate(connector Connector, server string, dial remote.DialFunc) Fact[ServedCertificate] {
 	const maxSubjectLength = 200
 

@@ -55,6 +55,7 @@ type logFile struct {
 	err    error
 }
 
+// read returns the last logTailBytes of the log.
 func (l *logFile) read() (string, error) {
 	if !l.isRead {
 		l.isRead = true
@@ -90,8 +91,11 @@ func readHead(disk fsx.FS, path string) (string, error) {
 
 // isServerLog recognizes a log by its content, because users save logs under any name.
 func (l *logFile) isServerLog() bool {
+	// A NUL byte near the start identifies a binary file, such as an archive.
+	const sniffBytes = 512
+
 	tail, err := l.read()
-	if err != nil || strings.Contains(tail[:min(512, len(tail))], "\x00") {
+	if err != nil || strings.Contains(tail[:min(sniffBytes, len(tail))], "\x00") {
 		return false
 	}
 	_, isLog := explain.ReadLog(tail)
@@ -175,6 +179,7 @@ func findServerLog(settings *config.Node, process *Process) *logFile {
 	return nil
 }
 
+// findErrors returns [ServerLog.Errors], with the secrets of all surveyed nodes redacted.
 func (s *Survey) findErrors(log *logFile) Fact[[]LogError] {
 	return gather(func() ([]LogError, error) {
 		tail, err := log.read()

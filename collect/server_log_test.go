@@ -9,6 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
+// TestNodeIDOfFloodedLog checks that the node ID is taken from the start of a log if a
+// repeated error fills its end.
 func TestNodeIDOfFloodedLog(t *testing.T) {
 	const repeated = "[2026-06-01 12:00:01,000] ERROR Error while accepting connection\n"
 	flood := strings.Repeat(repeated, logTailBytes/len(repeated)+1)
@@ -17,9 +19,9 @@ func TestNodeIDOfFloodedLog(t *testing.T) {
 	}
 
 	tests := []struct{ name, log, want string }{
-		{"one node", started("3") + flood, "3"},
-		{"two nodes", started("2") + started("3") + flood, ""},
-		{"a changed node ID", started("2") + flood + started("3"), "3"},
+		{name: "one node", log: started("3") + flood, want: "3"},
+		{name: "two nodes", log: started("2") + started("3") + flood, want: ""},
+		{name: "a changed node ID", log: started("2") + flood + started("3"), want: "3"},
 	}
 	for _, test := range tests {
 		path := filepath.Join(t.TempDir(), serverLogName)

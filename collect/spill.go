@@ -1,3 +1,6 @@
+// This file moves the replicas of a log directory to a temporary file and back. The format
+// is private to one process, so it has no version.
+
 package collect
 
 import (
@@ -11,9 +14,10 @@ import (
 
 // spilledReplicas locates the replicas and checkpoints of one directory in a spool.
 type spilledReplicas struct {
-	spool        *source.Spool
-	offset, size int64
-	count        int
+	spool  *source.Spool
+	offset int64 // in bytes
+	size   int64 // in bytes
+	count  int   // the number of replicas
 }
 
 // Spill moves [Contents.Replicas] and [Contents.Checkpoints] out of memory, because the
@@ -89,6 +93,7 @@ func (c *Contents) ReplicaCount() int {
 	return len(c.Replicas)
 }
 
+// writeReplica encodes the fields in the order in which readReplica decodes them.
 func writeReplica(w *varint.Writer, replica *Replica) {
 	w.Text(replica.Name)
 	w.Text(replica.Topic)

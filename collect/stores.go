@@ -29,6 +29,8 @@ func openStores(configuration Fact[*Config]) map[string]Fact[Stores] {
 	return stores
 }
 
+// openListenerStores opens the stores of one listener. The fact is unknown if Kafka may be
+// able to open stores that kraftctl cannot.
 func openListenerStores(configuration Fact[*Config], listener string) Fact[Stores] {
 	settings := configuration.Value.Node
 	for _, key := range []string{"ssl.engine.factory.class", "security.providers"} {

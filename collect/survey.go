@@ -123,7 +123,7 @@ func NewSurvey(request SurveyRequest) *Survey {
 	group.Go(func() { detached = s.readDetached(rest) })
 
 	firstRound := request.HalfTime()
-	forEach(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
+	forEachQuery(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
 	s.live = mergeAddresses(s.live)
 
 	logs = attributeLogs(logs, s.nodes)
@@ -134,7 +134,7 @@ func NewSurvey(request SurveyRequest) *Survey {
 	})
 
 	fetched := request.Now()
-	forEach(s.live, s.examine)
+	forEachQuery(s.live, s.examine)
 	s.examineTime = request.Now().Sub(fetched)
 	group.Wait()
 
@@ -247,8 +247,8 @@ func (s *Survey) groupNodes(lint *validate.Report) []*surveyedCluster {
 // fetches the cluster metadata.
 func (s *Survey) contact(c *surveyedCluster, firstRound Connector) {
 	var group sync.WaitGroup
-	group.Go(func() { forEach(c.routes, func(r *route) { r.queryStatus(firstRound, s.request.Now) }) })
-	forEach(c.nodes, func(node *surveyedNode) { node.queryReadiness(firstRound, s.request.Now) })
+	group.Go(func() { forEachQuery(c.routes, func(r *route) { r.queryStatus(firstRound, s.request.Now) }) })
+	forEachQuery(c.nodes, func(node *surveyedNode) { node.queryReadiness(firstRound, s.request.Now) })
 	group.Wait()
 
 	leader := c.leaderRoute()
@@ -314,8 +314,8 @@ func (s *Survey) examine(c *surveyedCluster) {
 	var tlsListeners []*TLSListener
 
 	var group sync.WaitGroup
-	group.Go(func() { forEach(c.routes, func(r *route) { r.probe(connector, r == c.leaderRoute()) }) })
-	group.Go(func() { forEach(c.nodes, s.examineNode) })
+	group.Go(func() { forEachQuery(c.routes, func(r *route) { r.probe(connector, r == c.leaderRoute()) }) })
+	group.Go(func() { forEachQuery(c.nodes, s.examineNode) })
 	if c.metadata.Known() {
 		group.Go(func() { advertised = c.probeAdvertised(connector) })
 		group.Go(func() { advertisedHosts = c.lookUpAdvertisedHosts(connector) })
@@ -358,6 +358,7 @@ func (s *Survey) examine(c *surveyedCluster) {
 	}
 }
 
+// examineNode collects a node's running configuration and the errors in its server log.
 func (s *Survey) examineNode(node *surveyedNode) {
 	if node.isReadyBroker() {
 		node.RunningConfig = node.queryRunningConfig(s.request.Connector)
@@ -385,7 +386,7 @@ func (s *Survey) LookAgain() {
 		time.Sleep(settlingTime)
 	}
 
-	forEach(s.live, func(c *surveyedCluster) {
+	forEachQuery(s.live, func(c *surveyedCluster) {
 		leader := c.leaderRoute()
 		if leader == nil {
 			return
@@ -415,13 +416,4 @@ func (s *Survey) LookAgain() {
 		look.BrokerConfigs = s.queryAllConfigs(c)
 		c.facts.SecondLook = look
 	})
-}
-
-// forEach calls visit for all items concurrently, and waits for the calls to return.
-func forEach[T any](items []T, visit func(T)) {
-	var group sync.WaitGroup
-	for _, item := range items {
-		group.Go(func() { visit(item) })
-	}
-	group.Wait()
 }

@@ -119,17 +119,19 @@ func TestAttributeLogs(t *testing.T) {
 		ready        bool
 		isAttributed bool
 	}{
-		{"own ID", "[BrokerServer id=3] sent to Node(id=1]", false, true},
-		{"socket server", "[SocketServer listenerType=BROKER, nodeId=3] failed", false, true},
-		{"ready node", "[BrokerServer id=3] started", true, false},
-		{"other node", "[BrokerServer id=4] started", false, false},
-		{"several nodes", "[BrokerServer id=3] started\n[BrokerServer id=4] started", false, false},
-		{"no ID", "ERROR failed", false, false},
+		{name: "own ID", log: "[BrokerServer id=3] sent to Node(id=1]", isAttributed: true},
+		{name: "socket server", log: "[SocketServer listenerType=BROKER, nodeId=3] failed", isAttributed: true},
+		{name: "ready node", log: "[BrokerServer id=3] started", ready: true},
+		{name: "other node", log: "[BrokerServer id=4] started"},
+		{name: "several nodes", log: "[BrokerServer id=3] started\n[BrokerServer id=4] started"},
+		{name: "no ID", log: "ERROR failed"},
 	}
+
 	for _, test := range tests {
 		verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
 		node := &surveyedNode{config: &Config{Verdict: verdict}, ready: test.ready}
 		log := &logFile{isRead: true, tail: test.log}
+
 		remaining := attributeLogs([]*logFile{log}, []*surveyedNode{node})
 		if (node.log == log) != test.isAttributed || (len(remaining) == 0) != test.isAttributed {
 			t.Errorf("%s: attributed = %t with %d remaining logs, want %t",

@@ -99,7 +99,8 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 	t.Configs = slices.Compact(t.Configs)
 
 	var err error
-	if t.lintSources, err = validate.Find(fsx.OS{}, request.LookupEnv, stdin, t.lintPaths); err != nil {
+	t.lintSources, err = validate.Find(fsx.OS{}, request.LookupEnv, stdin, t.lintPaths)
+	if err != nil {
 		return nil, err
 	}
 	t.lintSources.AddManifests(request.Manifests)
@@ -112,6 +113,8 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 	return t, nil
 }
 
+// discover sets t.Configs to the files of the running Kafka processes, or else to the
+// first standard file that exists.
 func (t *Targets) discover() error {
 	t.Discovered = true
 	for _, process := range t.processes {
@@ -146,6 +149,7 @@ func (t *Targets) addStdin(stdin io.Reader) (io.Reader, error) {
 	return bytes.NewReader(data), nil
 }
 
+// addPath classifies a file or directory by its name and content.
 func (t *Targets) addPath(path string, isTextFile func(string) bool) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {

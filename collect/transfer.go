@@ -1,3 +1,6 @@
+// This file prepares the facts about a node for the transfer to another machine, and
+// combines the transferred nodes into a cluster there.
+
 package collect
 
 import (
@@ -79,6 +82,8 @@ func (n *Node) CheckInventory() error {
 	return nil
 }
 
+// checkReplicas returns an error unless the replicas are sorted and each is consistent
+// with its name.
 func checkReplicas(replicas []*Replica) error {
 	previous := ""
 	for _, replica := range replicas {
@@ -144,21 +149,21 @@ type TransferredNode struct {
 func Combine(transferred []TransferredNode, version Fact[release.Release], overrides []config.Property) *Cluster {
 	cluster := &Cluster{Version: version, Combined: true}
 	sources := map[*Node]Fact[*metalog.Log]{}
-	for _, one := range transferred {
-		index := slices.IndexFunc(cluster.Nodes, one.Node.isSameNode)
+	for _, received := range transferred {
+		index := slices.IndexFunc(cluster.Nodes, received.Node.isSameNode)
 		if index < 0 {
-			node := new(*one.Node)
+			node := new(*received.Node)
 			cluster.Nodes = append(cluster.Nodes, node)
-			sources[node] = one.Log
+			sources[node] = received.Log
 			continue
 		}
 
 		node := cluster.Nodes[index]
 		hadLog := slices.ContainsFunc(node.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
 		if !hadLog {
-			sources[node] = one.Log
+			sources[node] = received.Log
 		}
-		node.merge(one.Node)
+		node.merge(received.Node)
 	}
 
 	logs := map[*Node]*metalog.Log{}
@@ -188,6 +193,7 @@ func (n *Node) merge(other *Node) {
 	running := n.Running || other.Running
 	switch {
 	case !n.MayHaveOtherDirectories:
+		// n was collected with its configuration, so it already has all directories.
 	case !other.MayHaveOtherDirectories:
 		*n = *other
 	default:

@@ -27,7 +27,8 @@ type brokerMetadata struct {
 	now    time.Time // when the metadata was read
 }
 
-// metadataForSkipping returns nil if all replicas of a node must be read.
+// metadataForSkipping returns the metadata from which a broker's unchanged replicas can be
+// inferred, or nil if all of its replicas must be read.
 func metadataForSkipping(node *Node, now time.Time) *brokerMetadata {
 	settings := node.Settings()
 
@@ -95,8 +96,9 @@ type cleanShutdown struct {
 	brokerEpoch int64
 }
 
-// readCleanShutdown returns false if the file is missing or has no broker epoch. The file
-// is empty if Kafka 3.6 or earlier wrote it, or if an operator created it to skip log recovery.
+// readCleanShutdown reads the [cleanShutdownFile]. It returns false if the file is missing
+// or has no broker epoch. The file is empty if Kafka 3.6 or earlier wrote it, or if an
+// operator created it to skip log recovery.
 func readCleanShutdown(files fs.FS) (cleanShutdown, bool) {
 	info, err := fs.Stat(files, cleanShutdownFile)
 	if err != nil {

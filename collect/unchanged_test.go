@@ -54,6 +54,8 @@ func (d *countingDisk) Open(name string) (io.ReadCloser, error) {
 	return d.OS.Open(name)
 }
 
+// writeBroker writes the log directories of a simulated broker that has crashed or was
+// shut down cleanly.
 func writeBroker(t *testing.T, crashed bool) *simulate.Broker {
 	t.Helper()
 	if runtime.GOOS == "windows" {
@@ -160,6 +162,7 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 		"directory renamed back": func(replica string) error {
 			return errors.Join(os.Rename(replica, replica+".x-stray"), os.Rename(replica+".x-stray", replica))
 		},
+
 		"marker created by hand": func(replica string) error {
 			return os.WriteFile(marker(replica), nil, 0o600)
 		},
@@ -173,6 +176,7 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 			past := time.Now().Add(-time.Hour)
 			return os.Chtimes(filepath.Join(filepath.Dir(replica), recoveryPointFile), past, past)
 		},
+
 		"clock set back": func(replica string) error {
 			future := time.Now().Add(time.Hour)
 			return os.Chtimes(marker(replica), future, future)
@@ -181,6 +185,7 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 			return os.Remove(filepath.Join(filepath.Dir(replica), recoveryPointFile))
 		},
 	}
+
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
 			broker := writeBroker(t, false)
@@ -202,7 +207,8 @@ func TestChangeAfterShutdownIsExamined(t *testing.T) {
 	}
 }
 
-// A file that is truncated in place does not change its directory.
+// TestLastInSyncReplicaIsAlwaysRead checks that the last in-sync replica is never inferred,
+// because a file that is truncated in place does not change its directory.
 func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 	broker := writeBroker(t, false)
 	node, _ := collectBroker(t, broker, true)
@@ -210,7 +216,7 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 	parsed, _ := parsePartitionDirectory(replica.Name)
 	checkpoints := node.Directories[0].Contents.Value.Checkpoints
 
-	for _, test := range []struct {
+	tests := []struct {
 		isr, elr []int32
 		wantRead bool
 	}{
@@ -219,7 +225,8 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 		{elr: []int32{0, 1}, wantRead: true},
 		{isr: []int32{0, 1}},
 		{isr: []int32{1}},
-	} {
+	}
+	for _, test := range tests {
 		own := brokerMetadata{nodeID: 0, state: stateWithISR(t, replica, test.isr, test.elr)}
 		if isRead := own.inferReplica(parsed, checkpoints) == nil; isRead != test.wantRead {
 			t.Errorf("ISR %v, ELR %v: the replica is read = %t, want %t", test.isr, test.elr, isRead, test.wantRead)

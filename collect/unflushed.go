@@ -45,6 +45,7 @@ func (d *Directory) ValidateUnflushedFunc(disk fsx.FS, isSelected func(*Replica)
 	})
 }
 
+// validateUnflushed validates the segments of one replica from its recovery point on.
 func (r *contentsReader) validateUnflushed(replica *Replica) error {
 	entries, err := fs.ReadDir(r.files, replica.Name)
 	if err != nil {
@@ -103,7 +104,11 @@ func findLastValidBatch(files fs.FS, name string) (last *metalog.OffsetAndEpoch,
 // Package metalog reports such messages as damage, but Kafka keeps them in a topic's log.
 func isLegacyMessage(segment io.ReaderAt, position int64) bool {
 	// The offset, size and CRC precede the magic byte. The size includes the CRC.
-	const sizeAt, crcAt, magicAt = 8, 12, 16
+	const (
+		sizeAt  = 8
+		crcAt   = 12
+		magicAt = 16
+	)
 
 	var header [magicAt + 1]byte
 	if _, err := segment.ReadAt(header[:], position); err != nil || header[magicAt] > 1 {

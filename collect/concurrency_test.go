@@ -11,7 +11,7 @@ func TestReadersAreConcurrentAndBounded(t *testing.T) {
 		const count = 1000
 		var started atomic.Int64
 		release := make(chan struct{})
-		go forEachConcurrently(count, func(int) {
+		go forEachRead(count, func(int) {
 			started.Add(1)
 			<-release
 		})
@@ -31,7 +31,7 @@ func TestReadersAreConcurrentAndBounded(t *testing.T) {
 
 func TestPanicOfReaderMakesFactUnknown(t *testing.T) {
 	fact := gather(func() (bool, error) {
-		forEachConcurrently(100, func(i int) {
+		forEachRead(100, func(i int) {
 			if i == 50 {
 				panic("hostile file")
 			}

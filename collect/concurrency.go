@@ -1,0 +1,61 @@
+// This file has the two ways in which the package works concurrently. Network queries
+// mostly wait, so each gets a goroutine. Disk reads are many and short, so a fixed pool of
+// goroutines shares them.
+
+package collect
+
+import (
+	"sync"
+	"sync/atomic"
+)
+
+// forEachQuery calls query for all items concurrently, and waits for the calls to return.
+func forEachQuery[T any](items []T, query func(T)) {
+	var group sync.WaitGroup
+	for _, item := range items {
+		group.Go(func() { query(item) })
+	}
+	group.Wait()
+}
+
+// forEachProbe is like [forEachQuery], but runs at most maxConcurrentProbes calls at once.
+// It is for items whose number grows with the size of the cluster.
+func forEachProbe[T any](items []T, probe func(T)) {
+	slots := make(chan struct{}, maxConcurrentProbes)
+	forEachQuery(items, func(item T) {
+		slots <- struct{}{}
+		defer func() { <-slots }()
+		probe(item)
+	})
+}
+
+// forEachRead calls read with each index below count, in up to maxReaders goroutines. If a
+// call panics, forEachRead panics in the calling goroutine, so that [gather] can recover.
+func forEachRead(count int, read func(i int)) {
+	panics := make([]any, count)
+	readProtected := func(i int) {
+		defer func() { panics[i] = recover() }()
+		read(i)
+	}
+
+	var next atomic.Int64
+	var readers sync.WaitGroup
+	for range min(maxReaders, max(1, count/partitionsPerReader)) {
+		readers.Go(func() {
+			for {
+				i := int(next.Add(1)) - 1
+				if i >= count {
+					return
+				}
+				readProtected(i)
+			}
+		})
+	}
+	readers.Wait()
+
+	for _, problem := range panics {
+		if problem != nil {
+			panic(problem)
+		}
+	}
+}
