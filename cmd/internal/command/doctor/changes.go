@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
+// maxListedChanges limits the changes in the text output. The JSON output has all of them.
 const maxListedChanges = 8
 
 // formatHistory lists the recent changes that are still in effect, except those that were
@@ -47,6 +48,7 @@ func formatHistory(history *forecast.RecentChanges, printed []finding.Finding, h
 			fmt.Fprintf(&b, "    revert: %s\n", change.Revert)
 		}
 	}
+
 	if omitted := len(changes) - len(listed); omitted > 0 {
 		fmt.Fprintf(&b, "  ... and %d more; use --output json to list all recent changes\n", omitted)
 	}

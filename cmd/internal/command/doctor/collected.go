@@ -58,8 +58,9 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 	return collected, others, nil
 }
 
-// mayBeArchive rules out pipes, which can be read only once, and files that are named like
-// a configuration or a server log.
+// mayBeArchive reports whether path is worth opening as an archive. It excludes pipes,
+// which can be read only once, and files that are named like a configuration or a server
+// log.
 func mayBeArchive(path string) bool {
 	info, err := os.Stat(path)
 	extension := filepath.Ext(path)

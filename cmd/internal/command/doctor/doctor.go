@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
+// options holds the flags of the doctor command.
 type options struct {
 	configs      []string
 	kafkaVersion string
@@ -96,6 +97,7 @@ Exit codes:
 	return cmd
 }
 
+// run collects the facts about everything in args, and prints the diagnosis.
 func (o *options) run(app *cli.App, args []string) error {
 	workloads, args, err := readWorkloads(app, args)
 	if err != nil {
@@ -129,8 +131,11 @@ func (o *options) run(app *cli.App, args []string) error {
 
 	defer app.CollectLessOften()() // most allocations are the metadata, which stays in use
 	app.EndInTime()
+
 	survey := collect.NewSurvey(request)
 	preferLiveMetadata(app, survey.Clusters)
+
+	// Some findings may be changes in progress, which only a second query can rule out.
 	diagnosis := forecast.Diagnose(slices.Concat(survey.Clusters, combined))
 	if diagnosis.NeedsSecondLook {
 		survey.LookAgain()
@@ -151,6 +156,7 @@ func (o *options) run(app *cli.App, args []string) error {
 	return cli.Verdict(err, diagnosis.Problems() == 0)
 }
 
+// newRequest classifies the local arguments and reads their configuration files.
 func (o *options) newRequest(
 	app *cli.App, args []string, collected *collectedNodes, manifests []manifest.File,
 ) (collect.SurveyRequest, error) {
@@ -178,9 +184,11 @@ func (o *options) newRequest(
 	}
 
 	var err error
-	if request.Overrides, err = o.overrides.Properties(); err != nil {
+	request.Overrides, err = o.overrides.Properties()
+	if err != nil {
 		return request, err
 	}
+
 	targets, err := collect.FindTargets(collect.TargetRequest{
 		Args:           args,
 		Configs:        o.configs,
@@ -197,7 +205,8 @@ func (o *options) newRequest(
 	targets.Unusable = append(targets.Unusable, collected.unusable...)
 	request.Targets = targets
 
-	if request.LintSettings, err = cli.LoadSettings(""); err != nil {
+	request.LintSettings, err = cli.LoadSettings("")
+	if err != nil {
 		return request, err
 	}
 	detected, err := app.Which(whichkafka.Question{Flag: o.kafkaVersion, Paths: targets.InstallationPaths()})
@@ -263,6 +272,7 @@ func readConfig(app *cli.App, targets *collect.Targets, name string) (*cli.Confi
 	return file, nil, err
 }
 
+// nothingCheckedError returns the error for a run in which every check was skipped.
 func nothingCheckedError(diagnosis *forecast.Diagnosis) error {
 	err := &cli.ExitError{
 		Code: cli.ExitUsage,

@@ -48,6 +48,7 @@ func readWorkloads(app *cli.App, args []string) (*workloadFacts, []string, error
 	return facts, expanded, nil
 }
 
+// add records the pods and the manifests of one workload.
 func (f *workloadFacts) add(app *cli.App, workload *kube.Workload) {
 	ctx, stop := cli.Interruptible()
 	defer stop()

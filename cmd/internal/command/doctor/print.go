@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -16,6 +17,8 @@ const (
 	maxListedFindings   = 18 // findings that are printed at all
 )
 
+// printDiagnosis writes the text output: the findings, the skipped checks, a summary, and
+// the recent changes.
 func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	var b strings.Builder
 	findings := diagnosis.Findings
@@ -43,27 +46,37 @@ func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
 	}
 
-	summary := "No problems found"
-	if diagnosis.Unqueried {
-		summary = "No problems found in the files"
-	}
-	if problems := diagnosis.Problems(); problems > 0 {
-		summary = "Found " + text.Count(problems, "problem")
-	}
-	if diagnosis.Problems() > 1 {
-		summary += ", listed root cause first"
-	}
-	switch {
-	case diagnosis.SuspectsChange() && diagnosis.Problems() == 0:
-		summary += ", but a recent change can make clients fail"
-	case diagnosis.SuspectsChange():
-		summary += "; a recent change can also make clients fail"
-	}
-	checked := text.Each(diagnosis.Checked, func(area forecast.Area) string { return string(area) })
-	fmt.Fprintf(&b, "%s (checked: %s)\n", summary, strings.Join(checked, ", "))
-
+	b.WriteString(formatSummary(diagnosis))
 	for _, history := range diagnosis.Histories {
 		b.WriteString(formatHistory(history, detailed, diagnosis.SuspectsChange()))
 	}
 	return cli.Text(b.String())(app.Out)
+}
+
+// formatSummary returns the line with the number of problems and the checked areas.
+func formatSummary(diagnosis *forecast.Diagnosis) string {
+	problems := diagnosis.Problems()
+
+	var summary string
+	switch {
+	case problems > 0:
+		summary = "Found " + text.Count(problems, "problem")
+	case diagnosis.Unqueried:
+		summary = "No problems found in the files"
+	default:
+		summary = "No problems found"
+	}
+	if problems > 1 {
+		summary += ", listed root cause first"
+	}
+
+	switch {
+	case diagnosis.SuspectsChange() && problems == 0:
+		summary += ", but a recent change can make clients fail"
+	case diagnosis.SuspectsChange():
+		summary += "; a recent change can also make clients fail"
+	}
+
+	checked := sliceutil.Map(diagnosis.Checked, func(area forecast.Area) string { return string(area) })
+	return fmt.Sprintf("%s (checked: %s)\n", summary, strings.Join(checked, ", "))
 }
