@@ -63,6 +63,7 @@ func ParseAddress(argument string) (Address, error) {
 	return Address{Namespace: namespace, Name: name, IsPod: isPod}, nil
 }
 
+// String returns the address in the form that [ParseAddress] accepts.
 func (a Address) String() string {
 	if a.IsPod {
 		return Scheme + a.Namespace + "/" + podSegment + a.Name

@@ -96,6 +96,7 @@ func (c *Client) request(ctx context.Context, namespace string, stdin []byte, ar
 	return out.data, err
 }
 
+// boundedBuffer is a buffer that fails instead of growing beyond maxResponseBytes.
 type boundedBuffer struct {
 	data []byte
 }
@@ -179,13 +180,15 @@ func (e *commandError) As(target any) bool {
 	return fault.As(target, kind, e, hint)
 }
 
+// explain translates kubectl's standard error into a message, a hint and a kind of fault.
 func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 	if denied := deniedRequest().FindStringSubmatch(e.stderr); denied != nil {
-		verb, resource := denied[1], denied[2]
-		return fmt.Sprintf("Kubernetes denied the permission to %s %s in namespace %s", verb, resource, e.namespace),
-			fmt.Sprintf("add the verb %q for the resource %q to your Role; "+
-				"'kraftctl help kubernetes' lists all required permissions", verb, resource),
-			fault.Usage
+		verb := denied[1]
+		resource := denied[2]
+		message = fmt.Sprintf("Kubernetes denied the permission to %s %s in namespace %s", verb, resource, e.namespace)
+		hint = fmt.Sprintf("add the verb %q for the resource %q to your Role; "+
+			"'kraftctl help kubernetes' lists all required permissions", verb, resource)
+		return message, hint, fault.Usage
 	}
 
 	// kubectl logs each failed attempt before it prints the error.
@@ -207,6 +210,7 @@ func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 	}
 }
 
+// These patterns match the standard error of kubectl.
 var (
 	logLine            = text.LazyRegexp(`^[EWI]\d{4} \d\d:`)
 	clusterUnreachable = text.LazyRegexp(`Unable to connect to the server|connection to the server .* was refused`)

@@ -1,3 +1,6 @@
+// This file derives the Kafka configuration of a pod from its specification and its
+// ConfigMaps, and converts these objects to manifests for the linter.
+
 package kube
 
 import (
@@ -163,6 +166,7 @@ func (p *pod) resolveFields(value any) {
 	}
 }
 
+// configMapFiles converts ConfigMaps to manifests.
 func configMapFiles(configMaps []*configMap) []manifest.File {
 	var files []manifest.File
 	for _, cm := range configMaps {
@@ -238,6 +242,8 @@ func (w *Workload) MissingService(member *Member) string {
 	return name
 }
 
+// deadlineFlag captures the flag's value in a command line. wholeVariableName matches a
+// value that is only a reference, such as $NAME, ${NAME} or $(NAME).
 var (
 	deadlineFlag      = text.LazyRegexp(`--first-deployment-until[= ]+["']?([^\s"']+)`)
 	wholeVariableName = text.LazyRegexp(`^\$[({]?(\w+)[)}]?$`)

@@ -38,6 +38,7 @@ const (
 	maxForwardOutput = 8 << 10
 )
 
+// These patterns match the output of kubectl port-forward.
 var (
 	forwardStarted = text.LazyRegexp(`Forwarding from (127\.0\.0\.1:\d+) `)
 	forwardFailed  = text.LazyRegexp(`an error occurred forwarding.*\n`)
@@ -114,6 +115,8 @@ func (f *Forwarder) open(ctx context.Context, target podPort) (*forward, error) 
 	}
 }
 
+// findOrStart returns the usable forward to target, and starts kubectl if there is none.
+// The forward may not be listening yet.
 func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -228,7 +231,7 @@ func (f *Forwarder) isStopped(target podPort) bool {
 	return err == nil && (!member.IsKafkaRunning() || member.IsTerminating())
 }
 
-// tunnelFailure returns an error that says nothing about the state of the server.
+// tunnelFailure returns an error that is no evidence about the state of the server.
 func tunnelFailure(hint, format string, args ...any) *remote.TunnelError {
 	return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...)}
 }
@@ -302,6 +305,8 @@ func (c *forwardedConn) Write(data []byte) (int, error) {
 	return n, c.explain(err)
 }
 
+// explain replaces an I/O error with the failure of the port-forward, if that may be its
+// cause.
 func (c *forwardedConn) explain(err error) error {
 	if err == nil || c.hasReceived.Load() || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) {
 		return err

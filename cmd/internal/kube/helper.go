@@ -1,3 +1,6 @@
+// This file defines and starts helpers: containers that kraftctl adds to the cluster to
+// read a node's volumes if no running container has kraftctl.
+
 package kube
 
 import (
@@ -46,7 +49,9 @@ func (m *Member) newHelper(name, image string, writable bool, lifetime time.Dura
 	h.Image = image
 	h.Args = []string{AgentCommand, "idle", lifetime.String()}
 
-	own, shared := m.kafka.SecurityContext, m.pod.Spec.SecurityContext
+	// A container's security context takes precedence over that of its pod.
+	own := m.kafka.SecurityContext
+	shared := m.pod.Spec.SecurityContext
 	h.SecurityContext.RunAsUser = cmp.Or(own.RunAsUser, shared.RunAsUser, m.imageUser())
 	h.SecurityContext.RunAsGroup = cmp.Or(own.RunAsGroup, shared.RunAsGroup)
 
@@ -70,7 +75,8 @@ func (m *Member) imageUser() *int64 {
 // securityFields returns a container's securityContext that satisfies the "restricted" Pod
 // Security Standard, unless Kafka itself runs as root.
 func (h *helper) securityFields() map[string]any {
-	user, group := h.SecurityContext.RunAsUser, h.SecurityContext.RunAsGroup
+	user := h.SecurityContext.RunAsUser
+	group := h.SecurityContext.RunAsGroup
 	fields := map[string]any{
 		"runAsNonRoot":             user == nil || *user != 0,
 		"readOnlyRootFilesystem":   true,
@@ -186,6 +192,7 @@ func (m *Member) DescribeHelper() string {
 	return "add an ephemeral container to pod " + m.Name()
 }
 
+// addEphemeralContainer adds h to a running pod with kubectl debug.
 func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *helper) error {
 	custom, err := json.Marshal(map[string]any{"volumeMounts": h.VolumeMounts, "securityContext": h.securityFields()})
 	if err != nil {
@@ -199,7 +206,7 @@ func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *h
 	}
 	defer os.Remove(file.Name()) //nolint:forbidigo // see above
 	_, err = file.Write(custom)
-	if err = errors.Join(err, file.Close()); err != nil {
+	if err := errors.Join(err, file.Close()); err != nil {
 		return err
 	}
 
@@ -213,7 +220,8 @@ func (c *Client) addEphemeralContainer(ctx context.Context, target Address, h *h
 
 // awaitHelper waits until the container h of a pod is running.
 func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper, timeout time.Duration) error {
-	for started := time.Now(); ; {
+	started := time.Now()
+	for {
 		p, err := getOne[pod](ctx, c, target.Namespace, "pods", target.Name)
 		switch {
 		case err != nil:

@@ -1,3 +1,5 @@
+// This file maps the addresses of Kafka's listeners to the pods and ports that serve them.
+
 package kube
 
 import (
@@ -11,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -88,6 +91,8 @@ func (w *Workload) BrokerListeners() []Listener {
 	return listeners
 }
 
+// configuredListener returns the listener whose name nameIn finds in the member's
+// configuration. It returns false if the configuration is unknown or has no such listener.
 func (w *Workload) configuredListener(member *Member, nameIn func(*config.Node) string) (Listener, bool) {
 	settings := member.settings()
 	if settings == nil {
@@ -123,6 +128,8 @@ func (w *Workload) configuredListener(member *Member, nameIn func(*config.Node) 
 	}, true
 }
 
+// assumedControllerListener guesses the controller listener of a member whose
+// configuration is unknown, from the names of its container ports.
 func (w *Workload) assumedControllerListener(member *Member) Listener {
 	listener := Listener{Member: member, NodeID: -1, port: defaultControllerPort, isGuess: true}
 	source := "the usual port"
@@ -158,6 +165,7 @@ func (w *Workload) ControllerServers() []string {
 	return servers
 }
 
+// quorumServers returns the controller addresses in a configuration.
 func quorumServers(settings *config.Node) []string {
 	voters := text.Each(settings.Voters, func(voter config.Voter) string { return voter.HostPort.String() })
 	return append(voters, settings.BootstrapServers...)
@@ -168,12 +176,7 @@ func advertisedEndpoints(settings *config.Node) []config.Endpoint {
 }
 
 func findEndpoint(endpoints []config.Endpoint, name string) (config.Endpoint, bool) {
-	for _, endpoint := range endpoints {
-		if endpoint.Name == name {
-			return endpoint, true
-		}
-	}
-	return config.Endpoint{}, false
+	return sliceutil.Find(endpoints, func(endpoint config.Endpoint) bool { return endpoint.Name == name })
 }
 
 // hostName returns the DNS name that a headless Service gives to a member.
@@ -201,7 +204,7 @@ func (w *Workload) route(server string) (podPort, bool) {
 	var advertisers []podPort
 	for _, member := range w.Members {
 		if bound, ok := member.listenerAdvertisedAs(server); ok {
-			advertisers = append(advertisers, podPort{namespace, member.Name(), bound.Port})
+			advertisers = append(advertisers, podPort{namespace: namespace, pod: member.Name(), port: bound.Port})
 		}
 	}
 	if len(advertisers) == 1 {
@@ -211,14 +214,14 @@ func (w *Workload) route(server string) (podPort, bool) {
 	name, isInNamespace := podNameIn(host, namespace)
 	for _, member := range w.Members {
 		if host == member.PodIP() || isInNamespace && name == member.Name() {
-			return podPort{namespace, member.Name(), port}, true
+			return podPort{namespace: namespace, pod: member.Name(), port: port}, true
 		}
 	}
 
 	// The pod may have been scaled away, or belong to another StatefulSet.
 	_, hasOrdinal := ordinalOf(name, name[:strings.LastIndexByte(name, '-')+1])
 	isPodOfSet := isInNamespace && hasOrdinal && strings.Contains(name, "-")
-	return podPort{namespace, name, port}, isPodOfSet
+	return podPort{namespace: namespace, pod: name, port: port}, isPodOfSet
 }
 
 // listenerAdvertisedAs returns the entry of listeners that the member advertises as server.
@@ -298,12 +301,8 @@ func (w *Workload) doubtAbout(target podPort) string {
 
 // member returns the member with a pod name, or nil.
 func (w *Workload) member(name string) *Member {
-	for _, member := range w.Members {
-		if member.Name() == name {
-			return member
-		}
-	}
-	return nil
+	member, _ := sliceutil.Find(w.Members, func(member *Member) bool { return member.Name() == name })
+	return member
 }
 
 // Prepare opens the port-forwards to some servers, so that the start of kubectl does not count
@@ -342,7 +341,7 @@ func (w *Workload) Prepare(f *Forwarder, servers []string) error {
 	return slices.MinFunc(failures, func(a, b error) int { return cmp.Compare(a.Error(), b.Error()) })
 }
 
-// PodFate says whether Kubernetes is meant to run the pod at an address.
+// PodFate describes whether Kubernetes is meant to run the pod at an address.
 type PodFate int
 
 const (

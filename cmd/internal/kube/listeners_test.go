@@ -35,20 +35,21 @@ advertised.listeners=PLAINTEXT://shared.example.com:9092,EXTERNAL://lb.example.c
 		want   string // POD:PORT, or empty if there is no route
 		fate   PodFate
 	}{
-		{"kafka-1.kafka:9093", "kafka-1:9093", FateExpected},
-		{"kafka-1.kafka.prod.svc.cluster.local:9093", "kafka-1:9093", FateExpected},
-		{"10.0.0.2:9093", "kafka-1:9093", FateExpected},
-		{"lb.example.com:30001", "kafka-1:9094", FateExpected},
-		{"kafka-2.kafka:9093", "kafka-2:9093", FateScaledDown},
-		{"kafka-controller-2.controllers:9093", "kafka-controller-2:9093", FateUnknown},
-		{"kafka-2.kafka.staging.svc:9093", "", FateUnknown},
-		{"kafka-1.example.com:9093", "", FateUnknown},
-		{"shared.example.com:9092", "", FateUnknown},
-		{"kafka:9093", "", FateUnknown},
-		{"10.0.0.9:9093", "", FateUnknown},
-		{"localhost:9092", "", FateUnknown},
-		{"--server=evil-1:9093", "", FateUnknown},
+		{server: "kafka-1.kafka:9093", want: "kafka-1:9093", fate: FateExpected},
+		{server: "kafka-1.kafka.prod.svc.cluster.local:9093", want: "kafka-1:9093", fate: FateExpected},
+		{server: "10.0.0.2:9093", want: "kafka-1:9093", fate: FateExpected},
+		{server: "lb.example.com:30001", want: "kafka-1:9094", fate: FateExpected},
+		{server: "kafka-2.kafka:9093", want: "kafka-2:9093", fate: FateScaledDown},
+		{server: "kafka-controller-2.controllers:9093", want: "kafka-controller-2:9093", fate: FateUnknown},
+		{server: "kafka-2.kafka.staging.svc:9093", want: "", fate: FateUnknown},
+		{server: "kafka-1.example.com:9093", want: "", fate: FateUnknown},
+		{server: "shared.example.com:9092", want: "", fate: FateUnknown},
+		{server: "kafka:9093", want: "", fate: FateUnknown},
+		{server: "10.0.0.9:9093", want: "", fate: FateUnknown},
+		{server: "localhost:9092", want: "", fate: FateUnknown},
+		{server: "--server=evil-1:9093", want: "", fate: FateUnknown},
 	}
+
 	for _, test := range tests {
 		got := ""
 		if target, ok := workload.route(test.server); ok {

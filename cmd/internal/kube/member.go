@@ -33,6 +33,8 @@ type Member struct {
 	claims map[string]*claim
 }
 
+// newMember returns the member for a pod. hasPod is false if p was derived from the
+// template of a StatefulSet.
 func newMember(p *pod, hasPod bool) (*Member, error) {
 	name := p.Metadata.Name
 	hasValidName := objectName().MatchString(name) && objectName().MatchString(p.Metadata.Namespace)
@@ -53,7 +55,9 @@ func newMember(p *pod, hasPod bool) (*Member, error) {
 	return member, nil
 }
 
-// findKafkaContainer distinguishes Kafka from sidecars, such as a metrics exporter or a proxy.
+// findKafkaContainer returns the container that most likely runs Kafka, as opposed to a
+// sidecar such as a metrics exporter. The name counts most, then a mounted claim, and then
+// the image.
 func findKafkaContainer(p *pod) *container {
 	likelihood := func(c container) int {
 		score := 0
@@ -184,6 +188,7 @@ func (m *Member) pathIn(c *container, location volumePath, writable bool) (name 
 	return "", false
 }
 
+// variableReference matches $(NAME), which Kubernetes expands in subPathExpr.
 var variableReference = text.LazyRegexp(`\$\((\w+)\)`)
 
 // rootOf returns the directory of the volume that appears at the mount path.

@@ -68,7 +68,8 @@ func TestHelperSeesVolumesUnderKafkasPaths(t *testing.T) {
 	}
 
 	member := memberWithMounts(t, "mountPath: /data", `mountPath: /data, subPathExpr: "$(UNKNOWN)"`)
-	if request, err := member.collectRequest(&member.newHelper("helper", "image", false, time.Minute).container); err == nil {
+	helper := member.newHelper("helper", "image", false, time.Minute)
+	if request, err := member.collectRequest(&helper.container); err == nil {
 		t.Errorf("with an unknown subPathExpr: collectRequest() = %+v, want an error", request)
 	}
 }
@@ -81,29 +82,39 @@ func TestLocatePlan(t *testing.T) {
 		wantError    string
 	}{
 		{
-			name:        "log directory below the mount",
-			ensureMount: "mountPath: /data", kafkaMount: "mountPath: /data", logDir: "/data/log",
+			name:         "log directory below the mount",
+			ensureMount:  "mountPath: /data",
+			kafkaMount:   "mountPath: /data",
+			logDir:       "/data/log",
 			wantInHelper: "/volumes/data/log",
 		},
 		{
-			name:        "only Kafka uses a subPath",
-			ensureMount: "mountPath: /kafka", kafkaMount: "mountPath: /kafka/data, subPath: data", logDir: "/kafka/data",
+			name:         "only Kafka uses a subPath",
+			ensureMount:  "mountPath: /kafka",
+			kafkaMount:   "mountPath: /kafka/data, subPath: data",
+			logDir:       "/kafka/data",
 			wantInHelper: "/volumes/data/data",
 		},
 		{
 			name:        "log directory at the root of the volume",
-			ensureMount: "mountPath: /data", kafkaMount: "mountPath: /data", logDir: "/data",
-			wantError: "the parent directory is not on the same volume",
+			ensureMount: "mountPath: /data",
+			kafkaMount:  "mountPath: /data",
+			logDir:      "/data",
+			wantError:   "the parent directory is not on the same volume",
 		},
 		{
 			name:        "ensure cannot see above the subPath",
-			ensureMount: "mountPath: /data, subPath: log", kafkaMount: "mountPath: /data, subPath: log", logDir: "/data",
-			wantError: "the parent directory is not on the same volume",
+			ensureMount: "mountPath: /data, subPath: log",
+			kafkaMount:  "mountPath: /data, subPath: log",
+			logDir:      "/data",
+			wantError:   "the parent directory is not on the same volume",
 		},
 		{
 			name:        "log directory outside of the volume",
-			ensureMount: "mountPath: /data", kafkaMount: "mountPath: /data", logDir: "/tmp/log",
-			wantError: "is not on a volume",
+			ensureMount: "mountPath: /data",
+			kafkaMount:  "mountPath: /data",
+			logDir:      "/tmp/log",
+			wantError:   "is not on a volume",
 		},
 	}
 	for _, test := range tests {

@@ -30,6 +30,7 @@ type pod struct {
 	raw json.RawMessage
 }
 
+// UnmarshalJSON decodes the declared fields, and keeps the complete object in p.raw.
 func (p *pod) UnmarshalJSON(data []byte) error {
 	type fields pod // without this method
 	p.raw = slices.Clone(data)
@@ -206,12 +207,14 @@ type statefulSet struct {
 	raw json.RawMessage
 }
 
+// UnmarshalJSON decodes the declared fields, and keeps the complete object in s.raw.
 func (s *statefulSet) UnmarshalJSON(data []byte) error {
 	type fields statefulSet // without this method
 	s.raw = slices.Clone(data)
 	return json.Unmarshal(data, (*fields)(s))
 }
 
+// claim is a PersistentVolumeClaim.
 type claim struct {
 	Metadata objectMeta `json:"metadata"`
 	Spec     struct {

@@ -21,6 +21,7 @@ import (
 // maxParallelMembers keeps a large cluster from exhausting this machine's processes.
 const maxParallelMembers = 16
 
+// deleteAttempts is how often the deletion of temporary pods is tried.
 const deleteAttempts = 4
 
 // ConsentFlag allows helpers without asking.
@@ -56,6 +57,7 @@ type Task struct {
 	prepare func(c *container) (*invocation, error)
 }
 
+// invocation holds the arguments and streams for one run of the agent.
 type invocation struct {
 	args   []string
 	stdin  io.Reader
@@ -135,6 +137,8 @@ func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 	return s.deleteTemporaryPods(context.WithoutCancel(ctx))
 }
 
+// forEachTask calls run for up to maxParallelMembers tasks at once, and stores each result
+// in the task's Err.
 func forEachTask(tasks []*Task, run func(*Task) error) {
 	slots := make(chan struct{}, maxParallelMembers)
 	var group sync.WaitGroup
@@ -148,6 +152,8 @@ func forEachTask(tasks []*Task, run func(*Task) error) {
 	group.Wait()
 }
 
+// runInExistingContainer tries each running container that may have kraftctl. It returns
+// errNeedsHelper if none of them can run the task.
 func (s *Session) runInExistingContainer(ctx context.Context, task *Task) error {
 	for _, site := range task.Member.existingSites() {
 		if err := s.runAt(ctx, site, task); !errors.Is(err, errUnsuitable) && !isUnusableSite(err) {
@@ -167,6 +173,7 @@ func isUnusableSite(err error) bool {
 	return !failure.isFromAgent() || strings.Contains(failure.stderr, "unknown command")
 }
 
+// runAt runs the agent for a task in one container with kubectl exec.
 func (s *Session) runAt(ctx context.Context, at site, task *Task) error {
 	call, err := task.prepare(at.container)
 	if err != nil {
@@ -192,6 +199,7 @@ func (s *Session) imageFor(member *Member) string {
 	return cmp.Or(s.Image, member.KraftctlImage())
 }
 
+// checkHelper returns why no helper can be started for a member, or nil.
 func (s *Session) checkHelper(member *Member) error {
 	if err := member.checkHelperCanStart(); err != nil {
 		return err
@@ -205,6 +213,7 @@ func (s *Session) checkHelper(member *Member) error {
 	return nil
 }
 
+// runInHelper starts a temporary pod or an ephemeral container, and runs the task in it.
 func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 	member := task.Member
 	name, err := s.newHelperName()
@@ -239,6 +248,7 @@ func (s *Session) newHelperName() (string, error) {
 	return "kraftctl-" + hex.EncodeToString(random[:]), err
 }
 
+// createTemporaryPod creates a pod, and records it for deleteTemporaryPods.
 func (s *Session) createTemporaryPod(ctx context.Context, target Address, manifest map[string]any) error {
 	data, err := json.Marshal(manifest)
 	if err != nil {
@@ -259,6 +269,8 @@ func (s *Session) createTemporaryPod(ctx context.Context, target Address, manife
 	return err
 }
 
+// deleteTemporaryPods deletes the pods that the session has created, without waiting for
+// them to stop.
 func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 	byNamespace := map[string][]string{}
 	for _, p := range s.temporaryPods {

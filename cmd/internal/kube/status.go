@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// These say how long a restarted container must run before its last failure no longer counts.
+// These are the times for which a restarted container must run before its last failure no
+// longer counts.
 const (
 	// Without a readiness probe, a container is "ready" during each attempt to start.
 	crashWindowIfReady = 30 * time.Second
@@ -38,7 +38,8 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 
 	status := member.pod.statusOf(facts.Container)
 	isRunning := status.State.Running != nil
-	if facts.State != collect.PodExited && (facts.State != collect.PodStarting || !isRunning) {
+	hasLog := facts.State == collect.PodExited || facts.State == collect.PodStarting && isRunning
+	if !hasLog {
 		return facts
 	}
 
@@ -65,11 +66,7 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 		facts.Message = "" // unlike the log, it has not been redacted
 	}
 
-	var settings *config.Node
-	if member.Config.Known() {
-		settings = member.Config.Value.Node
-	}
-	facts.SetLog(text, settings)
+	facts.SetLog(text, member.settings())
 	return facts
 }
 
@@ -174,7 +171,8 @@ func (m *Member) currentContainer() *container {
 
 // classifyContainer returns the state of a container, and the status fields that explain it.
 func classifyContainer(status containerStatus, now time.Time) (collect.PodState, stateDetails) {
-	waiting, running := status.State.Waiting, status.State.Running
+	waiting := status.State.Waiting
+	running := status.State.Running
 	lastExit := status.LastState.Terminated
 	window := crashWindow
 	if status.Ready {

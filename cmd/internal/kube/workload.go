@@ -17,6 +17,7 @@ import (
 // Kind is the kind of object that manages the pods of a [Workload].
 type Kind string
 
+// The kinds of workloads. Their values appear in messages.
 const (
 	StatefulSet Kind = "StatefulSet"
 	SinglePod   Kind = "pod"
@@ -36,7 +37,8 @@ type Workload struct {
 	set        *statefulSet // nil unless a StatefulSet manages the pods
 	configMaps []*configMap
 
-	// lacksService is true if [Workload.Manifests] has found that the StatefulSet's Service does not exist.
+	// lacksService is true if [Workload.Manifests] has found that the StatefulSet's Service
+	// does not exist.
 	lacksService bool
 
 	// configMapError is set if the ConfigMaps could not be read.
@@ -48,7 +50,7 @@ type Workload struct {
 func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 	finders := []func(context.Context, Address) (*Workload, error){c.findStatefulSet, c.findPod, c.findStrimzi}
 	if address.IsPod {
-		finders = finders[1:2]
+		finders = []func(context.Context, Address) (*Workload, error){c.findPod}
 	}
 
 	// A Role may cover only the kinds of objects that its users have.
@@ -80,6 +82,7 @@ func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 		"no %s named %s was found in namespace %s", wanted, address.Name, address.Namespace)
 }
 
+// findStatefulSet returns the StatefulSet at an address, or nil if there is none.
 func (c *Client) findStatefulSet(ctx context.Context, address Address) (*Workload, error) {
 	set, err := getOne[statefulSet](ctx, c, address.Namespace, "statefulsets.apps", address.Name)
 	if set == nil {
@@ -167,7 +170,8 @@ func memberOfSet(set *statefulSet, ordinal int, p *pod, claims []*claim) (*Membe
 	hasPod := p != nil
 	if !hasPod {
 		var err error
-		if p, err = podFromTemplate(set, ordinal); err != nil {
+		p, err = podFromTemplate(set, ordinal)
+		if err != nil {
 			return nil, fmt.Errorf("invalid pod template in StatefulSet %s: %w", set.Metadata.Name, err)
 		}
 	}
@@ -230,6 +234,7 @@ func podFromTemplate(set *statefulSet, ordinal int) (*pod, error) {
 	return p, json.Unmarshal(data, p)
 }
 
+// findPod returns the pod at an address, or nil if neither the pod nor its claims exist.
 func (c *Client) findPod(ctx context.Context, address Address) (*Workload, error) {
 	p, err := getOne[pod](ctx, c, address.Namespace, "pods", address.Name)
 	if err != nil {
@@ -269,6 +274,7 @@ func (c *Client) findAbsentPod(ctx context.Context, address Address) (*Workload,
 	return &Workload{Kind: SinglePod, Members: []*Member{member}}, nil
 }
 
+// findStrimzi returns the Strimzi cluster at an address, or nil if it has no pods.
 func (c *Client) findStrimzi(ctx context.Context, address Address) (*Workload, error) {
 	// The second label excludes the cluster's other pods, such as the entity operator.
 	selector := fmt.Sprintf("--selector=%s=%s,strimzi.io/name=%[2]s-kafka", strimziClusterLabel, address.Name)
