@@ -1,3 +1,6 @@
+// This file adds the topics and partitions that exist on the brokers' disks, but not in
+// the recovered metadata. Kafka would otherwise mark their replicas as stray.
+
 package reconcile
 
 import (
@@ -201,6 +204,8 @@ func (c *cluster) mayHaveReplicas(topic *image.Topic) bool {
 	return false
 }
 
+// twoIDsError reports that a topic name exists with two topic IDs, and where each was
+// found.
 func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 	err := fault.New(fault.Conflict,
 		"keep the directories of one topic ID, move the others out of the log directories, and create the plan again",

@@ -57,30 +57,34 @@ func appendIDs(text []byte, ids []int32) []byte {
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (e *PartitionEnd) UnmarshalText(text []byte) error {
-	fields := strings.Split(string(text), ":")
-	isValid := len(fields) == 4
-	parse := func(field string, bits int) int64 {
-		number, err := strconv.ParseInt(field, 10, bits)
-		isValid = isValid && err == nil
-		return number
-	}
-	parse32 := func(field string) int32 { return int32(parse(field, 32)) } //nolint:gosec // parsed as 32 bits
+	const (
+		fieldCount = 4
+		expected   = "PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS"
+	)
+	invalid := func() error { return fmt.Errorf("invalid partition end %.100q: expected %s", text, expected) }
 
-	if isValid {
-		var leaders []int32
-		for id := range strings.FieldsFuncSeq(fields[3], func(r rune) bool { return r == ',' }) {
-			leaders = append(leaders, parse32(id))
-		}
-		*e = PartitionEnd{
-			number:      parse32(fields[0]),
-			endOffset:   parse(fields[1], 64),
-			leaderEpoch: parse32(fields[2]),
-			leaders:     &leaders,
-		}
+	fields := strings.Split(string(text), ":")
+	if len(fields) != fieldCount {
+		return invalid()
 	}
-	if !isValid {
-		return fmt.Errorf("invalid partition end %.100q: expected PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS", text)
+
+	number, numberErr := strconv.ParseInt(fields[0], 10, 32)
+	endOffset, offsetErr := strconv.ParseInt(fields[1], 10, 64)
+	leaderEpoch, epochErr := strconv.ParseInt(fields[2], 10, 32)
+	if numberErr != nil || offsetErr != nil || epochErr != nil {
+		return invalid()
 	}
+
+	var leaders []int32
+	for field := range strings.FieldsFuncSeq(fields[3], func(r rune) bool { return r == ',' }) {
+		id, err := strconv.ParseInt(field, 10, 32)
+		if err != nil {
+			return invalid()
+		}
+		leaders = append(leaders, int32(id))
+	}
+
+	*e = PartitionEnd{number: int32(number), endOffset: endOffset, leaderEpoch: int32(leaderEpoch), leaders: &leaders}
 	return nil
 }
 
@@ -93,6 +97,8 @@ func (e Ends) Find(topic string, number int32) (PartitionEnd, bool) {
 	return e[topic][index], true
 }
 
+// searchEnds returns the position of a partition in a sorted list, or where it would be
+// inserted.
 func searchEnds(ends []PartitionEnd, number int32) (index int, exists bool) {
 	return slices.BinarySearchFunc(ends, number, func(end PartitionEnd, number int32) int {
 		return cmp.Compare(end.number, number)

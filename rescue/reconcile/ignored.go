@@ -35,13 +35,13 @@ func examinedDirectories(in *Input) []examinedDirectory {
 	var examined []examinedDirectory
 	for _, inventory := range in.Inventories {
 		for _, dir := range inventory.Directories {
-			one := examinedDirectory{Directory: dir, brokerID: inventory.BrokerID, isRunning: inventory.Running}
+			candidate := examinedDirectory{Directory: dir, brokerID: inventory.BrokerID, isRunning: inventory.Running}
 			if id := dir.Meta.Value.DirectoryID; id != nil {
-				one.directoryID = *id
+				candidate.directoryID = *id
 			}
-			if dir.Contents.Known() && !slices.Contains(in.DeadDirectories, one.directoryID) {
-				one.position = len(examined)
-				examined = append(examined, one)
+			if dir.Contents.Known() && !slices.Contains(in.DeadDirectories, candidate.directoryID) {
+				candidate.position = len(examined)
+				examined = append(examined, candidate)
 			}
 		}
 	}
@@ -94,7 +94,10 @@ func (c *cluster) findIdentifiedEnds() (map[string]*Position, error) {
 		}
 		for _, replica := range loaded.Contents.Value.Replicas {
 			best, isWanted := ends[replica.Name]
-			if isWanted && replica.TopicID != clusterid.Zero && (best == nil || PositionOf(replica).Compare(*best) > 0) {
+			if !isWanted || replica.TopicID == clusterid.Zero {
+				continue
+			}
+			if best == nil || PositionOf(replica).Compare(*best) > 0 {
 				ends[replica.Name] = new(PositionOf(replica))
 			}
 		}

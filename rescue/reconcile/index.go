@@ -32,6 +32,7 @@ type indexedTopic struct {
 	packed varint.Writer
 }
 
+// indexedPartition locates one partition in the packed form of its topic.
 type indexedPartition struct {
 	number int32
 	// start is the position in indexedTopic.packed.

@@ -72,8 +72,10 @@ func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) [
 	inventory.Running = inventory.Running || inUse
 
 	isListed := slices.ContainsFunc(inventory.Directories, func(other *collect.Directory) bool {
-		id, otherID := dir.Meta.Value.DirectoryID, other.Meta.Value.DirectoryID
-		return other.Path == dir.Path || id != nil && otherID != nil && *id == *otherID
+		id := dir.Meta.Value.DirectoryID
+		otherID := other.Meta.Value.DirectoryID
+		hasSameID := id != nil && otherID != nil && *id == *otherID
+		return hasSameID || other.Path == dir.Path
 	})
 	if !isListed {
 		inventory.Directories = append(inventory.Directories, dir)

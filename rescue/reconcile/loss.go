@@ -1,8 +1,9 @@
 package reconcile
 
-// Level says how certain it is that something is lost.
+// Level describes how certain it is that something is lost.
 type Level string
 
+// The levels of loss, in ascending order.
 const (
 	None     Level = "none"
 	Possible Level = "possible"
@@ -12,6 +13,7 @@ const (
 // Cause is a reason why a partition may lack topic records after the recovery.
 type Cause string
 
+// The causes of loss. See [Causes] for their order.
 const (
 	// NoReplica means that no replica survives. The partition will be empty.
 	NoReplica Cause = "no-replica"

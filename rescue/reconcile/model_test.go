@@ -34,7 +34,11 @@ func newPartitionModel() *partitionModel {
 	m := &partitionModel{
 		logs:           map[int32][]int32{0: nil, 1: nil, 2: nil},
 		highWatermarks: map[int32]int{},
-		current:        metadata.PartitionRecord{TopicId: modelTopicID, Replicas: []int32{0, 1, 2}, Isr: []int32{0, 1, 2}},
+		current: metadata.PartitionRecord{
+			TopicId:  modelTopicID,
+			Replicas: []int32{0, 1, 2},
+			Isr:      []int32{0, 1, 2},
+		},
 	}
 	m.history = append(m.history, m.current)
 	return m
@@ -46,7 +50,9 @@ func (m *partitionModel) step(t *rapid.T) {
 	broker := rapid.Int32Range(0, modelBrokers-1).Draw(t, "broker")
 	isFollower := broker != state.Leader && slices.Contains(state.Replicas, broker)
 
-	switch rapid.SampledFrom([]string{"produce", "produce", "fetch", "fetch", "shrink", "elect", "move"}).Draw(t, "operation") {
+	// An operation that is listed twice is twice as likely.
+	operations := []string{"produce", "produce", "fetch", "fetch", "shrink", "elect", "move"}
+	switch rapid.SampledFrom(operations).Draw(t, "operation") {
 	case "produce":
 		m.logs[state.Leader] = append(slices.Clone(m.logs[state.Leader]), state.LeaderEpoch)
 	case "fetch":
@@ -74,6 +80,7 @@ func (m *partitionModel) step(t *rapid.T) {
 		}
 	}
 
+	// A record is committed once all in-sync replicas have it.
 	committed := len(m.logs[state.Leader])
 	for _, id := range state.Isr {
 		committed = min(committed, commonPrefix(m.logs[id], m.logs[state.Leader]))
@@ -88,6 +95,7 @@ func without(ids []int32, id int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(other int32) bool { return other == id })
 }
 
+// commonPrefix returns the number of leading records that two logs share.
 func commonPrefix(a, b []int32) int {
 	length := 0
 	for length < min(len(a), len(b)) && a[length] == b[length] {
@@ -123,7 +131,8 @@ func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
 func (m *partitionModel) metadataAt(step int, hasELR bool) *image.Image {
 	var records []metadata.Record
 	if hasELR {
-		records = append(records, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
+		elr := &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1}
+		records = append(records, elr)
 	}
 	for id := range int32(modelBrokers) {
 		records = append(records, &metadata.RegisterBrokerRecord{BrokerId: id})
@@ -187,7 +196,9 @@ func TestModel(t *testing.T) {
 		})
 	}
 
-	for _, cause := range []reconcile.Cause{"", reconcile.Diverged, reconcile.OutOfSync, reconcile.CommittedRecordsMissing} {
+	const noLoss = ""
+	wantCauses := []reconcile.Cause{noLoss, reconcile.Diverged, reconcile.OutOfSync, reconcile.CommittedRecordsMissing}
+	for _, cause := range wantCauses {
 		if seen[cause] == 0 {
 			t.Errorf("no generated case had the cause %q; got %v", cause, seen)
 		}
@@ -229,7 +240,8 @@ func TestModelWithUnseenAndRunningBrokers(t *testing.T) {
 				t.Fatal(err)
 			}
 			partition := slices.Collect(result.Partitions())[0]
-			if err := m.verifyPartialEvidence(&partition, result.UnseenBrokers, m.history[step].Isr, states); err != nil {
+			oldISR := m.history[step].Isr
+			if err := m.verifyPartialEvidence(&partition, result.UnseenBrokers, oldISR, states); err != nil {
 				t.Fatalf("%v\nlogs: %v\nbrokers: %v\nresult: %+v", err, m.logs, states, partition)
 			}
 		})
@@ -265,7 +277,8 @@ func (m *partitionModel) verifyPartialEvidence(
 			wasSeen := states[other] == "stopped" || states[other] == "running"
 			isAhead := len(log) > len(own) && commonPrefix(own, log) == len(own)
 			if wasSeen && isAhead && !partition.Loss.RequiresConsent() {
-				return fmt.Errorf("stopped broker %d can become leader but lacks records that broker %d has", leader, other)
+				return fmt.Errorf("stopped broker %d can become leader but lacks records that broker %d has",
+					leader, other)
 			}
 		}
 	}
@@ -291,9 +304,11 @@ func (m *partitionModel) verify(partition *reconcile.Partition) error {
 			case shared == len(log):
 				// The leader has all records of the other log.
 			case shared == len(own):
-				return fmt.Errorf("broker %d can become leader but lacks records that broker %d has on the same history", leader, other)
+				return fmt.Errorf("broker %d can become leader but lacks records of broker %d on the same history",
+					leader, other)
 			case partition.Loss != reconcile.Diverged:
-				return fmt.Errorf("the logs of brokers %d and %d have diverged, but this is not reported", leader, other)
+				return fmt.Errorf("the logs of brokers %d and %d have diverged, but this is not reported",
+					leader, other)
 			}
 		}
 	}

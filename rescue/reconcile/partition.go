@@ -1,3 +1,6 @@
+// This file decides the new state of one partition from the replicas that were found:
+// which brokers it is assigned to, which of them may become leader, and what is lost.
+
 package reconcile
 
 import (
@@ -64,7 +67,8 @@ func (pc *partitionCase) decide() decision {
 	pc.assignFoundReplicas(&next)
 
 	isEligible := pc.eligibility()
-	result := decision{removedFromISR: !all(pc.old.Candidates(), isEligible) || next.Leader >= 0 && !isEligible(next.Leader)}
+	hasIneligibleLeader := next.Leader >= 0 && !isEligible(next.Leader)
+	result := decision{removedFromISR: hasIneligibleLeader || !all(pc.old.Candidates(), isEligible)}
 	if result.removedFromISR {
 		next.ISR = filter(next.ISR, isEligible)
 		next.ELR = filter(next.ELR, isEligible)
@@ -73,7 +77,11 @@ func (pc *partitionCase) decide() decision {
 			result.loss = pc.replaceISR(&next)
 		}
 	}
-	if onDisks := pc.lossOnDisks(&next); result.loss == "" || onDisks == Diverged && result.loss != Undecided {
+
+	// A divergence is a certain loss, so it outranks the possible losses of a new ISR. An
+	// undecided partition keeps its cause, because that blocks the plan.
+	onDisks := pc.lossOnDisks(&next)
+	if result.loss == "" || onDisks == Diverged && result.loss != Undecided {
 		result.loss = onDisks
 	}
 
@@ -94,6 +102,7 @@ func (pc *partitionCase) find(brokerID int32) *foundReplica {
 	return nil
 }
 
+// stateOf returns what is known about the partition's replica on a broker.
 func (pc *partitionCase) stateOf(brokerID int32) replicaState {
 	if pc.find(brokerID) != nil {
 		return found
@@ -113,6 +122,7 @@ func (pc *partitionCase) stateOf(brokerID int32) replicaState {
 	}
 }
 
+// is returns a predicate that matches the brokers whose replica is in the given state.
 func (pc *partitionCase) is(state replicaState) func(int32) bool {
 	return func(brokerID int32) bool { return pc.stateOf(brokerID) == state }
 }
@@ -207,6 +217,7 @@ func (pc *partitionCase) eligibility() func(int32) bool {
 	}
 }
 
+// survivors returns the assigned brokers whose replica is not lost.
 func (pc *partitionCase) survivors(partition *image.Partition) []int32 {
 	return filter(partition.Replicas, func(id int32) bool { return pc.stateOf(id) != lost })
 }
@@ -338,7 +349,14 @@ func (pc *partitionCase) elect(next *image.Partition) {
 	}
 }
 
-// filter returns a new slice with the IDs that satisfy keep.
+// all reports whether every ID satisfies a predicate.
+func all(ids []int32, satisfies func(int32) bool) bool {
+	return !slices.ContainsFunc(ids, func(id int32) bool { return !satisfies(id) })
+}
+
+// filter returns a new slice with the IDs that satisfy keep. Unlike sliceutil.Filter, it
+// returns nil and does not allocate if there are none, which is common for the lists of a
+// partition.
 func filter(ids []int32, keep func(int32) bool) []int32 {
 	var kept []int32
 	for _, id := range ids {
@@ -347,8 +365,4 @@ func filter(ids []int32, keep func(int32) bool) []int32 {
 		}
 	}
 	return kept
-}
-
-func all(ids []int32, satisfies func(int32) bool) bool {
-	return !slices.ContainsFunc(ids, func(id int32) bool { return !satisfies(id) })
 }

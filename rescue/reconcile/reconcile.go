@@ -48,6 +48,7 @@ func newCluster(in *Input) (*cluster, error) {
 	return c, nil
 }
 
+// unknownBroker stands in for a broker that is neither registered nor inventoried.
 var unknownBroker = &broker{}
 
 func (c *cluster) broker(id int32) *broker {
@@ -63,6 +64,8 @@ func (c *cluster) keepsRunning(id int32) bool {
 	return registration != nil && !registration.Fenced && !c.broker(id).restarts && !c.broker(id).isDead
 }
 
+// isShuttingDown reports whether the metadata shows a broker in the middle of a controlled
+// shutdown.
 func (c *cluster) isShuttingDown(id int32) bool {
 	registration := c.in.Metadata.Brokers[id]
 	return registration != nil && !registration.Fenced && registration.InControlledShutdown
@@ -228,8 +231,10 @@ func (r *Result) Partitions() iter.Seq[Partition] {
 	}
 }
 
+// newPartition converts a decision to its exported form.
 func newPartition(topic string, pc *partitionCase, decided decision) Partition {
-	next, old := &decided.partition, pc.old
+	next := &decided.partition
+	old := pc.old
 	isAdopted := old.LeaderEpoch < 0
 	next.LeaderEpoch = max(next.LeaderEpoch, 0)
 
@@ -291,6 +296,7 @@ func (r *Result) summarize(setAside []string) {
 	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)
 }
 
+// addLoss counts a partition under its cause.
 func addLoss(losses map[Cause]*Loss, partition *Partition) {
 	cause := partition.Loss
 	if losses[cause] == nil {

@@ -61,7 +61,8 @@ func rank(replicas []foundReplica) []foundReplica {
 	})
 }
 
-// divergence says whether some replica of a partition has records that the best one lacks.
+// divergence describes whether some replica of a partition has records that the best one
+// lacks.
 type divergence byte
 
 const (
@@ -78,9 +79,12 @@ func findDivergence(replicas []foundReplica, history []metalog.EpochStart) diver
 	for _, replica := range replicas[1:] {
 		switch {
 		case !replica.hasRecords:
+			// An empty log cannot diverge.
 		case replica.end.EndOffset > best.end.EndOffset:
 			return diverged
 		case !best.hasRecords, replica.end.LeaderEpoch == best.end.LeaderEpoch:
+			// Logs that end in the same epoch were written by the same leader. If the best log
+			// has no records, there is nothing to compare.
 		case len(history) == 0:
 			result = mayHaveDiverged
 		case leavesHistory(replica.end, history):
