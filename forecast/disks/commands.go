@@ -1,3 +1,5 @@
+// This file builds the command lines of Kafka's tools that appear in fixes.
+
 package disks
 
 import (
@@ -41,14 +43,17 @@ func selectUnsettled(metadata *image.Image, include func(*image.Partition) bool)
 	return selected
 }
 
+// uncleanElectionCommand returns a command that runs an unclean leader election for
+// partitions.
 func uncleanElectionCommand(partitions []toolPartition, metadata *image.Image) string {
 	return fmt.Sprintf("%s | kafka-leader-election.sh --election-type unclean --bootstrap-server %s "+
 		"--path-to-json-file /dev/stdin",
 		echoJSON(map[string]any{"partitions": partitions}), BootstrapServer(metadata, "--admin.config"))
 }
 
-// cancelReassignmentCommand preserves the throttles. To clear them, the tool would wait a
-// minute for any dead broker and then fail.
+// cancelReassignmentCommand returns a command that cancels the reassignment of partitions.
+// It preserves the throttles, because to clear them, the tool would wait a minute for any
+// dead broker and then fail.
 func cancelReassignmentCommand(partitions []toolPartition, metadata *image.Image) string {
 	input := map[string]any{"version": 1, "partitions": partitions}
 	return fmt.Sprintf("%s | kafka-reassign-partitions.sh --cancel --preserve-throttles --bootstrap-server %s "+
@@ -89,6 +94,7 @@ func ElectWithoutCandidates(metadata *image.Image) string {
 	return uncleanElectionCommand(stuck, metadata)
 }
 
+// echoJSON returns a shell command that prints value as JSON.
 func echoJSON(value map[string]any) string {
 	encoded, _ := json.Marshal(value) //nolint:errcheck // strings and integers can always be encoded
 	return "echo " + text.ShellQuote(string(encoded))

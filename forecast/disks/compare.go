@@ -14,7 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// Comparison says how the replicas in one log directory differ from the cluster metadata.
+// Comparison describes how the replicas in one log directory differ from the cluster
+// metadata.
 type Comparison struct {
 	Directory   string `json:"directory"`
 	NodeID      int32  `json:"nodeId"`
@@ -30,9 +31,10 @@ type Comparison struct {
 	Expiring *finding.Finding `json:"expiring,omitempty"`
 }
 
-// Danger says how a replica differs from the cluster metadata.
+// Danger describes how a replica differs from the cluster metadata.
 type Danger string
 
+// The ways in which a replica can differ from the metadata.
 const (
 	// NoDanger means that the replica matches the metadata.
 	NoDanger Danger = ""
@@ -244,6 +246,7 @@ func (c *Comparison) Warnings() []string {
 const strayAdvice = "At its next start, the broker will rename each directory to *-stray (Kafka 3.7 and later) " +
 	"or delete it within a minute (earlier versions). Back up the directories first, or keep the broker stopped."
 
+// dangerDescriptions has the text for each danger, in the order of the warnings.
 var dangerDescriptions = []struct {
 	danger  Danger
 	problem string // completes "Broker 1 has 2 partitions ..."

@@ -22,7 +22,7 @@ type Erasure struct {
 	// outage, a broker that registers before it is fenced stays in the ISR (seen on 3.9.2).
 	Unsettled bool `json:"unsettled"`
 
-	// Fix is a lowercase clause that says what to do before the broker starts.
+	// Fix is a lowercase clause that tells the operator what to do before the broker starts.
 	Fix string `json:"fix"`
 }
 

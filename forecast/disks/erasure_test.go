@@ -11,62 +11,124 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestFailedDisk: broker 11 runs, one of its two disks has failed, and of two partitions it alone is in sync. Kafka 4.3.1 showed the partition on that
-// disk without a leader, and the other one with broker 11. With a new disk it led with an empty log.
-func TestFailedDisk(t *testing.T) {
-	failed, works, topic := metadata.UUID{15: 8}, metadata.UUID{15: 9}, metadata.UUID{15: 7}
-	records := []metadata.Record{&metadata.TopicRecord{Name: "orders", TopicId: topic}}
-	for id := int32(11); id <= 12; id++ {
-		r := metadata.NewRegisterBrokerRecord()
-		r.BrokerId, r.Fenced, r.LogDirs = id, false, []metadata.UUID{works}
-		records = append(records, r)
+// ordersTopicID is the ID of the only topic in these tests.
+var ordersTopicID = metadata.UUID{15: 7}
+
+// imageWithOrders returns the metadata after creating the topic orders and applying records.
+func imageWithOrders(records []metadata.Record) *image.Image {
+	builder := image.NewBuilder(image.Options{})
+	builder.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: ordersTopicID}})
+	for i, record := range records {
+		builder.Apply(&metalog.Record{Offset: int64(i + 1), Record: record})
 	}
-	for i, dir := range []metadata.UUID{failed, works} {
-		p := metadata.NewPartitionRecord()
-		p.PartitionId, p.TopicId, p.Leader = int32(i), topic, image.NoLeader
-		p.Replicas, p.EligibleLeaderReplicas, p.Directories = []int32{11, 12}, []int32{11}, []metadata.UUID{dir, works}
-		records = append(records, p)
+	return builder.Image()
+}
+
+// imageWithFailedDisk returns a cluster in which broker 11 is the only eligible leader of
+// two partitions. Partition 0 is on its failed disk, and partition 1 on its healthy disk.
+func imageWithFailedDisk() *image.Image {
+	failedDir := metadata.UUID{15: 8}
+	healthyDir := metadata.UUID{15: 9}
+
+	var records []metadata.Record
+	for _, id := range []int32{11, 12} {
+		broker := metadata.NewRegisterBrokerRecord()
+		broker.BrokerId = id
+		broker.Fenced = false
+		broker.LogDirs = []metadata.UUID{healthyDir}
+		records = append(records, broker)
 	}
-	b := image.NewBuilder(image.Options{})
-	for i, r := range records {
-		b.Apply(&metalog.Record{Offset: int64(i), Record: r})
+
+	for i, dir := range []metadata.UUID{failedDir, healthyDir} {
+		partition := metadata.NewPartitionRecord()
+		partition.PartitionId = int32(i)
+		partition.TopicId = ordersTopicID
+		partition.Leader = image.NoLeader
+		partition.Replicas = []int32{11, 12}
+		partition.EligibleLeaderReplicas = []int32{11}
+		partition.Directories = []metadata.UUID{dir, healthyDir}
+		records = append(records, partition)
 	}
-	state := b.Image()
-	if found := disks.BrokersWithFailedDisk(state); len(found) != 1 || !found[11] {
-		t.Errorf("disks have failed on %v", found)
-	}
-	f := disks.FindLastReplicasOnFailedDisk(state.Brokers[11], state)
-	if f == nil || !strings.Contains(f.MessageWithEvidence(), "on a failed disk (partitions: orders-0)") || !strings.Contains(f.Fix, `[{"topic":"orders","partition":0}]`) {
-		t.Errorf("broker 11: %+v", f)
-	}
-	if f := disks.FindLastReplicasOnFailedDisk(state.Brokers[12], state); f != nil {
-		t.Errorf("broker 12: %+v", f)
-	}
-	if then := disks.LostBrokerAdvice(11, state); !strings.Contains(then, `[{"topic":"orders","partition":0},{"topic":"orders","partition":1}]`) || disks.LostBrokerAdvice(12, state) != "" {
-		t.Errorf("without broker 11: %s", then)
-	}
-	now := (&impact.Cluster{State: state}).Now()
-	if now[0].Partition != 0 || now[0].Effect != impact.Offline || now[1].Effect == impact.Offline {
-		t.Errorf("%+v", now)
+	return imageWithOrders(records)
+}
+
+func checkContains(t *testing.T, name, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Errorf("%s = %q, want it to contain %q", name, got, want)
 	}
 }
 
-// TestEndlessMoves: Kafka 4.3.1 ended none of these moves, as findings/kafka-move-taken-back-never-ends.sh shows for the second one.
-func TestEndlessMoves(t *testing.T) {
-	topic := metadata.UUID{15: 7}
-	b := image.NewBuilder(image.Options{})
-	b.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: topic}})
-	for i, removing := range [][]int32{{11}, {12}} {
-		p := metadata.NewPartitionRecord()
-		p.PartitionId, p.TopicId, p.Leader = int32(i), topic, 11
-		p.Replicas, p.Isr, p.AddingReplicas, p.RemovingReplicas = []int32{12, 11}, []int32{11}, []int32{12}, removing
-		b.Apply(&metalog.Record{Offset: int64(i + 1), Record: p})
+// TestFailedDisk checks a running broker whose failed disk has the last replica of a
+// partition. Kafka 4.3.1 left only that partition without a leader. After the disk was
+// replaced, the broker became its leader with an empty log.
+func TestFailedDisk(t *testing.T) {
+	state := imageWithFailedDisk()
+
+	t.Run("BrokersWithFailedDisk", func(t *testing.T) {
+		if got := disks.BrokersWithFailedDisk(state); len(got) != 1 || !got[11] {
+			t.Errorf("got %v, want only broker 11", got)
+		}
+	})
+
+	t.Run("FindLastReplicasOnFailedDisk", func(t *testing.T) {
+		if got := disks.FindLastReplicasOnFailedDisk(state.Brokers[12], state); got != nil {
+			t.Errorf("broker 12: got %+v, want no finding", got)
+		}
+
+		got := disks.FindLastReplicasOnFailedDisk(state.Brokers[11], state)
+		if got == nil {
+			t.Fatal("broker 11: got no finding, want one")
+		}
+		checkContains(t, "message", got.MessageWithEvidence(), "on a failed disk (partitions: orders-0)")
+		checkContains(t, "fix", got.Fix, `[{"topic":"orders","partition":0}]`)
+	})
+
+	t.Run("LostBrokerAdvice", func(t *testing.T) {
+		checkContains(t, "advice for broker 11", disks.LostBrokerAdvice(11, state),
+			`[{"topic":"orders","partition":0},{"topic":"orders","partition":1}]`)
+		if got := disks.LostBrokerAdvice(12, state); got != "" {
+			t.Errorf("advice for broker 12 = %q, want none", got)
+		}
+	})
+
+	t.Run("impact", func(t *testing.T) {
+		cluster := &impact.Cluster{State: state}
+		got := cluster.Now()
+		if got[0].Partition != 0 || got[0].Effect != impact.Offline || got[1].Effect == impact.Offline {
+			t.Errorf("got %+v, want only partition 0 to be offline", got)
+		}
+	})
+}
+
+// TestEndlessReassignments checks two reassignments that Kafka 4.3.1 never completed.
+// Partition 0 waits for broker 12, and is stuck only if that broker is lost. Partition 1
+// both adds and removes broker 12; see findings/kafka-move-taken-back-never-ends.sh.
+func TestEndlessReassignments(t *testing.T) {
+	var records []metadata.Record
+	for i, removing := range []int32{11, 12} {
+		partition := metadata.NewPartitionRecord()
+		partition.PartitionId = int32(i)
+		partition.TopicId = ordersTopicID
+		partition.Leader = 11
+		partition.Replicas = []int32{12, 11}
+		partition.Isr = []int32{11}
+		partition.AddingReplicas = []int32{12}
+		partition.RemovingReplicas = []int32{removing}
+		records = append(records, partition)
 	}
-	const second = `{"topic":"orders","partition":1,"replicas":[12,11]}]`
-	if f := disks.FindEndlessReassignments(b.Image()); f == nil || !strings.Contains(f.Fix, `"partitions":[`+second) {
-		t.Errorf("%+v", f)
+	state := imageWithOrders(records)
+
+	const (
+		partition0 = `{"topic":"orders","partition":0,"replicas":[12,11]}`
+		partition1 = `{"topic":"orders","partition":1,"replicas":[12,11]}`
+	)
+	checkContains(t, "advice for broker 12", disks.LostBrokerAdvice(12, state),
+		`"partitions":[`+partition0+","+partition1+"]")
+
+	got := disks.FindEndlessReassignments(state)
+	if got == nil {
+		t.Fatal("FindEndlessReassignments() = nil, want a finding")
 	}
-	if then := disks.LostBrokerAdvice(12, b.Image()); !strings.Contains(then, `"partitions":[{"topic":"orders","partition":0,"replicas":[12,11]},`+second) {
-		t.Errorf("without broker 12: %s", then)
-	}
+	checkContains(t, "fix", got.Fix, `"partitions":[`+partition1+"]")
 }

@@ -12,11 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// A recovery keeps the old metadata log under a name that looks like that of a stray replica.
+// TestOrphansHaveSizesAndExcludeTheOldMetadataLog checks the list of inactive replicas. A
+// recovery keeps the old metadata log under a name that looks like that of a stray replica.
 func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
+	const meta = "version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n"
 	root := t.TempDir()
 	err := os.CopyFS(root, fstest.MapFS{
-		"meta.properties":                         {Data: []byte("version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n")},
+		"meta.properties":                         {Data: []byte(meta)},
 		"__cluster_metadata-0.b60ebbf9-stray/log": {},
 		"orders-0.b60ebbf9-stray/0.log":           {Data: make([]byte, 100)},
 		"orders-0.b60ebbf9-stray/0.index":         {Data: make([]byte, 8)},

@@ -22,6 +22,7 @@ func (e ReplicaEnd) position() metalog.OffsetAndEpoch {
 	return metalog.OffsetAndEpoch{Offset: e.EndOffset, Epoch: e.LeaderEpoch}
 }
 
+// String describes the replica for a message.
 func (e ReplicaEnd) String() string {
 	if e.EndOffset == 0 {
 		return fmt.Sprintf("broker %d (empty log)", e.Broker)
@@ -60,6 +61,7 @@ func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) 
 	return ends
 }
 
+// hasReadFailure reports whether the disk returned an error for a file of a partition.
 func hasReadFailure(dir *collect.Directory, partition string) bool {
 	return slices.ContainsFunc(dir.Contents.Value.BadFiles, func(file collect.BadFile) bool {
 		return file.Fault == collect.ReadFailed && fsx.Within(file.Path, filepath.Join(dir.Path, partition))
