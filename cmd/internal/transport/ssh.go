@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,6 +36,7 @@ type sshEndpoint struct {
 	path string // absolute
 }
 
+// parseSSH parses and validates an ssh:// address.
 func parseSSH(address string) (Endpoint, error) {
 	const hint = "use the form ssh://[USER@]HOST[:PORT]/PATH, such as ssh://kafka1/etc/kafka/server.properties"
 
@@ -66,6 +68,7 @@ func parseSSH(address string) (Endpoint, error) {
 	return endpoint, nil
 }
 
+// parseHostAndPort sets e.host and e.port from HOST[:PORT]. An IPv6 host is in brackets.
 func (e *sshEndpoint) parseHostAndPort(hostAndPort string) error {
 	e.host = hostAndPort
 	if colon := strings.LastIndexByte(hostAndPort, ':'); colon > strings.LastIndexByte(hostAndPort, ']') {
@@ -110,6 +113,7 @@ func (e *sshEndpoint) CommandLine(options Options) []string {
 	return append(words, "--", e.host, options.Command+" collect "+text.ShellQuote(e.path))
 }
 
+// loginOptions returns the options of ssh that select the user and the port.
 func (e *sshEndpoint) loginOptions() []string {
 	var words []string
 	if e.user != "" {
@@ -127,7 +131,7 @@ func (e *sshEndpoint) ExplainClientError(exitCode int, stderr string) *Error {
 		return nil
 	}
 
-	login := strings.Join(append(append([]string{"ssh"}, e.loginOptions()...), e.host), " ")
+	login := strings.Join(slices.Concat([]string{"ssh"}, e.loginOptions(), []string{e.host}), " ")
 	switch {
 	case strings.Contains(stderr, "Host key verification failed"):
 		return &Error{

@@ -9,18 +9,22 @@ import (
 
 func TestSSHCommandLine(t *testing.T) {
 	options := Options{Command: "sudo -u kafka kraftctl", ConnectTimeout: 1500 * time.Millisecond}
-	for address, want := range map[string][]string{
+	// Each address maps to the expected end of its command line.
+	tests := map[string][]string{
 		"ssh://kafka1/var/lib/kafka": {"--", "kafka1", "sudo -u kafka kraftctl collect /var/lib/kafka"},
 		"ssh://a@corp@[::1]:2222/data": {
 			"-l", "a@corp", "-p", "2222", "--", "::1", "sudo -u kafka kraftctl collect /data",
 		},
 		"ssh://h/it's $(id); a": {"--", "h", `sudo -u kafka kraftctl collect '/it'\''s $(id); a'`},
-	} {
+	}
+
+	for address, want := range tests {
 		endpoint, err := Parse(address)
 		if err != nil {
 			t.Errorf("%s: %v", address, err)
 			continue
 		}
+
 		want = append([]string{"ConnectTimeout=2", "-o", "BatchMode=yes"}, want...)
 		if got := endpoint.CommandLine(options); !slices.Equal(got[len(got)-len(want):], want) {
 			t.Errorf("%s: got %q, want it to end in %q", address, got, want)
@@ -44,6 +48,8 @@ func TestInvalidSSHAddresses(t *testing.T) {
 	}
 }
 
+// TestOutputIsBounded checks that only the end of standard error is kept, and that too
+// much standard output stops the transfer.
 func TestOutputIsBounded(t *testing.T) {
 	var stderr tailWriter
 	for range 1000 {

@@ -76,6 +76,7 @@ func Parse(address string) (Endpoint, error) {
 // Problem classifies an [Error].
 type Problem string
 
+// The problems that can keep an endpoint from being collected.
 const (
 	Unreachable  Problem = "unreachable"   // no connection could be established, or it broke
 	LoginDenied  Problem = "login-denied"  // a prompt on the terminal might resolve this
@@ -85,7 +86,7 @@ const (
 	Failed       Problem = "failed" // anything else
 )
 
-// Error says why an endpoint could not be collected.
+// Error describes why an endpoint could not be collected.
 type Error struct {
 	Problem Problem
 	Message string
@@ -93,6 +94,7 @@ type Error struct {
 	Output  []string // the last lines of standard error
 }
 
+// Error returns the message, followed by the output in parentheses.
 func (e *Error) Error() string {
 	if len(e.Output) == 0 {
 		return e.Message
@@ -139,6 +141,8 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 	return explained
 }
 
+// errOutput marks a failure to write the program's output, as opposed to a failure of the
+// program.
 var errOutput = errors.New("cannot store the output")
 
 // Run runs a client program until it exits or ctx ends, and returns the end of its standard
