@@ -20,6 +20,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // benchmark holds the settings that apply to all jobs.
@@ -65,11 +67,15 @@ func run() error {
 	if err := os.Setenv("KRAFTCTL_KAFKA_VERSION", kafkaVersion); err != nil {
 		return err
 	}
-	if b.strace, err = exec.LookPath("strace"); err != nil {
+
+	// Both tools are optional. Without them, the table has fewer figures.
+	b.strace, err = exec.LookPath("strace")
+	if err != nil {
 		log.Print("!!! SYSTEM CALLS ARE NOT COUNTED: install strace")
 	}
 	if *withKafka {
-		if b.kafka, err = kafkaCommand(); err != nil {
+		b.kafka, err = kafkaCommand()
+		if err != nil {
 			log.Printf("!!! KAFKA'S TOOLS ARE NOT MEASURED: %v", err)
 		}
 	}
@@ -86,10 +92,7 @@ func run() error {
 // selectShapes returns the shapes in the comma-separated list names, or all shapes if the list
 // is empty. They keep only the jobs whose name contains jobFilter.
 func selectShapes(names, jobFilter string) ([]shape, error) {
-	var known []string
-	for _, s := range shapes {
-		known = append(known, s.name)
-	}
+	known := sliceutil.Map(shapes, func(s shape) string { return s.name })
 	wanted := known
 	if names != "" {
 		wanted = strings.Split(names, ",")
@@ -187,7 +190,8 @@ func (b *benchmark) runJob(j *job, dir string) (*result, error) {
 		return r, nil
 	}
 	var err error
-	if r.systemCalls, err = b.countSystemCalls(j, dir, ours); err != nil {
+	r.systemCalls, err = b.countSystemCalls(j, dir, ours)
+	if err != nil {
 		return nil, err
 	}
 	if b.other != "" && r.otherProblem == "" {

@@ -66,8 +66,9 @@ func (j *job) run(dir string, command []string, limit time.Duration) (usage, err
 	return used, nil
 }
 
-// runLauncherIfRequested returns unless [job.run] started this process. The launcher prints the
-// usage of the command as JSON, and exits.
+// runLauncherIfRequested acts as the launcher if [job.run] started this process, and
+// otherwise returns at once. The launcher prints the usage of the command as JSON, and
+// exits.
 func runLauncherIfRequested() {
 	if len(os.Args) < 4 || os.Args[1] != launchArgument {
 		return
@@ -86,6 +87,7 @@ func runLauncherIfRequested() {
 	os.Exit(0)
 }
 
+// launch runs command and measures it. A limit of 0 means no time limit.
 func launch(command []string, limit time.Duration) (usage, error) {
 	ctx := context.Background()
 	if limit > 0 {
@@ -103,6 +105,7 @@ func launch(command []string, limit time.Duration) (usage, error) {
 		return usage{}, err
 	}
 
+	// getrusage reports the peak in KiB, except on macOS, where it uses bytes.
 	memoryUnit := int64(1 << 10)
 	if runtime.GOOS == "darwin" {
 		memoryUnit = 1

@@ -221,6 +221,7 @@ func writeNodeData(dir string) error {
 	return os.WriteFile(filepath.Join(dir, "data", "meta.properties"), []byte(properties), 0o600)
 }
 
+// writeSegment writes a metadata log that consists of one segment.
 func writeSegment(dir string, mebibytes int) error {
 	opts := simulate.Options{Size: int64(mebibytes) << 20, SegmentSize: 1 << 40, Seed: 1}
 	return simulate.Write(filepath.Join(dir, segmentName), opts)
@@ -246,6 +247,7 @@ func writeBroker(dir string, replicas int) error {
 	return err
 }
 
+// removeCleanShutdownFiles makes the broker look as if it had crashed.
 func removeCleanShutdownFiles(dir string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*", ".kafka_cleanshutdown"))
 	for _, file := range files {

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // notMeasured fills a cell without a value.
@@ -39,6 +41,7 @@ func newTable(out io.Writer, b *benchmark) *table {
 	return t
 }
 
+// addRow prints the results of one job.
 func (t *table) addRow(input, command string, r *result) {
 	cells := []string{
 		input, command,
@@ -70,6 +73,8 @@ func (t *table) print(cells []string) {
 	fmt.Fprintln(t.out, "|")
 }
 
+// median returns the middle value, or the higher of the two middle values. values must not
+// be empty.
 func median[T cmp.Ordered](values []T) T {
 	return slices.Sorted(slices.Values(values))[len(values)/2]
 }
@@ -84,18 +89,12 @@ func medianRatio(a, b []usage) float64 {
 }
 
 func medianCPU(runs []usage) string {
-	var times []time.Duration
-	for _, run := range runs {
-		times = append(times, run.CPU)
-	}
+	times := sliceutil.Map(runs, func(run usage) time.Duration { return run.CPU })
 	return formatTime(median(times))
 }
 
 func medianElapsed(runs []usage) string {
-	var times []time.Duration
-	for _, run := range runs {
-		times = append(times, run.Elapsed)
-	}
+	times := sliceutil.Map(runs, func(run usage) time.Duration { return run.Elapsed })
 	return formatTime(median(times))
 }
 
