@@ -41,7 +41,7 @@ const (
 
 // Details are the part of the manifest that is specific to a collection.
 type Details struct {
-	// LogError says why the metadata log could not be read. It is empty if the log is in
+	// LogError is why the metadata log could not be read. It is empty if the log is in
 	// the archive, or if the node has none.
 	LogError string `json:"error,omitempty"`
 }
@@ -68,6 +68,7 @@ func Read(files fs.FS, manifest *archive.Manifest, shown string) (*Collection, e
 	return collection, nil
 }
 
+// decode parses and validates the facts file of an archive.
 func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
 	file, err := files.Open(factsName)
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/fstest"
@@ -32,8 +34,10 @@ const (
 type testDisk struct {
 	fsx.OS
 	segment   []byte
-	opened    map[string]int // by the name of the segment
-	bytesRead int
+	bytesRead atomic.Int64
+
+	mu     sync.Mutex     // guards opened, because replicas are read concurrently
+	opened map[string]int // by the name of the segment
 
 	listingErr error  // for __cluster_metadata-0
 	isLocked   []bool // the results of the next calls of LockNode
@@ -41,18 +45,18 @@ type testDisk struct {
 
 type countingFile struct {
 	fs.File
-	count *int
+	count *atomic.Int64
 }
 
 func (f countingFile) ReadAt(into []byte, position int64) (int, error) {
 	n, err := f.File.(io.ReaderAt).ReadAt(into, position)
-	*f.count += n
+	f.count.Add(int64(n))
 	return n, err
 }
 
 func (f countingFile) Read(into []byte) (int, error) {
 	n, err := f.File.Read(into)
-	*f.count += n
+	f.count.Add(int64(n))
 	return n, err
 }
 
@@ -60,9 +64,11 @@ func (d *testDisk) Open(name string) (io.ReadCloser, error) {
 	if !strings.Contains(name, "orders-") || !strings.HasSuffix(name, ".log") {
 		return d.OS.Open(name)
 	}
+	d.mu.Lock()
 	d.opened[filepath.Base(name)]++
+	d.mu.Unlock()
 	file, err := fstest.MapFS{"segment": {Data: d.segment}}.Open("segment")
-	return countingFile{file, &d.bytesRead}, err
+	return countingFile{File: file, count: &d.bytesRead}, err
 }
 
 func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
@@ -183,7 +189,10 @@ func TestValidatesLogsAfterUncleanShutdown(t *testing.T) {
 }
 
 func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
-	const replicas, batches = 4000, 32 << 10
+	const (
+		replicas = 4000
+		batches  = 32 << 10
+	)
 	disk, dir := newBroker(t, replicas, batches)
 	collection, opened := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
 
@@ -197,7 +206,7 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 		}
 	}
 
-	perReplica := disk.bytesRead / replicas
+	perReplica := int(disk.bytesRead.Load()) / replicas
 	t.Logf("read %d of %d bytes of each active segment", perReplica, len(disk.segment))
 	if limit := len(disk.segment) / 50; perReplica > limit || disk.opened[firstSegment] > 0 {
 		t.Errorf("read %d bytes per replica and opened %v; want at most %d bytes, and only of active segments",
@@ -244,6 +253,7 @@ func TestUnreadableMetadataLog(t *testing.T) {
 	}
 }
 
+// configure returns a request for broker 4 with the given additional settings.
 func configure(disk fsx.FS, text string) Request {
 	const common = "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:9093\n"
 	env := map[string]string{"MS": "1234", "PW": "hunter2"}
@@ -283,14 +293,16 @@ log.dirs=`+dir))
 
 func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 	disk, dir := newBroker(t, 1, 1)
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		request  Request
 		complete bool
 	}{
-		"configuration":    {configure(disk, "log.dirs="+dir), true},
-		"unmounted disk":   {configure(disk, "log.dirs="+dir+","+dir+"-missing"), false},
-		"no configuration": {Request{Disk: disk, Directories: []string{dir}}, false},
-	} {
+		"configuration":    {request: configure(disk, "log.dirs="+dir), complete: true},
+		"unmounted disk":   {request: configure(disk, "log.dirs="+dir+","+dir+"-missing")},
+		"no configuration": {request: Request{Disk: disk, Directories: []string{dir}}},
+	}
+
+	for name, test := range tests {
 		collection, _ := roundTrip(t, test.request)
 		if got := collection.Inventory(); got.IsComplete != test.complete || len(got.Directories) != 1 {
 			t.Errorf("%s: got %+v, want 1 directory and IsComplete=%t", name, got, test.complete)
@@ -304,7 +316,7 @@ func TestHostileFacts(t *testing.T) {
 	valid := readFacts(t, opened)
 	replace := func(old, replacement string) string { return strings.Replace(valid, old, replacement, 1) }
 
-	for name, facts := range map[string]string{
+	tests := map[string]string{
 		"no node":            `{"nodes":[]}`,
 		"null":               `null`,
 		"truncated":          valid[:len(valid)/2],
@@ -317,7 +329,9 @@ func TestHostileFacts(t *testing.T) {
 		"negative partition": replace(`"partition":0`, `"partition":-1`),
 		"path as topic":      replace(`"orders-0","topic":"orders"`, `"../a-0","topic":"../a"`),
 		"unordered epochs":   replace(`"partition":0`, `"partition":0,"epochs":[{"epoch":2},{"epoch":1}]`),
-	} {
+	}
+
+	for name, facts := range tests {
 		files := fstest.MapFS{factsName: {Data: []byte(facts)}}
 		if _, err := Read(files, &archive.Manifest{Details: json.RawMessage("{}")}, "test"); err == nil {
 			t.Errorf("%s: the facts were accepted, want an error", name)

@@ -34,6 +34,7 @@ func FindLogDirectories(disk fsx.FS, roots []string) *Search {
 	return search
 }
 
+// visit searches dir, which is depth levels below its root.
 func (s *Search) visit(disk fsx.FS, dir string, depth int) {
 	if _, err := disk.Lstat(metaprops.FileIn(dir)); err == nil {
 		s.Directories = append(s.Directories, dir)
@@ -49,6 +50,7 @@ func (s *Search) visit(disk fsx.FS, dir string, depth int) {
 
 		switch {
 		case isRecoveryFile, name == "lost+found":
+			// These entries are not Kafka's data.
 		case entry.IsDir() && depth < maxSearchDepth:
 			s.visit(disk, path.Join(dir, name), depth+1)
 		default:

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"syscall"
 	"time"
 
@@ -50,6 +51,7 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	node, err := readNode(request)
 	if err != nil {
 		return nil, err
@@ -60,6 +62,7 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 			return nil, err
 		}
 	}
+
 	collection := &Collection{Time: request.Time.UTC(), Version: request.Version, Node: node}
 
 	facts, err := json.Marshal(&collect.Cluster{
@@ -149,16 +152,16 @@ func readNode(request Request) (*collect.Node, error) {
 	return node, node.CheckInventory()
 }
 
+// readUnconfiguredNode reads request.Directories, which must all belong to one node and
+// may contain at most one metadata log.
 func readUnconfiguredNode(request Request) (*collect.Node, error) {
 	var dirs []*collect.Directory
 	var withLog *collect.Directory
 
-nextPath:
 	for _, name := range request.Directories {
-		for _, dir := range dirs {
-			if fsx.Same(request.Disk, dir.Path, name) {
-				continue nextPath
-			}
+		isSame := func(dir *collect.Directory) bool { return fsx.Same(request.Disk, dir.Path, name) }
+		if slices.ContainsFunc(dirs, isSame) {
+			continue
 		}
 
 		dir := collect.ReadDirectory(request.Disk, name, true)
@@ -168,7 +171,8 @@ nextPath:
 		dirs = append(dirs, dir)
 
 		const hint = "run 'kraftctl collect' once for each node"
-		first, meta := dirs[0].Meta.Value, dir.Meta.Value
+		first := dirs[0].Meta.Value
+		meta := dir.Meta.Value
 		if *first.NodeID != *meta.NodeID || first.ClusterID != meta.ClusterID {
 			return nil, fault.New(fault.Usage, hint,
 				"log directories %q and %q belong to different nodes "+
@@ -215,6 +219,7 @@ func checkReadable(dir *collect.Directory) error {
 	return nil
 }
 
+// checkIdentified returns a usage error unless dir has a meta.properties with a node ID.
 func checkIdentified(dir *collect.Directory) error {
 	const hint = "pass the node's server.properties, or the directories in its log.dirs and metadata.log.dir"
 	meta := dir.Meta.Value
@@ -241,11 +246,14 @@ type openLog struct {
 	closers []io.Closer
 }
 
+// open opens all files of the log. It starts over if a running node deletes a file between
+// the listing and the opening.
 func (l *openLog) open() error {
 	var err error
 	for range listingAttempts {
 		l.close()
-		if err = l.openOnce(); !errors.Is(err, fs.ErrNotExist) {
+		err = l.openOnce()
+		if !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}
