@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// problemKinds returns the kinds of all problems in r, in order.
 func problemKinds(r *verify.Report) []metalog.DamageKind {
 	var kinds []metalog.DamageKind
 	for _, f := range r.Files {
@@ -40,15 +41,41 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 		node *lab.Node
 		want []metalog.DamageKind
 	}{
-		{"second in the first epoch", lab.NewNode(1).Append(1, noOp).Elect(1, 1, 1), nil},
-		{"third in a later epoch", lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Append(2, noOp).Elect(2, 1, 1), nil},
-		{"in the next segment", twoSegments, nil},
-		{"in a later chunk", twoChunks, nil},
-		{"only in the next epoch", lab.NewNode(1).Append(1, noOp).Elect(2, 1, 1), missing},
-		{"only in the previous epoch", lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp), missing},
+		{
+			name: "second in the first epoch",
+			node: lab.NewNode(1).Append(1, noOp).Elect(1, 1, 1),
+			want: nil,
+		},
+		{
+			name: "third in a later epoch",
+			node: lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp).Append(2, noOp).Elect(2, 1, 1),
+			want: nil,
+		},
+		{
+			name: "in the next segment",
+			node: twoSegments,
+			want: nil,
+		},
+		{
+			name: "in a later chunk",
+			node: twoChunks,
+			want: nil,
+		},
+		{
+			name: "only in the next epoch",
+			node: lab.NewNode(1).Append(1, noOp).Elect(2, 1, 1),
+			want: missing,
+		},
+		{
+			name: "only in the previous epoch",
+			node: lab.NewNode(1).Elect(1, 1, 1).Append(2, noOp),
+			want: missing,
+		},
 	} {
-		if got := problemKinds(verify.Log(test.node.Log(t))); !slices.Equal(got, test.want) {
-			t.Errorf("LeaderChange %s: got problems %v, want %v", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := problemKinds(verify.Log(test.node.Log(t))); !slices.Equal(got, test.want) {
+				t.Errorf("got problems %v, want %v", got, test.want)
+			}
+		})
 	}
 }

@@ -8,27 +8,39 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// FuzzLog verifies a directory with arbitrary bytes in one of its files; which one, the first argument says.
+// FuzzLog replaces one file of a valid log with arbitrary bytes. Verification must not
+// panic, and every problem must have a kind and a message.
 func FuzzLog(f *testing.F) {
-	files := corpus.Load(f, corpusDir, "snapshots")
+	const maxSeedSize = 3000
+	original := corpus.Load(f, corpusDir, "snapshots")
 	names := []string{
-		"00000000000000001781.log", "00000000000000001781.index", "00000000000000001781.timeindex", "leader-epoch-checkpoint",
-		"quorum-state", "partition.metadata", "00000000000000001781.snapshot", "00000000000000002110-0000000001.checkpoint",
+		"00000000000000001781.log",
+		"00000000000000001781.index",
+		"00000000000000001781.timeindex",
+		"leader-epoch-checkpoint",
+		"quorum-state",
+		"partition.metadata",
+		"00000000000000001781.snapshot",
+		"00000000000000002110-0000000001.checkpoint",
 	}
 	for i, name := range names {
-		data := files[logDir+"/"+name].Data
-		f.Add(uint8(i), data[:min(len(data), 3000)])
+		data := original[logDir+"/"+name].Data
+		f.Add(uint8(i), data[:min(len(data), maxSeedSize)])
 	}
-	f.Fuzz(func(t *testing.T, which uint8, data []byte) {
-		spoiled := fstest.MapFS{}
+
+	f.Fuzz(func(t *testing.T, fileIndex uint8, data []byte) {
+		const dir = "d/" + metalog.PartitionDir
+		files := fstest.MapFS{}
 		for _, name := range names {
-			spoiled["d/"+metalog.PartitionDir+"/"+name] = files[logDir+"/"+name]
+			files[dir+"/"+name] = original[logDir+"/"+name]
 		}
-		spoiled["d/"+metalog.PartitionDir+"/"+names[int(which)%len(names)]] = &fstest.MapFile{Data: data}
-		for _, found := range verifyDir(t, spoiled, "d/"+metalog.PartitionDir).Files {
-			for _, p := range found.Problems {
+		replaced := names[int(fileIndex)%len(names)]
+		files[dir+"/"+replaced] = &fstest.MapFile{Data: data}
+
+		for _, file := range verifyDir(t, files, dir).Files {
+			for _, p := range file.Problems {
 				if p.Message == "" || p.Kind == "" {
-					t.Errorf("%s: %+v", found.Path, p)
+					t.Errorf("%s: got problem %+v, want a kind and a message", file.Path, p)
 				}
 			}
 		}

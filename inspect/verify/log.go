@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"path"
 	"slices"
 	"strings"
 
@@ -14,150 +13,180 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// Log verifies every file of a log, by itself and against the others. That a file cannot be read is reported for that file.
+// Log verifies every file of a log, by itself and against the other files. A read error
+// is reported as a problem of the file that caused it.
 func Log(log *metalog.Log) *Report {
 	v := newVerifier(log)
-	if v.ofTopic = log.OfTopic; !v.ofTopic && log.LogDir().Nested { // else meta.properties is one of the files of the log
-		v.small(log.LogDir().FileName(metaprops.Name), metalog.MetaProperties)
+	v.isTopicLog = log.OfTopic
+
+	// Unless the log is nested in a log directory, meta.properties is among log.Files.
+	if !log.OfTopic && log.LogDir().Nested {
+		v.checkStateFile(log.LogDir().FileName(metaprops.Name), metalog.MetaProperties)
 	}
-	v.segments()
+
+	// The segments come first, because the later checks need their offsets and epochs.
+	v.checkSegments()
 	v.checkElections()
 	v.checkMissingSegments()
-	v.snapshots()
-	for _, n := range log.Files {
-		if smallChecks[n.Kind] != nil && !n.Deleted && !n.Partial {
-			v.small(n.Base, n.Kind)
+	v.checkSnapshots()
+	for _, name := range log.Files {
+		if stateFileChecks[name.Kind] != nil && !name.Deleted && !name.Partial {
+			v.checkStateFile(name.Base, name.Kind)
 		}
 	}
-	v.rest()
+	v.addIgnoredFiles()
+
 	report := NewReport(v.files...)
 	if !report.Valid && !log.OfTopic {
-		s, _ := Forecast(log, v.files) //nolint:errcheck // the file that cannot be read has a problem of its own
-		report.StartUps = append(report.StartUps, s)
+		startUp, _ := Forecast(log, v.files) //nolint:errcheck // an unreadable file is already reported
+		report.StartUps = append(report.StartUps, startUp)
 	}
 	return report
 }
 
+// A verifier collects the results for the files of one log, and the facts about the
+// segments that the other files are compared with.
 type verifier struct {
-	log     *metalog.Log
-	files   []*File
-	ofTopic bool // the records are not of the metadata, so that they are not decoded
+	log        *metalog.Log
+	isTopicLog bool // the log contains topic records, which are not decoded
 
-	// epochs are the leader epochs of all segments; start and next are the log's first offset and the one after its last, -1
-	// when there is none.
-	epochs      []listing.Epoch
-	start, next int64
-	done        map[string]bool
+	files    []*File
+	reported map[string]bool // the paths of files
 
-	newEpochs []newEpoch
-	elected   map[int32]bool // the epochs that have a LeaderChange record
+	startOffset int64           // the first offset of the log, or -1 if unknown
+	endOffset   int64           // the offset after the last record seen so far, or -1 if unknown
+	epochs      []listing.Epoch // the leader epochs of all segments, in log order
+	newEpochs   []newEpoch
+	elected     map[int32]bool // the epochs that have a LeaderChange record
 }
 
 func newVerifier(log *metalog.Log) *verifier {
-	return &verifier{log: log, start: -1, next: -1, done: map[string]bool{}, elected: map[int32]bool{}}
+	return &verifier{
+		log:         log,
+		reported:    map[string]bool{},
+		startOffset: -1,
+		endOffset:   -1,
+		elected:     map[int32]bool{},
+	}
 }
 
-func (v *verifier) add(f *File) *File {
-	v.done[f.Path] = true
+// addFile adds f to the results and returns it.
+func (v *verifier) addFile(f *File) *File {
+	v.reported[f.Path] = true
 	v.files = append(v.files, f)
 	return f
 }
 
-// segments verifies the segments, their indexes, and how the segments go on from each other.
-func (v *verifier) segments() {
-	for i, n := range v.log.Segments {
-		stem := strings.TrimSuffix(n.Base, ".log")
-		x := slices.Concat(v.openIndex(stem+".index"), v.openIndex(stem+".timeindex"))
-		out := v.open(n, x)
-		if out == nil {
+// checkSegments verifies the segments, their indexes, and the continuity of offsets and
+// epochs from one segment to the next.
+func (v *verifier) checkSegments() {
+	for i, name := range v.log.Segments {
+		stem := strings.TrimSuffix(name.Base, ".log")
+		indexes := slices.Concat(v.openIndex(stem+".index"), v.openIndex(stem+".timeindex"))
+		segment := v.openAndCheck(name, indexes)
+		if segment == nil {
 			continue
 		}
-		if out.Summary == nil { // what comes after it is not held against it
-			v.next = -1
-			v.add(out)
-			x.finish(v, math.MaxInt64, -1)
+		v.addFile(segment)
+
+		if segment.Summary == nil {
+			// The end of an unreadable segment is unknown, so the next segment
+			// cannot be checked for a gap.
+			v.endOffset = -1
+			v.addIndexes(indexes, math.MaxInt64, -1)
 			continue
 		}
-		if i == 0 {
-			v.start = n.Offset
+
+		isFirst := i == 0
+		if isFirst {
+			v.startOffset = name.Offset
 		}
-		v.follows(out, n, i == 0)
-		if !v.ofTopic {
-			v.addEpochs(out, i == 0)
+		v.checkBaseOffset(segment, name.Offset, isFirst)
+		if !v.isTopicLog {
+			v.addEpochs(segment, isFirst)
 		}
-		if out.Summary.NextOffset >= 0 {
-			v.next = out.Summary.NextOffset
-		} else if v.next < 0 {
-			v.next = n.Offset
+
+		if segment.Summary.NextOffset >= 0 {
+			v.endOffset = segment.Summary.NextOffset
+		} else if v.endOffset < 0 {
+			v.endOffset = name.Offset
 		}
-		v.add(out)
-		x.finish(v, out.Summary.Size, out.Summary.NextOffset)
+		v.addIndexes(indexes, segment.Summary.Size, segment.Summary.NextOffset)
 	}
 }
 
-// open verifies a segment or snapshot of the log. One that cannot be read is a problem of that file, and the others are gone on
-// with; nil stands for one that the node removed meanwhile.
-func (v *verifier) open(n metalog.Name, x indexes) *File {
-	f, err := v.log.Open(n)
+// openAndCheck verifies a segment or snapshot. If the file cannot be read, the result has
+// a problem and no Summary. The result is nil if a running node has deleted the file.
+func (v *verifier) openAndCheck(name metalog.Name, indexes indexSet) *File {
+	f, err := v.log.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	var out *File
+
+	var result *File
 	if err == nil {
-		out, err = v.records(f, x)
+		result, err = v.checkRecords(f, indexes)
 	}
 	if err != nil {
-		out = newFile(v.log.Path(n.Base), n.Kind, -1)
-		out.wrong(kindUnreadable, "%v", err)
+		result = newFile(v.log.Path(name.Base), name.Kind, -1)
+		result.addProblem(kindUnreadable, "%v", err)
 	}
-	return out
+	return result
 }
 
-// covered reports whether a snapshot has what was before an offset.
-func (v *verifier) covered(offset int64) bool {
+// snapshotCovers reports whether a snapshot contains all records before offset.
+func (v *verifier) snapshotCovers(offset int64) bool {
 	return slices.ContainsFunc(v.log.Snapshots, func(s metalog.Name) bool { return s.Offset >= offset })
 }
 
-// follows checks that a segment begins where the one before ends, or the first one where a snapshot does.
-func (v *verifier) follows(out *File, n metalog.Name, first bool) {
+// checkBaseOffset checks that a segment starts where the previous segment ends. The
+// records before the first segment must be in a snapshot.
+func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
+	previousLast := v.endOffset - 1
 	switch {
-	case n.Offset < v.next:
-		out.wrongAt(metalog.Overlap, n.Offset, v.next-1, "the previous segment ends at offset %d, but this segment starts at offset %d",
-			v.next-1, n.Offset).Position = 0
-	case v.ofTopic: // the offsets of a topic may have gaps
-	case first && n.Offset > 0 && !v.covered(n.Offset):
-		p := out.wrongAt(kindStart, 0, n.Offset-1, "the log starts at offset %d, but no snapshot covers the earlier offsets", n.Offset)
-		p.Lost = fmt.Sprintf("the metadata before offset %d", n.Offset)
-	case v.next >= 0 && n.Offset > v.next:
-		lost := fmt.Sprintf("offsets %d to %d", v.next, n.Offset-1)
-		p := out.wrongAt(metalog.Gap, v.next, n.Offset-1, "the previous segment ends at offset %d, so %s are missing", v.next-1, lost)
-		p.Position, p.Lost = 0, lost
+	case base < v.endOffset:
+		p := segment.addProblemAt(metalog.Overlap, base, previousLast,
+			"the previous segment ends at offset %d, but this segment starts at offset %d", previousLast, base)
+		p.Position = 0
+	case v.isTopicLog:
+	// The offsets of a topic may have gaps.
+	case isFirst && base > 0 && !v.snapshotCovers(base):
+		p := segment.addProblemAt(kindStart, 0, base-1,
+			"the log starts at offset %d, but no snapshot covers the earlier offsets", base)
+		p.Lost = fmt.Sprintf("the metadata before offset %d", base)
+	case v.endOffset >= 0 && base > v.endOffset:
+		lost := fmt.Sprintf("offsets %d to %d", v.endOffset, base-1)
+		p := segment.addProblemAt(metalog.Gap, v.endOffset, base-1,
+			"the previous segment ends at offset %d, so %s are missing", previousLast, lost)
+		p.Position = 0
+		p.Lost = lost
 	}
 }
 
 // addEpochs records the leader epochs of a segment, and checks that they do not fall
 // below those of the previous segment.
-func (v *verifier) addEpochs(out *File, firstSegment bool) {
-	for i, e := range out.Summary.Epochs {
-		last := int32(-1)
+func (v *verifier) addEpochs(segment *File, isFirstSegment bool) {
+	for i, e := range segment.Summary.Epochs {
+		previous := int32(-1)
 		if n := len(v.epochs); n > 0 {
-			last = v.epochs[n-1].Epoch
+			previous = v.epochs[n-1].Epoch
 		}
 		if e.Elected {
 			v.elected[e.Epoch] = true
 		}
-		if e.Epoch == last {
+		if e.Epoch == previous {
 			continue
 		}
-		if i == 0 && e.Epoch < last {
-			out.wrongAt(metalog.EpochBack, e.Offset, e.Offset, "leader epoch %d is lower than epoch %d in the previous segment",
-				e.Epoch, last).Position = 0
+		if i == 0 && e.Epoch < previous {
+			p := segment.addProblemAt(metalog.EpochBack, e.Offset, e.Offset,
+				"leader epoch %d is lower than epoch %d in the previous segment", e.Epoch, previous)
+			p.Position = 0
 		}
 
 		// The beginning of the oldest epoch may have been deleted after a snapshot.
-		beganEarlier := firstSegment && i == 0 && e.Offset > 0
-		if e.Epoch > last && !beganEarlier {
-			v.newEpochs = append(v.newEpochs, newEpoch{EpochStart: e.EpochStart, segment: out})
+		beganEarlier := isFirstSegment && i == 0 && e.Offset > 0
+		if e.Epoch > previous && !beganEarlier {
+			v.newEpochs = append(v.newEpochs, newEpoch{EpochStart: e.EpochStart, segment: segment})
 		}
 		v.epochs = append(v.epochs, e)
 	}
@@ -175,125 +204,89 @@ type newEpoch struct {
 func (v *verifier) checkElections() {
 	for _, e := range v.newEpochs {
 		if !v.elected[e.Epoch] {
-			e.segment.wrongAt(kindElection, e.Offset, e.Offset,
+			e.segment.addProblemAt(kindElection, e.Offset, e.Offset,
 				"epoch %d, which begins at offset %d, has no LeaderChange record", e.Epoch, e.Offset)
 		}
 	}
 }
 
-// epochAt returns the epoch of an offset of the log; false when the log does not have it.
+// epochAt returns the leader epoch of offset, and whether the log contains that offset.
 func (v *verifier) epochAt(offset int64) (int32, bool) {
 	for _, e := range slices.Backward(v.epochs) {
 		if e.Offset <= offset {
-			return e.Epoch, v.start >= 0 && offset >= v.start && offset < v.next
+			return e.Epoch, v.startOffset >= 0 && offset >= v.startOffset && offset < v.endOffset
 		}
 	}
 	return 0, false
 }
 
-func (v *verifier) snapshots() {
+// checkSnapshots verifies the bootstrap snapshot and all other snapshots.
+func (v *verifier) checkSnapshots() {
 	names := v.log.Snapshots
 	if v.log.Bootstrap.Kind == metalog.Bootstrap {
 		names = append([]metalog.Name{v.log.Bootstrap}, names...)
 	}
-	for _, n := range names {
-		out := v.open(n, nil)
-		if out == nil {
+
+	for _, name := range names {
+		snapshot := v.openAndCheck(name, nil)
+		if snapshot == nil {
 			continue
 		}
-		if n.Kind == metalog.Snapshot {
-			v.snapshotID(out, n)
+		if name.Kind == metalog.Snapshot {
+			v.checkSnapshotID(snapshot, name)
 		}
-		v.add(out)
+		v.addFile(snapshot)
 	}
 }
 
-func (v *verifier) snapshotID(out *File, n metalog.Name) {
-	switch epoch, ok := v.epochAt(n.Offset - 1); {
-	case ok && epoch != n.Epoch:
-		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot has epoch %d, but offset %d in the log has epoch %d",
-			n.Epoch, n.Offset-1, epoch)
-	case v.next >= 0 && n.Offset > v.next:
-		out.wrongAt(kindSnapshotID, -1, n.Offset-1, "the snapshot ends at offset %d, but the log ends earlier, at offset %d", n.Offset, v.next)
+// checkSnapshotID compares the end offset and epoch in a snapshot's name with the log.
+func (v *verifier) checkSnapshotID(snapshot *File, name metalog.Name) {
+	lastOffset := name.Offset - 1
+	epoch, isInLog := v.epochAt(lastOffset)
+	switch {
+	case isInLog && epoch != name.Epoch:
+		snapshot.addProblemAt(kindSnapshotID, -1, lastOffset,
+			"the snapshot has epoch %d, but offset %d in the log has epoch %d", name.Epoch, lastOffset, epoch)
+	case v.endOffset >= 0 && name.Offset > v.endOffset:
+		snapshot.addProblemAt(kindSnapshotID, -1, lastOffset,
+			"the snapshot ends at offset %d, but the log ends earlier, at offset %d", name.Offset, v.endOffset)
 	}
 }
 
-func (v *verifier) rest() {
-	for _, n := range v.log.Files {
-		path := v.log.Path(n.Base)
-		if v.done[path] {
+// addIgnoredFiles reports the files that no check has covered, each with the reason.
+func (v *verifier) addIgnoredFiles() {
+	for _, name := range v.log.Files {
+		path := v.log.Path(name.Base)
+		if v.reported[path] {
 			continue
 		}
-		f := newFile(path, n.Kind, -1)
+
+		f := newFile(path, name.Kind, -1)
 		f.Verdict = Ignored
 		switch {
-		case n.Deleted:
-			f.note("marked for deletion; Kafka will delete this file at startup")
-		case n.Partial:
-			f.note("incomplete snapshot; Kafka will delete this file at startup (KafkaRaftLog.recoverSnapshots)")
-		case beside[n.Base]:
+		case name.Deleted:
+			f.addNote("marked for deletion; Kafka will delete this file at startup")
+		case name.Partial:
+			f.addNote("incomplete snapshot; Kafka will delete this file at startup (KafkaRaftLog.recoverSnapshots)")
+		case logDirFiles[name.Base]:
 			continue
 		case v.log.OfTopic:
-			f.note("not checked")
-		case n.Kind == metalog.OffsetIndex || n.Kind == metalog.TimeIndex:
-			f.note("this index was not checked, because its log segment is missing")
+			f.addNote("not checked")
+		case name.Kind == metalog.OffsetIndex || name.Kind == metalog.TimeIndex:
+			f.addNote("this index was not checked, because its log segment is missing")
 		default:
-			f.note("not a recognized metadata log file")
+			f.addNote("not a recognized metadata log file")
 		}
-		v.add(f)
+		v.addFile(f)
 	}
 }
 
-// beside are files of a log directory that belong to its other logs, or to no log.
-var beside = map[string]bool{
-	".lock": true, ".kafka_cleanshutdown": true, "cleaner-offset-checkpoint": true, "log-start-offset-checkpoint": true,
-	"recovery-point-offset-checkpoint": true, "replication-offset-checkpoint": true,
-}
-
-// One verifies one file, called name in fsys, without the others of its directory, except that an index is compared with its
-// segment. Messages will call it shown. A file whose name says nothing is taken for one of record batches.
-func One(fsys fs.FS, name, shown string) (*Report, error) {
-	n := metalog.ParseName(name)
-	if n.Kind.Records() || n.Kind == metalog.Other {
-		f, err := metalog.OpenFile(fsys, name, shown)
-		if err != nil {
-			return nil, err
-		}
-		out, err := newVerifier(nil).records(f, nil)
-		if err != nil {
-			return nil, err
-		}
-		return NewReport(out), nil
-	}
-	log, err := metalog.OpenLog(fsys, path.Dir(name), strings.TrimSuffix(strings.TrimSuffix(shown, n.Base), "/"))
-	if err != nil {
-		return nil, err
-	}
-	v := newVerifier(log)
-	if smallChecks[n.Kind] != nil {
-		v.small(n.Base, n.Kind)
-	} else {
-		err = v.indexAlone(n)
-	}
-	return NewReport(v.files...), err
-}
-
-// indexAlone verifies an index against its segment, and leaves the segment out of the report.
-func (v *verifier) indexAlone(n metalog.Name) error {
-	x := v.openIndex(n.Base)
-	f, err := v.log.Open(metalog.ParseName(strings.TrimSuffix(n.Base, path.Ext(n.Base)) + ".log"))
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		x.finish(v, math.MaxInt64, -1)
-		v.files[0].note("the log segment for this index is missing, so only the index itself was checked")
-		return nil
-	case err != nil:
-		return err
-	}
-	segment, err := v.records(f, x)
-	if err != nil {
-		return err
-	}
-	x.finish(v, segment.Summary.Size, segment.Summary.NextOffset)
-	return nil
+// logDirFiles are the files that belong to a log directory as a whole, not to one log.
+var logDirFiles = map[string]bool{
+	".lock":                            true,
+	".kafka_cleanshutdown":             true,
+	"cleaner-offset-checkpoint":        true,
+	"log-start-offset-checkpoint":      true,
+	"recovery-point-offset-checkpoint": true,
+	"replication-offset-checkpoint":    true,
 }

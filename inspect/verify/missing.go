@@ -18,11 +18,11 @@ const MissingSegment metalog.DamageKind = "missing-segment"
 // The evidence is in the other files that Kafka writes while it runs. A directory that was
 // only formatted or restored has no such evidence.
 func (v *verifier) checkMissingSegments() {
-	if v.ofTopic {
+	if v.isTopicLog {
 		return
 	}
 
-	end := max(v.next, 0)
+	end := max(v.endOffset, 0)
 	if snapshot, ok := v.log.SnapshotBefore(metalog.End); ok {
 		end = max(end, snapshot.Offset)
 	}
@@ -37,7 +37,7 @@ func (v *verifier) checkMissingSegments() {
 	if missing.reached > end {
 		p.FirstOffset = Known(end)
 		p.LastOffset = Known(missing.reached - 1)
-		p.Lost = "at least " + offsets(end, missing.reached-1)
+		p.Lost = "at least " + formatOffsets(end, missing.reached-1)
 	}
 }
 
@@ -87,7 +87,8 @@ func (v *verifier) findMissingSegment(end int64) (missingSegment, bool) {
 		missing.baseOffset = index.Offset
 		missing.evidence = fmt.Sprintf("its index %s still exists", index.Base)
 	} else if producerState.Offset > end && !v.hasDamagedSegment() {
-		missing.evidence = fmt.Sprintf("%s shows that the log reached offset %d", producerState.Base, producerState.Offset-1)
+		missing.evidence = fmt.Sprintf("%s shows that the log reached offset %d",
+			producerState.Base, producerState.Offset-1)
 	} else {
 		missing.evidence = v.evidenceOfEarlierLog(end)
 	}
@@ -98,15 +99,18 @@ func (v *verifier) findMissingSegment(end int64) (missingSegment, bool) {
 func (v *verifier) reportMissing(missing missingSegment) *Problem {
 	path := v.log.Path(metalog.SegmentName(missing.baseOffset))
 	if i := slices.IndexFunc(v.files, func(f *File) bool { return f.Path == path }); i >= 0 {
-		return v.files[i].wrong(MissingSegment, "the records of this metadata log segment are missing (%s)", missing.evidence)
+		return v.files[i].addProblem(MissingSegment,
+			"the records of this metadata log segment are missing (%s)", missing.evidence)
 	}
-	f := v.add(newFile(path, metalog.Segment, -1))
-	return f.wrong(MissingSegment, "this metadata log segment is missing (%s)", missing.evidence)
+	f := v.addFile(newFile(path, metalog.Segment, -1))
+	return f.addProblem(MissingSegment, "this metadata log segment is missing (%s)", missing.evidence)
 }
 
 // hasDamagedSegment reports whether damage already explains why the log ends early.
 func (v *verifier) hasDamagedSegment() bool {
-	return slices.ContainsFunc(v.files, func(f *File) bool { return f.Kind == metalog.Segment && f.Verdict != Valid })
+	return slices.ContainsFunc(v.files, func(f *File) bool {
+		return f.Kind == metalog.Segment && f.Verdict != Valid
+	})
 }
 
 // orphanedIndex returns the first index that is newer than all segments. An older index
@@ -149,7 +153,8 @@ func (v *verifier) evidenceOfEarlierLog(snapshotEnd int64) string {
 	if data, err := v.log.ReadFile("leader-epoch-checkpoint"); err == nil {
 		if epochs, err := metalog.ParseEpochs(data); err == nil && len(epochs) > 0 {
 			last := epochs[len(epochs)-1]
-			return fmt.Sprintf("leader-epoch-checkpoint shows that epoch %d began at offset %d", last.Epoch, last.Offset)
+			return fmt.Sprintf("leader-epoch-checkpoint shows that epoch %d began at offset %d",
+				last.Epoch, last.Offset)
 		}
 	}
 

@@ -14,6 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// TestMissingSegments deletes files from a real metadata log, and verifies that a missing
+// segment is reported exactly when the remaining files prove that records are lost.
 func TestMissingSegments(t *testing.T) {
 	const dir = "node/" + metalog.PartitionDir
 	original := corpus.Load(t, "testdata", "startup-damage")
@@ -21,19 +23,24 @@ func TestMissingSegments(t *testing.T) {
 	original["node/recovery-point-offset-checkpoint"] = &fstest.MapFile{}
 
 	for _, test := range []struct {
-		name    string
-		deleted string // matches the names of the files to delete
-		emptied string // matches the names of the files to truncate
-		missing bool
+		name        string
+		deleted     string // matches the names of the files to delete
+		emptied     string // matches the names of the files to truncate
+		wantMissing bool
 	}{
-		{name: "all segments", deleted: `\.log$`, missing: true},
-		{name: "active segment", deleted: `11277\.log$`, missing: true},
-		{name: "all segments and snapshots", deleted: `\.(log|checkpoint)$`, missing: true},
-		{name: "all segments and indexes", deleted: `(log|index)$`, missing: true},
-		{name: "all numbered files", deleted: `^0`, missing: true},
-		{name: "all but quorum-state", deleted: `^[^q]`, missing: true},
-		{name: "all files", deleted: `.`, missing: true},
-		{name: "contents of the only segment", deleted: `([1-9]\d*\.log|index|checkpoint)$`, emptied: `\.log$`, missing: true},
+		{name: "all segments", deleted: `\.log$`, wantMissing: true},
+		{name: "active segment", deleted: `11277\.log$`, wantMissing: true},
+		{name: "all segments and snapshots", deleted: `\.(log|checkpoint)$`, wantMissing: true},
+		{name: "all segments and indexes", deleted: `(log|index)$`, wantMissing: true},
+		{name: "all numbered files", deleted: `^0`, wantMissing: true},
+		{name: "all but quorum-state", deleted: `^[^q]`, wantMissing: true},
+		{name: "all files", deleted: `.`, wantMissing: true},
+		{
+			name:        "contents of the only segment",
+			deleted:     `([1-9]\d*\.log|index|checkpoint)$`,
+			emptied:     `\.log$`,
+			wantMissing: true,
+		},
 		{name: "oldest segment, which a snapshot covers", deleted: `^0+\.log$`},
 		{name: "indexes", deleted: `index$`},
 		{name: "all but snapshots and quorum-state", deleted: `(log|index|snapshot|-checkpoint)$`},
@@ -41,8 +48,11 @@ func TestMissingSegments(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			files := maps.Clone(original)
 			for name := range files {
-				switch base := path.Base(name); {
-				case path.Dir(name) != dir:
+				if path.Dir(name) != dir {
+					continue
+				}
+				base := path.Base(name)
+				switch {
 				case regexp.MustCompile(test.deleted).MatchString(base):
 					delete(files, name)
 				case test.emptied != "" && regexp.MustCompile(test.emptied).MatchString(base):
@@ -52,8 +62,8 @@ func TestMissingSegments(t *testing.T) {
 
 			report := verifyDir(t, files, dir)
 			kinds := problemKinds(report)
-			if slices.Contains(kinds, verify.MissingSegment) != test.missing || report.Valid == test.missing {
-				t.Errorf("got problems %v, want a missing segment: %t", kinds, test.missing)
+			if slices.Contains(kinds, verify.MissingSegment) != test.wantMissing || report.Valid == test.wantMissing {
+				t.Errorf("got problems %v, want a missing segment: %t", kinds, test.wantMissing)
 			}
 		})
 	}

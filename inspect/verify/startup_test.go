@@ -8,21 +8,36 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestForecast compares what is said of Kafka's start on damaged directories with what Kafka did.
+// TestForecast compares the forecast for damaged directories with what a real Kafka
+// controller did when it was started on them.
 func TestForecast(t *testing.T) {
+	const dir = "node/" + metalog.PartitionDir
 	files := corpus.Load(t, "testdata", "startup-damage")
-	for _, c := range corpus.SpoiledDirectories {
-		log, err := metalog.OpenLog(c.Spoil(files), "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		report := verify.Log(log)
-		s, err := verify.Forecast(log, report.Files)
-		if err != nil {
-			t.Fatalf("%s: %v", c.Name, err)
-		}
-		if starts := s.Stops == ""; starts != c.Starts || starts && (s.End != c.End || s.State.Topics.Len() != c.Topics) {
-			t.Errorf("%s: it %v, with %d topics; Kafka: started %t, went on at offset %d with %d topics", c.Name, s, s.State.Topics.Len(), c.Starts, c.End, c.Topics)
-		}
+
+	for _, observed := range corpus.SpoiledDirectories {
+		t.Run(observed.Name, func(t *testing.T) {
+			log, err := metalog.OpenLog(observed.Spoil(files), dir, dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			forecast, err := verify.Forecast(log, verify.Log(log).Files)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			starts := forecast.Stops == ""
+			if starts != observed.Starts {
+				t.Fatalf("got forecast %q, want starts = %t", forecast, observed.Starts)
+			}
+			if !starts {
+				return
+			}
+			if forecast.End != observed.End {
+				t.Errorf("got end offset %d, want %d", forecast.End, observed.End)
+			}
+			if got := forecast.State.Topics.Len(); got != observed.Topics {
+				t.Errorf("got %d topics, want %d", got, observed.Topics)
+			}
+		})
 	}
 }

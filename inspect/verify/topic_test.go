@@ -3,38 +3,49 @@ package verify_test
 import (
 	"maps"
 	"testing"
-	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 )
 
-// TestTopicPartition checks the log of a compacted topic of a real broker: what is missing in it by design is no damage, what is broken is.
+// TestTopicPartition verifies the log of a compacted topic from a real broker. Records that
+// compaction or retention has removed are not damage, but corrupt files are.
 func TestTopicPartition(t *testing.T) {
-	const dir = "orders-0"
+	const (
+		dir     = "orders-0"
+		segment = dir + "/00000000000000000150.log"
+		index   = dir + "/00000000000000000150.index"
+	)
 	original := corpus.Load(t, "testdata", "topic")
-	if r := verifyDir(t, original, dir); !r.Valid || len(r.Files) < 10 {
-		t.Errorf("%d files, valid: %t", len(r.Files), r.Valid)
-	}
-	for _, c := range []struct {
-		name  string
-		spoil func(fstest.MapFS)
-		file  string
-		kind  string
-	}{
-		{"CRC", flip(dir+"/00000000000000000150.log", 400, 1), dir + "/00000000000000000150.log", "bad-crc"},
-		{"index", flip(dir+"/00000000000000000150.index", 7, 1), dir + "/00000000000000000150.index", "index-entry"},
-	} {
-		files := maps.Clone(original)
-		c.spoil(files)
-		r := verifyDir(t, files, dir)
-		checkSpoiled(t, c.name, r, c.file, c.kind)
-		if len(r.StartUps) > 0 {
-			t.Errorf("%s: %v", c.name, r.StartUps[0])
+
+	t.Run("compacted", func(t *testing.T) {
+		report := verifyDir(t, original, dir)
+		if !report.Valid || len(report.Files) < 10 {
+			t.Errorf("got %d files with problems %v, want at least 10 valid files",
+				len(report.Files), problemKinds(report))
 		}
-	}
-	files := maps.Clone(original)
-	delete(files, dir+"/00000000000000000000.log")
-	if r := verifyDir(t, files, dir); !r.Valid {
-		t.Error("a first segment that retention removed is damage")
+	})
+
+	t.Run("first segment deleted by retention", func(t *testing.T) {
+		files := maps.Clone(original)
+		delete(files, dir+"/00000000000000000000.log")
+		if report := verifyDir(t, files, dir); !report.Valid {
+			t.Errorf("got problems %v, want none", problemKinds(report))
+		}
+	})
+
+	for _, test := range []damageTest{
+		{name: "corrupt batch", damage: flipBits(segment, 400, 1), wantFile: segment, wantKind: "bad-crc"},
+		{name: "corrupt index", damage: flipBits(index, 7, 1), wantFile: index, wantKind: "index-entry"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			files := maps.Clone(original)
+			test.damage(files)
+
+			report := verifyDir(t, files, dir)
+			test.check(t, report)
+			if len(report.StartUps) > 0 {
+				t.Errorf("got startup forecast %q, want none for a topic", report.StartUps[0])
+			}
+		})
 	}
 }

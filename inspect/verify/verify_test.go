@@ -1,9 +1,9 @@
 package verify_test
 
 import (
-	"bytes"
 	"flag"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -23,9 +23,19 @@ const corpusDir = "../../testdata/corpus"
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// valid are the scenarios whose files have no deliberate damage.
-var valid = []string{
-	"combined-1node", "dynamic-initial-controllers", "dynamic-standalone", "jbod", "quorum-3c2b", "snapshots", "upgrade", "zk-migration",
+// Paths in the "snapshots" scenario of the corpus.
+const (
+	nodeDir        = "snapshots/4.3.1/node1"
+	logDir         = nodeDir + "/" + metalog.PartitionDir
+	lastSegment    = logDir + "/00000000000000001781.log"
+	middleStem     = logDir + "/00000000000000001552" // of the second-to-last segment and its indexes
+	newestSnapshot = logDir + "/00000000000000002110-0000000001.checkpoint"
+)
+
+// validScenarios are the scenarios of the corpus that have no deliberate damage.
+var validScenarios = []string{
+	"combined-1node", "dynamic-initial-controllers", "dynamic-standalone", "jbod",
+	"quorum-3c2b", "snapshots", "upgrade", "zk-migration",
 }
 
 func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
@@ -37,237 +47,173 @@ func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
 	return verify.Log(log)
 }
 
-// TestValidCorpus finds nothing wrong with what real clusters left, killed ones included.
+// TestValidCorpus verifies that the files of real clusters, including killed nodes, cause
+// no false alarms.
 func TestValidCorpus(t *testing.T) {
-	files := corpus.Load(t, corpusDir, valid...)
-	dirs, err := metalog.Find(files, ".", ".")
+	dirs, err := metalog.Find(corpus.Load(t, corpusDir, validScenarios...), ".", ".")
 	if err != nil || len(dirs) < 40 {
-		t.Fatalf("%d directories, %v", len(dirs), err)
+		t.Fatalf("found %d directories (error: %v), want at least 40", len(dirs), err)
 	}
+
 	count := 0
 	for _, dir := range dirs {
 		for _, f := range verify.Log(dir.Log).Files {
 			count++
 			if f.Verdict != verify.Valid && f.Verdict != verify.Ignored {
-				t.Errorf("%s: %s %+v %v", f.Path, f.Verdict, f.Problems, f.Notes)
+				t.Errorf("%s is %s, want valid or ignored; problems: %+v; notes: %v",
+					f.Path, f.Verdict, f.Problems, f.Notes)
 			}
 		}
 	}
 	if count < 400 {
-		t.Errorf("only %d files", count)
+		t.Errorf("verified %d files, want at least 400", count)
 	}
 }
 
-// TestDamagedCorpus reports every damaged file, in words that people have read and found right.
+// TestDamagedCorpus compares the results for the damaged files with a reviewed golden file.
 func TestDamagedCorpus(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "damage")
-	var out strings.Builder
-	for _, p := range slices.Sorted(maps.Keys(files)) {
-		if !corpus.IsRecords(p) {
+	var got strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if !corpus.IsRecords(name) {
 			continue
 		}
-		r := verifyDir(t, files, path.Dir(p))
-		for _, f := range r.Files {
-			fmt.Fprintf(&out, "%s %s\n", f.Verdict, f.Path)
-			for _, p := range f.Problems {
-				fmt.Fprintf(&out, "  %s %d+%d %d to %d: %s\n    lost: %s\n    Kafka: %s\n",
-					p.Kind, p.Position, p.Length, p.FirstOffset, p.LastOffset, p.Message, p.Lost, p.Kafka)
-			}
-			for _, n := range f.Notes {
-				fmt.Fprintf(&out, "  note: %s\n", n)
-			}
+		report := verifyDir(t, files, path.Dir(name))
+		for _, f := range report.Files {
+			writeGoldenEntry(&got, f)
 		}
-		if base := path.Base(path.Dir(p)); r.Valid != (base == "00-original" || base == "15-zero-length-file") {
-			t.Errorf("%s: valid is %t", p, r.Valid)
+
+		variant := path.Base(path.Dir(name))
+		wantValid := variant == "00-original" || variant == "15-zero-length-file"
+		if report.Valid != wantValid {
+			t.Errorf("%s: got valid = %t, want %t", name, report.Valid, wantValid)
 		}
 	}
-	const name = "testdata/damage.golden"
+
+	const golden = "testdata/damage.golden"
 	if *update {
-		if err := os.WriteFile(name, []byte(out.String()), 0o600); err != nil {
+		if err := os.WriteFile(golden, []byte(got.String()), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want, err := os.ReadFile(name)
-	if err != nil || out.String() != string(want) {
-		t.Errorf("not as in %s (%v); got:\n%s", name, err, out.String())
+	want, err := os.ReadFile(golden)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.String() != string(want) {
+		t.Errorf("the results differ from %s; got:\n%s", golden, got.String())
 	}
 }
 
-const (
-	node     = "snapshots/4.3.1/node1"
-	logDir   = node + "/" + metalog.PartitionDir
-	last     = logDir + "/00000000000000001781.log"
-	middle   = logDir + "/00000000000000001552"
-	snapshot = logDir + "/00000000000000002110-0000000001.checkpoint"
-)
-
-// TestSpoiled spoils one thing in a valid directory, and expects exactly that to be reported.
-func TestSpoiled(t *testing.T) {
-	original := corpus.Load(t, corpusDir, "snapshots")
-	for _, c := range []struct {
-		name  string
-		spoil func(files fstest.MapFS)
-		file  string
-		kind  string
-	}{
-		{"segment removed", func(f fstest.MapFS) { delete(f, middle+".log") }, last, "gap"},
-		{"first segments removed", func(f fstest.MapFS) {
-			delete(f, middle+".log")
-			delete(f, logDir+"/00000000000000001295.log")
-			for p := range f {
-				if strings.HasSuffix(p, ".checkpoint") && strings.HasPrefix(p, logDir) {
-					delete(f, p)
-				}
-			}
-		}, last, "log-start"},
-		{"index position", flip(middle+".index", 7, 1), middle + ".index", "index-entry"},
-		{"index offset", flip(middle+".index", 2, 0x10), middle + ".index", "index-entry"},
-		{"time index time", flip(middle+".timeindex", 7, 1), middle + ".timeindex", "index-entry"},
-		{"time index cut off", cut(middle+".timeindex", 5), middle + ".timeindex", "unreadable"},
-		{"no footer", cut(snapshot, 75), snapshot, "snapshot-footer"},
-		{"snapshot torn", cut(snapshot, 100), snapshot, "truncated"},
-		{
-			"snapshot of another epoch", move(snapshot, logDir+"/00000000000000002110-0000000002.checkpoint"),
-			logDir + "/00000000000000002110-0000000002.checkpoint", "snapshot-id",
-		},
-		{
-			"snapshot ahead of the log", move(snapshot, logDir+"/00000000000000009110-0000000001.checkpoint"),
-			logDir + "/00000000000000009110-0000000001.checkpoint", "snapshot-id",
-		},
-		{"quorum-state behind", set(logDir+"/quorum-state",
-			`{"leaderId":1,"leaderEpoch":0,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`), logDir + "/quorum-state", "quorum-epoch"},
-		{"quorum-state empty", set(logDir+"/quorum-state", ""), logDir + "/quorum-state", "unreadable"},
-		{"epochs elsewhere", set(logDir+"/leader-epoch-checkpoint", "0\n1\n1 1500\n"), logDir + "/leader-epoch-checkpoint", ""},
-		{"epoch missing", set(logDir+"/leader-epoch-checkpoint", "0\n1\n7 1422\n"), logDir + "/leader-epoch-checkpoint", "leader-epochs"},
-		{"epochs back", set(logDir+"/leader-epoch-checkpoint", "0\n2\n1 1422\n1 1400\n"), logDir + "/leader-epoch-checkpoint", "leader-epochs"},
-		{"another topic", set(logDir+"/partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"), logDir + "/partition.metadata", "topic-id"},
-		{"producer state", flip(logDir+"/00000000000000001781.snapshot", 3, 1), logDir + "/00000000000000001781.snapshot", "unreadable"},
-		{"meta.properties", set(node+"/meta.properties", "version=1\n"), node + "/meta.properties", "unreadable"},
-		{"reserved directory", set(node+"/meta.properties", "version=1\nnode.id=1\ncluster.id=x\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAA\n"), node + "/meta.properties", ""},
-	} {
-		files := maps.Clone(original)
-		c.spoil(files)
-		checkSpoiled(t, c.name, verifyDir(t, files, logDir), c.file, c.kind)
+func writeGoldenEntry(w io.Writer, f *verify.File) {
+	fmt.Fprintf(w, "%s %s\n", f.Verdict, f.Path)
+	for _, p := range f.Problems {
+		fmt.Fprintf(w, "  %s %d+%d %d to %d: %s\n    lost: %s\n    Kafka: %s\n",
+			p.Kind, p.Position, p.Length, p.FirstOffset, p.LastOffset, p.Message, p.Lost, p.Kafka)
+	}
+	for _, note := range f.Notes {
+		fmt.Fprintf(w, "  note: %s\n", note)
 	}
 }
 
-func checkSpoiled(t *testing.T, name string, r *verify.Report, file, kind string) {
-	t.Helper()
-	found := ""
-	for _, f := range r.Files {
-		for _, p := range f.Problems {
-			if f.Path == file && found == "" {
-				found = string(p.Kind)
-			}
-			if f.Path != file && kind != "gap" && kind != "log-start" {
-				t.Errorf("%s: also %s: %s", name, f.Path, p.Message)
-			}
-			if p.Kafka == "" {
-				t.Errorf("%s: nothing is known of what Kafka does about %s in a %s", name, p.Kind, f.Kind)
-			}
-		}
-	}
-	if found != kind && kind != "" {
-		t.Errorf("%s: found %q in %s, want %q", name, found, file, kind)
-	}
-}
-
-func flip(file string, at int, by byte) func(fstest.MapFS) {
-	return func(f fstest.MapFS) {
-		data := bytes.Clone(f[file].Data)
-		data[at] ^= by
-		f[file] = &fstest.MapFile{Data: data}
-	}
-}
-
-func cut(file string, bytes int) func(fstest.MapFS) {
-	return func(f fstest.MapFS) {
-		data := f[file].Data
-		f[file] = &fstest.MapFile{Data: data[:len(data)-bytes]}
-	}
-}
-
-func set(file, text string) func(fstest.MapFS) {
-	return func(f fstest.MapFS) { f[file] = &fstest.MapFile{Data: []byte(text)} }
-}
-
-func move(from, to string) func(fstest.MapFS) {
-	return func(f fstest.MapFS) { f[to] = f[from]; delete(f, from) }
-}
-
-// TestUnfinished does not call a batch that is being written damage.
-func TestUnfinished(t *testing.T) {
+func TestIncompleteLastBatchIsNotDamage(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
-	data := files[last].Data
-	next := record.AppendBatch(nil, record.NewBatch(2114, 1, 0), []record.Record{{Value: []byte{1, 20, 0, 0}}})
-	files[last] = &fstest.MapFile{Data: slices.Concat(data, next[:70])}
-	r := verifyDir(t, files, logDir)
-	for _, f := range r.Files {
-		if want := f.Path == last; (f.Verdict == verify.Unfinished) != want {
-			t.Errorf("%s: %s %v", f.Path, f.Verdict, f.Problems)
+	noOp := record.Record{Value: []byte{1, 20, 0, 0}}
+	nextBatch := record.AppendBatch(nil, record.NewBatch(2114, 1, 0), []record.Record{noOp})
+	files[lastSegment] = &fstest.MapFile{Data: slices.Concat(files[lastSegment].Data, nextBatch[:70])}
+
+	report := verifyDir(t, files, logDir)
+	for _, f := range report.Files {
+		wantUnfinished := f.Path == lastSegment
+		if (f.Verdict == verify.Unfinished) != wantUnfinished {
+			t.Errorf("%s is %s, want unfinished = %t", f.Path, f.Verdict, wantUnfinished)
 		}
 	}
-	if !r.Valid {
-		t.Error("not valid")
+	if !report.Valid {
+		t.Errorf("got problems %v, want none", problemKinds(report))
 	}
 }
 
-// TestOne verifies single files of each kind.
 func TestOne(t *testing.T) {
-	files := corpus.Load(t, corpusDir, "snapshots")
-	for _, p := range slices.Sorted(maps.Keys(files)) {
-		if !strings.HasPrefix(p, logDir) || metalog.ParseName(p).Deleted {
-			continue
+	original := corpus.Load(t, corpusDir, "snapshots")
+	verifyOne := func(t *testing.T, files fs.FS, name string) *verify.Report {
+		t.Helper()
+		report, err := verify.One(files, name, "shown/"+path.Base(name))
+		if err != nil {
+			t.Fatalf("One(%s): %v", name, err)
 		}
-		r, err := verify.One(files, p, "shown/"+path.Base(p))
-		if err != nil || len(r.Files) != 1 || r.Files[0].Verdict != verify.Valid || r.Files[0].Path != "shown/"+path.Base(p) {
-			t.Errorf("%s: %+v, %v", p, r, err)
+		return report
+	}
+
+	t.Run("every kind of file", func(t *testing.T) {
+		for _, name := range slices.Sorted(maps.Keys(original)) {
+			if !strings.HasPrefix(name, logDir) || metalog.ParseName(name).Deleted {
+				continue
+			}
+			report := verifyOne(t, original, name)
+			if len(report.Files) != 1 {
+				t.Fatalf("One(%s) reported %d files, want 1", name, len(report.Files))
+			}
+			wantPath := "shown/" + path.Base(name)
+			if f := report.Files[0]; f.Verdict != verify.Valid || f.Path != wantPath {
+				t.Errorf("One(%s) = %s %s, want valid %s", name, f.Verdict, f.Path, wantPath)
+			}
 		}
-	}
-	flip(middle+".index", 7, 1)(files)
-	if r, err := verify.One(files, middle+".index", "x"); err != nil || r.Valid {
-		t.Errorf("%+v, %v", r, err)
-	}
-	delete(files, middle+".log")
-	r, err := verify.One(files, middle+".timeindex", "x")
-	if err != nil || !r.Valid || len(r.Files[0].Notes) != 1 {
-		t.Errorf("%+v, %v", r, err)
-	}
-	if _, err := verify.One(files, "nothing.log", "x"); err == nil {
-		t.Error("a file that does not exist is valid")
-	}
+	})
+
+	t.Run("index that contradicts its segment", func(t *testing.T) {
+		files := maps.Clone(original)
+		flipBits(middleStem+".index", 7, 1)(files)
+		if verifyOne(t, files, middleStem+".index").Valid {
+			t.Error("got a valid report, want damage")
+		}
+	})
+
+	t.Run("index without its segment", func(t *testing.T) {
+		files := maps.Clone(original)
+		delete(files, middleStem+".log")
+		report := verifyOne(t, files, middleStem+".timeindex")
+		if !report.Valid || len(report.Files[0].Notes) != 1 {
+			t.Errorf("got %+v, want a valid file with one note", report.Files[0])
+		}
+	})
+
+	t.Run("missing file", func(t *testing.T) {
+		if _, err := verify.One(original, "nothing.log", "x"); err == nil {
+			t.Error("got no error")
+		}
+	})
 }
 
-// denied is a file system with a file that may not be read.
-type denied struct {
+// denyingFS is a file system in which one file cannot be opened.
+type denyingFS struct {
 	fstest.MapFS
-	path string
+	denied string
 }
 
-func (d denied) Open(name string) (fs.File, error) {
-	if name == d.path {
+func (d denyingFS) Open(name string) (fs.File, error) {
+	if name == d.denied {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
 	}
 	return d.MapFS.Open(name)
 }
 
-// TestDenied goes on with the other files when a segment or snapshot cannot be opened.
-func TestDenied(t *testing.T) {
+func TestUnreadableFileDoesNotAffectOtherFiles(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
-	for _, path := range []string{middle + ".log", last, snapshot} {
-		log, err := metalog.OpenLog(denied{files, path}, logDir, logDir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		report := verify.Log(log)
-		for _, f := range report.Files {
-			bad := f.Path == path
-			if bad != (f.Verdict == verify.Damaged) || bad && f.Problems[0].Kind != "unreadable" {
-				t.Errorf("with %s denied: %s is %s: %+v", path, f.Path, f.Verdict, f.Problems)
+	for _, denied := range []string{middleStem + ".log", lastSegment, newestSnapshot} {
+		t.Run(path.Base(denied), func(t *testing.T) {
+			report := verifyDir(t, denyingFS{MapFS: files, denied: denied}, logDir)
+			for _, f := range report.Files {
+				wantDamaged := f.Path == denied
+				if (f.Verdict == verify.Damaged) != wantDamaged {
+					t.Errorf("%s is %s, want damaged = %t; problems: %+v", f.Path, f.Verdict, wantDamaged, f.Problems)
+				} else if wantDamaged && f.Problems[0].Kind != "unreadable" {
+					t.Errorf("%s: got problem %q, want unreadable", f.Path, f.Problems[0].Kind)
+				}
 			}
-		}
-		if len(report.Files) < 10 {
-			t.Errorf("with %s denied only %d files are reported", path, len(report.Files))
-		}
+			if len(report.Files) < 10 {
+				t.Errorf("got %d files, want at least 10", len(report.Files))
+			}
+		})
 	}
 }

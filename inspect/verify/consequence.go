@@ -1,0 +1,135 @@
+package verify
+
+import (
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A stage is the phase of Kafka's startup in which a problem takes effect.
+//
+// Kafka recovers the whole metadata log at every start, even after a clean shutdown
+// (KafkaRaftLog; KafkaMetadataLog before 4.1). It checks the sizes and CRCs in all
+// segments (LogSegment.recover), and then reads the newest snapshot and the records after
+// it. This was observed on Kafka 4.3.1 with damaged files; see docs/guides/inspect-verify.md.
+type stage uint8
+
+const (
+	stageNone     stage = iota // Kafka ignores or repairs the problem
+	stageOpen                  // the node fails to start, regardless of other problems
+	stageRecovery              // the log is truncated at the problem
+	stageOverflow              // the node fails to start, unless the log is truncated earlier
+	stageRead                  // the node fails to start if it reads the batch
+	stageReplay                // the surrounding records may be inconsistent if they are replayed
+)
+
+// A consequence describes how Kafka handles a problem. For segments and snapshots, the
+// outcome also depends on the problem's location, which [Forecast] takes into account.
+type consequence struct {
+	stage stage
+	text  string // follows the word "Kafka"; if empty, defaultStageText applies
+}
+
+// consequences maps the kinds of problems to their consequences. It does not cover
+// unreadable files or the damage that log recovery detects in segments.
+var consequences = map[metalog.DamageKind]consequence{
+	metalog.BadCRC:      {stage: stageRead},
+	metalog.BadLength:   {stage: stageRead},
+	metalog.ZeroTail:    {stage: stageRead},
+	metalog.BadMagic:    {stage: stageRead},
+	metalog.Undecodable: {stage: stageRead},
+	kindUnknown:         {stage: stageRead},
+	kindNoHeader:        {stage: stageRead},
+	metalog.Truncated:   {stage: stageReplay},
+	metalog.Gap:         {stage: stageReplay},
+	metalog.Overlap:     {stage: stageReplay},
+	metalog.BadOffset:   {stage: stageReplay},
+	kindNoFooter:        {stage: stageReplay, text: notDetected},
+	metalog.EpochBack:   {stage: stageNone, text: notDetected},
+	kindElection:        {stage: stageNone, text: notDetected},
+	kindText: {
+		stage: stageNone,
+		text:  "will replace the invalid bytes with U+FFFD and continue",
+	},
+	kindIndex: {stage: stageNone, text: rebuildsIndex},
+	kindEpochs: {
+		stage: stageNone,
+		text:  "will correct entries beyond the end of the log and use all other entries unchecked",
+	},
+	kindQuorum: {
+		stage: stageNone,
+		text:  "will log a warning and use the epoch from the log (QuorumState.initialize)",
+	},
+	kindSnapshotID: {
+		stage: stageNone,
+		text: "will discard the log and resume after the snapshot if the snapshot is ahead " +
+			"(truncateToLatestSnapshot); otherwise Kafka will not detect the problem",
+	},
+	kindStart: {
+		stage: stageOpen,
+		text:  "will fail to start: there is no snapshot to load the earlier metadata from",
+	},
+	kindTopicID: {
+		stage: stageOpen,
+		text:  "will fail to start with an inconsistent topic ID error from UnifiedLog",
+	},
+	kindIdentity: {
+		stage: stageOpen,
+		text:  "will fail to start with an error from MetaPropertiesEnsemble.verify",
+	},
+}
+
+// unreadableConsequences holds the consequence of an unreadable file, by kind of file.
+var unreadableConsequences = [...]consequence{
+	metalog.Segment: {
+		stage: stageOpen,
+		text:  "will fail to start (based on the source code of FileRecords.open)",
+	},
+	metalog.Snapshot:    {stage: stageRead},
+	metalog.Bootstrap:   {stage: stageRead},
+	metalog.OffsetIndex: {stage: stageNone, text: rebuildsIndex},
+	metalog.TimeIndex:   {stage: stageNone, text: rebuildsIndex},
+	metalog.ProducerState: {
+		stage: stageNone,
+		text:  "will delete the file and continue (ProducerStateManager.loadFromSnapshot)",
+	},
+	metalog.EpochCheckpoint: {
+		stage: stageOpen,
+		text:  "will fail to start with an error from CheckpointFile.read",
+	},
+	metalog.QuorumState: {
+		stage: stageOpen,
+		text:  "will fail to start with an error from FileQuorumStateStore",
+	},
+	metalog.PartitionMetadata: {
+		stage: stageOpen,
+		text:  "will fail to start with an error from PartitionMetadataFile.read",
+	},
+	metalog.MetaProperties: {
+		stage: stageOpen,
+		text:  "will fail to start with an error from MetaPropertiesEnsemble",
+	},
+}
+
+// Texts that several consequences share.
+const (
+	notDetected   = "will not detect the problem"
+	rebuildsIndex = "will rebuild the index"
+)
+
+// defaultStageText describes each stage for a file that is verified without its log.
+var defaultStageText = map[stage]string{
+	stageRecovery: "will truncate the log here and delete all later segments",
+	stageRead:     "will fail to start if this data is in the newest snapshot or in the log after that snapshot",
+	stageReplay: "will not detect the problem directly, " +
+		"and will either fail on an inconsistent record or load incorrect metadata",
+}
+
+// consequenceOf returns how Kafka handles a kind of problem in a kind of file.
+func consequenceOf(file metalog.Kind, kind metalog.DamageKind) consequence {
+	switch {
+	case kind == kindUnreadable || file == metalog.Other:
+		return unreadableConsequences[file]
+	case kind == metalog.BadOffset && file != metalog.Segment:
+		return consequence{stage: stageNone, text: notDetected}
+	}
+	return consequences[kind]
+}

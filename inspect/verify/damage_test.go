@@ -1,0 +1,231 @@
+package verify_test
+
+import (
+	"bytes"
+	"maps"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A damageTest makes one change to a valid log and names the problem that it causes.
+type damageTest struct {
+	name     string
+	damage   func(fstest.MapFS)
+	wantFile string
+	wantKind metalog.DamageKind // of the first problem in wantFile; "" accepts any result
+}
+
+// check verifies that only the expected file is damaged, and that each problem has a
+// consequence.
+func (test damageTest) check(t *testing.T, report *verify.Report) {
+	t.Helper()
+
+	// A deleted segment can also make other files inconsistent.
+	mayAffectOtherFiles := test.wantKind == "gap" || test.wantKind == "log-start"
+
+	var gotKind metalog.DamageKind
+	for _, f := range report.Files {
+		for _, p := range f.Problems {
+			if f.Path == test.wantFile && gotKind == "" {
+				gotKind = p.Kind
+			}
+			if f.Path != test.wantFile && !mayAffectOtherFiles {
+				t.Errorf("unexpected problem in %s: %s", f.Path, p.Message)
+			}
+			if p.Kafka == "" {
+				t.Errorf("problem %s in a %s has no consequence", p.Kind, f.Kind)
+			}
+		}
+	}
+	if test.wantKind != "" && gotKind != test.wantKind {
+		t.Errorf("%s: got problem %q, want %q", test.wantFile, gotKind, test.wantKind)
+	}
+}
+
+func TestDamageIsReportedForTheRightFile(t *testing.T) {
+	const (
+		index              = middleStem + ".index"
+		timeIndex          = middleStem + ".timeindex"
+		otherEpochSnapshot = logDir + "/00000000000000002110-0000000002.checkpoint"
+		futureSnapshot     = logDir + "/00000000000000009110-0000000001.checkpoint"
+		producerState      = logDir + "/00000000000000001781.snapshot"
+		quorumState        = logDir + "/quorum-state"
+		epochCheckpoint    = logDir + "/leader-epoch-checkpoint"
+		partitionMetadata  = logDir + "/partition.metadata"
+		metaProperties     = nodeDir + "/meta.properties"
+
+		staleQuorumState = `{"leaderId":1,"leaderEpoch":0,"votedId":-1,` +
+			`"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
+		reservedDirectory = "version=1\nnode.id=1\ncluster.id=x\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAA\n"
+	)
+	tests := []damageTest{
+		{
+			name:     "segment deleted",
+			damage:   func(files fstest.MapFS) { delete(files, middleStem+".log") },
+			wantFile: lastSegment,
+			wantKind: "gap",
+		},
+		{
+			name:     "first segments and snapshots deleted",
+			damage:   deleteLogStart,
+			wantFile: lastSegment,
+			wantKind: "log-start",
+		},
+		{
+			name:     "wrong position in index",
+			damage:   flipBits(index, 7, 1),
+			wantFile: index,
+			wantKind: "index-entry",
+		},
+		{
+			name:     "wrong offset in index",
+			damage:   flipBits(index, 2, 0x10),
+			wantFile: index,
+			wantKind: "index-entry",
+		},
+		{
+			name:     "wrong timestamp in time index",
+			damage:   flipBits(timeIndex, 7, 1),
+			wantFile: timeIndex,
+			wantKind: "index-entry",
+		},
+		{
+			name:     "truncated time index",
+			damage:   truncateBy(timeIndex, 5),
+			wantFile: timeIndex,
+			wantKind: "unreadable",
+		},
+		{
+			name:     "snapshot without footer",
+			damage:   truncateBy(newestSnapshot, 75),
+			wantFile: newestSnapshot,
+			wantKind: "snapshot-footer",
+		},
+		{
+			name:     "snapshot truncated inside a batch",
+			damage:   truncateBy(newestSnapshot, 100),
+			wantFile: newestSnapshot,
+			wantKind: "truncated",
+		},
+		{
+			name:     "snapshot of another epoch",
+			damage:   rename(newestSnapshot, otherEpochSnapshot),
+			wantFile: otherEpochSnapshot,
+			wantKind: "snapshot-id",
+		},
+		{
+			name:     "snapshot ahead of the log",
+			damage:   rename(newestSnapshot, futureSnapshot),
+			wantFile: futureSnapshot,
+			wantKind: "snapshot-id",
+		},
+		{
+			name:     "quorum-state behind the log",
+			damage:   overwrite(quorumState, staleQuorumState),
+			wantFile: quorumState,
+			wantKind: "quorum-epoch",
+		},
+		{
+			name:     "empty quorum-state",
+			damage:   overwrite(quorumState, ""),
+			wantFile: quorumState,
+			wantKind: "unreadable",
+		},
+		{
+			name:     "epoch at another offset",
+			damage:   overwrite(epochCheckpoint, "0\n1\n1 1500\n"),
+			wantFile: epochCheckpoint,
+		},
+		{
+			name:     "epoch missing",
+			damage:   overwrite(epochCheckpoint, "0\n1\n7 1422\n"),
+			wantFile: epochCheckpoint,
+			wantKind: "leader-epochs",
+		},
+		{
+			name:     "epochs out of order",
+			damage:   overwrite(epochCheckpoint, "0\n2\n1 1422\n1 1400\n"),
+			wantFile: epochCheckpoint,
+			wantKind: "leader-epochs",
+		},
+		{
+			name:     "wrong topic ID",
+			damage:   overwrite(partitionMetadata, "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"),
+			wantFile: partitionMetadata,
+			wantKind: "topic-id",
+		},
+		{
+			name:     "corrupt producer state",
+			damage:   flipBits(producerState, 3, 1),
+			wantFile: producerState,
+			wantKind: "unreadable",
+		},
+		{
+			name:     "incomplete meta.properties",
+			damage:   overwrite(metaProperties, "version=1\n"),
+			wantFile: metaProperties,
+			wantKind: "unreadable",
+		},
+		{
+			name:     "reserved directory ID",
+			damage:   overwrite(metaProperties, reservedDirectory),
+			wantFile: metaProperties,
+		},
+	}
+
+	original := corpus.Load(t, corpusDir, "snapshots")
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			files := maps.Clone(original)
+			test.damage(files)
+			test.check(t, verifyDir(t, files, logDir))
+		})
+	}
+}
+
+// deleteLogStart deletes all snapshots and all segments except the last.
+func deleteLogStart(files fstest.MapFS) {
+	delete(files, logDir+"/00000000000000001295.log")
+	delete(files, middleStem+".log")
+	for name := range files {
+		if strings.HasPrefix(name, logDir) && strings.HasSuffix(name, ".checkpoint") {
+			delete(files, name)
+		}
+	}
+}
+
+// The following functions replace a file instead of modifying it, because its data is
+// shared between tests.
+
+func flipBits(name string, position int, mask byte) func(fstest.MapFS) {
+	return func(files fstest.MapFS) {
+		data := bytes.Clone(files[name].Data)
+		data[position] ^= mask
+		files[name] = &fstest.MapFile{Data: data}
+	}
+}
+
+func truncateBy(name string, byteCount int) func(fstest.MapFS) {
+	return func(files fstest.MapFS) {
+		data := files[name].Data
+		files[name] = &fstest.MapFile{Data: data[:len(data)-byteCount]}
+	}
+}
+
+func overwrite(name, content string) func(fstest.MapFS) {
+	return func(files fstest.MapFS) {
+		files[name] = &fstest.MapFile{Data: []byte(content)}
+	}
+}
+
+func rename(from, to string) func(fstest.MapFS) {
+	return func(files fstest.MapFS) {
+		files[to] = files[from]
+		delete(files, from)
+	}
+}

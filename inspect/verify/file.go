@@ -1,0 +1,179 @@
+package verify
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/inspect/listing"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A Verdict is the overall result of verifying a file.
+type Verdict string
+
+// The possible verdicts.
+const (
+	Valid      Verdict = "valid"      // all checks passed
+	Unfinished Verdict = "unfinished" // valid, except that the last batch is not completely written
+	Damaged    Verdict = "damaged"    // the file has at least one problem
+	Ignored    Verdict = "ignored"    // not checked, for example because the file is marked for deletion
+)
+
+// A Known is an optional size, position or offset. It is -1 if absent or unknown.
+type Known int64
+
+// IsZero reports whether n is absent, so that the omitzero option omits it from JSON.
+func (n Known) IsZero() bool { return n < 0 }
+
+// The kinds of problems that this package adds to those of package metalog.
+const (
+	kindIndex      = "index-entry"
+	kindUnreadable = "unreadable"
+	kindNoHeader   = "snapshot-header"
+	kindNoFooter   = "snapshot-footer"
+	kindSnapshotID = "snapshot-id"
+	kindEpochs     = "leader-epochs"
+	kindElection   = "no-leader-change"
+	kindQuorum     = "quorum-epoch"
+	kindTopicID    = "topic-id"
+	kindIdentity   = "identity"
+	kindUnknown    = "unknown-record"
+	kindStart      = "log-start"
+	kindText       = "invalid-text"
+)
+
+// A Problem is a fault in a file.
+type Problem struct {
+	// Kind is a kind from package metalog or from this package, such as "index-entry".
+	Kind metalog.DamageKind `json:"kind"`
+
+	// Position and Length locate the affected bytes. FirstOffset and LastOffset are the
+	// inclusive range of affected offsets.
+	Position    Known `json:"position,omitzero"`
+	Length      int64 `json:"length,omitzero"`
+	FirstOffset Known `json:"firstOffset,omitzero"`
+	LastOffset  Known `json:"lastOffset,omitzero"`
+
+	Message string `json:"message"`
+	Lost    string `json:"lost,omitempty"` // the data that can no longer be read, if any
+
+	// Kafka completes the sentence "At startup, Kafka ...". Effect rates that outcome,
+	// and is set by [Forecast].
+	Kafka  string `json:"consequence,omitempty"`
+	Effect Effect `json:"-"`
+
+	consequence
+}
+
+// newProblem converts damage to a Problem.
+func newProblem(d *metalog.Damage) *Problem {
+	p := &Problem{
+		Kind:        d.Kind,
+		Position:    Known(d.Position),
+		Length:      d.Length,
+		FirstOffset: Known(d.FirstOffset),
+		LastOffset:  Known(d.LastOffset),
+		Message:     d.Err.Error(),
+		Lost:        describeLoss(d),
+	}
+	if errors.Is(d.Err, listing.ErrText) {
+		p.Kind = kindText
+	}
+	return p
+}
+
+// describeLoss names the records that d makes unreadable. It returns "" if there are none.
+func describeLoss(d *metalog.Damage) string {
+	switch d.Kind {
+	case metalog.Overlap, metalog.EpochBack, metalog.ZeroTail, metalog.BadOffset:
+		return ""
+	}
+
+	switch {
+	case d.Whole:
+		return ""
+	case d.FirstOffset >= 0 && d.LastOffset >= d.FirstOffset:
+		return formatOffsets(d.FirstOffset, d.LastOffset)
+	case d.FirstOffset >= 0:
+		return fmt.Sprintf("an unknown number of records starting at offset %d", d.FirstOffset)
+	default:
+		return fmt.Sprintf("any records in these %d bytes", d.Length)
+	}
+}
+
+// A File holds the result of verifying one file. Its JSON form is stable and is described
+// in docs/guides/inspect-verify.md.
+type File struct {
+	Path    string       `json:"file"` // the path as shown to the user
+	Kind    metalog.Kind `json:"kind"`
+	Verdict Verdict      `json:"verdict"`
+	Size    Known        `json:"size,omitzero"` // in bytes
+
+	*Contents // nil if the file has no records
+
+	// Count is the total number of problems. Problems holds at most the first
+	// [listing.MaxDamage].
+	Count    int64      `json:"damageCount"`
+	Problems []*Problem `json:"damage"`
+
+	Notes   []string         `json:"notes"` // observations that are not faults
+	Summary *listing.Summary `json:"-"`     // nil unless the file is a readable segment or snapshot
+}
+
+// Contents summarizes the records of a file.
+type Contents struct {
+	FirstOffset int64 `json:"firstOffset"`
+	LastOffset  Known `json:"lastOffset,omitzero"`
+	Batches     int64 `json:"batchCount"`
+	Records     int64 `json:"recordCount,omitzero"`
+}
+
+// newFile returns a result without problems. size is -1 if unknown.
+func newFile(path string, kind metalog.Kind, size int64) *File {
+	return &File{
+		Path:    path,
+		Kind:    kind,
+		Verdict: Valid,
+		Size:    Known(size),
+		// Empty lists are encoded as [], not as null.
+		Problems: []*Problem{},
+		Notes:    []string{},
+	}
+}
+
+func (f *File) addNote(format string, args ...any) {
+	f.Notes = append(f.Notes, fmt.Sprintf(format, args...))
+}
+
+// add marks f as damaged by p and returns p. It sets p.Kafka to what can be predicted
+// from this file alone; [Forecast] refines that prediction.
+func (f *File) add(p *Problem) *Problem {
+	if p.consequence == (consequence{}) {
+		p.consequence = consequenceOf(f.Kind, p.Kind)
+	}
+	p.Kafka = cmp.Or(p.text, defaultStageText[p.stage])
+
+	f.Verdict = Damaged
+	f.Count++
+	if len(f.Problems) < listing.MaxDamage {
+		f.Problems = append(f.Problems, p)
+	}
+	return p
+}
+
+// addProblem adds and returns a problem that has neither a position nor offsets.
+func (f *File) addProblem(kind metalog.DamageKind, format string, args ...any) *Problem {
+	return f.addProblemAt(kind, -1, -1, format, args...)
+}
+
+// addProblemAt adds and returns a problem that affects the offsets from first to last.
+func (f *File) addProblemAt(kind metalog.DamageKind, first, last int64, format string, args ...any) *Problem {
+	return f.add(&Problem{
+		Kind:        kind,
+		Position:    -1,
+		FirstOffset: Known(first),
+		LastOffset:  Known(last),
+		Message:     fmt.Sprintf(format, args...),
+	})
+}

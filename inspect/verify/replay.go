@@ -1,0 +1,75 @@
+package verify
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// A Replay holds the result of replaying a metadata log.
+type Replay struct {
+	Log string `json:"directory"`
+	// Partition is the number of partitions at the end of the log.
+	Partition int `json:"partitionCount"`
+	// Snapshots holds the comparison of each snapshot with the replayed state.
+	Snapshots []image.CheckedSnapshot `json:"comparisons"`
+	// Problems lists the records and snapshots that contradict the replayed state.
+	Problems []image.Problem `json:"contradictions"`
+}
+
+// Replay replays log and appends the result to r.Replays, with secrets masked. It returns
+// an error if the log cannot be read.
+func (r *Report) Replay(log *metalog.Log) error {
+	result := &Replay{Log: log.Path(""), Snapshots: []image.CheckedSnapshot{}, Problems: []image.Problem{}}
+	state, snapshots, err := image.CheckSnapshots(log, image.Options{
+		Release:   release.Newest(),
+		OnProblem: func(p image.Problem) { result.Problems = append(result.Problems, p) },
+	})
+	if err != nil {
+		return err
+	}
+
+	const showSecrets = false
+	for _, snapshot := range snapshots {
+		snapshot.Changes = image.Masked(snapshot.Changes, showSecrets)
+		result.Snapshots = append(result.Snapshots, snapshot)
+	}
+	result.Partition = state.Topics.Partitions()
+	r.Replays = append(r.Replays, result)
+	return nil
+}
+
+// writeText writes two summary lines, followed by the details of each problem.
+func (r *Replay) writeText(out io.Writer) {
+	var compared, mismatched, inconsistent int
+	for _, s := range r.Snapshots {
+		if s.Compared {
+			compared++
+		}
+		if len(s.Changes) > 0 {
+			mismatched++
+		}
+	}
+	for _, p := range r.Problems {
+		if p.Kind != image.SnapshotDiffers {
+			inconsistent++
+		}
+	}
+
+	fmt.Fprintf(out, "%s: replayed the metadata of %s and found %s\n",
+		r.Log, text.Count(r.Partition, "partition"), text.Count(inconsistent, "inconsistent record"))
+	fmt.Fprintf(out, "  snapshots: %d found, %d could be compared with the replayed log, %d did not match\n",
+		len(r.Snapshots), compared, mismatched)
+
+	for _, p := range r.Problems {
+		fmt.Fprintf(out, "  offset %d: %s [%s]\n", p.Offset, p.Message, p.Kind)
+		if p.Path != "" {
+			fmt.Fprintf(out, "    metadata entry: %s\n", p.Path)
+		}
+		fmt.Fprintf(out, "    effect on nodes: %s\n", p.Consequence)
+	}
+}

@@ -1,0 +1,67 @@
+package verify
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+	"path"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// One verifies the file with the given name in fsys, which messages call displayPath.
+// It ignores the other files of the directory, except that an index is compared with its
+// segment. A file with an unrecognized name is assumed to contain record batches.
+func One(fsys fs.FS, name, displayPath string) (*Report, error) {
+	parsed := metalog.ParseName(name)
+	if parsed.Kind.Records() || parsed.Kind == metalog.Other {
+		f, err := metalog.OpenFile(fsys, name, displayPath)
+		if err != nil {
+			return nil, err
+		}
+		result, err := newVerifier(nil).checkRecords(f, nil)
+		if err != nil {
+			return nil, err
+		}
+		return NewReport(result), nil
+	}
+
+	displayDir := strings.TrimSuffix(strings.TrimSuffix(displayPath, parsed.Base), "/")
+	log, err := metalog.OpenLog(fsys, path.Dir(name), displayDir)
+	if err != nil {
+		return nil, err
+	}
+
+	v := newVerifier(log)
+	if stateFileChecks[parsed.Kind] != nil {
+		v.checkStateFile(parsed.Base, parsed.Kind)
+	} else {
+		err = v.checkSingleIndex(parsed)
+	}
+	return NewReport(v.files...), err
+}
+
+// checkSingleIndex verifies an index against its segment, and leaves the segment out of
+// the report.
+func (v *verifier) checkSingleIndex(name metalog.Name) error {
+	indexes := v.openIndex(name.Base)
+
+	segmentName := strings.TrimSuffix(name.Base, path.Ext(name.Base)) + ".log"
+	f, err := v.log.Open(metalog.ParseName(segmentName))
+	if errors.Is(err, fs.ErrNotExist) {
+		v.addIndexes(indexes, math.MaxInt64, -1)
+		v.files[0].addNote("the log segment for this index is missing, so only the index itself was checked")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	segment, err := v.checkRecords(f, indexes)
+	if err != nil {
+		return err
+	}
+	v.addIndexes(indexes, segment.Summary.Size, segment.Summary.NextOffset)
+	return nil
+}
