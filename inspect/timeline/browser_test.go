@@ -22,8 +22,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// chromium is a browser's path; without one the test is skipped.
-func chromium(t *testing.T) string {
+// The tests in this file open the HTML page in headless Chromium. The scripts that they
+// evaluate use the global functions and variables of page.js and page_lanes.js.
+
+// findChromium returns the path of the browser, or skips the test if there is none.
+func findChromium(t *testing.T) string {
 	t.Helper()
 	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
 		if path, err := exec.LookPath(name); err == nil {
@@ -34,68 +37,86 @@ func chromium(t *testing.T) string {
 	return ""
 }
 
-// browse opens a page and fails the test when the page asks for anything but itself, or its script fails.
-func browse(t *testing.T, line *eventLog) *tab {
-	t.Helper()
-	path := chromium(t)
-	file := filepath.Join(t.TempDir(), "page.html")
-	f, err := os.Create(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := timeline.WriteHTML(f, line.Timeline); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
-	alloc, stop := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.Flag("no-first-run", true), chromedp.UserDataDir(t.TempDir()),
-		chromedp.WindowSize(1280, 860), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-background-networking", true),
-		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-sync", true))...)
-	t.Cleanup(stop)
-	ctx, closeTab := chromedp.NewContext(alloc)
-	t.Cleanup(closeTab)
-	var lock sync.Mutex
-	var wrong []string
-	err = chromedp.Listen(ctx, func(event any) {
-		lock.Lock()
-		defer lock.Unlock()
-		switch e := event.(type) {
-		case *network.EventRequestWillBeSent:
-			if u := e.Request.URL; u != "file://"+file && !strings.HasPrefix(u, "data:") {
-				wrong = append(wrong, "it asks for "+u)
-			}
-		case *runtime.EventExceptionThrown:
-			wrong = append(wrong, e.ExceptionDetails.Text)
-		}
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		lock.Lock()
-		defer lock.Unlock()
-		if len(wrong) > 0 {
-			t.Errorf("the page: %v", wrong)
-		}
-	})
-	watch := chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
-		_, err := cdp.Call(ctx, target, network.Enable, network.EnableParams{})
-		return err
-	})
-	limited, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	t.Cleanup(cancel)
-	if err := chromedp.Do(limited, watch, chromedp.Navigate("file://"+file), chromedp.WaitVisible(chromedp.CSS("#rows .row"))); err != nil {
-		t.Fatal(err)
-	}
-	return &tab{t: t, ctx: limited}
-}
-
-// tab is an open page.
+// A tab is a page that is open in the browser. Its methods fail the test on any error.
 type tab struct {
 	t   *testing.T
 	ctx context.Context
+}
+
+// startBrowser returns the context of a new browser that is closed when the test ends.
+func startBrowser(t *testing.T) context.Context {
+	t.Helper()
+	options := append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(findChromium(t)),
+		chromedp.NoSandbox,
+		chromedp.DisableGPU,
+		chromedp.UserDataDir(t.TempDir()),
+		chromedp.WindowSize(1280, 860),
+		chromedp.Flag("no-first-run", true),
+		chromedp.Flag("disable-quic", true),
+		chromedp.Flag("disable-background-networking", true),
+		chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("disable-sync", true),
+	)
+	allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
+	t.Cleanup(stop)
+	ctx, closeTab := chromedp.NewContext(allocator)
+	t.Cleanup(closeTab)
+	return ctx
+}
+
+// watchForFaults fails the test if a script throws or the page requests another resource.
+func watchForFaults(ctx context.Context, t *testing.T, pageURL string) {
+	t.Helper()
+	var mu sync.Mutex
+	var faults []string
+	err := chromedp.Listen(ctx, func(event any) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch e := event.(type) {
+		case *network.EventRequestWillBeSent:
+			if url := e.Request.URL; url != pageURL && !strings.HasPrefix(url, "data:") {
+				faults = append(faults, "request for "+url)
+			}
+		case *runtime.EventExceptionThrown:
+			faults = append(faults, e.ExceptionDetails.Text)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Cleanup(func() {
+		mu.Lock()
+		defer mu.Unlock()
+		if len(faults) > 0 {
+			t.Errorf("unexpected requests or exceptions: %q", faults)
+		}
+	})
+}
+
+// openPage opens the page for events and waits until its first row is visible.
+func openPage(t *testing.T, events *eventLog) *tab {
+	t.Helper()
+	ctx := startBrowser(t)
+
+	file := filepath.Join(t.TempDir(), "page.html")
+	if err := os.WriteFile(file, []byte(renderPage(t, events)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pageURL := "file://" + file
+	watchForFaults(ctx, t, pageURL)
+
+	enableNetworkEvents := chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		_, err := cdp.Call(ctx, target, network.Enable, network.EnableParams{})
+		return err
+	})
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	t.Cleanup(cancel)
+
+	page := &tab{t: t, ctx: ctx}
+	page.do(enableNetworkEvents, chromedp.Navigate(pageURL), chromedp.WaitVisible(chromedp.CSS("#rows .row")))
+	return page
 }
 
 func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
@@ -114,7 +135,16 @@ func (b *tab) text(selector string) string {
 	return text
 }
 
-// eval runs a script in the page and is what it yields.
+// checkEventCount checks the counter of shown events.
+func (b *tab) checkEventCount(when string, shown, total int) {
+	b.t.Helper()
+	want := fmt.Sprintf("%d of %d events", shown, total)
+	if got := b.text("#count"); got != want {
+		b.t.Errorf("%s: got %q, want %q", when, got, want)
+	}
+}
+
+// eval runs script in the page and returns the value of its last expression.
 func eval[T any](b *tab, script string) T {
 	b.t.Helper()
 	value, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](script))
@@ -124,145 +154,196 @@ func eval[T any](b *tab, script string) T {
 	return value
 }
 
-// TestPageInBrowser: the page opens without the network, filters and searches, shows a known event, and more about it on a click.
+// eventually reports whether condition becomes true within 20 seconds.
+func eventually(condition func() bool) bool {
+	deadline := time.Now().Add(20 * time.Second)
+	for !condition() {
+		if time.Now().After(deadline) {
+			return false
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return true
+}
+
+// readAllControllers returns the combined events of a scenario's three controllers.
+func readAllControllers(t *testing.T, scenario string) *eventLog {
+	t.Helper()
+	logs := lab.Logs(t, corpusDir, scenario, "4.3.1")
+	return readEvents(t, timeline.Everything(), logs["controller1"], logs["controller2"], logs["controller3"])
+}
+
+// TestPageInBrowser exercises the chart, the search, the detail view and the filters.
 func TestPageInBrowser(t *testing.T) {
-	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
-	line := read(t, timeline.Everything(), nodes["controller1"], nodes["controller2"], nodes["controller3"])
-	page := browse(t, line)
-	all := page.text("#count")
-	lit := eval[bool](page, `(() => { const c = $("lanes"), d = c.getContext("2d").getImageData(0, 0, c.width, c.height).data; return d.some((v, i) => i % 4 !== 3 && v > 0 && v < 250); })()`)
+	events := readAllControllers(t, "quorum-3c2b")
+	total := len(events.Events)
+	page := openPage(t, events)
+	page.checkEventCount("after loading", total, total)
+
+	hasDrawing := eval[bool](page, `(() => {
+		const canvas = $("lanes");
+		const rgba = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data;
+		return rgba.some((value, i) => i % 4 !== 3 && value > 0 && value < 250);
+	})()`)
+	if !hasDrawing {
+		t.Error("the chart is blank")
+	}
+
 	page.do(chromedp.SendKeys(chromedp.CSS("#search"), "Elected 127"))
-	found, row := page.text("#count"), page.text("#rows .row")
+	page.checkEventCount("after searching", 1, total)
+	checkContains(t, page.text("#rows .row"), "controller 2 was elected leader for epoch 4 "+
+		"(votes from [2,3] of voters [1,2,3]; previous leader: controller 1)")
+
 	page.do(chromedp.Click(chromedp.CSS("#rows .row")))
-	detail := page.text("#detail")
-	unclean := eval[string](page, `$("search").value = ""; $("level").value = "3"; filter(); $("count").textContent`)
-	node := eval[string](page, `$("level").value = "0"; $("node").value = "2"; filter(); $("count").textContent`)
+	checkContains(t, page.text("#detail"), "2026-11-21T06:20:33.974Z")
+
+	eval[int](page, `$("search").value = ""; $("level").value = "3"; filter(); 0`)
+	badEvents := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
+	page.checkEventCount("with only the worst level", badEvents, total)
+
+	eval[int](page, `$("level").value = "0"; $("node").value = "2"; filter(); 0`)
+	shown := eval[int](page, `parseInt($("count").textContent)`)
+	if shown == 0 || shown == total {
+		t.Errorf("got %d events for node 2, want some but not all of %d", shown, total)
+	}
+
 	page.do(chromedp.Click(chromedp.CSS("#reset")))
-	reset := page.text("#count")
-	total := len(line.Events)
-	if want := fmt.Sprintf("%d of %d events", total, total); all != want || reset != want {
-		t.Errorf("it shows %q, after a reset %q, want %q", all, reset, want)
-	}
-	if !lit {
-		t.Error("nothing is drawn in the lanes")
-	}
-	if found != fmt.Sprintf("1 of %d events", total) || !strings.Contains(row, "controller 2 was elected leader for epoch 4 (votes from [2,3] of voters [1,2,3]; previous leader: controller 1)") {
-		t.Errorf("a search finds %q: %s", found, row)
-	}
-	if !strings.Contains(detail, "2026-11-21T06:20:33.974Z") {
-		t.Errorf("a click shows %q", detail)
-	}
-	if unclean != fmt.Sprintf("%d of %d events", count(line, timeline.LeaderUnclean)+count(line, timeline.PartitionOffline), total) {
-		t.Errorf("the worst are %q", unclean)
-	}
-	if node == all || strings.HasPrefix(node, "0 ") {
-		t.Errorf("of one node there are %q", node)
-	}
+	page.checkEventCount("after resetting", total, total)
 }
 
-// TestPageZooms: the wheel narrows the time, and with it the events.
+// TestPageZooms verifies that the mouse wheel narrows the period and the list of events.
 func TestPageZooms(t *testing.T) {
-	page := browse(t, read(t, timeline.Everything(), lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"]))
+	page := openPage(t, readEvents(t, timeline.Everything(), quorumLog(t)))
 	before := page.text("#count")
-	eval[int](page, `for (let i = 0; i < 8; i++) $("lanes").dispatchEvent(new WheelEvent("wheel", {deltaY: -1, clientX: 600, clientY: 150, cancelable: true})); 0`)
-	after := before
-	for deadline := time.Now().Add(20 * time.Second); after == before && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		after = page.text("#count")
-	}
-	if after == before {
-		t.Errorf("zoomed in there are still %s", after)
+
+	eval[int](page, `for (let i = 0; i < 8; i++) {
+		$("lanes").dispatchEvent(new WheelEvent("wheel", {deltaY: -1, clientX: 600, clientY: 150, cancelable: true}));
+	}; 0`)
+	if !eventually(func() bool { return page.text("#count") != before }) {
+		t.Errorf("after zooming in, the page still shows %s", before)
 	}
 }
 
-// TestPageWithManyEvents: some 10^5 events open, scroll and filter at once, and only the rows in view are in the page.
+// TestPageWithManyEvents verifies that a page with almost 100,000 events filters quickly
+// and creates elements only for the visible rows.
 func TestPageWithManyEvents(t *testing.T) {
 	dir := t.TempDir()
-	err := simulate.Write(dir, simulate.Options{Size: 14 << 20, SegmentSize: 1 << 30, Seed: 1})
-	if err != nil {
+	if err := simulate.Write(dir, simulate.Options{Size: 14 << 20, SegmentSize: 1 << 30, Seed: 1}); err != nil {
 		t.Fatal(err)
 	}
+	// The name of the log also checks that the page escapes its data.
 	log, err := metalog.OpenLog(os.DirFS(dir), "__cluster_metadata-0", "<script>alert(1)</script>")
 	if err != nil {
 		t.Fatal(err)
 	}
-	line := read(t, timeline.Everything(), log)
-	page := browse(t, line)
-	n := len(line.Events)
-	opened := page.text("#count")
-	filtering := eval[float64](page, `(() => { const t = performance.now(); $("search").value = "elected epoch e1"; filter(); return performance.now() - t; })()`)
-	found := page.text("#rows .row .text")
-	rows := eval[int](page, `$("search").value = ""; filter(); $("list").scrollTop = 50000 * rowHeight(); rows(); document.querySelectorAll("#rows .row").length`)
-	deep := eval[bool](page, `document.querySelector("#rows .row .text").textContent === events[49995][TEXT]`)
-	t.Logf("filtering and drawing %d events takes %.0f ms", n, filtering)
-	if n < 90_000 || n > 100_000 || opened != fmt.Sprintf("%d of %d events", n, n) || !strings.Contains(found, "was elected leader for epoch 1 ") {
-		t.Errorf("opened %q, found %q", opened, found)
+	events := readEvents(t, timeline.Everything(), log)
+	total := len(events.Events)
+	if total < 90_000 || total > 100_000 {
+		t.Fatalf("the simulated log has %d events, want 90,000 to 100,000", total)
 	}
-	if rows > 200 || !deep {
-		t.Errorf("%v rows in the page; the one in the middle is right: %v", rows, deep)
+
+	page := openPage(t, events)
+	page.checkEventCount("after loading", total, total)
+
+	// Filtering takes about 100 ms on an idle machine.
+	elapsedMs := eval[float64](page, `(() => {
+		const start = performance.now();
+		$("search").value = "elected epoch e1";
+		filter();
+		return performance.now() - start;
+	})()`)
+	t.Logf("filtering and drawing %d events took %.0f ms", total, elapsedMs)
+	if elapsedMs > 5000 {
+		t.Errorf("filtering took %.0f ms, want at most 5000", elapsedMs)
 	}
-	// It takes a tenth of a second on a quiet machine.
-	if filtering > 5000 {
-		t.Errorf("filtering takes %.0f ms", filtering)
+	checkContains(t, page.text("#rows .row .text"), "was elected leader for epoch 1 ")
+
+	rows := eval[int](page, `$("search").value = "";
+		filter();
+		$("list").scrollTop = 50000 * rowHeight();
+		rows();
+		document.querySelectorAll("#rows .row").length`)
+	if rows > 200 {
+		t.Errorf("got %d row elements, want at most 200", rows)
+	}
+	if !eval[bool](page, `document.querySelector("#rows .row .text").textContent === events[49995][TEXT]`) {
+		t.Error("after scrolling to event 50000, the first row element is not event 49995")
 	}
 }
 
-// TestPageWithDivergingCopies: each history has a lane, a link leads to an event of the second one, and a leader's lane ends with its term.
+// TestPageWithDivergingCopies checks the lanes, links and time axis for two histories.
 func TestPageWithDivergingCopies(t *testing.T) {
-	nodes := lab.Logs(t, corpusDir, "restored-voter", "4.3.1")
-	page := browse(t, read(t, timeline.Everything(), nodes["controller1"], nodes["controller2"], nodes["controller3"]))
-	if names := eval[string](page, `lanes.map((l) => l.role + " " + l.name).join()`); !strings.HasPrefix(names, "history 1,history 2,controller 1,controller 2,controller 3,") {
-		t.Errorf("lanes %s", names)
+	page := openPage(t, readAllControllers(t, "restored-voter"))
+
+	const wantLanes = "history 1,history 2,controller 1,controller 2,controller 3,"
+	lanes := eval[string](page, `lanes.map((l) => l.role + " " + l.name).join()`)
+	if !strings.HasPrefix(lanes, wantLanes) {
+		t.Errorf("got lanes %q, want prefix %q", lanes, wantLanes)
 	}
-	if said := page.text("#histories"); !strings.Contains(said, "controller2, controller3, starting at offset 493") {
-		t.Errorf("it says %q", said)
-	}
+	checkContains(t, page.text("#histories"), "controller2, controller3, starting at offset 493")
+
+	// The browser follows a link asynchronously.
 	page.do(chromedp.Click(chromedp.CSS("#histories a:last-of-type")))
-	for deadline := time.Now().Add(20 * time.Second); eval[bool](page, `picked < 0`) && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		continue // the browser follows the link after the click
+	if !eventually(func() bool { return eval[bool](page, `picked >= 0`) }) {
+		t.Error("the link to the second history did not select an event")
 	}
-	if detail := page.text("#detail"); !strings.Contains(detail, "diverged from the log of") || !strings.Contains(detail, "2026-12-17T06:06:10.436Z") {
-		t.Errorf("the link leads to %q", detail)
+	checkContains(t, page.text("#detail"), "diverged from the log of", "2026-12-17T06:06:10.436Z")
+
+	hash := eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`)
+	if want := "#offset=489"; hash != want {
+		t.Errorf("got URL fragment %q, want %q", hash, want)
 	}
-	if hash := eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`); hash != "#offset=489" {
-		t.Errorf("the address becomes %s", hash)
+
+	// The axis compresses periods without events.
+	busy := eval[float64](page, `x(Date.parse("2026-11-21T06:22:00Z")) - x(Date.parse("2026-11-21T06:18:00Z"))`)
+	idle := eval[float64](page, `x(Date.parse("2026-12-17T06:03:27Z")) - x(Date.parse("2026-11-21T06:22:01Z"))`)
+	if idle <= 0 || idle > busy/3 {
+		t.Errorf("26 idle days take %.0f pixels, want at most a third of the %.0f for 4 busy minutes", idle, busy)
 	}
-	// 26 days without an event take less of the axis than the four minutes before them.
-	if busy, idle := eval[float64](page, `x(Date.parse("2026-11-21T06:22:00Z")) - x(Date.parse("2026-11-21T06:18:00Z"))`),
-		eval[float64](page, `x(Date.parse("2026-12-17T06:03:27Z")) - x(Date.parse("2026-11-21T06:22:01Z"))`); idle <= 0 || idle > busy/3 {
-		t.Errorf("four minutes take %.0f pixels, 26 quiet days %.0f", busy, idle)
-	}
-	if ends := eval[bool](page, `terms.every((t) => t.to < Date.parse("2026-11-22") || t.from > Date.parse("2026-12-17"))`); !ends {
-		t.Error("a controller leads while nothing is written")
+	if !eval[bool](page, `terms.every((t) => t.to < Date.parse("2026-11-22") || t.from > Date.parse("2026-12-17"))`) {
+		t.Error("a leader's term extends into the period without records")
 	}
 }
 
-// TestPageSearchesAllPartitions: a folded event names three partitions, and is found by each of them.
+// TestPageSearchesAllPartitions verifies that a folded event is also found by the
+// partitions that its text omits.
 func TestPageSearchesAllPartitions(t *testing.T) {
-	line := read(t, timeline.Everything(), lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"])
-	page := browse(t, line)
-	for _, e := range line.Events {
+	events := readEvents(t, timeline.Everything(), quorumLog(t))
+	page := openPage(t, events)
+
+	const searchFindsEvent = `$("search").value = "%s-%s";
+		filter();
+		shown.some((i) => events[i][OFFSET] === %d && kinds[events[i][KIND]] === "%s")`
+	for _, e := range events.Events {
 		for topic, ranges := range e.Partitions {
-			last := ranges[strings.LastIndexAny(ranges, "-,")+1:]
-			script := fmt.Sprintf(`$("search").value = "%s-%s"; filter(); shown.some((i) => events[i][OFFSET] === %d && kinds[events[i][KIND]] === "%s")`, topic, last, e.Offset, e.Kind)
-			if !eval[bool](page, script) {
-				t.Errorf("a search for %s-%s misses offset %d: %s", topic, last, e.Offset, e.Text)
+			lastID := ranges[strings.LastIndexAny(ranges, "-,")+1:]
+			if !eval[bool](page, fmt.Sprintf(searchFindsEvent, topic, lastID, e.Offset, e.Kind)) {
+				t.Errorf("a search for %s-%s misses offset %d: %s", topic, lastID, e.Offset, e.Text)
 			}
 		}
 	}
-	if n := eval[int](page, `$("search").value = "t-rf2-99"; filter(); shown.length`); n != 0 {
-		t.Errorf("%d events are about a partition that never was", n)
+
+	if got := eval[int](page, `$("search").value = "t-rf2-99"; filter(); shown.length`); got != 0 {
+		t.Errorf("got %d events for a nonexistent partition, want 0", got)
 	}
 }
 
-// TestPageOnNarrowScreens: the words of an event come first, and rows do not overlap.
 func TestPageOnNarrowScreens(t *testing.T) {
-	page := browse(t, read(t, timeline.Everything(), lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"]))
-	page.do(chromedp.EmulateViewport(400, 800))
-	order := eval[bool](page, `rows(); (() => { const r = document.querySelector("#rows .row"), at = (n) => r.querySelector(n).getBoundingClientRect(); return at(".text").bottom <= at(".time").top + 1 && at(".text").width > 300 && r.getBoundingClientRect().height === rowHeight(); })()`)
-	if !order {
-		t.Error("the words do not come first")
+	const width = 400
+	page := openPage(t, readEvents(t, timeline.Everything(), quorumLog(t)))
+	page.do(chromedp.EmulateViewport(width, 800))
+
+	isStacked := eval[bool](page, `rows(); (() => {
+		const row = document.querySelector("#rows .row");
+		const box = (selector) => row.querySelector(selector).getBoundingClientRect();
+		return box(".text").bottom <= box(".time").top + 1 &&
+			box(".text").width > 300 &&
+			row.getBoundingClientRect().height === rowHeight();
+	})()`)
+	if !isStacked {
+		t.Error("the description is not above the time at full width, or rows overlap")
 	}
-	if wide := eval[int](page, `document.documentElement.scrollWidth`); wide > 400 {
-		t.Errorf("the page is %d pixels wide on a screen of 400", wide)
+	if got := eval[int](page, `document.documentElement.scrollWidth`); got > width {
+		t.Errorf("the page is %d pixels wide, want at most %d", got, width)
 	}
 }

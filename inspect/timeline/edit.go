@@ -77,16 +77,17 @@ func quotaEdit(r *metadata.ClientQuotaRecord, state *image.Image) Edit {
 
 	if quota := state.Quotas[name]; quota != nil {
 		if before, isSet := quota.Values[r.Key]; isSet {
-			edit.Before = new(number(before))
+			edit.Before = new(formatQuota(before))
 		}
 	}
 	if !r.Remove {
-		edit.After = new(number(r.Value))
+		edit.After = new(formatQuota(r.Value))
 	}
 	return edit
 }
 
-// aclEdit leaves the ID out of the subject, because an ACL that is added again gets a new ID.
+// aclEdit describes the addition or removal of acl. The subject omits the ID, because an
+// ACL that is added again gets a new ID.
 func aclEdit(acl *image.ACL) Edit {
 	if acl == nil {
 		return Edit{}
@@ -96,6 +97,7 @@ func aclEdit(acl *image.ACL) Edit {
 	return Edit{Subject: fmt.Sprintf("acl %q", copied), ACL: &copied}
 }
 
+// credentialEdit describes the removal of a SCRAM credential, without its value.
 func credentialEdit(user image.User, state *image.Image) Edit {
 	edit := Edit{Subject: fmt.Sprintf("user %q %d", user.Name, user.Mechanism), IsSecret: true}
 	if state.Users[user] != nil {
@@ -104,6 +106,8 @@ func credentialEdit(user image.User, state *image.Image) Edit {
 	return edit
 }
 
+// registrationEdit describes a change of a broker's endpoints. before or after is nil if
+// the broker is not registered at that time.
 func registrationEdit(id int32, before, after *image.Broker) Edit {
 	endpoints := func(broker *image.Broker) *string {
 		if broker == nil {

@@ -7,123 +7,252 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// fewTopics is how many topics that are created one after the other have an event each; those after them share one.
-const fewTopics = 10
+// This file derives the events for topics and partitions. These records make up most of a
+// busy log, so descriptions are built only for events that will be shown.
 
-func (o *observer) topic(r *metadata.TopicRecord) {
-	row := 1
-	if c := o.created; c != nil && c.goesOn(o.at.Timestamp, o.at.Epoch) {
-		if row = c.row + 1; c.row > fewTopics && o.opts.Fold > 0 {
-			c.Topics, c.last, c.LastOffset, c.LastTime = append(c.Topics, strings.Clone(r.Name)), 0, o.at.Offset, o.at.Timestamp
+// maxSeparateTopics is the number of consecutively created topics that get an event each.
+// The remaining topics of the series share one event.
+const maxSeparateTopics = 10
+
+// reportTopicCreation starts an event that the topic's PartitionRecords will join.
+func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
+	name := strings.Clone(r.Name) // the record's buffer will be reused
+
+	seriesIndex := 1
+	previous := o.lastCreated
+	if previous != nil && previous.accepts(o.step.Timestamp, o.step.Epoch) {
+		if previous.seriesIndex > maxSeparateTopics && o.opts.Fold > 0 {
+			previous.Topics = append(previous.Topics, name)
+			previous.nextPartition = 0
+			previous.LastOffset = o.step.Offset
+			previous.LastTime = o.step.Timestamp
 			return
 		}
+		seriesIndex = previous.seriesIndex + 1
 	}
-	e := o.begin(new(Event), TopicCreated)
-	e.Topics, e.Count, e.open, e.window = []string{strings.Clone(r.Name)}, 0, true, max(o.opts.Fold, time.Second).Milliseconds()
-	o.created, e.row = e, row
+
+	e := o.startEvent(new(Event), TopicCreated)
+	e.Topics = []string{name}
+	e.Count = 0
+	e.seriesIndex = seriesIndex
+	e.isOpen = true
+	// The partitions belong to the event even if folding is disabled.
+	e.foldWindow = max(o.opts.Fold, time.Second).Milliseconds()
+	o.lastCreated = e
 }
 
-// partition looks at a PartitionRecord, which may still be encoded.
-func (o *observer) partition(topicID metadata.UUID, number int32) {
-	topic := o.image().Topics.ByID(topicID)
-	if _, exists := topic.Partition(number); exists {
-		// The record replaces the state of the partition, as after recover and restore.
-		o.partitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: number})
-		return
-	}
-	o.apply()
-	p, ok := topic.Partition(number)
-	if !ok {
-		return
-	}
-	if o.onPage {
-		o.health.count(&p, 1)
-		o.sample()
-	}
-	c := o.created
-	isNextOfNewTopic := c != nil && c.Topics[len(c.Topics)-1] == topic.Name && number == c.last
-	if isNextOfNewTopic && c.goesOn(o.at.Timestamp, o.at.Epoch) {
-		c.Count++
-		c.last++
-		c.LastOffset, c.LastTime = o.at.Offset, o.at.Timestamp
-		return
-	}
-	o.affects(topic, number, about{PartitionsAdded, "added %s to topic %s", topic.Name}, topic.Name, nil)
-}
-
-// affects makes the record that is being looked at part of an event about partitions, or begins one.
-func (o *observer) affects(topic *image.Topic, partition int32, a about, detail string, nodes []int32) {
-	if !o.wants(a.kind) {
-		return
-	}
-	s := o.subject(a)
-	if s.event == nil || !s.event.goesOn(o.at.Timestamp, o.at.Epoch) {
-		s.event = o.begin(o.spare(), a.kind)
-		s.event.subject, s.event.open, s.event.window = s, true, o.opts.Fold.Milliseconds()
-	}
-	s.event.join(o.at, affected{topic.Name, partition, detail}, nodes)
-}
-
-func (o *observer) removeTopic(r *metadata.RemoveTopicRecord) {
-	topic := o.image().Topics.ByID(r.TopicId)
+func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
+	topic := o.state().Topics.ByID(r.TopicId)
 	if topic == nil {
 		return
 	}
-	if o.onPage {
+	if o.tracksHealth {
 		for p := range topic.Partitions() {
-			o.health.count(&p, -1)
+			o.health.adjust(&p, -1)
 		}
-		o.sample()
+		o.sampleHealth()
 	}
-	e := o.begin(new(Event), TopicDeleted)
+
+	e := o.startEvent(new(Event), TopicDeleted)
 	e.Topics = []string{topic.Name}
 	e.Count = topic.Len()
 	e.Text = fmt.Sprintf("topic %s was deleted (%s)", topic.Name, text.Count(topic.Len(), "partition"))
 }
 
-func (o *observer) partitionChange(r *metadata.PartitionChangeRecord) {
-	if !o.wanted && !o.onPage {
+// observePartition applies and reports a PartitionRecord, which may still be encoded.
+func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
+	topic := o.state().Topics.ByID(topicID)
+	if _, exists := topic.Partition(partitionID); exists {
+		// The record replaces the state of the partition, as after recover and restore.
+		o.observePartitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: partitionID})
+		return
+	}
+
+	o.apply()
+	p, ok := topic.Partition(partitionID)
+	if !ok {
+		return
+	}
+	if o.tracksHealth {
+		o.health.adjust(&p, 1)
+		o.sampleHealth()
+	}
+
+	created := o.lastCreated
+	isNextOfNewTopic := created != nil &&
+		created.Topics[len(created.Topics)-1] == topic.Name &&
+		partitionID == created.nextPartition
+	if isNextOfNewTopic && created.accepts(o.step.Timestamp, o.step.Epoch) {
+		created.Count++
+		created.nextPartition++
+		created.LastOffset = o.step.Offset
+		created.LastTime = o.step.Timestamp
+		return
+	}
+
+	key := foldKey{kind: PartitionsAdded, format: "added %s to topic %s", group: topic.Name}
+	o.fold(topic, partitionID, key, topic.Name, nil)
+}
+
+// fold adds a partition to the open event for key, or starts a new event.
+func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, detail string, nodes []int32) {
+	if !o.wants(key.kind) {
+		return
+	}
+
+	s := o.subjectFor(key)
+	if s.event == nil || !s.event.accepts(o.step.Timestamp, o.step.Epoch) {
+		s.event = o.startEvent(o.allocateEvent(), key.kind)
+		s.event.subject = s
+		s.event.isOpen = true
+		s.event.foldWindow = o.opts.Fold.Milliseconds()
+	}
+	s.event.addPartition(o.step, partitionChange{topic: topic.Name, partition: partitionID, detail: detail}, nodes)
+}
+
+// observePartitionChange applies the current record, and reports how it changed the
+// partition that r identifies.
+func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
+	if !o.isSelected && !o.tracksHealth {
 		o.apply()
 		return
 	}
 
-	topic := o.image().Topics.ByID(r.TopicId)
-	old, ok := topic.Partition(r.PartitionId)
+	topic := o.state().Topics.ByID(r.TopicId)
+	before, ok := topic.Partition(r.PartitionId)
 	o.apply()
 	if !ok {
 		return
 	}
-	p, _ := topic.Partition(r.PartitionId)
-	if o.onPage {
-		o.health.count(&old, -1)
-		o.health.count(&p, 1)
-		o.sample()
+	after, _ := topic.Partition(r.PartitionId)
+
+	if o.tracksHealth {
+		o.health.adjust(&before, -1)
+		o.health.adjust(&after, 1)
+		o.sampleHealth()
 	}
-	if !o.wanted {
+	if !o.isSelected {
 		return
 	}
-	o.inSync(topic, &old, &p)
-	if old.Leader != p.Leader {
-		o.leader(topic, &old, &p)
+
+	o.reportISRChange(topic, &before, &after)
+	if before.Leader != after.Leader {
+		o.reportLeaderChange(topic, &before, &after)
 	}
 	if r.Replicas != nil || r.AddingReplicas != nil || r.RemovingReplicas != nil || r.Directories != nil {
-		o.reassignment(topic, &old, &p)
-		o.moved(topic, &old, &p)
+		o.reportReassignment(topic, &before, &after)
+		o.reportDirectoryMoves(topic, &before, &after)
 	}
 }
 
-func (o *observer) inSync(topic *image.Topic, old, p *image.Partition) {
-	if o.ids = appendWithout(o.ids[:0], old.ISR, p.ISR); len(o.ids) > 0 {
-		o.affects(topic, p.ID, about{ISRShrunk, brokerNames(o.ids) + " left the ISR of %s%s", ""}, "", o.ids)
+func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Partition) {
+	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
+	if left := o.scratchIDs; len(left) > 0 {
+		key := foldKey{kind: ISRShrunk, format: brokerNames(left) + " left the ISR of %s%s"}
+		o.fold(topic, after.ID, key, "", left)
 	}
-	if o.ids = appendWithout(o.ids[:0], p.ISR, old.ISR); len(o.ids) > 0 && o.wants(ISRExpanded) {
-		o.affects(topic, p.ID, about{ISRExpanded, brokerNames(o.ids) + " joined the ISR of %s%s", ""}, "", o.ids)
+
+	o.scratchIDs = appendWithout(o.scratchIDs[:0], after.ISR, before.ISR)
+	if joined := o.scratchIDs; len(joined) > 0 && o.wants(ISRExpanded) {
+		key := foldKey{kind: ISRExpanded, format: brokerNames(joined) + " joined the ISR of %s%s"}
+		o.fold(topic, after.ID, key, "", joined)
+	}
+}
+
+// reportLeaderChange reports a clean or unclean election, or the loss of the leader.
+func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
+	if after.Leader >= 0 && !o.wants(LeaderMoved) && !isUncleanElection(before, after) {
+		return
+	}
+
+	nodes := []int32{before.Leader, after.Leader}
+	to := "to broker " + strconv.Itoa(int(after.Leader))
+	from := "from none"
+	if before.Leader >= 0 {
+		from = "from broker " + strconv.Itoa(int(before.Leader))
+	}
+
+	switch {
+	case after.Leader < 0:
+		previous := brokerNames(nodes[:1])
+		key := foldKey{
+			kind:   PartitionOffline,
+			format: "%s went offline (no leader; previous leader: %s)",
+			group:  previous,
+		}
+		o.fold(topic, after.ID, key, previous, nodes)
+	case isUncleanElection(before, after):
+		reason := "which was not an in-sync replica"
+		if slices.Contains(before.LastKnownELR, after.Leader) {
+			reason = "the last known leader, which had shut down uncleanly"
+		}
+		format := "UNCLEAN election: the leader of %s changed " + from + " %s, " + reason +
+			"; topic records may be lost"
+		o.fold(topic, after.ID, foldKey{kind: LeaderUnclean, format: format}, to, nodes)
+	default:
+		key := foldKey{kind: LeaderMoved, format: "the leader of %s changed " + from + " %s"}
+		o.fold(topic, after.ID, key, to, nodes)
+	}
+}
+
+// isUncleanElection reports whether the new leader may lack committed records: Kafka marked
+// it as recovering, or it was in neither the ISR nor the eligible leader replicas (ELR).
+func isUncleanElection(before, after *image.Partition) bool {
+	if after.Recovery == image.Recovering && before.Recovery != image.Recovering {
+		return true
+	}
+	return !slices.Contains(before.ISR, after.Leader) && !slices.Contains(before.ELR, after.Leader)
+}
+
+// reportReassignment reports a reassignment that starts, completes or is canceled.
+func (o *observer) reportReassignment(topic *image.Topic, before, after *image.Partition) {
+	hasSameTarget := slices.Equal(before.Adding, after.Adding) && slices.Equal(before.Removing, after.Removing)
+	switch {
+	case after.Reassigning() && !hasSameTarget:
+		// During a reassignment, Replicas contains both the old and the new replicas.
+		from := text.IDList(without(after.Replicas, after.Adding))
+		to := text.IDList(without(after.Replicas, after.Removing))
+		key := foldKey{kind: ReassignmentBegun, format: "reassignment of %s started %s"}
+		o.fold(topic, after.ID, key, "from replicas "+from+" to "+to, slices.Concat(after.Adding, after.Removing))
+
+	case before.Reassigning() && !after.Reassigning():
+		lacksNewReplica := len(without(before.Adding, after.Replicas)) > 0
+		keepsOldReplica := len(without(before.Removing, after.Replicas)) < len(before.Removing)
+		key := foldKey{kind: ReassignmentEnded, format: "reassignment of %s completed %s"}
+		if lacksNewReplica || keepsOldReplica {
+			key = foldKey{kind: ReassignmentCancelled, format: "reassignment of %s was canceled %s"}
+		}
+		detail := "with replicas " + text.IDList(after.Replicas)
+		o.fold(topic, after.ID, key, detail, slices.Concat(before.Adding, before.Removing))
+
+	case !before.Reassigning() && !slices.Equal(before.Replicas, after.Replicas):
+		// The reassignment started and completed in a single record.
+		key := foldKey{kind: ReassignmentEnded, format: "the replicas of %s changed %s"}
+		detail := "from " + text.IDList(before.Replicas) + " to " + text.IDList(after.Replicas)
+		o.fold(topic, after.ID, key, detail, without(after.Replicas, before.Replicas))
+	}
+}
+
+// reportDirectoryMoves reports replicas that moved between the log directories of a broker.
+func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image.Partition) {
+	// Directories is parallel to Replicas, so entries are comparable only if Replicas is unchanged.
+	if !slices.Equal(before.Replicas, after.Replicas) {
+		return
+	}
+
+	for i, to := range after.Directories[:min(len(before.Directories), len(after.Directories))] {
+		// A reserved ID is a placeholder, not a directory.
+		from := before.Directories[i]
+		if from == to || from.ReservedDirectory() || to.ReservedDirectory() {
+			continue
+		}
+		key := foldKey{kind: ReplicaMoved, format: fmt.Sprintf("broker %d moved %%s %%s", after.Replicas[i])}
+		o.fold(topic, after.ID, key, "to log directory "+to.String(), after.Replicas[i:i+1])
 	}
 }
 
@@ -139,6 +268,7 @@ func brokerNames(ids []int32) string {
 // without returns the elements of a that are not in b.
 func without[T comparable](a, b []T) []T { return appendWithout(nil, a, b) }
 
+// appendWithout appends the elements of a that are not in b to list.
 func appendWithout[T comparable](list, a, b []T) []T {
 	for _, id := range a {
 		if !slices.Contains(b, id) {
@@ -146,72 +276,4 @@ func appendWithout[T comparable](list, a, b []T) []T {
 		}
 	}
 	return list
-}
-
-// leader shows a change of leader. It is unclean when the new one was neither in sync nor eligible.
-func (o *observer) leader(topic *image.Topic, old, p *image.Partition) {
-	// Clean elections are frequent, so their words are built only if they will be shown.
-	if p.Leader >= 0 && !o.wants(LeaderMoved) && !unclean(old, p) {
-		return
-	}
-
-	nodes, to := []int32{old.Leader, p.Leader}, "to broker "+strconv.Itoa(int(p.Leader))
-	from := "from none"
-	if old.Leader >= 0 {
-		from = "from broker " + strconv.Itoa(int(old.Leader))
-	}
-	switch {
-	case p.Leader < 0:
-		was := brokerNames(nodes[:1])
-		o.affects(topic, p.ID, about{PartitionOffline, "%s went offline (no leader; previous leader: %s)", was}, was, nodes)
-	case unclean(old, p):
-		was := "which was not an in-sync replica"
-		if slices.Contains(old.LastKnownELR, p.Leader) {
-			was = "the last known leader, which had shut down uncleanly"
-		}
-		words := "UNCLEAN election: the leader of %s changed " + from + " %s, " + was + "; topic records may be lost"
-		o.affects(topic, p.ID, about{LeaderUnclean, words, ""}, to, nodes)
-	default:
-		o.affects(topic, p.ID, about{LeaderMoved, "the leader of %s changed " + from + " %s", ""}, to, nodes)
-	}
-}
-
-func unclean(old, p *image.Partition) bool {
-	if p.Recovery == image.Recovering && old.Recovery != image.Recovering {
-		return true
-	}
-	return !slices.Contains(old.ISR, p.Leader) && !slices.Contains(old.ELR, p.Leader)
-}
-
-// reassignment shows one that begins or ends. It was cancelled when the replicas that were to come are not there.
-func (o *observer) reassignment(topic *image.Topic, old, p *image.Partition) {
-	switch {
-	case p.Reassigning() && !(slices.Equal(old.Adding, p.Adding) && slices.Equal(old.Removing, p.Removing)):
-		from, to := text.IDList(without(p.Replicas, p.Adding)), text.IDList(without(p.Replicas, p.Removing))
-		o.affects(topic, p.ID, about{ReassignmentBegun, "reassignment of %s started %s", ""},
-			"from replicas "+from+" to "+to, slices.Concat(p.Adding, p.Removing))
-	case old.Reassigning() && !p.Reassigning():
-		a := about{ReassignmentEnded, "reassignment of %s completed %s", ""}
-		if len(without(old.Adding, p.Replicas)) > 0 || len(without(old.Removing, p.Replicas)) < len(old.Removing) {
-			a = about{ReassignmentCancelled, "reassignment of %s was canceled %s", ""}
-		}
-		o.affects(topic, p.ID, a, "with replicas "+text.IDList(p.Replicas), slices.Concat(old.Adding, old.Removing))
-	case !old.Reassigning() && !slices.Equal(old.Replicas, p.Replicas):
-		detail := "from " + text.IDList(old.Replicas) + " to " + text.IDList(p.Replicas)
-		o.affects(topic, p.ID, about{ReassignmentEnded, "the replicas of %s changed %s", ""}, detail, without(p.Replicas, old.Replicas))
-	}
-}
-
-// moved shows replicas that move between the directories of a broker.
-func (o *observer) moved(topic *image.Topic, old, p *image.Partition) {
-	if !slices.Equal(old.Replicas, p.Replicas) {
-		return
-	}
-	for i, id := range p.Directories {
-		if i >= len(old.Directories) || old.Directories[i] == id || old.Directories[i].ReservedDirectory() || id.ReservedDirectory() {
-			continue
-		}
-		words := fmt.Sprintf("broker %d moved %%s %%s", p.Replicas[i])
-		o.affects(topic, p.ID, about{ReplicaMoved, words, ""}, "to log directory "+id.String(), p.Replicas[i:i+1])
-	}
 }

@@ -21,6 +21,7 @@ const (
 	maxRecentTopics  = 100  // of one event
 )
 
+// The kinds of events that make up [Recent.Changes] and [Recent.Degradations].
 var (
 	changeKinds = []Kind{
 		ConfigChanged, ACLAdded, ACLRemoved, QuotaChanged, UserChanged, FeatureChanged, TopicDeleted, PartitionsAdded,
@@ -86,8 +87,8 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 	// damage, to start from an older snapshot instead.
 	options := recentOptions(log, end)
 	options.trustsSnapshots = true
-	recent, line, err := readRecent(log, end, options)
-	if line != nil && line.Damaged {
+	recent, timeline, err := readRecent(log, end, options)
+	if timeline != nil && timeline.Damaged {
 		options.trustsSnapshots = false
 		recent, _, err = readRecent(log, end, options)
 	}
@@ -115,18 +116,20 @@ func LoadWithRecent(log *metalog.Log) (*image.Image, *Recent, bool) {
 
 	// A running node may append records during the replay. They change the state but hardly
 	// the period that counts as recent.
-	recent, line, err := readRecent(log, end, options)
-	if err != nil || line.Damaged {
+	recent, timeline, err := readRecent(log, end, options)
+	if err != nil || timeline.Damaged {
 		return nil, nil, false
 	}
-	state := line.build.Image()
-	_, isInTransaction := line.build.InTransaction()
-	if isInTransaction || state.Provenance != end && state.Provenance.Offset <= end.Offset {
+	state := timeline.builder.Image()
+	_, isInTransaction := timeline.builder.InTransaction()
+	missesEnd := state.Provenance != end && state.Provenance.Offset <= end.Offset
+	if isInTransaction || missesEnd {
 		return nil, nil, false
 	}
 	return state, recent, true
 }
 
+// recentOptions selects the changes and degradations shortly before end.
 func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	options := Everything()
 	options.Kinds = slices.Concat(changeKinds, degradationKinds)
@@ -134,11 +137,12 @@ func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	return options
 }
 
-// readRecent also returns the timeline that it has read, unless it could not start.
+// readRecent collects the recent events that options selects. It also returns the timeline
+// that it has read, which is nil only if reading could not start.
 func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recent, *Timeline, error) {
-	line, err := Read([]*metalog.Log{log}, options)
+	timeline, err := Read([]*metalog.Log{log}, options)
 	if err != nil {
-		return nil, line, err
+		return nil, timeline, err
 	}
 
 	recent := &Recent{}
@@ -146,7 +150,7 @@ func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recen
 	if snapshot, ok := log.SnapshotBefore(options.From); ok && snapshot.Offset > 0 {
 		taken, err := log.SnapshotTime(snapshot)
 		if err != nil {
-			return nil, line, err
+			return nil, timeline, err
 		}
 		recent.Since = image.Timestamp(max(taken, cutoff))
 	}
@@ -155,13 +159,14 @@ func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recen
 	// can register. Those records do not change a running cluster.
 	isBootstrap := options.From == 0
 	var changes, degradations newestChanges
-	for event, err := range line.events() {
+	for event, err := range timeline.rawEvents() {
 		if err != nil {
-			return nil, line, err
+			return nil, timeline, err
 		}
 		isBootstrap = isBootstrap && slices.Contains(bootstrapKinds, event.Kind)
 		switch {
 		case isBootstrap, isInternalTopicSetup(event), changesNothing(event):
+			// These events are not changes to a running cluster.
 		case event.Time < cutoff:
 			recent.Since = max(recent.Since, image.Timestamp(cutoff))
 		case slices.Contains(degradationKinds, event.Kind):
@@ -175,9 +180,10 @@ func readRecent(log *metalog.Log, end image.Provenance, options Options) (*Recen
 
 	recent.Changes = changes.list()
 	recent.Degradations = degradations.list()
-	return recent, line, nil
+	return recent, timeline, nil
 }
 
+// bootstrapKinds are the kinds of events that a new cluster's first controller produces.
 var bootstrapKinds = []Kind{FeatureChanged, ConfigChanged, UserChanged, VoterAdded}
 
 // recentStart returns the offset from which [ReadRecent] reports events.
@@ -231,7 +237,7 @@ type pendingChange struct {
 	line []byte
 }
 
-// add reports whether it has dropped the oldest entry.
+// add appends a summary of event, and reports whether that replaced the oldest entry.
 func (n *newestChanges) add(event *Event) (dropped bool) {
 	dropped = len(n.ring) == maxRecentEvents
 	if !dropped {

@@ -29,7 +29,8 @@ func (c *snapshotCounter) Open(name string) (fs.File, error) {
 // Stat keeps [fs.Stat] from opening the file.
 func (c *snapshotCounter) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
 
-// openBusyLog returns a log with two snapshots and more than maxRecentEvents degradations after each.
+// openBusyLog returns a log with two snapshots and more than maxRecentEvents degradations
+// after each.
 func openBusyLog(t *testing.T) (log *metalog.Log, counter *snapshotCounter, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -67,7 +68,8 @@ func TestLoadWithRecent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if changes := image.Diff(wantState, state); len(changes) > 0 || state.Provenance != wantState.Provenance {
-		t.Errorf("got the state at %+v, want %+v; differences: %v", state.Provenance, wantState.Provenance, changes)
+		t.Errorf("got the state at %+v, want %+v; differences: %v",
+			state.Provenance, wantState.Provenance, changes)
 	}
 	wantRecent, err := ReadRecent(log, wantState.Provenance)
 	if err != nil || !reflect.DeepEqual(recent, wantRecent) {
@@ -100,7 +102,8 @@ func TestRecentKeepsTheNewestEvents(t *testing.T) {
 		}
 	}
 	if len(want) <= maxRecentEvents || len(recent.Degradations) != maxRecentEvents {
-		t.Fatalf("kept %d of %d degradations, want %d of more", len(recent.Degradations), len(want), maxRecentEvents)
+		t.Fatalf("kept %d of %d degradations, want %d of a larger number",
+			len(recent.Degradations), len(want), maxRecentEvents)
 	}
 	for i, text := range want[len(want)-maxRecentEvents:] {
 		if got := recent.Degradations[i].Text; got != text {

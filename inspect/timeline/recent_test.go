@@ -13,22 +13,50 @@ func TestRecentStart(t *testing.T) {
 		name         string
 		firstSegment int64
 		snapshots    []int64
-		end, want    int64
+		end          int64 // the offset of the last record
+		want         int64
 	}{
-		{"a short log", 0, []int64{0, 7000}, 9000, 0},
-		{"a short log whose start was deleted", 5000, []int64{3000, 7000}, 9000, 7000},
-		{"a long log", 0, []int64{100_000, 850_000, 990_000}, 1_000_000, 850_000},
-		{"a long log without a recent snapshot", 0, []int64{100_000}, 1_000_000, 800_000},
+		{
+			name:         "a short log",
+			firstSegment: 0,
+			snapshots:    []int64{0, 7000},
+			end:          9000,
+			want:         0,
+		},
+		{
+			name:         "a short log whose start was deleted",
+			firstSegment: 5000,
+			snapshots:    []int64{3000, 7000},
+			end:          9000,
+			want:         7000,
+		},
+		{
+			name:         "a long log",
+			firstSegment: 0,
+			snapshots:    []int64{100_000, 850_000, 990_000},
+			end:          1_000_000,
+			want:         850_000,
+		},
+		{
+			name:         "a long log without a recent snapshot",
+			firstSegment: 0,
+			snapshots:    []int64{100_000},
+			end:          1_000_000,
+			want:         800_000,
+		},
 	}
+
 	for _, test := range tests {
-		log := &metalog.Log{}
-		log.Segments = []metalog.Name{{Offset: test.firstSegment}}
-		for _, offset := range test.snapshots {
-			log.Snapshots = append(log.Snapshots, metalog.Name{Offset: offset})
-		}
-		if got := recentStart(log, test.end); got != test.want {
-			t.Errorf("%s: starts at offset %d, want %d", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			log := &metalog.Log{}
+			log.Segments = []metalog.Name{{Offset: test.firstSegment}}
+			for _, offset := range test.snapshots {
+				log.Snapshots = append(log.Snapshots, metalog.Name{Offset: offset})
+			}
+			if got := recentStart(log, test.end); got != test.want {
+				t.Errorf("recentStart(log, %d) = %d, want %d", test.end, got, test.want)
+			}
+		})
 	}
 }
 

@@ -1,11 +1,3 @@
-// Package timeline shows the records of a metadata log as the events an operator thinks in: a controller was elected, a broker
-// was fenced, the ISR of 120 partitions shrank, a topic was created.
-//
-//	metalog.Replay ──► observer ──► queue ──► text, JSON Lines, HTML
-//	                  │ image.Builder: the state before and after each record
-//
-// Records that mean the same and come at the same time are one event with a count: when a broker leaves, the changes of all ISRs are
-// one line. An event waits in the queue until it and all older ones are complete, so that memory does not grow with the log.
 package timeline
 
 import (
@@ -16,80 +8,84 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Options say which events are wanted.
+// Options selects the events of a timeline.
 type Options struct {
 	metalog.Range
-	// Fold is how long after its last record a storm of changes of partitions is still the same event; 0 keeps every change.
+
+	// Fold is the longest pause between partition changes that still belong to one event.
+	// If it is 0, each change is a separate event.
 	Fold        time.Duration
-	Kinds       []Kind // the kinds of events that are wanted; none means all
-	ShowSecrets bool   // shows the values of secret configurations instead of masking them
+	Kinds       []Kind // the kinds to include; empty means all
+	ShowSecrets bool   // do not mask the values of sensitive configurations
 
 	trustsSnapshots bool // see [metalog.Span.Unchecked]
 }
 
-// Everything selects all events, and folds what comes within a second.
-func Everything() Options { return Options{Range: metalog.Whole(), Fold: time.Second} }
-
-func (o *Options) wants(k Kind) bool { return len(o.Kinds) == 0 || slices.Contains(o.Kinds, k) }
-
-// Timeline is what happened to a cluster. Its events are made while [Timeline.Events] goes through the log.
-type Timeline struct {
-	ClusterID string
-	// Notes say what is not known.
-	Notes []string
-	// Copies are the copies that are read, Histories the versions of the log they have; of one copy there are none.
-	Copies    []string
-	Histories []History
-	Damaged   bool // reports that a part of a log could not be read, once the events were made
-
-	opts  Options
-	parts []part
-	// terms are the times in which controllers led, and health is how well partitions were, as far as events were made.
-	terms  []Term
-	health health
-	onPage bool     // the health is needed, whatever the events
-	others []*Event // the events that are not made of records, in order
-
-	build *image.Builder // has the state after the last record that was read
+// Everything returns options that select all events and fold changes within one second.
+func Everything() Options {
+	return Options{Range: metalog.Whole(), Fold: time.Second}
 }
 
-// Read finds out what the copies of one cluster's log have in common. Events are in order of time, each once, with the copies that have it when
-// not all have. Where copies diverge, each history has its own events. The time before the log of the copy that goes furthest begins is
-// taken from one that reaches back further.
+func (o *Options) wants(kind Kind) bool {
+	return len(o.Kinds) == 0 || slices.Contains(o.Kinds, kind)
+}
+
+// A Timeline produces the events of one cluster. It does not store them: each call of
+// [Timeline.Events] reads the log again.
+type Timeline struct {
+	ClusterID string    // set only if several copies are read
+	Notes     []string  // explain why events may be missing
+	Copies    []string  // the names of the copies of the log
+	Histories []History // empty if there is only one copy
+
+	// Damaged reports whether part of a log is unreadable. It is final only after the
+	// events have been read.
+	Damaged bool
+
+	opts         Options
+	parts        []part
+	extraEvents  []*Event // the events that are not derived from records, sorted by offset
+	tracksHealth bool     // health is needed, regardless of the selected kinds
+
+	// These fields are updated while events are read.
+	terms   []Term
+	health  healthTracker
+	builder *image.Builder // holds the state after the last record
+}
+
+// Read compares copies of one cluster's metadata log and returns their combined timeline.
+// An event that several copies share appears once. If the most advanced copy has deleted
+// its oldest records, they are taken from a copy that still has them.
 func Read(logs []*metalog.Log, opts Options) (*Timeline, error) {
 	t := &Timeline{opts: opts}
-	if err := t.compare(logs); err != nil {
+	if err := t.findHistories(logs); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(t.findRanges(), t.snapshots(logs)); err != nil {
+	if err := t.findSpans(); err != nil {
 		return nil, err
 	}
-	if len(t.Histories) > 1 { // who led when has to be known before the first event
-		t.opts.Kinds = []Kind{"none"}
-		for i := range t.Histories {
-			for _, err := range t.read(i) {
-				if err != nil {
-					return nil, err
-				}
-			}
+	if err := t.addSnapshotEvents(logs); err != nil {
+		return nil, err
+	}
+	if len(t.Histories) > 1 {
+		if err := t.addDivergenceEvents(); err != nil {
+			return nil, err
 		}
-		t.opts.Kinds = opts.Kinds
-		t.diverged()
-		t.twoLeaders()
 	}
-	t.others = slices.DeleteFunc(t.others, func(e *Event) bool { return !opts.wants(e.Kind) })
-	slices.SortStableFunc(t.others, func(a, b *Event) int { return cmp.Compare(a.Offset, b.Offset) })
+
+	t.extraEvents = slices.DeleteFunc(t.extraEvents, func(e *Event) bool { return !opts.wants(e.Kind) })
+	slices.SortStableFunc(t.extraEvents, func(a, b *Event) int { return cmp.Compare(a.Offset, b.Offset) })
 	return t, nil
 }
 
-// findRanges finds what has to be read of each part for the events that are wanted.
-func (t *Timeline) findRanges() error {
+// findSpans limits each part to the selected range, and adds a note if the log starts later.
+func (t *Timeline) findSpans() error {
 	for i := range t.parts {
 		p := &t.parts[i]
 		span, err := t.opts.Span(p.log)
@@ -99,69 +95,73 @@ func (t *Timeline) findRanges() error {
 		span.From = max(span.From, p.from)
 		span.To = max(span.From, min(span.To, p.to))
 		span.Unchecked = t.opts.trustsSnapshots
-		base, err := p.log.Start(span)
+		p.span = span
+
+		start, err := p.log.Start(span)
 		if err != nil {
 			return err
 		}
-		if (base.HasSnapshot || base.Unknown) && base.Offset > span.From && p.history == 0 {
-			t.Notes = append(t.Notes, fmt.Sprintf("the metadata log of %s starts at offset %d; earlier events cannot be shown",
-				copyName(p.log), base.Offset))
+		startsLate := (start.HasSnapshot || start.Unknown) && start.Offset > span.From
+		if startsLate && p.history == 0 {
+			t.Notes = append(t.Notes, fmt.Sprintf(
+				"the metadata log of %s starts at offset %d; earlier events cannot be shown",
+				copyName(p.log), start.Offset))
 		}
-		p.span = span
 	}
 	return nil
 }
 
-// Events goes through the log and yields what happened, in order of time. An event is valid until the next one. An error ends it.
+// Events reads the log and yields its events in order of time. Each event is valid only
+// until the next one is yielded. The sequence ends after an error.
 func (t *Timeline) Events() iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
-		t.events()(func(e *Event, err error) bool {
+		for e, err := range t.rawEvents() {
 			if err == nil {
-				e.fill()
+				e.fillExportedFields()
 			}
-			return yield(e, err)
-		})
+			if !yield(e, err) {
+				return
+			}
+		}
 	}
 }
 
-func (t *Timeline) events() iter.Seq2[*Event, error] {
+// rawEvents is like Events, but does not set Text and Partitions of folded events.
+func (t *Timeline) rawEvents() iter.Seq2[*Event, error] {
 	if len(t.Histories) > 1 {
-		return t.merged
+		return t.mergeHistories
 	}
-	return t.read(0)
+	return t.readHistory(0)
 }
 
-// read makes the events of a history.
-func (t *Timeline) read(history int) iter.Seq2[*Event, error] {
+// readHistory yields the events of one history, including its extra events.
+func (t *Timeline) readHistory(history int) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
+		// The terms are collected anew on each pass.
 		t.terms = slices.DeleteFunc(t.terms, func(term Term) bool { return term.History == history })
-		others := slices.DeleteFunc(slices.Clone(t.others), func(e *Event) bool { return e.History != history })
+		extra := sliceutil.Filter(t.extraEvents, func(e *Event) bool { return e.History == history })
+
 		for i := range t.parts {
 			p := &t.parts[i]
 			if p.history != history {
 				continue
 			}
-			more, err := t.readPart(p, func(e *Event) bool {
-				for len(others) > 0 && others[0].before(e) {
-					if one := others[0]; one.Kind == Damage { // its own time is not known
-						one.Time, one.LastTime = min(one.Time, e.Time), min(one.Time, e.Time)
-					}
-					if !yield(others[0], nil) {
-						return false
-					}
-					others = others[1:]
+			wantsMore, err := t.readPart(p, func(e *Event) bool {
+				if !yieldPreceding(&extra, e, yield) {
+					return false
 				}
-				p.mark(e)
+				p.annotate(e)
 				return yield(e, nil)
 			})
 			if err != nil {
 				yield(nil, err)
 			}
-			if !more {
+			if !wantsMore {
 				return
 			}
 		}
-		for _, e := range others {
+
+		for _, e := range extra {
 			if !yield(e, nil) {
 				return
 			}
@@ -169,118 +169,104 @@ func (t *Timeline) read(history int) iter.Seq2[*Event, error] {
 	}
 }
 
-// readPart makes the events of one part; false when no more are wanted.
-func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
-	o := &observer{build: image.NewBuilder(image.Options{}), opts: &t.opts, onPage: t.onPage, first: p.from == 0}
-	o.subjects, o.health.open, o.out = map[about]*subject{}, map[int32]*Fence{}, yield
-	if p.history == 0 && !o.first { // it goes on from the part before
-		o.health = t.health
-		o.health.now = Health{}
+// yieldPreceding yields and removes the leading events of *extra that precede next.
+// It returns false as soon as yield does.
+func yieldPreceding(extra *[]*Event, next *Event, yield func(*Event, error) bool) bool {
+	for len(*extra) > 0 && (*extra)[0].precedes(next) {
+		e := (*extra)[0]
+		if e.Kind == Damage {
+			// The time of damage is an estimate, which must not break the order.
+			e.Time = min(e.Time, next.Time)
+			e.LastTime = e.Time
+		}
+		if !yield(e, nil) {
+			return false
+		}
+		*extra = (*extra)[1:]
 	}
+	return true
+}
+
+// newObserver returns an observer that passes the events of p to yield.
+func (t *Timeline) newObserver(p *part, yield func(*Event) bool) *observer {
+	o := &observer{
+		queue:        queue{subjects: map[foldKey]*subject{}, yield: yield},
+		builder:      image.NewBuilder(image.Options{}),
+		opts:         &t.opts,
+		health:       healthTracker{openFences: map[int32]*Fence{}},
+		tracksHealth: t.tracksHealth,
+		isFirstPart:  p.from == 0,
+	}
+
+	// Continue the samples of the previous part. The counts start from zero, because
+	// this part rebuilds the state.
+	if p.history == 0 && !o.isFirstPart {
+		o.health = t.health
+		o.health.current = Health{}
+	}
+	return o
+}
+
+// readPart passes the events of p to yield. It returns false if yield did, or on an error.
+func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
+	o := t.newObserver(p, yield)
+	t.builder = o.builder
+
 	span := p.span
-	if !t.onPage && !slices.ContainsFunc(ofPartitions, t.opts.wants) {
+	if !t.tracksHealth && !slices.ContainsFunc(partitionKinds, t.opts.wants) {
 		span.Skip = metadata.OfPartition
 	}
-
-	// A snapshot makes no events. Its records need a closer look only for the health of the
-	// partitions, and for a row of created topics that continues in the log.
-	onlyLoadsSnapshot := !t.onPage && !t.opts.wants(TopicCreated)
+	// A snapshot produces no events. Its records must be observed only for the health of
+	// the partitions, and for a series of created topics that continues in the log.
+	onlyLoadsSnapshot := !t.tracksHealth && !t.opts.wants(TopicCreated)
 	if onlyLoadsSnapshot {
-		span.LeaveEncoded = o.build.Repeated
+		span.LeaveEncoded = o.builder.Repeated
 	}
 
-	t.build = o.build
-	for s, err := range p.log.Replay(span) {
-		if d, ok := errors.AsType[*metalog.Damage](err); ok {
-			if at := o.image().Provenance; !d.Tail && d.FirstOffset >= 0 && t.opts.HasOffset(d.FirstOffset) && t.opts.wants(Damage) {
-				o.waiting = append(o.waiting, damage(d, d.FirstOffset, at.Timestamp, at.Epoch, o.image().Leader.ID))
-			}
-			t.Damaged = t.Damaged || !d.Tail
+	for step, err := range p.log.Replay(span) {
+		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
+			t.reportDamage(o, damage)
 			continue
 		}
 		if err != nil {
 			return false, err
 		}
-		if onlyLoadsSnapshot && s.InSnapshot() {
-			o.build.Step(s)
+		if onlyLoadsSnapshot && step.InSnapshot() {
+			o.builder.Step(step)
 			continue
 		}
 
-		wanted := !s.InSnapshot() && t.opts.Contains(s.Offset, s.Timestamp) && s.Offset >= p.from
-		if o.look(s, wanted); o.done {
+		isSelected := !step.InSnapshot() && t.opts.Contains(step.Offset, step.Timestamp) && step.Offset >= p.from
+		o.observe(step, isSelected)
+		if o.stopped {
 			return false, nil
 		}
-		if wanted {
-			o.term(p.history)
+		if isSelected {
+			o.trackTerm(p.history)
 		}
-		if p.history == 0 && !s.InSnapshot() {
-			t.leave(s)
+		if p.history == 0 && !step.InSnapshot() {
+			t.trackSharedRecord(step)
 		}
 	}
-	o.end()
+	o.releaseAll()
+
 	t.terms = append(t.terms, o.terms...)
 	if p.history == 0 {
 		t.health = o.health
 	}
-	return !o.done, nil
+	return !o.stopped, nil
 }
 
-// damage returns the event for damage. It is at the given offset where its own are not known.
-func damage(d *metalog.Damage, offset, at int64, epoch, controller int32) *Event {
-	last := offset
-	if d.FirstOffset >= 0 {
-		offset, last = d.FirstOffset, max(d.FirstOffset, d.LastOffset)
+// reportDamage marks t as damaged and queues an event, dated at the last valid record.
+func (t *Timeline) reportDamage(o *observer, d *metalog.Damage) {
+	if d.Tail {
+		return // an incomplete last batch may still be being written
 	}
-	return &Event{
-		Offset: offset, LastOffset: last, Time: at, LastTime: at, Epoch: epoch, Controller: controller,
-		Kind: Damage, Level: Bad, Count: 1, Text: "cannot read metadata records because " + d.Describe(),
-	}
-}
+	t.Damaged = true
 
-func copyName(log *metalog.Log) string { return log.LogDir().Path }
-
-// snapshots adds when which node took a snapshot; the time is that of the last record in it.
-func (t *Timeline) snapshots(logs []*metalog.Log) error {
-	taken := map[metalog.Name]*Event{}
-	for _, log := range logs {
-		node := int32(-1)
-		if p, err := log.LogDir().Properties(); err == nil && !p.NoNodeID {
-			node = p.NodeID
-		}
-		for _, n := range log.Snapshots {
-			if !t.opts.HasOffset(n.Offset - 1) {
-				continue
-			}
-			e := taken[n]
-			if e == nil {
-				at, err := log.SnapshotTime(n)
-				if err != nil {
-					return err
-				}
-				e = &Event{
-					Offset: n.Offset - 1, LastOffset: n.Offset - 1, Time: at, LastTime: at, Epoch: n.Epoch, Controller: -1,
-					Kind: SnapshotTaken, Level: Info,
-				}
-				taken[n] = e
-			}
-			e.Count++
-			if node >= 0 {
-				e.Nodes = append(e.Nodes, node)
-			}
-		}
+	if d.FirstOffset >= 0 && t.opts.HasOffset(d.FirstOffset) && t.opts.wants(Damage) {
+		state := o.state()
+		e := newDamageEvent(d, d.FirstOffset, state.Provenance.Timestamp, state.Provenance.Epoch, state.Leader.ID)
+		o.waiting = append(o.waiting, e)
 	}
-	for n, e := range taken {
-		if !t.opts.Contains(e.Offset, e.Time) {
-			continue
-		}
-		who := "a node"
-		if len(e.Nodes) > 0 {
-			slices.Sort(e.Nodes)
-			e.Nodes = slices.Compact(e.Nodes)
-			who = text.Nodes("node", e.Nodes)
-		}
-		e.Text = fmt.Sprintf("snapshot with end offset %d was taken (stored on %s)", n.Offset, who)
-		t.others = append(t.others, e)
-	}
-	return nil
 }

@@ -1,0 +1,112 @@
+package timeline
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// This file derives the events for broker registrations, fencing and log directories.
+
+// observeBrokerRegistration applies and reports a RegisterBrokerRecord.
+func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
+	old := o.state().Brokers[r.BrokerId]
+	o.apply()
+	broker := o.state().Brokers[r.BrokerId]
+	o.trackFencing(broker.ID, broker.Fenced)
+
+	o.emit(BrokerRegistered, []int32{r.BrokerId}, "%s", describeRegistration(old, broker))
+	o.attachEdit(func() Edit { return registrationEdit(r.BrokerId, old, broker) })
+	if old != nil {
+		o.reportDirectoryChanges(old.Directories, broker)
+	}
+}
+
+// describeRegistration describes the registration of broker. old is the previous
+// registration, or nil.
+func describeRegistration(old, broker *image.Broker) string {
+	// Each broker process has its own incarnation ID.
+	action := "registered"
+	switch {
+	case old != nil && old.Incarnation != broker.Incarnation:
+		action = "re-registered after a restart"
+	case old != nil:
+		action = "renewed its registration"
+	}
+
+	var notes []string
+	if broker.MigratingZK {
+		notes = append(notes, "still in ZooKeeper mode")
+	}
+	if broker.Rack.Valid {
+		notes = append(notes, "rack "+broker.Rack.String)
+	}
+	if broker.Fenced {
+		notes = append(notes, "fenced until it catches up")
+	}
+
+	description := fmt.Sprintf("broker %d %s with broker epoch %d", broker.ID, action, broker.Epoch)
+	if len(notes) > 0 {
+		description += " (" + strings.Join(notes, ", ") + ")"
+	}
+	return description
+}
+
+// observeBrokerChange applies a record that modifies the registration of broker id, and
+// reports the differences.
+func (o *observer) observeBrokerChange(id int32) {
+	broker := o.state().Brokers[id]
+	if broker == nil {
+		o.apply()
+		return
+	}
+	old := *broker // apply modifies the broker in place
+	o.apply()
+	o.trackFencing(id, broker.Fenced)
+
+	nodes := []int32{id}
+	switch {
+	case broker.Fenced && !old.Fenced && old.InControlledShutdown:
+		o.emit(BrokerFenced, nodes, "broker %d was fenced after completing a controlled shutdown", id)
+	case broker.Fenced && !old.Fenced:
+		o.emit(BrokerFenced, nodes, "broker %d was fenced", id)
+	case old.Fenced && !broker.Fenced:
+		o.emit(BrokerUnfenced, nodes, "broker %d was unfenced", id)
+	}
+	if broker.InControlledShutdown && !old.InControlledShutdown {
+		o.emit(BrokerShutdown, nodes, "broker %d began a controlled shutdown", id)
+	}
+
+	o.reportDirectoryChanges(old.Directories, broker)
+	if cordoned := text.Strings(without(broker.Cordoned, old.Cordoned)); len(cordoned) > 0 {
+		o.emit(DirectoryCordoned, nodes, "broker %d cordoned %s, which will not receive new replicas",
+			id, formatLogDirs(cordoned))
+		o.attachEdit(func() Edit { return Edit{After: new(strings.Join(cordoned, ","))} })
+	}
+}
+
+// reportDirectoryChanges compares a broker's log directories with the old list. A directory
+// that is no longer listed has failed. Nothing is reported if either list is empty.
+func (o *observer) reportDirectoryChanges(old []metadata.UUID, broker *image.Broker) {
+	if len(old) == 0 || len(broker.Directories) == 0 {
+		return
+	}
+
+	if lost := text.Strings(without(old, broker.Directories)); len(lost) > 0 {
+		o.emit(DirectoryFailed, []int32{broker.ID}, "broker %d lost %s (%s left)",
+			broker.ID, formatLogDirs(lost), text.Count(len(broker.Directories), "directory"))
+	}
+	if added := text.Strings(without(broker.Directories, old)); len(added) > 0 {
+		o.emit(DirectoryAdded, []int32{broker.ID}, "broker %d added %s", broker.ID, formatLogDirs(added))
+	}
+}
+
+func formatLogDirs(ids []string) string {
+	if len(ids) == 1 {
+		return "log directory " + ids[0]
+	}
+	return "log directories " + text.And(ids)
+}

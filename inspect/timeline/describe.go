@@ -1,0 +1,156 @@
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// This file builds the descriptions of folded events, once all their records are known.
+
+// maxExamples is the number of topics, partitions or details that a description names.
+const maxExamples = 3
+
+// describeCreatedTopics describes a TopicCreated event.
+func describeCreatedTopics(topics []string, partitionCount int) string {
+	partitions := text.Count(partitionCount, "partition")
+	if len(topics) == 1 {
+		return "topic " + topics[0] + " was created with " + partitions
+	}
+	examples := strings.Join(topics[:min(len(topics), maxExamples)], ", ")
+	return fmt.Sprintf("%d more topics (%s, ...) were created with %s in total", len(topics), examples, partitions)
+}
+
+// summarizePartitions sets Count and Topics from e.partitions, which must not be empty.
+func (e *Event) summarizePartitions() {
+	e.Count = len(e.partitions)
+	e.Topics = append(e.Topics, e.partitions[0].topic)
+
+	// Most events have one topic. Keeping the first topic out of the map avoids using it.
+	seen := map[string]bool{}
+	for _, p := range e.partitions {
+		if p.topic != e.Topics[0] && !seen[p.topic] {
+			seen[p.topic] = true
+			e.Topics = append(e.Topics, p.topic)
+		}
+	}
+}
+
+// appendDescription appends the format of e's subject, with the partitions and their
+// detail filled in. It avoids fmt because a log can have millions of such events.
+func (e *Event) appendDescription(dst []byte) []byte {
+	detail := e.partitions[0].detail
+	if slices.ContainsFunc(e.partitions, func(p partitionChange) bool { return p.detail != detail }) {
+		detail = summarizeDetails(e.partitions)
+	}
+
+	fragments := e.subject.fragments
+	dst = append(dst, fragments[0]...)
+	dst = e.appendPartitions(dst)
+	dst = append(dst, fragments[1]...)
+	dst = append(dst, detail...)
+	return append(dst, fragments[2]...)
+}
+
+// appendPartitions appends "partition a-0" or "13 partitions in 4 topics (a-0, a-1, a-2, ...)".
+func (e *Event) appendPartitions(dst []byte) []byte {
+	if e.Count == 1 {
+		dst = append(dst, "partition "...)
+		return e.partitions[0].appendName(dst)
+	}
+
+	dst = strconv.AppendInt(dst, int64(e.Count), 10)
+	dst = append(dst, " partitions"...)
+	if n := len(e.Topics); n > 1 {
+		dst = append(dst, " in "...)
+		dst = strconv.AppendInt(dst, int64(n), 10)
+		dst = append(dst, " topics"...)
+	}
+
+	dst = append(dst, " ("...)
+	for i := range min(e.Count, maxExamples) {
+		if i > 0 {
+			dst = append(dst, ", "...)
+		}
+		dst = e.partitions[i].appendName(dst)
+	}
+	if e.Count > maxExamples {
+		dst = append(dst, ", ..."...)
+	}
+	return append(dst, ')')
+}
+
+// appendName appends the name of the partition, such as "orders-0".
+func (p *partitionChange) appendName(dst []byte) []byte {
+	dst = append(dst, p.topic...)
+	dst = append(dst, '-')
+	return strconv.AppendInt(dst, int64(p.partition), 10)
+}
+
+// summarizeDetails lists the first distinct details, each with its number of partitions.
+func summarizeDetails(changes []partitionChange) string {
+	count := map[string]int{}
+	var details []string
+	for _, change := range changes {
+		count[change.detail]++
+		if count[change.detail] == 1 {
+			details = append(details, change.detail)
+		}
+	}
+
+	var items []string
+	for _, detail := range details[:min(len(details), maxExamples)] {
+		items = append(items, fmt.Sprintf("%s (%s)", detail, text.Count(count[detail], "partition")))
+	}
+	if len(details) > maxExamples {
+		items = append(items, "...")
+	}
+	return strings.Join(items, ", ")
+}
+
+// fillExportedFields sets Text and Partitions of a folded event. This step is separate
+// because it allocates, and [WriteText] does not need it.
+func (e *Event) fillExportedFields() {
+	if len(e.line) > 0 {
+		e.Text = string(e.line)
+	}
+	if len(e.partitions) <= 1 {
+		return
+	}
+
+	idsByTopic := map[string][]int32{}
+	for _, p := range e.partitions {
+		idsByTopic[p.topic] = append(idsByTopic[p.topic], p.partition)
+	}
+	e.Partitions = make(map[string]string, len(idsByTopic))
+	for topic, ids := range idsByTopic {
+		e.Partitions[topic] = formatRanges(ids)
+	}
+}
+
+// formatRanges sorts ids in place and formats them as ranges, such as "0-11,14".
+func formatRanges(ids []int32) string {
+	slices.Sort(ids)
+
+	var b []byte
+	for first := 0; first < len(ids); {
+		last := first
+		for last+1 < len(ids) && ids[last+1] <= ids[last]+1 {
+			last++
+		}
+
+		if len(b) > 0 {
+			b = append(b, ',')
+		}
+		b = strconv.AppendInt(b, int64(ids[first]), 10)
+		if ids[last] > ids[first] {
+			b = append(b, '-')
+			b = strconv.AppendInt(b, int64(ids[last]), 10)
+		}
+		first = last + 1
+	}
+	return string(b)
+}

@@ -1,0 +1,123 @@
+package timeline
+
+import (
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file tracks partition health and broker fencing for the chart on the HTML page.
+
+// maxHealthSamples limits the number of samples, to keep the page responsive.
+const maxHealthSamples = 20_000
+
+// A Fence is a period in which a broker was fenced.
+type Fence struct {
+	Broker int32 `json:"id"`
+
+	// From and To are in milliseconds since the Unix epoch. To is 0 if the broker is
+	// still fenced.
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+// Health counts the unhealthy partitions at one point in time.
+type Health struct {
+	Time            int64 `json:"time"`            // in milliseconds since the Unix epoch
+	UnderReplicated int   `json:"underReplicated"` // partitions with a replica outside the ISR
+	Offline         int   `json:"offline"`         // partitions without a leader
+}
+
+// A healthTracker updates the counts incrementally as records are applied.
+type healthTracker struct {
+	current     Health
+	samples     []Health
+	bucketWidth int64 // for the next downsampling, in milliseconds
+
+	fences     []*Fence
+	openFences map[int32]*Fence // by broker ID
+}
+
+// trackFencing records whether a broker is fenced after the current record.
+func (o *observer) trackFencing(broker int32, isFenced bool) {
+	if !o.tracksHealth || !o.samplesCurrentRecord() {
+		return
+	}
+
+	fence := o.health.openFences[broker]
+	switch {
+	case isFenced && fence == nil:
+		fence = &Fence{Broker: broker, From: o.step.Timestamp}
+		o.health.openFences[broker] = fence
+		o.health.fences = append(o.health.fences, fence)
+	case !isFenced && fence != nil:
+		fence.To = o.step.Timestamp
+		delete(o.health.openFences, broker)
+	}
+}
+
+// sampleHealth records the partition counts after the current record.
+func (o *observer) sampleHealth() {
+	if o.samplesCurrentRecord() {
+		o.health.sample(o.step.Timestamp)
+	}
+}
+
+// samplesCurrentRecord reports whether the current record belongs on the chart. A later
+// part of a history first replays records that the previous part has already sampled.
+func (o *observer) samplesCurrentRecord() bool {
+	return o.isFirstPart || o.isSelected
+}
+
+// adjust adds p to the counts if delta is 1, and removes it if delta is -1.
+func (h *healthTracker) adjust(p *image.Partition, delta int) {
+	if p.UnderReplicated() {
+		h.current.UnderReplicated += delta
+	}
+	if p.Offline() {
+		h.current.Offline += delta
+	}
+}
+
+// sample stores the current counts if they have changed. It replaces an earlier sample
+// with the same timestamp.
+func (h *healthTracker) sample(timestamp int64) {
+	h.current.Time = timestamp
+	if n := len(h.samples); n > 0 {
+		last := &h.samples[n-1]
+		if last.Time == timestamp {
+			*last = h.current
+			return
+		}
+		if last.UnderReplicated == h.current.UnderReplicated && last.Offline == h.current.Offline {
+			return
+		}
+	}
+	h.samples = append(h.samples, h.current)
+
+	h.bucketWidth = max(h.bucketWidth, 1)
+	for len(h.samples) > maxHealthSamples {
+		h.samples = downsample(h.samples, h.bucketWidth)
+		h.bucketWidth *= 2
+	}
+}
+
+// downsample reduces samples in place to the peak and the last counts of each bucket of
+// time, so that short outages stay visible.
+func downsample(samples []Health, bucketWidth int64) []Health {
+	kept := samples[:0]
+	for i := 0; i < len(samples); {
+		peak := samples[i]
+		last := peak
+		bucket := peak.Time / bucketWidth
+		for ; i < len(samples) && samples[i].Time/bucketWidth == bucket; i++ {
+			last = samples[i]
+			peak.UnderReplicated = max(peak.UnderReplicated, last.UnderReplicated)
+			peak.Offline = max(peak.Offline, last.Offline)
+		}
+
+		kept = append(kept, peak)
+		if last.Time != peak.Time {
+			kept = append(kept, last)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,168 @@
+package timeline_test
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// TestCombiningCopiesLosesNoElections reads each node's log alone and together with the
+// other logs of its cluster.
+func TestCombiningCopiesLosesNoElections(t *testing.T) {
+	versionByScenario := map[string]string{
+		"quorum-3c2b":                 "3.9.2",
+		"dynamic-standalone":          "4.3.1",
+		"dynamic-initial-controllers": "4.1.2",
+		"jbod":                        "3.9.2",
+		"upgrade":                     "3.3.2-to-4.3.1",
+		"zk-migration":                "3.9.2",
+		"snapshots":                   "4.3.1",
+	}
+	for scenario, version := range versionByScenario {
+		t.Run(scenario, func(t *testing.T) {
+			var logs []*metalog.Log
+			want := 0
+			for _, log := range lab.Logs(t, corpusDir, scenario, version) {
+				logs = append(logs, log)
+				want = max(want, readEvents(t, timeline.Everything(), log).count(timeline.ControllerElected))
+			}
+
+			got := readEvents(t, timeline.Everything(), logs...).count(timeline.ControllerElected)
+			if got < want {
+				t.Errorf("got %d elections in all copies, want at least the %d of a single copy", got, want)
+			}
+		})
+	}
+}
+
+func TestDivergedCopiesWithSecrets(t *testing.T) {
+	setPassword := func(password string) *metadata.ConfigRecord {
+		return &metadata.ConfigRecord{
+			ResourceType: image.BrokerConfig,
+			ResourceName: "3",
+			Name:         "ssl.keystore.password",
+			Value:        metadata.Str(password),
+		}
+	}
+	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
+	second := first.Clone(2).Elect(2, 2, 1, 2, 3)
+	first.Append(1, setPassword("old-secret")).Append(1, &metadata.TopicRecord{Name: "lost"})
+	second.Append(2, setPassword("new-secret")).Append(2, &metadata.TopicRecord{Name: "kept"})
+	logs := []*metalog.Log{first.Log(t), second.Log(t)}
+
+	const useColor = true
+	var out bytes.Buffer
+	events := readEvents(t, timeline.Everything(), logs...)
+	if err := timeline.WriteText(&out, events.Timeline, useColor, nil); err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(out.String(), `secret"`) {
+		t.Errorf("the output contains a password:\n%s", &out)
+	}
+	checkContains(t, out.String(),
+		"topic lost was created with 0 partitions [only in node1]",
+		"topic kept was created",
+		"changed from default to (redacted)",
+		"\x1b[33mcontroller-elected",
+	)
+
+	opts := timeline.Everything()
+	opts.ShowSecrets = true
+	checkContains(t, readEvents(t, opts, logs...).String(),
+		`ssl.keystore.password changed from default to "new-secret"`)
+}
+
+func TestDamagedCopy(t *testing.T) {
+	topic := func(name string) metadata.Record { return &metadata.TopicRecord{Name: name} }
+	short := lab.NewNode(1).Elect(1, 1, 1, 2).Append(1, topic("a"))
+	complete := short.Clone(2).Append(1, topic("b")).Append(1, topic("c"))
+	damaged := short.Clone(3).Append(1, topic("b")).Flip(3).Append(1, topic("c"))
+
+	t.Run("damage is reported although another copy is complete", func(t *testing.T) {
+		events := readEvents(t, timeline.Everything(), complete.Log(t), damaged.Log(t))
+		checkContains(t, events.String(), damageAtOffset2)
+		if !events.Damaged || len(events.Notes) != 1 {
+			t.Fatalf("got damaged = %t and notes %q, want true and one note", events.Damaged, events.Notes)
+		}
+		checkContains(t, events.Notes[0],
+			"corrupt at offset 2, so its later records (up to offset 3) are treated as missing")
+	})
+
+	t.Run("events after the damage belong to one copy", func(t *testing.T) {
+		for _, e := range readEvents(t, timeline.Everything(), short.Log(t), damaged.Log(t)).Events {
+			if e.Offset >= 2 && len(e.Copies) != 1 {
+				t.Errorf("offset %d (%s): got copies %q, want one", e.Offset, e.Text, e.Copies)
+			}
+		}
+	})
+}
+
+// TestRestoredVoter reads three real controllers whose logs have two committed histories.
+// Each event must appear once, in order of time.
+func TestRestoredVoter(t *testing.T) {
+	const divergenceOffset = 493
+	logs := lab.Logs(t, corpusDir, "restored-voter", "4.3.1")
+	events := readEvents(t, timeline.Everything(), logs["controller3"], logs["controller1"], logs["controller2"])
+
+	seen := map[string]bool{}
+	for i, e := range events.Events {
+		if i > 0 && e.Time < events.Events[i-1].Time {
+			t.Errorf("the event at offset %d is earlier than the previous event", e.Offset)
+		}
+
+		key := fmt.Sprint(e.Offset, e.Kind, e.Text, e.Epoch)
+		if seen[key] {
+			t.Errorf("duplicate event: %s", key)
+		}
+		seen[key] = true
+
+		isShared := len(e.Copies) == 0
+		if want := e.Offset < divergenceOffset; isShared != want {
+			t.Errorf("offset %d: got copies %v, want shared by all = %t", e.Offset, e.Copies, want)
+		}
+	}
+	checkContains(t, events.String(),
+		"493 history-diverged ",
+		"(epoch 6 led by controller 3); both logs may contain committed records",
+	)
+
+	if len(events.Histories) != 2 {
+		t.Fatalf("got histories %+v, want 2", events.Histories)
+	}
+	if got := events.Histories[0]; len(got.Copies) != 1 || got.Trusted {
+		t.Errorf("got first history %+v, want an untrusted history with 1 copy", got)
+	}
+	if got := events.Histories[1]; len(got.Copies) != 2 || got.Offset != divergenceOffset {
+		t.Errorf("got second history %+v, want 2 copies from offset %d", got, divergenceOffset)
+	}
+}
+
+// TestTwoLeadersAtOnce lets controller 1 continue in epoch 1 while controllers 2 and 3
+// have moved on to epoch 2.
+func TestTwoLeadersAtOnce(t *testing.T) {
+	noOp := &metadata.NoOpRecord{}
+	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, noOp)
+	second := first.Clone(2).Elect(2, 2, 1, 2, 3).Append(2, noOp).Append(2, noOp).Heard(2, 2, 2)
+	third := second.Clone(3)
+	for range 4 {
+		first.Append(1, noOp)
+	}
+
+	events := readEvents(t, timeline.Everything(), first.Heard(1, 1, 1).Log(t), second.Log(t), third.Log(t))
+	checkContains(t, events.String(),
+		"SPLIT BRAIN: controller 2 (epoch 2) and controller 1 (epoch 1) were leaders at the same time",
+		"never committed",
+	)
+	for _, e := range events.Events {
+		if e.Kind == timeline.TwoLeaders && (e.Level != timeline.Bad || e.LastTime-e.Time != 2000) {
+			t.Errorf("got level %s for %d ms, want bad for 2000 ms", e.Level, e.LastTime-e.Time)
+		}
+	}
+}

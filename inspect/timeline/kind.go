@@ -1,0 +1,80 @@
+package timeline
+
+// A Kind identifies a type of event.
+type Kind string
+
+// The kinds of events, each with its default level.
+var (
+	ControllerElected     = newKind("controller-elected", Warn)
+	ControllerRegistered  = newKind("controller-registered", Info)
+	BrokerRegistered      = newKind("broker-registered", Info)
+	BrokerFenced          = newKind("broker-fenced", Warn)
+	BrokerUnfenced        = newKind("broker-unfenced", Good)
+	BrokerShutdown        = newKind("broker-shutdown", Warn)
+	BrokerUnregistered    = newKind("broker-unregistered", Warn)
+	DirectoryFailed       = newKind("directory-failed", Bad)
+	DirectoryAdded        = newKind("directory-added", Info)
+	DirectoryCordoned     = newKind("directory-cordoned", Warn)
+	ISRShrunk             = newKind("isr-shrunk", Warn)
+	ISRExpanded           = newKind("isr-expanded", Good)
+	LeaderMoved           = newKind("leader-moved", Info)
+	LeaderUnclean         = newKind("leader-unclean", Bad)
+	PartitionOffline      = newKind("partition-offline", Bad)
+	ReplicaMoved          = newKind("replica-moved", Info)
+	TopicCreated          = newKind("topic-created", Info)
+	TopicDeleted          = newKind("topic-deleted", Warn)
+	PartitionsAdded       = newKind("partitions-added", Info)
+	ReassignmentBegun     = newKind("reassignment-begun", Info)
+	ReassignmentEnded     = newKind("reassignment-ended", Good)
+	ReassignmentCancelled = newKind("reassignment-cancelled", Warn)
+	ConfigChanged         = newKind("config-changed", Info)
+	ACLAdded              = newKind("acl-added", Info)
+	ACLRemoved            = newKind("acl-removed", Info)
+	QuotaChanged          = newKind("quota-changed", Info)
+	UserChanged           = newKind("user-changed", Info)
+	TokenChanged          = newKind("token-changed", Info)
+	FeatureChanged        = newKind("feature-changed", Info)
+	VoterAdded            = newKind("voter-added", Info)
+	VoterRemoved          = newKind("voter-removed", Warn)
+	VoterUpdated          = newKind("voter-updated", Info)
+	Migration             = newKind("migration", Info)
+	SnapshotTaken         = newKind("snapshot-taken", Info)
+	TransactionAborted    = newKind("transaction-aborted", Warn)
+	HistoryDiverged       = newKind("history-diverged", Bad)
+	TwoLeaders            = newKind("two-leaders", Bad)
+	Damage                = newKind("damage", Bad)
+)
+
+// The registry of kinds, filled by newKind.
+var (
+	kinds  []Kind
+	levels = map[Kind]Level{}
+)
+
+// newKind registers and returns a kind.
+func newKind(name Kind, level Level) Kind {
+	kinds = append(kinds, name)
+	levels[name] = level
+	return name
+}
+
+// Kinds returns all kinds of events. The caller must not modify the result.
+func Kinds() []Kind { return kinds }
+
+// partitionKinds are the kinds of events that cannot be derived without partition records.
+var partitionKinds = []Kind{
+	ISRShrunk, ISRExpanded, LeaderMoved, LeaderUnclean, PartitionOffline, ReplicaMoved,
+	TopicCreated, TopicDeleted, PartitionsAdded,
+	ReassignmentBegun, ReassignmentEnded, ReassignmentCancelled, TransactionAborted,
+}
+
+// A Level rates an event for the operator.
+type Level string
+
+// The levels of events.
+const (
+	Info Level = "info" // routine
+	Good Level = "good" // a recovery or a completed operation
+	Warn Level = "warn" // may need attention
+	Bad  Level = "bad"  // a failure or a risk of data loss
+)

@@ -1,0 +1,112 @@
+package timeline
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// The tests in this file verify that memory use stays bounded for very large logs.
+
+// TestGrouperKeepsRareEventsAndTotals verifies that frequent events are grouped, rare
+// events are kept, and no event or partition is left uncounted.
+func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
+	const (
+		eventCount   = 1_000_000
+		rareInterval = 10_000
+		nodeCount    = 5
+	)
+	grouper := newEventGrouper()
+	for i := range int64(eventCount) {
+		e := Event{
+			Offset:     i,
+			LastOffset: i,
+			Time:       i * 1000,
+			LastTime:   i * 1000,
+			Kind:       ISRShrunk,
+			Level:      Warn,
+			Count:      2,
+			Topics:     []string{fmt.Sprint("t", i%70)},
+			Nodes:      []int32{int32(i % nodeCount)},
+		}
+		if i%rareInterval == 0 {
+			e.Kind = LeaderUnclean
+			e.Level = Bad
+		}
+		grouper.add(&e)
+	}
+	grouper.group()
+
+	if n := len(grouper.events); n < 5000 || n > maxPageEvents {
+		t.Errorf("got %d rows, want 5000 to %d", n, maxPageEvents)
+	}
+	if want := "The timeline has 1000000 events. "; !strings.Contains(grouper.note(), want) {
+		t.Errorf("got note %q, want it to contain %q", grouper.note(), want)
+	}
+
+	var partitions, events, rareEvents int
+	for i, e := range grouper.events {
+		partitions += e.Count
+		events += 1 + e.absorbed
+		if e.Kind == LeaderUnclean {
+			rareEvents++
+		}
+
+		if i > 0 && e.Time < grouper.events[i-1].Time {
+			t.Fatalf("row %d is earlier than the previous row: %+v", i, e)
+		}
+		if len(e.Topics) > maxGroupTopics {
+			t.Fatalf("row %d has %d topics, want at most %d", i, len(e.Topics), maxGroupTopics)
+		}
+		if e.absorbed > 0 && len(e.Nodes) != nodeCount {
+			t.Fatalf("row %d has nodes %v, want all %d", i, e.Nodes, nodeCount)
+		}
+	}
+	if events != eventCount || partitions != 2*eventCount {
+		t.Errorf("got %d events and %d partitions, want %d and %d", events, partitions, eventCount, 2*eventCount)
+	}
+	if want := eventCount / rareInterval; rareEvents != want {
+		t.Errorf("got %d unclean elections, want %d", rareEvents, want)
+	}
+}
+
+func TestDownsamplingKeepsPeakAndLastSample(t *testing.T) {
+	const wantPeak = 996
+	var tracker healthTracker
+	for i := range 1_000_000 {
+		tracker.current.Offline = i % (wantPeak + 1)
+		tracker.sample(int64(i) * 10)
+	}
+	tracker.current.Offline = 0
+	tracker.sample(10_000_000)
+
+	n := len(tracker.samples)
+	if n < maxHealthSamples/8 || n > maxHealthSamples {
+		t.Fatalf("got %d samples, want %d to %d", n, maxHealthSamples/8, maxHealthSamples)
+	}
+	peak := 0
+	for _, sample := range tracker.samples {
+		peak = max(peak, sample.Offline)
+	}
+	if peak != wantPeak {
+		t.Errorf("got a peak of %d offline partitions, want %d", peak, wantPeak)
+	}
+	if last := tracker.samples[n-1]; last.Offline != 0 {
+		t.Errorf("got last sample %+v, want no offline partitions", last)
+	}
+}
+
+func TestQueueDoesNotRecycleLargeEvents(t *testing.T) {
+	q := queue{yield: func(*Event) bool { return true }}
+	for _, partitionCount := range []int{1, 100_000, 2} {
+		q.waiting = append(q.waiting, &Event{
+			subject:    &subject{fragments: make([]string, 3)},
+			partitions: make([]partitionChange, partitionCount),
+		})
+	}
+
+	q.releaseAll()
+	if got := len(q.recycled); got != 2 {
+		t.Errorf("got %d recycled events, want the 2 small ones", got)
+	}
+}

@@ -1,0 +1,162 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// An observer applies records to the cluster state in log order, and queues the events that
+// they cause. Each of its observe methods handles the current record. Those that need the
+// state after the record call apply themselves.
+type observer struct {
+	queue
+	builder *image.Builder
+	opts    *Options
+
+	step       *metalog.Step // the current record
+	isSelected bool          // the record is in the requested range and not in a snapshot
+
+	lastCreated *Event // the latest TopicCreated event, whose partitions may follow
+	terms       []Term
+	scratchIDs  []int32 // reused to avoid an allocation for each ISR change
+
+	// Health is tracked only for the HTML page. The first part of a history samples it
+	// at every record, later parts only at selected records.
+	health       healthTracker
+	tracksHealth bool
+	isFirstPart  bool
+}
+
+// state returns the cluster state after the last applied record.
+func (o *observer) state() *image.Image { return o.builder.Image() }
+
+// apply applies the current record to the state.
+func (o *observer) apply() { o.builder.Step(o.step) }
+
+// wants reports whether the current record should produce events of the given kind.
+func (o *observer) wants(kind Kind) bool { return o.isSelected && o.opts.wants(kind) }
+
+// startEvent initializes e for the current record, queues it if it is wanted, and returns
+// it. The slices of e are reused.
+func (o *observer) startEvent(e *Event, kind Kind) *Event {
+	r := o.step.Record
+	*e = Event{
+		Offset:     r.Offset,
+		LastOffset: r.Offset,
+		Time:       r.Timestamp,
+		LastTime:   r.Timestamp,
+		Epoch:      r.Epoch,
+		Controller: o.state().Leader.ID,
+		Kind:       kind,
+		Level:      levels[kind],
+		Count:      1,
+		Nodes:      e.Nodes[:0],
+		Topics:     e.Topics[:0],
+		partitions: e.partitions[:0],
+	}
+	if o.wants(kind) {
+		o.waiting = append(o.waiting, e)
+	}
+	return e
+}
+
+// emit queues an event that consists of the current record only, if it is wanted.
+func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
+	if !o.wants(kind) {
+		return
+	}
+	e := o.startEvent(new(Event), kind)
+	e.Nodes = nodes
+	e.Text = fmt.Sprintf(format, args...)
+}
+
+// attachEdit sets the Edit of the last event, if the current record has produced that event.
+func (o *observer) attachEdit(edit func() Edit) {
+	if !o.isSelected || len(o.waiting) == 0 {
+		return
+	}
+	if last := o.waiting[len(o.waiting)-1]; last.Offset == o.step.Offset {
+		last.Edit = edit()
+	}
+}
+
+// observe applies a record and, if isSelected is true, queues its events.
+func (o *observer) observe(step *metalog.Step, isSelected bool) {
+	o.releaseComplete(step.Timestamp, step.Epoch)
+	o.step = step
+	o.isSelected = isSelected
+
+	switch r := step.Record.Record.(type) {
+	case nil:
+		// The record is either a control record or a PartitionRecord that was left encoded.
+		topicID, partitionID, isPartition := metadata.PartitionOf(step.Value)
+		if step.Encoded && isPartition {
+			o.observePartition(topicID, partitionID)
+		} else {
+			o.observeControl()
+		}
+	case *metadata.PartitionRecord:
+		o.observePartition(r.TopicId, r.PartitionId)
+	case *metadata.PartitionChangeRecord:
+		o.observePartitionChange(r)
+	case *metadata.RegisterBrokerRecord:
+		o.observeBrokerRegistration(r)
+	case *metadata.FenceBrokerRecord:
+		o.observeBrokerChange(r.Id)
+	case *metadata.UnfenceBrokerRecord:
+		o.observeBrokerChange(r.Id)
+	case *metadata.BrokerRegistrationChangeRecord:
+		o.observeBrokerChange(r.BrokerId)
+	case *metadata.AccessControlEntryRecord:
+		o.apply()
+		o.emit(ACLAdded, nil, "ACL added: %s", o.describeACL(r.Id))
+		o.attachEdit(func() Edit { return aclEdit(o.state().ACLs[r.Id]) })
+	case *metadata.ZkMigrationStateRecord:
+		o.observeMigration()
+	default:
+		o.reportBeforeApply(r)
+		o.attachEdit(func() Edit { return editOf(r, o.state()) })
+		o.apply()
+	}
+}
+
+// reportBeforeApply queues the events that depend only on a record and the state before it.
+func (o *observer) reportBeforeApply(record metadata.Record) {
+	switch r := record.(type) {
+	case *metadata.TopicRecord:
+		o.reportTopicCreation(r)
+	case *metadata.RemoveTopicRecord:
+		o.reportTopicDeletion(r)
+	case *metadata.UnregisterBrokerRecord:
+		const isFenced = false // an unregistered broker no longer counts as fenced
+		o.trackFencing(r.BrokerId, isFenced)
+		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d was unregistered", r.BrokerId)
+	case *metadata.AbortTransactionRecord:
+		o.emit(TransactionAborted, nil, "a metadata transaction with %s was aborted (reason: %s)",
+			text.Count(o.step.Dropped, "record"), cmp.Or(r.Reason.String, "not recorded"))
+	case *metadata.RegisterControllerRecord:
+		o.reportControllerRegistration(r)
+	case *metadata.ConfigRecord:
+		o.reportConfig(r)
+	case *metadata.ClientQuotaRecord:
+		o.reportQuota(r)
+	case *metadata.FeatureLevelRecord:
+		o.reportFeatureLevel(r)
+	case *metadata.RemoveAccessControlEntryRecord:
+		o.emit(ACLRemoved, nil, "ACL removed: %s", o.describeACL(r.Id))
+	case *metadata.UserScramCredentialRecord:
+		o.reportCredential(r)
+	case *metadata.RemoveUserScramCredentialRecord:
+		o.emit(UserChanged, nil, "the %s credential of user %s was removed",
+			image.NameOr(image.Mechanisms, r.Mechanism), r.Name)
+	case *metadata.DelegationTokenRecord:
+		o.reportToken(r)
+	case *metadata.RemoveDelegationTokenRecord:
+		o.emit(TokenChanged, nil, "delegation token %s was removed", r.TokenId)
+	}
+}

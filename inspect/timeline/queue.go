@@ -1,0 +1,121 @@
+package timeline
+
+import (
+	"maps"
+	"strings"
+)
+
+const (
+	// maxWaiting limits the length of the queue. When it is reached, the oldest event is
+	// released even if more records could join it.
+	maxWaiting = 20_000
+
+	// maxRecycledPartitions is the largest capacity of an event that is recycled. Most
+	// events affect few partitions, so keeping a larger one would waste memory.
+	maxRecycledPartitions = 16
+)
+
+// A foldKey identifies the partition changes that can be folded into one event.
+type foldKey struct {
+	kind   Kind
+	format string // the description, with one %s for the partitions and one for the detail
+	group  string // any other value that the changes must share
+}
+
+// A partitionChange is one partition's share of a folded event.
+type partitionChange struct {
+	topic     string
+	partition int32
+	detail    string // may differ between the partitions of an event, such as the new leader
+}
+
+// A subject holds the state that all events with the same foldKey share.
+type subject struct {
+	fragments []string // the format, split at its two %s verbs
+	event     *Event   // the latest event, or nil if it has been released
+}
+
+// A queue holds each event until the event and all older events are complete.
+type queue struct {
+	waiting  []*Event // oldest first
+	subjects map[foldKey]*subject
+
+	yield   func(*Event) bool // receives complete events, and returns false to stop
+	stopped bool              // yield has returned false
+
+	// A log can have millions of partition events, so their memory is reused.
+	recycled []*Event
+	line     []byte // the description of the last released event
+}
+
+// subjectFor returns the subject for key, creating it if necessary.
+func (q *queue) subjectFor(key foldKey) *subject {
+	if s := q.subjects[key]; s != nil {
+		return s
+	}
+
+	// Subjects stay cached after their events are released, up to a limit.
+	if len(q.subjects) > 2*maxWaiting {
+		maps.DeleteFunc(q.subjects, func(_ foldKey, s *subject) bool { return s.event == nil })
+	}
+	s := &subject{fragments: strings.Split(key.format, "%s")}
+	q.subjects[key] = s
+	return s
+}
+
+// allocateEvent returns a new or recycled event, which the caller must initialize.
+func (q *queue) allocateEvent() *Event {
+	n := len(q.recycled)
+	if n == 0 {
+		return new(Event)
+	}
+	e := q.recycled[n-1]
+	q.recycled = q.recycled[:n-1]
+	return e
+}
+
+// releaseComplete releases events, oldest first, until it finds one that a record with the
+// given timestamp and epoch could still join.
+func (q *queue) releaseComplete(timestamp int64, epoch int32) {
+	for len(q.waiting) > 0 {
+		if q.waiting[0].accepts(timestamp, epoch) && len(q.waiting) < maxWaiting {
+			return
+		}
+		q.releaseOldest()
+	}
+}
+
+// releaseAll releases the remaining events at the end of the log.
+func (q *queue) releaseAll() {
+	for len(q.waiting) > 0 && !q.stopped {
+		q.releaseOldest()
+	}
+}
+
+// releaseOldest completes the oldest event and passes it to q.yield.
+func (q *queue) releaseOldest() {
+	e := q.waiting[0]
+	q.waiting[0] = nil // let the garbage collector free the event
+	q.waiting = q.waiting[1:]
+
+	e.isOpen = false
+	if e.subject != nil && e.subject.event == e {
+		e.subject.event = nil
+	}
+
+	if e.Kind == TopicCreated {
+		e.Text = describeCreatedTopics(e.Topics, e.Count)
+	}
+	if len(e.partitions) > 0 {
+		e.summarizePartitions()
+		q.line = e.appendDescription(q.line[:0])
+		e.line = q.line
+	}
+
+	if !q.stopped {
+		q.stopped = !q.yield(e)
+	}
+	if e.subject != nil && cap(e.partitions) <= maxRecycledPartitions {
+		q.recycled = append(q.recycled, e)
+	}
+}

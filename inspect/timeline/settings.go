@@ -1,0 +1,147 @@
+package timeline
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file derives the events for configurations, quotas, features, security settings
+// and the ZooKeeper migration.
+
+// reportConfig reports a change of a dynamic configuration. Secrets are masked unless
+// [Options.ShowSecrets] is set.
+func (o *observer) reportConfig(r *metadata.ConfigRecord) {
+	if !o.wants(ConfigChanged) {
+		return
+	}
+
+	resource := image.Resource{Type: r.ResourceType, Name: r.ResourceName}
+	oldValue, wasSet := o.state().Configs[resource][r.Name]
+	isMasked := !o.opts.ShowSecrets && release.Sensitive(r.Name)
+	before := formatConfigValue(oldValue, wasSet, isMasked)
+	after := formatConfigValue(r.Value.String, r.Value.Valid, isMasked)
+	if !wasSet && !r.Value.Valid {
+		after = "default (was already unset)"
+	}
+
+	e := o.startEvent(new(Event), ConfigChanged)
+	name := strings.Clone(r.ResourceName) // the record's buffer will be reused
+	nodeID, err := strconv.ParseInt(name, 10, 32)
+	switch {
+	case name == "":
+		name = "defaults (cluster-wide)"
+	case r.ResourceType == image.TopicConfig:
+		e.Topics = []string{name}
+		// The controller writes a new topic's configurations before its partitions.
+		topic := o.state().Topics.ByName(name)
+		e.isTopicSetup = topic != nil && topic.Len() == 0
+	case err == nil:
+		e.Nodes = []int32{int32(nodeID)}
+	}
+	e.Text = fmt.Sprintf("%s %s: %s changed from %s to %s",
+		image.NameOr(image.ConfigTypes, r.ResourceType), name, r.Name, before, after)
+}
+
+func formatConfigValue(value string, isSet, isMasked bool) string {
+	switch {
+	case !isSet:
+		return "default"
+	case isMasked:
+		return release.Redacted
+	default:
+		return strconv.Quote(value)
+	}
+}
+
+func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
+	entity := image.QuotaOf(r)
+
+	before := "none"
+	if quota := o.state().Quotas[entity]; quota != nil {
+		if value, ok := quota.Values[r.Key]; ok {
+			before = formatQuota(value)
+		}
+	}
+	after := "none"
+	if !r.Remove {
+		after = formatQuota(r.Value)
+	}
+
+	o.emit(QuotaChanged, nil, "quota %s for %s changed from %s to %s", r.Key, entity, before, after)
+}
+
+// formatQuota formats a quota value without an exponent.
+func formatQuota(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+
+func (o *observer) reportFeatureLevel(r *metadata.FeatureLevelRecord) {
+	old, wasSet := o.state().Features[r.Name]
+	switch {
+	case !wasSet:
+		o.emit(FeatureChanged, nil, "%s was set to %s", r.Name, formatFeatureLevel(r.Name, r.FeatureLevel))
+	case old > r.FeatureLevel:
+		o.emit(FeatureChanged, nil, "%s was downgraded from %s to %s",
+			r.Name, formatFeatureLevel(r.Name, old), formatFeatureLevel(r.Name, r.FeatureLevel))
+	case old < r.FeatureLevel:
+		o.emit(FeatureChanged, nil, "%s was upgraded from %s to %s",
+			r.Name, formatFeatureLevel(r.Name, old), formatFeatureLevel(r.Name, r.FeatureLevel))
+	}
+}
+
+// formatFeatureLevel formats a level. A metadata.version includes its name: "21 (3.9-IV0)".
+func formatFeatureLevel(feature string, n int16) string {
+	if v, ok := release.Newest().MetadataVersionAt(n); ok && feature == image.MetadataVersionFeature {
+		return fmt.Sprintf("%d (%s)", n, v.Name)
+	}
+	return strconv.Itoa(int(n))
+}
+
+// describeACL returns a description such as "User:alice ALLOW READ on TOPIC orders
+// (PREFIXED) from *", or the ID if the state has no such ACL.
+func (o *observer) describeACL(id metadata.UUID) string {
+	acl := o.state().ACLs[id]
+	if acl == nil {
+		return id.String()
+	}
+	return fmt.Sprintf("%s %s %s on %s %s (%s) from %s",
+		acl.Principal, acl.Permission, acl.Operation, acl.ResourceType, acl.ResourceName, acl.PatternType, acl.Host)
+}
+
+func (o *observer) reportCredential(r *metadata.UserScramCredentialRecord) {
+	action := "set"
+	if o.state().Users[image.User{Name: r.Name, Mechanism: r.Mechanism}] != nil {
+		action = "changed"
+	}
+	o.emit(UserChanged, nil, "the %s credential of user %s was %s",
+		image.NameOr(image.Mechanisms, r.Mechanism), r.Name, action)
+}
+
+func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
+	action := "issued"
+	if o.state().Tokens[r.TokenId] != nil {
+		action = "renewed"
+	}
+	o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",
+		r.TokenId, r.Owner, action, image.Time(r.ExpirationTimestamp))
+}
+
+// observeMigration applies a ZkMigrationStateRecord and reports a change of the state.
+func (o *observer) observeMigration() {
+	before := o.state().Migration
+	o.apply()
+	after := o.state().Migration
+	if after == nil {
+		return
+	}
+
+	if before == nil {
+		o.emit(Migration, nil, "ZooKeeper migration state was set to %s", image.Name(image.MigrationStates, *after))
+	} else if *before != *after {
+		o.emit(Migration, nil, "ZooKeeper migration state changed from %s to %s",
+			image.Name(image.MigrationStates, *before), image.Name(image.MigrationStates, *after))
+	}
+}
