@@ -11,41 +11,37 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// bigLog writes a log of the given size and opens its one segment.
-func bigLog(tb testing.TB, size int64) *metalog.File {
+// simulatedSegment writes and opens a segment of about size bytes.
+func simulatedSegment(tb testing.TB, size int64) *metalog.File {
 	tb.Helper()
-	dir := tb.TempDir()
 	const name = "00000000000000000000.log"
-	if err := simulate.Write(filepath.Join(dir, name), simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}); err != nil {
+	dir := tb.TempDir()
+	opts := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 1}
+	if err := simulate.Write(filepath.Join(dir, name), opts); err != nil {
 		tb.Fatal(err)
 	}
-	f, err := metalog.OpenFile(os.DirFS(dir), name, name)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { _ = f.Close() })
-	return f
+	return openFile(tb, os.DirFS(dir), name)
 }
 
-// formats are dumps to be measured.
+// formats are the output formats whose performance is measured.
 var formats = []struct {
 	name string
 	opts dump.Options
 }{
-	{"text", dump.Options{Workers: 1}},
-	{"jsonl", dump.Options{Workers: 1, JSON: true}},
-	{"text-no-data", dump.Options{Workers: 1, NoData: true}},
-	{"headers", dump.Options{Workers: 1, HeadersOnly: true}},
+	{name: "text", opts: dump.Options{Workers: 1}},
+	{name: "jsonl", opts: dump.Options{Workers: 1, JSON: true}},
+	{name: "text-no-data", opts: dump.Options{Workers: 1, NoData: true}},
+	{name: "headers", opts: dump.Options{Workers: 1, HeadersOnly: true}},
 }
 
 func BenchmarkDump(b *testing.B) {
-	f := bigLog(b, 64<<20)
+	f := simulatedSegment(b, 64<<20)
 	for _, bench := range formats {
 		b.Run(bench.name, func(b *testing.B) {
 			b.SetBytes(64 << 20)
 			b.ReportAllocs()
 			for b.Loop() {
-				if err := dump.Run(each(f), bench.opts, io.Discard, nil); err != nil {
+				if err := dump.Run(sequenceOf(f), bench.opts, io.Discard, nil); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -53,30 +49,36 @@ func BenchmarkDump(b *testing.B) {
 	}
 }
 
-// BenchmarkFrom prints ten records near the end.
+// BenchmarkFrom measures seeking: it prints ten records near the end of a large segment.
 func BenchmarkFrom(b *testing.B) {
-	f := bigLog(b, 64<<20)
-	opts := dump.Options{Workers: 1, Limit: 10, Filter: dump.Filter{Range: between(900_000, 1<<40)}}
+	f := simulatedSegment(b, 64<<20)
+	opts := dump.Options{Workers: 1, Limit: 10, Filter: dump.Filter{Range: offsetRange(900_000, 1<<40)}}
 	for b.Loop() {
-		if err := dump.Run(each(f), opts, io.Discard, nil); err != nil {
+		if err := dump.Run(sequenceOf(f), opts, io.Discard, nil); err != nil {
 			b.Fatal(err)
 		}
 	}
 }
 
-// TestAllocations allocates per chunk, and to mask secrets, which are rare, but not per record: of those there are 130 thousand.
+// TestAllocations verifies that a dump allocates for each chunk, but not for each of the
+// roughly 130,000 records.
 func TestAllocations(t *testing.T) {
-	f := bigLog(t, 8<<20)
-	for _, bench := range formats {
-		opts := bench.opts
-		opts.ShowSecrets = true
-		allocs := testing.AllocsPerRun(3, func() {
-			if err := dump.Run(each(f), opts, io.Discard, nil); err != nil {
-				t.Fatal(err)
+	const limit = 800
+	f := simulatedSegment(t, 8<<20)
+
+	for _, format := range formats {
+		t.Run(format.name, func(t *testing.T) {
+			opts := format.opts
+			opts.ShowSecrets = true // masking allocates, but secrets are rare in real logs
+
+			got := testing.AllocsPerRun(3, func() {
+				if err := dump.Run(sequenceOf(f), opts, io.Discard, nil); err != nil {
+					t.Fatal(err)
+				}
+			})
+			if got > limit {
+				t.Errorf("got %.0f allocations, want at most %d", got, limit)
 			}
 		})
-		if allocs > 800 {
-			t.Errorf("%s: %.0f allocations", bench.name, allocs)
-		}
 	}
 }

@@ -14,8 +14,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// This file implements the compact format, which prints one short line for each record.
+
 const (
-	// maxTopicNames and maxTopicNameLength bound the memory of TopicNames. The length is Kafka's own limit.
+	// maxTopicNames and maxTopicNameLength bound the memory of TopicNames. The length is
+	// Kafka's own limit.
 	maxTopicNames      = 250_000
 	maxTopicNameLength = 249
 
@@ -24,7 +27,8 @@ const (
 
 var noOpType = metalog.RecordType{Number: (*metadata.NoOpRecord)(nil).APIKey()}
 
-// TopicNames maps topic IDs to names for the compact format, which prints the ID of any topic that is missing.
+// TopicNames maps topic IDs to names for the compact format, which prints the ID of any
+// topic that is missing.
 type TopicNames map[metadata.UUID]string
 
 func (n TopicNames) add(topic *metadata.TopicRecord) {
@@ -34,8 +38,8 @@ func (n TopicNames) add(topic *metadata.TopicRecord) {
 }
 
 // learn remembers the name in a TopicRecord. It runs before the filters, which may hide that record.
-func (n TopicNames) learn(r *row) {
-	if r.bad || r.topic != nil || r.typ != (metalog.RecordType{Number: topicRecord}) {
+func (n TopicNames) learn(r *recordView) {
+	if r.isDamaged || r.stateDecoder != nil || r.typ != (metalog.RecordType{Number: topicRecordKey}) {
 		return
 	}
 	r.decode()
@@ -69,30 +73,34 @@ func (n *noOpRun) take() []byte {
 	return fmt.Appendf(line, " (%d records, through offset %d)\n", run.count, run.lastOffset)
 }
 
-// flushNoOps prints the pending run of no-op records. No printer may be working.
-func (r *run) flushNoOps() error {
-	line := r.noOps.take()
+// flushNoOps prints the pending run of no-op records. It must not be called while a
+// printer is working.
+func (d *dumper) flushNoOps() error {
+	line := d.noOps.take()
 	if line == nil {
 		return nil
 	}
-	if err := r.heading(); err != nil {
+	if err := d.writeHeading(); err != nil {
 		return err
 	}
-	_, err := r.Out.Write(line)
+	_, err := d.Out.Write(line)
 	return err
 }
 
-// compactRecord prints the current record in the compact format, or adds it to the run of no-op records.
+// compactRecord prints the current record in the compact format, or adds it to the run of
+// no-op records.
 func (p *printer) compactRecord() {
-	r, noOps := &p.row, &p.run.noOps
+	r := &p.view
+	noOps := &p.dumper.noOps
 	start := len(p.out)
-	p.out = append(text.AppendEscaped(p.out, r.compactLine(&p.run.opts)), '\n')
-	p.printed(start)
+	p.out = text.AppendEscaped(p.out, r.compactLine(&p.dumper.opts))
+	p.out = append(p.out, '\n')
+	p.commitLine(start)
 	if len(p.out) == start {
 		return // --grep rejected the line
 	}
 
-	isNoOp := r.topic == nil && r.typ == noOpType && r.err == nil && !r.bad
+	isNoOp := r.stateDecoder == nil && r.typ == noOpType && r.err == nil && !r.isDamaged
 	if !isNoOp {
 		p.out = slices.Insert(p.out, start, noOps.take()...)
 		return
@@ -106,15 +114,16 @@ func (p *printer) compactRecord() {
 	p.out = p.out[:start]
 }
 
-// compactLine returns the offset, time, type, topic and fields of a record. The caller escapes the line.
-func (r *row) compactLine(o *Options) []byte {
+// compactLine returns the offset, time, type, topic and fields of a record. The caller
+// must escape the line.
+func (r *recordView) compactLine(o *Options) []byte {
 	when := "-"
-	if ms := r.batch.Timestamp(r.rec); ms > 0 && ms/1000 <= lastSecond {
+	if ms := r.batch.Timestamp(r.rec); ms > 0 && ms/1000 <= maxUnixSecond {
 		when = time.UnixMilli(ms).UTC().Format(compactTimeLayout)
 	}
 	kind := strings.ToLower(strings.ReplaceAll(strings.TrimSuffix(r.typeName(), "_RECORD"), "_", "-"))
 	line := fmt.Appendf(nil, "%6d  %-*s  %s", r.batch.Offset(r.rec), len(compactTimeLayout), when, kind)
-	if r.bad {
+	if r.isDamaged {
 		line = append(line, " (corrupt batch)"...)
 	}
 
@@ -123,21 +132,22 @@ func (r *row) compactLine(o *Options) []byte {
 		return line
 	case r.err != nil:
 		return fmt.Appendf(line, " error=%q", r.err.Error())
-	case r.topic != nil:
+	case r.stateDecoder != nil:
 		return r.appendCompactState(line)
 	}
 
 	subject, omitted := compactSubject(r.value.Record, o.TopicNames)
 	if subject != "" {
-		line = append(append(line, ' '), quoteUnlessPlain(subject)...)
+		line = append(line, ' ')
+		line = append(line, quoteUnlessPlain(subject)...)
 	}
 	return appendFields(line, r.appendObject(nil, o.ShowSecrets), omitted)
 }
 
 // appendCompactState appends the key and value of a record in a coordinator's topic.
-func (r *row) appendCompactState(line []byte) []byte {
+func (r *recordView) appendCompactState(line []byte) []byte {
 	if r.typ.Control {
-		return appendInt(append(line, " coordinatorEpoch="...), coordinatorEpoch(r.rec.Value))
+		return appendIntField(line, " coordinatorEpoch=", coordinatorEpoch(r.rec.Value))
 	}
 	line = appendFields(line, r.state.Key, nil)
 	if r.state.Value == nil {
@@ -187,13 +197,16 @@ func appendFields(line, object []byte, omitted []string) []byte {
 		token, err := decoder.Token()
 		if err != nil || decoder.Decode(&value) != nil {
 			// Print the object unchanged rather than lose the remaining fields.
-			return append(append(line[:start], ' '), object...)
+			line = append(line[:start], ' ')
+			return append(line, object...)
 		}
 		key, _ := token.(string)
 		if slices.Contains(omitted, key) {
 			continue
 		}
-		if inner := bytes.TrimSuffix(bytes.TrimPrefix(value, []byte(`"`)), []byte(`"`)); value[0] == '"' && isPlain(string(inner)) {
+
+		inner := bytes.TrimSuffix(bytes.TrimPrefix(value, []byte(`"`)), []byte(`"`))
+		if value[0] == '"' && isPlain(string(inner)) {
 			value = inner
 		}
 		line = fmt.Appendf(line, " %s=%s", key, []byte(value))
@@ -201,7 +214,8 @@ func appendFields(line, object []byte, omitted []string) []byte {
 	return line
 }
 
-// isPlain reports whether a string cannot be mistaken for another field, or for null, when it is printed without quotes.
+// isPlain reports whether s can be printed without quotes, because it cannot be mistaken
+// for another field or for null.
 func isPlain(s string) bool {
 	return s != "" && s != "null" && text.Plain(s) == len(s) && !strings.ContainsAny(s, ` "\=`)
 }

@@ -1,4 +1,3 @@
-// Package dump prints the records of metadata logs and snapshots: as kafka-dump-log does, or as JSON.
 package dump
 
 import (
@@ -14,77 +13,99 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Options say what to print and how.
+// Options controls what is printed and in which format.
 type Options struct {
-	JSON        bool // prints a JSON object a line, and not what kafka-dump-log prints
-	HeadersOnly bool // leaves out the records: only batches are printed
-	NoData      bool // leaves out what the records hold
-	// ShowSecrets prints secrets instead of masking them.
-	ShowSecrets bool
-	// Reverse prints the last record first.
-	Reverse bool
-	// Limit ends the output after so many records, or batches with HeadersOnly; 0 is no limit.
-	Limit   int64
-	Workers int // the number of goroutines that print; at least 1
-	// Filter selects records.
-	Filter Filter
-	// Compact prints one short line for each record and folds runs of no-op records. It excludes JSON and HeadersOnly.
+	JSON        bool // print JSON Lines instead of the format of kafka-dump-log
+	HeadersOnly bool // print only the batch headers
+	NoData      bool // omit the contents of records
+	ShowSecrets bool // do not mask secrets
+	Reverse     bool // print the last record of each file first
+
+	// Compact prints one short line for each record and folds runs of no-op records.
+	// It cannot be combined with JSON or HeadersOnly.
 	Compact bool
-	// TopicNames receives the names that [Learn] and a compact dump find. If it is nil, topics are printed by ID.
+
+	Filter  Filter
+	Limit   int64 // the maximum number of records, or of batches with HeadersOnly; 0 means no limit
+	Workers int   // the number of formatting goroutines; values below 1 mean 1
+
+	// TopicNames receives the names that [Learn] and a compact dump find. If it is nil,
+	// topics are printed by ID.
 	TopicNames TopicNames
 }
 
-// chunkSize is how much of a file a printer works on at a time, in bytes: what it prints, about five times as much, still
-// fits the cache.
-const chunkSize = 256 << 10
+// A Sink receives the results of a dump.
+type Sink struct {
+	Out     io.Writer
+	Flush   func() error          // called by [Follow] whenever it has printed all available records
+	Damaged func(*metalog.Damage) // if not nil, called for all damage, in order and never concurrently
+}
 
-type run struct {
+const (
+	// chunkSize is the number of bytes that a printer formats at a time. The output is
+	// about five times as large and still fits in the CPU cache.
+	chunkSize = 256 << 10
+
+	// reverseWindow is the number of bytes that are read at a time for reverse output.
+	reverseWindow = 16 * chunkSize
+)
+
+// otherToolsHint accompanies the error for a file that cannot be dumped.
+const otherToolsHint = "check the file with 'kraftctl inspect verify', or use kafka-dump-log.sh to print topic records"
+
+// A dumper holds the state of one call of [Run] or [Follow].
+type dumper struct {
 	Sink
 	opts Options
 
-	printed int64 // how many records; only counted where there is a limit, and so one worker
-	current *metalog.File
-	topic   *coordinator.Topic // of the current file, nil for a metadata log
-	workers []*printer         // for files of this topic, with the memory that they have taken
-	began   bool               // something was printed of the current file, its heading at least
-	// last is the segment that was printed last, and end the offset after its last record.
-	last *metalog.File
-	end  int64
+	printed int64   // the number of records; counted only with a limit, which implies one printer
+	noOps   noOpRun // used only by the compact format, which has one printer
 
-	noOps noOpRun // used only by the compact format, which has one worker
+	current      *metalog.File
+	wroteHeading bool               // for the current file
+	topic        *coordinator.Topic // of the current file, or nil for a metadata log
+	printers     []*printer         // reused, with their buffers, for all files of topic
+
+	// previous is the last file that was read to its end, and previousEnd is the offset
+	// after its last record. They serve to detect gaps between segments.
+	previous    *metalog.File
+	previousEnd int64
 }
 
-// Run prints the files one after the other, and takes no more of them than it needs. Damage goes to damaged, if it is not nil, in order and
-// not concurrently. The error is that of the files, one of reading, of writing, or of the query.
+// Run prints files to out in the given order, and stops iterating when the limit is
+// reached. Damage is passed to damaged as described for [Sink]. Run returns the first
+// error from files, from reading or writing, or from the jq query.
 func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, damaged func(*metalog.Damage)) error {
-	r := &run{opts: opts, Sink: Sink{Out: out, Damaged: damaged}}
+	d := &dumper{opts: opts, Sink: Sink{Out: out, Damaged: damaged}}
 	for f, err := range files {
 		if err == nil {
-			err = r.file(f)
+			err = d.printFile(f)
 		}
-		if err != nil || r.done() {
-			return cmp.Or(err, r.flushNoOps())
+		if err != nil || d.reachedLimit() {
+			return cmp.Or(err, d.flushNoOps())
 		}
 	}
-	return r.flushNoOps()
+	return d.flushNoOps()
 }
 
-// done reports whether the limit is reached.
-func (r *run) done() bool { return r.opts.Limit > 0 && r.printed >= r.opts.Limit }
+func (d *dumper) reachedLimit() bool {
+	return d.opts.Limit > 0 && d.printed >= d.opts.Limit
+}
 
-// otherTools is the hint for a file that has no records to print.
-const otherTools = "check the file with 'kraftctl inspect verify', or use kafka-dump-log.sh to print topic records"
-
-func (r *run) file(f *metalog.File) error {
-	switch kind := f.Name.Kind; {
+// printFile prints the selected part of a segment, snapshot or index.
+func (d *dumper) printFile(f *metalog.File) error {
+	kind := f.Name.Kind
+	switch {
 	case kind == metalog.OffsetIndex || kind == metalog.TimeIndex:
-		return r.index(f)
+		return d.printIndex(f)
 	case kind != metalog.Other && !kind.Records():
-		return fault.New(fault.Usage, otherTools, "cannot dump %s: %s files contain no records", f.Path, kind)
-	case f.OfTopic && topicOf(f) == nil:
-		return fault.New(fault.Usage, otherTools, "cannot dump %s: the file belongs to a regular topic, not the metadata log", f.Path)
+		return fault.New(fault.Usage, otherToolsHint, "cannot dump %s: %s files contain no records", f.Path, kind)
+	case f.OfTopic && coordinatorTopicOf(f) == nil:
+		return fault.New(fault.Usage, otherToolsHint,
+			"cannot dump %s: the file belongs to a regular topic, not the metadata log", f.Path)
 	}
-	pos, err := r.begin(f)
+
+	start, err := d.startFile(f)
 	if err != nil {
 		return err
 	}
@@ -92,156 +113,189 @@ func (r *run) file(f *metalog.File) error {
 	if err != nil {
 		return err
 	}
-	end, err := r.opts.Filter.end(f, size)
+	end, err := d.opts.Filter.endPosition(f, size)
 	if err != nil {
 		return err
 	}
 	if end < size {
-		r.last = nil // what is missing between this file and the next is of no interest
+		d.previous = nil // a gap after this file is outside the selection
 	}
-	if r.opts.Reverse {
-		return r.backward(f, pos, end, size)
+
+	if d.opts.Reverse {
+		return d.printBackward(f, start, end, size)
 	}
-	if pos >= end {
-		return r.unfinished(f)
+	if start >= end {
+		return d.reportUnfinished(f)
 	}
-	chunks := f.ChunksBetween(pos, size, chunkSize)
+
+	chunks := f.ChunksBetween(start, size, chunkSize)
 	chunks.Until = end
-	err = metalog.Work(r.printers(), chunks.Next)
+	err = metalog.Work(d.preparePrinters(), chunks.Next)
 	if end == size {
-		r.ended(f, chunks)
-		err = errors.Join(err, r.unfinished(f))
+		d.finishFile(f, chunks)
+		err = errors.Join(err, d.reportUnfinished(f))
 	}
 	return err
 }
 
-// unfinished reports that a snapshot lacks its end, unless what is there was enough.
-func (r *run) unfinished(f *metalog.File) error {
-	if r.done() {
+// startFile makes f the current file, after reporting any gap between the previous segment
+// and f. It returns a position at or before the first batch that the filter can select.
+func (d *dumper) startFile(f *metalog.File) (int64, error) {
+	if err := d.flushNoOps(); err != nil {
+		return 0, err
+	}
+	if !d.opts.Reverse && d.previous != nil && f.SameLog(d.previous) {
+		if err := d.reportGap(f.GapBefore(d.previousEnd)); err != nil {
+			return 0, err
+		}
+	}
+
+	if topic := coordinatorTopicOf(f); topic != d.topic {
+		d.topic = topic
+		d.printers = nil // their decoders are specific to the topic
+	}
+	d.current = f
+	d.wroteHeading = false
+
+	// With a filter, the heading is postponed until the file has a match.
+	if !d.opts.Filter.selectsRecords() && d.opts.Filter.Epoch == nil {
+		if err := d.writeHeading(); err != nil {
+			return 0, err
+		}
+	}
+	return d.opts.Filter.startPosition(f)
+}
+
+// finishFile records that chunks has read f to its end.
+func (d *dumper) finishFile(f *metalog.File, chunks *metalog.ChunkReader) {
+	d.previous = f
+	d.previousEnd, _ = chunks.NextOffset()
+}
+
+// reportUnfinished reports a snapshot that lacks its end, unless the limit has been reached.
+func (d *dumper) reportUnfinished(f *metalog.File) error {
+	if d.reachedLimit() {
 		return nil
 	}
-	d, err := f.Unfinished()
-	if d == nil {
+	damage, err := f.Unfinished()
+	if damage == nil {
 		return err
 	}
-	return r.missing(d)
+	return d.reportDamage(damage)
 }
 
-func (r *run) ended(f *metalog.File, chunks *metalog.ChunkReader) {
-	r.last = f
-	r.end, _ = chunks.NextOffset()
-}
-
-// gap reports offsets that are missing; nil for none.
-func (r *run) gap(d *metalog.Damage) error {
-	if d == nil || !r.opts.Filter.Range.HasOffset(d.LastOffset) && !r.opts.Filter.Range.HasOffset(d.FirstOffset) {
+// reportGap reports missing offsets if the selected range contains either end of the gap.
+// gap may be nil.
+func (d *dumper) reportGap(gap *metalog.Damage) error {
+	if gap == nil {
 		return nil
 	}
-	return r.missing(d)
+	selected := d.opts.Filter.Range
+	if !selected.HasOffset(gap.FirstOffset) && !selected.HasOffset(gap.LastOffset) {
+		return nil
+	}
+	return d.reportDamage(gap)
 }
 
-func (r *run) missing(d *metalog.Damage) error {
-	p := &printer{run: r}
-	p.broken(d)
+// reportDamage immediately reports damage that is not part of a chunk.
+func (d *dumper) reportDamage(damage *metalog.Damage) error {
+	p := &printer{dumper: d}
+	p.addDamage(damage)
 	_, err := p.Deliver()
 	return err
 }
 
-// begin turns to a file and returns where its first batch is that can be selected, or one before it. What is missing between the segment before and
-// this one is shown first, when both are of one log.
-func (r *run) begin(f *metalog.File) (int64, error) {
-	if err := r.flushNoOps(); err != nil {
-		return 0, err
+// preparePrinters returns the printers for the current file, creating them if necessary.
+func (d *dumper) preparePrinters() []*printer {
+	// Counting up to a limit, folding no-op records and learning topic names all depend
+	// on the order of the records.
+	count := max(1, d.opts.Workers)
+	if d.opts.Limit > 0 || d.opts.Compact {
+		count = 1
 	}
-	if !r.opts.Reverse && r.last != nil && f.SameLog(r.last) {
-		if err := r.gap(f.GapBefore(r.end)); err != nil {
-			return 0, err
+
+	for len(d.printers) < count {
+		p := &printer{dumper: d, view: newRecordView(d.topic)}
+		// A record that is printed from the cache is not decoded.
+		if d.topic == nil && !d.opts.Filter.needsFields() && !d.opts.Compact {
+			p.view.partitionCache = new(metadata.Alike[[]byte])
 		}
+		d.printers = append(d.printers, p)
 	}
-	if topic := topicOf(f); topic != r.topic {
-		r.topic, r.workers = topic, nil
-	}
-	r.current, r.began = f, false
-	if !r.opts.Filter.records() && r.opts.Filter.Epoch == nil {
-		if err := r.heading(); err != nil {
-			return 0, err
-		}
-	}
-	return r.opts.Filter.begin(f)
+	return d.printers
 }
 
-// printers returns the workers. A limit counts records in order, so that one alone must do it.
-func (r *run) printers() []*printer {
-	n := max(1, r.opts.Workers)
-	if r.opts.Limit > 0 || r.opts.Compact { // folding and topic names also depend on the order
-		n = 1
-	}
-	for len(r.workers) < n {
-		p := &printer{run: r, row: newRow(r.topic)}
-		if r.topic == nil && !r.opts.Filter.decoded() && !r.opts.Compact {
-			p.row.alike = new(metadata.Alike[[]byte])
-		}
-		r.workers = append(r.workers, p)
-	}
-	return r.workers
-}
-
-// heading prints the lines that stand before the first line of a file.
-func (r *run) heading() error {
-	if r.began || r.opts.JSON {
+// writeHeading writes the heading of the current file once. JSON output has no headings.
+func (d *dumper) writeHeading() error {
+	if d.wroteHeading || d.opts.JSON {
 		return nil
 	}
-	r.began = true
-	line := "Dumping " + text.Escape(r.current.Path)
-	if r.current.Uncommitted {
+	d.wroteHeading = true
+
+	line := "Dumping " + text.Escape(d.current.Path)
+	if d.current.Uncommitted {
 		line += " (not committed)"
 	}
-	_, err := r.Out.Write(AppendTitle([]byte(line+"\n"), r.current.Name))
+	_, err := d.Out.Write(AppendTitle([]byte(line+"\n"), d.current.Name))
 	return err
 }
 
-// stretch is how much of a file is read at a time when it is printed from its end, in bytes.
-const stretch = 16 * chunkSize
-
-// backward prints a file of size bytes from the position end back to begin, a stretch at a time.
-func (r *run) backward(f *metalog.File, begin, end, size int64) error {
-	for last := true; begin < end && !r.done(); last = false {
-		start, err := f.SeekBack(end, stretch)
+// printBackward prints the batches between the positions start and end of f in reverse.
+// Batches can be parsed only forward, so it reads one window at a time and reverses that.
+func (d *dumper) printBackward(f *metalog.File, start, end, size int64) error {
+	isLastWindow := true
+	for start < end && !d.reachedLimit() {
+		windowStart, err := f.SeekBack(end, reverseWindow)
 		if err != nil {
 			return err
 		}
-		start = max(start, begin)
-		chunks := f.ChunksBetween(start, size, chunkSize)
-		chunks.Until = end
-		var ready []*metalog.Chunk
-		for {
-			c, err := chunks.Next()
-			if err != nil {
-				return err
-			}
-			if c == nil {
-				break
-			}
-			ready = append(ready, c)
+		windowStart = max(windowStart, start)
+
+		reader := f.ChunksBetween(windowStart, size, chunkSize)
+		reader.Until = end
+		chunks, err := readAllChunks(reader)
+		if err != nil {
+			return err
 		}
-		if next, ok := chunks.NextOffset(); ok && last && r.last != nil && f.SameLog(r.last) {
-			if err := r.gap(r.last.GapBefore(next)); err != nil {
+
+		// In reverse, the previous file is the segment that follows f in the log.
+		nextOffset, ok := reader.NextOffset()
+		if ok && isLastWindow && d.previous != nil && f.SameLog(d.previous) {
+			if err := d.reportGap(d.previous.GapBefore(nextOffset)); err != nil {
 				return err
 			}
 		}
-		err = metalog.Work(r.printers(), func() (*metalog.Chunk, error) {
-			if len(ready) == 0 {
+
+		popChunk := func() (*metalog.Chunk, error) {
+			if len(chunks) == 0 {
 				return nil, nil
 			}
-			c := ready[len(ready)-1]
-			ready = ready[:len(ready)-1]
-			return c, nil
-		})
-		if err != nil {
+			last := chunks[len(chunks)-1]
+			chunks = chunks[:len(chunks)-1]
+			return last, nil
+		}
+		if err := metalog.Work(d.preparePrinters(), popChunk); err != nil {
 			return err
 		}
-		end = start
+
+		end = windowStart
+		isLastWindow = false
 	}
-	r.last = f
+
+	d.previous = f
 	return nil
+}
+
+func readAllChunks(reader *metalog.ChunkReader) ([]*metalog.Chunk, error) {
+	var chunks []*metalog.Chunk
+	for {
+		chunk, err := reader.Next()
+		if err != nil {
+			return nil, err
+		}
+		if chunk == nil {
+			return chunks, nil
+		}
+		chunks = append(chunks, chunk)
+	}
 }

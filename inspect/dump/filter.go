@@ -1,198 +1,168 @@
 package dump
 
 import (
-	"errors"
-	"fmt"
-	"math"
 	"regexp"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Filter selects records; all its conditions must hold. The zero value selects every record.
+// A Filter selects the records that meet all its conditions. A nil or empty field sets no
+// condition, so the zero value selects every record.
 type Filter struct {
-	Range *metalog.Range // the part of the log a record is in; nil for all
-	Epoch *int32         // the leader epoch of the batch; nil for any
-	Types *TypeSet       // the record types; nil for any
-	Topic *Topic         // the topic a record is about; nil for any
-	// Partition is the partition a record is about, and Broker the broker; nil for any.
-	Partition, Broker *int32
-	Group             string // the consumer, share or streams group that a record of a coordinator's topic is about; "" for any
-	User              string // the user a record is about; "" for any
-	// Grep must match the line that is printed; nil for none.
-	Grep  *regexp.Regexp
-	Query *Query // run on the record's JSON object; nil for none
+	Range *metalog.Range // offsets and times
+	Epoch *int32         // the leader epoch of the batch
+	Types *TypeSet
+
+	// These fields select records by the entity that they refer to.
+	Topic     *Topic
+	Partition *int32
+	Broker    *int32
+	Group     string // a consumer, share or streams group in a coordinator's topic
+	User      string
+
+	Grep  *regexp.Regexp // must match the printed line
+	Query *Query         // runs on the record's JSON object
 }
 
-// records reports whether some records of a batch may be selected and others not.
-func (f *Filter) records() bool {
-	return f.Range != nil || f.content() || f.Types != nil
+// selectsRecords reports whether f can select some records of a batch and reject others.
+func (f *Filter) selectsRecords() bool {
+	return f.Range != nil || f.needsContent() || f.Types != nil
 }
 
-// content reports whether a record must be decoded, or printed, to know if it is selected.
-func (f *Filter) content() bool {
-	return f.decoded() || f.Grep != nil || f.Query != nil
+// needsContent reports whether f depends on a record's fields or printed form.
+func (f *Filter) needsContent() bool {
+	return f.needsFields() || f.Grep != nil || f.Query != nil
 }
 
-// decoded reports whether a record must be decoded to know if it is selected.
-func (f *Filter) decoded() bool {
+// needsFields reports whether f depends on the decoded fields of a record.
+func (f *Filter) needsFields() bool {
 	return f.Topic != nil || f.Partition != nil || f.Broker != nil || f.User != "" || f.Group != ""
 }
 
-// batch reports whether records of the batch can be selected, by its header alone.
-func (f *Filter) batch(b *metalog.Batch) bool {
+// matchesBatch reports whether the batch header allows any of its records to match.
+func (f *Filter) matchesBatch(b *metalog.Batch) bool {
 	if f.Epoch != nil && b.LeaderEpoch != *f.Epoch {
 		return false
 	}
-	r := f.Range
-	return r == nil || b.LastOffset() >= r.From && b.MaxTimestamp >= r.FromTime && !f.after(b)
-}
-
-// header reports whether a record is selected as far as can be known without decoding it.
-func (f *Filter) header(r *row) bool {
-	return f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) &&
-		(f.Types == nil || r.topic != nil || slices.Contains(f.Types.records, r.typ))
-}
-
-// fields reports whether a decoded record is selected by what it is about.
-func (f *Filter) fields(r *row) bool {
-	if r.topic != nil {
-		return f.state(r.state)
-	}
-	if !f.decoded() {
+	if f.Range == nil {
 		return true
 	}
+	return b.LastOffset() >= f.Range.From && b.MaxTimestamp >= f.Range.FromTime && !f.isAfterRange(b)
+}
+
+// matchesHeader checks the conditions that do not require decoding the record.
+func (f *Filter) matchesHeader(r *recordView) bool {
+	if !f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) {
+		return false
+	}
+	// The type of a coordinator's record is known only after decoding.
+	return f.Types == nil || r.stateDecoder != nil || slices.Contains(f.Types.records, r.typ)
+}
+
+// matchesFields checks the conditions on the fields of a decoded record.
+func (f *Filter) matchesFields(r *recordView) bool {
+	if r.stateDecoder != nil {
+		return f.matchesState(r.state)
+	}
+	if !f.needsFields() {
+		return true
+	}
+
+	// No metadata record refers to a group.
 	rec := r.value.Record
 	if rec == nil || f.Group != "" {
 		return false
 	}
-	return (f.Topic == nil || f.Topic.concerns(rec)) && (f.Partition == nil || concernsPartition(rec, *f.Partition)) &&
-		(f.Broker == nil || concernsBroker(rec, *f.Broker)) && (f.User == "" || concernsUser(rec, f.User))
+	return (f.Topic == nil || f.Topic.matchesRecord(rec)) &&
+		(f.Partition == nil || refersToPartition(rec, *f.Partition)) &&
+		(f.Broker == nil || refersToBroker(rec, *f.Broker)) &&
+		(f.User == "" || refersToUser(rec, f.User))
 }
 
-// TypeSet is a set of record types.
-type TypeSet struct {
-	records []metalog.RecordType
-	states  []*coordinator.Type
+// matchesState checks a record of a coordinator's topic. rec is nil for a control record.
+func (f *Filter) matchesState(rec *coordinator.Record) bool {
+	if rec == nil {
+		return f.Types == nil && !f.needsFields()
+	}
+	if f.Types != nil && !slices.Contains(f.Types.states, rec.Type) {
+		return false
+	}
+	// The broker and user conditions match only metadata records.
+	if f.Broker != nil || f.User != "" {
+		return false
+	}
+
+	matchesTopic := f.Topic == nil ||
+		slices.ContainsFunc(rec.Topics, f.Topic.matchesName) ||
+		slices.ContainsFunc(rec.TopicIDs, func(id metadata.UUID) bool { return f.Topic.ids[id] })
+	return matchesTopic &&
+		(f.Group == "" || slices.Contains(rec.Groups, f.Group)) &&
+		(f.Partition == nil || slices.Contains(rec.Partitions, *f.Partition))
 }
 
-// ParseTypes returns the set of the named types. A name is that of Kafka's class, with or without "Record", or the one
-// kafka-dump-log prints, of metadata or control records; upper and lower case are alike.
-func ParseTypes(names []string) (*TypeSet, error) {
-	known := map[string]metalog.RecordType{}
-	for _, t := range metadata.Types() {
-		known[plainName(t.Name)] = metalog.RecordType{Number: t.APIKey}
+func refersToPartition(rec metadata.Record, partition int32) bool {
+	switch r := rec.(type) {
+	case *metadata.PartitionRecord:
+		return r.PartitionId == partition
+	case *metadata.PartitionChangeRecord:
+		return r.PartitionId == partition
 	}
-	for _, t := range metadata.ControlTypes() {
-		for _, name := range []string{t.Name, t.DumpName, t.Label} {
-			known[plainName(name)] = metalog.RecordType{Control: true, Number: t.Number}
-		}
-	}
-	set := &TypeSet{}
-	for _, name := range names {
-		name = strings.ReplaceAll(strings.TrimSpace(name), "-", "_")
-		if t, ok := known[plainName(name)]; ok {
-			set.records = append(set.records, t)
-		} else if t := coordinator.TypeNamed(name); t != nil {
-			set.states = append(set.states, t)
-		} else {
-			return nil, fmt.Errorf("unknown record type %q", name)
-		}
-	}
-	return set, nil
+	return false
 }
 
-func plainName(name string) string {
-	return strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(name, "_", "")), "record")
+// refersToBroker reports whether rec is about broker id, or names it as a leader or replica.
+func refersToBroker(rec metadata.Record, id int32) bool {
+	isInAny := func(lists ...[]int32) bool {
+		return slices.ContainsFunc(lists, func(list []int32) bool { return slices.Contains(list, id) })
+	}
+
+	switch r := rec.(type) {
+	case *metadata.RegisterBrokerRecord:
+		return r.BrokerId == id
+	case *metadata.UnregisterBrokerRecord:
+		return r.BrokerId == id
+	case *metadata.FenceBrokerRecord:
+		return r.Id == id
+	case *metadata.UnfenceBrokerRecord:
+		return r.Id == id
+	case *metadata.BrokerRegistrationChangeRecord:
+		return r.BrokerId == id
+	case *metadata.ProducerIdsRecord:
+		return r.BrokerId == id
+	case *metadata.ConfigRecord:
+		return r.ResourceType == configBroker && r.ResourceName == strconv.Itoa(int(id))
+	case *metadata.PartitionRecord:
+		return r.Leader == id ||
+			isInAny(r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
+	case *metadata.PartitionChangeRecord:
+		return r.Leader == id ||
+			isInAny(r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
+	}
+	return false
 }
 
-// TypeNames returns all names of types as kafka-dump-log prints them, those of control records last.
-func TypeNames() []string {
-	var names []string
-	for _, t := range metadata.Types() {
-		names = append(names, t.DumpName)
+// refersToUser reports whether rec is a credential, token, ACL or quota that names user.
+func refersToUser(rec metadata.Record, user string) bool {
+	principal := "User:" + user
+	switch r := rec.(type) {
+	case *metadata.UserScramCredentialRecord:
+		return r.Name == user
+	case *metadata.RemoveUserScramCredentialRecord:
+		return r.Name == user
+	case *metadata.DelegationTokenRecord:
+		return r.Owner == principal || r.Requester == principal || slices.Contains(r.Renewers, principal)
+	case *metadata.AccessControlEntryRecord:
+		return r.Principal == principal
+	case *metadata.AccessControlRecord:
+		return r.Principal == principal
+	case *metadata.ClientQuotaRecord:
+		return slices.ContainsFunc(r.Entity, func(e metadata.QuotaEntity) bool {
+			return e.EntityType == "user" && e.EntityName.Valid && e.EntityName.String == user
+		})
 	}
-	for _, t := range metadata.ControlTypes() {
-		names = append(names, t.DumpName)
-	}
-	return names
-}
-
-// begin returns the position in a file of the first batch that can be selected, or of one before it.
-func (f *Filter) begin(file *metalog.File) (pos int64, err error) {
-	if f.Range != nil {
-		pos, err = file.SeekOffset(f.Range.From)
-	}
-	if f.Range != nil && f.Range.FromTime > math.MinInt64 && err == nil {
-		var p int64
-		p, err = file.SeekTime(f.Range.FromTime)
-		pos = max(pos, p)
-	}
-	if f.Epoch != nil && err == nil {
-		var p int64
-		p, err = file.SeekEpoch(*f.Epoch)
-		pos = max(pos, p)
-	}
-	return pos, err
-}
-
-// end returns the position in a file after which nothing can be selected. Times go back where a clock was set back, or another controller takes
-// over: the rest is searched for such places.
-func (f *Filter) end(file *metalog.File, size int64) (pos int64, err error) {
-	switch {
-	case f.Range != nil && f.Range.To < metalog.End:
-		pos, err = file.SeekOffset(f.Range.To)
-	case f.Range != nil && f.Range.ToTime < math.MaxInt64:
-		pos, err = file.SeekTime(f.Range.ToTime)
-	case f.Epoch != nil:
-		pos, err = file.SeekEpoch(*f.Epoch + 1)
-	default:
-		return size, nil
-	}
-	for err == nil {
-		var end int64
-		if end, err = f.stop(file, pos, size); err == nil {
-			pos = file.Sample(end+chunkSize, func(b *metalog.Batch) bool { return !f.beyond(b) })
-		}
-		if pos < 0 {
-			return end, err
-		}
-	}
-	return 0, err
-}
-
-// stop returns where a whole chunk after a position is beyond the filter, or the end of the file.
-func (f *Filter) stop(file *metalog.File, pos, size int64) (int64, error) {
-	end := int64(-1)
-	for b, err := range file.Batches(pos) {
-		switch {
-		case err != nil && !errors.As(err, new(*metalog.Damage)):
-			return 0, err
-		case b.Data == nil:
-		case !f.beyond(&b):
-			end = -1
-		case end < 0:
-			end = b.Position
-		case b.Position-end > chunkSize:
-			return end, nil
-		}
-	}
-	if end >= 0 {
-		return end, nil
-	}
-	return size, nil
-}
-
-// beyond reports whether a batch comes after all that can be selected.
-func (f *Filter) beyond(b *metalog.Batch) bool {
-	return f.Epoch != nil && b.LeaderEpoch > *f.Epoch || f.Range != nil && f.after(b)
-}
-
-// after reports whether a batch is behind the range.
-func (f *Filter) after(b *metalog.Batch) bool {
-	return b.BaseOffset > f.Range.To || !b.LogAppendTime() && b.BaseTimestamp > f.Range.ToTime
+	return false
 }

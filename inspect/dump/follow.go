@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"slices"
 	"time"
@@ -13,119 +12,111 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Files returns the names of the files of a log that are printed for it: the bootstrap snapshot, the snapshots, the segments. With
-// a filter by offset, time or epoch, which mean the log, there are only the segments that can have what is selected.
-func Files(log *metalog.Log, filter *Filter) []metalog.Name {
-	var names []metalog.Name
-	if filter.Range == nil && filter.Epoch == nil {
-		if log.Bootstrap.Kind == metalog.Bootstrap {
-			names = append(names, log.Bootstrap)
-		}
-		return append(append(names, log.Snapshots...), log.Segments...)
-	}
-	for i, n := range log.Segments {
-		if r := filter.Range; r != nil {
-			last := i == len(log.Segments)-1
-			if n.Offset > r.To || !last && log.Segments[i+1].Offset <= r.From {
-				continue
-			}
-		}
-		names = append(names, n)
-	}
-	return names
-}
-
-// Follow prints the files of a log that can have what is selected, as Run does, and then what a node appends to it, also to segments that
-// come after the last, until ctx is done. It looks for more every so often. No file that was printed is kept open: a node may remove it.
-func Follow(ctx context.Context, log *metalog.Log, opts Options, every time.Duration, sink Sink) error {
-	r := &run{opts: opts, Sink: sink}
-	for _, n := range Files(log, &opts.Filter) {
-		if len(log.Segments) > 0 && n == log.Segments[len(log.Segments)-1] {
+// Follow prints the selected files of log like [Run], and then prints the records that a
+// node appends, including those in new segments. It polls at the given interval until ctx
+// is done or the limit is reached. Each file is closed once it has been printed, because
+// the node may delete it.
+func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.Duration, sink Sink) error {
+	d := &dumper{opts: opts, Sink: sink}
+	for _, name := range Files(log, &opts.Filter) {
+		isActive := len(log.Segments) > 0 && name == log.Segments[len(log.Segments)-1]
+		if isActive {
 			break
 		}
-		f, err := log.Open(n)
-		if _, explained := errors.AsType[*fault.Error](err); !explained && errors.Is(err, fs.ErrNotExist) {
-			continue // the next one reports what is missing
-		}
-		if err == nil {
-			err = errors.Join(r.file(f), f.Close())
+
+		f, err := log.Open(name)
+		_, isUserFacing := errors.AsType[*fault.Error](err)
+		if errors.Is(err, fs.ErrNotExist) && !isUserFacing {
+			continue // the node has deleted the file; the next segment reports the gap
 		}
 		if err != nil {
 			return err
 		}
+		if err := errors.Join(d.printFile(f), f.Close()); err != nil {
+			return err
+		}
 	}
+
 	var err error
-	for log != nil && !r.done() {
-		log, err = r.follow(ctx, log, every)
+	for log != nil && !d.reachedLimit() {
+		log, err = d.followSegment(ctx, log, interval)
 	}
-	return cmp.Or(err, r.flushNoOps())
+	return cmp.Or(err, d.flushNoOps())
 }
 
-// Sink is where output goes.
-type Sink struct {
-	Out     io.Writer             // gets what is printed
-	Flush   func() error          // called whenever all there is so far is printed
-	Damaged func(*metalog.Damage) // gets all damage, in order
-}
-
-// follow prints the active segment until there is another one, and returns the log as it is then; nil when it is over, and with an error.
-func (r *run) follow(ctx context.Context, log *metalog.Log, every time.Duration) (*metalog.Log, error) {
-	if len(log.Segments) == 0 { // the node has not begun its log
-		if !pause(ctx, every) {
+// followSegment prints the last segment of log until the node starts a new one, and returns
+// a listing that ends with the new segment. The listing is nil if ctx is done, the limit is
+// reached, or there is an error.
+func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval time.Duration) (*metalog.Log, error) {
+	if len(log.Segments) == 0 { // the node has not created its log yet
+		if !sleep(ctx, interval) {
 			return nil, nil
 		}
-		return after(log, -1)
+		return listThroughNextSegment(log, -1)
 	}
+
 	active := log.Segments[len(log.Segments)-1]
 	f, err := log.Open(active)
-	if errors.Is(err, fs.ErrNotExist) { // a node that goes on quickly has removed it
-		return after(log, active.Offset)
+	if errors.Is(err, fs.ErrNotExist) { // a fast node has already deleted the segment
+		return listThroughNextSegment(log, active.Offset)
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	f.Active = true
-	pos, err := r.begin(f)
+
+	start, err := d.startFile(f)
 	if err != nil {
 		return nil, err
 	}
-	chunks := f.ChunksBetween(pos, pos, chunkSize) // More finds the end
+	// The range starts out empty. Each call of More extends it to the end of the file.
+	chunks := f.ChunksBetween(start, start, chunkSize)
 	chunks.Follow = true
+
+	const backlogPass = 1 // the first pass after More has found the end
 	for pass := 0; ; pass++ {
-		if err := metalog.Work(r.printers(), chunks.Next); err != nil {
+		if err := metalog.Work(d.preparePrinters(), chunks.Next); err != nil {
 			return nil, err
 		}
 		// Show where the existing records end, but hold back later no-op records until another
 		// record ends their run. An idle controller writes two every second.
-		if hasReadBacklog := pass == 1; hasReadBacklog { // the first pass ends before More has found the end
-			if err := r.flushNoOps(); err != nil {
+		if pass == backlogPass {
+			if err := d.flushNoOps(); err != nil {
 				return nil, err
 			}
 		}
-		if err := r.Flush(); err != nil || r.done() {
+		if err := d.Flush(); err != nil || d.reachedLimit() {
 			return nil, err
 		}
-		next, err := after(log, active.Offset)
+
+		// Look for a new segment before looking for new records. Nothing is appended to a
+		// segment that has a successor, so no record can be missed in this order.
+		next, err := listThroughNextSegment(log, active.Offset)
 		if err != nil {
 			return nil, err
 		}
-		// Look for more after looking for a new segment: nothing is appended to a segment that has a successor.
-		switch more, err := chunks.More(); {
-		case err != nil:
+		hasMore, err := chunks.More()
+		if err != nil {
 			return nil, err
-		case more:
-		case len(next.Segments) > 0 && next.Segments[len(next.Segments)-1].Offset > active.Offset:
-			r.ended(f, chunks)
+		}
+		if hasMore {
+			continue
+		}
+
+		hasSuccessor := len(next.Segments) > 0 && next.Segments[len(next.Segments)-1].Offset > active.Offset
+		if hasSuccessor {
+			d.finishFile(f, chunks)
 			return next, nil
-		case !pause(ctx, every):
+		}
+		if !sleep(ctx, interval) {
 			return nil, nil
 		}
 	}
 }
 
-// after lists the log again, up to the first segment behind offset, which is the next one to be followed.
-func after(log *metalog.Log, offset int64) (*metalog.Log, error) {
+// listThroughNextSegment lists log again, up to the first segment that starts after offset.
+func listThroughNextSegment(log *metalog.Log, offset int64) (*metalog.Log, error) {
 	log, err := log.Again()
 	if err != nil {
 		return nil, err
@@ -136,12 +127,12 @@ func after(log *metalog.Log, offset int64) (*metalog.Log, error) {
 	return log, nil
 }
 
-// pause waits; false when ctx is done.
-func pause(ctx context.Context, every time.Duration) bool {
+// sleep waits for interval. It returns false if ctx is done first.
+func sleep(ctx context.Context, interval time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false
-	case <-time.After(every):
+	case <-time.After(interval):
 		return true
 	}
 }

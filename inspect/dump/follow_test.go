@@ -2,6 +2,7 @@ package dump_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,155 +14,151 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// buffer is written and read on different goroutines.
-type buffer struct {
+// A syncBuffer is a buffer that is safe for concurrent use.
+type syncBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (b *buffer) Write(p []byte) (int, error) {
+func (b *syncBuffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.text.Write(p)
 }
 
-func (b *buffer) String() string {
+func (b *syncBuffer) String() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.text.String()
 }
 
-func oneBatch(base int64) []byte {
-	return record.AppendBatch(nil, record.NewBatch(base, 1, base), []record.Record{{Value: []byte{1, 20, 0, 0}}})
+// waitFor fails the test unless the buffer comes to contain want within about 5 seconds.
+func (b *syncBuffer) waitFor(t *testing.T, want string) {
+	t.Helper()
+	for range 5000 {
+		if strings.Contains(b.String(), want) {
+			return
+		}
+		time.Sleep(time.Millisecond)
+	}
+	t.Fatalf("timed out waiting for %q in:\n%s", want, b)
 }
 
-// TestFollow prints what is appended: torn writes once they are whole, and across a roll to a new segment.
+// noOpBatch returns a batch with one NoOpRecord at offset.
+func noOpBatch(offset int64) []byte {
+	noOp := record.Record{Value: []byte{1, 20, 0, 0}}
+	return record.AppendBatch(nil, record.NewBatch(offset, 1, offset), []record.Record{noOp})
+}
+
+func appendToFile(t *testing.T, path string, data []byte) {
+	t.Helper()
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestFollow(t *testing.T) {
 	dir := t.TempDir()
-	first, second := filepath.Join(dir, "00000000000000000000.log"), filepath.Join(dir, "00000000000000000003.log")
-	write := func(path string, data []byte) {
-		f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := f.Write(data); err != nil {
-			t.Fatal(err)
-		}
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write(filepath.Join(dir, "quorum-state"), []byte("{}"))
-	write(first, oneBatch(0))
+	firstSegment := filepath.Join(dir, metalog.SegmentName(0))
+	secondSegment := filepath.Join(dir, metalog.SegmentName(3))
+	appendToFile(t, filepath.Join(dir, "quorum-state"), []byte("{}"))
+	appendToFile(t, firstSegment, noOpBatch(0))
 	log, err := metalog.OpenLog(os.DirFS(dir), ".", dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out buffer
-	ctx, stop := context.WithCancel(t.Context())
-	ended := make(chan error)
+
+	var out syncBuffer
+	sink := dump.Sink{
+		Out:     &out,
+		Flush:   func() error { return nil },
+		Damaged: func(d *metalog.Damage) { t.Errorf("unexpected damage: %v", d) },
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	result := make(chan error)
 	go func() {
-		sink := dump.Sink{Out: &out, Flush: func() error { return nil }, Damaged: func(d *metalog.Damage) { t.Error(d) }}
-		ended <- dump.Follow(ctx, log, dump.Options{Workers: 2}, time.Millisecond, sink)
+		result <- dump.Follow(ctx, log, dump.Options{Workers: 2}, time.Millisecond, sink)
 	}()
-	await := func(text string) {
-		t.Helper()
-		for range 5000 {
-			if strings.Contains(out.String(), text) {
-				return
-			}
-			time.Sleep(time.Millisecond)
+	out.waitFor(t, "| offset: 0 ")
+
+	// A batch that is written in two steps is printed once it is complete.
+	const partialSize = 30
+	batch := noOpBatch(1)
+	appendToFile(t, firstSegment, batch[:partialSize])
+	time.Sleep(20 * time.Millisecond)
+	appendToFile(t, firstSegment, batch[partialSize:])
+	out.waitFor(t, "| offset: 1 ")
+
+	// No record is lost when the log rolls to a new segment.
+	appendToFile(t, firstSegment, noOpBatch(2))
+	appendToFile(t, secondSegment, noOpBatch(3))
+	out.waitFor(t, "| offset: 3 ")
+	for _, want := range []string{"| offset: 2 ", "Dumping " + filepath.ToSlash(secondSegment)} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("missing %q in:\n%s", want, &out)
 		}
-		t.Fatalf("%q does not come: %s", text, out.String())
 	}
-	await("| offset: 0 ")
-	batch := oneBatch(1)
-	write(first, batch[:30])
+
+	// A batch that is never completed must not keep Follow from returning.
+	appendToFile(t, secondSegment, noOpBatch(4)[:partialSize])
 	time.Sleep(20 * time.Millisecond)
-	write(first, batch[30:])
-	await("| offset: 1 ")
-	write(first, oneBatch(2))
-	write(second, oneBatch(3))
-	await("| offset: 3 ")
-	if !strings.Contains(out.String(), "Dumping "+filepath.ToSlash(second)) || !strings.Contains(out.String(), "| offset: 2 ") {
-		t.Error(out.String())
-	}
-	write(second, oneBatch(4)[:30]) // the node dies at it, which must not keep Follow from ending
-	time.Sleep(20 * time.Millisecond)
-	stop()
-	if err := <-ended; err != nil {
-		t.Error(err)
+	cancel()
+	if err := <-result; err != nil {
+		t.Errorf("Follow returned %v, want nil", err)
 	}
 }
 
-// TestFiles chooses the files of a log that a filter can mean.
-func TestFiles(t *testing.T) {
-	dir := t.TempDir()
-	if err := simulate.Write(dir, simulate.Options{Size: 40 << 10, SegmentSize: 10 << 10, Seed: 1}); err != nil {
-		t.Fatal(err)
-	}
-	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, dir)
-	if err != nil || len(log.Segments) < 4 {
-		t.Fatalf("%+v, %v", log, err)
-	}
-	second, third := log.Segments[1].Offset, log.Segments[2].Offset
-	got := dump.Files(log, &dump.Filter{Range: between(second+1, third)})
-	if !slices.Equal(got, log.Segments[1:3]) {
-		t.Errorf("%v", got)
-	}
-	if got := dump.Files(log, &dump.Filter{}); !slices.Equal(got, log.Segments) {
-		t.Errorf("%v", got)
-	}
-	if got := dump.Files(log, &dump.Filter{Range: during(0, 0)}); !slices.Equal(got, log.Segments) {
-		t.Errorf("%v", got)
-	}
-}
-
-// TestMissingSegment reports records that are missing between two segments, in either direction, and when following.
+// TestMissingSegment verifies that each way to read a log reports a gap between segments.
 func TestMissingSegment(t *testing.T) {
 	dir := t.TempDir()
-	for _, base := range []int64{0, 5, 6} {
-		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("%020d.log", base)), oneBatch(base), 0o600); err != nil {
-			t.Fatal(err)
-		}
+	for _, offset := range []int64{0, 5, 6} {
+		appendToFile(t, filepath.Join(dir, metalog.SegmentName(offset)), noOpBatch(offset))
 	}
 	log, err := metalog.OpenLog(os.DirFS(dir), ".", dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, run := range map[string]func(func(*metalog.Damage)) error{
-		"forward": func(damaged func(*metalog.Damage)) error {
-			return dump.Run(each(openAll(t, log)...), dump.Options{Workers: 2}, io.Discard, damaged)
-		},
-		"reverse": func(damaged func(*metalog.Damage)) error {
-			files := openAll(t, log)
-			slices.Reverse(files)
-			return dump.Run(each(files...), dump.Options{Workers: 2, Reverse: true}, io.Discard, damaged)
-		},
-		"follow": func(damaged func(*metalog.Damage)) error {
-			ctx, stop := context.WithCancel(t.Context())
-			sink := dump.Sink{Out: io.Discard, Flush: func() error { stop(); return nil }, Damaged: damaged}
-			return dump.Follow(ctx, log, dump.Options{Workers: 1}, time.Millisecond, sink)
-		},
-	} {
-		var found []string
-		if err := run(func(d *metalog.Damage) {
-			found = append(found, fmt.Sprintf("%s %d-%d", d.Kind, d.FirstOffset, d.LastOffset))
-		}); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-		if !slices.Equal(found, []string{"gap 1-4"}) {
-			t.Errorf("%s: %v", name, found)
-		}
+
+	var got []string
+	collect := func(d *metalog.Damage) {
+		got = append(got, fmt.Sprintf("%s %d-%d", d.Kind, d.FirstOffset, d.LastOffset))
 	}
+	check := func(mode string, err error) {
+		t.Helper()
+		if want := []string{"gap 1-4"}; err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got damage %q and error %v, want %q", mode, got, err, want)
+		}
+		got = nil
+	}
+
+	segments := openSegments(t, log)
+	check("forward", dump.Run(sequenceOf(segments...), dump.Options{Workers: 2}, io.Discard, collect))
+
+	segments = openSegments(t, log)
+	slices.Reverse(segments)
+	check("reverse", dump.Run(sequenceOf(segments...), dump.Options{Workers: 2, Reverse: true}, io.Discard, collect))
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stopWhenIdle := func() error {
+		cancel()
+		return nil
+	}
+	sink := dump.Sink{Out: io.Discard, Flush: stopWhenIdle, Damaged: collect}
+	check("follow", dump.Follow(ctx, log, dump.Options{Workers: 1}, time.Millisecond, sink))
 }
 
-func openAll(t *testing.T, log *metalog.Log) []*metalog.File {
+// openSegments opens all segments of log until the test ends.
+func openSegments(t *testing.T, log *metalog.Log) []*metalog.File {
 	t.Helper()
 	var files []*metalog.File
 	for _, n := range log.Segments {

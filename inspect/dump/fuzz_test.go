@@ -12,32 +12,41 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 )
 
-// FuzzDump prints arbitrary bytes: every line is a JSON object, whatever is in it, and backwards there are as many.
+// FuzzDump dumps arbitrary bytes as a segment. Every line of JSON output must be valid,
+// both directions must print the same number of lines, and no format may panic.
 func FuzzDump(f *testing.F) {
-	files := corpus.Load(f, corpusDir, "damage")
-	for _, path := range slices.Sorted(maps.Keys(files)) {
+	const maxSeedSize = 2500
+	seeds := corpus.Load(f, corpusDir, "damage")
+	for _, path := range slices.Sorted(maps.Keys(seeds)) {
 		if corpus.IsRecords(path) {
-			f.Add(files[path].Data[:min(2500, len(files[path].Data))])
+			data := seeds[path].Data
+			f.Add(data[:min(len(data), maxSeedSize)])
 		}
 	}
-	const name = "00000000000000000000.log"
+
 	f.Fuzz(func(t *testing.T, data []byte) {
+		const name = "00000000000000000000.log"
 		files := fstest.MapFS{name: {Data: data}}
-		count := -1
-		for _, reverse := range []bool{false, true} {
-			text, _ := run(t, files, []string{name}, dump.Options{JSON: true, Reverse: reverse})
-			lines := 0
-			for line := range strings.Lines(text) {
-				lines++
-				if !json.Valid([]byte(line)) {
-					t.Fatalf("not JSON: %q", line)
-				}
-			}
-			if count >= 0 && lines != count {
-				t.Fatalf("%d lines, %d backwards", count, lines)
-			}
-			count = lines
+
+		forward := countJSONLines(t, dumpText(t, files, dump.Options{JSON: true}, name))
+		backward := countJSONLines(t, dumpText(t, files, dump.Options{JSON: true, Reverse: true}, name))
+		if forward != backward {
+			t.Fatalf("got %d lines in reverse, want %d", backward, forward)
 		}
-		run(t, files, []string{name}, dump.Options{})
+
+		dumpText(t, files, dump.Options{}, name)
 	})
+}
+
+// countJSONLines returns the number of lines in text, all of which must be valid JSON.
+func countJSONLines(t *testing.T, text string) int {
+	t.Helper()
+	count := 0
+	for line := range strings.Lines(text) {
+		if !json.Valid([]byte(line)) {
+			t.Fatalf("invalid JSON: %q", line)
+		}
+		count++
+	}
+	return count
 }

@@ -1,54 +1,50 @@
 package dump_test
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestIndexLikeKafka prints the entries that kafka-dump-log of 4.3.1 prints of an index.
+// TestIndexLikeKafka compares the dump of each kind of index with the output of
+// kafka-dump-log 4.3.1.
 func TestIndexLikeKafka(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node", "edge")
-	for _, name := range []string{"index", "timeindex"} {
-		want := string(files["edge/4.3.1/"+name+".txt"].Data)
-		line, _, _ := strings.Cut(want, "\n")
-		path := strings.TrimPrefix(line, "Dumping ")
-		got, _ := run(t, files, []string{path}, dump.Options{})
-		// Kafka adds what does not fit the segment, which inspect verify reports.
-		entries, _, _ := strings.Cut(want, "Found ")
-		if entries, _, _ = strings.Cut(entries, "Mismatches "); got != entries {
-			t.Errorf("%s:\n%s\nwant:\n%s", name, got, entries)
-		}
+	for _, kind := range []string{"index", "timeindex"} {
+		t.Run(kind, func(t *testing.T) {
+			// After the entries, Kafka lists mismatches with the segment. In kraftctl,
+			// that is the job of inspect verify.
+			want := string(files["edge/4.3.1/"+kind+".txt"].Data)
+			want, _, _ = strings.Cut(want, "Found ")
+			want, _, _ = strings.Cut(want, "Mismatches ")
+
+			heading, _, _ := strings.Cut(want, "\n")
+			path := strings.TrimPrefix(heading, "Dumping ")
+			if got := dumpText(t, files, dump.Options{}, path); got != want {
+				t.Errorf("got:\n%s\nwant:\n%s", got, want)
+			}
+		})
 	}
 }
 
 func TestIndexJSON(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 	stem := strings.TrimSuffix(logFile, ".log")
-	got := objects(t, files, []string{stem + ".index"}, dump.Options{Limit: 2})
-	if len(got) != 2 || got[0].Offset != 55 || got[0].Position != 4154 {
-		t.Errorf("%+v", got)
-	}
-	got = objects(t, files, []string{stem + ".timeindex"}, dump.Options{Filter: dump.Filter{Range: between(100, 200)}})
-	if len(got) == 0 || got[0].Offset < 100 || got[0].Time.IsZero() {
-		t.Errorf("%+v", got)
-	}
-}
 
-func TestWrongFile(t *testing.T) {
-	files := corpus.Load(t, corpusDir, "combined-1node")
-	path := scenario + "node1/" + metalog.PartitionDir + "/quorum-state"
-	f, err := metalog.OpenFile(files, path, path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	if err := dump.Run(each(f), dump.Options{}, &bytes.Buffer{}, nil); err == nil || fault.KindOf(err) != fault.Usage || !strings.Contains(err.Error(), "quorum state") {
-		t.Error(err)
-	}
+	t.Run("offset index with a limit", func(t *testing.T) {
+		got := dumpObjects(t, files, dump.Options{Limit: 2}, stem+".index")
+		if len(got) != 2 || got[0].Offset != 55 || got[0].Position != 4154 {
+			t.Errorf("got %+v, want 2 entries, the first with offset 55 and position 4154", got)
+		}
+	})
+
+	t.Run("time index with a range", func(t *testing.T) {
+		opts := dump.Options{Filter: dump.Filter{Range: offsetRange(100, 200)}}
+		got := dumpObjects(t, files, opts, stem+".timeindex")
+		if len(got) == 0 || got[0].Offset < 100 || got[0].Time.IsZero() {
+			t.Errorf("got %+v, want entries with a time, from offset 100 on", got)
+		}
+	})
 }

@@ -10,100 +10,153 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// appendJSON appends a record as one JSON object. docs/guides/inspect-dump.md describes its fields.
-func (r *row) appendJSON(dst []byte, o *Options) []byte {
-	r.same.update(r)
-	dst = appendInt(append(dst, r.same.before...), r.batch.Offset(r.rec))
-	dst = append(dst, r.same.after...)
-	dst = append(append(append(dst, `,"type":"`...), r.typeName()...), '"')
+// This file implements the JSON Lines format, which docs/guides/inspect-dump.md describes.
+
+// appendJSON appends the record as one JSON object.
+func (r *recordView) appendJSON(dst []byte, o *Options) []byte {
+	r.envelope.update(r)
+	dst = append(dst, r.envelope.beforeOffset...)
+	dst = strconv.AppendInt(dst, r.batch.Offset(r.rec), 10)
+	dst = append(dst, r.envelope.afterOffset...)
+	dst = appendRawField(dst, `,"type":"`, r.typeName())
+	dst = append(dst, '"')
 	if r.value.Version >= 0 {
-		dst = appendInt(append(dst, `,"recordVersion":`...), int64(r.value.Version))
+		dst = appendIntField(dst, `,"recordVersion":`, int64(r.value.Version))
 	}
-	if o.NoData {
+
+	switch {
+	case o.NoData:
+	// The object ends here.
+	case r.err != nil:
+		dst = r.appendErrorJSON(dst, o.ShowSecrets)
+	case r.stateDecoder != nil:
+		dst = r.appendStateJSON(dst)
+	default:
+		dst = append(dst, `,"data":`...)
+		dst = r.appendObject(dst, o.ShowSecrets)
+	}
+	return append(dst, '}')
+}
+
+// appendErrorJSON appends the decoding error and the record's value in base64.
+func (r *recordView) appendErrorJSON(dst []byte, showSecrets bool) []byte {
+	dst = appendJSONStringField(dst, `,"error":`, r.err.Error())
+	if !showSecrets && r.mayContainSecret() {
+		return append(dst, `,"data":{"raw":`+redactedJSON+`}`...)
+	}
+	dst = append(dst, `,"data":{"raw":"`...)
+	dst = base64.StdEncoding.AppendEncode(dst, r.rec.Value)
+	return append(dst, `"}`...)
+}
+
+// appendStateJSON appends the key and value of a record in a coordinator's topic. The value
+// of a tombstone is null.
+func (r *recordView) appendStateJSON(dst []byte) []byte {
+	if r.typ.Control {
+		dst = appendIntField(dst, `,"data":{"coordinatorEpoch":`, coordinatorEpoch(r.rec.Value))
 		return append(dst, '}')
 	}
-	if r.err != nil {
-		dst = metadata.AppendJSONString(append(dst, `,"error":`...), r.err.Error())
-		if !o.ShowSecrets && r.secretive() {
-			return append(append(append(dst, `,"data":{"raw":`...), redacted...), `}}`...)
-		}
-		dst = append(dst, `,"data":{"raw":"`...)
-		dst = base64.StdEncoding.AppendEncode(dst, r.rec.Value)
-		return append(dst, `"}}`...)
+
+	if r.state.Key != nil {
+		dst = append(dst, `,"recordKey":`...)
+		dst = append(dst, r.state.Key...)
 	}
-	if r.topic != nil {
-		return append(r.appendStateJSON(dst), '}')
+	if r.state.Value == nil {
+		return append(dst, `,"data":null`...)
 	}
-	return append(r.appendObject(append(dst, `,"data":`...), o.ShowSecrets), '}')
+	dst = append(dst, `,"data":`...)
+	return append(dst, r.state.Value...)
 }
 
-// appendObject appends the fields of the record. Those that Kafka has as a truth value in one record and as a number in another are truth
-// values in both.
-func (r *row) appendObject(dst []byte, showSecrets bool) []byte {
-	from := len(dst)
+// appendObject is like appendData, but gives each field one type in all records. Kafka
+// stores fenced and inControlledShutdown as booleans in RegisterBrokerRecord, and as 1 or
+// -1 in BrokerRegistrationChangeRecord.
+func (r *recordView) appendObject(dst []byte, showSecrets bool) []byte {
+	start := len(dst)
 	dst = r.appendData(dst, showSecrets)
+
 	change, ok := r.value.Record.(*metadata.BrokerRegistrationChangeRecord)
-	if ok && max(change.Fenced, -change.Fenced, change.InControlledShutdown, -change.InControlledShutdown) == 1 {
-		dst = append(dst[:from], truthValues.Replace(string(dst[from:]))...)
+	if !ok {
+		return dst
 	}
-	return dst
+	largestMagnitude := max(change.Fenced, -change.Fenced, change.InControlledShutdown, -change.InControlledShutdown)
+	if largestMagnitude != 1 {
+		return dst // neither flag changes, or a flag has an unknown value
+	}
+	return append(dst[:start], flagsToBooleans.Replace(string(dst[start:]))...)
 }
 
-var truthValues = strings.NewReplacer(
-	`"fenced":1`, `"fenced":true`, `"fenced":-1`, `"fenced":false`,
-	`"inControlledShutdown":1`, `"inControlledShutdown":true`, `"inControlledShutdown":-1`, `"inControlledShutdown":false`,
+var flagsToBooleans = strings.NewReplacer(
+	`"fenced":1`, `"fenced":true`,
+	`"fenced":-1`, `"fenced":false`,
+	`"inControlledShutdown":1`, `"inControlledShutdown":true`,
+	`"inControlledShutdown":-1`, `"inControlledShutdown":false`,
 )
 
-// repeated caches the JSON that neighbouring records share, before and after their offset.
-type repeated struct {
-	file                *metalog.File
-	position, timestamp int64
-	before, after       []byte
-	stamp               stamper
+// An envelopeCache holds the JSON members that consecutive records share if they have the
+// same batch and timestamp.
+type envelopeCache struct {
+	// The key of the cached text.
+	file      *metalog.File
+	position  int64
+	timestamp int64
+
+	beforeOffset []byte
+	afterOffset  []byte
+	times        timeFormatter
 }
 
-// update makes what is kept fit a record, unless it was made for one like it.
-func (c *repeated) update(r *row) {
-	b, ms := r.batch, r.batch.Timestamp(r.rec)
-	if c.file == b.File && c.position == b.Position && c.timestamp == ms {
+// update rebuilds the cached text unless it already applies to r.
+func (c *envelopeCache) update(r *recordView) {
+	b := r.batch
+	timestamp := b.Timestamp(r.rec)
+	if c.file == b.File && c.position == b.Position && c.timestamp == timestamp {
 		return
 	}
-	c.file, c.position, c.timestamp = b.File, b.Position, ms
-	c.before = append(appendPlace(c.before[:0], b.File.Path, b.Position), `,"offset":`...)
-	c.after = c.stamp.append(appendInt(append(c.after[:0], `,"epoch":`...), int64(b.LeaderEpoch)), ms)
+	c.file = b.File
+	c.position = b.Position
+	c.timestamp = timestamp
+
+	before := appendLocation(c.beforeOffset[:0], b.File.Path, b.Position)
+	c.beforeOffset = append(before, `,"offset":`...)
+
+	after := appendIntField(c.afterOffset[:0], `,"epoch":`, int64(b.LeaderEpoch))
+	after = c.times.appendField(after, timestamp)
 	if b.Control() {
-		c.after = append(c.after, `,"control":true`...)
+		after = append(after, `,"control":true`...)
 	}
-	if r.bad {
-		c.after = append(c.after, `,"damaged":true`...)
+	if r.isDamaged {
+		after = append(after, `,"damaged":true`...)
 	}
-	c.after = appendCommitted(c.after, b)
+	c.afterOffset = appendUncommitted(after, b)
 }
 
-// appendPlace begins an object with a file and a position in it.
-func appendPlace(dst []byte, file string, position int64) []byte {
-	dst = metadata.AppendJSONString(append(dst, `{"file":`...), file)
-	return appendInt(append(dst, `,"position":`...), position)
+// appendLocation opens an object with the members "file" and "position".
+func appendLocation(dst []byte, file string, position int64) []byte {
+	dst = appendJSONStringField(dst, `{"file":`, file)
+	return appendIntField(dst, `,"position":`, position)
 }
 
 // appendBatchJSON appends the header of a batch as one JSON object.
-func appendBatchJSON(dst []byte, b *metalog.Batch, bad bool, stamp *stamper) []byte {
-	dst = appendPlace(dst, b.File.Path, b.Position)
-	dst = appendInt(append(dst, `,"size":`...), int64(b.Size()))
-	dst = appendInt(append(dst, `,"firstOffset":`...), b.BaseOffset)
-	dst = appendInt(append(dst, `,"lastOffset":`...), b.LastOffset())
-	dst = appendInt(append(dst, `,"recordCount":`...), int64(b.Count))
-	dst = appendInt(append(dst, `,"epoch":`...), int64(b.LeaderEpoch))
-	dst = stamp.append(dst, b.MaxTimestamp)
-	dst = strconv.AppendBool(append(dst, `,"control":`...), b.Control())
-	dst = append(append(append(dst, `,"compression":"`...), b.Compression().String()...), '"')
+func appendBatchJSON(dst []byte, b *metalog.Batch, isDamaged bool, times *timeFormatter) []byte {
+	dst = appendLocation(dst, b.File.Path, b.Position)
+	dst = appendIntField(dst, `,"size":`, int64(b.Size()))
+	dst = appendIntField(dst, `,"firstOffset":`, b.BaseOffset)
+	dst = appendIntField(dst, `,"lastOffset":`, b.LastOffset())
+	dst = appendIntField(dst, `,"recordCount":`, int64(b.Count))
+	dst = appendIntField(dst, `,"epoch":`, int64(b.LeaderEpoch))
+	dst = times.appendField(dst, b.MaxTimestamp)
+	dst = appendBoolField(dst, `,"control":`, b.Control())
+	dst = appendRawField(dst, `,"compression":"`, b.Compression().String())
+	dst = append(dst, '"')
 	dst = strconv.AppendUint(append(dst, `,"crc":`...), uint64(b.CRC), 10)
-	dst = strconv.AppendBool(append(dst, `,"valid":`...), !bad)
-	return append(appendCommitted(dst, b), '}')
+	dst = appendBoolField(dst, `,"valid":`, !isDamaged)
+	dst = appendUncommitted(dst, b)
+	return append(dst, '}')
 }
 
-// appendCommitted marks what is not committed.
-func appendCommitted(dst []byte, b *metalog.Batch) []byte {
+// appendUncommitted appends the member "uncommitted" if it applies to b.
+func appendUncommitted(dst []byte, b *metalog.Batch) []byte {
 	if !b.File.Uncommitted {
 		return dst
 	}
@@ -112,34 +165,41 @@ func appendCommitted(dst []byte, b *metalog.Batch) []byte {
 
 // appendDamageJSON appends damage as one JSON object.
 func appendDamageJSON(dst []byte, d *metalog.Damage) []byte {
-	dst = appendPlace(dst, d.File, d.Position)
-	dst = appendInt(append(dst, `,"length":`...), d.Length)
-	dst = append(append(append(dst, `,"damageKind":"`...), d.Kind.String()...), '"')
-	dst = appendInt(append(dst, `,"firstOffset":`...), d.FirstOffset)
-	dst = appendInt(append(dst, `,"lastOffset":`...), d.LastOffset)
-	dst = strconv.AppendBool(append(dst, `,"tail":`...), d.Tail)
-	dst = metadata.AppendJSONString(append(dst, `,"message":`...), d.Err.Error())
+	dst = appendLocation(dst, d.File, d.Position)
+	dst = appendIntField(dst, `,"length":`, d.Length)
+	dst = appendRawField(dst, `,"damageKind":"`, d.Kind.String())
+	dst = append(dst, '"')
+	dst = appendIntField(dst, `,"firstOffset":`, d.FirstOffset)
+	dst = appendIntField(dst, `,"lastOffset":`, d.LastOffset)
+	dst = appendBoolField(dst, `,"tail":`, d.Tail)
+	dst = appendJSONStringField(dst, `,"message":`, d.Err.Error())
 	return append(dst, '}')
 }
 
-// stamper writes times. Neighbouring records have the same second, which it does not work out again.
-type stamper struct {
+// maxUnixSecond is the last second of the year 9999, the latest time in RFC 3339.
+const maxUnixSecond = 253402300799
+
+// A timeFormatter formats timestamps. It caches the text up to the seconds, which
+// consecutive records usually share.
+type timeFormatter struct {
 	second int64
-	text   []byte
+	prefix []byte
 }
 
-// append appends the field of a time in ms since 1970, unless it is before that, or after the year 9999.
-func (s *stamper) append(dst []byte, ms int64) []byte {
-	second, milli := ms/1000, ms%1000
-	if ms < 0 || second > lastSecond {
+// appendField appends the member "time" for ms, in milliseconds since the Unix epoch.
+// It appends nothing if ms is negative or after the year 9999.
+func (f *timeFormatter) appendField(dst []byte, ms int64) []byte {
+	second := ms / 1000
+	if ms < 0 || second > maxUnixSecond {
 		return dst
 	}
-	if s.text == nil || s.second != second {
-		s.second, s.text = second, time.Unix(second, 0).UTC().AppendFormat(s.text[:0], "2006-01-02T15:04:05.")
+	if f.prefix == nil || f.second != second {
+		f.second = second
+		f.prefix = time.Unix(second, 0).UTC().AppendFormat(f.prefix[:0], "2006-01-02T15:04:05.")
 	}
-	dst = append(append(dst, `,"time":"`...), s.text...)
+
+	milli := ms % 1000
+	dst = append(dst, `,"time":"`...)
+	dst = append(dst, f.prefix...)
 	return append(dst, byte('0'+milli/100), byte('0'+milli/10%10), byte('0'+milli%10), 'Z', '"')
 }
-
-// lastSecond is the last one of the year 9999, where RFC 3339 ends.
-const lastSecond = 253402300799

@@ -1,53 +1,157 @@
 package dump
 
 import (
+	"bytes"
+	"encoding/base64"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// Values for the showSecrets parameter.
+const (
+	secretsMasked = false
+	secretsShown  = true
 )
 
 func TestMask(t *testing.T) {
-	for _, c := range []struct{ in, fields, want string }{
-		{`{"name":"a","salt":"b","n":1}`, "salt", `{"name":"a","salt":"(redacted)","n":1}`},
-		{`{"value":null}`, "value", `{"value":null}`},
-		{`{"value":"a\"b\\","x":{"value":"kept"},"y":[{"value":"kept"}]}`, "value", `{"value":"(redacted)","x":{"value":"kept"},"y":[{"value":"kept"}]}`},
-		{`{"name":"value","value":12,"z":true}`, "value", `{"name":"value","value":"(redacted)","z":true}`},
-		{`{}`, "value", `{}`},
-	} {
-		if got := string(mask([]byte("before"+c.in), len("before"), []string{c.fields})); got != "before"+c.want {
-			t.Errorf("%s: %s", c.in, got)
-		}
+	tests := []struct {
+		name, object, field, want string
+	}{
+		{
+			name:   "string",
+			object: `{"name":"a","salt":"b","n":1}`,
+			field:  "salt",
+			want:   `{"name":"a","salt":"(redacted)","n":1}`,
+		},
+		{
+			name:   "escapes and nested objects",
+			object: `{"value":"a\"b\\","x":{"value":"kept"},"y":[{"value":"kept"}]}`,
+			field:  "value",
+			want:   `{"value":"(redacted)","x":{"value":"kept"},"y":[{"value":"kept"}]}`,
+		},
+		{
+			name:   "number after a string that equals the field name",
+			object: `{"name":"value","value":12,"z":true}`,
+			field:  "value",
+			want:   `{"name":"value","value":"(redacted)","z":true}`,
+		},
+		{name: "null", object: `{"value":null}`, field: "value", want: `{"value":null}`},
+		{name: "absent", object: `{}`, field: "value", want: `{}`},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			const prefix = "before"
+			got := string(mask([]byte(prefix+test.object), len(prefix), []string{test.field}))
+			if want := prefix + test.want; got != want {
+				t.Errorf("masking %q in %s: got %s, want %s", test.field, test.object, got, want)
+			}
+		})
 	}
 }
 
-// TestSecretFields hides every field the schema calls secret, whatever is in it.
+func formatData(rec metadata.Record, showSecrets bool) string {
+	view := recordView{value: metalog.Record{Record: rec}}
+	return string(view.appendData(nil, showSecrets))
+}
+
 func TestSecretFields(t *testing.T) {
-	rec := &metadata.UserScramCredentialRecord{Name: "alice", Salt: []byte("AAAA"), StoredKey: []byte("AAAA"), ServerKey: []byte("AAAA")}
-	r := row{value: metalog.Record{Record: rec}}
-	if got := string(r.appendData(nil, false)); strings.Contains(got, "QUFBQQ") || strings.Count(got, "(redacted)") != 3 {
-		t.Error(got)
+	secret := []byte("AAAA")
+	const encodedSecret = "QUFBQQ"
+	credential := &metadata.UserScramCredentialRecord{Name: "alice", Salt: secret, StoredKey: secret, ServerKey: secret}
+
+	got := formatData(credential, secretsMasked)
+	if strings.Contains(got, encodedSecret) || strings.Count(got, "(redacted)") != 3 {
+		t.Errorf("got %s, want 3 redacted fields", got)
 	}
-	if got := string(r.appendData(nil, true)); strings.Count(got, "QUFBQQ") != 3 {
-		t.Error(got)
+	if got := formatData(credential, secretsShown); strings.Count(got, encodedSecret) != 3 {
+		t.Errorf("got %s, want 3 visible secrets", got)
 	}
-	r.value.Record = &metadata.ConfigRecord{Name: "ssl.key.password", Value: metadata.Str("hunter2")}
-	if got := string(r.appendData(nil, false)); strings.Contains(got, "hunter2") {
-		t.Error(got)
+
+	config := &metadata.ConfigRecord{Name: "ssl.key.password", Value: metadata.Str("hunter2")}
+	if got := formatData(config, secretsMasked); strings.Contains(got, "hunter2") {
+		t.Errorf("got %s, want the password redacted", got)
 	}
 }
 
-// FuzzMask masks the values of whatever JSON a configuration can become.
+// FuzzMask verifies that no characters in a configuration can defeat the masking.
 func FuzzMask(f *testing.F) {
 	f.Add("name", "value")
 	f.Add(`"`, `\"`)
 	f.Fuzz(func(t *testing.T, name, value string) {
-		rec := &metadata.ConfigRecord{Name: name + ".password", ResourceName: name, Value: metadata.Str("hunter2" + value)}
-		r := row{value: metalog.Record{Record: rec}}
-		got := string(r.appendData(nil, false))
-		if !strings.HasSuffix(got, `,"value":"(redacted)"}`) {
-			t.Error(got)
+		config := &metadata.ConfigRecord{
+			Name:         name + ".password",
+			ResourceName: name,
+			Value:        metadata.Str("hunter2" + value),
+		}
+		const want = `,"value":"(redacted)"}`
+		if got := formatData(config, secretsMasked); !strings.HasSuffix(got, want) {
+			t.Errorf("got %s, want suffix %s", got, want)
 		}
 	})
+}
+
+// TestRawSecrets makes records undecodable by changing one byte. Their raw bytes must be
+// masked if the record type can contain secrets.
+func TestRawSecrets(t *testing.T) {
+	credential := &metadata.UserScramCredentialRecord{
+		Name:      "alice",
+		Salt:      []byte("AAAA"),
+		StoredKey: []byte("BBBB"),
+		ServerKey: []byte("CCCC"),
+	}
+	config := &metadata.ConfigRecord{Name: "ssl.key.password", Value: metadata.Str("hunter2")}
+	topic := &metadata.TopicRecord{Name: "orders"}
+
+	// The positions of bytes in an encoded record.
+	const (
+		frameVersion = 0
+		version      = 2
+		nameLength   = 3
+	)
+	tests := []struct {
+		name     string
+		rec      metadata.Record
+		position int
+		value    byte
+		isSecret bool
+	}{
+		{name: "credential, newer version", rec: credential, position: version, value: 9, isSecret: true},
+		{name: "credential, unknown frame", rec: credential, position: frameVersion, value: 5, isSecret: true},
+		{name: "credential, invalid length", rec: credential, position: nameLength, value: 0x7f, isSecret: true},
+		{name: "credential, two-byte frame", rec: credential, position: frameVersion, value: 0xff, isSecret: true},
+		{name: "configuration, newer version", rec: config, position: version, value: 9, isSecret: true},
+		{name: "topic, newer version", rec: topic, position: version, value: 9},
+		{name: "topic, unknown frame", rec: topic, position: frameVersion, value: 5},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			encoded := metadata.AppendFramed(nil, test.rec, 0)
+			encoded[test.position] = test.value
+			view := recordView{batch: &metalog.Batch{File: &metalog.File{}}, rec: &record.Record{Value: encoded}}
+			view.identify()
+			view.decode()
+
+			for _, showSecrets := range []bool{secretsMasked, secretsShown} {
+				got := string(view.appendJSON(nil, &Options{ShowSecrets: showSecrets}))
+				_, raw, _ := strings.Cut(got, `"raw":"`)
+				raw, _, _ = strings.Cut(raw, `"`)
+
+				decoded, err := base64.StdEncoding.DecodeString(raw)
+				isShown := err == nil && bytes.HasSuffix(encoded, decoded)
+				wantMasked := test.isSecret && !showSecrets
+				if wantMasked && raw != "(redacted)" || !wantMasked && !isShown {
+					t.Errorf("showSecrets = %t: got %s, want masked = %t", showSecrets, got, wantMasked)
+				}
+
+				_, data, err := Describe(view.batch, view.rec, showSecrets)
+				if err == nil && !strings.Contains(got, string(data)) {
+					t.Errorf("showSecrets = %t: Describe returned %s, want the data in %s", showSecrets, data, got)
+				}
+			}
+		})
+	}
 }

@@ -19,12 +19,13 @@ func NewQuery(expression string) (*Query, error) {
 		return nil, err
 	}
 	code, err := gojq.Compile(parsed)
-	return &Query{code}, err
+	return &Query{code: code}, err
 }
 
 // run runs the expression on a value and appends each of its results, as JSON, to results.
 func (q *Query) run(value any, results [][]byte) ([][]byte, error) {
-	for it := q.code.Run(value); ; {
+	it := q.code.Run(value)
+	for {
 		v, ok := it.Next()
 		if !ok {
 			return results, nil
@@ -48,7 +49,7 @@ type queryInput struct {
 	rest string // the text that is not converted yet
 
 	// objects are reused for each record, because allocating maps is most of the work. The
-	// current record has taken the first used of them.
+	// current record occupies objects[:used].
 	objects []map[string]any
 	used    int
 }
@@ -60,7 +61,7 @@ func (in *queryInput) convert(object []byte) any {
 	return in.value()
 }
 
-// skip consumes the next byte if it is c.
+// skip consumes the next byte if it is c, and reports whether it did.
 func (in *queryInput) skip(c byte) bool {
 	if in.rest[0] != c {
 		return false
@@ -69,12 +70,15 @@ func (in *queryInput) skip(c byte) bool {
 	return true
 }
 
+// take consumes and returns the next length bytes.
 func (in *queryInput) take(length int) string {
 	token := in.rest[:length]
 	in.rest = in.rest[length:]
 	return token
 }
 
+// value consumes and returns the next JSON value. The methods below do the same for one
+// type of value each.
 func (in *queryInput) value() any {
 	switch in.rest[0] {
 	case '{':

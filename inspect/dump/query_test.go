@@ -11,7 +11,8 @@ import (
 const partitionChange = `{"file":"a.log","position":1000,"offset":2000,"epoch":1,"type":"PARTITION_CHANGE_RECORD",` +
 	`"data":{"partitionId":0,"topicId":"3Db5QLSqSZieL3rJBUUegA","isr":[1,2,3],"leader":1}}`
 
-// One queryInput converts all objects, so a key that is left over from an earlier object fails.
+// TestQueryInputMatchesEncodingJSON uses one queryInput for all objects, so that it also
+// detects keys that are left over from an earlier object.
 func TestQueryInputMatchesEncodingJSON(t *testing.T) {
 	var input queryInput
 	for _, object := range []string{

@@ -1,8 +1,6 @@
 package dump_test
 
 import (
-	"bytes"
-	"encoding/json"
 	"io"
 	"io/fs"
 	"math"
@@ -11,102 +9,154 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// countingFS counts the bytes that are read.
-type countingFS struct {
-	fs.FS
-	read int64
+func TestFiles(t *testing.T) {
+	dir := t.TempDir()
+	if err := simulate.Write(dir, simulate.Options{Size: 40 << 10, SegmentSize: 10 << 10, Seed: 1}); err != nil {
+		t.Fatal(err)
+	}
+	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	segments := log.Segments
+	if len(segments) < 4 {
+		t.Fatalf("the simulated log has %d segments, want at least 4", len(segments))
+	}
+
+	tests := []struct {
+		name     string
+		selected *metalog.Range
+		want     []metalog.Name
+	}{
+		{name: "no range", want: segments},
+		{name: "offsets", selected: offsetRange(segments[1].Offset+1, segments[2].Offset), want: segments[1:3]},
+		{name: "times", selected: timeRange(0, 0), want: segments},
+	}
+	for _, test := range tests {
+		if got := dump.Files(log, &dump.Filter{Range: test.selected}); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
+		}
+	}
 }
 
-type countingFile struct {
-	fs.File
-	of *countingFS
+// countingFS counts the bytes that are read from its files with ReadAt.
+type countingFS struct {
+	fs.FS
+	bytesRead int64
 }
 
 func (c *countingFS) Open(name string) (fs.File, error) {
 	f, err := c.FS.Open(name)
-	return &countingFile{f, c}, err
+	return &countingFile{File: f, fsys: c}, err
+}
+
+type countingFile struct {
+	fs.File
+	fsys *countingFS
 }
 
 func (f *countingFile) ReadAt(p []byte, pos int64) (int, error) {
 	n, err := f.File.(io.ReaderAt).ReadAt(p, pos)
-	f.of.read += int64(n)
+	f.fsys.bytesRead += int64(n)
 	return n, err
 }
 
-// A part of a log is what a filter of the whole of it leaves, in both directions, and the rest is not read.
-func TestPartsAreSoughtNotFiltered(t *testing.T) { testParts(t, 0) }
+// dumpLines returns one line of JSON, without data, for each selected record of f.
+func dumpLines(t *testing.T, f *metalog.File, opts dump.Options) []string {
+	t.Helper()
+	opts.JSON = true
+	opts.NoData = true
+	opts.Workers = 2
 
-// So it is where the clock of each controller is five hours behind that of the one before.
-func TestPartsWithClocksSetBack(t *testing.T) { testParts(t, 5*3600_000) }
+	var out strings.Builder
+	onDamage := func(d *metalog.Damage) { t.Errorf("unexpected damage: %v", d) }
+	if err := dump.Run(sequenceOf(f), opts, &out, onDamage); err != nil {
+		t.Fatal(err)
+	}
+	return slices.Collect(strings.Lines(out.String()))
+}
 
-func testParts(t *testing.T, behind int64) {
-	const name, size = "00000000000000000000.log", 12 << 20
+// TestSeeking verifies, in both directions, that seeking finds the same records as
+// filtering the complete output, and that it skips most of the file.
+func TestSeeking(t *testing.T) {
+	t.Run("monotonic clocks", func(t *testing.T) { testSeeking(t, 0) })
+	t.Run("clocks set back", func(t *testing.T) { testSeeking(t, 5*time.Hour) })
+}
+
+// testSeeking uses a log in which each controller's clock is behind that of its
+// predecessor by clockSkew.
+func testSeeking(t *testing.T, clockSkew time.Duration) {
+	const (
+		name        = "00000000000000000000.log"
+		size        = 12 << 20
+		maxOverhead = 5 << 20 // bytes that may be read in addition to the selected records
+	)
 	dir := t.TempDir()
-	if err := simulate.Write(filepath.Join(dir, name), simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 5, Behind: behind}); err != nil {
+	simulation := simulate.Options{Size: size, SegmentSize: 1 << 40, Seed: 5, Behind: clockSkew.Milliseconds()}
+	if err := simulate.Write(filepath.Join(dir, name), simulation); err != nil {
 		t.Fatal(err)
 	}
-	files := &countingFS{FS: os.DirFS(dir)}
-	f, err := metalog.OpenFile(files, name, name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	lines := func(o dump.Options) []string {
-		o.JSON, o.NoData, o.Workers = true, true, 2
-		var out bytes.Buffer
-		if err := dump.Run(each(f), o, &out, func(d *metalog.Damage) { t.Error(d) }); err != nil {
-			t.Fatal(err)
-		}
-		return slices.Collect(strings.Lines(out.String()))
-	}
-	all := lines(dump.Options{})
-	records := make([]object, len(all))
-	for i, line := range all {
-		if err := json.Unmarshal([]byte(line), &records[i]); err != nil {
-			t.Fatal(err)
-		}
-	}
-	last, middle := records[len(records)-1], records[len(records)/2]
+	fsys := &countingFS{FS: os.DirFS(dir)}
+	f := openFile(t, fsys, name)
+
+	all := dumpLines(t, f, dump.Options{})
+	records := sliceutil.Map(all, func(line string) object { return parseObject(t, line) })
+	middle := records[len(records)/2]
+	last := records[len(records)-1]
 	if last.Epoch < 3 {
-		t.Fatalf("the log ends in epoch %d: another seed is needed", last.Epoch)
+		t.Fatalf("the simulated log ends in epoch %d, want at least 3; choose another seed", last.Epoch)
 	}
-	for name, filter := range map[string]dump.Filter{
-		"from offset":  {Range: between(last.Offset-50, math.MaxInt64)},
-		"offsets":      {Range: between(middle.Offset-50, middle.Offset+50)},
-		"to a time":    {Range: during(math.MinInt64, records[3000].Time.UnixMilli())},
-		"times":        {Range: during(middle.Time.UnixMilli(), middle.Time.UnixMilli()+5000)},
-		"first epoch":  {Epoch: &records[0].Epoch},
-		"second epoch": {Epoch: &[]int32{2}[0]},
-		"no epoch":     {Epoch: &[]int32{99}[0]},
-	} {
+
+	filters := map[string]dump.Filter{
+		"from an offset": {Range: offsetRange(last.Offset-50, math.MaxInt64)},
+		"offsets":        {Range: offsetRange(middle.Offset-50, middle.Offset+50)},
+		"until a time":   {Range: timeRange(math.MinInt64, records[3000].Time.UnixMilli())},
+		"times":          {Range: timeRange(middle.Time.UnixMilli(), middle.Time.UnixMilli()+5000)},
+		"first epoch":    {Epoch: &records[0].Epoch},
+		"second epoch":   {Epoch: new(int32(2))},
+		"absent epoch":   {Epoch: new(int32(99))},
+	}
+	for filterName, filter := range filters {
 		var want []string
 		for i, r := range records {
-			if filter.Range.Contains(r.Offset, r.Time.UnixMilli()) && (filter.Epoch == nil || r.Epoch == *filter.Epoch) {
+			matchesEpoch := filter.Epoch == nil || r.Epoch == *filter.Epoch
+			if matchesEpoch && filter.Range.Contains(r.Offset, r.Time.UnixMilli()) {
 				want = append(want, all[i])
 			}
 		}
+		maxBytes := int64(size*len(want)/len(all)) + maxOverhead
+
 		for _, reverse := range []bool{false, true} {
-			files.read = 0
-			got := lines(dump.Options{Filter: filter, Reverse: reverse})
+			fsys.bytesRead = 0
+			got := dumpLines(t, f, dump.Options{Filter: filter, Reverse: reverse})
 			if reverse {
 				slices.Reverse(got)
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("%s, reverse %v: %d records, want %d", name, reverse, len(got), len(want))
+				t.Errorf("%s, reverse = %t: got %d records that differ from the expected %d",
+					filterName, reverse, len(got), len(want))
 			}
-			if most := int64(size * len(want) / len(all)); behind == 0 && files.read > most+5<<20 {
-				t.Errorf("%s, reverse %v: %d bytes were read for %d", name, reverse, files.read, most)
+			if clockSkew == 0 && fsys.bytesRead > maxBytes {
+				t.Errorf("%s, reverse = %t: read %d bytes, want at most %d",
+					filterName, reverse, fsys.bytesRead, maxBytes)
 			}
 		}
 	}
-	files.read = 0
-	if got := lines(dump.Options{Reverse: true, Limit: 2}); !slices.Equal(got, []string{all[len(all)-1], all[len(all)-2]}) || files.read > 6<<20 {
-		t.Errorf("the last two records: %q, %d bytes were read", got, files.read)
+
+	fsys.bytesRead = 0
+	got := dumpLines(t, f, dump.Options{Reverse: true, Limit: 2})
+	if want := []string{all[len(all)-1], all[len(all)-2]}; !slices.Equal(got, want) {
+		t.Errorf("last two records: got %q, want %q", got, want)
+	}
+	if fsys.bytesRead > size/2 {
+		t.Errorf("last two records: read %d bytes, want at most %d", fsys.bytesRead, size/2)
 	}
 }

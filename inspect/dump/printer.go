@@ -1,0 +1,235 @@
+package dump
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// A printer is a worker for [metalog.Work]. The Work methods of several printers run
+// concurrently, and their Deliver methods run one at a time in file order.
+type printer struct {
+	dumper *dumper
+
+	// The results for the current chunk.
+	out    []byte
+	damage []*metalog.Damage
+	err    error // from the jq query
+
+	count int64 // the number of records or batches that this printer has printed
+
+	// Memory that is reused for each batch or record.
+	records      record.Iterator
+	view         recordView
+	buffered     []record.Record // the records of a batch that is printed in reverse
+	queryObject  []byte
+	queryInput   queryInput
+	queryResults [][]byte
+}
+
+// Work formats a chunk into the printer's buffer.
+func (p *printer) Work(c *metalog.Chunk) error {
+	forEachEntry := c.Entries
+	if p.dumper.opts.Reverse {
+		forEachEntry = c.Backward
+	}
+	err := forEachEntry(func(e *metalog.Entry) bool {
+		p.printEntry(e)
+		return p.err == nil && !p.dumper.reachedLimit()
+	})
+	return errors.Join(err, p.err)
+}
+
+// Deliver writes the buffer, reports the damage, and returns whether more output is wanted.
+func (p *printer) Deliver() (bool, error) {
+	d := p.dumper
+	if len(p.out) > 0 {
+		if err := d.writeHeading(); err != nil {
+			return false, err
+		}
+	}
+	if _, err := d.Out.Write(p.out); err != nil {
+		return false, err
+	}
+	if d.Damaged != nil {
+		for _, damage := range p.damage {
+			d.Damaged(damage)
+		}
+	}
+
+	p.out = p.out[:0]
+	p.damage = p.damage[:0]
+	return !d.reachedLimit(), nil
+}
+
+// printEntry prints a batch, a damaged region, or a damaged batch.
+func (p *printer) printEntry(e *metalog.Entry) {
+	opts := &p.dumper.opts
+	hasBatch := e.Batch.Data != nil
+	if hasBatch && !opts.Filter.matchesBatch(&e.Batch) {
+		return
+	}
+
+	isDamaged := e.Damage != nil
+	// The topics of coordinators are compacted, so gaps are normal there.
+	isCompactionGap := isDamaged && e.Damage.Kind == metalog.Gap && p.view.stateDecoder != nil
+	if isDamaged && !isCompactionGap {
+		p.addDamage(e.Damage)
+	}
+	if !hasBatch {
+		return
+	}
+
+	// A snapshot's batch can be several megabytes. Grow the buffer for it in one step.
+	p.out = slices.Grow(p.out, 4*len(e.Batch.Data))
+	start := len(p.out)
+	switch {
+	case opts.Compact:
+	// The compact format has no line for the batch.
+	case !opts.JSON:
+		p.out = AppendBatchLine(p.out, &e.Batch.Batch, e.Batch.Position, !isDamaged)
+		p.out = append(p.out, '\n')
+	case opts.HeadersOnly:
+		p.out = appendBatchJSON(p.out, &e.Batch, isDamaged, &p.view.envelope.times)
+		p.out = append(p.out, '\n')
+	}
+	if opts.HeadersOnly {
+		p.commitLine(start)
+		return
+	}
+
+	// Remove the batch's line again if the filter rejects all its records.
+	countBefore := p.count
+	p.printRecords(e)
+	if p.count == countBefore && opts.Filter.selectsRecords() && !opts.Compact {
+		p.out = p.out[:start]
+	}
+}
+
+// addDamage queues damage for [Sink.Damaged]. The JSON format also prints it.
+func (p *printer) addDamage(d *metalog.Damage) {
+	p.damage = append(p.damage, d)
+	if p.dumper.opts.Compact {
+		p.out = append(p.out, p.dumper.noOps.take()...) // a run must not span missing records
+	}
+	if p.dumper.opts.JSON {
+		p.out = append(appendDamageJSON(p.out, d), '\n')
+	}
+}
+
+// printRecords prints the selected records of a batch.
+func (p *printer) printRecords(e *metalog.Entry) {
+	r := &p.view
+	r.batch = &e.Batch
+	r.isDamaged = e.Damage != nil
+
+	var parsed int64
+	p.records.Start(&e.Batch.Batch, e.Batch.Data)
+	for !p.dumper.reachedLimit() && p.records.Next() {
+		parsed++
+		r.rec = p.records.Record()
+		if p.dumper.opts.Reverse {
+			// The iterator reuses the record and its list of headers.
+			p.buffered = append(p.buffered, *r.rec)
+			p.buffered[len(p.buffered)-1].Headers = slices.Clone(r.rec.Headers)
+			continue
+		}
+		p.printRecord()
+	}
+
+	for _, rec := range slices.Backward(p.buffered) {
+		if p.dumper.reachedLimit() {
+			break
+		}
+		r.rec = &rec
+		p.printRecord()
+	}
+	p.buffered = p.buffered[:0]
+
+	if err := p.records.Err(); err != nil && e.Damage == nil {
+		p.addDamage(e.Batch.Undecodable(e.Batch.BaseOffset+parsed, e.Batch.LastOffset(), err))
+	}
+}
+
+// printRecord prints the record in p.view if the filter selects it. The cheapest conditions
+// are checked first.
+func (p *printer) printRecord() {
+	opts := &p.dumper.opts
+	r := &p.view
+	r.identify()
+	if opts.Compact {
+		opts.TopicNames.learn(r)
+	}
+	if !opts.Filter.matchesHeader(r) {
+		return
+	}
+
+	needsFields := !opts.NoData || opts.Filter.needsContent() || r.stateDecoder != nil
+	if needsFields && !r.loadCachedFields() {
+		r.decode()
+		// A coordinator record from a newer Kafka version is not damage.
+		if r.err != nil && !r.isDamaged && !errors.As(r.err, new(*coordinator.UnknownError)) {
+			offset := r.batch.Offset(r.rec)
+			p.addDamage(r.batch.Undecodable(offset, offset, r.err))
+		}
+		if !opts.Filter.matchesFields(r) {
+			return
+		}
+	}
+	if opts.Filter.Query != nil && !p.runQuery() {
+		return
+	}
+
+	start := len(p.out)
+	switch {
+	case opts.Compact:
+		p.compactRecord()
+		return
+	case !opts.JSON:
+		p.out = append(r.appendText(p.out, opts), '\n')
+	case opts.Filter.Query != nil:
+		for _, result := range p.queryResults {
+			p.out = append(p.out, result...)
+			p.out = append(p.out, '\n')
+		}
+	default:
+		p.out = append(r.appendJSON(p.out, opts), '\n')
+	}
+	p.commitLine(start)
+}
+
+// runQuery runs the jq query on the current record, and reports whether there is anything
+// to print. The JSON format prints the results instead of the record. The other formats
+// use the query as a condition, with jq's rule that only false and null are false.
+func (p *printer) runQuery() bool {
+	opts := &p.dumper.opts
+	p.queryObject = p.view.appendJSON(p.queryObject[:0], opts)
+	p.queryResults, p.err = opts.Filter.Query.run(p.queryInput.convert(p.queryObject), p.queryResults[:0])
+	if p.err != nil {
+		p.err = fmt.Errorf("offset %d: %w", p.view.batch.Offset(p.view.rec), p.err)
+		return false
+	}
+
+	if opts.JSON {
+		return len(p.queryResults) > 0
+	}
+	return slices.ContainsFunc(p.queryResults, func(result []byte) bool {
+		return string(result) != "false" && string(result) != "null"
+	})
+}
+
+// commitLine counts p.out[start:] as printed, or removes it if [Filter.Grep] does not match.
+func (p *printer) commitLine(start int) {
+	if grep := p.dumper.opts.Filter.Grep; grep != nil && !grep.Match(p.out[start:]) {
+		p.out = p.out[:start]
+		return
+	}
+	p.count++
+	if p.dumper.opts.Limit > 0 {
+		p.dumper.printed++
+	}
+}

@@ -1,0 +1,143 @@
+package dump
+
+import (
+	"errors"
+	"math"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// This file finds the files, and the parts of a file, that a Filter can select records
+// from, so that the rest is never read.
+
+// Files returns the files of log to print, in order: the bootstrap snapshot, the other
+// snapshots and the segments. Offsets, times and epochs refer to the log, so a filter on
+// any of them excludes the snapshots, and the segments outside its offset range.
+func Files(log *metalog.Log, filter *Filter) []metalog.Name {
+	var names []metalog.Name
+	if filter.Range == nil && filter.Epoch == nil {
+		if log.Bootstrap.Kind == metalog.Bootstrap {
+			names = append(names, log.Bootstrap)
+		}
+		names = append(names, log.Snapshots...)
+		return append(names, log.Segments...)
+	}
+
+	for i, segment := range log.Segments {
+		if filter.Range != nil {
+			startsAfter := segment.Offset > filter.Range.To
+			endsBefore := i+1 < len(log.Segments) && log.Segments[i+1].Offset <= filter.Range.From
+			if startsAfter || endsBefore {
+				continue
+			}
+		}
+		names = append(names, segment)
+	}
+	return names
+}
+
+// startPosition returns a byte position at or before the first batch that f can select.
+func (f *Filter) startPosition(file *metalog.File) (int64, error) {
+	var start int64
+	if f.Range != nil {
+		pos, err := file.SeekOffset(f.Range.From)
+		if err != nil {
+			return 0, err
+		}
+		start = pos
+	}
+
+	if f.Range != nil && f.Range.FromTime > math.MinInt64 {
+		pos, err := file.SeekTime(f.Range.FromTime)
+		if err != nil {
+			return 0, err
+		}
+		start = max(start, pos)
+	}
+
+	if f.Epoch != nil {
+		pos, err := file.SeekEpoch(*f.Epoch)
+		if err != nil {
+			return 0, err
+		}
+		start = max(start, pos)
+	}
+	return start, nil
+}
+
+// endPosition returns the byte position after which f selects nothing. size is the size
+// of the file.
+func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
+	var pos int64
+	var err error
+	switch {
+	case f.Range != nil && f.Range.To < metalog.End:
+		pos, err = file.SeekOffset(f.Range.To)
+	case f.Range != nil && f.Range.ToTime < math.MaxInt64:
+		pos, err = file.SeekTime(f.Range.ToTime)
+	case f.Epoch != nil:
+		pos, err = file.SeekEpoch(*f.Epoch + 1)
+	default:
+		return size, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+
+	// Timestamps can go backward when a clock is reset or another controller takes over,
+	// so the rest of the file is sampled for batches that return to the selection.
+	for {
+		end, err := f.scanForEnd(file, pos, size)
+		if err != nil {
+			return 0, err
+		}
+		pos = file.Sample(end+chunkSize, func(b *metalog.Batch) bool { return !f.isAfterSelection(b) })
+		if pos < 0 {
+			return end, nil
+		}
+	}
+}
+
+// scanForEnd reads batches from pos. It returns the start of the first run of batches after
+// the selection that is longer than a chunk or reaches the end of the file. If there is no
+// such run, it returns size.
+func (f *Filter) scanForEnd(file *metalog.File, pos, size int64) (int64, error) {
+	runStart := int64(-1)
+	for b, err := range file.Batches(pos) {
+		if err != nil && !errors.As(err, new(*metalog.Damage)) {
+			return 0, err
+		}
+		if b.Data == nil {
+			continue
+		}
+
+		switch {
+		case !f.isAfterSelection(&b):
+			runStart = -1
+		case runStart < 0:
+			runStart = b.Position
+		case b.Position-runStart > chunkSize:
+			return runStart, nil
+		}
+	}
+
+	if runStart >= 0 {
+		return runStart, nil
+	}
+	return size, nil
+}
+
+// isAfterSelection reports whether b follows the selected epoch or range.
+func (f *Filter) isAfterSelection(b *metalog.Batch) bool {
+	if f.Epoch != nil && b.LeaderEpoch > *f.Epoch {
+		return true
+	}
+	return f.Range != nil && f.isAfterRange(b)
+}
+
+// isAfterRange reports whether b starts after f.Range, which must not be nil.
+func (f *Filter) isAfterRange(b *metalog.Batch) bool {
+	// With LogAppendTime, the base timestamp is not the time of any record.
+	startsTooLate := !b.LogAppendTime() && b.BaseTimestamp > f.Range.ToTime
+	return b.BaseOffset > f.Range.To || startsTooLate
+}
