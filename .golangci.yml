@@ -17,6 +17,7 @@ linters:
     - gocritic
     - govet
     - ineffassign
+    - lll
     - misspell
     - nilerr
     - nolintlint
@@ -29,17 +30,17 @@ linters:
     - wastedassign
 
   settings:
-    # Imports go down only, as docs/architecture.md draws it, and format, validate and inspect never import one another.
-    # Tests may look sideways, to compare one package with another. In lax mode the longest matching prefix decides between allow and deny.
+    # These rules enforce the package diagram in docs/architecture.md. Tests are exempt, so that
+    # they can compare packages. In lax mode, the longest matching prefix selects allow or deny.
     depguard:
       rules:
         ground:
           list-mode: lax
-          files: ["${base-path}/internal/**", "!${base-path}/internal/testkit/**", "!${base-path}/cmd/**", "!$test"] # these make logs, for benchmarks and tests
+          files: ["${base-path}/internal/**", "!${base-path}/internal/testkit/**", "!${base-path}/cmd/**", "!$test"] # testkit builds on higher layers
           allow:
             - github.com/kraftctl/kraftctl/internal
           deny: &ours
-            - { pkg: github.com/kraftctl/kraftctl, desc: "docs/architecture.md does not allow this import: it climbs, or goes sideways" }
+            - { pkg: github.com/kraftctl/kraftctl, desc: "docs/architecture.md allows imports only from lower layers" }
         clusterid:
           list-mode: lax
           files: ["${base-path}/clusterid/**", "!${base-path}/cmd/**", "!$test"]
@@ -152,7 +153,6 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
-        # What Kafka will do rests on what inspect finds; only rescue and cmd ask for it.
         collect:
           list-mode: lax
           files: ["${base-path}/collect/**", "!${base-path}/cmd/**", "!$test"]
@@ -179,7 +179,7 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
-        # What rescues looks through inspect; nothing but cmd looks at it.
+        # Only cmd imports rescue.
         rescue:
           list-mode: lax
           files: ["${base-path}/rescue/**", "!${base-path}/cmd/**", "!$test"]
@@ -194,7 +194,7 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
-        # What only equals Kafka's Java tools can be deleted as one, with cmd/internal/dropin: nothing else asks for it.
+        # Only cmd/internal/dropin imports compat, so the two can be removed together.
         compat:
           list-mode: lax
           files: ["${base-path}/compat/**", "!$test"]
@@ -210,8 +210,8 @@ linters:
           list-mode: lax
           files: ["${base-path}/cmd/**", "!${base-path}/cmd/internal/dropin/**", "!$test"]
           deny:
-            - { pkg: github.com/kraftctl/kraftctl/compat, desc: "only cmd/internal/dropin equals Kafka's Java tools" }
-        # Packages below cmd start no processes, know no flags, and are given their randomness.
+            - { pkg: github.com/kraftctl/kraftctl/compat, desc: "only cmd/internal/dropin may import compat" }
+        # Packages outside cmd do not start processes, parse flags or create their own randomness.
         packages:
           list-mode: lax
           files: ["!${base-path}/cmd/**", "!${base-path}/internal/testkit/golden/**", "!${base-path}/conformance/**", "!$test"]
@@ -243,9 +243,12 @@ linters:
         - { pattern: '^os\.(Open|OpenRoot|OpenInRoot|ReadFile|ReadDir|DirFS)$', msg: "internal/fsx opens files: as root, it reads with the rights of whoever decides what a path leads to" }
         - { pattern: '^os\.(Create|CreateTemp|WriteFile|OpenFile|CopyFS|Rename|Truncate|Remove(All)?|Mkdir(All|Temp)?|Link|Symlink|Chmod|L?[Cc]hown)$', msg: "internal/stage writes files" }
     funlen:
-      lines: 120
-      statements: -1
-      ignore-comments: true
+      # Only statements count, so comments and blank lines cost nothing.
+      lines: -1
+      statements: 60
+    lll:
+      line-length: 120
+      tab-width: 4
     gocritic:
       disabled-checks: [singleCaseSwitch, ifElseChain, mapKey]
     nolintlint:
@@ -271,18 +274,18 @@ linters:
         - name: unreachable-code
         - name: var-declaration
     staticcheck:
-      # ST1005: messages that begin with a name of Kafka's are capitalised as the name is.
+      # ST1005 is disabled because many error messages begin with a proper name, such as Kafka.
       checks: [all, -ST1000, -ST1003, -ST1005, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1008]
 
   exclusions:
     generated: lax
     presets: [std-error-handling]
     rules:
-      # What talks to a person may do what packages may not.
+      # Commands and conformance tests may print, exit, and read the environment and the clock.
       - path: ^(cmd|conformance)/
         linters: [forbidigo]
         text: never print|only main exits|passed in as
-      # What is no user's file: generated code, benchmarks and tests, temporary files; and the seam itself.
+      # These packages implement the file access rules, or do not touch the user's files.
       - path: ^(cmd/internal/(gen|bench)|conformance|internal/(corpus|fsx|golden|simulate|source|testkit))/
         linters: [forbidigo]
         text: internal/stage writes files|internal/fsx opens files
