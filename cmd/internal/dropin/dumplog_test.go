@@ -1,52 +1,58 @@
 package dropin_test
 
 import (
-	"bytes"
 	"strings"
 	"testing"
-
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
 )
 
-// runDump runs kafka-dump-log of a release in the working directory.
-func runDump(version string, args ...string) (stdout, stderr string, code int) {
-	var out, errs bytes.Buffer
-	app := &cli.App{In: strings.NewReader(""), Out: &out, Err: &errs, Executable: "kafka-dump-log", LookupEnv: func(key string) (string, bool) {
-		return version, key == "KRAFTCTL_KAFKA_VERSION"
-	}}
-	code, _ = dropin.Run(app, "kafka-dump-log.sh", args)
-	return out.String(), errs.String(), code
-}
+func dumpLog(version string) tool { return tool{name: "kafka-dump-log.sh", version: version} }
 
-// Help and mistakes end with 1, as in Kafka.
-func TestDumpHelp(t *testing.T) {
-	for _, args := range []string{"--help --version", "", "--cluster-metadata-decoder", "--files x --max-bytes y", "--files x --files y", "--nonsense"} {
-		if stdout, stderr, code := runDump("4.3", strings.Fields(args)...); stdout != "" || code != 1 || !strings.Contains(stderr, "--") {
-			t.Errorf("%q: exit %d, %s%s", args, code, stdout, stderr)
+// Like Kafka's tool, the replacement exits with code 1 for --help as well as for invalid arguments.
+func TestDumpLogPrintsUsageToStderr(t *testing.T) {
+	commandLines := []string{
+		"",
+		"--help --version",
+		"--cluster-metadata-decoder",
+		"--files x --max-bytes y",
+		"--files x --files y",
+		"--nonsense",
+	}
+	for _, args := range commandLines {
+		got := dumpLog("4.3").run(strings.Fields(args)...)
+		if got.ExitCode != 1 || got.Stdout != "" || !strings.Contains(got.Stderr, "--") {
+			t.Errorf("kafka-dump-log %s = %+v, want exit code 1 and an option named on stderr only", args, got)
 		}
 	}
-	if _, stderr, _ := runDump("3.7", "--help"); strings.Contains(stderr, "share-group") || !strings.Contains(stderr, "--offsets-decoder") {
-		t.Errorf("3.7 has other options: %s", stderr)
+}
+
+func TestDumpLogHelpListsTheOptionsOfTheVersion(t *testing.T) {
+	help := dumpLog("3.7").run("--help").Stderr
+	if strings.Contains(help, "share-group") || !strings.Contains(help, "--offsets-decoder") {
+		t.Errorf("help of Kafka 3.7 = %q, want --offsets-decoder but no share group decoder", help)
 	}
 }
 
-func TestDumpVersion(t *testing.T) {
-	for version, want := range map[string]string{
-		"3.3": "3.3.2\n", "3.5": "3.5.2\n", "4.3.1": "4.3.1\n",
-	} {
-		if stdout, stderr, code := runDump(version, "--version"); stdout != want || stderr != "" || code != 0 {
-			t.Errorf("%s: %q %q %d", version, stdout, stderr, code)
+func TestDumpLogVersion(t *testing.T) {
+	wantByVersion := map[string]string{"3.3": "3.3.2\n", "3.5": "3.5.2\n", "4.3.1": "4.3.1\n"}
+	for version, wantStdout := range wantByVersion {
+		want := result{Stdout: wantStdout}
+		if got := dumpLog(version).run("--version"); got != want {
+			t.Errorf("--version for Kafka %s = %+v, want %+v", version, got, want)
 		}
 	}
-	if _, stderr, code := runDump("9.9", "--version"); code != 1 || !strings.Contains(stderr, "KRAFTCTL_KAFKA_VERSION") {
-		t.Errorf("unknown release: %q %d", stderr, code)
+}
+
+func TestDumpLogRejectsUnknownKafkaVersion(t *testing.T) {
+	got := dumpLog("9.9").run("--version")
+	if got.ExitCode != 1 || !strings.Contains(got.Stderr, "KRAFTCTL_KAFKA_VERSION") {
+		t.Errorf("got %+v, want exit code 1 and an error that names KRAFTCTL_KAFKA_VERSION", got)
 	}
 }
 
-// A class is Java, which only Kafka can run.
-func TestDumpDecoderClass(t *testing.T) {
-	if _, stderr, code := runDump("4.3", "--value-decoder-class", "my.Decoder", "--files", "x.txt"); code != 1 || !strings.Contains(stderr, "my.Decoder") {
-		t.Errorf("a class: %q %d", stderr, code)
+// A custom decoder is a Java class, which only Kafka's own tool can load.
+func TestDumpLogRejectsDecoderClass(t *testing.T) {
+	got := dumpLog("4.3").run("--value-decoder-class", "my.Decoder", "--files", "x.txt")
+	if got.ExitCode != 1 || !strings.Contains(got.Stderr, "my.Decoder") {
+		t.Errorf("got %+v, want exit code 1 and an error that names my.Decoder", got)
 	}
 }

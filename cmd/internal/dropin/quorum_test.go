@@ -3,121 +3,80 @@ package dropin_test
 import (
 	"bytes"
 	"fmt"
-	"net"
-	"os"
+	"net/netip"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
-// quorumCase is a recorded run of kafka-metadata-quorum; see testdata/quorum/ORIGIN.md.
+// quorumCase is a recorded run of kafka-metadata-quorum. Its arguments and output contain
+// placeholders such as {C1} for addresses and paths; see testdata/quorum/ORIGIN.md.
 type quorumCase struct {
-	Version, Name, State, Stdout string
-	Args                         []string
-	Exit                         int
+	Name    string
+	Version string
+	State   string // the state of the clusters; in state S6, the static quorum has no leader
+	Args    []string
+	Stdout  string
+	Exit    int
 }
 
-// lab is the clusters and files of the recorded runs.
-type lab struct {
-	names map[string]string // placeholders and what they stand for here
-}
-
-// newLab starts the clusters of a release. The static one has no leader when it is silent.
-func newLab(t *testing.T, version string, silent bool) *lab {
-	t.Helper()
-	const cluster = "AAAAAAAAQACAAAAAAAAAAQ"
-	disk := func(id int32) (disk [16]byte) {
-		for i := range disk {
-			disk[i] = byte(id)
+// TestQuorumReplay repeats every recorded run against simulated clusters.
+func TestQuorumReplay(t *testing.T) {
+	labs := map[labOptions]*lab{}
+	for _, c := range readCases[quorumCase](t, testdataDir+"/quorum/cases.jsonl.gz") {
+		opts := labOptions{version: c.Version, staticQuorumIsDown: strings.HasPrefix(c.State, "S6")}
+		if labs[opts] == nil {
+			labs[opts] = newLab(t, opts)
 		}
-		return disk
-	}
-	node := func(id int32) simulate.Replica {
-		return simulate.Replica{ID: id, Disk: disk(id), Host: "127.0.0.1", Port: uint16(10000 + id)}
-	}
-	l := &lab{names: map[string]string{"{LAB}": t.TempDir(), "{DEAD}": "127.0.0.1:1"}}
-	dynamic := &simulate.Controllers{ClusterID: cluster, Leader: 1, Voters: []simulate.Replica{node(1)}, Observers: []simulate.Replica{node(2), node(3), node(11)}}
-	five, six := node(5), node(6)
-	five.Disk, six.Disk = [16]byte{}, [16]byte{}
-	static := &simulate.Controllers{Silent: silent, ClusterID: cluster, Leader: 6, Voters: []simulate.Replica{five, six}, Observers: []simulate.Replica{node(12)}}
-	if version != "4.3.1" {
-		static.Leader = 5
-	}
-	l.names["{B}"], l.names["{C1}"] = dynamic.ServeAs(t, true), dynamic.ServeAs(t, false)
-	l.names["{SB}"], l.names["{SC1}"] = static.ServeAs(t, true), static.ServeAs(t, false)
-	host, port, _ := net.SplitHostPort(l.names["{C1}"])
-	leader, _ := strconv.Atoi(port)
-	follower := &simulate.Controllers{Voters: []simulate.Replica{{ID: 1, Host: host, Port: uint16(leader)}}}
-	l.names["{C2}"] = follower.Serve(t)
-	for id := int32(1); id <= 12; id++ {
-		text := clusterid.ID(disk(id)).String()
-		l.names[fmt.Sprintf("{DIR%d}", id)], l.names[fmt.Sprintf("{P%d}", id)] = text, fmt.Sprint(10000+id)
-		l.write(t, id, text)
-	}
-	l.names["{PS1}"], l.names["{PS2}"] = "10005", "10006"
-	return l
-}
+		l := labs[opts]
 
-// write writes the configuration and the log directory of a node, and of node 2 those with a mistake.
-func (l *lab) write(t *testing.T, id int32, disk string) {
-	t.Helper()
-	dir := l.names["{LAB}"]
-	role, listener := "controller", fmt.Sprintf("CONTROLLER://127.0.0.1:%d", 10000+id)
-	if id > 10 {
-		role, listener = "broker", "PLAINTEXT://127.0.0.1:9092"
-	}
-	text := fmt.Sprintf("process.roles=%s\nnode.id=%d\nlisteners=%s\ncontroller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=127.0.0.1:10001\nlog.dirs=%s\n",
-		role, id, listener, filepath.Join(dir, fmt.Sprint("n", id)))
-	files := map[string]string{fmt.Sprintf("n%d.properties", id): text}
-	if id != 7 { // which was never formatted
-		files[fmt.Sprintf("n%d/meta.properties", id)] = fmt.Sprintf("version=1\ncluster.id=AAAAAAAAQACAAAAAAAAAAQ\nnode.id=%d\ndirectory.id=%s\n", id, disk)
-	}
-	if id == 2 {
-		files["nonames.properties"] = strings.Replace(text, "controller.listener.names", "#", 1)
-		files["noid.properties"] = strings.Replace(text, "node.id", "#", 1)
-		files["nohost.properties"] = strings.Replace(text, "127.0.0.1:10002", ":10002", 1)
-		files["unformatted.properties"] = strings.Replace(text, "/n2", "/nowhere", 1)
-		files["short.properties"] = "default.api.timeout.ms=4000\nrequest.timeout.ms=1500\n"
-	}
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		t.Run(c.Version+" "+c.Name, func(t *testing.T) {
+			got := tool{name: "kafka-metadata-quorum.sh", version: c.Version}.run(sliceutil.Map(c.Args, l.expand)...)
+
+			if got.ExitCode != c.Exit {
+				t.Errorf("exit code = %d, want %d; stderr: %s", got.ExitCode, c.Exit, got.Stderr)
+			}
+			if c.Exit != 0 && got.Stderr == "" {
+				t.Error("stderr is empty, want an error message")
+			}
+
+			gotStdout := normalizeQuorumOutput(got.Stdout)
+			wantStdout := normalizeQuorumOutput(l.expand(c.Stdout))
+			if c.Stdout != "" && gotStdout != wantStdout {
+				t.Errorf("normalized stdout:\n%s\nwant:\n%s", gotStdout, wantStdout)
+			}
+
+			// Normalizing removes the padding, so it is checked separately.
+			if strings.HasPrefix(got.Stdout, "NodeId") && !hasLinesOfEqualLength(got.Stdout) {
+				t.Errorf("the rows of the table differ in length, want padded columns:\n%s", got.Stdout)
+			}
+		})
 	}
 }
 
-// fill puts what they stand for in the place of placeholders.
-func (l *lab) fill(text string) string {
-	for name, value := range l.names {
-		text = strings.ReplaceAll(text, name, value)
-	}
-	return text
+func hasLinesOfEqualLength(text string) bool {
+	lines := slices.Collect(strings.Lines(text))
+	return !slices.ContainsFunc(lines, func(line string) bool { return len(line) != len(lines[0]) })
 }
 
 var (
-	varying = regexp.MustCompile(`(\t|:  +)(\d+|\{N\}|\{MS\}|\{EPOCH_MS\})`)
-	padding = regexp.MustCompile(` +\t`)
-	entries = regexp.MustCompile(`\{"id".*\}`)
+	varyingNumber = regexp.MustCompile(`(\t|:  +)(\d+|\{N\}|\{MS\}|\{EPOCH_MS\})`)
+	columnPadding = regexp.MustCompile(` +\t`)
+	jsonNodeList  = regexp.MustCompile(`\{"id".*\}`)
 )
 
-// comparable is an output without numbers that vary, and with nodes in the order of their text: Kafka's is that of a hash map.
-func comparable(text string) string {
-	text = varying.ReplaceAllString(text, "${1}N")
-	text = padding.ReplaceAllString(text, "\t")
-	text = entries.ReplaceAllStringFunc(text, func(list string) string {
+// normalizeQuorumOutput masks offsets and times, and sorts the nodes, which Kafka prints in the
+// order of a hash map.
+func normalizeQuorumOutput(text string) string {
+	text = varyingNumber.ReplaceAllString(text, "${1}N")
+	text = columnPadding.ReplaceAllString(text, "\t")
+	text = jsonNodeList.ReplaceAllStringFunc(text, func(list string) string {
 		nodes := strings.SplitAfter(list, "}")
 		for i := range nodes {
 			nodes[i] = strings.TrimPrefix(nodes[i], ", ")
@@ -125,45 +84,147 @@ func comparable(text string) string {
 		slices.Sort(nodes)
 		return strings.Join(nodes, " ")
 	})
-	lines := strings.Split(text, "\n")
-	slices.Sort(lines)
-	return strings.Join(lines, "\n")
+	return sortLines(text)
 }
 
-// TestQuorumReplay runs the drop-in through everything that the real tool was recorded doing.
-func TestQuorumReplay(t *testing.T) {
-	type world struct {
-		version string
-		silent  bool
+// The layout of the recorded clusters.
+const (
+	labClusterID    = "AAAAAAAAQACAAAAAAAAAAQ"
+	basePort        = 10000 // a controller listens on this port plus its node ID
+	firstBrokerID   = 11
+	lastNodeID      = 12
+	unformattedNode = 7
+)
+
+type labOptions struct {
+	version            string
+	staticQuorumIsDown bool
+}
+
+// lab recreates the environment of the recorded runs: a cluster with a dynamic quorum, a cluster
+// with a static quorum, and the files of their nodes.
+type lab struct {
+	dir    string
+	values map[string]string // by placeholder
+}
+
+func newLab(t *testing.T, opts labOptions) *lab {
+	t.Helper()
+	dynamic := &simulate.Controllers{
+		ClusterID: labClusterID,
+		Leader:    1,
+		Voters:    []simulate.Replica{labReplica(1)},
+		Observers: []simulate.Replica{labReplica(2), labReplica(3), labReplica(11)},
 	}
-	labs := map[world]*lab{}
-	for _, c := range readCases[quorumCase](t, filepath.Join("..", "..", "..", "testdata", "quorum", "cases.jsonl.gz")) {
-		w := world{c.Version, strings.HasPrefix(c.State, "S6")}
-		l := labs[w]
-		if l == nil {
-			l = newLab(t, w.version, w.silent)
-			labs[w] = l
-		}
-		args := make([]string, len(c.Args))
-		for i, arg := range c.Args {
-			args[i] = l.fill(arg)
-		}
-		var out, errs bytes.Buffer
-		app := &cli.App{Out: &out, Err: &errs, Now: time.Now, Executable: "kafka-metadata-quorum", LookupEnv: func(key string) (string, bool) {
-			return c.Version, key == "KRAFTCTL_KAFKA_VERSION"
-		}}
-		code, _ := dropin.Run(app, "kafka-metadata-quorum.sh", args)
-		if code != c.Exit {
-			t.Errorf("%s %s: exit %d, want %d: %s", c.Version, c.Name, code, c.Exit, errs.String())
-		}
-		if got, want := comparable(out.String()), comparable(l.fill(c.Stdout)); c.Stdout != "" && got != want {
-			t.Errorf("%s %s:\n%s\nwant:\n%s", c.Version, c.Name, got, want)
-		}
-		if table, isTable := strings.CutPrefix(out.String(), "NodeId"); isTable && strings.Count(table, "\n")*(strings.Index(table, "\n")+len("NodeId")+1) != out.Len() {
-			t.Errorf("%s %s: the columns are not padded:\n%s", c.Version, c.Name, out.String())
-		}
-		if c.Exit != 0 && errs.Len() == 0 {
-			t.Errorf("%s %s says nothing", c.Version, c.Name)
-		}
+	static := newStaticQuorum(opts)
+
+	// A controller that is not the leader only knows the leader's address.
+	leaderAddress := dynamic.ServeAs(t, false)
+	leader := netip.MustParseAddrPort(leaderAddress)
+	follower := &simulate.Controllers{
+		Voters: []simulate.Replica{{ID: 1, Host: leader.Addr().String(), Port: leader.Port()}},
 	}
+
+	l := &lab{dir: t.TempDir()}
+	l.values = map[string]string{
+		"{LAB}":  l.dir,
+		"{DEAD}": "127.0.0.1:1",
+		"{B}":    dynamic.ServeAs(t, true), // as a broker
+		"{C1}":   leaderAddress,
+		"{C2}":   follower.Serve(t),
+		"{SB}":   static.ServeAs(t, true),
+		"{SC1}":  static.ServeAs(t, false),
+		"{PS1}":  "10005",
+		"{PS2}":  "10006",
+	}
+	for id := int32(1); id <= lastNodeID; id++ {
+		l.values[fmt.Sprintf("{DIR%d}", id)] = labDirectoryID(id).String()
+		l.values[fmt.Sprintf("{P%d}", id)] = fmt.Sprint(basePort + id)
+		l.writeNode(t, id)
+	}
+	l.writeSpecialConfigs(t)
+	return l
+}
+
+func newStaticQuorum(opts labOptions) *simulate.Controllers {
+	// The voters of a static quorum have no directory IDs.
+	voters := []simulate.Replica{labReplica(5), labReplica(6)}
+	for i := range voters {
+		voters[i].Disk = [16]byte{}
+	}
+
+	static := &simulate.Controllers{
+		ClusterID: labClusterID,
+		Leader:    5,
+		Voters:    voters,
+		Observers: []simulate.Replica{labReplica(12)},
+		Silent:    opts.staticQuorumIsDown,
+	}
+	if opts.version == "4.3.1" {
+		static.Leader = 6 // the other voter won the election in that recording
+	}
+	return static
+}
+
+func labReplica(id int32) simulate.Replica {
+	return simulate.Replica{ID: id, Disk: labDirectoryID(id), Host: "127.0.0.1", Port: uint16(basePort + id)}
+}
+
+func labDirectoryID(nodeID int32) clusterid.ID {
+	return clusterid.ID(bytes.Repeat([]byte{byte(nodeID)}, len(clusterid.ID{})))
+}
+
+// config returns the server.properties of a node.
+func (l *lab) config(id int32) string {
+	role := "controller"
+	listener := fmt.Sprintf("CONTROLLER://127.0.0.1:%d", basePort+id)
+	if id >= firstBrokerID {
+		role = "broker"
+		listener = "PLAINTEXT://127.0.0.1:9092"
+	}
+	return fmt.Sprintf(`process.roles=%s
+node.id=%d
+listeners=%s
+controller.listener.names=CONTROLLER
+controller.quorum.bootstrap.servers=127.0.0.1:10001
+log.dirs=%s
+`, role, id, listener, l.logDir(id))
+}
+
+func (l *lab) logDir(id int32) string { return filepath.Join(l.dir, fmt.Sprint("n", id)) }
+
+// writeNode writes the configuration of a node, and formats its log directory.
+func (l *lab) writeNode(t *testing.T, id int32) {
+	t.Helper()
+	writeFile(t, l.logDir(id)+".properties", l.config(id))
+	if id != unformattedNode {
+		meta := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n",
+			labClusterID, id, labDirectoryID(id))
+		writeFile(t, filepath.Join(l.logDir(id), "meta.properties"), meta)
+	}
+}
+
+// writeSpecialConfigs writes faulty variants of the configuration of node 2, and a client
+// configuration with short timeouts.
+func (l *lab) writeSpecialConfigs(t *testing.T) {
+	t.Helper()
+	valid := l.config(2)
+	configs := map[string]string{
+		"nonames.properties":     strings.Replace(valid, "controller.listener.names", "#", 1),
+		"noid.properties":        strings.Replace(valid, "node.id", "#", 1),
+		"nohost.properties":      strings.Replace(valid, "127.0.0.1:10002", ":10002", 1),
+		"unformatted.properties": strings.Replace(valid, "/n2", "/nowhere", 1),
+		"short.properties":       "default.api.timeout.ms=4000\nrequest.timeout.ms=1500\n",
+	}
+	for name, content := range configs {
+		writeFile(t, filepath.Join(l.dir, name), content)
+	}
+}
+
+// expand replaces the placeholders in text with their values.
+func (l *lab) expand(text string) string {
+	for placeholder, value := range l.values {
+		text = strings.ReplaceAll(text, placeholder, value)
+	}
+	return text
 }

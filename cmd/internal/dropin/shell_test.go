@@ -1,137 +1,149 @@
 package dropin_test
 
 import (
-	"bufio"
-	"bytes"
-	"compress/gzip"
-	"encoding/json"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// runShell runs kafka-metadata-shell of a release in the working directory.
-func runShell(version, stdin string, args ...string) (stdout, stderr string, code int) {
-	var out, errs bytes.Buffer
-	app := &cli.App{In: strings.NewReader(stdin), Out: &out, Err: &errs, Executable: "kafka-metadata-shell", LookupEnv: func(key string) (string, bool) {
-		return version, key == "KRAFTCTL_KAFKA_VERSION"
-	}}
-	code, _ = dropin.Run(app, "kafka-metadata-shell.sh", args)
-	return out.String(), errs.String(), code
+const corpusDir = testdataDir + "/corpus"
+
+func metadataShell(version string) tool {
+	return tool{name: "kafka-metadata-shell.sh", version: version}
 }
 
-// shellCase is a recorded run of Kafka's shell; see testdata/corpus/ORIGIN.md.
-type shellCase struct {
-	ID, Tool, Version, Stdout, Stderr string
-	Args                              []string
-	Exit                              int
+// corpusCase is a recorded run of one of Kafka's tools on the files of the corpus.
+type corpusCase struct {
+	ID      string
+	Tool    string
+	Version string
+	Args    []string
+	Stdout  string // the name of the file that holds the output
+	Exit    int
 }
 
-// shellCases reads the runs of the shell out of the list of all runs.
-func shellCases(t *testing.T, path string) []shellCase {
-	t.Helper()
-	f, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
+// The replacement prints the tree of Kafka 4.3.1, whichever version it imitates.
+func TestShellReplay(t *testing.T) {
+	recorded := release.V4_3
+	cases := sliceutil.Filter(readCases[corpusCase](t, corpusDir+"/cases.jsonl.gz"), func(c corpusCase) bool {
+		return c.Tool == "kafka-metadata-shell" && c.Version == recorded.Observed()
+	})
+	if len(cases) == 0 {
+		t.Fatalf("the corpus has no run of kafka-metadata-shell %s", recorded.Observed())
 	}
-	defer f.Close()
-	z, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var cases []shellCase
-	lines := bufio.NewScanner(z)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		var c shellCase
-		if err := json.Unmarshal(lines.Bytes(), &c); err != nil {
-			t.Fatal(err)
-		}
-		if c.Tool == "kafka-metadata-shell" && c.Version == release.V4_3.Observed() {
-			cases = append(cases, c)
-		}
-	}
-	if err := lines.Err(); err != nil || len(cases) == 0 {
-		t.Fatalf("%d cases, %v", len(cases), err)
-	}
-	return cases
-}
 
-// TestShellCorpus answers everything that Kafka's shell of 4.3.1 was recorded answering, whichever release is asked for.
-func TestShellCorpus(t *testing.T) {
-	const archives = "../../../testdata/corpus"
-	dir := t.TempDir()
-	files := corpus.Load(t, archives)
-	if err := os.CopyFS(dir, files); err != nil {
+	files := corpus.Load(t, corpusDir)
+	t.Chdir(t.TempDir())
+	if err := os.CopyFS(".", files); err != nil {
 		t.Fatal(err)
 	}
-	cases := shellCases(t, filepath.Join(archives, "cases.jsonl.gz"))
-	t.Chdir(dir)
+
+	// The tree reports the version and commit of the newest supported Kafka build.
 	newest := release.Newest()
-	build := strings.NewReplacer(newest.Observed(), release.V4_3.Observed(), newest.Commit(), release.V4_3.Commit())
+	toRecordedBuild := strings.NewReplacer(newest.Observed(), recorded.Observed(), newest.Commit(), recorded.Commit())
+
+	versions := []string{"3.3.2", "4.3.1"}
 	for i, c := range cases {
-		stdout, stderr, code := runShell([]string{"3.3.2", "4.3.1"}[i%2], "", c.Args...)
-		stdout = build.Replace(stdout)
-		if want := string(files[c.Stdout].Data); code != c.Exit || stdout != want {
-			t.Errorf("%s: exit %d, want %d; %d bytes of output, want %d", c.ID, code, c.Exit, len(stdout), len(want))
+		got := metadataShell(versions[i%len(versions)]).run(c.Args...)
+
+		gotStdout := toRecordedBuild.Replace(got.Stdout)
+		if want := string(files[c.Stdout].Data); gotStdout != want {
+			t.Errorf("%s: got %d bytes of output, want the %d bytes of %s", c.ID, len(gotStdout), len(want), c.Stdout)
 		}
-		if c.Exit != 0 && stderr == "" {
-			t.Errorf("%s: no message", c.ID)
+		if got.ExitCode != c.Exit {
+			t.Errorf("%s: exit code = %d, want %d; stderr: %s", c.ID, got.ExitCode, c.Exit, got.Stderr)
+		}
+		if c.Exit != 0 && got.Stderr == "" {
+			t.Errorf("%s: stderr is empty, want an error message", c.ID)
 		}
 	}
 }
 
-// The grammar is Kafka's, and so is the exit code: a command that cannot be run is no failure.
+// chdirToSnapshot changes to a new directory with a real bootstrap snapshot named b.checkpoint.
+func chdirToSnapshot(t *testing.T) {
+	t.Helper()
+	files := corpus.Load(t, corpusDir, "combined-1node")
+	t.Chdir(t.TempDir())
+	writeFile(t, "b.checkpoint", string(files["combined-1node/4.3.1/node1/bootstrap.checkpoint"].Data))
+}
+
+// As in Kafka, an invalid option is an error, but an invalid shell command exits with code 0.
 func TestShellArguments(t *testing.T) {
-	files := corpus.Load(t, "../../../testdata/corpus", "combined-1node")
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("b.checkpoint", files["combined-1node/4.3.1/node1/bootstrap.checkpoint"].Data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		version, args, stdout, stderr string
-		code                          int
+	chdirToSnapshot(t)
+	const rootListing = "image\nlocal\n"
+
+	tests := []struct {
+		version    string
+		args       string
+		wantStdout string // not checked if it is empty
+		wantStderr string // a substring
+		wantCode   int
 	}{
-		{"4.3.1", "ls -s b.checkpoint /", "image\nlocal\n", "", 0},
-		{"4.3.1", "ls --snap=b.checkpoint /", "image\nlocal\n", "", 0},
-		{"4.3.1", "-sb.checkpoint ls -- /", "image\nlocal\n", "", 0},
-		{"4.3.1", "-s b.checkpoint cat nope", "cat: nope: No such file or directory.\n", "", 0},
-		{"4.3.1", "-s b.checkpoint cat", "too few arguments\n", "", 0},
-		{"4.3.1", "-s b.checkpoint ca /", "invalid choice: 'ca' (choose from 'cat', 'find', 'ls', 'tree')\n", "", 0},
-		{"4.3.1", "-s b.checkpoint ls --foo", "", "kafka-metadata-shell: there is no option --foo", 1},
-		{"4.3.1", "-s", "", "--snapshot needs a value", 1},
-		{"3.3.2", "", "", "--snapshot is required", 1},
-		{"3.3.2", "-s nope ls", "", "nope", 1},
-		{"4.3.1", "ls --help", "", "", 1},
-	} {
-		stdout, stderr, code := runShell(c.version, "", strings.Fields(c.args)...)
-		if c.stdout != "" && stdout != c.stdout || !strings.Contains(stderr, c.stderr) || code != c.code {
-			t.Errorf("%s %q: exit %d\n%s\n%s", c.version, c.args, code, stdout, stderr)
-		}
+		{version: "4.3.1", args: "ls -s b.checkpoint /", wantStdout: rootListing},
+		{version: "4.3.1", args: "ls --snap=b.checkpoint /", wantStdout: rootListing},
+		{version: "4.3.1", args: "-sb.checkpoint ls -- /", wantStdout: rootListing},
+		{version: "4.3.1", args: "-s b.checkpoint cat nope", wantStdout: "cat: nope: No such file or directory.\n"},
+		{version: "4.3.1", args: "-s b.checkpoint cat", wantStdout: "too few arguments\n"},
+		{
+			version:    "4.3.1",
+			args:       "-s b.checkpoint ca /",
+			wantStdout: "invalid choice: 'ca' (choose from 'cat', 'find', 'ls', 'tree')\n",
+		},
+		{
+			version:    "4.3.1",
+			args:       "-s b.checkpoint ls --foo",
+			wantStderr: "kafka-metadata-shell: there is no option --foo",
+			wantCode:   1,
+		},
+		{version: "4.3.1", args: "-s", wantStderr: "--snapshot needs a value", wantCode: 1},
+		{version: "3.3.2", args: "", wantStderr: "--snapshot is required", wantCode: 1},
+		{version: "3.3.2", args: "-s nope ls", wantStderr: "nope", wantCode: 1},
+		{version: "4.3.1", args: "ls --help", wantCode: 1},
 	}
-	if stdout, _, code := runShell("4.3.1", "", "-s", "b.checkpoint", ""); stdout != "" || code != 0 {
-		t.Errorf("empty command: %q, %d", stdout, code)
+	for _, test := range tests {
+		t.Run(test.version+" "+test.args, func(t *testing.T) {
+			got := metadataShell(test.version).run(strings.Fields(test.args)...)
+			if got.ExitCode != test.wantCode {
+				t.Errorf("exit code = %d, want %d; stderr: %s", got.ExitCode, test.wantCode, got.Stderr)
+			}
+			if test.wantStdout != "" && got.Stdout != test.wantStdout {
+				t.Errorf("stdout = %q, want %q", got.Stdout, test.wantStdout)
+			}
+			if !strings.Contains(got.Stderr, test.wantStderr) {
+				t.Errorf("stderr = %q, want it to contain %q", got.Stderr, test.wantStderr)
+			}
+		})
 	}
 }
 
-// Without a command, lines come from standard input.
-func TestShellInteractive(t *testing.T) {
-	files := corpus.Load(t, "../../../testdata/corpus", "combined-1node")
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("b.checkpoint", files["combined-1node/4.3.1/node1/bootstrap.checkpoint"].Data, 0o600); err != nil {
-		t.Fatal(err)
+func TestShellIgnoresAnEmptyCommand(t *testing.T) {
+	chdirToSnapshot(t)
+	if got := metadataShell("4.3.1").run("-s", "b.checkpoint", ""); got.Stdout != "" || got.ExitCode != 0 {
+		t.Errorf("got %+v, want no output and exit code 0", got)
 	}
-	stdout, stderr, code := runShell("4.3.1", "cd /image\npwd\nls features\nat 3\nexit\nls\n", "-s", "b.checkpoint")
-	if code != 0 || stderr != "" || !strings.Contains(stdout, "\n/image\n") || !strings.Contains(stdout, "metadataVersion\n") {
-		t.Errorf("exit %d\n%s%s", code, stdout, stderr)
+}
+
+func TestShellReadsCommandsFromStdin(t *testing.T) {
+	chdirToSnapshot(t)
+	shell := metadataShell("4.3.1")
+	shell.stdin = "cd /image\npwd\nls features\nat 3\nexit\nls\n"
+
+	got := shell.run("-s", "b.checkpoint")
+	if got.ExitCode != 0 || got.Stderr != "" {
+		t.Errorf("got %+v, want exit code 0 and an empty stderr", got)
 	}
-	if !strings.Contains(stdout, "invalid choice: 'at'") || strings.Contains(stdout, "producerIds") {
-		t.Errorf("a file has one state, and exit ends the shell:\n%s", stdout)
+
+	// A snapshot has only one state, so the command "at" is not available.
+	for _, want := range []string{"\n/image\n", "metadataVersion\n", "invalid choice: 'at'"} {
+		if !strings.Contains(got.Stdout, want) {
+			t.Errorf("stdout = %q, want it to contain %q", got.Stdout, want)
+		}
+	}
+	if strings.Contains(got.Stdout, "producerIds") {
+		t.Errorf("stdout = %q, want no output from the ls that follows exit", got.Stdout)
 	}
 }

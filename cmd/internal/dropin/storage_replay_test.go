@@ -1,40 +1,39 @@
 package dropin_test
 
 import (
-	"bufio"
-	"bytes"
-	"compress/gzip"
-	"crypto/rand"
-	"encoding/json"
-	"fmt"
-	"maps"
+	"cmp"
 	"os"
 	"path/filepath"
-	"runtime"
-	"slices"
+	"regexp"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// storageCase is one recorded run of the real kafka-storage; see testdata/storage/ORIGIN.md.
+// dirPlaceholder stands for the directory of a run in the recorded cases.
+const dirPlaceholder = "@DIR@"
+
+// storageCase is a recorded run of the real kafka-storage; see testdata/storage/ORIGIN.md.
 type storageCase struct {
-	ID          string            `json:"id"`
-	Version     string            `json:"version"`
-	Args        []string          `json:"args"`
-	Env         map[string]string `json:"env"`
+	ID      string            `json:"id"`
+	Version string            `json:"version"`
+	Args    []string          `json:"args"`
+	Env     map[string]string `json:"env"`
+	Cwd     string            `json:"cwd"` // empty if the working directory does not matter
+
+	// These fields describe the directory before the run. The paths are relative to it.
+	Directories []string          `json:"dirs_preexisting"`
 	Files       map[string]string `json:"files"`
 	Symlinks    map[string]string `json:"symlinks"`
 	Modes       map[string]int    `json:"modes"`
-	Cwd         string            `json:"cwd"`
-	RecordedDir string            `json:"dir"`
-	Directories []string          `json:"dirs_preexisting"`
-	Volatile    []string          `json:"volatile"`
-	Expected    struct {
+
+	// RecordedDir is set if the output depends on the absolute path of the original run.
+	RecordedDir string `json:"dir"`
+	// Volatile names the parts of the result that differ between runs of the real tool.
+	Volatile []string `json:"volatile"`
+
+	Expected struct {
 		Exit   int                  `json:"exit"`
 		Stdout string               `json:"stdout"`
 		Stderr string               `json:"stderr"`
@@ -43,219 +42,137 @@ type storageCase struct {
 	} `json:"expected"`
 }
 
-func (c *storageCase) volatile(what string) bool {
-	return strings.Contains(strings.Join(c.Volatile, " "), what)
+func (c *storageCase) isVolatile(part string) bool {
+	return strings.Contains(strings.Join(c.Volatile, " "), part)
 }
 
-// TestStorageReplay runs the drop-in through everything the real tool was recorded doing. KRAFTCTL_STORAGE_CASES names
-// another file of cases.
+// TestStorageReplay repeats every recorded run. Set KRAFTCTL_STORAGE_CASES to use another file.
 func TestStorageReplay(t *testing.T) {
-	file := os.Getenv("KRAFTCTL_STORAGE_CASES")
-	if file == "" {
-		file = filepath.Join("..", "..", "..", "testdata", "storage", "cases.jsonl.gz")
-	}
-	var free, bound []storageCase
-	skipped := 0
-	for _, c := range readCases[storageCase](t, file) {
-		switch {
-		case len(c.Modes) > 0 && os.Geteuid() == 0:
-			skipped++
-		case strings.Contains(c.ID, "metadata-log-dir-empty"): // Kafka writes to the root of the file system; we refuse
-		case c.Cwd != "":
-			bound = append(bound, c)
-		default:
-			free = append(free, c)
-		}
-	}
-	if skipped > 0 {
-		t.Logf("NOT RUN: %d cases with file modes, which do not bind root; run the tests as another user for them", skipped)
-	}
+	path := cmp.Or(os.Getenv("KRAFTCTL_STORAGE_CASES"), testdataDir+"/storage/cases.jsonl.gz")
 	root := t.TempDir()
-	report := func(c *storageCase, faults []string) {
-		for _, fault := range faults {
-			t.Errorf("%s %q: %s", c.ID, c.Args, fault)
-		}
-	}
-	eachCase(free, func(c *storageCase) { report(c, replay(c, filepath.Join(root, dirName(c)))) })
-	for i := range bound {
-		c := &bound[i]
-		dir := filepath.Join(root, dirName(c))
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		t.Chdir(strings.ReplaceAll(c.Cwd, "@DIR@", dir))
-		report(c, replay(c, dir))
-	}
-}
 
-func dirName(c *storageCase) string {
-	return strings.NewReplacer("/", "_", " ", "_", ",", "_").Replace(c.ID)
-}
+	// The recorded paths must not contain characters that a list of log directories interprets.
+	toDirName := strings.NewReplacer("/", "_", " ", "_", ",", "_")
 
-func readCases[C any](t *testing.T, file string) []C {
-	t.Helper()
-	raw, err := os.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer raw.Close()
-	packed, err := gzip.NewReader(raw)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var cases []C
-	lines := bufio.NewScanner(packed)
-	lines.Buffer(nil, 1<<22)
-	for lines.Scan() {
-		var c C
-		if err := json.Unmarshal(lines.Bytes(), &c); err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
-		cases = append(cases, c)
-	}
-	if lines.Err() != nil || len(cases) == 0 {
-		t.Fatalf("%s: %d cases, %v", file, len(cases), lines.Err())
-	}
-	return cases
-}
-
-func eachCase(cases []storageCase, run func(*storageCase)) {
-	var workers sync.WaitGroup
-	queue := make(chan *storageCase)
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for c := range queue {
-				run(c)
+	for _, c := range readCases[storageCase](t, path) {
+		t.Run(c.ID, func(t *testing.T) {
+			if len(c.Modes) > 0 && os.Geteuid() == 0 {
+				t.Skip("NOT RUN: file modes do not restrict root; run the tests as another user")
 			}
+			if strings.Contains(c.ID, "metadata-log-dir-empty") {
+				t.Skip("Kafka writes to the root of the file system, which kraftctl deliberately refuses")
+			}
+
+			// The working directory is shared by the whole process.
+			if c.Cwd == "" {
+				t.Parallel()
+			}
+			c.replay(t, filepath.Join(root, toDirName.Replace(c.ID)))
 		})
 	}
-	for i := range cases {
-		queue <- &cases[i]
-	}
-	close(queue)
-	workers.Wait()
 }
 
-// replay runs one case in dir, which it removes, and says what differs.
-func replay(c *storageCase, dir string) []string {
-	defer os.RemoveAll(dir)
-	args, err := c.prepare(dir)
-	if err != nil {
-		return []string{err.Error()}
+// replay runs the case in a new directory, and compares the result with the recording.
+func (c *storageCase) replay(t *testing.T, dir string) {
+	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // there are thousands of cases
+	expand := func(text string) string { return strings.ReplaceAll(text, dirPlaceholder, dir) }
+
+	c.createFiles(t, dir)
+	if c.Cwd != "" {
+		t.Chdir(expand(c.Cwd))
 	}
-	defer c.unlock(dir)
-	var out, errs bytes.Buffer
-	env := map[string]string{"KRAFTCTL_KAFKA_VERSION": c.Version}
-	for key, value := range c.Env {
-		env[key] = value
+
+	setModes(t, dir, c.Modes)
+	got := tool{name: "kafka-storage", version: c.Version, env: c.Env}.run(sliceutil.Map(c.Args, expand)...)
+	for name := range c.Modes {
+		_ = os.Chmod(filepath.Join(dir, name), 0o755) // the comparison reports an unreadable file
 	}
-	app := &cli.App{
-		In: strings.NewReader(""), Out: &out, Err: &errs,
-		LookupEnv:  func(key string) (string, bool) { value, ok := env[key]; return value, ok },
-		Now:        time.Now,
-		Rand:       rand.Reader,
-		Executable: "kafka-storage",
+
+	if got.ExitCode != c.Expected.Exit {
+		t.Fatalf("kafka-storage %q = %+v, want exit code %d", c.Args, got, c.Expected.Exit)
 	}
-	code, _ := dropin.Run(app, "kafka-storage", args)
-	c.unlock(dir)
-	return c.compare(dir, code, out.String(), errs.String())
+	if got.ExitCode == 0 {
+		c.checkSuccess(t, dir, got)
+	} else {
+		c.checkFailure(t, dir, got)
+	}
 }
 
-// prepare lays out what was on disk before the run and returns the arguments.
-func (c *storageCase) prepare(dir string) ([]string, error) {
-	fill := func(s string) string { return strings.ReplaceAll(s, "@DIR@", dir) }
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	for _, name := range c.Directories {
+// createFiles recreates the files that existed before the recorded run.
+func (c *storageCase) createFiles(t *testing.T, dir string) {
+	t.Helper()
+	for _, name := range append([]string{"."}, c.Directories...) {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
-			return nil, err
+			t.Fatal(err)
 		}
 	}
-	for name, text := range c.Files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return nil, err
-		}
-		if err := os.WriteFile(path, []byte(fill(text)), 0o644); err != nil {
-			return nil, err
-		}
+	for name, content := range c.Files {
+		writeFile(t, filepath.Join(dir, name), strings.ReplaceAll(content, dirPlaceholder, dir))
 	}
 	for name, target := range c.Symlinks {
 		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
-			return nil, err
+			t.Fatal(err)
 		}
 	}
-	for name, mode := range c.Modes {
+}
+
+func setModes(t *testing.T, dir string, modes map[string]int) {
+	t.Helper()
+	for name, mode := range modes {
 		if err := os.Chmod(filepath.Join(dir, name), os.FileMode(mode)); err != nil {
-			return nil, err
+			t.Fatal(err)
 		}
-	}
-	args := make([]string, len(c.Args))
-	for i, arg := range c.Args {
-		args[i] = fill(arg)
-	}
-	return args, nil
-}
-
-// unlock makes everything readable again.
-func (c *storageCase) unlock(dir string) {
-	for name := range c.Modes {
-		_ = os.Chmod(filepath.Join(dir, name), 0o755)
 	}
 }
 
-// compare says where a run differs from the recorded one. Where Kafka failed, what it left half done need not be imitated, nor its
-// words: then all must be as it was, and there must be a message.
-func (c *storageCase) compare(dir string, code int, out, errs string) []string {
-	var faults []string
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
-	want := &c.Expected
-	if code != want.Exit {
-		fault("exit code %d; want %d (stderr %q)", code, want.Exit, errs)
+// checkFailure does not require Kafka's wording or the partial results that Kafka leaves behind.
+// Instead, there must be a message, and the directory must be unchanged.
+func (c *storageCase) checkFailure(t *testing.T, dir string, got result) {
+	t.Helper()
+	if got.Stdout == "" && got.Stderr == "" {
+		t.Errorf("kafka-storage %q failed silently, want a message", c.Args)
 	}
-	if code != 0 && code == want.Exit {
-		if errs == "" && out == "" {
-			fault("no message")
-		}
-		untouched := *c
-		untouched.Expected.Dirs, untouched.Expected.Tree = c.before()
-		return append(faults, untouched.compareTree(dir)...)
-	}
-	if !c.volatile("which-directories-were-done") {
-		for _, difference := range c.compareTree(dir) {
-			fault("%s", difference)
-		}
-	}
-	out, errs = strings.ReplaceAll(out, dir, "@DIR@"), strings.ReplaceAll(errs, dir, "@DIR@")
-	if got, wanted, compared := c.comparableStdout(out); compared && got != wanted {
-		fault("stdout %q; want %q", got, wanted)
-	}
-	if errs != "" && want.Stderr == "" {
-		fault("stderr %q; want none", errs)
-	}
-	return faults
+	checkTree(t, c.readTree(t, dir), c.initialTree())
 }
 
-// before are the directories and files that were there before the run.
-func (c *storageCase) before() ([]string, map[string]treeEntry) {
-	tree, dirs := map[string]treeEntry{}, map[string]bool{}
-	note := func(name string) {
-		for ; name != "."; name = filepath.Dir(name) {
-			dirs[name] = true
-		}
+func (c *storageCase) checkSuccess(t *testing.T, dir string, got result) {
+	t.Helper()
+	if !c.isVolatile("which-directories-were-done") {
+		checkTree(t, c.readTree(t, dir), tree{dirs: c.Expected.Dirs, files: c.Expected.Tree})
 	}
-	for _, name := range c.Directories {
-		note(name)
+	c.checkStdout(t, strings.ReplaceAll(got.Stdout, dir, dirPlaceholder))
+	if got.Stderr != "" && c.Expected.Stderr == "" {
+		t.Errorf("kafka-storage %q: stderr = %q, want none", c.Args, got.Stderr)
 	}
-	for name := range c.Files {
-		note(filepath.Dir(name))
-		if name != "c.properties" && name != "args.txt" {
-			tree[name] = treeEntry{Unchanged: true}
-		}
+}
+
+var (
+	uuidLine      = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_-]{21}\n$`)
+	scramKeys     = regexp.MustCompile(`salt=\[[^\]]*\], storedKey=\[[^\]]*\], serverKey=\[[^\]]*\]`)
+	directoryPath = regexp.MustCompile(dirPlaceholder + `/\S+`)
+)
+
+// checkStdout compares the output with the recording, after masking what differs between runs.
+func (c *storageCase) checkStdout(t *testing.T, got string) {
+	t.Helper()
+	want := c.Expected.Stdout
+	isHelp := strings.HasPrefix(want, "usage:") // kraftctl has its own help text
+	switch {
+	case isHelp, c.isVolatile("which-directories"), c.isVolatile("stdout:java-stack-frames"):
+		return
+	case c.isVolatile("stdout:uuid") && uuidLine.MatchString(got):
+		got = "@UUID@\n"
+	case c.isVolatile("scram-salt-and-keys"):
+		got = scramKeys.ReplaceAllString(got, "salt=[@RANDOM@], storedKey=[@RANDOM@], serverKey=[@RANDOM@]")
 	}
-	for name, target := range c.Symlinks {
-		tree[name] = treeEntry{Symlink: target}
+
+	// Kafka lists directories in the order of the hashes of their absolute paths, which differ in
+	// this run. The tests of internal/java cover that order.
+	if c.RecordedDir != "" {
+		got = sortLines(directoryPath.ReplaceAllString(got, dirPlaceholder+"/…"))
+		want = sortLines(directoryPath.ReplaceAllString(want, dirPlaceholder+"/…"))
 	}
-	return slices.Sorted(maps.Keys(dirs)), tree
+	if got != want {
+		t.Errorf("kafka-storage %q: stdout = %q, want %q", c.Args, got, want)
+	}
 }

@@ -1,0 +1,222 @@
+package dropin_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// This file compares the files that a storageCase leaves behind with those that the real
+// kafka-storage left. The recording masks times and random IDs, so the same is done here.
+
+// tree is the content of a directory. All paths are relative to it.
+type tree struct {
+	dirs  []string // sorted
+	files map[string]treeEntry
+}
+
+// treeEntry describes a file or symbolic link. One of the first four fields is set.
+type treeEntry struct {
+	Symlink   string `json:"symlink"`     // the target of a link
+	Unchanged bool   `json:"unchanged"`   // the run did not modify the file
+	Text      string `json:"text"`        // the masked content of a meta.properties
+	Checksum  string `json:"norm_sha256"` // the hash of a masked snapshot
+
+	// Mode is the permissions of a snapshot in octal, such as "0o644".
+	Mode string `json:"mode"`
+	// Volatile is true if the checksum differs between runs, for example because of a SCRAM salt.
+	Volatile bool `json:"volatile_content"`
+}
+
+func checkTree(t *testing.T, got, want tree) {
+	t.Helper()
+	if !slices.Equal(got.dirs, want.dirs) {
+		t.Errorf("directories = %q, want %q", got.dirs, want.dirs)
+	}
+
+	for name, wantEntry := range want.files {
+		gotEntry, exists := got.files[name]
+		if !exists {
+			t.Errorf("%s is missing, want %+v", name, wantEntry)
+		} else if !gotEntry.matches(wantEntry) {
+			t.Errorf("%s = %+v, want %+v", name, gotEntry, wantEntry)
+		}
+	}
+	for name, gotEntry := range got.files {
+		if _, isExpected := want.files[name]; !isExpected {
+			t.Errorf("%s = %+v, want no such file", name, gotEntry)
+		}
+	}
+}
+
+// matches compares an entry with a recorded one, ignoring what the recording does not specify.
+func (e treeEntry) matches(recorded treeEntry) bool {
+	if recorded.Volatile {
+		e.Volatile = true
+		e.Checksum = recorded.Checksum
+	}
+	if recorded.Mode == "" {
+		e.Mode = ""
+	}
+	return e == recorded
+}
+
+// isToolInput reports whether a file is an input of the tool, which the recorded trees omit.
+func isToolInput(name string) bool { return name == "c.properties" || name == "args.txt" }
+
+// initialTree returns the tree that results if the run changes nothing.
+func (c *storageCase) initialTree() tree {
+	files := map[string]treeEntry{}
+	dirs := map[string]bool{}
+	addWithParents := func(dir string) {
+		for ; dir != "."; dir = filepath.Dir(dir) {
+			dirs[dir] = true
+		}
+	}
+
+	for _, dir := range c.Directories {
+		addWithParents(dir)
+	}
+	for name := range c.Files {
+		addWithParents(filepath.Dir(name))
+		if !isToolInput(name) {
+			files[name] = treeEntry{Unchanged: true}
+		}
+	}
+	for name, target := range c.Symlinks {
+		files[name] = treeEntry{Symlink: target}
+	}
+	return tree{dirs: sliceutil.SortedKeys(dirs), files: files}
+}
+
+// readTree describes the content of root after the run.
+func (c *storageCase) readTree(t *testing.T, root string) tree {
+	t.Helper()
+	found := tree{files: map[string]treeEntry{}}
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil, name == ".":
+		case entry.Type()&fs.ModeSymlink != 0:
+			var target string
+			target, err = os.Readlink(filepath.Join(root, name))
+			found.files[name] = treeEntry{Symlink: target}
+		case entry.IsDir():
+			found.dirs = append(found.dirs, name)
+		case !isToolInput(name):
+			found.files[name], err = c.describeFile(root, name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	slices.Sort(found.dirs)
+	return found
+}
+
+var (
+	dateComment     = regexp.MustCompile(`(?m)^#[A-Z][a-z]{2} [A-Z][a-z]{2} \d.*$`)
+	directoryIDLine = regexp.MustCompile(`(?m)^directory\.id=(.*)$`)
+)
+
+// describeFile returns the entry for a regular file. The only new files are meta.properties files
+// and snapshots.
+func (c *storageCase) describeFile(root, name string) (treeEntry, error) {
+	path := filepath.Join(root, name)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return treeEntry{}, err
+	}
+	if before, existed := c.Files[name]; existed && strings.ReplaceAll(before, dirPlaceholder, root) == string(data) {
+		return treeEntry{Unchanged: true}, nil
+	}
+
+	if strings.HasSuffix(name, "meta.properties") {
+		text := dateComment.ReplaceAllString(string(data), "#@DATE@")
+		if id := c.randomDirectoryID(text); id != "" {
+			text = strings.ReplaceAll(text, id, "@UUID@")
+		}
+		return treeEntry{Text: text}, nil
+	}
+
+	// The snapshot of a dynamic quorum lists the node's directory ID among the voters.
+	maskSnapshotTimes(data)
+	if logDir, _, isInLog := strings.Cut(name, "/__cluster"); isInLog {
+		meta, _ := os.ReadFile(filepath.Join(root, logDir, "meta.properties")) // checkTree reports a missing file
+		if id, err := clusterid.Parse(c.randomDirectoryID(string(meta))); err == nil {
+			data = bytes.ReplaceAll(data, id[:], make([]byte, len(id)))
+		}
+	}
+
+	info, err := os.Stat(path)
+	if err != nil {
+		return treeEntry{}, err
+	}
+	sum := sha256.Sum256(data)
+	return treeEntry{Checksum: hex.EncodeToString(sum[:]), Mode: fmt.Sprintf("0o%o", info.Mode().Perm())}, nil
+}
+
+// randomDirectoryID returns the directory ID in a meta.properties if the run generated it. It
+// returns "" if there is no ID, or if the ID comes from the arguments or the files of the case.
+func (c *storageCase) randomDirectoryID(meta string) string {
+	groups := directoryIDLine.FindStringSubmatch(meta)
+	if groups == nil {
+		return ""
+	}
+	id := groups[1]
+
+	inputs := slices.Clone(c.Args)
+	for _, content := range c.Files {
+		inputs = append(inputs, content)
+	}
+	if slices.ContainsFunc(inputs, func(input string) bool { return strings.Contains(input, id) }) {
+		return ""
+	}
+	return id
+}
+
+// maskSnapshotTimes zeroes the timestamps in a snapshot, and the checksums that cover them.
+func maskSnapshotTimes(data []byte) {
+	// Positions in a batch header.
+	const (
+		lengthStart     = 8
+		crcStart        = 17
+		crcEnd          = 21
+		timestampsStart = 27
+		timestampsEnd   = 43
+	)
+
+	// Positions in a batch that holds a SnapshotHeaderRecord. Five one-byte fields precede the key.
+	// The key, the length of the value and the record's version precede the timestamp.
+	const (
+		keyStart        = record.HeaderSize + 5
+		headerTimeStart = keyStart + 4 + 1 + 2
+		headerTimeEnd   = headerTimeStart + 8
+	)
+	snapshotHeaderKey := []byte{0, 0, 0, 3}
+
+	for len(data) >= record.HeaderSize {
+		clear(data[crcStart:crcEnd])
+		clear(data[timestampsStart:timestampsEnd])
+		if bytes.HasPrefix(data[keyStart:], snapshotHeaderKey) {
+			clear(data[headerTimeStart:headerTimeEnd])
+		}
+
+		batchSize := record.LogOverhead + int(binary.BigEndian.Uint32(data[lengthStart:]))
+		data = data[min(batchSize, len(data)):]
+	}
+}
